@@ -18,8 +18,8 @@ const (
 	minDuration = 500 * time.Millisecond
 	// holdPause is the interval between checks of whether a fault may be healed.
 	holdPause = 20 * time.Millisecond
-	// suspectAfter is the part of times.Hold, as a divisor, after which a cluster that has not
-	// recovered may be stuck. With automatic limits that is about two elections.
+	// A cluster that has not recovered after times.Hold/suspectAfter may be stuck. With automatic
+	// limits that is about two elections.
 	suspectAfter = 6
 	// onRequest is the time of steps that are healed only on request.
 	onRequest = time.Duration(math.MaxInt64)
@@ -34,8 +34,8 @@ type agenda struct {
 	times timing.Faults
 	// progressed is when a fault that took effect was last injected or healed.
 	progressed time.Duration
-	// tested has the [planned.trial] of the steps that have been in effect. deposed says that such a
-	// step has deposed the leader; deposes reports whether a step deposes the leader.
+	// tested has the [planned.coverageKey] of the steps that have been in effect. deposed says that
+	// such a step has deposed the leader; deposes reports whether a step deposes the leader.
 	tested  map[string]bool
 	deposed bool
 	deposes func(Step) bool
@@ -50,9 +50,10 @@ type agenda struct {
 	// healed is when the latest step was healed.
 	healed time.Duration
 	// delay is how far the steps of scenarios are behind their planned times, and endingDelay is
-	// the same for the ending. hasStruck reports whether a step no longer waits for its window.
+	// the same for the liveness phase. windowWaitEnded reports whether a step has stopped waiting for
+	// its window.
 	delay, endingDelay time.Duration
-	hasStruck          func(step int) bool
+	windowWaitEnded    func(step int) bool
 }
 
 // planned is a step and the next action for it.
@@ -74,9 +75,10 @@ type planned struct {
 	deposes bool
 }
 
-// trial says what p tests: its fault, and the kind of node if it is aimed at a kind. A late plan
-// must not leave out the kill of a voter because a gateway was killed, nor the other way round.
-func (p *planned) trial() string {
+// coverageKey names what p tests: its fault, and the kind of node if it is aimed at a kind. A late
+// plan must not leave out the kill of a voter because a gateway was killed, nor the other way
+// round.
+func (p *planned) coverageKey() string {
 	if name := p.step.Target.kindName(); name != "" {
 		return p.step.Fault + " " + name
 	}
@@ -152,13 +154,13 @@ func (a *agenda) waitsForService(p *planned, since, now time.Duration) bool {
 // waitsForRecovery reports whether p has to wait because the cluster has neither recovered from the
 // other faults nor had times.Hold to do so. A restart by p would cure a node that is stuck, and so
 // hide the failure. That applies to a step with when=last, and to a step of a scenario that comes
-// when everything is healed, unless it is to strike during a window.
+// when everything is healed, unless it waits for a window.
 //
-// Other steps of a search may come in the middle of a recovery, and wait only if it is overdue. If
-// a search waits in vain, no further step begins, and the end of the run finds the node as it is.
+// In searchMode, other steps may begin during a recovery, and wait only if the recovery is overdue.
+// If that wait times out, no further step begins, so the final checks see the stuck node.
 func (a *agenda) waitsForRecovery(p *planned, now time.Duration) bool {
 	overdue := now >= a.healed+a.times.Hold/suspectAfter && !p.inScenario() && a.mode == searchMode
-	// Only a cluster without any fault owes service on every node.
+	// Every node must be available only if the cluster has no fault.
 	healed := a.isAlone(p) &&
 		!slices.ContainsFunc(a.steps, func(q *planned) bool { return q.open && q.isBackground() })
 	waits := p.fault.when == last || (p.inScenario() || overdue) && p.step.During == "" && healed
@@ -187,9 +189,9 @@ func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
 		return true
 	}
 	if p.fault.when == inTurn { // such a step is retried only if the run would lack its fault
-		return p.again && a.tested[p.trial()]
+		return p.again && a.tested[p.coverageKey()]
 	}
-	return a.isHurried(p, now) && a.tested[p.trial()] && (a.deposed || !p.deposes)
+	return a.isHurried(p, now) && a.tested[p.coverageKey()] && (a.deposed || !p.deposes)
 }
 
 // isStalled reports whether times.Stall applies to p now. While p waits for another
@@ -264,7 +266,7 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 			p.at = max(p.until, now+min(minDuration, p.step.For/2))
 		}
 		if p.installed = v.Outcome == Installed; p.installed {
-			a.tested[p.trial()], a.progressed = true, now
+			a.tested[p.coverageKey()], a.progressed = true, now
 			a.deposed = a.deposed || p.deposes
 		}
 		return
@@ -279,7 +281,7 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 	switch {
 	case v.Outcome == Indeterminate:
 		p.at = now + tryPause
-	case !a.tested[p.trial()]:
+	case !a.tested[p.coverageKey()]:
 		p.heal, p.at, p.until = false, now, now+p.step.For
 	default:
 		return

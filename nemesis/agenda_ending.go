@@ -2,14 +2,14 @@ package nemesis
 
 import "github.com/raftcheck/raftcheck/internal/timing"
 
-// The ending of a plan is a scenario that also keeps its place after the steps of no scenario,
-// however late they are. These steps never wait for the ending.
+// The liveness phase of a plan is the scenario named "ending". It also waits for the steps that
+// belong to no scenario, however late they are. Those steps never wait for the liveness phase.
 
-// inEnding reports whether s is a step of the ending.
+// inEnding reports whether s is a step of the liveness phase.
 func (s Step) inEnding() bool { return s.Scenario == timing.Ending }
 
-// waitsForPlan reports whether p is a step of the ending whose next action has to wait for an
-// earlier step. An injection that is planned before the heal of some step waits only until the
+// waitsForPlan reports whether p is a step of the liveness phase whose next action has to wait for
+// an earlier step. An injection that is planned before the heal of some step waits only until the
 // earlier steps are injected, so that the nodes come back to a cluster that needs them.
 func (a *agenda) waitsForPlan(p *planned) bool {
 	if !p.step.inEnding() {

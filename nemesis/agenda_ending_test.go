@@ -138,7 +138,7 @@ func TestTheEndingComesLastInAnyPlan(t *testing.T) {
 	}
 }
 
-func TestTheBareMajorityHasTheNodeThatWasHurtLast(t *testing.T) {
+func TestTheMinimalQuorumHasTheNodeThatWasHitLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for seed := range uint64(10) {
 			bare := lasting("kill", 950, 1100, timing.Ending).at(others)

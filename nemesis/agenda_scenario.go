@@ -7,8 +7,8 @@ import (
 
 // The steps of scenarios keep the order of their planned times, however long the cluster takes: an
 // injection or a heal waits for the earlier actions, and then for the planned time between them.
-// Since the times alone give the order, any part of such a plan is a plan again, and so is a
-// repetition of it. That is all that shrinking needs.
+// Since the times alone give the order, any subset or repetition of the steps is a valid plan,
+// which shrinking relies on.
 
 // sameTime is the largest difference between the times of two actions that begin together.
 const sameTime = 10 * time.Millisecond
@@ -44,21 +44,21 @@ func (a *agenda) timeOf(p *planned) time.Duration {
 
 // waitsForTurn reports whether an action of a scenario has to end before the next action of p.
 //
-// A heal does not wait for a change of the members or of the leader that has begun, since the
+// A heal does not wait for a membership change or leader change that has begun, since the
 // change may be waiting for the very node that the heal brings back.
 func (a *agenda) waitsForTurn(p *planned) bool {
 	return p.inScenario() && slices.ContainsFunc(a.steps, func(q *planned) bool {
 		if q.step.inEnding() && !p.step.inEnding() && p.step.At <= q.step.At {
-			return false // the ending may be waiting for a step that waits for p
+			return false // the liveness phase may be waiting for a step that waits for p
 		}
 		changing := q.fault.changesMembers && q.busy && !q.heal &&
-			(q.step.During == "" || a.hasStruck(q.step.ID))
+			(q.step.During == "" || a.windowWaitEnded(q.step.ID))
 		return q.inScenario() && !q.over && q.at < p.at-sameTime && (!p.heal || !changing)
 	})
 }
 
 // isAlone reports whether no fault other than p is open. For a step of a scenario, a completed
-// change of the members does not count: the new members have to serve like the old members.
+// membership change does not count: the new members have to serve like the old members.
 // Neither does a fault in the background.
 func (a *agenda) isAlone(p *planned) bool {
 	return !slices.ContainsFunc(a.steps, func(q *planned) bool {

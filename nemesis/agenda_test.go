@@ -357,7 +357,7 @@ func TestALastFaultDoesNotHideAStuckNode(t *testing.T) {
 	}
 }
 
-// The kill has to wait for a change of the members that takes much longer than the stall limit.
+// The kill has to wait for a membership change that takes much longer than the stall limit.
 func TestAPlanEndsOnlyWhenItHasStalled(t *testing.T) {
 	for _, c := range []struct {
 		name    string

@@ -55,7 +55,7 @@ func (c Catalog) checkConflicts(f Fault) error {
 // builtIn returns the built-in faults. Callers must not change the slice.
 var builtIn = sync.OnceValue(func() (all []Fault) {
 	for _, f := range slices.Concat(
-		partitions(), processes(), networks(), messageFaults(), clockFaults(), disks(), diskPoints(),
+		partitions(), processes(), networks(), messageFaults(), clockFaults(), disks(), diskFailpoints(),
 		resources(), memberships(), maintenances(), reactions(), operators(),
 	) {
 		all = append(all, f)
@@ -66,8 +66,8 @@ var builtIn = sync.OnceValue(func() (all []Fault) {
 // Faults returns all built-in faults, see [Catalog.Faults].
 func Faults() []Fault { return Catalog{}.Faults() }
 
-// Faults returns all faults, grouped by family. A custom fault comes last in its family. The plans
-// drawn from a seed depend on the order.
+// Faults returns all faults, grouped by family. A custom fault comes last in its family. The plan
+// that a seed generates depends on the order.
 func (c Catalog) Faults() []Fault {
 	all := slices.Clone(builtIn())
 	for _, f := range c.custom {

@@ -84,7 +84,7 @@ func TestNewCatalogRefusesUnusableFaults(t *testing.T) {
 		"its targets are []":               func(f *testFault) { f.targets = nil },
 		`its targets are ["boss"]`:         func(f *testFault) { f.targets = []Target{"boss"} },
 		"declares no harms":                func(f *testFault) { f.harms = 0 },
-		"either history.HarmsNothing":      func(f *testFault) { f.harms |= history.HarmsNothing },
+		"not combine history.HarmsNothing": func(f *testFault) { f.harms |= history.HarmsNothing },
 		"can change the members":           func(f *testFault) { f.harms = history.ChangesMembers },
 	} {
 		f := crash()

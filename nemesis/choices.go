@@ -14,7 +14,7 @@ import (
 // them, so that a run can be repeated exactly.
 type Choices map[string]json.RawMessage
 
-// chooser makes the random choices of a step. It draws them from the step's seed, unless the step
+// chooser makes the random choices of a step. It derives them from the step's seed, unless the step
 // contains the choice of an earlier run.
 type chooser struct {
 	step Step
@@ -25,7 +25,8 @@ type chooser struct {
 // chooser returns a chooser for a step or a part of a step.
 func (e *Env) chooser(step Step) *chooser { return &chooser{step, step.rng(), &e.choices} }
 
-// choose returns the choice with the given name from an earlier run, or draws it if there is none.
+// choose returns the choice with the given name from an earlier run, or makes a random choice if
+// there is none.
 func choose[T any](c *chooser, name string, draw func(rng *rand.Rand) T) T {
 	key := strings.TrimPrefix(c.step.Part+"/"+name, "/")
 	var v T
@@ -72,7 +73,7 @@ const nodesChoice = "nodes"
 
 // Repeat returns a schedule whose steps make the same choices as in the run h, except for nodes,
 // which are resolved by their roles again. The histories of older versions contain no choices;
-// their steps draw them from their seeds again.
+// their steps derive them from their seeds again.
 func (s Schedule) Repeat(h *history.History) Schedule { return s.repeat(h, false) }
 
 // Exactly is [Schedule.Repeat] with the same nodes, whatever their roles are now. If the history of

@@ -36,9 +36,9 @@ type Env struct {
 	waiting sync.Mutex // see leaderDuringFault
 
 	// The fields below are for scenarios.
-	focus    focus
-	activity activity
-	struck   sync.Map // the IDs of the steps that no longer wait for their windows
+	focus            focus
+	activity         activity
+	endedWindowWaits sync.Map // the IDs of the steps that no longer wait for their windows
 }
 
 // Admin reads the status of nodes and changes the members for a fault. Its errors have the same
@@ -128,9 +128,9 @@ func (e *Env) leaderDuringFault(ctx context.Context) (sut.NodeID, error) {
 }
 
 const (
-	// askLimit bounds a status request; a paused node does not answer.
+	// askLimit bounds a status request; a paused node does not respond.
 	askLimit = 2 * time.Second
-	// askGrace is how long to wait for the other answers once a node has said that it leads.
+	// askGrace is how long to wait for the other responses once a node has said that it leads.
 	askGrace = 300 * time.Millisecond
 )
 
@@ -146,7 +146,7 @@ func (e *Env) currentLeader(ctx context.Context) sut.NodeID {
 		go func() { // may outlive this call
 			st, err := admin.Status(ctx, id)
 			if st.ID = id; err != nil {
-				st = sut.Status{} // a node that does not answer does not lead
+				st = sut.Status{} // a node that does not respond does not lead
 			}
 			answers <- st
 		}()
@@ -264,7 +264,7 @@ func (e *Env) StartExited(ctx context.Context, ids []sut.NodeID) error {
 	})
 }
 
-// exactly returns the nodes of a target that lists them. It draws as many random numbers as
+// exactly returns the nodes of a target that lists them. It consumes as many random numbers as
 // resolving the role would, so that all later random choices of the step are the same.
 func (e *Env) exactly(role Target, names string, rng *rand.Rand) ([]sut.NodeID, error) {
 	among := len(e.ids())

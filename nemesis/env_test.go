@@ -67,7 +67,7 @@ func TestATargetListsNodesAndRoles(t *testing.T) {
 	})
 }
 
-// busy is an Admin whose nodes answer slowly.
+// busy is an Admin whose nodes respond slowly.
 type busy struct {
 	Admin
 	quick sut.NodeID

@@ -61,11 +61,11 @@ func (e *Events) Feed(id sut.NodeID, line []byte) {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.tell(id, e.eventsOf(id, parsed), at)
+	e.notify(id, e.eventsOf(id, parsed), at)
 }
 
-// tell passes events of a node to the listeners that wait for them. The caller holds mu.
-func (e *Events) tell(id sut.NodeID, names []string, at time.Time) {
+// notify passes events of a node to the listeners that wait for them. The caller holds mu.
+func (e *Events) notify(id sut.NodeID, names []string, at time.Time) {
 	for ch, wanted := range e.listeners {
 		i := slices.IndexFunc(wanted, func(name string) bool { return slices.Contains(names, name) })
 		if i < 0 {

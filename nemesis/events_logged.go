@@ -39,6 +39,6 @@ func (e *Events) feedLogged(id sut.NodeID, line []byte) {
 	if names := patterns.Match(line); len(names) > 0 {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		e.tell(id, names, at)
+		e.notify(id, names, at)
 	}
 }

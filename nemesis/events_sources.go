@@ -92,7 +92,7 @@ func (e *Env) observe(id sut.NodeID, name string) source {
 }
 
 // firstOf returns a source of the first event of all sources. It follows them concurrently, since
-// some nodes may answer late or never.
+// some nodes may respond late or never.
 func firstOf(sources []source) source {
 	return func(ctx context.Context) (Event, bool) {
 		ctx, cancel := context.WithCancel(ctx)
@@ -115,7 +115,7 @@ func firstOf(sources []source) source {
 type poller struct {
 	env    *Env
 	names  []string
-	before map[sut.NodeID]nodeView // the first answer of each node that answered
+	before map[sut.NodeID]nodeView // the first response of each node that responded
 }
 
 // follow polls a node until it sees one of the events, or ctx ends.
@@ -160,8 +160,8 @@ func (r *poller) ask(ctx context.Context, id sut.NodeID) (nodeView, error) {
 	return now, err
 }
 
-// eventNode returns the node in which an event happened between two answers of node id, or "" if it
-// did not happen.
+// eventNode returns the node in which an event happened between two responses of node id, or "" if
+// it did not happen.
 func eventNode(event string, id sut.NodeID, was, is nodeView) sut.NodeID {
 	led, leads := topology.Leads(was.Role), topology.Leads(is.Role)
 	switch {

@@ -27,8 +27,8 @@ type Command struct {
 	KeepMajority bool           `json:"keep_majority"`
 }
 
-// answer is the reply to a [Command], or a message about the whole run.
-type answer struct {
+// reply is the reply to a [Command], or a message about the whole run.
+type reply struct {
 	ID    string        `json:"id,omitempty"`
 	State string        `json:"state,omitempty"` // "ready", "done" or empty
 	Nodes []sut.NodeID  `json:"nodes,omitempty"`
@@ -58,14 +58,14 @@ const (
 )
 
 // Drive lets another program inject and heal faults: it reads commands from in, and writes a reply
-// to each to out, one JSON object a line: {"external": …}. It returns at once, and reads in until
+// to each to out, one JSON object per line: {"external": …}. It returns at once, and reads in until
 // its end in the background. Such a Nemesis has no other plan; its Next returns Done when in has
 // ended.
 func (n *Nemesis) Drive(in io.Reader, out io.Writer) {
 	x := &external{lines: make(chan []byte), max: len(n.env.ids()), out: out,
 		steps: map[string]int{}, names: map[int]string{}}
 	n.external = x
-	go func() { // a read cannot be cancelled, so this may run until the program ends
+	go func() { // a read cannot be cancelled, so this may run until the program exits
 		defer close(x.lines)
 		sc := bufio.NewScanner(in)
 		sc.Buffer(nil, maxCommand)
@@ -73,17 +73,17 @@ func (n *Nemesis) Drive(in io.Reader, out io.Writer) {
 			x.lines <- bytes.Clone(sc.Bytes())
 		}
 		if err := sc.Err(); err != nil {
-			x.say(answer{Error: "read the commands: " + err.Error()})
+			x.say(reply{Error: "read the commands: " + err.Error()})
 		}
 	}()
-	x.say(answer{State: "ready", Nodes: n.env.present()})
+	x.say(reply{State: "ready", Nodes: n.env.present()})
 }
 
-func (x *external) say(a answer) {
+func (x *external) say(a reply) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	// The other program may have exited; the run continues.
-	_ = json.NewEncoder(x.out).Encode(map[string]answer{"external": a})
+	_ = json.NewEncoder(x.out).Encode(map[string]reply{"external": a})
 }
 
 // listen handles the lines that have arrived, and reports whether there may be more.
@@ -95,7 +95,7 @@ func (n *Nemesis) listen(now time.Duration) bool {
 				return false
 			}
 			if err := n.command(line, now); err != nil {
-				a := answer{At: now, Error: err.Error()}
+				a := reply{At: now, Error: err.Error()}
 				var c Command
 				if json.Unmarshal(line, &c) == nil {
 					a.ID = c.ID
@@ -172,6 +172,6 @@ func (c Command) step(catalog Catalog, id, nodes int) (Step, error) {
 // ended replies to a command that has finished.
 func (x *external) ended(v Value, done history.Op) {
 	if name, ok := x.names[v.Step]; ok {
-		x.say(answer{ID: name, At: done.Time, Value: &v})
+		x.say(reply{ID: name, At: done.Time, Value: &v})
 	}
 }

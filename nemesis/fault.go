@@ -115,7 +115,7 @@ type fault struct {
 	min     int
 	// requires is what the nodes of the target must have, see [fault.requirement].
 	requires trait
-	// prefersVoters: drawn plans do not aim the fault at kinds of node.
+	// prefersVoters: random plans do not aim the fault at kinds of node.
 	prefersVoters bool
 	// needs lists the capabilities that the machine must have, by their names in package wire.
 	needs []string
@@ -168,7 +168,7 @@ type fault struct {
 	when          string        // the parameter "when"; empty for a fault that comes in rounds
 }
 
-// The values of the parameter "when". A drawn plan has such a fault only once.
+// The values of the parameter "when". A random plan has such a fault only once.
 const (
 	throughout = "throughout" // beside all others
 	last       = "last"       // after all others
@@ -253,7 +253,8 @@ type skip struct {
 
 func (s skip) Error() string { return s.reason }
 
-// Skip returns an error for a fault that was not injected, with the reason.
+// Skip returns an error for a fault that was not injected, with the reason. Findings quote the
+// reason, and known issues may match its text.
 func Skip(format string, args ...any) error { return skip{reason: fmt.Sprintf(format, args...)} }
 
 // Skipped reports whether err is an error of [Skip].

@@ -31,17 +31,17 @@ func clockFaults() []fault {
 				return skewClocks(draw, clockSetting(s, key, false))
 			}}
 	}
-	jumps := wrong("clock-jump", "the wall clock jumps by 0.1 s to an hour, either way", "offset",
+	jumps := wrong("clock-jump", "the wall clock jumps forward or back by 0.1 s to an hour", "offset",
 		history.SetsWallClock, jump)
 	jumps.essential = true
 	boot := wrong("clock-boot",
-		"the process is restarted with a wrong wall clock from its first instruction on",
+		"the process is restarted, and its wall clock is wrong from the start",
 		"offset", history.SetsWallClock|history.RestartsProcess, jump)
 	boot.configure = func(s *settings) injector {
 		return bootWithWrongClock(clockSetting(s, "offset", false))
 	}
 	ahead := wrong(faultname.ClockLeap,
-		"the monotonic clock jumps ahead by 0.1 to 10 s for good", "offset",
+		"the monotonic clock permanently jumps ahead by 0.1 to 10 s", "offset",
 		history.SetsMonotonicClock, leap, wire.SkewMonotonic)
 	ahead.configure = func(s *settings) injector {
 		return skewClocks(leap, clockSetting(s, "offset", true))
@@ -55,7 +55,7 @@ func clockFaults() []fault {
 			history.SetsWallClock,
 			func(rng *rand.Rand) clocks { return clocks{Wall: drift(rng).Wall} }),
 		wrong(faultname.ClockRateMonotonic,
-			"only the monotonic clock, and timers with it, run at 0.5 to 2 times their speed", "rate",
+			"only the monotonic clock and timers run at 0.5 to 2 times their speed", "rate",
 			history.SetsMonotonicClock,
 			func(rng *rand.Rand) clocks { return clocks{Monotonic: drift(rng).Monotonic} },
 			wire.SkewMonotonic),
@@ -63,7 +63,7 @@ func clockFaults() []fault {
 	}
 }
 
-// jump draws a wall clock that is wrong by a tenth of a second to an hour, either way.
+// jump randomly chooses a wall clock that is wrong by a tenth of a second to an hour, either way.
 func jump(rng *rand.Rand) clocks {
 	offset := 100 * time.Millisecond << rng.IntN(15) // to 27 minutes
 	offset += time.Duration(rng.Int64N(int64(offset)))
@@ -73,7 +73,7 @@ func jump(rng *rand.Rand) clocks {
 	return clocks{Wall: &cluster.Skew{Offset: offset}}
 }
 
-// drift draws a speed for both clocks from half to double: timers fire early or late.
+// drift randomly chooses a speed for both clocks from half to double: timers fire early or late.
 func drift(rng *rand.Rand) clocks {
 	rate := 0.5 + rng.Float64()/4
 	if rng.IntN(2) == 0 {
@@ -82,7 +82,8 @@ func drift(rng *rand.Rand) clocks {
 	return clocks{Wall: &cluster.Skew{Rate: rate}, Monotonic: &cluster.Skew{Rate: rate}}
 }
 
-// leap draws a jump of the monotonic clock. Since that clock cannot go back, the jump is permanent.
+// leap randomly chooses a jump of the monotonic clock. Since that clock cannot go back, the jump is
+// permanent.
 func leap(rng *rand.Rand) clocks {
 	return clocks{Monotonic: &cluster.Skew{Offset: between(rng, 100*time.Millisecond, 10*time.Second)}}
 }
@@ -91,7 +92,7 @@ func leap(rng *rand.Rand) clocks {
 // monotonic clock cannot be set back.
 func clockSetting(s *settings, key string, monotonic bool) func(*cluster.Skew) {
 	if key == "rate" {
-		rate, ok := s.number(key, "how fast the clock goes", 0.1, 10)
+		rate, ok := s.number(key, "the speed of the clock", 0.1, 10)
 		return func(k *cluster.Skew) {
 			if ok {
 				k.Rate = rate
@@ -110,7 +111,7 @@ func clockSetting(s *settings, key string, monotonic bool) func(*cluster.Skew) {
 	}
 }
 
-// wrongClocks draws the skews of clocks, and applies the parameters that are set.
+// wrongClocks randomly chooses the skews of clocks, and applies the parameters that are set.
 func wrongClocks(c *chooser, draw func(*rand.Rand) clocks, set func(*cluster.Skew)) impact {
 	how := choose(c, "clocks", draw)
 	for _, skew := range []*cluster.Skew{how.Wall, how.Monotonic} {

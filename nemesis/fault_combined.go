@@ -71,7 +71,7 @@ func pauseOnSlowLinks(
 
 func electionStorm() fault {
 	return fault{name: "messages-storm", family: "messages",
-		doc:     "one leader after the other is cut off while messages arrive in later terms",
+		doc:     "each new leader is cut off, and delayed messages arrive in later terms",
 		harms:   history.CutsLinks | history.DisturbsMessages,
 		min:     3, // a majority must be left without the leader
 		targets: []Target{All}, needs: []string{wire.RelayMessages, wire.CutLinks},
@@ -100,8 +100,8 @@ func cutLeadersWhileMessagesAreLate(ctx context.Context, env *Env, step Step) (E
 
 func slowClockLeader() fault {
 	return fault{name: faultname.ClockLeader, family: "clock",
-		doc: "the leader's clock is slow, and it is cut off with a minority, where clients keep " +
-			"reading",
+		doc: "the leader's clock runs slow, and the leader is cut off with a minority while " +
+			"clients keep reading from it",
 		harms: history.SetsMonotonicClock | history.CutsLinks,
 		min:   3, targets: []Target{LeaderMinority},
 		needs:     []string{wire.SkewClocks, wire.SkewMonotonic, wire.CutLinks},
@@ -110,7 +110,7 @@ func slowClockLeader() fault {
 
 // cutOffWithSlowClocks keeps an old leader in place after it has been replaced. Since its clock is
 // slow, it does not notice for a while that it has lost the majority, and the followers on its side
-// do not start an election. It must not answer reads from its old state.
+// do not start an election. It must not serve reads from its old state.
 func cutOffWithSlowClocks(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 ) (Effect, error) {
@@ -219,7 +219,7 @@ func leadAgain(ctx context.Context, env *Env, to sut.NodeID) (from sut.NodeID, e
 		if leader == to {
 			return from != ""
 		}
-		ctx, cancel := env.within(ctx, defaultRetry.try) // a leader that gives up may never answer
+		ctx, cancel := env.within(ctx, defaultRetry.try) // a leader that gives up may never respond
 		defer cancel()
 		from, err = leader, env.transfer(ctx, leader, to)
 		return Skipped(err)
@@ -242,7 +242,7 @@ func transferToPausedFault() fault {
 		lacks: lacksTransfer, reacts: true, configure: fixed(transferToPausedNode)}
 }
 
-// transferLimit bounds the leader's answer. The answer itself does not matter.
+// transferLimit bounds the leader's response. The response itself does not matter.
 const transferLimit = time.Second
 
 // transferToPausedNode asks the leader to transfer leadership to a suspended follower. The leader

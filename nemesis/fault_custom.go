@@ -54,9 +54,9 @@ func checkCustom(f Fault) error {
 		return wrong("it declares no harms; give %T a method Harms() history.Harms, which returns "+
 			"history.HarmsNothing if the store must work as usual", f)
 	case harms > history.HarmsNothing:
-		return wrong("Harms must return either history.HarmsNothing or other constants of that type")
+		return wrong("Harms must not combine history.HarmsNothing with other or unknown harms")
 	case harms.Any(history.ChangesMembers):
-		return wrong("only built-in faults can change the members, which the nemesis has to track")
+		return wrong("only built-in faults can change the members, since the nemesis must track them")
 	}
 	return nil
 }
@@ -87,9 +87,9 @@ func adapt(custom Fault) fault {
 	return f
 }
 
-// injectCustom returns a strike that injects a custom fault. The declared harms are in the ledger
-// from before the injection until the fault is healed.
-func injectCustom(custom Fault, declared history.Harms) strike {
+// injectCustom returns an injector that injects a custom fault. The declared harms are in the
+// ledger from before the injection until the fault is healed.
+func injectCustom(custom Fault, declared history.Harms) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error) {
 		step, h := c.step, impact{declared: declared}
 		if err := env.checkMajority(step, forEach(target, h)); err != nil {
@@ -133,7 +133,7 @@ func (e *Env) undoCustom(
 			}
 			err := revive(ctx, e, id)
 			if err == nil {
-				_ = e.ready(ctx, id) // the checkers report a node that never answers
+				_ = e.ready(ctx, id) // the checkers report a node that never responds
 			}
 			return err
 		})

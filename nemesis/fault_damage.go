@@ -86,14 +86,14 @@ func (h impacts) with(nodes []sut.NodeID, more impact) impacts {
 	return all
 }
 
-// tryStart starts a node on damaged files, and returns whether it starts, answers, or refuses to
+// tryStart starts a node on damaged files, and returns whether it starts, responds, or refuses to
 // start.
 func tryStart(ctx context.Context, env *Env, id sut.NodeID) string {
 	err := env.Cluster.Host(id).Start(ctx)
 	if err != nil {
 		return "refuses to start"
 	}
-	switch err = env.answers(ctx, id, verifyLimit); {
+	switch err = env.awaitResponse(ctx, id, verifyLimit); {
 	case err == nil:
 		return "starts on it"
 	case errors.Is(err, errExited):

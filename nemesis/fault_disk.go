@@ -33,21 +33,21 @@ func disks() []fault {
 	// Operators make these mistakes. The documentation of some stores permits the behaviour that
 	// clients then see, such as a node forming a new cluster whose data is later lost.
 	mistake := func(name, doc string, configure func(*settings) injector) fault {
-		f := damaged(name, doc+"; then it gets its own ones back", history.ShortensFiles, configure)
+		f := damaged(name, doc+"; then its own files are restored", history.ShortensFiles, configure)
 		f.optional = true
 		return f
 	}
-	power := disk(faultname.DiskPower, "the power fails: what was not synced is lost",
+	power := disk(faultname.DiskPower, "the power fails, and unsynced data is lost",
 		history.EndsProcess|history.LosesData, powerFailure(false), most...)
 	power.usual = true
 	return []fault{
 		power,
-		disk(faultname.DiskTorn, "the power fails in the middle of a write, and tears it",
+		disk(faultname.DiskTorn, "the power fails during a write, which leaves a torn write",
 			history.EndsProcess|history.LosesData, powerFailure(true), most...),
 		disk(faultname.DiskEIO, "writes or fsync fail with EIO",
 			history.FailsDisk|history.LosesData,
 			func(s *settings) injector {
-				fs, _ := s.choice("fs", "the file system whose errors are imitated", wire.FileSystems()...)
+				fs, _ := s.choice("fs", "the file system whose errors are simulated", wire.FileSystems()...)
 				return breakDisk(badDisk{draw: failing, fails: true, reverts: fs == wire.Btrfs,
 					restart: s.restartsSurvivor()})
 			}, some...),
@@ -66,15 +66,16 @@ func disks() []fault {
 			"each fsync takes 20 to 300 ms longer", history.SlowsDisk, slowDisk, some...),
 		disk("disk-stall", "no fsync returns until the disk is healed", history.SlowsDisk,
 			fixed(breakDisk(badDisk{draw: stalled})), Leader, Leader, Follower, Minority),
-		damaged("disk-flip", "a bit in a stopped node's files flips; it is started alone, then repaired",
+		damaged("disk-flip",
+			"a bit flips in a stopped node's files; the node is started in isolation, then repaired",
 			history.FailsDisk, fixed(damage(inFiles("flip")))),
 		damaged("disk-truncate",
-			"a stopped node's file loses its end; it is started alone, then repaired",
+			"a stopped node's file is truncated; the node is started in isolation, then repaired",
 			history.ShortensFiles, fixed(damage(inFiles("truncate")))),
 		mistake("disk-empty",
-			"a node is started alone without its files", fixed(damage(inFiles("empty")))),
-		mistake("disk-old", "a node is started alone with its files of some time ago", backup),
-		mistake("disk-foreign", "a node is started alone with the files of another member",
+			"a node is started in isolation without its files", fixed(damage(inFiles("empty")))),
+		mistake("disk-old", "a node is started in isolation with an old copy of its files", backup),
+		mistake("disk-foreign", "a node is started in isolation with another member's files",
 			fixed(swap(copyOtherMember))),
 		disk(faultname.DiskFsync,
 			"fsync fails twice, a node that exits is started again, and then the power fails",
@@ -174,14 +175,14 @@ const (
 // powerFailure reads the parameters of [failPower].
 func powerFailure(torn bool) func(*settings) injector {
 	return func(s *settings) injector {
-		fs, _ := s.choice("fs", "the file system that is imitated", wire.FileSystems()...)
+		fs, _ := s.choice("fs", "the file system that is simulated", wire.FileSystems()...)
 		return failPower(torn, fs)
 	}
 }
 
 // failPower returns an injector that kills processes and undoes everything that they had not
-// synced; with torn, in the middle of a write. The file system is drawn if it is empty. Healing
-// starts the processes again.
+// synced; with torn, in the middle of a write. The file system is chosen at random if it is empty.
+// Healing starts the processes again.
 func failPower(torn bool, fileSystem string) injector {
 	dead := impact{process: cluster.Kill}
 	return onDisks(dead, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
@@ -235,7 +236,7 @@ func (e *Env) cutPower(
 // badDisk describes a disk that returns errors or responds late.
 type badDisk struct {
 	draw    func(*rand.Rand) cluster.DiskFaults
-	fails   bool // the node has to live with the errors, see [Env.repairDisks]
+	fails   bool // the disk returns errors to the node, see [Env.repairDisks]
 	restart bool // restart a node that survives the errors
 	reread  bool // restart the node on the broken disk, so that it has to read
 	reverts bool // data that could not be written cannot be read either
@@ -254,7 +255,7 @@ func full(rng *rand.Rand) cluster.DiskFaults {
 
 // slowDisk reads the parameters of a slow disk.
 func slowDisk(s *settings) injector {
-	delay, _ := s.duration("delay", "of each fsync", time.Millisecond, time.Second)
+	delay, _ := s.duration("delay", "the delay of each fsync", time.Millisecond, time.Second)
 	return breakDisk(badDisk{draw: func(rng *rand.Rand) cluster.DiskFaults {
 		drawn := time.Duration(20+rng.IntN(281)) * time.Millisecond
 		return cluster.DiskFaults{SyncDelay: cmp.Or(delay, drawn)}

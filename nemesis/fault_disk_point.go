@@ -18,32 +18,33 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// diskPoints returns the faults that strike at one call to the disk, see package [diskpoint].
-func diskPoints() []fault {
+// diskFailpoints returns the faults that hit one call to the disk, see package [diskpoint].
+func diskFailpoints() []fault {
 	at := func(name, doc string, action diskpoint.Action, harms history.Harms, more ...Target) fault {
 		return fault{name: name, family: "disk", doc: doc, harms: harms,
 			targets: append([]Target{Leader, Follower}, more...), needs: []string{wire.BreakDisks},
 			requires: keepsData,
 			configure: func(s *settings) injector {
-				return atPoint(action, s.point(), action == diskpoint.Fail && s.restartsSurvivor())
+				return atFailpoint(action, s.point(), action == diskpoint.Fail && s.restartsSurvivor())
 			}}
 	}
 	return []fault{
 		at(faultname.DiskPointCrash,
-			"the process is killed, or the power fails, at a rarely tried call to the disk",
+			"the process is killed, or the power fails, at a rarely tested disk failpoint",
 			diskpoint.Halt, history.EndsProcess|history.LosesData, All),
 		// As on a full disk the node reads nothing wrong, so it may exit, but not with a runtime error.
-		at(faultname.DiskPointFail, "a rarely tried call to the disk fails once, with EIO or ENOSPC",
+		at(faultname.DiskPointFail,
+			"the call at a rarely tested disk failpoint fails once, with EIO or ENOSPC",
 			diskpoint.Fail, history.FailsDisk|history.FillsDisk),
 		at(faultname.DiskPointHang,
-			"a rarely tried call to the disk does not return until the fault is healed",
+			"the call at a rarely tested disk failpoint hangs until the fault is healed",
 			diskpoint.Hang, history.SlowsDisk),
 	}
 }
 
-// point reads the parameter point; "" if it is not set.
+// point reads the failpoint parameter; "" if it is not set.
 func (s *settings) point() string {
-	text, ok := s.text("point", `a call and a path below the data directory, as in "sync wal/*.log"`)
+	text, ok := s.text("point", `the failpoint: a call and a path in the data directory, as in "sync wal/*.log"`)
 	point, err := diskpoint.Parse(text)
 	if ok && err != nil {
 		s.wrong("point", "%v", err)
@@ -57,9 +58,9 @@ type diskTrapper interface {
 }
 
 const (
-	// A step accepts every point after half of its duration, within these bounds.
+	// A step accepts any failpoint after half of its duration, within these bounds.
 	minPointWait, maxPointWait = time.Second, 5 * time.Second
-	// restartOneIn is how rarely a step restarts its nodes to reach the points of their recovery.
+	// One step in restartOneIn restarts its nodes to reach the failpoints in their recovery code.
 	restartOneIn = 4
 	// hitChoice is the name of the choice that holds the [diskpoint.Hit] of an earlier run.
 	hitChoice = "hit"
@@ -68,8 +69,8 @@ const (
 // trapped is the impact of a trap. The node is unreliable, but other faults may end and start it.
 var trapped = impact{declared: history.SlowsDisk}
 
-// pointStrike is one injection of a fault at a point.
-type pointStrike struct {
+// failpointInjection is one injection of a fault at a failpoint.
+type failpointInjection struct {
 	env   *Env
 	c     *chooser
 	nodes []sut.NodeID
@@ -77,15 +78,15 @@ type pointStrike struct {
 	disk  badDisk // fails once a call has failed
 }
 
-// atPoint returns an injector that sets a trap on each node, and waits until one catches a call.
-// With an empty point the traps choose.
-func atPoint(action diskpoint.Action, point string, restartSurvivor bool) injector {
+// atFailpoint returns an injector that sets a trap on each node, and waits until one catches a
+// call. With an empty failpoint the traps choose.
+func atFailpoint(action diskpoint.Action, point string, restartSurvivor bool) injector {
 	needsProcess := impact{process: cluster.Term} // the process must be able to make a call
 	return onDisks(needsProcess, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		_ diskCounts,
 	) (Effect, error) {
 		wait := min(max(c.step.For/2, minPointWait), maxPointWait)
-		p := &pointStrike{env: env, c: c, nodes: nodes, disk: badDisk{restart: restartSurvivor},
+		p := &failpointInjection{env: env, c: c, nodes: nodes, disk: badDisk{restart: restartSurvivor},
 			trap: drawTrap(c, action, point, env.Pace.Extend(wait))}
 		restart := action != diskpoint.Hang && choose(c, "restart", func(rng *rand.Rand) bool {
 			return rng.IntN(restartOneIn) == 0 && point == ""
@@ -120,8 +121,8 @@ func atPoint(action diskpoint.Action, point string, restartSurvivor bool) inject
 	})
 }
 
-// drawTrap returns the trap of a step. It does not record the counts of tried points as a choice:
-// the hit is all that a replay needs.
+// drawTrap returns the trap of a step. It does not record the counts of tried failpoints as a
+// choice: the hit is all that a replay needs.
 func drawTrap(
 	c *chooser, action diskpoint.Action, point string, wait time.Duration,
 ) diskpoint.Trap {
@@ -142,7 +143,7 @@ func drawTrap(
 }
 
 // begin sets the traps; with restart, between a kill and a start of the nodes.
-func (p *pointStrike) begin(ctx context.Context, restart bool) error {
+func (p *failpointInjection) begin(ctx context.Context, restart bool) error {
 	p.env.ledger.set(p.c.step.piece(), forEach(p.nodes, trapped))
 	set := func() error {
 		_, _, err := p.set(ctx, p.trap)
@@ -158,7 +159,7 @@ func (p *pointStrike) begin(ctx context.Context, restart bool) error {
 }
 
 // set sends t to all nodes, and returns a node whose trap has caught a call; "" if none has.
-func (p *pointStrike) set(
+func (p *failpointInjection) set(
 	ctx context.Context, t diskpoint.Trap,
 ) (sut.NodeID, diskpoint.Hit, error) {
 	hits, err := onHosts(p.env, p.nodes, func(_ sut.NodeID, h diskTrapper) (diskpoint.Hit, error) {
@@ -173,12 +174,12 @@ func (p *pointStrike) set(
 	return "", diskpoint.Hit{}, err
 }
 
-func (p *pointStrike) remove(ctx context.Context) (sut.NodeID, diskpoint.Hit, error) {
+func (p *failpointInjection) remove(ctx context.Context) (sut.NodeID, diskpoint.Hit, error) {
 	return p.set(ctx, diskpoint.Trap{ID: p.trap.ID})
 }
 
 // await waits until a trap has caught a call. node is empty if none did within limit.
-func (p *pointStrike) await(
+func (p *failpointInjection) await(
 	ctx context.Context, limit time.Duration,
 ) (node sut.NodeID, hit diskpoint.Hit, err error) {
 	limited, cancel := p.env.within(ctx, limit)
@@ -192,9 +193,9 @@ func (p *pointStrike) await(
 	return node, hit, err
 }
 
-// miss removes the traps, and returns the error of a step whose point did not come. The step is
-// skipped only if it has done nothing to its nodes.
-func (p *pointStrike) miss(ctx context.Context, limit time.Duration, restarted bool) error {
+// miss removes the traps, and returns the error of a step whose failpoint was not reached. The step
+// is skipped only if it has done nothing to its nodes.
+func (p *failpointInjection) miss(ctx context.Context, limit time.Duration, restarted bool) error {
 	miss := fmt.Errorf("no node reached %s within %v", cmp.Or(p.trap.Point, "a point"),
 		p.env.Pace.Extend(limit).Round(time.Millisecond))
 	if late, _, err := p.remove(ctx); err != nil || late != "" || restarted {
@@ -204,7 +205,7 @@ func (p *pointStrike) miss(ctx context.Context, limit time.Duration, restarted b
 }
 
 // crash kills the nodes, or cuts their power, while the calls of the trapped node wait.
-func (p *pointStrike) crash(ctx context.Context, evidence map[string]any) (err error) {
+func (p *failpointInjection) crash(ctx context.Context, evidence map[string]any) (err error) {
 	fileSystem := choose(p.c, "file system", func(rng *rand.Rand) string {
 		all := append(wire.FileSystems(), "", "") // none for a kill
 		return all[rng.IntN(len(all))]
@@ -228,7 +229,7 @@ func (p *pointStrike) crash(ctx context.Context, evidence map[string]any) (err e
 }
 
 // heal removes the traps, and starts the nodes that have no process.
-func (p *pointStrike) heal(ctx context.Context) (any, error) {
+func (p *failpointInjection) heal(ctx context.Context) (any, error) {
 	if _, _, err := p.remove(ctx); err != nil && !Skipped(asSkip(err)) {
 		return nil, err
 	}

@@ -45,7 +45,7 @@ func (h trappingHost) TrapDisk(_ context.Context, t diskpoint.Trap) (hit diskpoi
 
 func TestPointIsRecordedInPlaceOfTheCounts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for i, f := range diskPoints() {
+		for i, f := range diskFailpoints() {
 			env, c := upTrapping(t)
 			step := Step{ID: 1, Target: "n2",
 				Chosen: Choices{"tried": []byte(`{"open db":3}`), "restart": []byte("false")}}
@@ -81,7 +81,7 @@ func TestMissedPointIsSkippedUnlessTheNodeWasRestarted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for restart, skipped := range map[string]bool{"false": true, "true": false} {
 			env, _ := upTrapping(t)
-			_, err := atPoint(diskpoint.Halt, "open db", false)(t.Context(), env,
+			_, err := atFailpoint(diskpoint.Halt, "open db", false)(t.Context(), env,
 				Step{ID: 1, Target: "n2", Chosen: Choices{"restart": []byte(restart)}})
 			if err == nil || Skipped(err) != skipped {
 				t.Errorf("restart %s: got %v", restart, err)

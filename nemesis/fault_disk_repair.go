@@ -18,17 +18,17 @@ import (
 const runBeforeRestart = 300 * time.Millisecond
 
 // shutdownWait is how long a heal waits for a node to exit because of the errors of its disk. The
-// runtimes count an exit in that time as asked for, so the run expects the node to come back.
+// runtimes treat an exit in that time as requested, so the run expects the node to come back.
 const shutdownWait = 2 * time.Second
 
 // restartsSurvivor reads the parameter survivor. A step without it restarts the node, since saved
 // plans and regression files rely on that; see [drawnParams].
 func (s *settings) restartsSurvivor() bool {
-	what, _ := s.choice("survivor", "what the heal does to a node that runs", "leave", "restart")
+	what, _ := s.choice("survivor", "what healing does to a surviving node", "leave", "restart")
 	return what != "leave"
 }
 
-// drawnParams returns the parameters of a drawn step of f. Such a step leaves a survivor alone,
+// drawnParams returns the parameters of a random step of f. Such a step leaves a survivor alone,
 // unless the user has chosen otherwise.
 func drawnParams(f Fault) Params {
 	given := dataOf(f).params

@@ -13,7 +13,7 @@ import (
 )
 
 func resources() []fault {
-	little := func(
+	limiting := func(
 		name, doc string, harms history.Harms,
 		configure func(*settings) func(*rand.Rand) cluster.Limits,
 	) fault {
@@ -22,9 +22,9 @@ func resources() []fault {
 			configure: func(s *settings) injector { return limit(configure(s)) }}
 	}
 	return []fault{
-		little("cpu", "the node gets 2 to 20 % of a processor", history.SlowsNode,
+		limiting("cpu", "the node gets 2 to 20 % of a CPU", history.SlowsNode,
 			func(s *settings) func(*rand.Rand) cluster.Limits {
-				share, set := s.number("share", "of a processor", 0.01, 64)
+				share, set := s.number("share", "the share of one CPU", 0.01, 64)
 				return func(rng *rand.Rand) cluster.Limits {
 					if !set {
 						share = 0.02 + 0.18*rng.Float64()
@@ -32,7 +32,7 @@ func resources() []fault {
 					return cluster.Limits{CPU: share}
 				}
 			}),
-		little("memory", "the node gets 24 to 64 MiB of memory; the kernel may kill it",
+		limiting("memory", "the node gets 24 to 64 MiB of memory; the kernel may kill it",
 			history.LimitsMemory,
 			func(s *settings) func(*rand.Rand) cluster.Limits {
 				mib, set := s.number("mib", "MiB of memory", 6, 1<<20)

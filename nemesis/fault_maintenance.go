@@ -19,11 +19,11 @@ import (
 
 func maintenances() []fault {
 	return []fault{{name: faultname.Maintenance, family: "maintenance", harms: history.HarmsNothing,
-		doc: "the node repeatedly does maintenance work: it compacts, defragments, takes a snapshot " +
-			"or whatever its system defines",
+		doc: "the node repeatedly does the maintenance work that its system defines, such as " +
+			"compaction, defragmentation or snapshots",
 		targets: []Target{Leader, Follower, All}, lacks: lacksMaintenance, prefersVoters: true,
 		configure: func(s *settings) injector {
-			work, _ := s.text("work", "which work, as the system calls it")
+			work, _ := s.text("work", "the name of the maintenance work, as the system defines it")
 			r := rhythm{on: time.Millisecond, least: 20 * time.Millisecond}
 			return aimed(maintain(work, r.with(s)))
 		}}}
@@ -43,10 +43,10 @@ type Maintainer interface {
 	Maintain(ctx context.Context, id sut.NodeID, work string) error
 }
 
-// maintain returns a strike that keeps nodes at maintenance work until it is healed, see
-// [sut.Maintained], so that other faults happen in the middle of it. An empty work is drawn each
-// time. It harms nothing, and so has no entry in the ledger.
-func maintain(work string, r rhythm) strike {
+// maintain returns an injector that makes nodes do maintenance work until the fault is healed, see
+// [sut.Maintained], so that other faults happen in the middle of it. If work is empty, each request
+// chooses the work at random. It harms nothing, and so has no entry in the ledger.
+func maintain(work string, r rhythm) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		admin, able := env.Admin.(Maintainer)
 		if !able {
@@ -82,7 +82,7 @@ func maintain(work string, r rhythm) strike {
 }
 
 // maintenance is one injection of the fault. Each node works at its own pace, and is asked again
-// after a failure, since another fault may have taken it for a while.
+// after a failure, since another fault may have stopped it for a while.
 type maintenance struct {
 	env    *Env
 	admin  Maintainer
@@ -153,7 +153,7 @@ func (m *maintenance) failure() error {
 	return nil
 }
 
-// end stops the work. It does not wait long for an answer, since a node may be paused.
+// end stops the work. It does not wait long for a response, since a node may be paused.
 func (m *maintenance) end(context.Context) (any, error) {
 	m.stop()
 	defer m.abort()

@@ -25,7 +25,7 @@ func memberships() []fault {
 			majority: always, available: true, changesMembers: true, configure: fixed(inject)}
 	}
 	one := func(int) int { return 1 }
-	add := change(faultname.MembershipAdd, "another node becomes a member, and leaves again", 1,
+	add := change(faultname.MembershipAdd, "another node joins as a member, and later leaves", 1,
 		withMembers(addMember(false)), All)
 	add.spares, add.usual, add.lengthy = one, true, true
 	remove := change(faultname.MembershipRemove,
@@ -39,7 +39,7 @@ func memberships() []fault {
 		"each member in turn is permanently replaced by another node", 1, nil, All)
 	rotate.spares = one
 	rotate.configure = func(s *settings) injector {
-		as, _ := s.choice("as", "what newcomers are at first", "member", "learner")
+		as, _ := s.choice("as", "the role in which new nodes join", "member", "learner")
 		return onMembers(rotateMembers(as))
 	}
 	swap := change(faultname.MembershipSwap,
@@ -52,20 +52,19 @@ func memberships() []fault {
 	transfer.lacks, transfer.usual = lacksTransfer, true
 	exchange := change("membership-exchange",
 		"a minority of the members is replaced by other nodes in one change, and later changed back",
-		5, onMembers(exchangeMembers),
-		LeaderMinority, FollowerMinority)
+		5, onMembers(exchangeMembers), LeaderMinority, FollowerMinority)
 	exchange.lacks, exchange.spares = lacksJointChange, topology.Minority
 	crash := change("membership-crash",
-		"a node crashes while it joins: it restarts, is given up, or another "+
-			"joins instead; and a node joins while a member is down", 3, onMembers(crashNewcomer), Follower)
+		"a joining node crashes, and is then restarted, abandoned or replaced; "+
+			"a node also joins while a member is down", 3, onMembers(crashNewcomer), Follower)
 	crash.lacks, crash.spares = lacksJointChange, func(int) int { return 2 }
 	crash.usual, crash.lengthy, crash.solitary, crash.available = true, true, true, false
 	beside := change("membership-beside-dead",
-		"another node becomes a member while one is down, and leaves again",
+		"another node joins while a member is down, and later leaves",
 		5, onMembers(addWithMemberDown), Follower)
 	beside.spares, beside.solitary, beside.available = one, true, false
 	race := change("membership-race",
-		"two administrators change the members at the same time: one adds a node, the other removes one",
+		"two membership changes are requested at the same time: an addition and a removal",
 		3, onMembers(raceAdmins), Follower)
 	race.spares, race.solitary, race.available = one, true, false
 	learner := change(faultname.MembershipLearner,
@@ -100,7 +99,8 @@ func lacksLearners(s sut.System) string {
 	return missingUnless(capability.Of(s).Learning != nil, sut.FeatureLearners)
 }
 
-// lacksDemotion goes by the file of a system. Any other system can demote if it has joint changes.
+// lacksDemotion uses the system file if there is one. Any other system can demote a member if it
+// has learners and joint changes.
 func lacksDemotion(s sut.System) string {
 	if _, described := s.(sut.Described); described { // its keys for demotion include learners
 		return missingUnless(sut.Offers[sut.Learning](s, sut.FeatureDemotion), sut.FeatureDemotion)
@@ -132,7 +132,7 @@ func withMembers(inject injector) injector {
 }
 
 // onMembers returns an injector that changes the members of its target.
-func onMembers(do strike) injector {
+func onMembers(do targetedInjector) injector {
 	return withMembers(aimedAt(votes,
 		func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error) {
 			if !subset(target, env.ids()) {
@@ -182,10 +182,10 @@ func (e *Env) removeNewcomer(
 	}
 }
 
-// removeMember returns a strike that removes a member while its process keeps running. The node may
-// not know that it was removed, and may ask for votes. If asLearner is set, it stays as a learner.
-// Healing makes it a voting member again.
-func removeMember(asLearner bool) strike {
+// removeMember returns an injector that removes a member while its process keeps running. The node
+// may not know that it was removed, and may ask for votes. If asLearner is set, it stays as a
+// learner. Healing makes it a voting member again.
+func removeMember(asLearner bool) targetedInjector {
 	return func(
 		ctx context.Context, env *Env, _ *chooser, target []sut.NodeID,
 	) (Effect, error) {
@@ -302,12 +302,12 @@ func (m *members) isLost(id sut.NodeID) bool {
 	return m.lost[id]
 }
 
-// rotateMembers returns a strike that replaces each member with another node, one after the other.
-// A removed node may be the newcomer of the next replacement. as says what newcomers are at first,
-// "member" or "learner"; if it is empty that is drawn, where the system has learners.
-func rotateMembers(as string) strike {
+// rotateMembers returns an injector that replaces each member with another node, one after the
+// other. A removed node may be the newcomer of the next replacement. New nodes join in the role as,
+// "member" or "learner". If as is empty and the system has learners, the role is chosen at random.
+func rotateMembers(as string) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error) {
-		as := as // each step draws its own
+		as := as // each step makes its own choice
 		if as == "" && lacksLearners(env.System) == "" {
 			as = choose(c, "as", func(rng *rand.Rand) string {
 				return []string{"member", "learner"}[rng.IntN(2)]

@@ -102,7 +102,7 @@ type join struct {
 	step      Step
 	members   []sut.NodeID
 	id        sut.NodeID
-	killDelay time.Duration // from its first answer until it is killed
+	killDelay time.Duration // from its first response until it is killed
 }
 
 func (j *join) with(id sut.NodeID) []sut.NodeID { return append(slices.Clone(j.members), id) }
@@ -122,7 +122,7 @@ func (j *join) restartAndAdd(ctx context.Context) error {
 	return errors.Join(<-started, err)
 }
 
-// addAnother kills the newcomer and adds another node instead, after a transfer of leadership to
+// addAnother kills the newcomer and adds another node instead, after a leadership transfer to
 // successor, which knows the change only from its log.
 func (j *join) addAnother(ctx context.Context, other, successor sut.NodeID) error {
 	if err := j.killAndAdd(ctx); err != nil {
@@ -147,7 +147,7 @@ func (j *join) addWhileDown(ctx context.Context, member sut.NodeID) error {
 	})
 }
 
-// killAndAdd starts the newcomer, kills it soon after it answers, and asks the cluster to add it.
+// killAndAdd starts the newcomer, kills it soon after it responds, and asks the cluster to add it.
 func (j *join) killAndAdd(ctx context.Context) error {
 	if err := j.env.start(ctx, j.id, j.members); err != nil {
 		return err

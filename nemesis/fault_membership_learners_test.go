@@ -110,7 +110,7 @@ func TestANodeThatIsAddedFirstIsToldOfLearners(t *testing.T) {
 	}
 }
 
-// bootingAdmin is an Admin for which a node answers only from a certain time on.
+// bootingAdmin is an Admin for which a node responds only from a certain time on.
 type bootingAdmin struct {
 	Admin
 	node  sut.NodeID

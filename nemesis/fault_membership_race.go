@@ -8,8 +8,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// raceAdmins sends two changes of the members to the leader at the same time, as two administrators
-// who do not know of each other: one adds a node, the other removes the target. The system may
+// raceAdmins sends two membership changes to the leader at the same time, as two independent
+// administrators might: the first adds a node, and the second removes the target. The system may
 // carry out both changes, one change or none, in any order. Healing restores the members.
 func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effect, error) {
 	newcomers, err := env.newcomers(1, false)

@@ -16,7 +16,7 @@ import (
 
 func memberStep() fault {
 	return fault{name: faultname.MembershipStep, family: "membership", optional: true,
-		doc:   "one node is added, promoted, demoted or removed, and that is not undone",
+		doc:   "one node is permanently added, promoted, demoted or removed",
 		harms: history.ChangesMembers, targets: []Target{Leader, Follower},
 		needs: []string{wire.SignalProcesses}, lacks: lacksMembership,
 		majority: always, changesMembers: true,
@@ -25,24 +25,24 @@ func memberStep() fault {
 			for _, m := range memberMoves() {
 				names = append(names, m.name)
 			}
-			do, _ := s.choice("do", "the change", names...)
+			do, _ := s.choice("do", "the membership change", names...)
 			return withMembers(takeStep(do))
 		}}
 }
 
-// standing is what a node is to the cluster.
-type standing int
+// memberState says whether a node is a voter, a learner or not a member.
+type memberState int
 
 const (
-	outside standing = iota
+	outside memberState = iota
 	learning
 	voting
 )
 
-// memberMove is a change of the standing of one node.
+// memberMove is a change of the memberState of one node.
 type memberMove struct {
 	name     string
-	from, to standing
+	from, to memberState
 	lacks    func(sut.System) string
 }
 
@@ -103,7 +103,7 @@ func (m memberMove) check(e *Env) error {
 	return nil
 }
 
-// chooseMove returns the move with the name do, or draws a possible move if do is empty.
+// chooseMove returns the move with the name do, or randomly chooses a possible move if do is empty.
 func (e *Env) chooseMove(c *chooser, do string) (memberMove, error) {
 	possible := slices.DeleteFunc(memberMoves(), func(m memberMove) bool { return m.check(e) != nil })
 	if do == "" && len(possible) > 0 {
@@ -186,7 +186,7 @@ func (e *Env) prepareStep(ctx context.Context) error {
 	return nil
 }
 
-// move changes the standing of id. The caller holds members.change.
+// move changes the memberState of id. The caller holds members.change.
 func (e *Env) move(ctx context.Context, step Step, m memberMove, id sut.NodeID) error {
 	t, one := e.topology(), []sut.NodeID{id}
 	o := &openStep{memberMove: m, id: id, before: t.Voters, after: without(t.Voters, one)}
@@ -203,7 +203,7 @@ func (e *Env) move(ctx context.Context, step Step, m memberMove, id sut.NodeID) 
 		if err := e.start(ctx, id, o.before); err != nil {
 			return Skip("%v", err)
 		}
-		_ = e.answers(ctx, id, verifyLimit) // in some stores only members answer
+		_ = e.awaitResponse(ctx, id, verifyLimit) // in some stores only members respond
 	}
 	rollback := e.members.begin(o.after)
 	err := e.checkMajority(step, nil)
@@ -227,12 +227,12 @@ func (e *Env) move(ctx context.Context, step Step, m memberMove, id sut.NodeID) 
 }
 
 const (
-	// refusalLimit is how long a step that is refused is offered again: a new leader or learner needs
+	// refusalLimit is how long a refused step is retried: a new leader or learner needs
 	// a moment until it is ready.
 	refusalLimit = 2 * time.Second
-	// answerLimit bounds the wait for the answer to a step. It is long enough for the checker of
-	// changes to report a request that hangs.
-	answerLimit = 10 * time.Second
+	// responseLimit bounds the wait for the response to a step. It is long enough for the membership
+	// checker to report a request that hangs.
+	responseLimit = 10 * time.Second
 )
 
 // requestOnce asks the leader for the given members. It never repeats a request that may have had
@@ -250,7 +250,7 @@ func (e *Env) requestOnce(ctx context.Context, voters, learners []sut.NodeID) er
 		if !slices.Equal(e.votersNamedBy(offering, []sut.NodeID{via})[via], e.ids()) {
 			return false
 		}
-		if err = e.sendMembers(ctx, via, voters, learners, answerLimit); err == nil {
+		if err = e.sendMembers(ctx, via, voters, learners, responseLimit); err == nil {
 			e.recordMembers(ctx, via)
 		}
 		return err == nil || !sut.Definite(err) || errors.Is(err, errors.ErrUnsupported)

@@ -63,7 +63,7 @@ func TestSingleStepsAreNotUndone(t *testing.T) {
 	})
 }
 
-// erringAdmin answers each change with err, and carries it out if applies is set.
+// erringAdmin responds to each change with err, and carries it out if applies is set.
 type erringAdmin struct {
 	Admin
 	applies bool

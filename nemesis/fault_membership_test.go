@@ -133,7 +133,7 @@ func TestFormerMemberCanBeAReplacement(t *testing.T) {
 
 func TestMemberRemovedByTwoFaultsRejoins(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for name, remove := range map[string]strike{
+		for name, remove := range map[string]targetedInjector{
 			"remove": removeMember(false), "exchange": exchangeMembers,
 		} {
 			env := up(t, 3)
@@ -600,7 +600,7 @@ func (l listed) Joining(self sut.Node, members, _ []sut.Node) sut.Joining {
 	return sut.Joining{AddFirst: true}
 }
 
-// observed is an Admin that records the state of a node at each change of the members.
+// observed is an Admin that records the state of a node at each membership change.
 type observed struct {
 	Admin
 	host   cluster.Host
@@ -636,7 +636,7 @@ func TestNewcomerJoinsTheOtherMembers(t *testing.T) {
 	})
 }
 
-// silentOnce is an Admin whose first transfer of leadership is never answered.
+// silentOnce is an Admin whose first leadership transfer is never answered.
 type silentOnce struct {
 	Admin
 	asked int

@@ -13,31 +13,32 @@ import (
 
 // configureTransfer returns an injector that asks the leader to transfer leadership to the target.
 func configureTransfer(s *settings) injector {
-	race, _ := s.choice("race", "whether further transfers are requested meanwhile, from and to any "+
-		"member", "no", "yes")
+	race, _ := s.choice("race", "whether more transfers between random members are requested at the "+
+		"same time", "no", "yes")
 	return onMembers(func(
 		ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 	) (Effect, error) {
-		eff, heir := Effect{Nodes: target}, target[0]
+		eff, successor := Effect{Nodes: target}, target[0]
 		leader, err := env.leader(ctx)
 		if err != nil {
 			return eff, err
 		}
-		if leader == heir {
+		if leader == successor {
 			return eff, Skip("%s leads already", leader)
 		}
-		ctx, cancel := env.within(ctx, defaultRetry.try) // a leader that gives up may never answer
+		ctx, cancel := env.within(ctx, defaultRetry.try) // a leader that gives up may never respond
 		defer cancel()
 		if race != "yes" {
-			return eff, env.transfer(ctx, leader, heir)
+			return eff, env.transfer(ctx, leader, successor)
 		}
 		members := sorted(union(env.ids(), env.topology().Learners))
 		rng := rand.New(rand.NewPCG(choose(c, "race", (*rand.Rand).Uint64), 0))
-		return eff, env.raceTransfers(ctx, drawRacingTransfers(leader, heir, members, rng))
+		return eff, env.raceTransfers(ctx, drawRacingTransfers(leader, successor, members, rng))
 	})
 }
 
-// racingTransfer is a request for a transfer: via is the node that is asked, and to is the heir.
+// racingTransfer is a request for a transfer: via is the node that is asked, and to is the
+// successor.
 type racingTransfer struct {
 	via, to sut.NodeID
 	delay   time.Duration // after the first request
@@ -50,13 +51,14 @@ const (
 	maxRacingDelay  = 20 * time.Millisecond
 )
 
-// drawRacingTransfers returns a transfer from the leader to the heir, followed by transfers to any
-// of the members, which include the leader and learners. The last request is sent to any member.
+// drawRacingTransfers returns a transfer from the leader to the successor, followed by transfers to
+// any of the members, which include the leader and learners. The last request is sent to any
+// member.
 func drawRacingTransfers(
-	leader, heir sut.NodeID, members []sut.NodeID, rng *rand.Rand,
+	leader, successor sut.NodeID, members []sut.NodeID, rng *rand.Rand,
 ) []racingTransfer {
 	anyMember := func() sut.NodeID { return members[rng.IntN(len(members))] }
-	requests := []racingTransfer{{via: leader, to: heir}}
+	requests := []racingTransfer{{via: leader, to: successor}}
 	for len(requests) < racingTransfers {
 		delay := time.Duration(rng.Int64N(int64(maxRacingDelay))) >> rng.IntN(5) // mostly short
 		requests = append(requests, racingTransfer{via: leader, to: anyMember(), delay: delay})

@@ -30,12 +30,12 @@ func messageFaults() []fault {
 				return degrade("", "messages", draw, messageSettings(s, keys), impactOf)
 			}}
 	}
-	duplicate := some("duplicate", "arrive a second time, at once or seconds later", doubled, disturb,
+	duplicate := some("duplicate", "arrive twice, at once or seconds apart", doubled, disturb,
 		"duplicate", "delay")
 	duplicate.lacks = lacksRepeatable
 	return []fault{
 		duplicate,
-		some("reorder", "are overtaken by later ones", reordered, reorder, "late", "delay"),
+		some("reorder", "arrive out of order", reordered, reorder, "late", "delay"),
 		some("late", "arrive seconds later, when they are outdated", lateMessages, disturb, "late",
 			"delay"),
 		some("loss", "are lost", missing, disturb, "loss"),
@@ -57,8 +57,8 @@ func lacksRepeatable(s sut.System) string {
 	return string(sut.FeatureFraming)
 }
 
-// doubled draws duplicates that arrive at once or during another election: the longest delay is 4
-// ms to 4 s.
+// doubled randomly chooses duplicates that arrive at once or during another election: the longest
+// delay is 4 ms to 4 s.
 func doubled(rng *rand.Rand) cluster.MessageFaults {
 	return cluster.MessageFaults{Duplicate: 0.2 + 0.7*rng.Float64(),
 		Delay: 4 * time.Millisecond << rng.IntN(11)}
@@ -83,7 +83,7 @@ func messageSettings(s *settings, keys []string) func(*cluster.MessageFaults) {
 	var sets []func(*cluster.MessageFaults)
 	for _, key := range keys {
 		if key == "delay" {
-			if d, ok := s.duration(key, "how late at the most", 0, time.Minute); ok {
+			if d, ok := s.duration(key, "the longest delay", 0, time.Minute); ok {
 				sets = append(sets, func(m *cluster.MessageFaults) { m.Delay = d })
 			}
 			continue

@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// relaying is a cluster in which the relay of n1 reports count for n2 while a fault is in force.
+// relaying is a cluster in which the relay of n1 reports count for n2 while a fault is active.
 type relaying struct {
 	cluster.Cluster
 	count   cluster.MessageCount

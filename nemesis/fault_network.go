@@ -21,18 +21,19 @@ func networks() []fault {
 		return fault{name: name, family: "network", doc: doc, min: 2, targets: targets,
 			harms: harms, needs: []string{wire.ShapeLinks}, configure: func(s *settings) injector {
 				set := linkSettings(s, keys)
-				way, _ := s.choice("way", "on which way only, for the target", "hear", "speak")
+				way, _ := s.choice("way", "affect only the packets that the target receives or sends",
+					"hear", "speak")
 				return degrade(way, "link", draw, set, shape)
 			}}
 	}
 	return []fault{
-		links(faultname.NetworkSlow, "packets are late by 20 to 400 ms, with jitter", history.SlowsNode,
-			slow, []string{"delay", "jitter"}, Leader, Follower, All),
+		links(faultname.NetworkSlow, "packets are delayed by 20 to 400 ms, with jitter",
+			history.SlowsNode, slow, []string{"delay", "jitter"}, Leader, Follower, All),
 		links("network-loss", "5 to 40 % of packets are lost", history.DisturbsMessages,
 			lossy, []string{"loss"}, Leader, Minority, All),
 		links("network-rate", "links carry 64 to 512 kbit/s", history.SlowsNode,
 			lowRate, []string{"rate"}, Leader, Follower, All),
-		links("network-jam", "packets are held back, and arrive late, all at once", history.SlowsNode,
+		links("network-jam", "packets are held back, and then delivered in a burst", history.SlowsNode,
 			func(*rand.Rand) cluster.Link { return cluster.Link{Hold: true} }, nil, Leader, Follower),
 		links("network-chaos", "packets are delayed, lost, duplicated and reordered, all at once",
 			history.SlowsNode|history.DisturbsMessages, chaotic,
@@ -91,13 +92,14 @@ func linkSettings(s *settings, keys []string) func(*cluster.Link) {
 	for _, key := range keys {
 		switch key {
 		case "delay", "jitter":
-			if d, ok := s.duration(key, "of each packet", 0, time.Minute); ok && key == "delay" {
+			d, ok := s.duration(key, "the "+key+" of each packet", 0, time.Minute)
+			if ok && key == "delay" {
 				sets = append(sets, func(l *cluster.Link) { l.Delay, l.Jitter = d, min(l.Jitter, d) })
 			} else if ok {
 				sets = append(sets, func(l *cluster.Link) { l.Jitter = d })
 			}
 		case "rate":
-			if rate, ok := s.number(key, "in bits a second", 1000, 1e12); ok {
+			if rate, ok := s.number(key, "the bandwidth in bits per second", 1000, 1e12); ok {
 				sets = append(sets, func(l *cluster.Link) { l.Rate = uint64(rate) })
 			}
 		default:
@@ -121,13 +123,13 @@ func applyAll[T any](sets []func(*T)) func(*T) {
 	}
 }
 
-// between draws a duration from low to high.
+// between returns a random duration from low to high.
 func between(rng *rand.Rand, low, high time.Duration) time.Duration {
 	return low + time.Duration(rng.Int64N(int64(high-low)))
 }
 
-// slow draws delays around common election timeouts, so that some delays depose the leader and
-// others do not.
+// slow randomly chooses delays around common election timeouts, so that some delays depose the
+// leader and others do not.
 func slow(rng *rand.Rand) cluster.Link {
 	delay := between(rng, 20*time.Millisecond, 400*time.Millisecond)
 	return cluster.Link{Delay: delay, Jitter: delay / 2}

@@ -21,7 +21,7 @@ func operators() []fault {
 		configure: fixed(onTarget(func(*chooser) impact { return impact{doubled: true} }))}
 	// Other faults find a node by its first address. Some stores take it for the node's identity.
 	elsewhere := fault{name: faultname.StartElsewhere, family: "operator",
-		doc:     "the node is started with its data at another address, and later at its own again",
+		doc:     "the node is restarted with its data at another address, and later moved back",
 		harms:   history.EndsProcess | history.CutsLinks | history.Misconfigures,
 		targets: []Target{Leader, Follower}, needs: []string{wire.SignalProcesses, wire.CutLinks},
 		majority: never, solitary: true, optional: true, configure: fixed(aimed(startElsewhere))}

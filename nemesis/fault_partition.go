@@ -23,7 +23,7 @@ func partitions() []fault {
 			targets: targets, needs: []string{wire.CutLinks}, configure: fixed(inject)}
 	}
 	leader := links(faultname.PartitionLeader,
-		"the leader can talk to no other node", 2, isolate, Leader)
+		"the leader is cut off from all other nodes", 2, isolate, Leader)
 	leader.essential = true
 	standard := func(f fault, deposes bool) fault {
 		f.standard, f.deposes = true, deposes
@@ -46,10 +46,10 @@ func partitions() []fault {
 			LeaderMinority), true),
 		standard(links(faultname.PartitionHalves,
 			"a minority and a majority cannot talk to each other", 3, isolate, Minority), false),
-		links("partition-majority", "the leader is left with a majority, without the others", 3, isolate,
-			FollowerMinority),
+		links("partition-majority",
+			"a minority of followers is cut off from the leader's majority", 3, isolate, FollowerMinority),
 		standard(ofVoters(links("partition-ring",
-			"every node sees a majority, and no two see the same one", 4,
+			"every node reaches a majority, but each reaches a different majority", 4,
 			aimedAt(votes, cutRing), All)), false),
 		ofVoters(links("partition-bridge",
 			"two halves can talk to one node between them, but not to each other", 3,
@@ -59,8 +59,7 @@ func partitions() []fault {
 			}), Leader, Follower)),
 		standard(oneway, false),
 		links("partition-data",
-			"the target receives data from the others, but they get none from it; TCP acknowledgements pass",
-			2,
+			"the target can receive data but not send it; TCP acknowledgements pass", 2,
 			cut(dropData, func(env *Env, _ *chooser, target []sut.NodeID) []link {
 				return oneWay(env.all(), target, false)
 			}), Leader, Follower),
@@ -81,7 +80,8 @@ func cutRing(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Eff
 }
 
 // isolate cuts the target off from all other nodes, members or not, both ways. Nodes that do not
-// vote may be on either side or reach both, unless that costs the service that the step must keep.
+// vote may be on either side or reach both, unless the step must keep the cluster available and
+// that placement would not.
 var isolate = impacting(func(env *Env, c *chooser, target []sut.NodeID,
 ) ([]sut.NodeID, impacts, error) {
 	placed := drawSides(env, c, target)
@@ -136,7 +136,7 @@ func cut(
 }
 
 func cutOneWay(s *settings) injector {
-	way, set := s.choice("way", "what the target cannot do", "hear", "speak")
+	way, set := s.choice("way", "whether the target cannot receive or cannot send", "hear", "speak")
 	return cut(dropPackets, func(env *Env, c *chooser, target []sut.NodeID) []link {
 		if set {
 			return oneWay(env.all(), target, way == "hear")

@@ -35,7 +35,7 @@ func processes() []fault {
 		process(faultname.KillAll, "all processes are killed at once", history.EndsProcess,
 			withLearners(kill), All),
 		killLoop(),
-		process("stop", "the process gets SIGTERM, as from its operator, and is started again",
+		process("stop", "the process is stopped with SIGTERM, and started again",
 			history.EndsProcess, terminate, some...),
 		rollingRestart(), upgrade(), frozen, pauseSlowly(),
 	}

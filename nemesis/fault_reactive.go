@@ -20,19 +20,20 @@ const reactionHarms = history.EndsProcess | history.CutsLinks | history.PausesPr
 // reactions returns the faults that react to an event. Classic bugs of Raft show at such moments,
 // which random faults rarely hit.
 func reactions() []fault {
-	reaction := func(name, doc string, provoke injector, on string, strike injector) fault {
+	reaction := func(name, doc string, provoke injector, on string, followUp injector) fault {
 		return fault{name: name, family: "reactive", doc: doc, reacts: true,
 			harms:   reactionHarms,
 			min:     5, // two nodes fail
 			targets: []Target{Leader}, needs: []string{wire.CutLinks, wire.SignalProcesses},
 			lacks:     lacksEvent(on),
-			configure: fixed(react(provoke, on, strike, false))}
+			configure: fixed(react(provoke, on, followUp, false))}
 	}
 	first := reaction("reactive-leader-kill",
-		"the leader is cut off, and the next one is killed when it wins", isolate, "become_leader", kill)
+		"the leader is cut off, and the next leader is killed when it is elected",
+		isolate, "become_leader", kill)
 	first.standard = true
 	config := reaction(faultname.ReactiveConfigKill,
-		"all members are replaced, and the leader is killed when both sets begin to decide",
+		"all members are replaced, and the leader is killed when joint consensus begins",
 		nil, "joint", nil)
 	config.configure = fixed(react(onMembers(swapMembers), "joint", kill, true))
 	config.harms = history.EndsProcess | history.ChangesMembers
@@ -42,15 +43,17 @@ func reactions() []fault {
 	config.min, config.targets, config.spares = 3, []Target{All}, onePerMember // no other node is down
 	return []fault{
 		first,
-		reaction("reactive-leader-cut", "the leader is killed, and the next one is cut off when it wins",
+		reaction("reactive-leader-cut",
+			"the leader is killed, and the next leader is cut off when it is elected",
 			kill, "become_leader", isolate),
 		reaction("reactive-leader-pause",
-			"the leader is killed, and the next one is suspended when it wins",
+			"the leader is killed, and the next leader is suspended when it is elected",
 			kill, "become_leader", pause),
-		reaction("reactive-voter-kill", "the leader is killed, and then a voter when it grants its vote",
+		reaction("reactive-voter-kill",
+			"the leader is killed, and then a voter is killed when it grants its vote",
 			kill, "vote_granted", kill),
 		reaction("reactive-commit-cut",
-			"the leader is killed, and the next one is cut off at its first commit",
+			"the leader is killed, and the next leader is cut off at its first commit",
 			kill, "first_commit", isolate),
 		config,
 		staleFollower(), leaderReturns(), transferToPausedFault(),
@@ -84,7 +87,7 @@ const reactLimit = 3 * time.Second
 // react returns an injector that provokes an event with one fault, and injects another fault into
 // the node in which the event happens. With mayFail, the second fault may make the first fault
 // fail.
-func react(provoke injector, on string, strike injector, mayFail bool) injector {
+func react(provoke injector, on string, followUp injector, mayFail bool) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
 		t, err := env.eventTrigger(ctx, on, reactLimit)
 		if err != nil {
@@ -92,6 +95,6 @@ func react(provoke injector, on string, strike injector, mayFail bool) injector 
 		}
 		t.provoke = func() (Effect, error) { return provoke(ctx, env, step.part(0)) }
 		t.provokeMayFail = mayFail
-		return t.fire(ctx, env, step.part(1).at(Struck), strike)
+		return t.fire(ctx, env, step.part(1).at(Struck), followUp)
 	}
 }

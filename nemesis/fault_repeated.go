@@ -16,7 +16,7 @@ import (
 // rhythm says how long a repeated fault is in effect and then healed, each time.
 type rhythm struct {
 	// on and off are how long the fault is in effect and healed each time. A duration of zero is
-	// drawn, and least is its lower bound.
+	// chosen at random, and least is its lower bound.
 	on, off, least time.Duration
 	// moves says that the target is resolved again each time; otherwise the nodes stay the same.
 	moves bool
@@ -24,7 +24,7 @@ type rhythm struct {
 
 func flap() fault {
 	return fault{name: "network-flap", family: "network",
-		doc: "links are cut and restored, several times a second", min: 2,
+		doc: "links are cut and restored, several times per second", min: 2,
 		harms:   history.CutsLinks | history.DisturbsMessages,
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.CutLinks},
 		configure: repeated(isolate, rhythm{least: 50 * time.Millisecond})}
@@ -32,7 +32,7 @@ func flap() fault {
 
 func killLoop() fault {
 	return fault{name: "kill-loop", family: "process",
-		doc:     "the process is killed soon after each start, again and again",
+		doc:     "the process is repeatedly killed soon after it starts",
 		harms:   history.EndsProcess,
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.SignalProcesses},
 		configure: repeated(kill, rhythm{on: time.Millisecond, least: 20 * time.Millisecond})}
@@ -40,7 +40,7 @@ func killLoop() fault {
 
 func strobe() fault {
 	return fault{name: "clock-strobe", family: "clock",
-		doc:     "the wall clock jumps back and forth, many times a second",
+		doc:     "the wall clock jumps back and forth, many times per second",
 		harms:   history.SetsWallClock,
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.SkewClocks},
 		configure: repeated(skewClocks(jump, nil), rhythm{least: 5 * time.Millisecond})}
@@ -53,19 +53,19 @@ func repeated(inject injector, r rhythm) func(*settings) injector {
 
 // with returns r with the parameters of a fault.
 func (r rhythm) with(s *settings) rhythm {
-	if d, ok := s.duration("on", "how long it is broken each time", time.Millisecond, time.Hour); ok {
+	if d, ok := s.duration("on", "the length of each repetition", time.Millisecond, time.Hour); ok {
 		r.on = d
 	}
-	if d, ok := s.duration("off", "how long it works each time", time.Millisecond, time.Hour); ok {
+	if d, ok := s.duration("off", "the pause between repetitions", time.Millisecond, time.Hour); ok {
 		r.off = d
 	}
 	return r
 }
 
 const (
-	// spread is the range of a drawn phase, as a multiple of the shortest phase.
+	// spread is the range of a random phase, as a multiple of the shortest phase.
 	spread = 8
-	// drawnPhases is the number of phases that are drawn. A longer loop repeats them.
+	// drawnPhases is the number of phases that are chosen at random. A longer loop repeats them.
 	drawnPhases = 32
 )
 
@@ -93,7 +93,7 @@ func repeat(inject injector, r rhythm) injector {
 		}
 		l.step.KeepMajority, c.step.Chosen = false, nil
 		env.ledger.set(step.piece(), always)
-		eff, err := l.strike(ctx)
+		eff, err := l.injectOnce(ctx)
 		if err != nil {
 			env.ledger.set(step.piece(), nil)
 			return eff, err
@@ -118,14 +118,14 @@ type loop struct {
 	done chan struct{} // closed when run has ended
 
 	// The fields below are owned by run until done.
-	phases  []time.Duration // the drawn phases, the next phase first
+	phases  []time.Duration // the random phases, the next phase first
 	times   int             // number of injections
 	current Effect          // of the last injection
 	failed  error
 }
 
-// strike injects the fault into all nodes once.
-func (l *loop) strike(ctx context.Context) (all Effect, err error) {
+// injectOnce injects the fault into all nodes once.
+func (l *loop) injectOnce(ctx context.Context) (all Effect, err error) {
 	defer func() { l.current = all }()
 	l.times++
 	if l.moves && l.times > 1 {
@@ -163,7 +163,7 @@ func (l *loop) run(ctx context.Context) {
 		limited, cancel := l.env.within(ctx, doLimit)
 		err := l.heal(limited)
 		if err == nil && more && l.wait(l.off) {
-			_, err = l.strike(limited)
+			_, err = l.injectOnce(limited)
 		} else {
 			more = false
 		}

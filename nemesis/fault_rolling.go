@@ -44,9 +44,9 @@ func useNewBuild(host cluster.Host) bool {
 	return able && u.Upgrade()
 }
 
-// restartInTurn returns a strike that restarts nodes one after the other. It calls prepare
+// restartInTurn returns an injector that restarts nodes one after the other. It calls prepare
 // before each restart, and skips the node if that returns false. There is nothing to heal.
-func restartInTurn(what string, prepare func(cluster.Host) bool) strike {
+func restartInTurn(what string, prepare func(cluster.Host) bool) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		var done []sut.NodeID
 		for i, id := range nodes {
@@ -75,16 +75,16 @@ func restartInTurn(what string, prepare func(cluster.Host) bool) strike {
 	}
 }
 
-// readyLimit bounds the time until a node answers after a restart: a JVM takes some seconds.
+// readyLimit bounds the time until a node responds after a restart: a JVM takes some seconds.
 const readyLimit = 10 * time.Second
 
-// ready waits until a node answers. It returns errExited at once if the node's process has ended.
+// ready waits until a node responds. It returns errExited at once if the node's process has exited.
 func (e *Env) ready(ctx context.Context, id sut.NodeID) error {
-	return e.answers(ctx, id, readyLimit)
+	return e.awaitResponse(ctx, id, readyLimit)
 }
 
-// answers is like ready with the given limit.
-func (e *Env) answers(ctx context.Context, id sut.NodeID, limit time.Duration) error {
+// awaitResponse is like ready with the given limit.
+func (e *Env) awaitResponse(ctx context.Context, id sut.NodeID, limit time.Duration) error {
 	ctx, cancel := e.within(ctx, limit)
 	defer cancel()
 	var last error

@@ -126,7 +126,7 @@ func TestUpgradeTargetParameter(t *testing.T) {
 	}
 }
 
-// booting is an Admin that answers status requests only from the nth one on.
+// booting is an Admin that responds to status requests only from the nth one on.
 type booting struct {
 	Admin
 	asked, answers int

@@ -40,7 +40,7 @@ type nodeKind struct {
 // nodeKindsOf returns the kinds of node of s, which may be nil; nil if all nodes are alike.
 func nodeKindsOf(s sut.System) (all []nodeKind) {
 	numbered := capability.Of(s).Kinds
-	var nodes []sut.Node // a plan is drawn before the nodes have their addresses
+	var nodes []sut.Node // a plan is generated before the nodes have their addresses
 	for _, k := range numbered {
 		for _, id := range k.Nodes {
 			nodes = append(nodes, sut.Node{ID: id, Addr: netip.IPv4Unspecified()})
@@ -107,7 +107,7 @@ func (e *Env) having(t trait, ids []sut.NodeID) ([]sut.NodeID, error) {
 }
 
 // aimedAt is like [aimed], but leaves out the nodes of the target that lack a trait.
-func aimedAt(t trait, do strike) injector {
+func aimedAt(t trait, do targetedInjector) injector {
 	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		nodes, err := env.having(t, nodes)
 		if err != nil {

@@ -135,12 +135,14 @@ func (e *Env) undo(by piece) func(context.Context) (any, error) {
 	return func(ctx context.Context) (any, error) { return nil, e.impose(ctx, by, nil) }
 }
 
-// strike injects a fault into the nodes of its target. c holds the step and makes its random
-// choices.
-type strike func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error)
+// targetedInjector injects a fault into the nodes of its target. c holds the step and makes its
+// random choices.
+type targetedInjector func(
+	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
+) (Effect, error)
 
 // aimed returns an injector that resolves the target first.
-func aimed(do strike) injector {
+func aimed(do targetedInjector) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
 		c := env.chooser(step)
 		target, err := env.resolve(ctx, c)

@@ -20,7 +20,8 @@ type members struct {
 	change longMutex // one change at a time; guards open and strayLearner
 	open   *openStep // nil if all single steps are settled
 	// strayLearner says that the store may have a learner that is not in learners. Nodes name only
-	// voters, so a learner is given up if the request to add or remove it has an unknown outcome.
+	// voters, so the nemesis stops tracking a learner if the request to add or remove it has an
+	// unknown outcome.
 	strayLearner bool
 
 	// upgrading says that an upgrade has begun. From then on nodes join with the new build.
@@ -199,12 +200,12 @@ func (e *Env) newcomers(n int, fresh bool) ([]sut.NodeID, error) {
 }
 
 // start starts the process of a newcomer that joins members. If the newcomer was added first, start
-// waits until it answers: it may exit if the members change again before it has seen them.
+// waits until it responds: it may exit if the members change again before it has seen them.
 func (e *Env) start(ctx context.Context, id sut.NodeID, members []sut.NodeID) error {
 	how := e.joining(id, members)
 	err := e.startProcess(ctx, id, how)
 	if err == nil && how.AddFirst {
-		_ = e.ready(ctx, id) // the checkers report a node that never answers
+		_ = e.ready(ctx, id) // the checkers report a node that never responds
 	}
 	return err
 }
@@ -239,7 +240,7 @@ func (e *Env) startProcess(ctx context.Context, id sut.NodeID, how sut.Joining) 
 }
 
 // joining returns how id joins a cluster whose voting members are voters. A node that is added
-// before it starts is also told of the learners: etcd refuses to start with an incomplete list.
+// before it starts also gets the list of learners: etcd refuses to start with an incomplete list.
 func (e *Env) joining(id sut.NodeID, voters []sut.NodeID) sut.Joining {
 	among := func(ids []sut.NodeID) []sut.Node {
 		return slices.DeleteFunc(slices.Clone(e.nodes()),

@@ -113,7 +113,7 @@ func (e *Env) makeLearner(ctx context.Context, id sut.NodeID, joins bool) error 
 // MemberOp is an entry of the history about the members. Each request of a fault to a node has one
 // entry, and its result has another.
 type MemberOp struct {
-	Op      string       `json:"op"` // "set-members", "transfer", or "members" for a node's answer
+	Op      string       `json:"op"` // "set-members", "transfer", or "members" for a node's response
 	Members []sut.NodeID `json:"members,omitempty"`
 	// Learners are the additional members that do not vote.
 	Learners []sut.NodeID `json:"learners,omitempty"`
@@ -128,7 +128,7 @@ type MemberOp struct {
 // errDeposed cancels a request to a node that is no longer the leader.
 var errDeposed = errors.New("it is no longer the leader")
 
-// errOpenStep skips a change that would start from members that are in doubt.
+// errOpenStep skips a change while the current members are unknown.
 var errOpenStep = Skip("an earlier change of the members was not seen to complete")
 
 // recordChange records op, calls do, and records the result.
@@ -276,7 +276,7 @@ func (e *Env) askLeader(ctx context.Context, ask func(leader sut.NodeID) bool) e
 }
 
 // whileLeader returns a context that ends after limit, or soon after via has stopped being the
-// leader: a former leader may never answer a request that only a leader can serve.
+// leader: a former leader may never respond to a request that only a leader can serve.
 func (e *Env) whileLeader(
 	ctx context.Context, via sut.NodeID, limit time.Duration,
 ) (context.Context, context.CancelFunc) {
@@ -316,7 +316,7 @@ func (e *Env) recordMembers(ctx context.Context, via sut.NodeID) {
 // newcomer that turns out to have been added. It is called when everything else is healed.
 func (e *Env) refresh(ctx context.Context) error {
 	if o := e.members.open; e.settle(ctx) != nil && o.done {
-		e.closeStep(o.after) // the checkers report nodes that disagree or do not answer
+		e.closeStep(o.after) // the checkers report nodes that disagree or do not respond
 	}
 	if len(e.topology().Joint) == 0 {
 		return nil

@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
-// openStep is a single change of the members that was requested and is not settled: its outcome is
-// unknown, too few voters know it, or its newcomer has not answered. Meanwhile service needs a
+// openStep is a single membership change that was requested and is not settled: its outcome is
+// unknown, too few voters know it, or its newcomer has not responded. Meanwhile service needs a
 // majority of both sets of voters, and no other single step is taken.
 type openStep struct {
 	memberMove
@@ -26,7 +26,7 @@ type openStep struct {
 func (o *openStep) changesVoters() bool { return o.from == voting || o.to == voting }
 
 // accept records that the change has happened. The old voters still count, since the nodes that
-// have not heard of the change go by them.
+// have missed the change still use them.
 func (e *Env) accept(o *openStep) {
 	m := &e.members
 	m.setLearner(o.id, o.to == learning)
@@ -52,7 +52,7 @@ func (e *Env) settle(ctx context.Context) error {
 	calm := e.Pace.Extend(max(2*capability.Of(e.System).ElectionTimeout, time.Second))
 	since := time.Now()
 	for end := since.Add(calm + e.Pace.Extend(verifyLimit)); ctx.Err() == nil; {
-		unchanged := e.look(ctx, o, readyLimit)
+		unchanged := e.advanceStep(ctx, o, readyLimit)
 		switch {
 		case e.members.open == nil:
 			return nil
@@ -70,20 +70,23 @@ func (e *Env) settle(ctx context.Context) error {
 	return fmt.Errorf("the change %q of %s was not seen to complete", o.name, o.id)
 }
 
-// reviewMembers looks once at the open step, if any: the end of a fault may have let it complete.
+// reviewMembers checks the open step once, if any: the end of a fault may have let it complete.
 func (e *Env) reviewMembers(ctx context.Context) {
 	if !e.members.change.lockWithin(0) {
 		return
 	}
 	defer e.members.change.Unlock()
 	if o := e.members.open; o != nil {
-		e.look(ctx, o, listMembersLimit)
+		e.advanceStep(ctx, o, listMembersLimit)
 	}
 }
 
-// look asks the nodes for the voters, and advances o as far as their answers allow. It waits for a
-// newcomer for at most boot. It reports whether all old voters deny a change of unknown outcome.
-func (e *Env) look(ctx context.Context, o *openStep, boot time.Duration) (unchanged bool) {
+// advanceStep asks the nodes for the voters, and advances o as far as their responses allow. It
+// waits for a newcomer for at most boot. It reports whether all old voters deny a change of unknown
+// outcome.
+func (e *Env) advanceStep(
+	ctx context.Context, o *openStep, boot time.Duration,
+) (unchanged bool) {
 	one := []sut.NodeID{o.id}
 	named := e.votersNamedBy(ctx, union(o.before, o.after))
 	naming := func(voters []sut.NodeID) []sut.NodeID {
@@ -110,7 +113,7 @@ func (e *Env) look(ctx context.Context, o *openStep, boot time.Duration) (unchan
 	return false
 }
 
-// bringUp starts a newcomer that has been added, and reports whether it answers within limit. A
+// bringUp starts a newcomer that has been added, and reports whether it responds within limit. A
 // newcomer may exit if it cannot reach the members, so it is started again when no fault hits them.
 func (e *Env) bringUp(ctx context.Context, o *openStep, limit time.Duration) bool {
 	switch {
@@ -121,9 +124,9 @@ func (e *Env) bringUp(ctx context.Context, o *openStep, limit time.Duration) boo
 			return false
 		}
 	case !e.isDisturbed(o.before):
-		_ = e.StartExited(ctx, []sut.NodeID{o.id}) // after an error it does not answer
+		_ = e.StartExited(ctx, []sut.NodeID{o.id}) // after an error it does not respond
 	}
-	return e.answers(ctx, o.id, limit) == nil
+	return e.awaitResponse(ctx, o.id, limit) == nil
 }
 
 // isDisturbed reports whether a fault may hold up a request on one of the nodes.
@@ -135,7 +138,7 @@ func (e *Env) isDisturbed(ids []sut.NodeID) bool {
 	})
 }
 
-// votersNamedBy returns the voters according to each of the nodes that answers.
+// votersNamedBy returns the voters according to each node that responds.
 func (e *Env) votersNamedBy(ctx context.Context, ids []sut.NodeID) map[sut.NodeID][]sut.NodeID {
 	ctx, cancel := e.within(ctx, askLimit)
 	defer cancel()

@@ -76,7 +76,7 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 	}
 	n := &Nemesis{env: env, catalog: catalog, log: log, start: start, tasks: map[int]*task{}}
 	n.agenda = agenda{mode: s.mode(), atOnce: s.AtOnce(), tested: map[string]bool{},
-		deposes: n.deposes, healed: start, hasStruck: env.hasStruck}
+		deposes: n.deposes, healed: start, windowWaitEnded: env.windowWaitEnded}
 	for _, step := range s.Steps {
 		f, err := n.add(step)
 		if err != nil {
@@ -292,7 +292,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	n.mu.Unlock()
 	inject, err := t.fault.injector(n.env.System)
 	if t.step.inEnding() && strings.HasPrefix(string(t.step.Target), string(others)) {
-		n.env.focus.turnToHurt(n.env.ids(), t.step.part(0).rng())
+		n.env.focus.chooseLastHit(n.env.ids(), t.step.part(0).rng())
 	}
 	var eff Effect
 	switch {
@@ -306,7 +306,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	}
 	s, skipped := errors.AsType[skip](err)
 	if !skipped && t.fault.harms != history.HarmsNothing {
-		n.env.focus.noteHurt(eff.Nodes)
+		n.env.focus.recordHit(eff.Nodes)
 	}
 	v.Nodes, v.Evidence, v.Chosen = eff.Nodes, eff.Evidence, n.env.choices.take(v.Step)
 	if skipped && eff.Undo != nil {
@@ -347,9 +347,9 @@ func (n *Nemesis) heal(ctx context.Context, v *Value) {
 	})
 	evidence, err := eff.Undo(ctx)
 	v.Evidence = evidence
-	// Wait until the nodes answer, so that the next fault affects working nodes. Only combined faults
+	// Wait until the nodes respond, so that the next fault affects working nodes. Only combined faults
 	// affect booting nodes.
-	// The checkers report a node that never answers.
+	// The checkers report a node that never responds.
 	_ = each(started, func(id sut.NodeID) error { return n.env.readyUnlessHeld(ctx, id) })
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -361,7 +361,7 @@ func (n *Nemesis) heal(ctx context.Context, v *Value) {
 	t.effect = Effect{}
 }
 
-// readyUnlessHeld is [Env.ready], but gives up as soon as a fault keeps the node from answering.
+// readyUnlessHeld is [Env.ready], but gives up as soon as a fault keeps the node from responding.
 func (e *Env) readyUnlessHeld(ctx context.Context, id sut.NodeID) error {
 	var watching sync.WaitGroup
 	defer watching.Wait()
@@ -381,7 +381,7 @@ func (e *Env) readyUnlessHeld(ctx context.Context, id sut.NodeID) error {
 // last, since they can change only when the cluster works.
 func (n *Nemesis) Heal(ctx context.Context) history.Op {
 	if n.external != nil {
-		defer n.external.say(answer{State: "done"})
+		defer n.external.say(reply{State: "done"})
 	}
 	n.mu.Lock()
 	tasks := n.tasks // nothing else uses them now

@@ -13,7 +13,7 @@ import (
 )
 
 // Params holds the parameters of a fault that are set, as text, for example "delay": "200ms". Other
-// parameters are drawn from the seed of the step, or have the value in the fault's Doc.
+// parameters are derived from the seed of the step, or have the value in the fault's Doc.
 type Params map[string]string
 
 // Param describes a parameter.
@@ -121,7 +121,8 @@ type settings struct {
 
 // read reads the parameters of f, starting with the parameters that every fault has.
 func (s *settings) read(f fault) fault {
-	if text, ok := s.text("target", "roles or nodes, joined by +, of which one is drawn"); ok {
+	text, ok := s.text("target", "roles or nodes, joined by +; each step hits one of them at random")
+	if ok {
 		for name := range strings.SplitSeq(text, "+") {
 			if !Target(name).isAnyRole() && !isNode(name) {
 				s.wrong("target", "%q is not a role or a node; the roles are %s, and one-KIND "+
@@ -130,9 +131,9 @@ func (s *settings) read(f fault) fault {
 			f.chosenTargets = append(f.chosenTargets, Target(name))
 		}
 	}
-	f.duration, _ = s.duration("for", "how long it lasts", time.Millisecond, time.Hour)
-	f.when, _ = s.choice("when", "it comes only once: beside all other faults, after them, or "+
-		"after earlier such steps", throughout, last, inTurn)
+	f.duration, _ = s.duration("for", "how long the fault lasts", time.Millisecond, time.Hour)
+	f.when, _ = s.choice("when", "inject the fault only once: during all other faults, after them, "+
+		"or after the earlier in-turn steps", throughout, last, inTurn)
 	if f.custom != nil && f.when == throughout {
 		f.solitary = false // otherwise no other fault would ever begin
 	}

@@ -69,7 +69,7 @@ func TestUnknownTargetIsRefused(t *testing.T) {
 	w := wishes()
 	w.Faults = chosen
 	if _, err := Plan(w, rand.New(rand.NewPCG(1, 2))); err == nil ||
-		!strings.Contains(err.Error(), "the target n9: there are n1 to n5") {
+		!strings.Contains(err.Error(), "the target n9, but the nodes are n1 to n5") {
 		t.Errorf("got %v", err)
 	}
 }

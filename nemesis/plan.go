@@ -47,7 +47,8 @@ type Step struct {
 	KeepMajority bool `json:"keep_majority,omitempty"`
 	// Params are the parameters of the fault that are set.
 	Params Params `json:"params,omitempty"`
-	// Chosen holds choices of an earlier run that the fault makes again. Other choices are drawn.
+	// Chosen holds choices of an earlier run that the fault makes again. Other choices are chosen at
+	// random.
 	Chosen Choices `json:"chosen,omitempty"`
 	// Part is the path to a part of a combined fault, for example "/1/0". It is empty in a plan.
 	Part string `json:"-"`
@@ -89,7 +90,7 @@ func (s Step) rng() *rand.Rand {
 	return rand.New(rand.NewPCG(s.Seed, uint64(stream)))
 }
 
-// Wishes describe the plan to draw.
+// Wishes describe the plan to generate.
 type Wishes struct {
 	Faults []Fault
 	// Nodes is the number of voters.
@@ -109,7 +110,7 @@ type Wishes struct {
 	Overlap int
 	// KeepMajority: a majority always keeps working. Faults that would prevent that are skipped.
 	KeepMajority bool
-	// Leaderless: the nodes do not report who leads, so faults cannot target the leader or followers.
+	// Leaderless: the nodes do not report the leader, so faults cannot target the leader or followers.
 	Leaderless bool
 }
 
@@ -141,8 +142,8 @@ func (e *TooShortError) Hint() string {
 	return fmt.Sprintf("--time-limit %v, or fewer --faults", e.Need)
 }
 
-// Check returns an error if no plan can be drawn. It is a [TooShortError] if there is not enough
-// time for all the faults.
+// Check returns an error if no plan can be generated. It is a [TooShortError] if there is not
+// enough time for all the faults.
 func (w Wishes) Check() error {
 	once := Schedule{} // a fault that loses a node may come twice, which needs more spare nodes
 	for _, f := range w.Faults {
@@ -155,7 +156,8 @@ func (w Wishes) Check() error {
 	for _, f := range w.Faults {
 		for _, t := range targetsOf(f, w.Nodes) {
 			if !t.exists(nodes) {
-				return fmt.Errorf("the fault %s has the target %s: there are n1 to n%d", f.Name(), t, nodes)
+				return fmt.Errorf("the fault %s has the target %s, but the nodes are n1 to n%d",
+					f.Name(), t, nodes)
 			}
 			if err := checkKinds(f, t, w.System); err != nil {
 				return fmt.Errorf("%s:target=%s: %w", f.Name(), t, err)
@@ -193,9 +195,9 @@ func (w Wishes) slots() (window, interval time.Duration, err error) {
 // quiet returns the time without faults at the start and at the end.
 func (w Wishes) quiet() time.Duration { return min(w.Quiet, w.TimeLimit/8) }
 
-// Plan draws a schedule of rounds. Each round contains every fault once, and a step for each kind
-// of node that the roles may miss, in random order. Faults with the parameter "when" are in no
-// round.
+// Plan generates a random schedule of rounds. Each round contains every fault once, and a step for
+// each kind of node that the roles may miss, in random order. Faults with the parameter "when" are
+// in no round.
 func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 	if err := w.Check(); err != nil {
 		return Schedule{}, err
@@ -210,7 +212,7 @@ func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 	return s.Number(), nil
 }
 
-// once draws the step of a fault with the parameter "when", without its ID.
+// once generates the step of a fault with the parameter "when", without its ID.
 func (w Wishes) once(f Fault, rng *rand.Rand) Step {
 	step := w.step(f, w.Duration, rng)
 	if data := dataOf(f); data.when == throughout {
@@ -221,7 +223,7 @@ func (w Wishes) once(f Fault, rng *rand.Rand) Step {
 	return step
 }
 
-// rounds draws the steps of the faults without the parameter "when", without their IDs.
+// rounds generates the steps of the faults without the parameter "when", without their IDs.
 func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 	window, interval, _ := w.slots()
 	if window == 0 {
@@ -276,9 +278,9 @@ func (w Wishes) split() (upgrades, rounds []Fault) {
 	return upgrades, rounds
 }
 
-// Step draws the target and the seed of a step, for callers that choose the times themselves. The
-// step lasts for the given duration, unless a parameter of f sets another. A third of the steps
-// are aimed at a kind of node, if the system has kinds.
+// Step randomly chooses the target and the seed of a step, for callers that choose the times
+// themselves. The step lasts for the given duration, unless a parameter of f sets another. A third
+// of the steps are aimed at a kind of node, if the system has kinds.
 func (w Wishes) Step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	step := w.step(f, time.Second, rng)
 	step.For = cmp.Or(dataOf(f).duration, duration)
@@ -297,7 +299,7 @@ func (w Wishes) targets(f Fault) []Target {
 	return targetsOf(f, w.Nodes)
 }
 
-// step draws one step of about the given duration, without its ID and time.
+// step generates one step of about the given duration, without its ID and time.
 func (w Wishes) step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	targets := w.targets(f)
 	if w.Leaderless {

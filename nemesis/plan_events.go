@@ -22,7 +22,7 @@ var triggerEvents = []string{
 // event does not happen.
 const eventWait = 1500 * time.Millisecond
 
-// EventsOf lists the events that drawn plans for a system can wait for.
+// EventsOf lists the events that random plans for a system can wait for.
 func EventsOf(system sut.System) []string {
 	return slices.Compact(triggerEventsOf(system))
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
-// NonVoterTargets returns the targets with which drawn plans aim f at nodes that do not vote. With
-// KeepMajority, the cluster owes service without the nodes of any one of these targets.
+// NonVoterTargets returns the targets with which random plans aim f at nodes that do not vote. With
+// KeepMajority, the cluster must be available without the nodes of any one of these targets.
 func (w Wishes) NonVoterTargets(f Fault) (targets []Target) {
 	for _, k := range nodeKindsOf(w.System) {
 		if !k.Votes {
@@ -22,8 +22,8 @@ func (w Wishes) NonVoterTargets(f Fault) (targets []Target) {
 	return targets
 }
 
-// kindTargets returns the targets with which drawn plans aim f at kinds of node, besides the
-// fault's own targets. A target that is listed twice is drawn twice as often.
+// kindTargets returns the targets with which random plans aim f at kinds of node, besides the
+// fault's own targets. A target that is listed twice is chosen twice as often.
 func (w Wishes) kindTargets(f Fault) (targets []Target) {
 	for _, k := range w.aimedKinds() {
 		targets = append(targets, w.targetsIn(k, f)...)
@@ -41,8 +41,8 @@ func (w Wishes) aimedKinds() []nodeKind {
 	return all
 }
 
-// targetsIn returns the [Wishes.kindTargets] of one kind. What can hit a follower can hit any node,
-// but a fault whose targets the user has chosen keeps them.
+// targetsIn returns the [Wishes.kindTargets] of one kind. A fault that can hit a follower can hit
+// any node, unless the user has chosen its targets.
 func (w Wishes) targetsIn(k nodeKind, f Fault) (targets []Target) {
 	data := dataOf(f)
 	if data.chosenTargets != nil || data.custom != nil || data.prefersVoters ||
@@ -62,7 +62,7 @@ func (w Wishes) targetsIn(k nodeKind, f Fault) (targets []Target) {
 
 func isSeveral(t Target) bool { return t == Minority || t == All }
 
-// worksWithout reports whether the cluster owes service while some nodes are down.
+// worksWithout reports whether the cluster must be available while some nodes are down.
 func (w Wishes) worksWithout(down []sut.NodeID) bool {
 	has := capability.Of(w.System)
 	t := topology.Topology[sut.NodeID]{Kinds: has.Kinds, Sharded: has.Sharded}
@@ -99,7 +99,7 @@ func (w Wishes) kindTurns(faults []Fault) (turns []kindTurn) {
 	return turns
 }
 
-// step draws the step of the turn. The first round may be the only round, so it prefers a fault
+// step generates the step of the turn. The first round may be the only round, so it prefers a fault
 // that takes the node out of service.
 func (t kindTurn) step(w Wishes, firstRound bool, duration time.Duration, rng *rand.Rand) Step {
 	faults := filter(t.faults, func(f Fault) bool {

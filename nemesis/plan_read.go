@@ -27,7 +27,7 @@ import (
 // A step with during: waits for a window instead, and its default target is "subject".
 //
 // The default target is the first target of the fault. Steps may overlap. keep_majority: true, for
-// the file or for a step, skips faults that would leave no working majority.
+// the file or for a step, skips faults that would leave no healthy quorum.
 type planFile struct {
 	// KeepMajority is the default for all steps.
 	KeepMajority bool             `json:"keep_majority"`
@@ -133,7 +133,8 @@ func (c Catalog) DecodeSteps(
 	for i, step := range s.Steps {
 		if !step.Target.exists(nodes) {
 			errs = append(errs, steps[i].At("target").Errorf(
-				"%q: there are n1 to n%d, and the roles %s", step.Target, nodes, joinTargets(rolesOf(system))))
+				"%q: the nodes are n1 to n%d, and the roles are %s", step.Target, nodes,
+				joinTargets(rolesOf(system))))
 		}
 	}
 	return s, errors.Join(errs...)
@@ -216,8 +217,8 @@ func (s *Step) validateWindow(v document.Value, system sut.System) error {
 		}
 		return v.Unknown(fmt.Sprintf("there is no window %q", written), written, names)
 	case s.During == snapshotWindow && system != nil && len(snapshotEvents(system)) == 0:
-		return v.Errorf("%q: the nodes of %s write no trace, and the system has no pattern for the "+
-			"event installing or snapshot_sent in their logs", written, system.Name())
+		return v.Errorf("%q: the nodes of %s write no trace, and the system has no log pattern for "+
+			"the event installing or snapshot_sent", written, system.Name())
 	case s.Target == "":
 		s.Target = subject
 	}
@@ -232,7 +233,7 @@ func (s *Step) validateEvent(v document.Value, system sut.System) error {
 		}
 		if system != nil && !reportsEvent(system, name) {
 			return v.At("on").Errorf("%q: the nodes of %s write no trace with this event, and the "+
-				"system has no pattern for it in their logs; events that need neither are %s",
+				"system has no log pattern for it; these events need no trace or pattern: %s",
 				name, system.Name(),
 				strings.Join(slices.Concat(polledEvents(), observedEvents()), ", "))
 		}

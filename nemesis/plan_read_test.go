@@ -55,8 +55,9 @@ func TestReadPlanErrors(t *testing.T) {
 		{"steps:\n  - {step: 2, at: 1s, for: 1s, fault: kill}\n  - {at: 2s, for: 1s, fault: kill}",
 			"3:5: step: 2 is used twice"},
 		{"steps:\n  - {at: 1s, for: 1s, fault: kill}\n  - {at: 1s, for: 1s, fault: kill, target: n6}",
-			`plan:3:36: target: "n6": there are n1 to n5`},
-		{"steps:\n  - {at: 1s, for: 1s, fault: kill, target: n2+n6}", `2:36: target: "n2+n6": there are`},
+			`plan:3:36: target: "n6": the nodes are n1 to n5`},
+		{"steps:\n  - {at: 1s, for: 1s, fault: kill, target: n2+n6}",
+			`2:36: target: "n2+n6": the nodes are`},
 		{"steps:\n  - {at: 1s, for: 1s, fault: kill, target: laeder}", `2:36: target: "laeder"`},
 	} {
 		_, err := ReadPlan(strings.NewReader(c.text), 10*time.Second, 5, nil)

@@ -28,7 +28,7 @@ func TestOldSeedsGiveOldPlans(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		// Families have grown since; each old plan contains all the faults it was drawn from.
+		// Families have grown since; each old plan contains all the faults it was generated from.
 		chosen = slices.DeleteFunc(chosen, func(f Fault) bool { return !want.Uses(f.Name()) })
 		w := wishes()
 		w.Faults, w.TimeLimit, w.Overlap = chosen, 40*time.Second, 2

@@ -31,8 +31,8 @@ func Suits(f Fault, s sut.System) error {
 	}
 	feature, _, _ := strings.Cut(missing, withEvent)
 	if keys := has.KeysFor(sut.Feature(feature)); keys != "" {
-		return fmt.Errorf("the fault %s needs %s; for that, the file of %s needs %s", f.Name(), missing,
-			s.Name(), keys)
+		return fmt.Errorf("the fault %s needs %s; to support that, the system file of %s needs %s",
+			f.Name(), missing, s.Name(), keys)
 	}
 	return fmt.Errorf("the fault %s needs %s; %s does not support that", f.Name(), missing, s.Name())
 }
@@ -44,7 +44,7 @@ func IsTentative(f Fault, s sut.System) bool {
 	return tentative != nil && tentative(s)
 }
 
-// needsNoLeader reports whether a target can be resolved without knowing who leads.
+// needsNoLeader reports whether a target can be resolved without knowing the leader.
 func needsNoLeader(t Target) bool {
 	switch t {
 	case Leader, Follower, LeaderMinority, FollowerMinority, subject, third, others:
@@ -59,7 +59,7 @@ func SparesMajority(f Fault) error {
 	if rule == always || rule == byTarget && slices.ContainsFunc(f.Targets(), leavesMajority) {
 		return nil
 	}
-	return fmt.Errorf("the fault %s never leaves a majority working", f.Name())
+	return fmt.Errorf("the fault %s never leaves a healthy quorum", f.Name())
 }
 
 // leavesMajority reports whether a target is less than a majority.

@@ -25,22 +25,23 @@ const (
 type focus struct {
 	mu sync.Mutex
 	id sut.NodeID // guarded by mu
-	// hurt lists the nodes of the latest harmful fault, guarded by mu.
-	hurt []sut.NodeID
+	// lastHit lists the nodes of the latest harmful fault, guarded by mu.
+	lastHit []sut.NodeID
 }
 
-func (f *focus) noteHurt(ids []sut.NodeID) {
+func (f *focus) recordHit(ids []sut.NodeID) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.hurt = ids
+	f.lastHit = ids
 }
 
-// turnToHurt makes a member that was hurt last the subject, or else any member. It needs no leader.
-func (f *focus) turnToHurt(members []sut.NodeID, rng *rand.Rand) {
+// chooseLastHit chooses the subject among the members that the latest harmful fault hit, or else
+// among all members. It needs no leader.
+func (f *focus) chooseLastHit(members []sut.NodeID, rng *rand.Rand) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if hurt := without(members, without(members, f.hurt)); len(hurt) > 0 {
-		members = hurt
+	if lastHit := without(members, without(members, f.lastHit)); len(lastHit) > 0 {
+		members = lastHit
 	}
 	f.id = members[rng.IntN(len(members))]
 }
@@ -52,8 +53,8 @@ func (f *focus) set(id sut.NodeID) {
 }
 
 // follow makes the node that a step of a scenario has hit the subject, if the step was aimed at the
-// leader, a follower or the subject, with or without the name of the node. A strike does not change
-// the subject.
+// leader, a follower or the subject, with or without the name of the node. A step that waits for a
+// window does not change the subject.
 func (f *focus) follow(step Step, hit []sut.NodeID) {
 	role, _, _ := strings.Cut(string(step.Target), "=")
 	if step.Scenario != "" && step.During == "" && len(hit) > 0 &&

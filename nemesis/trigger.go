@@ -11,7 +11,7 @@ import (
 // trigger holds a fault back until its moment comes. Reactive faults, steps with [Step.On] and
 // steps with [Step.During] all wait through a trigger.
 //
-// A fault that misses its moment never counts as a strike at that moment, and the outcome of its
+// A fault that misses its moment never counts as injected at that moment, and the outcome of its
 // step says what was done to the cluster instead:
 //
 //	nothing                      skipped
@@ -22,8 +22,8 @@ type trigger struct {
 	moment moment
 	// limit bounds the wait in a cluster of the usual pace. It begins when provoke has returned.
 	limit time.Duration
-	// provoke injects a fault that brings the moment about; nil for none. provokeMayFail says that
-	// the strike may make it fail.
+	// provoke injects a fault that brings the moment about; nil for none. provokeMayFail says that the
+	// triggered fault may make the provocation fail.
 	provoke        func() (Effect, error)
 	provokeMayFail bool
 	// evenIfMissed injects the fault after a miss, too. The moment's evidence must report the miss.
@@ -47,7 +47,7 @@ func (t trigger) fire(ctx context.Context, env *Env, step Step, inject injector)
 	if !came && !t.evenIfMissed {
 		return t.missed(env, provoked)
 	}
-	hit, err := t.strike(ctx, env, step, inject)
+	hit, err := t.injectAtMoment(ctx, env, step, inject)
 	if provoked == nil {
 		return hit, err
 	}
@@ -105,8 +105,8 @@ func (t trigger) missed(env *Env, provoked func() (Effect, error)) (Effect, erro
 	return cause, errors.Join(err, miss)
 }
 
-// strike injects the fault where the moment aims it.
-func (t trigger) strike(
+// injectAtMoment injects the fault into the target that the moment selects.
+func (t trigger) injectAtMoment(
 	ctx context.Context, env *Env, step Step, inject injector,
 ) (eff Effect, err error) {
 	if step.Target, err = t.moment.aim(step); err != nil {

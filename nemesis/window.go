@@ -11,12 +11,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
-// window is a short-lived state of one node during which a step can strike, see [Step.During].
-// Other steps open the window and hold it open.
+// window is a short-lived state of one node during which a step can inject its fault, see
+// [Step.During]. Other steps open the window and hold it open.
 type window struct {
 	name string
-	// length is how long the window usually stays open if it is held. A strike comes at a random
-	// moment of that time.
+	// length is how long the window usually stays open if it is held. The fault is injected at a
+	// random moment within that time.
 	length time.Duration
 	// watch returns a probe for the window. It is called before the window opens.
 	watch func(ctx context.Context, e *Env, subject sut.NodeID) (probe, error)
@@ -29,7 +29,7 @@ type probe func(ctx context.Context) (windowState, sut.NodeID)
 type windowState int
 
 const (
-	windowUnseen windowState = iota // it has not opened yet, or the node does not answer
+	windowUnseen windowState = iota // it has not opened yet, or the node does not respond
 	windowOpen
 	windowClosed
 )
@@ -45,13 +45,13 @@ func openIf(open bool) windowState {
 const (
 	// probePause is the pause between two probes.
 	probePause = 10 * time.Millisecond
-	// windowSlack is the longest time from the last probe that saw a window open until a strike is in
-	// force, for a strike that counts as inside. No later probe can ask a node that was killed.
+	// A fault counts as inside a window if it is active within windowSlack of the last probe that saw
+	// the window open. A later probe cannot ask a node that was killed.
 	windowSlack = 50 * time.Millisecond
 )
 
 // sightings holds the results of the probes for a window.
-type sightings struct {
+type probeResults struct {
 	mu sync.Mutex // guards the fields below
 	// firstOpen and lastOpen are when probes began that saw the window open, and closed is when the
 	// probe began that saw it closed. Each is zero until then.
@@ -61,7 +61,7 @@ type sightings struct {
 
 // follow probes a window until it closes or ctx ends. It calls due when the window has been open
 // for the time lag, and when it returns.
-func (s *sightings) follow(ctx context.Context, look probe, lag time.Duration, due func()) {
+func (s *probeResults) follow(ctx context.Context, look probe, lag time.Duration, due func()) {
 	defer due()
 	for ctx.Err() == nil {
 		asked := time.Now()
@@ -78,7 +78,7 @@ func (s *sightings) follow(ctx context.Context, look probe, lag time.Duration, d
 
 // add records the result of a probe. It returns for how long the window has been open, or a
 // negative time if the probe did not see it open.
-func (s *sightings) add(state windowState, node sut.NodeID, asked time.Time) time.Duration {
+func (s *probeResults) add(state windowState, node sut.NodeID, asked time.Time) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch state {
@@ -96,7 +96,7 @@ func (s *sightings) add(state windowState, node sut.NodeID, asked time.Time) tim
 }
 
 // openIn returns the node in which the window was seen open, or "".
-func (s *sightings) openIn() sut.NodeID {
+func (s *probeResults) openIn() sut.NodeID {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.node
@@ -107,14 +107,14 @@ type windowEvidence struct {
 	Node sut.NodeID `json:"open_in,omitempty"`
 	// Missed says why the fault does not count as inside the window; it is empty if the fault does.
 	Missed string `json:"missed,omitempty"`
-	// SeenOpen is how long before the fault was in force the window was last seen open, in
+	// SeenOpen is how long before the fault was active the window was last seen open, in
 	// microseconds. It is 0 if the window was still open afterwards.
 	SeenOpen *int64 `json:"seen_open_before_us,omitempty"`
 	Struck   any    `json:"struck"`
 }
 
-// judge returns the evidence for a strike that began and was in force at the given times.
-func (s *sightings) judge(began, inForce time.Time, slack time.Duration) windowEvidence {
+// evidenceFor returns the evidence for a fault that began and became active at the given times.
+func (s *probeResults) evidenceFor(began, inForce time.Time, slack time.Duration) windowEvidence {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.firstOpen.IsZero() || s.firstOpen.After(began) {
@@ -124,7 +124,7 @@ func (s *sightings) judge(began, inForce time.Time, slack time.Duration) windowE
 	seen := windowEvidence{Node: s.node, SeenOpen: new(age.Microseconds())}
 	switch {
 	case !s.closed.IsZero() && s.closed.Before(inForce):
-		seen.Missed = "the window had closed before the fault was in force"
+		seen.Missed = "the window closed before the fault was active"
 	case age > slack:
 		seen.Missed = fmt.Sprintf("the window was last seen open more than %v before the fault",
 			slack.Round(time.Millisecond))
@@ -137,7 +137,7 @@ func (s *sightings) judge(began, inForce time.Time, slack time.Duration) windowE
 // scenario still test something. The evidence says whether the fault came inside the window.
 func (e *Env) injectDuring(ctx context.Context, t task, inject injector) (Effect, error) {
 	step, w := t.step, windowNamed(t.step.During)
-	defer e.struck.Store(step.ID, true)
+	defer e.endedWindowWaits.Store(step.ID, true)
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	watch, stop := context.WithCancel(ctx)
@@ -151,7 +151,7 @@ func (e *Env) injectDuring(ctx context.Context, t task, inject injector) (Effect
 	})
 	ready, due := context.WithCancel(watch)
 	defer due()
-	m := &windowMoment{env: e, due: ready.Done(), strikesByRequest: t.fault.changesMembers,
+	m := &windowMoment{env: e, due: ready.Done(), activeOnRequest: t.fault.changesMembers,
 		findLeader: func() sut.NodeID { return e.currentLeader(ctx) }}
 	watching.Go(func() { m.seen.follow(watch, look, lag, due) })
 	during := trigger{name: shownWindow(w.name), moment: m, limit: step.Within, evenIfMissed: true}
@@ -161,12 +161,12 @@ func (e *Env) injectDuring(ctx context.Context, t task, inject injector) (Effect
 // windowMoment is a [moment] at which a window is open.
 type windowMoment struct {
 	env        *Env
-	seen       sightings
+	seen       probeResults
 	due        <-chan struct{} // closed when the window has been open long enough, or has closed
 	findLeader func() sut.NodeID
 	leader     sut.NodeID // that led before the window opened; "" if unknown
-	// strikesByRequest says that the fault is in force as soon as it sends its request.
-	strikesByRequest bool
+	// activeOnRequest says that the fault is active as soon as it sends its request.
+	activeOnRequest bool
 }
 
 func (m *windowMoment) await(ctx context.Context) bool {
@@ -181,7 +181,7 @@ func (m *windowMoment) await(ctx context.Context) bool {
 // aim also makes the node of the open window the subject, and lets the scenario go on.
 func (m *windowMoment) aim(step Step) (Target, error) {
 	e, open, leader := m.env, m.seen.openIn(), m.leader
-	defer e.struck.Store(step.ID, true)
+	defer e.endedWindowWaits.Store(step.ID, true)
 	if open != "" {
 		e.focus.set(open)
 	}
@@ -202,18 +202,18 @@ func (m *windowMoment) aim(step Step) (Target, error) {
 
 func (m *windowMoment) evidence(began time.Time, eff Effect) any {
 	inForce := eff.InForce
-	if m.strikesByRequest {
+	if m.activeOnRequest {
 		inForce = began
 	} else if inForce.IsZero() {
 		inForce = time.Now()
 	}
-	evidence := m.seen.judge(began, inForce, windowSlack)
+	evidence := m.seen.evidenceFor(began, inForce, windowSlack)
 	evidence.Struck = eff.Evidence
 	return evidence
 }
 
-// hasStruck reports whether the step with this ID has ended its wait for a window.
-func (e *Env) hasStruck(step int) bool {
-	_, ok := e.struck.Load(step)
+// windowWaitEnded reports whether the step with this ID has ended its wait for a window.
+func (e *Env) windowWaitEnded(step int) bool {
+	_, ok := e.endedWindowWaits.Load(step)
 	return ok
 }

@@ -79,7 +79,7 @@ func snapshotEvents(s sut.System) []string {
 		func(name string) bool { return !reportsEvent(s, name) })
 }
 
-// status asks a node for its status; ok is false if it does not answer.
+// status asks a node for its status; ok is false if it does not respond.
 func (e *Env) status(ctx context.Context, id sut.NodeID) (st sut.Status, ok bool) {
 	if id == "" {
 		return st, false
@@ -90,7 +90,7 @@ func (e *Env) status(ctx context.Context, id sut.NodeID) (st sut.Status, ok bool
 	return st, err == nil
 }
 
-// statuses returns the status of each of the nodes that has a running process and answers.
+// statuses returns the status of each of the nodes that has a running process and responds.
 func (e *Env) statuses(ctx context.Context, ids []sut.NodeID) map[sut.NodeID]sut.Status {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
@@ -127,8 +127,8 @@ func watchCatchUp(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
 }
 
 // watchSnapshot sees a node that catches up after a snapshot was sent to it. Some nodes do not
-// answer until they have caught up. If their log says when the snapshot is installed, the window is
-// open until then without an answer.
+// respond until they have caught up. If their log says when the snapshot is installed, the window
+// is open until then without a response.
 func watchSnapshot(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
 	names := snapshotEvents(e.System)
 	if len(names) == 0 {
@@ -242,7 +242,7 @@ func watchNewLeader(_ context.Context, e *Env, _ sut.NodeID) (probe, error) {
 // that the cluster took to boot.
 const recoveryTime = 500 * time.Millisecond
 
-// watchRecovery sees a node that answers, and whose process was started again a moment ago.
+// watchRecovery sees a node that responds, and whose process was started again a moment ago.
 func watchRecovery(_ context.Context, e *Env, id sut.NodeID) (probe, error) {
 	return func(ctx context.Context) (windowState, sut.NodeID) {
 		if _, ok := e.status(ctx, id); !ok {
@@ -253,7 +253,7 @@ func watchRecovery(_ context.Context, e *Env, id sut.NodeID) (probe, error) {
 }
 
 // watchRequest sees a node that a request of the given kind is about, while the request waits for
-// its answer.
+// its response.
 func watchRequest(kind string) func(context.Context, *Env, sut.NodeID) (probe, error) {
 	return func(_ context.Context, e *Env, id sut.NodeID) (probe, error) {
 		seen := false // earlier requests have closed the window, too
@@ -304,7 +304,7 @@ func (a *activity) startOf(id sut.NodeID) time.Time {
 }
 
 // send calls do, which makes the request r. The window of r is open meanwhile, and closed after a
-// success. An error shows nothing, since the strike may have caused it.
+// success. An error shows nothing, since the injected fault may have caused it.
 func (a *activity) send(r request, do func() error) error {
 	a.set(r, windowOpen)
 	err := do()

@@ -23,15 +23,15 @@ func TestAStrikeCountsOnlyInsideItsWindow(t *testing.T) {
 		{"open before and after", []windowState{o, o, c}, 10, 90, ""},
 		{"the node is dead soon after a probe", []windowState{o, u}, 10, 40, ""},
 		{"the node is dead long after a probe", []windowState{o, u}, 10, 90, "last seen open more"},
-		{"closed meanwhile", []windowState{o, c}, 10, 110, "had closed"},
+		{"closed meanwhile", []windowState{o, c}, 10, 110, "closed before"},
 		{"open only afterwards", []windowState{u, o}, 10, 20, "not seen open"},
 		{"never open", []windowState{c}, 10, 20, "not seen open"},
 	} {
-		var seen sightings
+		var seen probeResults
 		for i, state := range test.probes {
 			seen.add(state, "n1", at(100*i))
 		}
-		got := seen.judge(at(test.began), at(test.inForce), windowSlack).Missed
+		got := seen.evidenceFor(at(test.began), at(test.inForce), windowSlack).Missed
 		if (got == "") != (test.missed == "") || !strings.Contains(got, test.missed) {
 			t.Errorf("%s: missed is %q, want %q", test.name, got, test.missed)
 		}
@@ -160,7 +160,7 @@ func TestMistakesInAStepWithAWindow(t *testing.T) {
 		"during: catchup":              `there is no window "catchup": did you mean catch-up`,
 		"during: catch_up, on: commit": "an event or for a window, not for both",
 		"within: 1s":                   "only with on or during",
-		"during: snapshot_transfer":    "no pattern for the event installing or snapshot_sent",
+		"during: snapshot_transfer":    "no log pattern for the event installing or snapshot_sent",
 	} {
 		plan := "steps:\n  - {at: 0s, for: 1s, fault: kill, " + step + "}\n"
 		_, err := ReadPlan(strings.NewReader(plan), time.Minute, 3, untraced{})

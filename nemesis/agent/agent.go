@@ -96,7 +96,7 @@ func (s *server) close() (err error) {
 	return err
 }
 
-// serve answers requests until in or ctx ends, and returns when all were answered.
+// serve handles requests until in or ctx ends, and returns when it has responded to all of them.
 func (s *server) serve(ctx context.Context, in io.Reader) error {
 	lines, readErr := readLines(ctx, in)
 	slots := make(chan struct{}, maxInFlight)

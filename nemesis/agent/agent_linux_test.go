@@ -350,7 +350,7 @@ func syncing(t *testing.T, delay time.Duration) *wire.Client {
 	return c
 }
 
-// A stopped process looks as if it ran when its disk answers: the thread that waited for the disk
+// A stopped process looks as if it ran when its disk responds: the thread that waited for the disk
 // wakes up to stop.
 func TestStoppedProcessStaysStopped(t *testing.T) {
 	c := syncing(t, time.Millisecond)
@@ -399,7 +399,7 @@ func TestChildOfAForkInProgressIsStopped(t *testing.T) {
 	}
 }
 
-// A process that waits for its disk cannot stop before the disk has answered, but it runs no code
+// A process that waits for its disk cannot stop before the disk has responded, but it runs no code
 // until then, so it counts as stopped.
 func TestProcessWaitingForDiskCountsAsStopped(t *testing.T) {
 	c := syncing(t, time.Minute)

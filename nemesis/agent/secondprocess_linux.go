@@ -128,7 +128,7 @@ func (s *second) start() error {
 		return wire.Errorf(wire.Unable, "start the node's program again: %v", err)
 	}
 	go func() {
-		_ = s.cmd.Wait() // that it ended is all that matters
+		_ = s.cmd.Wait() // its exit status does not matter
 		close(s.ended)
 	}()
 	return nil

@@ -27,14 +27,14 @@ type meter struct {
 
 	mu     sync.Mutex         // guards the fields below
 	seen   map[proc.Key]spent // usage at the last call, by process
-	gone   time.Duration      // processor time of processes that have ended
+	gone   time.Duration      // CPU time of processes that have ended
 	waited time.Duration      // see [wire.UsageResult]
 }
 
 // spent holds the resources that a process has used.
 type spent struct {
 	cpu    time.Duration
-	waited map[string]time.Duration // time spent waiting for a processor, by thread
+	waited map[string]time.Duration // time spent waiting for a CPU, by thread
 	memory uint64                   // in use now, in bytes
 }
 
@@ -89,7 +89,7 @@ func (m *meter) look() (map[proc.Key]spent, error) {
 	return now, nil
 }
 
-// longestWait returns the longest time that any one thread waited for a processor between two
+// longestWait returns the longest time that any one thread waited for a CPU between two
 // measurements. The threads' times are not added up: they wait at the same time, while the node
 // makes progress in the threads that run.
 func longestWait(before, now map[proc.Key]spent) (longest time.Duration) {
@@ -101,7 +101,7 @@ func longestWait(before, now map[proc.Key]spent) (longest time.Duration) {
 	return longest
 }
 
-// waitedBy returns how long each thread of a process has waited for a processor.
+// waitedBy returns how long each thread of a process has waited for a CPU.
 func waitedBy(pid int) map[string]time.Duration {
 	tasks := fmt.Sprintf("/proc/%d/task/", pid)
 	threads, _ := os.ReadDir(tasks) // the process may have ended

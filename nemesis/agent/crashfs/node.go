@@ -62,7 +62,7 @@ func (n *node) patternOf(name string) *patternOf {
 }
 
 // reach is [traps.reach] for a call on the entry name, or on n itself if name is empty. The
-// kernel's own calls are at no place in the node's code, so they have no points.
+// kernel's own calls do not come from the node's code, so they have no failpoints.
 func (n *node) reach(ctx context.Context, call, name string) syscall.Errno {
 	if callerOf(ctx) == 0 {
 		return 0

@@ -42,7 +42,7 @@ type Recorder struct {
 
 	chooser *crashstate.Chooser[*captured]
 	rng     *rand.Rand
-	recent  []string // the last points, the latest last; a point that repeats counts once
+	recent  []string // the last failpoints, the latest last; a failpoint that repeats counts once
 	shape   string   // see [tree.shape]; empty if it is not known
 	events  []event  // marks that wait for their state
 	latest  string   // the name of the latest mark
@@ -81,7 +81,7 @@ func (d *Disk) RecordStates(o crashstate.Options, tear Tear) *Recorder {
 	return d.states
 }
 
-// Calls returns how many calls the node has made at points of the disk.
+// Calls returns how many calls the node has made at disk failpoints.
 func (r *Recorder) Calls() int {
 	r.disk.traps.mu.Lock()
 	defer r.disk.traps.mu.Unlock()
@@ -172,7 +172,7 @@ func (r *Recorder) afterCall(call string, file *patternOf) {
 	}
 }
 
-// changesShape reports whether the call at a point changes a name or sets the size of a file.
+// changesShape reports whether the call at a failpoint changes a name or sets the size of a file.
 func changesShape(point string) bool {
 	call, _, _ := strings.Cut(point, " ")
 	return call != diskpoint.Write && call != diskpoint.Sync
@@ -219,7 +219,7 @@ func (r *Recorder) offer(m *moment, fileSystem, crash string, after *event) {
 	}
 	what, context := []string{m.point, crash}, append([]string{r.shape}, r.recent...)
 	if n := len(r.recent); n > 0 && changesShape(r.recent[n-1]) {
-		what = append(what, r.recent[n-1]) // the first write to a file is other code than the later ones
+		what = append(what, r.recent[n-1]) // a file's first write comes from different code
 	}
 	if after != nil {
 		what, context = []string{"after", after.name, crash}, []string{after.previous, m.point}

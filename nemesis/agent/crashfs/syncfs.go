@@ -4,8 +4,8 @@ package crashfs
 
 import "time"
 
-// syncfsPoll is the least time between two looks for the first call of sync or syncfs. Few stores
-// make such calls, and the others should not pay for a look before each write.
+// syncfsPoll is the least time between two checks for the first call of sync or syncfs. Few stores
+// make such calls, and other stores should not pay for a check before each write.
 const syncfsPoll = 10 * time.Millisecond
 
 // wholeSyncs follows the calls that sync the whole file system.
@@ -27,9 +27,9 @@ func (d *Disk) FollowSyncfs(count func() uint64) {
 	d.whole = wholeSyncs{count: count}
 }
 
-// applySyncfs makes all changes durable if the file system was synced since the last look. A late
-// look also saves the changes in between, which a real disk may do at any time. Unless now is set,
-// the look may be put off. The caller holds mu.
+// applySyncfs makes all changes durable if the file system was synced since the last check. A late
+// check also saves the changes in between, which a real disk may do at any time. Unless now is set,
+// the check may be postponed. The caller holds mu.
 func (d *Disk) applySyncfs(now bool) {
 	w := &d.whole
 	if w.count == nil || !now && !w.seen && time.Since(w.looked) < syncfsPoll {

@@ -17,18 +17,18 @@ import (
 )
 
 const (
-	// maxPoints bounds the points of a disk, since a store may name its files after its keys. Further
-	// paths have the pattern otherPaths.
+	// maxPoints bounds the number of failpoints, since a store may name its files after its keys.
+	// Further paths have the pattern otherPaths.
 	maxPoints  = 256
 	otherPaths = "..."
-	// rareCalls is the number of calls below which a point counts as one that was never seen.
+	// rareCalls is the number of calls below which a failpoint counts as one that was never seen.
 	rareCalls = 8
 )
 
-// traps counts the calls at the points of a disk, and catches them. The zero value has no traps.
+// traps counts the calls at the disk failpoints, and catches them. The zero value has no traps.
 type traps struct {
 	mu     sync.Mutex     // guards the fields below, and the traps
-	calls  map[string]int // by point
+	calls  map[string]int // by failpoint
 	most   int            // the largest number in calls
 	total  int            // the sum of calls
 	caught map[diskpoint.Action][]string
@@ -130,9 +130,10 @@ func (ts *traps) catch(call, pattern string) *trap {
 	return nil
 }
 
-// waitFor returns after how long t accepts a point: an untried point at once, the least tried
-// points after half of its wait, the next after three quarters, and so on. A frequent point comes
-// up to one such level later, or it would always be caught before the rare points of its level.
+// waitFor returns after how long t accepts a failpoint: an untried failpoint at once, the least
+// tried failpoints after half of its wait, the next after three quarters, and so on. A frequent
+// failpoint comes up to one such level later, or it would always be caught before the rare
+// failpoints of its level.
 func (ts *traps) waitFor(t *trap, point string) time.Duration {
 	level, _ := slices.BinarySearch(t.levels, t.Tried[point])
 	frequency := math.Log1p(float64(ts.calls[point]/rareCalls)) /

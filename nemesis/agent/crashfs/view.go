@@ -58,7 +58,7 @@ type tornWrite struct {
 	size int  // of the whole write
 }
 
-// view lists the files that a crash would leave, and changes nothing. It is the twin of
+// view lists the files that a crash would leave, and changes nothing. It must agree with
 // [undo.rollBack], which carries the crash out.
 type view struct {
 	undo *undo

@@ -21,7 +21,7 @@ const MaxMessage = 32 << 20
 var ErrClosed = errors.New("the stream to the agent has ended")
 
 // Client sends requests to one agent. Its methods may be called concurrently; each returns when the
-// agent has answered or ctx ends. Cancelling a call does not undo its effect.
+// agent has responded or ctx ends. Cancelling a call does not undo its effect.
 type Client struct {
 	w io.Writer
 

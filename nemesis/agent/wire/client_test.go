@@ -37,7 +37,7 @@ func next(t *testing.T, requests *bufio.Scanner) Request {
 	return req
 }
 
-// TestOutOfOrder answers two calls in the reverse order.
+// TestOutOfOrder responds to two calls in the reverse order.
 func TestOutOfOrder(t *testing.T) {
 	c, requests, replies := pair(t)
 	var wg sync.WaitGroup

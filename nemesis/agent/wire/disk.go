@@ -95,7 +95,7 @@ func FileSystems() []string { return []string{Ext4, XFS, Btrfs} }
 type CrashArgs struct {
 	// Patience is how long to wait for unsynced changes, so that there is something to lose.
 	Patience time.Duration `json:"patience_ns"`
-	// Torn waits for a write instead; only a part of it, drawn from Seed, reaches the disk.
+	// Torn waits for a write instead; only a part of it, chosen from Seed, reaches the disk.
 	Torn bool   `json:"torn,omitempty"`
 	Seed uint64 `json:"seed,omitempty"`
 	// Names waits until a file was created, renamed or removed, and then for After more calls that

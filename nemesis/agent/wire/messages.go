@@ -14,7 +14,7 @@ const (
 
 // Framing describes how to find the messages on a connection between two nodes. With a HeaderSize
 // or Lines, only messages from the node that dialed to the node that listens are affected.
-// Otherwise the messages are the requests and answers of HTTP/1.1 and gRPC.
+// Otherwise the messages are the requests and responses of HTTP/1.1 and gRPC.
 type Framing struct {
 	// Port is the port on which nodes listen for each other. With HTTP and gRPC, 0 means every port.
 	Port uint16 `json:"port"`

@@ -5,12 +5,12 @@ import "time"
 // UsageResult is the total of the resources that the node's processes have used since the agent
 // started, including processes that have ended. The times and counts only grow.
 type UsageResult struct {
-	// CPU is the processor time.
+	// CPU is the CPU time.
 	CPU time.Duration `json:"cpu_ns"`
-	// Waited is how long a thread that was ready to run waited for a processor: the sum of the
+	// Waited is how long a thread that was ready to run waited for a CPU: the sum of the
 	// longest wait of any thread between two calls. 0 if the kernel does not count it.
 	Waited time.Duration `json:"waited_ns"`
-	// Processors is the number of processors of the node's machine; 0 if it is not known.
+	// Processors is the number of CPUs of the node's machine; 0 if it is not known.
 	Processors int `json:"processors,omitempty"`
 	// Memory is the current memory of the processes in bytes, without mapped files.
 	Memory uint64 `json:"memory_bytes"`

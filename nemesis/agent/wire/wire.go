@@ -4,7 +4,7 @@
 //	harness ── {"id":7,"op":"cut","args":{"from":["10.64.3.12"]}} ──▶ agent
 //	harness ◀── {"id":7,"result":{"installed":["10.64.3.12"],…},"at":…} ── agent
 //
-// Requests may overlap; replies come in any order and are matched by id. An agent answers a
+// Requests may overlap; replies come in any order and are matched by id. An agent responds to a
 // request only after it has read the effect back from the kernel, and returns what it read as
 // evidence. For an unknown op it returns an error with kind [Unknown], so that a newer harness can
 // tell what an older agent does not support.
@@ -66,7 +66,7 @@ type Request struct {
 	Args json.RawMessage `json:"args,omitempty"`
 }
 
-// Reply answers the request of the same ID.
+// Reply is the response to the request with the same ID.
 type Reply struct {
 	ID uint64 `json:"id"`
 	// Result is the result of the op: evidence of what is now in effect.
@@ -197,7 +197,7 @@ type CutResult struct {
 	Dropped   map[netip.Addr]uint64 `json:"dropped,omitempty"`
 }
 
-// DroppedResult counts the dropped packets by source address since the agent started, answers to
+// DroppedResult counts the dropped packets by source address since the agent started, responses to
 // the agent itself included. The counts only grow.
 type DroppedResult struct {
 	Dropped map[netip.Addr]uint64 `json:"dropped"`

@@ -39,13 +39,13 @@ func optionals(c capability.Set) []optional {
 		p.RestartAfterDiskError
 	return []optional{
 		optionalOf[sut.Able]("lists what its clients can do", true),
-		optionalOf[sut.Acquainted]("its clients are told of all nodes", true),
+		optionalOf[sut.Acquainted]("its clients know all nodes", true),
 		optionalOf[sut.Alarming]("its own patterns for bugs in logs", !c.Alarms.IsZero()),
-		optionalOf[sut.AtomicRanger]("a range read sees one moment", c.AtomicRanges),
+		optionalOf[sut.AtomicRanger]("range reads are atomic", c.AtomicRanges),
 		optionalOf[sut.Bounded]("limits the number of nodes", c.MaxNodes > 0),
 		optionalOf[sut.Builder]("its node is built from raftcheck's sources", true),
 		optionalOf[sut.Conditional]("promises less under some faults", len(c.Without) > 0),
-		optionalOf[sut.Described]("a file describes it", true),
+		optionalOf[sut.Described]("a system file describes it", true),
 		optionalOf[sut.Framed]("faults of single messages", c.KeysFor(sut.FeatureFraming) == ""),
 		optionalOf[sut.Heterogeneous]("several kinds of node", len(c.Kinds) > 0),
 		optionalOf[sut.Leaderless]("its nodes do not report the leader", c.Leaderless),
@@ -53,7 +53,7 @@ func optionals(c capability.Set) []optional {
 		optionalOf[sut.Limited]("may lack some functions of a workload", true),
 		optionalOf[sut.Logging]("faults wait for events in ordinary logs", !c.LogEvents.IsZero()),
 		optionalOf[sut.Maintained]("maintenance as a fault", len(c.Maintenance) > 0),
-		optionalOf[sut.Membership]("faults that change the members", c.Membership != nil),
+		optionalOf[sut.Membership]("membership faults", c.Membership != nil),
 		optionalOf[sut.Promising]("promises less than the default", promisesLess),
 		optionalOf[sut.Quick]("short timeouts in searches", len(c.Quick) > 0),
 		optionalOf[sut.Serving]("only the leader serves clients", c.OnlyLeader),
@@ -62,8 +62,8 @@ func optionals(c capability.Set) []optional {
 		optionalOf[sut.Sourced]("names the binary or image of its nodes", c.Source() != sut.Source{}),
 		optionalOf[sut.Timing]("faults last long enough for an election", true),
 		optionalOf[sut.Traced]("checks of Raft's rules in a trace", c.Traced),
-		optionalOf[sut.Transferring]("transfers of leadership", c.Transferring != nil),
-		optionalOf[sut.Tunable]("searches draw its options", len(c.OptionValues) > 0),
+		optionalOf[sut.Transferring]("leadership transfers", c.Transferring != nil),
+		optionalOf[sut.Tunable]("searches vary its options", len(c.OptionValues) > 0),
 		optionalOf[sut.Varied]("other settings in searches", len(c.Variants()) > 0),
 	}
 }
@@ -174,7 +174,7 @@ func resembles(name string, iface reflect.Type) bool {
 // whyNot names a method of an interface that t lacks.
 func whyNot(t, iface reflect.Type) string {
 	if t.Kind() != reflect.Pointer && reflect.PointerTo(t).Implements(iface) {
-		return "only a pointer to it does"
+		return "only a pointer to the type implements it"
 	}
 	for want := range iface.Methods() {
 		if _, has := t.MethodByName(want.Name); !has ||

@@ -56,7 +56,7 @@ func TestMistakesInAnAdapterAreNamed(t *testing.T) {
 		{plain{}, ""},
 		{misspelt{}, "ElectionTimeOut, but does not implement sut.Timing: it lacks ElectionTimeout()"},
 		{wrongResult{}, "sut.Bounded: it lacks MaxNodes() int"},
-		{pointerMethod{}, "sut.Traced: only a pointer to it does"},
+		{pointerMethod{}, "sut.Traced: only a pointer to the type implements it"},
 		{halfMembership{}, "sut.Membership: it lacks Joining("},
 		{boasts{}, `the ability "delete", but catalog.plainConn lacks its methods`},
 	} {

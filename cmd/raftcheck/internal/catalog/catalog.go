@@ -1,5 +1,5 @@
 // Package catalog finds systems, workloads and faults by name. It is the only place that does:
-// commands, the client driver and the judge all ask the catalog of their program.
+// commands, the client driver and the checkers all use the catalog of their program.
 package catalog
 
 import (
@@ -54,8 +54,8 @@ var usableName = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
 func checkName(kind, name string, taken bool) error {
 	switch {
 	case !usableName.MatchString(name):
-		return fmt.Errorf("the name of the %s %q must begin with a lower-case letter, and have only "+
-			"such letters, digits and hyphens", kind, name)
+		return fmt.Errorf("the name of the %s %q must begin with a lower-case letter and contain only "+
+			"lower-case letters, digits and hyphens", kind, name)
 	case taken:
 		return fmt.Errorf("there is already a %s named %q", kind, name)
 	}

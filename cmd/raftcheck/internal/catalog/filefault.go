@@ -66,12 +66,12 @@ func (f fileFault) Name() string { return f.spec.Name }
 func (fileFault) Family() string { return "custom" }
 
 // Doc implements [nemesis.Fault].
-func (f fileFault) Doc() string { return cmp.Or(f.spec.Doc, "a fault of the system file") }
+func (f fileFault) Doc() string { return cmp.Or(f.spec.Doc, "a fault defined in the system file") }
 
 // Harms returns what the file declares.
 func (f fileFault) Harms() history.Harms { return f.harms }
 
-// Solitary keeps other faults from stopping a node that has to answer an action.
+// Solitary keeps other faults from stopping a node that has to respond to an action.
 func (fileFault) Solitary() bool { return true }
 
 // Targets implements [nemesis.Fault].
@@ -183,8 +183,8 @@ func (in *injection) undo(ctx context.Context) (any, error) {
 	return map[string]any{"succeeded": in.spec.Undo}, nil
 }
 
-// startEnded starts all processes that have exited, since a node may not answer without the others.
-// The checkers report an exit that the harms do not explain.
+// startEnded starts all processes that have exited, since a node may not respond without the
+// others. The checkers report an exit that the harms do not explain.
 func (in *injection) startEnded(ctx context.Context) error {
 	for _, id := range in.nodes {
 		if in.hasEnded(ctx, id) {

@@ -40,7 +40,7 @@ func TestARefusalNamesTheKeysToAdd(t *testing.T) {
 		if err == nil && want[f.Name()] == "" {
 			continue
 		}
-		if err == nil || !strings.Contains(err.Error(), "the file of bare needs ") ||
+		if err == nil || !strings.Contains(err.Error(), "the system file of bare needs ") ||
 			!strings.Contains(err.Error(), want[f.Name()]) {
 			t.Errorf("%s: got %v, want an error that names the keys", f.Name(), err)
 		}

@@ -37,7 +37,7 @@ func builtinSystems() []System {
 			openRaftKV},
 		{etcd.Name, "etcd 3.4 and later, over its JSON gateway; options: " + etcd.Options, openEtcd},
 		{nats.Name, "NATS JetStream's key-value store; options: " + nats.Options, openNATS},
-		{"raftexample", "etcd's teaching example, which makes no guarantees: a control that should fail",
+		{"raftexample", "etcd's teaching example, which makes no guarantees and is expected to fail",
 			builtin("raftexample")},
 		{"hashicorp", "a small store on hashicorp/raft, examples/hashicorp; option: " +
 			"read=local|leader|verify|log", builtin("hashicorp")},
@@ -61,11 +61,11 @@ func builtin(name string) func(map[string]string) (sut.System, error) {
 func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec,
 		Nodes: cfg.Nodes}
-	composeAdvice := "docs/COMPOSE.md says what is read from a Compose file"
+	composeAdvice := "docs/COMPOSE.md lists the Compose keys that raftcheck reads"
 	if ref.Spec != "" {
 		ref.Files = cfg.SystemFiles
 		composeAdvice = "a run does not save its Compose file, which may hold passwords; " +
-			"--system FILE names the system file in a checkout of the store"
+			"pass --system FILE with the system file in a checkout of the store"
 	}
 	if IsFile(cfg.System) {
 		path, err := filepath.Abs(cfg.System)
@@ -81,7 +81,7 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 			}
 			if err == nil && strings.TrimSpace(text) == "" {
 				err = hint.Add(fmt.Errorf("%s is empty", cfg.System),
-					"docs/SYSTEMS.md describes such a file")
+					"docs/SYSTEMS.md describes system files")
 			}
 			if err != nil {
 				return ref, nil, err
@@ -132,7 +132,7 @@ func countKinds(cfg *config.Config, ref *sut.Ref, s sut.System) error {
 		}
 	}
 	if cfg.Nodes > config.MaxNodes {
-		return fmt.Errorf("the system %s has %d nodes that vote: want at most %d", s.Name(), cfg.Nodes,
+		return fmt.Errorf("the system %s has %d voting nodes: want at most %d", s.Name(), cfg.Nodes,
 			config.MaxNodes)
 	}
 	return nil
@@ -149,7 +149,7 @@ func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
 	if ref.Spec != "" {
 		s, err := custom.New(ref)
 		if err != nil {
-			return nil, hint.Add(err, "docs/SYSTEMS.md describes such a file")
+			return nil, hint.Add(err, "docs/SYSTEMS.md describes system files")
 		}
 		return s, nil
 	}
@@ -161,7 +161,7 @@ func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
 				return nil, hint.Add(err, "raftcheck list")
 			}
 			if opened.Name() != s.Name {
-				return nil, fmt.Errorf("the system that is listed as %q calls itself %q", s.Name,
+				return nil, fmt.Errorf("the system is registered as %q, but its Name method returns %q", s.Name,
 					opened.Name())
 			}
 			return opened, nil
@@ -169,7 +169,7 @@ func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
 		names = append(names, s.Name)
 	}
 	return nil, hint.Add(fmt.Errorf("unknown system %q%s", ref.Name, suggest.Name(ref.Name, names)),
-		"raftcheck list shows all systems; others are named by a file (YAML), see docs/SYSTEMS.md")
+		"raftcheck list shows all systems; for another store, write a system file (docs/SYSTEMS.md)")
 }
 
 // withSecrets is a system with secret options.

@@ -1,6 +1,6 @@
 // Package controls shows whether a setup could find bugs. Each control makes the user's own store
-// appear to misbehave, and lets the user's workload, checkers, waivers and known issues judge the
-// run. Package plant does the planting.
+// appear to misbehave, and lets the user's workload, checkers, waivers and known issues check the
+// run. Package plant injects the misbehaviour.
 package controls
 
 import (
@@ -55,7 +55,8 @@ func Names() (names []string) {
 }
 
 // Run returns a row for each of the named controls. It keeps their runs in the directory "controls"
-// of the store. An error is raftcheck's own trouble; the controls that it has hit are undecided.
+// of the store. An error means that raftcheck itself has failed; the affected controls are
+// undecided.
 func Run(
 	ctx context.Context, env run.Env, setup Setup, names []string, opts Options,
 ) ([]report.Control, error) {
@@ -74,16 +75,17 @@ func Run(
 	for i, name := range names {
 		at := slices.Index(Names(), name)
 		if at < 0 {
-			return nil, fmt.Errorf("unknown control %q: there is %s", name, strings.Join(Names(), ", "))
+			return nil, fmt.Errorf("unknown control %q; the controls are %s", name,
+				strings.Join(Names(), ", "))
 		}
 		rows[i] = report.Control{System: setup.System, Name: name, Ran: time.Now(),
-			Result: report.ControlUndecided, Text: "there was no time to finish it"}
+			Result: report.ControlUndecided, Text: "the budget ended before the control finished"}
 		r.waiting = append(r.waiting, &series{control: table()[at], row: &rows[i]})
 	}
 	ctx, cancel := campaign.WithBudget(ctx, opts.Until)
 	defer cancel()
 	err = r.campaign.Run(ctx, func() (*campaign.Job, error) { return r.next(ctx), nil })
-	return rows, errors.Join(err, r.trouble, prune(r.store))
+	return rows, errors.Join(err, r.firstErr, prune(r.store))
 }
 
 // runner makes the runs of controls. Only the goroutine of the campaign uses it.
@@ -96,7 +98,7 @@ type runner struct {
 	common          provision.Common
 	waiting         []*series
 	finished, total int   // controls
-	trouble         error // the first error
+	firstErr        error // the first error
 }
 
 // series is the runs of one control.
@@ -146,8 +148,8 @@ func (r *runner) job(ctx context.Context, s *series) (*campaign.Job, error) {
 		s.name, len(s.trials)+1, q.Workload.Name(), t.cfg.TimeLimit)
 	return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
 		t.res, s.trials = res, append(s.trials, t)
-		o, err := s.judge(ctx, t)
-		switch t.judged = o; {
+		o, err := s.outcomeOfRun(ctx, t)
+		switch t.checked = o; {
 		case err != nil:
 			r.fail(s, err)
 		case o.again && len(s.trials) < s.runs:
@@ -159,8 +161,8 @@ func (r *runner) job(ctx context.Context, s *series) (*campaign.Job, error) {
 }
 
 func (r *runner) fail(s *series, err error) {
-	if r.trouble == nil {
-		r.trouble = fmt.Errorf("control %s: %w", s.name, err)
+	if r.firstErr == nil {
+		r.firstErr = fmt.Errorf("control %s: %w", s.name, err)
 	}
 	r.finish(s, undecided("%s", firstLine(err.Error())))
 }
@@ -169,9 +171,9 @@ func (r *runner) fail(s *series, err error) {
 func (r *runner) finish(s *series, o outcome) {
 	deciding := len(s.trials) - 1
 	for i, t := range slices.Backward(s.trials) {
-		// A run in which nothing could be planted does not excuse a miss.
-		if o.result == report.ControlNotPossible && t.judged.result == report.ControlMissed {
-			o, deciding = t.judged, i
+		// A run in which nothing could be injected does not excuse a miss.
+		if o.result == report.ControlNotPossible && t.checked.result == report.ControlMissed {
+			o, deciding = t.checked, i
 		}
 	}
 	s.row.Result, s.row.Text, s.row.Advice, s.row.Ran = o.result, o.text, o.advice, time.Now()

@@ -61,8 +61,8 @@ func prepareFsync(ctx context.Context, t *trial) (outcome, error) {
 	return t.whyNoPowerFailure(), nil
 }
 
-// whyNoPowerFailure returns the zero outcome if the user's own runs can take unsynced data from a
-// majority of the nodes.
+// whyNoPowerFailure returns the zero outcome if the user's own runs can make a majority of the
+// nodes lose unsynced data.
 func (t *trial) whyNoPowerFailure() outcome {
 	what, faults := "the night", t.userFaults()
 	if t.setup.Faults == nil {
@@ -78,11 +78,11 @@ func (t *trial) whyNoPowerFailure() outcome {
 		o.result = report.ControlAllowed
 		o.text = "the store does not promise to survive a power failure (without: " + powerFault + ")"
 	case t.dataDir() == "":
-		o.text, o.advice = "no data directory is named, so a power failure loses nothing", t.dataAdvice()
+		o.text, o.advice = "no data directory is set, so a power failure loses nothing", t.dataAdvice()
 	case !has:
 		o.text, o.advice = what+" has no power failure", change
 	case t.setup.Config.KeepMajority:
-		o.text = what + " keeps a majority working, so the power never fails everywhere"
+		o.text = what + " keeps a healthy quorum, so the power never fails on all nodes"
 		o.advice = t.placeOf("keep-majority") + ": remove the setting"
 	case t.setup.Faults == nil && !t.cutsPowerOfMajority():
 		o.text, o.advice = "the power never fails on a majority of the nodes", change
@@ -162,11 +162,11 @@ func examineFsync(_ context.Context, t *trial) (evidence, error) {
 	case t.res.Verdict == check.Invalid:
 		o = undecided("the run failed, but not because writes were lost")
 	case did.Syncs == 0:
-		o.text = "no node synced a file below " + t.dataDir() + ", and no write was missed"
+		o.text = "no node synced a file below " + t.dataDir() + ", and no checker found a lost write"
 	default:
-		o.text = fmt.Sprintf("all nodes lost what they had written below %s for %v, and no checker "+
-			"missed a write", t.dataDir(), (did.To - did.From).Round(time.Second))
-		o.advice += "; if it is that directory, choose a workload that reads its writes (" +
+		o.text = fmt.Sprintf("all nodes lost their writes below %s from the last %v, but no checker "+
+			"found a lost write", t.dataDir(), (did.To - did.From).Round(time.Second))
+		o.advice += "; if the directory is correct, choose a workload that reads its writes (" +
 			t.placeOf("workload") + ")"
 	}
 	return evidence{otherwise: tryAgain(o), concerns: func(row check.Result, f check.Finding) bool {
@@ -174,8 +174,8 @@ func examineFsync(_ context.Context, t *trial) (evidence, error) {
 	}}, nil
 }
 
-// showsLoss reports whether a violation of safety shows that a power failure lost data: answers
-// after it contradict answers before it, or something is missing after it.
+// showsLoss reports whether a violation of safety shows that a power failure lost data: responses
+// after it contradict responses before it, or something is missing after it.
 func showsLoss(f check.Finding, power history.Fault) bool {
 	before := slices.ContainsFunc(f.Ops, func(op int64) bool { return op < power.Index })
 	after := f.Time > power.From ||

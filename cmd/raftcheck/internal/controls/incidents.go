@@ -30,7 +30,7 @@ func crash() control {
 	return control{name: plant.Crash, runs: 2, prepare: faultless(crashRun), examine: examineCrash}
 }
 
-// outage is the control in which all nodes stop answering for some time.
+// outage is the control in which all nodes stop responding for some time.
 func outage() control {
 	return control{name: plant.Outage, runs: 2, prepare: faultless(outageRun), examine: examineOutage}
 }
@@ -83,7 +83,7 @@ func examineOutage(_ context.Context, t *trial) (evidence, error) {
 
 // whyOutagePassed returns the outcome of an outage that led to no finding.
 func (t *trial) whyOutagePassed(length, limit time.Duration) outcome {
-	what := fmt.Sprintf("no node answered for %v", length)
+	what := fmt.Sprintf("no node responded for %v", length)
 	o := outcome{result: report.ControlMissed,
 		advice: t.placeOf("availability-limit") + ": remove the setting, or set it to auto"}
 	var row check.Result
@@ -99,20 +99,20 @@ func (t *trial) whyOutagePassed(length, limit time.Duration) outcome {
 		o.text = fmt.Sprintf("%s, and the availability limit allows %v", what, limit.Round(time.Second))
 		if t.cfg.AvailabilityLimit <= config.Default().AvailabilityLimit {
 			o.advice = t.placeInSystem("election_timeout") +
-				": lower election_timeout, from which the limit follows"
+				": lower election_timeout, which determines the limit"
 		}
 	case row.Validity == check.Valid:
 		o.text, o.again = what+", but "+row.Summary, true
-		o.advice = t.placeInSystem("errors") + ": a request without an answer must not count as served"
+		o.advice = t.placeInSystem("errors") + ": a request without a response must not count as served"
 	default:
-		return tryAgain(undecided("%s, which was not proved: %s", what, row.Reason))
+		return tryAgain(undecided("%s, but the outage was not proved: %s", what, row.Reason))
 	}
 	return o
 }
 
 // noIncident is the evidence of a run in which nothing was done to the nodes.
 func noIncident() evidence {
-	return noEvidence(tryAgain(undecided("the nodes or the run ended before it was planted")))
+	return noEvidence(tryAgain(undecided("the nodes exited or the run ended before the injection")))
 }
 
 // noEvidence is the evidence of a run whose outcome is o, whatever was found.

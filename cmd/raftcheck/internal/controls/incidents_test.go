@@ -64,7 +64,7 @@ func TestWhyNoPowerFailure(t *testing.T) {
 		"":                       func(*Setup) {},
 		"the night has no power": func(s *Setup) { s.Faults = []string{"kill"} },
 		"the test has no power":  func(s *Setup) { s.Config.Faults = []string{"standard"} },
-		"keeps a majority":       func(s *Setup) { s.Config.KeepMajority = true },
+		"keeps a healthy quorum": func(s *Setup) { s.Config.KeepMajority = true },
 		"never fails on a majority": func(s *Setup) {
 			s.Config.Faults = []string{"disk-power:target=leader"}
 		},

@@ -13,11 +13,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/document"
 )
 
-// judge returns the outcome of a run. The control is noticed if a finding concerns what was
-// planted, and neither a waiver nor a known issue excuses that finding.
-func (c control) judge(ctx context.Context, t *trial) (outcome, error) {
+// outcomeOfRun returns the outcome of a run. The control is noticed if a finding concerns the
+// injected bug, and neither a waiver nor a known issue excuses that finding.
+func (c control) outcomeOfRun(ctx context.Context, t *trial) (outcome, error) {
 	if t.res.Report == nil {
-		return outcome{}, cmp.Or(t.res.Failure, errors.New("the run was not judged"))
+		return outcome{}, cmp.Or(t.res.Failure, errors.New("the run was not checked"))
 	}
 	planted, err := c.examine(ctx, t)
 	if err != nil {
@@ -39,7 +39,7 @@ func (c control) judge(ctx context.Context, t *trial) (outcome, error) {
 		}
 	}
 	if t.res.Cut {
-		return undecided("the budget ended its run"), t.res.Failure
+		return undecided("the budget ended during the control's run"), t.res.Failure
 	}
 	return cmp.Or(excused, planted.otherwise), t.res.Failure
 }
@@ -48,7 +48,7 @@ func isBroken(row check.Result) bool {
 	return row.Validity == check.Invalid || row.Waived == "broken"
 }
 
-// outcomeOf returns what follows from f, a finding of row that concerns what was planted.
+// outcomeOf returns what follows from f, a finding of row that concerns the injected bug.
 func (t *trial) outcomeOf(row check.Result, f check.Finding) outcome {
 	found := fmt.Sprintf("%s [%s]", f.Headline(), row.Checker)
 	if row.Waived != "" {

@@ -26,13 +26,13 @@ const (
 	timePerFault = 3 * time.Second
 )
 
-// onOperations returns a control that [plant.Wrap] plants.
+// onOperations returns a control that [plant.Wrap] injects.
 func onOperations(name string, examine func(*opsRun, context.Context) evidence) control {
 	return control{name: name, runs: opsRuns, prepare: prepareOperations,
 		examine: func(ctx context.Context, t *trial) (evidence, error) {
 			r, err := readOpsRun(t)
 			if err != nil {
-				return evidence{}, fmt.Errorf("read what was planted: %w", err)
+				return evidence{}, fmt.Errorf("read the injected operations: %w", err)
 			}
 			return examine(r, ctx), nil
 		}}
@@ -52,7 +52,7 @@ func prepareOperations(_ context.Context, t *trial) (outcome, error) {
 }
 
 // nightWorkloads returns the user's workload, and those of the night that the system can run. The
-// general workloads come first, since everything can be planted in them.
+// general workloads come first, since every bug can be injected into them.
 func (t *trial) nightWorkloads() []string {
 	cfg := t.setup.Config
 	names := []string{cfg.Workload}

@@ -14,13 +14,13 @@ import (
 )
 
 func (r *opsRun) lostWrite(context.Context) evidence {
-	return evidence{r.concerns, r.unnoticed("write whose answer can be made up without the store")}
+	return evidence{r.concerns, r.unnoticed("write whose response can be faked without the store")}
 }
 
 func (r *opsRun) staleRead(ctx context.Context) evidence {
 	reads := r.user.Promises.Reads
 	if !reads.MayBeStale() {
-		return evidence{r.concerns, r.unnoticed("read whose answer changes")}
+		return evidence{r.concerns, r.unnoticed("read whose result changes")}
 	}
 	place := r.placeOf("reads")
 	if r.setup.Config.Reads == "" {
@@ -29,21 +29,22 @@ func (r *opsRun) staleRead(ctx context.Context) evidence {
 	o := outcome{result: report.ControlAllowed,
 		text:   fmt.Sprintf("reads are declared %s, so they may be stale", reads),
 		advice: place + ": set reads to linearizable if the store promises that"}
-	switch r.judgeRealReads(ctx) {
+	switch r.checkRealReads(ctx) {
 	case check.Valid:
-		o.text += "; but no real read of this run was stale, so they may be declared too weak"
+		o.text += "; no real read in this run was stale, so the declaration may be too weak"
 	case check.Invalid:
 		o.text += "; the real reads of this run were not linearizable either"
 	default:
 	}
-	// Sequential reads forbid a few stale answers. To find those says nothing about the others.
+	// Sequential reads forbid a few stale responses. Finding the forbidden ones says nothing about
+	// other stale reads.
 	return evidence{concernsNothing, o}
 }
 
 func concernsNothing(check.Result, check.Finding) bool { return false }
 
-// judgeRealReads judges the history without the planted reads, as if reads were linearizable.
-func (r *opsRun) judgeRealReads(ctx context.Context) check.Validity {
+// checkRealReads checks the history without the planted reads, as if reads were linearizable.
+func (r *opsRun) checkRealReads(ctx context.Context) check.Validity {
 	h, err := r.history.Part(func(begin *history.Op) bool {
 		return !slices.ContainsFunc(r.planted,
 			func(p plantedCall) bool { return p.begin.Index == begin.Index })
@@ -67,7 +68,7 @@ func (r *opsRun) appliedTwice(context.Context) evidence {
 	switch reads := r.user.Promises.Reads; {
 	case len(r.planted) == 0 || o.result != report.ControlMissed:
 	case r.workload.Name() == workloads.Set{}.Name():
-		o = r.impossible("to add an element to a set again changes nothing")
+		o = r.impossible("adding an element to a set twice changes nothing")
 	case reads.MayBeStale() && onlyOverwrites:
 		o = r.impossible(fmt.Sprintf("a write that is applied again brings back an old value, "+
 			"which %s reads may return anyway", reads))
@@ -76,13 +77,15 @@ func (r *opsRun) appliedTwice(context.Context) evidence {
 	return evidence{r.concerns, o}
 }
 
-// impossible returns the outcome for what this workload cannot show. Another workload may.
+// impossible returns the outcome for a bug that this workload cannot show. Another workload may
+// show it.
 func (r *opsRun) impossible(why string) outcome {
 	return outcome{result: report.ControlNotPossible, text: why,
 		again: len(r.earlier)+1 < len(r.nightWorkloads())}
 }
 
-// unnoticed says why no finding concerns the planted operations. needed is what they must be.
+// unnoticed says why no finding concerns the planted operations. needed describes the operation
+// that the control requires.
 func (r *opsRun) unnoticed(needed string) outcome {
 	o := outcome{result: report.ControlMissed, again: true}
 	reads, writes := r.successes()
@@ -92,15 +95,15 @@ func (r *opsRun) unnoticed(needed string) outcome {
 	few := len(r.planted) < plant.MaxOps/2
 	switch broken := r.safetyRow(isBroken); {
 	case broken != nil:
-		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the run broke a promise apart from "+
-			"what was planted, which may hide it: %s [%s]", firstLine(broken.Reason), broken.Checker)
+		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the run broke a promise for another "+
+			"reason, which may hide the injected bug: %s [%s]", firstLine(broken.Reason), broken.Checker)
 	case few && reads+writes < plant.MaxOps*plant.Rarity:
 		o.text = fmt.Sprintf("too few operations for a rare bug: %d succeeded in %v, and %d misbehaved",
 			reads+writes, r.cfg.TimeLimit, len(r.planted))
 		o.advice = fmt.Sprintf("%s: raise the rate; or %s: raise the time limit",
 			r.placeOf("rate"), r.placeOf("time-limit"))
 	case few && min(reads, writes) < plant.Rarity && (r.cfg.Load.Reads != 0 || writes == 0):
-		o.text = fmt.Sprintf("too few reads or writes succeeded: %d and %d", reads, writes)
+		o.text = fmt.Sprintf("too few reads or writes succeeded (reads: %d, writes: %d)", reads, writes)
 		o.advice = r.loadAdvice()
 	case len(r.planted) == 0 && r.cfg.Load.Keys > writes:
 		o.text, o.advice = "there are so many keys that none is used often enough", r.loadAdvice()
@@ -111,7 +114,7 @@ func (r *opsRun) unnoticed(needed string) outcome {
 			unsure.Checker, firstLine(unsure.Reason))
 	default:
 		o.text = fmt.Sprintf("the workload %s left no evidence: in run %d, %d of its "+
-			"operations misbehaved, and later writes changed the keys of %d", r.workload.Name(),
+			"operations misbehaved, and later writes overwrote the keys of %d of them", r.workload.Name(),
 			len(r.earlier)+1, len(r.planted), r.overwritten())
 		o.advice = r.loadAdvice()
 	}
@@ -168,5 +171,5 @@ func (r *opsRun) loadAdvice() string {
 	case r.setup.Config.Workload != workloads.Mixed{}.Name():
 		return r.placeOf("workload") + ": use the workload mixed"
 	}
-	return "see whether reads return what was written, with raftcheck doctor --system"
+	return "run raftcheck doctor --system to check that reads return the written values"
 }

@@ -62,7 +62,7 @@ func TestARowSaysWhyOperationsWentUnnoticed(t *testing.T) {
 			s.Config.Load.Reads, s.Config.Rate = 0.999999, 50
 		}, report.ControlMissed, "too few reads or writes"},
 		{"reads are declared too weak", plant.StaleRead, func(s *Setup) { s.Config.Reads = "eventual" },
-			report.ControlAllowed, "no real read of this run was stale"},
+			report.ControlAllowed, "no real read in this run was stale"},
 		{"reads are as weak as declared", plant.StaleRead,
 			func(s *Setup) { s.Config.Reads, s.Config.Fake = "eventual", "local-reads" },
 			report.ControlAllowed, "not linearizable either"},

@@ -13,19 +13,19 @@ import (
 )
 
 var (
-	// answered matches the errors that are answers of a store or of a client program.
-	answered = regexp.MustCompile(`\b(status|code) -?\d+: `)
-	// inDoubt matches answers that leave open whether a write will happen.
-	inDoubt = regexp.MustCompile(`(?i)time.?out|timed out|deadline|unknown|indetermin|ambiguous|` +
+	// storeResponse matches the errors that are responses from a store or a client program.
+	storeResponse = regexp.MustCompile(`\b(status|code) -?\d+: `)
+	// indefinite matches responses that leave open whether a write will happen.
+	indefinite = regexp.MustCompile(`(?i)time.?out|timed out|deadline|unknown|indetermin|ambiguous|` +
 		`cancel|lost|changed|status 50[24]`)
-	// refusing matches answers that turn a write down in so many words.
+	// refusing matches responses that explicitly refuse a write.
 	refusing = regexp.MustCompile(`(?i)\bnot?.?(the )?leader|refus|reject|read.?only`)
 )
 
-// ReadsLikeRefusal reports whether an answer seems to say that its request had no effect. Only the
+// ReadsLikeRefusal reports whether a response seems to say that its request had no effect. Only the
 // store's maintainer knows whether that is so.
-func ReadsLikeRefusal(answer string) bool {
-	return !inDoubt.MatchString(answer) && refusing.MatchString(answer)
+func ReadsLikeRefusal(response string) bool {
+	return !indefinite.MatchString(response) && refusing.MatchString(response)
 }
 
 // refusedButDone counts the planted refusals only if a real refusal would count as a failure too.
@@ -35,26 +35,26 @@ func (r *opsRun) refusedButDone(context.Context) evidence {
 	rules := plant.RefusalRulesOf(cfg)
 	failed, unknown := r.errorsOfWrites()
 	refusal := slices.IndexFunc(unknown, ReadsLikeRefusal)
-	const cure = `: map the answers that prove that nothing happened to "is: fail"`
+	const fix = `: use "is: fail" for responses that prove that a request had no effect`
 	o := outcome{result: report.ControlMissed}
 	switch {
 	case cfg.SystemSpec == "" || rules.CanFail && (failed || refusal < 0):
 		return evidence{r.concerns, r.unnoticed("write that changes the store")}
 	case rules.CatchAll != "":
 		o.text = "a rule maps every error to unknown, so a refusal never counts"
-		o.advice = rules.CatchAll + cure + ", and remove this rule"
+		o.advice = rules.CatchAll + fix + ", and remove this rule"
 	case refusal >= 0:
-		o.text = "a refusal never counts: every error that a write was answered with is unknown, " +
+		o.text = "a refusal never counts: every error response to a write is treated as unknown, " +
 			"even " + firstLine(unknown[refusal])
-		o.advice, o.again = r.placeOfRules()+cure, rules.CanFail
+		o.advice, o.again = r.placeOfRules()+fix, rules.CanFail
 		if r.systemDocument().At("program").IsMap() {
-			o.advice = r.placeInSystem("program") + `: let it answer refusals with "definite": true`
+			o.advice = r.placeInSystem("program") + `: make the program report refusals with "definite": true`
 		}
 	default:
 		o.result, o.again = report.ControlNotPossible, len(r.earlier) == 0
 		o.text = `the store seems to have no definite refusals: no rule for put says "is: fail", ` +
-			"and no write got an answer that reads like one"
-		o.advice = r.placeOfRules() + cure + ", if there are any"
+			"and no response to a write looks like a refusal"
+		o.advice = r.placeOfRules() + fix + ", if there are any"
 	}
 	return evidence{concernsNothing, o}
 }
@@ -67,12 +67,12 @@ func (r *opsRun) placeOfRules() (place string) {
 	return cmp.Or(place, r.placeInSystem("put"))
 }
 
-// errorsOfWrites reports whether an answer to a write counted as a failure, and returns the answers
-// that counted as unknown.
+// errorsOfWrites reports whether a response to a write counted as a failure, and returns the
+// responses that counted as unknown.
 func (r *opsRun) errorsOfWrites() (failed bool, unknown []string) {
 	for _, c := range r.calls {
 		switch end := r.history.Completion(&c); {
-		case end.OnlyReads() || !answered.MatchString(end.Error):
+		case end.OnlyReads() || !storeResponse.MatchString(end.Error):
 		case c.Outcome == history.Info:
 			unknown = append(unknown, end.Error)
 		case r.workload.Name() != "mixed" || end.F == "write" && strings.HasPrefix(end.Key, "k"):

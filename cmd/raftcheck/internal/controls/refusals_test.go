@@ -15,9 +15,9 @@ import (
 func TestRulesAreBlamedOnlyIfTheyHideRefusals(t *testing.T) {
 	const put = "put: {answers: [{status: [200], is: ok}]}\n"
 	for _, c := range []struct {
-		name, rules, answer string
-		result              report.ControlResult
-		place               string
+		name, rules, response string
+		result                report.ControlResult
+		place                 string
 	}{
 		{"a rule catches everything", "errors:\n- {is: unknown}\n- {status: [503], is: fail}",
 			"EOF", report.ControlMissed, "s.yaml:3:"},
@@ -31,7 +31,7 @@ func TestRulesAreBlamedOnlyIfTheyHideRefusals(t *testing.T) {
 		r := &opsRun{workload: workloads.Register{}, trial: &trial{
 			setup: Setup{Config: cfg}, user: run.Spec{Config: cfg, System: fake.New(fake.Behaviour{})},
 		}}
-		r.history, r.calls = unknownWrite(t, c.answer)
+		r.history, r.calls = unknownWrite(t, c.response)
 		got := r.refusedButDone(t.Context()).otherwise
 		if got.result != c.result || !strings.HasPrefix(got.advice, c.place) {
 			t.Errorf("%s: got %+v, want %s at %s", c.name, got, c.result, c.place)
@@ -39,12 +39,12 @@ func TestRulesAreBlamedOnlyIfTheyHideRefusals(t *testing.T) {
 	}
 }
 
-// unknownWrite returns a history whose only write got an answer that counted as unknown.
-func unknownWrite(t *testing.T, answer string) (*history.History, []history.Call) {
+// unknownWrite returns a history whose only write got a response that counted as unknown.
+func unknownWrite(t *testing.T, response string) (*history.History, []history.Call) {
 	t.Helper()
 	h := &history.History{}
 	h.Ops.Append(history.Op{Type: history.Invoke, F: "write"})
-	h.Ops.Append(history.Op{Index: 1, Type: history.Info, F: "write", Error: answer})
+	h.Ops.Append(history.Op{Index: 1, Type: history.Info, F: "write", Error: response})
 	calls, err := h.Calls()
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ type control struct {
 	// prepare sets the settings and the plan of a run. It returns the zero outcome, or the outcome of
 	// the control if that needs no run.
 	prepare func(ctx context.Context, t *trial) (outcome, error)
-	// examine reads what a judged run has planted.
+	// examine reads what was injected into a checked run.
 	examine func(ctx context.Context, t *trial) (evidence, error)
 }
 
@@ -43,17 +43,17 @@ type trial struct {
 	// earlier are the runs of the control before this one.
 	earlier []*trial
 	// cfg and plan describe the run. cfg begins as the user's settings, with the name of the control,
-	// a seed and the store of the controls. If plan is nil, it is drawn.
+	// a seed and the store of the controls. If plan is nil, it is chosen at random.
 	cfg  config.Config
 	plan *nemesis.Schedule
-	// res is set once the run has ended, and judged once it has been examined.
-	res    run.Result
-	judged outcome
+	// res is set once the run has ended, and checked is set once the run has been examined.
+	res     run.Result
+	checked outcome
 }
 
-// evidence is what a run has planted.
+// evidence describes the bug that was injected into a run.
 type evidence struct {
-	// concerns reports whether f, a finding of row, concerns what was planted.
+	// concerns reports whether f, a finding of row, concerns the injected bug.
 	concerns func(row check.Result, f check.Finding) bool
 	// otherwise is the outcome if no finding does.
 	otherwise outcome

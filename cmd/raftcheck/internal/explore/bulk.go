@@ -33,8 +33,8 @@ func (d *draft) allowsBulkLoad() bool {
 
 // setBulkLoad lets the clients write a large volume. Only then does a store start new log files and
 // remove old files, send snapshots in several pieces, and reach its limits for data in flight.
-// Independent draws of the workload, the size of values and the rate never come near such a volume.
-// A cluster under faults accepts too few writes, so the faults of plan are postponed.
+// Independent random choices of the workload, the size of values and the rate never come near such
+// a volume. A cluster under faults accepts too few writes, so the faults of plan are postponed.
 func (d *draft) setBulkLoad(plan *nemesis.Schedule) {
 	c := &d.cfg
 	c.Workload, c.Rate = workloads.Register{}.Name(), bulkRate

@@ -14,13 +14,13 @@ import (
 )
 
 const (
-	// minOperations is the least number of operations that a drawn rate leaves to a run, which needs
+	// minOperations is the least number of operations that a random rate leaves to a run, which needs
 	// evidence for a verdict. maxOperations keeps long runs about as cheap as short runs.
 	minOperations, maxOperations = 150, 4000
 	// largeValue is the largest value for a store that states no limit.
 	largeValue = 64 << 10
-	// maxThroughput bounds the bytes a second that the nodes of a cluster may have to store together.
-	// No store promises to serve under any load, and such a run would starve the other runs.
+	// maxThroughput bounds the bytes per second that the nodes of a cluster may have to store
+	// together. No store promises to serve under any load, and such a run would starve the other runs.
 	// A bulk load may be faster, since it has few clients and a limited volume.
 	maxThroughput = 12 << 20
 )
@@ -41,12 +41,12 @@ func (d *draft) drawWorkload(membersChange bool) {
 	}
 }
 
-// drawClients draws the number, the patience and the load of the clients of a run that takes about
-// the given time.
+// drawClients randomly chooses the number, the timeout and the load of the clients of a run that
+// takes about the given time.
 func (d *draft) drawClients(takes time.Duration) {
 	c, election := &d.cfg, d.election()
 	if !d.fixed("concurrency") {
-		// A single client shows a node that answers a request only when the next request comes. With
+		// A single client shows a node that responds to a request only when the next request comes. With
 		// many clients, a leader that is cut off has many entries that no other node has.
 		most := 100
 		if capability.Of(d.System).ClientsAreProcesses {

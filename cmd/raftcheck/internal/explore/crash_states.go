@@ -59,7 +59,7 @@ func (c *CrashStates) Untestable() string {
 	if c.Recovered > 0 || c.untestable < maxUntestableRuns {
 		return ""
 	}
-	return "crash states cannot be tested alone for this store, so they were left out; " + c.why
+	return "crash states were skipped, since a node of this store cannot be tested alone; " + c.why
 }
 
 // isDue reports whether the next run should test crash states.
@@ -89,7 +89,7 @@ func plus(a, b crashstate.Tried) crashstate.Tried {
 	return sum
 }
 
-// crashStatesFile is the file in the directory of runs that holds a [crashStateMemory], and
+// crashStatesFile is the file in the runs directory that holds a [crashStateMemory], and
 // crashStatesSchema is the version of its format.
 const crashStatesFile, crashStatesSchema = "crash-states.json", 1
 
@@ -103,20 +103,20 @@ func readCrashStates(store string) (crashStateMemory, error) {
 	path, m := filepath.Join(store, crashStatesFile), crashStateMemory{Schema: crashStatesSchema}
 	err := output.ReadState(path, &m)
 	if err == nil && m.Schema != crashStatesSchema {
-		err = hint.Add(fmt.Errorf("%s has the schema %d; this raftcheck reads %d", path, m.Schema,
-			crashStatesSchema), "remove the file to start over")
+		err = hint.Add(fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
+			path, m.Schema, crashStatesSchema), "remove the file to start over")
 	}
 	return m, err
 }
 
-// load reads what earlier searches of a system have tested from the directory of runs.
+// load reads what earlier searches of a system have tested from the runs directory.
 func (c *CrashStates) load(store, system string) error {
 	m, err := readCrashStates(store)
 	c.all = plus(nil, m.Systems[system])
 	return err
 }
 
-// save adds the counts of this search to the directory of runs. It reads the file again, since
+// save adds the counts of this search to the runs directory. It reads the file again, since
 // another search may have ended meanwhile.
 func (c *CrashStates) save(store, system string) error {
 	if len(c.own) == 0 {

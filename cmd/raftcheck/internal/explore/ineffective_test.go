@@ -10,7 +10,7 @@ import (
 func TestAKindOfFaultThatNeverTakesEffectIsTold(t *testing.T) {
 	var e Effects
 	skipped := report.Fault{Name: "pause", Outcome: report.Skipped, Reason: "no leader"}
-	for run := range maxVainRuns {
+	for run := range maxIneffectiveRuns {
 		if got := e.doubted(); len(got) > 0 {
 			t.Errorf("%v is doubted after %d runs", got, run)
 		}

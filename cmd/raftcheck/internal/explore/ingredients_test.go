@@ -118,7 +118,7 @@ func (r drawnRun) any(match func(nemesis.Step) bool) bool {
 	return slices.ContainsFunc(r.steps, match)
 }
 
-// overlap reports whether two steps that match are in force at the same time.
+// overlap reports whether two steps that match are active at the same time.
 func (r drawnRun) overlap(first, second func(nemesis.Step) bool) bool {
 	return r.any(func(a nemesis.Step) bool {
 		return first(a) && r.any(func(b nemesis.Step) bool {
@@ -127,7 +127,7 @@ func (r drawnRun) overlap(first, second func(nemesis.Step) bool) bool {
 	})
 }
 
-// walk returns the changes of members and the upgrades in order, each followed by a space.
+// walk returns the membership changes and the upgrades in order, each followed by a space.
 func (r drawnRun) walk() string {
 	var words strings.Builder
 	for _, s := range r.steps {

@@ -43,7 +43,7 @@ func TestSearchHitsEveryKindOfNode(t *testing.T) {
 	for what, want := range map[string]bool{
 		"lane one-gateway": true, "lane all-storage": true, "walk one-gateway": true,
 		"scenario one-storage": true, "ending one-gateway": true,
-		// The ending demands service.
+		// The liveness phase demands service.
 		"ending all-gateway": false, "ending one-storage": false, "ending all-storage": false,
 	} {
 		if seen[what] != want {

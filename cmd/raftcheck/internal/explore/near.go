@@ -11,12 +11,12 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Near draws plans similar to that of a run, with settings that make failures more likely.
+// Near generates plans similar to that of a run, with settings that make failures more likely.
 type Near struct {
 	// Config and Plan are the settings and the plan of the original run.
 	Config config.Config
 	Plan   nemesis.Schedule
-	// Short is the time limit of the runs that draw other faults.
+	// Short is the time limit of the runs that choose other faults.
 	Short time.Duration
 	// System is the system of the run.
 	System sut.System

@@ -9,15 +9,16 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// Options draws the options of a system: a variant in half of the runs, the quick options in half
-// of the runs, and a value for each option that has a list. These draws are independent. The zero
-// value draws nothing. A copy is not affected by what the original learns later.
+// Options randomly chooses the options of a system: a variant in half of the runs, the quick
+// options in half of the runs, and a value for each option that has a list. These choices are
+// independent. The zero value chooses nothing. A copy is not affected by what the original
+// learns later.
 type Options struct {
 	base     map[string]string   // the options that all runs share
 	lists    map[string][]string // see [sut.Tunable]
 	quick    map[string]string
 	variants []sut.Variant
-	// starts is true for the values with which nodes have started, and false for those that are
+	// starts is true for the values with which nodes have started, and false for the values that are
 	// blamed for a failed start. The map is replaced, and never changed.
 	starts map[optionValue]bool
 }
@@ -31,9 +32,9 @@ type drawnOptions struct {
 	nodes  int               // the size of the cluster; 0 for any
 }
 
-// OptionsOf returns the options that can be drawn for the system of spec. The options in given keep
-// the values that they have in spec. A variant or a set of quick options that would change one of
-// them is left out as a whole, since its other values may not work alone.
+// OptionsOf returns the options that can be chosen for the system of spec. The options in given
+// keep the values that they have in spec. A variant or a set of quick options that would change one
+// of them is left out as a whole, since its other values may not work alone.
 func OptionsOf(spec run.Spec, given map[string]string) Options {
 	c := spec.Capabilities
 	o := Options{base: spec.Config.SystemOptions, lists: map[string][]string{}}
@@ -64,8 +65,8 @@ func OptionsOf(spec run.Spec, given map[string]string) Options {
 	return o
 }
 
-// draw returns the options of a run. If several draws set the same option, the variant comes first,
-// then a listed value other than the default, and then the quick value.
+// draw returns the options of a run. If several choices set the same option, the variant comes
+// first, then a listed value other than the default, and then the quick value.
 func (o Options) draw(rng *rand.Rand) drawnOptions {
 	v := sut.Variant{Quick: o.quick}
 	if len(o.variants) > 0 && rng.IntN(2) == 0 {
@@ -88,7 +89,7 @@ func (o Options) draw(rng *rand.Rand) drawnOptions {
 	return d
 }
 
-// each returns the base options, and then each single deviation from them that is still drawn.
+// each returns the base options, and then each single deviation from them that may still be chosen.
 func (o Options) each() []map[string]string {
 	changes := []map[string]string{nil, o.quick}
 	for _, v := range o.variants {
@@ -112,16 +113,16 @@ func (o Options) each() []map[string]string {
 	return all
 }
 
-// started records that nodes started with these values. Values that were refused are drawn again.
+// started records that nodes started with these values. Values that were refused are chosen again.
 func (o *Options) started(values map[string]string) { o.record(values, true) }
 
 // refuse records that nodes did not start with these values: the build under test may not know one
-// of them. The drawn values with which nodes have never started are not drawn again. It returns
+// of them. Values with which nodes have never started are not chosen again. It returns
 // false if there is no such value.
 func (o *Options) refuse(values map[string]string) bool { return o.record(values, false) }
 
-// record saves the outcome of a start for the drawn values with which nodes have never started, and
-// reports whether there are any.
+// record saves the outcome of a start for the random values with which nodes have never started,
+// and reports whether there are any.
 func (o *Options) record(values map[string]string, started bool) (found bool) {
 	starts := map[optionValue]bool{}
 	maps.Copy(starts, o.starts)

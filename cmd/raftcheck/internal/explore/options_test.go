@@ -32,7 +32,8 @@ func optionsOfFile(t *testing.T, keys string, given map[string]string) Options {
 		SystemSpec: "name: s\nprogram: {command: [x]}\n" + keys})
 }
 
-// drawnEighths returns the shares of the draws in eighths, by their values of the options a and b.
+// drawnEighths returns the shares of the runs in eighths, by their values of the
+// options a and b.
 func drawnEighths(o Options) map[string]int {
 	shares, rng := map[string]int{}, rand.New(rand.NewPCG(1, 2))
 	for range 8000 {

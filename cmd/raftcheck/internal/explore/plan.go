@@ -28,17 +28,18 @@ const (
 
 // tempo has the times of a random plan.
 type tempo struct {
-	// from is when the first fault begins, and to is when the ending begins.
+	// from is when the first fault begins, and to is when the liveness phase begins.
 	from, to time.Duration
 	// shortest and longest bound the duration of a fault.
 	shortest, longest time.Duration
 }
 
-// drawPlan draws the time limit and the plan of the nth random run: lanes of faults that come and
-// go, and the ending. Half of the runs also have a fault in the background, and half a walk.
+// drawPlan randomly chooses the time limit and the plan of the nth random run: lanes of faults that
+// come and go, and the liveness phase. Half of the runs also have a fault in the background, and
+// half have random membership changes.
 func (d *draft) drawPlan(n int, covered *EventCoverage) nemesis.Schedule {
 	t := d.drawTempo()
-	d.huntsLeader = oneIn(d.rng, 3)
+	d.prefersLeader = oneIn(d.rng, 3)
 	steps := d.drawBackground(t)
 	upgrades := d.cfg.UpgradeTo != ""
 	walks := upgrades || oneIn(d.rng, 2)
@@ -57,7 +58,7 @@ func (d *draft) drawPlan(n int, covered *EventCoverage) nemesis.Schedule {
 			inLanes = append(inLanes, f)
 		}
 	}
-	steps = append(steps, d.drawLanes(d.drawMechanisms(inLanes), t, covered)...)
+	steps = append(steps, d.drawLanes(d.drawFaultClasses(inLanes), t, covered)...)
 	if n%outagePeriod == outagePeriod/4 { // early enough for a short search
 		steps = append(steps, d.drawOutage(t)...)
 	}
@@ -68,9 +69,10 @@ func (d *draft) drawPlan(n int, covered *EventCoverage) nemesis.Schedule {
 	return scenario.End(nemesis.Schedule{Steps: steps}, d.cluster(), d.rng)
 }
 
-// drawTempo draws the time limit and the tempo. Faults last from a tenth of an election timeout to
-// twenty, since some bugs show only after all timeouts of a store have expired. Half of the runs
-// are dense instead, with faults of at most two election timeouts, since races need many tries.
+// drawTempo randomly chooses the time limit and the tempo. Faults last from a tenth of an election
+// timeout to twenty, since some bugs show only after all timeouts of a store have expired. Half of
+// the runs are dense instead, with faults of at most two election timeouts, since races need many
+// tries.
 func (d *draft) drawTempo() tempo {
 	c, election := &d.cfg, d.election()
 	t, span := tempo{shortest: election / 10, longest: 20 * election}, 25*election
@@ -86,9 +88,9 @@ func (d *draft) drawTempo() tempo {
 	return t
 }
 
-// drawLanes draws one to three sequences of faults that run side by side. The mechanisms take
-// turns.
-func (d *draft) drawLanes(mechanisms []mechanism, t tempo, covered *EventCoverage) []nemesis.Step {
+// drawLanes randomly chooses one to three sequences of faults that run side by side. The fault
+// classes take turns.
+func (d *draft) drawLanes(classes []faultClass, t tempo, covered *EventCoverage) []nemesis.Step {
 	c := &d.cfg
 	if !d.fixed("max-concurrent-faults") {
 		c.Overlap = 1 + d.rng.IntN(3)
@@ -98,13 +100,13 @@ func (d *draft) drawLanes(mechanisms []mechanism, t tempo, covered *EventCoverag
 	lanes := time.Duration(max(c.Overlap, 1))
 	for lane := range lanes {
 		_, interval := d.drawTimes(t)
-		for at := t.from + interval*lane/lanes; at < t.to && len(mechanisms) > 0; at += interval {
+		for at := t.from + interval*lane/lanes; at < t.to && len(classes) > 0; at += interval {
 			if len(round) == 0 {
-				round = d.rng.Perm(len(mechanisms))
+				round = d.rng.Perm(len(classes))
 			}
 			var lasts time.Duration
 			lasts, interval = d.drawTimes(t)
-			step := d.step(oneOf(d.rng, mechanisms[round[0]]...), at, min(lasts, t.to-at))
+			step := d.step(oneOf(d.rng, classes[round[0]]...), at, min(lasts, t.to-at))
 			if len(plan.Steps) == 0 && c.LongFault > 0 {
 				step.For = c.LongFault
 			} else {
@@ -138,7 +140,7 @@ func (d *draft) drawTimes(t tempo) (lasts, interval time.Duration) {
 }
 
 // drawBackground returns faults that go on throughout a run, and under which a store still serves.
-// What is always present need not coincide with another fault by chance.
+// Such a fault overlaps every other fault, so the overlap does not depend on chance.
 func (d *draft) drawBackground(t tempo) (steps []nemesis.Step) {
 	delay := millis(logUniform(d.rng, 2*time.Millisecond, min(d.election()/8, time.Second)))
 	for _, b := range []struct {
@@ -177,22 +179,23 @@ func (d *draft) once(f nemesis.Fault, t tempo) nemesis.Step {
 	return d.step(f, max(t.to-t.shortest, t.from), t.shortest)
 }
 
-// leaderTries bounds the draws of a step that should hit the leader, since not every fault can.
+// leaderTries bounds the attempts to generate a step that should hit the leader, since not every
+// fault can.
 const leaderTries = 10
 
-// step draws the target and the parameters of a fault.
+// step randomly chooses the target and the parameters of a fault.
 func (d *draft) step(f nemesis.Fault, at, lasts time.Duration) nemesis.Step {
 	wishes := nemesis.Wishes{Nodes: d.cfg.Nodes, System: d.System, KeepMajority: d.cfg.KeepMajority,
 		Leaderless: capability.Of(d.System).Leaderless}
 	step := wishes.Step(f, millis(lasts), d.rng)
-	for try := 0; d.huntsLeader && step.Target != nemesis.Leader && try < leaderTries; try++ {
+	for try := 0; d.prefersLeader && step.Target != nemesis.Leader && try < leaderTries; try++ {
 		step = wishes.Step(f, millis(lasts), d.rng)
 	}
 	step.At = millis(at)
 	if oneIn(d.rng, 2) {
 		return step
 	}
-	// The other steps get values that a fault never draws by itself.
+	// The other steps get values that a fault never chooses by itself.
 	delay := min(logUniform(d.rng, d.election()/10, 4*d.election()), time.Minute)
 	wider := map[string]nemesis.Params{
 		"network":    {"way": oneOf(d.rng, "hear", "speak"), "delay": millis(delay).String()},

@@ -11,13 +11,13 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Points counts how often a search has tried each fault at each point of the disk, see package
+// Points counts how often a search has tried each fault at each disk failpoint, see package
 // [diskpoint]. The zero value is ready for use. Calls must not overlap.
 type Points struct {
-	tried map[string]map[string]int // by fault and point
+	tried map[string]map[string]int // by fault and failpoint
 }
 
-// Covered returns the number of pairs of a fault and a point that were tried.
+// Covered returns the number of pairs of a fault and a failpoint that were tried.
 func (p *Points) Covered() (n int) {
 	for _, points := range p.tried {
 		n += len(points)
@@ -25,12 +25,13 @@ func (p *Points) Covered() (n int) {
 	return n
 }
 
-// forgetOneIn is how rarely a step is not told of a point. Without that, a point that comes only
-// at the start of a step's wait, such as during a node's recovery, would be tried only once.
+// A step treats one tried failpoint in forgetOneIn as untried. Without that, a failpoint that comes
+// only at the start of a step's wait, such as during a node's recovery, would be tried only once.
 const forgetOneIn = 8
 
-// aim tells the steps of plan that strike at a point what was tried so far. The counts become a
-// choice of the step, which [nemesis.Schedule.Repeat] replaces by the point that was hit.
+// aim tells the steps of plan that hit a failpoint which failpoints were tried so far. The counts
+// become a choice of the step, which [nemesis.Schedule.Repeat] replaces by the failpoint that was
+// hit.
 func (p *Points) aim(plan *nemesis.Schedule) {
 	plan.Steps = slices.Clone(plan.Steps)
 	for i, step := range plan.Steps {
@@ -51,7 +52,7 @@ func (p *Points) aim(plan *nemesis.Schedule) {
 	}
 }
 
-// add counts the faults of a run that hit a point.
+// add counts the faults of a run that hit a failpoint.
 func (p *Points) add(faults []report.Fault) {
 	if p.tried == nil {
 		p.tried = map[string]map[string]int{}

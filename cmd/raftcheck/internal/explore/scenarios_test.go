@@ -49,7 +49,7 @@ func TestSettingsThatRuleOutScenariosAreNamed(t *testing.T) {
 			s.DropFaults(func(nemesis.Fault) bool { return true })
 		},
 		"--faults leaves out kill, or gives it parameters": func(s *Space) { s.Faults = nil },
-		"a scenario needs three nodes or more": func(s *Space) {
+		"a scenario needs at least three nodes": func(s *Space) {
 			s.Base.Nodes, s.Fixed = 1, func(setting string) bool { return setting == "nodes" }
 		},
 	} {

@@ -27,10 +27,10 @@ const TimeLimit = 5 * time.Second
 // Search makes runs until its time is up, and repeats each run that fails in a new way.
 type Search struct {
 	Space Space
-	// Draw returns the settings of the nth run and its plan. If Draw is nil, they are drawn from
+	// Draw returns the settings of the nth run and its plan. If Draw is nil, they are generated from
 	// Space.
 	Draw func(n int) (config.Config, *nemesis.Schedule)
-	// Scenarios gives a share of the runs that are drawn from Space a plan of scenarios.
+	// Scenarios gives a share of the runs that are generated from Space a plan of scenarios.
 	Scenarios Scenarios
 	// Only is the only failure that is looked for. If it is nil, every failure counts. Otherwise each
 	// plan that fails is repeated, and the search ends when a plan has failed again: a plan that fails
@@ -39,7 +39,7 @@ type Search struct {
 	// Campaign makes the runs, and has the time limit of the whole search.
 	Campaign campaign.Campaign
 	// Request returns the run for some settings and a plan or nil; the same arguments give the same
-	// run. After an error the search draws other settings, since drawn settings may conflict with the
+	// run. After an error the search tries other settings, since random settings may conflict with the
 	// fixed settings, or need more time.
 	Request func(config.Config, *nemesis.Schedule) (run.Request, error)
 	// Known are the failures that are neither listed in Failures nor repeated.
@@ -58,26 +58,26 @@ type Search struct {
 	// Interrupted is called with each run that was interrupted; it may be nil.
 	Interrupted func(run.Result)
 
-	// Drawn is how many settings were drawn.
+	// Drawn counts the generated settings.
 	Drawn int
 	// Failures lists the failures in the order in which they were found.
 	Failures []*Find
-	// Outcomes counts the drawn runs by outcome.
+	// Outcomes counts the generated runs by outcome.
 	Outcomes map[report.Outcome]int
 	// Situations counts how often each situation occurred. A situation is a fault, its target, and the
-	// other faults that were in force when the fault began.
+	// other faults that were active when the fault began.
 	Situations map[string]int
 	// Effects records which kinds of fault take effect.
 	Effects Effects
 	// EventCoverage counts the faults that began at an event.
 	EventCoverage EventCoverage
-	// Points counts the faults that struck at a point of the disk.
+	// Points counts the faults that hit a disk failpoint.
 	Points Points
-	// CrashStates counts the crash states that the drawn runs have tested.
+	// CrashStates counts the crash states that the generated runs have tested.
 	CrashStates CrashStates
 
 	sets        map[string]int // how many runs had each set of failures
-	random      int            // how many settings of random runs were drawn
+	random      int            // how many settings of random runs were generated
 	toReplay    []*Find        // each failure as often as its first run is still to be repeated
 	failedBoots int            // how many of the latest runs did not start
 	stop        func()         // interrupts all runs
@@ -88,7 +88,7 @@ type Find struct {
 	// Problem is how the failure first showed.
 	Problem report.Problem
 	// First is the first run that showed the failure. Number is the position of that run among the
-	// drawn runs, and Config and Plan are its settings and its plan.
+	// generated runs, and Config and Plan are its settings and its plan.
 	First  run.Result
 	Number int
 	Config config.Config
@@ -112,9 +112,9 @@ type Run struct {
 	// Config and Plan are the arguments of [Search.Request] that repeat the run.
 	Config config.Config
 	Plan   *nemesis.Schedule
-	// Doubted is [run.Request.Doubted] of a drawn run.
+	// Doubted is [run.Request.Doubted] of a generated run.
 	Doubted []string
-	// Row and Evidence describe a drawn run, with the known issues applied.
+	// Row and Evidence describe a generated run, with the known issues applied.
 	Row      report.SuiteRun
 	Evidence failure.Run
 	// Keep reports that the run is worth keeping, see [Search.IsExample].
@@ -123,19 +123,19 @@ type Run struct {
 	// the failure. Replay reports that the run repeated Find.First, whatever the run showed.
 	Find        *Find
 	New, Replay bool
-	// Refused names the drawn options or the drawn size with which the cluster did not start. No
+	// Refused names the random options or the random size with which the cluster did not start. No
 	// cluster has ever started with them, so the build may not know them. Such a run does not count,
-	// and the search stops drawing what never starts.
+	// and the search stops choosing settings that never start.
 	Refused string
 }
 
-// Load reads what earlier searches of the system have tried from the directory of runs.
+// Load reads what earlier searches of the system have tried from the runs directory.
 func (s *Search) Load() error {
 	store, system := s.Space.Base.Store, s.Space.System.Name()
 	return errors.Join(s.Scenarios.Load(store, system), s.CrashStates.load(store, system))
 }
 
-// Save adds what this search has tried to the directory of runs.
+// Save adds what this search has tried to the runs directory.
 func (s *Search) Save() error {
 	store, system := s.Space.Base.Store, s.Space.System.Name()
 	return errors.Join(s.Scenarios.Save(store, system), s.CrashStates.save(store, system))
@@ -149,7 +149,7 @@ func (s *Search) Run(ctx context.Context) error {
 	return s.Campaign.Run(ctx, s.Next)
 }
 
-// Next returns the next run: a repetition of a failed run, or else a newly drawn run. It is for
+// Next returns the next run: a repetition of a failed run, or else a new run. It is for
 // callers that run the campaign themselves, to make other runs in between.
 func (s *Search) Next() (*campaign.Job, error) {
 	if len(s.toReplay) > 0 && s.Campaign.Fits(s.toReplay[0].Config.TimeLimit) {
@@ -180,12 +180,12 @@ func (s *Search) Next() (*campaign.Job, error) {
 const maxFailedBoots = 10
 
 // hasTime reports whether there is time for another run. Without a reserve, runs start until the
-// deadline, since a run that is cut is still judged for safety.
+// deadline, since a run that is cut is still checked for safety.
 func (s *Search) hasTime() bool {
 	return s.Drawn == 0 || s.Reserve == 0 || s.Campaign.Fits(s.Space.Base.TimeLimit+s.Reserve)
 }
 
-// maxRedraws bounds how many drawn settings in a row may be unusable.
+// maxRedraws bounds how many random settings in a row may be unusable.
 const maxRedraws = 100
 
 // draw returns the request for a new run, and its scenarios, which are nil for a random run.
@@ -196,14 +196,15 @@ func (s *Search) draw() (run.Request, *scenario.Run, error) {
 				s.Drawn++
 				return q, r, nil
 			}
-			s.Scenarios.End(*r, nil) // the drawn settings conflict with the fixed settings
+			s.Scenarios.End(*r, nil) // the random settings conflict with the fixed settings
 		}
 	}
 	q, err := s.drawRandom()
 	return q, nil, err
 }
 
-// drawRandom returns the request for a random run. It draws again if the settings are unusable.
+// drawRandom returns the request for a random run. It tries other settings if the settings are
+// unusable.
 func (s *Search) drawRandom() (q run.Request, err error) {
 	for try := range maxRedraws {
 		s.Drawn++
@@ -234,7 +235,7 @@ func (s *Search) drawNth(n int, short bool) (config.Config, *nemesis.Schedule) {
 	return cfg, plan
 }
 
-// request returns the request for a drawn run.
+// request returns the request for a generated run.
 func (s *Search) request(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
 	if s.triesSize(cfg) && !s.Space.fixed("boot-limit") {
 		cfg.BootLimit = min(cfg.BootLimit, trialBootLimit)
@@ -245,13 +246,13 @@ func (s *Search) request(cfg config.Config, plan *nemesis.Schedule) (run.Request
 	return s.Request(cfg, plan)
 }
 
-// triesSize reports whether the store may not allow the drawn size of a cluster.
+// triesSize reports whether the store may not allow the random size of a cluster.
 func (s *Search) triesSize(cfg config.Config) bool {
 	return cfg.Nodes != s.Space.Base.Nodes && s.Space.sizes.isOnTrial(cfg.Nodes)
 }
 
-// learnFromStart records whether the cluster of a run has started. If a drawn setting may have kept
-// it from starting, learnFromStart describes that setting.
+// learnFromStart records whether the cluster of a run has started. If a random setting may have
+// kept it from starting, learnFromStart describes that setting.
 func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused string) {
 	boot, failed := res.Boot, res.Boot != nil
 	switch {
@@ -285,7 +286,8 @@ func (s *Search) IsExample(row *report.SuiteRun) bool {
 	return row.Outcome != report.RunValid && s.sets[set] <= maxExamples
 }
 
-// ended records the result of a drawn run. If the run shows a new failure, f is added to the finds.
+// ended records the result of a generated run. If the run shows a new failure, f is added to the
+// finds.
 func (s *Search) ended(f Find, r Run) {
 	res := r.Result
 	if r.Refused = s.learnFromStart(f.Config, res); r.Refused != "" {
@@ -355,7 +357,8 @@ func (s *Search) causeOf(row *report.SuiteRun) (cause report.Problem, ok bool) {
 	return causes[max(slices.IndexFunc(causes, isNew), 0)], true
 }
 
-// countSituations counts the situations of a run, and the events, points and effects of its faults.
+// countSituations counts the situations of a run, and the events, failpoints and effects of its
+// faults.
 func (s *Search) countSituations(rep *report.Report) {
 	if rep == nil {
 		return

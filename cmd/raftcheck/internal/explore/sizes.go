@@ -11,16 +11,16 @@ import (
 // Nodes is the size of most clusters.
 const Nodes = 3
 
-// sizes draws the sizes of clusters, and learns which of them the store allows: its command may
-// expect three nodes or more, without saying so.
+// sizes randomly chooses the sizes of clusters, and learns which of them the store allows: its
+// command may expect three nodes or more, without saying so.
 type sizes [config.MaxNodes + 1]struct {
 	started  bool
 	failures int // of starts
 }
 
 const (
-	// maxFailedStarts is the number of failed starts after which a size is no longer drawn. A single
-	// failure may be due to a drawn option.
+	// maxFailedStarts is the number of failed starts after which a size is no longer chosen. A single
+	// failure may be due to a random option.
 	maxFailedStarts = 2
 	// trialBootLimit replaces the boot limit for a size that is on trial.
 	trialBootLimit = time.Minute

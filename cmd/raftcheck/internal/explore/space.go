@@ -1,9 +1,9 @@
-// Package explore searches for bugs with many short runs. [Space] draws the settings and the plan
-// of each run, and [Search] groups the failures that the runs find. Nights, the command explore and
-// the release gate all search with it.
+// Package explore searches for bugs with many short runs. [Space] randomly chooses the settings and
+// the plan of each run, and [Search] groups the failures that the runs find. Nights, the command
+// explore and the release gate all search with it.
 //
 // Some runs go through a table of [Scenarios]. The other runs are random: earlier runs decide only
-// which events and points their faults wait for, see [EventCoverage] and [Points].
+// which events and failpoints their faults wait for, see [EventCoverage] and [Points].
 package explore
 
 import (
@@ -21,20 +21,21 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// DrawnSettings returns the names of the flags whose values a search draws unless they are fixed.
+// DrawnSettings returns the names of the flags whose values a search randomly chooses unless they
+// are fixed.
 func DrawnSettings() []string {
 	return []string{"nodes", "workload", "time-limit", "rate", "concurrency", "load", "op-timeout",
 		"fault-interval", "fault-duration", "max-concurrent-faults", "on-events", "event"}
 }
 
-// Space is the set of settings from which runs are drawn.
+// Space is the set of settings from which runs are generated.
 type Space struct {
 	// Base holds the settings that all runs share. Fixed reports whether a setting, given by the name
-	// of its flag, keeps its value from Base. All other settings are drawn.
+	// of its flag, keeps its value from Base. All other settings are chosen at random.
 	Base  config.Config
 	Fixed func(setting string) bool
 	// Faults, Workloads and Events list what the system supports with some of its Options. A workload
-	// that is listed twice is drawn twice as often.
+	// that is listed twice is chosen twice as often.
 	Faults            []nemesis.Fault
 	Workloads, Events []string
 	Options           Options
@@ -46,8 +47,8 @@ type Space struct {
 	Catalog catalog.Catalog
 
 	sizes sizes
-	// configure returns the system with other options. If it is nil, options change nothing that a
-	// draw depends on.
+	// configure returns the system with other options. If it is nil, options do not affect the other
+	// random choices.
 	configure func(options map[string]string) (configured, error)
 }
 
@@ -68,18 +69,19 @@ func (s Space) draw(n int, covered *EventCoverage) (config.Config, *nemesis.Sche
 	return d.complete(&plan, d.cfg.TimeLimit), &plan
 }
 
-// draft is a run that is being drawn. Its Space has only the system and the faults of this run.
+// draft is a run that is being generated. Its Space has only the system and the faults of this run.
 type draft struct {
 	Space
 	cfg config.Config
 	rng *rand.Rand
 	// quick says that the nodes have short timeouts.
 	quick bool
-	// huntsLeader says that faults aim at the leader if they can, so that they meet on one node.
-	huntsLeader bool
+	// prefersLeader says that faults aim at the leader if they can, so that they meet on one node.
+	prefersLeader bool
 }
 
-// newDraft draws the cluster of a run. With canLoseNode it is large enough to lose a node.
+// newDraft randomly chooses the cluster of a run. With canLoseNode it is large enough to lose a
+// node.
 func (s Space) newDraft(rng *rand.Rand, canLoseNode bool) *draft {
 	d := &draft{Space: s, cfg: s.Base, rng: rng}
 	d.cfg.Seed = uint64(rng.Uint32()) // short enough to type
@@ -118,8 +120,8 @@ func (d *draft) fits(f nemesis.Fault) bool {
 	return w.Check() == nil
 }
 
-// complete draws the clients for a plan that takes about the given time, and returns all settings.
-// It may postpone the steps of the plan.
+// complete randomly chooses the clients for a plan that takes about the given time, and returns all
+// settings. It may postpone the steps of the plan.
 func (d *draft) complete(plan *nemesis.Schedule, takes time.Duration) config.Config {
 	faults := plan.Faults()
 	d.cfg.Faults, d.cfg.OnEvents, d.cfg.Event = nil, 0, "" // the plan has the events
@@ -139,7 +141,7 @@ func (d *draft) complete(plan *nemesis.Schedule, takes time.Duration) config.Con
 	return d.cfg
 }
 
-// election returns the election timeout of the nodes, which is the unit of all drawn times. A
+// election returns the election timeout of the nodes, which is the unit of all random times. A
 // system does not say how much its quick options shorten it; they are taken to halve it.
 func (d *draft) election() time.Duration {
 	timeout := cmp.Or(capability.Of(d.System).ElectionTimeout, time.Second)

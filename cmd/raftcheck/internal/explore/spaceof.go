@@ -34,10 +34,10 @@ func SpaceOf(
 ) (Space, error) {
 	switch {
 	case cfg.Plan != "":
-		return Space{}, hint.Add(errors.New("--plan: a search draws its plans"),
+		return Space{}, hint.Add(errors.New("--plan: a search generates its own plans"),
 			"raftcheck replay runs one plan many times")
 	case slices.Contains(cfg.Faults, run.ExternalFaults):
-		return Space{}, hint.Add(errors.New("--faults external: a search draws its faults"),
+		return Space{}, hint.Add(errors.New("--faults external: a search chooses its own faults"),
 			"raftcheck test --faults external")
 	}
 	cfg.Load.Parts = cmp.Or(cfg.Load.Parts, "all")
@@ -93,7 +93,7 @@ func SpaceOf(
 	return space, nil
 }
 
-// allowedFaults returns the names of the faults of a run with drawn options. A fault under which
+// allowedFaults returns the names of the faults of a run with random options. A fault under which
 // these options promise less than the user's options is left out, even if the user has named it.
 func allowedFaults(given, drawn run.Spec) map[string]bool {
 	names := map[string]bool{}
@@ -129,7 +129,7 @@ func (s *Space) DropUnsupported(ctx context.Context, env run.Env) error {
 	return nil
 }
 
-// workloadsOf returns the workloads of a search, each as often as it is to be drawn.
+// workloadsOf returns the workloads of a search, each as often as it is to be chosen.
 func workloadsOf(c catalog.Catalog, spec run.Spec) (all []workloads.Workload) {
 	for _, w := range c.WorkloadsFor(spec.System) {
 		traits := workloads.TraitsOf(w)

@@ -9,7 +9,7 @@ import (
 // The beginnings of the items of [Space.Started].
 const nodesSetting, optionSetting = "nodes ", "option "
 
-// Started lists the drawn sizes and values of options with which a cluster has started.
+// Started lists the random sizes and values of options with which a cluster has started.
 func (s *Space) Started() (all []string) {
 	for n, size := range s.sizes {
 		if size.started {
@@ -25,8 +25,8 @@ func (s *Space) Started() (all []string) {
 	return all
 }
 
-// RememberStarted takes a list of [Space.Started] from an earlier search. A cluster that does not
-// start with those settings has no excuse.
+// RememberStarted takes a list of [Space.Started] from an earlier search. If a cluster does not
+// start with those settings, the settings are not blamed.
 func (s *Space) RememberStarted(all []string) {
 	for _, text := range all {
 		if option, ok := strings.CutPrefix(text, optionSetting); ok {
@@ -40,7 +40,7 @@ func (s *Space) RememberStarted(all []string) {
 	}
 }
 
-// Offers reports whether the search may draw this value of an option.
+// Offers reports whether the search may choose this value of an option.
 func (o Options) Offers(name, value string) bool {
 	offered := []map[string]string{o.base, o.quick}
 	for _, v := range o.variants {

@@ -15,22 +15,22 @@ const (
 	EndingTime = time.Second
 	// finishTime is the part of EndingTime for [builder.finish].
 	finishTime = 600 * time.Millisecond
-	// headStart is how long before the last heals the nodes outside the bare majority are broken.
+	// headStart is how long before the last heals the nodes outside the minimal quorum are broken.
 	headStart = 50 * time.Millisecond
-	// demand describes [builder.leaveBareMajority] in the table of scenarios.
-	demand = "a bare majority that includes the subject must serve"
+	// demand describes [builder.leaveMinimalQuorum] in the table of scenarios.
+	demand = "a minimal quorum that includes the subject must be available"
 )
 
-// End returns plan with the ending of every run of a search, and numbers the steps. The ending
-// begins at the last heal of plan:
+// End appends the liveness phase, which ends every run of a search, to plan, and numbers the steps.
+// The liveness phase begins at the last heal of plan:
 //
-//  1. Only a bare majority is healed, and must serve.
+//  1. Only a minimal quorum is healed, and must serve.
 //  2. All nodes are healed, and must serve.
 //  3. Other nodes lead in turn, without a restart.
 //  4. All nodes are restarted at once.
 //
 // A part that the cluster does not allow is left out. If a step of plan keeps a majority, so does
-// the ending. The time limit of the run must leave [EndingTime] after plan.
+// the liveness phase. The time limit of the run must leave [EndingTime] after plan.
 func End(plan nemesis.Schedule, k Cluster, rng *rand.Rand) nemesis.Schedule {
 	b := builder{Cluster: k, rng: rng, steps: slices.Clone(plan.Steps), scenario: timing.Ending}
 	lastHeal, lastStart := quiet, time.Duration(0)
@@ -38,7 +38,7 @@ func End(plan nemesis.Schedule, k Cluster, rng *rand.Rand) nemesis.Schedule {
 		lastHeal, lastStart = max(lastHeal, s.At+s.For), max(lastStart, s.At)
 		b.KeepMajority = b.KeepMajority || s.KeepMajority
 	}
-	// A node that has missed a change of the members may not know the rest of the majority, so the
+	// A node that has missed a membership change may not know the rest of the majority, so the
 	// whole cluster recovers first.
 	changed := b.uses("membership")
 	b.now = lastHeal + gap
@@ -46,8 +46,8 @@ func End(plan nemesis.Schedule, k Cluster, rng *rand.Rand) nemesis.Schedule {
 		b.now = max(lastHeal-headStart, lastStart+time.Millisecond)
 	}
 	if k.Nodes >= 3 || changed {
-		// Mostly the majority has the node that was hurt last.
-		b.leaveBareMajority([]nemesis.Target{others, others, others, nemesis.Minority}[rng.IntN(4)])
+		// The quorum usually includes the node that was hit last.
+		b.leaveMinimalQuorum([]nemesis.Target{others, others, others, nemesis.Minority}[rng.IntN(4)])
 	}
 	b.now = max(b.now, lastHeal+gap)
 	b.finish()
@@ -55,10 +55,10 @@ func End(plan nemesis.Schedule, k Cluster, rng *rand.Rand) nemesis.Schedule {
 	return plan.Number()
 }
 
-// leaveBareMajority breaks the outsiders, and then heals the steps that are still in force. The
+// leaveMinimalQuorum breaks the outsiders, and then heals the steps that are still active. The
 // nemesis heals the outsiders only when clients are served. They may include nodes that do not vote
 // and that the cluster claims not to need.
-func (b *builder) leaveBareMajority(outsiders nemesis.Target, inForce ...step) {
+func (b *builder) leaveMinimalQuorum(outsiders nemesis.Target, active ...step) {
 	var broken []step
 	if fault, ok := b.oneOf(kill, kill, pause, cut); ok {
 		if spare, ok := b.nonVoter(fault, true); ok {
@@ -66,7 +66,7 @@ func (b *builder) leaveBareMajority(outsiders nemesis.Target, inForce ...step) {
 		}
 		broken = append(broken, b.begin(fault, outsiders))
 	}
-	b.end(inForce...)
+	b.end(active...)
 	b.wait(100*time.Millisecond, 300*time.Millisecond)
 	b.end(broken...)
 }
@@ -88,9 +88,9 @@ func (b *builder) finish() {
 	}
 }
 
-// changeLeaders changes the leader several times. No process ends, so a process may lead again with
-// what it remembers of an earlier term. A leader that is cut off keeps entries that its successor
-// replaces, so that every run has logs that diverge.
+// changeLeaders changes the leader several times. No process exits, so a process may lead again
+// with its in-memory state from an earlier term. A leader that is cut off keeps entries that its
+// successor replaces, so that every run has logs that diverge.
 func (b *builder) changeLeaders() {
 	endSoon := func(s step) {
 		b.wait(50*time.Millisecond, 100*time.Millisecond)
@@ -114,7 +114,8 @@ func (b *builder) changeLeaders() {
 	}
 }
 
-// oneOf draws one of the faults that the cluster has; ok is false if it has none of them.
+// oneOf randomly chooses one of the faults that the cluster has; ok is false if it has none of
+// them.
 func (b *builder) oneOf(faults ...string) (fault string, ok bool) {
 	faults = slices.DeleteFunc(faults,
 		func(f string) bool { return !b.has(f) || f == cut && b.Nodes < 3 })
@@ -124,7 +125,7 @@ func (b *builder) oneOf(faults ...string) (fault string, ok bool) {
 	return faults[b.rng.IntN(len(faults))], true
 }
 
-// uses reports whether the steps have a fault of a family, other than a transfer of leadership.
+// uses reports whether the steps have a fault of a family, other than a leadership transfer.
 func (b *builder) uses(family string) bool {
 	return slices.ContainsFunc(nemesis.Schedule{Steps: b.steps}.Faults(),
 		func(f nemesis.Fault) bool { return f.Family() == family && f.Name() != transfer })

@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 )
 
-// memoryFile is the file in the directory of runs that holds a [memory].
+// memoryFile is the file in the runs directory that holds a [memory].
 const memoryFile = "scenarios.json"
 
 // memorySchema is the version of the format of memoryFile.
@@ -29,8 +29,8 @@ func readMemory(store string) (memory, error) {
 		return m, err
 	}
 	if m.Schema != memorySchema {
-		return m, hint.Add(fmt.Errorf("%s has the schema %d; this raftcheck reads %d", path, m.Schema,
-			memorySchema), "remove the file to start over")
+		return m, hint.Add(fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
+			path, m.Schema, memorySchema), "remove the file to start over")
 	}
 	for _, counts := range m.Systems {
 		mergeDemands(counts)
@@ -50,14 +50,14 @@ func mergeDemands(counts map[string]Count) {
 	}
 }
 
-// Load reads what earlier searches of a system have tried from the directory of runs.
+// Load reads what earlier searches of a system have tried from the runs directory.
 func (p *Progress) Load(store, system string) error {
 	m, err := readMemory(store)
 	p.earlier = m.Systems[system]
 	return err
 }
 
-// Save adds the counts of this search to the directory of runs. It reads the file again, since
+// Save adds the counts of this search to the runs directory. It reads the file again, since
 // another search may have ended meanwhile.
 func (p *Progress) Save(store, system string) error {
 	if len(p.current) == 0 {

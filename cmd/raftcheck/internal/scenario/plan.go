@@ -10,12 +10,13 @@ import (
 )
 
 const (
-	// quiet is the time before the first scenario, in which a run learns what the cluster serves.
+	// quiet is the time before the first scenario, in which a run measures the cluster's normal
+	// service.
 	quiet = 600 * time.Millisecond
 	// gap is the planned time between two actions of which the second waits for the first. The run
 	// takes as much longer as the actions do.
 	gap = 20 * time.Millisecond
-	// windowElections is the number of election timeouts for which a strike waits for its window, in
+	// windowElections is the number of election timeouts for which a fault waits for its window, in
 	// addition to windowWait, in which a node can start. promptWait replaces both for a window that
 	// opens at once or never.
 	windowElections        = 2
@@ -56,13 +57,13 @@ func (b *builder) add(c Cell) {
 	b.outage(50 * time.Millisecond)
 	b.end(beside...)
 	struck := append([]step{strike}, o.requests...)
-	// Requests and changes of the members need a majority to end.
+	// Requests and membership changes need a majority to end.
 	needsMajority := len(o.requests)+len(o.newcomers) > 0 || c.strike.fault == remove
 	if c.aim != subject || needsMajority || b.KeepMajority {
 		b.end(struck...)
 		struck = nil
 	}
-	b.leaveBareMajority(others, struck...)
+	b.leaveMinimalQuorum(others, struck...)
 	b.end(o.newcomers...)
 }
 
@@ -104,8 +105,8 @@ func (b *builder) wait(least, most time.Duration) {
 	b.now += (least + time.Duration(b.rng.Int64N(int64(most-least)))).Round(time.Millisecond)
 }
 
-// outage plans the time for which a node stays away: a tenth of an election timeout to two, drawn
-// log-uniformly, and no less than least.
+// outage plans the time for which a node stays away: a tenth of an election timeout to two, with a
+// log-uniform distribution, and no less than least.
 func (b *builder) outage(least time.Duration) {
 	d := time.Duration(float64(b.Election) / 10 * math.Pow(20, b.rng.Float64()))
 	b.now += max(least, min(d, b.longest)).Round(time.Millisecond)

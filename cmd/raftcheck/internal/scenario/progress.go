@@ -10,11 +10,11 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Count says how often a cell was tried, and how often its strike came inside its window.
+// Count says how often a cell was tried, and how often its fault was injected inside its window.
 type Count struct {
 	Tried int `json:"tried"`
 	Hit   int `json:"hit"`
-	// Missed says why the latest strike that did not count came outside the window.
+	// Missed says why the latest miss was outside the window.
 	Missed string `json:"missed,omitempty"`
 }
 
@@ -33,7 +33,7 @@ type Progress struct {
 
 // Run is the part of a run that scenarios determine.
 type Run struct {
-	// Plan includes the ending.
+	// Plan includes the liveness phase.
 	Plan  nemesis.Schedule
 	cells []Cell
 }
@@ -108,7 +108,7 @@ func (p *Progress) End(r Run, faults []report.Fault) {
 func countOf(strike report.Fault) Count {
 	switch {
 	case strike.Outcome != report.Installed:
-		return Count{Tried: 1, Missed: "the strike was " + strike.Outcome + ": " + strike.Reason}
+		return Count{Tried: 1, Missed: "the fault was " + strike.Outcome + ": " + strike.Reason}
 	case strike.Missed != "":
 		return Count{Tried: 1, Missed: strike.Missed}
 	}

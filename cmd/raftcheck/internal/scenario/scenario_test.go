@@ -133,7 +133,7 @@ func TestTableSaysWhatHappened(t *testing.T) {
 	for name, want := range map[string]report.Scenario{
 		name(0):                       {Tried: 1, Hit: 1},
 		name(1):                       {Tried: 1, Missed: "too late"},
-		name(2):                       {Tried: 1, Missed: "the strike was skipped: no leader"},
+		name(2):                       {Tried: 1, Missed: "the fault was skipped: no leader"},
 		name(3):                       {},
 		"catch-up/power/subject":      {}, // possible in the second cluster
 		"transfer/kill/subject":       {NotPossible: "no membership-transfer"},
@@ -178,7 +178,7 @@ func TestTheNextSearchBeginsWithOtherScenarios(t *testing.T) {
 }
 
 func TestAMemoryThatCannotBeReadIsReportedAndKept(t *testing.T) {
-	for text, want := range map[string]string{`{"schema":2}`: "schema 2", `{"sch`: "unexpected end"} {
+	for text, want := range map[string]string{`{"schema":2}`: "schema version 2", `{"sch`: "unexpected end"} {
 		store := t.TempDir()
 		path := filepath.Join(store, memoryFile)
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {

@@ -1,6 +1,7 @@
-// Package scenario constructs the coincidences that a random search would wait for. A scenario
-// opens a window in which Raft is weak, strikes a node during the window, and then makes the
-// cluster depend on the node that the window was about, the subject. [End] ends any plan likewise.
+// Package scenario builds plans for combinations of faults that a random search rarely produces. A
+// scenario opens a window, a short state of one node (the subject) in which Raft bugs are likely.
+// It injects a fault (the strike) during the window, and then makes the cluster depend on the
+// subject. [End] adds a similar liveness phase to any plan.
 //
 // [Cells] lists all scenarios. [Progress] chooses the least tried cells, writes them as an ordinary
 // plan, and reads from the report of the run whether each strike came inside its window.
@@ -69,7 +70,7 @@ func Cells() (all []Cell) {
 	return all
 }
 
-// Name returns the name that the cell has in plans, histories and the directory of runs.
+// Name returns the name that the cell has in plans, histories and the runs directory.
 func (c Cell) Name() string {
 	return strings.Join([]string{c.window.name, c.strike.name, string(c.aim)}, "/")
 }
@@ -83,7 +84,7 @@ type Cluster struct {
 	NonVoters func(fault string, keepService bool) []nemesis.Target
 	// Lacks returns why the run cannot have a fault, or "" if it can.
 	Lacks func(fault string) string
-	// Leaderless says that the nodes do not report who leads.
+	// Leaderless says that the nodes do not report the leader.
 	Leaderless bool
 	// Snapshots says that the nodes report when a follower gets a snapshot.
 	Snapshots bool
@@ -106,12 +107,12 @@ func (c Cell) Obstacle(k Cluster) string {
 	}
 	switch {
 	case k.Nodes < 3:
-		return "a scenario needs three nodes or more"
+		return "a scenario needs at least three nodes"
 	case k.Leaderless:
-		return "the nodes do not report who leads"
+		return "the nodes do not report the leader"
 	case c.window.needsSnapshots && !k.Snapshots:
-		return "the nodes do not report snapshots: the system has no pattern for the event " +
-			"installing or snapshot_sent in their logs"
+		return "the nodes do not report snapshots: the system has no log pattern for the event " +
+			"installing or snapshot_sent"
 	}
 	for _, fault := range slices.Concat(c.window.needs, []string{c.strike.fault}) {
 		if why := k.Lacks(fault); why != "" {

@@ -23,13 +23,13 @@ type window struct {
 	excludes func(Cell) string
 }
 
-// opening lists the steps that are still in force when a window has opened, by when they end.
+// opening lists the steps that are still active when a window has opened, by when they end.
 type opening struct {
-	// holds end as soon as the strike is in force.
+	// holds end as soon as the strike is active.
 	holds []step
 	// requests may be waiting for the struck node, and end after the strike.
 	requests []step
-	// newcomers leave after the demand.
+	// newcomers leave after the minimal quorum has served.
 	newcomers []step
 }
 
@@ -45,12 +45,12 @@ var windows = []*window{
 		open: (*builder).addMember, excludes: secondChange},
 	{name: "leaving", title: "a member is being removed", during: "leaving", needs: []string{remove},
 		open: (*builder).removeMember, excludes: secondChange},
-	{name: "unheard-change", title: "a node has not heard of a change of members",
+	{name: "unheard-change", title: "a node has missed a membership change",
 		during: "unheard_change", needs: []string{cut, add},
 		open: (*builder).hideChange, excludes: cutTwice},
 	{name: "new-leader", title: "a new leader has not committed yet", during: "new_leader",
 		needs: []string{kill}, open: (*builder).forceElection, excludes: leaderTwice},
-	{name: "transfer", title: "a transfer of leadership is pending", during: "transfer",
+	{name: "transfer", title: "a leadership transfer is pending", during: "transfer",
 		prompt: true, needs: []string{transfer}, open: (*builder).beginTransfer},
 	recovery("after-crash", "a crash", kill),
 	recovery("after-torn-write", "a torn write", tornWrite),
@@ -61,15 +61,15 @@ var windows = []*window{
 
 func secondChange(c Cell) string {
 	if c.strike.fault == remove {
-		return "raftcheck asks for one change of members at a time; " +
-			"the fault membership-race asks for two"
+		return "a scenario requests one membership change at a time; " +
+			"the fault membership-race requests two at once"
 	}
 	return ""
 }
 
 func cutTwice(c Cell) string {
 	if c.strike.fault == cut && c.aim == subject {
-		return "the subject is cut off already"
+		return "the subject is already cut off"
 	}
 	return ""
 }
@@ -95,7 +95,7 @@ func recovery(name, from, fault string, params ...string) *window {
 // leaveBehind keeps a follower away while the log grows, and brings it back over a slow link. If
 // the follower is to need a snapshot, it stays away for longer, and the leader compacts its log.
 func (b *builder) leaveBehind(far bool) opening {
-	holds := b.slowHearing(nemesis.Follower)
+	holds := b.delayIncoming(nemesis.Follower)
 	away := b.begin(b.killOr(cut), sameNode(holds, nemesis.Follower))
 	b.outage(300 * time.Millisecond)
 	if far {
@@ -119,7 +119,7 @@ func (b *builder) outgrowLog() {
 func (b *builder) depose() opening {
 	fault, _ := b.oneOf(cut, pause) // the window needs a cut
 	away := b.begin(fault, nemesis.Leader)
-	holds := b.slowHearing(subject)
+	holds := b.delayIncoming(subject)
 	b.outage(min(b.Election*3/2, b.longest))
 	if b.Snapshots && b.rng.IntN(2) == 0 {
 		b.outgrowLog()
@@ -156,9 +156,9 @@ func (b *builder) forceElection() opening {
 }
 
 func (b *builder) beginTransfer() opening {
-	holds := b.slowHearing(nemesis.Follower)
-	heir := sameNode(holds, nemesis.Follower)
-	o := opening{holds: holds, requests: []step{b.begin(transfer, heir)}}
+	holds := b.delayIncoming(nemesis.Follower)
+	successor := sameNode(holds, nemesis.Follower)
+	o := opening{holds: holds, requests: []step{b.begin(transfer, successor)}}
 	b.together()
 	return o
 }
@@ -169,8 +169,9 @@ func (b *builder) maintain() opening {
 	return opening{holds: holds, requests: []step{b.begin(maintenance, sameNode(holds, role))}}
 }
 
-// slowHearing delays what the target hears, by less than the shortest usual election timeout.
-func (b *builder) slowHearing(target nemesis.Target) []step {
+// delayIncoming delays the packets that the target receives, by less than the shortest usual
+// election timeout.
+func (b *builder) delayIncoming(target nemesis.Target) []step {
 	return b.hold(slowLinks, target, "delay", "100ms", "jitter", "0s", "way", "hear")
 }
 

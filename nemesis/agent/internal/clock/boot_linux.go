@@ -59,7 +59,8 @@ func (c *clocks) replaceBoot(cancel context.CancelFunc) {
 	c.cancelBoot = cancel
 }
 
-// firstProcess waits for the node's first process, and with stopped until the process is stopped.
+// firstProcess waits for the node's first process. If stopped is set, it also waits until the
+// process has stopped.
 func (c *clocks) firstProcess(ctx context.Context, stopped bool) (proc.Stat, error) {
 	for {
 		alive, err := c.processes.Living()

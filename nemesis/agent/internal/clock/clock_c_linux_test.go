@@ -16,7 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// newCVictim starts testdata/clocks.c in a role, and reports whether the processor supports the
+// newCVictim starts testdata/clocks.c in a role, and reports whether the CPU supports the
 // role. On a machine without a C compiler, RAFTCHECK_CLOCKS_C names the compiled program.
 func newCVictim(t *testing.T, role string) (*victim, bool) {
 	t.Helper()

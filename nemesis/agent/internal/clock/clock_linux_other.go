@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// clocks reports that clocks cannot be skewed: there is no machine code for this processor.
+// clocks reports that clocks cannot be skewed: there is no machine code for this CPU.
 type clocks struct{ processes *proc.Table }
 
 func (c *clocks) family() op.Family {

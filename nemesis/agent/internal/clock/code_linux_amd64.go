@@ -34,7 +34,7 @@ func replacements() []replacement {
 // trapPage returns a code page that is filled with traps.
 func trapPage() []byte { return bytes.Repeat([]byte{0xcc}, usedSize) }
 
-// storeBarrier does nothing: other processors see the stores of an amd64 processor in order.
+// storeBarrier does nothing: other CPUs see the stores of an amd64 CPU in order.
 func storeBarrier() {}
 
 // findSite returns the place for a jump in the function that code starts with.

@@ -39,7 +39,7 @@ const (
 
 func codeAddrs() (clockGettime, gettimeofday uintptr)
 
-// storeBarrier makes other processors see earlier stores before later stores. That includes the
+// storeBarrier makes other CPUs see earlier stores before later stores. That includes the
 // stores that the kernel makes for the agent in the memory of another process.
 func storeBarrier()
 

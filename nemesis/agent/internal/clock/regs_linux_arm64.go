@@ -95,7 +95,7 @@ func readVectors(tid, set int) ([]byte, error) {
 	header := make([]byte, headerSize)
 	err := regset(unix.PTRACE_GETREGSET, tid, set, header)
 	if errors.Is(err, unix.EINVAL) {
-		return nil, nil // the processor or the kernel has no such registers
+		return nil, nil // the CPU or the kernel has no such registers
 	}
 	size := binary.LittleEndian.Uint32(header)
 	if err != nil || header[offFlags]&scalable == 0 || size <= headerSize {

@@ -105,7 +105,7 @@ func (f *firewall) dropped(context.Context, json.RawMessage) (any, error) {
 	return wire.DroppedResult{Dropped: counts}, err
 }
 
-// provoke sends a datagram to the discard port of a node that is cut off. The answer, which says
+// provoke sends a datagram to the discard port of a node that is cut off. The response, which says
 // that nobody listens there, is dropped. If the other node drops packets too, the datagram itself
 // is dropped. So the counters grow even if the store has nothing to send on this link.
 func provoke(a netip.Addr) {

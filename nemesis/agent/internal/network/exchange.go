@@ -15,12 +15,12 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// exchange relays a connection on which a node sends requests and a peer answers, over HTTP/1.1 or
+// exchange relays a connection on which a node sends requests and a peer responds, over HTTP/1.1 or
 // gRPC. Not every request is a Raft message, so by default the nodes see only what TCP could do to
 // them as well:
 //
-//  1. A request or an answer arrives at most once.
-//  2. The sender of a request learns that the request or its answer was lost: the call fails.
+//  1. A request or a response arrives at most once.
+//  2. The sender of a request learns that the request or its response was lost: the call fails.
 //  3. The messages of a stream arrive in order and without gaps, until the stream breaks.
 //
 // [wire.Framing.Repeatable] lifts rule 1 for some paths, and [wire.Framing.Unordered] rule 3.
@@ -45,10 +45,10 @@ const (
 	// splitTimeout is how long the rest of a message may take after its first byte, and how long a
 	// node may take to send the preface of HTTP/2. What takes longer passes through.
 	splitTimeout = 250 * time.Millisecond
-	// lossTimeout is the time after which a call fails whose request or answer was lost. Without the
+	// lossTimeout is the time after which a call fails whose request or response was lost. Without the
 	// failure, a caller that has no timeout would wait forever, which TCP does not make it do.
 	lossTimeout = 500 * time.Millisecond
-	// orphanTimeout bounds the wait for an answer that no caller wants.
+	// orphanTimeout bounds the wait for a response that no caller wants.
 	orphanTimeout = 5 * time.Second
 	// maxCopies bounds the pending duplicates of a connection.
 	maxCopies = 256
@@ -84,14 +84,14 @@ func (x *exchange) toleranceOf(urlPath string) tolerance {
 
 func (x *exchange) count(change func(*wire.MessageCount)) { x.relay.count(x.to.Addr(), change) }
 
-// fate is what happens to a request or an answer.
+// fate is what happens to a request or a response.
 type fate struct {
 	direction direction
 	n         uint64          // position among the link's messages in that direction
 	after     []time.Duration // see [messageRelay.draw]
 }
 
-// decide draws and counts the fate of a request or an answer.
+// decide chooses the fate of a request or a response at random, and counts it.
 func (x *exchange) decide(d direction, t tolerance) fate {
 	return fate{d, x.relay.number(x.to.Addr(), d), x.relay.admit(x.to.Addr(), t)}
 }
@@ -113,7 +113,7 @@ func (x *exchange) await(ctx context.Context, f fate) bool {
 }
 
 // repeat calls send when the duplicate of a request is due, if the request has a duplicate. send
-// reports whether the peer answered.
+// reports whether the peer responded.
 func (x *exchange) repeat(ctx context.Context, f fate, send func(context.Context) bool) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

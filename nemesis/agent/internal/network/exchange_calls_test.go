@@ -55,7 +55,7 @@ func (l *testLink) echo(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// invoke makes a call, and returns the messages of the answer and whether the call succeeded.
+// invoke makes a call, and returns the messages of the response and whether the call succeeded.
 func invoke(ctx context.Context, c *http.Client, path string, body io.Reader) ([]string, bool) {
 	req, _ := http.NewRequestWithContext(ctx, http.MethodPost, "http://n2"+path, body)
 	req.Header.Set("Content-Type", "application/grpc")

@@ -59,7 +59,7 @@ func isGRPC(h http.Header) bool {
 }
 
 // call is a request of the node over HTTP/2. Its headers and its first message count as the
-// request, and likewise for the answer. Further messages form a stream.
+// request, and likewise for the response. Further messages form a stream.
 type call struct {
 	*exchange
 	client    *http.ClientConn
@@ -156,7 +156,7 @@ func (c call) roundTrip(req *http.Request) (*http.Response, error) {
 	return res, err
 }
 
-// sendCopy repeats a call whose request has one message, and reports whether the peer answered.
+// sendCopy repeats a call whose request has one message, and reports whether the peer responded.
 func (c call) sendCopy(ctx context.Context, header *http.Request, message []byte) bool {
 	req := header.Clone(ctx)
 	req.Body = io.NopCloser(bytes.NewReader(message))
@@ -169,7 +169,7 @@ func (c call) sendCopy(ctx context.Context, header *http.Request, message []byte
 	return true
 }
 
-// writeHeader forwards the headers of an answer, and reports whether more follows. If the headers
+// writeHeader forwards the headers of a response, and reports whether more follows. If the headers
 // have the status of the call, they must end the stream, so they are not flushed.
 func (c call) writeHeader(res *http.Response) bool {
 	h := c.w.Header()

@@ -15,17 +15,17 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// maxPipelined bounds the requests of a connection that wait for their answers.
+// maxPipelined bounds the requests of a connection that wait for their responses.
 const maxPipelined = 1024
 
-// relayHTTP forwards the requests and answers of HTTP/1.1 byte for byte. From the first bytes that
-// are not a whole request or answer, the rest of that direction passes through.
+// relayHTTP forwards the requests and responses of HTTP/1.1 byte for byte. From the first bytes
+// that are not a whole request or response, the rest of that direction passes through.
 func (x *exchange) relayHTTP(ctx context.Context, node io.Reader) {
 	asked := make(chan *http.Request, maxPipelined)
 	var answering sync.WaitGroup
 	answering.Go(func() {
 		in := newSplitter(x.peer, x.peer)
-		x.forwardAnswers(ctx, in, asked)
+		x.forwardResponses(ctx, in, asked)
 		pass(x.node, in.rest(), x.end)
 	})
 	in := newSplitter(x.node, node)
@@ -60,15 +60,15 @@ func (x *exchange) forwardRequests(ctx context.Context, in *splitter, asked chan
 	}
 }
 
-// forwardAnswers forwards whole answers to the requests in asked.
-func (x *exchange) forwardAnswers(ctx context.Context, in *splitter, asked <-chan *http.Request) {
+// forwardResponses forwards whole responses to the requests in asked.
+func (x *exchange) forwardResponses(ctx context.Context, in *splitter, asked <-chan *http.Request) {
 	for in.more() && len(asked) > 0 {
-		text, err := in.next(func(r *bufio.Reader) error { return readAnswer(r, <-asked) })
+		text, err := in.next(func(r *bufio.Reader) error { return readResponse(r, <-asked) })
 		if err != nil {
 			x.count(func(c *wire.MessageCount) { c.Unsplit++ })
 			return
 		}
-		// HTTP has no second answer to a request.
+		// HTTP has no second response to a request.
 		if !x.deliver(ctx, x.decide(answers, tolerance{}), x.node, text) {
 			return
 		}
@@ -87,7 +87,7 @@ func (x *exchange) deliver(ctx context.Context, f fate, to net.Conn, text []byte
 	return false
 }
 
-// sendCopy sends a request on a connection of its own, and reports whether the peer answered.
+// sendCopy sends a request on a connection of its own, and reports whether the peer responded.
 func (x *exchange) sendCopy(ctx context.Context, req *http.Request, text []byte) bool {
 	conn, err := x.dial(ctx)
 	if err != nil {
@@ -98,7 +98,7 @@ func (x *exchange) sendCopy(ctx context.Context, req *http.Request, text []byte)
 	if _, err := conn.Write(text); err != nil {
 		return false
 	}
-	return readAnswer(bufio.NewReader(io.LimitReader(conn, maxHTTPMessage)), req) == nil
+	return readResponse(bufio.NewReader(io.LimitReader(conn, maxHTTPMessage)), req) == nil
 }
 
 // errUnsplit means that a connection does not continue with a whole message of HTTP/1.1.
@@ -118,8 +118,8 @@ func readRequest(r *bufio.Reader) (*http.Request, error) {
 	return req, err
 }
 
-// readAnswer reads and discards the final answer to req.
-func readAnswer(r *bufio.Reader, req *http.Request) error {
+// readResponse reads and discards the final response to req.
+func readResponse(r *bufio.Reader, req *http.Request) error {
 	res, err := http.ReadResponse(r, req) //nolint:bodyclose // Close would read an endless body
 	if err != nil {
 		return err
@@ -131,7 +131,7 @@ func readAnswer(r *bufio.Reader, req *http.Request) error {
 	return err
 }
 
-// maxHTTPMessage is the size of the largest request or answer that is held back, in bytes.
+// maxHTTPMessage is the size of the largest request or response that is held back, in bytes.
 const maxHTTPMessage = 4 << 20
 
 // splitter cuts one direction of a connection into messages, and keeps their exact bytes.

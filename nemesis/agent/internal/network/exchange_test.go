@@ -179,7 +179,7 @@ func TestATruncatedAnswerDoesNotLookComplete(t *testing.T) {
 	conn, _ := net.Pipe()
 	defer conn.Close()
 	in := newSplitter(conn, iotest.TimeoutReader(strings.NewReader(start))) // fails once
-	if text, err := in.next(func(r *bufio.Reader) error { return readAnswer(r, nil) }); err == nil {
+	if text, err := in.next(func(r *bufio.Reader) error { return readResponse(r, nil) }); err == nil {
 		t.Fatalf("got the message %q", text)
 	}
 	if got, err := io.ReadAll(in.rest()); string(got) != start || err == nil {

@@ -22,7 +22,7 @@ type frames struct {
 }
 
 // hasOpening reports whether the connection starts with the opening of the framing. It reads no
-// further than necessary: the node that dialed may be waiting for an answer.
+// further than necessary: the node that dialed may be waiting for a response.
 func (f frames) hasOpening() (bool, error) {
 	if f.Opening == "" { // every connection has messages, unless it is encrypted
 		_, err := f.r.Peek(1)

@@ -117,7 +117,7 @@ type untimedConn struct{ net.Conn }
 func (untimedConn) SetReadDeadline(time.Time) error { return nil }
 
 // FuzzHTTPSplitter checks that no byte is lost or added, and that the bounds of requests and
-// answers do not depend on how the bytes arrive.
+// responses do not depend on how the bytes arrive.
 func FuzzHTTPSplitter(f *testing.F) {
 	const chunked = "Transfer-Encoding: chunked\r\n\r\n1\r\na\r\n0\r\nSum: 1\r\n\r\n"
 	f.Add([]byte("PUT / HTTP/1.1\r\nContent-Length: 1\r\n\r\naPUT / HTTP/1.1\r\n"+chunked+"GE"), "")
@@ -126,7 +126,7 @@ func FuzzHTTPSplitter(f *testing.F) {
 	f.Fuzz(func(t *testing.T, data []byte, answerTo string) {
 		parse := func(r *bufio.Reader) error {
 			if answerTo != "" {
-				return readAnswer(r, &http.Request{Method: answerTo})
+				return readResponse(r, &http.Request{Method: answerTo})
 			}
 			_, err := readRequest(r)
 			return err

@@ -22,12 +22,12 @@ type messageRelay struct {
 	rng    *rand.Rand
 	to     map[netip.Addr]wire.MessageFaults
 	counts map[netip.Addr]*wire.MessageCount
-	// sent and arrived are the numbers of the newest request or answer that was sent, and that
+	// sent and arrived are the numbers of the newest request or response that was sent, and that
 	// arrived. Calls overtake each other across connections.
 	sent, arrived map[flow]uint64
 }
 
-// direction tells requests from answers.
+// direction tells requests from responses.
 type direction int
 
 const (
@@ -35,13 +35,13 @@ const (
 	answers
 )
 
-// flow is the requests to a peer, or the answers of that peer.
+// flow is the requests to a peer, or the responses of that peer.
 type flow struct {
 	peer      netip.Addr
 	direction direction
 }
 
-// number returns the position of a new request or answer.
+// number returns the position of a new request or response.
 func (p *messageRelay) number(peer netip.Addr, d direction) uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -52,7 +52,7 @@ func (p *messageRelay) number(peer netip.Addr, d direction) uint64 {
 	return p.sent[flow{peer, d}]
 }
 
-// arrive notes the delivery of the request or answer at position n, and reports whether a later
+// arrive notes the delivery of the request or response at position n, and reports whether a later
 // message has arrived before.
 func (p *messageRelay) arrive(peer netip.Addr, d direction, n uint64) (overtaken bool) {
 	p.mu.Lock()

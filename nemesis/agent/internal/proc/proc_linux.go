@@ -23,7 +23,7 @@ const clockTick = 10 * time.Millisecond
 type Stat struct {
 	wire.Process
 	Parent int
-	CPU    time.Duration // processor time of all its threads, including threads that have ended
+	CPU    time.Duration // CPU time of all its threads, including threads that have ended
 }
 
 // parseStat parses a line of /proc/PID/stat. The name is in parentheses and may contain anything,
@@ -195,7 +195,7 @@ func stopPending(pid int) (bool, error) {
 // Killed reports whether a thread will end as soon as its system call returns: its process was
 // killed, or another of its threads has exited the process.
 func Killed(tid int) bool {
-	status, _ := ReadFile(fmt.Sprintf("/proc/%d/status", tid)) // in doubt it lives
+	status, _ := ReadFile(fmt.Sprintf("/proc/%d/status", tid)) // if in doubt, assume that it is alive
 	return hasSignal(status, "SigPnd:", unix.SIGKILL) || hasSignal(status, "ShdPnd:", unix.SIGKILL)
 }
 

@@ -31,8 +31,8 @@ type Key struct {
 	Started uint64
 }
 
-// All returns the processes, oldest first. The first process of a node has the parent 0, whoever
-// has started it.
+// All returns the processes, oldest first. The first process of a node has the parent 0, whichever
+// process started it.
 func (t *Table) All() ([]Stat, error) {
 	gate := t.Gate()
 	all, err := List(t.Self, gate)

@@ -9,27 +9,28 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// mechanism is a set of faults that break nodes in a similar way. A run draws mechanisms and not
-// faults, so that the eight faults of clocks do not crowd out the two faults of slow disks.
-type mechanism []nemesis.Fault
+// faultClass is a set of faults that break nodes in a similar way. A run chooses classes and not
+// faults, so that the eight clock faults do not crowd out the two faults that slow disks.
+type faultClass []nemesis.Fault
 
-// atPoints is the mechanism of the faults that strike at a point of the disk. A store has hundreds
-// of points and a step tries only one point, so half of the runs have this mechanism in addition.
-const atPoints = "point"
+// failpointClass is the fault class of the faults that hit a disk failpoint. A store has hundreds
+// of failpoints and a step tries only one failpoint, so half of the runs have this fault class in
+// addition.
+const failpointClass = "point"
 
-// failpointFaults lists the faults of the class atPoints.
+// failpointFaults lists the faults of the class failpointClass.
 var failpointFaults = []string{
 	faultname.DiskPointCrash, faultname.DiskPointFail, faultname.DiskPointHang,
 }
 
-// mechanismOf returns the name of the mechanism of f. That is its family, except where the faults
+// classOf returns the name of the fault class of f. That is its family, except where the faults
 // of a family do very different harm.
-func mechanismOf(f nemesis.Fault) string {
+func classOf(f nemesis.Fault) string {
 	switch family, harms := f.Family(), harmsOf(f); {
 	case family == "process" && harms.Any(history.PausesProcess):
 		return "hang"
 	case slices.Contains(failpointFaults, f.Name()):
-		return atPoints
+		return failpointClass
 	case family == "disk" && harms.Any(history.EndsProcess):
 		return "power"
 	case family == "disk" && harms.Any(history.SlowsDisk), family == "resources":
@@ -41,20 +42,20 @@ func mechanismOf(f nemesis.Fault) string {
 	}
 }
 
-// drawMechanisms returns one of the usual faults, which find most bugs, and one to four mechanisms.
-// A run does without all others: some bugs show only if no other fault cures or hides them.
-func (d *draft) drawMechanisms(faults []nemesis.Fault) (drawn []mechanism) {
-	all, usual := map[string]mechanism{}, mechanism{}
+// drawFaultClasses returns one of the usual faults, which find most bugs, and one to four fault
+// classes. A run has no other faults: some bugs show only if no other fault cures or hides them.
+func (d *draft) drawFaultClasses(faults []nemesis.Fault) (drawn []faultClass) {
+	all, usual := map[string]faultClass{}, faultClass{}
 	for _, f := range faults {
-		all[mechanismOf(f)] = append(all[mechanismOf(f)], f)
+		all[classOf(f)] = append(all[classOf(f)], f)
 		if nemesis.IsUsual(f) {
 			usual = append(usual, f)
 		}
 	}
 	if len(usual) > 0 {
-		drawn = append(drawn, mechanism{oneOf(d.rng, usual...)})
+		drawn = append(drawn, faultClass{oneOf(d.rng, usual...)})
 	}
-	if points := all[atPoints]; len(points) > 0 && oneIn(d.rng, 2) {
+	if points := all[failpointClass]; len(points) > 0 && oneIn(d.rng, 2) {
 		drawn = append(drawn, points)
 	}
 	names := slices.Sorted(maps.Keys(all))
