@@ -213,7 +213,7 @@ func decideAll(ctx context.Context, subjects []subject, budget register.Budget) 
 	}
 }
 
-// decideSome decides the subjects at the given indexes, in parallel on all processors.
+// decideSome decides the subjects at the given indexes, in parallel on all CPUs.
 func decideSome(
 	ctx context.Context, subjects []subject, at []int, decisions []decided, budget register.Budget,
 ) {

@@ -24,7 +24,7 @@ type keyOps struct {
 }
 
 // decode decodes the operations on one key. The ID of an operation is its index in calls. Failed
-// operations and reads without an answer constrain nothing and are left out.
+// operations and reads without a response constrain nothing and are left out.
 //
 //	read               ok: the value, or null for absent
 //	write   v          ok: anything

@@ -25,7 +25,7 @@ type generalOp struct {
 }
 
 // decodeModel groups the operations of clients by object. Failed operations, and observers without
-// an answer, constrain nothing and are left out.
+// a response, constrain nothing and are left out.
 func decodeModel(m *Model, h *history.History, calls []history.Call) ([]*objectOps, error) {
 	byKey := map[string]*objectOps{}
 	var objects []*objectOps

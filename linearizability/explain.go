@@ -28,9 +28,9 @@ type explanation struct {
 }
 
 // finding describes a violation for a reader who did not see the run: the contradicting operations
-// in order of time, the faults in force, and finally the impossible step. The finding has the time
-// of p.step, the operation that cannot be linearized, and lists every operation of the
-// counterexample, p.core. call maps an index in this object's history to an index in s.calls.
+// in order of time, the active faults, and finally the impossible step. The finding has the time of
+// p.step, the operation that cannot be linearized, and lists every operation of the counterexample,
+// p.core. call maps an index in this object's history to an index in s.calls.
 func (s *explainer) finding(
 	a explanation, p *provenCore, highlights []int32, call func(i int32) int,
 ) check.Finding {
@@ -160,8 +160,8 @@ func (k *keyOps) change(o *register.Op, function string) string {
 	return "write of " + k.text(o.B)
 }
 
-// faultsDuring describes the faults in force during c or shortly before, and names the earlier
-// faults since the object was last changed.
+// faultsDuring describes the faults that were active during c or shortly before, and names the
+// earlier faults since the object was last changed.
 func (s *explainer) faultsDuring(c *history.Call, changed time.Duration) []string {
 	const before = 2 * time.Second
 	end := s.h.Ended(c)

@@ -27,7 +27,7 @@ func newMachine(m *Model, ops []generalOp) (*machine, []object.Op) {
 	k := &machine{
 		model: m, ids: map[string]object.State{}, done: map[[2]int32][]object.State{},
 	}
-	if m.text {
+	if m.matchesSubstrings {
 		for i := range ops {
 			if ops[i].observer {
 				k.answers = append(k.answers, ops[i].Answer)
@@ -69,7 +69,7 @@ func newMachine(m *Model, ops []generalOp) (*machine, []object.Op) {
 const unseen = "\"\x00\""
 
 func (k *machine) id(state string) object.State {
-	if k.model.text && state[0] == '"' {
+	if k.model.matchesSubstrings && state[0] == '"' {
 		begin := state[:len(state)-1]
 		at, _ := slices.BinarySearch(k.answers, begin)
 		if at == len(k.answers) || !strings.HasPrefix(k.answers[at], begin) {
@@ -145,7 +145,7 @@ func (m *Model) decide(ctx context.Context, ops []generalOp, budget register.Bud
 // merged replaces all elements that appear in no answer with a single element. The order in which
 // they were added to a queue or a set does not matter, so the search need not try each one.
 func (m *Model) merged(ops []generalOp) []generalOp {
-	if !m.elements || m.text {
+	if !m.addsElements || m.matchesSubstrings {
 		return ops
 	}
 	out, found := slices.Clone(ops), answered(ops)
@@ -184,13 +184,13 @@ func (m *Model) replay(ops []generalOp, order []int32) error {
 // dropped.
 func (m *Model) observed(ops []generalOp) (left []generalOp, kept []int32) {
 	sure := !slices.ContainsFunc(ops, func(o generalOp) bool { return o.ret == register.Never })
-	if !m.elements || sure {
+	if !m.addsElements || sure {
 		return ops, nil
 	}
 	var seen strings.Builder
 	tokens := answered(ops)
 	for i := range ops {
-		if m.text && ops[i].Answered {
+		if m.matchesSubstrings && ops[i].Answered {
 			seen.WriteString(ops[i].Answer)
 			seen.WriteByte(0)
 		}
@@ -199,7 +199,7 @@ func (m *Model) observed(ops []generalOp) (left []generalOp, kept []int32) {
 	for i := range ops {
 		o := &ops[i]
 		seen := o.Arg == "null" || tokens[o.Arg] ||
-			m.text && strings.Contains(text, strings.Trim(o.Arg, `"`))
+			m.matchesSubstrings && strings.Contains(text, strings.Trim(o.Arg, `"`))
 		if o.ret == register.Never && !seen {
 			continue
 		}

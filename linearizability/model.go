@@ -24,15 +24,16 @@ type Model struct {
 	// Init is the initial state.
 	Init string
 	// Step returns the states in which op can leave an object that is in state, or none if op cannot
-	// happen there. An op without an answer may have had any answer.
+	// happen there. An op without a response may have had any answer.
 	Step func(state string, op *Operation) []string
 
 	// isRegister marks a register, for which there are faster engines.
 	isRegister bool
-	// elements is set if an operation only adds its argument as an element. If no answer contains the
-	// element, it is unknown whether the operation happened. If text is also set, the element may be
-	// any substring of an answer.
-	elements, text bool
+	// addsElements is set if an operation only adds its argument as an element. If no response
+	// contains the element, it is unknown whether the operation happened.
+	addsElements bool
+	// matchesSubstrings is set, with addsElements, if the element may be any substring of a response.
+	matchesSubstrings bool
 	// rules decides histories in which no element is added twice; nil if there are no rules.
 	rules func([]unique.Op) register.Decision
 	// finds returns the values that an operation found and those that it left behind, as strings. It
@@ -64,11 +65,11 @@ func Models() []Model {
 		{Name: "counter", Doc: "add, and read of the sum", PerKey: true, Init: "0", Step: stepCounter,
 			Functions: map[string]bool{"add": false, "increment": false, "decrement": false,
 				"read": true, "get": true}},
-		{Name: "fifo-queue", Doc: "enqueue, and dequeue in the same order", PerKey: true, elements: true,
-			rules:     unique.FIFO,
+		{Name: "fifo-queue", Doc: "enqueue, and dequeue in the same order", PerKey: true,
+			addsElements: true, rules: unique.FIFO,
 			Functions: map[string]bool{"enqueue": false, "dequeue": false}, Step: stepFIFO},
 		{Name: "kv", Doc: "get, put and append of text to each key", PerKey: true,
-			Init: "null", Step: stepKV, elements: true, text: true,
+			Init: "null", Step: stepKV, addsElements: true, matchesSubstrings: true,
 			Functions: map[string]bool{"get": true, "put": false, "append": false}},
 		{Name: "multi-register", Doc: "transactions of reads, writes and appends of several registers",
 			Init: "{}", Functions: map[string]bool{"txn": false, "read": false, "write": false},
@@ -78,11 +79,11 @@ func Models() []Model {
 			Functions: map[string]bool{"acquire": false, "release": false}},
 		{Name: "register", Doc: "read, write and delete of each key", PerKey: true,
 			isRegister: true, Functions: regular},
-		{Name: "set", Doc: "add, and read of all elements", PerKey: true, Step: stepSet, elements: true,
-			rules:     unique.Set,
+		{Name: "set", Doc: "add, and read of all elements", PerKey: true, Step: stepSet,
+			addsElements: true, rules: unique.Set,
 			Functions: map[string]bool{"add": false, "read": true}},
-		{Name: "unordered-queue", Doc: "enqueue, and dequeue in any order", PerKey: true, elements: true,
-			rules:     unique.Bag,
+		{Name: "unordered-queue", Doc: "enqueue, and dequeue in any order", PerKey: true,
+			addsElements: true, rules: unique.Bag,
 			Functions: map[string]bool{"enqueue": false, "dequeue": false}, Step: stepBag},
 	}
 }
@@ -96,7 +97,7 @@ func ModelNamed(name string) (*Model, error) {
 		}
 		names = append(names, m.Name)
 	}
-	return nil, fmt.Errorf("unknown model %q: there is %s", name, strings.Join(names, ", "))
+	return nil, fmt.Errorf("unknown model %q: want one of %s", name, strings.Join(names, ", "))
 }
 
 // canonical returns the canonical text of a JSON value.

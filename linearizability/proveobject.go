@@ -25,7 +25,8 @@ type invalidObject struct {
 }
 
 // queueStepCost is the cost of a step in a queue. The search for a proof hides the answers of
-// dequeues, and a dequeue without an answer leads to a new state for each element that it may take.
+// dequeues, and a dequeue without a response leads to a new state for each element that it may
+// take.
 const queueStepCost = 200
 
 func newInvalidObject(m *Model, ops []generalOp) *invalidObject {
@@ -88,12 +89,12 @@ func (s *invalidObject) proves(pivots []int32) bool {
 	return s.frontier != nil && s.frontier.proves(pivots)
 }
 
-// core adds to the pivots the operations without an answer whose elements were observed, and the
+// core adds to the pivots the operations without a response whose elements were observed, and the
 // operations that the pivots depend on.
 func (s *invalidObject) core(pivots, base []int32) []int32 {
 	core := slices.Clone(pivots)
 	for _, i := range base {
-		if s.model.elements && s.ops[i].Arg != "null" {
+		if s.model.addsElements && s.ops[i].Arg != "null" {
 			core = append(core, i)
 		}
 	}
@@ -131,7 +132,7 @@ func (s *invalidObject) extend(
 func (s *invalidObject) sources(takers []int32) (all []int32) {
 	for i := range s.ops {
 		o := &s.ops[i]
-		if s.model.elements && o.Arg != "null" && slices.ContainsFunc(takers, func(t int32) bool {
+		if s.model.addsElements && o.Arg != "null" && slices.ContainsFunc(takers, func(t int32) bool {
 			return s.ops[t].Answer == o.Arg && o.call <= s.ops[t].ret
 		}) {
 			all = append(all, int32(i))

@@ -15,7 +15,7 @@ import (
 func (m *Model) byRules(
 	ctx context.Context, ops []generalOp, budget register.Budget,
 ) Decision {
-	if m.text {
+	if m.matchesSubstrings {
 		return byPrefixes(ctx, ops, budget)
 	}
 	if m.rules == nil {

@@ -38,7 +38,7 @@ func Visualize(ctx context.Context, h *history.History, key string, w io.Writer)
 		return err
 	}
 	if len(k.ops) > maxVisualized {
-		return fmt.Errorf("%d operations on key %s are too many to be shown, at most %d can be",
+		return fmt.Errorf("%d operations on key %s are too many to show; the limit is %d",
 			len(k.ops), keyName(key), maxVisualized)
 	}
 	initial := register.Absent

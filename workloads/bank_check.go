@@ -54,8 +54,8 @@ func judgeTransfers(_ context.Context, j *judge.Judgement) (untested string, err
 }
 
 // inferWrites adds the writes of transfers that left no record of them, taken from the reads that
-// returned these writes. It also marks a transfer without an answer as committed if a read returned
-// what it wrote and its own reads are known.
+// returned these writes. It also marks a transfer without a response as committed if a read
+// returned what it wrote and its own reads are known.
 func inferWrites(txns []txn.Txn, byID map[string]int) {
 	writer := map[[2]string]int{}
 	var todo []int

@@ -51,7 +51,7 @@ func (Counter) Checkers() []check.Checker { return []check.Checker{counterChecke
 
 // Deeds implements [Workload].
 func (Counter) Deeds(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
-	var text string // unknown without an answer
+	var text string // unknown without a response
 	if how == history.Ok {
 		text = string(end.Value)
 	}

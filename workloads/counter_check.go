@@ -29,7 +29,7 @@ import (
 //     assigned to an increment without an answer, a different increment for each value, that had
 //     begun before that value or a larger one was seen.
 //
-// An increment without an answer may take effect at any later moment, so there is no other
+// An increment without a response may take effect at any later moment, so there is no other
 // constraint on it. The check is exact; the tests compare it with trying every order.
 var counterChecker = judge.Checker{ID: "counter", Evidence: check.FinalReads,
 	Property: "every increment is applied once, and counters never lie", Judge: judgeCounters}
@@ -44,7 +44,7 @@ type observation struct {
 // counter holds the operations on one counter.
 type counter struct {
 	observed []observation
-	open     []*judge.Operation // increments without an answer
+	open     []*judge.Operation // increments without a response
 	refused  []*judge.Operation // increments that failed
 }
 
@@ -75,8 +75,8 @@ func judgeCounters(_ context.Context, j *judge.Judgement) (untested string, err 
 		return cmp.Compare(a.Time, b.Time)
 	})
 	f.Operations, f.Counters = len(j.Calls), len(counters.All)
-	j.Result.Summary = fmt.Sprintf("%d operations on %d counters; %d increments, %d sent again, "+
-		"%d without an answer of which %d were seen", f.Operations, f.Counters, f.Increments,
+	j.Result.Summary = fmt.Sprintf("%d operations on %d counters; %d increments, %d sent again, %d "+
+		"without a response, of which %d were seen", f.Operations, f.Counters, f.Increments,
 		f.Retries, f.Indeterminate, f.Applied)
 	j.Result.Details = payload.JSON(f)
 	if f.Increments == 0 {
@@ -199,8 +199,8 @@ func describe(s *observation) string {
 	return fmt.Sprintf("process %v on %s %s %d", s.Begin.Process, s.Begin.Node, did, s.value)
 }
 
-// assignGaps assigns the values that no answered increment returned to increments without an
-// answer: the smallest value, which must come first, to the increment that began first.
+// assignGaps assigns the values that no answered increment returned to increments without a
+// response: the smallest value, which must come first, to the increment that began first.
 func (k *counter) assignGaps(made map[int64]*judge.Operation, j *judge.Judgement, f *counterStats) {
 	slices.SortFunc(k.open, func(a, b *judge.Operation) int { return cmp.Compare(a.From, b.From) })
 	used := 0

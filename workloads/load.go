@@ -176,7 +176,7 @@ func padded(text string) string {
 }
 
 // describeAltered describes a stored text that no client wrote. If only its trailing spaces are
-// wrong, altered says so, since they are not visible.
+// wrong, the description says so, since they are not visible.
 func describeAltered(data string) string {
 	text := strings.TrimRight(data, " ")
 	if want := len(padded(text)) - len(text); want > 0 {

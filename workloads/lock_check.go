@@ -31,7 +31,7 @@ type lockJudge struct {
 	*judge.Judgement
 	txnCalls []history.Call // the call of the transaction at the same index
 	txns     []txn.Txn
-	byID     map[string]int                 // holds without an answer, by holder
+	byID     map[string]int                 // holds without a response, by holder
 	tokens   map[[2]string]*judge.Operation // the tokens given, by lock
 
 	holds, lapsed, refused, unprotected int
@@ -50,8 +50,8 @@ func judgeLocks(_ context.Context, all *judge.Judgement) (untested string, err e
 	if broken {
 		j.Result.Reason = strings.TrimPrefix(j.Result.Findings[0].Class+"; "+j.Result.Reason, "; ")
 	}
-	j.Result.Summary = fmt.Sprintf("%d holds, %d of which outlived their lease; %d of their "+
-		"writes were refused by token; without tokens %d writes went over a newer one", j.holds,
+	j.Result.Summary = fmt.Sprintf("%d holds, %d of which outlived their lease; %d of their writes "+
+		"were refused by token; without tokens, %d writes overwrote a newer write", j.holds,
 		j.lapsed, j.refused, j.unprotected)
 	j.Result.Details = payload.JSON(map[string]int{"holds": j.holds, "lapsed": j.lapsed,
 		"refused_by_token": j.refused, "unprotected_overwrites": j.unprotected})

@@ -26,7 +26,7 @@ func (Membership) Name() string { return "membership" }
 
 // Doc implements [Workload].
 func (Membership) Doc() string {
-	return "the register while members change (--faults membership), and what each change costs"
+	return "the register during membership changes (--faults membership), and the cost of each change"
 }
 
 // Traits returns the [Traits] of the workload. [Register] has the same operations, and no checker
@@ -42,9 +42,9 @@ func (m Membership) Checkers() []check.Checker {
 	return append(m.Register.Checkers(), changeCostChecker)
 }
 
-// changeCostChecker reports what changes of the membership cost. It is Unknown if there was no
-// change, or if no operation succeeded around a change. It is never Invalid: the availability
-// checker decides which outage is too long.
+// changeCostChecker reports the cost of membership changes. It is Unknown if there was no change,
+// or if no operation succeeded around a change. It is never Invalid: the availability checker
+// decides which outage is too long.
 var changeCostChecker = judge.Checker{ID: "rotation", Evidence: check.AnyWrite,
 	Property: "work goes on while members change",
 	Judge:    measureChanges}
@@ -78,7 +78,7 @@ func measureChanges(_ context.Context, j *judge.Judgement) (untested string, err
 	for _, name := range slices.Sorted(maps.Keys(windows)) {
 		c := costOf(name, windows[name], j.Calls)
 		all = append(all, c)
-		words = append(words, fmt.Sprintf("%s %d times: at most %.3f s without success, p99 %.1f ms",
+		words = append(words, fmt.Sprintf("%s %d times: longest outage %.3f s, p99 %.1f ms",
 			name, c.Times, c.Gap.Seconds(), float64(c.P99)/1e6))
 		if c.Ok == 0 {
 			untested = fmt.Sprintf("no operation succeeded around a %s", name)

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/stale"
 )
 
-// readsObjects is a workload whose checkers can judge reads that may be stale.
+// readsObjects is a workload whose checkers can check reads that may be stale.
 type readsObjects interface {
 	// kindOf says what the workload stores under a key.
 	kindOf(key string) stale.Kind
@@ -20,7 +20,7 @@ func (Register) kindOf(string) stale.Kind { return stale.Register }
 func (Set) kindOf(string) stale.Kind      { return stale.Set }
 func (Counter) kindOf(string) stale.Kind  { return stale.Counter }
 
-// kindOf leaves out lists and the registers of transactions, since their checker judges every read
+// kindOf leaves out lists and the registers of transactions, since their checker checks every read
 // that is a part of a transaction.
 func (Mixed) kindOf(key string) stale.Kind {
 	switch key[:min(len(key), 1)] {
@@ -43,7 +43,7 @@ func acceptsStaleReads(w Workload) bool {
 	return false
 }
 
-// CanJudge returns an error unless the checkers of w can judge a store that makes only these
+// CanJudge returns an error unless the checkers of w can check a store that makes only these
 // promises.
 func CanJudge(w Workload, p sut.Promises) error {
 	if !acceptsStaleReads(w) && p.Reads.MayBeStale() {
@@ -61,7 +61,7 @@ func CanJudge(w Workload, p sut.Promises) error {
 
 // CheckersFor returns the checkers of w for a store whose reads make a promise, and as the last
 // checker the replay of the log in the nodes' traces. If reads may be stale, these checkers see
-// only the final reads, and a further checker judges the other reads.
+// only the final reads, and a further checker checks the other reads.
 func CheckersFor(w Workload, reads sut.Reads) []check.Checker {
 	all := append(slices.Clone(w.Checkers()), check.Reexecution(w.Deeds))
 	if !acceptsStaleReads(w) || !reads.MayBeStale() {

@@ -22,7 +22,7 @@ import (
 // enqueued earlier; a dequeue finds the queue empty while at each moment some element was certainly
 // in it.
 //
-// An enqueue without an answer counts if its element was seen; otherwise it is taken as never
+// An enqueue without a response counts if its element was seen; otherwise it is taken as never
 // applied. An indeterminate dequeue may record which element it tried to remove. The checker
 // assumes that the removal happened at some time after the invocation, which cannot cause a false
 // violation. A dequeue that names no element may have removed any element, see
@@ -42,7 +42,7 @@ type queueElement struct {
 	dequeueAcked bool             // an answered dequeue returned it
 }
 
-// stay returns when the element was in the queue. A dequeue without an answer may have taken it.
+// stay returns when the element was in the queue. A dequeue without a response may have taken it.
 func (it *queueElement) stay() unique.Stay {
 	s := unique.Stay{AddCall: int64(it.enqueue.From), AddRet: int64(it.enqueue.To),
 		TakeCall: int64(history.Never), TakeRet: int64(history.Never)}
@@ -95,7 +95,7 @@ func judgeQueues(_ context.Context, all *judge.Judgement) (untested string, err 
 	return untested, nil
 }
 
-// queueJudge judges queues; queueHistory is the queue that is being judged.
+// queueJudge checks queues; queueHistory is the queue that is being checked.
 type queueJudge struct {
 	*judge.Judgement
 	*queueHistory

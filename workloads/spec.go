@@ -36,7 +36,7 @@ type Spec[C any] struct {
 	Final []history.Op
 	// Do executes op over conn, without retries, and returns the result of [Complete].
 	Do func(ctx context.Context, conn C, op history.Op) history.Op
-	// Checkers judge the history, in addition to the checkers of every run.
+	// Checkers check the history, in addition to the checkers of every run.
 	Checkers []check.Checker
 	// Traits are optional.
 	Traits Traits

@@ -17,7 +17,7 @@ func (Stale) Name() string { return "register-stale" }
 
 // Doc implements [Workload].
 func (Stale) Doc() string {
-	return "the register with reads that may be stale: a control, which must be found invalid"
+	return "the register with reads that may be stale: a run is expected to be invalid"
 }
 
 // Needs implements [Workload].

@@ -22,7 +22,7 @@ type Traits struct {
 	WithoutMemberChanges Workload
 	// Live reports whether a client's operation, given its invocation or its completion, is on a
 	// linearizable register with the functions and values of [Register]. Such operations are checked
-	// while the run goes on, which --fail-fast requires. If Live is nil, no operation is.
+	// during the run, which --fail-fast requires. If Live is nil, no operation is.
 	Live func(op *history.Op) bool
 }
 
@@ -36,7 +36,7 @@ func TraitsOf(w Workload) (t Traits) {
 }
 
 // IsLive reports whether an operation of a workload with this model can be checked as a register
-// operation while the run goes on.
+// operation during the run.
 //
 // It knows only the workloads of this package; new programs should use [Traits.Live].
 func IsLive(model string, op *history.Op) bool {

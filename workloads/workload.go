@@ -1,5 +1,5 @@
 // Package workloads defines what clients do to a store and what they must observe. A [Workload] has
-// a generator of operations, a client that executes them, and the checkers that judge the history.
+// a generator of operations, a client that executes them, and the checkers that check the history.
 //
 // This package is for users who write a workload of their own. They need [New] with its [Spec],
 // and [Complete]; [Workload] is the full contract, and [Traits] are optional. The other exported
@@ -87,8 +87,8 @@ func Fits(w Workload, s sut.System) error {
 	}
 	needs := w.Needs()
 	if runsNatively(s, w) {
-		// The clients replace what the plain workload needs. A variant of a built-in workload has the
-		// same name, and may need more.
+		// The needs of the clients replace the needs of the plain workload. A variant of a built-in
+		// workload has the same name, and may need more.
 		plain := w
 		if builtIn, err := Named(w.Name()); err == nil {
 			plain = builtIn
@@ -109,7 +109,7 @@ func Fits(w Workload, s sut.System) error {
 	for _, a := range missing {
 		names = append(names, string(a))
 	}
-	err := fmt.Errorf("workload %q needs %s, which the system %q does not offer",
+	err := fmt.Errorf("workload %q needs %s, which the system %q does not support",
 		w.Name(), strings.Join(names, ", "), s.Name())
 	if keys := capability.Of(s).KeysForWorkload(w.Name(), missing); keys != "" {
 		return fmt.Errorf("%w; for that, its file needs %s", err, keys)

@@ -218,7 +218,7 @@ func checkOnline(ops []register.Op, ms []moment) string {
 	return register.Legal.String()
 }
 
-// cpu returns the processor time of this process.
+// cpu returns the CPU time of this process.
 func cpu() time.Duration {
 	var u unix.Rusage
 	if unix.Getrusage(unix.RUSAGE_SELF, &u) != nil {

@@ -1,5 +1,5 @@
 // Command bench compares the linearizability checker with plain porcupine, on the same simulated
-// histories: processor time and peak memory of each, as ratios.
+// histories: CPU time and peak memory of each, as ratios.
 //
 //	go run ./linearizability/bench                      what the project measures itself by
 //	go run ./linearizability/bench -grid unique         each of 216 histories of unique values
@@ -8,10 +8,10 @@
 //	go run ./linearizability/bench -grid … -porcupine   also with porcupine; takes 15 minutes
 //	go run ./linearizability/bench -kubernetes DIR      write a history as etcd's robustness tests do
 //
-// Each measurement runs in its own process. The time is processor time, user and system, and the
-// memory is the growth of the resident set during the decision; neither includes the simulation of
-// the history. Porcupine is stopped at -limit and -memory, and then skipped for longer histories
-// of the same kind.
+// Each measurement runs in its own process. The time is CPU time, user and system, and the memory
+// is the growth of the resident set during the decision; neither includes the simulation of the
+// history. Porcupine is stopped at -limit and -memory, and then skipped for longer histories of the
+// same kind.
 package main
 
 import (

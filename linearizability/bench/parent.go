@@ -129,7 +129,7 @@ func (b *bench) oursOnly(ctx context.Context) error {
 	return nil
 }
 
-// machine returns the date, the processors and the versions of the measurement.
+// machine returns the date, the CPUs and the versions of the measurement.
 func machine() string {
 	model := "an unknown processor"
 	if raw, err := os.ReadFile("/proc/cpuinfo"); err == nil {

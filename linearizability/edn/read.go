@@ -14,7 +14,6 @@
 package edn
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -25,15 +24,6 @@ import (
 
 // ErrNotEDN means that a file is neither an EDN history nor a text log.
 var ErrNotEDN = errors.New("this is not a Jepsen history")
-
-// Is reports whether a file that begins with head looks like a Jepsen history, EDN or text.
-//
-// Deprecated: [importer.Read] detects the format itself.
-func Is(head []byte) bool {
-	head = bytes.TrimLeft(head, " \t\r\n,")
-	return bytes.HasPrefix(head, []byte("{:")) || bytes.HasPrefix(head, []byte("[{:")) ||
-		bytes.HasPrefix(head, []byte("#")) || bytes.HasPrefix(head, []byte("INFO "))
-}
 
 // Options control how a history is read.
 type Options struct {

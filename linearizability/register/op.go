@@ -167,17 +167,3 @@ func (b Budget) Spent(ctx context.Context, steps int64) string {
 	}
 	return fmt.Sprintf("it ran out of memory: it takes more than %d MiB", b.Bytes>>20)
 }
-
-// OutOf returns the reason why a search was stopped: ctx is done, or the steps or the bytes are
-// used up.
-//
-// Deprecated: use [Budget.Spent], which also says how much was used.
-func OutOf(ctx context.Context, steps bool) string {
-	switch {
-	case ctx.Err() != nil:
-		return "it ran out of time"
-	case steps:
-		return "it ran out of steps"
-	}
-	return "it ran out of memory"
-}

@@ -37,7 +37,7 @@ func ConsistencyNamed(name string) (Consistency, error) {
 		}
 		names = append(names, string(c))
 	}
-	return "", fmt.Errorf("unknown consistency %q: there is %s", name, strings.Join(names, ", "))
+	return "", fmt.Errorf("unknown consistency %q: want one of %s", name, strings.Join(names, ", "))
 }
 
 // weakest maps an anomaly to the weakest model that excludes it, by Adya's definitions and Cerone

@@ -36,7 +36,7 @@ func FIFO(ops []Op) register.Decision {
 		taken = append(taken, s)
 	}
 	open := slices.ContainsFunc(ops, func(o Op) bool { return o.Takes && o.Maybe })
-	if open { // dequeues without an answer cannot have taken what other dequeues returned
+	if open { // dequeues without a response cannot have taken what other dequeues returned
 		for first, second := range Overtaken(staysOf(taken)) {
 			a, b := taken[first], taken[second]
 			return illegal(a.add, b.add, b.take, a.take)

@@ -50,7 +50,7 @@ func judgeSums(j *judge.Judgement, overdraft bool) (untested string, err error) 
 				c.Begin.Process, judge.OnNode(c.Begin.Node), judge.Span(c.Call), text)
 		}
 	}
-	j.Result.Summary = fmt.Sprintf("%d reads of all accounts, each by itself", reads)
+	j.Result.Summary = fmt.Sprintf("%d reads of all accounts, checked individually", reads)
 	if total.guess != "" {
 		j.Result.Summary += fmt.Sprintf("; the true sum is taken to be %d, and --initial sets it",
 			total.sum)

@@ -204,7 +204,7 @@ func describeFinals(finals map[string][]int32) (summary, untested string) {
 	if n == 0 {
 		return "", "no final read succeeded after all had been added"
 	}
-	return fmt.Sprintf("final reads: %d, each by itself", n), ""
+	return fmt.Sprintf("final reads: %d, checked individually", n), ""
 }
 
 // editOps returns a copy of a history in which edit has changed the operations of clients.

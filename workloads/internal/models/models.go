@@ -35,7 +35,7 @@ func Models() []Model {
 	all := []Model{
 		{"bank", "transfers, and reads of all accounts: the sum is constant, none is negative",
 			ConstantSum(false)},
-		{"etcd", "requests to etcd: all on one store, whose revision each change raises by one",
+		{"etcd", "requests to one etcd store: each change increments the revision",
 			mvcc.Checker{}},
 		{"list-append", "transactions of appends to lists and reads: strictly serializable",
 			Transactions{}},
@@ -43,9 +43,9 @@ func Models() []Model {
 			longForkChecker},
 		{"rw-register", "transactions of writes and reads of registers: strictly serializable",
 			Transactions{registers: true}},
-		{"set-full", "add, and read of all elements, judged per element: none is lost or stale",
+		{"set-full", "add, and read of all elements: no element is lost or stale",
 			Sets("")},
-		{"unique-ids", "generate: no id comes twice", uniqueIDChecker},
+		{"unique-ids", "generate: all ids are unique", uniqueIDChecker},
 	}
 	all = append(all, weakerModels()...)
 	for _, m := range linearizability.Models() {

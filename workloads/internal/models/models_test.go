@@ -163,7 +163,7 @@ func TestModels(t *testing.T) {
 			"txn [[:r 1 nil] [:append 1 2]] -> [[:r 1 []] [:append 1 2]]"}, "", check.Invalid,
 			"lost update"},
 		{"blind writes that have an order", "rw-register", []string{"txn [[:w 1 1]]", "txn [[:w 1 2]]",
-			"txn [[:r 1 nil]] -> [[:r 1 2]]"}, "", check.Valid, "an order of all was found"},
+			"txn [[:r 1 nil]] -> [[:r 1 2]]"}, "", check.Valid, "a valid order was found"},
 		{"blind writes that have none", "rw-register", []string{"txn [[:w 1 1]]", "txn [[:w 1 2]]",
 			"txn [[:r 1 nil]] -> [[:r 1 2]]", "txn [[:r 1 nil]] -> [[:r 1 1]]"}, "", check.Invalid, ""},
 		{"registers that begin with 0", "multi-register", []string{

@@ -15,8 +15,8 @@ import (
 	"github.com/raftcheck/raftcheck/workloads/internal/stale"
 )
 
-// withReads returns the model for a store whose reads may be stale. As in a run, one checker judges
-// the changes and the final reads, and another checker judges all reads.
+// withReads returns the model for a store whose reads may be stale. As in a run, one checker checks
+// the changes and the final reads, and another checker checks all reads.
 func (m Model) withReads(reads sut.Reads) (Model, error) {
 	var both staleCheckers
 	switch m.Name {
@@ -33,7 +33,7 @@ func (m Model) withReads(reads sut.Reads) (Model, error) {
 			both.reads = sequentialCounts
 		}
 	default:
-		return m, fmt.Errorf("the model %s cannot judge %s reads: --reads is for registers, sets and "+
+		return m, fmt.Errorf("the model %s cannot check %s reads: --reads is for registers, sets and "+
 			"counters, and --consistency for transactions", m.Name, reads)
 	}
 	m.Name, m.checker = m.Name+"/"+string(reads), both

@@ -74,7 +74,7 @@ func (c Transactions) judge(ctx context.Context, j *judge.Judgement) (untested s
 		if !proveNothing {
 			exact.Summary, exact.Details = j.Result.Summary, j.Result.Details
 			if exact.Validity == check.Valid {
-				exact.Summary += "; an order of all was found"
+				exact.Summary += "; a valid order was found"
 			}
 		}
 		exact.Property, untested = j.Result.Property, exact.Reason
@@ -111,8 +111,8 @@ func CheckDependencies(
 		classes[x.Name]++
 		j.Result.Findings = append(j.Result.Findings, describeAnomaly(j, calls, txns, x))
 	}
-	j.Result.Summary = fmt.Sprintf("%d transactions, %d of them committed, with %d reads; by the "+
-		"cycles of their dependencies", len(txns), committed, reads)
+	j.Result.Summary = fmt.Sprintf("%d transactions, %d of them committed, with %d reads; checked "+
+		"for dependency cycles", len(txns), committed, reads)
 	j.Result.Details = payload.JSON(map[string]any{
 		"transactions": len(txns), "committed": committed, "reads": reads, "anomalies": classes,
 	})

@@ -18,7 +18,7 @@ import (
 // values, against each other and against time. They are the store's own order of its writes, and
 // can show what values alone hide, for example a write that was applied twice in a row.
 //
-// The check is sound: an operation without an answer may have created any version, or none. It is
+// The check is sound: an operation without a response may have created any version, or none. It is
 // not complete, since not every version is seen.
 var Versions = judge.Checker{ID: "versions", Evidence: check.AnyWrite,
 	Property: "versions count up with each write of a key",

@@ -112,7 +112,7 @@ type store struct {
 	cells    map[string]cell // by key
 	live     []string        // the keys that hold something, in order
 	changes  []change
-	ended    map[int64]bool // leases revoked without an answer
+	ended    map[int64]bool // leases revoked without a response
 	// hash covers cells and the unanswered operations that took effect.
 	hash  [2]uint64
 	seeds [2]maphash.Seed

@@ -13,7 +13,7 @@ import (
 // Step is a step of a transaction. In JSON it is a three-element list.
 type Step struct {
 	F, Key string
-	Value  json.RawMessage // null for a read without an answer
+	Value  json.RawMessage // null for a read without a response
 }
 
 // MarshalJSON implements [json.Marshaler].
@@ -28,7 +28,7 @@ func (s Step) MarshalJSON() ([]byte, error) {
 func (s *Step) UnmarshalJSON(raw []byte) error {
 	var parts []json.RawMessage
 	err := json.Unmarshal(raw, &parts)
-	if err == nil && len(parts) == 2 { // a read without an answer
+	if err == nil && len(parts) == 2 { // a read without a response
 		parts = append(parts, json.RawMessage("null"))
 	}
 	if err == nil && len(parts) != 3 {

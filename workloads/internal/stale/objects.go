@@ -18,7 +18,7 @@ type Kind int
 
 // The kinds of object.
 const (
-	Other    Kind = iota // not judged
+	Other    Kind = iota // not checked
 	Register             // read, write, cas and delete
 	Set                  // add, and read of all elements
 	Counter              // increments by one, and read
@@ -47,7 +47,7 @@ func newObject(kind Kind) *object {
 
 // view is the state of an object that a read returned.
 type view struct {
-	// shows is the change that began last among those that the state certainly has, or nil.
+	// shows is the most recently started change that the state certainly includes, or nil.
 	shows *change
 	// lacks reports whether the state certainly does not include a change of the object.
 	lacks func(*change) bool

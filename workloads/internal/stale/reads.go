@@ -119,7 +119,7 @@ func summarize(j *judge.Judgement, ages []time.Duration) (untested string) {
 	figures := map[string]int64{"reads": int64(reads), "stale": int64(len(ages))}
 	if len(ages) > 0 && j.History.Header.Times == "" { // other times show only an order
 		median, most := ages[len(ages)/2], ages[len(ages)-1]
-		j.Result.Summary += fmt.Sprintf(", by %.3f s in the median and by %.3f s at most",
+		j.Result.Summary += fmt.Sprintf(", by %.3f s (median) and at most %.3f s",
 			median.Seconds(), most.Seconds())
 		figures["median_age_ns"], figures["most_age_ns"] = int64(median), int64(most)
 	}

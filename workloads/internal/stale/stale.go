@@ -1,7 +1,7 @@
-// Package stale judges the histories of stores whose reads may be stale. It splits the promise in
-// two. [Without] lets any checker judge everything except for the reads that may be stale: the
+// Package stale checks the histories of stores whose reads may be stale. It splits the promise in
+// two. [Without] lets any checker check everything except for the reads that may be stale: the
 // writes, and the final reads, which come after the cluster has had time to converge. [Checker]
-// judges the other reads.
+// checks the other reads.
 //
 // The two parts together are sound and complete for [sut.Eventual]. For [sut.Sequential] they are
 // sound, but not complete: they know the order of two writes only from their times and from

@@ -211,7 +211,7 @@ func TestSetsAndCountersAndTheirAges(t *testing.T) {
 			}
 			res := Checker(func(string) Kind { return kind }).Check(t.Context(),
 				&check.Input{History: h, Promises: h.Header})
-			want := []string{"1 of 1 reads were stale, by 1.000 s in the median and by 1.000 s at most",
+			want := []string{"1 of 1 reads were stale, by 1.000 s (median) and at most 1.000 s",
 				"phantom value: 1"}[i]
 			if got := cmp.Or(res.Reason, res.Summary); got != want {
 				t.Errorf("%s: got %q, want %q", answer, got, want)
