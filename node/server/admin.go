@@ -179,7 +179,7 @@ func (s *Server) serveSnapshot(w http.ResponseWriter, _ *http.Request) {
 	case t := <-ch:
 		if t.size == 0 {
 			s.writeError(w, &Error{http.StatusConflict, "no_snapshot",
-				"there is nothing new, or a snapshot is being taken already", true, 0})
+				"there are no new entries, or a snapshot is already in progress", true, 0})
 			return
 		}
 		writeBody(w, http.StatusOK, fmt.Appendf(nil, "{\"index\":%d,\"bytes\":%d}\n", t.index, t.size))

@@ -88,7 +88,7 @@ func ParseID(s string) (raft.ID, error) {
 	digits, ok := strings.CutPrefix(s, "n")
 	n, err := strconv.ParseUint(digits, 10, 64)
 	if !ok || err != nil || n == 0 || raft.ID(n).String() != s {
-		return 0, fmt.Errorf("node id %q is not n and a number from 1", s)
+		return 0, fmt.Errorf("node id %q is not of the form n1, n2, ...", s)
 	}
 	return raft.ID(n), nil
 }
@@ -220,11 +220,11 @@ func (c Config) Validate() error {
 		addrs[p.PeerAddr()] = p.ID
 	}
 	if c.ID != 0 && !seen[c.ID] {
-		complain("the peers lack this node, %s", c.ID)
+		complain("the list of peers does not include this node, %s", c.ID)
 	}
 	for _, id := range c.Voters {
 		if !seen[id] {
-			complain("voter %s is none of the peers", id)
+			complain("voter %s is not in the list of peers", id)
 		}
 	}
 	if len(slices.Compact(slices.Clone(c.Voters))) != len(c.Voters) && len(errs) == 0 {
@@ -234,7 +234,7 @@ func (c Config) Validate() error {
 		complain("election timeout %v is less than two heartbeats of %v", c.ElectionTimeout, c.Heartbeat)
 	}
 	if c.SegmentSize < 0 {
-		complain("files of the log cannot have %d bytes", c.SegmentSize)
+		complain("invalid log file size of %d bytes", c.SegmentSize)
 	}
 	return errors.Join(errs...)
 }

@@ -17,12 +17,12 @@ func TestConfigMistakesAreNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	cases := map[string]func(*Config){
-		"lack this node, n3":       func(c *Config) { c.ID = 3 },
+		"include this node, n3":    func(c *Config) { c.ID = 3 },
 		"n2 is named twice":        func(c *Config) { c.Peers = append(c.Peers, c.Peers[1]) },
 		"same address a:1":         func(c *Config) { c.Peers[1].Host = "a" },
 		"no data directory":        func(c *Config) { c.Data = "" },
 		"less than two heartbeats": func(c *Config) { c.Heartbeat = time.Second },
-		"voter n9 is none of the":  func(c *Config) { c.Voters = []raft.ID{9} },
+		"voter n9 is not in the":   func(c *Config) { c.Voters = []raft.ID{9} },
 		"a voter is named twice":   func(c *Config) { c.Voters = []raft.ID{1, 1} },
 		"the node has no id":       func(c *Config) { c.ID = 0 },
 	}

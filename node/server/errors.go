@@ -67,7 +67,8 @@ func errInterrupted() *Error {
 }
 
 func errTimeout(definite bool) *Error {
-	return &Error{http.StatusGatewayTimeout, "timeout", "no decision within the time", definite, 0}
+	return &Error{http.StatusGatewayTimeout, "timeout", "timed out before the outcome was known",
+		definite, 0}
 }
 
 // errUndecided is the error of a request that has begun, if the node cannot say how it ended.
@@ -96,13 +97,13 @@ func resultError(r kv.Result) *Error {
 		return errTooLarge(fmt.Sprintf("the value would exceed %d bytes", kv.MaxValue))
 	case kv.CodeNotANumber:
 		return &Error{http.StatusConflict, string(r.Code),
-			"what stands there is not a number of 64 bits, or would not be", true, 0}
+			"value is not a 64-bit integer, or would overflow", true, 0}
 	case kv.CodeSessionUnknown:
 		return &Error{http.StatusGone, string(r.Code),
 			"the session was never opened, or is closed or expired", false, 0}
 	case kv.CodeSeqExpired:
 		return &Error{http.StatusConflict, string(r.Code),
-			"the session has forgotten the answer to this request", false, 0}
+			"the session no longer has the response to this request", false, 0}
 	}
 	return errBadRequest("the state machine refused: " + string(r.Code))
 }

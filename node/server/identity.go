@@ -51,7 +51,7 @@ func identify(fsys wal.FS, cfg Config) (id Identity, isNew bool, err error) {
 		}
 		return id, true, err
 	case err == nil && !hasLog:
-		err = fmt.Errorf("%w any more: its log is gone, and with it what the node has promised; "+
+		err = fmt.Errorf("%w any more: its log is gone, including its votes and acknowledged entries; "+
 			"restore the log, or empty the directory and add the node under a new id", ErrIdentity)
 	}
 	return id, false, err

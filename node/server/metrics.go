@@ -92,7 +92,7 @@ func (s *Server) serveMetrics(w http.ResponseWriter, _ *http.Request) {
 	x.single("writes_total", "counter", "Client writes applied.", s.metrics.writes.Load())
 	x.single("reads_total", "counter", "Client reads served.", s.metrics.reads.Load())
 	x.labelled("events_total", "Protocol events by kind.", "event", s.metrics.events.copy())
-	x.labelled("refused_total", "Error answers by code.", "code", s.metrics.refused.copy())
+	x.labelled("refused_total", "Error responses by code.", "code", s.metrics.refused.copy())
 	x.metric("peer_match_index", "gauge", "Highest entry known to be on a follower's disk.")
 	for _, p := range st.Peers {
 		fmt.Fprintf(&x, "raftnode_peer_match_index{peer=%q} %d\n", p.ID, p.Match)

@@ -63,7 +63,7 @@ func plainCommand(op kv.Op) func(*request) (kv.Command, *Error) {
 func casCommand(r *request) (kv.Command, *Error) {
 	key, e := needKey(r)
 	if e == nil && r.New == nil {
-		e = errBadRequest("no new value")
+		e = errBadRequest("the new value is missing")
 	}
 	if e != nil {
 		return kv.Command{}, e

@@ -23,7 +23,7 @@ func parse(args []string, stdout, stderr io.Writer) (cfg server.Config, code int
 	fs.StringVar(&peers, "peers", "", "the members, itself included: `id=host,…`; "+
 		"host:peerport:clientport where the ports differ")
 	fs.StringVar(&voters, "voters", "",
-		"those peers that vote at the first start, `id,…`; all if empty")
+		"the peers that vote at the first start, `id,…`; all if empty")
 	fs.StringVar(&cfg.Cluster, "cluster", server.DefaultCluster, "`name` of the cluster")
 	fs.StringVar(&cfg.Data, "data", "/data", "data `directory`")
 	fs.StringVar(&cfg.Listen, "listen", "", "`address` to bind; all if empty")
@@ -31,18 +31,20 @@ func parse(args []string, stdout, stderr io.Writer) (cfg server.Config, code int
 	fs.IntVar(&peerPort, "peer-port", server.DefaultPeerPort, "`port` for Raft traffic")
 	fs.DurationVar(&cfg.Heartbeat, "heartbeat", server.DefaultHeartbeat, "leader's heartbeat interval")
 	fs.DurationVar(&cfg.ElectionTimeout, "election-timeout", server.DefaultElectionTimeout,
-		"the shortest election timeout; "+
-			"the longest is twice that, and more after elections that nobody won")
+		"the shortest election timeout; the longest is twice that, and more after elections without "+
+			"a winner")
 	fs.Int64Var(&cfg.SnapshotBytes, "snapshot-bytes", server.DefaultSnapshotBytes,
-		"take a snapshot when the log has grown by so many `bytes` and twice the last one")
+		"take a snapshot when the log has grown by this many `bytes` and by twice the size of the last "+
+			"snapshot")
 	fs.IntVar(&cfg.SnapshotEntries, "snapshot-entries", server.DefaultSnapshotEntries,
-		"take a snapshot when the log has grown by so many `entries`")
+		"take a snapshot when the log has grown by this many `entries`")
 	fs.IntVar(&cfg.KeepTail, "keep-tail", 4096,
-		"keep so many `entries` before a snapshot in memory, for followers that are a little behind")
+		"keep this many `entries` from before a snapshot in memory, for followers that are a "+
+			"little behind")
 	fs.Int64Var(&cfg.SegmentSize, "segment-bytes", server.DefaultSegmentBytes,
-		"begin another file of the log when one has so many `bytes`")
+		"start a new log file when the current file has this many `bytes`")
 	fs.StringVar(&cfg.PeerTLS.Cert, "peer-cert", "", "`file` with this node's certificate, for TLS "+
-		"between nodes; it carries the node's name as DNS name")
+		"between nodes; its DNS name must be the node's name")
 	fs.StringVar(&cfg.PeerTLS.Key, "peer-key", "", "`file` with its key")
 	fs.StringVar(&cfg.PeerTLS.CA, "peer-ca", "", "`file` with the CA of all nodes' certificates")
 	fs.BoolVar(&cfg.TraceEntries, "trace-entries", false,
@@ -50,10 +52,10 @@ func parse(args []string, stdout, stderr io.Writer) (cfg server.Config, code int
 	fs.BoolVar(&cfg.TraceMessages, "trace-messages", false,
 		"trace every message, not only those of elections and snapshots")
 	noTrace := fs.Bool("no-trace", false, "print no trace, like most other stores")
-	fs.BoolVar(&cfg.LeaseReads, "lease-reads", false, "let a leader answer reads without asking, "+
-		"which rests on clocks; the same on all nodes")
+	fs.BoolVar(&cfg.LeaseReads, "lease-reads", false, "let the leader serve reads under a lease, "+
+		"which relies on clocks; must be the same on all nodes")
 	fs.IntVar(&cfg.MaxDriftPPM, "max-drift-ppm", 500,
-		"how far a clock may be from true rate, in parts per million, with --lease-reads")
+		"maximum clock drift, in parts per million, with --lease-reads")
 	fs.StringVar(&level, "log-level", "info", "debug, info, warn or error")
 	err := fs.Parse(args)
 	if errors.Is(err, flag.ErrHelp) {

@@ -44,7 +44,7 @@ usage:
   raftnode health [URL]        ask a node whether it serves (for container health checks)
   raftnode version             print the version
 
-stdout carries the event trace, stderr the log, both one JSON object a line.
+stdout carries the event trace, stderr the log, both one JSON object per line.
 exit codes: 0 stopped, 1 failed, 2 usage, 3 data directory unusable, 4 disk failed
 
 flags (each also as environment variable, RAFTNODE_ID for --id):
@@ -121,10 +121,10 @@ func explain(err error) (code int, hint string) {
 	_, damaged := errors.AsType[*snapshot.DamagedError](err)
 	switch {
 	case corrupt || damaged || errors.Is(err, server.ErrState) || errors.Is(err, kv.ErrSnapshot):
-		return exitCorrupt, "what is lost may have been promised to the others: empty the directory " +
-			"and add the node under a new id; raftnode dump DIR prints what can be read"
+		return exitCorrupt, "other nodes may rely on the lost data: empty the directory and add the " +
+			"node under a new id; raftnode dump DIR prints the readable records"
 	case errors.Is(err, server.ErrIdentity):
-		return exitCorrupt, "look at --data, --id and --cluster"
+		return exitCorrupt, "check --data, --id and --cluster"
 	case errors.Is(err, server.ErrInUse):
 		return exitCorrupt, "stop the other process, or name another directory with --data"
 	case errors.Is(err, wal.ErrFormat):
@@ -132,7 +132,7 @@ func explain(err error) (code int, hint string) {
 	case errors.Is(err, syscall.EADDRINUSE):
 		return exitFailure, "choose free ports with --client-port and --peer-port"
 	case errors.Is(err, syscall.ENOSPC):
-		return exitFailure, "make room where --data is"
+		return exitFailure, "free some space on the disk that holds --data"
 	}
 	return exitFailure, "raftnode --help"
 }

@@ -331,7 +331,7 @@ func TestBadInput(t *testing.T) {
 	}{
 		{"no id", []string{"--peers", peers}, exitUsage, "--id is missing"},
 		{"no peers", []string{"--id", "n1"}, exitUsage, "--peers is missing"},
-		{"not a peer", []string{"--id", "n2", "--peers", peers}, exitUsage, "peers lack this node, n2"},
+		{"not a peer", []string{"--id", "n2", "--peers", peers}, exitUsage, "include this node, n2"},
 		{"twice", []string{"--id", "n1", "--peers", peers + "," + peers}, exitUsage, "n1 is named twice"},
 		{"bad id", []string{"--id", "one", "--peers", peers}, exitUsage, `node id "one"`},
 		{"unknown flag", []string{"--frob"}, exitUsage, "frob"},

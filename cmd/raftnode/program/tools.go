@@ -32,7 +32,7 @@ func health(args []string, stdout, stderr io.Writer) int {
 	}
 	defer resp.Body.Close()
 	if _, err := io.Copy(stdout, resp.Body); err != nil || resp.StatusCode != http.StatusOK {
-		fmt.Fprintln(stderr, "raftnode:", url, "answers", resp.Status)
+		fmt.Fprintln(stderr, "raftnode:", url, "responded with", resp.Status)
 		return exitFailure
 	}
 	return exitOK
@@ -56,7 +56,7 @@ type dumpLine struct {
 func dump(args []string, stdout, stderr io.Writer) int {
 	fs := flag.NewFlagSet("dump", flag.ContinueOnError)
 	fs.SetOutput(stderr)
-	asJSON := fs.Bool("json", false, "one JSON object a line")
+	asJSON := fs.Bool("json", false, "one JSON object per line")
 	if err := fs.Parse(args); err != nil || fs.NArg() != 1 {
 		fmt.Fprintln(stderr, "raftnode: dump needs one directory\nhint: raftnode dump DIR")
 		return exitUsage
