@@ -13,8 +13,8 @@ const (
 	// alarmInterval is the shortest time between two recorded alarms of one node and pattern. It
 	// bounds what a node that prints alarms in a loop adds to the history.
 	alarmInterval = time.Second
-	// maxWaitingAlarms bounds the alarms that wait for the history. So many gather only during a long
-	// boot, when no fault excuses the first of them.
+	// maxWaitingAlarms bounds the alarms that wait for the history. The bound is reached only during a
+	// long boot, and then no fault excuses the first alarm.
 	maxWaitingAlarms = 1024
 )
 

@@ -67,15 +67,16 @@ func (in *interpreter) works() bool {
 }
 
 // worksOnEveryNode is like [interpreter.works], but a function that succeeded on every node in the
-// baseline must have succeeded again on every surviving node. Until then it suspends lulls.
+// baseline must have succeeded again on every surviving node. Until then it suspends write pauses.
 func (in *interpreter) worksOnEveryNode() bool {
 	works := in.works() && in.survivorsServe()
 	in.lulls.suspended = !works
 	return works
 }
 
-// survivorsServe reports whether the survivors do again what every node did in the baseline. In a
-// cluster that has outgrown its clients, the last members are asked at most for reads.
+// survivorsServe reports whether the surviving nodes again serve the functions that every node
+// served in the baseline. If the cluster has more members than clients, the last members receive
+// only reads, if anything.
 func (in *interpreter) survivorsServe() bool {
 	since, before := &in.service.sinceFault, &in.service.baseline
 	unseated := namesOf(in.serving)[min(in.seats, len(in.serving)):]
@@ -90,17 +91,17 @@ func (in *interpreter) survivorsServe() bool {
 // awaitRecovery lets clients go on after all faults are healed, until the cluster is back at its
 // baseline on every node, or for long enough to show that the cluster does not recover.
 func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
-	owesWrite := func() bool { return r.MustWrite && in.service.triedWrite && !in.service.wrote }
-	if in.nemesis == nil && !owesWrite() {
+	needsWrite := func() bool { return r.MustWrite && in.service.triedWrite && !in.service.wrote }
+	if in.nemesis == nil && !needsWrite() {
 		return nil
 	}
 	r.Stopwatch.Begin("recover")
 	began := r.now()
-	over := func() bool { return in.worksOnEveryNode() && !owesWrite() || in.tooManyCrashed() }
+	over := func() bool { return in.worksOnEveryNode() && !needsWrite() || in.tooManyCrashed() }
 	enough := func() bool { return over() || r.now() >= began+r.times().ServiceWait() }
 	err := in.run(ctx, generator.Unless(enough, r.Operations), true)
 	if err != nil || ctx.Err() != nil || over() || r.times().ServiceWait() == 0 {
 		return err
 	}
-	return in.gaveUp(began, "every node to serve again what it served before the faults")
+	return in.gaveUp(began, "every node to serve the same operations as before the faults")
 }

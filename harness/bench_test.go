@@ -19,7 +19,7 @@ import (
 )
 
 // BenchmarkRun measures what the harness itself costs: whole runs of b.N operations on the store in
-// memory, with the history on disk. The target is 200,000 operations a second.
+// memory, with the history on disk. The target is 200,000 operations per second.
 func BenchmarkRun(b *testing.B) {
 	dir := b.TempDir()
 	store := fake.New(fake.Behaviour{})

@@ -33,7 +33,7 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 		select {
 		case e, open := <-r.cluster.Exits():
 			if open && r.restart(ctx, w, e, restarts) {
-				return false // an answer of the node came from the process that exited
+				return false // a response from the node came from the process that exited
 			}
 			if open {
 				failed = r.diedAtBoot(e)
@@ -52,7 +52,7 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 		if !agree && r.now() > late {
 			late = history.Never
 			why := r.notReady(all, w.statusErrors(), bootWarningAfter)
-			r.Log.Warn("the nodes do not serve yet", "reason", why.Text, "limit", r.BootLimit)
+			r.Log.Warn("the nodes are not serving yet", "reason", why.Text, "limit", r.BootLimit)
 		}
 		return agree
 	})
@@ -102,10 +102,10 @@ func (r *run) restart(
 			continue
 		}
 		restarts[n.ID]++
-		r.Log.Info("restarting a node that exited while it booted", "node", n.ID, "code", e.Code)
+		r.Log.Info("restarting a node that exited during boot", "node", n.ID, "code", e.Code)
 		wait.Sleep(ctx, time.Duration(restarts[n.ID])*restartPause)
 		if err := r.collect(ctx); err != nil { // the last output of the process may not have arrived
-			r.Log.Warn("complete the log of a node that exited", "node", n.ID, "error", err)
+			r.Log.Warn("cannot collect the log of a node that exited", "node", n.ID, "error", err)
 		}
 		w.send(ctx, observation(r.now(), alarm.BootRestart, string(n.ID),
 			map[string]int{"code": e.Code, "crashes": r.alarms.endProcess(n.ID)}))
@@ -137,7 +137,7 @@ func (e *BootError) Error() string {
 // needsProcess1 matches the errors of programs that use the files of process 1, or must be it.
 var needsProcess1 = regexp.MustCompile(`/proc/1/fd/|(?i)\bas (pid|process) 1\b`)
 
-// Hint says what to do about it.
+// Hint says what the user should do next.
 func (e *BootError) Hint() string {
 	if needsProcess1.MatchString(e.Tail) {
 		return "process 1 of a node is raftcheck's agent, and not the store; log to /dev/stdout or " +

@@ -19,8 +19,8 @@ const (
 	maxFailuresPerNode = 2
 )
 
-// nodeCheck starts one node alone on its crash states. It blames the store only for failures that
-// two other starts do not show: a state in which nothing was lost, and an empty directory.
+// nodeCheck starts one node alone on its crash states. It reports a failure only if the node fails
+// that way neither on a state without data loss nor on an empty directory.
 type nodeCheck struct {
 	loneNode
 	run *run
@@ -66,7 +66,7 @@ func (c *nodeCheck) checkAll(ctx context.Context, most int, within time.Duration
 	return err
 }
 
-// startBaseline learns what the node does alone when nothing is wrong.
+// startBaseline measures how the isolated node behaves on an undamaged state.
 func (c *nodeCheck) startBaseline(ctx context.Context) (err error) {
 	c.baseline, err = c.startOnBaseline(ctx, c.limit,
 		func(s *loneStart) bool { return s.UsedDisk && c.answers(ctx, s) })
@@ -85,20 +85,20 @@ func (c *nodeCheck) startOnBaseline(
 	case err != nil:
 		return loneStart{}, err
 	case !loaded.Found:
-		return loneStart{}, untestableError("no state in which nothing was lost could be captured: " +
+		return loneStart{}, untestableError("could not capture a state without data loss: " +
 			cmp.Or(loaded.Why, "it became a member too late"))
 	}
 	s, err := c.start(ctx, limit, isReady)
 	if err == nil && s.failed() {
-		err = untestableError("without its peers, it does not start even on a state in which nothing " +
-			"was lost (" + s.symptom() + ")")
+		err = untestableError("without its peers, it does not start even on a state without data " +
+			"loss (" + s.symptom() + ")")
 	}
 	return s, err
 }
 
-// hasRecovered reports whether a start got as far as the baseline. If the baseline did not answer,
-// all that shows is that the node has used its disk and a good part of the CPU time. A start script
-// that sleeps has not.
+// hasRecovered reports whether a start got as far as the baseline. If the baseline did not respond,
+// the only signs are that the node has used its disk and a good share of the baseline's CPU time. A
+// start script that sleeps does neither.
 func (c *nodeCheck) hasRecovered(s *loneStart) bool {
 	const cpuShare = 3
 	if c.baseline.answered {
@@ -114,7 +114,7 @@ func (c *nodeCheck) startAndSettle(ctx context.Context) (loneStart, error) {
 	})
 }
 
-// check starts the node on the state that was loaded, and then on what its recovery has left.
+// check starts the node on the state that was loaded, and then on the files that its recovery left.
 func (c *nodeCheck) check(ctx context.Context, state crashstate.State) error {
 	s, err := c.startAndSettle(ctx)
 	if err == nil && !s.failed() && c.hasRecovered(&s) {
@@ -149,7 +149,7 @@ func (c *nodeCheck) confirm(ctx context.Context, state crashstate.State, s *lone
 	var again loneStart
 	if !needsPeers {
 		if _, err = c.load(ctx, crashstate.Current); err == nil {
-			again, err = c.start(ctx, patienceAfter(s), never)
+			again, err = c.start(ctx, survivalTimeFor(s), never)
 		}
 	}
 	switch {
@@ -160,7 +160,7 @@ func (c *nodeCheck) confirm(ctx context.Context, state crashstate.State, s *lone
 		return nil
 	}
 	// The node may give up some time after it has answered.
-	if _, err := c.startOnBaseline(ctx, patienceAfter(s), never); err != nil {
+	if _, err := c.startOnBaseline(ctx, survivalTimeFor(s), never); err != nil {
 		return err
 	}
 	f := crashcheck.Failure{Launch: c.host.Launched(), State: state, Line: s.line,
@@ -185,7 +185,7 @@ func (c *nodeCheck) needsPeers(ctx context.Context, s *loneStart) (bool, error) 
 		if _, err := c.load(ctx, crashstate.Empty); err != nil {
 			return false, err
 		}
-		empty, err := c.start(ctx, patienceAfter(s), never)
+		empty, err := c.start(ctx, survivalTimeFor(s), never)
 		if err != nil {
 			return false, err
 		}
@@ -194,8 +194,8 @@ func (c *nodeCheck) needsPeers(ctx context.Context, s *loneStart) (bool, error) 
 	return c.withoutData == s.symptom(), nil
 }
 
-// patienceAfter returns how long another start must live to show that it does not fail as s did.
-func patienceAfter(s *loneStart) time.Duration { return 2*s.took + time.Second }
+// survivalTimeFor returns how long another start must live to show that it does not fail as s did.
+func survivalTimeFor(s *loneStart) time.Duration { return 2*s.took + time.Second }
 
 // never keeps a node running until its limit.
 func never(*loneStart) bool { return false }

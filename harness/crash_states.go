@@ -17,7 +17,8 @@ import (
 const (
 	// statesPerRun bounds the crash states that the nodes of a run test together.
 	statesPerRun = 30
-	// crashStateShare bounds the time for them to one part in so many of the run's time so far.
+	// crashStateShare limits the time for crash states to 1/crashStateShare of the run's duration so
+	// far.
 	crashStateShare = 4
 	// minStartLimit is the least time that a lone node gets to recover.
 	minStartLimit = 2 * time.Second

@@ -51,11 +51,11 @@ func TestExitsDuringACustomFaultDoNotEndTheWork(t *testing.T) {
 	in := &interpreter{crashed: map[string]bool{}}
 	in.setNodes([]sut.Node{{ID: "n1"}})
 	exit := observation(0, "exit", "n1", exitValue(cluster.Exit{Code: 1}))
-	in.noteEndingFault(&history.Op{Type: history.Invoke, Value: []byte(fault + `"action":"inject"}`)})
+	in.noteFaultThatExcusesExits(&history.Op{Type: history.Invoke, Value: []byte(fault + `"action":"inject"}`)})
 	if in.noteCrash(&exit); in.tooManyCrashed() {
 		t.Error("the work ended although the heal of the fault starts the node again")
 	}
-	in.noteEndingFault(&history.Op{
+	in.noteFaultThatExcusesExits(&history.Op{
 		Type: history.Info, Value: []byte(fault + `"action":"heal","outcome":"healed"}`),
 	})
 	if in.noteCrash(&exit); !in.tooManyCrashed() {
@@ -73,9 +73,9 @@ func TestARemovedMemberThatExitsIsASurvivor(t *testing.T) {
 		op := observation(0, "exit", node, exitValue(cluster.Exit{}))
 		in.noteCrash(&op)
 	}
-	in.noteEndingFault(&history.Op{Type: history.Invoke, Value: []byte(step + `"action":"inject"}`)})
+	in.noteFaultThatExcusesExits(&history.Op{Type: history.Invoke, Value: []byte(step + `"action":"inject"}`)})
 	exit("n1")
-	in.noteEndingFault(&history.Op{Type: history.Info, Value: []byte(step + `"outcome":"healed"}`)})
+	in.noteFaultThatExcusesExits(&history.Op{Type: history.Info, Value: []byte(step + `"outcome":"healed"}`)})
 	exit("n2")
 	if got := in.survivors(in.members); !slices.Equal(got, []string{"n1"}) {
 		t.Errorf("survivors() = %v, want [n1]", got)

@@ -82,7 +82,7 @@ func TestAFollowerMustCatchUpButMayBeSlow(t *testing.T) {
 	}{
 		"stuck":    {0, check.Invalid, "n3 never caught up: its applied index stayed at 5"},
 		"too slow": {0.2, check.Unknown, "n3 was still catching up"},
-		"slow":     {5, check.NotObservable, "nothing was broken"},
+		"slow":     {5, check.NotObservable, "no fault was recorded"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()

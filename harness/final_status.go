@@ -26,7 +26,7 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 		return err
 	}
 	if !quiescent {
-		if err := r.recordUnrest(in, w, all, began); err != nil {
+		if err := r.recordQuiescenceTimeout(in, w, all, began); err != nil {
 			return err
 		}
 	}
@@ -71,8 +71,9 @@ func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, 
 	return all, rounds == 2, err
 }
 
-// recordUnrest records why the wait for quiescence, which began at the time began, ended in vain.
-func (r *run) recordUnrest(
+// recordQuiescenceTimeout records why the wait for quiescence, which started at the time began,
+// timed out.
+func (r *run) recordQuiescenceTimeout(
 	in *interpreter, w *watcher, all map[sut.NodeID]sut.Status, began time.Duration,
 ) error {
 	var states []string
@@ -84,7 +85,7 @@ func (r *run) recordUnrest(
 			}
 		}
 		if st, answered := all[n.ID]; !answered {
-			states = append(states, string(n.ID)+" did not answer")
+			states = append(states, string(n.ID)+" did not respond")
 		} else if r.system.Kinds.Of(n.ID).Votes {
 			states = append(states, describeStatus(n.ID, st))
 		}
@@ -130,7 +131,7 @@ func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) err
 		var have []string
 		var err error
 		began := in.now()
-		_ = wait.Until(limited, wait.Usual, func() bool { // a checker judges the last answer
+		_ = wait.Until(limited, wait.Usual, func() bool { // a checker examines the last response
 			have, err = voters(ctx, in.clients, node)
 			return err != nil || slices.Equal(have, want)
 		})
@@ -140,7 +141,7 @@ func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) err
 		case errors.Is(err, errors.ErrUnsupported):
 			continue
 		case err != nil:
-			err = in.gaveUp(began, fmt.Sprintf("%s to name the members (%.200s)", node, err))
+			err = in.gaveUp(began, fmt.Sprintf("%s to list the members (%.200s)", node, err))
 		default:
 			err = in.observe(history.FinalMembers, node, map[string][]string{"members": have})
 		}

@@ -48,7 +48,7 @@ type Nemesis interface {
 	generator.Generator
 	// Do injects or heals a fault and returns op with the result in Value.
 	Do(ctx context.Context, op history.Op) history.Op
-	// Active describes the faults that are in force.
+	// Active describes the faults that are active.
 	Active() []string
 	// Members lists the current members, which clients should use; nil while the nemesis has not
 	// changed them.
@@ -103,7 +103,7 @@ type Test struct {
 	// is larger than Concurrency.
 	FinalConcurrency int
 	// Lull is the length of periods in which clients skip their writes, and of the work between them;
-	// 0 for none. With lulls, Operations must have a rate.
+	// 0 for none. With write pauses, Operations must have a rate.
 	Lull time.Duration
 	// Roaming says which clients may change their node.
 	Roaming Roaming
@@ -119,13 +119,13 @@ type Test struct {
 	// Stopwatch measures the phases of the run, and may be nil.
 	Stopwatch *timing.Stopwatch
 
-	// Usage receives a line of JSON about once a second for each node, with the node's resource usage.
-	// Usage may be nil.
+	// Usage receives a line of JSON about once per second for each node, with the node's resource
+	// usage. Usage may be nil.
 	Usage io.Writer
-	// Inspect is called when the nodes have been started, and last before they are removed, even if
-	// they never served. Inspect may be nil.
+	// Inspect is called after the nodes start. The function that it returns is called before the nodes
+	// are removed, even if they never served. Inspect may be nil.
 	Inspect func(cluster.Cluster) (last func())
-	// Progress is called several times a second. It must not block, and may be nil.
+	// Progress is called several times per second. It must not block, and may be nil.
 	Progress func(Progress)
 	Log      *slog.Logger
 }

@@ -26,7 +26,7 @@ func (e *HelperError) Error() string {
 	if e.Node != "" {
 		what += " beside " + string(e.Node)
 	}
-	return fmt.Sprintf("%s, a process of raftcheck itself, ended in the midst of the run: %v",
+	return fmt.Sprintf("%s, one of raftcheck's own processes, exited during the run: %v",
 		what, e.Err)
 }
 
@@ -35,7 +35,7 @@ func (e *HelperError) Unwrap() error { return e.Err }
 
 // Hint says what to check.
 func (e *HelperError) Hint() string {
-	return "check whether a user or the kernel's out-of-memory killer ended it; the history up to " +
+	return "check whether a user or the kernel's out-of-memory killer killed it; the history up to " +
 		"that moment was checked"
 }
 

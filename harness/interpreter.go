@@ -284,7 +284,7 @@ func (in *interpreter) overtimeActivity() string {
 	case in.nemesisBusy > 0:
 		return "waiting for a fault to be injected or healed"
 	case in.faultsOver:
-		return "waiting for the last answers of the nodes"
+		return "waiting for the last responses from the nodes"
 	case len(in.counts.Broken) == 0 && !in.works():
 		return "waiting for the cluster to serve before the next fault"
 	}
@@ -296,7 +296,7 @@ func (in *interpreter) record(op history.Op) error {
 		in.noteCrash(&op)
 	}
 	if op.Process == history.Nemesis {
-		in.noteEndingFault(&op)
+		in.noteFaultThatExcusesExits(&op)
 	}
 	if err := in.rec.Append(op); err != nil {
 		return fmt.Errorf("write the history: %w", err)

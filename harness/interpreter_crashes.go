@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
@@ -22,18 +23,13 @@ func (in *interpreter) noteCrash(op *history.Op) {
 	}
 }
 
-// noteEndingFault updates in.stepsThatExcuseExits from an operation of the nemesis. Custom faults
-// may end processes, and a member that is removed may exit. The heal of such a fault starts them
-// again.
-func (in *interpreter) noteEndingFault(op *history.Op) {
-	var v struct {
-		Step            int
-		Action, Outcome string
-		Harms           history.Harms
-		Custom          bool
-	}
+// noteFaultThatExcusesExits updates in.stepsThatExcuseExits from an operation of the nemesis.
+// Custom faults may end processes, and a member that is removed may exit. The heal of such a fault
+// starts them again.
+func (in *interpreter) noteFaultThatExcusesExits(op *history.Op) {
+	var v timeline.FaultRecord
 	switch {
-	case json.Unmarshal(op.Value, &v) != nil:
+	case !v.Decode(op.Value, &v.Step, &v.Action, &v.Outcome, &v.Harms, &v.Custom):
 	case op.F == "heal":
 		in.stepsThatExcuseExits = nil
 	case op.Type == history.Invoke && v.Action == "inject":

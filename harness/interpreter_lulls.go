@@ -7,10 +7,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// lulls are periods in which the clients skip their writes. They reveal what steady writes repair
-// or flush. Probes go on, so an outage is proved as it is at a low rate.
+// lulls are write pauses: periods in which the clients skip their writes. They reveal bugs that
+// steady writes would hide by repairing or flushing state. Probes continue, so an outage is proved
+// in the same way as at a low rate.
 type lulls struct {
-	length      time.Duration // 0 for no lulls
+	length      time.Duration // 0 for no write pauses
 	hasRequired func() bool   // may be nil
 	// suspended says that the next step of the nemesis waits for service on every node, which probes
 	// do not show.
@@ -18,7 +19,7 @@ type lulls struct {
 }
 
 // isLull reports whether the clients skip their writes now. The work begins with writes, and has no
-// lull after its time limit or while the checkers need an operation.
+// write pause after its time limit or while the checkers need an operation.
 func (in *interpreter) isLull(now time.Duration) bool {
 	l := &in.lulls
 	if l.length == 0 || l.suspended || now >= in.workEnds || l.hasRequired != nil && l.hasRequired() {
@@ -28,8 +29,8 @@ func (in *interpreter) isLull(now time.Duration) bool {
 	return (now-began)/l.length%2 == 1
 }
 
-// drawProbe is [prober.draw], but prefers a read in a lull if any function will do.
-func (in *interpreter) drawProbe(f string, now time.Duration, worker int) (history.Op, bool) {
+// chooseProbe is [prober.draw], but prefers a read in a write pause if any function will do.
+func (in *interpreter) chooseProbe(f string, now time.Duration, worker int) (history.Op, bool) {
 	if f == anyFunction && in.isLull(now) {
 		if op, ok := in.prober.draw("read", now, worker); ok {
 			return op, true

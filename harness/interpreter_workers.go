@@ -86,7 +86,7 @@ func (in *interpreter) offer(gen generator.Generator) (generator.State, time.Dur
 	if i < 0 {
 		return generator.Wait, at, nil
 	}
-	lull := in.isLull(now) // before a required operation is drawn
+	lull := in.isLull(now) // before the generator returns a required operation
 	op, state := gen.Next(now, i)
 	switch {
 	case state == generator.Done:

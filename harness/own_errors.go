@@ -20,10 +20,10 @@ type OwnError struct{ Text string }
 
 func (e *OwnError) Error() string { return e.Text }
 
-// Hint says what to do about it.
+// Hint says what the user should do next.
 func (e *OwnError) Hint() string {
 	return "check the requests in the system file, or run its client program by hand; raise " +
-		"--boot-limit for nodes that idle for long while they start; and check that raftcheck may " +
+		"--boot-limit if nodes stay idle for a long time during startup; and check that raftcheck may " +
 		"open enough files (ulimit -n) and has enough memory"
 }
 
@@ -40,7 +40,7 @@ type bootErrorWatch struct {
 	lastBusy time.Duration // when a node was last seen to work, or no error was our own
 }
 
-// check examines why nodes did not answer. It returns an error if the cause is permanent. A client
+// check examines why nodes did not respond. It returns an error if the cause is permanent. A client
 // program may only be waiting for its node, and a node may answer oddly while it boots; so other
 // errors must last for a twentieth of the boot limit while all nodes are idle, or else for a third.
 func (o *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]error) error {
@@ -52,7 +52,8 @@ func (o *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]er
 	for _, id := range ids {
 		err, idle := statusErrs[id], r.now()-o.lastBusy
 		if sut.IsHopeless(err) || idle >= r.BootLimit/20 || r.now()-o.began >= r.BootLimit/3 {
-			text := fmt.Sprintf("node %s could not be asked, which is not its doing: %v%s", id, err,
+			text := fmt.Sprintf("raftcheck could not query node %s, through no fault of the node: %v%s",
+				id, err,
 				r.otherAnswers(id, statusErrs))
 			if lines := r.logExcerpt(id); lines != "" {
 				text += "; from its log:\n" + lines
@@ -61,7 +62,7 @@ func (o *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]er
 		}
 		if !o.logged[id] && idle >= r.BootLimit/100 {
 			o.logged[id] = true
-			r.Log.Warn("raftcheck cannot ask a node", "node", id, "error", err)
+			r.Log.Warn("raftcheck cannot query a node", "node", id, "error", err)
 		}
 	}
 	return nil

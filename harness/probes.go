@@ -14,9 +14,9 @@ const (
 	// probesPerLimit is how often each node is asked during an outage that reaches the limit.
 	// Checkers require a request in each quarter of the limit.
 	probesPerLimit = 6
-	// maxProbesPerNode bounds the probes that wait for an answer of the same node.
+	// maxProbesPerNode bounds the probes that wait for a response from the same node.
 	maxProbesPerNode = 8
-	// maxDraws bounds the operations that are drawn in search of a certain function. If nearly
+	// maxDraws bounds the operations that are generated in search of a certain function. If nearly
 	// all operations read, a function may be one in a thousand. maxSkippedWrites bounds the writes
 	// among them, which use up keys.
 	maxDraws, maxSkippedWrites = 10_000, 200
@@ -104,7 +104,7 @@ func (in *interpreter) probe() (generator.State, time.Duration, error) {
 				continue
 			}
 			i := in.extraWorker(p.workers, node)
-			op, ok := in.drawProbe(o.f, now, i)
+			op, ok := in.chooseProbe(o.f, now, i)
 			if !ok { // the workload has no use for the function now
 				p.settle(o.f)
 				return generator.Ready, 0, nil
@@ -140,7 +140,7 @@ func (in *interpreter) probeTime(o *overdue, node string) time.Duration {
 }
 
 // needsManyAnswers reports whether a node should be probed for o in quick succession. The leader
-// may answer no to a conditional function, so only many such answers show an outage. They are
+// may answer no to a conditional function, so only many such responses show an outage. They are
 // collected from a third of the limit on. Without a leader that serves, the first node stands in.
 func (in *interpreter) needsManyAnswers(o *overdue, node string) bool {
 	if o.asked[node] < o.since+in.prober.interval*probesPerLimit/3 ||

@@ -1,10 +1,10 @@
 package harness
 
 import (
-	"encoding/json"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -18,18 +18,19 @@ type readOnlyPeriod struct {
 }
 
 // healsPerReadOnlyPeriod says that one in this many heals has a read-only period, beginning with
-// the first heal. So has every heal of the ending, where no other fault cuts the period short.
+// the first heal. Every heal of the liveness phase also has one, since there no other fault cuts
+// the period short.
 const healsPerReadOnlyPeriod = 3
 
 // faultBegins records that the nemesis begins to inject or heal a fault. That ends a read-only
 // period, and a heal may begin a new period.
 func (c *readOnlyPeriod) faultBegins(op *history.Op) {
 	c.until = 0
-	var does struct{ Action, Scenario string }
-	if json.Unmarshal(op.Value, &does) != nil || does.Action != "heal" {
+	var v timeline.FaultRecord
+	if !v.Decode(op.Value, &v.Action, &v.Scenario) || v.Action != "heal" {
 		return
 	}
-	if c.heals%healsPerReadOnlyPeriod == 0 || does.Scenario == timing.Ending {
+	if c.heals%healsPerReadOnlyPeriod == 0 || v.Scenario == timing.Ending {
 		c.until = history.Never
 	}
 	c.heals++
@@ -45,7 +46,7 @@ func (c *readOnlyPeriod) faultEnds(now time.Duration) {
 
 // isReadOnly reports whether only the read-only clients may work now. The period ends when reads
 // succeed again on the nodes as they did in the baseline, or at its deadline. While another fault
-// is in force, some nodes cannot answer, and a read on any node ends the period.
+// is active, some nodes cannot answer, and a read on any node ends the period.
 func (in *interpreter) isReadOnly(now time.Duration) bool {
 	if in.readOnly.until == 0 || len(in.readers.ops) == 0 { // the readers may have nothing to read
 		return false

@@ -12,7 +12,7 @@ import (
 // a node is cut off, all other clients soon block in a write; the read-only clients still show what
 // the node answers from its own state.
 type Readers struct {
-	// Rate is the average number of reads a second of each client; 0 for no such clients.
+	// Rate is the average number of reads per second of each client; 0 for no such clients.
 	Rate float64
 	// Rand chooses the keys and the times of the reads.
 	Rand *rand.Rand
@@ -53,9 +53,10 @@ func (r *readers) done(op *history.Op) {
 	}
 }
 
-// choose draws one of the final reads that take no argument. Half of the time it reads the key that
-// was written last, which reveals even a node that is only milliseconds behind. Most other reads go
-// to keys that were written recently, since a key that no longer changes cannot be stale.
+// choose returns a random one of the final reads that take no argument. Half of the time it reads
+// the key that was written last, which reveals even a node that is only milliseconds behind. Most
+// other reads go to keys that were written recently, since a key that no longer changes cannot be
+// stale.
 func (r *readers) choose(now time.Duration) (history.Op, bool) {
 	if now-r.listedAt >= min(time.Duration(len(r.ops))*relistPerRead, relistInterval) {
 		r.ops, r.byKey, r.listedAt = nil, map[string]int{}, now

@@ -65,7 +65,7 @@ func recovered(log *slog.Logger, do func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			log.Error("panic", "value", fmt.Sprint(p), "stack", string(debug.Stack()))
-			err = fmt.Errorf("a bug in raftcheck: %v; the log says where", p)
+			err = fmt.Errorf("a bug in raftcheck: %v; the log has the stack trace", p)
 		}
 	}()
 	return do()
@@ -127,7 +127,7 @@ func (r *run) drive(ctx context.Context) error {
 	r.Stopwatch.Begin("boot")
 	if err := r.boot(ctx, w); err != nil {
 		if incomplete := r.collect(ctx); incomplete != nil {
-			r.Log.Warn("keep the logs of a failed boot", "error", incomplete)
+			r.Log.Warn("cannot collect the logs of a failed boot", "error", incomplete)
 		}
 		return blameCrash(err, r.Spec, r.patterns)
 	}
@@ -257,7 +257,7 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 	}
 	r.Stopwatch.Begin("heal")
 	if err := in.phase("heal"); err != nil {
-		r.Log.Error("note the beginning of the heal", "error", err)
+		r.Log.Error("cannot record the start of the heal phase", "error", err)
 	}
 	ctx, stop := timing.Linger(ctx, timing.HealedBy)
 	defer stop()

@@ -30,7 +30,7 @@ type usageMeter struct {
 	run   *run
 	hosts map[sut.NodeID]cluster.Metered
 
-	// starved is called when a node had to wait for a processor or for the file system that injects
+	// starved is called when a node had to wait for a CPU or for the file system that injects
 	// disk faults. If raftcheck itself had to wait, id is empty.
 	starved func(ctx context.Context, id sut.NodeID, from, to usage.Sample)
 
@@ -152,7 +152,7 @@ func (g *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s u
 		g.first[id] = append(g.first[id], s)
 	}
 	if err := g.enc.Encode(s); err != nil {
-		g.run.Log.Warn("write down what a node uses", "node", id, "error", err)
+		g.run.Log.Warn("cannot record the resource usage of a node", "node", id, "error", err)
 	}
 	return s, true
 }
@@ -187,7 +187,7 @@ func (g *usageMeter) watchIdle(ctx context.Context) {
 	}
 }
 
-// measureAll measures all nodes at once. The result lacks nodes that did not answer.
+// measureAll measures all nodes at once. The result lacks nodes that did not respond.
 func (g *usageMeter) measureAll(ctx context.Context, idle bool) map[sut.NodeID]usage.Sample {
 	now := map[sut.NodeID]usage.Sample{}
 	var mu sync.Mutex

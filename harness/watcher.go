@@ -34,7 +34,7 @@ type watcher struct {
 	lastLogLines func(sut.NodeID) []string // the last lines of a node's log; may be nil
 	alarms       <-chan timedAlarm         // may be nil
 	// grace lengthens the wait for a status, so that the client driver, which has the same timeout,
-	// can say why it got no answer. It is set only while the cluster boots.
+	// can say why it got no response. It is set only while the cluster boots.
 	grace time.Duration
 	stop  func() // stops the goroutine of start, and waits for it
 
@@ -193,7 +193,7 @@ func (w *watcher) changed(id sut.NodeID, st sut.Status) bool {
 	return !known || old.Term != st.Term || old.Role != st.Role || old.Leader != st.Leader
 }
 
-// ask asks all nodes at once. The result lacks nodes that did not answer in time.
+// ask asks all nodes at once. The result lacks nodes that did not respond in time.
 func (w *watcher) ask(ctx context.Context) map[sut.NodeID]sut.Status {
 	var (
 		mu  sync.Mutex
@@ -215,8 +215,8 @@ func (w *watcher) ask(ctx context.Context) map[sut.NodeID]sut.Status {
 	return all
 }
 
-// askOne asks a node for its status, and remembers why it did not answer. Of a node that does not
-// vote it keeps only the fact that it answered: a gateway may pass on the status of any voter.
+// askOne asks a node for its status, and remembers why it did not respond. For a node that does not
+// vote, it records only that the node responded: a gateway may pass on the status of any voter.
 func (w *watcher) askOne(ctx context.Context, id sut.NodeID) (sut.Status, error) {
 	asking, cancel := context.WithTimeout(ctx, statusTimeout+w.grace)
 	defer cancel()
@@ -282,8 +282,8 @@ func agreement(
 	return agree, agree && quiescent
 }
 
-// await asks the nodes until done returns true. It returns the answers of the last complete round,
-// and false if ctx was done first.
+// await asks the nodes until done returns true. It returns the responses of the last complete
+// round, and false if ctx was done first.
 func (w *watcher) await(
 	ctx context.Context, done func(map[sut.NodeID]sut.Status) bool,
 ) (map[sut.NodeID]sut.Status, bool) {

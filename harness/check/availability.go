@@ -32,14 +32,14 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	}
 	all, stretches := clusterAttempts(in, calls), in.timeline().Majorities()
 	if len(all) == 0 || len(stretches) == 0 {
-		return notObservable(property, "there was no operation while a majority could communicate")
+		return notObservable(property, "no operation ran while a majority could communicate")
 	}
 	limit := in.Promises.AvailabilityLimit
 	if f, found := neverWrote(in, calls, all); found && limit > 0 {
 		return Result{Property: property, Validity: Invalid, Reason: "the store accepted no write",
 			Findings: []Finding{f}}
 	}
-	worst, what := longestOutage(in, all, stretches, limit, ofCluster), "operation"
+	worst, what := longestOutage(in, all, stretches, limit, requireClusterOutage), "operation"
 	if limit > 0 && worst.explained(limit) {
 		one, of := longestOfFunctions(in, calls, all, stretches, limit)
 		if of != "" && (worst.Length() <= limit || !one.explained(limit)) {
@@ -48,7 +48,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	}
 	res := Result{
 		Property: property, Validity: Valid,
-		Summary: fmt.Sprintf("the longest time without success was %.3f s, at %s",
+		Summary: fmt.Sprintf("longest outage: %.3f s, at %s",
 			worst.Length().Seconds(), phrase.Time(worst.From)),
 		Details: details(map[string]int64{
 			"longest_ns": int64(worst.Length()), "from_ns": int64(worst.From)}),
@@ -69,7 +69,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		res.Findings = []Finding{{
 			Class: string(class.Unavailable), Time: worst.From, Until: worst.To,
 			Text: fmt.Sprintf("From %s to %s no %s succeeded, although clients kept trying, and %s.",
-				phrase.Time(worst.From), phrase.Time(worst.To), what, whyServiceWasOwed(in)) +
+				phrase.Time(worst.From), phrase.Time(worst.To), what, whyAvailabilityWasRequired(in)) +
 				silentNodes(in, worst.To) + describeAttempts(in, all, worst.gap) +
 				endedThreads(ctx, in, in.Promises.Nodes...) + missedFailover(in, worst.gap) +
 				outlivedDiskErrors(in, worst.To-1),
@@ -78,8 +78,8 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	return res
 }
 
-// whyServiceWasOwed returns a clause about the nodes that worked during an outage.
-func whyServiceWasOwed(in *Input) string {
+// whyAvailabilityWasRequired returns a clause about the nodes that worked during an outage.
+func whyAvailabilityWasRequired(in *Input) string {
 	if len(in.Promises.Kinds) == 0 {
 		return "a majority of the nodes was up and could communicate"
 	}
@@ -138,7 +138,7 @@ func longestOfFunctions(
 	of := byFunction(in, calls, all)
 	var out []string
 	for _, f := range slices.Sorted(maps.Keys(of)) {
-		o := longestOutage(in, of[f], stretches, limit, ofCluster)
+		o := longestOutage(in, of[f], stretches, limit, requireClusterOutage)
 		if o.Length() > limit && o.doubt == "" {
 			out = append(out, f)
 		}

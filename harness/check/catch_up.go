@@ -23,7 +23,7 @@ func stuckMembers(ctx context.Context, in *Input) (found []Finding, doubt string
 	for _, o := range timeline.Observed(in.History, timeline.Behind) {
 		node, from, to := o.Op.Node, max(o.Since, t.Healed()), o.Op.Time
 		switch {
-		case t.EndedSince(node, t.Healed()): // the checker of node health judges that
+		case t.EndedSince(node, t.Healed()): // NodeHealth reports that
 		case slices.Contains(undecidedVoters(in), node): // it may not be a member
 		case to-from < limit:
 			doubt = fmt.Sprintf("%s was still catching up when the run ended: it had applied index %d, "+

@@ -1,5 +1,5 @@
-// Package check judges runs: it has the checkers, their verdicts, and the rules that combine
-// verdicts. It needs only a history, not a cluster, so any saved history can be judged again.
+// Package check verifies runs: it has the checkers, their verdicts, and the rules that combine
+// verdicts. It needs only a history, not a cluster, so any saved history can be checked again.
 //
 // This package is for users who write a checker of their own. They implement [Checker]: it reads
 // an [Input] and returns a [Result], with a [Finding] for each violation. [Judge] runs checkers and
@@ -26,7 +26,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
-// Validity is the answer of a checker. The zero value is Unknown, and Unknown is not success.
+// Validity is the verdict of a checker. The zero value is Unknown, and Unknown is not success.
 type Validity uint8
 
 const (
@@ -102,7 +102,7 @@ type Result struct {
 	// Waived is "broken" or "undecided" if the user has waived a promise that was not kept. Validity
 	// is then NotObservable, so that the promise does not affect the overall verdict.
 	Waived string `json:"waived,omitempty"`
-	// Summary is a line about what was judged, and how ("4113 operations on 20 keys; porcupine").
+	// Summary is a line about what was checked, and how ("4113 operations on 20 keys; porcupine").
 	Summary string `json:"summary,omitempty"`
 	// Reason says why it is Unknown or NotObservable, or what was broken.
 	Reason string `json:"reason,omitempty"`
@@ -112,11 +112,11 @@ type Result struct {
 	Details json.RawMessage `json:"details,omitempty"`
 }
 
-// Promises is what a run intended to test: the header of its history. Nodes are all nodes that ever
-// were members.
+// Promises describes what a run intended to test: the header of its history. Nodes are all nodes
+// that ever were members.
 type Promises = history.Header
 
-// PromisesOf reads from a history what the run intended to test, so that a saved file is judged as
+// PromisesOf reads from a history what the run intended to test, so that a saved file is checked as
 // after the run.
 func PromisesOf(hist *history.History) Promises {
 	p := hist.Header
@@ -128,14 +128,14 @@ func PromisesOf(hist *history.History) Promises {
 // clients.
 const OnlyLeader = topology.Leader
 
-// errSharded says why nothing that concerns a single Raft group is judged.
+// errSharded says why nothing that concerns a single Raft group is checked.
 var errSharded = errors.New("the store has several Raft groups, which raftcheck cannot tell apart")
 
-// votersAtTheEnd lists the nodes that vote when the run ends.
-func (in *Input) votersAtTheEnd() []string { return in.Promises.Kinds.Voting(in.membersAtTheEnd()) }
+// finalVoters lists the nodes that vote when the run ends.
+func (in *Input) finalVoters() []string { return in.Promises.Kinds.Voting(in.finalMembers()) }
 
-// membersAtTheEnd lists the nodes, of any kind, that belong to the cluster when the run ends.
-func (in *Input) membersAtTheEnd() []string {
+// finalMembers lists the nodes, of any kind, that belong to the cluster when the run ends.
+func (in *Input) finalMembers() []string {
 	if in.Promises.Members == nil {
 		return in.Promises.Nodes
 	}
@@ -190,13 +190,13 @@ func (in *Input) timeline() *timeline.Timeline {
 	return in.nodes.all
 }
 
-// Checker judges a history. Check may be called from several goroutines on different inputs. It
+// Checker verifies a history. Check may be called from several goroutines on different inputs. It
 // obeys ctx and must be deterministic: the same input gives the same Result. It should also declare
 // its [Evidence].
 type Checker interface {
 	// Name is short, unique and stable: it goes into files.
 	Name() string
-	// Check judges the input. If the input has errors, the Result is Unknown with a reason.
+	// Check examines the input. If the input has errors, the Result is Unknown with a reason.
 	Check(ctx context.Context, in *Input) Result
 }
 

@@ -15,7 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// Coverage judges whether the run tested what it intended to test. It is never Invalid: if
+// Coverage checks whether the run tested what it intended to test. It is never Invalid: if
 // something is missing, it is Unknown, with a finding for each missing thing.
 type Coverage struct{}
 
@@ -83,22 +83,22 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	}
 	res := Result{
 		Property: property, Validity: Valid, Findings: missing,
-		Summary: fmt.Sprintf("%s succeeded, %s were in force", phrase.Count(total, "operation"),
+		Summary: fmt.Sprintf("%s succeeded, %s injected", phrase.Count(total, "operation"),
 			phrase.Count(len(in.timeline().Faults), "fault")),
 	}
 	if len(missing) > 0 {
 		res.Validity = Unknown
 		res.Reason = missing[0].Text
 		if n := len(missing) - 1; n > 0 {
-			res.Reason += fmt.Sprintf(" And %s more.", phrase.Count(n, "thing"))
+			res.Reason += fmt.Sprintf(" The report lists %s.", phrase.Count(n, "more gap"))
 		}
 	}
 	return res
 }
 
-// lostTooMany reports whether so many nodes exited for good that the others could not serve.
+// lostTooMany reports whether so many nodes exited permanently that the others could not serve.
 func (Coverage) lostTooMany(in *Input) bool {
-	members := in.membersAtTheEnd()
+	members := in.finalMembers()
 	left := slices.DeleteFunc(slices.Clone(members), func(node string) bool {
 		x := in.timeline().LastExit(node)
 		return x != nil && x.Back == history.Never
@@ -110,7 +110,7 @@ func (Coverage) lostTooMany(in *Input) bool {
 // injection: it broke connections, or restarted nodes.
 const momentary = 10 * time.Millisecond
 
-// metOperation reports whether an operation ran while f was in force.
+// metOperation reports whether an operation ran while f was active.
 func metOperation(in *Input, calls []history.Call, f history.Fault) bool {
 	from := f.From
 	if f.To-f.From < max(momentary, f.From-f.Asked) {
@@ -121,10 +121,10 @@ func metOperation(in *Input, calls []history.Call, f history.Fault) bool {
 	})
 }
 
-// faults checks that each intended fault was in force while clients worked. A fault that was drawn
-// from a group may be missing if the run had no time to try it, provided that some other fault was
-// in force; an optional fault may then be missing for any reason. whole reports whether no fault
-// was excused.
+// faults checks that each intended fault was active while clients worked. A fault that was chosen
+// at random from a group may be missing if the run had no time to try it, provided that some other
+// fault was active; an optional fault may then be missing for any reason. whole reports whether no
+// fault was excused.
 func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whole bool) {
 	faults := in.timeline().Faults
 	some := slices.ContainsFunc(faults, func(f history.Fault) bool { return f.Installed })
@@ -189,7 +189,7 @@ func (Coverage) answers(in *Input, calls []history.Call, missing *findings) {
 	}
 }
 
-// changes checks that there was a restart and a change of the leader, if they were intended.
+// changes checks that there was a restart and a leader change, if they were intended.
 func (Coverage) changes(in *Input, missing *findings) {
 	if in.Promises.Restart && !slices.ContainsFunc(in.timeline().Exits,
 		func(x timeline.Exit) bool { return x.Back != history.Never }) {

@@ -1,7 +1,6 @@
 package check
 
 import (
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,18 +12,18 @@ import (
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
-// nemesisOp is an operation of the nemesis, with the fields that [history.Fault] lacks.
+// nemesisOp is an operation of the nemesis with its decoded value.
 type nemesisOp struct {
-	Step                   int
-	Action, Target, Reason string
-	op                     history.Op
+	timeline.FaultRecord
+	op history.Op
 }
 
 // nemesisOps returns the operations that inject or heal the faults with a name.
 func nemesisOps(h *history.History, name string) (all []nemesisOp) {
 	for op := range h.Ops.Others() {
 		n := nemesisOp{op: op}
-		if op.Process == history.Nemesis && op.F == name && json.Unmarshal(op.Value, &n) == nil {
+		if op.Process == history.Nemesis && op.F == name &&
+			n.Decode(op.Value, &n.Step, &n.Action, &n.Target, &n.Reason) {
 			all = append(all, n)
 		}
 	}
@@ -56,13 +55,13 @@ func missedLeader(in *Input, calls []history.Call, name string) (why string) {
 		if !f.Installed || heal < 0 || !strings.HasPrefix(ops[heal].Target, "leader") {
 			continue
 		}
-		inForce := gap{From: f.From, To: ops[heal].op.Time}
-		write := firstWrite(in.History, calls, f.Nodes, inForce)
+		active := gap{From: f.From, To: ops[heal].op.Time}
+		write := firstWrite(in.History, calls, f.Nodes, active)
 		if write == nil {
 			return ""
 		}
 		server := in.History.Invocation(write).Node
-		leader := unchallengedLeader(in.History, server, inForce, max(inForce.To, write.To+statusLag))
+		leader := unchallengedLeader(in.History, server, active, max(active.To, write.To+statusLag))
 		if !silences(f, leader, in.Promises.Kinds.Voting(in.Promises.Nodes)) {
 			return ""
 		}

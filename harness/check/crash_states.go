@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// CrashStates judges whether the nodes started on the data directories that crashes during the run
+// CrashStates checks whether the nodes started on the data directories that crashes during the run
 // could have left. It is for runs whose header has CrashStates.
 //
 // Its findings have the classes and messages that [NodeHealth] gives to a node that fails at a
@@ -67,7 +67,7 @@ func untestable(r crashcheck.Results) string {
 	if r.Untestable == "" {
 		return ""
 	}
-	return "crash states cannot be tested alone for " + r.Untestable
+	return "crash states cannot be tested in isolation for " + r.Untestable
 }
 
 // crashStateFinding describes a failure. pattern is nil if there was no alarm.

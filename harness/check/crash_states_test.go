@@ -32,7 +32,7 @@ func TestCrashStates(t *testing.T) {
 		{name: "states that recovered", run: summary(`{"recovered":3}`), want: Valid},
 		{name: "undecided states are no success", run: summary(`{"undecided":3}`), want: NotObservable},
 		{name: "a node that needs its peers", run: summary(`{"untestable":"n1: it exits"}`),
-			want: NotObservable, says: "cannot be tested alone for n1: it exits"},
+			want: NotObservable, says: "cannot be tested in isolation for n1: it exits"},
 		{name: "an exit names the call and the loss", run: func(r *run) { r.failsOnState(`"code":1`) },
 			want: Invalid, says: `its call "rename a.tmp". On xfs, that lost 12 unsynced bytes of a.`},
 		{name: "a node that was no member may give up", want: NotObservable,

@@ -6,7 +6,7 @@ import (
 )
 
 // The types in this file describe operations to [Reexecution]. Only a workload that wants its
-// answers compared with the log in the traces of nodes needs them.
+// responses compared with the log in the traces of nodes needs them.
 
 // Effect is what a client's operation did to the store at one moment, or saw there. An operation
 // consists of one or more effects, in order. In comparisons an absent key equals an empty text.
@@ -46,13 +46,3 @@ const (
 // Effects returns the effects of an operation with this outcome; end is nil if it has not ended. It
 // returns false for an operation that it does not know.
 type Effects func(begin, end *history.Op, outcome history.Type) (effects []Effect, known bool)
-
-// Deed is the former name of Effect.
-//
-// Deprecated: use [Effect].
-type Deed = Effect
-
-// Deeds is the former name of Effects.
-//
-// Deprecated: use [Effects].
-type Deeds = Effects

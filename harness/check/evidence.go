@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// Evidence is the least that a run must show for a promise to count as kept. It returns what the
-// history lacks, or "". A [Checker] declares it with a method such as
+// Evidence is the minimum that a run must show for a promise to count as kept. It returns a
+// description of the missing evidence, or "". A [Checker] declares it with a method such as
 //
 //	func (myChecker) Needs() check.Evidence { return check.FinalReads }
 //

@@ -13,7 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// NodeHealth judges whether a node exited without having been killed, panicked, or printed another
+// NodeHealth checks whether a node exited without having been killed, panicked, or printed another
 // alarm, such as a data race. It uses the history and the nodes' logs.
 type NodeHealth struct{}
 
@@ -114,7 +114,7 @@ func unexcused(in *Input, node string, alarms []logAlarm) (found []Finding, doub
 	return found, doubt
 }
 
-// deathFinding describes an exit that no fault explains: the exit code, the faults in force, and
+// deathFinding describes an exit that no fault explains: the exit code, the active faults, and
 // the last lines of the log.
 func deathFinding(in *Input, x timeline.Exit) Finding {
 	text := fmt.Sprintf("The process of %s ended at %s with exit code %d, and no injected fault "+
@@ -125,7 +125,7 @@ func deathFinding(in *Input, x timeline.Exit) Finding {
 	if x.Booting {
 		text += " It had not answered since its start."
 	}
-	text += " " + describeFaultsInForce(in, x.Op.Time) + describeLastFault(in, x.Op.Node, x.Op.Time,
+	text += " " + describeActiveFaults(in, x.Op.Time) + describeLastFault(in, x.Op.Node, x.Op.Time,
 		x.Booting)
 	if len(x.Lines) > 0 {
 		text += " The last lines of its log then:\n  " + strings.Join(x.Lines, "\n  ")
@@ -136,8 +136,8 @@ func deathFinding(in *Input, x timeline.Exit) Finding {
 	}
 }
 
-// describeFaultsInForce names the faults in force at a time.
-func describeFaultsInForce(in *Input, t time.Duration) string {
+// describeActiveFaults names the active faults at a time.
+func describeActiveFaults(in *Input, t time.Duration) string {
 	var names []string
 	for _, f := range in.timeline().During(gap{From: t, To: t}) {
 		names = append(names, fmt.Sprintf("%s on %s", f.Name, phrase.List(f.Nodes)))

@@ -46,7 +46,7 @@ func timedAlarms(
 			Class: string(p.Class), Node: node, Ops: []int64{o.Op.Index}, Time: at,
 			Text: fmt.Sprintf("%s printed at %s: %s%s\n  No injected fault excuses this match of the "+
 				"pattern %s. %s", node, phrase.Time(at), o.Line, messages[o.Line], p.Name,
-				describeFaultsInForce(in, at)),
+				describeActiveFaults(in, at)),
 		}
 		if quota.admits(f) {
 			found = append(found, f)

@@ -20,8 +20,8 @@ const (
 	Conduct Kind = "conduct"
 )
 
-// KindOf returns the kind of the promise that a checker judges. Checkers of workloads, and checkers
-// that are not known, judge safety. Coverage judges the test and not the store, and has no kind.
+// KindOf returns the kind of the promise that a checker tests. Checkers of workloads, and checkers
+// that are not known, test safety. Coverage concerns the run and not the store, and has no kind.
 func KindOf(checker string) Kind {
 	switch checker {
 	case Coverage{}.Name():

@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
-// OneLeader judges whether at most one node led in each term, by the status of the nodes.
+// OneLeader checks whether at most one node led in each term, by the status of the nodes.
 type OneLeader struct{}
 
 // Name implements [Checker].
@@ -50,7 +50,7 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 	if len(first) == 0 {
 		return notObservable(property, "no leader reported its term")
 	}
-	return judged(property, phrase.Count(len(first), "term")+" with a leader seen", found)
+	return judged(property, phrase.Count(len(first), "term")+" with an observed leader", found)
 }
 
 // describeTermRegression names the nodes whose term went back after an observation. That alone is

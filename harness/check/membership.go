@@ -11,10 +11,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// Changes judges membership changes. A change must be in force when a node reports that it is done;
-// to test that, the same node is asked for the members right afterwards. An operator who relies on
-// the report may otherwise stop nodes that are still needed. If nothing else is broken, each change
-// must also succeed. At the end, every node must name the members that were asked for.
+// Changes checks membership changes. A change must be in effect when a node reports that it is
+// done; to test that, the same node is asked for the members right afterwards. An operator who
+// relies on the report may otherwise stop nodes that are still needed. If nothing else is broken,
+// each change must also succeed. At the end, every node must name the members that were asked for.
 type Changes struct{}
 
 // Name implements [Checker].
@@ -49,11 +49,11 @@ func (Changes) Check(_ context.Context, in *Input) Result {
 			phrase.List(c.want)).Time = c.From
 	}
 	if asked+answered == 0 {
-		return notObservable(property, "no change of members was reported done")
+		return notObservable(property, "no membership change was reported as complete")
 	}
 	summary := phrase.Count(asked, "change")
 	if answered > 0 {
-		summary += ", the voters of " + phrase.Count(answered, "node") + " at the end"
+		summary += ", final membership checked on " + phrase.Count(answered, "node")
 	}
 	return judged(property, summary, found)
 }
@@ -69,7 +69,7 @@ const (
 	// found in between.
 	changePause = 5 * time.Second
 	// A change takes a few messages between nodes. changeLimit bounds the time with repeated requests,
-	// requestLimit the time of a single request without an answer.
+	// requestLimit the time of a single request without a response.
 	changeLimit, requestLimit = 15 * time.Second, 8 * time.Second
 	// servedPause is the longest time without a success in which the cluster still counts as serving.
 	servedPause = time.Second

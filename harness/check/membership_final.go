@@ -10,15 +10,15 @@ import (
 )
 
 // judgeFinalMembers checks the voters that the nodes name at the end of a run, and returns how many
-// nodes named them. The voters must be the members that were asked for. A request without an answer
-// may take effect at any time: if it would add or remove a node, the nodes only have to agree on
-// whether that node is a voter.
+// nodes named them. The voters must be the members that were asked for. A request without a
+// response may take effect at any time: if it would add or remove a node, the nodes only have to
+// agree on whether that node is a voter.
 func judgeFinalMembers(in *Input) (found findings, answered int) {
 	answers := timeline.Observed(in.History, history.FinalMembers)
 	if len(answers) == 0 || in.timeline().Healed() == history.Never {
 		return nil, 0
 	}
-	want, first, open := in.votersAtTheEnd(), answers[0], undecidedVoters(in)
+	want, first, open := in.finalVoters(), answers[0], undecidedVoters(in)
 	for _, s := range answers {
 		certain := slices.DeleteFunc(symmetricDifference(s.Members, want), func(node string) bool {
 			return slices.Contains(open, node)
@@ -39,11 +39,11 @@ func judgeFinalMembers(in *Input) (found findings, answered int) {
 	return found, len(answers)
 }
 
-// undecidedVoters returns the nodes that a request without an answer may have added or removed.
+// undecidedVoters returns the nodes that a request without a response may have added or removed.
 func undecidedVoters(in *Input) (nodes []string) {
 	for _, s := range timeline.Observed(in.History, "membership") {
 		if s.Change == "set-members" && s.Type == "info" {
-			nodes = append(nodes, symmetricDifference(s.Members, in.votersAtTheEnd())...)
+			nodes = append(nodes, symmetricDifference(s.Members, in.finalVoters())...)
 		}
 	}
 	return nodes

@@ -46,7 +46,7 @@ func neverWrote(in *Input, calls []history.Call, all []attempt) (_ Finding, foun
 			healed = append(healed, s)
 		}
 	}
-	o := longestOutage(in, writes, healed, limit, ofCluster)
+	o := longestOutage(in, writes, healed, limit, requireClusterOutage)
 	if o.explained(limit) || in.timeline().MayRefuseWrites(o.gap) {
 		return Finding{}, false
 	}

@@ -51,7 +51,7 @@ func clientAttempts(in *Input, calls []history.Call) (all []attempt) {
 // outage is a time in which clients kept trying without success.
 type outage struct {
 	gap
-	waited time.Duration // how long a node waited for a processor during the outage
+	waited time.Duration // how long a node waited for a CPU during the outage
 	disk   bool          // the node also waited for raftcheck's disk
 	doubt  string        // why the requests do not prove the outage, as the end of a sentence
 }
@@ -83,12 +83,12 @@ func (o *outage) explanation() string {
 }
 
 // longestOutage returns the longest outage within the stretches, preferably an outage that is not
-// explained. limit is the longest allowed outage; 0 if that is not known. prove may be nil.
+// explained. limit is the longest allowed outage; 0 if that is not known. filter may be nil.
 func longestOutage(
-	in *Input, tries []attempt, stretches []timeline.Stretch, limit time.Duration, prove proof,
+	in *Input, tries []attempt, stretches []timeline.Stretch, limit time.Duration, filter outageFilter,
 ) outage {
 	worst := longestWithoutSuccess(in, tries, func(t *attempt) bool { return t.succeeded }, stretches,
-		limit, prove)
+		limit, filter)
 	declined := 0
 	for i := range tries {
 		if t := &tries[i]; t.declined && worst.From <= t.From && t.To <= worst.To {
@@ -99,20 +99,20 @@ func longestOutage(
 		return worst
 	}
 	served := func(t *attempt) bool { return t.succeeded || t.declined }
-	return longestWithoutSuccess(in, tries, served, stretches, limit, prove)
+	return longestWithoutSuccess(in, tries, served, stretches, limit, filter)
 }
 
 // longestWithoutSuccess returns the longest time without a success.
 func longestWithoutSuccess(
 	in *Input, tries []attempt, ok func(*attempt) bool, stretches []timeline.Stretch,
-	limit time.Duration, prove proof,
+	limit time.Duration, filter outageFilter,
 ) (worst outage) {
 	of := func(t *attempt) (gap, bool) { return t.gap, ok(t) }
 	for _, g := range timeline.Outages(tries, of, stretches, longestPause(limit)) {
 		o := outage{gap: g}
 		if limit > 0 && o.Length() > limit {
-			if o.doubt = in.timeoutDoubt(); o.doubt == "" && prove != nil {
-				prove(in, &o, tries, limit)
+			if o.doubt = in.timeoutDoubt(); o.doubt == "" && filter != nil {
+				filter(in, &o, tries, limit)
 			}
 			o.waited = in.timeline().WaitedMost(o.From, o.To)
 			o.disk = in.timeline().WaitedForDisk(o.From, o.To)

@@ -16,8 +16,8 @@ import (
 // shownErrors is the number of kinds of error that the finding of an outage quotes.
 const shownErrors = 3
 
-// failedAlike is a group of attempts whose errors differ only in numbers.
-type failedAlike struct {
+// errorGroup is a group of attempts whose errors differ only in numbers.
+type errorGroup struct {
 	kind, example    string
 	count            int
 	functions, nodes []string
@@ -25,11 +25,11 @@ type failedAlike struct {
 
 var digits = regexp.MustCompile(`\d+`)
 
-// describeAttempts says what clients tried in vain during an outage: whether raftcheck held writes
-// back, and on a line each, the most frequent errors with their functions and nodes.
+// describeAttempts describes the failed attempts of clients during an outage: whether raftcheck
+// held writes back, and on a line each, the most frequent errors with their functions and nodes.
 func describeAttempts(in *Input, tries []attempt, outage gap) string {
 	calls, _ := in.Calls() // the attempts come from them
-	var groups []failedAlike
+	var groups []errorGroup
 	for _, t := range tries {
 		if t.succeeded || t.To <= outage.From || t.From >= outage.To {
 			continue
@@ -40,14 +40,14 @@ func describeAttempts(in *Input, tries []attempt, outage gap) string {
 		if len(groups) == maxErrorKinds {
 			kind = groups[maxErrorKinds-1].kind
 		}
-		g := collect.FindOrAdd(&groups, failedAlike{kind: kind, example: text},
-			func(g failedAlike) bool { return g.kind == kind })
+		g := collect.FindOrAdd(&groups, errorGroup{kind: kind, example: text},
+			func(g errorGroup) bool { return g.kind == kind })
 		g.count++
 		g.functions = collect.AppendUnique(g.functions, op.F)
 		g.nodes = collect.AppendUnique(g.nodes, op.Node)
 	}
 	text := describeHeldWrites(in, outage)
-	slices.SortStableFunc(groups, func(a, b failedAlike) int { return b.count - a.count })
+	slices.SortStableFunc(groups, func(a, b errorGroup) int { return b.count - a.count })
 	if len(groups) > 0 {
 		text += " Clients tried:"
 	}

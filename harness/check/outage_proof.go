@@ -14,15 +14,16 @@ import (
 // A time without a success is an outage only if the store was asked properly: on every node that
 // might have been the leader, and with requests that could succeed.
 
-// A proof examines an outage that exceeds the limit. It may shorten the outage to the part that is
-// proved, or set its doubt.
-type proof func(in *Input, o *outage, tries []attempt, limit time.Duration)
+// An outageFilter examines an outage that exceeds the limit. It may shorten the outage to the part
+// that the requests prove, or set its doubt.
+type outageFilter func(in *Input, o *outage, tries []attempt, limit time.Duration)
 
 // tooLarge matches the errors with which stores and proxies reject a request for its size.
 var tooLarge = regexp.MustCompile(`(?i)too[ _-]?(large|big)|larger than max`)
 
-// onEveryNode is the proof that each node that could serve was asked throughout the outage.
-func onEveryNode(in *Input, o *outage, tries []attempt, limit time.Duration) {
+// requireEveryNodeAsked is an [outageFilter]: each node that could serve must have received
+// requests throughout the outage.
+func requireEveryNodeAsked(in *Input, o *outage, tries []attempt, limit time.Duration) {
 	calls, _ := in.Calls() // the attempts come from them
 	asked, rejection := map[string][]gap{}, ""
 	for _, t := range tries {
@@ -49,10 +50,10 @@ func onEveryNode(in *Input, o *outage, tries []attempt, limit time.Duration) {
 	}
 }
 
-// askedAgain is the proof that an outage of a node is more than a single request without an answer.
-// A correct store may lose a request in any election, and at a low rate no other request may follow
-// while its client waits.
-func askedAgain(_ *Input, o *outage, tries []attempt, limit time.Duration) {
+// requireSecondRequest is an [outageFilter]: a node's outage must consist of more than one request
+// without a response. A correct store may lose a request in any election, and at a low rate no
+// other request may follow while its client waits.
+func requireSecondRequest(_ *Input, o *outage, tries []attempt, limit time.Duration) {
 	asked := 0
 	for _, t := range tries {
 		switch {
@@ -68,9 +69,9 @@ func askedAgain(_ *Input, o *outage, tries []attempt, limit time.Duration) {
 	}
 }
 
-// ofCluster is the proof that the cluster as a whole did not serve: the requests succeeded at some
-// other time, and were sent to every node.
-func ofCluster(in *Input, o *outage, tries []attempt, limit time.Duration) {
+// requireClusterOutage is an [outageFilter] for the whole cluster: requests of the same functions
+// must have succeeded at some other time, and must have been sent to every node.
+func requireClusterOutage(in *Input, o *outage, tries []attempt, limit time.Duration) {
 	calls, _ := in.Calls()
 	function := func(t attempt) string { return in.History.Invocation(&calls[t.call]).F }
 	works := map[string]bool{}
@@ -83,9 +84,9 @@ func ofCluster(in *Input, o *outage, tries []attempt, limit time.Duration) {
 			during = append(during, t)
 		}
 	}
-	hopeless := func(t attempt) bool { return !works[function(t)] }
-	if possible := slices.DeleteFunc(slices.Clone(during), hopeless); len(possible) > 0 {
-		onEveryNode(in, o, possible, limit)
+	neverSucceeds := func(t attempt) bool { return !works[function(t)] }
+	if possible := slices.DeleteFunc(slices.Clone(during), neverSucceeds); len(possible) > 0 {
+		requireEveryNodeAsked(in, o, possible, limit)
 		return
 	}
 	o.doubt = fmt.Sprintf("but none succeeded at any other time either, so the store may not accept "+

@@ -8,7 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// Rest judges quiescence: whether every node becomes idle once all faults are healed and clients
+// Rest checks quiescence: whether every node becomes idle once all faults are healed and clients
 // have stopped. The baseline for a node's load is measured before the first fault, while clients
 // work.
 type Rest struct{}
@@ -21,11 +21,11 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 	const property = "nodes stop working when clients do"
 	limit := in.Promises.RecoveryLimit
 	if in.Dir == nil || limit == 0 {
-		return notObservable(property, "there are no measurements of the nodes, or there is no limit")
+		return notObservable(property, "resource usage was not measured, or there is no recovery limit")
 	}
 	f, err := in.Dir.Open(usage.File)
 	if err != nil {
-		return notObservable(property, "there are no measurements of the nodes")
+		return notObservable(property, "resource usage was not measured")
 	}
 	defer f.Close()
 	samples, err := usage.Read(f)
@@ -41,14 +41,14 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 		}
 	}
 	var found findings
-	for _, node := range in.membersAtTheEnd() {
+	for _, node := range in.finalMembers() {
 		for _, what := range usage.Restless(of[node], limit) {
 			found.add(node, class.NeverRests, "Node %s %s. Before the first fault, while clients worked, "+
 				"it did less than half of that.", node, what)
 		}
 	}
 	if idle == 0 && len(found) == 0 {
-		return notObservable(property, "no node was measured while no client worked")
+		return notObservable(property, "no node was measured while the clients were idle")
 	}
 	return judged(property, phrase.Count(idle, "measurement")+" of idle nodes", found)
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// Recovery judges whether everything that worked before works again soon enough whenever all faults
+// Recovery checks whether everything that worked before works again soon enough whenever all faults
 // are healed: every node, every key, and on each node the functions that every node served before
 // the first fault. If a key never answers, the result is Unknown, since its state cannot be
 // checked. The result is also Unknown if a node never answers, unless the node was running and
@@ -43,7 +43,7 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 	return res
 }
 
-// judgeServices judges whether every key and every node serves clients again.
+// judgeServices checks whether every key and every node serves clients again.
 func judgeServices(ctx context.Context, in *Input) Result {
 	const property = "back to work after heal"
 	calls, err := in.History.Calls()
@@ -58,7 +58,7 @@ func judgeServices(ctx context.Context, in *Input) Result {
 	healed := in.timeline().Healed()
 	switch healed {
 	case 0:
-		return notObservable(property, "nothing was broken")
+		return notObservable(property, "no fault was recorded")
 	case history.Never:
 		return unknown(property, "the faults were never healed")
 	}
@@ -72,7 +72,7 @@ func judgeServices(ctx context.Context, in *Input) Result {
 		slow = max(slow, r.judge(ctx, &res, s))
 	}
 	res.Details = details(map[string]int64{"slowest_ns": int64(slow)})
-	res.Summary = fmt.Sprintf("%s and %s; the slowest took %.3f s to answer after the heal",
+	res.Summary = fmt.Sprintf("%s and %s; the slowest took %.3f s to respond after the heal",
 		phrase.Count(r.keys, "key"), phrase.Count(r.nodes, "node"), slow.Seconds())
 	switch {
 	case len(res.Findings) == 0:
@@ -89,7 +89,7 @@ func judgeServices(ctx context.Context, in *Input) Result {
 	}):
 		res.Validity = Invalid
 		res.Findings = slices.DeleteFunc(res.Findings, func(f Finding) bool {
-			return f.Class == string(class.BusyMachine) // a reader would take it for a failure of the store
+			return f.Class == string(class.BusyMachine) // it would look like a failure of the store
 		})
 	}
 	slices.SortStableFunc(res.Findings, func(a, b Finding) int {
@@ -112,7 +112,7 @@ type recoveryCheck struct {
 	healthyTimes map[string][]timeline.Stretch // caches healthy
 }
 
-// service is something that the store does for clients.
+// service is a set of operations that must succeed again: those on a key, or on a node.
 type service struct {
 	what         string // "operation on key k1" or "read on node n2"
 	key, node, f string // node is empty if any node may do it
@@ -135,7 +135,7 @@ func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *re
 		}
 		services[id].attempts = append(services[id].attempts, tries...)
 	}
-	members := in.membersAtTheEnd()
+	members := in.finalMembers()
 	end := in.timeline().Topology(members)
 	end.OnlyLeaderServes = in.Promises.Serves == OnlyLeader
 	for _, n := range members {
@@ -195,7 +195,8 @@ func (r *recoveryCheck) healthy(node string) []timeline.Stretch {
 }
 
 // statusService returns the service of a node that does not have to serve clients. raftcheck asks
-// it for its status all the time, and records the first answer of each process and the last answer.
+// it for its status all the time, and records the first response of each process and the last
+// response.
 func statusService(in *Input, node string, healed time.Duration) *service {
 	s := &service{what: "request for the status of node " + node, node: node, onlyStatus: true}
 	back := healed
@@ -228,14 +229,14 @@ func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (too
 			first = min(first, t.To)
 		}
 	}
-	var prove proof
+	var filter outageFilter
 	if s.key != "" { // it only has to be served once, by any node
-		prove = onEveryNode
+		filter = requireEveryNodeAsked
 		s.attempts = slices.DeleteFunc(s.attempts, func(t attempt) bool { return t.From > first })
 	} else if first != history.Never {
-		prove = askedAgain
+		filter = requireSecondRequest
 	}
-	worst := longestOutage(r.in, s.attempts, r.healthy(s.node), limit, prove)
+	worst := longestOutage(r.in, s.attempts, r.healthy(s.node), limit, filter)
 	f := Finding{Time: r.healed, Key: s.key, Node: s.node}
 	switch {
 	case first == history.Never && s.f != "" && !r.stuck(s, &worst):
@@ -300,7 +301,7 @@ func (r *recoveryCheck) tried(s *service, outage gap) string {
 		return ""
 	}
 	tries := s.attempts
-	if s.node != "" && s.f == "" { // also the functions that the node does not owe
+	if s.node != "" && s.f == "" { // also the functions that the node need not serve
 		calls, _ := r.in.Calls()
 		tries = slices.DeleteFunc(clientAttempts(r.in, calls), func(t attempt) bool {
 			return r.in.History.Invocation(&calls[t.call]).Node != s.node
@@ -310,10 +311,10 @@ func (r *recoveryCheck) tried(s *service, outage gap) string {
 }
 
 // stuck reports whether a service did not work for longer than a recovery may take, while other
-// services did. The node must have had a processor for a third of that time.
+// services did. The node must have had a CPU for a third of that time.
 func (r *recoveryCheck) stuck(s *service, o *outage) bool {
 	limit := r.in.Promises.RecoveryLimit
 	return limit > 0 && r.answered && o.doubt == "" && o.Length() > limit &&
 		o.Length()-o.waited >= limit/3 &&
-		!r.in.timeline().EndedSince(s.node, r.healed) // the checker of node health judges that
+		!r.in.timeline().EndedSince(s.node, r.healed) // NodeHealth reports that
 }

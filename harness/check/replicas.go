@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// ReplicasAgree judges whether nodes that had applied the same entries had the same state, by
+// ReplicasAgree checks whether nodes that had applied the same entries had the same state, by
 // digests of their states. It compares the digests seen during the run, and those of all nodes when
 // the cluster was idle at the end.
 //
@@ -98,7 +98,7 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	case len(unsteady) > 0:
 		res.Findings, res.Reason = unsteady, unsteady[0].Text
 	default:
-		if res.Reason = c.incomplete(in.votersAtTheEnd(), final); res.Reason == "" {
+		if res.Reason = c.incomplete(in.finalVoters(), final); res.Reason == "" {
 			res.Validity = Valid
 		}
 	}

@@ -59,19 +59,20 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 		}
 		trips := float64(slow.quantile(0.5)-usual.quantile(0.5)) / float64(2*delay)
 		res := Result{Property: property, Validity: Valid,
-			Summary: fmt.Sprintf("%.2f round trips: the median write at the leader took %s with %s more "+
-				"on every link each way, and %s without", trips, milliseconds(slow.quantile(0.5)),
+			Summary: fmt.Sprintf("%.2f round trips: the median write at the leader took %s with a delay "+
+				"of %s each way on every link, and %s without it", trips, milliseconds(slow.quantile(0.5)),
 				milliseconds(delay), milliseconds(usual.quantile(0.5))),
 			Details: details(map[string]any{"round_trips": fmt.Sprintf("%.2f", trips), "delay_ns": delay}),
 		}
 		if trips > maxTrips {
-			res.Validity, res.Reason = NotObservable, "more than one, which times alone do not prove: "+
+			res.Validity, res.Reason = NotObservable, "more than one round trip, but timing alone does "+
+				"not prove a violation: "+
 				res.Summary
 		}
 		return res
 	}
-	return notObservable(property, "no plan delayed every link by a known time (network-slow on all "+
-		"nodes, with a delay and no jitter) while enough was written at the leader")
+	return notObservable(property, "needs a plan that delays every link by a known time "+
+		"(network-slow on all nodes, with a delay and no jitter), and enough writes at the leader")
 }
 
 // knownDelays reads from the plan of a run by how much each step delays links, where that is known.

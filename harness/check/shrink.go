@@ -22,14 +22,14 @@ type Prover interface {
 // makes the same finding again, and no finding that the whole history does not show. If found is
 // the first finding by [Finding.Compare], it is the first in the result too.
 //
-// The result is a proof about the whole history. Core first forgets the outcomes of operations, as
-// if their answers had been lost. A valid history stays valid without some answers, so if few known
-// answers suffice for the finding, the finding holds with all other answers too. Then Core removes
-// operations as long as c makes the same finding and no new one. It keeps, without their outcomes,
-// the operations that the answered operations depend on; otherwise there would be a value without a
-// write.
+// The result is a proof about the whole history. Core first discards the outcomes of operations, as
+// if their responses had been lost. A valid history stays valid without some responses, so if few
+// known responses suffice for the finding, the finding holds with all other responses too. Then
+// Core removes operations as long as c makes the same finding and no new one. It keeps, without
+// their outcomes, the operations that the answered operations depend on; otherwise there would be a
+// value without a write.
 //
-// Core keeps the faults that were in force around the remaining operations.
+// Core keeps the faults that were active around the remaining operations.
 func Core(
 	ctx context.Context, h *history.History, c Checker, found Finding,
 ) (*history.History, error) {
@@ -68,7 +68,7 @@ func Core(
 		z.whole = z.findings(all, all)
 	}
 	if !slices.ContainsFunc(z.whole, z.isFound) {
-		return nil, errors.New("what was found does not show in what clients did alone")
+		return nil, errors.New("the client operations alone do not show the finding")
 	}
 	if p, ok := c.(Prover); ok && p.Proves(found) && z.resemblesWhole(z.findings(cited, cited)) {
 		return z.historyOf(cited, cited), nil
@@ -105,7 +105,7 @@ func (z *shrinker) withDependencies(all, known []history.Call) []history.Call {
 	return slices.Concat(known, Fewest(rest, shows))
 }
 
-// shrinker judges smaller and smaller parts of a history.
+// shrinker checks smaller and smaller parts of a history.
 type shrinker struct {
 	ctx      context.Context
 	original *history.History
@@ -115,7 +115,7 @@ type shrinker struct {
 	faults   []history.Fault
 	nemesis  []history.Op // the operations of the nemesis
 	final    *history.Op  // the beginning of the final reads, or nil
-	budget   int          // the number of operations that may still be judged
+	budget   int          // the number of operations that may still be checked
 }
 
 // isFound reports whether f has the headline of the finding that is being shrunk.
@@ -139,7 +139,7 @@ func (z *shrinker) resemblesWhole(part []Finding) bool {
 	return leads(part) || !leads(z.whole)
 }
 
-// stillShows judges the calls in left, of which only the calls in known keep their outcomes, and
+// stillShows checks the calls in left, of which only the calls in known keep their outcomes, and
 // reports whether like accepts the findings.
 func (z *shrinker) stillShows(left, known []history.Call, like func([]Finding) bool) bool {
 	if z.budget -= len(left); z.budget < 0 || z.ctx.Err() != nil {
@@ -157,7 +157,7 @@ func (z *shrinker) findings(left, known []history.Call) []Finding {
 	return res.Findings
 }
 
-// forgottenOutcome is the error of an operation whose outcome a core leaves out.
+// forgottenOutcome is the error of an operation whose outcome a minimal counterexample omits.
 const forgottenOutcome = "forgotten by shrink, since the proof does not depend on the outcome"
 
 // faultLeadTime is the time before the first operation from which faults are kept.

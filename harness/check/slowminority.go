@@ -64,16 +64,18 @@ func (SlowMinority) Check(_ context.Context, in *Input) Result {
 	all := func(f string) bool { return f != timeline.Watch }
 	before := throughputOf(in.History, calls, quiet, all)
 	during := throughputOf(in.History, calls, hit, all)
-	if before.ok < minOps || during.ok < minOps {
-		return notObservable(property, fmt.Sprintf("it takes %d operations in quiet times, and as many "+
-			"while nothing but a minority of followers was slow, paused or gone; there were %d and %d",
-			minOps, before.ok, during.ok))
+	const tooFew = "needs %d successful operations %s; had %d"
+	if before.ok < minOps {
+		return notObservable(property, fmt.Sprintf(tooFew, minOps, "without faults", before.ok))
+	}
+	if during.ok < minOps {
+		return notObservable(property, fmt.Sprintf(tooFew, minOps, "with a slow minority", during.ok))
 	}
 	// At a fixed rate the other nodes take over the work of the minority, so their share may exceed 1.
 	share := min(during.rate()/before.rate(), 1)
 	was, is := before.quantile(0.99), during.quantile(0.99)
-	text := fmt.Sprintf("while a minority was slow, paused or gone the others did %.0f %% of what "+
-		"they do in quiet times, with a p99 of %s instead of %s; the bound is %.0f %%, and %.0f times",
+	text := fmt.Sprintf("with a minority slow, paused or down, the other nodes kept %.0f %% of "+
+		"their throughput, with a p99 of %s instead of %s; the bounds are %.0f %% and %.0f times the p99",
 		100*share, milliseconds(is), milliseconds(was), 100*minShare, maxSlowdown)
 	res := Result{Property: property, Validity: Valid, Summary: text, Details: details(map[string]any{
 		"throughput_share": math.Round(1000*share) / 1000, "p99_quiet_ns": was, "p99_ns": is,
@@ -81,7 +83,7 @@ func (SlowMinority) Check(_ context.Context, in *Input) Result {
 	})}
 	if share < minShare || float64(is) > maxSlowdown*float64(was) {
 		res.Validity = NotObservable
-		res.Reason = "beyond the bound, which times alone do not prove: " + text
+		res.Reason = "outside the bounds, but timing alone does not prove a violation: " + text
 	}
 	return res
 }

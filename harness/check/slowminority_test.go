@@ -78,25 +78,25 @@ func TestSlowMinorityCost(t *testing.T) {
 		want        Validity
 		says        string
 	}{
-		{"no cost", "pause", []string{"n3"}, during(2*ms, 2*ms), steady, Valid, "did 100 % of what"},
+		{"no cost", "pause", []string{"n3"}, during(2*ms, 2*ms), steady, Valid, "kept 100 % of their"},
 		{"all wait for it", "pause", []string{"n3"}, during(30*ms, 2*ms), steady, NotObservable,
-			"beyond the bound"},
+			"outside the bounds"},
 		{"half the rate", "kill", []string{"n2"}, during(2*ms, 2*ms), during(100*ms, 50*ms),
 			NotObservable,
-			"did 50 % of what"},
+			"kept 50 % of their"},
 		{"low load after the heal is ignored", "kill", []string{"n2"}, during(2*ms, 2*ms),
 			func(at time.Duration) time.Duration {
 				if at > 25*time.Second {
 					return time.Second
 				}
 				return during(100*ms, 50*ms)(at)
-			}, NotObservable, "did 50 % of what"},
+			}, NotObservable, "kept 50 % of their"},
 		{"the others take over the load", "kill", []string{"n2"}, during(2*ms, 2*ms),
-			during(40*ms, 50*ms), Valid, "did 100 % of what"},
+			during(40*ms, 50*ms), Valid, "kept 100 % of their"},
 		{"the leader does not count", "pause", []string{"n1"}, during(2*ms, 2*ms), steady,
-			NotObservable, "it takes 200 operations"},
+			NotObservable, "needs 200 successful operations"},
 		{"two of three do not count", "pause", []string{"n2", "n3"}, during(2*ms, 2*ms), steady,
-			NotObservable, "it takes 200 operations"},
+			NotObservable, "needs 200 successful operations"},
 	} {
 		res := SlowMinority{}.Check(t.Context(), runWith(c.fault, c.nodes, c.took, c.every))
 		if res.Validity != c.want || !strings.Contains(res.Summary+res.Reason, c.says) {
@@ -120,7 +120,7 @@ func TestRoundTripsOfAWrite(t *testing.T) {
 		{"one", plan, 42 * ms, Valid, "1.00 round trips"},
 		{"two", plan, 82 * ms, NotObservable, "2.00 round trips"},
 		{"the delay is random", `{"steps":[{"step":1,"fault":"network-slow"}]}`, 42 * ms, NotObservable,
-			"no plan delayed"},
+			"needs a plan that delays"},
 	} {
 		in := runWith("network-slow", all, during(c.slow, 2*ms), steady)
 		in.Dir = fstest.MapFS{"schedule.json": {Data: []byte(c.plan)}}

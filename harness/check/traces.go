@@ -24,7 +24,7 @@ func Traces() (all []Checker) {
 	return all
 }
 
-// Reexecution judges the answers of clients by the log in the nodes' traces. Effects says what
+// Reexecution checks the responses of clients by the log in the nodes' traces. Effects says what
 // operations do.
 func Reexecution(effects Effects) Checker {
 	return traceChecker{"re-execution", "the log, executed again, gives every client's answer",
@@ -33,7 +33,7 @@ func Reexecution(effects Effects) Checker {
 		}}
 }
 
-// traceChecker is a [Checker] that judges the traces of the nodes.
+// traceChecker is a [Checker] that checks the traces of the nodes.
 type traceChecker struct {
 	name, property string
 	judge          func(*Input, *trace.Set) (trace.Result, error)

@@ -33,7 +33,7 @@ type Verdict struct {
 	Reason   string   `json:"reason,omitempty"`
 	// Results are the rows of the property table, in the order of the checkers.
 	Results []Result `json:"results"`
-	// Notes say how the history of another tool was read, and what of it was not judged.
+	// Notes say how the history of another tool was read, and what of it was not checked.
 	Notes []string `json:"notes,omitempty"`
 }
 
@@ -63,7 +63,7 @@ const grace = 5 * time.Second
 
 // Judge runs all checkers concurrently and combines their results. The deadline of ctx is their
 // budget. A checker that exceeds it, panics, or lacks its [Evidence], returns Unknown. A run that a
-// budget cut is judged only for safety and crashes, and is never Valid.
+// budget cut is checked only for safety and crashes, and is never Valid.
 func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 	v := &Verdict{Schema: Schema, Results: make([]Result, len(checkers))}
 	done := make([]chan Result, len(checkers))

@@ -32,8 +32,9 @@ func (c *Call) IsAmong(indices []int64) bool {
 // Invocation returns the operation that began c.
 func (h *History) Invocation(c *Call) Op { return h.Ops.At(int(c.Invoke)) }
 
-// Served is like [History.Invocation], but its Node is the node that served c. That node answers
-// for the result; the node that was asked answers for whether clients get a result at all.
+// Served is like [History.Invocation], but its Node is the node that served c. That node is
+// responsible for the result; the node that was asked is responsible for whether clients get a
+// result at all.
 func (h *History) Served(c *Call) Op {
 	op := h.Invocation(c)
 	if node := h.Completion(c).ServedBy; node != "" {

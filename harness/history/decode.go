@@ -45,7 +45,7 @@ func (d *decoder) any(line []byte) (op Op, err error) {
 	}
 	in := json.NewDecoder(bytes.NewReader(line))
 	if t, err := in.Token(); err != nil || t != json.Delim('{') {
-		return op, errors.New("it does not begin an object")
+		return op, errors.New("it is not a JSON object")
 	}
 	seen := map[string]bool{}
 	for in.More() {
@@ -67,14 +67,14 @@ func (d *decoder) any(line []byte) (op Op, err error) {
 		}
 	}
 	if _, err := in.Token(); err != nil {
-		return op, errors.New("it has no end")
+		return op, errors.New("the JSON object is not closed")
 	}
 	if _, err := in.Token(); !errors.Is(err, io.EOF) {
-		return op, errors.New("there is more after its end")
+		return op, errors.New("there is data after the JSON object")
 	}
 	for _, name := range []string{"index", "process", "type", "f", "time_ns"} {
 		if !seen[name] {
-			return op, errors.New("it has no index, process, type, f or time_ns")
+			return op, errors.New("it lacks one of the fields index, process, type, f and time_ns")
 		}
 	}
 	return op, nil

@@ -16,7 +16,7 @@ type Effect struct {
 	Disk string `json:"disk,omitempty"`
 	// WrongClock says that the node reads a clock that is wrong or runs at the wrong speed.
 	WrongClock bool `json:"wrong_clock,omitempty"`
-	// Limited says that the node may use little processor time or memory.
+	// Limited says that the node may use little CPU time or memory.
 	Limited bool `json:"limited,omitempty"`
 	// Repeated says that the fault begins and ends repeatedly. In between, the node may work, or
 	// the fault may have another effect.

@@ -13,7 +13,7 @@ import (
 )
 
 // appendOp appends op's line. It does not use encoding/json, since a run may record hundreds of
-// thousands of lines a second; a test compares the results.
+// thousands of lines per second; a test compares the results.
 func appendOp(b []byte, op *Op) ([]byte, error) {
 	if op.Type < Invoke || op.Type > Info {
 		return b, fmt.Errorf("it has no type")

@@ -42,7 +42,7 @@ func (e *FormatError) Error() string {
 // Unwrap returns the kind.
 func (e *FormatError) Unwrap() error { return e.Kind }
 
-// Hint says what to do about it.
+// Hint says what the user should do next.
 func (e *FormatError) Hint() string { return e.hint }
 
 func errEmpty() error {
@@ -59,7 +59,7 @@ func errVersion(version int) error {
 	return &FormatError{Kind: ErrVersion, Line: 1,
 		Detail: fmt.Sprintf("the file has version %d, this program reads version %d",
 			version, Version),
-		hint: "judge it with the version of raftcheck that wrote it"}
+		hint: "check it with the version of raftcheck that wrote it"}
 }
 
 func errCorrupt(line int, format string, args ...any) error {

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/faultrecord"
 )
 
 // Fault is one fault of a run.
@@ -31,22 +33,12 @@ type Fault struct {
 	Index int64
 }
 
-// faultValue is the value of the nemesis's operations, see FORMAT.md.
-type faultValue struct {
-	Step    int               `json:"step"`
-	Action  string            `json:"action"`
-	Outcome string            `json:"outcome"`
-	Nodes   []string          `json:"nodes"`
-	Effects map[string]Effect `json:"effects"`
-	Harms   Harms             `json:"harms"`
-	Custom  bool              `json:"custom"`
-	// Evidence has another form for each fault.
-	Evidence json.RawMessage `json:"evidence"`
-}
+// faultRecord is the value of the nemesis's operations, see FORMAT.md.
+type faultRecord = faultrecord.Record[Harms, Effect]
 
-// fileSystem returns the file system that the evidence of a power failure names. A fault that does
-// more than cut the power nests that evidence under "power".
-func (v faultValue) fileSystem() string {
+// fileSystemIn returns the file system that the evidence of a power failure names. A fault that
+// does more than cut the power nests that evidence under "power".
+func fileSystemIn(evidence json.RawMessage) string {
 	type power struct {
 		FileSystem string `json:"file_system"`
 	}
@@ -54,13 +46,13 @@ func (v faultValue) fileSystem() string {
 		power
 		Power power `json:"power"`
 	}
-	if json.Unmarshal(v.Evidence, &e) != nil {
+	if json.Unmarshal(evidence, &e) != nil {
 		return ""
 	}
 	return cmp.Or(e.FileSystem, e.Power.FileSystem)
 }
 
-// Faults returns the faults that were in force, in order of injection. It omits skipped faults, and
+// Faults returns the faults that were active, in order of injection. It omits skipped faults, and
 // operations of the nemesis that it cannot read.
 func (h *History) Faults() []Fault {
 	var fs []Fault
@@ -70,8 +62,9 @@ func (h *History) Faults() []Fault {
 		if op.Process != Nemesis {
 			continue
 		}
-		var v faultValue
-		if json.Unmarshal(op.Value, &v) != nil {
+		var v faultRecord
+		if !v.Decode(op.Value, &v.Step, &v.Action, &v.Outcome, &v.Nodes, &v.Effects, &v.Harms,
+			&v.Custom) {
 			continue
 		}
 		if op.Type == Invoke {
@@ -97,7 +90,7 @@ func (h *History) Faults() []Fault {
 				Name: op.F, Step: v.Step, Nodes: slices.Clone(v.Nodes),
 				Installed: v.Outcome == "installed", Asked: began, From: op.Time, To: Never,
 				Harms: v.Harms, Custom: v.Custom,
-				Effects: v.Effects, FileSystem: v.fileSystem(), Index: op.Index,
+				Effects: v.Effects, FileSystem: fileSystemIn(v.Evidence), Index: op.Index,
 			})
 		case v.Action == "heal" && v.Outcome == "healed":
 			if at, ok := active[v.Step]; ok {
@@ -117,10 +110,8 @@ func (h *History) Members() (last, ever []string) {
 		if op.Process != Nemesis || op.Type == Invoke {
 			continue
 		}
-		var v struct {
-			Members []string `json:"members"`
-		}
-		if json.Unmarshal(op.Value, &v) != nil || v.Members == nil {
+		var v faultRecord
+		if !v.Decode(op.Value, &v.Members) || v.Members == nil {
 			continue
 		}
 		last = h.Header.Kinds.WithNonVoters(v.Members)

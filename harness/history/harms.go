@@ -21,7 +21,7 @@ const (
 	PausesProcess
 	// CutsLinks: some nodes or clients cannot reach them.
 	CutsLinks
-	// SlowsNode: their links or processors are slow.
+	// SlowsNode: their links or CPUs are slow.
 	SlowsNode
 	// DisturbsMessages: their packets or messages are lost, or arrive twice or out of order.
 	DisturbsMessages

@@ -11,7 +11,7 @@ import (
 type History struct {
 	Header Header
 	Ops    Ops
-	// Complete says that the file has its end mark. A file that was cut short can still be judged:
+	// Complete says that the file has its end mark. A file that was cut short can still be checked:
 	// operations that had not ended are [Info].
 	Complete bool
 
@@ -33,7 +33,7 @@ const (
 type Kinds = topology.Kinds[string]
 
 // Header is the first line of a history file. It describes the run and what the run intended to
-// test, so that the file can be judged by itself. See FORMAT.md.
+// test, so that the file can be checked by itself. See FORMAT.md.
 type Header struct {
 	// Format and Version are set by the recorder.
 	Format  string `json:"format"`
@@ -69,9 +69,9 @@ type Header struct {
 	// Members are the members at the end, as far as checkers know them. The file does not contain
 	// them. nil means all Nodes.
 	Members []string `json:"-"`
-	// Each of the Functions must have succeeded, and each of the Faults must have been in force while
-	// clients worked. Restart and LeaderChange say that the plan must cause a restart and a change of
-	// the leader.
+	// Each of the Functions must have succeeded, and each of the Faults must have been active while
+	// clients worked. Restart and LeaderChange say that the plan must cause a restart and a leader
+	// change.
 	Functions []string `json:"functions,omitempty"`
 	Faults    []string `json:"faults,omitempty"`
 	// Drawn lists the Faults that no setting names: they belong to a group, from which the run takes
@@ -82,7 +82,7 @@ type Header struct {
 	Optional     []string `json:"optional_faults,omitempty"`
 	Restart      bool     `json:"restart,omitempty"`
 	LeaderChange bool     `json:"leader_change,omitempty"`
-	// RecoveryLimit bounds the time without a success on each node and key while no fault is in force.
+	// RecoveryLimit bounds the time without a success on each node and key while no fault is active.
 	// AvailabilityLimit bounds the time without any success while a majority can communicate. Zero
 	// means no limit.
 	RecoveryLimit     time.Duration `json:"recovery_limit_ns,omitempty"`
@@ -109,7 +109,7 @@ type Header struct {
 	// FinalReads says that every successful read is final: it happened when all nodes should agree.
 	// Other reads do not count, and are not in the history.
 	FinalReads bool `json:"final_reads,omitempty"`
-	// Checker names the only checker that judges the history, or is empty for all checkers. It is set
+	// Checker names the only checker to run on the history, or is empty for all checkers. It is set
 	// if the history is not a whole run, but only the few operations that show a finding of this
 	// checker.
 	Checker string `json:"checker,omitempty"`

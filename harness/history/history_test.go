@@ -245,7 +245,7 @@ func TestReadRejectsInvalidFiles(t *testing.T) {
 		{"something after the mark", header + `{"complete":true,"ops":0}` + "\n" + op(0),
 			ErrCorrupt, 3, "after the end mark"},
 		{"two operations on a line", header + strings.TrimSpace(op(0)) + op(1), ErrCorrupt, 2,
-			"more after its end"},
+			"data after the JSON object"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {

@@ -78,7 +78,7 @@ type Type uint8
 const (
 	// Invoke says that the operation begins.
 	Invoke Type = iota + 1
-	// Ok says that it happened; Value is the answer.
+	// Ok says that it happened; Value is the response.
 	Ok
 	// Fail says that it certainly did not happen, and never will.
 	Fail
@@ -127,7 +127,7 @@ type Op struct {
 	F string `json:"f"`
 	// Key is the object of the operation; empty if a workload has only one object.
 	Key string `json:"key,omitempty"`
-	// Value is the argument of an invocation and the answer of an Ok. Only the workload decodes it.
+	// Value is the argument of an invocation and the response of an Ok. Only the workload decodes it.
 	// null is a value: nothing was there.
 	Value json.RawMessage `json:"value,omitempty"`
 	// Version, on an Ok, is the store's number of the change that was made or read. It grows with
@@ -148,8 +148,8 @@ type Op struct {
 	// Redirects, on a completion, are the refusals after which the client sent the operation to
 	// another node, in order.
 	Redirects []Redirect `json:"redirects,omitempty"`
-	// FromRead, on an Ok, says that a read decided the answer and nothing was changed, as when a cas
-	// first reads and finds another value. The answer is only as strong as the store's reads.
+	// FromRead, on an Ok, says that a read decided the response and nothing was changed, as when a cas
+	// first reads and finds another value. The response is only as strong as the store's reads.
 	FromRead bool `json:"from_read,omitempty"`
 	// Error says why the operation ended in Fail or Info.
 	Error string `json:"error,omitempty"`
@@ -159,7 +159,7 @@ type Op struct {
 
 // Redirect is a refusal that named another node.
 type Redirect struct {
-	// From is the node that refused, To is the node that it named, and Error is its answer.
+	// From is the node that refused, To is the node that it named, and Error is its response.
 	From  string `json:"from"`
 	To    string `json:"to"`
 	Error string `json:"error,omitempty"`

@@ -12,12 +12,12 @@ const LastWords = "last_words"
 // FinalMembers is the observation of the voting members that a node names at the end of a run.
 const FinalMembers = "final_members"
 
-// Starved is the observation that a node waited for a processor, or for the file system that
+// Starved is the observation that a node waited for a CPU, or for the file system that
 // injects disk faults, for most of about a second.
 const Starved = "starved"
 
 // ownTrouble begins the error of an operation that raftcheck did not send to the node, or whose
-// answer raftcheck lost.
+// response raftcheck lost.
 const ownTrouble = "raftcheck itself: "
 
 // OwnTrouble returns the error of an operation that raftcheck itself could not carry out. The error

@@ -114,7 +114,7 @@ func (r *Recorder) Flush() error {
 }
 
 // Close marks the history complete and syncs it to disk. A history whose recorder was not closed
-// can still be judged.
+// can still be checked.
 func (r *Recorder) Close() error {
 	if r.err == nil {
 		line := append(r.line[:0], `{"complete":true,"ops":`...)

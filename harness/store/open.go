@@ -98,10 +98,10 @@ func resolveLatest(path string) string {
 	return path
 }
 
-// notARun returns advice for a directory that is not a run; it may be the directory of runs.
+// notARun returns advice for a directory that is not a run; it may be the runs directory.
 func notARun(path string) string {
 	if runs, err := List(path); err == nil && len(runs) > 0 {
-		return fmt.Sprintf("it holds %d runs; name one of them, the last is %s",
+		return fmt.Sprintf("it holds %d runs; name one of them, such as the latest: %s",
 			len(runs), filepath.Join(path, runs[0].ID))
 	}
 	return "name a run directory, a history file, or latest"
@@ -144,7 +144,7 @@ func advice(store string) string {
 	runs, err := List(store)
 	if err != nil || len(runs) == 0 {
 		return fmt.Sprintf("there is no run in %s yet; start one with raftcheck test, "+
-			"or name the directory of runs with --runs-dir", store)
+			"or name the runs directory with --runs-dir", store)
 	}
 	return fmt.Sprintf("name a run directory, a history file, or latest; the last run is %s",
 		runs[0].ID)

@@ -91,7 +91,7 @@ func openPacked(file string) (*Run, error) {
 	if err != nil {
 		remove()
 		return nil, &Error{fmt.Errorf("open %s: there is no run in it", file),
-			"raftcheck bundle makes such a file"}
+			"create the archive with raftcheck bundle"}
 	}
 	r.bundle = &bundle{file, remove}
 	return r, nil
@@ -119,8 +119,8 @@ func unpack(z *zip.Reader, dir string) (id string, err error) {
 		return "", err
 	}
 	if len(entries) != 1 || !entries[0].IsDir() {
-		return "", &Error{errors.New("it does not hold the folder of one run"),
-			"raftcheck bundle makes an archive that can be opened"}
+		return "", &Error{errors.New("it does not contain exactly one run directory"),
+			"create the archive with raftcheck bundle"}
 	}
 	return entries[0].Name(), os.CopyFS(dir, z)
 }
@@ -136,7 +136,7 @@ const packed = ".zst"
 // keep other files beside them.
 var ownLog = regexp.MustCompile(`/n\d+((\.agent)?\.log|\.times)$`)
 
-// Thin compresses the history and the logs of a run, to about a seventh. The run is judged and
+// Thin compresses the history and the logs of a run, to about a seventh. The run is checked and
 // shown as before. A second call changes nothing.
 func (r *Run) Thin() error {
 	if r.root == nil {

@@ -153,9 +153,9 @@ func (r *Run) ReadJSON(name string, v any) error {
 }
 
 // MarkLatest makes the link "latest" in the store point to this run. The link is replaced
-// atomically. What an archive has made of the link is replaced too: a copy of a run, or a file that
-// holds the target. Anything else with that name stays, and is an error. For the run of a control,
-// which has a [PlantedFile], MarkLatest does nothing.
+// atomically. An archiver may have turned the link into a copy of a run, or into a file that holds
+// the target; these are replaced too. Anything else with that name stays, and is an error. For the
+// run of a control, which has a [PlantedFile], MarkLatest does nothing.
 func (r *Run) MarkLatest() error {
 	if r.store == "" {
 		return errSingleFile

@@ -5,12 +5,12 @@
 //	  20261121T071500Z-register-00000000000004d2/
 //	    PLANTED.txt     only in the run of a control: says that its misbehaviour was planted
 //	    config.json     the configuration
-//	    schedule.json   the fault plan that the seed drew
+//	    schedule.json   the fault plan generated from the seed
 //	    history.jsonl   the history, written as it happens
 //	    nodes/n1.log    the log of each node
 //	    nodes/n1.times  when the lines of that log were received
 //	    nodes/n1.*.tar.gz  the crash states on which the node failed, and their baseline
-//	    usage.jsonl     what each node used of the machine
+//	    usage.jsonl     the resource usage of each node
 //	    timing.json     the limits of the run, and how long its phases took
 //	    raftcheck.log   the log of the harness
 //	    verdict.json    the results of the checkers
@@ -149,7 +149,7 @@ func storeWriteError(dir string, err error) error {
 	if p, ok := errors.AsType[*fs.PathError](err); ok {
 		err = p.Err
 	}
-	return &Error{Err: fmt.Errorf("write to the directory of runs %s: %w", dir, err), Advice: advice}
+	return &Error{Err: fmt.Errorf("write to the runs directory %s: %w", dir, err), Advice: advice}
 }
 
 // isDiskFull reports whether err means that the disk is full.

@@ -7,7 +7,7 @@ func (c Class) Meaning() string {
 	case StaleRead, NonMonotonicRead:
 		return "A read returned older data than clients had already written or seen."
 	case LostWrite, LostElement:
-		return "The store acknowledged a write, and lost it."
+		return "The store acknowledged a write and then lost it."
 	case LostUpdate:
 		return "A write replaced a value as if another write had never happened."
 	case ConflictingCAS:
@@ -15,15 +15,15 @@ func (c Class) Meaning() string {
 	case SpuriousCASFailure:
 		return "A compare-and-set failed although the key had the expected value."
 	case AbortedRead, G1a, RefusedButDone:
-		return "The store refused a write, and carried it out all the same."
+		return "The store rejected a write but applied it anyway."
 	case PhantomValue, PhantomElement, Phantom, FutureRead:
-		return "The store returned a value that no successful write can have put there by then."
+		return "The store returned a value that no successful write could have stored by then."
 	case Duplicate, Duplicated, WrittenTwice:
 		return "A write that a client sent once took effect twice."
 	case G1b:
-		return "A transaction saw a part of another transaction."
+		return "A transaction saw only part of another transaction."
 	case Internal:
-		return "A transaction contradicts what it had read or written itself."
+		return "A transaction contradicts its own earlier reads or writes."
 	case IncompatibleOrder:
 		return "Two reads disagree about the appends to a list."
 	case G0, G0Realtime, G1c, G1cRealtime, G2Item, G2ItemRealtime, GNonadjacent, GSingle,

@@ -3,7 +3,7 @@
 //
 // A checker that reaches a limit may give a poorer proof, or answer unknown. It never answers valid
 // for that reason. The limits are in one place so that a test can show this: it lowers each limit
-// to its minimum, and judges saved runs that are known to be invalid.
+// to its minimum, and checks saved runs that are known to be invalid.
 package limit
 
 import "sync/atomic"
@@ -54,7 +54,7 @@ var (
 	// RegisterConfirmSteps and ObjectConfirmSteps bound the confirmation of a proof by porcupine.
 	RegisterConfirmSteps = define(1<<22, 0)
 	ObjectConfirmSteps   = define(1<<20, 0)
-	// CoreOperations is the number of operations that are judged to shrink a history.
+	// CoreOperations is the number of operations that are checked to shrink a history.
 	CoreOperations = define(400_000, 0)
 )
 

@@ -15,9 +15,9 @@ const CutObservation = "budget_cut"
 // The steps that follow a cut must end by these times after the budget; see [Linger]. A step that
 // ends early leaves its time to the next.
 const (
-	AnswersBy = 1 * time.Second  // pending operations get their answers
+	AnswersBy = 1 * time.Second  // pending operations get their responses
 	HealedBy  = 4 * time.Second  // faults are healed
-	LogsBy    = 7 * time.Second  // the logs are complete, and judging begins
+	LogsBy    = 7 * time.Second  // the logs are complete, and checking begins
 	JudgedBy  = 12 * time.Second // checkers and pictures are told to stop
 	RemovedBy = 17 * time.Second // the cluster is removed
 	EndedBy   = 18 * time.Second // the run has its result, or is abandoned
@@ -27,7 +27,7 @@ const (
 type budgetKey struct{}
 
 // WithBudget returns a context that ends at until with the cause [ErrBudget]. The zero time is no
-// limit, and an earlier budget of ctx stays in force.
+// limit, and an earlier budget of ctx still applies.
 //
 // The context has no deadline, since code that sees [context.DeadlineExceeded] concludes that its
 // own limit has passed, and blames the node that it has waited for.

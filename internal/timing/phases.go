@@ -54,9 +54,9 @@ var activities = map[string]string{
 	"final status": "waiting for the nodes to apply the same entries",
 	"idle":         "waiting for the nodes to become idle",
 	"collect":      "collecting the logs",
-	"crash states": "starting the nodes alone on their crash states",
+	"crash states": "starting each node in isolation on its crash states",
 	"remove":       "removing the cluster",
-	"judge":        "judging the history",
+	"judge":        "checking the history",
 }
 
 // Phases returns the phases up to now.

@@ -18,7 +18,7 @@ type Settings struct {
 	Planned bool
 	// Adjustable says that the user has set none of the plan's times, so they may follow the store.
 	Adjustable bool
-	// Search says that the run is one of many, and should not wait for faults that get nowhere.
+	// Search says that the run is one of many, and should not wait for faults that make no progress.
 	Search                 bool
 	Recovery, Availability Limit
 }
@@ -56,8 +56,8 @@ type Timing struct {
 	Deadline time.Duration `json:"deadline_ns"`
 }
 
-// Ending is the name of the scenario with which a search ends its plans. Its steps wait for all
-// earlier steps, and for the cluster.
+// Ending is the name of the liveness phase, the scenario with which a search ends its plans. Its
+// steps wait for all earlier steps, and for the cluster.
 const Ending = "ending"
 
 // Faults says what the nemesis does when it is behind its plan. Zero durations mean no limit.
@@ -84,7 +84,7 @@ const (
 	autoElections = 8
 
 	// maxFaultDelay is how long after the time limit a fault may still begin. On a busy machine
-	// faults come late, and clients continue until each kind was in force.
+	// faults come late, and clients continue until each kind was active.
 	maxFaultDelay = 5 * time.Minute
 	// lastFaultTime suffices to inject, verify and heal a fault that began at the last moment.
 	lastFaultTime = time.Minute

@@ -35,7 +35,7 @@ const (
 )
 
 // Timed reports whether the excuse depends on when the line was printed. A log does not say that,
-// so such alarms are recorded in the history while the node runs, and are judged from there.
+// so such alarms are recorded in the history while the node runs, and are checked from there.
 func (k Kind) Timed() bool { return k == UnlessDamaged || k == UnlessStopping }
 
 // Pattern describes the lines of one kind of alarm.

@@ -37,7 +37,7 @@ func (t *Timeline) lastBootRestart(node string) *Observation {
 }
 
 // damaged reports whether a node had wrong settings or little memory, or a process whose disk had
-// been broken. A process may stumble over a failed write long after its disk was healed.
+// been broken. A process may hit the effects of a failed write long after its disk was healed.
 func (t *Timeline) damaged(node string, at time.Duration) bool {
 	return slices.ContainsFunc(t.Faults, func(f history.Fault) bool {
 		if at < f.Asked || !slices.Contains(f.Nodes, node) {

@@ -11,7 +11,7 @@ import (
 // succeed on a node that is cut off, so it shows neither the latency nor the health of a node.
 const Watch = "watch"
 
-// Work is what nodes did for clients in a period. The zero value is no work.
+// Work records the operations that nodes served in a period. The zero value is no work.
 type Work struct {
 	done    map[string]map[string]bool // by function, the nodes on which it succeeded
 	refused map[string]bool            // functions that failed on some node

@@ -34,7 +34,7 @@ func (t *Timeline) ExcuseCrashes(node string, crashes []string) []Excuse {
 	return append(slices.Repeat([]Excuse{Excused}, atBoot), t.excuseByExits(node, crashes[atBoot:])...)
 }
 
-// excuseByExits says for each crash whether the fault that was in force at its time excuses it.
+// excuseByExits says for each crash whether the fault that was active at its time excuses it.
 //
 // A log does not say which process printed a line. But each crash ended a process of its own, and
 // crashes and exits are in the same order. Crashes are matched with exits by the strongest evidence

@@ -14,7 +14,7 @@ const ManyDeclined = 50
 // Declined returns a function that reports whether the store may have executed a failed call and
 // answered no, for example because a lock is held or a value has changed. A node that does not
 // serve clients also fails their operations. The errors distinguish the two cases: reads and plain
-// writes are unconditional, so an error that they also get is not such an answer.
+// writes are unconditional, so an error that they also get is not such a response.
 func Declined(h *history.History, calls []history.Call) func(*history.Call) bool {
 	refusals := map[string]bool{}
 	for i := range calls {

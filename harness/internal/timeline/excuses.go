@@ -1,7 +1,6 @@
 package timeline
 
 import (
-	"encoding/json"
 	"slices"
 	"time"
 
@@ -11,7 +10,7 @@ import (
 
 // This file decides what faults excuse. Checkers query it, since they cannot see what a fault does.
 
-// mayHave reports whether a fault with any of the harms in h may have been in force during s.
+// mayHave reports whether a fault with any of the harms in h may have been active during s.
 func (t *Timeline) mayHave(h history.Harms, s Stretch) bool {
 	for _, f := range t.During(s) {
 		if f.Harms.Any(h) {
@@ -30,7 +29,7 @@ func (t *Timeline) HadWrongClock(s Stretch) bool {
 	return t.mayHave(history.SetsWallClock|history.SetsMonotonicClock, s)
 }
 
-// MustChangeMembers reports whether nothing excuses a change of members that does not succeed
+// MustChangeMembers reports whether nothing excuses a membership change that does not succeed
 // during s: the only fault, if any, is that change, and no process exited.
 func (t *Timeline) MustChangeMembers(s Stretch) bool {
 	faults := 0
@@ -52,7 +51,7 @@ func (t *Timeline) EndedSince(node string, at time.Duration) bool {
 }
 
 // SlowMinorities returns the faults that should cost n voters nothing: they made only a
-// minority of followers slow or unavailable, and no other fault was in force during them or in the
+// minority of followers slow or unavailable, and no other fault was active during them or in the
 // given time before.
 func (t *Timeline) SlowMinorities(n int, before time.Duration) []history.Fault {
 	return slices.DeleteFunc(slices.Clone(t.Faults), func(f history.Fault) bool {
@@ -85,10 +84,8 @@ func Attempted(h *history.History) Attempts {
 		if op.Process != history.Nemesis {
 			continue
 		}
-		var v struct {
-			Harms history.Harms `json:"harms"`
-		}
-		_ = json.Unmarshal(op.Value, &v) // an unreadable value declares no harms
+		var v FaultRecord
+		v.Decode(op.Value) // an unreadable value declares no harms
 		all |= harmsOf(op.F, v.Harms)
 	}
 	return Attempts{

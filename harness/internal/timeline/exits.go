@@ -76,7 +76,7 @@ func (t *Timeline) addExits(h *history.History) {
 		}
 		t.add(node, Span{State: state, From: at, To: min(restarted, x.Back), Cause: x.Cause})
 		t.add(node, Span{State: Booting, From: restarted, To: x.Back, Cause: x.Cause,
-			stayedAway: x.Back == history.Never && lastServed(h)-t.boot > restarted})
+			neverCameBack: x.Back == history.Never && lastServed(h)-t.boot > restarted})
 	}
 }
 
@@ -109,13 +109,13 @@ func (t *Timeline) explain(x *Exit) {
 	x.BadDisk = did.DiskBroken || x.Observation.BadDisk || x.Asked && !x.Killed
 	switch {
 	case x.Killed:
-		x.Cause = t.inForce(node, at, stopsProcess|history.FailsDisk|history.LosesData)
+		x.Cause = t.activeFault(node, at, stopsProcess|history.FailsDisk|history.LosesData)
 		return
 	case x.BadDisk:
-		x.Cause = t.inForce(node, at, history.FailsDisk)
+		x.Cause = t.activeFault(node, at, history.FailsDisk)
 		return
 	case did.MemoryLimited:
-		x.Cause = t.inForce(node, at, history.LimitsMemory)
+		x.Cause = t.activeFault(node, at, history.LimitsMemory)
 		return
 	case t.Lost != nil && x.Code == killedCode && (t.Lost.Op.Time-at).Abs() <= agentSlack:
 		x.Cause = Raftcheck // the agent owns the node's environment
@@ -151,7 +151,7 @@ func (t *Timeline) explain(x *Exit) {
 	// A store may keep the error of a file that it prepares, and give up when it needs that file.
 	gaveUp := x.Cause == Itself && (x.Code < 128 || x.Code == abortedCode || x.Code == 255)
 	if healed, ok := t.OutlivedDiskError(node, at); ok && gaveUp {
-		x.Cause, x.BadDisk, x.late = t.inForce(node, healed, history.FailsDisk), true, true
+		x.Cause, x.BadDisk, x.late = t.activeFault(node, healed, history.FailsDisk), true, true
 	}
 }
 
@@ -168,8 +168,8 @@ func (t *Timeline) OutlivedDiskError(node string, at time.Duration) (time.Durati
 	return 0, false
 }
 
-// explainByCustom attributes an exit that raftcheck did not ask for to a custom fault that was in
-// force on the node, if the harms of the fault explain the exit. Such a fault may act in ways that
+// explainByCustom attributes an exit that raftcheck did not ask for to a custom fault that was
+// active on the node, if the harms of the fault explain the exit. Such a fault may act in ways that
 // raftcheck does not see, for example through a failpoint of the store.
 func (t *Timeline) explainByCustom(x *Exit, cause Cause) {
 	f := &t.Faults[cause]
@@ -190,9 +190,9 @@ func (t *Timeline) explainByCustom(x *Exit, cause Cause) {
 	}
 }
 
-// inForce returns the last fault in force on a node, preferring a fault with any of the harms in
+// activeFault returns the last active fault on a node, preferring a fault with any of the harms in
 // some; [Raftcheck] if there was none.
-func (t *Timeline) inForce(node string, at time.Duration, some history.Harms) Cause {
+func (t *Timeline) activeFault(node string, at time.Duration, some history.Harms) Cause {
 	last, likely := Raftcheck, Raftcheck
 	for cause, f := range t.During(Stretch{at, at}) {
 		if slices.Contains(f.Nodes, node) && f.Harms != 0 {

@@ -5,10 +5,14 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/faultrecord"
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
-// During returns the faults that may have been in force at some moment of s, as causes.
+// FaultRecord is the value of an operation of the nemesis.
+type FaultRecord = faultrecord.Record[history.Harms, history.Effect]
+
+// During returns the faults that may have been active at some moment of s, as causes.
 func (t *Timeline) During(s Stretch) iter.Seq2[Cause, history.Fault] {
 	return func(yield func(Cause, history.Fault) bool) {
 		for i, f := range t.Faults {
@@ -19,7 +23,7 @@ func (t *Timeline) During(s Stretch) iter.Seq2[Cause, history.Fault] {
 	}
 }
 
-// addFaults notes what faults did to nodes while they were in force.
+// addFaults notes what faults did to nodes while they were active.
 func (t *Timeline) addFaults() {
 	for i := range t.Faults {
 		f := &t.Faults[i]

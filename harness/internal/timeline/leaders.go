@@ -8,8 +8,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
-// Reign is one node's time as a leader, as far as it was observed. Two may overlap: a leader that
-// is cut off does not know yet that another leader was elected.
+// Reign is a period in which one node was the leader, as far as it was observed. Two may overlap: a
+// leader that is cut off does not know yet that another leader was elected.
 type Reign struct {
 	Node string `json:"node"`
 	Term uint64 `json:"term"`
@@ -19,8 +19,8 @@ type Reign struct {
 	To   time.Duration `json:"to_ns"`
 }
 
-// reigns reads which nodes led when, in order of first sight. Several Raft groups have no common
-// leader.
+// reigns reads which nodes led when, in order of first observation. Several Raft groups have no
+// common leader.
 func reigns(h *history.History) (all []Reign) {
 	if h.Header.Sharded {
 		return nil

@@ -1,7 +1,6 @@
 package timeline
 
 import (
-	"encoding/json"
 	"reflect"
 	"slices"
 	"time"
@@ -18,7 +17,7 @@ type change struct {
 	// running says that the nemesis is injecting or healing a fault, and unclear that the history does
 	// not say which nodes that affected.
 	running, unclear bool
-	// unsettled says that a change of the members had an unknown outcome, so that only the nemesis
+	// unsettled says that a membership change had an unknown outcome, so that only the nemesis
 	// knows which nodes are a majority.
 	unsettled bool
 	// healed says that the nemesis has healed everything, as far as it could.
@@ -29,8 +28,8 @@ type change struct {
 // changes reads what the nemesis did. The first change is the beginning of the run.
 func changes(h *history.History) []change {
 	type action struct {
-		Step   int    `json:"step"`
-		Action string `json:"action"`
+		step int
+		name string
 	}
 	running := map[action]int{} // the position of the change with which it began
 	members := h.Header.Nodes
@@ -41,29 +40,24 @@ func changes(h *history.History) []change {
 		}
 	}
 	for op := range h.Ops.Others() {
-		var v struct {
-			action
-			Majority bool            `json:"majority"`
-			Members  []string        `json:"members"`
-			Outcome  string          `json:"outcome"`
-			Harms    history.Harms   `json:"harms"`
-			During   json.RawMessage `json:"during"`
-		}
-		if op.Process != history.Nemesis || json.Unmarshal(op.Value, &v) != nil && op.Value != nil {
+		var v FaultRecord
+		if op.Process != history.Nemesis || op.Value != nil &&
+			!v.Decode(op.Value, &v.Step, &v.Action, &v.Majority, &v.Members, &v.Outcome, &v.Harms) {
 			continue
 		}
+		key := action{v.Step, v.Action}
 		c := change{at: op.Time, healed: op.F == "heal" && op.Type != history.Invoke}
-		began, known := running[v.action]
+		began, known := running[key]
 		switch {
 		case op.Type != history.Invoke:
 			if known && v.Outcome == "skipped" && v.During != nil {
 				unclear(began)
 			}
-			delete(running, v.action)
+			delete(running, key)
 		case v.Majority:
 			continue
 		default:
-			running[v.action] = len(all)
+			running[key] = len(all)
 		}
 		if c.healed {
 			for _, began := range running {
@@ -100,7 +94,7 @@ func (t *Timeline) HealedAll(after time.Duration) time.Duration {
 }
 
 // Healed returns when the last fault was seen to be gone, and everything healed; [history.Never] if
-// something may still be in force, 0 if there was nothing to heal.
+// something may still be active, 0 if there was nothing to heal.
 func (t *Timeline) Healed() (last time.Duration) {
 	for _, f := range t.Faults {
 		last = max(last, f.To)
@@ -139,7 +133,7 @@ func (t *Timeline) Majorities() []Stretch {
 	})
 }
 
-// Healthy returns the stretches of [Timeline.Majorities] in which no fault was in force, and
+// Healthy returns the stretches of [Timeline.Majorities] in which no fault was active, and
 // nothing is known that would keep the node from serving. A node that does not vote may depend on
 // any member.
 func (t *Timeline) Healthy(node string) []Stretch {
@@ -355,9 +349,9 @@ func (t *Timeline) bootDeadline(s *Span) time.Duration {
 
 // downUntil returns the time from which a node counts for a majority again. That is its boot
 // deadline, even if it has not answered: many stores answer only while the whole cluster works. A
-// node that stayed away while the cluster did work never counts again.
+// node that did not come back while the cluster was serving never counts again.
 func (t *Timeline) downUntil(s *Span) time.Duration {
-	if s.stayedAway {
+	if s.neverCameBack {
 		return s.To
 	}
 	return t.bootDeadline(s)

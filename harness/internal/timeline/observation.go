@@ -78,7 +78,7 @@ type Observation struct {
 	// Of [history.Starved]: how long the node was watched, and how long its threads waited.
 	For    time.Duration `json:"for_ns"`
 	Waited time.Duration `json:"waited_ns"`
-	Disk   bool          `json:"disk"` // for raftcheck's disk, not for a processor
+	Disk   bool          `json:"disk"` // for raftcheck's disk, not for a CPU
 }
 
 // actions is what raftcheck had done to the processes of a node before they ended.

@@ -14,7 +14,7 @@ import (
 // A try that begins within two pauses of the start of an interval counts only until the two pauses
 // are over.
 // A correct store may lose a request while it changes its leader, and the client that still waits
-// for the answer does not find out whether the new leader serves.
+// for the response does not find out whether the new leader serves.
 func Outages[T any](
 	tries []T, of func(*T) (Stretch, bool), within []Stretch, pause time.Duration,
 ) []Stretch {

@@ -23,7 +23,7 @@ const (
 	Serving State = iota
 	// Slowed: a fault makes the node slow, disturbs its messages, or sets its clocks.
 	Slowed
-	// Starved: the node had work to do but got no processor, since the machine was busy, or it
+	// Starved: the node had work to do but got no CPU, since the machine was busy, or it
 	// waited for raftcheck's disk.
 	Starved
 	// Cut: some nodes or clients cannot reach it.
@@ -68,9 +68,9 @@ type Span struct {
 	// Peers lists, for Cut, the nodes that cannot reach it; nil if that is not known.
 	Peers []string
 
-	// stayedAway says, for Booting, that the node never answered again, although the other nodes
+	// neverCameBack says, for Booting, that the node never answered again, although the other nodes
 	// served clients after its time to boot was over. So it was not waiting for them.
-	stayedAway bool
+	neverCameBack bool
 }
 
 func (s *Span) covers(at time.Duration) bool { return s.From <= at && at < s.To }
@@ -165,7 +165,7 @@ func (t *Timeline) add(node string, s Span) {
 	all := t.troubles[node]
 	if n := len(all) - 1; n >= 0 && all[n].State == s.State && all[n].Cause == s.Cause &&
 		all[n].From <= s.From && s.From <= all[n].To {
-		all[n].To, all[n].stayedAway = max(all[n].To, s.To), s.stayedAway
+		all[n].To, all[n].neverCameBack = max(all[n].To, s.To), s.neverCameBack
 	} else if s.From < s.To {
 		t.troubles[node] = append(all, s)
 	}
@@ -238,7 +238,7 @@ func (t *Timeline) UpTo(node string, s Stretch) time.Duration {
 	return up
 }
 
-// downtimes yields the times in which a node's answers say nothing about the cluster.
+// downtimes yields the times in which a node's responses say nothing about the cluster.
 func (t *Timeline) downtimes(node string) iter.Seq[Stretch] {
 	return func(yield func(Stretch) bool) {
 		for _, s := range t.troubles[node] {

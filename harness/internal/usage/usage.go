@@ -1,5 +1,5 @@
 // Package usage describes the resources that nodes use during a run. Each node is measured about
-// once a second.
+// once per second.
 package usage
 
 import (
@@ -21,11 +21,11 @@ type Sample struct {
 	Node string        `json:"node"`
 	// Idle says that clients have sent nothing since the sample before.
 	Idle bool `json:"idle,omitempty"`
-	// CPU is processor time.
+	// CPU is the CPU time used.
 	CPU time.Duration `json:"cpu_ns"`
-	// Waited is how long a thread waited for a processor, see [cluster.Usage].
+	// Waited is how long a thread waited for a CPU, see [cluster.Usage].
 	Waited time.Duration `json:"waited_ns,omitempty"`
-	// Machine is the number of processors of its machine; 0 if it is not known. It is not saved.
+	// Machine is the number of CPUs of its machine; 0 if it is not known. It is not saved.
 	Machine int `json:"-"`
 	// Memory is the current memory of its processes in bytes, without mapped files.
 	Memory int64 `json:"memory_bytes"`
@@ -59,8 +59,8 @@ func Read(r io.Reader) ([]Sample, error) {
 }
 
 const (
-	// growth is the growth of memory, in bytes a second, that is worth a note, if it is also more than
-	// timesReceived times what the node received meanwhile.
+	// growth is the growth of memory, in bytes per second, that is worth a note, if it is also more
+	// than timesReceived times what the node received meanwhile.
 	growth, timesReceived = 4 << 20, 4
 	// noteAfter is how long an idle node must keep working to get a note.
 	noteAfter = 4 * time.Second
@@ -93,7 +93,7 @@ func seconds(a, b Sample) float64 { return max((b.Time - a.Time).Seconds(), 1e-3
 type Wait struct {
 	For    time.Duration `json:"for_ns"`
 	Waited time.Duration `json:"waited_ns"`
-	// Disk says that it waited for raftcheck's disk, not for a processor.
+	// Disk says that it waited for raftcheck's disk, not for a CPU.
 	Disk bool `json:"disk,omitempty"`
 }
 
@@ -104,14 +104,14 @@ func WaitBetween(a, b Sample) Wait {
 	return Wait{For: b.Time - a.Time, Waited: max(processor, disk), Disk: disk > processor}
 }
 
-// Starved reports whether a node mostly waited for a processor or for raftcheck's disk between two
-// samples, and did not keep the processors busy itself.
+// Starved reports whether a node mostly waited for a CPU or for raftcheck's disk between two
+// samples, and did not keep the CPUs busy itself.
 func Starved(a, b Sample) bool {
 	w := WaitBetween(a, b)
 	return w.Waited >= w.For/2 && Processors(a, b) < 0.5
 }
 
-// Load is the number of processors that each node of a cluster has used lately.
+// Load is the number of CPUs that each node of a cluster has used lately.
 type Load map[string]float64
 
 // Starved adds two samples of a node to the load. It reports whether the node was [Starved] by
@@ -157,7 +157,7 @@ func grows(a, b Sample) bool {
 		more > timesReceived*(b.Received-a.Received)
 }
 
-// Processors returns how many processors a node used on average between two samples.
+// Processors returns how many CPUs a node used on average between two samples.
 func Processors(a, b Sample) float64 {
 	if b.Time <= a.Time {
 		return 0
@@ -188,8 +188,8 @@ func Restless(all []Sample, least time.Duration) (what []string) {
 func Notes(all []Sample) []string {
 	notes := Restless(all, noteAfter)
 	if a, b, ok := finalIdlePeriod(all, grows); ok && b.Time-a.Time >= noteAfter {
-		notes = append(notes, fmt.Sprintf("took %d MiB more memory within %.0f s when all was healed "+
-			"and nobody worked", (b.Memory-a.Memory)>>20, (b.Time-a.Time).Seconds()))
+		notes = append(notes, fmt.Sprintf("grew by %d MiB of memory in %.0f s, with all faults healed "+
+			"and all clients idle", (b.Memory-a.Memory)>>20, (b.Time-a.Time).Seconds()))
 	}
 	return notes
 }

@@ -32,7 +32,7 @@ func TestNotesReportOnlyUnexplainedUsage(t *testing.T) {
 		{"it burns a processor", idle(0.1, 0.98, 0, 0, 5), "1.0 processors for 5 s"},
 		{"it had something to finish", idle(0.1, 0.98, 0, 0, 3), ""},
 		{"it polls, and always did", idle(1, 1, 0, 0, 5), ""},
-		{"it grows", idle(0.1, 0, 6<<20, 100, 5), "30 MiB more memory"},
+		{"it grows", idle(0.1, 0, 6<<20, 100, 5), "grew by 30 MiB of memory"},
 		{"it is sent a snapshot", idle(0.1, 0, 20<<20, 20<<20, 5), ""},
 		{"it collects garbage now and then", idle(0.1, 0, 1<<20, 0, 5), ""},
 		{"it was busy and is idle in the end",

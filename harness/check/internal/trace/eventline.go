@@ -34,7 +34,7 @@ type eventLine struct {
 	Old     *string `json:"old"` // nil if a cas expects the key to be absent
 	Session uint64  `json:"session"`
 	Request uint64  `json:"request"`
-	// Version is the index of the entry that last changed what the answer shows.
+	// Version is the index of the entry that last changed what the response shows.
 	Version uint64 `json:"version"`
 	// The client does not repeat requests below Ack. Delta is what an increment adds. Txn is a
 	// transaction, without white space between its parts.

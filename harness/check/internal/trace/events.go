@@ -52,7 +52,7 @@ const (
 	withMembers = "start or config with the members"
 	// withPatience is a start that says how long the node grants no vote after it heard from a leader.
 	withPatience = "start with patience"
-	// withReply is an answer to a leader, with the id that the other node gave to it.
+	// withReply is a response to a leader, with the id that the other node gave to it.
 	withReply = "recv heartbeat_resp with mid"
 	// twoTraces says that at least two nodes have traces. appliedByTwo is an entry that two nodes
 	// applied.

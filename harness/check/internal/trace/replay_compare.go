@@ -16,11 +16,11 @@ import (
 )
 
 // Replay executes the log that the nodes applied on a model of the store. The model must give each
-// client's answer, at a position in the log that respects real time. Apart from sorting, this takes
-// linear time. An error means that the result is unknown.
+// client's response, at a position in the log that respects real time. Apart from sorting, this
+// takes linear time. An error means that the result is unknown.
 func (all *Set) Replay(h *history.History, effects Effects) (Result, error) {
 	if len(all.applied.entries) == 0 {
-		return Result{NotObservable: "the nodes do not print what they apply"}, nil
+		return Result{NotObservable: "the nodes do not print the entries that they apply"}, nil
 	}
 	log, err := execute(&all.applied)
 	switch {
@@ -164,7 +164,7 @@ func (j *comparison) judge() {
 
 // position finds the position of an effect in the log, at or after from, the position that the
 // operation had reached. It returns false if there is no such position or it is not known; then the
-// following effects cannot be judged.
+// following effects cannot be checked.
 func (j *comparison) position(c history.Call, d *Effect, from uint64) (uint64, bool) {
 	switch {
 	case len(d.Made) > 0:
@@ -175,7 +175,7 @@ func (j *comparison) position(c history.Call, d *Effect, from uint64) (uint64, b
 	return j.judgeRead(c, d, from)
 }
 
-// judgeChanges judges an effect with changes, whatever their outcome.
+// judgeChanges checks an effect with changes, whatever their outcome.
 func (j *comparison) judgeChanges(c history.Call, d *Effect, from uint64) (uint64, bool) {
 	m := d.Made[0]
 	if m.How == Removed {
@@ -232,7 +232,7 @@ func (j *comparison) compareRest(c history.Call, d *Effect, index uint64) {
 	}
 }
 
-// judgeRead judges an effect that only read: at some position all texts must have been there.
+// judgeRead checks an effect that only read: at some position all texts must have been there.
 func (j *comparison) judgeRead(c history.Call, d *Effect, from uint64) (uint64, bool) {
 	place := from
 	for moved := true; moved; {
@@ -250,7 +250,7 @@ func (j *comparison) judgeRead(c history.Call, d *Effect, from uint64) (uint64, 
 	return place, true
 }
 
-// judgeRangeRead judges an effect that read all keys with a prefix.
+// judgeRangeRead checks an effect that read all keys with a prefix.
 func (j *comparison) judgeRangeRead(c history.Call, d *Effect, from uint64) (uint64, bool) {
 	place := from
 	seen := make(map[string]bool, len(d.Saw))

@@ -41,7 +41,7 @@ func judgeQuorums(all *Set) (string, []Finding) {
 			}
 		}
 	})
-	return fmt.Sprintf("%d commits of leaders", commits), found
+	return fmt.Sprintf("%d commits by leaders", commits), found
 }
 
 // describeAcks describes which index each node had reached.

@@ -33,7 +33,7 @@ func judgeFollowers(all *Set) (string, []Finding) {
 			}
 		}
 	})
-	return fmt.Sprintf("%d commits of followers", commits), found
+	return fmt.Sprintf("%d commits by followers", commits), found
 }
 
 // reportTerms reports whether followers print each new term: none appends entries of a later term

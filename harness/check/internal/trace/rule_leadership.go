@@ -71,7 +71,7 @@ func (r *leaderState) update(before, n *nodeState, e *event) {
 	}
 }
 
-// judge judges an event of a leader and reports whether it added a finding.
+// judge checks an event of a leader and reports whether it added a finding.
 func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 	switch patience := n.guarantees.patience; e.Ev {
 	case "send heartbeat":

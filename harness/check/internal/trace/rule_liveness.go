@@ -15,7 +15,7 @@ func judgeRefusals(all *Set, logs map[ballot]entryID) []Finding {
 	all.each(func(node string) visitor {
 		v := voter{logs: logs}
 		// asked has the term of each peer's vote request. It is 0 if the node had a reason to refuse, or
-		// got several requests since its last answer: answers do not name their request.
+		// got several requests since its last response: responses do not name their request.
 		asked := map[string]uint64{}
 		done := false
 		return func(_, n *nodeState, e *event) {
@@ -30,7 +30,7 @@ func judgeRefusals(all *Set, logs map[ballot]entryID) []Finding {
 					asked[e.Peer] = e.Term
 				}
 			case "send vote_resp":
-				// A node may report several requests before its answers.
+				// A node may report several requests before its responses.
 				term := asked[e.Peer]
 				delete(asked, e.Peer)
 				if e.Detail != "" && term == e.Term && v.mustGrant(n, e) && !done {
@@ -108,8 +108,8 @@ type staleLeaderNotice struct {
 	// node first heard from that leader.
 	staleLeader string
 	since       time.Duration
-	// again says that the node heard from that leader once more. The first answer may be waiting for a
-	// slow disk.
+	// again says that the node heard from that leader once more. The first response may be waiting for
+	// a slow disk.
 	again bool
 	// moments counts the distinct event times since then; later is the latest of them.
 	later   time.Duration

@@ -26,7 +26,7 @@ func judgeLogs(all *Set) (string, []Finding) {
 		append(found, judgeProgress(all)...)
 }
 
-// judgeAppend judges an append to the log of a node.
+// judgeAppend checks an append to the log of a node.
 func (all *Set) judgeAppend(found *findings, n *nodeState, e *event) {
 	l := all.lineage
 	old, known := n.log.entryID, n.log.known

@@ -92,7 +92,7 @@ func judgeMemberships(all *Set) (string, []Finding) {
 	if changes == 0 {
 		return "", found
 	}
-	return fmt.Sprintf("%d changes of voters", changes), found
+	return fmt.Sprintf("%d membership changes", changes), found
 }
 
 // A leader that commits jointCommits times or more, for at least jointTime, will never complete the

@@ -90,8 +90,8 @@ func (j *readJudge) update(before, n *nodeState, e *event) {
 	}
 }
 
-// judge judges the answer to a read. Events of one step have the same time and may be in any order,
-// so only events with an earlier time count.
+// judge checks the response to a read. Events of one step have the same time and may be in any
+// order, so only events with an earlier time count.
 func (j *readJudge) judge(i int, n *nodeState, e *event, q *pendingRead) {
 	r, leads := &j.nodes[i], n.leads > 0
 	if !leads && (n.follows == 0 || !j.forwarded) || r.times[r.since-1] >= e.Time {
@@ -136,7 +136,7 @@ func (j *readJudge) judge(i int, n *nodeState, e *event, q *pendingRead) {
 	}
 }
 
-// leased judges a read that was answered by a lease. The lease must last until the read arrived: a
+// leased checks a read that was answered by a lease. The lease must last until the read arrived: a
 // write that another leader acknowledges after that may be ordered after the read.
 func (j *readJudge) leased(i int, n *nodeState, arrived time.Duration, sets []members) {
 	r := &j.nodes[i]

@@ -77,7 +77,7 @@ func (all *Set) committed() []entryID {
 func byIndex(a, b entryID) int { return cmp.Compare(a.index, b.index) }
 
 // judgeSessions checks that a request of a session changes the state once, even if it is in the log
-// several times; repetitions get the first answer (thesis, §6.3).
+// several times; repetitions get the first response (thesis, §6.3).
 func judgeSessions(all *Set) (string, []Finding) {
 	type request struct{ session, number uint64 }
 	var found findings

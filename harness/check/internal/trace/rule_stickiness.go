@@ -25,7 +25,7 @@ func judgeStickiness(all *Set) (string, []Finding) {
 	if asked == 0 {
 		return "", found
 	}
-	return phrase.Count(asked, "answer") + " to pre-votes", found
+	return phrase.Count(asked, "response") + " to pre-votes", found
 }
 
 // follower tracks when a node heard from a leader.
@@ -75,7 +75,7 @@ func (f *follower) update(before, n *nodeState, e *event) {
 	}
 }
 
-// judgePreVote checks the answer to a pre-vote request.
+// judgePreVote checks the response to a pre-vote request.
 func (f *follower) judgePreVote(n *nodeState, e *event) {
 	heard := f.heard
 	if heard == e.Time {

@@ -71,7 +71,7 @@ const leeway = 20 * time.Second
 
 const (
 	// Timeouts are close together if they differ by at most 1/closeness of the range that they are
-	// drawn from. Stores that count in ticks draw from about ten values.
+	// chosen from. Stores that count in ticks choose from about ten values.
 	closeness = 10
 	// significance is the highest probability of a coincidence that is reported as a mistake.
 	significance = 1e-9

@@ -57,9 +57,9 @@ func Rules() []Rule {
 type Rule struct {
 	// Name is the name of its checker. Property is the promise in words.
 	Name, Property string
-	// judge returns a summary of what it judged, or "" if the promise applied to nothing.
+	// judge returns a summary of what it checked, or "" if the promise applied to nothing.
 	judge func(*Set) (summary string, found []Finding)
-	// needed are the events without which the promise cannot be judged.
+	// needed are the events without which the promise cannot be checked.
 	needed []string
 	// certain says that a violation is certain even if some needed events are missing. Other
 	// violations are inferred from the absence of an earlier event in the traces.
@@ -78,7 +78,7 @@ func firstFindings(found []Finding) (first []Finding) {
 	return first
 }
 
-// Check judges the traces by the rule.
+// Check checks the traces by the rule.
 func (r Rule) Check(all *Set) Result {
 	summary, found := r.judge(all)
 	events, gaps := 0, 0
@@ -101,7 +101,7 @@ func (r Rule) Check(all *Set) Result {
 			res.NotObservable = "one of the two builds does not print the event " + r.needed[i]
 		}
 	case summary == "" && len(found) == 0:
-		return Result{NotObservable: "nothing happened to which it applies"}
+		return Result{NotObservable: "no event occurred to which the promise applies"}
 	}
 	return res
 }

@@ -649,7 +649,8 @@ func TestUnchangedMembershipIsNotObservable(t *testing.T) {
 	for _, checker := range check.Traces() {
 		r := checker.Check(t.Context(), in)
 		if checker.Name() == "trace-memberships" &&
-			(r.Validity != check.NotObservable || r.Reason != "nothing happened to which it applies") {
+			(r.Validity != check.NotObservable ||
+				r.Reason != "no event occurred to which the promise applies") {
 			t.Errorf("got %s, %q", r.Validity, r.Reason)
 		}
 	}

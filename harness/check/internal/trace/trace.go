@@ -4,7 +4,7 @@
 // [Read] parses the traces of a run into a [Set] (events.go, eventline.go, applied.go). Each of the
 // [Rules] walks through the events while it tracks the state of each node (rule_*.go,
 // nodestate.go). [Set.Replay] executes the applied log on a model of the store, and compares the
-// answers of clients with it (replay_*.go).
+// responses of clients with it (replay_*.go).
 //
 // In comments, "paper" is Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm
 // (extended version, 2014), and "thesis" is Ongaro, Consensus: Bridging Theory and Practice (2014).
@@ -20,7 +20,7 @@ import (
 // Result is what the traces show about one promise. The promise was kept if there are no findings
 // and it is observable.
 type Result struct {
-	// Summary says what was judged.
+	// Summary says what was checked.
 	Summary  string
 	Findings []Finding
 	// NotObservable says why the traces cannot show whether the promise was kept, or is empty. If it

@@ -133,7 +133,7 @@ func powerOfTenLabel(d time.Duration) string {
 	return fmt.Sprintf("%g us", float64(d)/1e3)
 }
 
-// rate draws how many operations a second ended, with ok, fail and info stacked.
+// rate draws how many operations per second ended, with ok, fail and info stacked.
 func (c *charts) rate(s series, x func(time.Duration) float64, end time.Duration) {
 	most := 0
 	for _, b := range s.buckets {

@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// events returns what raftcheck did and saw between two times, as lines for the merged log: faults,
-// leaders, exits, changes of the members, and the operations that prove the first finding.
+// events returns raftcheck's actions and observations between two times, as lines for the merged
+// log: faults, leaders, exits, membership changes, and the operations that prove the first finding.
 func (r *Report) events(h *history.History, from, to time.Duration) (all []logLine) {
 	add := func(at time.Duration, format string, args ...any) {
 		if from <= at && at <= to {
@@ -29,9 +29,9 @@ func (r *Report) events(h *history.History, from, to time.Duration) (all []logLi
 		}
 	}
 	for _, l := range r.Leaders {
-		add(l.From, "%s is seen to lead%s", l.Node, InTerm(l.Term))
+		add(l.From, "%s reports that it is the leader%s", l.Node, InTerm(l.Term))
 		if l.From < from && from <= l.To {
-			add(from, "%s has led%s since %s", l.Node, InTerm(l.Term), phrase.Time(l.From))
+			add(from, "%s has been the leader%s since %s", l.Node, InTerm(l.Term), phrase.Time(l.From))
 		}
 	}
 	for _, o := range timeline.Observed(h, "exit", "membership") {

@@ -26,7 +26,7 @@ const (
 type evidence struct {
 	// Operations describes the operations that prove the finding, a sentence or more for each.
 	Operations []string
-	// Faults describes the faults in force at the time of the finding, and the last faults before it.
+	// Faults describes the active faults at the time of the finding, and the last faults before it.
 	Faults []string
 }
 
@@ -114,7 +114,7 @@ func (r *Report) faultsBefore(at time.Duration) []Fault {
 	})
 }
 
-// describeFaults returns a line for each fault that was in force during a time, and for the last
+// describeFaults returns a line for each fault that was active during a time, and for the last
 // faults before it.
 func (r *Report) describeFaults(at timeline.Stretch) (lines []string) {
 	all := r.faultsBefore(at.To)
@@ -123,15 +123,16 @@ func (r *Report) describeFaults(at timeline.Stretch) (lines []string) {
 	}
 	earlier := 0
 	for _, f := range slices.Backward(all) {
-		state := "in force"
+		state := "active"
 		if f.Healed && f.To <= at.From {
-			if state, earlier = "healed before", earlier+1; earlier > earlierFaults {
+			if state, earlier = "already healed", earlier+1; earlier > earlierFaults {
 				continue
 			}
 		}
 		lines = append(lines, fmt.Sprintf("%s s to %s s, %s: %s%s%s%s", render.Seconds(f.From),
 			render.Seconds(f.To), state, f.label(), render.Prefixed(", aimed at ", f.Target),
-			render.Prefixed(", at the event ", f.Event), render.Prefixed(", at the call ", f.Point)))
+			render.Prefixed(", triggered by the event ", f.Event), render.Prefixed(", at the failpoint ",
+				f.Point)))
 	}
 	slices.Reverse(lines)
 	return first(lines, evidenceFaults)
@@ -146,6 +147,6 @@ func (r *Report) redirectAdvice() string {
 	}) {
 		return ""
 	}
-	return "A write of the proof was redirected and sent again. A node that redirects a write " +
-		"promises that it has not happened and never will; check whether the store keeps that promise."
+	return "A write in the evidence was redirected and sent again. raftcheck assumes that a " +
+		"redirected write has not taken effect and never will; check whether that is true of the store."
 }

@@ -201,7 +201,7 @@ func newCall(h *history.History, c history.Call, evidence bool) Call {
 	return s
 }
 
-// callText returns a short form of an operation. An answer that only repeats the argument is left
+// callText returns a short form of an operation. A response that only repeats the argument is left
 // out. A null answer is shown only for an operation without an argument, where it means that
 // nothing was found.
 func callText(f string, arg, answer json.RawMessage) string {

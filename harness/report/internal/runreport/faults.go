@@ -29,7 +29,7 @@ type Fault struct {
 	Nodes  []string `json:"nodes"`
 	// Event is the event that triggered the fault, if the fault waited for an event.
 	Event string `json:"event,omitempty"`
-	// Point is the call to the disk at which the fault struck, such as "sync wal/*.log".
+	// Point is the failpoint, the disk call at which the fault was injected, such as "sync wal/*.log".
 	Point string `json:"point,omitempty"`
 	// Scenario names the scenario that the fault is a part of. Window is the window that the fault
 	// waited for, and Missed says why the fault does not count as inside that window, if it does not.
@@ -70,7 +70,7 @@ type FaultCount struct {
 	Installed     int    `json:"installed"`
 	Skipped       int    `json:"skipped"`
 	Indeterminate int    `json:"indeterminate"`
-	// Total is how long faults with this name were in force; overlaps count twice.
+	// Total is how long faults with this name were active; overlaps count twice.
 	Total time.Duration `json:"total_ns"`
 }
 
@@ -95,36 +95,28 @@ func countFaults(fs []Fault) []FaultCount {
 	return counts
 }
 
-// faultValue is the value that the nemesis records in the history; see nemesis.Value.
-type faultValue struct {
-	Step     int      `json:"step"`
-	Scenario string   `json:"scenario"`
-	Window   string   `json:"window"`
-	Action   string   `json:"action"`
-	Target   string   `json:"target"`
-	Outcome  string   `json:"outcome"`
-	Reason   string   `json:"reason"`
-	Nodes    []string `json:"nodes"`
-	// Evidence has another form for each fault.
-	Evidence json.RawMessage `json:"evidence"`
+// decodeFault decodes raw into v, and reports whether the fields that a [Fault] shows are readable.
+func decodeFault(v *timeline.FaultRecord, raw json.RawMessage) bool {
+	return v.Decode(raw, &v.Step, &v.Scenario, &v.Window, &v.Action, &v.Target, &v.Outcome,
+		&v.Reason, &v.Nodes)
 }
 
-// awaited returns the event at which the fault began, and why the fault missed the window that it
-// waited for. Each is "" if there is none.
-func (v faultValue) awaited() (event, missed string) {
+// triggerIn returns the event that triggered a fault, and why the fault missed the window that it
+// waited for. Each is "" if the evidence names none.
+func triggerIn(evidence json.RawMessage) (event, missed string) {
 	var e struct{ Event, Missed string }
-	_ = json.Unmarshal(v.Evidence, &e) // evidence of another form names neither
+	_ = json.Unmarshal(evidence, &e) // evidence of another form names neither
 	return e.Event, e.Missed
 }
 
-// point returns the point at which the fault struck, or "". A fault that waited for an event or a
-// window nests its evidence.
-func (v faultValue) point() string {
+// failpointIn returns the failpoint in the evidence of a fault, or "". A fault that waited for an
+// event or a window nests its evidence.
+func failpointIn(evidence json.RawMessage) string {
 	var e struct {
 		Point  string
 		Struck struct{ Point string }
 	}
-	_ = json.Unmarshal(v.Evidence, &e) // evidence of another form names none
+	_ = json.Unmarshal(evidence, &e) // evidence of another form names none
 	return cmp.Or(e.Point, e.Struck.Point)
 }
 
@@ -137,8 +129,8 @@ func Faults(h *history.History) []Fault {
 	var fs []Fault
 	steps := map[int]int{} // position in fs of each step
 	for op := range h.Ops.Others() {
-		var v faultValue
-		if op.Process != history.Nemesis || len(op.Value) > 0 && json.Unmarshal(op.Value, &v) != nil {
+		var v timeline.FaultRecord
+		if op.Process != history.Nemesis || len(op.Value) > 0 && !decodeFault(&v, op.Value) {
 			continue
 		}
 		if h.Header.Imported && v.Action == "" {
@@ -159,15 +151,15 @@ func Faults(h *history.History) []Fault {
 			steps[v.Step] = at
 			fs = append(fs, Fault{
 				Name: op.F, Target: v.Target, Nodes: []string{}, Outcome: Indeterminate,
-				Reason: "the history does not tell", From: op.Time, To: h.Ops.End(), Op: op.Index,
+				Reason: "the history does not record the outcome", From: op.Time, To: h.Ops.End(), Op: op.Index,
 				Scenario: v.Scenario, Window: v.Window,
 			})
 		}
 		if f := &fs[at]; ends {
 			f.Outcome, f.Reason = cmp.Or(v.Outcome, Indeterminate), cmp.Or(v.Reason, op.Error)
 			f.Nodes, f.Op = nonNil(v.Nodes), op.Index
-			f.Event, f.Missed = v.awaited()
-			f.Point = v.point()
+			f.Event, f.Missed = triggerIn(v.Evidence)
+			f.Point = failpointIn(v.Evidence)
 			f.SyncfsUnseen = bytes.Contains(v.Evidence, []byte(`"syncfs_unseen":true`))
 			if f.Outcome == Skipped {
 				f.To = op.Time
@@ -178,7 +170,7 @@ func Faults(h *history.History) []Fault {
 }
 
 // heal records that f was healed, or why not.
-func (f *Fault) heal(v faultValue, at time.Duration) {
+func (f *Fault) heal(v timeline.FaultRecord, at time.Duration) {
 	switch {
 	case f.Healed || f.Outcome == Skipped:
 	case v.Outcome == "healed":

@@ -26,7 +26,7 @@ type Figures struct {
 	Functions []Count `json:"functions"`
 	// Errors counts the most frequent errors of client operations.
 	Errors []ErrorCount `json:"errors,omitempty"`
-	// Rate is the number of operations a second that ended in ok, from the first invocation to the
+	// Rate is the number of operations per second that ended in ok, from the first invocation to the
 	// last completion.
 	Rate float64 `json:"ok_per_s"`
 	// Unavailable is the longest time in which operations were pending and none succeeded.
@@ -72,8 +72,8 @@ func OverallFacts(f *Figures) []render.Fact {
 	if f.Unavailable.Length() > 0 {
 		outage += ", from " + render.Seconds(f.Unavailable.From) + " s"
 	}
-	return []render.Fact{{"throughput", fmt.Sprint(f.Rate) + " ok a second"},
-		{"longest time without a success", outage}, {"terms with a leader seen", fmt.Sprint(f.Terms)},
+	return []render.Fact{{"throughput", fmt.Sprint(f.Rate) + " ok per second"},
+		{"longest outage", outage}, {"terms with an observed leader", fmt.Sprint(f.Terms)},
 		{"whole run", render.Duration(f.measuredDuration())}}
 }
 

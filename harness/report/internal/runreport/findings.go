@@ -106,7 +106,7 @@ func details(row check.Result) string {
 	return row.Summary
 }
 
-// splitNotObservable separates the rows that were judged from the rows that are not observable,
+// splitNotObservable separates the rows that were checked from the rows that are not observable,
 // which it groups by reason.
 func splitNotObservable(rows []check.Result) (judged []check.Result, not []render.Reason) {
 	for _, row := range rows {

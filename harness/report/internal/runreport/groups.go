@@ -19,7 +19,7 @@ const (
 )
 
 // groupOf returns the group of a checker's promise. Any checker that is not named here belongs to a
-// workload or a model, and so judges what clients read and write.
+// workload or a model, and so checks what clients read and write.
 func groupOf(checker string) group {
 	switch checker {
 	case "availability", "recovery", "node-health", "rest", "membership-changes", "slow-minority",

@@ -2,7 +2,7 @@ package runreport
 
 import "time"
 
-// The history of another tool may lack times, and does not say which faults were in force. The
+// The history of another tool may lack times, and does not say which faults were active. The
 // sentences below replace the claims that a report would otherwise make about times and faults.
 
 // timesNote returns a sentence that says what the times in the report mean, or "" if they were
@@ -15,7 +15,7 @@ func (f *Figures) timesNote() string {
 		return "The history lacks some or all times, so the seconds in this report show only " +
 			"the order of operations."
 	}
-	return "The unit of the history's times is not known. The seconds in this report show only the " +
+	return "The time unit of the history is not known, so the seconds in this report show only the " +
 		"order of operations."
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
-// WriteJUnit writes the property table for a build server, with one test case for each promise.
+// WriteJUnit writes the property table for a CI server, with one test case for each promise.
 // Unknown results and failures of the harness are errors, never passes. The last case is the
 // overall verdict, so that a run without any row cannot look successful either.
 //
@@ -27,7 +27,7 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 			{"faults", strings.Join(r.Run.Faults, ",")}, {"image", r.Run.Image}, {"repeat", r.Run.Repeat},
 		}),
 	}
-	notice := "" // build servers show the messages of cases, but rarely the properties
+	notice := "" // CI servers show the messages of cases, but rarely the properties
 	if r.Planted != "" {
 		s.Name, notice = "control."+s.Name, r.Planted+". "
 	}

@@ -45,7 +45,7 @@ func pictures(dir fs.FS) (there []picture) {
 		return nil
 	}
 	for _, p := range []picture{
-		{"picture", "violation.svg", "the operations that prove it, as a picture"},
+		{"picture", "violation.svg", "a diagram of the operations that prove it"},
 		{"porcupine", "porcupine.html", "all operations on that key, as porcupine shows them"},
 	} {
 		if _, err := fs.Stat(dir, p.File); err == nil {
@@ -55,7 +55,7 @@ func pictures(dir fs.FS) (there []picture) {
 	return there
 }
 
-// ReadTail returns the last complete lines of a file, at most so many bytes, and how many bytes
+// ReadTail returns the last complete lines of a file, up to most bytes, and how many bytes
 // come before them.
 func ReadTail(dir fs.FS, name string, most int64) (text string, cut int64, err error) {
 	f, err := dir.Open(name)

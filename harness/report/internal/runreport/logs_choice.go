@@ -19,17 +19,17 @@ type logRank int
 const (
 	inAlarm      logRank = iota
 	cited                // a line with a number that the finding names
-	newWarning           // a warning like none before
-	newOrWarning         // a warning, or a line like none before
+	newWarning           // a warning that has not appeared before
+	newOrWarning         // a warning, or a line that has not appeared before
 	routine
 )
 
 const (
 	// alarmLines is how many lines of an alarm's report are kept together.
 	alarmLines = 14
-	// commonLines bounds the routine lines, and the lines with each number of the finding. They would
-	// bury the others.
-	commonLines = 10
+	// maxCommonLines bounds the routine lines, and the lines with each number of the finding. They
+	// would bury the others.
+	maxCommonLines = 10
 	// maxShapes bounds the kinds of line that are remembered.
 	maxShapes = 100_000
 )
@@ -126,7 +126,7 @@ func (c *lineChooser) numberIn(line []byte) int {
 	})
 }
 
-// chosen returns the lines, the most telling first. Within a rank, the line that is nearer by
+// chosen returns the lines, the most relevant first. Within a rank, the line that is nearer by
 // distance comes first.
 func (c *lineChooser) chosen(nearer func(a, b logLine) int) []logLine {
 	for i := range c.lines {
@@ -150,7 +150,7 @@ func (c *lineChooser) chosen(nearer func(a, b logLine) int) []logLine {
 			return false
 		}
 		kept[l.number]++
-		return kept[l.number] > commonLines
+		return kept[l.number] > maxCommonLines
 	})
 }
 

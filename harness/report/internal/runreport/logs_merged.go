@@ -31,7 +31,7 @@ type mergedLog struct {
 	timeline.Stretch
 	// Estimated says that the run did not record when the lines were received.
 	Estimated bool
-	lines     []logLine // the most telling first
+	lines     []logLine // the most relevant first
 	events    []logLine // the nearest to the finding first
 	total     int       // how many lines the nodes logged in this time
 }
@@ -92,7 +92,7 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 	return m
 }
 
-// Lines returns at most so many lines and events, in the order of their times. Events take up to a
+// Lines returns up to most lines and events, in the order of their times. Events take up to a
 // third of the room.
 func (m *mergedLog) Lines(most int) []logLine {
 	shown := slices.Clone(m.events[:min(len(m.events), most/3)])
@@ -125,7 +125,7 @@ func (m *mergedLog) Caption(most int) string {
 func (l logLine) String() string {
 	text := fmt.Sprintf("%7.3f %-3s %s", l.Time.Seconds(), cmp.Or(l.Node, "--"), l.Text)
 	if l.Similar > 0 {
-		text += fmt.Sprintf("  (after %d more like it)", l.Similar)
+		text += fmt.Sprintf("  (%d similar lines omitted before this one)", l.Similar)
 	}
 	return text
 }

@@ -67,7 +67,7 @@ func TestLogsAreMergedByTheTimeOfReceipt(t *testing.T) {
 	r := reportOf(check.Finding{Class: "stale read", Time: 10 * time.Second},
 		logFiles(append(lines, logged{"n2", 11, "after the window"})...), fault)
 	want := []string{"8.500 n1 a wrong clock", "9.000 n1 tick 2", "9.200 -- fault begins: pause on n2",
-		"9.500 n2 dial failed", "10.000 n1 tick 6 (after 3 more like it)"}
+		"9.500 n2 dial failed", "10.000 n1 tick 6 (3 similar lines omitted before this one)"}
 	if diff := cmp.Diff(mergedText(r, 10), want); diff != "" {
 		t.Errorf("all lines (-got +want):\n%s", diff)
 	}

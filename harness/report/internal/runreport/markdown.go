@@ -34,8 +34,8 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 		for _, l := range m.Lines(most) {
 			lines = append(lines, l.String())
 		}
-		head.section("Logs", m.Caption(most)+" Times are seconds of the run; `--` marks what raftcheck "+
-			"did or saw.", lines)
+		head.section("Logs", m.Caption(most)+" Times are in seconds since the start of the run; `--` "+
+			"marks raftcheck's own events.", lines)
 	}
 	_, err := io.WriteString(w, head.String()+tail.String())
 	return err
@@ -74,7 +74,8 @@ func (r *Report) markdownFinding(b *markdown) {
 	}
 	b.section("Evidence", "", e.Operations)
 	if _, known := r.timeOf(f); !known && r.merged != nil {
-		b.section("Faults", "The finding has no time. These faults are from the time of the logs.",
+		b.section("Faults", "The finding has no timestamp, so these are the faults around the log "+
+			"lines below.",
 			r.describeFaults(r.merged.Stretch))
 	}
 	b.section("Faults", "", e.Faults)
@@ -85,7 +86,7 @@ func (r *Report) markdownFinding(b *markdown) {
 				failure.Headline(o.Finding)+": "+strings.Join(text, " "), maxLogLine))
 		}
 	}
-	b.section("Other findings of the run", "They may be effects of the first.",
+	b.section("Other findings in this run", "They may be consequences of the first finding.",
 		first(others, markdownFindings))
 }
 
@@ -109,10 +110,11 @@ func (r *Report) markdownRun(b *markdown) {
 	if r.Run.Replay != "" {
 		commands = append(commands, "# or, with the saved run:", r.Run.Replay)
 	}
-	b.section("To reproduce", "Timing differs between runs, so it may take several.", commands)
+	b.section("To reproduce", "Timing differs between runs, so you may need several attempts.",
+		commands)
 }
 
-// first returns at most so many lines. If it leaves lines out, its last line says so.
+// first returns up to most lines. If it leaves lines out, its last line says so.
 func first(lines []string, most int) []string {
 	if len(lines) <= most {
 		return lines

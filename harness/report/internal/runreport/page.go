@@ -167,7 +167,7 @@ func Facts(r *Report) []render.Fact {
 		{"faults", strings.Join(r.Run.Faults, ", ")},
 		{"nodes", cmp.Or(nodesByKind(r.Run.Kinds), render.List(r.Run.Nodes))},
 		{"seed", fmt.Sprint(r.Run.Seed)}, {"time limit", limit},
-		{"rate", render.Count(int(r.Run.Rate), "%d operations a second")},
+		{"rate", render.Count(int(r.Run.Rate), "%d operations per second")},
 		{"concurrency", render.Count(r.Run.Concurrency, "%d clients")}, {"directory", r.Run.Dir},
 	}
 	for _, name := range collect.SortedKeys(r.Run.Versions) {

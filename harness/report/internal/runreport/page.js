@@ -178,7 +178,7 @@
         per(fail) + " fail/s, " + per(info) + " info/s" +
         (ok ? "; p50 " + unit(p50) + ", p95 " + unit(p95) + ", p99 " + unit(p99) + ", max " +
           unit(max) : "; nothing succeeded") +
-        used(e.currentTarget.dataset.use, share * span) + (broken.size ? "; broken: " + [...broken].join(", ") : "");
+        used(e.currentTarget.dataset.use, share * span) + (broken.size ? "; active faults: " + [...broken].join(", ") : "");
     };
     for (const plot of plots) {
       plot.addEventListener("pointermove", read);

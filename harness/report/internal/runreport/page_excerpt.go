@@ -140,7 +140,8 @@ func newOpBar(c Call, key string) opBar {
 	o.Hint = fmt.Sprintf("process %s on %s: %s %s, %s", c.Process, cmp.Or(c.Node, "some node"),
 		c.Key, c.Text, c.Outcome)
 	if c.Done < 0 {
-		o.Hint += fmt.Sprintf(", from %s s, never ended (operation %d)", render.Seconds(c.From), c.Index)
+		o.Hint += fmt.Sprintf(", from %s s, never completed (operation %d)", render.Seconds(c.From),
+			c.Index)
 	} else {
 		o.Hint += fmt.Sprintf(", from %s s to %s s, %s (operations %d, %d)", render.Seconds(c.From),
 			render.Seconds(c.To), render.Duration(c.To-c.From), c.Index, c.Done)

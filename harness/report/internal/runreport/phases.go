@@ -34,5 +34,5 @@ func (t *textWriter) phases(phases []timing.Phase) {
 		total += p.Took
 	}
 	t.line("")
-	t.para("  ", "phases, "+render.Duration(total)+" in all: "+strings.Join(all, ", "))
+	t.para("  ", "phases, "+render.Duration(total)+" in total: "+strings.Join(all, ", "))
 }

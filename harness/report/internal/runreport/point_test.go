@@ -8,7 +8,7 @@ func TestFaultNamesThePointOfItsEvidence(t *testing.T) {
 		`{"event":"voted","struck":{"point":"sync log"}}`: "f at sync log",
 		`[1]`: "f",
 	} {
-		point := faultValue{Evidence: []byte(evidence)}.point()
+		point := failpointIn([]byte(evidence))
 		if got := FaultText(Fault{Name: "f", Outcome: Installed, Point: point}); got != want {
 			t.Errorf("%s: got %q, want %q", evidence, got, want)
 		}

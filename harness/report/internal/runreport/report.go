@@ -56,20 +56,20 @@ type Run struct {
 	Test string `json:"-"`
 	// TimeLimit is how long clients worked under faults.
 	TimeLimit time.Duration `json:"time_limit_ns,omitempty"`
-	// Rate is the requested number of operations a second; zero if there was no limit.
+	// Rate is the requested number of operations per second; zero if there was no limit.
 	Rate float64 `json:"rate_hz,omitempty"`
 	// Concurrency is the number of clients.
 	Concurrency int `json:"concurrency,omitempty"`
 	// Versions has the versions of "raftcheck", "go", "engine" and "kernel".
 	Versions map[string]string `json:"versions,omitempty"`
 	// Replay is the command that runs the saved plan again on the same build. Repeat is a command
-	// that draws the same plan without the saved run. Recheck checks the history again.
+	// that generates the same plan without the saved run. Recheck checks the history again.
 	Replay  string `json:"replay,omitempty"`
 	Repeat  string `json:"repeat,omitempty"`
 	Recheck string `json:"recheck,omitempty"`
 	// Dir is the run directory.
 	Dir string `json:"dir,omitempty"`
-	// Plan is the fault plan that the seed drew, as it was saved.
+	// Plan is the fault plan generated from the seed, as it was saved.
 	Plan json.RawMessage `json:"plan,omitempty"`
 }
 
@@ -113,7 +113,7 @@ type Report struct {
 	Complete    bool `json:"complete"`
 	Run         Run  `json:"run"`
 	// Imported reports that another tool recorded the history, so that its faults are not known.
-	// Notes say how the history was read, and which parts were not judged.
+	// Notes say how the history was read, and which parts were not checked.
 	Imported bool     `json:"imported,omitempty"`
 	Notes    []string `json:"notes,omitempty"`
 	// Properties is the property table: one row for each promise.

@@ -26,7 +26,7 @@ func OperationTable(f *Figures) render.Table {
 
 // faultTable counts the faults of each kind.
 func faultTable(f *Figures) render.Table {
-	t := render.Table{Head: []string{"faults", "installed", "skipped", "indeterminate", "in force"}}
+	t := render.Table{Head: []string{"faults", "installed", "skipped", "indeterminate", "time active"}}
 	for _, c := range f.Faults {
 		render.AddRow(&t, c.Name, c.Installed, c.Skipped, c.Indeterminate, c.Total)
 	}
@@ -35,7 +35,7 @@ func faultTable(f *Figures) render.Table {
 
 // usageTable shows the resource usage of each node.
 func usageTable(all []NodeUsage) render.Table {
-	t := render.Table{Head: []string{"used", "processor", "at most", "memory, first", "last", "most",
+	t := render.Table{Head: []string{"node", "CPU time", "peak CPUs", "memory: first", "last", "peak",
 		"written", "syncs", "received", "sent"}}
 	for _, u := range all {
 		written, syncs := "–", "–"

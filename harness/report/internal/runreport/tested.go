@@ -62,16 +62,13 @@ func countElections(reigns []timeline.Reign) (n int) {
 	return n
 }
 
-// countMemberChanges counts how often a verified step of the nemesis left other members.
+// countMemberChanges counts how often a verified step of the nemesis changed the members.
 func countMemberChanges(h *history.History) (n int) {
 	last := slices.Sorted(slices.Values(h.Header.Kinds.Voting(h.Header.Nodes)))
 	for op := range h.Ops.Others() {
-		var v struct {
-			Outcome string
-			Members []string
-		}
-		if op.Process != history.Nemesis || json.Unmarshal(op.Value, &v) != nil || v.Members == nil ||
-			v.Outcome != Installed && v.Outcome != "healed" {
+		var v timeline.FaultRecord
+		if op.Process != history.Nemesis || !v.Decode(op.Value, &v.Outcome, &v.Members) ||
+			v.Members == nil || v.Outcome != Installed && v.Outcome != "healed" {
 			continue
 		}
 		if slices.Sort(v.Members); !slices.Equal(v.Members, last) {
@@ -84,8 +81,8 @@ func countMemberChanges(h *history.History) (n int) {
 // countPowerFailures counts the faults that cut the power, and those that thereby dropped bytes.
 func countPowerFailures(h *history.History) (all, lossy int) {
 	for op := range h.Ops.Others() {
-		var v faultValue
-		if op.Process != history.Nemesis || json.Unmarshal(op.Value, &v) != nil {
+		var v timeline.FaultRecord
+		if op.Process != history.Nemesis || !decodeFault(&v, op.Value) {
 			continue
 		}
 		losses := lossesIn(v.Evidence)

@@ -71,7 +71,7 @@ func (r *Report) WriteText(w io.Writer, opt Options) error {
 	t.table(r.Properties)
 	if len(r.Missing) > 0 {
 		t.line("")
-		t.line("  What was not tested")
+		t.line("  Not tested")
 	}
 	for _, m := range r.Missing {
 		t.para("    ", "- "+m)
@@ -121,7 +121,7 @@ const promiseWidth = 46
 
 func (t *textWriter) table(rows []check.Result) {
 	if len(rows) == 0 {
-		t.line("  No promise was judged.")
+		t.line("  No promise was checked.")
 		return
 	}
 	rows, unseen := splitNotObservable(rows)
@@ -207,7 +207,7 @@ func (t *textWriter) list(title string, items []string) {
 	}
 }
 
-// mergedLog writes at most so many lines of m, which may be nil. They are not wrapped, so that they
+// mergedLog writes up to most lines of m, which may be nil. They are not wrapped, so that they
 // can be searched for.
 func (t *textWriter) mergedLog(m *mergedLog, most int) {
 	if m == nil || m.total == 0 {
@@ -235,10 +235,10 @@ func (t *textWriter) figures(r *Report) {
 	f := &r.Figures
 	t.section(OperationTable(f))
 	if f.Times == "" {
-		t.linef("  %.1f ok a second; %s in all", f.Rate, render.Duration(f.measuredDuration()))
+		t.linef("  %.1f ok per second; %s in total", f.Rate, render.Duration(f.measuredDuration()))
 	}
 	if u := f.Unavailable; u.Length() > 0 {
-		t.linef("  longest time without a success: %s, from %s s", render.Duration(u.Length()),
+		t.linef("  longest outage: %s, from %s s", render.Duration(u.Length()),
 			render.Seconds(u.From))
 	}
 	t.section(errorTable(f))
@@ -261,14 +261,14 @@ func (t *textWriter) leaders(ls []Leader) {
 	t.para("  ", fmt.Sprintf("leaders seen: %d; %s", len(ls), render.ListFirst(all, 12)))
 }
 
-// faultReasons says at which points faults struck, why faults did not take effect, and why some
-// could not be healed.
+// faultReasons says at which failpoints faults were injected, why faults did not take effect, and
+// why some could not be healed.
 func (t *textWriter) faultReasons(fs []Fault) {
 	var all []render.Reason
 	for _, f := range fs {
 		not := "not healed"
 		if f.Healed {
-			not += " at first"
+			not += " on the first attempt"
 		}
 		for _, why := range []render.Fact{{f.Outcome, f.Reason}, {not, f.HealFailed}} {
 			if why.Value != "" {
@@ -326,9 +326,9 @@ func (t *textWriter) limits(r *Report) {
 		t.para("  ", text)
 	}
 	if r.Interrupted {
-		t.line("  The run was interrupted; the verdict is about what was recorded.")
+		t.line("  The run was interrupted; the verdict covers only the recorded operations.")
 	}
 	if !r.Complete {
-		t.line("  The history is cut short; operations open at its end may or may not have happened.")
+		t.line("  The history is truncated; operations pending at its end may or may not have happened.")
 	}
 }

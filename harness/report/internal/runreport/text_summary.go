@@ -51,15 +51,15 @@ func (t *textWriter) summary(r *Report, opt Options) {
 	}
 	t.fact("faults", t.countFaults(r.Figures.Faults)+untriedFaults(r))
 	if r.overtime >= time.Second {
-		t.fact("time", fmt.Sprintf("%d s more than planned, since faults began late",
+		t.fact("time", fmt.Sprintf("%d s longer than planned, because faults started late",
 			r.overtime/time.Second))
 	}
 	f := &r.Figures
-	t.fact("clients", fmt.Sprintf("%d %s, %.0f ok a second; p50 %s, p99 %s", f.Total.All(),
+	t.fact("clients", fmt.Sprintf("%d %s, %.0f ok per second; p50 %s, p99 %s", f.Total.All(),
 		render.Plural(f.Total.All(), "operation"), f.Rate, render.Duration(f.Total.P50),
 		render.Duration(f.Total.P99)))
 	if c := r.crashes; c.Count > 0 {
-		t.fact("crashes", fmt.Sprintf("the client program ended %d %s: %s", c.Count,
+		t.fact("crashes", fmt.Sprintf("the client program exited %d %s: %s", c.Count,
 			render.Plural(c.Count, "time"), render.Plain(c.Example)))
 	}
 	t.fact("outage", r.outage())
@@ -78,7 +78,7 @@ func (t *textWriter) summary(r *Report, opt Options) {
 // staleReads is the name of the checker of reads that may be stale.
 const staleReads = "reads"
 
-// advice says what else than the usual bug may explain the findings, or returns "". It may name a
+// advice returns a possible cause of the findings besides a bug in the store, or "". It may name a
 // setting that would hide a bug, so reports put it after the findings.
 func (r *Report) advice() string {
 	if text := r.redirectAdvice(); text != "" {
@@ -87,17 +87,18 @@ func (r *Report) advice() string {
 	if r.Verdict == check.Invalid &&
 		slices.ContainsFunc(r.Faults, func(f Fault) bool { return f.SyncfsUnseen }) {
 		return "On this machine raftcheck cannot see calls of sync and syncfs; see docs/FAULTS.md. If " +
-			"the store relies on them, a power failure undid data that it had saved, and it is not to blame."
+			"the store relies on them, a power failure discarded data that it had synced, and the " +
+			"finding is not a bug in the store."
 	}
-	if r.KeptReads == "" || r.Planted != "" { // planted reads are no reason to promise less
+	if r.KeptReads == "" || r.Planted != "" { // the stale reads of a control are deliberate
 		return ""
 	}
 	advice := "pass --reads " + r.KeptReads
 	if !r.Imported {
-		advice += fmt.Sprintf(", or add \"reads: %s\" to its file", r.KeptReads)
+		advice += fmt.Sprintf(", or add \"reads: %s\" to the system file", r.KeptReads)
 	}
 	return fmt.Sprintf("Only stale reads broke promises. That is a bug if the store promises "+
-		"linearizable reads. If it promises no more than %s reads, %s.", r.KeptReads, advice)
+		"linearizable reads. If it promises only %s reads, %s.", r.KeptReads, advice)
 }
 
 // outage describes the longest time without any success. It returns "" if a checker found an
@@ -109,7 +110,7 @@ func (r *Report) outage() string {
 	}) {
 		return ""
 	}
-	return fmt.Sprintf("%s without a success at the longest, from %s s", render.Duration(u.Length()),
+	return fmt.Sprintf("longest: %s, from %s s", render.Duration(u.Length()),
 		render.Seconds(u.From))
 }
 
@@ -165,7 +166,7 @@ func countPromises(rows []check.Result) string {
 			parts = append(parts, fmt.Sprintf("%d %s", n, w.word))
 		}
 	}
-	return cmp.Or(strings.Join(parts, ", "), "none was judged")
+	return cmp.Or(strings.Join(parts, ", "), "none was checked")
 }
 
 // countFaults summarizes the faults in one line, the most frequent first. If there are too many
@@ -209,7 +210,7 @@ func untriedFaults(r *Report) string {
 	case 1:
 		return "; no time for " + render.Plain(missing[0])
 	}
-	return fmt.Sprintf("; no time for %d kinds", len(missing))
+	return fmt.Sprintf("; no time for %d other faults", len(missing))
 }
 
 // countInstalled counts the faults that took effect, grouped by the result of name.

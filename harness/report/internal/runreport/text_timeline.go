@@ -34,7 +34,7 @@ func (t *textWriter) moment(m *Moment, r *Report, most int) {
 	if m.Key != "" {
 		what = "key " + render.Plain(m.Key)
 	}
-	t.linef("  What happened on %s, %s s to %s s", what, render.Seconds(from), render.Seconds(to))
+	t.linef("  Operations on %s, %s s to %s s", what, render.Seconds(from), render.Seconds(to))
 	t.line("  > evidence   | [==] ok   x [xx] fail: did not happen   " +
 		"[??? info: may have happened")
 	t.line(names + a.ticks())
@@ -51,7 +51,7 @@ func (t *textWriter) moment(m *Moment, r *Report, most int) {
 		t.line(row + a.call(c))
 	}
 	if others > 0 {
-		t.linef("  and %d other operations in this time", others)
+		t.linef("  and %d other operations in this period", others)
 	}
 	under := func(name string, from, to time.Duration, fill byte) {
 		if name = render.Plain(name); len(name) > len(names)-3 {

@@ -16,7 +16,7 @@ import (
 // NodeUsage is the resource usage of a node during the run, across restarts.
 type NodeUsage struct {
 	Node string `json:"node"`
-	// CPU is the processor time. Processors is the maximum number of processors in use, averaged over
+	// CPU is the CPU time. Processors is the maximum number of CPUs in use, averaged over
 	// about a second.
 	CPU        time.Duration `json:"cpu_ns"`
 	Processors float64       `json:"most_processors"`
@@ -117,17 +117,17 @@ func newUsageCharts(
 		show    func(float64) string
 		disk    bool // only measured where disk faults can be injected
 	}{
-		{"Processors", 0.1, usage.Processors, func(v float64) string { return fmt.Sprintf("%.2g", v) },
+		{"CPUs in use", 0.1, usage.Processors, func(v float64) string { return fmt.Sprintf("%.2g", v) },
 			false},
 		{"Memory", 1e6, func(_, b usage.Sample) float64 { return float64(b.Memory) },
 			func(v float64) string { return render.Size(int64(v)) }, false},
-		{"Written to disk a second", 1e3, func(a, b usage.Sample) float64 {
+		{"Bytes written to disk per second", 1e3, func(a, b usage.Sample) float64 {
 			if a.Written == nil || b.Written == nil {
 				return 0
 			}
 			return perSecond(*b.Written-*a.Written, b.Time-a.Time)
 		}, func(v float64) string { return render.Size(int64(v)) + "/s" }, true},
-		{"Sent and received a second", 1e3, func(a, b usage.Sample) float64 {
+		{"Bytes sent and received per second", 1e3, func(a, b usage.Sample) float64 {
 			return perSecond(b.Received+b.Sent-a.Received-a.Sent, b.Time-a.Time)
 		}, func(v float64) string { return render.Size(int64(v)) + "/s" }, false},
 	} {
@@ -210,7 +210,7 @@ func perSecond(n int64, in time.Duration) float64 {
 	return float64(max(n, 0)) / in.Seconds()
 }
 
-// Striking reports whether any node has notes.
-func (p *page) Striking() bool {
+// HasUsageNotes reports whether any node has notes.
+func (p *page) HasUsageNotes() bool {
 	return slices.ContainsFunc(p.Usage, func(u NodeUsage) bool { return len(u.Notes) > 0 })
 }

@@ -41,12 +41,12 @@ func VerdictReasons(r *Report) []string {
 		return []string{r.Failure}
 	case failure.Valid:
 		return []string{cmp.Or(r.Why,
-			"Every promise that could be observed was put to the test and kept.")}
+			"Every observable promise was tested and kept.")}
 	}
 	var all []string
 	for _, res := range byCause(r.Properties) {
 		if res.Validity == r.Verdict {
-			// The words of a promise would say the opposite of the finding that follows them.
+			// Prefer the term: the text of a promise would contradict the finding that follows it.
 			name := cmp.Or(res.Term, res.Checker, res.Property)
 			all = append(all, name+": "+cmp.Or(res.Reason, res.Summary))
 		}
