@@ -11,9 +11,9 @@ type ControlResult = night.ControlResult
 
 // The results of a control.
 const (
-	ControlNoticed     = night.ControlNoticed     // a finding concerns what was planted
+	ControlNoticed     = night.ControlNoticed     // a finding concerns what was injected
 	ControlAllowed     = night.ControlAllowed     // the system does not promise otherwise
-	ControlNotPossible = night.ControlNotPossible // it cannot be planted in this system
+	ControlNotPossible = night.ControlNotPossible // it cannot be injected in this system
 	ControlMissed      = night.ControlMissed      // the setup is blind to it
 	ControlUndecided   = night.ControlUndecided   // there was no time, or raftcheck failed
 )

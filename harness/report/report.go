@@ -127,7 +127,7 @@ const (
 // ReadSuite reads suite.json.
 func ReadSuite(r io.Reader) (*Suite, error) { return suite.ReadSuite(r) }
 
-// Merge combines the parts of a suite that ran on several machines, or in parallel.
+// Merge combines the shards of a suite that ran on several machines, or in parallel.
 func Merge(parts []*Suite) (*Suite, error) { return suite.Merge(parts) }
 
 // Site shows all runs of a store in a browser.
@@ -161,10 +161,10 @@ func WriteCases(w io.Writer, name string, cases []Case) error {
 // Word returns a verdict as the property table shows it, in capitals if it needs attention.
 func Word(v check.Validity) string { return render.Word(v) }
 
-// Printable makes a text safe for a terminal and for the log of a build server.
+// Printable makes a text safe for a terminal and for a CI log.
 func Printable(s string) string { return render.Printable(s) }
 
-// Inert escapes commands that build servers execute when they find them in a line of a log.
+// Inert escapes commands that CI servers execute when they find them in a line of a log.
 func Inert(line string) string { return render.Inert(line) }
 
 // SavedPlan is the plan of a failure, which later nights repeat until the failure is fixed.

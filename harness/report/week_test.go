@@ -65,7 +65,7 @@ func TestSuiteReportsNewFailures(t *testing.T) {
 			"wrong sum", again, "Still failing", "lost update", "stale read"},
 		{"Still failing", "torn transaction", "since 2026-12-16", "lost update", "since 2026-12-14"},
 		{"0 new since last night", "Still failing", "torn transaction", "lost update", "Fixed",
-			"stale read", "it last showed on 2026-12-17", "6 valid, 6 invalid"},
+			"stale read", "last seen on 2026-12-17", "6 valid, 6 invalid"},
 	} {
 		s := week(t)[day]
 		for form, write := range map[string]string{

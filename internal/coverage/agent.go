@@ -109,7 +109,7 @@ func Collect(ctx context.Context, system string, agents []Agent, printed Goals) 
 		return &Set{}
 	}
 	if someAreMissing && !s.IsEmpty() {
-		s.addProblems("the coverage lacks a node of a run, since its agent did not respond")
+		s.addProblems("the coverage omits one node of a run, because the node's agent did not respond")
 	}
 	for _, p := range s.Programs {
 		p.System, p.Runs = system, 1

@@ -45,7 +45,7 @@ type WriteFunc func(path string, write func(io.Writer) error) error
 func (s *Set) Save(dir string, writeFile WriteFunc) error {
 	dir = filepath.Join(dir, Folder)
 	if files, _ := os.ReadDir(dir); len(files) > 0 && !IsFolder(dir) {
-		return fmt.Errorf("%s is in the way, and is not a result of raftcheck", dir)
+		return fmt.Errorf("%s already exists, and raftcheck did not write it", dir)
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err

@@ -58,7 +58,7 @@ func parseRawProfile(data []byte) (p rawProfile, _ error) {
 	// counters of a single byte.
 	version := d.fixed(8)
 	if version < 8 || version > 10 {
-		return p, fmt.Errorf("raftcheck cannot add up version %#x of the format", version)
+		return p, fmt.Errorf("raftcheck cannot merge version %#x of the format", version)
 	}
 	idBytes, functions := d.fixed(8), d.count(d.fixed(8))
 	beforeCounters, counters, afterCounters := d.fixed(8), d.count(d.fixed(8)), d.fixed(8)

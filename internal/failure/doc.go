@@ -1,5 +1,5 @@
 // Package failure answers the questions that commands ask about failures, so that all commands give
-// the same answers. It knows no report and no command.
+// the same answers. It does not depend on reports or commands.
 //
 //   - Which failures does a run show? [Run] has its [Problem]s, each a symptom of a named failure.
 //   - Is this the same failure, and could this run have shown it? [Target.Observe].

@@ -34,7 +34,7 @@ var worstFirst = []Outcome{Invalid, Failed, Unknown, NotRun, CutShort, Known, Va
 // Rank returns the position of the outcome among all outcomes, the worst first.
 func Rank(o Outcome) int { return slices.Index(worstFirst, o) }
 
-// HasVerdict reports whether a run was judged to keep or to break its promises.
+// HasVerdict reports whether a run was found to keep or to break its promises.
 func (o Outcome) HasVerdict() bool { return o == Valid || o == Invalid || o == Known }
 
 // String returns the outcome as tables show it, in capitals if it needs attention.
@@ -60,7 +60,7 @@ func (o *Outcome) UnmarshalText(b []byte) error {
 		*o = NotRun
 	}
 	if Rank(*o) < 0 {
-		return fmt.Errorf("there is no outcome %q", b)
+		return fmt.Errorf("unknown outcome %q", b)
 	}
 	return nil
 }

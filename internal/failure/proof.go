@@ -51,7 +51,7 @@ func (p *Proof) RunsWanted() int {
 
 // Shortfall says why an undecided proof has too few passes.
 func (p *Proof) Shortfall() string {
-	text := fmt.Sprintf("%d of %s passed", p.Passes(), phrase.Count(p.Needed, "needed run"))
+	text := fmt.Sprintf("%d of %s passed", p.Passes(), phrase.Count(p.Needed, "required run"))
 	if p.Inconclusive > 0 {
 		text += fmt.Sprintf("; %s could not have shown the failure: %s",
 			phrase.Count(p.Inconclusive, "run"), p.Why)
@@ -86,8 +86,8 @@ func (s *Sample) AddAll(other Sample) {
 	}
 }
 
-// Rate returns the rate of the failure. It judges all runs by what the failure is now known to
-// need, just as later runs will be judged.
+// Rate returns the rate of the failure. It evaluates all runs against the faults that the failure
+// is known to need, as it will evaluate later runs.
 func (s *Sample) Rate() (rate Rate) {
 	for _, r := range s.runs {
 		o, _ := s.Target.Observe(r)

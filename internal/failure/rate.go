@@ -26,7 +26,8 @@ func ParseRate(text string) (r Rate, err error) {
 		r.Runs, _ = strconv.Atoi(m[2])
 	}
 	if r.Failed < 1 || r.Failed > r.Runs {
-		return Rate{}, fmt.Errorf("%q: want how many runs failed, and of how many, such as 7 of 10", text)
+		return Rate{}, fmt.Errorf("%q: want the number of failed runs and the number of all runs, "+
+			"such as 7 of 10", text)
 	}
 	return r, nil
 }

@@ -3,13 +3,13 @@ package failure
 import "fmt"
 
 // ReuseCheck finds out whether the replays of a failure fail only in containers that earlier runs
-// have used. Something of an earlier run may then be its cause. The zero value has seen no replay.
+// have used. State left by an earlier run may then be the cause. The zero value has seen no replay.
 type ReuseCheck struct {
 	// New and Reused count the replays in each kind of containers.
 	New    Rate `json:"new"`
 	Reused Rate `json:"reused"`
 
-	asked int // for so many replays in new containers
+	asked int // the number of replays that were given new containers
 }
 
 // WantsNewContainers reports whether the replay that starts now must get new containers. These are
@@ -38,6 +38,6 @@ func (c *ReuseCheck) Warning() string {
 	if c.Reused.Failed == 0 || c.New.Failed > 0 || c.New.Runs == 0 {
 		return ""
 	}
-	return fmt.Sprintf("it showed only in reused containers: in %v replays there, and in %v in new "+
-		"containers; check it with raftcheck replay --new-containers", c.Reused, c.New)
+	return fmt.Sprintf("the failure occurred only in reused containers (%v replays, against %v in "+
+		"new containers); check it with raftcheck replay --new-containers", c.Reused, c.New)
 }

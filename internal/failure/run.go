@@ -34,8 +34,8 @@ type Run struct {
 	verdict check.Validity
 }
 
-// Judged returns the run that checkers have judged. harnessError is the error of raftcheck itself,
-// or "". A broken promise counts in spite of such an error.
+// Judged returns the run for the results of the checkers. harnessError is the error of raftcheck
+// itself, or "". A broken promise counts in spite of such an error.
 func Judged(
 	verdict check.Validity, results []check.Result, nodes []string, harnessError string,
 ) Run {

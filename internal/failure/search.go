@@ -12,9 +12,9 @@ import (
 // MinRuns is the number of runs with a verdict below which a search is no evidence.
 const MinRuns = 10
 
-// Shortfall says why the runs of a search are too few for a green result, or returns "". That takes
-// needed runs with a verdict, and they must be at least half of all runs. If a longer search would
-// do, Shortfall names a budget, given the budget that made these runs.
+// Shortfall says why the runs of a search are too few for a green result, or returns "". A green
+// result requires that at least needed runs, and at least half of all runs, have a verdict. If a
+// longer search would be enough, Shortfall names a budget, given the budget that made these runs.
 func (t Tally) Shortfall(needed int, budget time.Duration) string {
 	switch decided := t.Decided(); {
 	case t.Made() > 0 && decided == 0:
@@ -22,7 +22,7 @@ func (t Tally) Shortfall(needed int, budget time.Duration) string {
 	case 2*decided < t.Made():
 		return "most runs had no verdict"
 	case decided < needed:
-		return fmt.Sprintf("%s had a verdict, and it takes %d (%s)", phrase.Count(decided, "run"),
+		return fmt.Sprintf("%s had a verdict, but the search needs %d (%s)", phrase.Count(decided, "run"),
 			needed, BudgetAdvice(budget, decided, needed))
 	}
 	return ""
@@ -35,10 +35,10 @@ func BudgetAdvice(budget time.Duration, done, needed int) string {
 	}
 	const margin = 1.25
 	minutes := math.Ceil(budget.Minutes() * margin * float64(max(needed, done)) / float64(done))
-	return fmt.Sprintf("--budget %.0fm should do", minutes)
+	return fmt.Sprintf("--budget %.0fm should be enough", minutes)
 }
 
-// RuledOut says what it is worth that the runs of a search showed no failure.
+// RuledOut says which failure rate is ruled out by a search whose runs showed no failure.
 func (t Tally) RuledOut() string {
 	const chance = 0.05
 	percent := 100 * (1 - math.Pow(chance, 1/float64(t.Decided())))
@@ -46,7 +46,8 @@ func (t Tally) RuledOut() string {
 	if t[Known] > 0 {
 		what = "only known issues"
 	}
-	return fmt.Sprintf("%s in %s: a bug that shows in more than %s %% of runs is ruled out (95 %%)",
+	return fmt.Sprintf("%s in %s: a bug that occurs in more than %s %% of runs is ruled out (95 %% "+
+		"confidence)",
 		what, phrase.Count(t.Decided(), "run"), roundedUp(percent))
 }
 
@@ -59,8 +60,8 @@ func roundedUp(percent float64) string {
 	return strconv.FormatFloat(math.Ceil(percent*scale)/scale, 'f', -1, 64)
 }
 
-// Recurs reports whether a reason for no verdict, which this share of the runs of a search had, is
-// too frequent to be bad luck. A correct store has a few runs without a verdict in a hundred.
+// Recurs reports whether this rate of runs without a verdict, all for the same reason, is too high
+// to be chance. A correct store has a few runs without a verdict in a hundred.
 func (r Rate) Recurs() bool {
 	const usualShare, fewestRuns = 0.05, 3
 	return r.Failed >= fewestRuns && 1-binomialCDF(r.Failed-1, r.Runs, usualShare) < 0.025

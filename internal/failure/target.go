@@ -177,7 +177,7 @@ func (t *Target) whyUntested(r Run) string {
 // whyUnchecked says which checker could not rule out the failure, or returns "".
 func (t *Target) whyUnchecked(r, beside Run) string {
 	if t.Promised != "" && !slices.Contains([]string{"", t.Promised, strongest}, r.Promised) {
-		return fmt.Sprintf("it broke the promise %q, and these settings promise %q", t.Promised,
+		return fmt.Sprintf("the failure broke the promise %q, but these settings promise %q", t.Promised,
 			r.Promised)
 	}
 	if len(t.Checkers) == 0 && r.Outcome != Valid && r.Outcome != Known {

@@ -10,7 +10,7 @@ import (
 // Control is the result of a positive control: a run in which raftcheck made the system appear to
 // misbehave, to show that the setup would notice. A control is never a finding.
 type Control struct {
-	// System is the name of the system in the suite. Name says what was planted, such as
+	// System is the name of the system in the suite. Name says what was injected, such as
 	// "lost-write".
 	System string        `json:"system,omitempty"`
 	Name   string        `json:"name"`
@@ -87,7 +87,7 @@ func (s *Results) ControlDoubts() (all []string) {
 	}
 	if undecided != nil {
 		all = append(all, "controls without a result: "+strings.Join(undecided, ", ")+
-			"; the next night goes on with them, and a larger --budget gives them more time")
+			"; the next night continues with them, and a larger --budget gives them more time")
 	}
 	return all
 }

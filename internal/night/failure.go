@@ -262,7 +262,7 @@ func (f *Failure) setState(nights []Night) bool {
 	if f.Outcome == failure.Failed { // a failure of raftcheck is neither new nor fixed in a build
 		return f.Shown > 0
 	}
-	// Only the grid counts here: a search may miss a failure for many nights.
+	// Only the matrix counts here: a search may miss a failure for many nights.
 	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*Count).Grid) }
 	// without counts the runs from night a to night b that did not show the failure. Runs of a build
 	// that showed the failure on any night do not count: that build has the bug, and the runs only

@@ -49,7 +49,7 @@ func (n *Count) drawn() Share {
 	return Share{n.Shown, n.Ran}
 }
 
-// Grid returns the counts of the runs that are alike each night.
+// Grid returns the counts of the runs of the matrix, which are the same each night.
 func (n *Count) Grid() Share {
 	t := n.drawn()
 	return Share{max(t.Shown-n.searched.Shown, 0), max(t.Ran-n.searched.Ran, 0)}

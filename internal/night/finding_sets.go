@@ -12,7 +12,7 @@ import (
 // FindingSet counts the runs of a failure that had the same findings. A rare set may be the only
 // sign of a second bug.
 type FindingSet struct {
-	// Findings have the names that they would have as failures.
+	// Findings holds names of failures.
 	Findings []string `json:"findings"`
 	Runs     int      `json:"runs"`
 	// Run is one of the runs, Dir its directory, and Page the link to its report.
@@ -21,8 +21,8 @@ type FindingSet struct {
 	Page string `json:"page,omitempty"`
 }
 
-// FailureSet returns a key that is the same for runs with the same causes and symptoms, of which
-// the same are known. It is empty for a run that is valid or unknown.
+// FailureSet returns a key made of the run's failures, and whether each is known. It is empty for a
+// run that is valid or unknown.
 func (r *Run) FailureSet() string { return setKey(findingsOf(r.problems())) }
 
 func setKey(findings []string) string {
@@ -44,7 +44,7 @@ func findingsOf(problems []failure.Problem) (names []string) {
 }
 
 // countSets sets f.details.Sets, the most frequent set first. It leaves f.details.Sets empty if the
-// title of the failure says it all.
+// sets add nothing to the title of the failure.
 func (f *Failure) countSets() {
 	index := map[string]int{}
 	for _, o := range f.occurrences {

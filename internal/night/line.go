@@ -79,7 +79,7 @@ func (l *Line) add(r *Run) {
 		l.Why, l.Dir = []string{why}, r.Dir
 		if !r.OutOfBudget {
 			l.missing = collect.AppendUnique(l.missing,
-				cmp.Or(strings.Join(r.Why, "; "), "it has not run to its end"))
+				cmp.Or(strings.Join(r.Why, "; "), "it did not run to completion"))
 		}
 		return
 	}
@@ -90,11 +90,11 @@ func (l *Line) add(r *Run) {
 	}
 }
 
-// searchDoubts says why the runs of a search are too little evidence. A part of a suite answers for
+// searchDoubts says why the runs of a search are too little evidence. A shard is responsible for
 // its share of the runs.
 func (s *Results) searchDoubts(outcomes failure.Tally, runs []*Run) (all []string) {
-	needed := (failure.MinRuns + s.parts() - 1) / s.parts()
-	if s.File == ExploreFile { // it clears no build, and scripts rely on short searches
+	needed := (failure.MinRuns + s.shards() - 1) / s.shards()
+	if s.File == ExploreFile { // explore approves no build, and scripts rely on short searches
 		needed = 1
 	}
 	if why := outcomes.Shortfall(needed, s.Took); why != "" {
@@ -199,7 +199,7 @@ func (r *Run) whyUndecided() string {
 	}
 	p := &r.Problems[0]
 	if p.Known != "" {
-		return "beside a known issue, other promises were undecided"
+		return "the run showed a known issue, and other promises were undecided"
 	}
 	if class.Class(p.Class).NamesUntested() {
 		return p.Checker + ": " + p.Text

@@ -9,14 +9,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
-// JoinRuns returns the runs of the parts of a suite, the most valuable first. A run that passed
-// with other inputs than the part that ended last counts as not run.
+// JoinRuns returns the runs of the shards of a suite, the most valuable first. A run that passed
+// with other inputs than the shard that ended last counts as not run.
 func JoinRuns(parts []*Results) (all []Run) {
 	latest, most := latestInputs(parts), 0
 	for _, p := range parts {
 		most = max(most, len(p.Runs))
 	}
-	for j := range most { // part i has every N-th run
+	for j := range most { // shard i has every N-th run
 		for _, p := range parts {
 			if j < len(p.Runs) {
 				all = append(all, p.Runs[j].countedFor(latest))
@@ -50,8 +50,8 @@ func (s *Results) ChoosePlans() (chosen []SavedPlan) {
 	return chosen
 }
 
-// partInput is an input with the part that tested it.
-type partInput struct {
+// shardInput is an input with the shard that tested it.
+type shardInput struct {
 	tested.Input
 	part string
 }
@@ -62,15 +62,15 @@ type inputKey struct {
 	group string
 }
 
-// latestInputs returns each input as the part that ended last has tested it.
-func latestInputs(parts []*Results) map[inputKey]partInput {
-	latest := map[inputKey]partInput{}
+// latestInputs returns each input as the shard that ended last has tested it.
+func latestInputs(parts []*Results) map[inputKey]shardInput {
+	latest := map[inputKey]shardInput{}
 	for _, p := range slices.SortedStableFunc(slices.Values(parts), func(a, b *Results) int {
 		return a.Began.Add(a.Took).Compare(b.Began.Add(b.Took))
 	}) {
 		for i := range p.Runs {
 			for _, in := range p.Runs[i].inputs() {
-				latest[inputKey{in.Kind, in.Group}] = partInput{in, p.Shard}
+				latest[inputKey{in.Kind, in.Group}] = shardInput{in, p.Shard}
 			}
 		}
 	}
@@ -79,14 +79,15 @@ func latestInputs(parts []*Results) map[inputKey]partInput {
 
 // countedFor returns the run, which counts as not run if it passed with other inputs. A failure
 // stays, since it is not known which build the user meant to test.
-func (r *Run) countedFor(latest map[inputKey]partInput) Run {
+func (r *Run) countedFor(latest map[inputKey]shardInput) Run {
 	row := *r
 	passed := r.Outcome == failure.Valid || r.Outcome == failure.Known
 	for _, in := range r.inputs() {
 		if other := latest[inputKey{in.Kind, in.Group}]; passed && in.Contradicts(other.Input) {
 			row.Outcome, row.Problems, row.Known = failure.NotRun, nil, nil
-			row.Why = []string{fmt.Sprintf("its result does not count: part %s tested another %s "+
-				"(%.19s, not %.19s); give all parts the same", other.part, in.Kind, other.Digest, in.Digest)}
+			row.Why = []string{fmt.Sprintf("its result does not count: shard %s tested a different %s "+
+				"(%.19s, not %.19s); give all shards the same inputs", other.part, in.Kind, other.Digest,
+				in.Digest)}
 			break
 		}
 	}

@@ -9,20 +9,20 @@ import (
 // Progress is a saved plan with tonight's runs of it.
 type Progress struct {
 	SavedPlan
-	// Shown counts the runs that showed the failure. Of the runs that passed, Unchanged tested what
-	// had shown the failure, and Changed tested something else.
+	// Shown counts the runs that showed the failure. Of the runs that passed, Unchanged counts the
+	// runs with inputs that have shown the failure, and Changed the runs with other inputs.
 	Shown, Changed, Unchanged int
 	// Inconclusive counts the runs that could not have shown the failure, and Why is the reason of the
 	// last such run, or why the plan cannot run.
 	Inconclusive int
 	Why          string
-	// Parts is the number of parts that share the runs if the suite is one of them, and else 1.
-	Parts int
+	// Shards is the number of shards that share the runs; 1 for a whole suite.
+	Shards int
 }
 
 // progressOf counts tonight's runs of a plan of the failure.
 func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
-	p := Progress{SavedPlan: plan, Parts: s.parts()}
+	p := Progress{SavedPlan: plan, Shards: s.shards()}
 	p.Needed = max(p.Needed, 1)
 	failedOn := newInputSet(p.FailedOn)
 	for _, r := range s.Runs {
@@ -43,8 +43,8 @@ func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 	return p
 }
 
-// Passes returns the passes of all nights that count towards a fix, unless another run than those
-// of the plan showed the failure tonight.
+// Passes returns the passes of all nights that count towards a fix, or 0 if a run of the plan
+// showed the failure tonight.
 func (p *Progress) Passes() int {
 	if p.Shown > 0 {
 		return 0
@@ -52,9 +52,10 @@ func (p *Progress) Passes() int {
 	return p.Passed + p.Changed
 }
 
-// didItsShare reports whether the failure is fixed if the plan passes as often in the other parts.
-func (p *Progress) didItsShare() bool {
-	return p.Shown == 0 && p.Passed+p.Changed*p.Parts >= p.Needed
+// hasEnoughPasses reports whether the failure is fixed if the plan passes as often in the other
+// shards.
+func (p *Progress) hasEnoughPasses() bool {
+	return p.Shown == 0 && p.Passed+p.Changed*p.Shards >= p.Needed
 }
 
 // trackPlans sets f.details.Plan. Failures that were merged may have a plan each; then the plan
@@ -90,7 +91,8 @@ func (f *Failure) setStateByPlan(issues []KnownIssue) {
 }
 
 // IsUnresolved reports whether the failure leaves the night unknown: it did not show, but is
-// neither known nor shown to be fixed. A part of a suite answers only for its share of the passes.
+// neither known nor shown to be fixed. A shard is responsible only for its share of the passes.
 func (f *Failure) IsUnresolved() bool {
-	return f.details.Plan != nil && f.State == Unseen && f.Known == "" && !f.details.Plan.didItsShare()
+	return f.details.Plan != nil && f.State == Unseen && f.Known == "" &&
+		!f.details.Plan.hasEnoughPasses()
 }

@@ -1,6 +1,6 @@
 // Package night decides what the runs of a suite mean, and holds the state that one night hands to
 // the next. Runs and earlier nights go in; failures with their states, and a verdict, come out. It
-// knows no report and no command.
+// does not depend on reports or commands.
 //
 // A night hands on a summary of its runs, see [Night], and a [SavedPlan] for each open failure.
 // Both are in suite.json. The plans are also in a [Ledger], which outlasts a suite.json that is
@@ -23,8 +23,7 @@ type Results struct {
 	File  string
 	Began time.Time
 	Took  time.Duration
-	// Shard is the part of the suite that ran, such as "1/3". Missing names the missing parts of a
-	// merged suite.
+	// Shard is the shard that ran, such as "1/3". Missing names the missing shards of a merged suite.
 	Shard   string
 	Missing []string
 	Runs    []*Run
@@ -53,8 +52,8 @@ type KnownIssue struct {
 	Seen     int `json:"seen"`
 }
 
-// parts returns the number of parts of the suite; 1 for a whole suite.
-func (s *Results) parts() int {
+// shards returns the number of shards of the suite; 1 for a whole suite.
+func (s *Results) shards() int {
 	n := 1
 	_, _ = fmt.Sscanf(s.Shard, "%d/%d", new(int), &n) // a whole suite has no Shard
 	return max(n, 1)

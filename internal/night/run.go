@@ -22,7 +22,8 @@ type Run struct {
 	FaultSet string `json:"fault_set,omitempty"`
 	Seed     uint64 `json:"seed,omitempty"`
 	Number   int    `json:"number,omitempty"`
-	// Search reports that a search drew the run. Most such runs have no Dir, since it was removed.
+	// Search reports that a search generated the run. Most such runs have no Dir, since it was
+	// removed.
 	Search bool `json:"search,omitempty"`
 	// PlanOf is the [SavedPlan.Failure] of the plan that the run repeated, if any.
 	PlanOf string `json:"plan_of,omitempty"`
@@ -51,7 +52,7 @@ type Run struct {
 	Faults int `json:"faults,omitempty"`
 	// Tested says what happened in the run. It is nil in the rows of earlier releases.
 	Tested *tested.Tested `json:"tested,omitempty"`
-	// Rate is the number of successful operations a second, and P99 is the 99th percentile of their
+	// Rate is the number of successful operations per second, and P99 is the 99th percentile of their
 	// latency.
 	Rate float64       `json:"rate_hz,omitempty"`
 	P99  time.Duration `json:"p99_ns,omitempty"`
@@ -91,7 +92,7 @@ func (r *Run) isRemoved() bool { return r.IsFolded() && r.Dir == "" }
 // suite ended before a reason was recorded.
 func (r *Run) Reasons() []string {
 	if r.Outcome == failure.NotRun && len(r.Why) == 0 {
-		return []string{"it was not run yet, or the suite ended before it"}
+		return []string{"it has not run yet, or the suite ended first"}
 	}
 	return slices.Concat(r.Known, r.Why)
 }

@@ -67,7 +67,7 @@ func (s *Results) NeedsPlan(f Failure) bool {
 		!slices.ContainsFunc(s.Plans, func(p SavedPlan) bool { return f.owns(&p) })
 }
 
-// RunsWanted returns how many more runs of a plan could tell something tonight. That is 0 once the
+// RunsWanted returns how many more runs of a plan would be useful tonight. That is 0 once the
 // failure has shown, or the plan has passed often enough, even with a build that has the failure.
 func (s *Results) RunsWanted(plan SavedPlan) int {
 	f := ownerOf(&plan, s.sum([]SavedPlan{plan}))
@@ -150,7 +150,7 @@ func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
 		f := ownerOf(&p, failures)
 		switch progress := f.progressOf(s, p); {
 		case len(s.Runs) == 0 && p.Last.IsZero():
-			continue // another part saved it tonight
+			continue // another shard saved it tonight
 		case f.State == Fixed:
 			for i := range tonight.Groups {
 				g := &tonight.Groups[i]
@@ -169,7 +169,7 @@ func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
 	return open
 }
 
-// addToRate counts runs of builds with the bug, and sets the passes that a fix then takes.
+// addToRate counts runs of builds with the bug, and updates the number of passes that prove a fix.
 func (p *SavedPlan) addToRate(failed, passed int) {
 	if p.Rate.Failed > 0 {
 		p.Rate = failure.Rate{Failed: p.Rate.Failed + failed, Runs: p.Rate.Runs + failed + passed}
@@ -193,7 +193,7 @@ func (p *SavedPlan) recordRelapse(tonight Progress) {
 }
 
 // recordFailure records that f showed tonight. The inputs of the system's search count even if only
-// the grid showed the failure, since the runs of the plan will have them.
+// the matrix showed the failure, since the runs of the plan will have them.
 func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	p.Passed, p.Known, p.Last, p.LastBuild = 0, f.Known, s.Began, f.Build
 	p.Evidence = cmp.Or(f.Link, p.Evidence)

@@ -18,7 +18,7 @@ const NightsKept = 14
 // how long runs usually take, and what to run first.
 type Night struct {
 	Began time.Time `json:"began"`
-	// Ended is zero if only a part of the night is remembered.
+	// Ended is zero if only one shard of the night is remembered.
 	Ended time.Time `json:"ended,omitzero"`
 	// Groups are the combinations of system, workload and faults that were planned.
 	Groups []NightGroup `json:"groups"`
@@ -41,8 +41,8 @@ type NightGroup struct {
 	// cluster and to check the history. Runs that had to build the system first are left out. It is 0
 	// if no run is left.
 	Beside time.Duration `json:"beside_ns,omitempty"`
-	// Rate is the median number of successful operations a second, and P99 is the median of the runs'
-	// 99th percentiles of latency. Only valid and invalid runs count.
+	// Rate is the median number of successful operations per second, and P99 is the median of the
+	// runs' 99th percentiles of latency. Only valid and invalid runs count.
 	Rate float64       `json:"rate_hz,omitempty"`
 	P99  time.Duration `json:"p99_ns,omitempty"`
 	// Problems counts the problems of the runs, with an entry for each failure that they are symptoms

@@ -20,7 +20,7 @@ type NewSymptom struct {
 	Page string `json:"page,omitempty"`
 }
 
-// describeSymptoms sets Also and newSymptoms from tonight's runs. It leaves out the problems that
+// describeSymptoms sets Also and NewSymptoms from tonight's runs. It leaves out the problems that
 // count for another of the listed failures.
 func (f *Failure) describeSymptoms(earlier []Night, listed []Failure) {
 	before := f.symptomsOn(earlier)
@@ -70,8 +70,8 @@ func (f *Failure) symptomsOn(nights []Night) map[string]bool {
 	return names
 }
 
-// describeProblem names a problem by what was found, and by the checker that found it. The words of
-// the promise would say the opposite of what happened.
+// describeProblem names a problem by what was found, and by the checker that found it. The
+// description of the promise would state the opposite of what happened.
 func describeProblem(p *failure.Problem) string {
 	if p.Class == "" || p.Checker == "" {
 		return failure.Title(p)

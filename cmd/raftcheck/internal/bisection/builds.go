@@ -66,7 +66,7 @@ func (b *Builds) Build(ctx context.Context, c Commit) (program string, err error
 	}
 	content, err := os.ReadFile(filepath.Join(b.clone.tree, b.Binary))
 	if err != nil {
-		return "", buildError(c, fmt.Errorf("the build command left no program: %w", err), log)
+		return "", buildError(c, fmt.Errorf("the build command created no executable: %w", err), log)
 	}
 	if err := os.WriteFile(program+".part", content, 0o755); err != nil {
 		return "", errors.Join(err, os.Remove(program+".part"))

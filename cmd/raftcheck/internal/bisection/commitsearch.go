@@ -114,8 +114,8 @@ func (r *Repository) BinaryPath(given, saved string) (string, error) {
 		return given, nil
 	}
 	if given != "" && !filepath.IsAbs(given) {
-		return "", fmt.Errorf("%s is outside of the repository: name the executable that the build "+
-			"command creates by its path from the top folder", given)
+		return "", fmt.Errorf("%s is outside of the repository: give the path of the executable that "+
+			"the build command creates, relative to the root of the repository", given)
 	}
 	path, err := filepath.Abs(cmp.Or(given, saved))
 	if err != nil {
@@ -150,7 +150,7 @@ func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
 	})
 	switch {
 	case campaign.IsCut(ctx):
-		fmt.Fprintln(b.env.Stdout, "the budget ended the search for the commit")
+		fmt.Fprintln(b.env.Stdout, "the budget ran out before the commit was found")
 		return found, exit.With(exit.Unknown, nil)
 	case ctx.Err() != nil:
 		fmt.Fprintln(b.env.Stdout, "interrupted; run the same command to continue")
@@ -222,7 +222,7 @@ func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err err
 		cfg := b.Config
 		cfg.Store = b.builds.Dir // keeps "latest" pointing to the run under investigation
 		cfg.Binary = program
-		if cfg.Runtime == "fake" { // its programs are lists of planted bugs
+		if cfg.Runtime == "fake" { // its programs are lists of simulated bugs
 			bugs, err := os.ReadFile(program)
 			if err != nil {
 				return 0, q, err
@@ -252,7 +252,7 @@ func (b *commitSearch) record(at int, failed bool) error {
 		suspects = fmt.Sprintf("%.10s to %s", b.commits[from].Hash, suspects)
 	}
 	fmt.Fprintf(b.env.Stdout,
-		"%.10s %s (%d of %d runs failed); with %.0f %% the first bad commit is %s\n",
+		"%.10s %s (%d of %d runs failed); with %.0f %% probability, the first bad commit is %s\n",
 		c.Hash, word, t.Failed, t.Failed+t.Passed, 100*p, suspects)
 	return output.SaveState(b.stateFile(), b.results)
 }
@@ -268,14 +268,13 @@ func (b *commitSearch) result() (found Result, err error) {
 		return found, exit.With(exit.Unknown, nil)
 	case p < confidence:
 		found.Text = fmt.Sprintf("undecided after %d runs; run the same command to continue. Most "+
-			"likely, "+
-			"with %.0f %%:", b.limit, 100*p)
+			"likely (%.0f %% probability):", b.limit, 100*p)
 		err = exit.With(exit.Unknown, nil)
 	case from == to:
-		found = Result{fmt.Sprintf("the first bad commit, with %.0f %%:", 100*p), suspects}
+		found = Result{fmt.Sprintf("the first bad commit (%.0f %% probability):", 100*p), suspects}
 	default:
-		found = Result{fmt.Sprintf("one of these is the first bad commit, with %.0f %%; "+
-			"those before the last do not build, or cannot be tested:", 100*p), suspects}
+		found = Result{fmt.Sprintf("one of these is the first bad commit (%.0f %% probability); all "+
+			"but the last do not build or cannot be tested:", 100*p), suspects}
 	}
 	for _, c := range suspects {
 		found.Text += "\n  " + c.Short()

@@ -33,7 +33,7 @@ func Find(ctx context.Context, dir string) (*Repository, error) {
 	cmd.Dir = dir
 	stdout, err := runGit(cmd, "rev-parse")
 	if err != nil {
-		return nil, hint.Add(err, "call raftcheck in the git repository of the store")
+		return nil, hint.Add(err, "run raftcheck in the git repository of the store")
 	}
 	lines := strings.Split(stdout, "\n")
 	// Hooks and scripts set variables such as GIT_DIR and GIT_INDEX_FILE. They would lead every git

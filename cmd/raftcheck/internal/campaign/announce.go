@@ -31,8 +31,8 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 	}
 	untrusted := !p.Trusted && !p.Options.Trust && foreign != nil
 	warning := "only the history names the " + strings.Join(foreign, " and the ") +
-		", and a history can name any program"
-	fmt.Fprintln(env.Stderr, "the runs start:")
+		", and a history file can name any program"
+	fmt.Fprintln(env.Stderr, "the runs will start:")
 	for _, s := range all {
 		const width = 140
 		if !untrusted {
@@ -55,7 +55,7 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
 	}
-	return exit.Usagef("--binary, --system and --runtime replace what the history names",
+	return exit.Usagef("use --binary, --system or --runtime to override the values in the history",
 		"nothing was started")
 }
 

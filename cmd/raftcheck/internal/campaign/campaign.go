@@ -47,7 +47,7 @@ type Campaign struct {
 	overheads []time.Duration
 }
 
-// CleanupTime is how long after its budget a command may take to remove its clusters, judge the
+// CleanupTime is how long after its budget a command may take to remove its clusters, check the
 // runs that were cut, and write its reports.
 const CleanupTime = timing.EndedBy + 2*time.Second
 
@@ -64,8 +64,8 @@ func IsCut(ctx context.Context) bool { return timing.IsCut(ctx) }
 const MaxRuns = failure.MaxRuns
 
 // Carried returns how many clusters with the given number of nodes the machine can run at once,
-// within its CPU quota. A cluster of five nodes takes 0.4 of a processor. With more clusters,
-// timers fire late, which looks like faults.
+// within its CPU quota. A cluster of five nodes takes 0.4 of a CPU. With more clusters, timers fire
+// late, which looks like faults.
 func Carried(nodes int) int { return max(int(10*cgroup.CPUs())/max(nodes, 1), 1) }
 
 // Job is a run to make.

@@ -16,7 +16,7 @@ import (
 // measureInterval is the time between two measurements of the machine's load.
 const measureInterval = 2 * time.Second
 
-// Loads are shares of the processors' time.
+// Loads are shares of the CPU time.
 const (
 	// fullLoad is the load at which the number of concurrent runs is reduced.
 	fullLoad = 0.97
@@ -83,8 +83,8 @@ func (g *loadGauge) capacity(runs int) int {
 	return fit
 }
 
-// growth decides when a pool gets the containers for one more cluster. They take much CPU time,
-// which a moment of idleness does not pay for.
+// growth decides when a pool gets the containers for one more cluster. Creating them takes so much
+// CPU time that a brief idle period does not justify it.
 type growth struct {
 	size int           // of the pool at the last measurement
 	idle time.Duration // the CPU time that was idle while all of a pool of that size was in use

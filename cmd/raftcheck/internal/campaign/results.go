@@ -34,8 +34,8 @@ func RemoveRun(res run.Result) {
 	}
 }
 
-// MarkLatest makes "latest" point to the first of runs that is in the store. Call it after removing
-// runs, since "latest" is removed with its run.
+// MarkLatest makes "latest" point to the first of runs that is in the runs directory. Call it after
+// removing runs, since "latest" is removed with its run.
 func MarkLatest(storeDir string, runs ...string) error {
 	for _, dir := range runs {
 		if _, err := os.Stat(dir); err != nil || filepath.Dir(dir) != filepath.Clean(storeDir) {

@@ -27,7 +27,7 @@ import (
 // Options say where and on which build a saved plan runs. Empty fields keep the saved settings.
 type Options struct {
 	Store string // directory of the new runs
-	Jobs  int    // clusters at once; 0 means as many as the processors can run
+	Jobs  int    // clusters at once; 0 means as many as the CPUs can run
 	// Image, Binary or Dockerfile names the build of the nodes, and UpgradeTo the build that they are
 	// upgraded to.
 	Image, Binary, Dockerfile, UpgradeTo string
@@ -36,7 +36,7 @@ type Options struct {
 	Runtime string
 	// Trust allows programs to start that only a history file names, see [Plan.Announce].
 	Trust bool
-	Fake  string // bugs to plant in the fake runtime
+	Fake  string // bugs to enable in the fake runtime
 }
 
 // namesBuild reports whether the user has chosen the build of the nodes.
@@ -82,9 +82,10 @@ func OpenPlan(
 	opts.Apply(&p.Config)
 	plan, err := p.savedPlan(saved)
 	if err != nil && p.Config.Control != "" {
-		return nil, hint.Add(err, "raftcheck controls makes a new run of the control")
+		return nil, hint.Add(err, "use raftcheck controls to run the control again")
 	} else if err != nil {
-		return nil, hint.Add(err, "this command draws the same plan again: "+settings.Command(p.Config))
+		return nil, hint.Add(err, "this command generates the same plan "+
+			"again: "+settings.Command(p.Config))
 	}
 	if plan == nil || slices.Contains(p.Config.Faults, run.ExternalFaults) {
 		plan = new(Recorded(h, redraw(env, p.Config)))
@@ -129,7 +130,8 @@ func (p *Plan) savedSettings(saved *store.Run) (config.Config, error) {
 	switch {
 	case !p.OnlyHistory:
 		if err := saved.ReadJSON(store.ConfigFile, &cfg); err != nil {
-			return cfg, hint.Add(err, "a copy of its history.jsonl in another directory can be replayed")
+			return cfg, hint.Add(err, "to replay the run, copy its history.jsonl to another directory "+
+				"and name the copy")
 		}
 	case h.Header.Config == nil:
 		return cfg, hint.Add(fmt.Errorf("%s does not have the settings of a run: it was shrunk, or "+
@@ -154,7 +156,7 @@ func (p *Plan) savedPlan(saved *store.Run) (plan *nemesis.Schedule, err error) {
 	return plan, err
 }
 
-// redraw returns the plan that the settings draw, or an empty plan if they draw none.
+// redraw returns the plan that the settings generate, or an empty plan if they generate none.
 func redraw(env run.Env, cfg config.Config) nemesis.Schedule {
 	if cfg.Plan != "" || cfg.Validate() != nil {
 		return nemesis.Schedule{}
@@ -188,7 +190,7 @@ func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
 	return nil
 }
 
-// savedVerdict returns the verdict of a run, which is empty if the run was never judged. It judges
+// savedVerdict returns the verdict of a run, which is empty if the run was never checked. It checks
 // a single history file.
 func (p *Plan) savedVerdict(
 	ctx context.Context, env run.Env, saved *store.Run,
@@ -211,7 +213,8 @@ func NotInvalid(saved *store.Run) error {
 	advice := "name a run that is INVALID"
 	if isOnlyHistory(saved) {
 		advice = "if only the logs or traces of its nodes showed the failure, " +
-			run.ReplayCommand(saved.HistoryPath()) + " makes runs that have them; name one of those"
+			run.ReplayCommand(saved.HistoryPath()) + " makes runs that have logs and traces; name one of " +
+			"those runs"
 	}
 	return exit.Usagef(advice, "%s is not INVALID: it broke no promise", saved.ID())
 }

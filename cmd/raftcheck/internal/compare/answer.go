@@ -56,7 +56,7 @@ func (g *gate) result(interrupted bool) *answer {
 	case speed == noWorse:
 		a.add("speed", report.RunValid, "speed: "+a.speedText())
 	case len(a.Worse) == 0:
-		a.add("speed", report.RunUnknown, "speed is not settled: "+a.whySpeedIsOpen()+" ("+
+		a.add("speed", report.RunUnknown, "speed is undecided: "+a.whySpeedIsOpen()+" ("+
 			g.speedAdvice(a.comparison)+")")
 	}
 	for i, f := range a.Figures {

@@ -73,7 +73,8 @@ func (a *answer) writeFailures(line func(format string, args ...any)) {
 	}
 	if entries != "" {
 		line("")
-		line("To accept what fails in both builds without replays, add this to the file of --known:")
+		line("To accept the failures that both builds have, and skip their replays, add this to the " +
+			"--known file:")
 		for text := range strings.Lines("known:\n" + entries) {
 			line("%s", strings.TrimSuffix(text, "\n"))
 		}
@@ -82,7 +83,7 @@ func (a *answer) writeFailures(line func(format string, args ...any)) {
 
 // text says where a failure comes from, and what shows that.
 func (f failureChange) text() string {
-	name, evidence := f.Name, "no pair of runs could tell"
+	name, evidence := f.Name, "no pair of runs was conclusive"
 	if f.isReason {
 		name = "no verdict, " + name
 	}
@@ -98,11 +99,11 @@ func (f failureChange) text() string {
 	}
 	switch {
 	case f.Origin == inBoth:
-		evidence += fmt.Sprintf("; less than %d times as often", failure.RateTolerance)
+		evidence += fmt.Sprintf("; NEW fails less than %d times as often as OLD", failure.RateTolerance)
 	case f.Origin == tooRare && f.whyOpen != "":
 		evidence += f.whyOpen
 	case f.Origin == tooRare:
-		evidence += "; a larger --budget makes more pairs"
+		evidence += "; a larger --budget allows more pairs"
 	}
 	return fmt.Sprintf("%s: %s (%s)", f.Origin, name, evidence)
 }

@@ -26,7 +26,7 @@ import (
 
 // Options are the flags of `raftcheck compare` that are not settings of a run.
 type Options struct {
-	// Pairs is the maximum number of drawn plans, each of which runs on both builds.
+	// Pairs is the maximum number of random plans, each of which runs on both builds.
 	Pairs int
 	// AllPairs runs all pairs, even if speed is settled earlier.
 	AllPairs bool
@@ -37,7 +37,7 @@ type Options struct {
 	Tolerance, Margin float64
 	// JSON prints the comparison as JSON instead of text.
 	JSON bool
-	// Fake lists the bugs to plant in NEW, see [config.Config].
+	// Fake lists the bugs to enable in NEW, see [config.Config].
 	Fake string
 
 	// Search searches NEW for failures, which requires a Budget. The fields below belong to it.
@@ -59,18 +59,18 @@ const (
 // MaxPairs is the largest value of [Options.Pairs].
 const MaxPairs = 200
 
-// resultsDir is the folder of the store that has the results of the last comparison.
+// resultsDir is the folder of the runs directory that has the results of the last comparison.
 const resultsDir = "compare"
 
-// Retract removes the results of the last comparison from the store. It fails if a file that
-// raftcheck did not write has the name of a result.
+// Retract removes the results of the last comparison from the runs directory. It fails if a file
+// that raftcheck did not write has the name of a result.
 func Retract(storeDir string) error {
 	dir := filepath.Join(storeDir, resultsDir)
 	return cmp.Or(results.Retract(dir, results.ComparisonFile, results.JUnitFile, results.SummaryFile),
 		coverage.Remove(dir))
 }
 
-// comparer runs pairs, and counts what they show. Drawn pairs measure speed, and replays decide
+// comparer runs pairs, and counts what they show. Random pairs measure speed, and replays decide
 // where the failures of NEW come from.
 type comparer struct {
 	env   run.Env
@@ -84,25 +84,25 @@ type comparer struct {
 	// campaign makes the runs; the comparer sets how many it makes at once.
 	campaign *campaign.Campaign
 
-	// drawnSettings are those of the first drawn pair on NEW; each further pair adds 1 to the seed.
+	// drawnSettings are those of the first random pair on NEW; each further pair adds 1 to the seed.
 	drawnSettings config.Config
-	// drawn are the drawn pairs that have ended. drawnBegun and replays count the pairs that have
+	// drawn are the random pairs that have ended. drawnBegun and replays count the pairs that have
 	// begun.
 	drawn               []*pair
 	drawnBegun, replays int
 	inProgress          []*pair // the pairs that have not been counted, the oldest first
 	findings            findings
 
-	startErr    error // why there can be no drawn pairs
-	outOfBudget bool  // a drawn pair did not fit into the budget
+	startErr    error // why there can be no random pairs
+	outOfBudget bool  // a random pair did not fit into the budget
 	notes       []string
 }
 
 // isComplete reports whether a run had a verdict, and worked for all of its time.
 func isComplete(r run.Result) bool { return r.Outcome().HasVerdict() && !r.Cut && r.Boot == nil }
 
-// Run compares the two builds, OLD first, prints the result, and writes it to the store. Its error
-// has the exit code.
+// Run compares the two builds, OLD first, prints the result, and writes it to the runs directory.
+// Its error has the exit code.
 func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, opts Options) error {
 	sides, err := readBuilds(builds, cfg, opts.Fake)
 	if err != nil {
@@ -155,7 +155,7 @@ type document interface {
 	writeMarkdown(io.Writer) error
 }
 
-// publish prints a result, and writes it to the store.
+// publish prints a result, and writes it to the runs directory.
 func publish(env run.Env, r document, store string, opts Options) (err error) {
 	if opts.JSON {
 		err = output.WriteJSON(env.Stdout, r)

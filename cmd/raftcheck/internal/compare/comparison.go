@@ -70,7 +70,7 @@ type failureChange struct {
 }
 
 // promiseChange says in how many runs of each build a promise was broken, and in how many runs the
-// promise was judged. Chance is the p-value of Fisher's exact test.
+// promise was checked. Chance is the p-value of Fisher's exact test.
 type promiseChange struct {
 	Property  string  `json:"property"`
 	OldBroken int     `json:"old_broken"`

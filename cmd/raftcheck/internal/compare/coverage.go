@@ -82,11 +82,11 @@ func (n *newCoverage) lines() (lines []string) {
 	switch count := len(n.Untested); {
 	case len(n.Programs) == 0:
 	case !n.HasOld:
-		lines = append(lines, "OLD gave no coverage, so it is not known which functions are new")
+		lines = append(lines, "OLD produced no coverage, so it is not known which functions are new")
 	case count == 0:
-		lines = append(lines, "new in NEW, and never ran: no function")
+		lines = append(lines, "added in NEW and never executed: no function")
 	default:
-		lines = append(lines, "new in NEW, and never ran: "+terminal.Count(count, "function"))
+		lines = append(lines, "added in NEW and never executed: "+terminal.Count(count, "function"))
 		for _, f := range n.Untested[:min(count, listed)] {
 			lines = append(lines, fmt.Sprintf("  %v, %s", f, terminal.Count(f.Statements, "statement")))
 		}

@@ -28,8 +28,8 @@ func programOf(id string, functions []string, ran ...string) *coverage.Program {
 func TestGateNamesNewFunctionsThatNeverRan(t *testing.T) {
 	inOld, inNew := []string{"put", "restore"}, []string{"put", "restore", "migrate", "transfer"}
 	for oldHasCoverage, want := range map[bool]string{
-		true:  "new in NEW, and never ran: 1 function\n  raft.transfer (raft.go:4), 1 statement",
-		false: "OLD gave no coverage, so it is not known which functions are new",
+		true:  "added in NEW and never executed: 1 function\n  raft.transfer (raft.go:4), 1 statement",
+		false: "OLD produced no coverage, so it is not known which functions are new",
 	} {
 		s := simulationOf(func(side int, q run.Request) runtest.Run {
 			var set coverage.Set

@@ -22,8 +22,8 @@ type figure struct {
 	bound          bound
 }
 
-// bound says what NEW must be shown to stay below for a figure. Any figure can show that NEW is
-// worse.
+// bound is the limit below which a figure of NEW must be shown to stay. Any figure can show that
+// NEW is worse.
 type bound int
 
 const (
@@ -32,7 +32,7 @@ const (
 	// withinMargin is [Options.Margin].
 	withinMargin
 	// withinDouble is twice the value of OLD, or the margin if that is larger. It applies only to runs
-	// without faults: with faults, the figure depends on where a fault happens to strike.
+	// without faults: with faults, the figure depends on where a fault happens to hit.
 	withinDouble
 )
 
@@ -143,7 +143,8 @@ func (f figure) compare(
 	return c
 }
 
-// marginFor returns how much slower NEW must be shown to be at most; infinity if it need not.
+// marginFor returns the largest slowdown that NEW may have for the figure, or infinity if there is
+// no limit.
 func (f figure) marginFor(pairs [][2]*report.Report, margin float64) float64 {
 	hasFaults := func(p [2]*report.Report) bool { return len(p[newSide].Faults) > 0 }
 	switch {

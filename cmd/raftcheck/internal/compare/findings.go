@@ -56,7 +56,7 @@ func (f *finding) origin() string {
 	return tooRare
 }
 
-// plan is what it takes to repeat a run. schedule is nil if the settings draw it.
+// plan has everything that is needed to repeat a run. schedule is nil if the settings generate it.
 type plan struct {
 	cfg      config.Config
 	schedule *nemesis.Schedule
@@ -110,17 +110,17 @@ func (p *failingPlan) isSuspect() bool {
 	return p.inProgress == 0 && (p.begun == 0 || p.inOld == 0 && 2*p.inNew >= p.begun)
 }
 
-// promise is highest for the plan that should be replayed next. Plans that fail often get most
+// priority is highest for the plan that should be replayed next. Plans that fail often get most
 // replays, and every plan gets some.
-func (p *failingPlan) promise() float64 {
+func (p *failingPlan) priority() float64 {
 	if p.isSuspect() {
 		return math.Inf(1)
 	}
 	return float64(p.inOld+p.inNew+1) / math.Pow(float64(p.begun+1), 1.5)
 }
 
-// nextPlan returns the plan whose replay would tell most, or nil if the finding needs no replay
-// now. fits reports whether a run that works for a time would end within the budget.
+// nextPlan returns the plan whose replay would be most informative, or nil if the finding needs no
+// replay now. fits reports whether a run that works for a time would end within the budget.
 func (f *finding) nextPlan(fits func(time.Duration) bool) *failingPlan {
 	if f.pairs.IsWorse() {
 		return nil
@@ -135,7 +135,7 @@ func (f *finding) nextPlan(fits func(time.Duration) bool) *failingPlan {
 		return nil
 	}
 	return slices.MaxFunc(wanted, func(a, b *failingPlan) int {
-		return cmp.Or(cmp.Compare(a.promise(), b.promise()), a.inNew-b.inNew)
+		return cmp.Or(cmp.Compare(a.priority(), b.priority()), a.inNew-b.inNew)
 	})
 }
 

@@ -42,7 +42,7 @@ type gate struct {
 	failedRuns int
 
 	lastStatus time.Time
-	// comparesSpeed reports that the turn of speed has come.
+	// comparesSpeed reports that the comparison of speed has begun.
 	comparesSpeed bool
 	// speedTook is the time that comparing speed has taken. pairOverhead estimates from the search
 	// what a pair of runs takes in addition to the work of its clients.
@@ -121,7 +121,7 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 	for _, b := range g.sides { // NEW comes last, and is searched
 		if b.cfg.Plan != "" || b.cfg.UpgradeTo != "" ||
 			slices.Contains(b.cfg.Faults, run.ExternalFaults) {
-			return hint.Add(errors.New("--search draws its own plans and upgrades"),
+			return hint.Add(errors.New("--search generates its own plans and upgrades"),
 				"remove --plan, --upgrade-to and --faults external; --regressions runs saved plans")
 		}
 		if s.Space, err = explore.SpaceOf(g.env.Catalog, b.cfg, g.isFixed); err != nil {
@@ -143,7 +143,7 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 	return s.Load()
 }
 
-// searchEnded records a drawn run.
+// searchEnded records a random run.
 func (g *gate) searchEnded(r explore.Run) {
 	if r.Refused != "" { // a failure, unless OLD does not start with these settings either
 		g.note("NEW did not start with " + r.Refused)
@@ -158,7 +158,8 @@ func (g *gate) searchEnded(r explore.Run) {
 }
 
 // trackReason counts a run that has no verdict, unless its reason is a known issue, and reports
-// whether it did. A reason that keeps recurring becomes a finding, so that OLD tries it.
+// whether it did. A reason that keeps recurring becomes a finding, so that its plan is replayed on
+// OLD.
 func (g *gate) trackReason(p plan, res run.Result, evidence failure.Run) bool {
 	name := failure.Reason(evidence.Problems)
 	if name == "" || evidence.Problems[0].Known != "" {
@@ -234,11 +235,11 @@ func (g *gate) noteTrouble(res run.Result) (keep bool) {
 	return g.failedRuns <= patience
 }
 
-// cut removes a run that did not end in time. If no run has had a verdict, what it waited for
-// explains that.
+// cut removes a run that did not end in time. If no run has had a verdict, cut notes what this run
+// was waiting for.
 func (g *gate) cut(res run.Result) {
 	if res.CutWhile != "" && g.searched().Decided() == 0 {
-		g.note("The time was up while a run was " + res.CutWhile)
+		g.note("The budget ran out while a run was " + res.CutWhile)
 	}
 	campaign.RemoveRun(res)
 }

@@ -95,7 +95,7 @@ func (g *gate) nextOther() *campaign.Job {
 	return job
 }
 
-// nextForSafety returns a run without which NEW cannot ship however fast it is, or nil.
+// nextForSafety returns a run that NEW needs in order to ship, regardless of its speed, or nil.
 func (g *gate) nextForSafety() (*campaign.Job, error) {
 	searched := g.searched()
 	lacksUpgrade := g.upgrades.Skipped == "" && g.upgrades.begun == 0
@@ -107,7 +107,7 @@ func (g *gate) nextForSafety() (*campaign.Job, error) {
 	return g.nextOther(), nil
 }
 
-// nextOfSearch returns an upgrade if one is due, or else a drawn run, or nil.
+// nextOfSearch returns an upgrade if one is due, or else a random run, or nil.
 func (g *gate) nextOfSearch() (*campaign.Job, error) {
 	if job := g.nextUpgrade(); job != nil {
 		return job, nil
@@ -178,5 +178,5 @@ func (g *gate) speedAdvice(r *comparison) string {
 	if pairs > r.Planned {
 		advice += fmt.Sprintf(" --pairs %d", pairs)
 	}
-	return advice + " should do"
+	return advice + " should be enough"
 }

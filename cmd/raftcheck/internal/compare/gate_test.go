@@ -55,7 +55,7 @@ func TestGateFindsTheOriginOfAFailure(t *testing.T) {
 		want   int
 		says   string
 	}{
-		{"nothing fails", underFaults(valid, valid), exit.Valid, "is ruled out (95 %)"},
+		{"nothing fails", underFaults(valid, valid), exit.Valid, "is ruled out (95 % confidence)"},
 		{"only NEW fails", underFaults(valid, stale), exit.Invalid, "new in this build: stale read"},
 		{"only OLD fails", underFaults(stale, valid), exit.Valid, "MAY SHIP"},
 		{"both fail", underFaults(stale, stale), exit.Valid, "Failing in both builds: stale read"},
@@ -104,7 +104,8 @@ func TestShortGateNamesABudgetThatWouldDo(t *testing.T) {
 	s := simulationOf(underFaults(showing(), showing()))
 	s.opts.Budget = 4 * time.Minute
 	a := s.gate(t)
-	advised := regexp.MustCompile(`--budget (\w+) should do`).FindAllStringSubmatch(textOf(a), -1)
+	advised := regexp.MustCompile(`--budget (\w+) should be enough`).
+		FindAllStringSubmatch(textOf(a), -1)
 	if a.exitCode() != exit.Unknown || advised == nil {
 		t.Fatalf("want no clearance and a budget, got\n%s", textOf(a))
 	}

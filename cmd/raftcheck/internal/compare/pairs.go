@@ -17,7 +17,7 @@ const oldSide, newSide = 0, 1
 type pair struct {
 	plan
 	// owner and replayed are the finding and the plan that a replay is made for. Both are nil for a
-	// drawn pair, which also measures speed.
+	// random pair, which also measures speed.
 	owner    *finding
 	replayed *failingPlan
 
@@ -35,7 +35,7 @@ func (c *comparer) secondRun() *campaign.Job {
 	return nil
 }
 
-// nextDrawn returns the first run of the next drawn pair, or nil if a build cannot run it.
+// nextDrawn returns the first run of the next random pair, or nil if a build cannot run it.
 func (c *comparer) nextDrawn() *campaign.Job {
 	p := &pair{plan: plan{cfg: c.drawnSettings}}
 	p.cfg.Seed += uint64(c.drawnBegun)
@@ -160,7 +160,7 @@ func (c *comparer) count(p *pair, f *finding) {
 		target = p.replayed.target
 	case inNew:
 		target = failure.TargetOf(p.evidence[newSide], f.name)
-		if p.replayed == nil || len(f.plans) == 0 { // a plan that is replayed already needs no turn
+		if p.replayed == nil || len(f.plans) == 0 { // do not add a plan that is already being replayed
 			p.keep = c.found(f, p.plan, p.runs[newSide], p.evidence[newSide]) || p.keep
 		}
 	case inOld:

@@ -96,7 +96,7 @@ func (c *plain) result() *comparison {
 		switch {
 		case !p.Worse:
 		case p.OldBroken == 0:
-			broken = append(broken, "it breaks a promise that OLD does not: "+p.Property)
+			broken = append(broken, "it breaks a promise that OLD keeps: "+p.Property)
 		default:
 			broken = append(broken, "it breaks a promise more often: "+p.Property)
 		}

@@ -25,7 +25,8 @@ const (
 type regressionFile struct {
 	File   string `json:"file"`
 	Result string `json:"result"`
-	// Passed counts the runs that could have shown the failure and did not; it takes Needed.
+	// Passed counts the runs that could have shown the failure and did not. The file requires Needed
+	// passes.
 	Passed int `json:"passed"`
 	Needed int `json:"needed"`
 	// Run is the directory of a run in which the failure is back.

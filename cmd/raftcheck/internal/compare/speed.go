@@ -24,7 +24,7 @@ func (c *comparer) hasRoomForPair() bool {
 	return len(c.inProgress) == 0 || len(c.drawn) > 0 && 2*len(c.inProgress)+2 <= c.campaign.AtOnce
 }
 
-// needsSpeedPair reports whether another drawn pair may change what is known about speed.
+// needsSpeedPair reports whether another random pair may change what is known about speed.
 func (c *comparer) needsSpeedPair() bool {
 	switch undecided := len(c.drawn) - len(c.completePairs()); {
 	case c.startErr != nil, c.outOfBudget, failure.IsFutile(undecided, len(c.drawn)-undecided):
@@ -35,7 +35,8 @@ func (c *comparer) needsSpeedPair() bool {
 	return c.opts.AllPairs || len(c.drawn) < failure.MinRuns || c.speed().Verdict == tooFew
 }
 
-// nextForSpeed returns the first run of a drawn pair, or nil if none is needed or there is no time.
+// nextForSpeed returns the first run of a random pair, or nil if none is needed or there is no
+// time.
 func (c *comparer) nextForSpeed() *campaign.Job {
 	if !c.needsSpeedPair() {
 		return nil
@@ -47,7 +48,7 @@ func (c *comparer) nextForSpeed() *campaign.Job {
 	return c.nextDrawn()
 }
 
-// completePairs returns the reports of the drawn pairs that measure speed.
+// completePairs returns the reports of the random pairs that measure speed.
 func (c *comparer) completePairs() (pairs [][2]*report.Report) {
 	for _, p := range c.drawn {
 		if isComplete(p.runs[oldSide]) && isComplete(p.runs[newSide]) {
@@ -109,7 +110,7 @@ func (r *comparison) whySpeedIsOpen() string {
 			return fmt.Sprintf("after %s, %s may be %.0f %% worse", pairs, f.Name, 100**f.AtMost)
 		}
 	}
-	return fmt.Sprintf("%s compared speed, and at least %d are needed", pairs, r.Needed)
+	return fmt.Sprintf("%s measured speed, but at least %d are needed", pairs, r.Needed)
 }
 
 // speedText describes the speed of a NEW that is shown to be no slower.
@@ -120,6 +121,7 @@ func (r *comparison) speedText() string {
 			most = max(most, *f.AtMost)
 		}
 	}
-	return fmt.Sprintf("at most %.0f %% slower (95 %%) in %s", math.Ceil(max(100*most-1e-9, 0)),
+	return fmt.Sprintf("at most %.0f %% slower (95 %% confidence) in %s",
+		math.Ceil(max(100*most-1e-9, 0)),
 		terminal.Count(r.Pairs, "pair"))
 }

@@ -29,9 +29,10 @@ func (r *comparison) writeText(out io.Writer) {
 	fmt.Fprintf(out, "\nBoth builds kept %s. Pairs of runs: %d; figures are medians.\n",
 		terminal.Count(kept, "promise"), r.Pairs)
 	if r.Early && r.Verdict == worse { // which ends a comparison even with --pairs
-		fmt.Fprintln(out, "The other pairs were skipped, since the answer was clear.")
+		fmt.Fprintln(out, "The other pairs were skipped, because the result was clear.")
 	} else if r.Early {
-		fmt.Fprintln(out, "The other pairs were skipped, since the answer was clear; --pairs runs all.")
+		fmt.Fprintln(out, "The other pairs were skipped, because the result was clear; pass --pairs "+
+			"to run all of them.")
 	}
 	if r.OutOfBudget {
 		fmt.Fprintln(out, r.budgetNote())
@@ -67,7 +68,7 @@ func (r *comparison) budgetNote() string {
 func (r *comparison) remedy() string {
 	switch pairs := r.pairsToSettle(); {
 	case r.Undecided > r.Pairs && !r.OutOfBudget:
-		return "see why most pairs had no verdict"
+		return "find out why most pairs had no verdict"
 	case pairs > MaxPairs:
 		return "use a quieter machine, or a larger --tolerance"
 	case !r.OutOfBudget:
@@ -101,7 +102,7 @@ func (r *comparison) conclusion() string {
 	case tooFew:
 		return "TOO FEW RUNS to tell: " + strings.Join(r.Open, "; ")
 	}
-	return "NEW is no worse: it shows no failure more often than OLD, and is " + r.speedText()
+	return "NEW is no worse: no failure is more frequent than in OLD, and NEW is " + r.speedText()
 }
 
 // counts says how often each build showed the failure.

@@ -40,7 +40,7 @@ func whyNoUpgrade(from, to build) string {
 const (
 	// upgradePeriod is the number of runs of the search for each upgrade.
 	upgradePeriod = 10
-	// maxRedraws bounds how many drawn settings in a row may have no room for an upgrade.
+	// maxRedraws bounds how many random settings in a row may have no room for an upgrade.
 	maxRedraws = 100
 )
 

@@ -43,7 +43,7 @@ type Issues []*issue
 // Read reads a file of known issues; an empty path means no issues:
 //
 //	known:
-//	  - name: "#123: a paused leader answers reads"
+//	  - name: "#123: a paused leader serves reads"
 //	    promise: linearizable reads and writes
 //	    workload: register
 //	    finding: stale read
@@ -77,11 +77,11 @@ func Read(path string, now time.Time) (k Issues, err error) {
 // parse checks the issue, and parses Evidence and Until.
 func (i *issue) parse(now time.Time) (err error) {
 	if i.Name == "" || i.Failure+i.Finding+i.Evidence == "" || i.Until == "" {
-		return i.In.Errorf("want at least name, one of finding, failure and evidence (a pattern), " +
-			"and until (a day): without an end it would hide later failures")
+		return i.In.Errorf("an issue needs name, until (a date), and at least one of finding, failure " +
+			"and evidence (a pattern); without until it would hide later failures")
 	}
 	if i.Promise != "" && i.Property != "" {
-		return i.In.At("property").Errorf("this is the former name of promise; keep only promise")
+		return i.In.At("property").Errorf("property is the former name of promise; keep only promise")
 	}
 	i.Promise = cmp.Or(i.Promise, i.Property)
 	if i.evidence, err = regexp.Compile(i.Evidence); err != nil {
@@ -89,7 +89,7 @@ func (i *issue) parse(now time.Time) (err error) {
 	}
 	day, err := time.ParseInLocation(time.DateOnly, i.Until, time.Local)
 	if err != nil {
-		return i.In.At("until").Errorf("%q: want a day such as 2027-01-31", i.Until)
+		return i.In.At("until").Errorf("%q: want a date such as 2027-01-31", i.Until)
 	}
 	if i.tally.Name = i.Name; !now.Before(day.AddDate(0, 0, 1)) {
 		i.tally.Ended = day
@@ -102,9 +102,9 @@ func judged(r *report.Report) *failure.Run {
 	return new(failure.Judged(r.Verdict, r.Properties, r.Run.Nodes, r.Failure))
 }
 
-// inForce returns the issues that have not expired and could occur in a run. system and workload
-// are as in [issue.appliesTo].
-func (k Issues) inForce(r *report.Report, system, workload string) Issues {
+// active returns the issues that have not expired and could occur in a run. system and workload are
+// as in [issue.appliesTo].
+func (k Issues) active(r *report.Report, system, workload string) Issues {
 	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
 		return !i.tally.Ended.IsZero() || !i.appliesTo(r, system, workload)
 	})
@@ -215,7 +215,7 @@ func (k Issues) matching(p *failure.Problem, f check.Finding) *issue {
 func (k Issues) Excusing(
 	system string, r *report.Report, row check.Result, f check.Finding,
 ) (name, position string) {
-	if k = k.inForce(r, system, ""); len(k) == 0 {
+	if k = k.active(r, system, ""); len(k) == 0 {
 		return "", ""
 	}
 	run := judged(r)
@@ -242,7 +242,7 @@ func (k Issues) Apply(runRow *report.SuiteRun, rep *report.Report) {
 			issue.tally.Possible++
 		}
 	}
-	k = k.inForce(rep, runRow.System, runRow.Workload)
+	k = k.active(rep, runRow.System, runRow.Workload)
 	switch {
 	case rep.Verdict == check.Invalid:
 		runRow.Outcome, runRow.Problems, runRow.Known = k.excuse(judged(rep))
@@ -280,7 +280,7 @@ func (k Issues) Tally() (all []report.KnownIssue) {
 func ForRun(path string, now time.Time) (func(*report.Report) (report.Outcome, []string), error) {
 	k, err := Read(path, now)
 	return func(r *report.Report) (report.Outcome, []string) {
-		outcome, _, names := k.inForce(r, "", "").excuse(judged(r))
+		outcome, _, names := k.active(r, "", "").excuse(judged(r))
 		return outcome, names
 	}, err
 }

@@ -139,14 +139,14 @@ func (r *result) conclusion() (report.Outcome, string) {
 		return report.RunInvalid, fmt.Sprintf("%s%s\n         raftcheck show %s", what,
 			buildOf(r.failed.Result), shell.Quote(r.failed.Dir))
 	case r.err != nil:
-		return report.RunFailed, "raftcheck could not make its runs"
+		return report.RunFailed, "raftcheck could not complete its runs"
 	case !r.proof.IsRuledOut():
 		return report.RunUnknown, r.proof.Shortfall()
 	}
 	text := fmt.Sprintf("no failure in %s%s", terminal.Count(r.proof.Passes(), "run"), r.build)
 	if needed := r.Rate.PassesNeeded(); r.proof.Passes() < needed {
-		text += fmt.Sprintf("\n         a failure that shows in %v runs needs %d to be ruled out", r.Rate,
-			needed)
+		text += fmt.Sprintf("\n         ruling out a failure that occurs in %v runs needs %d "+
+			"passes", r.Rate, needed)
 	}
 	return report.RunValid, text
 }

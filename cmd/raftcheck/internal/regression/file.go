@@ -225,7 +225,7 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 		return t.locate(err)
 	}
 	if slices.Contains(spec.Config.Faults, run.ExternalFaults) {
-		return t.places["faults"].Errorf("no program controls the faults of a regression file")
+		return t.places["faults"].Errorf("a regression file cannot use external faults")
 	}
 	if t.Config, t.system = spec.Config, spec.System; plan != nil {
 		err = t.readSteps(spec)

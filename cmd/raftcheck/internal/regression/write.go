@@ -120,8 +120,8 @@ func (t *Test) targetKeys() string {
 	return text
 }
 
-// essentials returns the settings without those that draw a plan, and without those that belong to
-// a machine or to the build with the bug.
+// essentials returns the settings without those that generate a plan, and without those that belong
+// to a machine or to the build with the bug.
 func (t *Test) essentials() config.Config {
 	cfg, def := t.Config, config.Default()
 	cfg.Faults, cfg.Plan, cfg.Store, cfg.Keep = nil, "", def.Store, false
@@ -159,7 +159,7 @@ func restoreSystem(cfg config.Config, dir string) (string, error) {
 		}
 		path := filepath.Join(dir, name)
 		if old, err := os.ReadFile(path); err == nil && string(old) != text {
-			return "", exit.Usagef("--system FILE names the file of the system",
+			return "", exit.Usagef("pass the system file with --system FILE",
 				"%s already exists, and differs from the file that the run saved", path)
 		}
 		err := os.MkdirAll(filepath.Dir(path), 0o755)

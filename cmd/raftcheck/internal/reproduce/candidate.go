@@ -51,8 +51,8 @@ func (c candidate) rounds(cfg config.Config) (n int, period time.Duration) {
 	return min(max(int(c.fill/period), 1), maxRounds), period
 }
 
-// firstRound returns the steps, moved to the beginning of the run. They are not moved if the clients
-// have a volume to write, since a cluster under faults would accept too little of it.
+// firstRound returns the steps, moved to the beginning of the run. They are not moved if the
+// clients have a volume to write, since a cluster under faults would accept too little of it.
 func (c candidate) firstRound(cfg config.Config) []nemesis.Step {
 	start := cfg.Quiet
 	if c.asSaved || cfg.Load.Volume > 0 && !c.shortValues {

@@ -45,22 +45,24 @@ func coreWithin(
 	switch {
 	case !timing.IsCut(ctx):
 	case err != nil:
-		err = errors.New("the time for shrinking the history ended; use a larger --budget")
+		err = errors.New("ran out of time while shrinking the history; use a larger --budget")
 	default:
-		fmt.Fprintln(progress, "the time for shrinking the history ended; fewer operations may suffice")
+		fmt.Fprintln(progress, "ran out of time while shrinking the history; the counterexample may "+
+			"not be minimal")
 	}
 	return core, row, err
 }
 
-// Core reduces the history to its core: the operations that prove the headline finding of the run.
-// If the operations of clients alone do not prove that finding, Core tries the first finding of the
-// next checker. It also returns the checker's result for the core, with the headline finding first.
+// Core reduces the history to a minimal counterexample: the operations that prove the headline
+// finding of the run. If the operations of clients alone do not prove that finding, Core tries the
+// first finding of the next checker. It also returns the checker's result for the counterexample,
+// with the headline finding first.
 func Core(ctx context.Context, j *run.Judged) (*history.History, check.Result, error) {
 	checkers, err := j.Checkers()
 	if err != nil {
 		return nil, check.Result{}, err
 	}
-	lastErr := errors.New("no finding names operations")
+	lastErr := errors.New("no finding refers to client operations, so the history cannot be shrunk")
 	for _, row := range BrokenByCause(j.Verdict.Results) {
 		if len(row.Findings) == 0 || len(row.Findings[0].Ops) == 0 {
 			continue
@@ -86,7 +88,7 @@ func Core(ctx context.Context, j *run.Judged) (*history.History, check.Result, e
 	return nil, check.Result{}, lastErr
 }
 
-// recheck judges a core, even if the budget has ended the search for it.
+// recheck checks a minimal counterexample, even if the budget ran out during the search for it.
 func recheck(ctx context.Context, c check.Checker, core *history.History) check.Result {
 	if timing.IsCut(ctx) {
 		var cancel context.CancelFunc

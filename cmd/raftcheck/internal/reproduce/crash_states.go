@@ -90,7 +90,7 @@ func (r *replay) runSavedStates(ctx context.Context, saved *store.Run) (shown bo
 	case row.Validity == check.Invalid:
 		fmt.Fprintf(out, "%s\n  %s\n  %s\n", row.Summary, terminal.Clip(row.Reason, 200), res.Dir)
 		if r.OtherBuild {
-			fmt.Fprintln(out, "That is no failure if this build no longer writes such a state.")
+			fmt.Fprintln(out, "This is not a failure if this build no longer writes such a state.")
 		}
 	case res.Failure != nil:
 		fmt.Fprintf(out, "raftcheck failed: %s\n", terminal.Sanitize(res.Failure.Error()))

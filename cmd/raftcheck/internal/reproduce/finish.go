@@ -139,7 +139,7 @@ func (s *planShrinker) describe(c candidate) string {
 	case len(c.steps) == 0:
 		return "the failure occurs without faults, after " + terminal.Count(s.runs, "run")
 	case n > 1:
-		return fmt.Sprintf("%s, and come %d times in each run", text, n)
+		return fmt.Sprintf("%s, and repeat %d times in each run", text, n)
 	}
 	return text
 }
@@ -186,12 +186,12 @@ func (s *planShrinker) writeRegression(m measured) error {
 		return err
 	}
 	if restored != "" {
-		terminal.PrintNotes(s.env.Stderr, []string{terminal.Sanitize(fmt.Sprintf("%s is not here or "+
-			"has changed, so the test uses the run's copy, now in %s; check the paths in it",
+		terminal.PrintNotes(s.env.Stderr, []string{terminal.Sanitize(fmt.Sprintf("%s is missing or "+
+			"has changed, so the test uses the run's copy, which was restored to %s; check the paths in it",
 			cfg.System, restored))})
 	}
-	fmt.Fprintf(s.env.Stdout, "\n%s\n%q showed in %v runs of %v; %d runs miss it less than once in "+
-		"200 times:\n  %s\n", s.describe(m.candidate), t.Failure(), t.Rate, cfg.TimeLimit, t.Runs,
-		command)
+	fmt.Fprintf(s.env.Stdout, "\n%s\n%q occurred in %v runs of %v each; the chance that %d runs "+
+		"all miss it is below 1 in 200:\n  %s\n",
+		s.describe(m.candidate), t.Failure(), t.Rate, cfg.TimeLimit, t.Runs, command)
 	return nil
 }

@@ -83,8 +83,8 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 	return kept, s.writeRegression(m)
 }
 
-// saveCore writes the core of the history into the run, as [Shrink] does, if that is quick. Many
-// failures have no core, and the regression file needs none.
+// saveCore writes the minimal counterexample of the history into the run, as [Shrink] does, if that
+// is quick. Many failures have no counterexample, and the regression file needs none.
 func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget/10)
 	defer cancel()

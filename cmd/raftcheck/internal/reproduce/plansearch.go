@@ -32,7 +32,7 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 	}
 	latest := r.lastDir
 	if len(s.Failures) == 0 {
-		fmt.Fprintf(out, "none of %d did\n", s.Drawn)
+		fmt.Fprintf(out, "none of %d plans reproduced the failure\n", s.Drawn)
 	} else {
 		latest = s.Failures[0].First.Dir
 		r.printFound(s.Failures[0])

@@ -54,7 +54,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	r.all = opts.All
 	if r.Config.Control != "" {
 		// There is no fix to prove and no plan to search for. The plan is not cut, since a shorter run
-		// may end before the misbehaviour is planted.
+		// may end before the misbehaviour is injected.
 		r.OtherBuild, r.Target = false, failure.Target{}
 		_, err := r.run(ctx, opts.Runs)
 		return err
@@ -88,7 +88,8 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		ctx.Err() != nil:
 		return err
 	case opts.Search == 0:
-		fmt.Fprintln(env.Stdout, "--search-budget 5m looks for another plan that reproduces the failure")
+		fmt.Fprintln(env.Stdout, "add --search-budget 5m to look for another plan that reproduces the "+
+			"failure")
 		return err
 	}
 	return r.search(ctx, opts.Search, err)
@@ -133,8 +134,8 @@ func (r *replay) useBaseline(saved rate) (until time.Duration) {
 	r.baseline, until = saved.counts(), r.Until
 	r.Target.Faults = without(r.Target.Faults, saved.Optional)
 	if r.OtherBuild && r.baseline.Failed == 0 {
-		terminal.PrintNotes(r.env.Stderr, []string{"how often the run's own build fails is not known, " +
-			"so valid runs will not prove a fix"})
+		terminal.PrintNotes(r.env.Stderr, []string{"the failure rate of the original build is not " +
+			"known, so valid runs will not prove a fix"})
 	}
 	if r.OtherBuild && r.baseline.Runs > 0 { // the rate depends on the length of the plan
 		until = saved.Until
@@ -228,7 +229,7 @@ func (r *replay) reasonToStop(rate failure.Rate, outcomes failure.Tally) string 
 	case r.OtherBuild && needed > 0 && rate.Runs >= needed:
 		return fmt.Sprintf("%d passes rule out the previous failure rate", rate.Runs)
 	case !r.OtherBuild && rate.Runs == decisiveRuns && rate.Failed == rate.Runs:
-		return "it breaks a promise more often than not"
+		return "the plan breaks a promise in most runs"
 	}
 	return ""
 }
@@ -258,13 +259,13 @@ func (r *replay) printRate(out io.Writer, p *replayed) {
 		fmt.Fprintln(out, "not fixed")
 	case !r.OtherBuild:
 	case needed == 0:
-		fmt.Fprintln(out, "cannot tell whether it is fixed: how often the run's own build fails "+
-			"is not\nknown; replay it on that build first")
+		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate of the original build is "+
+			"not\nknown; replay the run on that build first")
 	case rate.Runs < needed:
-		fmt.Fprintf(out, "not proven fixed yet: the run's own build failed in %v, so it takes %d "+
+		fmt.Fprintf(out, "not proven fixed yet: the original build failed in %v, so a fix needs %d "+
 			"passes,\n%d more\n", r.baseline, needed, needed-rate.Runs)
 	default:
-		fmt.Fprintf(out, "fixed: the run's own build failed in %v, and would pass that often less than "+
-			"once in\n200 times\n", r.baseline)
+		fmt.Fprintf(out, "fixed: the original build failed in %v; the chance that it would pass this "+
+			"many runs\nis below 1 in 200\n", r.baseline)
 	}
 }

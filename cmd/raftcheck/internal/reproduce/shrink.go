@@ -36,10 +36,9 @@ type ShrinkOptions struct {
 	Began  time.Time
 }
 
-// Shrink reduces the history of an invalid run to its core and, with opts.Faults or opts.KeepAs,
-// its plan to the faults that the failure needs. It writes both to files. The error carries the
-// exit code.
-// ref is how the user named the run.
+// Shrink reduces the history of an invalid run to a minimal counterexample and, with opts.Faults or
+// opts.KeepAs, its plan to the faults that the failure needs. It writes both to files. The error
+// carries the exit code. ref is how the user named the run.
 func Shrink(
 	ctx context.Context, env run.Env, j *run.Judged, ref string, opts ShrinkOptions,
 ) (err error) {
@@ -86,8 +85,8 @@ func Shrink(
 			return err
 		}
 	}
-	// A plan file goes with the core. A regression file is for the headline, which is the symptom
-	// that most runs show.
+	// A plan file goes with the counterexample. A regression file is for the headline, which is the
+	// symptom that most runs show.
 	at := slices.IndexFunc(broken, func(b check.Result) bool { return b.Checker == row.Checker })
 	if at < 0 || opts.KeepAs != "" {
 		at = 0
@@ -98,7 +97,8 @@ func Shrink(
 // noTimeForRun returns the error for a budget in which no run ended. It carries the exit code.
 func noTimeForRun(budget time.Duration) error {
 	return exit.With(exit.Unknown, hint.Add(
-		fmt.Errorf("the budget of %v ended before the first run did", budget), "use a larger --budget"))
+		fmt.Errorf("the budget of %v ran out before the first run "+
+			"finished", budget), "use a larger --budget"))
 }
 
 // The default names of the files with the shrunk history and the shrunk plan.
@@ -124,7 +124,7 @@ func (opts *ShrinkOptions) choosePaths(saved *store.Run) error {
 	return checkReplaceable(opts.OutPlan, corePlanSignature, "--out-plan")
 }
 
-// writeCore writes the core of a history to path, and prints its finding.
+// writeCore writes the minimal counterexample of a history to path, and prints its finding.
 func writeCore(
 	out io.Writer, j *run.Judged, core *history.History, row check.Result, path string,
 ) error {
@@ -133,8 +133,8 @@ func writeCore(
 		return err
 	}
 	if first := BrokenByCause(j.Verdict.Results)[0]; row.Checker != first.Checker {
-		fmt.Fprintf(out, "operations of clients alone do not prove the run's first finding, of %s; "+
-			"this is the next\n\n", first.Checker)
+		fmt.Fprintf(out, "client operations alone do not prove the run's first finding (%s); showing "+
+			"the next finding\n\n", first.Checker)
 	}
 	text := strings.ReplaceAll(row.Findings[0].Text, ". ", ".\n  ") // a line for each sentence
 	fmt.Fprintf(out, "%s: %s\n\n", row.Checker, text)

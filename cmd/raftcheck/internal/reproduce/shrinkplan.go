@@ -90,9 +90,9 @@ func shrinkPlan(
 		return noTimeForRun(opts.Budget)
 	case best == nil:
 		return exit.With(exit.Unknown, hint.Add(
-			fmt.Errorf("neither the whole plan nor a part of it failed again in %s",
+			fmt.Errorf("neither the whole plan nor any part of it failed again in %s",
 				terminal.Count(s.runs, "run")),
-			"a larger --budget gives a rare failure more runs"))
+			"the failure may be rare; use a larger --budget to make more runs"))
 	}
 	return s.finish(ctx, best, s.reduce(ctx, best))
 }
@@ -123,7 +123,8 @@ func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
 	if s.err != nil || !s.campaign.Fits(s.replay.Config.TimeLimit) {
 		return false
 	}
-	fmt.Fprintln(s.env.Stdout, "it does not fail again; looking for another plan that does")
+	fmt.Fprintln(s.env.Stdout, "the plan did not fail again; looking for another plan that "+
+		"reproduces the failure")
 	search, err := s.replay.searchPlans(ctx, s.campaign.Until, s.target)
 	if s.err = err; ctx.Err() != nil {
 		s.err = exit.With(exit.Interrupted, nil)
@@ -276,7 +277,7 @@ func (s *planShrinker) runAll(
 // discard removes a run that ended early and says nothing about its plan.
 func (s *planShrinker) discard(res run.Result) {
 	if res.Cut {
-		fmt.Fprintf(s.env.Stdout, "the budget cut a run that was %s\n", res.CutWhile)
+		fmt.Fprintf(s.env.Stdout, "the budget ran out while a run was %s\n", res.CutWhile)
 	}
 	campaign.RemoveRun(res)
 }

@@ -83,7 +83,7 @@ func firstTime(rows []check.Result) (first time.Duration) {
 	return first
 }
 
-// lastSteps returns the last n steps, and the earlier steps that were still in force when those
+// lastSteps returns the last n steps, and the earlier steps that were still active when those
 // began. steps must be in order of time.
 func lastSteps(steps []nemesis.Step, n int) []nemesis.Step {
 	from := steps[len(steps)-n].At

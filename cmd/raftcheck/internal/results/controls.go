@@ -63,7 +63,7 @@ func printControls(out io.Writer, all []report.Control) {
 	counts := map[report.ControlResult]int{}
 	for i, c := range all {
 		if i == 0 || c.System != all[i-1].System {
-			fmt.Fprintf(out, "\ncontrols of %s; raftcheck planted all of this misbehaviour\n",
+			fmt.Fprintf(out, "\ncontrols of %s; raftcheck injected all of this misbehaviour\n",
 				report.Printable(c.System))
 		}
 		counts[c.Result]++

@@ -39,7 +39,7 @@ func firstLines(text []byte, maxBytes int) []byte {
 	if len(text) <= maxBytes {
 		return text
 	}
-	const more = "\nThe rest is too long for this page; summary.md among the artifacts has it.\n"
+	const more = "\nThe rest is too long for this page; see summary.md in the job's artifacts.\n"
 	end := bytes.LastIndexByte(text[:max(maxBytes-len(more), 0)], '\n') + 1
 	if end == 0 {
 		return nil

@@ -74,7 +74,7 @@ func checkReplaceable(dir string, names ...string) error {
 			continue
 		}
 		return exit.Usagef("move it away, or choose another directory; nothing is overwritten",
-			"%s is in the way, and is not a result of raftcheck", path)
+			"%s already exists, and raftcheck did not write it", path)
 	}
 	return nil
 }

@@ -86,7 +86,7 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 		case err != nil:
 			why = err.Error()
 		case ctx.Err() != nil:
-			why = fmt.Sprintf("the budget ended; raftcheck bisect %s --good %s --build %s",
+			why = fmt.Sprintf("the budget ran out; raftcheck bisect %s --good %s --build %s",
 				shell.Quote(f.Dir), shell.Quote(b.Good), shell.Quote(b.Build))
 			if b.Binary != "" {
 				why += " --binary " + shell.Quote(b.Binary)

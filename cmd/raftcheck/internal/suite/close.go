@@ -27,7 +27,7 @@ func Close(stdout io.Writer, path, out, name, reason string) error {
 		return exit.Usagef("pass the --runs-dir or --out of the night", "there is no suite in %s", out)
 	}
 	if _, err := os.Stat(path); err != nil {
-		return exit.Usagef("name the suite file as the night does", "%w", err)
+		return exit.Usagef("pass the same path of the suite file as the night does", "%w", err)
 	}
 	lock, err := results.Lock(out, dirlock.Exclusive)
 	if err != nil {
@@ -36,9 +36,9 @@ func Close(stdout io.Writer, path, out, name, reason string) error {
 	defer lock.Close()
 	f := ledgerOf(out, path)
 	if _, err := readLedger(f.path()); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return exit.Usagef("the next night says how to recover", "%w", err)
+		return exit.Usagef("run the suite again; its output explains how to recover", "%w", err)
 	}
-	last, _ := results.ReadLastSuite(out) // the ledger does without it
+	last, _ := results.ReadLastSuite(out) // the ledger works without it
 	l, _, err := f.open(last, func(string) bool { return true })
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func Close(stdout io.Writer, path, out, name, reason string) error {
 	if _, err := f.update(func(l *night.Ledger) { l.Close(p, reason, time.Now()) }); err != nil {
 		return err
 	}
-	fmt.Fprintf(stdout, "closed %s; a night that shows it again opens it again\n",
+	fmt.Fprintf(stdout, "closed %s; a night reopens it if it occurs again\n",
 		report.Printable(p.System+": "+p.Failure))
 	return nil
 }

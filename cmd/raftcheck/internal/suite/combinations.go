@@ -31,7 +31,7 @@ func (s *suiteFile) runs(
 			if err == nil {
 				r.Number, r.Place = i+1, why[j]
 				if i > 0 {
-					r.Place = "as before, with another seed"
+					r.Place = "the same combination with another seed"
 				}
 				all = append(all, r)
 				continue
@@ -145,12 +145,12 @@ func (s *suiteFile) order() (all [][3]int, why []string) {
 		reason := ""
 		for _, subset := range subsets(best) {
 			if !covered[subset] && reason == "" {
-				reason = "the first with " + s.namesOf(subset)
+				reason = "the first run with " + s.namesOf(subset)
 			}
 			covered[subset] = true
 		}
 		all = append(all, best)
-		why = append(why, cmp.Or(reason, "the last combinations"))
+		why = append(why, cmp.Or(reason, "one of the remaining combinations"))
 		at := slices.Index(left, best)
 		left = slices.Delete(left, at, at+1)
 	}

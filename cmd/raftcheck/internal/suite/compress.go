@@ -8,9 +8,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// compressValidRuns compresses the valid runs of a store, except for the last keep valid runs. Runs
-// that are not valid are evidence, and stay as they are. So do runs that the user has copied or
-// renamed.
+// compressValidRuns compresses the valid runs of a runs directory, except for the last keep valid
+// runs. Runs that are not valid are evidence, and stay as they are. So do runs that the user has
+// copied or renamed.
 func compressValidRuns(storeDir string, keep int) error {
 	entries, err := store.List(storeDir)
 	if err != nil {

@@ -114,7 +114,8 @@ func ControlSetups(
 	return setups, file.accepted, nil
 }
 
-// digestOf identifies all that decides what a setup can see. The build is no part of that.
+// digestOf identifies everything that determines which misbehaviour a setup can detect. The build
+// is not included.
 func (s *suite) digestOf(ctx context.Context, c controlled) (string, error) {
 	defer campaign.Waiting(s.env.Stderr, "preparing the build of "+report.Printable(c.System))()
 	inputs, err := c.spec.Inputs(ctx)

@@ -31,7 +31,7 @@ func (s *suite) resumeCoverage() {
 	earlier, err := coverage.Load(s.dir.own())
 	if err != nil {
 		earlier = &coverage.Set{Problems: []string{
-			fmt.Sprintf("the coverage lacks the runs before --resume: %v", err)}}
+			fmt.Sprintf("the coverage omits the runs before --resume: %v", err)}}
 	}
 	if !earlier.IsEmpty() {
 		s.coverage.add(config.Config{}, earlier)
@@ -48,7 +48,7 @@ func (s *suite) saveCoverage() {
 	}
 }
 
-// coverageOf reads the coverage of the parts of a suite.
+// coverageOf reads the coverage of the shards of a suite.
 func coverageOf(parts []*report.Suite) *coverage.Set {
 	all := &coverage.Set{}
 	for _, p := range parts {
@@ -61,7 +61,7 @@ func coverageOf(parts []*report.Suite) *coverage.Set {
 		}
 		if err != nil {
 			set = &coverage.Set{Problems: []string{
-				fmt.Sprintf("the coverage lacks part %s: %v", p.Shard, err)}}
+				fmt.Sprintf("the coverage omits shard %s: %v", p.Shard, err)}}
 		}
 		all.Join(set)
 	}

@@ -87,7 +87,7 @@ func TestCoverageOfANight(t *testing.T) {
 			}
 		}
 		night(out, Shard{}, false, func(run.Request, func()) {})
-		for _, dir := range []string{coverage.Folder, partsFolder} {
+		for _, dir := range []string{coverage.Folder, shardsFolder} {
 			if exists(out + "/" + dir) {
 				t.Errorf("%s/%s is left after a night without coverage", out, dir)
 			}

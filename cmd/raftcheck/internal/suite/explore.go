@@ -48,7 +48,7 @@ func Explore(ctx context.Context, env run.Env, space explore.Space, opts Explore
 	}
 	err = s.runAll(ctx)
 	for _, f := range x.Failures {
-		repeated := "its plan was not repeated"
+		repeated := "its plan was not replayed"
 		if f.Rate.Runs > 0 {
 			repeated = fmt.Sprintf("its plan failed again in %v", f.Rate)
 		}

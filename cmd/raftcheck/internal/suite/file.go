@@ -93,7 +93,8 @@ func readSuiteFile(path string) (*suiteFile, error) {
 			errs = append(errs, s.readAxis(axis, setting))
 		case key == "system", key == "workload", key == "seed", key == "plan":
 			errs = append(errs, setting.Wrong(
-				errors.New("a suite takes a list here: use systems, workloads, seeds, and faults for plans")))
+				errors.New("a suite takes a list here: use systems, workloads or seeds, and list plans "+
+					"under faults")))
 		case settings.Lookup(known, key) == nil:
 			errs = append(errs, settings.Unknown(setting, known, OwnKeys...))
 		default:
@@ -145,7 +146,7 @@ func (s *suiteFile) readSearch(setting config.Setting) error {
 	for _, f := range fields {
 		switch {
 		case f.Key == "seed", f.Key == "plan":
-			return f.Errorf("a search draws its seeds and plans")
+			return f.Errorf("a search chooses its own seeds and plans at random")
 		case slices.Contains([]string{"system", "binary", "image", "dockerfile"}, f.Key):
 			return f.Errorf("set it in an entry of systems")
 		case settings.Lookup(flags, f.Key) == nil:

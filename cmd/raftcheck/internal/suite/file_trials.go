@@ -52,7 +52,7 @@ func (s *suite) fileTrials() (all []*fileTrial) {
 	return all
 }
 
-// begin sets up the trial. Runs that take the place of other runs get seeds that no part has
+// begin sets up the trial. Runs that take the place of other runs get seeds that no shard has
 // planned.
 func (f *fileTrial) begin(request func(config.Config, *nemesis.Schedule) (run.Request, error)) {
 	test, planned := f.first.test, slices.Clone(f.left)
@@ -132,13 +132,13 @@ func (f *fileTrial) addUpPasses() {
 	if earlier >= needed || tonight >= s.opts.Shard.share(needed-earlier) {
 		f.removeRows(0)
 		if tonight == 0 {
-			s.note("%s was not run tonight, since regression files take turns", f.first.Group)
+			s.note("%s was not run tonight, because the regression files run in rotation", f.first.Group)
 		}
 		return
 	}
 	f.removeRows(1)
-	f.explainRows(fmt.Sprintf("%d of %s have passed; passes add up over the nights, and a larger "+
-		"--budget makes more", earlier+tonight, phrase.Count(needed, "needed run")), true)
+	f.explainRows(fmt.Sprintf("%d of %s have passed; passes accumulate across nights, and a larger "+
+		"--budget allows more runs", earlier+tonight, phrase.Count(needed, "required run")), true)
 }
 
 // removeRows removes the empty rows, except for the first keep rows.

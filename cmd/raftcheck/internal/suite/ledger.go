@@ -26,7 +26,7 @@ import (
 const ledgersFolder = "open"
 
 // ledgerFile is the file with the open failures of one suite. The caller of its methods holds the
-// lock of the output directory, or of its parts.
+// lock of the output directory, or of its shards.
 type ledgerFile struct {
 	out   string
 	suite string // the path of the suite file, from the current directory if it is below that
@@ -74,8 +74,9 @@ func readLedger(path string) (*night.Ledger, error) {
 func (f ledgerFile) update(change func(*night.Ledger)) (lost string, err error) {
 	l, err := readLedger(f.path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		lost = fmt.Sprintf("open failures may be lost: %v, and is now %s. To recover, restore it from "+
-			"an earlier night, or copy the files of open failures from %s to your regression files", err,
+		lost = fmt.Sprintf("open failures may be lost: %v, and was renamed to %s. To recover, restore "+
+			"it from an earlier night, or copy the files of open failures from %s to your regression "+
+			"files", err,
 			filepath.Base(f.damagedPath()), filepath.Join(f.out, plansFolder))
 		if err := os.Rename(f.path(), f.damagedPath()); err != nil {
 			return lost, err
@@ -164,7 +165,7 @@ func ledgersIn(out string) (all []*night.Ledger) {
 // loadOpenFailures gives a night the plans of its open failures.
 func (s *suite) loadOpenFailures() error {
 	f := ledgerOf(s.opts.Out, s.summary.File)
-	unlock, err := s.dir.lockParts()
+	unlock, err := s.dir.lockShards()
 	if err != nil {
 		return err
 	}
@@ -176,7 +177,7 @@ func (s *suite) loadOpenFailures() error {
 				func(p night.SavedPlan) bool { return l.ClosedAfter(p, s.summary.Began) })
 		}
 		return nil
-	case s.dir.joined: // the first of tonight's parts has loaded them
+	case s.dir.joined: // the first of tonight's shards has loaded them
 		return nil
 	case len(s.searches) == 0: // no run could show that they are fixed
 		s.summary.Plans = nil
@@ -194,7 +195,7 @@ func (s *suite) loadOpenFailures() error {
 	s.summary.Lost, s.summary.Plans = cmp.Or(lost, s.summary.Lost), nil
 	s.takePlans(l)
 	if s.summary.Lost == "" && exists(f.damagedPath()) {
-		s.note("an earlier night may have lost open failures; delete %s once you have checked that",
+		s.note("an earlier night may have lost open failures; delete %s once you have checked for them",
 			f.damagedPath())
 	}
 	return nil
@@ -205,8 +206,8 @@ func (s *suite) loadOpenFailures() error {
 func (s *suite) takePlans(l *night.Ledger) {
 	for _, p := range l.Open {
 		if s.searchOf(p.System) == nil {
-			s.note("%s: %s is open, but this suite no longer searches %[1]s; raftcheck suite close "+
-				"closes it", p.System, p.Failure)
+			s.note("%s: %s is open, but this suite no longer searches %[1]s; close the failure with "+
+				"raftcheck suite close", p.System, p.Failure)
 			continue
 		}
 		s.summary.Plans = append(s.summary.Plans, p)

@@ -74,8 +74,8 @@ func (s *suite) dropSurplusPlans() {
 	})
 }
 
-// removePlanFile removes a regression file that the night has replaced. One that stays does no
-// harm.
+// removePlanFile removes a regression file that the night has replaced. A file that cannot be
+// removed does no harm.
 func (s *suite) removePlanFile(file string) {
 	if file != "" {
 		_ = os.Remove(filepath.Join(s.opts.Out, plansFolder, filepath.Base(file)))

@@ -24,10 +24,10 @@ type suiteRun struct {
 	report.SuiteRun
 	spec    run.Spec
 	test    *regression.Test // of a run of a regression file
-	entries []entry          // the combination of a run of the grid
+	entries []entry          // the combination of a run of the matrix
 }
 
-// drawSeeds draws n new seeds that are short enough to type.
+// drawSeeds returns n random seeds that are short enough to type.
 func drawSeeds(seed uint64, n int) []uint64 {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	all := make([]uint64, n)
@@ -80,7 +80,7 @@ func (s *suite) planResume(
 		}
 		if i < 0 {
 			return exit.Usagef("omit --resume to start over",
-				"%s has changed since the suite began, when it had no run %q", path, r.Name)
+				"%s has changed since the suite began: it did not have the run %q then", path, r.Name)
 		}
 		old := last.Runs[i]
 		repeat, err := s.mustRepeat(ctx, current, r, &old)
@@ -123,7 +123,8 @@ func (s *suite) mustRepeat(
 	kind, err := current.changed(ctx, r, old)
 	switch {
 	case campaign.IsCut(ctx):
-		return false, exit.With(exit.Unknown, fmt.Errorf("the budget ended while building %s", r.System))
+		return false, exit.With(exit.Unknown, fmt.Errorf("the budget ran out while building "+
+			"%s", r.System))
 	case ctx.Err() != nil:
 		return false, exit.With(exit.Interrupted, nil)
 	case err != nil:
@@ -133,7 +134,7 @@ func (s *suite) mustRepeat(
 	}
 	why := fmt.Sprintf("the %s has changed", kind)
 	if old.Inputs == nil {
-		why = "an earlier release made them, perhaps on another build"
+		why = "an earlier release of raftcheck made them, possibly on another build"
 	}
 	note := fmt.Sprintf("repeating the earlier runs of %s: %s", r.System, why)
 	if !slices.Contains(s.summary.Notes, note) {

@@ -119,7 +119,7 @@ func (x *search) restore(p *report.SavedPlan) (*regression.Test, error) {
 }
 
 // settingsFor returns tonight's settings and faults of the combination that showed a failure, or
-// else those of the search. Of the saved settings, it takes only what a search could draw again
+// else those of the search. Of the saved settings, it takes only what a search could choose again
 // tonight.
 func (x *search) settingsFor(group string, saved config.Config) (config.Config, []nemesis.Fault) {
 	for _, r := range x.night.whole {

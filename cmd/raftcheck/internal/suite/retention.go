@@ -83,11 +83,11 @@ func (s *suite) applyRetention() {
 	}
 	rule := s.file.retention
 	if s.dir.lastErr != nil || s.summary.Lost != "" {
-		s.note("retention removed nothing, since the open failures are not known")
+		s.note("retention removed nothing, because the open failures are not known")
 		return
 	}
 	limits := retention.Limits{Tonight: s.summary.Began, SizeBytes: rule.sizeBytes}
-	for _, part := range s.otherParts() {
+	for _, part := range s.otherShards() {
 		if part.Began.Before(limits.Tonight) {
 			limits.Tonight = part.Began
 		}
@@ -104,38 +104,38 @@ func (s *suite) applyRetention() {
 	}
 	dropDeadLinks(s.summary, s.opts.Out)
 	if res.Removed > 0 {
-		fmt.Fprintf(s.env.Stderr, "retention: removed %.1f MB of old runs; %.1f MB stay\n",
+		fmt.Fprintf(s.env.Stderr, "retention: removed %.1f MB of old runs; %.1f MB remain\n",
 			float64(res.FreedBytes)/1e6, float64(res.LeftBytes)/1e6)
 	}
 	if err != nil {
 		s.note("retention could not remove everything: %v", err)
 	} else if rule.sizeBytes > 0 && res.LeftBytes > rule.sizeBytes {
-		s.note("the runs take %.1f MB, more than retention allows: tonight's runs and the evidence of "+
-			"open failures stay", float64(res.LeftBytes)/1e6)
+		s.note("the runs take %.1f MB, more than retention allows, because tonight's runs and the "+
+			"evidence of open failures are never removed", float64(res.LeftBytes)/1e6)
 	}
 }
 
 // protectedPaths returns the runs and files that retention must not remove.
 func (s *suite) protectedPaths() []string {
 	var paths []string
-	for _, part := range append(s.otherParts(), s.summary) {
+	for _, part := range append(s.otherShards(), s.summary) {
 		paths = append(paths, evidenceOf(part, s.opts.Out)...)
 	}
 	for _, l := range ledgersIn(s.opts.Out) { // other suites may share the directory
 		paths = append(paths, evidenceOf(&report.Suite{Plans: l.Open}, s.opts.Out)...)
 	}
-	if last := s.dir.last; last != nil && s.opts.Shard.part > 1 { // only the first part has controls
+	if last := s.dir.last; last != nil && s.opts.Shard.part > 1 { // only the first shard has controls
 		paths = append(paths, evidenceOf(&report.Suite{Controls: last.Controls}, s.opts.Out)...)
 	}
 	return paths
 }
 
-// otherParts returns tonight's parts that share the directory, perhaps including this part.
-func (s *suite) otherParts() []*report.Suite {
+// otherShards returns tonight's shards that share the directory, perhaps including this shard.
+func (s *suite) otherShards() []*report.Suite {
 	if s.dir.part == "" {
 		return nil
 	}
-	parts, _ := readParts(partDirs(s.opts.Out)) // writing the reports reports the error
+	parts, _ := readShards(shardDirs(s.opts.Out)) // writing the reports reports the error
 	return parts
 }
 
@@ -160,7 +160,7 @@ func evidenceOf(s *report.Suite, out string) (paths []string) {
 		for _, g := range night.Groups {
 			for _, p := range g.Problems {
 				key := [2]string{g.System, p.Failure}
-				// A part does not know the state of failures that belong to other parts.
+				// A shard does not know the state of failures that belong to other shards.
 				if p.Link != "" && !seen[key] && (s.Shard != "" || awaitsFix(failures, key[0], key[1])) {
 					seen[key] = true
 					add(p.Link)

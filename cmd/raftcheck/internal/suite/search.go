@@ -23,7 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
-// search is the search of one system in a night. Each drawn run gets a row, so that counts are
+// search is the search of one system in a night. Each random run gets a row, so that counts are
 // true, but only runs that show something new stay on the disk.
 type search struct {
 	explore.Search
@@ -31,7 +31,7 @@ type search struct {
 	// pending stands for the search until it has ended, so that a night that is killed is not green.
 	pending *suiteRun
 	inputs  []tested.Input // see [search.identify]
-	// rows counts the rows of drawn runs and of saved plans, also from before a resumption.
+	// rows counts the rows of random runs and of saved plans, also from before a resumption.
 	rows int
 	// followedUp has the titles of the failures that [search.followUp] has dealt with.
 	followedUp  []string
@@ -100,7 +100,7 @@ func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
 	return x, x.Load()
 }
 
-// seed returns the seed of the search. Each part, and each resumption, draws other runs.
+// seed returns the seed of the search. Each shard, and each resumption, chooses other runs.
 func (x *search) seed() uint64 {
 	opts := x.night.opts
 	if first := opts.Shard.number(x.rows + 1); opts.Shard.total > 0 || opts.Resume {
@@ -110,7 +110,7 @@ func (x *search) seed() uint64 {
 }
 
 // identify builds the system and sets x.inputs, unless that has been done. All runs of the search
-// count as runs of these inputs, whichever options they draw.
+// count as runs of these inputs, whichever options they choose.
 func (x *search) identify(ctx context.Context) error {
 	if x.inputs != nil {
 		return nil
@@ -179,7 +179,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		s.note("in the search of %s, %s", x.System, text)
 	}
 	if err != nil && !campaign.DiskFull(err) && x.Outcomes[report.RunFailed] == 0 {
-		err = exit.With(exit.Usage, err) // no drawn settings go with the fixed settings
+		err = exit.With(exit.Usage, err) // no random settings are compatible with the fixed settings
 	}
 	if err == nil && ctx.Err() == nil && len(x.Outcomes) > 0 {
 		s.summary.Runs = slices.DeleteFunc(s.summary.Runs,
@@ -270,14 +270,15 @@ func (x *search) printStatus() {
 		return
 	}
 	x.printedRuns = runs
-	status := fmt.Sprintf("%s, %.1f a minute; %s of failure; reached %s of the cluster",
+	status := fmt.Sprintf("%s, %.1f per minute; %s; reached %s of the cluster",
 		terminal.Count(runs, "run"), float64(runs)/time.Since(x.began).Minutes(),
-		terminal.Count(len(x.Failures), "kind"), terminal.Count(len(x.Situations), "situation"))
+		terminal.Count(len(x.Failures), "distinct failure"),
+		terminal.Count(len(x.Situations), "situation"))
 	if n := x.EventCoverage.Covered(); n > 0 {
 		status += ", " + terminal.Count(n, "pair") + " of event and fault"
 	}
 	if n := x.Points.Covered(); n > 0 {
-		status += ", " + terminal.Count(n, "pair") + " of point and fault"
+		status += ", " + terminal.Count(n, "pair") + " of failpoint and fault"
 	}
 	if tried, hit := x.Scenarios.Covered(); tried > 0 {
 		status += fmt.Sprintf("; %s, %d hit", terminal.Count(tried, "scenario"), hit)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// Shard is a part of a suite, such as 1/4. The zero value is the whole suite.
+// Shard is a subset of the runs of a suite, such as 1/4. The zero value is the whole suite.
 type Shard struct{ part, total int }
 
 // String implements pflag.Value.
@@ -24,12 +24,12 @@ func (s *Shard) Set(text string) error {
 	var rest string
 	n, _ := fmt.Sscanf(text, "%d/%d%s", &s.part, &s.total, &rest)
 	if n != 2 || s.part < 1 || s.part > s.total {
-		return errors.New("want a part and the number of parts, such as 1/4")
+		return errors.New("want a shard and the number of shards, such as 1/4")
 	}
 	return nil
 }
 
-// pick returns the runs of this part. It takes every Nth run, so that each part gets some of the
+// pick returns the runs of this shard. It takes every Nth run, so that each shard gets some of the
 // most informative runs.
 func (s Shard) pick(all []*suiteRun) (picked []*suiteRun) {
 	if s.total == 0 {
@@ -43,10 +43,10 @@ func (s Shard) pick(all []*suiteRun) (picked []*suiteRun) {
 	return picked
 }
 
-// number returns a number for the nth run of this part, counted from 1, that no other part uses.
+// number returns a number for the nth run of this shard, counted from 1, that no other shard uses.
 func (s Shard) number(n int) int { return (n-1)*max(s.total, 1) + max(s.part, 1) }
 
-// share returns how many of n runs a part makes, so that all parts together make at least n.
+// share returns how many of n runs a shard makes, so that all shards together make at least n.
 func (s Shard) share(n int) int {
 	parts := max(s.total, 1)
 	return (n + parts - 1) / parts

@@ -1,11 +1,11 @@
 // Package suite makes the runs of a night, in this order: the controls, the regression files and
-// the saved plans of open failures, the grid, and a search, which gets at least half of the budget.
-// The grid is every combination of the systems, workloads, faults and seeds in the suite file.
-// [Explore] is a night that only searches.
+// the saved plans of open failures, the matrix, and a search, which gets at least half of the
+// budget. The matrix is every combination of the systems, workloads, faults and seeds in the suite
+// file. [Explore] is a night that only searches.
 //
 // A suite usually runs once a night. It reads the results of earlier nights to decide which runs
 // come first, and to tell new failures from old failures. A suite can be resumed, and can be split
-// into parts that run on one machine or on several; [Merge] combines the results of the parts.
+// into shards that run on one machine or on several; [Merge] combines the results of the shards.
 package suite
 
 import (
@@ -33,11 +33,11 @@ type suite struct {
 	dir   *directory
 	known known.Issues
 	began time.Time
-	// whole has the runs of all parts, and todo the runs to make, in order.
+	// whole has the runs of all shards, and todo the runs to make, in order.
 	whole, todo []*suiteRun
 	// searches has the search of each system that is still to be made.
 	searches []*search
-	// controlled has the setups whose controls this part runs.
+	// controlled has the setups whose controls this shard runs.
 	controlled []controlled
 	// shrunk has the directories of the runs whose plans were saved.
 	shrunk []string
@@ -81,7 +81,7 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	}
 	all = opts.Shard.pick(all)
 	if len(all)+len(s.searches) == 0 {
-		return exit.Usagef("use fewer parts", "no run falls into part %v", opts.Shard.String())
+		return exit.Usagef("use fewer shards", "no run falls into shard %v", opts.Shard.String())
 	}
 	planning, cancel := campaign.WithBudget(ctx, s.deadline()) // a resumed suite builds its systems
 	defer cancel()
@@ -127,7 +127,7 @@ func (s *suite) resolve(file *suiteFile) (all []*suiteRun, skipped []string, err
 	if s.whole = slices.Clone(all); err == nil {
 		err = s.addSearchesOf(file)
 	}
-	if err == nil && file.controls && s.opts.Shard.part <= 1 { // the first part runs all controls
+	if err == nil && file.controls && s.opts.Shard.part <= 1 { // the first shard runs all controls
 		s.controlled, err = s.setupsOf(file)
 	}
 	return all, skipped, err
@@ -193,8 +193,8 @@ func (s *suite) runAll(ctx context.Context) (err error) {
 	return errors.Join(err, s.markLatest())
 }
 
-// runBeforeSearch runs the controls, the trials and the grid. Each leaves at least half of the time
-// that is left to those after it, if they need it.
+// runBeforeSearch runs the controls, the trials and the matrix. Each leaves at least half of the
+// time that is left to those after it, if they need it.
 func (s *suite) runBeforeSearch(ctx context.Context, grid []*suiteRun, until time.Time) error {
 	controlsUntil := until
 	if len(s.todo)+len(s.summary.Plans) > 0 {
@@ -212,8 +212,8 @@ func (s *suite) runBeforeSearch(ctx context.Context, grid []*suiteRun, until tim
 	return errors.Join(controlsErr, err)
 }
 
-// runListed makes the runs of the grid that fit before until. It returns an error only if a disk is
-// full.
+// runListed makes the runs of the matrix that fit before until. It returns an error only if a disk
+// is full.
 func (s *suite) runListed(ctx context.Context, left []*suiteRun, until time.Time) error {
 	c := campaign.Campaign{AtOnce: s.opts.Jobs, Until: until, Progress: s.env.Stderr}
 	diskFull := c.Run(ctx, func() (*campaign.Job, error) {
@@ -236,7 +236,7 @@ func (s *suite) runListed(ctx context.Context, left []*suiteRun, until time.Time
 	for _, r := range left {
 		switch {
 		case diskFull != nil:
-			s.rowOf(r.Name).Why = []string{"the suite ended before this run, since a disk was full"}
+			s.rowOf(r.Name).Why = []string{"the suite ended before this run, because a disk was full"}
 		case ctx.Err() != nil || !s.skip(r, until):
 			s.rowOf(r.Name).Why = []string{"the suite was interrupted before this run"}
 		}
@@ -262,7 +262,7 @@ func (s *suite) announce() {
 		fmt.Fprintf(out, "  %s: %s\n", report.Printable(r.Name), report.Printable(r.Place))
 	}
 	if more := len(s.todo) - maxListed; more > 0 {
-		fmt.Fprintf(out, "  and %d more; suite.json has the reason for the position of each\n", more)
+		fmt.Fprintf(out, "  and %d more; suite.json explains the order of all runs\n", more)
 	}
 }
 
@@ -285,7 +285,7 @@ const whyFailedFast = "an earlier run was invalid, and --fail-fast was given"
 func (s *suite) whyNoTime(until time.Time) string {
 	text := fmt.Sprintf("the budget of %v left no time for it", s.opts.Budget)
 	if until.Before(s.deadline()) {
-		text += ", since the search gets half"
+		text += ", because half of it is reserved for the search"
 	}
 	return text
 }
@@ -331,7 +331,7 @@ func (s *suite) setRow(row report.SuiteRun) {
 
 // whyCut says why a run that was cut has no verdict.
 func (s *suite) whyCut(res run.Result) string {
-	return fmt.Sprintf("the budget of %v ended while the run was %s", s.opts.Budget, res.CutWhile)
+	return fmt.Sprintf("the budget of %v ran out while the run was %s", s.opts.Budget, res.CutWhile)
 }
 
 // saveProgress writes the result files of the runs so far. A new failure is in the ledger before

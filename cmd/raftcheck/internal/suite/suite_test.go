@@ -21,7 +21,7 @@ func TestSuiteOrder(t *testing.T) {
 	}
 }
 
-func TestEachRunFallsIntoOnePart(t *testing.T) {
+func TestEachRunFallsIntoOneShard(t *testing.T) {
 	all := make([]*suiteRun, 10)
 	for i := range all {
 		all[i] = &suiteRun{}

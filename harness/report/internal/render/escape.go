@@ -68,11 +68,11 @@ func Visible(s string) string {
 	}, s)
 }
 
-// Printable makes a text safe for a terminal and for the log of a build server: plain ASCII, and
-// without commands that some servers execute when they find them in a log.
+// Printable makes a text safe for a terminal and for a CI log: plain ASCII, and without commands
+// that some servers execute when they find them in a log.
 func Printable(s string) string { return Inert(Plain(strings.TrimSpace(s))) }
 
-// Inert escapes commands that build servers execute when they find them in a line of a log.
+// Inert escapes commands that CI servers execute when they find them in a line of a log.
 func Inert(line string) string {
 	if inner := strings.TrimLeft(line, " \t"); strings.HasPrefix(inner, "::") {
 		line = line[:len(line)-len(inner)] + `\` + inner

@@ -11,8 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
-// Elements of JUnit XML. There is no standard; these are the parts that all build servers
-// understand.
+// Elements of JUnit XML. There is no standard; these are the parts that all CI servers understand.
 type (
 	JUnitSuites struct {
 		XMLName xml.Name   `xml:"testsuites"`

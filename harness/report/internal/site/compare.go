@@ -32,7 +32,7 @@ func (f comparedFact) Differs() bool { return f.Values[0] != f.Values[1] }
 func (s Site) compare(w http.ResponseWriter, req *http.Request) {
 	ids := req.URL.Query()["run"]
 	if len(ids) != 2 {
-		http.Error(w, "mark two runs in the list to compare them", http.StatusBadRequest)
+		http.Error(w, "select two runs in the list to compare them", http.StatusBadRequest)
 		return
 	}
 	p := &comparison{}

@@ -32,10 +32,10 @@ var siteHTML string
 const siteRuns = 200
 
 // Site shows all runs of a store in a browser: a list with search and filters, and the page and
-// files of each run. It reads the store at every request, so that new runs appear, and writes
-// nothing. It caches the report of each run until the file changes.
+// files of each run. It reads the runs directory at every request, so that new runs appear, and
+// writes nothing. It caches the report of each run until the file changes.
 type Site struct {
-	// Store is the store directory. The FS of an [os.Root] prevents links from leading out of it.
+	// Store is the runs directory. The FS of an [os.Root] prevents links from leading out of it.
 	Store fs.FS
 	// Public allows requests to any host name. Otherwise only names of this machine are accepted, so
 	// that no web page can read the runs through the user's browser.
@@ -101,8 +101,8 @@ type sitePage struct {
 	// Trend has a bar for each run, the earliest on the left; Most is the highest throughput.
 	Trend []rateBar
 	Most  float64
-	// Suites are the suites in the store; Nights shows the runs of each day like the nights of a
-	// suite.
+	// Suites are the suites in the runs directory; Nights shows the runs of each day like the nights
+	// of a suite.
 	Suites []siteSuite
 	Nights *suite.NightTable
 }
@@ -116,7 +116,7 @@ type rateBar struct {
 // siteFilter selects the runs that have a certain value of a property.
 type siteFilter struct {
 	Name, Chosen string
-	Values       []string // all values of the runs in the store
+	Values       []string // all values of the runs in the runs directory
 	of           func(*siteRun) []string
 }
 
@@ -206,7 +206,7 @@ func (p *sitePage) trend(runs []siteRun) {
 	for _, r := range slices.Backward(shown) {
 		p.Trend = append(p.Trend, rateBar{
 			Percent: int64(r.Figures.Rate / p.Most * 100), Class: r.Tone,
-			Hint: fmt.Sprintf("%s: %s, %.1f ok a second, p99 %s", r.ID, r.Headline,
+			Hint: fmt.Sprintf("%s: %s, %.1f ok per second, p99 %s", r.ID, r.Headline,
 				r.Figures.Rate, render.Duration(r.Figures.Total.P99)),
 		})
 	}
@@ -221,8 +221,8 @@ func (r siteRun) Build() string {
 	return image[strings.LastIndex(image, "/")+1:]
 }
 
-// runs returns the runs in the store, the latest first. Runs that are in progress or were killed
-// have no report yet.
+// runs returns the runs in the runs directory, the latest first. Runs that are in progress or were
+// killed have no report yet.
 func (s Site) runs() ([]siteRun, error) {
 	entries, err := fs.ReadDir(s.Store, ".")
 	if err != nil {
@@ -266,7 +266,7 @@ func (s Site) read(id string) siteRun {
 			r.Headline = s.state(id, err == nil && strings.Contains(text, `{"complete"`))
 			r.Because = map[string]string{
 				running: "it is in progress", judging: "its history is being checked",
-				killed:    "its process is gone, and its history was not checked",
+				killed:    "its process has exited, and its history was not checked",
 				noVerdict: "the run is in progress, or was killed",
 			}[r.Headline]
 		}
@@ -284,7 +284,7 @@ func (s Site) read(id string) siteRun {
 	return r
 }
 
-// suites returns the suites in the store, the latest first.
+// suites returns the suites in the runs directory, the latest first.
 func (s Site) suites() (all []siteSuite) {
 	paths, _ := fs.Glob(s.Store, "*/"+suiteFile) // the pattern is valid
 	for _, name := range paths {
@@ -306,5 +306,5 @@ func (s Site) suites() (all []siteSuite) {
 
 func (s Site) fail(w http.ResponseWriter, req *http.Request, err error) {
 	s.Log.Error("serve", "path", req.URL.Path, "error", err)
-	http.Error(w, "the store cannot be read: "+err.Error(), http.StatusInternalServerError)
+	http.Error(w, "the runs directory cannot be read: "+err.Error(), http.StatusInternalServerError)
 }

@@ -58,7 +58,7 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 			r.Why+": "+phrase.Truncate(render.List(r.Names), 600))
 	}
 	for _, part := range s.Missing {
-		annotate(&b, "warning", "raftcheck suite", "part "+part+" is missing")
+		annotate(&b, "warning", "raftcheck suite", "shard "+part+" is missing")
 	}
 	for _, note := range s.AllNotes() {
 		annotate(&b, "warning", "raftcheck suite", note)

@@ -55,14 +55,15 @@ func controlCase(class string, c night.Control) render.JUnitCase {
 	case night.ControlDoubt(c) != "":
 		outcome, text = failure.Unknown, night.ControlDoubt(c)
 	case c.Result == night.ControlNoticed:
-		outcome, text = failure.Valid, "planted by raftcheck, and "+text
+		outcome, text = failure.Valid, "injected by raftcheck, and "+text
 	}
 	return render.TextCase(class, strings.TrimSpace(c.System+" control "+c.Name), outcome,
 		controlLabel(c),
 		text+render.Prefixed("\ndirectory: ", c.Dir))
 }
 
-// mergeControls adds the controls of a part. Of two results of a control, the later result counts.
+// mergeControls adds the controls of a shard. If a control has two results, the later result
+// counts.
 func (s *Suite) mergeControls(p *Suite) {
 	for _, c := range p.Controls {
 		kept := collect.FindOrAdd(&s.Controls, c, func(o night.Control) bool {

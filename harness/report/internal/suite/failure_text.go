@@ -26,9 +26,9 @@ func (s *Suite) sections() []section {
 	if len(s.Nights) > 0 {
 		last = " (" + s.Nights[0].Began.UTC().Format("2006-01-02 15:04") + " UTC)"
 	}
-	all := []section{{Title: "Failing; no earlier night is known"},
+	all := []section{{Title: "Failing; no earlier night to compare with"},
 		{Title: "New since last night" + last}, {Title: "Still failing, with a new symptom"},
-		{Title: "Still failing"}, {Title: "Fixed"}, {Title: "Not seen tonight, which may be chance"},
+		{Title: "Still failing"}, {Title: "Fixed"}, {Title: "Not seen tonight, possibly by chance"},
 		{Title: "Not seen tonight, but not shown to be fixed"},
 		{Title: "Runs that raftcheck could not complete"}}
 	for _, f := range s.Sum() {
@@ -126,21 +126,21 @@ func (f *Failure) describeOccurrences() string {
 	case f.tracked().Plan != nil && len(f.Runs) == 0:
 		return f.describeAbsence()
 	case f.State == night.Unseen && f.Ran == 0:
-		return "none of its runs was made; it last showed on " + day(f.Last)
+		return "no run tonight could have shown it; last seen on " + day(f.Last)
 	case f.State == night.Fixed:
-		return fmt.Sprintf("%d %s without it%s; it last showed on %s%s", f.Ran,
+		return fmt.Sprintf("%d %s without it%s; last seen on %s%s", f.Ran,
 			render.Plural(f.Ran, "run"),
 			in(f.Build), day(f.Last), in(f.LastBuild))
 	case f.State == night.Unseen && len(f.tracked().Nights) > 0 &&
 		f.tracked().Nights[0].Grid().Ran == 0:
-		return phrase.Count(f.Ran, "run") + " without it, but a search may miss it, and it has no " +
-			"saved plan; it last showed on " + day(f.Last)
+		return phrase.Count(f.Ran, "run") + " without it, but it has no saved plan, and a search can " +
+			"miss it; last seen on " + day(f.Last)
 	case f.State == night.Unseen && f.Chance < night.ChanceLimit:
-		return fmt.Sprintf("%d %s without it, though the build is the same; it last showed on %s", f.Ran,
+		return fmt.Sprintf("%d %s without it, though the build is the same; last seen on %s", f.Ran,
 			render.Plural(f.Ran, "run"), day(f.Last))
 	case f.State == night.Unseen:
-		return fmt.Sprintf("%d %s without it, which happens by chance in %.0f %% of such nights; "+
-			"it last showed on %s", f.Ran, render.Plural(f.Ran, "run"), 100*f.Chance, day(f.Last))
+		return fmt.Sprintf("%d %s without it, which happens by chance in %.0f %% of such nights; last "+
+			"seen on %s", f.Ran, render.Plural(f.Ran, "run"), 100*f.Chance, day(f.Last))
 	}
 	text := fmt.Sprintf("%d of %d %s", f.Shown, f.Ran, render.Plural(f.Ran, "run"))
 	if len(f.tracked().Nights) > 0 { // a failure that was read from a file has none
@@ -149,7 +149,7 @@ func (f *Failure) describeOccurrences() string {
 	var since []string
 	switch {
 	case f.State == night.New && !f.Last.IsZero():
-		text += ", back again: it last showed on " + day(f.Last)
+		text += ", back again: last seen on " + day(f.Last)
 	case f.State != night.New && !f.First.IsZero():
 		since = append(since, day(f.First))
 	}
@@ -158,7 +158,7 @@ func (f *Failure) describeOccurrences() string {
 	}
 	text += render.Prefixed(", since ", strings.Join(since, " and "))
 	if f.SameBuild {
-		text += "; build " + f.SinceBuild + " did not show it before"
+		text += "; build " + f.SinceBuild + " did not show it on an earlier night"
 	} else if f.SinceBuild != "" && f.GoodBuild == "" {
 		text += "; first seen in build " + f.SinceBuild + ", but it may be older"
 	}

@@ -73,21 +73,21 @@ func TestNightsTellOfEachFailureOnce(t *testing.T) {
 				"still failing lost update (1 of 17 runs, since 2026-12-01)"}},
 		{"fixed, by the runs since it began", "v1 v1 v1 v2 v3",
 			[]string{ok16, ok16, ok16, stale16, "ok ok ok ok"},
-			[]string{"fixed stale read (4 runs without it in build v3; it last showed on 2026-12-04 in " +
-				"build v2)"}},
+			[]string{"fixed stale read (4 runs without it in build v3; last seen on 2026-12-04 in build " +
+				"v2)"}},
 		{"absent from an unchanged build", "v2 v2", []string{stale16, "ok ok ok ok"},
-			[]string{"not seen stale read (4 runs without it, though the build is the same; it last " +
-				"showed on 2026-12-01)"}},
+			[]string{"not seen stale read (4 runs without it, though the build is the same; last seen on " +
+				"2026-12-01)"}},
 		{"the builds", "v1 v2 v2", []string{ok16, stale16, stale16},
 			[]string{"still failing stale read (16 of 16 runs, since 2026-12-02 and build v2; last " +
 				"good build v1)"}},
 		{"too few runs to call a build good", "v1 v2", []string{"ok ok", "stale_read ok ok ok"},
 			[]string{"new stale read (1 of 4 runs; first seen in build v2, but it may be older)"}},
 		{"new in an unchanged build", "v1 v1", []string{ok16, "stale_read ok"},
-			[]string{"new stale read (1 of 2 runs; build v1 did not show it before)"}},
+			[]string{"new stale read (1 of 2 runs; build v1 did not show it on an earlier night)"}},
 		{"fixed, and back again", "v1 v2 v3", []string{stale16, ok16, stale16},
-			[]string{"new stale read (16 of 16 runs, back again: it last showed on 2026-12-01, since " +
-				"build v3; last good build v2)"}},
+			[]string{"new stale read (16 of 16 runs, back again: last seen on 2026-12-01, since build " +
+				"v3; last good build v2)"}},
 		{"absent for a night from a build that has it", "v1 v2 v2 v2", []string{ok16, stale16, ok16,
 			stale16}, []string{"still failing stale read (16 of 16 runs, since 2026-12-02 and build v2; " +
 			"last good build v1)"}},

@@ -14,14 +14,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/night"
 )
 
-// WriteJUnit writes one test case for each run of the grid, each search, each saved plan, each
+// WriteJUnit writes one test case for each run of the matrix, each search, each saved plan, each
 // failure, each new symptom and each control.
 //
 // Outcomes other than valid and invalid are errors, never passes. These are skipped cases with a
 // message: a known failure, a failure without a plan that may be absent by chance, a saved plan
 // without a verdict, and, if BudgetOK is set, a run for which there was no time.
 //
-// A case has the same name each night, so that a build server can see what is new: the seed is a
+// A case has the same name each night, so that a CI server can see what is new: the seed is a
 // property. One job may run several suites, which have different classes.
 func (s *Suite) WriteJUnit(w io.Writer) error {
 	x := render.JUnitSuite{
@@ -39,7 +39,7 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 	}
 	for _, f := range s.Sum() {
 		x.Add(f.junitCase(class + ".failures"))
-		for _, n := range f.tracked().NewSymptoms { // a server marks only cases with new names as new
+		for _, n := range f.tracked().NewSymptoms { // CI marks only cases with new names as new
 			x.Add(render.TextCase(class+".failures", f.Name()+", new symptom: "+n.Name, f.junitOutcome(),
 				f.Label(), n.Run+": "+n.Text+render.Prefixed("\ndirectory: ", n.Dir)))
 		}
@@ -51,8 +51,9 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 		x.Add(render.TextCase(class, "open failures", failure.Unknown, "UNKNOWN", s.Lost))
 	}
 	for _, part := range s.Missing {
-		x.Add(render.NewCase(class, "part "+part, failure.NotRun, "MISSING", "part "+part+
-			" of the suite is missing: the results of its runs are not known", ""))
+		// The name of the case says "part", as it did in earlier releases.
+		x.Add(render.NewCase(class, "part "+part, failure.NotRun, "MISSING", "shard "+part+
+			" of the suite is missing, so the results of its runs are not known", ""))
 	}
 	return render.WriteJUnit(w, x)
 }

@@ -12,25 +12,26 @@ import (
 	"github.com/raftcheck/raftcheck/internal/night"
 )
 
-// Merge combines the parts of a suite that ran on several machines, or in parallel. If a part ran
-// twice, the last run counts. If a part is missing, or tested another build than a later part, the
-// result is unknown. A single part is returned as it is.
+// Merge combines the shards of a suite that ran on several machines, or in parallel. If a shard ran
+// twice, the last run counts. If a shard is missing, or tested another build than a later shard,
+// the result is unknown. A single shard is returned as it is.
 func Merge(parts []*Suite) (*Suite, error) {
 	if len(parts) == 0 {
-		return nil, errors.New("no parts were given")
+		return nil, errors.New("no shards were given")
 	}
-	var latest []*Suite // the latest result of each part; nil if the part is missing
+	var latest []*Suite // the latest result of each shard; nil if the shard is missing
 	for _, p := range parts {
 		var i, n int
 		if _, err := fmt.Sscanf(p.Shard, "%d/%d", &i, &n); err != nil || i < 1 || i > n {
-			return nil, fmt.Errorf("suite %s of %s is no part of one", p.File,
+			return nil, fmt.Errorf("suite %s of %s is not a shard", p.File,
 				p.Began.UTC().Format(time.DateTime))
 		}
 		if latest == nil {
 			latest = make([]*Suite, n)
 		}
 		if n != len(latest) {
-			return nil, fmt.Errorf("there are parts of %d and of %d", len(latest), n)
+			return nil, fmt.Errorf("cannot merge shards of a suite that was split %d ways with shards of "+
+				"a suite that was split %d ways", len(latest), n)
 		}
 		if old := latest[i-1]; old == nil || old.Began.Before(p.Began) {
 			latest[i-1] = p
@@ -50,7 +51,7 @@ func Merge(parts []*Suite) (*Suite, error) {
 	return s, nil
 }
 
-// join adds the results of different parts.
+// join adds the results of different shards.
 func (s *Suite) join(parts []*Suite) {
 	first := parts[0]
 	s.File, s.Seed, s.Began, s.Owners = first.File, first.Seed, first.Began, first.Owners
@@ -81,7 +82,7 @@ func (s *Suite) join(parts []*Suite) {
 	s.Plans = s.Results().ChoosePlans()
 }
 
-// mergeStarted adds the settings with which the clusters of a part have started.
+// mergeStarted adds the settings with which the clusters of a shard have started.
 func (s *Suite) mergeStarted(p *Suite) {
 	for system, settings := range p.Started {
 		if s.Started == nil {
@@ -91,8 +92,8 @@ func (s *Suite) mergeStarted(p *Suite) {
 	}
 }
 
-// mergeScenarios adds the scenarios of a part. Its counts include earlier searches, which the parts
-// may share, so a scenario gets the highest counts and not their sum.
+// mergeScenarios adds the scenarios of a shard. Its counts include earlier searches, which the
+// shards may share, so a scenario gets the highest counts and not their sum.
 func (s *Suite) mergeScenarios(p *Suite) {
 	index := map[string]int{}
 	for i, c := range s.Scenarios {
@@ -112,8 +113,8 @@ func (s *Suite) mergeScenarios(p *Suite) {
 	}
 }
 
-// mergeNotes adds the notes, commits and known issues of a part. An issue that did not occur in one
-// part may have occurred in another.
+// mergeNotes adds the notes, commits and known issues of a shard. An issue that did not occur in
+// one shard may have occurred in another.
 func (s *Suite) mergeNotes(p *Suite) {
 	aboutKnown := (&Suite{Known: p.Known}).AllNotes()
 	for _, note := range p.Notes {

@@ -7,8 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/night"
 )
 
-// These types have the fields of their twins in package night, which decides what runs mean. They
-// add the methods that earlier releases promise, and those that render them.
+// These types have the same fields as their counterparts in package night, which evaluates the
+// runs. They add the methods that render them, and the methods that earlier releases export.
 type (
 	// SuiteRun is one run of a suite.
 	SuiteRun night.Run
@@ -70,7 +70,7 @@ func (s *Suite) Beside(group string) time.Duration { return s.Results().Beside(g
 // no saved plan.
 func (s *Suite) NeedsPlan(f Failure) bool { return s.Results().NeedsPlan(night.Failure(f)) }
 
-// RunsWanted returns how many more runs of a plan could tell something tonight.
+// RunsWanted returns how many more runs of a plan would be useful tonight.
 func (s *Suite) RunsWanted(plan night.SavedPlan) int { return s.Results().RunsWanted(plan) }
 
 func (r *SuiteRun) run() *night.Run { return (*night.Run)(r) }

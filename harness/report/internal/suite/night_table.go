@@ -98,8 +98,8 @@ func (f *Failure) cell(n *night.Count, began time.Time) nightCell {
 		return nightCell{class, fmt.Sprintf("%d/%d", n.Shown, n.Ran),
 			fmt.Sprintf("%s: in %d of %d runs", day, n.Shown, n.Ran), n.Link}
 	case n.MayHaveOccurred():
-		return nightCell{"unknown", "?", day + ": its signs occurred with those of another failure",
-			n.Link}
+		return nightCell{"unknown", "?", day + ": its symptoms occurred only together with another " +
+			"failure", n.Link}
 	case n.Ran+n.Plans.Ran > 0:
 		return nightCell{"valid", "✓", fmt.Sprintf("%s: in none of %d runs", day, n.Ran+n.Plans.Ran), ""}
 	}

@@ -13,17 +13,18 @@ import (
 // planProgress is a saved plan with tonight's runs of it, and with the texts about it.
 type planProgress night.Progress
 
-// describePasses says how near to fixed a failure is that did not show tonight.
+// describePasses says how many passes a failure that did not occur tonight has, and how many prove
+// a fix.
 func describePasses(p *night.Progress) string {
 	text := "its plan passed " + phrase.Count(p.Passes(), "time")
 	switch {
 	case p.Unchanged > 0 && p.Changed == 0:
 		text = "its plan passed " + phrase.Count(p.Unchanged, "time") +
-			", but with a build and setup that have the failure"
-	case p.Parts > 1:
-		text += fmt.Sprintf("; a fix takes %d in all parts together", p.Needed)
+			", but on a build and setup that are known to have the failure"
+	case p.Shards > 1:
+		text += fmt.Sprintf("; proving a fix needs %d across all shards", p.Needed)
 	default:
-		text += fmt.Sprintf("; a fix takes %d", p.Needed)
+		text += fmt.Sprintf("; proving a fix needs %d", p.Needed)
 	}
 	switch {
 	case p.Shown > 0:
@@ -45,7 +46,7 @@ func (f *Failure) describeAbsence() string {
 	if f.Last.IsZero() {
 		return text
 	}
-	return text + "; it last showed on " + f.Last.UTC().Format(time.DateOnly) +
+	return text + "; last seen on " + f.Last.UTC().Format(time.DateOnly) +
 		render.Prefixed(" in build ", f.LastBuild)
 }
 
@@ -59,9 +60,9 @@ func (f *Failure) advice() string {
 	case p.Unchanged > 0 && p.Changed == 0:
 		return "test a build with a fix" + orElse
 	case p.Why != "" && p.Inconclusive >= p.Changed:
-		return "remove what keeps its runs from showing the failure" + orElse
+		return "find out why its runs cannot show the failure and correct that" + orElse
 	}
-	return "run the suite again or with a larger budget, since passes add up" + orElse
+	return "run the suite again (passes accumulate across nights), raise the budget" + orElse
 }
 
 // planFacts describes the plan of a failure that somebody must act on, and says what to do.
@@ -108,7 +109,7 @@ func (p *planProgress) About() string {
 
 // entryHeading introduces the lines of [Failure.entry].
 const entryHeading = `to accept these findings for now, ` +
-	`paste this under "known:" in the known issues:`
+	`paste this under "known:" in the known-issues file:`
 
 // entry returns the lines that would make the failure known, with their indentation.
 func (f *Failure) entry() (lines []string) {

@@ -21,8 +21,8 @@ type Scenario struct {
 	Strike string `json:"strike"`
 	Aim    string `json:"aim"`
 	Demand string `json:"demand"`
-	// Tried counts the strikes of this search and of earlier searches, and Hit the strikes that came
-	// inside the window. Missed says why the latest other strike did not.
+	// Tried counts the attempts of this search and of earlier searches, and Hit the attempts whose
+	// fault came inside the window. Missed says why the latest miss happened.
 	Tried  int    `json:"tried"`
 	Hit    int    `json:"hit"`
 	Missed string `json:"missed,omitempty"`

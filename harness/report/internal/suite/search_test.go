@@ -216,7 +216,8 @@ func TestEveryFormatTellsTheMorning(t *testing.T) {
 		"v1 181*ok 3*? 24*two_leaders two_leaders,lost_update save": {"25 of 206 runs", "run 207",
 			"failed in 7 of 10 replays", "out/a.yaml", "could not be shrunk", "\n    until: 2027-01-31",
 			"1 run: two leaders in a term + lost update"},
-		foundOnce + "v2 ok plan 3*ok": {"its plan passed 3 times; a fix takes 5", "a larger budget"},
+		foundOnce + "v2 ok plan 3*ok": {"its plan passed 3 times; proving a fix needs " +
+			"5", "raise the budget"},
 		foundOnce + "v1 9*ok stale_read plan ok stale_read": {
 			"1 of 10 runs and 1 of 2 runs of saved plans"},
 		"v1 ok 3*?": {"most runs had no verdict", "3 runs without a verdict: coverage: too few"},

@@ -26,14 +26,14 @@ type Suite struct {
 	Schema int `json:"schema"`
 	// Verdict is the overall outcome. Verdict is updated whenever the suite is written.
 	Verdict failure.Outcome `json:"verdict"`
-	// File is the suite file, Shard the part of the suite that was run, such as "1/3".
+	// File is the suite file, Shard the shard that was run, such as "1/3".
 	File  string `json:"file"`
 	Shard string `json:"shard,omitempty"`
 	// Dir is the directory of the suite's files.
 	Dir string `json:"-"`
-	// Missing names the missing parts of a merged suite.
+	// Missing names the missing shards of a merged suite.
 	Missing []string `json:"missing,omitempty"`
-	// Seed is the seed from which the new seeds were drawn.
+	// Seed is the seed from which the new seeds were generated.
 	Seed  uint64        `json:"seed"`
 	Began time.Time     `json:"began"`
 	Took  time.Duration `json:"took_ns"`
@@ -50,7 +50,7 @@ type Suite struct {
 	Plans []night.SavedPlan `json:"plans,omitempty"`
 	// Lost says that the open failures of earlier nights could not be read, and how to recover.
 	Lost string `json:"lost,omitempty"`
-	// Started lists, by system, the drawn options and sizes with which a cluster has started on any
+	// Started lists, by system, the random options and sizes with which a cluster has started on any
 	// night.
 	Started map[string][]string `json:"started,omitempty"`
 	// Totals counts the runs by outcome if Runs does not have a row for each. raftcheck itself
@@ -132,7 +132,7 @@ func (s *Suite) worstFirst() []*night.Line {
 	return lines
 }
 
-// brief describes the result of a line of the table. It returns "" for a valid run of the grid.
+// brief describes the result of a line of the table. It returns "" for a valid run of the matrix.
 func brief(r *night.Line) string {
 	switch {
 	case r.IsFolded():
@@ -193,7 +193,7 @@ func ReadSuite(r io.Reader) (*Suite, error) {
 		return nil, fmt.Errorf("its schema is %d; this raftcheck reads %d", s.Schema, runreport.Schema)
 	}
 	if len(s.Runs) == 0 {
-		return nil, errors.New("there is no run in it")
+		return nil, errors.New("it contains no runs")
 	}
 	s.Results().Upgrade()
 	return &s, nil

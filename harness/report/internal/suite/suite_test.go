@@ -37,7 +37,7 @@ func TestASuiteIsNeverGreenerThanItsRuns(t *testing.T) {
 	page := written(s.WriteHTML)
 	for _, c := range []struct{ what, text, want string }{
 		{"the worst stands first", written(s.WriteText), "faults\nINVALID"},
-		{"a case that was not run says why", junit, ">it was not run yet, or the suite ended"},
+		{"a case that was not run says why", junit, ">it has not run yet, or the suite ended"},
 		{"the page's title", page, "<h1>INVALID</h1>"},
 		{"the summary", written(s.WriteMarkdown), "1 valid, 1 known, 1 invalid, 1 unknown, 1 failed"},
 		{"nothing is markup", page, "&lt;script&gt;"},
@@ -96,8 +96,7 @@ func TestJUnitNamesLeaveOutTheSeed(t *testing.T) {
 	}
 }
 
-// TestTextOfASuiteIsEscaped has names and reasons that are commands for a terminal or a build
-// server.
+// TestTextOfASuiteIsEscaped has names and reasons that are commands for a terminal or a CI server.
 func TestTextOfASuiteIsEscaped(t *testing.T) {
 	const evil = "\n::error::owned\r\n::stop-commands::x \x1b[2J ##[error]y ##vso[task] ]]> \u202e|"
 	r := SuiteRun{Name: evil, Group: evil, System: evil, Workload: evil, FaultSet: evil, Dir: evil,

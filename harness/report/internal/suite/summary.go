@@ -17,8 +17,8 @@ import (
 // remaining and fixed, each with an example, and a line for each run.
 func (s *Suite) WriteText(w io.Writer) error { return s.writeSummary(w, &summary{}) }
 
-// WriteMarkdown writes the same content as [Suite.WriteText] in Markdown, for the job summary of a
-// build server.
+// WriteMarkdown writes the same content as [Suite.WriteText] in Markdown, for the summary of a CI
+// job.
 func (s *Suite) WriteMarkdown(w io.Writer) error {
 	return s.writeSummary(w, &summary{markdown: true})
 }
@@ -65,10 +65,10 @@ func (s *Suite) writeSummary(w io.Writer, b *summary) error {
 func (s *Suite) describe() string {
 	text := "suite " + s.File
 	if s.Shard != "" {
-		text += ", part " + s.Shard
+		text += ", shard " + s.Shard
 	}
 	for _, part := range s.Missing {
-		text += "; part " + part + " is missing"
+		text += "; shard " + part + " is missing"
 	}
 	if s.Interrupted {
 		text += "; interrupted"
@@ -211,7 +211,7 @@ func (b *summary) runs(s *Suite) {
 		render.AddRow(&t, r.Outcome, r.Name, signs, r.Ops, r.Faults, r.Dir, why)
 	}
 	if len(nights) > 1 {
-		b.line("Nights, tonight at the right: ✓ valid, ✗ invalid, ? unknown, ! failed, = known, " +
+		b.line("Nights, tonight on the right: ✓ valid, ✗ invalid, ? unknown, ! failed, = known, " +
 			"– not run")
 		b.markup("\n")
 	}

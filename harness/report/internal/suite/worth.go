@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
-// The labels of the lines that say what a night is worth.
+// The labels of the lines that say what a night has tested.
 const (
 	controlsNoticed = "controls noticed"
 	ruledOut        = "ruled out"
@@ -21,9 +21,9 @@ const (
 	notChecked      = "not checked"
 )
 
-// worth returns the lines that say what the verdict of the night is worth. Each system has its own
-// lines, since a snapshot in one system says nothing about another. A red night lists only its
-// controls, so that its failures stay at the top.
+// worth returns the lines that say what the night has tested, and what it has not. Each system has
+// its own lines, since a snapshot in one system says nothing about another. A red night lists only
+// its controls, so that its failures stay at the top.
 func (s *Suite) worth(verdict failure.Outcome) (facts []render.Fact) {
 	var systems []string
 	for i := range s.Runs {
@@ -70,12 +70,13 @@ type testedSum struct {
 	events        map[string]int // by kind
 	watched       map[string]int // the runs that could show each kind
 	relaxed       map[string]int // the runs with each relaxed promise, by its description
-	searched      int            // the runs that a search drew
+	searched      int            // the runs that a search generated
 	traced        bool
 	sharded       bool
 }
 
-// sumTested sums the runs of a system. What happened in a run without a verdict proves nothing.
+// sumTested sums the runs of a system. It ignores the events of runs without a verdict, which prove
+// nothing.
 func (s *Suite) sumTested(system string) *testedSum {
 	sum := &testedSum{events: map[string]int{}, watched: map[string]int{}, relaxed: map[string]int{}}
 	for i := range s.Runs {
@@ -103,8 +104,8 @@ func (t *testedSum) add(run *tested.Tested) {
 	}
 	if run.Sharded {
 		t.sharded = true
-		t.relaxed["leaders, replicas and traces, and service while several voters are out, "+
-			"because of sharded: true"]++
+		t.relaxed["leaders, replicas, traces, and availability while several voters are down, because "+
+			"of sharded: true"]++
 	}
 	if run.Reads != "" {
 		t.relaxed["whether reads are current, because of reads: "+run.Reads]++
@@ -159,38 +160,39 @@ type eventKind struct {
 	unseen        string // if they would not
 }
 
-// toGet says how a night gets a fault. key is what the fault needs in a system file, or "". A
-// search draws its faults, so it may only have lacked the time.
-func (t *testedSum) toGet(fault, key string) string {
-	advice := "have " + fault + " among the faults"
+// adviceFor returns advice on how to make a night inject a fault. key is what the fault needs in a
+// system file, or "". A search chooses its faults at random, so it may only need more time.
+func (t *testedSum) adviceFor(fault, key string) string {
+	advice := "add " + fault + " to the faults"
 	if t.searched > 0 {
 		advice = fmt.Sprintf("the search made %d %s: raise the budget, and do not leave out %s",
 			t.searched, render.Plural(t.searched, "run"), fault)
 	}
 	if key != "" {
-		advice += " (possible if the system file has " + key + ")"
+		advice += " (the system file must have " + key + ")"
 	}
 	return advice
 }
 
 // kinds returns the kinds of event, with the advice that fits these runs.
 func (t *testedSum) kinds() []eventKind {
-	moreSnapshots := "make the store take snapshots and cut its log sooner, with its own settings; " +
-		t.toGet("kill", "")
+	moreSnapshots := "configure the store to take snapshots and compact its log sooner; " +
+		t.adviceFor("kill", "")
 	power := eventKind{key: runreport.LossyPowerFailures, noun: "power failure",
-		rest: " that dropped unsynced bytes", never: "the power never failed",
-		advice: t.toGet("disk-power", "node.data")}
+		rest: " that dropped unsynced bytes", never: "no power failure was injected",
+		advice: t.adviceFor("disk-power", "node.data")}
 	if t.events[runreport.PowerFailures] > 0 {
 		power.never = "no power failure dropped unsynced bytes"
-		power.advice = "check that the store writes below node.data; " + t.toGet("disk-torn", "")
+		power.advice = "check that the store writes below node.data; " + t.adviceFor("disk-torn", "")
 	}
 	snapshots := eventKind{key: runreport.Snapshots, noun: "snapshot", rest: " received",
 		never: "no node ever received a snapshot", advice: moreSnapshots,
 		unseen: "whether a node received a snapshot; set events.patterns.installing in the system " +
-			"file to the store's message for that, and raise node_log_limit if logs were cut"}
+			"file to the message that the store logs for it, and raise node_log_limit if logs were " +
+			"truncated"}
 	if t.traced {
 		snapshots.unseen = "no trace shows a received snapshot; " + moreSnapshots +
-			", unless the traces omit the event snapshot or were cut at node_log_limit"
+			", unless the traces omit snapshot events or were truncated at node_log_limit"
 	}
 	elections := "elections; set status.leader or status.role in the system file"
 	if t.sharded {
@@ -199,14 +201,14 @@ func (t *testedSum) kinds() []eventKind {
 	return []eventKind{
 		{key: runreport.Successes, noun: "successful operation", rest: " checked"},
 		{key: runreport.Elections, noun: "election",
-			never: "no new leader was seen", advice: t.toGet("partition-leader", ""),
+			never: "no new leader was seen", advice: t.adviceFor("partition-leader", ""),
 			unseen: elections},
 		{key: runreport.Restarts, noun: "restart",
-			never: "no node was seen to restart", advice: t.toGet("kill", "")},
+			never: "no node was seen to restart", advice: t.adviceFor("kill", "")},
 		power, snapshots,
-		{key: runreport.MemberChanges, noun: "change", rest: " of members",
-			never:  "no fault changed the members",
-			advice: t.toGet("membership", "members")},
+		{key: runreport.MemberChanges, noun: "membership change",
+			never:  "no fault changed the membership",
+			advice: t.adviceFor("membership", "members")},
 		{key: runreport.CrashStates, noun: "crash state", rest: " recovered"},
 	}
 }
