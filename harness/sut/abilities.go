@@ -31,8 +31,8 @@ const (
 	AbleOldRead Ability = "read at a version"
 	// AbleVersionedDelete means that the Conn is a [VersionedDeleter].
 	AbleVersionedDelete Ability = "delete with a version"
-	// AbleText means that the [KV] keeps any text as written, including blanks at its end, up to a
-	// MiB or an error. Without it, values must be short integers.
+	// AbleText means that the [KV] keeps any text as written, including trailing spaces, up to a MiB
+	// or an error. Without it, values must be short integers.
 	AbleText Ability = "any text"
 	// AbleTxnCount means that the [Transactor] supports [StepIncrement].
 	AbleTxnCount Ability = "increment in txn"
@@ -123,7 +123,7 @@ func Can(c Conn, a Ability) (ok bool) {
 // queues, for example, and no keys with values.
 type Doer interface {
 	// Do carries out function f of a workload on the object named key. docs/OPERATIONS.md lists the
-	// functions with their values and answers, which are JSON; nil for none.
+	// functions with their values and results, which are JSON; nil for none.
 	Do(ctx context.Context, workload, f, key string, value json.RawMessage) (json.RawMessage, error)
 }
 
@@ -224,7 +224,7 @@ const (
 	StepFail StepKind = "fail"
 )
 
-// TxnResult is the answer to a transaction.
+// TxnResult is the response to a transaction.
 type TxnResult struct {
 	Succeeded bool
 	// Values has an entry for each step that ran: the value found by a get, and possibly an empty
@@ -248,7 +248,7 @@ type Guarder interface {
 type Retrier interface {
 	// Once returns a view of this connection, with the same abilities, whose first request has an
 	// identity: it may be sent any number of times, even after an error, but takes effect once, and
-	// always returns the first answer. The view must be used for one request only, before the next
+	// always returns the first response. The view must be used for one request only, before the next
 	// call of Once. After an error there is no view, and nothing has happened.
 	Once(ctx context.Context) (Conn, error)
 }

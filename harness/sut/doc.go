@@ -1,6 +1,6 @@
 // Package sut defines a system under test: how its nodes are started, how a client talks to a node,
 // and which errors are definite. It is for the authors of adapters. An adapter connects raftcheck
-// to one store; the built-in adapters are in the folders below, and package web has an HTTP client
+// to one store; the built-in adapters are in its subdirectories, and package web has an HTTP client
 // for them.
 //
 // # What every adapter has
@@ -19,7 +19,7 @@
 //
 //   - [Failed] if the operation certainly did not happen and never will. A wrong mark can make a
 //     correct store look broken.
-//   - [Unreadable] if the node sent a successful answer that cannot be parsed.
+//   - [Unreadable] if the node sent a successful response that cannot be parsed.
 //   - [Own] or [Hopeless] if the cause is on the side of the client, so that no node is blamed.
 //
 // # More operations

@@ -40,7 +40,7 @@ func IsHopeless(err error) bool {
 
 // IsOwn reports whether err is a problem of this process and not of the node that it talks to: err
 // was marked by [Own], this process lacks a resource for sending requests, or it cancelled the
-// request. A timeout is not such a problem, since the node had that time to answer.
+// request. A timeout is not such a problem, since the node had that time to respond.
 func IsOwn(err error) bool {
 	if _, ok := errors.AsType[own](err); ok {
 		return true
@@ -59,13 +59,13 @@ func IsOwn(err error) bool {
 	return badType || badValue || badText
 }
 
-// unreadable marks an error about an answer that cannot be parsed.
+// unreadable marks an error about a response that cannot be parsed.
 type unreadable struct{ error }
 
 func (u unreadable) Unwrap() error { return u.error }
 
-// Unreadable marks err as caused by a complete and successful answer that cannot be parsed. Either
-// the system or its adapter has a bug, so the error must be reported.
+// Unreadable marks err as caused by a complete and successful response that cannot be parsed.
+// Either the system or its adapter has a bug, so the error must be reported.
 func Unreadable(err error) error {
 	if err == nil {
 		return nil
@@ -85,8 +85,8 @@ type definite struct{ error }
 func (d definite) Unwrap() error { return d.error }
 
 // Failed marks err as definite: the operation has not happened and never will. An adapter must call
-// Failed only if the answer of the system proves that, or if the network layer failed before a byte
-// was sent.
+// Failed only if the response of the system proves that, or if the network layer failed before a
+// byte was sent.
 func Failed(err error) error {
 	if err == nil {
 		return nil

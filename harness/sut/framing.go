@@ -3,7 +3,7 @@ package sut
 // Framed is a System that says how its nodes exchange messages, over unencrypted TCP. Then faults
 // can duplicate, delay and drop single messages, which packet faults cannot do. Without Framed, or
 // with the zero Framing, these faults are used only if the user names them. They then delay and
-// drop the requests and answers of HTTP/1.1 and gRPC on every port, and duplicate nothing.
+// drop the requests and responses of HTTP/1.1 and gRPC on every port, and duplicate nothing.
 type Framed interface {
 	// Framing returns the format of the messages on a connection.
 	Framing() Framing
@@ -14,7 +14,7 @@ type Framed interface {
 // With a HeaderSize or Lines, all messages go from the node that dialed to the node that listens,
 // and the other direction is ignored. Each message may be lost, duplicated or overtaken.
 //
-// Otherwise the messages are the requests and answers of HTTP/1.1 and gRPC, and only Port,
+// Otherwise the messages are the requests and responses of HTTP/1.1 and gRPC, and only Port,
 // Repeatable and Unordered may be set.
 type Framing struct {
 	// Port is the port on which nodes listen for each other. With HTTP and gRPC, 0 means every port.
@@ -35,7 +35,7 @@ type Framing struct {
 	Lines bool
 	// Repeatable lists the paths whose requests may arrive twice, as patterns of [path.Match] with
 	// spaces between them: "/raft/vote /raft/append", or "/pb.Raft/*" for the methods of a gRPC
-	// service. Leave out every path that carries forwarded writes or changes of the members.
+	// service. Leave out every path that carries forwarded writes or membership changes.
 	Repeatable string
 	// Unordered lists, in the same way, the gRPC streams whose messages may be lost or overtaken while
 	// the stream goes on. If such a stream is also Repeatable, its messages may arrive twice.

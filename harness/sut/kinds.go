@@ -6,12 +6,12 @@ type Kind struct {
 	Name string
 	// Count is the number of nodes of this kind with which a cluster starts.
 	Count int
-	// Votes says that the nodes are voters of Raft. Only voters lead and count towards a majority.
+	// Votes says that the nodes are Raft voters. Only voters lead and count towards a majority.
 	Votes bool
 	// Serves says that clients send their requests to the nodes.
 	Serves bool
-	// Needed is how many of the nodes must work for the cluster to owe service. A majority of the
-	// voters, and a node that serves, are needed in any case.
+	// Needed is how many of the nodes must work for the cluster to be expected to be available. A
+	// majority of the voters, and a node that serves, are needed in any case.
 	Needed int
 	// Source is what the nodes are built from. If it is zero, they run the build under test.
 	Source Source

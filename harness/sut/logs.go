@@ -8,7 +8,7 @@ type Alarming interface {
 }
 
 // Alarms changes which lines of a node's log are findings. The history records the changes, so that
-// a saved run is judged in the same way. Expressions have the syntax of package regexp, and are
+// a saved run is checked in the same way. Expressions have the syntax of package regexp, and are
 // matched against each line.
 type Alarms struct {
 	// Patterns are the system's own patterns.
@@ -33,7 +33,7 @@ type AlarmPattern struct {
 	Excusable bool `json:"excusable,omitempty"`
 }
 
-// Logging is a System whose nodes report events of Raft in their ordinary logs, so that faults can
+// Logging is a System whose nodes report Raft events in their ordinary logs, so that faults can
 // wait for these events without a trace. Checkers never use them. Without Logging or [Traced],
 // faults can wait only for events that are visible from outside.
 type Logging interface {

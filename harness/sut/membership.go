@@ -13,9 +13,9 @@ type Membership interface {
 	// Members asks n for the voting members that it knows. While a change is under way, it returns
 	// both the old and the new members.
 	Members(ctx context.Context, n Node) ([]NodeID, error)
-	// SetMembers asks n to make want the voting members, and returns when that is in force. A system
-	// that cannot do this in one step returns [errors.ErrUnsupported]. After any error that is not
-	// [Definite], the change may still take place.
+	// SetMembers asks n to make want the voting members, and returns when the change has taken effect.
+	// A system that cannot do this in one step returns [errors.ErrUnsupported]. After any error that
+	// is not [Definite], the change may still take place.
 	SetMembers(ctx context.Context, n Node, want []Node) error
 	// Transfer asks n to transfer leadership to another member, and returns when that member leads.
 	Transfer(ctx context.Context, n, to Node) error

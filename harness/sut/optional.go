@@ -21,17 +21,16 @@ type Sourced interface{ Source() Source }
 // Timing is a System that knows how long its elections take. raftcheck adapts the limits for
 // availability and recovery to that time, and expects a new leader after a fault that takes the
 // leader away for long enough. Without Timing, the limits do not depend on the system, and a run
-// does not have to see a change of the leader.
+// does not have to see a leader change.
 type Timing interface {
-	// ElectionTimeout is the longest time that a healthy majority takes to notice that its leader is
+	// ElectionTimeout is the longest time that a healthy quorum takes to notice that its leader is
 	// gone.
 	ElectionTimeout() time.Duration
 }
 
 // Leaderless is a System whose nodes may not report the leader. If they do not, a node is ready as
-// soon as its Status answers, no fault can target the leader, and changes of the leader cannot be
-// seen. Without Leaderless, the cluster counts as started only when every [Status] names the same
-// leader.
+// soon as its Status answers, no fault can target the leader, and leader changes cannot be seen.
+// Without Leaderless, the cluster counts as started only when every [Status] names the same leader.
 type Leaderless interface {
 	// Leaderless reports whether the nodes leave [Status.Leader] empty.
 	Leaderless() bool
@@ -96,13 +95,13 @@ type Sized interface {
 	MaxValueBytes() int
 }
 
-// Tunable is a System that lists values of its options. For each run, raftcheck explore draws a
-// value of each option that the user has not set. The system must keep its promises with every
-// combination, or say through [Conditional] or [Promising] that it promises less. Without Tunable,
-// only [Quick] and [Varied] change options.
+// Tunable is a System that lists values of its options. For each run, raftcheck explore chooses a
+// random value for each option that the user has not set. The system must keep its promises with
+// every combination, or say through [Conditional] or [Promising] that it promises less. Without
+// Tunable, only [Quick] and [Varied] change options.
 type Tunable interface {
 	// OptionValues returns the values by the name of the option. The first value stands for the
-	// default: if it is drawn, the option is not set. A value that is listed twice is drawn twice as
+	// default: if it is chosen, the option is not set. A value that is listed twice is chosen twice as
 	// often.
 	OptionValues() map[string][]string
 }

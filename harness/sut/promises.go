@@ -32,7 +32,7 @@ func (r Reads) Validate() error {
 	return nil
 }
 
-// Promises is what a store promises, as far as that is less than raftcheck requires by default.
+// Promises describes where a store promises less than raftcheck requires by default.
 type Promises struct {
 	Reads Reads
 	// Consistency is the isolation of transactions, as --consistency takes it; empty means
@@ -40,8 +40,8 @@ type Promises struct {
 	Consistency string
 	// Waive lists promises that do not affect the verdict, as --waive takes them.
 	Waive []string
-	// RestartAfterDiskError says that a node may stay out of service after an error of its disk until
-	// it is restarted. By default it must either exit, or work again when the disk does.
+	// RestartAfterDiskError says that a node may stay unavailable after a disk error until it is
+	// restarted. By default it must either exit, or work again when the disk does.
 	RestartAfterDiskError bool
 }
 

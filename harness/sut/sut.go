@@ -51,7 +51,7 @@ type System interface {
 	// request. The client of an adapter talks only to n. The client of a system file follows
 	// redirects if the file asks for that, and the history records where they led.
 	Dial(ctx context.Context, n Node) (Conn, error)
-	// Status asks n for its status. An error means only that the node did not answer.
+	// Status asks n for its status. An error means only that the node did not respond.
 	Status(ctx context.Context, n Node) (Status, error)
 }
 
@@ -122,7 +122,7 @@ type Value struct {
 	Version uint64
 }
 
-// CASResult is the answer to a compare-and-set.
+// CASResult is the response to a compare-and-set.
 type CASResult struct {
 	Swapped bool
 	// Found is the value that prevented the swap; nil if the system does not return it.

@@ -15,8 +15,9 @@ type ability struct {
 	operations []operation
 	feature    string   // an entry of the key "features", or empty
 	requires   []string // operations and features of other abilities
-	// notBeside is a workload that would mix its whole operations with this ability on the same keys.
-	notBeside string
+	// conflictsWith is a workload that would mix its whole operations with this ability on the same
+	// keys.
+	conflictsWith string
 }
 
 // operation is a request of a client. Its name is a key of a file, and the "f" of a message to a
@@ -24,15 +25,15 @@ type ability struct {
 type operation struct {
 	name     string
 	readOnly bool
-	// no is the meaning of a negative answer in a file, and flag is the field in which a program
-	// answers true or false. Without flag, the negative answer of a program is the value null.
+	// no is the meaning of a negative response in a file, and flag is the field in which a program
+	// answers true or false. Without flag, the negative response of a program is the value null.
 	no   meaning
 	flag string
-	// results and optional name what an answer holds: templates in a file, fields in a reply.
+	// results and optional name what a response holds: templates in a file, fields in a reply.
 	results, optional []string
-	compacts          bool   // the answer may be that a version was compacted
+	compacts          bool   // the response may be that a version was compacted
 	streams           bool   // only a program can have the operation
-	empty             string // the JSON that a negative answer stands for in a whole operation
+	empty             string // the JSON that a negative response stands for in a whole operation
 }
 
 // The features: what a store promises about its operations.
@@ -59,19 +60,19 @@ func abilities() []ability {
 		{name: sut.AbleDelete, operations: ops{
 			{name: "delete", no: isAbsent, flag: "existed", optional: names{"version"}}}},
 		{name: sut.AbleAppend, operations: ops{{name: "append"}}},
-		{name: sut.AbleIncrement, notBeside: "counter", operations: ops{
+		{name: sut.AbleIncrement, conflictsWith: "counter", operations: ops{
 			{name: "increment", optional: names{"value"}}}},
 		{name: sut.AbleRange, operations: ops{{name: "range", readOnly: true, no: isAbsent,
 			results: list, optional: names{"more", "item.version"}}}},
 		{feature: featureAtomicRange, requires: names{"range"}},
-		{name: sut.AblePages, notBeside: "set", operations: ops{{name: "page", readOnly: true,
+		{name: sut.AblePages, conflictsWith: "set", operations: ops{{name: "page", readOnly: true,
 			no: isAbsent, results: list, optional: names{"more", "item.version"}}}},
 		{name: sut.AbleTxn, operations: ops{{name: "txn", no: isOther, flag: "succeeded",
 			results: names{"items", "item.found", "item.value"}, optional: names{"item.version"}}}},
 		{name: sut.AblePlainTxn, operations: ops{{name: "plain_txn",
 			results: names{"items", "item.found", "item.value"}, optional: names{"item.version"}}}},
 		{name: sut.AbleTxnCount, feature: "txn_increment", requires: names{"txn"}},
-		{name: sut.AbleTxnFail, feature: "txn_fail", requires: names{"txn"}, notBeside: "append"},
+		{name: sut.AbleTxnFail, feature: "txn_fail", requires: names{"txn"}, conflictsWith: "append"},
 		{name: sut.AbleGuard, operations: ops{{name: "put_guarded", no: isOther, flag: "applied"}}},
 		{name: sut.AbleStale, operations: ops{
 			{name: "get_stale", readOnly: true, no: isAbsent, optional: value}}},
@@ -140,7 +141,7 @@ func (a ability) parts() []string {
 	return operationNames(a.operations)
 }
 
-// means returns the meanings that the answers of a file may have besides ok, fail and unknown.
+// means returns the meanings that the responses of a file may have besides ok, fail and unknown.
 func (o operation) means() (all []meaning) {
 	if o.no != "" {
 		all = append(all, o.no)

@@ -13,13 +13,13 @@ type abilitySpec struct {
 	Operations map[string]operationSpec            `json:"operations"`
 	Workloads  map[string]map[string]operationSpec `json:"workloads"`
 	Features   []string                            `json:"features"`
-	// Versions holds the templates that find the version in the answers to get, put and cas.
+	// Versions holds the templates that find the version in the responses to get, put and cas.
 	Versions map[string]text `json:"versions"`
-	// LeaderHint finds the leader in an answer that is not ok.
+	// LeaderHint finds the leader in a response that is not ok.
 	LeaderHint text `json:"leader_hint"`
 }
 
-// operationSpec is a request with the templates that find the results in its answer.
+// operationSpec is a request with the templates that find the results in its response.
 type operationSpec struct {
 	opSpec
 	Version text `json:"version"`
@@ -128,7 +128,8 @@ func (s *spec) validateAbilities(wrong *mistakes) {
 	known := operationNames(furtherOperations())
 	if s.Program != nil {
 		wrong.add(s.Operations != nil, operations, "list the operations of a program under program")
-		wrong.add(s.Versions != nil, at("versions"), "a program has the version in its answers")
+		wrong.add(s.Versions != nil, at("versions"), "a client program returns the version in its "+
+			"responses; remove this key")
 		wrong.add(s.LeaderHint.Template != nil, at("leader_hint"), "set it to true under program")
 		operations = s.Program.From.At("operations")
 		wrong.unknownEntries(operations, s.Program.Operations, "operation", known)
@@ -151,7 +152,7 @@ func (s *spec) validateAbilities(wrong *mistakes) {
 	}
 }
 
-// validateAbility checks that the file has all that an ability needs, if it has a part of it.
+// validateAbility checks that a file with one part of an ability has all its other parts.
 func (s *spec) validateAbility(wrong *mistakes, a ability, at document.Value) {
 	i := slices.IndexFunc(a.parts(), s.has)
 	if i < 0 {
@@ -162,9 +163,9 @@ func (s *spec) validateAbility(wrong *mistakes, a ability, at document.Value) {
 		wrong.add(!s.has(name), at, "%s requires %s: add it", given, name)
 	}
 	wrong.add(!s.hasKeys(), at, "%s requires get and put", given)
-	wrong.add(slices.Contains(s.wholeWorkloads(), a.notBeside), at,
-		"%s and the workload %s would use the same keys in different ways: remove either", given,
-		a.notBeside)
+	wrong.add(slices.Contains(s.wholeWorkloads(), a.conflictsWith), at,
+		"%s and the workload %s would use the same keys in different ways: remove one of them", given,
+		a.conflictsWith)
 }
 
 // validateWorkloads checks that each workload has a request for each of its operations.
@@ -181,10 +182,10 @@ func (s *spec) validateWorkloads(wrong *mistakes) {
 		}
 	}
 	wrong.add(s.Program == nil && !s.hasKeys() && len(s.statuses()) == 0, s.From,
-		"without get and put it must have status, which shows that a node serves")
+		"a file without get and put needs status, so that raftcheck can tell when a node is ready")
 }
 
-// validateVersions checks that a file with versions says where each answer has its version.
+// validateVersions checks that a file with versions says where each response has its version.
 func (s *spec) validateVersions(wrong *mistakes) {
 	if s.Program != nil {
 		return
@@ -197,7 +198,7 @@ func (s *spec) validateVersions(wrong *mistakes) {
 	}
 	for _, name := range operationNames(basicOperations()) {
 		wrong.add(s.Versions[name].Template == nil && (name != "cas" || s.CAS != nil), at,
-			"want a template for the version in the answer to %s", name)
+			"want a template for the version in the response to %s", name)
 	}
 	for _, name := range []string{"get_stale", "get_at", "delete"} {
 		op, given := s.Operations[name]
@@ -206,8 +207,8 @@ func (s *spec) validateVersions(wrong *mistakes) {
 	}
 }
 
-// validateSessions checks that the requests which are sent twice say so to the store. Otherwise the
-// store would rightly apply them twice, and be blamed for it.
+// validateSessions checks that requests which may be sent twice carry their session and sequence
+// number. Otherwise the store would rightly apply them twice, and be blamed for it.
 func (s *spec) validateSessions(wrong *mistakes) {
 	numbered := func(v document.Value) bool {
 		text, _ := v.MarshalJSON() // it never fails
@@ -239,12 +240,12 @@ func (r furtherRequest) validate(wrong *mistakes) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(templates)) {
 		wrong.add(!slices.Contains(r.results, name) && !slices.Contains(r.optional, name),
-			templates[name].from, "the answer to %s has no %s: remove it", r.name, name)
+			templates[name].from, "the response to %s has no %s: remove it", r.name, name)
 	}
 	// Without such a rule, every delete would claim that its key existed.
 	wrong.add((r.flag != "" || r.empty == "false") &&
 		!slices.ContainsFunc(r.Answers, func(a rule) bool { return a.Is == r.no }), r.From,
-		"want answers, one of which is %s", r.no)
+		"want answers, with a rule that has is: %s", r.no)
 }
 
 // unknownKeys adds a mistake for each key of a map that is not known.

@@ -28,7 +28,7 @@ type arguments struct {
 	Seq     uint64 `json:"seq,omitempty"`
 	Ack     uint64 `json:"ack,omitempty"`
 
-	Item any `json:"-"` // an element of a list in an answer
+	Item any `json:"-"` // an element of a list in a response
 }
 
 // txn is a [sut.Txn] in a form that is easy to use in templates and in JSON.

@@ -20,10 +20,10 @@ type client struct {
 	abilities  []sut.Ability
 	operations map[string]operation
 
-	leader   *sut.NodeID      // named by the latest answer; set by the backend
+	leader   *sut.NodeID      // named by the latest response; set by the backend
 	sessions *sessions        // shared with views
 	identity identity         // of the request of a view, see [client.Once]
-	first    *exchange.Origin // of the first answer to that request
+	first    *exchange.Origin // of the first response to that request
 }
 
 // backend carries operations to a node.
@@ -33,7 +33,7 @@ type backend interface {
 	call(ctx context.Context, op operation, q question) (outcome, error)
 }
 
-// outcome is the answer to an operation, or an element of a list in that answer.
+// outcome is the response to an operation, or an element of a list in that response.
 type outcome interface {
 	// positive reports whether the key was found, the condition held, and so on.
 	positive() (bool, error)
@@ -95,7 +95,7 @@ func (c *client) invoke(ctx context.Context, name string, q question) (outcome, 
 	if err != nil {
 		return nil, false, err
 	}
-	if c.first == nil { // the history has the first answer
+	if c.first == nil { // the history has the first response
 		exchange.NoteOrigin(ctx, *origin)
 		if c.identity.seq > 0 {
 			c.first = origin
@@ -304,7 +304,7 @@ func (c *client) Grant(
 	return g.ID, time.Duration(g.Millis) * time.Millisecond, err
 }
 
-// grant is the argument and the answer of a grant in the workload "lease".
+// grant is the argument and the response of a grant in the workload "lease".
 type grant struct {
 	ID     string `json:"id"`
 	Millis int64  `json:"ttl_ms"`

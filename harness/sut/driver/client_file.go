@@ -48,7 +48,7 @@ func (b requestBackend) callRequest(
 	return answerOutcome{answer: a, is: is, templates: op.templates()}, nil
 }
 
-// failedCAS returns the outcome of a cas that found another value. The answer need not have that
+// failedCAS returns the outcome of a cas that found another value. The response need not have that
 // value, and may belong to a request before the cas, which the templates of the cas do not fit.
 func failedCAS(cas *operationSpec, a answer) outcome {
 	o := answerOutcome{answer: a, is: isOther}
@@ -99,7 +99,8 @@ func (b requestBackend) Do(
 	return json.RawMessage("true"), nil
 }
 
-// parseJSON accepts JSON other than null, which is what the function json makes of a missing field.
+// parseJSON accepts JSON other than null, which the template function json prints for a missing
+// field.
 func parseJSON(s string) (json.RawMessage, error) {
 	if s = strings.TrimSpace(s); s == "null" || !json.Valid([]byte(s)) {
 		return nil, errMissing
@@ -107,7 +108,7 @@ func parseJSON(s string) (json.RawMessage, error) {
 	return json.RawMessage(s), nil
 }
 
-// answerOutcome finds results in an answer with templates.
+// answerOutcome finds results in a response with templates.
 type answerOutcome struct {
 	answer    answer
 	is        meaning

@@ -19,7 +19,7 @@ func (c *client) Range(ctx context.Context, prefix string) ([]sut.Item, error) {
 	return items, err
 }
 
-// Pages implements [sut.Pager]. Unless the answers say whether more keys follow, an empty page is
+// Pages implements [sut.Pager]. Unless the responses say whether more keys follow, an empty page is
 // the last page.
 func (c *client) Pages(ctx context.Context, prefix string, keys int) (all []sut.Item, _ error) {
 	args := prefixArguments(prefix)
@@ -40,7 +40,7 @@ func (c *client) Pages(ctx context.Context, prefix string, keys int) (all []sut.
 	}
 }
 
-// list requests keys. more is nil if the answer does not say whether more keys follow.
+// list requests keys. more is nil if the response does not say whether more keys follow.
 func (c *client) list(
 	ctx context.Context, name string, args arguments,
 ) (all []sut.Item, more *bool, _ error) {

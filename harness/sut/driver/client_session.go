@@ -68,9 +68,9 @@ func (c *client) Repeat(request string) (sut.Conn, error) {
 
 // advance moves id on to the next request, in a new session if its session has had limit requests.
 func (c *client) advance(ctx context.Context, id *identity, limit uint64) error {
-	ctx, _ = exchange.WithOrigin(ctx, "") // these answers are not the answer to the operation
+	ctx, _ = exchange.WithOrigin(ctx, "") // these responses are not the response to the operation
 	if id.seq >= limit {
-		// A session that stays open does no harm, so the answer does not matter.
+		// A session that stays open does no harm, so the response does not matter.
 		_, _, _ = c.invoke(ctx, "close_session", question{arguments: arguments{Session: id.session}})
 		*id = identity{}
 	}

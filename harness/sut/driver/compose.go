@@ -28,7 +28,7 @@ func (s *spec) validateCompose(wrong *mistakes) {
 	wrong.add(len(c.File) == 0, c.From, "want file, the path of the Compose file")
 	wrong.add(len(c.Nodes)+len(s.Kinds) == 0, c.From, "want nodes, the services that are the nodes")
 	wrong.add(len(c.Nodes) > 0 && len(s.Kinds) > 0, c.From.At("nodes"),
-		"leave it out: the kinds name their services")
+		"remove this key: the kinds name their services")
 	s.validateTemplates(wrong, optionsOnly{}, slices.Collect(maps.Values(c.Env))...)
 }
 

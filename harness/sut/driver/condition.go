@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/document"
 )
 
-// predicate is the template of a condition. As in the action "if" of Go's templates, false,
-// 0, and what is missing or empty do not hold, and everything else does.
+// predicate is the template of a condition. As in the action "if" of Go's templates, false, 0, and
+// missing or empty values are false, and everything else is true.
 type predicate struct {
 	text
 	// otherwise lists the words that the template has beside the word "true", such as "no" in
@@ -66,7 +66,7 @@ func wordsOf(list *syntax.ListNode) (words []string, always bool) {
 	return words, always
 }
 
-// holds reports whether the condition holds for an answer. A condition that is not set holds.
+// holds reports whether the condition holds for a response. A condition that is not set holds.
 func (c predicate) holds(a answer) (bool, error) {
 	if c.Template == nil {
 		return true, nil

@@ -39,7 +39,8 @@ func (s *System) KeysFor(f sut.Feature) string {
 }
 
 // keysForMembers is [System.KeysFor] for the features of the key members, and reports whether f is
-// such a feature. It names all that the file lacks, since a part alone would be refused.
+// such a feature. It names every missing key, since a file with only some of them would be
+// rejected.
 func (s *System) keysForMembers(f sut.Feature) (keys string, ok bool) {
 	m := s.spec.Members
 	changes := []string{addVoter, removeMember}
@@ -74,11 +75,11 @@ func (s *System) keysForMembers(f sut.Feature) (keys string, ok bool) {
 	return strings.Join(parts, ", and "), true
 }
 
-// keysForChanges returns the keys that add changes of the members to the file.
+// keysForChanges returns the keys that add membership changes to the file.
 func (s *spec) keysForChanges(changes []string) string {
 	instead := ""
 	if changes[0] == setMembers && s.Members != nil {
-		instead = " in place of the other changes"
+		instead = " instead of the other changes"
 	}
 	if s.Program != nil {
 		return strings.Join(changes, " and ") + " in members.functions" + instead

@@ -296,7 +296,7 @@ func TestMistakesInRequestsAreReported(t *testing.T) {
 		{"prepares: it is only for", change("get:", "get:\n  prepares: true")},
 		{"redirect: want is: fail", change("is: absent", "is: absent, redirect: n1")},
 		{"a node must report its own status", change("is: fail", "is: fail, redirect: n1")},
-		{"want a path, or grpc, or resp", before("{answers: [{is: ok}]}")},
+		{"want path, grpc or resp", before("{answers: [{is: ok}]}")},
 		{"resp: there is no .Kee", before("{resp: '{{.Kee}}', answers: [{is: ok}]}")},
 		{`"absent": want one of`, before("{resp: GET, answers: [{is: absent}]}")},
 		{"before: want a request", before("null")},

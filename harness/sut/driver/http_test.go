@@ -215,14 +215,14 @@ func TestNodeWithoutStatusIsReadyWhenProbeSucceeds(t *testing.T) {
 func TestInvalidFileErrors(t *testing.T) {
 	change := func(old, new string) string { return strings.Replace(file, old, new, 1) }
 	for _, c := range []struct{ name, text, want string }{
-		{"it is empty", "", "the file says nothing"},
-		{"it is not YAML", "a: [", "no end"},
+		{"it is empty", "", "the file is empty"},
+		{"it is not YAML", "a: [", "not closed"},
 		{"an unknown field", file + "colour: red\n",
 			"store.yaml:34:1: colour: there is no such key"},
 		{"no name", change("name: store", "name: ''"), "name: want a name"},
 		{"two images", file + "image: a\nbinary: b\n", "set at most one of them"},
 		{"no port", change("port: 80", ""), "port: want"},
-		{"a write without a method", change("method: PUT", ""), "want the method"},
+		{"a write without a method", change("method: PUT", ""), "want the HTTP method"},
 		{"a template that does not end", change("{{.JSON.value}}", "{{.JSON"),
 			`store.yaml:14:3: value: "{{.JSON": unclosed`},
 		{"a template of a command with an unknown field", change("{{.Node.Number}}", "{{.Node.Age}}"),

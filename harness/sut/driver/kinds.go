@@ -115,8 +115,8 @@ func (s *System) exampleNodes(spares int) (all []sut.Node) {
 	return all
 }
 
-// checkNodes checks all that depends on the number of nodes: the kinds, the lists with a value for
-// each node, and the commands.
+// checkNodes checks everything that depends on the number of nodes: the kinds, the lists with a
+// value for each node, and the commands.
 func (s *System) checkNodes() error {
 	wrong := mistakes{capability.CheckKinds(s.Kinds(), func(i int, key string, err error) error {
 		if key == "" {

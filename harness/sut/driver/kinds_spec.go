@@ -116,19 +116,21 @@ func (s *spec) validateKinds(wrong *mistakes) {
 	if len(s.Kinds) == 0 {
 		return
 	}
-	wrong.add(s.MaxNodes != 0, s.From.At("max_nodes"), "leave it out: the kinds set the size")
+	wrong.add(s.MaxNodes != 0, s.From.At("max_nodes"), "remove this key: the kinds set the cluster "+
+		"size")
 	for _, v := range s.Variants {
-		wrong.add(v.Nodes != 0, v.From.At("nodes"), "leave it out: the kinds set the size")
+		wrong.add(v.Nodes != 0, v.From.At("nodes"), "remove this key: the kinds set the cluster size")
 	}
 	for i, k := range s.allKinds() {
 		from := s.From.At("kinds").List()[i]
-		wrong.add(k.Votes == nil, from, "want votes: true if the nodes are voters of Raft, or false")
+		wrong.add(k.Votes == nil, from, "want votes: true if the nodes are Raft voters, or false")
 		wrong.add(k.Serves == nil, from, "want serves: true if clients talk to the nodes, or false")
 		if s.Compose == nil {
-			wrong.add(k.Services != nil, from.At("services"), "it requires compose; or else set count")
+			wrong.add(k.Services != nil, from.At("services"), "it requires compose; without compose, set "+
+				"count")
 		} else {
 			wrong.add(len(k.Services) == 0, from, "want services, the services that are the nodes")
-			wrong.add(k.Count != 0, from.At("count"), "leave it out: the services set the count")
+			wrong.add(k.Count != 0, from.At("count"), "remove this key: the services set the count")
 		}
 		isAsked := k.serves() && s.Program == nil || k.Status != nil && k.Status.Port == 0
 		wrong.add(isAsked && !k.hasPort() && s.hasPort(), from, "want the port of these nodes")

@@ -56,7 +56,7 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 	case len(learners) > 0 && s.KeysFor(sut.FeatureLearners) != "":
 		return s.unsupported("has no learners")
 	}
-	all := s.acquaintances()
+	all := s.knownNodes()
 	change := memberChange{Voters: s.nodesOf(voters, all),
 		Learners: s.nodesOf(learners, all)}
 	if m.has(setMembers) {
@@ -90,8 +90,8 @@ func (s *System) unsupported(why string) error {
 	return sut.Failed(fmt.Errorf("the system %s %s: %w", s.spec.Name, why, errors.ErrUnsupported))
 }
 
-// acquaintances returns the nodes that were passed to [System.Acquaint].
-func (s *System) acquaintances() []sut.Node {
+// knownNodes returns the nodes that were passed to [System.Acquaint].
+func (s *System) knownNodes() []sut.Node {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.nodes
@@ -163,9 +163,9 @@ func (s *System) transferToMember(ctx context.Context, n, to sut.Node) error {
 }
 
 const (
-	// knownLimit bounds the wait until all members know a new member, since some members may be
+	// newMemberTimeout bounds the wait until all members know a new member, since some members may be
 	// unreachable.
-	knownLimit = time.Second
+	newMemberTimeout = time.Second
 	// listInterval is the time between two requests for the members.
 	listInterval = 5 * time.Millisecond
 )
@@ -173,12 +173,12 @@ const (
 // awaitMember waits until the members list a new member, if they can. A new node may ask any member
 // for its own identity, and exit if that member does not know the node yet.
 func (s *System) awaitMember(ctx context.Context, members []member, id sut.NodeID) {
-	ctx, cancel := context.WithTimeout(ctx, knownLimit)
+	ctx, cancel := context.WithTimeout(ctx, newMemberTimeout)
 	defer cancel()
 	var asking sync.WaitGroup
 	for _, m := range members {
 		asking.Go(func() {
-			_ = wait.Until(ctx, listInterval, func() bool { // the change is in force in any case
+			_ = wait.Until(ctx, listInterval, func() bool { // the change has taken effect in any case
 				list, _ := s.listMembers(ctx, m.Node)
 				return indexOf(list, id) >= 0
 			})

@@ -46,7 +46,7 @@ func (s *System) listMembers(ctx context.Context, n sut.Node) (list []member, er
 			return nil, fmt.Errorf("list the members on %s: %.100q is not the ID, number or address "+
 				"of a node", n.ID, word)
 		}
-		if !s.spec.votes(s.nodeOf(m.Node, s.acquaintances())) {
+		if !s.spec.votes(s.nodeOf(m.Node, s.knownNodes())) {
 			continue // a store may list its observers, which never join or leave
 		}
 		if m.learner = i >= len(words.Voters); indexOf(list, m.ID) < 0 {
@@ -80,7 +80,7 @@ func (s *System) askMembers(ctx context.Context, n sut.Node) (words memberWords,
 // of a node; an address may have a port or be part of a URL. ID is the store's own ID.
 func (s *System) parseMember(word string) (m member, known bool) {
 	name, storeID, _ := strings.Cut(word, "=")
-	all := s.acquaintances()
+	all := s.knownNodes()
 	t := s.topologyOf(s.nodesOf(all, all))
 	for i := range t.Nodes {
 		t.Nodes[i].StoreID = strconv.Itoa(i + 1)

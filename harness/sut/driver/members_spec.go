@@ -60,7 +60,7 @@ type joining struct {
 	Members []node
 }
 
-// memberChange is the template data for a change of the members.
+// memberChange is the template data for a membership change.
 type memberChange struct {
 	// Member is the node that is added, promoted, demoted or removed, or that becomes the leader.
 	Member node
@@ -93,13 +93,14 @@ func (s *spec) validateMembers(wrong *mistakes) {
 	wrong.add(!m.has(setMembers) && (!m.has(addVoter) || !m.has(removeMember)), m.From,
 		"want either add and remove, or set")
 	wrong.add(m.has(setMembers) && single, m.From,
-		"set makes every change: leave out add, add_learner, promote and remove")
+		"set handles all membership changes: remove add, add_learner, promote and remove")
 	wrong.add(m.has(addLearner) != m.has(promoteLearner), m.From, "want both add_learner and promote")
 	wrong.add(m.has(demoteVoter) && !m.has(addLearner), m.From,
 		"demote requires add_learner and promote")
 	wrong.add(m.Learners && !m.has(setMembers), at("learners"),
 		"it requires set; without set, add_learner and promote provide learners")
-	wrong.add(s.leaderless(), m.From, "changes go to the leader: want a status with role or leader")
+	wrong.add(s.leaderless(), m.From, "membership changes go to the leader: want a status with role "+
+		"or leader")
 	s.validateNode(wrong, m.Join.node(), at("join"))
 	s.validateTemplates(wrong, place{}, m.Join.MoreArgs...)
 	wrong.add(s.Sharded, m.From, "raftcheck cannot change the members of several Raft groups yet; "+
@@ -111,7 +112,8 @@ func (s *spec) validateMembers(wrong *mistakes) {
 		wrong.add(!slices.Contains(functions, f), at("functions").List()[i], "%q: want %s", f,
 			strings.Join(functions, ", "))
 	}
-	const noRequests = "a client program takes no requests: list what it does under functions"
+	const noRequests = "a client program takes no requests: list its membership changes under " +
+		"functions"
 	for name, op := range m.requests() {
 		wrong.add(op != nil && s.Program != nil, at(name), noRequests)
 		s.validateChange(wrong, op)

@@ -190,11 +190,11 @@ func TestMistakesInTheMembers(t *testing.T) {
 	for text, want := range map[string]string{
 		file + listRequest:                         "want either add and remove, or set",
 		changed("  promote:", "  #"):               "want both add_learner and promote",
-		changed("  remove:", "  set:"):             "set makes every change",
+		changed("  remove:", "  set:"):             "set handles all",
 		changed("    voters:", "    #"):            "want voters",
 		changed("    learners:", "    #"):          "want learners",
 		changed(".Member.Addr", ".Member.Adr"):     "there is no .Member.Adr",
-		changed("add: {method: POST,", "add: {"):   "want the method",
+		changed("add: {method: POST,", "add: {"):   "want the HTTP method",
 		changed("  leader:", "  #"):                "want a status with role or leader",
 		file + "members: {functions: [set]}":       "it requires a client program",
 		program + "members: {functions: [set, x]}": `"x": want add,`,

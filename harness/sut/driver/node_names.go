@@ -18,7 +18,7 @@ func (s *System) topologyOf(nodes []node) *topology.Topology[sut.NodeID] {
 	return &t
 }
 
-// leaderID returns the ID of the node that an answer names as the leader. It returns an unknown
+// leaderID returns the ID of the node that a response names as the leader. It returns an unknown
 // name unchanged, so that messages can show it.
 func (s *System) leaderID(name string, nodes []node) sut.NodeID {
 	if i := s.topologyOf(nodes).Find(name); i >= 0 {

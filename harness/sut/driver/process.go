@@ -23,8 +23,8 @@ type process struct {
 	errs     outputTail
 	since    time.Time
 	answered bool // it has sent a reply
-	// stuck is set if the program has read its first request, and two operations have waited for the
-	// reply in vain.
+	// stuck is set if the program has read its first request, and two operations have timed out
+	// waiting for the reply.
 	stuck    bool
 	busy     bool      // it has not replied to its latest request
 	asked    time.Time // when the latest request was sent
@@ -41,8 +41,8 @@ type result struct {
 }
 
 const (
-	// startTimeout is how long a program may take to start, or to answer a request that its client
-	// has given up.
+	// startTimeout is how long a program may take to start, or to answer a request that its client has
+	// abandoned.
 	startTimeout = 30 * time.Second
 	// exitTimeout is how long a program may keep running after it closed its output.
 	exitTimeout = 300 * time.Millisecond
@@ -70,7 +70,7 @@ func startProcess(argv []string) (*process, error) {
 	return p, nil
 }
 
-// listen reads replies until a reply cannot be read, and then waits for the process to end.
+// listen reads replies until a reply cannot be read, and then waits for the process to exit.
 func (p *process) listen(out *bufio.Reader) {
 	defer close(p.results)
 	for {
@@ -84,7 +84,7 @@ func (p *process) listen(out *bufio.Reader) {
 			t.err = protocolError{fmt.Errorf("it wrote %.200q, which is not an answer; other output "+
 				"belongs on its standard error%s", bytes.TrimSpace(line), p.errs.quoted())}
 			p.results <- t
-			_ = p.cmd.Process.Kill() // it fails only if the process has ended
+			_ = p.cmd.Process.Kill() // it fails only if the process has exited
 			_ = p.cmd.Wait()         // the error is that it was killed
 			return
 		}
@@ -95,7 +95,7 @@ func (p *process) listen(out *bufio.Reader) {
 // maxAnswerLine bounds the memory for a program that writes without line feeds.
 const maxAnswerLine = 64 << 20
 
-// readLine reads a line, or its beginning if it is longer than any answer.
+// readLine reads a line, or its beginning if it is longer than any response.
 func readLine(out *bufio.Reader) (line []byte, _ error) {
 	for len(line) < maxAnswerLine {
 		piece, err := out.ReadSlice('\n')
@@ -157,7 +157,7 @@ func (w *outputTail) quoted() string {
 }
 
 // programError wraps an error of a client program. As long as no client program of the system has
-// ever answered, the program is to blame and not a node.
+// ever answered, the error is attributed to the program and not to a node.
 func (s *System) programError(err error) error {
 	err = fmt.Errorf("the client program: %w", err)
 	if s.answered.Load() {

@@ -19,7 +19,7 @@ import (
 const ProgramPath = "/raftcheck-client"
 
 // programConn is a client of one node that uses a separate program, with one request at a time. If
-// the program does not answer in time, the next operation waits for the program or replaces the
+// the program does not respond in time, the next operation waits for the program or replaces the
 // program; see [System.mayReplace].
 type programConn struct {
 	system  *System
@@ -92,7 +92,7 @@ var definiteCodes = map[int]string{
 
 // Close implements [sut.Conn]. It kills the program, unless the program is still busy with a
 // request: then the next client of the node takes it over. Otherwise clients on a busy machine, or
-// of a node that does not answer, would do nothing but start programs.
+// of a node that does not respond, would do nothing but start programs.
 func (c *programConn) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -123,10 +123,10 @@ func (s *System) takeBusy(node string) (p *process) {
 // replaceShare is the fraction of the time that may be spent on starting replacement programs.
 const replaceShare = 0.5
 
-// mayReplace reports whether a program that does not answer may be replaced now. If its node has
+// mayReplace reports whether a program that does not respond may be replaced now. If its node has
 // answered other programs since, the program itself is stuck. Otherwise replacements are
-// rate-limited: a program can take a second of processor time to start, and dozens of starts would
-// keep a node that is down from coming back.
+// rate-limited: a program can take a second of CPU time to start, and dozens of starts would keep a
+// node that is down from coming back.
 func (s *System) mayReplace(node string, p *process) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -141,7 +141,7 @@ func (s *System) mayReplace(node string, p *process) bool {
 }
 
 // sawAnswer records that a program answered, whether the node served the request, and how long a
-// new program took to start and to answer. The shortest such time counts, since the node may have
+// new program took to start and to respond. The shortest such time counts, since the node may have
 // been slow.
 func (s *System) sawAnswer(node string, p *process, served bool) {
 	s.mu.Lock()
@@ -211,7 +211,7 @@ func (c *programConn) do(ctx context.Context, a request) (t reply, err error) {
 	proc.requests++
 	proc.busy, proc.asked = true, time.Now()
 	a.ID = proc.requests
-	// If writing fails, the program has ended, and listen reports that.
+	// If writing fails, the program has exited, and listen reports that.
 	go func() { _ = json.NewEncoder(proc.in).Encode(a) }()
 	if t, err = c.await(ctx); err != nil {
 		return reply{}, err
@@ -242,7 +242,7 @@ func (c *programConn) await(ctx context.Context) (reply, error) {
 }
 
 // timedOut returns the error of an operation that ran out of time. It stops a program that never
-// answered and has had enough time to start. The caller holds mu.
+// responded and has had enough time to start. The caller holds mu.
 func (c *programConn) timedOut(ctx context.Context) error {
 	if age := time.Since(c.proc.since); !c.proc.answered && age > startTimeout {
 		silent := fmt.Errorf("it was started %v ago and has not answered once: does it end each answer "+

@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
-// report passes a request to the program and its reply to the observer of ctx. The answer has the
+// report passes a request to the program and its reply to the observer of ctx. The response has the
 // fields of the reply that raftcheck knows.
 func (c *programConn) report(ctx context.Context, r request, t reply, err error) {
 	observe := exchange.Observer(ctx)

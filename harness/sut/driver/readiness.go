@@ -11,12 +11,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
-// answerError is an answer that means fail or unknown.
+// answerError is a response that means fail or unknown.
 type answerError struct {
 	status int
 	body   string
-	// misfit says that the request seems wrong for the store, rather than the node unable to serve.
-	misfit bool
+	// wrongRequest says that the request seems wrong for the store, rather than the node unable to
+	// serve.
+	wrongRequest bool
 }
 
 func (e answerError) Error() string { return fmt.Sprintf("status %d: %.200q", e.status, e.body) }
@@ -24,8 +25,9 @@ func (e answerError) Error() string { return fmt.Sprintf("status %d: %.200q", e.
 // grpcUnimplemented is the gRPC code for a method that the server does not have.
 const grpcUnimplemented = 12
 
-// isMisfit reports whether the status of an answer to r suggests a mistake in the system file.
-func isMisfit(r *opSpec, status int) bool {
+// suggestsWrongRequest reports whether the status of a response to r suggests a mistake in the
+// system file.
+func suggestsWrongRequest(r *opSpec, status int) bool {
 	if r.GRPC != "" {
 		return status == grpcUnimplemented
 	}
@@ -45,8 +47,8 @@ func withLastRequest(ctx context.Context, last *string) context.Context {
 	})
 }
 
-// statusError returns the error of [System.Status], with the request that failed. An answer that
-// does not fit the file is not the node's doing, unless the node has been ready before.
+// statusError returns the error of [System.Status], with the request that failed. A response that
+// does not fit the file is not the node's fault, unless the node has been ready before.
 func (s *System) statusError(n sut.Node, kind kindSpec, request string, err error) error {
 	what := "status"
 	if !s.spec.hasStatus(kind) {
@@ -58,7 +60,7 @@ func (s *System) statusError(n sut.Node, kind kindSpec, request string, err erro
 	err = fmt.Errorf("%s of %s: %w", what, n.ID, err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if a, ok := errors.AsType[answerError](err); ok && a.misfit && !s.reported[n.ID] {
+	if a, ok := errors.AsType[answerError](err); ok && a.wrongRequest && !s.reported[n.ID] {
 		return sut.Own(err)
 	}
 	return err

@@ -23,8 +23,8 @@ type destination struct {
 	path string // replaces the path of an HTTP request, unless it is empty
 }
 
-// judgedAnswer is the result of one request.
-type judgedAnswer struct {
+// classifiedAnswer is the result of one request.
+type classifiedAnswer struct {
 	answer
 	rule rule // the rule that matched, if any
 	is   meaning
@@ -34,15 +34,15 @@ type judgedAnswer struct {
 	badCondition error
 }
 
-// sendAndJudge sends one request, judges its answer, and tells the observer of ctx.
-func (c *requestConn) sendAndJudge(
+// sendAndClassify sends one request, classifies its response, and tells the observer of ctx.
+func (c *requestConn) sendAndClassify(
 	ctx context.Context, name string, r *opSpec, q question, to destination,
-) (o judgedAnswer) {
+) (o classifiedAnswer) {
 	got, request, err := c.roundTrip(ctx, r, q, to)
 	if err != nil {
-		o = judgedAnswer{is: meaningOfError(err), err: err}
+		o = classifiedAnswer{is: meaningOfError(err), err: err}
 	} else {
-		o = c.spec.judge(r, answer{
+		o = c.spec.classify(r, answer{
 			question: q, Status: got.Status, Headers: got.Headers, Body: string(got.Body),
 			JSON: markQuotedZeros(decode(got.JSON), decode(got.Sparse)), Null: got.Null,
 			isError: got.Error, noValue: c.spec.whyNoValue(r, got), request: r,
@@ -140,10 +140,10 @@ func quoteArgs(args []string) string {
 	return strings.Join(words, " ")
 }
 
-// judge applies the rules of the request r and of the file to an answer.
-func (s *spec) judge(r *opSpec, a answer) judgedAnswer {
+// classify applies the rules of the request r and of the file to a response.
+func (s *spec) classify(r *opSpec, a answer) classifiedAnswer {
 	matched, err := firstMatch(r.Answers, s.Errors, a)
-	o := judgedAnswer{answer: a, rule: matched, is: matched.Is, badCondition: err}
+	o := classifiedAnswer{answer: a, rule: matched, is: matched.Is, badCondition: err}
 	switch {
 	case err != nil && o.is == isUnknown:
 		o.err = err
@@ -151,12 +151,12 @@ func (s *spec) judge(r *opSpec, a answer) judgedAnswer {
 		o.err = sut.Failed(answerError{status: a.Status, body: a.Body})
 	case o.is == isUnknown:
 		noRule := matched.From.Position() == ""
-		o.err = answerError{a.Status, a.Body, noRule && isMisfit(r, a.Status)}
+		o.err = answerError{a.Status, a.Body, noRule && suggestsWrongRequest(r, a.Status)}
 	case o.is == isOK && len(r.Keep) > 0:
 		o.kept = map[string]string{}
 		for _, name := range slices.Sorted(maps.Keys(r.Keep)) {
 			if o.kept[name], err = r.Keep[name].fill(a); err != nil {
-				// The answer is not quoted, since it may contain a token.
+				// The response is not quoted, since it may contain a token.
 				o.is, o.err = isUnknown, sut.Unreadable(r.Keep[name].from.Wrong(err))
 				break
 			}

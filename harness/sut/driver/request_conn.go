@@ -15,7 +15,7 @@ import (
 //
 //	do, doAt      follow redirects
 //	sendSequence  sends the requests under "before", and then the operation's own
-//	sendAndJudge  applies the rules to the answer to one request
+//	sendAndClassify  applies the rules to the response to one request
 //	roundTrip     fills in the templates, and speaks the protocol
 type requestConn struct {
 	system *System
@@ -53,7 +53,7 @@ func (c *requestConn) Close() error {
 	return nil
 }
 
-// whyNoValue returns an error if no value can be taken from an answer to r.
+// whyNoValue returns an error if no value can be taken from a response to r.
 func (s *spec) whyNoValue(r *opSpec, a transport.Answer) error {
 	switch {
 	case a.Null:
@@ -61,7 +61,7 @@ func (s *spec) whyNoValue(r *opSpec, a transport.Answer) error {
 			`the reply is null; add the rule {when: "{{.Null}}", is: absent}`))
 	case s.has("append") || s.has("grant"): // queues and leases have empty values
 	case a.EndsAtClose && len(a.Body) == 0:
-		// A node that is killed after it has sent the headers leaves such an answer.
+		// A node that is killed after it has sent the headers leaves such a response.
 		if value, _ := r.Value.fill(answer{Headers: a.Headers}); value == "" {
 			return errors.New("the connection ended after the headers of an answer without a length")
 		}

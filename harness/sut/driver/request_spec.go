@@ -100,14 +100,14 @@ func (s *spec) validateRequests(wrong *mistakes) {
 			"a node must report its own status; put the rule into the answers of the other requests")
 	}
 	if t := s.TLS; t != nil {
-		wrong.add(t.CA == "", t.From, "want ca, the file with the certificate of the authority")
+		wrong.add(t.CA == "", t.From, "want ca, the file with the CA certificate")
 		s.validateTemplates(wrong, place{}, t.ServerName)
 	}
 }
 
 func (s *spec) validateProtocol(wrong *mistakes, r *opSpec) {
 	isHTTP, isGRPC, isRESP := r.Path.Template != nil, r.GRPC != "", len(r.RESP) > 0
-	wrong.add(!isHTTP && !isGRPC && !isRESP, r.From, "want a path, or grpc, or resp")
+	wrong.add(!isHTTP && !isGRPC && !isRESP, r.From, "want path, grpc or resp")
 	wrong.add(isHTTP && isGRPC || isRESP && (isHTTP || isGRPC), r.From,
 		"path, grpc, resp: set only one of them")
 	wrong.add(!s.hasPort() && r.Port == 0 && s.Get == nil, r.From,
@@ -163,7 +163,7 @@ func (s *spec) validateStep(wrong *mistakes, r *opSpec, results ...meaning) {
 			words = append(words, string(m))
 		}
 	}
-	wrong.add(len(r.Answers) == 0, r.From, "want answers, one of which is ok")
+	wrong.add(len(r.Answers) == 0, r.From, "want answers, with a rule that has is: ok")
 	for _, rule := range r.Answers {
 		wrong.add(!slices.Contains(words, string(rule.Is)), rule.From.At("is"), "%q: want one of %s",
 			rule.Is, strings.Join(words, ", "))
@@ -182,7 +182,7 @@ func (s *spec) validateTemplates(wrong *mistakes, data any, all ...text) {
 	options := map[string]string{}
 	maps.Copy(options, s.Options)
 	if _, answered := data.(answer); answered {
-		options = nil // a missing option is an empty text in the template of an answer
+		options = nil // a missing option is an empty text in the template of a response
 	}
 	for _, t := range all {
 		if err := t.checkNames(data, options, s.kindNames()...); err != nil {

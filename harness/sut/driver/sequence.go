@@ -16,14 +16,15 @@ import (
 const maxRedirects = 5
 
 // do carries out an operation: it sends the requests in op.Before and then op itself, and returns
-// the last answer and its meaning. The error is definite if the operation certainly did not happen.
+// the last response and its meaning. The error is definite if the operation certainly did not
+// happen.
 func (c *requestConn) do(ctx context.Context, op *opSpec, q question) (answer, meaning, error) {
 	o := c.doAt(ctx, op, q, c.at.Node)
 	return o.answer, o.is, o.err
 }
 
 // doAt carries out an operation at a node. After a redirect it begins again at the other node.
-func (c *requestConn) doAt(ctx context.Context, op *opSpec, q question, at node) judgedAnswer {
+func (c *requestConn) doAt(ctx context.Context, op *opSpec, q question, at node) classifiedAnswer {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	q.place = c.at
@@ -50,23 +51,23 @@ func (c *requestConn) doAt(ctx context.Context, op *opSpec, q question, at node)
 	}
 }
 
-// sendSequence sends the requests of an operation until an answer is not ok. What that answer means
-// for the operation depends on the requests so far:
+// sendSequence sends the requests of an operation until a response is not ok. What that response
+// means for the operation depends on the requests so far:
 //
 //  1. If an earlier request has changed something, a part of the operation has happened: unknown.
 //  2. Otherwise, if the request only prepares, the operation cannot happen any more: an error is
 //     definite, even a timeout.
-//  3. Otherwise the meaning of the answer is the meaning of the operation.
+//  3. Otherwise the meaning of the response is the meaning of the operation.
 func (c *requestConn) sendSequence(
 	ctx context.Context, op *opSpec, q question, at node, paths map[*opSpec]string,
-) (o judgedAnswer) {
+) (o classifiedAnswer) {
 	for _, client := range c.resp {
 		client.Refresh()
 	}
 	q.Kept = c.system.keptValues()
 	changed := false
 	for _, r := range append(slices.Clip(op.Before), op) {
-		if o = c.sendAndJudge(ctx, op.From.Key, r, q, destination{at, paths[r]}); o.is == isOK {
+		if o = c.sendAndClassify(ctx, op.From.Key, r, q, destination{at, paths[r]}); o.is == isOK {
 			maps.Copy(q.Kept, o.kept)
 			changed = changed || !r.Prepares
 			continue
@@ -78,7 +79,7 @@ func (c *requestConn) sendSequence(
 		}
 		switch {
 		case changed:
-			return judgedAnswer{answer: o.answer, is: isUnknown, err: partlyDone(o)}
+			return classifiedAnswer{answer: o.answer, is: isUnknown, err: partlyDone(o)}
 		case r.Prepares && o.is == isUnknown:
 			o.is, o.err = isFail, sut.Failed(unprepared{o.err})
 		}
@@ -89,14 +90,14 @@ func (c *requestConn) sendSequence(
 }
 
 // unprepared marks the error of a preparation whose own outcome is unknown. The operation has
-// failed, but the node has not refused it, and may not even have answered.
+// failed, but the node has not refused it, and may not even have responded.
 type unprepared struct{ error }
 
 func (u unprepared) Unwrap() error { return u.error }
 
 // partlyDone returns the error of an operation that stopped after a request that changes something.
 // The error does not wrap o.err, which may be definite, but keeps its other marks.
-func partlyDone(o judgedAnswer) error {
+func partlyDone(o classifiedAnswer) error {
 	why := "the answer means " + string(o.is)
 	if o.err != nil {
 		why = o.err.Error()
@@ -113,9 +114,9 @@ func partlyDone(o judgedAnswer) error {
 	return err
 }
 
-// redirect returns the destination that the rule finds in an answer of the node from. The
-// destination is always a node of the cluster, and a port in the answer is ignored.
-func (s *System) redirect(o judgedAnswer, from node, nodes []node) (destination, error) {
+// redirect returns the destination that the rule finds in a response of the node from. The
+// destination is always a node of the cluster, and a port in the response is ignored.
+func (s *System) redirect(o classifiedAnswer, from node, nodes []node) (destination, error) {
 	target, err := o.rule.Redirect.fillOptional(o.answer)
 	if err != nil {
 		return destination{}, err

@@ -71,7 +71,7 @@ type nodeSpec struct {
 	Unconfined *bool           `json:"unconfined"`
 }
 
-// opSpec is a request with the meaning of its answers. It has either Path, GRPC or RESP.
+// opSpec is a request with the meaning of its responses. It has either Path, GRPC or RESP.
 type opSpec struct {
 	From    document.Value
 	Method  string  `json:"method"`
@@ -89,9 +89,9 @@ type opSpec struct {
 
 	// Before lists the requests that are sent first; see [requestConn.sendSequence].
 	Before []*opSpec `json:"before"`
-	// Keep names values of an ok answer, which later requests find in .Kept.
+	// Keep names values of an ok response, which later requests find in .Kept.
 	Keep map[string]text `json:"keep"`
-	// Prepares says that the request alone does no part of the operation, as a read does not.
+	// Prepares says that the request by itself has no effect, like a read.
 	Prepares bool `json:"prepares"`
 }
 
@@ -139,8 +139,8 @@ func (p *programSpec) serves(workload string) bool {
 		len(p.Workloads) == 0 && workload == registerWorkload
 }
 
-// rule gives the meaning of some answers. A rule matches an answer if the answer has one of the
-// statuses and When holds; what is not set matches every answer. The first rule that matches
+// rule gives the meaning of some responses. A rule matches a response if the response has one of
+// the statuses and When holds; an unset field matches every response. The first rule that matches
 // applies.
 type rule struct {
 	From   document.Value
@@ -151,14 +151,14 @@ type rule struct {
 	Redirect text `json:"redirect"`
 }
 
-// meaning is the meaning of an answer.
+// meaning is the meaning of a response.
 type meaning string
 
 const (
 	isOK      meaning = "ok"
 	isAbsent  meaning = "absent"   // the key of a get does not exist
 	isOther   meaning = "other"    // a cas found another value
-	isFollows meaning = "follower" // the node is not the leader, as an answer to status
+	isFollows meaning = "follower" // the node is not the leader, as a response to status
 	isFail    meaning = "fail"     // the operation certainly did not happen
 	isUnknown meaning = "unknown"  // it may have happened; also if no rule matches
 )
@@ -191,8 +191,8 @@ func parse(name, raw string) (*spec, error) {
 		return nil, err
 	}
 	if doc.At("services").IsMap() {
-		return nil, fmt.Errorf("%s is a Compose file, which says nothing about requests; "+
-			"`raftcheck init` with this file prints a system file that names it under compose", name)
+		return nil, fmt.Errorf("%s is a Compose file, not a system file; run `raftcheck init` with "+
+			"this file to print a system file that refers to it", name)
 	}
 	var s spec
 	if err := doc.Decode(&s); err != nil {
@@ -255,7 +255,8 @@ func (s *spec) validate() error {
 				"%q: want %s", w, strings.Join(programWorkloads(), ", "))
 		}
 		wrong.add(!p.serves(registerWorkload) && slices.Contains(p.Lacks, "status"), p.From.At("lacks"),
-			"without the workload register it must have status, which shows that a node serves")
+			"a program without the register workload needs status, so that raftcheck can tell when a node "+
+				"is ready")
 	}
 	s.validateKinds(&wrong)
 	s.validateCompose(&wrong)
@@ -299,7 +300,7 @@ func (s *spec) validateHTTP(wrong *mistakes) {
 		for header := range op.Headers {
 			wrong.add(badHeader(header), op.From.At("headers").At(header), "want a name like If-Match")
 		}
-		wrong.add(len(op.Answers) == 0, op.From, "want answers, one of which is ok")
+		wrong.add(len(op.Answers) == 0, op.From, "want answers, with a rule that has is: ok")
 		answers(op.Answers, means...)
 	}
 	for _, op := range append(s.furtherWrites(), s.Put, s.CAS) {

@@ -40,7 +40,7 @@ type System struct {
 	hosts      []string        // see [sut.Ref.Hosts]
 	counts     []int           // the nodes of each kind; 0 if the settings choose the number
 
-	answered atomic.Bool // a client program has answered once
+	answered atomic.Bool // a client program has responded once
 
 	mu            sync.Mutex                  // guards the fields below
 	nodes         []sut.Node                  // all nodes, after a call of Acquaint

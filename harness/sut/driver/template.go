@@ -47,18 +47,18 @@ type question struct {
 	memberChange
 }
 
-// answer is the template data for an answer. JSON is the decoded body, or nil if it is not JSON.
+// answer is the template data for a response. JSON is the decoded body, or nil if it is not JSON.
 type answer struct {
 	question
 	Status int
 	Body   string
 	JSON   any
-	// Headers has the headers of the answer, by their names in lower case.
+	// Headers has the headers of the response, by their names in lower case.
 	Headers map[string]string
-	Null    bool // the answer is RESP's null reply
+	Null    bool // the response is RESP's null reply
 
-	isError bool    // gRPC or RESP marks the answer as an error
-	noValue error   // why no value can be taken from the answer, or nil
+	isError bool    // gRPC or RESP marks the response as an error
+	noValue error   // why no value can be taken from the response, or nil
 	request *opSpec // the request that was answered
 }
 
@@ -104,8 +104,8 @@ func findPattern(pattern string, in any) (string, error) {
 	return "", nil
 }
 
-// errMissing reports that a template uses a field that the answer does not have or that is null, or
-// an option that the file does not declare.
+// errMissing reports that a template uses a field that the response does not have or that is null,
+// or an option that the file does not declare.
 var errMissing = errors.New("the template uses a missing field or option")
 
 // missing is the text that Go's templates print for such a value.
@@ -123,7 +123,7 @@ func (t text) fill(data any) (string, error) {
 	if !strings.Contains(buf.String(), missing) {
 		return buf.String(), nil
 	}
-	// The answer itself may contain this text, possibly with escaped brackets.
+	// The response itself may contain this text, possibly with escaped brackets.
 	if a, answered := data.(answer); answered && strings.Contains(a.Body, "no value") {
 		return buf.String(), nil
 	}

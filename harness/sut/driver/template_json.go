@@ -10,10 +10,10 @@ import (
 	"text/template"
 )
 
-// Numbers in answers stay text, so that no digit is lost. This file makes them behave as numbers in
-// templates all the same: 0 is false, and comparisons are numeric.
+// Numbers in responses stay text, so that no digit is lost. This file makes them behave as numbers
+// in templates all the same: 0 is false, and comparisons are numeric.
 
-// zero is the number 0 in an answer. Its only value is "", which is false in templates.
+// zero is the number 0 in a response. Its only value is "", which is false in templates.
 type zero string
 
 func (zero) String() string { return "0" }
@@ -79,7 +79,7 @@ func replaceScalars(v any, f func(any) any) any {
 
 // markQuotedZeros replaces the 64-bit numbers 0 in a gRPC message by [quotedZero]. They differ from
 // the text "0" in that sparse, the same message without default values, lacks them. sparse is nil
-// for other answers.
+// for other responses.
 func markQuotedZeros(message, sparse any) any {
 	switch sparse := sparse.(type) {
 	case []any:
@@ -108,7 +108,7 @@ func (t text) fillResult(a answer) (string, error) {
 	return t.fill(a)
 }
 
-// numberAsText returns a number of an answer as a string, and any other value as it is.
+// numberAsText returns a number of a response as a string, and any other value as it is.
 func numberAsText(v any) any {
 	switch v.(type) {
 	case json.Number, zero, quotedZero:
@@ -117,7 +117,7 @@ func numberAsText(v any) any {
 	return v
 }
 
-// onText returns a template function that applies f to a text, or to a number of an answer.
+// onText returns a template function that applies f to a text, or to a number of a response.
 func onText(f func(string) string) func(any) (string, error) {
 	return func(v any) (string, error) {
 		s, ok := numberAsText(v).(string)

@@ -141,7 +141,7 @@ func (s *spec) checkNames() (errs []error) {
 	check := func(data any, all ...text) {
 		printed := options
 		if _, answered := data.(answer); answered {
-			printed = nil // a missing option is an empty text in the template of an answer
+			printed = nil // a missing option is an empty text in the template of a response
 		}
 		for _, t := range all {
 			if err := t.checkNames(data, printed, s.kindNames()...); err != nil {

@@ -1,6 +1,6 @@
 package driver
 
-// validateRequest checks a request whose answers mean ok, fail or unknown. op may be nil.
+// validateRequest checks a request whose responses mean ok, fail or unknown. op may be nil.
 func (s *spec) validateRequest(wrong *mistakes, op *opSpec) {
 	if op != nil {
 		s.validateStep(wrong, op)
@@ -18,6 +18,6 @@ func (s *spec) validateChange(wrong *mistakes, op *opSpec) {
 func validateMethod(wrong *mistakes, op *opSpec) {
 	if op != nil && op.Path.Template != nil {
 		wrong.add(op.Method == "", op.From.At("method"),
-			"want the method of this change, such as POST, PUT or GET")
+			"want the HTTP method of this request, such as POST, PUT or GET")
 	}
 }

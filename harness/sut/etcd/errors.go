@@ -21,7 +21,7 @@ const (
 	unauthenticated    = 16
 )
 
-// refusal is the body of an answer that is not 200.
+// refusal is the body of a response that is not 200.
 type refusal struct {
 	Code    int    `json:"code"`
 	Message string `json:"message"`
@@ -40,7 +40,7 @@ var neverProposed = []string{
 	"etcdserver: unhealthy cluster",
 }
 
-// refused returns the error for an answer with a status other than 200. The error is definite if
+// refused returns the error for a response with a status other than 200. The error is definite if
 // the request was invalid, or was rejected before it was proposed. After a timeout, a lost leader,
 // a server that stops, and any unknown error, the request may have been applied.
 func refused(status int, body []byte) error {
@@ -74,10 +74,10 @@ func refusedWith(err error, text string) bool {
 	return sut.Definite(err) && strings.HasSuffix(err.Error(), text)
 }
 
-// ofPromotion returns the error of a promotion. A node that is not the leader forwards the request,
-// and repeats it if no answer comes (server/etcdserver: PromoteMember). So a refusal by the leader
-// may follow an attempt that was applied, or still will be.
-func ofPromotion(err error) error {
+// promotionError returns the error of a promotion. A node that is not the leader forwards the
+// request, and repeats it if no response comes (server/etcdserver: PromoteMember). So a refusal by
+// the leader may follow an attempt that was applied, or still will be.
+func promotionError(err error) error {
 	for _, text := range []string{
 		"can only promote a learner member", "which is in sync with leader", "member not found",
 	} {

@@ -38,13 +38,13 @@ const (
 )
 
 // Options describes the options of [New] for users.
-const Options = "reads=linearizable|serializable, members=fixed|change (by faults), " +
-	"txns=succeed|fail (some have a step that fails, which etcd survives from 3.7 on), " +
-	"timeouts=normal|short, strict_reconfig=true|false, snapshot_count=N, " +
-	"batch_interval=DURATION, catchup_entries=N, compaction_batch=N, " +
-	"names=current|experimental (of the flags for the last two: 3.5 ignores the current names), " +
-	"args=FLAGS (further flags of etcd), env=NAME=VALUE (a variable for etcd), " +
-	"retries=N (a broken client: it tries each request again after half a second)"
+const Options = "reads=linearizable|serializable, members=fixed|change (change allows membership " +
+	"faults), txns=succeed|fail (some have a step that fails, which etcd survives from 3.7 on), " +
+	"timeouts=normal|short, strict_reconfig=true|false, snapshot_count=N, batch_interval=DURATION, " +
+	"catchup_entries=N, compaction_batch=N, names=current|experimental (the flag names for the last " +
+	"two options; 3.5 ignores the current names), args=FLAGS (extra flags for etcd), env=NAME=VALUE " +
+	"(a variable for etcd), retries=N (a deliberately broken client that retries each request after " +
+	"half a second)"
 
 // System is etcd. Its zero value has no options.
 type System struct {
@@ -112,7 +112,7 @@ func New(options map[string]string) (sut.System, error) {
 
 const (
 	maxRetries = 100
-	// retryTimeout is how long the client with retries waits for an answer.
+	// retryTimeout is how long the client with retries waits for a response.
 	retryTimeout = 500 * time.Millisecond
 )
 
@@ -197,7 +197,7 @@ type Conn struct {
 // Close implements [sut.Conn].
 func (c *Conn) Close() error { return c.web.Close() }
 
-// call calls a method of etcd's API and decodes the answer.
+// call calls a method of etcd's API and decodes the response.
 func (c *Conn) call(ctx context.Context, path string, body, answer any) error {
 	raw, err := json.Marshal(body)
 	if err != nil {

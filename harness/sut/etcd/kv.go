@@ -94,7 +94,7 @@ func (c *Conn) Pages(
 	}
 }
 
-// writeAnswer is the answer to a write.
+// writeAnswer is the response to a write.
 type writeAnswer struct {
 	Header  answerHeader `json:"header"`
 	Deleted number       `json:"deleted"`

@@ -28,7 +28,7 @@ func (c *Conn) Grant(
 }
 
 // Renew implements [sut.Leaser]. The method is a stream, so its errors come with the status 200.
-// The answer for a lease that does not exist has no time to live.
+// The response for a lease that does not exist has no time to live.
 func (c *Conn) Renew(ctx context.Context, id string) (existed bool, err error) {
 	var a struct {
 		Result *struct{ TTL number }

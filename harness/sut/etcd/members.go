@@ -17,8 +17,8 @@ type member struct {
 	Learner  bool     `json:"isLearner"`
 }
 
-// Changing is etcd with support for changes of its members, which users must enable: a removed
-// member exits by itself, and may crash while it does.
+// Changing is etcd with support for membership changes, which users must enable: a removed member
+// exits by itself, and may crash while it does.
 type Changing struct{ *System }
 
 var (
@@ -113,7 +113,7 @@ func (s *System) changeMembers(
 		steps = append(steps, func() error {
 			err := c.call(ctx, "cluster/member/"+do, object{"ID": fmt.Sprint(m.ID)}, &struct{}{})
 			if do == "promote" {
-				return ofPromotion(err)
+				return promotionError(err)
 			}
 			return err
 		})
@@ -158,7 +158,7 @@ func (s *System) addMember(
 	if err := c.call(ctx, "cluster/member/add", args, &a); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, knownLimit)
+	ctx, cancel := context.WithTimeout(ctx, newMemberTimeout)
 	defer cancel()
 	for _, n := range all {
 		if n.ID != fresh.ID {
@@ -185,9 +185,9 @@ func (s *System) awaitMember(ctx context.Context, n sut.Node, id number) {
 }
 
 const (
-	// knownLimit bounds the wait until all members know a new member, since some members may be
+	// newMemberTimeout bounds the wait until all members know a new member, since some members may be
 	// unreachable.
-	knownLimit = time.Second
+	newMemberTimeout = time.Second
 	// memberPollInterval is the time between two requests for the members.
 	memberPollInterval = 5 * time.Millisecond
 )

@@ -21,7 +21,7 @@ type setting struct {
 	// ignores a variable that it does not know, but rejects an unknown flag.
 	renamed bool
 	check   func(value string) error
-	// values are the values that a search draws. "" leaves the setting to etcd.
+	// values are the values that a search chooses from. "" leaves the setting to etcd.
 	values []string
 }
 
@@ -36,7 +36,7 @@ func settings() map[string]setting {
 			values: []string{"", "10", "10", "10", "100"}},
 		"compaction_batch": {flag: "compaction-batch-limit", renamed: true, check: isCount,
 			values: []string{"", "", "10", "100"}},
-		// With the check, etcd refuses changes of members until its peers have been connected for 5 s.
+		// With the check, etcd refuses membership changes until its peers have been connected for 5 s.
 		"strict_reconfig": {flag: "strict-reconfig-check", check: oneOf("true", "false"),
 			values: []string{"", "false", "false"}},
 		// The interval says how far the database on disk may be behind the log.

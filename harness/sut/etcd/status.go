@@ -119,7 +119,7 @@ func (s *System) appliedNothing(n sut.NodeID, applied uint64) bool {
 }
 
 // digest returns the hash of the node's keys with the state that it belongs to: a revision, and the
-// revision up to which older revisions were compacted. It returns "" if there is no answer.
+// revision up to which older revisions were compacted. It returns "" if there is no response.
 func digest(ctx context.Context, n sut.Node, c *Conn) string {
 	hash, err := hashKV(ctx, n, c)
 	if err != nil || hash.Header.Revision == 0 {

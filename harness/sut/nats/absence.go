@@ -7,7 +7,7 @@ import (
 
 // NATS also answers "stream not found" for a short time while a server shuts down, or while a new
 // leader of JetStream applies its log. The bucket counts as gone only after a node has given no
-// other answer for goneAfter, and to at least goneAnswers reads.
+// other response for goneAfter, and to at least goneAnswers reads.
 const (
 	goneAfter   = 10 * time.Second
 	goneAnswers = 5
@@ -21,7 +21,7 @@ type absences struct {
 	byNode *map[string]absence
 }
 
-// absence is a series of answers that the bucket does not exist.
+// absence is a series of responses that the bucket does not exist.
 type absence struct {
 	since   time.Time
 	answers int

@@ -49,7 +49,7 @@ func hasCode(err error, codes ...int) bool {
 	return false
 }
 
-// call calls a method of JetStream's API, or sends a message to a stream, and decodes the answer.
+// call calls a method of JetStream's API, or sends a message to a stream, and decodes the response.
 // The error may be an [*apiError].
 func (c *Conn) call(ctx context.Context, m *nats.Msg, answer any) error {
 	reply, err := c.ask(ctx, m)
@@ -99,7 +99,7 @@ func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
 	}, nil
 }
 
-// getDirect reads from any replica. The answer has its metadata in headers.
+// getDirect reads from any replica. The response has its metadata in headers.
 func (c *Conn) getDirect(ctx context.Context, key string) (sut.Value, error) {
 	m, err := c.ask(ctx, &nats.Msg{Subject: api + "DIRECT.GET." + bucket + "." + prefix + key})
 	if err != nil {

@@ -33,7 +33,7 @@ const (
 )
 
 // Options describes the options of [New] for users.
-const Options = "reads=leader|direct (any replica answers, as with NATS's own clients), " +
+const Options = "reads=leader|direct (any replica responds, as with NATS's own clients), " +
 	"replicas=1|3|5"
 
 // System is NATS JetStream. Use [New] to make one.
@@ -63,7 +63,8 @@ func New(options map[string]string) (*System, error) {
 			return nil, fmt.Errorf("nats has no option %q; it has %s", name, Options)
 		}
 		if !ok {
-			return nil, fmt.Errorf("option %s=%s of nats; it has %s", name, value, Options)
+			return nil, fmt.Errorf("option %s=%s of nats: invalid value; the options are %s",
+				name, value, Options)
 		}
 	}
 	return s, nil
@@ -134,8 +135,8 @@ func (c *Conn) connect() (err error) {
 	return err
 }
 
-// ask sends a request and waits for its answer. The error is definite if there is no connection, or
-// if there is no responder, since the node has then dropped the request.
+// ask sends a request and waits for its response. The error is definite if there is no connection,
+// or if there is no responder, since the node has then dropped the request.
 func (c *Conn) ask(ctx context.Context, m *nats.Msg) (*nats.Msg, error) {
 	if err := c.connect(); err != nil {
 		return nil, sut.Failed(fmt.Errorf("connect to %s: %w", c.url, err))

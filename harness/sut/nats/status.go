@@ -35,19 +35,19 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 func (s *System) status(ctx context.Context, n sut.Node, c *Conn) (sut.Status, error) {
 	var info streamInfo
 	err := c.call(ctx, &nats.Msg{Subject: api + "STREAM.INFO." + bucket}, &info)
-	if hasCode(err, noStream) && !s.wasMade() {
+	if hasCode(err, noStream) && !s.wasCreated() {
 		return sut.Status{}, s.make(ctx, c)
 	}
 	if err != nil {
 		return sut.Status{}, err
 	}
-	if !s.wasMade() {
+	if !s.wasCreated() {
 		for _, r := range info.Cluster.Replicas {
 			if !r.Current {
 				return sut.Status{}, fmt.Errorf("a replica of the bucket has not caught up")
 			}
 		}
-		s.setMade()
+		s.setCreated()
 	}
 	st := sut.Status{ID: n.ID, Role: "follower", Leader: sut.NodeID(info.Cluster.Leader),
 		Version: c.nc.ConnectedServerVersion()}
@@ -57,13 +57,13 @@ func (s *System) status(ctx context.Context, n sut.Node, c *Conn) (sut.Status, e
 	return st, nil
 }
 
-func (s *System) wasMade() bool {
+func (s *System) wasCreated() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.made
 }
 
-func (s *System) setMade() {
+func (s *System) setCreated() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.made = true

@@ -13,7 +13,7 @@ import (
 
 // Options describes the options of [New] for users.
 const Options = "timeouts=normal|short, lease_reads=false|true, snapshot_entries=N, keep_tail=N, " +
-	"segment_bytes=N, args=FLAGS (further flags of raftnode)"
+	"segment_bytes=N, args=FLAGS (extra flags for raftnode)"
 
 // New returns the system with some [Options].
 func New(options map[string]string) (System, error) {

@@ -228,7 +228,7 @@ func (c *Conn) post(ctx context.Context, op string, body, answer any) error {
 	return c.send(req, answer)
 }
 
-// refusal is the body of an answer with a status other than 200.
+// refusal is the body of a response with a status other than 200.
 type refusal struct {
 	Error    string     `json:"error"`
 	Code     string     `json:"code"`
@@ -236,13 +236,13 @@ type refusal struct {
 	Leader   sut.NodeID `json:"leader"`
 }
 
-// send sends a request and decodes the answer. The error is definite if the node could not be
+// send sends a request and decodes the response. The error is definite if the node could not be
 // reached, or if the node says so; after any other error the operation may have happened.
 func (c *Conn) send(req *http.Request, answer any) error {
 	*c.leader = ""
 	resp, err := c.client.Do(req)
 	if err != nil {
-		return err
+		return httpclient.StandardError(req, err)
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
@@ -267,5 +267,5 @@ func (c *Conn) send(req *http.Request, answer any) error {
 	return err
 }
 
-// maxAnswer is the largest number of bytes that are read of an answer.
+// maxAnswer is the largest number of bytes that are read of a response.
 const maxAnswer = 16 << 20

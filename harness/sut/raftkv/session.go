@@ -48,21 +48,21 @@ func (c *Conn) openSession(ctx context.Context) (uint64, error) {
 	return a.Session, nil
 }
 
-// closeSession closes a session twice, like a client that got no answer to the first request. The
-// answers do not matter.
+// closeSession closes a session twice, like a client that got no response to the first request. The
+// responses do not matter.
 func (c *Conn) closeSession(ctx context.Context, session uint64) {
 	for range 2 {
 		_ = c.post(ctx, "session/close", map[string]uint64{"session": session}, &struct{}{})
 	}
 }
 
-// keptAnswers is the number of answers that a node keeps for a session, and fewRequests is the
+// keptAnswers is the number of responses that a node keeps for a session, and fewRequests is the
 // number of requests in a short session.
 const keptAnswers, fewRequests = 64, 2
 
 // Lasting implements [sut.Repeater]. Such requests have sessions of their own, in which no request
-// is acknowledged, so that the node keeps all answers. Half of the sessions are short, so that some
-// requests are repeated after their session was closed.
+// is acknowledged, so that the node keeps all responses. Half of the sessions are short, so that
+// some requests are repeated after their session was closed.
 func (c *Conn) Lasting(ctx context.Context) (sut.Conn, string, error) {
 	if c.lasting.Session%2 == 1 && c.lasting.Seq == fewRequests {
 		c.closeSession(ctx, c.lasting.Session)

@@ -34,9 +34,9 @@ type Request struct {
 	Body               []byte
 }
 
-// Do sends a request and returns the answer, whatever its status. The error is definite if the node
-// could not be reached; after any other error the request may have been processed. A compressed
-// answer is decoded.
+// Do sends a request and returns the response, whatever its status. The error is definite if the
+// node could not be reached; after any other error the request may have been processed. A
+// compressed response is decoded.
 func (c *Client) Do(ctx context.Context, r Request) (status int, body []byte, err error) {
 	resp, err := c.send(ctx, r)
 	if err != nil {
@@ -68,7 +68,8 @@ func (c *Client) send(ctx context.Context, r Request) (*http.Response, error) {
 	if err != nil {
 		return nil, sut.Failed(fmt.Errorf("%s %s: %w", r.Method, r.Path, err))
 	}
-	return c.client.Do(req)
+	resp, err := c.client.Do(req)
+	return resp, httpclient.StandardError(req, err)
 }
 
 // Close closes the connection.

@@ -38,7 +38,7 @@ func TestAWriteIsSentOnceWhateverHappens(t *testing.T) {
 		}
 		r.Method, r.Path = "PUT", "/"
 		_, _, err := c.Do(t.Context(), r)
-		if err == nil || sut.Definite(err) {
+		if err == nil || sut.Definite(err) || err.Error() != `Put "`+server.URL+`/": EOF` {
 			t.Errorf("got %v", err)
 		}
 		if got := writes.Load(); got != int32(i+1) {

@@ -3,8 +3,8 @@
 name: hashicorp
 values: text
 options:
-  # local: what this node has; leader: what the leader has, who does not ask whether it still is;
-  # verify: who asks, but may not have applied everything yet; log: a read through the log.
+  # local: read from this node. leader: read from the leader, without confirming its leadership.
+  # verify: confirm leadership, but without waiting to apply every entry. log: read through the log.
   read: log
   snapshot_entries: ["", "", 50, 500] # by default, the first snapshot comes after minutes
 node:

@@ -1,5 +1,5 @@
-# etcd's teaching example. It answers a write before it is committed and reads locally, so it keeps
-# no promise: a system on which a checker shows that it can say no.
+# etcd's teaching example. It acknowledges a write before it is committed and reads locally, so it
+# keeps no promise. It shows that the checkers can detect a broken store.
 #   examples/build.sh raftexample 3.5.11
 name: raftexample
 values: text

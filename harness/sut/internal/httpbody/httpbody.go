@@ -1,5 +1,5 @@
-// Package httpbody reads the content of HTTP answers. Package net/http finds the end of a body, and
-// reports a body that ends before its length or its last chunk. This package adds the content
+// Package httpbody reads the content of HTTP responses. Package net/http finds the end of a body,
+// and reports a body that ends before its length or its last chunk. This package adds the content
 // codings of RFC 9110, section 8.4, and rejects other bodies that are not the whole content.
 package httpbody
 
@@ -25,16 +25,16 @@ import (
 )
 
 const (
-	// Max is the largest size of an answer in bytes, both before and after it is decoded.
+	// Max is the largest size of a response in bytes, both before and after it is decoded.
 	Max = 64 << 20
-	// maxCodings bounds the memory for the decoders of an answer.
+	// maxCodings bounds the memory for the decoders of a response.
 	maxCodings = 4
 )
 
-// ErrTooLarge is the error for an answer of more than [Max] bytes.
+// ErrTooLarge is the error for a response of more than [Max] bytes.
 var ErrTooLarge = fmt.Errorf("the answer has more than %d MiB", Max>>20)
 
-// AskForPlain asks for an answer without a content coding. A request that does not say so accepts
+// AskForPlain asks for a response without a content coding. A request that does not say so accepts
 // every coding (RFC 9110, section 12.5.3).
 func AskForPlain(req *http.Request) { req.Header.Set("Accept-Encoding", "identity") }
 
@@ -45,8 +45,8 @@ func EndsAtClose(resp *http.Response) bool {
 		resp.Body != http.NoBody
 }
 
-// Read returns the decoded content of an answer. No error is definite. An error is marked as
-// [sut.Unreadable] if a successful answer has arrived in full.
+// Read returns the decoded content of a response. No error is definite. An error is marked as
+// [sut.Unreadable] if a successful response has arrived in full.
 func Read(resp *http.Response) ([]byte, error) {
 	if err := checkStatus(resp); err != nil {
 		return nil, err
@@ -74,10 +74,10 @@ func Read(resp *http.Response) ([]byte, error) {
 }
 
 // firstChunk matches the size of a chunk. In HTTP/1.0, net/http drops Transfer-Encoding and leaves
-// the chunks in the body; RFC 9112, section 6.1, calls such an answer faulty.
+// the chunks in the body; RFC 9112, section 6.1, calls such a response faulty.
 var firstChunk = regexp.MustCompile(`^[[:xdigit:]]+\r\n`)
 
-// Stream returns the decoded content of an answer as it arrives. Closing it closes the body.
+// Stream returns the decoded content of a response as it arrives. Closing it closes the body.
 func Stream(resp *http.Response) (io.ReadCloser, error) {
 	content, err := io.Reader(resp.Body), checkStatus(resp)
 	if err == nil && resp.Body != http.NoBody {

@@ -6,7 +6,9 @@ package httpclient
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -66,8 +68,8 @@ func NewRequest(ctx context.Context, base string, r Request) (*http.Request, err
 }
 
 // Do sends a request and returns the response, whatever its status. The caller must close the body.
-// The error is definite (see [sut.Definite]) if the client could not connect. Any other error is a
-// [url.Error], and the request may have been processed.
+// The error is definite (see [sut.Definite]) if the client could not connect. After any other
+// error, the request may have been processed.
 func (c *Client) Do(req *http.Request) (*http.Response, error) {
 	conn := c.takeIdle(req.URL.Host)
 	if conn != nil {
@@ -81,6 +83,22 @@ func (c *Client) Do(req *http.Request) (*http.Response, error) {
 		return nil, sut.Failed(err)
 	}
 	return c.roundTrip(conn, req)
+}
+
+// StandardError words an error of [Client.Do] as an [http.Client] does. Findings quote the errors
+// of operations, and known issues match that text. A failure to connect stays definite, unless the
+// context of the request has ended.
+func StandardError(req *http.Request, err error) error {
+	switch cause := context.Cause(req.Context()); {
+	case err == nil, sut.Definite(err) && cause == nil:
+		return err
+	case sut.Definite(err):
+		err = cause
+	case strings.HasPrefix(err.Error(), "net/http: Transport failed to read from server"):
+		err = cmp.Or(errors.Unwrap(err), err)
+	}
+	op := req.Method[:1] + strings.ToLower(req.Method[1:])
+	return &url.Error{Op: op, URL: req.URL.String(), Err: err}
 }
 
 // Close closes the idle connections, and each busy connection when its request ends. The next
@@ -120,25 +138,19 @@ func (c *Client) roundTrip(conn *http.ClientConn, req *http.Request) (*http.Resp
 	release := sync.OnceFunc(func() { c.putIdle(req.URL.Host, conn) })
 	if err := context.Cause(req.Context()); err != nil {
 		release()
-		return nil, requestError(req, err)
+		return nil, err
 	}
 	resp, err := conn.RoundTrip(req)
 	switch {
 	case err != nil:
 		_ = conn.Close()
-		return nil, requestError(req, err)
+		return nil, err
 	case resp.Body == http.NoBody: // package httpbody compares the body with this value
 		release()
 	default:
 		resp.Body = body{resp.Body, release}
 	}
 	return resp, nil
-}
-
-// requestError wraps err as an [http.Client] does.
-func requestError(req *http.Request, err error) error {
-	op := req.Method[:1] + strings.ToLower(req.Method[1:])
-	return &url.Error{Op: op, URL: req.URL.String(), Err: err}
 }
 
 // takeIdle returns a connection to address that can take a request, or nil.

@@ -46,7 +46,7 @@ func NewGRPC(to Endpoint, schema *Schema) *GRPC {
 func (c *GRPC) Close() { c.http.Close() }
 
 // Call calls a method such as "package.Service/Method" with a message in JSON. The body of the
-// answer is a message in JSON, or the text of an error.
+// response is a message in JSON, or the text of an error.
 func (c *GRPC) Call(
 	ctx context.Context, name string, metadata map[string]string, body []byte,
 ) (Answer, error) {
@@ -154,7 +154,7 @@ func (m method) encode(body []byte) ([]byte, error) {
 	return proto.Marshal(message)
 }
 
-// decode converts an answer from the wire format to JSON. With defaults, it includes fields with
+// decode converts a response from the wire format to JSON. With defaults, it includes fields with
 // default values, so that a template can tell an empty value from a misspelled name.
 func (m method) decode(wire []byte, defaults bool) ([]byte, error) {
 	message := dynamicpb.NewMessage(m.Output())

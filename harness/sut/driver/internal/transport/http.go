@@ -2,11 +2,9 @@ package transport
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"net/http"
-	"net/url"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -52,9 +50,6 @@ func (c *HTTP) Do(ctx context.Context, r Request) (Answer, error) {
 		return a, err
 	}
 	c.Close()
-	if wrapped, ok := errors.AsType[*url.Error](err); ok {
-		err = wrapped.Err
-	}
 	return Answer{}, fmt.Errorf("%s %s: %w", r.Method, req.URL, err)
 }
 

@@ -16,7 +16,7 @@ import (
 )
 
 // The statuses of RESP replies that are not 0. They differ from all statuses of HTTP and gRPC, so
-// that a rule for one protocol does not match the answers of another protocol.
+// that a rule for one protocol does not match the responses of another protocol.
 const (
 	RESPError       = -1 // the reply is an error
 	RESPNestedError = -2 // the reply is an array that contains an error, as EXEC may return
@@ -68,7 +68,7 @@ func (c *RESP) Close() {
 	c.conn, c.replies = nil, nil
 }
 
-// Do sends a command and returns the reply. The body of the answer is a string, a number or an
+// Do sends a command and returns the reply. The body of the response is a string, a number or an
 // error as text, or an array as JSON.
 func (c *RESP) Do(ctx context.Context, args []string) (Answer, error) {
 	if c.conn == nil {

@@ -27,17 +27,17 @@ type Endpoint struct {
 	ServerName string
 }
 
-// Answer is the answer to a request of any protocol.
+// Answer is the response to a request of any protocol.
 type Answer struct {
 	// Status is an HTTP status, a gRPC code, or a status such as [RESPError].
 	Status int
-	// Error is set if gRPC or RESP marks the answer as an error.
+	// Error is set if gRPC or RESP marks the response as an error.
 	Error bool
 	// Null is set for RESP's null reply.
 	Null bool
 	// Headers has the first value of each header and trailer, by its name in lower case.
 	Headers map[string]string
-	// Body is the answer as text. JSON is the answer as JSON, if it has that form.
+	// Body is the response as text. JSON is the response as JSON, if it has that form.
 	Body, JSON []byte
 	// Sparse is JSON without the fields that have their default values. It is set for gRPC messages
 	// that contain "0", where it tells a 64-bit number from a text.
