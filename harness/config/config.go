@@ -53,12 +53,12 @@ type Config struct {
 	Waive       []string `json:"waive,omitempty"`
 	// Faults are names and families of faults, or "default", "standard", "usual", "all" or "none".
 	Faults []string `json:"faults"`
-	// Plan is a file with a fault plan, which replaces Faults; if Plan is empty, a plan is drawn from
-	// the seed.
+	// Plan is a file with a fault plan, which replaces Faults; if Plan is empty, a plan is generated
+	// from the seed.
 	Plan string `json:"plan,omitempty"`
 	// TimeLimit is how long clients work.
 	TimeLimit time.Duration `json:"time_limit_ns"`
-	// Rate is the average number of operations that all clients together start in a second.
+	// Rate is the average number of operations that all clients together start per second.
 	Rate float64 `json:"rate_hz"`
 	// Load shapes what clients do.
 	Load Load `json:"load,omitzero"`
@@ -70,7 +70,7 @@ type Config struct {
 	// SeedDrawn reports that the seed is random, not set by the user: the next run has a different
 	// seed.
 	SeedDrawn bool `json:"seed_drawn,omitempty"`
-	// Quiet is how long no fault is in force at the beginning and at the end of TimeLimit, but at most
+	// Quiet is how long no fault is active at the beginning and at the end of TimeLimit, but at most
 	// an eighth of TimeLimit.
 	Quiet time.Duration `json:"quiet_ns"`
 	// FaultInterval is the time between the starts of two faults, FaultDuration how long each lasts.
@@ -80,7 +80,7 @@ type Config struct {
 	// LongFault is how long the first fault lasts, while the other faults are injected and healed; 0
 	// for FaultDuration.
 	LongFault time.Duration `json:"long_fault_ns,omitempty"`
-	// Overlap is how many faults may be in force at once (--max-concurrent-faults); 0 means 1.
+	// Overlap is how many faults may be active at once (--max-concurrent-faults); 0 means 1.
 	// KeepMajority skips faults that would leave no majority of healthy nodes.
 	Overlap      int  `json:"overlap,omitempty"`
 	KeepMajority bool `json:"keep_majority,omitempty"`
@@ -88,19 +88,19 @@ type Config struct {
 	Paced bool `json:"-"`
 	// OnEvents is the share of the faults, from 0 to 1, that wait for an event and hit the node where
 	// it happened. Event is the name of the event, or several names joined by "+", of which the first
-	// event to happen counts. If Event is empty, each fault draws an event.
+	// event to happen counts. If Event is empty, each fault chooses an event at random.
 	OnEvents float64 `json:"on_events,omitempty"`
 	Event    string  `json:"event,omitempty"`
-	// CrashStates says on which of their crash states the nodes are started after the run: "all",
+	// CrashStates selects the crash states from which the nodes are restarted after the run: "all",
 	// those that a "kill" leaves, or "none". Empty means none, but lets a search choose. CrashPoints
-	// are points of the disk whose states come first.
+	// are disk failpoints whose states are tried first.
 	CrashStates string   `json:"crash_states,omitempty"`
 	CrashPoints []string `json:"crash_points,omitempty"`
-	// OpTimeout is how long a client waits for the answer to an operation.
+	// OpTimeout is how long a client waits for the response to an operation.
 	OpTimeout time.Duration `json:"op_timeout_ns"`
 	// BootLimit bounds the time until every node knows a leader.
 	BootLimit time.Duration `json:"boot_limit_ns"`
-	// RecoveryLimit bounds the time without success on each node and key while no fault is in force.
+	// RecoveryLimit bounds the time without success on each node and key while no fault is active.
 	// AvailabilityLimit bounds the time without any success while a majority of the nodes was
 	// connected. The defaults are reduced for a fast store. Zero turns the check off.
 	RecoveryLimit     time.Duration `json:"recovery_limit_ns"`
@@ -114,15 +114,15 @@ type Config struct {
 	// NodeLogLimit is how much of each node's log is kept, in MiB: the beginning and the end. 0 keeps
 	// everything.
 	NodeLogLimit int `json:"node_log_limit_mib,omitempty"`
-	// Control names the misbehaviour that raftcheck plants in the run, to see whether the checkers
-	// notice it; empty for an ordinary run. It has no flag, and no key in a file of settings.
+	// Control names the positive control of the run: a bug that raftcheck injects to see whether the
+	// checkers detect it; empty for an ordinary run. It has no flag, and no key in a file of settings.
 	Control string `json:"control,omitempty"`
 	// Keep leaves the cluster running after the run.
 	Keep bool `json:"keep,omitempty"`
-	// Store is the directory with all runs.
+	// Store is the runs directory.
 	Store string `json:"store"`
-	// Fake is a comma-separated list of bugs to plant in the store of the fake runtime. It is only for
-	// tests of raftcheck.
+	// Fake is a comma-separated list of bugs to inject into the store of the fake runtime. It is only
+	// for tests of raftcheck.
 	Fake string `json:"-"`
 }
 
@@ -191,7 +191,7 @@ func (c Config) Validate() error {
 	wrong("nodes", c.Nodes < 1 || c.Nodes > MaxNodes, "nodes %d: want 1 to %d", c.Nodes, MaxNodes)
 	wrong("time_limit", c.TimeLimit <= 0, "time limit %v: want a positive duration", c.TimeLimit)
 	wrong("rate", !(c.Rate > 0) || c.Rate > maxRate,
-		"rate %v: want more than 0 and at most %d operations a second", c.Rate, maxRate)
+		"rate %v: want more than 0 and at most %d operations per second", c.Rate, maxRate)
 	if _, err := c.Clients(); err != nil {
 		errs = append(errs, &Mistake{"concurrency", err})
 	}
@@ -212,7 +212,8 @@ func (c Config) Validate() error {
 	wrong("on_events", !(c.OnEvents >= 0 && c.OnEvents <= 1),
 		"on events %v: want a fraction from 0 to 1", c.OnEvents)
 	wrong("event", c.Event != "" && c.OnEvents == 0,
-		"event %q: no fault waits for it; set --on-events to the fraction that should", c.Event)
+		"event %q: no fault waits for it; set --on-events to the fraction of faults that should "+
+			"wait", c.Event)
 	wrong("crash_states", !slices.Contains([]string{"", "all", "kill", "none"}, c.CrashStates),
 		"crash states %q: want all, kill or none", c.CrashStates)
 	for _, text := range c.CrashPoints {
@@ -232,7 +233,7 @@ func (c Config) Validate() error {
 			given++
 		}
 	}
-	wrong("image", given > 1, "image, binary and dockerfile contradict each other: want one of them")
+	wrong("image", given > 1, "image, binary and dockerfile cannot be combined: set only one of them")
 	wrong("store", c.Store == "", "runs dir: want a directory")
 	return errors.Join(errs...)
 }

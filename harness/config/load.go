@@ -32,7 +32,7 @@ type Load struct {
 	Burst      float64       `json:"burst,omitempty"`
 	BurstEvery time.Duration `json:"burst_every_ns,omitempty"`
 	// Lull is the length of periods in which clients only read. They alternate with periods of
-	// ordinary work of the same length. Zero means no lulls.
+	// ordinary work of the same length. Zero means no write pauses.
 	Lull time.Duration `json:"lull_ns,omitempty"`
 	// Clients says which clients switch to another node when an operation does not succeed: half of
 	// them ("half" or empty), all ("roaming") or none ("pinned").

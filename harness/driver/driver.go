@@ -30,7 +30,7 @@ type Do func(ctx context.Context, conn sut.Conn, op history.Op) history.Op
 // Done is an operation that has ended. Start and Time in Op are when it began and ended.
 type Done struct {
 	Op history.Op
-	// Leader is the leader that the node named in its answer, if any.
+	// Leader is the leader that the node named in its response, if any.
 	Leader sut.NodeID
 }
 
@@ -109,7 +109,7 @@ func (l *Local) Do(ctx context.Context, op history.Op) Done {
 	return d
 }
 
-// LeaderHint is a connection that remembers the leader that its node named in the last answer, or
+// LeaderHint is a connection that remembers the leader that its node named in the last response, or
 // "" if the node named no leader.
 type LeaderHint interface{ Leader() sut.NodeID }
 

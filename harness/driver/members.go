@@ -38,7 +38,8 @@ func (f changes) Members(ctx context.Context, via sut.NodeID) ([]sut.NodeID, err
 	return f(ctx, change{Node: via})
 }
 
-// SetMembers asks via to make want the voting members, and returns when that is in force.
+// SetMembers asks via to make want the voting members, and returns when the change has taken
+// effect.
 func (f changes) SetMembers(ctx context.Context, via sut.NodeID, want []sut.NodeID) error {
 	_, err := f(ctx, change{Node: via, Members: want})
 	return err
@@ -72,12 +73,12 @@ func (l *Local) change(ctx context.Context, c change) ([]sut.NodeID, error) {
 	if err != nil {
 		return nil, err
 	}
-	unable := sut.Failed(fmt.Errorf("%s does not support it: %w", l.system.Name(),
+	unsupportedErr := sut.Failed(fmt.Errorf("%s does not support it: %w", l.system.Name(),
 		errors.ErrUnsupported))
 	if c.Transfer != "" {
 		t := l.has.Transferring
 		if t == nil {
-			return nil, unable
+			return nil, unsupportedErr
 		}
 		to, err := l.named(c.Transfer)
 		if err != nil {
@@ -88,13 +89,13 @@ func (l *Local) change(ctx context.Context, c change) ([]sut.NodeID, error) {
 	if c.Maintain != "" {
 		m := l.has.Maintained
 		if m == nil {
-			return nil, unable
+			return nil, unsupportedErr
 		}
 		return nil, m.Maintain(ctx, via, c.Maintain)
 	}
 	m := l.has.Membership
 	if m == nil {
-		return nil, unable
+		return nil, unsupportedErr
 	}
 	if len(c.Members) == 0 {
 		return m.Members(ctx, via)
@@ -109,7 +110,7 @@ func (l *Local) change(ctx context.Context, c change) ([]sut.NodeID, error) {
 	}
 	learning := l.has.Learning
 	if learning == nil {
-		return nil, unable
+		return nil, unsupportedErr
 	}
 	return nil, learning.ChangeMembers(ctx, via, voters, learners)
 }

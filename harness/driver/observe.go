@@ -15,7 +15,7 @@ type observedExchange struct {
 	Err string `json:",omitempty"`
 }
 
-// maxObservedText is the number of bytes of a request or an answer that are passed on.
+// maxObservedText is the number of bytes of a request or a response that are passed on.
 const maxObservedText = 64 << 10
 
 // answerObserved returns the reply of respond, with the exchanges that it led to.
@@ -39,8 +39,8 @@ func answerObserved(ctx context.Context, respond func(context.Context) reply) re
 	return rep
 }
 
-// passOn calls observe with the exchanges in a reply.
-func (r *reply) passOn(observe func(exchange.Exchange)) {
+// forwardExchanges calls observe with the exchanges in a reply.
+func (r *reply) forwardExchanges(observe func(exchange.Exchange)) {
 	for _, o := range r.Exchanges {
 		if o.Err != "" {
 			o.Exchange.Err = errors.New(o.Err)

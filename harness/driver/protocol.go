@@ -31,7 +31,7 @@ type request struct {
 	Observe bool `json:"observe,omitempty"`
 }
 
-// reply is the answer to a request. Replies come in any order. Now is the driver's clock when the
+// reply is the response to a request. Replies come in any order. Now is the driver's clock when the
 // reply was written.
 type reply struct {
 	ID     uint64        `json:"id"`
@@ -40,9 +40,9 @@ type reply struct {
 	Leader sut.NodeID    `json:"leader,omitempty"`
 	Status *sut.Status   `json:"status,omitempty"`
 	Error  string        `json:"error,omitempty"`
-	// Own marks the error as a problem of raftcheck, and Hopeless marks it as a permanent problem.
-	Own      bool `json:"own,omitempty"`
-	Hopeless bool `json:"hopeless,omitempty"`
+	// HarnessError is set if raftcheck itself caused the error, and Permanent if retries cannot help.
+	HarnessError bool `json:"own,omitempty"`
+	Permanent    bool `json:"hopeless,omitempty"`
 
 	Changed   *changeResult      `json:"changed,omitempty"`
 	Exchanges []observedExchange `json:"exchanges,omitempty"`

@@ -25,12 +25,13 @@ type Remote struct {
 	stream io.ReadWriteCloser
 	out    *lineWriter
 	now    func() time.Duration
-	limit  time.Duration // the time limit for an answer
+	limit  time.Duration // the time limit for a response
 
 	// offset converts times of the driver's clock to the clock of the run. The offset is the same for
 	// all operations, so their order is exactly that of the driver's clock. It is too large by less
-	// than a round trip through the stream. An operation without an answer has only the harness's time
-	// of its invocation, which can then be early in comparison with other operations, but never late.
+	// than a round trip through the stream. An operation without a response has only the harness's
+	// time of its invocation, which can then be early in comparison with other operations, but never
+	// late.
 	offset time.Duration
 
 	mu      sync.Mutex
@@ -87,7 +88,7 @@ func NewRemote(ctx context.Context, stream io.ReadWriteCloser, cfg Config) (*Rem
 }
 
 // compareClocks sets offset. The driver answers a ping at some moment between its sending and the
-// arrival of the answer, so the shortest round trip gives the best bounds. offset is the upper
+// arrival of the response, so the shortest round trip gives the best bounds. offset is the upper
 // bound.
 func (r *Remote) compareClocks(ctx context.Context) error {
 	best := time.Duration(1<<63 - 1)
@@ -136,9 +137,9 @@ func (r *Remote) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) 
 	if rep.Status == nil {
 		err := errors.New(rep.Error)
 		switch {
-		case rep.Hopeless:
+		case rep.Permanent:
 			err = sut.Hopeless(err)
-		case rep.Own:
+		case rep.HarnessError:
 			err = sut.Own(err)
 		}
 		return sut.Status{}, err
@@ -146,11 +147,11 @@ func (r *Remote) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) 
 	return *rep.Status, nil
 }
 
-// Gone returns a channel that is closed when the driver has ended for any reason. No more requests
+// Gone returns a channel that is closed when the driver has exited for any reason. No more requests
 // are possible then.
 func (r *Remote) Gone() <-chan struct{} { return r.gone }
 
-// Err returns the reason why the driver has ended, or nil if it has not.
+// Err returns the reason why the driver has exited, or nil if it has not.
 func (r *Remote) Err() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -191,7 +192,7 @@ func (r *Remote) askWithin(
 		r.forget(req.ID)
 	}
 	if observe != nil {
-		rep.passOn(observe)
+		rep.forwardExchanges(observe)
 	}
 	return rep, err
 }

@@ -29,7 +29,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, lookup Lookup) erro
 		return fmt.Errorf("read the hello: %w", err)
 	}
 	if h.Version != protocolVersion {
-		return fmt.Errorf("the harness speaks driver protocol %d, this driver %d",
+		return fmt.Errorf("the harness uses driver protocol %d, but this driver uses %d",
 			h.Version, protocolVersion)
 	}
 	system, do, err := lookup(h.System, h.Workload)
@@ -79,13 +79,13 @@ func answer(ctx context.Context, local *Local, req request, now func() time.Dura
 	defer cancel()
 	st, err := local.Status(statusCtx, req.Status)
 	if err != nil {
-		return reply{ID: req.ID, Now: now(), Error: err.Error(), Own: sut.IsOwn(err),
-			Hopeless: sut.IsHopeless(err)}
+		return reply{ID: req.ID, Now: now(), Error: err.Error(), HarnessError: sut.IsOwn(err),
+			Permanent: sut.IsHopeless(err)}
 	}
 	return reply{ID: req.ID, Now: now(), Status: &st}
 }
 
-// statusTimeout is the time limit for the status of a node, since a paused node does not answer.
+// statusTimeout is the time limit for the status of a node, since a paused node does not respond.
 const statusTimeout = 2 * time.Second
 
 // lineWriter writes JSON lines. It may be used concurrently.

@@ -101,14 +101,14 @@ func phaseWord(value []byte) string {
 	return word
 }
 
-// isJepsens reports whether the records are in Jepsen's format, judging by the name of the phase
+// isJepsen reports whether the records are in Jepsen's format, judging by the name of the phase
 // field.
-func (r *reader) isJepsens() bool { return r.phase != nil && r.phase.path == "type" }
+func (r *reader) isJepsen() bool { return r.phase != nil && r.phase.path == "type" }
 
 // phaseField returns the field that says whether an operation begins or ends, or nil.
 func (all facts) phaseField() *field {
 	for _, f := range all {
-		if f.isJepsens() {
+		if f.isJepsen() {
 			return f.field
 		}
 	}
@@ -184,7 +184,7 @@ func (r *reader) add(entries []forms.Entry, at place) error {
 		switch {
 		case phaseOf(f.value) != partState:
 			f.part = irrelevant
-		case r.isJepsens() && slices.Contains([]string{"ok", "fail", "info"}, nameOf(f.value)):
+		case r.isJepsen() && slices.Contains([]string{"ok", "fail", "info"}, nameOf(f.value)):
 			f.part = partOutcome // this outcome is certain
 		case f.part != partOutcome:
 			f.part, f.value = partState, quoted([]byte(phaseWord(f.value)))
@@ -206,11 +206,11 @@ func (r *reader) add(entries []forms.Entry, at place) error {
 func (r *reader) incomplete(record facts, at place) error {
 	var missing, rules, fields []string
 	if !record.has(partFunction) {
-		missing, rules = append(missing, "what an operation did"), append(rules, "f=.NAME")
+		missing, rules = append(missing, "the function of an operation"), append(rules, "f=.NAME")
 	}
 	both := strings.Join(append(slices.Clone(rules), "time=.NAME invoke=.NAME==VALUE"), " ")
 	if !record.isWhole() && r.phase == nil {
-		missing = append(missing, "when an operation began and when it ended")
+		missing = append(missing, "the start and end of an operation")
 		rules = append(rules, "start=.NAME end=.NAME")
 	}
 	for _, f := range record {
@@ -218,16 +218,17 @@ func (r *reader) incomplete(record facts, at place) error {
 			fields = append(fields, f.field.source)
 		}
 	}
-	err := &Error{Line: at.line, Text: fmt.Sprintf("no recognised field says %s; the fields are %s",
+	err := &Error{Line: at.line, Text: fmt.Sprintf("no recognised field gives %s; the fields are %s",
 		strings.Join(missing, ", or "), strings.Join(fields, " ")),
 		hint: fmt.Sprintf("name the fields: --map '%s'", strings.Join(rules, " "))}
 	if len(missing) == 0 {
 		err.hint = "--map 'ignore=.NAME==VALUE' leaves such records out"
-		err.Text = "this is not understood as an operation; the fields are " + strings.Join(fields, " ")
+		err.Text = "this record is not recognised as an operation; the fields " +
+			"are " + strings.Join(fields, " ")
 	}
 	if !record.isWhole() {
-		err.hint += "; duration=.NAME can take the place of start or end; if each begin and each end " +
-			"has a record of its own: --map '" + both + "' for the begins"
+		err.hint += "; duration=.NAME can replace start or end; if starts and ends are separate " +
+			"records, use --map '" + both + "', where invoke matches the starts"
 	}
 	return err
 }
@@ -317,7 +318,7 @@ func (f fact) isNeeded(r *reader, c *call) bool {
 	case irrelevant:
 		return false
 	case partUnknown: // the field may be the key, or give the outcome
-		return !isNull(f.value) && !isObject(f.value) && (!c.ends || !r.isJepsens())
+		return !isNull(f.value) && !isObject(f.value) && (!c.ends || !r.isJepsen())
 	case partRequest, partReply:
 		r.etcd = r.etcd || isEtcd(f.value)
 		return r.etcd
@@ -426,7 +427,7 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 	switch {
 	case same == 0 && !slices.ContainsFunc(r.all, func(c *call) bool { return !c.ends }):
 		err := end.fail("the file has only the ends of operations, and does not say when they began")
-		err.hint = "add a record of the type invoke for each, or name the times: --map 'start=.NAME " +
+		err.hint = "add an invoke record for each operation, or name the times: --map 'start=.NAME " +
 			"end=.NAME'; --map 'start=0 end=1' assumes nothing about their order"
 		return nil, err
 	case same == 0:
@@ -437,13 +438,13 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 		err.hint = "--map 'ignore=.NAME==VALUE' leaves out records that end no operation"
 		return nil, err
 	case same > 1:
-		err := end.fail("%s has %d operations under way, and which of them ends here is not known",
+		err := end.fail("%s has %d operations in progress, and it is not clear which one ends here",
 			who, same)
-		err.hint = fmt.Sprintf("name what is the same when an operation begins and when it ends, such "+
-			"as the number of the request: --map '%s'", rule)
+		err.hint = fmt.Sprintf("name a field that has the same value at the start and the end of an "+
+			"operation, such as a request ID: --map '%s'", rule)
 		return nil, err
 	case begin.from != missing && end.from != missing && end.from < begin.from:
-		return nil, end.fail("by its time, the operation ends before it begins (%s)",
+		return nil, end.fail("the operation's end time is before its start time (%s)",
 			r.out.where(begin.line))
 	}
 	r.hasRequestIDs = r.hasRequestIDs || !isNull(end.facts.inRequest(partID)) &&

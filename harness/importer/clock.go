@@ -120,7 +120,7 @@ func (c *clock) duration(
 	took, err = time.ParseDuration(text)
 	last := strings.LastIndexAny(text, "0123456789")
 	if err != nil || took < 0 || last < 0 {
-		return 0, 0, fmt.Errorf("the field %.40q: %.60s is not understood as a duration", name, value)
+		return 0, 0, fmt.Errorf("the field %.40q: %.60s is not a recognised duration", name, value)
 	}
 	zeros := strings.Map(func(r rune) rune {
 		if r >= '1' && r <= '9' {
@@ -198,7 +198,7 @@ func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (in
 		}
 	}
 	c.layout = ""
-	return 0, &Error{Text: fmt.Sprintf("%.60s is not understood as a time", value),
+	return 0, &Error{Text: fmt.Sprintf("%.60s is not a recognised time", value),
 		hint: `convert it, as in --map 'start=(.begin | strptime("%d/%m/%Y %H:%M:%S") | mktime)'`}
 }
 
@@ -217,7 +217,7 @@ func (c *clock) sum(object []byte) (total int64, err error) {
 		n, ok := integer([]byte(textOf(value)))
 		unit := units[plainWord(string(name))]
 		if !ok || unit == 0 {
-			return 0, fmt.Errorf("%.60s is not understood as a time", object)
+			return 0, fmt.Errorf("%.60s is not a recognised time", object)
 		}
 		total += n * int64(unit)
 	}

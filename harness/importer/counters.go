@@ -66,7 +66,7 @@ func (n *normalizer) markSums(all []*call) {
 			continue
 		}
 		value := f.value
-		if n.isJepsens() {
+		if n.isJepsen() {
 			value = orNull(c.answer) // without the key
 		}
 		if sum := []byte(plainText(value)); isInteger(sum) {
@@ -92,7 +92,7 @@ func (n *normalizer) markSums(all []*call) {
 		return
 	}
 	q := Question{Else: n.opts, Invalid: true, Weaker: true,
-		Text: fmt.Sprintf("%s: whether %s of each %s is the new sum is not known",
+		Text: fmt.Sprintf("%s: it is not known whether %s of each %s is the new sum",
 			n.out.where(first.end().line), source, first.f),
 		Hint: fmt.Sprintf("--map 'answer=%s' if it is, --map 'unchecked=%[1]s' if not", source)}
 	if named {

@@ -148,7 +148,7 @@ func (r *reader) countValue(f *field, value []byte, line int) {
 func (r *Reading) doubtWeakGuarantee(name string, value []byte, line int) {
 	switch d := (Doubt{Line: line, Invalid: true}); {
 	case mayBeStale(name, value):
-		d.Text = fmt.Sprintf("the field %.40q is %.40s, so the answer may be old", name, value)
+		d.Text = fmt.Sprintf("the field %.40q is %.40s, so the result may be stale", name, value)
 		d.Hint = fmt.Sprintf("--map 'ignore=.%s==%.40s' leaves such operations out", name, value)
 		r.doubt(d)
 	case mayExpire(name, value):

@@ -44,7 +44,7 @@ func (r *reader) applyDurations() error {
 		if !r.all[0].facts.has(partEnd) {
 			r.out.doubt(Doubt{Line: r.all[0].line, Text: "no operation has an end or a duration",
 				Valid: true, Invalid: true, rule: "end=.NAME",
-				Hint: `--map 'end=.NAME' or 'duration="\(.NAME)ms"' says which field tells it`})
+				Hint: `--map 'end=.NAME' or 'duration="\(.NAME)ms"' names the field`})
 		}
 		return nil
 	}
@@ -117,8 +117,8 @@ func (r *reader) areEndTimes(all []*call, ends []int64) bool {
 		chosen, other = other, chosen
 	}
 	q := Question{Else: r.opts.with(other, "start", "end", "time"),
-		Text: fmt.Sprintf("%s: whether %s is when an operation began or when it ended is "+
-			"not certain", r.out.where(all[0].line), source),
+		Text: fmt.Sprintf("%s: it is not clear whether %s is the start or the end of an operation",
+			r.out.where(all[0].line), source),
 		Hint: fmt.Sprintf("--map 'end=%s' if lines are written when operations end, as in most logs, "+
 			"or else --map 'start=%[1]s'", source)}
 	switch {
@@ -129,8 +129,8 @@ func (r *reader) areEndTimes(all []*call, ends []int64) bool {
 			"'end=…' sets both times", other)
 		r.out.ask(q)
 	case explicit || begins || atEnd:
-		q.Text = fmt.Sprintf("the verdict depends on whether %s is when an operation began or when it "+
-			"ended", source)
+		q.Text = fmt.Sprintf("the verdict depends on whether %s is the start or the end of an "+
+			"operation", source)
 		q.Hint = fmt.Sprintf("it was read as %s, and --map '%s' gives another verdict", chosen, other)
 		r.out.Remarks = append(r.out.Remarks, q)
 	default:
@@ -146,7 +146,7 @@ func (r *reader) durationUnit(all []*call) (time.Duration, error) {
 	source := r.source(all[0].facts.fact(partDuration).field)
 	if r.clock.resolution == 0 && r.clock.unit == 0 {
 		return 0, &Error{Line: all[0].line, Text: "the times are numbers, and their unit is not known",
-			hint: fmt.Sprintf("say --map 'end=%s+%s', or 'start=%[1]s-%[2]s'",
+			hint: fmt.Sprintf("use --map 'end=%s+%s', or 'start=%[1]s-%[2]s'",
 				r.source(all[0].facts.moment().field), source)}
 	}
 	if unit := unitOf(source); unit > 0 {

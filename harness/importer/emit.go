@@ -34,7 +34,7 @@ func (r *reader) emitHistory(all []*call, moments []moment) {
 			"operations apart")
 	}
 	if slices.ContainsFunc(all, func(c *call) bool { return c.f == "drain" }) {
-		r.note("a drain is judged as concurrent dequeues: one for each element that it took or may " +
+		r.note("a drain is checked as concurrent dequeues: one for each element that it took or may " +
 			"have taken, and one that found nothing if it ended")
 	}
 }
@@ -122,7 +122,7 @@ func (e *emitter) drain(m *moment, op history.Op) {
 		taken = slices.Concat(taken, []json.RawMessage{json.RawMessage("null")})
 	default:
 		e.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
-			Text: fmt.Sprintf("a drain answers %.60s, which is not a list", c.answer)})
+			Text: fmt.Sprintf("a drain returns %.60s, which is not a list", c.answer)})
 	}
 	op.F = "dequeue"
 	for k, element := range taken {

@@ -42,16 +42,16 @@ func same(a, b []byte) bool { return plainText(orNull(a)) == plainText(orNull(b)
 // nullAnswers converts answers such as "nil" to null, unless that string was written.
 func nullAnswers(all []*call) {
 	written := map[string]bool{}
-	saysNothing := func(value []byte) bool {
+	isNullWord := func(value []byte) bool {
 		return len(value) > 0 && value[0] == '"' && formats.IsNullWord(textOf(value))
 	}
 	for _, c := range all {
-		if value := c.written(); saysNothing(value) {
+		if value := c.written(); isNullWord(value) {
 			written[textOf(value)] = true
 		}
 	}
 	for _, c := range all {
-		if reads(c.f) && saysNothing(c.answer) && !written[textOf(c.answer)] {
+		if reads(c.f) && isNullWord(c.answer) && !written[textOf(c.answer)] {
 			c.answer = nil
 		}
 	}
@@ -128,7 +128,7 @@ func (s *spelling) write(scalar []byte) []byte {
 // isPrinted reports whether a string holds a number, true or false.
 func isPrinted(text []byte) bool {
 	plain := plainText(text)
-	return isTruth([]byte(plain)) || numeral.MatchString(plain)
+	return isBool([]byte(plain)) || numeral.MatchString(plain)
 }
 
 // scalars iterates over all scalars in the argument and the answer of an operation.

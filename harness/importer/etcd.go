@@ -64,7 +64,7 @@ func (r *reader) etcdRequest(c *call) error {
 	response, also := withoutEmptyMembers(nil, orNull(c.facts.inReply(partReply)))
 	if strange += also; strange != "" {
 		r.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
-			Text: fmt.Sprintf("the field %.40q of a request of etcd is not known", strange)})
+			Text: fmt.Sprintf("the field %.40q of an etcd request is not known", strange)})
 	}
 	var res struct {
 		Error                       string
@@ -72,7 +72,7 @@ func (r *reader) etcdRequest(c *call) error {
 		PersistedRevision, Revision int64
 	}
 	if err := json.Unmarshal(response, &res); err != nil {
-		return c.fail("the answer of etcd: %v", err)
+		return c.fail("the response from etcd: %v", err)
 	}
 	c.f, c.arg, c.answer, c.ended = "etcd", request, response, happened
 	revision := max(res.Revision, res.PersistedRevision)

@@ -130,7 +130,7 @@ func (f *field) factsOf(all facts, entries []forms.Entry) facts {
 		all = f.member(e.Key).open(all, e.Value, false)
 	}
 	complete, valued := all.isComplete(), all.has(partValue)
-	if complete && slices.ContainsFunc(all, fact.isJepsens) {
+	if complete && slices.ContainsFunc(all, fact.isJepsen) {
 		return all
 	}
 	for i := 0; i < len(all); i++ {
@@ -152,8 +152,8 @@ func (f *field) factsOf(all facts, entries []forms.Entry) facts {
 	return all
 }
 
-// isJepsens reports whether f is Jepsen's field for the phase of an operation.
-func (f fact) isJepsens() bool { return f.field.path == "type" && f.part == partState }
+// isJepsen reports whether f is Jepsen's field for the phase of an operation.
+func (f fact) isJepsen() bool { return f.field.path == "type" && f.part == partState }
 
 // isComplete reports whether a record has a function, and either a time or a phase.
 func (all facts) isComplete() bool {
@@ -169,7 +169,7 @@ func (f *field) open(all facts, value []byte, isReply bool) facts {
 		return f.openAll(all, value, isReply)
 	}
 	p, object := f.partFor(value), isObject(value)
-	if p == partUnknown && isTruth(value) {
+	if p == partUnknown && isBool(value) {
 		p, value = f.flag(value)
 	}
 	switch {
@@ -216,7 +216,7 @@ func (f *field) openAll(all facts, value []byte, isReply bool) facts {
 	for name, inner := range members(value) {
 		m := f.member(name)
 		alone := len(value) == len(`{"":}`)+len(name)+len(inner)
-		if alone && functions[plainWord(string(name))] != "" { // {"put":{…}}, as Rust has it
+		if alone && functions[plainWord(string(name))] != "" { // {"put":{…}}, as Rust writes it
 			m.functions++
 			return m.openAll(append(all, fact{m, partFunction, false, quoted(name)}), inner, isReply)
 		}
@@ -231,7 +231,7 @@ func (f *field) partFor(value []byte) part {
 	switch {
 	case (f.part == partFunction || f.part == partAnswer) && isOutcome(value):
 		return partState
-	case isTruth(value) && (f.part == partKey || isTime(f.part)):
+	case isBool(value) && (f.part == partKey || isTime(f.part)):
 		return partUnknown // lock=true names no lock
 	case isTransaction(value):
 		return partValue // whatever the field is called
@@ -266,7 +266,7 @@ func (f *field) flag(value []byte) (part, []byte) {
 	return irrelevant, value
 }
 
-func isTruth(value []byte) bool { return string(value) == "true" || string(value) == "false" }
+func isBool(value []byte) bool { return string(value) == "true" || string(value) == "false" }
 
 // hasKnown reports whether an object has a field that is in the tables of vocabulary.go.
 func hasKnown(object []byte) bool {

@@ -174,7 +174,7 @@ func (a *fieldAudit) isAnswer(c *call, raw rawValues, f fact) bool {
 		return bytes.Equal(f.value, raw.answer) || same(printedList(f.value), raw.answer) ||
 			string(f.value) == "{}"
 	}
-	return f.isReply && (isWord || isTruth(f.value))
+	return f.isReply && (isWord || isBool(f.value))
 }
 
 // plainValue returns a value of c without the key and the version, if the file's values include

@@ -190,8 +190,8 @@ func (s *recordShape) merge(other recordShape) error {
 	case s.wholeRecords != other.wholeRecords || s.phase != other.phase || s.hasBothTimes &&
 		other.durations ||
 		s.durations && other.hasBothTimes:
-		return &Error{Text: "its records give the start and the end of operations in another way than " +
-			"those of " + s.file, hint: "the files of one history must have the same fields"}
+		return &Error{Text: "its records give the start and end of operations differently from the " +
+			"records of " + s.file, hint: "the files of one history must have the same fields"}
 	default:
 		s.hasBothTimes, s.durations = s.hasBothTimes || other.hasBothTimes, s.durations || other.durations
 	}
@@ -217,7 +217,7 @@ func (r *reader) readFile(file sourceFile) (recordShape, error) {
 			err = nil
 		}
 		r.out.doubt(Doubt{Line: max(r.lastLine, r.historyLine(1)), Invalid: true,
-			Text: fmt.Sprintf("%s is empty or cut short, so writes that others read may be missing",
+			Text: fmt.Sprintf("%s is empty or cut short, so it may lack writes that other clients read",
 				file.name), Hint: "repair its end, or leave the file out if its client did nothing"})
 	}
 	r.out.complete = r.out.complete && wasComplete
@@ -226,8 +226,8 @@ func (r *reader) readFile(file sourceFile) (recordShape, error) {
 	case err != nil || !several:
 		return recordShape{}, err
 	case r.out.History != nil:
-		return recordShape{}, &Error{Text: "a history of raftcheck is complete in one file",
-			hint: "check each history by itself"}
+		return recordShape{}, &Error{Text: "a raftcheck history is always a single file",
+			hint: "check each history separately"}
 	case len(calls) == 0:
 		r.note("%s has no operations", file.name)
 		return recordShape{}, r.inCurrentFile(r.firstSkipped)
@@ -266,7 +266,7 @@ func (r *reader) doubtSharedClients() {
 				r.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
 					Text: fmt.Sprintf("the client %.40q is also in %s, so the files may be separate tests",
 						client, r.out.where(line)),
-					Hint: fmt.Sprintf("check each file by itself if they are; --map 'unused=%s' if they are "+
+					Hint: fmt.Sprintf("check each file separately if they are; --map 'unused=%s' if they are "+
 						"one test", r.source(c.facts.clientField()))})
 				return
 			}
@@ -287,7 +287,7 @@ func (r *reader) doubtSeparateClocks() {
 		r.out.doubt(Doubt{Line: zero[1], Valid: true, Invalid: true,
 			Text: fmt.Sprintf("the time is zero here and in %s, so each file may have its own clock",
 				r.out.where(zero[0])),
-			Hint: "record all times by one clock; if the files have the same clock, join them"})
+			Hint: "record all times with one clock; if the files have the same clock, join them"})
 	}
 }
 
@@ -309,8 +309,8 @@ func (r *reader) joinFiles() ([]moment, error) {
 	for _, r.all = range r.byFile() {
 		moments, err := r.joinRecords()
 		if e, ok := errors.AsType[*Error](err); ok {
-			e.hint = strings.TrimPrefix(e.hint+"; if an operation can end in another file than it began "+
-				"in, join the files with cat", "; ")
+			e.hint = strings.TrimPrefix(e.hint+"; if an operation can begin in one file and end in "+
+				"another, join the files with cat", "; ")
 		}
 		if err != nil {
 			return nil, err

@@ -28,7 +28,7 @@ func Find(dir string) (string, error) {
 	}
 	all, err := filepath.Glob(filepath.Join(dir, "client-*", "operations.json"))
 	if err != nil || len(all) == 0 {
-		return "", &Error{Text: "there is no history in " + dir, Kind: ErrUnknown, hint: hintForms()}
+		return "", &Error{Text: "there is no history in " + dir, Kind: ErrUnknown, hint: formatsHint()}
 	}
 	return all[0], nil
 }
@@ -48,12 +48,12 @@ func FindFiles(dir string) ([]string, error) {
 		case isFile(path):
 			files = append(files, path)
 		default:
-			return nil, &Error{Kind: ErrUnknown, Text: fmt.Sprintf("there is no history in %s that has "+
-				"a usual name, and %s is not a file", dir, path), hint: "name the files of the history"}
+			return nil, &Error{Kind: ErrUnknown, Text: fmt.Sprintf("%s has no history file with a "+
+				"standard name, and %s is not a file", dir, path), hint: "name the files of the history"}
 		}
 	}
 	if files == nil {
-		return nil, &Error{Text: "there is no history in " + dir, Kind: ErrUnknown, hint: hintForms()}
+		return nil, &Error{Text: "there is no history in " + dir, Kind: ErrUnknown, hint: formatsHint()}
 	}
 	return files, nil
 }

@@ -30,7 +30,7 @@ func (r *reader) open(in io.Reader) (formats.Records, error) {
 // unchanged.
 func formatError(err error) error {
 	if errors.Is(err, formats.ErrUnknown) {
-		return &Error{Text: ErrUnknown.Error(), Kind: ErrUnknown, hint: hintForms()}
+		return &Error{Text: ErrUnknown.Error(), Kind: ErrUnknown, hint: formatsHint()}
 	}
 	if e, ok := errors.AsType[*formats.Error](err); ok {
 		return &Error{Line: e.Line, Text: e.Text, hint: e.Hint}
@@ -38,11 +38,11 @@ func formatError(err error) error {
 	return err
 }
 
-// hintForms lists the supported formats.
-func hintForms() string {
-	return "what can be read: a run of raftcheck or its history.jsonl; Jepsen's history.edn and " +
+// formatsHint lists the supported formats.
+func formatsHint() string {
+	return "supported formats: a raftcheck run or its history.jsonl; Jepsen's history.edn and " +
 		"history.txt, or the directory with them; the same operations as JSON or JSON Lines; " +
-		"operations.json of etcd's robustness tests; logs of porcupine; tables; YAML; all plain, " +
-		"zip, gzip or zstd; and other texts line by line, by a pattern with the names of fields: --map " +
+		"operations.json of etcd's robustness tests; porcupine logs; tables; YAML; all plain, zip, " +
+		"gzip or zstd; and any other text, line by line, with a pattern that names the fields: --map " +
 		`'end=.time fields=(.line | capture("^(?<time>\\S+) (?<op>GET|PUT) (?<took>\\w+)"))'`
 }

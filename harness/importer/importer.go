@@ -44,7 +44,7 @@ type Options struct {
 	// Map defines the meaning of the file's fields with jq expressions. If it is empty, only the
 	// built-in tables are used.
 	Map string
-	// Reads is "sequential" or "eventual" if the model judges reads that may be stale. The history
+	// Reads is "sequential" or "eventual" if the model checks reads that may be stale. The history
 	// then has all reads, and the extra field "final" wherever the file says which are final.
 	Reads string
 

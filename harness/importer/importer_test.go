@@ -182,7 +182,7 @@ func TestValueFormats(t *testing.T) {
 				"1 ok read [7 3]", "1 invoke read [1 [nil nil]]", "1 ok read [1 [7 3]]"),
 			want: "0 invoke write 1: 3\n0 ok write 1: 3 v7\n1 invoke read 1: null\n1 ok read 1: 3 v7\n" +
 				"1 invoke read 1: null\n1 ok read 1: 3 v7\n"},
-		{name: "a value that is known at the end", note: "doubt false true line 5: what this wrote",
+		{name: "a value that is known at the end", note: "doubt false true line 5: the value that",
 			file: lines("0 invoke write nil", "0 ok write 3", "1 invoke write nil", "1 info write 4",
 				"2 invoke write nil", "2 info write nil"),
 			want: "0 invoke write 3\n0 ok write 3\n1 invoke write 4\n1 info write 4\n" +

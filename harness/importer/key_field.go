@@ -45,9 +45,9 @@ func (p *callParser) keysFromPaths(all []*call) {
 				rule = "unused=" + strings.Join(rest, ",")
 			}
 			p.out.ask(Question{Invalid: true, Weaker: true, Else: p.opts.with(rule, "unused"),
-				Text: fmt.Sprintf("reads found only what was written with the same %s, which seems to be "+
-					"the key", f.source),
-				Hint: fmt.Sprintf("leave %s out of unused if it is, or say --keyed no", f.source)})
+				Text: fmt.Sprintf("reads returned only values that were written with the same %s, which "+
+					"seems to be the key", f.source),
+				Hint: fmt.Sprintf("leave %s out of unused if it is, or pass --keyed no", f.source)})
 		default:
 			p.hasKeyField, f.known = true, true
 			for _, c := range all {

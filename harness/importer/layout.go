@@ -51,7 +51,7 @@ func (r *reader) parseCalls(all []*call) (layout, error) {
 	for _, c := range all {
 		p.value(c)
 	}
-	p.hasPrintedLists = !r.isJepsens() && parsePrintedLists(all)
+	p.hasPrintedLists = !r.isJepsen() && parsePrintedLists(all)
 	for _, c := range all {
 		has := p.byFunction[c.f]
 		has.argument = has.argument || !isNull(c.arg)
@@ -60,7 +60,7 @@ func (r *reader) parseCalls(all []*call) (layout, error) {
 		p.byFunction[c.f] = has
 	}
 	p.keysFromPaths(all)
-	if !r.isJepsens() {
+	if !r.isJepsen() {
 		nullAnswers(all)
 	}
 	return p.layout, nil
@@ -114,7 +114,8 @@ func (p *callParser) function(c *call) string {
 		return "txn" // whatever the file calls it
 	case best == nil || isNull(best.value):
 		p.hasUnknownFunctions = true
-		p.doubtMissing(c, "an operation has no function", "f", `, --map 'f="read"' that all are reads`)
+		p.doubtMissing(c, "an operation has no function", "f",
+			`; --map 'f="read"' treats all operations as reads`)
 		return ""
 	}
 	if f := functionOf(best.value); f != "" {
@@ -216,7 +217,7 @@ func (all *facts) drop(p part, isReply bool) {
 func (r *reader) doubtMissing(c *call, text, rule, more string) {
 	r.out.doubt(Doubt{Line: c.line, Text: text, Valid: true, Invalid: true,
 		rule: rule + "=.NAME",
-		Hint: fmt.Sprintf("--map '%s=.NAME' says which field has it%s", rule, more)})
+		Hint: fmt.Sprintf("--map '%s=.NAME' names the field%s", rule, more)})
 }
 
 // unknownFields lists the unrecognised fields that are not constant.

@@ -113,17 +113,18 @@ func newMapping(text string) (*mapping, error) {
 		other := slices.Contains([]string{"ignore", "fields", "unused", "unchecked"}, name)
 		if expression == "" || !other && !outcome && !function && !slices.Contains(mapFields, name) {
 			return nil, &Error{Text: fmt.Sprintf("--map: %.60q is not a rule",
-				strings.TrimSuffix(name+"="+expression, "=")), hint: "a map is like " +
-				`'f=.op key=.k value=.val ok=.status=="done"'; there are ` + strings.Join(mapFields, ", ") +
+				strings.TrimSuffix(name+"="+expression, "=")), hint: "a map looks like " +
+				`'f=.op key=.k value=.val ok=.status=="done"'; the rules are ` +
+				strings.Join(mapFields, ", ") +
 				", ok, fail, unknown, absent, refused, invoke, ignore, unused, unchecked, fields, and " +
 				"functions such as write"}
 		}
 		query, err := gojq.Parse(expression)
 		if err != nil {
 			e := &Error{Text: fmt.Sprintf("--map: %s=%s: %v", name, expression, err),
-				hint: "it must be an expression of jq, such as .op or .status==\"done\""}
+				hint: "it must be a jq expression, such as .op or .status==\"done\""}
 			if bare := nonASCIIName.FindStringSubmatch(expression); bare != nil {
-				e.hint = fmt.Sprintf("put names with such letters in quotes: .%q", bare[1])
+				e.hint = fmt.Sprintf("put names with non-ASCII letters in quotes: .%q", bare[1])
 			}
 			return nil, e
 		}

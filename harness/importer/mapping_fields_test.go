@@ -51,7 +51,7 @@ func TestEveryField(t *testing.T) {
 			want: "0 invoke enqueue \"a\"\n0 ok enqueue null\n0 invoke dequeue null\n0 ok dequeue \"a\"\n" +
 				"0 invoke enqueue \"b\"\n0 ok enqueue null\n0 invoke dequeue null\n0 ok dequeue \"b\"\n" +
 				"0 invoke enqueue \"c\"\n0 ok enqueue null\n0 invoke dequeue null\n0 ok dequeue \"c\"\n",
-			says: "these are the values"},
+			says: "the values that were written"},
 		{name: "a path that is the key, though its query has the value",
 			opts: Options{Map: `value=(.url | capture("v=(?<v>\\d+)")?.v) answer=.found`},
 			file: `{"method":"PUT","url":"/kv/a?v=1","start":1,"end":2}
@@ -94,7 +94,7 @@ func TestEveryField(t *testing.T) {
 			file: "op;member;members;start;end\nadd;1;;1;2\nadd;2;;3;4\nadd;3;;5;6\nread;;[1 2 3];7;8\n",
 			want: "0 invoke add 1\n0 ok add null\n0 invoke add 2\n0 ok add null\n0 invoke add 3\n" +
 				"0 ok add null\n0 invoke read null\n0 ok read [1,2,3]\n",
-			says: "reads found in .members what was written in .member"},
+			says: ".members holds the values that were read, and .member"},
 		{name: "a read that may return a stale value",
 			file: "op,value,snapshot,start,end\nput,1,,1,2\nput,2,,3,4\nget,1,17,5,6\n",
 			want: "0 invoke put 1\n0 ok put null\n0 invoke put 2\n0 ok put null\n" +

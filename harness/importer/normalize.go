@@ -31,7 +31,7 @@ func (n *normalizer) normalize(c *call) error {
 	if role != roleNoArg && isNull(c.arg) && !n.answersSum(c) {
 		c.arg = c.answer
 	}
-	if role == roleWrite && !isCounterStep(c.f) && !n.isJepsens() {
+	if role == roleWrite && !isCounterStep(c.f) && !n.isJepsen() {
 		c.answer = nil // only in Jepsen's format does the completion carry the written value
 	}
 	if n.pairs {
@@ -43,7 +43,7 @@ func (n *normalizer) normalize(c *call) error {
 		c.arg, _ = withoutVersion(c.arg, role)
 		c.answer, c.version = withoutVersion(c.answer, role)
 	}
-	if v, ok := integer(c.facts.inReply(partVersion)); ok && v > 0 && n.isJepsens() {
+	if v, ok := integer(c.facts.inReply(partVersion)); ok && v > 0 && n.isJepsen() {
 		c.version = uint64(v)
 	}
 	if isTransaction(c.arg) {
@@ -53,15 +53,17 @@ func (n *normalizer) normalize(c *call) error {
 		if bytes.HasPrefix(c.arg, []byte(`[{`)) {
 			n.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
 				Text: fmt.Sprintf("a step of this transaction is not understood: %.80s", c.arg),
-				Hint: "--map 'value=[.NAME[] | [.FUNCTION,.KEY,.VALUE]]' makes steps of its fields"})
+				Hint: "--map 'value=[.NAME[] | [.FUNCTION,.KEY,.VALUE]]' builds the steps from its fields"})
 		}
 		c.arg, c.answer = plainSteps(c.key, c.arg), plainSteps(c.key, c.answer)
 	}
 	if isNull(c.arg) && role == roleWrite && n.late {
 		// The operation may have written anything, so it gets a unique value that no read returned.
 		c.arg = quoted([]byte("(not known: " + n.out.where(c.line) + ")"))
-		n.out.Unsure = fmt.Sprintf("what the %s of %s wrote was never known", c.f, n.out.where(c.line))
-		n.out.doubt(Doubt{Line: c.line, Text: "what this wrote was never known", Invalid: true})
+		n.out.Unsure = fmt.Sprintf("the value that the %s of %s wrote is not known",
+			c.f, n.out.where(c.line))
+		n.out.doubt(Doubt{Line: c.line, Text: "the value that this operation wrote is not known",
+			Invalid: true})
 	}
 	for _, value := range []*[]byte{&c.arg, &c.answer} {
 		if n.empty && string(*value) == `""` || isNull(*value) {
@@ -88,7 +90,7 @@ func (n *normalizer) answersSum(c *call) bool {
 		other := n.opts
 		other.incrementAnswer = meaning
 		n.out.ask(Question{Invalid: true, Else: other, Hint: "--map 'answer=…' gives the new sum",
-			Text: fmt.Sprintf("%s: whether %s is the new sum is not known", n.out.where(c.line),
+			Text: fmt.Sprintf("%s: it is not known whether %s is the new sum", n.out.where(c.line),
 				c.answer)})
 	}
 	return n.opts.incrementAnswer != amount

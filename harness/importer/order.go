@@ -94,7 +94,7 @@ func (r *reader) sortRecords() (times []int64, err error) {
 		case twice == "":
 			known, r.all = true, sorted
 		case timed < n && !slices.Equal(r.all, sorted):
-			r.conflict(twice + ", and the lines are in another order than :index")
+			r.conflict(twice + ", and the order of the lines differs from :index")
 			if r.opts.otherOrder {
 				r.all = sorted
 			}
@@ -117,11 +117,10 @@ func (r *reader) sortRecords() (times []int64, err error) {
 		return increasing(times), nil
 	}
 	if known {
-		where := fmt.Sprintf("%s comes before %s by its place or :index, and not by :time",
+		where := fmt.Sprintf("%s comes before %s by position or :index, but not by :time",
 			r.out.where(a.line), r.out.where(b.line))
 		if timed < n {
-			return nil, errors.New(where + "; not every operation has a time, so that the order is not " +
-				"known")
+			return nil, errors.New(where + "; not every operation has a time, so the order is not known")
 		}
 		if r.conflict(where); !r.opts.otherOrder {
 			return increasing(times), nil
@@ -138,8 +137,8 @@ func (r *reader) checkIndexOrder() error {
 	var last *call
 	for _, c := range r.all {
 		if last != nil && c.index != missing && c.index < last.index {
-			return c.fail("it comes after %s, and has the lesser :index %d; not every operation has "+
-				"one, so that the order is not known", r.out.where(last.line), c.index)
+			return c.fail("it comes after %s, but has the lower :index %d; not every operation has an "+
+				":index, so the order is not known", r.out.where(last.line), c.index)
 		}
 		if c.index != missing {
 			last = c
@@ -273,7 +272,7 @@ func (r *reader) timesOf(all []moment) string {
 // multiplies the times to convert them to nanoseconds.
 func (r *reader) countsNanos() bool {
 	multiplied := strings.Contains(r.sources["start"]+r.sources["end"]+r.sources["time"], "*")
-	return multiplied || r.isJepsens() || r.names.within["Input"] != nil || r.etcd ||
+	return multiplied || r.isJepsen() || r.names.within["Input"] != nil || r.etcd ||
 		r.watches > 0
 }
 

@@ -128,7 +128,7 @@ func (d *outcomeDecider) unlessDoubted(c *call, hasUnknownWord bool) outcome {
 
 // factOutcome returns the outcome that one fact indicates.
 func (d *outcomeDecider) factOutcome(c *call, f *fact) outcome {
-	value := f.truth()
+	value := f.asBool()
 	o := outcomeOf(value)
 	switch {
 	case !f.isReply:
@@ -136,7 +136,7 @@ func (d *outcomeDecider) factOutcome(c *call, f *fact) outcome {
 	case c.isRefusal(*f):
 		return refused
 	case f.part == partValue || f.part == partAnswer:
-		if !d.isState(c, value) {
+		if !d.answerIsOutcome(c, value) {
 			return happened
 		}
 	case f.part == partError && isEmpty(value):
@@ -171,20 +171,20 @@ func (d *outcomeDecider) factOutcome(c *call, f *fact) outcome {
 // isRefusal reports whether f is the answer false to a compare-and-set.
 func (c *call) isRefusal(f fact) bool {
 	return c.f == "cas" && f.isReply && f.part != partFound && f.part != partError &&
-		string(f.truth()) == "false"
+		string(f.asBool()) == "false"
 }
 
-// isState reports whether the answer of an operation is its outcome. That requires that the
+// answerIsOutcome reports whether the answer of an operation is its outcome. That requires that the
 // function returns nothing else, or returns it in another field, and that the answer does not
 // repeat the written value.
-func (d *outcomeDecider) isState(c *call, answer []byte) bool {
+func (d *outcomeDecider) answerIsOutcome(c *call, answer []byte) bool {
 	switch {
 	case isNull(answer) || !isScalar(answer) || same(answer, c.written()):
 		return false
 	case reads(c.f):
 		return d.answersInValueField && string(answer) != string(c.answer)
 	}
-	return roleOf(c.f) != roleOther && !isCounterStep(c.f) && (answer[0] == '"' || isTruth(answer))
+	return roleOf(c.f) != roleOther && !isCounterStep(c.f) && (answer[0] == '"' || isBool(answer))
 }
 
 // written returns the value that an operation tried to write, or nil for a read.
@@ -195,8 +195,8 @@ func (c *call) written() []byte {
 	return c.arg
 }
 
-// truth returns the value of f, converting a number in a boolean field to true or false.
-func (f *fact) truth() []byte {
+// asBool returns the value of f, converting a number in a boolean field to true or false.
+func (f *fact) asBool() []byte {
 	n, err := strconv.ParseFloat(string(f.value), 64)
 	if err != nil || f.part != partFound && f.part != partSuccess {
 		return f.value
@@ -282,8 +282,8 @@ func (d *outcomeDecider) addUnknownWord(f *field, value []byte, c *call) {
 func (d *outcomeDecider) askOutcome() {
 	const most = 4
 	if d.firstError != nil {
-		q := Question{Else: d.opts, Text: fmt.Sprintf("it is valid only because operations with an "+
-			"error may have happened, such as that of %s", d.out.where(d.firstError.line)),
+		q := Question{Else: d.opts, Text: fmt.Sprintf("the history is valid only because operations "+
+			"with an error may have happened, such as the operation in %s", d.out.where(d.firstError.line)),
 			Hint: fmt.Sprintf("--map 'fail=%s==%.60s' says that it did not", d.source(d.firstError.field),
 				d.firstError.value)}
 		q.Valid, q.Else.unknownOutcomes = true, assumeErrorsFailed
@@ -350,7 +350,7 @@ func (d *outcomeDecider) checkMissing(c *call) {
 	has := d.byFunction[c.f]
 	hidden := len(d.unrecognised) > 0 && d.sources["answer"] == ""
 	switch role := roleOf(c.f); {
-	case d.isJepsens():
+	case d.isJepsen():
 	case role == roleWrite && !isCounterStep(c.f) && (c.arg == nil || !has.argument):
 		d.doubtMissing(c, fmt.Sprintf("the %s has no value", c.f), "value", "")
 	case !c.hasEnded() || has.answer:

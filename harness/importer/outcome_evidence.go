@@ -26,7 +26,7 @@ type outcomeEvidence struct {
 // collectEvidence collects what the operations themselves prove: which values were written, which
 // words mean success, and which unrecognised fields differ between calls of the same function.
 func (d *outcomeDecider) collectEvidence(all []*call) {
-	d.readsReturnWritten = !d.isJepsens() // Jepsen's outcomes are certain
+	d.readsReturnWritten = !d.isJepsen() // Jepsen's outcomes are certain
 	for _, c := range all {
 		switch value := c.written(); {
 		case c.f == "append" || c.f == "add" || isCounterStep(c.f) || roleOf(c.f) == roleOther:
@@ -168,7 +168,7 @@ func (d *outcomeDecider) variesIn(f *field, all []*call) map[string]bool {
 
 // isFailure reports whether f is a recognised word for an operation that did not succeed.
 func (f fact) isFailure() bool {
-	o := outcomeOf(f.truth())
+	o := outcomeOf(f.asBool())
 	return f.tellsOutcome() && o != happened && o != notUnderstood ||
 		f.part == partError && !isEmpty(f.value)
 }

@@ -164,11 +164,11 @@ func TestValueFieldsAreInferredFromReads(t *testing.T) {
 {"event":"request","client":1,"req":3,"op":"read"}
 {"event":"response","client":1,"req":3,"op":"read","result":"ok","elems":[0,7]}`,
 			"1 invoke add 0\n1 ok add null\n1 invoke add 7\n1 ok add null\n1 invoke read null\n" +
-				"1 ok read [0,7]\n", "reads found in .elems what was written in .elem"},
+				"1 ok read [0,7]\n", ".elems holds the values that were read, and .elem"},
 		{"one field with both",
 			"op,wert,start,end\nput,5,1,2\nput,6,3,4\nget,5,5,6\nget,6,7,8\n",
 			"0 invoke put 5\n0 ok put null\n0 invoke put 6\n0 ok put null\n0 invoke get null\n0 ok get 5\n" +
-				"0 invoke get null\n0 ok get 6\n", "reads found in .wert what was written in .wert"},
+				"0 invoke get null\n0 ok get 6\n", ".wert holds the values that were read, and .wert"},
 		{"keys that are like values, and answers of which some are words",
 			"op,nom,wert,start,end\nput,a,5,1,2\nput,b,6,3,4\nget,a,5,5,6\nget,b,6,7,8\nget,b,weg,9,10\n",
 			"0 invoke put null\n0 ok put null\n0 invoke put null\n0 ok put null\n0 invoke get null\n" +

@@ -129,7 +129,7 @@ func (r *Reading) Explain(most int) (lines []string, err error) {
 		case c.Outcome == history.Ok && !answers(begin.F):
 			text += ": it happened"
 		case c.Outcome == history.Ok:
-			text += fmt.Sprintf(": it happened, and answered %.100s", orNull(end.Value))
+			text += fmt.Sprintf(": it happened, and returned %.100s", orNull(end.Value))
 		case c.Outcome == history.Fail:
 			text += ": it did not happen"
 		default:

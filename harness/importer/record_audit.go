@@ -13,7 +13,7 @@ import (
 // note gives. The importer counts both, and puts every verdict in doubt if the counts do not add
 // up.
 
-// skipReason says why a record is not judged.
+// skipReason says why a record is not checked.
 type skipReason uint8
 
 const (
@@ -34,8 +34,8 @@ var skipNotes = [numSkipReasons]string{
 	skipNoFields:    "for which the fields rule of the map gives nothing",
 	skipNoFunction:  "without a function",
 	skipNoEffect:    "without an effect, such as a defragmentation",
-	skipNemesis:     "of the nemesis, which no model judges",
-	skipObserver:    "of the observer, which no model judges",
+	skipNemesis:     "of the nemesis, which no model checks",
+	skipObserver:    "of the observer, which no model checks",
 }
 
 // recordCount counts the records that were read, and what became of them.
@@ -44,7 +44,7 @@ type recordCount struct {
 	skipped    [numSkipReasons]struct{ n, firstLine int }
 }
 
-// skip counts a record that was read and is not judged.
+// skip counts a record that was read and is not checked.
 func (rc *recordCount) skip(why skipReason, line int) {
 	s := &rc.skipped[why]
 	if s.n++; s.n == 1 || line < s.firstLine {
@@ -91,7 +91,7 @@ func (r *reader) reportRecords() {
 	}
 	if lost != 0 {
 		r.out.doubt(Doubt{Line: 1, Valid: true, Invalid: true, Hint: "this is a bug in raftcheck",
-			Text: fmt.Sprintf("%d records were read, but %d were judged or skipped", r.count.read,
+			Text: fmt.Sprintf("%d records were read, but %d were checked or skipped", r.count.read,
 				r.count.read-lost)})
 	}
 }
@@ -100,7 +100,7 @@ func (r *reader) reportRecords() {
 // records of an observer that, like raftcheck's observer, only writes records of the type info.
 func (r *reader) markOutsiders() {
 	isInfo := func(c *call) bool {
-		return r.isJepsens() && nameOf(c.facts.inReply(partOutcome)) == "info"
+		return r.isJepsen() && nameOf(c.facts.inReply(partOutcome)) == "info"
 	}
 	var observed []*call
 	for _, c := range r.all {
@@ -109,7 +109,7 @@ func (r *reader) markOutsiders() {
 			observed = append(observed, c)
 		case "nemesis":
 			c.outsider = history.Nemesis
-			if !isInfo(c) && (c.ends || !r.isJepsens()) {
+			if !isInfo(c) && (c.ends || !r.isJepsen()) {
 				r.doubtNemesis(c)
 			}
 		}

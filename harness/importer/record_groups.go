@@ -54,7 +54,7 @@ func (r *reader) doubtGroups() {
 	for _, f := range r.unrecognised {
 		if !f.known && !r.mapExplains(f) && f.groupsRecords(r.recordNumber) {
 			r.out.doubt(Doubt{Line: f.line, Invalid: true, Text: fmt.Sprintf("several records have the "+
-				"same %s; if they belong together, as in a transaction, none can be judged alone",
+				"same %s; if they belong together, as in a transaction, none can be checked alone",
 				r.source(f)), Hint: fmt.Sprintf("--map 'unused=%s' if they do not", r.source(f))})
 		}
 	}

@@ -61,5 +61,5 @@ func (r *reader) withFormatHint(err error) error {
 	if e, ok := errors.AsType[*Error](err); ok && e.hint != "" {
 		return err
 	}
-	return &Error{Text: ErrUnknown.Error() + ": " + err.Error(), Kind: ErrUnknown, hint: hintForms()}
+	return &Error{Text: ErrUnknown.Error() + ": " + err.Error(), Kind: ErrUnknown, hint: formatsHint()}
 }

@@ -8,7 +8,7 @@ import "slices"
 // findIDs finds the fields that link start and end records. If other records name a client or an
 // ID, it also drops the end records that name neither, since they end no operation.
 func (r *reader) findIDs() {
-	if r.isJepsens() {
+	if r.isJepsen() {
 		return
 	}
 	for _, f := range r.unrecognised {

@@ -21,9 +21,9 @@ func TestSources(t *testing.T) {
 			want: "0 invoke enqueue 7\n0 ok enqueue 7\n0 invoke enqueue 8\n0 ok enqueue 8\n" +
 				"1 invoke dequeue null\n2 invoke dequeue null\n3 invoke dequeue null\n" +
 				"1 ok dequeue 7\n2 ok dequeue 8\n3 ok dequeue null\n",
-			says: "what 1 does at the same time is 2"},
+			says: "a concurrent operation of 1 is 2"},
 		{name: "Jepsen: a drain with an unknown result",
-			says: "a drain is judged as concurrent dequeues",
+			says: "a drain is checked as concurrent dequeues",
 			file: lines("0 invoke enqueue 7", "0 ok enqueue 7", "1 invoke drain nil",
 				"1 info drain :timed-out"),
 			want: "0 invoke enqueue 7\n0 ok enqueue 7\n1 invoke dequeue null\n" +
@@ -44,7 +44,7 @@ func TestSources(t *testing.T) {
 		{name: "Jepsen: writes, and reads of all that was written",
 			file: lines("0 invoke write 4", "0 ok write 4", "1 invoke read nil", "1 ok read #{4}"),
 			want: "0 invoke add 4\n0 ok add 4\n1 invoke read null\n1 ok read [4]\n",
-			says: "a write is taken for an add to a set"},
+			says: "each write is checked as an add to a set"},
 		{name: "Jepsen: a function that no model has",
 			file: lines("0 invoke subscribe nil", "0 ok subscribe 17"),
 			want: "0 invoke subscribe 17\n0 ok subscribe 17\n",
@@ -64,7 +64,7 @@ func TestSources(t *testing.T) {
 "Output":{"Range":{"KVs":[]}},"Return":2}`,
 			want: `1 invoke etcd {"Range":{"Downwards":true,"Start":"a"},"Type":"range"}` + "\n" +
 				`1 ok etcd {"Range":{}}` + "\n",
-			says: `doubt true true line 1: the field "Downwards" of a request of etcd is not known`},
+			says: `doubt true true line 1: the field "Downwards" of an etcd request is not known`},
 		{name: "dragonboat: a list of operations, of which the last has not ended",
 			file: "[{:process 15, :type :invoke, :f :read, :value nil}\n" +
 				"{:process 0, :type :invoke, :f :write, :value 1}\n" +
@@ -129,7 +129,7 @@ time=10:00:02 level=info msg="done" op=get key=x value="a b" client=7 start=3 en
 			says: "the written values are numbers, but the read values are other values"},
 
 		{name: "MIT's lab: writes that name the version that they replace",
-			says: "is judged as a cas",
+			says: "is checked as a cas",
 			file: `{"ClientId":4,"Input":{"Op":1,"Key":"k","Value":"a","Version":0},"Call":1,
 "Output":{"Value":"","Version":0,"Err":"OK"},"Return":2}
 {"ClientId":5,"Input":{"Op":1,"Key":"k","Value":"b","Version":1},"Call":3,
@@ -241,7 +241,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 				"ts=10:00:00.300 op=delete client=1 took=10ms\n",
 			want: "1 invoke delete null\n1 ok delete null\n2 invoke delete null\n1 invoke delete null\n" +
 				"1 ok delete null\n2 ok delete null\n",
-			says: "question line 1: whether .ts is when an operation began or when it ended"},
+			says: "question line 1: it is not clear whether .ts is the start or the end of an operation"},
 		{name: "a duration with an unknown unit",
 			file: "start,took,op\n10:00:01,12,delete", want: "0 invoke delete null\n0 ok delete null\n",
 			says: `question line 2: the unit of .took is not known; --map 'duration="\(.took)s"'`},
@@ -264,7 +264,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 		{name: "a read that may be stale",
 			file: `{"op":"read","value":1,"mode":"stale","start":1,"end":2}`,
 			want: "0 invoke read null\n0 ok read 1\n",
-			says: `doubt false true line 1: the field "mode" is "stale", so the answer may be old; ` +
+			says: `doubt false true line 1: the field "mode" is "stale", so the result may be stale; ` +
 				`--map 'ignore=.mode=="stale"'`},
 		{name: "a read that need not be linearizable, in Jepsen's words",
 			file: "{:process 0 :type :invoke :f :read :linearizable false}",
@@ -313,7 +313,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			file: `{"conn":1,"cmd":"INCR","reply":3,"start":1,"end":2}
 {"conn":1,"cmd":"GET","reply":"3","start":5,"end":6}`,
 			want: "1 invoke increment null\n1 ok increment 3\n1 invoke get null\n1 ok get 3\n",
-			says: "question line 1: whether 3 is the new sum is not known"},
+			says: "question line 1: it is not known whether 3 is the new sum"},
 		{name: "increments that say by how much",
 			file: `{"op":"incr","by":2,"start":1,"end":2} {"op":"incr","start":3,"end":4}
 {"op":"get","value":3,"start":5,"end":6}`,
@@ -469,7 +469,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			file: "op,value,start,end\nput,a,1,2\nput,b,3,4\nget,YQ==,5,6\nget,Yg==,7,8\n",
 			want: "0 invoke put \"a\"\n0 ok put null\n0 invoke put \"b\"\n0 ok put null\n" +
 				"0 invoke get null\n0 ok get \"YQ==\"\n0 invoke get null\n0 ok get \"Yg==\"\n",
-			says: `doubt false true line 4: what was read, such as "YQ==", was never written`},
+			says: `doubt false true line 4: the values that were read, such as "YQ==", were never written`},
 		{name: "a table whose columns are aligned with spaces",
 			file: "Test on Tuesday, by hand, with three nodes\n\nwho    op     value  start  end\n" +
 				"---------------------------------\nanna   write  5      1      2\nben    read   -      3   " +

@@ -47,7 +47,7 @@ func (r *reader) interpret(all []*call) error {
 	if err != nil || r.etcd || r.watches > 0 {
 		return err
 	}
-	if !r.isJepsens() {
+	if !r.isJepsen() {
 		r.doubtGroups()
 	}
 	evidence := r.decideOutcomes(all, l)
@@ -67,13 +67,13 @@ func (r *reader) interpret(all []*call) error {
 	appends := func(c *call) bool { return c.f == "append" }
 	if format.lists && r.opts.Model == "" && slices.ContainsFunc(all, appends) {
 		r.out.History.Header.Model = "list-append"
-		r.note("judged as list-append, since reads answer lists; --model names another")
+		r.note("checked as list-append, since reads return lists; use --model to choose another model")
 	}
 	if g := newVersionedValues(all); g != nil {
 		for _, c := range all {
 			g.apply(c)
 		}
-		r.note("a write that names a version is judged as a cas of that version")
+		r.note("a write that names a version is checked as a cas of that version")
 	}
 	r.reportFields(len(all), leftovers)
 	return nil

@@ -27,13 +27,13 @@ func (r *reader) keepFinalReads(all []*call) {
 // finalMark returns the extra field that tells a model of stale reads whether c is a final read. It
 // returns nil if the file does not say.
 func (r *reader) finalMark(c *call) map[string]json.RawMessage {
-	if r.opts.Reads == "" || !isTruth(c.facts.inEither(partFinal)) {
+	if r.opts.Reads == "" || !isBool(c.facts.inEither(partFinal)) {
 		return nil
 	}
 	return map[string]json.RawMessage{"final": c.facts.inEither(partFinal)}
 }
 
-// doubtSessions records a doubt if sequential reads cannot be judged, since the client of an
+// doubtSessions records a doubt if sequential reads cannot be checked, since the client of an
 // operation is not known.
 func (r *reader) doubtSessions(all []*call) {
 	i := slices.IndexFunc(all, func(c *call) bool { return isNull(c.facts.client()) })

@@ -11,12 +11,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 )
 
-// The other stages ask which fields give outcomes and answers. This file asks the opposite of every
-// field that they passed over, however deeply it is nested and whatever else the record says: does
-// it report a failure, or hold the answer of a read? If it may, no verdict rests on that operation.
+// The other stages look for the fields that give outcomes and answers. This file examines every
+// field that they skipped, at any depth, for a report of a failure or the answer of a read. If a
+// field may hold either, no verdict can depend on that operation.
 
-// keepUnread keeps f if it is in the record that ends c, and may be passed over: a field of unknown
-// meaning, an error, or a nested value, which loses against a plain value beside it.
+// keepUnread keeps f if it is in the record that ends c, and later stages may skip it: a field of
+// unknown meaning, an error, or a nested value, which is ignored if the record also has a plain
+// value.
 func (r *reader) keepUnread(c *call, f fact) {
 	nested := isData(f.part) && (isObject(f.value) || strings.Contains(f.field.path, "."))
 	if (c.ends || r.wholeRecords) && (f.part == partUnknown || f.part == partError || nested) &&
@@ -98,8 +99,8 @@ func (r *reader) doubtUnreadAnswers(all []*call) {
 		}
 		if c.f == "txn" {
 			r.out.doubt(Doubt{Line: c.end().line, Valid: true,
-				Text: "no steps say what the reads of this transaction found",
-				Hint: "--map 'value=[.NAME[] | [.FUNCTION,.KEY,.VALUE]]' makes steps of a field"})
+				Text: "this transaction has no steps with the results of its reads",
+				Hint: "--map 'value=[.NAME[] | [.FUNCTION,.KEY,.VALUE]]' builds the steps from a field"})
 		}
 	}
 }

@@ -19,7 +19,7 @@ func (a *fieldAudit) doubtLeftovers() {
 		}
 		source := a.source(l.field)
 		d := Doubt{Line: l.samples[0].end().line, Valid: true,
-			Hint: fmt.Sprintf("--map 'unchecked=%s' judges the history without that", source)}
+			Hint: fmt.Sprintf("--map 'unchecked=%s' checks the history without that field", source)}
 		switch {
 		case a.mayBeKey(l):
 			d.Valid, d.Invalid = false, true
@@ -27,7 +27,8 @@ func (a *fieldAudit) doubtLeftovers() {
 			d.Hint = fmt.Sprintf("--map 'key=%s' if it is, --map 'unchecked=%[1]s' if not", source)
 		case a.contradictsArgument(l):
 			d.Invalid = true
-			d.Text = fmt.Sprintf("a %s ends with another %s than it began with", l.function, source)
+			d.Text = fmt.Sprintf("a %s has different values of %s at its start and its end",
+				l.function, source)
 		case a.holdsSums(l):
 			d.Text = fmt.Sprintf("%s seems to be the sum after each %s", source, l.function)
 			d.Hint = fmt.Sprintf("--map 'answer=%s' if it is, --map 'unchecked=%[1]s' if not", source)
@@ -66,7 +67,7 @@ func (a *fieldAudit) mayBeKey(l *leftover) bool {
 // history of Jepsen in which the completion of a write usually repeats the argument.
 func (a *fieldAudit) contradictsArgument(l *leftover) bool {
 	first := l.samples[0]
-	if !a.isJepsens() || !l.isReply || l.part != partValue || roleOf(l.function) == roleNoArg ||
+	if !a.isJepsen() || !l.isReply || l.part != partValue || roleOf(l.function) == roleNoArg ||
 		isNull(first.arg) || kindOf(first.value) != kindOf(first.arg) {
 		return false
 	}
@@ -203,5 +204,5 @@ func (r *reader) askSecondTime(c *call, other, taken fact) {
 	r.out.ask(Question{Else: r.opts.with(name + "=" + other.field.source),
 		Text: fmt.Sprintf("%s: either %s or %s can be the %s of an operation", r.out.where(c.line),
 			other.field.source, taken.field.source, name),
-		Hint: fmt.Sprintf("--map '%s=%s' chooses one", name, taken.field.source)})
+		Hint: fmt.Sprintf("--map '%s=%s' selects the field", name, taken.field.source)})
 }

@@ -67,8 +67,8 @@ func (r *reader) findValues(all []*call) {
 	}) {
 		return
 	}
-	r.note("reads found in %s what was written in %s: these are the values", r.source(pair[1]),
-		r.source(pair[0]))
+	r.note("%s holds the values that were read, and %s the values that were written",
+		r.source(pair[1]), r.source(pair[0]))
 	for _, c := range all {
 		for i := range c.facts {
 			f := &c.facts[i]

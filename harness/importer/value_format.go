@@ -81,7 +81,7 @@ func (r *reader) detectFormat(all []*call, l layout, e *outcomeEvidence) (valueF
 		return valueFormat{}, err
 	}
 	// Go programs write an empty string for a value that is not set.
-	d.empty = d.empty || d.opts.Model == "kv" || written && !nothing && !d.isJepsens()
+	d.empty = d.empty || d.opts.Model == "kv" || written && !nothing && !d.isJepsen()
 	model := strings.TrimPrefix(d.opts.Model, "eventual-")
 	d.lists = adds && readsLists && model != "counter" || model == "set" || model == "set-full"
 	which := 0
@@ -143,22 +143,22 @@ func (d *formatDetector) decideKeys(e keyEvidence, all []*call) error {
 	case d.opts.Keyed == Yes:
 		d.pairs = true
 	case e.yes != nil && e.no != nil:
-		return &Error{Line: min(e.yes.line, e.no.line), Text: fmt.Sprintf("whether values are "+
-			"[key value] is not certain: %s has a key, %s has none", d.out.where(e.yes.line),
+		return &Error{Line: min(e.yes.line, e.no.line), Text: fmt.Sprintf("it is not clear whether "+
+			"values are [key value]: %s has a key, %s has none", d.out.where(e.yes.line),
 			d.out.where(e.no.line)),
-			hint: "say --keyed yes or --keyed no"}
+			hint: "pass --keyed yes or --keyed no"}
 	case e.yes != nil, e.maybe != nil && e.no == nil && e.first != nil:
 		d.pairs = true
 	case e.second != nil:
-		return &Error{Line: e.first.line, Text: fmt.Sprintf("whether %.40s is a key is not certain: "+
+		return &Error{Line: e.first.line, Text: fmt.Sprintf("it is not clear whether %.40s is a key: "+
 			"%s has another value in its place", e.first.arg, d.out.where(e.second.line)),
-			hint: "say --keyed yes, or --keyed no if all is about one object"}
+			hint: "pass --keyed yes, or --keyed no if all operations use one object"}
 	case e.maybe != nil && e.no == nil:
 		d.pairs = true
 		other := d.opts
 		other.Keyed = No
-		d.out.ask(Question{Hint: "--keyed yes or --keyed no says which", Else: other, Text: fmt.Sprintf(
-			"%s: every value is a pair, and can be [key value] or a value of its own",
+		d.out.ask(Question{Hint: "pass --keyed yes or --keyed no", Else: other, Text: fmt.Sprintf(
+			"%s: every value is a pair, which can be either [key value] or a plain value",
 			d.out.where(e.maybe.line))})
 	}
 	if !d.pairs {
@@ -206,7 +206,7 @@ func (e *versionEvidence) add(c *call, value, answer []byte) {
 func (e *versionEvidence) hasVersions(r *reader) bool {
 	if e.yes == nil && e.pairs != nil && e.plainReads == nil && e.plainWrites != nil &&
 		e.listWrites == nil {
-		r.note("what was read is a pair, and nothing that was written is: it is taken for [version "+
+		r.note("reads return pairs, but no written value is a pair, so the pairs are read as [version "+
 			"value] (%s)", r.out.where(e.pairs.line))
 		return true
 	}

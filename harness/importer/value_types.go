@@ -95,12 +95,12 @@ func (n *normalizer) checkValueTypes(all []*call) {
 		(len(read.values) > 1 || len(n.unrecognised) > 0):
 		n.out.doubt(Doubt{Line: read.first.end().line, Invalid: true,
 			Hint: "--map 'value=… answer=…' can convert them to the same form",
-			Text: fmt.Sprintf("what was read, such as %.40q, was never written, and what was written, "+
-				"such as %.40q, was never read", read.example(), written.example())})
+			Text: fmt.Sprintf("the values that were read, such as %.40q, were never written, and the "+
+				"values that were written, such as %.40q, were never read", read.example(), written.example())})
 	case !mixed && written.kinds&read.kinds != 0, both&^scalars == 0:
 	case read.kinds == lists && written.kinds&^scalars == 0 &&
 		(n.opts.Model == "" || strings.Contains(n.opts.Model, "set")):
-		n.note("reads answer lists of what was written: a write is taken for an add to a set")
+		n.note("reads return lists of written values, so each write is checked as an add to a set")
 		for _, c := range all {
 			if c.f == "write" || c.f == "put" {
 				c.rewrite()

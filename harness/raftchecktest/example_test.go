@@ -14,7 +14,7 @@ func ExampleRun() {
 			System: "store.yaml", Binary: "bin/store",
 			Faults: []string{"pause", "kill"}, TimeLimit: 10 * time.Second,
 		})
-		t.Logf("%.0f operations a second, the slowest took %v", report.Figures.Rate,
+		t.Logf("%.0f operations per second, the slowest took %v", report.Figures.Rate,
 			report.Figures.Total.Max)
 	}
 }

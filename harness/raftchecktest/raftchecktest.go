@@ -86,7 +86,7 @@ func Replay(t testing.TB, c Config, paths ...string) {
 	}
 }
 
-// newStore creates a directory for runs among the artifacts of the test.
+// newStore creates a runs directory among the artifacts of the test.
 func newStore(t testing.TB) string {
 	t.Helper()
 	//nolint:usetesting // it is kept with the test's artifacts
@@ -210,7 +210,7 @@ func (r *Report) explain(failed error) string {
 // artifactsHint returns a line that says how to keep the runs, or "" if they are kept.
 func artifactsHint() string {
 	if kept := flag.Lookup("test.artifacts"); kept != nil && kept.Value.String() == "false" {
-		return "\nhint:  go test -artifacts keeps the page"
+		return "\nhint:  run go test -artifacts to keep the HTML report"
 	}
 	return ""
 }

@@ -42,7 +42,7 @@ type RunInfo struct {
 	Faults   []string `json:"faults"`
 	Nodes    []string `json:"nodes"`
 	Seed     uint64   `json:"seed"`
-	// Replay is the command that runs the saved plan again, Repeat the command that draws the same
+	// Replay is the command that runs the saved plan again, Repeat the command that generates the same
 	// plan without the saved run, and Recheck the command that checks the same history again.
 	Replay  string `json:"replay"`
 	Repeat  string `json:"repeat"`
@@ -50,11 +50,6 @@ type RunInfo struct {
 	// Dir is the run directory, with the HTML report, the history and the logs of the nodes.
 	Dir string `json:"dir"`
 }
-
-// Made is the former name of RunInfo.
-//
-// Deprecated: use [RunInfo].
-type Made = RunInfo
 
 // Property is a promise, and whether it was kept.
 type Property struct {

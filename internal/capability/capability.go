@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
-// Set holds what a system says through the optional interfaces of package sut, which document the
-// values. The zero Set is that of a system with none of these interfaces.
+// Set holds the values that a system reports through the optional interfaces of package sut, which
+// document the values. The zero Set is that of a system with none of these interfaces.
 type Set struct {
 	Described    bool // a file describes the system
 	Traced       bool
@@ -22,11 +22,11 @@ type Set struct {
 	Kinds   topology.Kinds[sut.NodeID]
 	Sharded bool // there are several Raft groups
 
-	// ClientsAreProcesses says that each client costs a process.
+	// ClientsAreProcesses says that each client is a separate process.
 	ClientsAreProcesses bool
 
 	MaxValueBytes int                 // 0 if it is unknown
-	OptionValues  map[string][]string // the values that a search draws, by option
+	OptionValues  map[string][]string // the values that a search chooses from, by option
 
 	Timed           bool // ElectionTimeout is known
 	ElectionTimeout time.Duration

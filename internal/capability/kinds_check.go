@@ -27,7 +27,8 @@ func CheckKinds(kinds []sut.Kind, locate func(index int, key string, err error) 
 			}
 		}
 		add(!kindName.MatchString(k.Name), "name",
-			"%q: want a name such as gateway: a lower-case letter, then also digits, - and _", k.Name)
+			"%q: want a name such as gateway: lower-case letters, digits, - and _, starting with a "+
+				"letter", k.Name)
 		add(slices.ContainsFunc(kinds[:i], func(o sut.Kind) bool { return o.Name == k.Name }), "name",
 			"two kinds have the name %q", k.Name)
 		add(k.Count < 1 || k.Count > maxOfKind, "count", "want a count of 1 to %d nodes", maxOfKind)

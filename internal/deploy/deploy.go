@@ -16,11 +16,11 @@ import (
 
 // Cluster is the services of a cluster. It is immutable.
 type Cluster struct {
-	// Nodes are the services that faults break, in the order n1, n2 and so on.
+	// Nodes are the services that faults target, in the order n1, n2 and so on.
 	Nodes []Service
 	// Counts has the number of nodes of each kind. The nodes of a kind have the same image or build.
 	Counts []int
-	// Others are the services that are started and never broken.
+	// Others are the services that are started, but never get faults.
 	Others []Service
 	// Subnets are the subnets that the file gives its networks; see [ReplaceSubnets].
 	Subnets []netip.Prefix

@@ -44,7 +44,7 @@ func (c *Cluster) Spare(number int, addr netip.Addr) (s Service, unclear Unclear
 // first kind: store4 follows store2 and store3. Without such a series, the name is the node's ID.
 func SpareName(names []string, number int) string {
 	if n := len(names); n >= 2 {
-		if name, ok := countOn(names[n-2], names[n-1], number-n); ok {
+		if name, ok := continueNumbers(names[n-2], names[n-1], number-n); ok {
 			return name
 		}
 	}
@@ -78,12 +78,13 @@ func (r series) text(before, last string) (string, bool) {
 		case slices.Contains(r.before.Aliases, last): // each node names its predecessor
 			return "", false
 		}
-		return countOn(before, last, r.steps)
+		return continueNumbers(before, last, r.steps)
 	})
 }
 
-// countOn adds steps to the numbers in last that are greater by one than in before.
-func countOn(before, last string, steps int) (string, bool) {
+// continueNumbers adds steps to each number in last that is one greater than the same number in
+// before.
+func continueNumbers(before, last string, steps int) (string, bool) {
 	return replaceDiffering(numbers, before, last, func(before, last string) (string, bool) {
 		a, errA := strconv.Atoi(before)
 		b, errB := strconv.Atoi(last)

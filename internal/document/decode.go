@@ -123,7 +123,7 @@ func (v Value) decodeScalar(into reflect.Value) error {
 		var n uint64
 		n, err = strconv.ParseUint(v.text, 0, into.Type().Bits())
 		into.SetUint(n)
-		want = "a whole number from 0 on"
+		want = "a whole number, 0 or more"
 		if bits := into.Type().Bits(); bits < 64 {
 			want = fmt.Sprintf("a whole number from 0 to %d", 1<<bits-1)
 		}

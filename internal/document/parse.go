@@ -13,7 +13,7 @@ import (
 )
 
 // ErrEmpty is the error for a file without content.
-var ErrEmpty = errors.New("the file says nothing")
+var ErrEmpty = errors.New("the file is empty")
 
 // Read reads a file; see [Parse].
 func Read(path string) (Value, error) {
@@ -35,7 +35,7 @@ func Parse(file, text string) (Value, error) {
 	case len(all) == 0 || all[0].kind == isNull || all[0].kind == isMap && len(all[0].parts) == 0:
 		return Value{}, fmt.Errorf("%s: %w", file, ErrEmpty)
 	case len(all) > 1:
-		return Value{}, all[1].Errorf("a second document: want one")
+		return Value{}, all[1].Errorf("the file has a second YAML document: want only one")
 	}
 	top := all[0]
 	if top.kind == isMap {
@@ -75,11 +75,12 @@ func explain(file, text string, err error) error {
 	lines := strings.SplitAfter(text, "\n")
 	switch {
 	case strings.Contains(lines[min(at.Line, len(lines))-1], "\u00a0"):
-		why = "this line has a blank of another kind (U+00A0), as web pages do; type it anew"
+		why = "this line has a non-breaking space (U+00A0), often copied from a web page; replace it " +
+			"with a normal space"
 	case strings.Contains(why, "\t"), strings.Contains(why, " tab "):
-		why = "a tab indents this line; YAML wants blanks"
+		why = "this line is indented with a tab; YAML requires spaces"
 	case strings.Contains(why, " end token "):
-		why = fmt.Sprintf("the %s that begins here has no end", e.GetToken().Value)
+		why = fmt.Sprintf("the %s that begins here is not closed", e.GetToken().Value)
 	}
 	return fmt.Errorf("%s:%d:%d: %s", file, at.Line, at.Column, why)
 }

@@ -60,7 +60,7 @@ func ReadText(path string) (string, error) {
 		open += strings.Count(text, "[") + strings.Count(text, "{") -
 			strings.Count(text, "]") - strings.Count(text, "}")
 		if open > maxNesting || levels(text) > maxNesting {
-			return "", fmt.Errorf("%s:%d: more than %d levels within each other", path, line, maxNesting)
+			return "", fmt.Errorf("%s:%d: more than %d levels of nesting", path, line, maxNesting)
 		}
 	}
 	return string(raw), nil

@@ -112,7 +112,7 @@ func (v Value) Text() (string, error) { return v.Join(",") }
 func (v Value) Join(separator string) (string, error) {
 	switch v.kind {
 	case isNull:
-		return "", v.Errorf("it has no value; leave the key out, or put # before it")
+		return "", v.Errorf("it has no value; remove the key, or comment it out with #")
 	case isMap:
 		return v.fault()
 	case isList:

@@ -90,8 +90,8 @@ type reader struct {
 
 	oldData map[string]bool          // the directories of the host in which nodes keep their data
 	copies  map[string][]deploy.File // by their paths on the host
-	// inherited and emptied have the writable directories of the host whose files a run does and does
-	// not begin with.
+	// inherited lists the writable host directories that are copied into a run, and emptied lists the
+	// directories that start empty.
 	inherited, emptied []string
 }
 

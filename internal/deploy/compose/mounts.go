@@ -92,7 +92,7 @@ func (r *reader) findData(n *deploy.Service) {
 	}
 }
 
-// separateData keeps other services from the disk of a node, if several nodes mount that volume.
+// separateData gives each node its own disk if several nodes mount the same data volume.
 func (r *reader) separateData() {
 	count := map[string]int{}
 	for _, n := range r.Nodes {
@@ -181,7 +181,7 @@ func (r *reader) noteNested(s *deploy.Service, part types.ServiceVolumeConfig) {
 	for _, name := range r.project.ServiceNames() {
 		for _, v := range r.project.Services[name].Volumes {
 			if name != s.Origin && !v.ReadOnly && deploy.IsBelow(part.Source, v.Source) {
-				r.note("what is written to %s does not reach services that mount only a part of it",
+				r.note("writes to %s do not reach services that mount only a part of it",
 					r.short(v.Source))
 			}
 		}

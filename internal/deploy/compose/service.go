@@ -76,7 +76,8 @@ func (r *reader) convert(c replica, data string) deploy.Service {
 	s.FromEnvFile = fromEnvFile(r.written, s)
 	err := refusals(from)
 	if _, taken := p.Services[s.Name]; taken && s.Name != s.Origin {
-		err = fmt.Errorf("a replica would have the name of the service %s; rename either service", s.Name)
+		err = fmt.Errorf("a replica would have the name of the service %s; rename one of the "+
+			"services", s.Name)
 	}
 	r.check(from.Name, err)
 	return s

@@ -90,7 +90,7 @@ func (f *File) open(text *bufio.Reader, head []byte, opts Options) (err error) {
 	case len(rest) == 0:
 		return history.ErrEmpty
 	case json && magic.Match(rest):
-		f.Format = "a history of raftcheck"
+		f.Format = "a raftcheck history"
 		f.History, err = history.Read(text)
 	case !opts.HasFieldsRule && isJepsenJSONLog(head):
 		f.Format, f.Records = "Jepsen's log as JSON", newJepsenJSONLogReader(text, opts.SkipLine)
@@ -107,8 +107,8 @@ func (f *File) open(text *bufio.Reader, head []byte, opts Options) (err error) {
 	case opts.WholeLines:
 		f.Format, f.Records = "lines of text", newLineReader(text, wholeLine)
 	case bytes.Contains(head, []byte("<title>Porcupine</title>")):
-		f.Format = "a picture of porcupine"
-		f.Records, err = newPictureReader(text)
+		f.Format = "a porcupine visualization"
+		f.Records, err = newPorcupineReader(text)
 	case hasOperations(head):
 		f.Format, f.Records = "Jepsen's text log", newJepsenLogReader(text, opts.SkipLine)
 	case isYAML(rest):

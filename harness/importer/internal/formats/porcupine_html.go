@@ -12,21 +12,21 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
-// newPictureReader reads porcupine's HTML visualization of a history. There, each operation has the
-// description that the test program gave it, such as get('x') -> 'y'.
-func newPictureReader(in *bufio.Reader) (Records, error) {
+// newPorcupineReader reads porcupine's HTML visualization of a history. There, each operation has
+// the description that the test program gave it, such as get('x') -> 'y'.
+func newPorcupineReader(in *bufio.Reader) (Records, error) {
 	for lines := 0; ; lines++ {
 		line, err := in.ReadString('\n')
 		if _, data, found := strings.Cut(line, "const data = "); found {
 			var all json.RawMessage
 			if err := json.NewDecoder(io.MultiReader(strings.NewReader(data), in)).Decode(&all); err != nil {
-				return nil, fmt.Errorf("the data of the picture: %w", err)
+				return nil, fmt.Errorf("the data of the porcupine visualization: %w", err)
 			}
 			all = append(bytes.Repeat([]byte{'\n'}, lines), all...) // keep the line numbers
 			return forms.NewJSONReader(bytes.NewReader(all), "Partitions", "History"), nil
 		}
 		if err != nil {
-			return nil, errors.New("the picture has no data")
+			return nil, errors.New("the porcupine visualization has no data")
 		}
 	}
 }

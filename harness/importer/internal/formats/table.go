@@ -156,8 +156,8 @@ func (r *tableReader) Next() ([]forms.Entry, int, error) {
 		case (r.ruled || r.row.aligned) && len(cells) == 1: // a footer, such as the number of rows
 			r.skip(line)
 		case len(cells) != len(r.names) && (!r.row.aligned || !r.place(&cells)):
-			return nil, line, &Error{Line: line, Text: fmt.Sprintf("the row has %d cells, and there are "+
-				"names for %d", len(cells), len(r.names))}
+			return nil, line, &Error{Line: line, Text: fmt.Sprintf("the row has %d cells, but the header "+
+				"has %d", len(cells), len(r.names))}
 		default:
 			r.entries = r.entries[:0]
 			for i, cell := range cells {
