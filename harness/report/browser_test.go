@@ -407,7 +407,7 @@ func (b *browser) charts() {
 			new PointerEvent("pointermove", {clientX: 600}))`, nil)
 		var got string
 		b.eval(`document.querySelector("`+section+` .hint").textContent`, &got)
-		if !strings.Contains(got, want) || !strings.Contains(got, "broken: partition-leader") {
+		if !strings.Contains(got, want) || !strings.Contains(got, "faults: partition-leader") {
 			b.t.Errorf("%s under the pointer: got %q, want %q and the fault", section, got, want)
 		}
 	}

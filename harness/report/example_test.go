@@ -27,6 +27,6 @@ func ExampleBuild() {
 	//
 	//   promises  1 kept
 	//   faults    none
-	//   clients   1 operation, 500 ok a second; p50 2.0 ms, p99 2.0 ms
-	//   outage    2.0 ms without a success at the longest, from 0.010 s
+	//   clients   1 operation, 500 ok per second; p50 2.0 ms, p99 2.0 ms
+	//   outage    longest: 2.0 ms, from 0.010 s
 }

@@ -285,7 +285,7 @@ func TestFaultsHaveTimesAndOutcomes(t *testing.T) {
 		{Name: "cut", Nodes: []string{}, Outcome: "installed", From: ms(40), To: ms(60),
 			Healed: true, Op: 8},
 		{Name: "cut", Nodes: []string{}, Outcome: "indeterminate",
-			Reason: "the history does not tell", From: ms(70), To: ms(70), Op: 11},
+			Reason: "the history does not record the outcome", From: ms(70), To: ms(70), Op: 11},
 	}
 	if d := cmp.Diff(got, want); d != "" {
 		t.Errorf("(-got +want)\n%s", d)
@@ -440,7 +440,7 @@ func TestEveryFieldOfTheDocumentIsDocumented(t *testing.T) {
 }
 
 func TestASummarySaysThatFaultsCameLate(t *testing.T) {
-	const line = "time      13 s more than planned, since faults began late"
+	const line = "time      13 s longer than planned, because faults started late"
 	for from, want := range map[int]bool{31_000: false, 33_000: true} {
 		s := newSampler(t)
 		for phase, at := range map[string]int{"work": 2000, "heal": 45_500} {
@@ -476,7 +476,7 @@ func TestAReportCountsTheErrorsOfClients(t *testing.T) {
 	}
 	var b strings.Builder
 	err := r.WriteText(&b, report.Options{Brief: true})
-	if line := "the client program ended 1 time: KeyError"; !strings.Contains(b.String(), line) {
+	if line := "the client program exited 1 time: KeyError"; !strings.Contains(b.String(), line) {
 		t.Errorf("the summary lacks %q (%v):\n%s", line, err, &b)
 	}
 }

@@ -55,7 +55,7 @@ func TestSiteComparesTwoRuns(t *testing.T) {
 	h := site(t, false)
 	w := get(h, "/beside?run=run-valid&run=run-stale", "localhost")
 	for _, part := range []string{"VALID", "INVALID", `class="differs"`, ">linearizability<",
-		"longest time without a success"} {
+		"longest outage"} {
 		if !strings.Contains(w.Body.String(), part) {
 			t.Errorf("status %d, the page does not hold %q", w.Code, part)
 		}
