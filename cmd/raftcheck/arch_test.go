@@ -102,6 +102,7 @@ var layout = []rule{
 	{"harness/sut/internal", []string{"=harness/sut"}, []string{"github.com/klauspost/compress"}},
 	{"harness/sut/web", []string{"=harness/sut", "harness/sut/internal"}, nil},
 	// Adapters share the HTTP client, but do not import each other.
+	{"harness/sut/raftkv", []string{"=harness/sut", "harness/sut/internal"}, nil},
 	{"harness/sut/etcd", []string{"=harness/sut", "=harness/sut/web"}, nil},
 	{"harness/sut/nats", []string{"=harness/sut", "=internal/exchange"},
 		[]string{"github.com/nats-io/nats.go"}},
@@ -216,7 +217,7 @@ func (r *rule) allows(path string) bool {
 		if slices.Contains([]string{"internal/topology", "internal/shell", "internal/diskpoint",
 			"internal/crashstate", "internal/crashcheck", "internal/coverage", "internal/antithesis",
 			"internal/collect", "internal/phrase", "internal/runsdir", "internal/cgroup",
-			"internal/faultname"},
+			"internal/faultname", "internal/faultrecord"},
 			inner) { // for all layers but the node
 			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")
 		}

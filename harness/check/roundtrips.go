@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 )
 
 // RoundTrips measures how many round trips between nodes a write takes, if a plan delays every link
@@ -95,7 +96,7 @@ func knownDelays(dir fs.FS) map[int]time.Duration {
 	for _, s := range plan.Steps {
 		delay, err := time.ParseDuration(s.Params["delay"])
 		jitter, steady := time.ParseDuration(s.Params["jitter"])
-		if s.Fault == "network-slow" && err == nil && steady == nil && jitter == 0 &&
+		if s.Fault == faultname.NetworkSlow && err == nil && steady == nil && jitter == 0 &&
 			!slices.Contains([]string{"in", "out"}, s.Params["way"]) {
 			all[s.Step] = delay
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
@@ -24,7 +25,7 @@ func (s *spec) withoutSet() []string {
 	if m := s.Members; m == nil || m.has(setMembers) {
 		return nil
 	}
-	return []string{"membership-swap", "reactive-config-kill"}
+	return []string{faultname.MembershipSwap, faultname.ReactiveConfigKill}
 }
 
 // Members implements [sut.Membership].

@@ -5,6 +5,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 )
 
 // variantSpec holds the keys of a file that say which other options a search should try, and what
@@ -45,7 +46,7 @@ func (s *System) Without() []string { return s.spec.without(s.options) }
 func (s *spec) without(options map[string]string) []string {
 	faults := s.withoutSet()
 	if s.Compose != nil { // the names of the services would not follow a node to another address
-		faults = append(faults, "start-elsewhere")
+		faults = append(faults, faultname.StartElsewhere)
 	}
 	for _, t := range s.Without {
 		// The file was checked with its default options. A template that fails names no fault.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 )
 
 type member struct {
@@ -36,7 +37,7 @@ func (s Changing) Joining(self sut.Node, members, _ []sut.Node) sut.Joining {
 }
 
 // Without implements [sut.Conditional]: etcd adds only one member at a time.
-func (Changing) Without() []string { return []string{"membership-swap"} }
+func (Changing) Without() []string { return []string{faultname.MembershipSwap} }
 
 // list returns the members that the node knows.
 func (c *Conn) list(ctx context.Context) ([]member, error) {

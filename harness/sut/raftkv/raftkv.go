@@ -18,6 +18,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/internal/httpclient"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 )
 
 // clientPort is the port for clients, peerPort the port for other nodes.
@@ -69,7 +70,8 @@ func (s System) Without() []string {
 	}) {
 		return nil
 	}
-	return []string{"clock-rate", "clock-rate-monotonic", "clock-leap", "clock-leader"}
+	return []string{faultname.ClockRate, faultname.ClockRateMonotonic, faultname.ClockLeap,
+		faultname.ClockLeader}
 }
 
 // Traced implements [sut.Traced].

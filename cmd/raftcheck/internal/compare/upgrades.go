@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -94,7 +95,7 @@ func hasOneBuild(res run.Result) bool {
 }
 
 // restartFault takes the place of an upgrade in the runs of OLD.
-const restartFault = "rolling-restart"
+const restartFault = faultname.RollingRestart
 
 // countRestartsAsUpgrade lets a run of [comparer.withoutUpgrade] be evidence about a failure that
 // may need the upgrade.

@@ -19,13 +19,15 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/exchange"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // AdminFaults returns the faults that a system supports and that send it requests other than those
 // of clients. A trial includes them, so that these requests are shown too.
 func AdminFaults(s sut.System) (names []string) {
-	for _, name := range []string{"maintenance", "membership-transfer", "membership-add"} {
+	for _, name := range []string{faultname.Maintenance, faultname.MembershipTransfer,
+		faultname.MembershipAdd} {
 		if f, err := nemesis.Configure(name, nil); err == nil && nemesis.Suits(f, s) == nil {
 			names = append(names, name)
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
@@ -196,7 +197,7 @@ func (s *Spec) header() (history.Header, error) {
 	h := history.Header{
 		Workload: s.Workload.Name(), Model: s.Workload.Model(), System: s.System.Name(),
 		Seed: cfg.Seed, Functions: s.Workload.Functions(), Config: raw,
-		Restart: s.Plan.Uses("kill"), Drawn: s.drawn, Waived: s.Promises.Waive,
+		Restart: s.Plan.Uses(faultname.Kill), Drawn: s.drawn, Waived: s.Promises.Waive,
 		CrashStates: TestsCrashStates(cfg),
 	}
 	if h.Plan, err = json.Marshal(s.Plan); err != nil {

@@ -6,18 +6,19 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // The names of faults.
 const (
-	change      = "membership-step"
-	add         = "membership-add"
-	remove      = "membership-remove"
-	learner     = "membership-learner"
-	demote      = "membership-demote"
-	transfer    = "membership-transfer"
-	maintenance = "maintenance"
+	change      = faultname.MembershipStep
+	add         = faultname.MembershipAdd
+	remove      = faultname.MembershipRemove
+	learner     = faultname.MembershipLearner
+	demote      = faultname.MembershipDemote
+	transfer    = faultname.MembershipTransfer
+	maintenance = faultname.Maintenance
 )
 
 // members is the model of a cluster. It has no names, since only the run knows which node leads.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -83,6 +84,7 @@ func (k Cluster) withUpgrades(steps []nemesis.Step, rng *rand.Rand) []nemesis.St
 
 // Replaces reports whether walks cover f, so that a search need not draw it.
 func Replaces(f nemesis.Fault) bool {
-	return slices.Contains([]string{change, add, remove, learner, demote, "membership-rotate",
+	return slices.Contains([]string{change, add, remove, learner, demote,
+		faultname.MembershipRotate,
 		nemesis.UpgradeFault}, f.Name())
 }

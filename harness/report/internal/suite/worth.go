@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -177,13 +178,14 @@ func (t *testedSum) adviceFor(fault, key string) string {
 // kinds returns the kinds of event, with the advice that fits these runs.
 func (t *testedSum) kinds() []eventKind {
 	moreSnapshots := "configure the store to take snapshots and compact its log sooner; " +
-		t.adviceFor("kill", "")
+		t.adviceFor(faultname.Kill, "")
 	power := eventKind{key: runreport.LossyPowerFailures, noun: "power failure",
 		rest: " that dropped unsynced bytes", never: "no power failure was injected",
-		advice: t.adviceFor("disk-power", "node.data")}
+		advice: t.adviceFor(faultname.DiskPower, "node.data")}
 	if t.events[runreport.PowerFailures] > 0 {
 		power.never = "no power failure dropped unsynced bytes"
-		power.advice = "check that the store writes below node.data; " + t.adviceFor("disk-torn", "")
+		power.advice = "check that the store writes below node.data; " +
+			t.adviceFor(faultname.DiskTorn, "")
 	}
 	snapshots := eventKind{key: runreport.Snapshots, noun: "snapshot", rest: " received",
 		never: "no node ever received a snapshot", advice: moreSnapshots,
@@ -201,10 +203,10 @@ func (t *testedSum) kinds() []eventKind {
 	return []eventKind{
 		{key: runreport.Successes, noun: "successful operation", rest: " checked"},
 		{key: runreport.Elections, noun: "election",
-			never: "no new leader was seen", advice: t.adviceFor("partition-leader", ""),
+			never: "no new leader was seen", advice: t.adviceFor(faultname.PartitionLeader, ""),
 			unseen: elections},
 		{key: runreport.Restarts, noun: "restart",
-			never: "no node was seen to restart", advice: t.adviceFor("kill", "")},
+			never: "no node was seen to restart", advice: t.adviceFor(faultname.Kill, "")},
 		power, snapshots,
 		{key: runreport.MemberChanges, noun: "membership change",
 			never:  "no fault changed the membership",

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 )
 
 // Took is how long each run takes, in a bubble of [testing/synctest]. No run then ends at the very
@@ -75,7 +76,7 @@ func (r Run) faults(q run.Request) (all []report.Fault) {
 			all = append(all, report.Fault{Name: step.Fault, Outcome: report.Installed, From: step.At})
 		}
 	case !slices.Contains(q.Config.Faults, "none"):
-		all = []report.Fault{{Name: "kill", Outcome: report.Installed}}
+		all = []report.Fault{{Name: faultname.Kill, Outcome: report.Installed}}
 	}
 	return all
 }
