@@ -23,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -160,7 +161,7 @@ func TestWholeRunsGetTheRightVerdict(t *testing.T) {
 		{"a node that panics is seen", fake.Behaviour{Crash: 100}, check.Invalid,
 			check.NodeHealth{}.Name()},
 	} {
-		for seed := range uint64(2) {
+		for seed := range uint64(longtest.Size(1, 2)) {
 			t.Run(c.name, func(t *testing.T) {
 				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {

@@ -11,12 +11,13 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 )
 
 // simulated and first are for longer searches: go test ./harness/check -run Simulated -simulated
 // 5000.
 var (
-	simulated = flag.Int("simulated", 60, "how many clusters the simulator runs")
+	simulated = flag.Int("simulated", longtest.Size(10, 60), "how many clusters the simulator runs")
 	first     = flag.Int("first", 1, "the first seed")
 )
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -93,6 +94,7 @@ func (s *story) closesWithin(nights int, share float64) bool {
 // TestSimulatedNights measures how often nights are wrong about a fix, and checks the table in the
 // manual.
 func TestSimulatedNights(t *testing.T) {
+	longtest.Skip(t)
 	manual, err := os.ReadFile("../../docs/DECISIONS.md")
 	if err != nil {
 		t.Fatal(err)

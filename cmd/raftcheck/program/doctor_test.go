@@ -41,7 +41,7 @@ func TestDoctorShowsTheRequestsOfASystem(t *testing.T) {
 		`status on n\d\n  request  GET /v1/status\n  answer   200 .*\n` +
 			`  means    ok, by the rule at .*store.yaml:\d+`,
 		`request  POST /v1/put\?token=\[secret\]`,
-		`n1, calls itself n1\n    listens  7000, .*\n    wrote    /data: `,
+		`n1, reports the ID n1\n    listens  7000, .*\n    wrote    /data: `,
 		`more would need: raftcheck list --system `, `\npromises that were checked\n`,
 	} {
 		if !regexp.MustCompile(want).Match(out) {
@@ -90,7 +90,7 @@ func (c command) correctDraft(t *testing.T) {
 	_, requests, _ := strings.Cut(string(text), "\nget:")
 	requests, _, _ = strings.Cut(requests, "\nmembers:")
 	out := doctor(nodes + "\noptions: {mode: ''}\nget:" + requests)
-	want := regexp.MustCompile(`n1, service b, calls itself n1\n.*\n +wrote +/var/b: .*syncs: [1-9]`)
+	want := regexp.MustCompile(`n1, service b, reports the ID n1\n.*\n +wrote +/var/b: .*syncs: [1-9]`)
 	if !want.MatchString(out) || !strings.Contains(out, "the short run was") ||
 		correction.MatchString(out) {
 		t.Error("the corrected file does not describe the cluster")

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -59,9 +60,7 @@ func TestDocker(t *testing.T) {
 	t.Parallel()
 	c := command{path: testProgram(t, "raftcheck")}
 	t.Run("a clean node is valid and judged the same again", c.clean)
-	if os.Getenv("RAFTCHECK_REQUIRE_DOCKER") != "1" {
-		t.Skip("the others take a minute, for which .ci/run has time")
-	}
+	longtest.Skip(t)
 	t.Run("a planted bug is found and explained", c.planted)
 	t.Run("a crash state fails without any fault, and again in a replay", c.crashState)
 	t.Run("a store that a file describes is judged like any other", c.byFile)

@@ -116,7 +116,7 @@ func TestExploreShowsTheDefaultsOfItsRuns(t *testing.T) {
 			shown := cmd.Flag(used.Name)
 			// These flags say what a search draws from.
 			source := slices.Contains([]string{"seed", "faults", "system-option"}, used.Name)
-			if !source && !strings.Contains(shown.Usage, "default: drawn") &&
+			if !source && !strings.Contains(shown.Usage, "default: random") &&
 				shown.DefValue != used.Value.String() {
 				t.Fatalf("run %d has --%s %s, but the help says %s", n, used.Name, used.Value, shown.DefValue)
 			}

@@ -29,7 +29,7 @@ func TestCorrectStorePassesTheTest(t *testing.T) {
 		Flags: []string{"--runtime", "fake"}, Command: virtualRaftcheck(t),
 	})
 	if rep.Verdict != raftchecktest.Valid || rep.Figures.Rate == 0 {
-		t.Errorf("%s, with %v operations a second", rep.Verdict, rep.Figures.Rate)
+		t.Errorf("%s, with %v operations per second", rep.Verdict, rep.Figures.Rate)
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	endpoint "github.com/docker/cli/cli/context/docker"
 	"github.com/docker/cli/cli/context/store"
 
+	"github.com/raftcheck/raftcheck/internal/longtest"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
@@ -84,7 +85,7 @@ func dialStdio(socket string) error {
 // TestThroughSSH starts a cluster on an engine that can be reached only through a program named
 // ssh, and kills the harness. The guardian must use the same connection.
 func TestThroughSSH(t *testing.T) {
-	skipIfSlow(t)
+	longtest.Skip(t)
 	e := testEngine(t)
 	socket, ok := strings.CutPrefix(e.Host, "unix://")
 	if !ok {

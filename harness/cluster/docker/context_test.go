@@ -58,7 +58,7 @@ func TestContextWithCertificates(t *testing.T) {
 		{"all three files", files{"ca.pem": cert, "cert.pem": cert, "key.pem": key}, false, ""},
 		{"no CA and no verification", files{"cert.pem": cert, "key.pem": key}, true, ""},
 		{"no CA", files{"cert.pem": cert, "key.pem": key}, false, "failed to verify certificate"},
-		{"no certificate of the client", files{"ca.pem": cert}, false, "no Docker engine answers"},
+		{"no certificate of the client", files{"ca.pem": cert}, false, "no Docker engine responds"},
 		{"a damaged CA", files{"ca.pem": key}, false, "ca.pem contains no certificate"},
 		{"a damaged key", files{"cert.pem": cert, "key.pem": cert}, false, "cert.pem and key.pem"},
 	} {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -22,7 +23,7 @@ func testEngine(t testing.TB) *Engine {
 	t.Helper()
 	e, err := Connect(t.Context(), slog.New(slog.NewTextHandler(testWriter{t}, nil)))
 	if err != nil {
-		if allOfDocker() {
+		if dockerIsRequired() {
 			t.Fatalf("RAFTCHECK_REQUIRE_DOCKER=1, but %v", err)
 		}
 		t.Skipf("needs a Docker engine: %v", err)
@@ -31,16 +32,8 @@ func testEngine(t testing.TB) *Engine {
 	return e
 }
 
-// allOfDocker reports whether all tests that need an engine must run, as in .ci/run.
-func allOfDocker() bool { return os.Getenv("RAFTCHECK_REQUIRE_DOCKER") == "1" }
-
-// skipIfSlow skips a slow test unless all tests must run.
-func skipIfSlow(t *testing.T) {
-	t.Helper()
-	if !allOfDocker() {
-		t.Skip("slow test: RAFTCHECK_REQUIRE_DOCKER=1 runs it")
-	}
-}
+// dockerIsRequired reports whether a missing engine or tool fails a test instead of skipping it.
+func dockerIsRequired() bool { return os.Getenv("RAFTCHECK_REQUIRE_DOCKER") == "1" }
 
 type testWriter struct{ testing.TB }
 
@@ -98,7 +91,7 @@ func TestRuntime(t *testing.T) {
 // testConformance runs the suite of all runtimes, except the tests in skip. open returns a runtime
 // and the nodes' image.
 func testConformance(t *testing.T, open func(*Engine) (*Runtime, string), skip ...string) {
-	if !allOfDocker() { // the whole suite measures times, and runs alone
+	if !longtest.Enabled() { // the whole suite measures times, and runs alone
 		t.Parallel()
 	}
 	e := testEngine(t)
@@ -113,7 +106,7 @@ func testConformance(t *testing.T, open func(*Engine) (*Runtime, string), skip .
 		Image: image,
 		Next:  testImageAs(t, e, "nextnode"),
 		Left:  e.left,
-		Quick: !allOfDocker(),
+		Quick: !longtest.Enabled(),
 	})
 }
 
@@ -143,7 +136,7 @@ func asError(err error) (*Error, bool) { return errors.AsType[*Error](err) }
 // TestAgentDies kills an agent, which also ends the node. The exit must not be attributed to the
 // harness.
 func TestAgentDies(t *testing.T) {
-	skipIfSlow(t)
+	longtest.Skip(t)
 	e := testEngine(t)
 	image := testImage(t, e)
 	c, err := testRuntime(t, e, image).Up(t.Context(), cluster.Spec{Run: newRun(t),

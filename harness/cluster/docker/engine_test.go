@@ -42,7 +42,7 @@ func TestConnectRefuses(t *testing.T) {
 	t.Run("no engine", func(t *testing.T) {
 		t.Setenv("DOCKER_HOST", "tcp://127.0.0.1:1")
 		_, err := Connect(t.Context(), nil)
-		wantHint(t, err, "no Docker engine answers", "DOCKER_HOST")
+		wantHint(t, err, "no Docker engine responds", "DOCKER_HOST")
 	})
 	t.Run("one that is new enough", func(t *testing.T) {
 		fakeEngine(t, "1.51", "linux")

@@ -108,7 +108,7 @@ func TestBadFrames(t *testing.T) {
 		why  string
 	}{
 		{"cut in the head", []byte{1, 0}, "unexpected EOF"},
-		{"cut in the payload", frame(stdcopy.Stdout, "abc")[:9], "cut short"},
+		{"cut in the payload", frame(stdcopy.Stdout, "abc")[:9], "truncated frame"},
 		{"an error of the engine's own", frame(stdcopy.Systemerr, "disk full"), "disk full"},
 		{"an oversized frame", []byte{1, 0, 0, 0, 255, 255, 255, 255}, "4294967295 bytes"},
 	} {

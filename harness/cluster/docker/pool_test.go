@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
@@ -229,7 +230,7 @@ func TestChangedFilesAreReplacedAndThenRestored(t *testing.T) {
 }
 
 func TestMemoryLimitIsNotLeftToNextRun(t *testing.T) {
-	skipIfSlow(t)
+	longtest.Skip(t)
 	t.Parallel()
 	rt, image := pooledRuntime(t, testEngine(t))
 	first := upLitterer(t, rt, cluster.Spec{Image: image}, littering(""))
@@ -243,7 +244,7 @@ func TestMemoryLimitIsNotLeftToNextRun(t *testing.T) {
 }
 
 func TestClustersSideBySideShareNothing(t *testing.T) {
-	skipIfSlow(t)
+	longtest.Skip(t)
 	t.Parallel()
 	rt, image := pooledRuntime(t, testEngine(t))
 	spec := cluster.Spec{Image: image}
@@ -265,7 +266,7 @@ func TestClustersSideBySideShareNothing(t *testing.T) {
 }
 
 func TestNodeRestartsAfterItsGateWasKilled(t *testing.T) {
-	skipIfSlow(t)
+	longtest.Skip(t)
 	t.Parallel()
 	e := testEngine(t)
 	rt, image := pooledRuntime(t, e)
@@ -340,7 +341,7 @@ func (c besideJob) Deployment() *deploy.Cluster {
 }
 
 func TestServicesAndTheirVolumesAreNewInEachRun(t *testing.T) {
-	skipIfSlow(t)
+	longtest.Skip(t)
 	t.Parallel()
 	rt, image := pooledRuntime(t, testEngine(t))
 	var told []string

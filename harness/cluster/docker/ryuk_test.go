@@ -13,6 +13,8 @@ import (
 	"github.com/docker/docker/api/types/filters"
 	"github.com/docker/docker/api/types/image"
 	"github.com/testcontainers/testcontainers-go"
+
+	"github.com/raftcheck/raftcheck/internal/longtest"
 )
 
 // TestRyuk checks that testcontainers runs without Ryuk unless the user wants it.
@@ -30,7 +32,7 @@ func TestRyuk(t *testing.T) {
 // mirror, is running, and waits until Ryuk has finished. An additional container with the labels of
 // the session shows when that is.
 func TestKeptClusterSurvivesRyuk(t *testing.T) {
-	skipIfSlow(t)
+	longtest.Skip(t)
 	e := testEngine(t)
 	checkout, err := FindCheckout(".")
 	must(t, err)

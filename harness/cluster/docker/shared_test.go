@@ -29,7 +29,7 @@ func sharingRuntime(t testing.TB, e *Engine) (*Runtime, string) {
 		return handover.CopyProgram(binary, built)
 	}))
 	if err := e.CanShare(t.Context(), image, binary); err != nil {
-		if allOfDocker() && e.isLocal() && !e.podman {
+		if dockerIsRequired() && e.isLocal() && !e.podman {
 			t.Fatal(err)
 		}
 		t.Skipf("needs an engine that sees the files of this machine: %v", err)

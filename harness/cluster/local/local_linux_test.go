@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 
@@ -110,13 +111,15 @@ func TestRuntime(t *testing.T) {
 	var parallel sync.Map // tests that have called Parallel; a test may ask for several runtimes
 	clustertest.Run(t, clustertest.Config{
 		New: func(t *testing.T) cluster.Runtime {
-			if _, called := parallel.LoadOrStore(t, true); !called {
+			// A quick suite makes its tests parallel by itself.
+			if _, called := parallel.LoadOrStore(t, true); !called && longtest.Enabled() {
 				t.Parallel() // most of the time a test waits for its nodes
 			}
 			return rt
 		},
 		Image: node,
 		Next:  next,
+		Quick: !longtest.Enabled(),
 		Left:  func(_ context.Context, run string) ([]string, error) { return left(dir, run) },
 	})
 }
@@ -367,7 +370,7 @@ func TestRootless(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Run the whole suite again only on request, as .ci/run does.
-	short := testing.Short() || os.Getenv("RAFTCHECK_REQUIRE_LOCAL") != "1"
+	short := testing.Short() || !longtest.Enabled()
 	cmd := exec.CommandContext(t.Context(), own, "-test.v", "-test.run", "TestRuntime|TestKilled",
 		fmt.Sprintf("-test.short=%v", short))
 	cmd.Dir = home

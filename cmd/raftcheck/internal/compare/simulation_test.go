@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/runtest"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -178,6 +179,7 @@ func knownStaleRead(t *testing.T) known.Issues {
 // TestSimulatedComparisons measures the error rates of comparisons that have an hour, and checks
 // the table in the manual.
 func TestSimulatedComparisons(t *testing.T) {
+	longtest.Skip(t)
 	manual, err := os.ReadFile("../../../../docs/DECISIONS.md")
 	if err != nil {
 		t.Fatal(err)
