@@ -128,10 +128,10 @@ func share(count, of int) string {
 // headline returns the figures of the README.
 func headline(bugs []bug, mutants, falseAlarms record) string {
 	return fmt.Sprintf(`- **%d real bugs** in unmodified stores, each with a command that has shown it.
-- **%d of %d new bugs** that were put into our own Raft store were found, each in three minutes on
-  Docker. raftcheck had not been tuned on them.
-- **%d false alarms in %d runs** of that store without a bug. False alarms have occurred, so read
-  the evidence of a finding.
+- **%d of %d deliberate bugs** in our own Raft store were found, with three minutes on Docker for
+  each bug. raftcheck had not been tuned on these bugs.
+- **%d false alarms in %d runs** of that store without a bug. Other runs have raised false
+  alarms, so check the evidence of each finding.
 `, len(bugs), mutants.Count, mutants.Of, falseAlarms.Count, falseAlarms.Of)
 }
 
