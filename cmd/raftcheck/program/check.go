@@ -131,8 +131,8 @@ func printDifferences(w io.Writer, j *run.Judged) {
 	}
 	diff := differences(&then, j.Verdict)
 	if len(diff) == 0 {
-		fmt.Fprintf(w, "note: each promise has the same verdict as when the run ended, worded "+
-			"differently;\nthe old verdict is in %s\n", path)
+		fmt.Fprintf(w, "note: each promise has the same verdict as when the run ended; only the "+
+			"wording differs;\nthe old verdict is in %s\n", path)
 		return
 	}
 	by := j.History.Header.Raftcheck

@@ -22,15 +22,15 @@ import (
 const compareHelp = `Compare two builds. A build is a static executable, an image, or a
 YAML file with the settings that differ, such as another version of a system.
 
-With --search, run the regression files on NEW and search it as explore does; some
-runs upgrade from OLD to NEW. The first line says whether NEW may ship. Without
---search, run the same plans on both builds.
+With --search, run the regression files on NEW, and search NEW for bugs as explore
+does; some runs upgrade from OLD to NEW. The first line of output says whether NEW may
+ship. Without --search, run the same plans on both builds.
 
 Each failure of NEW is replayed on both builds until a sequential test decides that the
 failure is new, more frequent, or present in both builds. If time runs out first, the
 failure is reported as too rare to tell.
 
-Speed is compared after failures; --search uses short runs without faults for this. NEW
+Then speed is compared; --search uses short runs without faults for this. NEW
 counts as slower if Wilcoxon's signed-rank test is significant at 5 %, over all metrics
 together. It counts as no slower only if the upper confidence bound of the slowdown is
 within the tolerance. Throughput cannot exceed --rate; to compare capacity, set a rate
@@ -90,7 +90,7 @@ func compareCmd() *cobra.Command {
 	})
 	fakeFlag(f, &opts.Fake)
 	describeSearchDefaults(f)
-	describeDefault(f, fmt.Sprintf("%v to be slower, and less than %v to be no slower",
+	describeDefault(f, fmt.Sprintf("NEW fails if over %v slower, and passes only if under %v slower",
 		(*percent)(&opts.Tolerance), (*percent)(&opts.Margin)), "tolerance")
 	mainFlags(cmd, "system search budget known regressions pairs tolerance config json")
 	return cmd

@@ -29,9 +29,9 @@ a crash or an outage. The run is then checked with your workload, waivers and kn
 issues. The command takes the same settings as raftcheck test, or reads them from the
 suite file SUITE.
 
-The result of a control is noticed, allowed (by the store's promises), not possible, or
-missed. For a missed control, the report gives the cause and the fix. The runs,
-controls.json and junit.xml are written to the directory controls in --runs-dir.
+Each control is reported as "noticed", "allowed" (by the store's promises), "not
+possible" or "missed". For a missed control, the report gives the cause and the fix. The
+runs, controls.json and junit.xml are written to the directory controls in --runs-dir.
 
 Exit code 0 if nothing was missed, 2 if a control was missed or undecided, 255 if
 raftcheck failed; 130 if interrupted.`
@@ -63,8 +63,10 @@ func controlsCmd() *cobra.Command {
 	// Each control has a plan of its own.
 	hideFlags(f, "keep", "upgrade-to", "long-fault", "max-concurrent-faults", "on-events", "event",
 		"crash-states", "crash-points")
-	f.Lookup("time-limit").Usage = "how long clients work in your test; most controls are shorter"
-	f.Lookup("known").Usage = "your file of known issues (YAML), to see whether it hides a control"
+	f.Lookup("time-limit").Usage = "the time limit of your usual test; most controls run for " +
+		"less time"
+	f.Lookup("known").Usage = "your known issues (YAML), to check that they do not hide a " +
+		"simulated bug"
 	mainFlags(cmd, "system image binary workload faults known config json")
 	return cmd
 }

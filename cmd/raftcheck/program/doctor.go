@@ -81,7 +81,7 @@ func doctorCmd() *cobra.Command {
 		"workload", "runs-dir", "boot-limit"} {
 		f.AddFlag(trialFlags.Lookup(name))
 	}
-	describeDefault(f, "none, which checks the machine", "system")
+	describeDefault(f, "none; doctor then checks this machine", "system")
 	describeDefault(f, "docker, or local if no Docker engine responds; both with --measure", "runtime")
 	describeDefault(f, fmt.Sprintf("%v, or %v if the nodes are idle", trial.cfg.BootLimit,
 		bootPatience), "boot-limit")

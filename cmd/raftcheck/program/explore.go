@@ -36,7 +36,7 @@ func exploreCmd() *cobra.Command {
 		Long: "Make many short runs, several at once. Each run chooses its cluster, store options,\n" +
 			"clients, faults and fault durations at random; values that you set with flags stay\n" +
 			"fixed. Half of the time goes to scenarios, which inject faults during a window in which\n" +
-			"Raft is vulnerable. The scenarios that earlier searches have tried least come first.\n\n" +
+			"Raft is vulnerable. Scenarios with the fewest runs in earlier searches go first.\n\n" +
 			"Each run ends with a liveness phase: a minimal quorum must serve clients, leadership\n" +
 			"moves to other nodes, and all nodes restart. Then each node starts alone on disk states\n" +
 			"that a crash could have left.\n\n" +

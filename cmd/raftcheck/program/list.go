@@ -49,7 +49,7 @@ func items(c catalog.Catalog) []item {
 	}
 	return append(all,
 		item{Kind: "runtime", Name: "docker",
-			Doc: "a container for each node, on the Docker engine of the environment"},
+			Doc: "a Docker container for each node"},
 		item{Kind: "runtime", Name: "local",
 			Doc: "Linux namespaces, without Docker; the default if no Docker engine responds"},
 		item{Kind: "runtime", Name: "fake",
@@ -120,7 +120,8 @@ func listCmd() *cobra.Command {
 			return sum.writeText(out)
 		},
 	}
-	cmd.Flags().StringVar(&cfg.System, "system", "", "a system or its file: show what it supports")
+	cmd.Flags().StringVar(&cfg.System, "system", "", "show what this system supports; takes a name "+
+		"or a system file")
 	cmd.Flags().AddFlag(settings.Flags(&cfg).Lookup("system-option"))
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the list as JSON, on stdout")
 	return cmd

@@ -110,7 +110,7 @@ func (s *systemSummary) writeText(out io.Writer) error {
 	s.writeSupport(&text, "faults", slices.DeleteFunc(slices.Clone(s.Faults),
 		func(f support) bool { return slices.Contains(s.LeftOut, f.Name) }))
 	if len(s.LeftOut) > 0 {
-		text.WriteString("\nfaults that runs leave out unless you name them\n")
+		text.WriteString("\nfaults that are injected only if you name them\n")
 		writeWrapped(&text, "  ", s.LeftOut)
 	}
 	for _, w := range s.Warnings {
@@ -168,7 +168,8 @@ func (s *systemSummary) writeSupport(out io.Writer, kind string, all []support) 
 	fmt.Fprintf(out, "\n%s\n", kind)
 	writeWrapped(out, "  ", supported)
 	if len(reasons) > 0 && s.details != "" {
-		fmt.Fprintf(out, "  to see what %d more require: %s\n", len(all)-len(supported), s.details)
+		fmt.Fprintf(out, "  %d more are not supported; to see why, run: %s\n",
+			len(all)-len(supported), s.details)
 		return
 	}
 	if len(reasons) > 0 {

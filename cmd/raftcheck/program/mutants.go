@@ -138,6 +138,6 @@ func mutantsHunt() *cobra.Command {
 		"a YAML file that describes the node, in place of its built-in adapter")
 	f.StringVar(&opts.Runtime, "runtime", "local", "docker or local")
 	f.StringVar(&opts.Results, "results", filepath.Join(config.Default().Store, "hunt.json"),
-		"file with the finished searches")
+		"file in which the results of finished searches are saved")
 	return cmd
 }

@@ -35,14 +35,14 @@ func readingFlags(cmd *cobra.Command, how *run.How) {
 	cmd.Flags().StringVar(&how.Consistency, "consistency", "",
 		"isolation level of transactions: "+strings.Join(levels, ", "))
 	cmd.Flags().StringVar(&how.Keyed, "keyed", "auto",
-		"whether the values of another tool's history are [key value]: auto, yes or no")
+		"whether values in an imported history are [key value] pairs: auto, yes or no")
 	cmd.Flags().Var((*mapFlag)(&how.Map), "map",
 		"what the fields of the history mean, as jq expressions or a file of such expressions:\n"+
 			`'f=.op key=.k value=.val ok=.status=="done"'`)
 	cmd.Flags().StringVar(&how.Initial, "initial", "",
 		"initial value of all objects, in JSON; a JSON object gives a value for each key")
 	cmd.Flags().BoolVar(&how.Refused, "refused", how.Refused,
-		"in Jepsen's format, assume that a cas that failed without an error found another value")
+		"in a Jepsen history, treat a failed cas without an error as a value mismatch")
 }
 
 // judgingFlags adds the flags of the commands that read histories and check them.
@@ -77,8 +77,8 @@ func openHistory(runsDir string, refs []string, how *run.How) (*store.Run, error
 	if len(refs) > 1 {
 		for _, path := range refs {
 			if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-				return nil, hint.Add(fmt.Errorf("%s is not a file, and several arguments must be the "+
-					"files of one history", path), "name one run or directory at a time")
+				return nil, hint.Add(fmt.Errorf("%s is not a file; if there are several arguments, all "+
+					"must be files of the same history", path), "name one run or directory at a time")
 			}
 		}
 		how.Files = refs

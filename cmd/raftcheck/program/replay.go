@@ -25,8 +25,8 @@ func replayCmd() *cobra.Command {
 			"the result is a rate: how many of n runs broke a promise, with the 95 % confidence\n" +
 			"interval of the true rate (Clopper-Pearson).\n\n" +
 			"The runs use raftcheck's copy of the saved run's build, even if the original has been\n" +
-			"replaced. If the copy is gone, replay says which build it uses. If only a history file\n" +
-			"names the program, replay asks before starting it; see --trust.\n\n" +
+			"replaced. If the copy is gone, replay says which build it uses. Replay asks before it\n" +
+			"starts a program that is named only by a history file; see --trust.\n\n" +
 			"Replay stops early when more runs would not change the conclusion. On the same build, it\n" +
 			"stops if the first six runs all break a promise. On another build (--image, --binary),\n" +
 			"it stops as soon as one run breaks a promise, which shows that the bug is not fixed. It\n" +
@@ -57,14 +57,15 @@ func replayCmd() *cobra.Command {
 	f := cmd.Flags()
 	f.IntVarP(&opts.Runs, "runs", "n", 20, "maximum number of runs")
 	f.DurationVar(&opts.Search, "search-budget", 5*time.Minute,
-		"time to search for another plan, if this one does not fail again")
+		"how long to try variations of the plan if the failure does not recur")
 	f.BoolVar(&opts.ExactTargets, "exact-targets", false,
 		"hit the same nodes as before, whatever their roles are now")
 	f.BoolVar(&opts.All, "all", false, "do not stop early")
 	buildFlags(f, &opts.Options)
 	savedPlanFlags(f, &opts.Options)
-	describeDefault(f, f.Lookup("runs").DefValue+", or as many as it takes to show a fix", "runs")
-	describeDefault(f, opts.Search.String()+", or none with -n", "search-budget")
+	describeDefault(f, f.Lookup("runs").DefValue+", or as many as are needed to confirm a fix",
+		"runs")
+	describeDefault(f, opts.Search.String()+"; no search if -n is set", "search-budget")
 	mainFlags(cmd, "image binary runs all search-budget exact-targets jobs")
 	return cmd
 }

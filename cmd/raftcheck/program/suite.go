@@ -21,11 +21,11 @@ const suiteHelp = `Run a suite. One execution of a suite is called a night.
 Up to half of the budget goes to these steps, in order: the controls that are due, the
 regression files and the plans of open failures, and the matrix (every combination of
 the systems, workloads, fault sets and seeds in the file). The rest goes to a search for
-bugs. A file without the key search runs no search.
+bugs. If the file has no "search" key, the search is skipped.
 
-At the end it shows which failures are new, remaining or fixed, and writes index.html,
+The command then shows which failures are new, remaining or fixed, and writes index.html,
 junit.xml, summary.md and suite.json to --out. Keep that directory between nights. It
-holds the earlier results, and its subdirectory open holds the open failures.
+holds the earlier results, and its subdirectory "open" holds the open failures.
 
 Exit code 1 if any run was invalid, else 255 if raftcheck failed, else 2 if the night
 tested too little or ran out of time (see --budget-exhausted), else 0; 130 if
@@ -46,7 +46,8 @@ func suiteCmd() *cobra.Command {
 			"  raftcheck suite merge shard-*/",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if i := slices.IndexFunc(suiteSystemFlags, cmd.Flags().Changed); i >= 0 && !printFile {
-				return exit.Usagef("set it under systems in the file", "suite does not take --%s",
+				return exit.Usagef("set it under the key \"systems\" in the suite file",
+					"suite does not take --%s",
 					suiteSystemFlags[i])
 			}
 			if printFile == (len(args) == 0) && len(args) <= 1 {
@@ -84,7 +85,8 @@ func suiteCmd() *cobra.Command {
 	addSuiteFlags(f, &opts)
 	cmd.AddCommand(suiteMergeCmd(), suiteCloseCmd())
 	f.Lookup("time-limit").Usage = runTimeUsage
-	describeDefault(f, "as in the file, or else as for test and explore", "time-limit", "runtime")
+	describeDefault(f, "from the suite file, otherwise the default of test or explore",
+		"time-limit", "runtime")
 	mainFlags(cmd, "budget known jobs shard resume seed runs-dir out keep-last")
 	return cmd
 }
@@ -93,14 +95,15 @@ func suiteCmd() *cobra.Command {
 func addSuiteFlags(f *pflag.FlagSet, opts *suite.Options) {
 	f.DurationVar(&opts.Budget, "budget", 0, "time limit for the night (default: as in the file)")
 	f.StringVar(&opts.BudgetExhausted, "budget-exhausted", "unknown",
-		"the result if the budget left no time for some runs and\nall others were valid: ok (exit code "+
+		"the result if the budget runs out early and\nall finished runs are valid: ok (exit code "+
 			"0) or unknown (2)")
-	f.IntVar(&opts.Jobs, "jobs", 0, "maximum number of runs at once (default: 1 in the matrix, so "+
-		"that\nspeed can be compared, and in a search as many as the CPUs allow)")
+	f.IntVar(&opts.Jobs, "jobs", 0, "maximum number of runs at once (default: 1 for the matrix, to "+
+		"keep\nspeeds comparable; for a search, as many as the CPUs allow)")
 	f.BoolVar(&opts.FailFast, "fail-fast", false, "start no run after an invalid one")
 	f.Var(&opts.Shard, "shard", "run only shard I of N, such as 1/4")
 	f.BoolVar(&opts.Resume, "resume", false, "continue the interrupted suite in --out")
-	f.Uint64Var(&opts.Seed, "seed", 0, "seed for the new seeds and the search (default: random)")
+	f.Uint64Var(&opts.Seed, "seed", 0, "seed for the search and for generating the seeds of runs "+
+		"(default: random)")
 	f.StringVar(&opts.Known, "known", "", knownUsage)
 	f.IntVar(&opts.KeepLast, "keep-last", 0, "at the end, compress the valid runs in --runs-dir "+
 		"except the last N;\nthey can still be checked and shown (default: none)")
@@ -166,8 +169,8 @@ func suiteCloseCmd() *cobra.Command {
 // addSuiteBisectFlags adds the flags with which a suite searches for the commits that introduced
 // its new failures.
 func addSuiteBisectFlags(f *pflag.FlagSet, bisect *suite.Bisect) {
-	f.StringVar(&bisect.Good, "bisect-from", "", "a revision without failures; the rest of the "+
-		"budget is spent on\nfinding the later commits that introduced new failures")
+	f.StringVar(&bisect.Good, "bisect-from", "", "a known good revision; the remaining budget is "+
+		"used to bisect\nnew failures, starting from this revision")
 	f.StringVar(&bisect.Build, "bisect-build", "", "the shell command that builds a revision")
 	f.StringVar(&bisect.Binary, "bisect-binary", "",
 		"path of the built executable in the repository (default: as in the run)")

@@ -38,33 +38,36 @@ func optionals(c capability.Set) []optional {
 	promisesLess := p.Reads.MayBeStale() || p.Consistency != "" || len(p.Waive) > 0 ||
 		p.RestartAfterDiskError
 	return []optional{
-		optionalOf[sut.Able]("lists what its clients can do", true),
-		optionalOf[sut.Acquainted]("its clients know all nodes", true),
-		optionalOf[sut.Alarming]("its own patterns for bugs in logs", !c.Alarms.IsZero()),
+		optionalOf[sut.Able]("lists the abilities of the clients", true),
+		optionalOf[sut.Acquainted]("clients need the addresses of all nodes", true),
+		optionalOf[sut.Alarming]("defines which log lines report a bug", !c.Alarms.IsZero()),
 		optionalOf[sut.AtomicRanger]("range reads are atomic", c.AtomicRanges),
 		optionalOf[sut.Bounded]("limits the number of nodes", c.MaxNodes > 0),
-		optionalOf[sut.Builder]("its node is built from raftcheck's sources", true),
-		optionalOf[sut.Conditional]("promises less under some faults", len(c.Without) > 0),
-		optionalOf[sut.Described]("a system file describes it", true),
-		optionalOf[sut.Framed]("faults of single messages", c.KeysFor(sut.FeatureFraming) == ""),
-		optionalOf[sut.Heterogeneous]("several kinds of node", len(c.Kinds) > 0),
-		optionalOf[sut.Leaderless]("its nodes do not report the leader", c.Leaderless),
-		optionalOf[sut.Learning]("members that do not vote", c.Learning != nil),
-		optionalOf[sut.Limited]("may lack some functions of a workload", true),
-		optionalOf[sut.Logging]("faults wait for events in ordinary logs", !c.LogEvents.IsZero()),
-		optionalOf[sut.Maintained]("maintenance as a fault", len(c.Maintenance) > 0),
+		optionalOf[sut.Builder]("nodes are built from raftcheck's sources", true),
+		optionalOf[sut.Conditional]("makes weaker promises under some faults", len(c.Without) > 0),
+		optionalOf[sut.Described]("is defined by a system file", true),
+		optionalOf[sut.Framed]("supports faults that hit individual messages",
+			c.KeysFor(sut.FeatureFraming) == ""),
+		optionalOf[sut.Heterogeneous]("has several kinds of node", len(c.Kinds) > 0),
+		optionalOf[sut.Leaderless]("nodes do not report the leader", c.Leaderless),
+		optionalOf[sut.Learning]("supports non-voting members", c.Learning != nil),
+		optionalOf[sut.Limited]("may not support every operation of a workload", true),
+		optionalOf[sut.Logging]("log lines can trigger faults", !c.LogEvents.IsZero()),
+		optionalOf[sut.Maintained]("has maintenance tasks that can run as faults",
+			len(c.Maintenance) > 0),
 		optionalOf[sut.Membership]("membership faults", c.Membership != nil),
-		optionalOf[sut.Promising]("promises less than the default", promisesLess),
-		optionalOf[sut.Quick]("short timeouts in searches", len(c.Quick) > 0),
+		optionalOf[sut.Promising]("makes weaker promises than the default", promisesLess),
+		optionalOf[sut.Quick]("has short timeouts for searches to use", len(c.Quick) > 0),
 		optionalOf[sut.Serving]("only the leader serves clients", c.OnlyLeader),
 		optionalOf[sut.Sharded]("several Raft groups", c.Sharded),
-		optionalOf[sut.Sized]("values up to its limit in searches", c.MaxValueBytes > 0),
+		optionalOf[sut.Sized]("declares the maximum size of a value", c.MaxValueBytes > 0),
 		optionalOf[sut.Sourced]("names the binary or image of its nodes", c.Source() != sut.Source{}),
-		optionalOf[sut.Timing]("faults last long enough for an election", true),
-		optionalOf[sut.Traced]("checks of Raft's rules in a trace", c.Traced),
+		optionalOf[sut.Timing]("declares how long an election takes", true),
+		optionalOf[sut.Traced]("nodes print a trace of Raft events", c.Traced),
 		optionalOf[sut.Transferring]("leadership transfers", c.Transferring != nil),
-		optionalOf[sut.Tunable]("searches vary its options", len(c.OptionValues) > 0),
-		optionalOf[sut.Varied]("other settings in searches", len(c.Variants()) > 0),
+		optionalOf[sut.Tunable]("lists option values for searches to try", len(c.OptionValues) > 0),
+		optionalOf[sut.Varied]("lists alternative configurations for searches to try",
+			len(c.Variants()) > 0),
 	}
 }
 
@@ -105,7 +108,8 @@ func (c Catalog) AdapterWarnings(s sut.System) []string {
 		_, isDoer := conn.(sut.Doer)
 		needsDoer := strings.HasPrefix(string(a), string(sut.AbleAll("")))
 		if sut.Can(everyAbility{}, a) && !sut.Can(conn, a) || needsDoer && !isDoer {
-			all = append(all, fmt.Sprintf("the system has the ability %q, but %T lacks its methods", a,
+			all = append(all, fmt.Sprintf("the system has the ability %q, but the type %T lacks the "+
+				"methods for that ability", a,
 				conn))
 		}
 	}
@@ -174,7 +178,7 @@ func resembles(name string, iface reflect.Type) bool {
 // whyNot names a method of an interface that t lacks.
 func whyNot(t, iface reflect.Type) string {
 	if t.Kind() != reflect.Pointer && reflect.PointerTo(t).Implements(iface) {
-		return "only a pointer to the type implements it"
+		return "only a pointer to the type implements the interface"
 	}
 	for want := range iface.Methods() {
 		if _, has := t.MethodByName(want.Name); !has ||

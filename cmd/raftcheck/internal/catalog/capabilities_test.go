@@ -56,9 +56,9 @@ func TestMistakesInAnAdapterAreNamed(t *testing.T) {
 		{plain{}, ""},
 		{misspelt{}, "ElectionTimeOut, but does not implement sut.Timing: it lacks ElectionTimeout()"},
 		{wrongResult{}, "sut.Bounded: it lacks MaxNodes() int"},
-		{pointerMethod{}, "sut.Traced: only a pointer to the type implements it"},
+		{pointerMethod{}, "sut.Traced: only a pointer to the type implements the interface"},
 		{halfMembership{}, "sut.Membership: it lacks Joining("},
-		{boasts{}, `the ability "delete", but catalog.plainConn lacks its methods`},
+		{boasts{}, `the ability "delete", but the type catalog.plainConn lacks the methods`},
 	} {
 		open := func(map[string]string) (sut.System, error) { return tc.system, nil }
 		c, err := New([]System{{Name: "ours", Open: open}}, nil, nil)

@@ -40,14 +40,15 @@ func (c Catalog) For(s sut.System) (Catalog, error) {
 func parseHarms(names []string) (harms history.Harms, err error) {
 	known := (history.HarmsNothing - 1) &^ history.ChangesMembers
 	if names == nil {
-		return 0, fmt.Errorf("want harms: [] if the store must work as usual, or some of %v", known)
+		return 0, fmt.Errorf("the fault needs the key \"harms\": use [] if the store must work as "+
+			"usual during the fault, or list any of %v", known)
 	}
 	raw, err := json.Marshal(names)
 	if err == nil {
 		err = json.Unmarshal(raw, &harms)
 	}
 	if err == nil && harms > history.HarmsNothing {
-		err = fmt.Errorf("harms %q: want some of %v", names, known)
+		err = fmt.Errorf("invalid harms %q: want any of %v", names, known)
 	}
 	return harms, err
 }

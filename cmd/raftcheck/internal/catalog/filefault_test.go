@@ -103,8 +103,8 @@ func TestASavedPlanFindsTheFaultOfAFile(t *testing.T) {
 
 func TestAFaultOfAFileIsRefusedWithItsPosition(t *testing.T) {
 	for _, tc := range []struct{ old, new, want string }{
-		{"harms: [ends_process]", "", "want harms: []"},
-		{"ends_process", "end_process", "want some of ends_process, "},
+		{"harms: [ends_process]", "", `needs the key "harms"`},
+		{"ends_process", "end_process", "want any of ends_process, "},
 		{"ends_process", "changes_members", "only built-in faults can change the members"},
 		{"failpoint", "kill", "another fault has this name"},
 		{"harms:", "targets: [boss]\n    harms:", "want one or more of leader"},

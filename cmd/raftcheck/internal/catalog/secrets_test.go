@@ -71,7 +71,7 @@ func TestASavedRunAsksForItsSecrets(t *testing.T) {
 	t.Setenv("STORE_USER", "ann")
 	saved := map[string]string{"token": "env:RAFTCHECK_OPTION_TOKEN"}
 	_, _, err := chosen(t, "", saved)
-	if err == nil || !strings.Contains(err.Error(), "RAFTCHECK_OPTION_TOKEN, which is not set") {
+	if err == nil || !strings.Contains(err.Error(), "RAFTCHECK_OPTION_TOKEN, but that variable") {
 		t.Errorf("got %v", err)
 	}
 	t.Setenv("RAFTCHECK_OPTION_TOKEN", "s3cret")

@@ -33,7 +33,7 @@ func (c Catalog) Systems() []System { return append(builtinSystems(), c.systems.
 
 func builtinSystems() []System {
 	return []System{
-		{raftkv.System{}.Name(), "raftnode, the store of this project; option: " + raftkv.Options,
+		{raftkv.System{}.Name(), "raftnode, raftcheck's built-in store; option: " + raftkv.Options,
 			openRaftKV},
 		{etcd.Name, "etcd 3.4 and later, over its JSON gateway; options: " + etcd.Options, openEtcd},
 		{nats.Name, "NATS JetStream's key-value store; options: " + nats.Options, openNATS},
@@ -64,8 +64,8 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	composeAdvice := "docs/COMPOSE.md lists the Compose keys that raftcheck reads"
 	if ref.Spec != "" {
 		ref.Files = cfg.SystemFiles
-		composeAdvice = "a run does not save its Compose file, which may hold passwords; " +
-			"pass --system FILE with the system file in a checkout of the store"
+		composeAdvice = "runs do not save the Compose file, because it may hold passwords; pass the " +
+			"original system file with --system FILE"
 	}
 	if IsFile(cfg.System) {
 		path, err := filepath.Abs(cfg.System)
@@ -194,8 +194,8 @@ func separateSecrets(cfg *config.Config, s withSecrets) (map[string]string, erro
 		case kind == "env":
 			text, set := os.LookupEnv(where)
 			if !set {
-				return nil, hint.Add(fmt.Errorf("the option %s is secret, so its value is not saved; it is "+
-					"taken from the environment variable %s, which is not set", name, where),
+				return nil, hint.Add(fmt.Errorf("the option %s is secret and must be read from the "+
+					"environment variable %s, but that variable is not set", name, where),
 					"export "+where+"=…")
 			}
 			value = config.Secret(text)

@@ -42,8 +42,8 @@ func adviceOn(e exchange.Exchange) string {
 	when := fmt.Sprintf("{{hasPrefix .Body %.60q}}", strings.TrimSpace(text))
 	return fmt.Sprintf("put got a response that looks like a refusal but counts as unknown, so\n"+
 		"raftcheck would miss a refused write that takes effect. Add the rule below only if such a\n"+
-		"request never has an effect; otherwise it causes false alarms. Remove any part of its text\n"+
-		"that varies, and everything after that part:\n"+
+		"request never has an effect; otherwise the rule causes false alarms. If the response text\n"+
+		"varies, keep only its constant prefix in the rule:\n"+
 		"  errors:\n"+
 		"    - {status: [%s], when: '%s', is: fail}",
 		m[1], strings.ReplaceAll(when, "'", "''"))

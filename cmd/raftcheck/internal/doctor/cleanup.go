@@ -33,7 +33,7 @@ func Cleanup(ctx context.Context, w io.Writer, all bool, log *slog.Logger) error
 	}
 	e, err := docker.Connect(ctx, log)
 	if err != nil {
-		fmt.Fprintf(w, "%s, so nothing was removed there\n", provision.Brief(err))
+		fmt.Fprintf(w, "%s, so nothing was removed from Docker\n", provision.Brief(err))
 		return nil
 	}
 	defer e.Close()
@@ -46,7 +46,7 @@ func Cleanup(ctx context.Context, w io.Writer, all bool, log *slog.Logger) error
 	for _, r := range runs {
 		alive = alive || r.Alive
 		if why := reasonToKeep(r, all); why != "" {
-			fmt.Fprintf(w, "left run %s of %s: %s\n", r.ID, r.Owner, why)
+			fmt.Fprintf(w, "did not remove run %s (owner %s): %s\n", r.ID, r.Owner, why)
 			continue
 		}
 		removed, err := e.Reap(ctx, r.ID)
@@ -70,14 +70,15 @@ func Cleanup(ctx context.Context, w io.Writer, all bool, log *slog.Logger) error
 func reasonToKeep(r docker.Run, all bool) string {
 	switch {
 	case r.Alive && r.Keep:
-		return "it is still running, and will be kept on purpose"
+		return "it is still running, and was started with --keep"
 	case r.Alive:
 		return "it is still running"
 	case !r.Dead:
-		return "it was started on another machine, and may be running; if not, remove it with " +
-			"docker rm -fv $(docker ps -aq --filter label=" + docker.LabelRun + "=" + r.ID + ")"
+		return "it was started on another machine, and may still be running; if it has ended, remove " +
+			"it with docker rm -fv $(docker ps -aq --filter label=" + docker.LabelRun + "=" +
+			r.ID + ")"
 	case r.Keep && !all:
-		return "it is kept on purpose; --all removes it"
+		return "it was started with --keep; --all removes it"
 	}
 	return ""
 }

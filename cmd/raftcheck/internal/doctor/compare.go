@@ -88,7 +88,7 @@ func (c *comparison) compareIDs() []int {
 				services = append(services, s)
 			}
 			if j != i {
-				c.remark("The store and raftcheck give the same IDs to different nodes.")
+				c.remark("The store numbers its nodes in a different order than raftcheck does.")
 			}
 		}
 	}
@@ -170,7 +170,8 @@ func (c *comparison) comparePort(i int, served bool) (has, want string) {
 	case slices.Contains(ports, port):
 		c.remark("The port is open. If the nodes did not respond as expected, correct the requests.")
 	case slices.Contains(n.ports(), port):
-		c.remark("The nodes use port %d among themselves. If clients have another port, try %s.", port,
+		c.remark("The nodes use port %d to talk to each other. If clients use a different "+
+			"port, try %s.", port,
 			joinPorts(ports))
 	case slices.ContainsFunc(n.Listens, func(l netip.AddrPort) bool { return l.Port() == port }):
 		c.remark("Port %d is open only on the loopback address; make the store listen on 0.0.0.0.", port)
@@ -182,7 +183,7 @@ func (c *comparison) comparePort(i int, served bool) (has, want string) {
 	default:
 		c.remark("Nothing listens on port %d.", port)
 		if len(ports) > 1 {
-			c.remark("Clients may use any of the ports %s; the correction uses the first port.",
+			c.remark("The client port could be any of %s; the suggested correction uses the first.",
 				joinPorts(ports))
 		}
 		return has, fmt.Sprint(ports[0])

@@ -35,7 +35,7 @@ func Examine(ctx context.Context, w io.Writer, log *slog.Logger) error {
 	case onLocal:
 		fmt.Fprintln(w, "\nruns are possible on local")
 	default:
-		return errors.New("no run is possible here; see the lines marked no")
+		return errors.New("no runtime works on this machine; see the lines marked \"no\"")
 	}
 	fmt.Fprintln(w, "next, describe your store: raftcheck init docker-compose.yml > store.yaml")
 	return nil

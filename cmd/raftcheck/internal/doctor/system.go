@@ -91,7 +91,7 @@ func Try(ctx context.Context, q run.Request, patience time.Duration) *Trial {
 	t.Result = run.Do(exchange.WithObserver(running, t.observe), q)
 	if running.Err() != nil && ctx.Err() == nil {
 		t.Interrupted, t.Failure = false, hint.Add(
-			fmt.Errorf("the nodes were idle for %v, and did not serve", patience),
+			fmt.Errorf("the nodes were idle for %v and served no requests", patience),
 			strings.TrimSuffix("correct the file, or wait longer with --boot-limit 5m; "+
 				hint.Of(t.Failure), "; "))
 	}
@@ -203,5 +203,6 @@ var remedies = map[string]string{
 		`term: "{{.JSON.term}}"`,
 	"replicas-agree": `status needs an index and a digest, as in  ` +
 		`applied: "{{.JSON.applied}}"  and  digest: "{{.JSON.digest}}"`,
-	"trace-elections": "let the nodes print the events of docs/TRACE.md, and add:  trace: true",
+	"trace-elections": "make the nodes print the events that docs/TRACE.md describes, and add:  " +
+		"trace: true",
 }

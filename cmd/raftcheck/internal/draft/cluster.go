@@ -54,8 +54,8 @@ func guessCluster(outlines []compose.Outline) (c cluster, err error) {
 		}
 	}
 	if slices.ContainsFunc(voters, func(s *service) bool { return s.Program != voters[0].Program }) {
-		c.Problems = append(c.Problems, "the voters have different builds; give them the same build, "+
-			"or name them under different kinds")
+		c.Problems = append(c.Problems, "the voters run different builds; use the same build for all "+
+			"voters, or list them as different kinds of node")
 	}
 	if voters.size() < 3 {
 		c.Problems = append(c.Problems, fmt.Sprintf("a cluster needs 3 voters to survive a fault, and "+
@@ -129,13 +129,13 @@ func whyNoNode(g group, nodes []group) string {
 	case g.isJobOf(all):
 		return isJob
 	case !g.uses(all) && !all.uses(g) && (!related || g.size() == 1 && s.Program != all[0].Program):
-		return "no connection to the nodes is visible"
+		return "does not seem to connect to the nodes"
 	case s.Awaited:
 		return isJob
 	case g.size() > 1:
 		return ""
 	case !related:
-		return "a single container that runs another program"
+		return "a single container that runs a different program than the nodes"
 	case len(s.Ports)+len(s.Directories)+len(s.Config) == 0 && !all.uses(g) && !g.mentions(all),
 		s.Program != all[0].Program && vocabulary("client app web frontend").in(s.Name):
 		return "seems to be a client"
@@ -158,7 +158,8 @@ func guessServices(g group) guess {
 	reason := "they run the same program in the same way"
 	switch {
 	case g.size() == 1:
-		reason = "it runs a program of the store; remove the kind if it is only a tool"
+		reason = "the service runs one of the store's programs; remove this kind if the service is " +
+			"only a tool"
 	case len(g) == 1:
 		reason = fmt.Sprintf("it has %d replicas", g.size())
 	}
@@ -174,7 +175,7 @@ func guessVotes(g group, nodes []group) guess {
 	if word := cmp.Or(learnerWords.find(g[0].label()), outerWords.find(g[0].Name)); word != "" {
 		return guess{"false", "the name or command has the word " + word}
 	}
-	return guess{"false", "the first kind has more signs of a Raft group"}
+	return guess{"false", "the first kind of node looks more like a Raft group"}
 }
 
 // guessServes takes the outermost kinds for the kinds that serve. At least one kind serves.

@@ -94,7 +94,8 @@ func (q Request) toolBinary(ctx context.Context, e *docker.Engine, tools string)
 	const self = "/proc/self/exe" // still this program after its file was replaced
 	return once(q.Machine.facts(), "tool binary", func() (string, error) {
 		if err := e.CanShare(ctx, tools, self); err != nil {
-			q.Log.Info("logs and operations pass through the engine, which is slower", "reason", err)
+			q.Log.Info("logs and operations are sent through the Docker engine, which is slower than "+
+				"direct access", "reason", err)
 			return "", nil
 		}
 		return self, nil
@@ -149,7 +150,8 @@ func ownImage(
 		spec.Binary = own
 		return e.BuildImage(ctx, spec)
 	case version.IsExtended() && mainPackage != nodePackage: // raftcheck's sources lack the extensions
-		return "", hint.Add(fmt.Errorf("this executable also runs the clients, but %w", err),
+		return "", hint.Add(fmt.Errorf("cannot use this executable to run the clients in a "+
+			"container: %w", err),
 			"build it for the CPU architecture of the Docker engine, and run it there")
 	}
 	return compileImage(ctx, e, docker.GoBuild{Package: mainPackage}, spec)

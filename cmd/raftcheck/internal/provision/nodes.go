@@ -92,8 +92,8 @@ func (q Request) node(ctx context.Context, m maker, src sut.Source) (string, err
 	if builder == nil {
 		return "", hint.Add(fmt.Errorf("no executable or image is set for the system %s",
 			q.System.Name()),
-			"--binary FILE, or on Docker --image NAME or --dockerfile FILE; examples/build.sh builds "+
-				"some real systems")
+			"pass --binary FILE; with Docker, --image NAME and --dockerfile FILE also work; "+
+				"examples/build.sh builds some real systems")
 	}
 	// The node in this program is used, unless the current directory is in a checkout whose node
 	// sources differ. In that case the checkout is tested.
@@ -166,7 +166,7 @@ func (onLocal) BuildOf(_ context.Context, path string) (b history.Build, err err
 func (onLocal) own(context.Context) (string, error) {
 	own, err := os.Executable()
 	if err != nil {
-		return "", fmt.Errorf("find this program, which is the node: %w", err)
+		return "", fmt.Errorf("find raftcheck's own executable, to run it as a node: %w", err)
 	}
 	return local.KeepProgramAs(own, NodeName)
 }

@@ -35,14 +35,15 @@ func Sources(ctx context.Context) (string, error) {
 	missing := func(err error) error {
 		return &docker.Error{Err: err,
 			Problem: outside.Error() + ", and the sources of this raftcheck are not available",
-			Advice:  "run it in a checkout, with Go"}
+			Advice:  "install Go, and run raftcheck in a checkout of its repository"}
 	}
 	built, ok := version.Module()
 	if ok && filepath.IsAbs(built.Path) { // a program that replaces raftcheck by a checkout
 		return docker.FindCheckout(built.Path)
 	}
 	if !ok || !strings.HasPrefix(built.Version, "v") || strings.Contains(built.Version, "+") {
-		return "", missing(errors.New("it was built from a checkout without a version"))
+		return "", missing(errors.New("raftcheck was built from a checkout, so it has no version to " +
+			"download"))
 	}
 	goTool, err := exec.LookPath("go")
 	if err != nil {

@@ -120,7 +120,7 @@ func findInitialValues(
 		if last = nil; i == 0 { // only the first guess is shown: a later guess may explain other keys
 			last = &withInitialValues{with, v}
 		}
-		note = fmt.Sprintf(evenIf+" what was found had been there at first (--initial "+
+		note = fmt.Sprintf(evenIf+" the values that were read are taken as initial values (--initial "+
 			"'%.200s'): %s", initial, v.Reason)
 		still := map[string]bool{}
 		for _, res := range v.Results {

@@ -23,7 +23,8 @@ func (s *Spec) checkCrashStates() error {
 	case s.InMemory():
 		return errors.New("crash states need disks; the fake runtime has none")
 	case s.Config.Keep:
-		return errors.New("crash states replace the data of the nodes, so the cluster cannot be kept")
+		return errors.New("--keep cannot be combined with crash states, because testing them " +
+			"overwrites the nodes' data")
 	}
 	return nil
 }

@@ -235,7 +235,7 @@ func (r *running) tellDropped(d Dropped) {
 		r.say("%s", text)
 	}
 	if d.NoTime > 0 {
-		r.say("there is time for %d of %d faults, chosen at random from the seed: %s", len(r.Faults),
+		r.say("there is time for only %d of %d faults; these were chosen at random: %s", len(r.Faults),
 			len(r.Faults)+d.NoTime, strings.Join(r.Config.Faults, ", "))
 	}
 }
@@ -250,7 +250,7 @@ func (r *running) tellUntestedWorkloads() {
 	others := slices.DeleteFunc(catalog.Names(r.catalog.WorkloadsFor(r.System)),
 		func(name string) bool { return name == asked || name == chosen })
 	if len(others) > 0 {
-		r.say("this run tests only the workload %s; test %s too, with --workload", chosen,
+		r.say("this run tests only the workload %s; use --workload to test %s too", chosen,
 			strings.Join(others, " and "))
 	}
 }

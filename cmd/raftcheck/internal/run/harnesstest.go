@@ -38,7 +38,7 @@ func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
 		AllParts: c.Load.Parts == "all" && !r.Promises.Reads.MayBeStale(),
 	}
 	if load.ValueBytes > 0 && len(sut.Missing(r.System, []sut.Ability{sut.AbleText})) > 0 {
-		r.log.Warn("values stay short: the system file does not say \"values: text\"",
+		r.log.Warn("value-bytes is ignored, because the system file does not say \"values: text\"",
 			"value-bytes", load.ValueBytes)
 		load.ValueBytes = 0
 	}

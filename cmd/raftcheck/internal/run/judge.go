@@ -89,10 +89,11 @@ func judgeReading(
 		case suggested == "" || suggested == how.Model:
 		case how.Model == "":
 			how.Model, how.suggested = suggested, true
-			r.Notes = append(r.Notes, "checked as "+suggested+", based on its functions; use --model to "+
-				"choose another model")
+			r.Notes = append(r.Notes, "checked as "+suggested+", based on the operations in the "+
+				"history; use --model to choose another model")
 		case suggested == "etcd": // only this model knows the function of etcd's requests
-			r.Notes = append(r.Notes, "checked as etcd, which includes all that "+how.Model+" promises")
+			r.Notes = append(r.Notes, "checked as etcd, a model that includes "+
+				"everything that "+how.Model+" promises")
 			how.Model = suggested
 		}
 	}

@@ -66,7 +66,7 @@ func (s *Spec) validateWaived() error {
 func (r *running) converged(ctx context.Context) bool {
 	h, err := history.ReadFile(r.dir.HistoryPath())
 	if err != nil {
-		r.log.Warn("read the history to see whether the nodes have converged", "error", err)
+		r.log.Warn("could not read the history to see whether the nodes have converged", "error", err)
 		return false
 	}
 	ctx, cancel := context.WithTimeout(ctx, r.Config.CheckLimit)

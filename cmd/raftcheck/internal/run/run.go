@@ -319,7 +319,7 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 	if r.recorder, err = history.Create(r.dir.HistoryPath(), h); err != nil {
 		return nil, err
 	}
-	r.say("working for %v; first operation %v after the command started",
+	r.say("running the workload for %v; startup took %v",
 		r.Config.TimeLimit.Round(time.Millisecond), time.Since(r.began).Round(time.Millisecond))
 	r.watched = watch(r.recorder, r.Workload, r.Watch.Anomaly)
 	if isLive := r.watched.isLive; r.Promises.Reads.MayBeStale() {
@@ -370,7 +370,7 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 		return res
 	}
 	if err := r.dir.MarkLatest(); err != nil {
-		r.log.Warn("mark the run as the latest", "error", err)
+		r.log.Warn("could not mark the run as the latest", "error", err)
 	}
 	return res
 }

@@ -56,7 +56,8 @@ func (s *Spec) CheckVoters(asked int) error {
 	if len(s.Capabilities.Kinds) == 0 || asked == s.Config.Nodes {
 		return nil
 	}
-	return mistake("nodes", hint.Add(fmt.Errorf("--nodes %d: the kinds of %s have %d voters",
+	return mistake("nodes", hint.Add(fmt.Errorf("--nodes %d contradicts the system %s, whose kinds "+
+		"of node add up to %d voters",
 		asked, s.System.Name(), s.Config.Nodes), "omit --nodes, or change the kinds of the system"))
 }
 
@@ -173,7 +174,7 @@ func (s *Spec) chooseFaults() (err error) {
 	case s.external():
 		if len(cfg.Faults) > 1 {
 			return hint.Add(errors.New(`the fault "external" cannot be combined with other faults`),
-				"the program that drives the faults can inject any of them")
+				"use \"external\" alone; the external program can then inject any fault")
 		}
 		return s.usePlan(nemesis.Schedule{})
 	default:
@@ -259,7 +260,8 @@ func (s *Spec) useWrittenPlan(plan nemesis.Schedule, name string) error {
 func (s *Spec) Allows(f nemesis.Fault) error {
 	cfg := s.Config
 	if f.Name() == nemesis.UpgradeFault && cfg.UpgradeTo == "" {
-		return hint.Add(errors.New("no build to upgrade to is set"), "--upgrade-to BUILD")
+		return hint.Add(errors.New("the upgrade fault needs a build to upgrade to"),
+			"--upgrade-to BUILD")
 	}
 	if cfg.KeepMajority {
 		if err := nemesis.SparesMajority(f); err != nil {
@@ -270,11 +272,13 @@ func (s *Spec) Allows(f nemesis.Fault) error {
 		return fmt.Errorf("%s needs a disk that supports faults; the fake runtime has none", f.Name())
 	}
 	if cfg.Plan == "" && !s.isNamed(f) && slices.Contains(s.Capabilities.Without, f.Name()) {
-		return fmt.Errorf("%s promises less under %s with these options", s.System.Name(), f.Name())
+		return fmt.Errorf("with these options, %s makes weaker promises under the fault %s",
+			s.System.Name(), f.Name())
 	}
 	if nemesis.IsTentative(f, s.System) && cfg.Plan == "" && !s.isNamed(f) &&
 		!isNamed(cfg.Faults, f.Family()) {
-		return fmt.Errorf("%s may not work with %s; name the fault to try it", f.Name(), s.System.Name())
+		return fmt.Errorf("the fault %s may not work with %s; name it in --faults to try it anyway",
+			f.Name(), s.System.Name())
 	}
 	return nemesis.Suits(f, s.System)
 }

@@ -32,7 +32,8 @@ func (how How) modelOf(h *history.Header) string {
 func applyReads(h *history.Header, how *How) error {
 	switch {
 	case sut.Reads(how.Consistency).MayBeStale():
-		return hint.Add(fmt.Errorf("--consistency %s: that is not an isolation level of transactions",
+		return hint.Add(fmt.Errorf("--consistency %s: the value is a consistency level for reads, "+
+			"not a transaction isolation level",
 			how.Consistency), "--reads "+how.Consistency)
 	case how.Reads == "":
 		return nil

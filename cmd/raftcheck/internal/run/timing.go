@@ -34,6 +34,6 @@ func (r *running) setTiming(h history.Header, store timing.Store) (_ history.Hea
 func (r *running) saveTiming() {
 	saved := timing.Saved{Timing: r.timing, Phases: r.stopwatch.Phases()}
 	if err := r.dir.WriteJSON(timing.File, saved); err != nil {
-		r.log.Warn("save the times of the run", "error", err)
+		r.log.Warn("could not save the timings of the run", "error", err)
 	}
 }

@@ -20,7 +20,7 @@ func TestUpgradeToImpliesTheUpgradeFault(t *testing.T) {
 		{"store:next", []string{"pause"}, 2, ""},
 		{"store:next", []string{"pause", "upgrade"}, 2, ""},
 		{"store:next", []string{"standard"}, 10, ""},
-		{"", []string{"upgrade"}, 0, "no build to upgrade to is set"},
+		{"", []string{"upgrade"}, 0, "needs a build to upgrade to"},
 		{"./nowhere", []string{"pause"}, 0, "no such file"},
 		{".", []string{"pause"}, 0, "not a directory"},
 	} {

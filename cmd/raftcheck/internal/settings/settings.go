@@ -31,8 +31,9 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 		"faults and families from raftcheck list, or default, all or none")
 	f.StringVar(&cfg.Plan, "plan", cfg.Plan, "a YAML file with the faults and their times")
 	f.DurationVar(&cfg.TimeLimit, "time-limit", cfg.TimeLimit,
-		"how long clients work; up to 5m more if a busy machine delays the faults.\n"+
-			"If neither this flag nor fault times are set, a slow cluster gets up to four times as long")
+		"how long clients work; extended by up to 5m if a busy machine delays the faults.\n"+
+			"Unless you set this flag or fault times, runs on a slow cluster last up to four "+
+			"times as long")
 	f.Float64Var(&cfg.Rate, "rate", cfg.Rate, "total operations per second of all clients")
 	f.Var(loadFlag{&cfg.Load}, "load", "shape of the load, as comma-separated name=value pairs: "+
 		strings.Join(config.LoadNames(), ", "))
@@ -55,8 +56,8 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 	f.BoolVar(&cfg.KeepMajority, "keep-majority", cfg.KeepMajority,
 		"skip faults that would leave no healthy quorum")
 	f.Float64Var(&cfg.OnEvents, "on-events", cfg.OnEvents,
-		"share of the faults that wait for an event, such as an election, and hit the node where it "+
-			"happens")
+		"fraction of faults that are triggered by an event, such as an election;\n"+
+			"such a fault hits the node on which the event happens")
 	f.StringVar(&cfg.Event, "event", cfg.Event,
 		"the event that --on-events waits for, or several joined by + (default: random for each fault)")
 	f.StringVar(&cfg.CrashStates, "crash-states", cfg.CrashStates,
@@ -83,14 +84,14 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 		"how long a client waits for a response")
 	f.DurationVar(&cfg.BootLimit, "boot-limit", cfg.BootLimit,
 		"how long nodes may take to start and to elect a leader")
-	f.Var(recoveryFlag(cfg), "recovery-limit", "time limit for each node and key to serve a request "+
-		"after the last heal;\nauto is eight election timeouts plus the startup time, up to 15s")
+	f.Var(recoveryFlag(cfg), "recovery-limit", "how soon after the last fault heals every node and "+
+		"key must be available;\nauto is eight election timeouts plus the startup time, up to 15s")
 	f.Var(availabilityFlag(cfg), "availability-limit", "longest allowed outage while a majority can "+
 		"communicate;\n0 for no limit; auto is as for --recovery-limit, up to 10s")
 	f.DurationVar(&cfg.CheckLimit, "check-limit", cfg.CheckLimit,
 		"time limit for checking the history")
 	f.IntVar(&cfg.NodeLogLimit, "node-log-limit", cfg.NodeLogLimit,
-		"MiB of each node's log to keep, from its beginning and its end; 0 keeps all")
+		"size limit for each node's log, in MiB; the middle of a longer log is dropped; 0 for no limit")
 	_ = f.MarkHidden("quiet-time") // the flag exists
 	return f
 }
@@ -101,8 +102,8 @@ func addPromiseFlags(f *pflag.FlagSet, cfg *config.Config) {
 		"eventual\n(default: what the system file says, or linearizable)")
 	f.StringVar(&cfg.Consistency, "consistency", cfg.Consistency, "the isolation of transactions, as "+
 		"for raftcheck check\n(default: what the system file says, or strict-serializable)")
-	f.StringSliceVar(&cfg.Waive, "waive", cfg.Waive, "promises that are shown but do not affect the "+
-		"verdict: checkers,\nor the categories safety, liveness and conduct")
+	f.StringSliceVar(&cfg.Waive, "waive", cfg.Waive, "promises to report without affecting the "+
+		"verdict: names of checkers,\nor the categories safety, liveness and conduct")
 }
 
 // Derive adjusts the settings that depend on which durations the user has set. If the user has set

@@ -89,7 +89,8 @@ func Details() string {
 		fmt.Fprintf(&b, "commit %s of %s%s\n", commit, setting(info, "vcs.time"), changed)
 	}
 	if setting(info, "CGO_ENABLED") == "0" {
-		fmt.Fprintln(&b, "static: it can build its own tool image")
+		fmt.Fprintln(&b, "statically linked, so raftcheck can build its tool image from this "+
+			"executable")
 	}
 	return b.String()
 }
