@@ -212,8 +212,8 @@ func (c Config) Validate() error {
 	wrong("on_events", !(c.OnEvents >= 0 && c.OnEvents <= 1),
 		"on events %v: want a fraction from 0 to 1", c.OnEvents)
 	wrong("event", c.Event != "" && c.OnEvents == 0,
-		"event %q: no fault waits for it; set --on-events to the fraction of faults that should "+
-			"wait", c.Event)
+		"event %q: no fault waits for this event; set --on-events to the fraction of faults that "+
+			"should wait", c.Event)
 	wrong("crash_states", !slices.Contains([]string{"", "all", "kill", "none"}, c.CrashStates),
 		"crash states %q: want all, kill or none", c.CrashStates)
 	for _, text := range c.CrashPoints {

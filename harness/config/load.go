@@ -85,8 +85,8 @@ func (l *Load) Set(text string) error {
 			return fmt.Errorf("%q: want name=value", name)
 		}
 		if err := all[i].set(value); err != nil {
-			return fmt.Errorf("%s=%s: want a number or, for burst-every and lull, a duration like 5s",
-				name, value)
+			return fmt.Errorf("%s=%s: want a number "+
+				`("burst-every" and "lull" take a duration such as 5s)`, name, value)
 		}
 	}
 	if l.Burst > 0 && l.BurstEvery == 0 {

@@ -73,7 +73,7 @@ func (l *Local) change(ctx context.Context, c change) ([]sut.NodeID, error) {
 	if err != nil {
 		return nil, err
 	}
-	unsupportedErr := sut.Failed(fmt.Errorf("%s does not support it: %w", l.system.Name(),
+	unsupportedErr := sut.Failed(fmt.Errorf("%s does not support this change: %w", l.system.Name(),
 		errors.ErrUnsupported))
 	if c.Transfer != "" {
 		t := l.has.Transferring

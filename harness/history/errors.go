@@ -64,5 +64,6 @@ func errVersion(version int) error {
 
 func errCorrupt(line int, format string, args ...any) error {
 	return &FormatError{Kind: ErrCorrupt, Line: line, Detail: fmt.Sprintf(format, args...),
-		hint: "only the end of a history may be missing; copy the file from the run directory again"}
+		hint: "copy the file from the run directory again; a truncated history can be read, but a " +
+			"damaged history cannot"}
 }

@@ -218,7 +218,8 @@ func (r *reader) incomplete(record facts, at place) error {
 			fields = append(fields, f.field.source)
 		}
 	}
-	err := &Error{Line: at.line, Text: fmt.Sprintf("no recognised field gives %s; the fields are %s",
+	err := &Error{Line: at.line, Text: fmt.Sprintf("cannot tell which field holds %s; the fields "+
+		"are %s",
 		strings.Join(missing, ", or "), strings.Join(fields, " ")),
 		hint: fmt.Sprintf("name the fields: --map '%s'", strings.Join(rules, " "))}
 	if len(missing) == 0 {
@@ -228,7 +229,7 @@ func (r *reader) incomplete(record facts, at place) error {
 	}
 	if !record.isWhole() {
 		err.hint += "; duration=.NAME can replace start or end; if starts and ends are separate " +
-			"records, use --map '" + both + "', where invoke matches the starts"
+			"records, use --map '" + both + "', where the \"invoke\" rule matches the start records"
 	}
 	return err
 }
@@ -433,9 +434,9 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 	case same == 0:
 		err := end.fail("an operation of %s ends here, but no matching operation has begun", who)
 		if r.byTime {
-			err.Text += " by then: the times are not in the order of the lines"
+			err.Text += " by that time (the lines are not in time order)"
 		}
-		err.hint = "--map 'ignore=.NAME==VALUE' leaves out records that end no operation"
+		err.hint = "--map 'ignore=.NAME==VALUE' skips records that are not the end of an operation"
 		return nil, err
 	case same > 1:
 		err := end.fail("%s has %d operations in progress, and it is not clear which one ends here",

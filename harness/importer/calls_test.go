@@ -78,7 +78,7 @@ func TestRejectedFiles(t *testing.T) {
 		{"a member without a value", `{"a":1,"b"}`, "", ""},
 		{"a gap in a list", `{"a":[1,,2]}`, "", ""},
 		{"an empty field, which does not say how an operation ended", `{"process":1,"f":"read","a":null}`,
-			"no recognised field gives the start and end of an operation", "--map"},
+			"cannot tell which field holds the start and end of an operation", "--map"},
 		{"an invalid duration", "start,took,op\n10:00:01,long,delete",
 			`"took": "long" is not a recognised duration`, ""},
 		{"a duration beside times without a unit", "start,took_ms,op\n17,12,delete",
@@ -89,12 +89,13 @@ func TestRejectedFiles(t *testing.T) {
 		{"only ends, as Elle accepts", lines("0 ok read 1"), "line 1: the file has only the ends",
 			"start=0 end=1"},
 		{"a beginning of no known type", lines("0 starting read nil", "0 ok read nil"),
-			`line 1: no recognised field gives the start`, ""},
+			`line 1: cannot tell which field holds the start`, ""},
 		{"two at once", lines("0 invoke read nil", "0 invoke read nil", "0 ok read 1"),
 			"line 3: process 0 has 2 operations in progress, and it is not clear which one ends here",
 			"id="},
 		{"an end that is earlier", `{:type :invoke :process 0 :f :read :time 9}
-{:type :ok :process 0 :f :read :time 8}`, "no matching operation has begun by then: the times are not in the order", ""},
+{:type :ok :process 0 :f :read :time 8}`,
+			"no matching operation has begun by that time (the lines are not in time order)", ""},
 		{"an end that is earlier, in a known order", `{:type :invoke :process 0 :f :read :time 9 :index 0}
 {:type :ok :process 0 :f :read :time 8 :index 1}`, "line 2: the operation's end time is before " +
 			"its start time", ""},

@@ -147,7 +147,8 @@ func (c *clock) noteResolution(fraction string, unit time.Duration) {
 // turns out to differ from the unit assumed so far, read calls scale to multiply all earlier times.
 func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (int64, error) {
 	if isNull(value) {
-		return 0, &Error{Text: "there is no time", hint: "--map 'start=.NAME end=.NAME' names its field"}
+		return 0, &Error{Text: "the operation has no timestamp",
+			hint: "--map 'start=.NAME end=.NAME' names the timestamp fields"}
 	}
 	if isObject(value) {
 		return c.sum(value)

@@ -18,8 +18,8 @@ func (r *reader) applyDurations() error {
 	for _, c := range r.all {
 		if f := c.facts.fact(partMoment); c.from == missing && c.to == missing &&
 			(r.hasBothTimes || f == nil || isNull(f.value)) {
-			err := c.fail("there is no time")
-			err.hint = "--map 'start=.NAME end=.NAME' names its field"
+			err := c.fail("the operation has no timestamp")
+			err.hint = "--map 'start=.NAME end=.NAME' names the timestamp fields"
 			return err
 		}
 	}
@@ -131,7 +131,8 @@ func (r *reader) areEndTimes(all []*call, ends []int64) bool {
 	case explicit || begins || atEnd:
 		q.Text = fmt.Sprintf("the verdict depends on whether %s is the start or the end of an "+
 			"operation", source)
-		q.Hint = fmt.Sprintf("it was read as %s, and --map '%s' gives another verdict", chosen, other)
+		q.Hint = fmt.Sprintf("the field was read as %s; --map '%s' gives a different verdict",
+			chosen, other)
 		r.out.Remarks = append(r.out.Remarks, q)
 	default:
 		r.out.ask(q)

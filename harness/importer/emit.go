@@ -30,12 +30,12 @@ func (r *reader) emitHistory(all []*call, moments []moment) {
 	}
 	e.clients.report(r.note)
 	if slices.ContainsFunc(all, func(c *call) bool { return isNull(c.facts.client()) }) {
-		r.note("operations without a client were given process numbers, which only tell concurrent " +
-			"operations apart")
+		r.note("operations without a client were assigned process numbers; these numbers separate " +
+			"concurrent operations and do not identify clients")
 	}
 	if slices.ContainsFunc(all, func(c *call) bool { return c.f == "drain" }) {
-		r.note("a drain is checked as concurrent dequeues: one for each element that it took or may " +
-			"have taken, and one that found nothing if it ended")
+		r.note("a drain is checked as concurrent dequeues: one dequeue for each element that the " +
+			"drain took or may have taken, plus one empty dequeue if the drain completed")
 	}
 }
 

@@ -190,8 +190,8 @@ func (s *recordShape) merge(other recordShape) error {
 	case s.wholeRecords != other.wholeRecords || s.phase != other.phase || s.hasBothTimes &&
 		other.durations ||
 		s.durations && other.hasBothTimes:
-		return &Error{Text: "its records give the start and end of operations differently from the " +
-			"records of " + s.file, hint: "the files of one history must have the same fields"}
+		return &Error{Text: "this file records the start and end of operations in a different form " +
+			"than " + s.file, hint: "the files of one history must have the same fields"}
 	default:
 		s.hasBothTimes, s.durations = s.hasBothTimes || other.hasBothTimes, s.durations || other.durations
 	}
@@ -299,10 +299,10 @@ func (r *reader) joinFiles() ([]moment, error) {
 		if twice == "" && !slices.ContainsFunc(r.all, func(c *call) bool { return c.index == missing }) {
 			return r.joinRecords()
 		}
-		err := r.all[at].fail("there is no time, so the order of operations in different files is " +
-			"not known")
-		err.hint = "--map 'time=.NAME' names its field; if the files are consecutive parts of one log, " +
-			"join them with cat"
+		err := r.all[at].fail("the operation has no timestamp, so the order of operations in " +
+			"different files is not known")
+		err.hint = "--map 'time=.NAME' names the timestamp field; if the files are consecutive parts " +
+			"of one log, join them with cat"
 		return nil, err
 	}
 	var calls []*call

@@ -117,7 +117,8 @@ func (r *reader) sortRecords() (times []int64, err error) {
 		return increasing(times), nil
 	}
 	if known {
-		where := fmt.Sprintf("%s comes before %s by position or :index, but not by :time",
+		where := fmt.Sprintf("the order is inconsistent: %s comes before %s by position or :index, "+
+			"but not by :time",
 			r.out.where(a.line), r.out.where(b.line))
 		if timed < n {
 			return nil, errors.New(where + "; not every operation has a time, so the order is not known")
@@ -137,8 +138,8 @@ func (r *reader) checkIndexOrder() error {
 	var last *call
 	for _, c := range r.all {
 		if last != nil && c.index != missing && c.index < last.index {
-			return c.fail("it comes after %s, but has the lower :index %d; not every operation has an "+
-				":index, so the order is not known", r.out.where(last.line), c.index)
+			return c.fail("this operation comes after %s, but has a lower :index (%d); not every "+
+				"operation has an :index, so the order is not known", r.out.where(last.line), c.index)
 		}
 		if c.index != missing {
 			last = c
@@ -283,7 +284,7 @@ func (r *reader) spreadTimes(all []moment) {
 	switch {
 	case times == "":
 	case !tooDenseForNanos(all[0].time, all[n-1].time, n) && times == timesAreOrder:
-		r.note("some records have no time, and are shown at the time of another record")
+		r.note("some records have no timestamp, so each is shown at the time of another record")
 	case !tooDenseForNanos(all[0].time, all[n-1].time, n):
 		r.note("the unit of the times is not known, and they are shown as nanoseconds; a map can " +
 			"multiply them: start=.NAME*1000")
@@ -292,10 +293,12 @@ func (r *reader) spreadTimes(all []moment) {
 			all[i].time *= int64(time.Second)
 		}
 		if all[0].from == missing {
-			r.note("the history has no times: operation 3 is shown at 3 s")
+			r.note("the history has no timestamps, so positions are shown as seconds " +
+				"(operation 3 at 3 s)")
 			return
 		}
-		r.note("the times are too close to be nanoseconds: the last, %d, is shown as seconds",
+		r.note("the times are too close together to be nanoseconds, so they are shown as seconds "+
+			"(the last is %d s)",
 			all[n-1].time/int64(time.Second))
 	}
 }

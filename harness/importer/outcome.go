@@ -282,9 +282,11 @@ func (d *outcomeDecider) addUnknownWord(f *field, value []byte, c *call) {
 func (d *outcomeDecider) askOutcome() {
 	const most = 4
 	if d.firstError != nil {
-		q := Question{Else: d.opts, Text: fmt.Sprintf("the history is valid only because operations "+
-			"with an error may have happened, such as the operation in %s", d.out.where(d.firstError.line)),
-			Hint: fmt.Sprintf("--map 'fail=%s==%.60s' says that it did not", d.source(d.firstError.field),
+		q := Question{Else: d.opts, Text: fmt.Sprintf("the history is valid only if some operations "+
+			"took effect although they returned an error, such as the operation in %s",
+			d.out.where(d.firstError.line)),
+			Hint: fmt.Sprintf("--map 'fail=%s==%.60s' declares that operations with this error had no "+
+				"effect", d.source(d.firstError.field),
 				d.firstError.value)}
 		q.Valid, q.Else.unknownOutcomes = true, assumeErrorsFailed
 		d.out.Remarks = append(d.out.Remarks, q)

@@ -76,7 +76,7 @@ func (all *processes) concurrent(client []byte, k int) history.Process {
 	}
 	first := all.number(client)
 	return all.named(fmt.Sprintf("%s\n%d", nameOf(client), k),
-		fmt.Sprintf("a concurrent operation of %d", first))
+		fmt.Sprintf("a concurrent operation of process %d", first))
 }
 
 // acquire returns the first idle process of a client and marks it busy.

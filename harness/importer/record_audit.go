@@ -30,8 +30,8 @@ const (
 // skipNotes holds the words that follow "skipped 3 records" for each reason.
 var skipNotes = [numSkipReasons]string{
 	skipNoOperation: "without an operation",
-	skipIgnored:     "by the ignore rule of the map",
-	skipNoFields:    "for which the fields rule of the map gives nothing",
+	skipIgnored:     "matching the \"ignore\" rule of --map",
+	skipNoFields:    "in which the \"fields\" rule of --map selects nothing",
 	skipNoFunction:  "without a function",
 	skipNoEffect:    "without an effect, such as a defragmentation",
 	skipNemesis:     "of the nemesis, which no model checks",

@@ -21,7 +21,7 @@ func TestSources(t *testing.T) {
 			want: "0 invoke enqueue 7\n0 ok enqueue 7\n0 invoke enqueue 8\n0 ok enqueue 8\n" +
 				"1 invoke dequeue null\n2 invoke dequeue null\n3 invoke dequeue null\n" +
 				"1 ok dequeue 7\n2 ok dequeue 8\n3 ok dequeue null\n",
-			says: "a concurrent operation of 1 is 2"},
+			says: "a concurrent operation of process 1 is 2"},
 		{name: "Jepsen: a drain with an unknown result",
 			says: "a drain is checked as concurrent dequeues",
 			file: lines("0 invoke enqueue 7", "0 ok enqueue 7", "1 invoke drain nil",
@@ -58,7 +58,7 @@ func TestSources(t *testing.T) {
 {:process 1 :type :invoke :f :read :final? true} {:process 1 :type :ok :f :read :value 3 :final? true}`,
 			want: "0 invoke add 3\n0 ok add 3\n1 invoke read null\n1 info read\n1 invoke read null\n" +
 				"1 ok read 3\n",
-			says: "the others may be stale"},
+			says: "the other reads may be stale"},
 		{name: "etcd: a field of a later release",
 			file: `{"ClientId":1,"Input":{"Type":"range","Range":{"Start":"a","Downwards":true}},"Call":1,
 "Output":{"Range":{"KVs":[]}},"Return":2}`,
@@ -442,7 +442,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 {"op":"read","got":5,"result":"ok","start":3,"end":4}`,
 			want: "0 invoke read null\n0 info read (timeout)\n0 invoke read null\n0 ok read 5\n"},
 		{name: "the map names a function, and leaves the types of Jepsen's operations",
-			says: "skipped 2 records by the ignore rule",
+			says: `skipped 2 records matching the "ignore"`,
 			opts: Options{Map: `read=.f=="strong-read" ignore=.f=="refresh"`},
 			file: lines("0 invoke refresh nil", "0 ok refresh nil", "0 invoke strong-read nil",
 				"0 ok strong-read 5"),
@@ -569,7 +569,8 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 				`0 invoke transfer {"from":"a","to":"b","amount":2}` + "\n" +
 				`0 ok transfer {"from":"a","to":"b","amount":2}` + "\n"},
 		{name: "custom names",
-			says: "skipped 1 record by the ignore rule", opts: Options{Map: `f=.what key=.where value=.load process=.who
+			says: `skipped 1 record matching the "ignore" rule`,
+			opts: Options{Map: `f=.what key=.where value=.load process=.who
 # the clock counts in ticks
 start=.from_tick end=.to_tick ok=.how == "done" unknown=(.how | startswith("late"))
 ignore=.what=="ping"

@@ -14,7 +14,7 @@ func (r *reader) keepFinalReads(all []*call) {
 	if r.opts.Reads != "" || !slices.ContainsFunc(all, (*call).isFinal) {
 		return
 	}
-	r.note("some reads are final: the others may be stale and are not checked")
+	r.note("only the reads marked as final are checked; the other reads may be stale")
 	r.out.History.Header.FinalReads = true
 	for _, c := range all {
 		if (c.f == "read" || c.f == "get") && !c.isFinal() {

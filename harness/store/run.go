@@ -199,7 +199,7 @@ func (r *Run) Discard() error {
 		return errSingleFile
 	}
 	if info, err := os.Stat(historyIn(r.path)); err == nil && info.Size() > 0 {
-		return fmt.Errorf("discard run %s: it has a history", r.id)
+		return fmt.Errorf("cannot discard run %s because it has a history", r.id)
 	}
 	root, err := os.OpenRoot(r.store)
 	if err != nil {

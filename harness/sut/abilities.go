@@ -301,7 +301,7 @@ type Watcher interface {
 type CompactedError struct{ Version uint64 }
 
 func (e CompactedError) Error() string {
-	return fmt.Sprintf("all up to version %d was compacted", e.Version)
+	return fmt.Sprintf("all versions up to %d were compacted", e.Version)
 }
 
 // Event is a change received by a [Watcher]. The key was deleted if it is not Present.

@@ -127,10 +127,12 @@ func (s *spec) validateAbilities(wrong *mistakes) {
 	operations := at("operations")
 	known := operationNames(furtherOperations())
 	if s.Program != nil {
-		wrong.add(s.Operations != nil, operations, "list the operations of a program under program")
+		wrong.add(s.Operations != nil, operations, "with a client program, list the operations under "+
+			"\"program\"")
 		wrong.add(s.Versions != nil, at("versions"), "a client program returns the version in its "+
 			"responses; remove this key")
-		wrong.add(s.LeaderHint.Template != nil, at("leader_hint"), "set it to true under program")
+		wrong.add(s.LeaderHint.Template != nil, at("leader_hint"), "with a client program, set this "+
+			"key to true under \"program\"")
 		operations = s.Program.From.At("operations")
 		wrong.unknownEntries(operations, s.Program.Operations, "operation", known)
 	}
@@ -182,7 +184,8 @@ func (s *spec) validateWorkloads(wrong *mistakes) {
 		}
 	}
 	wrong.add(s.Program == nil && !s.hasKeys() && len(s.statuses()) == 0, s.From,
-		"a file without get and put needs status, so that raftcheck can tell when a node is ready")
+		"a system file without \"get\" and \"put\" needs \"status\", so that raftcheck can tell when "+
+			"a node is ready")
 }
 
 // validateVersions checks that a file with versions says where each response has its version.
@@ -193,7 +196,7 @@ func (s *spec) validateVersions(wrong *mistakes) {
 	at := s.From.At("versions")
 	wrong.unknownKeys(at, "request", operationNames(basicOperations()))
 	if !s.has(featureVersions) {
-		wrong.add(s.Versions != nil, at, "add versions to features")
+		wrong.add(s.Versions != nil, at, "this key requires \"versions\" in the list \"features\"")
 		return
 	}
 	for _, name := range operationNames(basicOperations()) {
@@ -203,7 +206,8 @@ func (s *spec) validateVersions(wrong *mistakes) {
 	for _, name := range []string{"get_stale", "get_at", "delete"} {
 		op, given := s.Operations[name]
 		wanted := given && (name != "delete" || s.has(featureDeleteVersion))
-		wrong.add(wanted && op.Version.Template == nil, op.From, "want a template for version")
+		wrong.add(wanted && op.Version.Template == nil, op.From, "want the key \"version\", a "+
+			"template that extracts the version from the response")
 	}
 }
 
@@ -226,7 +230,8 @@ func (s *spec) validateSessions(wrong *mistakes) {
 	for _, op := range retried {
 		if op != nil {
 			wrong.add(!numbered(op.From), op.From,
-				"with open_session this request may be sent twice: use .Session and .Seq in it")
+				"the request must use .Session and .Seq, because with \"open_session\" it may be sent "+
+					"twice")
 		}
 	}
 }
@@ -240,12 +245,12 @@ func (r furtherRequest) validate(wrong *mistakes) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(templates)) {
 		wrong.add(!slices.Contains(r.results, name) && !slices.Contains(r.optional, name),
-			templates[name].from, "the response to %s has no %s: remove it", r.name, name)
+			templates[name].from, "the response to %s has no %s: remove this key", r.name, name)
 	}
 	// Without such a rule, every delete would claim that its key existed.
 	wrong.add((r.flag != "" || r.empty == "false") &&
 		!slices.ContainsFunc(r.Answers, func(a rule) bool { return a.Is == r.no }), r.From,
-		"want answers, with a rule that has is: %s", r.no)
+		"\"answers\" needs a rule with \"is: %s\"", r.no)
 }
 
 // unknownKeys adds a mistake for each key of a map that is not known.

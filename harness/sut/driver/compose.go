@@ -25,8 +25,9 @@ func (s *spec) validateCompose(wrong *mistakes) {
 	if c == nil {
 		return
 	}
-	wrong.add(len(c.File) == 0, c.From, "want file, the path of the Compose file")
-	wrong.add(len(c.Nodes)+len(s.Kinds) == 0, c.From, "want nodes, the services that are the nodes")
+	wrong.add(len(c.File) == 0, c.From, "want the key \"file\" with the path of the Compose file")
+	wrong.add(len(c.Nodes)+len(s.Kinds) == 0, c.From, "want the key \"nodes\" with the Compose "+
+		"services that run the nodes")
 	wrong.add(len(c.Nodes) > 0 && len(s.Kinds) > 0, c.From.At("nodes"),
 		"remove this key: the kinds name their services")
 	s.validateTemplates(wrong, optionsOnly{}, slices.Collect(maps.Values(c.Env))...)

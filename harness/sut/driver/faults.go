@@ -125,10 +125,11 @@ func (s *System) act(ctx context.Context, n sut.Node, a *actionSpec) error {
 func (s *spec) validateFaults(wrong *mistakes) {
 	for name, f := range s.Faults {
 		wrong.add(f == nil || f.Inject == nil || f.Undo == nil, s.From.At("faults").At(name),
-			"want inject and undo")
+			"a fault needs the keys \"inject\" and \"undo\"")
 	}
 	for task, a := range s.actions() {
-		wrong.add(s.Maintenance[task] != nil, a.From, "a maintenance task is named %q; rename it", task)
+		wrong.add(s.Maintenance[task] != nil, a.From, "the name %q is already used by a maintenance "+
+			"task; rename the task", task)
 		if a.Command == nil {
 			wrong.add(!s.hasPort() && a.Port == 0, a.From,
 				"a request needs the port on which nodes serve clients")

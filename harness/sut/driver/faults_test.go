@@ -44,7 +44,7 @@ func TestTheActionsOfAFault(t *testing.T) {
 
 func TestMistakesInAFault(t *testing.T) {
 	for _, tc := range []struct{ old, new, want string }{
-		{"    undo:", "    #", "want inject and undo"},
+		{"    undo:", "    #", `needs the keys "inject" and "undo"`},
 		{"{command: [/does", "{path: /, command: [/does", "want either a request or a command"},
 		{"/does/not/exist", `"{{.Key}}"`, "there is no .Key"},
 		{"[204], is: ok}]}", "[204], is: absent}]}", "want one of ok, fail, unknown"},

@@ -27,7 +27,8 @@ func (s *System) KeysFor(f sut.Feature) string {
 		sut.FeatureFraming: {s.spec.Framing.allowsDuplicates(), framingKeysToAdd, framingKeysToAdd},
 		sut.FeatureTrace:   {s.spec.Trace, traceKeys, traceKeys},
 		sut.FeatureLeader: {!s.Leaderless(),
-			"status with role or leader", "program.lacks without status and leader"},
+			"\"status\" with \"role\" or \"leader\"", "a \"program.lacks\" that lists neither " +
+				"\"status\" nor \"leader\""},
 	}[f]
 	switch {
 	case n.has:
@@ -100,7 +101,7 @@ func (s *spec) keysForChanges(changes []string) string {
 	return "members with " + strings.Join(changes, " and ") + instead
 }
 
-const framingKeysToAdd = "framing with repeatable, lines or a header"
+const framingKeysToAdd = "\"framing\" with \"repeatable\", \"lines\" or \"header_size\""
 
 const programKeys = "a client program in place of the requests"
 

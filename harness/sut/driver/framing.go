@@ -59,7 +59,8 @@ func (s *spec) validateFraming(wrong *mistakes) {
 	checkPaths := func(key string, patterns []string) {
 		wrong.add(slices.ContainsFunc(patterns, isNoPathPattern), at(key), "want paths such as /raft/*")
 		wrong.add(len(patterns) > 0 && f.hasFrames(), at(key),
-			"paths are for HTTP and gRPC, which have no opening, header or lines")
+			"paths apply only to HTTP and gRPC, and cannot be combined with the keys for an opening, a "+
+				"header or line framing")
 	}
 	checkPaths("repeatable", f.Repeatable)
 	checkPaths("unordered", f.Unordered)
@@ -68,7 +69,8 @@ func (s *spec) validateFraming(wrong *mistakes) {
 	}
 	wrong.add(f.Port == 0, at("port"), "want the port on which nodes listen for each other")
 	if f.Lines {
-		wrong.add(f.hasHeader(), at("lines"), "lines have no header and no length")
+		wrong.add(f.hasHeader(), at("lines"), "line framing has no header; remove \"header_size\", "+
+			"\"length_at\", \"length_size\" and \"big_endian\"")
 	} else {
 		wrong.add(f.HeaderSize < 1 || f.HeaderSize > maxHeader, at("header_size"),
 			"want the number of bytes before each message, from 1 to %d", maxHeader)
@@ -80,7 +82,7 @@ func (s *spec) validateFraming(wrong *mistakes) {
 	}
 	wrong.add(f.OpeningSize != 0 && f.OpeningSize < len(f.Opening) ||
 		max(f.OpeningSize, len(f.Opening)) > maxOpening, at("opening_size"),
-		"want from %d bytes, the size of opening, to %d", len(f.Opening), maxOpening)
+		"want at least %d bytes (the size of \"opening\") and at most %d", len(f.Opening), maxOpening)
 	wrong.add(f.OpeningTexts < 0, at("opening_texts"), "want a positive number")
 }
 

@@ -42,10 +42,10 @@ func TestMistakesInTheFraming(t *testing.T) {
 		{"header_size: 6", "header_size: 2000", "from 1 to 1024"},
 		{"length_size: 4", "length_size: 3", "want 1, 2, 4 or 8"},
 		{"length_at: 2", "length_at: 3", "is not inside a header of 6 bytes"},
-		{"port: 71", "port: 71, lines: true", "lines have no header"},
-		{"port: 71", "port: 71, repeatable: [/raft]", "paths are for HTTP and gRPC"},
+		{"port: 71", "port: 71, lines: true", "line framing has no header"},
+		{"port: 71", "port: 71, repeatable: [/raft]", "paths apply only to HTTP and gRPC"},
 		{"port: 71", "port: 71, unordered: [raft]", "want paths such as"},
-		{"length_at: 2", "opening_size: 2", "want from 3 bytes"},
+		{"length_at: 2", "opening_size: 2", "want at least 3 bytes"},
 	} {
 		wantMistake(t, strings.Replace(framed, tc.old, tc.new, 1), tc.want)
 	}

@@ -242,8 +242,8 @@ func TestInvalidFileErrors(t *testing.T) {
 			change("{{.Node.Number}}", "{{range .Nodes}}{{.ID}}{{$.Nod.ID}}{{end}}"), "there is no .Nod:"},
 		{"an answer that a write cannot have", change("[200, 204], is: ok", "[200], is: absent"),
 			`store.yaml:19:29: is: "absent": want one of ok, fail, unknown`},
-		{"no client at all", "name: x\n", "want either get and put, or a program"},
-		{"two kinds of client", file + "program: {binary: x}\n", "either program or get"},
+		{"no client at all", "name: x\n", `"get" and "put", or the key "program"`},
+		{"two kinds of client", file + "program: {binary: x}\n", `either "program" or the requests`},
 		{"a wrong duration", file + "election_timeout: soon\n", "want a duration"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -123,19 +123,23 @@ func (s *spec) validateKinds(wrong *mistakes) {
 	}
 	for i, k := range s.allKinds() {
 		from := s.From.At("kinds").List()[i]
-		wrong.add(k.Votes == nil, from, "want votes: true if the nodes are Raft voters, or false")
-		wrong.add(k.Serves == nil, from, "want serves: true if clients talk to the nodes, or false")
+		wrong.add(k.Votes == nil, from, "want the key \"votes\": true if the nodes are Raft voters, "+
+			"otherwise false")
+		wrong.add(k.Serves == nil, from, "want the key \"serves\": true if clients talk to the "+
+			"nodes, otherwise false")
 		if s.Compose == nil {
-			wrong.add(k.Services != nil, from.At("services"), "it requires compose; without compose, set "+
-				"count")
+			wrong.add(k.Services != nil, from.At("services"), "this key requires \"compose\"; without "+
+				"Compose, set \"count\" instead")
 		} else {
-			wrong.add(len(k.Services) == 0, from, "want services, the services that are the nodes")
+			wrong.add(len(k.Services) == 0, from, "want the key \"services\" with the Compose services "+
+				"that run these nodes")
 			wrong.add(k.Count != 0, from.At("count"), "remove this key: the services set the count")
 		}
 		isAsked := k.serves() && s.Program == nil || k.Status != nil && k.Status.Port == 0
 		wrong.add(isAsked && !k.hasPort() && s.hasPort(), from, "want the port of these nodes")
 		wrong.add(k.serves() && !k.votes() && s.Serves == onlyLeader, from.At("serves"),
-			"these nodes never lead, but the file says serves: leader; remove that line")
+			"these nodes never lead, so they cannot serve clients with \"serves: leader\"; remove "+
+				"\"serves: leader\"")
 		s.validateNode(wrong, s.Kinds[i].Node, from.At("node"))
 		if st := s.Kinds[i].Status; st != nil && s.Program != nil { // or else validateHTTP checks it
 			s.validateStep(wrong, &st.opSpec, isFollows)

@@ -70,7 +70,7 @@ func TestNodesWithoutAVoteAreNotMembersAndHaveNoRole(t *testing.T) {
 
 func TestMistakesInKindsHaveALine(t *testing.T) {
 	for _, c := range []struct{ old, new, want string }{
-		{"votes: false, ", "", "want votes"},
+		{"votes: false, ", "", `want the key "votes"`},
 		{"votes: true", "votes: false", "begin with the kinds that vote"},
 		{"serves: true", "serves: false", "must serve"},
 		{"name: meta", "name: edge", "two kinds"},
@@ -80,7 +80,7 @@ func TestMistakesInKindsHaveALine(t *testing.T) {
 		{"count: 2", "count: 2, needed: 3", "the kind has 2"},
 		{"count: 2", "count: 2, port: [1, 2, 3]", "each of the 2 nodes"},
 		{"count: 2", "count: 2, port: []", "want the port"},
-		{"count: 2", "services: [a]", "requires compose"},
+		{"count: 2", "services: [a]", `requires "compose"`},
 		{"count: 3", "count: 3, image: x", "build under test"},
 		{".Kinds.edge", ".Kinds.egde", `no kind "egde"`},
 		{"kinds:", "sharded: true\nkinds:", "leave out members"},

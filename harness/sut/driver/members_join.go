@@ -79,8 +79,8 @@ func (s *System) checkJoining() error {
 	}
 	var wrong mistakes
 	want := func(missing bool, what, key string) {
-		wrong.add(missing, from, "%s and %s differ in %s by more than their names and numbers; "+
-			"set it for a new node under members.join.%s", d.Nodes[d.Counts[0]-2].Name,
+		wrong.add(missing, from, "cannot derive a new node from %s and %s: they differ in %s by more "+
+			"than their names and numbers; set members.join.%s", d.Nodes[d.Counts[0]-2].Name,
 			d.Nodes[d.Counts[0]-1].Name, what, key)
 	}
 	_, unclear := d.Spare(len(all), netip.Addr{})

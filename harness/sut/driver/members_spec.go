@@ -91,16 +91,18 @@ func (s *spec) validateMembers(wrong *mistakes) {
 	}
 	at, single := m.From.At, m.has(addVoter) || m.has(removeMember) || m.has(addLearner)
 	wrong.add(!m.has(setMembers) && (!m.has(addVoter) || !m.has(removeMember)), m.From,
-		"want either add and remove, or set")
+		"want either the keys \"add\" and \"remove\", or the key \"set\"")
 	wrong.add(m.has(setMembers) && single, m.From,
-		"set handles all membership changes: remove add, add_learner, promote and remove")
-	wrong.add(m.has(addLearner) != m.has(promoteLearner), m.From, "want both add_learner and promote")
+		"\"set\" handles all membership changes: delete the keys \"add\", \"add_learner\", "+
+			"\"promote\" and \"remove\"")
+	wrong.add(m.has(addLearner) != m.has(promoteLearner), m.From, "want both \"add_learner\" and "+
+		"\"promote\", or neither")
 	wrong.add(m.has(demoteVoter) && !m.has(addLearner), m.From,
-		"demote requires add_learner and promote")
+		"\"demote\" requires \"add_learner\" and \"promote\"")
 	wrong.add(m.Learners && !m.has(setMembers), at("learners"),
-		"it requires set; without set, add_learner and promote provide learners")
-	wrong.add(s.leaderless(), m.From, "membership changes go to the leader: want a status with role "+
-		"or leader")
+		"this key requires \"set\"; otherwise use \"add_learner\" and \"promote\" for learners")
+	wrong.add(s.leaderless(), m.From, "membership changes go to the leader: \"status\" needs the "+
+		"key \"role\" or \"leader\"")
 	s.validateNode(wrong, m.Join.node(), at("join"))
 	s.validateTemplates(wrong, place{}, m.Join.MoreArgs...)
 	wrong.add(s.Sharded, m.From, "raftcheck cannot change the members of several Raft groups yet; "+
@@ -112,8 +114,8 @@ func (s *spec) validateMembers(wrong *mistakes) {
 		wrong.add(!slices.Contains(functions, f), at("functions").List()[i], "%q: want %s", f,
 			strings.Join(functions, ", "))
 	}
-	const noRequests = "a client program takes no requests: list its membership changes under " +
-		"functions"
+	const noRequests = "requests cannot be combined with a client program: list the program's " +
+		"membership changes under \"functions\""
 	for name, op := range m.requests() {
 		wrong.add(op != nil && s.Program != nil, at(name), noRequests)
 		s.validateChange(wrong, op)
@@ -122,13 +124,14 @@ func (s *spec) validateMembers(wrong *mistakes) {
 		wrong.add(m.List != nil, at("list"), noRequests)
 		return
 	}
-	wrong.add(m.Functions != nil, at("functions"), "it requires a client program")
-	wrong.add(m.List == nil, m.From, "want list, a request for the members")
+	wrong.add(m.Functions != nil, at("functions"), "this key requires a client program")
+	wrong.add(m.List == nil, m.From, "want the key \"list\" with a request that lists the members")
 	if l := m.List; l != nil {
 		s.validateRequest(wrong, &l.opSpec)
-		wrong.add(l.Voters.Template == nil, l.From, "want voters, a template for the voting members")
+		wrong.add(l.Voters.Template == nil, l.From, "want the key \"voters\" with a template for the "+
+			"voting members")
 		wrong.add(m.has(addLearner) && l.Learners.Template == nil, l.From,
-			"want learners, a template for the members that do not vote")
+			"want the key \"learners\" with a template for the members that do not vote")
 		s.validateTemplates(wrong, answer{}, l.Voters, l.Learners)
 	}
 }

@@ -188,17 +188,17 @@ func TestMistakesInTheMembers(t *testing.T) {
 	const program = "name: p\nprogram: {command: [x]}\n"
 	changed := func(old, new string) string { return strings.Replace(file+singleChanges, old, new, 1) }
 	for text, want := range map[string]string{
-		file + listRequest:                         "want either add and remove, or set",
-		changed("  promote:", "  #"):               "want both add_learner and promote",
-		changed("  remove:", "  set:"):             "set handles all",
-		changed("    voters:", "    #"):            "want voters",
-		changed("    learners:", "    #"):          "want learners",
+		file + listRequest:                         `"add" and "remove", or the key "set"`,
+		changed("  promote:", "  #"):               `want both "add_learner" and "promote"`,
+		changed("  remove:", "  set:"):             `"set" handles all`,
+		changed("    voters:", "    #"):            `want the key "voters"`,
+		changed("    learners:", "    #"):          `want the key "learners"`,
 		changed(".Member.Addr", ".Member.Adr"):     "there is no .Member.Adr",
 		changed("add: {method: POST,", "add: {"):   "want the HTTP method",
-		changed("  leader:", "  #"):                "want a status with role or leader",
-		file + "members: {functions: [set]}":       "it requires a client program",
+		changed("  leader:", "  #"):                `"status" needs the key "role" or "leader"`,
+		file + "members: {functions: [set]}":       "this key requires a client program",
 		program + "members: {functions: [set, x]}": `"x": want add,`,
-		program + wholeChanges:                     "a client program takes no requests",
+		program + wholeChanges:                     "cannot be combined with a client program",
 	} {
 		wantMistake(t, text, want)
 	}

@@ -54,7 +54,8 @@ func (s *spec) validateOptions(wrong *mistakes) {
 	secret := append(s.credentials(), s.Secret...)
 	for _, name := range slices.Sorted(maps.Keys(s.Listed)) {
 		wrong.add(len(s.Listed[name]) > 1 && slices.Contains(secret, name),
-			s.From.At("options").At(name), "a run does not save a secret option: want one value")
+			s.From.At("options").At(name), "a secret option must have exactly one value, because runs "+
+				"do not record it")
 		options := maps.Clone(s.Options)
 		for _, value := range s.Listed[name] {
 			options[name] = value

@@ -277,7 +277,7 @@ func TestAProgramSaysWhichWorkloadsItServes(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"workloads: [stack]":                "want append, counter",
-		"workloads: [set], lacks: [status]": "needs status",
+		"workloads: [set], lacks: [status]": `must support "status"`,
 	} {
 		if _, err := New(sut.Ref{Spec: "name: p\nprogram: {command: [x], " + text + "}\n"}); err == nil ||
 			!strings.Contains(err.Error(), want) {

@@ -63,7 +63,8 @@ func (s *spec) whyNoValue(r *opSpec, a transport.Answer) error {
 	case a.EndsAtClose && len(a.Body) == 0:
 		// A node that is killed after it has sent the headers leaves such a response.
 		if value, _ := r.Value.fill(answer{Headers: a.Headers}); value == "" {
-			return errors.New("the connection ended after the headers of an answer without a length")
+			return errors.New("the response may be truncated: it states no length, and the connection " +
+				"closed after the headers")
 		}
 	}
 	return nil

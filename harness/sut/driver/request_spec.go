@@ -83,7 +83,8 @@ func (s *spec) validateRequests(wrong *mistakes) {
 		s.validateTemplates(wrong, answer{}, slices.Collect(maps.Values(r.Keep))...)
 		for _, rule := range r.Answers {
 			wrong.add(rule.Redirect.Template != nil && rule.Is != isFail, rule.From.At("redirect"),
-				"want is: fail, because the request is sent again and must not have happened")
+				"a redirect rule needs \"is: fail\": the request is sent again, so the first attempt "+
+					"must have had no effect")
 			s.validateTemplates(wrong, answer{}, rule.Redirect)
 		}
 	}
@@ -97,23 +98,25 @@ func (s *spec) validateRequests(wrong *mistakes) {
 	}
 	for _, rule := range notFollowed {
 		wrong.add(rule.Redirect.Template != nil, rule.From.At("redirect"),
-			"a node must report its own status; put the rule into the answers of the other requests")
+			"this rule would redirect status requests, but a node must report its own status; move the "+
+				"rule to the \"answers\" of the other requests")
 	}
 	if t := s.TLS; t != nil {
-		wrong.add(t.CA == "", t.From, "want ca, the file with the CA certificate")
+		wrong.add(t.CA == "", t.From, "want the key \"ca\" with the path of the CA certificate")
 		s.validateTemplates(wrong, place{}, t.ServerName)
 	}
 }
 
 func (s *spec) validateProtocol(wrong *mistakes, r *opSpec) {
 	isHTTP, isGRPC, isRESP := r.Path.Template != nil, r.GRPC != "", len(r.RESP) > 0
-	wrong.add(!isHTTP && !isGRPC && !isRESP, r.From, "want path, grpc or resp")
+	wrong.add(!isHTTP && !isGRPC && !isRESP, r.From, "a request needs the key \"path\", \"grpc\" "+
+		"or \"resp\"")
 	wrong.add(isHTTP && isGRPC || isRESP && (isHTTP || isGRPC), r.From,
 		"path, grpc, resp: set only one of them")
 	wrong.add(!s.hasPort() && r.Port == 0 && s.Get == nil, r.From,
-		"want a port, here or for the file")
+		"want \"port\" in this request or at the top level of the file")
 	wrong.add((isGRPC || isRESP) && (r.Method != "" || r.Type != ""), r.From,
-		"method and type are only for HTTP")
+		"\"method\" and \"type\" apply only to HTTP requests")
 	wrong.add(isRESP && (r.Body.Template != nil || r.Headers != nil), r.From,
 		"RESP has no body and no headers; put the arguments into resp")
 	s.validateTemplates(wrong, question{}, r.RESP...)
@@ -129,12 +132,13 @@ func (s *spec) validateProtocol(wrong *mistakes, r *opSpec) {
 
 // validateSequence checks the requests before an operation.
 func (s *spec) validateSequence(wrong *mistakes, op *opSpec) {
-	wrong.add(op.Prepares, op.From.At("prepares"), "it is only for requests under before")
+	wrong.add(op.Prepares, op.From.At("prepares"), "this key is allowed only in requests under "+
+		"\"before\"")
 	isInit := slices.ContainsFunc(s.Init, func(step *initSpec) bool {
 		return step != nil && &step.opSpec == op
 	})
 	wrong.add(op.Keep != nil && !isInit, op.From.At("keep"),
-		"it is only for init and for requests under before")
+		"this key is allowed only in requests under \"init\" or \"before\"")
 	var results []meaning // the meanings with which an earlier request may end the operation
 	switch op {
 	case s.Get:
@@ -150,7 +154,8 @@ func (s *spec) validateSequence(wrong *mistakes, op *opSpec) {
 			wrong.add(true, op.From.At("before").List()[i], "want a request")
 			continue
 		}
-		wrong.add(r.Before != nil, r.From.At("before"), "it cannot be nested; list all requests in order")
+		wrong.add(r.Before != nil, r.From.At("before"), "\"before\" cannot be nested; put all "+
+			"requests in one list, in order")
 		s.validateStep(wrong, r, results...)
 	}
 }
@@ -163,7 +168,7 @@ func (s *spec) validateStep(wrong *mistakes, r *opSpec, results ...meaning) {
 			words = append(words, string(m))
 		}
 	}
-	wrong.add(len(r.Answers) == 0, r.From, "want answers, with a rule that has is: ok")
+	wrong.add(len(r.Answers) == 0, r.From, "\"answers\" needs a rule with \"is: ok\"")
 	for _, rule := range r.Answers {
 		wrong.add(!slices.Contains(words, string(rule.Is)), rule.From.At("is"), "%q: want one of %s",
 			rule.Is, strings.Join(words, ", "))

@@ -102,7 +102,8 @@ func partlyDone(o classifiedAnswer) error {
 	if o.err != nil {
 		why = o.err.Error()
 	}
-	err := fmt.Errorf("an earlier request without prepares has succeeded, but then: %s", why)
+	err := fmt.Errorf("the operation may be partly done: an earlier request (not marked "+
+		"\"prepares\") succeeded, but a later request failed: %s", why)
 	switch {
 	case sut.IsHopeless(o.err):
 		return sut.Hopeless(err)

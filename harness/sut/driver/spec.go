@@ -235,13 +235,16 @@ func (s *spec) validate() error {
 		"%q: want text or numbers", s.Values)
 	wrong.add(s.ElectionTimeout < 0, at("election_timeout"), "want a duration such as 1s")
 	http := s.Get != nil || s.Put != nil || s.CAS != nil || s.Workloads != nil
-	wrong.add(http && s.Program != nil, at("program"), "set either program or get, put and cas")
-	wrong.add(!http && s.Program == nil, s.From, "want either get and put, or a program")
+	wrong.add(http && s.Program != nil, at("program"), "set either \"program\" or the requests "+
+		"\"get\", \"put\" and \"cas\"")
+	wrong.add(!http && s.Program == nil, s.From, "want either the keys \"get\" and \"put\", or the "+
+		"key \"program\"")
 	for key, given := range map[string]bool{
 		"maintenance": s.Maintenance != nil, "transfer": s.Transfer != nil,
 	} {
 		wrong.add(s.Program != nil && given, at(key),
-			"it requires get and put, and cannot be combined with a program: set it under program")
+			"with a client program, set this key under \"program\"; at the top level it requires "+
+				"\"get\" and \"put\"")
 	}
 	if http {
 		s.validateHTTP(&wrong)
@@ -255,8 +258,8 @@ func (s *spec) validate() error {
 				"%q: want %s", w, strings.Join(programWorkloads(), ", "))
 		}
 		wrong.add(!p.serves(registerWorkload) && slices.Contains(p.Lacks, "status"), p.From.At("lacks"),
-			"a program without the register workload needs status, so that raftcheck can tell when a node "+
-				"is ready")
+			"a program without the register workload must support \"status\", so that raftcheck can "+
+				"tell when a node is ready")
 	}
 	s.validateKinds(&wrong)
 	s.validateCompose(&wrong)
@@ -282,7 +285,7 @@ func (s *spec) validate() error {
 // validateHTTP checks the requests.
 func (s *spec) validateHTTP(wrong *mistakes) {
 	wrong.add(!s.hasPort(), s.From.At("port"), "want the port on which nodes serve clients")
-	wrong.add(s.hasKeys() && (s.Get == nil || s.Put == nil), s.From, "want both get and put")
+	wrong.add(s.hasKeys() && (s.Get == nil || s.Put == nil), s.From, "want both \"get\" and \"put\"")
 	answers := func(all []rule, means ...meaning) {
 		words := []string{string(isOK), string(isFail), string(isUnknown)}
 		for _, m := range means {
@@ -300,7 +303,7 @@ func (s *spec) validateHTTP(wrong *mistakes) {
 		for header := range op.Headers {
 			wrong.add(badHeader(header), op.From.At("headers").At(header), "want a name like If-Match")
 		}
-		wrong.add(len(op.Answers) == 0, op.From, "want answers, with a rule that has is: ok")
+		wrong.add(len(op.Answers) == 0, op.From, "\"answers\" needs a rule with \"is: ok\"")
 		answers(op.Answers, means...)
 	}
 	for _, op := range append(s.furtherWrites(), s.Put, s.CAS) {

@@ -131,7 +131,7 @@ func requests(all []sut.Step) ([]object, error) {
 		case sut.StepDelete:
 			list = append(list, object{"request_delete_range": key})
 		default:
-			return nil, fmt.Errorf("etcd has no step %q in a transaction", s.Do)
+			return nil, fmt.Errorf("etcd does not support the transaction step %q", s.Do)
 		}
 	}
 	return list, nil
