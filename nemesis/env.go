@@ -93,7 +93,7 @@ func (e *Env) leader(ctx context.Context) (sut.NodeID, error) {
 	var id sut.NodeID
 	err := poll(waiting, func() bool { id = e.currentLeader(waiting); return id != "" })
 	if err != nil {
-		return "", Skip("no node led for %v%s", e.Pace.Extend(leaderLimit).Round(time.Second),
+		return "", Skip("there was no leader for %v%s", e.Pace.Extend(leaderLimit).Round(time.Second),
 			e.describeUnknownLeader(ctx))
 	}
 	return id, nil
@@ -107,7 +107,7 @@ func (e *Env) describeUnknownLeader(ctx context.Context) string {
 	for _, id := range e.ids() {
 		st, err := e.Admin.Status(ctx, id)
 		if err == nil && st.Leader != "" && !slices.Contains(e.all(), st.Leader) {
-			return fmt.Sprintf(": %s names the leader %.80q, which is none of the nodes; "+
+			return fmt.Sprintf(": %s reports %.80q as the leader, but no node has that name; "+
 				"correct status.leader, or add status.role", id, st.Leader)
 		}
 	}
@@ -124,7 +124,7 @@ func (e *Env) leaderDuringFault(ctx context.Context) (sut.NodeID, error) {
 	if id := e.currentLeader(ctx); id != "" {
 		return id, nil
 	}
-	return "", Skip("no node leads, and another fault waits for one")
+	return "", Skip("there is no leader, and another fault is already waiting for a leader")
 }
 
 const (

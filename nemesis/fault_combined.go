@@ -133,7 +133,7 @@ func cutOffWithSlowClocks(
 
 func staleFollower() fault {
 	return fault{name: "reactive-stale-follower", family: "reactive",
-		doc:     "a follower that was cut off is reconnected when the leader is killed",
+		doc:     "a follower is cut off, and then reconnected when the leader is killed",
 		harms:   reactionHarms,
 		min:     3, // without the leader, and at first without the follower, a majority must be left
 		targets: []Target{Follower, Minority}, needs: []string{wire.CutLinks, wire.SignalProcesses},

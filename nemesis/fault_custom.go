@@ -47,12 +47,14 @@ func checkCustom(f Fault) error {
 	}
 	unusable := func(t Target) bool { return !t.isAnyRole() && !isNode(string(t)) }
 	if len(f.Targets()) == 0 || slices.ContainsFunc(f.Targets(), unusable) {
-		return wrong("its targets are %q; want one or more of %s", f.Targets(), joinTargets(roles()))
+		return wrong("the fault's targets are %q; want one or more of %s",
+			f.Targets(), joinTargets(roles()))
 	}
 	switch harms := dataOf(f).harms; {
 	case harms == 0:
-		return wrong("it declares no harms; give %T a method Harms() history.Harms, which returns "+
-			"history.HarmsNothing if the store must work as usual", f)
+		return wrong(
+			"the fault declares no harms; give %T a method Harms() history.Harms, which returns "+
+				"history.HarmsNothing if the store must work as usual", f)
 	case harms > history.HarmsNothing:
 		return wrong("Harms must not combine history.HarmsNothing with other or unknown harms")
 	case harms.Any(history.ChangesMembers):

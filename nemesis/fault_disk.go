@@ -175,7 +175,7 @@ const (
 // powerFailure reads the parameters of [failPower].
 func powerFailure(torn bool) func(*settings) injector {
 	return func(s *settings) injector {
-		fs, _ := s.choice("fs", "the file system that is simulated", wire.FileSystems()...)
+		fs, _ := s.choice("fs", "the file system to simulate", wire.FileSystems()...)
 		return failPower(torn, fs)
 	}
 }
@@ -190,6 +190,8 @@ func failPower(torn bool, fileSystem string) injector {
 	) (Effect, error) {
 		how := choose(c, "moment", func(rng *rand.Rand) cluster.PowerFailure {
 			how := cluster.PowerFailure{Patience: powerWait, Torn: torn, Seed: rng.Uint64()}
+			// Without torn, half of the power failures wait for a directory change, and a quarter
+			// wait for an fsync to interrupt.
 			switch kind := rng.IntN(4); {
 			case torn:
 				how.Patience = env.Pace.Extend(verifyLimit)
@@ -305,7 +307,7 @@ func breakDisk(bad badDisk) injector {
 		case err != nil:
 			return eff, asSkip(err)
 		case len(hits) == 0:
-			return eff, fmt.Errorf("no call hit the broken disk for %v",
+			return eff, fmt.Errorf("no disk call failed or was delayed within %v",
 				env.Pace.Extend(verifyLimit))
 		}
 		eff.Evidence = map[string]any{"ills": h.disk, "calls_hit": hits}

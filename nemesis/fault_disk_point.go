@@ -61,6 +61,7 @@ const (
 	// A step accepts any failpoint after half of its duration, within these bounds.
 	minPointWait, maxPointWait = time.Second, 5 * time.Second
 	// One step in restartOneIn restarts its nodes to reach the failpoints in their recovery code.
+	// This applies to crashes and failures without a given failpoint, and never to hangs.
 	restartOneIn = 4
 	// hitChoice is the name of the choice that holds the [diskpoint.Hit] of an earlier run.
 	hitChoice = "hit"

@@ -24,7 +24,8 @@ const shutdownWait = 2 * time.Second
 // restartsSurvivor reads the parameter survivor. A step without it restarts the node, since saved
 // plans and regression files rely on that; see [drawnParams].
 func (s *settings) restartsSurvivor() bool {
-	what, _ := s.choice("survivor", "what healing does to a surviving node", "leave", "restart")
+	what, _ := s.choice("survivor", "whether a node that survives the disk errors is restarted "+
+		"when the fault is healed", "leave", "restart")
 	return what != "leave"
 }
 

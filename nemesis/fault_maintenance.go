@@ -59,7 +59,7 @@ func maintain(work string, r rhythm) targetedInjector {
 			on: r.on, pauses: []time.Duration{r.off}, failed: map[sut.NodeID]error{}}
 		if work != "" {
 			if !slices.Contains(m.works, work) {
-				return Effect{}, Skip("there is no maintenance work %q; there is %s", work,
+				return Effect{}, Skip("unknown maintenance work %q; the system defines: %s", work,
 					strings.Join(m.works, ", "))
 			}
 			m.works = []string{work}

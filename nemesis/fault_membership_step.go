@@ -98,7 +98,7 @@ func (m memberMove) check(e *Env) error {
 		return Skip("all nodes are members")
 	case m.from == voting && len(t.Voters) <= 2:
 		// If a store applies changes when they are committed, the last voter may never learn of that.
-		return Skip("%v are the last voters", t.Voters)
+		return Skip("too few voters would remain: the only voters are %v", t.Voters)
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func (e *Env) chooseMove(c *chooser, do string) (memberMove, error) {
 	}
 	m, known := memberMoveNamed(do)
 	if !known {
-		return m, Skip("no change of the members is possible")
+		return m, Skip("no membership change is possible")
 	}
 	return m, m.check(e)
 }
@@ -141,7 +141,7 @@ func (e *Env) reserveFor(ctx context.Context, c *chooser, m memberMove) ([]sut.N
 }
 
 // takeStep returns an injector that makes one move. Healing only ends the process of a node that is
-// certainly not a member.
+// certainly not a member, so a removed node keeps running until its step ends.
 func takeStep(do string) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
 		if !env.members.change.lockWithin(env.Pace.Extend(changeLimit)) {
@@ -228,7 +228,7 @@ func (e *Env) move(ctx context.Context, step Step, m memberMove, id sut.NodeID) 
 
 const (
 	// refusalLimit is how long a refused step is retried: a new leader or learner needs
-	// a moment until it is ready.
+	// a moment until it is ready. A step that is still refused after that is skipped.
 	refusalLimit = 2 * time.Second
 	// responseLimit bounds the wait for the response to a step. It is long enough for the membership
 	// checker to report a request that hangs.
@@ -244,7 +244,7 @@ func (e *Env) requestOnce(ctx context.Context, voters, learners []sut.NodeID) er
 	}
 	offering, cancel := e.within(ctx, refusalLimit)
 	defer cancel()
-	err := sut.Failed(errors.New("no leader names the current members"))
+	err := sut.Failed(errors.New("no leader reports the expected list of members"))
 	_ = e.askLeader(offering, func(via sut.NodeID) bool { // err has the reason
 		// An adapter may derive its request from the list of the node, which must not be outdated.
 		if !slices.Equal(e.votersNamedBy(offering, []sut.NodeID{via})[via], e.ids()) {

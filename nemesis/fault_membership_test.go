@@ -521,7 +521,7 @@ func TestInvalidEventSteps(t *testing.T) {
 	for _, c := range []struct{ step, want string }{
 		{"fault: kill, on: disk_sync+election", `plan:2:36: on: there is no event "election"`},
 		{"fault: kill, on: election", `plan:2:36: on: there is no event "election": there is become_leader`},
-		{"fault: kill, target: event", "the target event can be used only with on"},
+		{"fault: kill, target: event", `event can be used only in a step with the key "on"`},
 		{"fault: kill, on: config, within: 1h", "within: 1h0m0s: want a duration of at most 20s"},
 	} {
 		text := "steps:\n  - {at: 1s, for: 1s, " + c.step + "}\n"

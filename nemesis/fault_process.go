@@ -27,7 +27,7 @@ func processes() []fault {
 	killed := process(faultname.Kill, "the process is killed, and started again with its data",
 		history.EndsProcess, kill, append(some, All)...)
 	killed.standard, killed.deposes = true, true
-	frozen := process("freeze", "the process is suspended, and signals cannot continue it",
+	frozen := process("freeze", "the process is frozen, and SIGCONT cannot resume it",
 		history.PausesProcess, signal(freeze), some...)
 	frozen.needs = []string{wire.FreezeProcesses}
 	return []fault{

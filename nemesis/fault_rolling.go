@@ -69,7 +69,7 @@ func restartInTurn(what string, prepare func(cluster.Host) bool) targetedInjecto
 			}
 		}
 		if len(done) == 0 {
-			return Effect{}, Skip("none of %v could be %s", nodes, what)
+			return Effect{}, Skip("none of the nodes %v could be %s", nodes, what)
 		}
 		return Effect{Nodes: done, Evidence: map[string]any{what: done}}, nil
 	}

@@ -15,10 +15,10 @@ type link struct{ from, to sut.NodeID }
 func (e *Env) checkMajority(step Step, h impacts) error {
 	if step.KeepMajority && !e.majorityWith(h) {
 		if len(e.nonVoters()) > 0 {
-			return Skip("the plan keeps a majority and what each kind of node needs, and this fault " +
-				"would leave less working")
+			return Skip("the plan requires a healthy quorum and enough healthy nodes of each kind, " +
+				"and this fault would leave too few")
 		}
-		return Skip("the plan keeps a majority, and this fault would leave none working")
+		return Skip("the plan requires a healthy quorum, and this fault would break the quorum")
 	}
 	return nil
 }

@@ -191,7 +191,7 @@ func (e *Env) newcomers(n int, fresh bool) ([]sut.NodeID, error) {
 	}
 	all := append(preferred, others...)
 	if len(all) < n {
-		return nil, Skip("%d nodes could join, but %d are needed", len(all), n)
+		return nil, Skip("only %d nodes are available to join, but %d are needed", len(all), n)
 	}
 	for _, id := range all[:n] {
 		e.members.reserved[id] = true

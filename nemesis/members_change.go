@@ -126,10 +126,10 @@ type MemberOp struct {
 }
 
 // errDeposed cancels a request to a node that is no longer the leader.
-var errDeposed = errors.New("it is no longer the leader")
+var errDeposed = errors.New("the node is no longer the leader")
 
 // errOpenStep skips a change while the current members are unknown.
-var errOpenStep = Skip("an earlier change of the members was not seen to complete")
+var errOpenStep = Skip("an earlier membership change is not known to have completed")
 
 // recordChange records op, calls do, and records the result.
 func (e *Env) recordChange(via sut.NodeID, op MemberOp, do func() error) error {
@@ -240,7 +240,8 @@ func (e *Env) requestMembers(
 	})
 	switch {
 	case late != nil:
-		err = fmt.Errorf("make %v the members within %v: %w", want, e.Pace.Extend(p.limit), err)
+		err = fmt.Errorf("could not change the members to %v within %v: %w",
+			want, e.Pace.Extend(p.limit), err)
 	case err != nil:
 		err = Skip("%v", err)
 	}

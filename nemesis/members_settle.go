@@ -67,7 +67,7 @@ func (e *Env) settle(ctx context.Context) error {
 		}
 		wait.Sleep(ctx, changePause)
 	}
-	return fmt.Errorf("the change %q of %s was not seen to complete", o.name, o.id)
+	return fmt.Errorf("the membership change %q of %s is not known to have completed", o.name, o.id)
 }
 
 // reviewMembers checks the open step once, if any: the end of a fault may have let it complete.

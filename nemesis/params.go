@@ -121,7 +121,8 @@ type settings struct {
 
 // read reads the parameters of f, starting with the parameters that every fault has.
 func (s *settings) read(f fault) fault {
-	text, ok := s.text("target", "roles or nodes, joined by +; each step hits one of them at random")
+	text, ok := s.text("target", "roles or nodes, joined by \"+\"; each step hits one of them "+
+		"at random")
 	if ok {
 		for name := range strings.SplitSeq(text, "+") {
 			if !Target(name).isAnyRole() && !isNode(name) {

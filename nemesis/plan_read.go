@@ -155,7 +155,8 @@ func (s *Step) validateAndFill(
 	if chosen, err := c.Select([]string{s.Fault}, n); err != nil {
 		return v.At("fault").Wrong(err)
 	} else if len(chosen) != 1 || chosen[0].Name() != s.Fault {
-		return v.At("fault").Errorf("%q is not a single fault", s.Fault)
+		return v.At("fault").Errorf(
+			"%q is not the name of a single fault; a step takes exactly one fault", s.Fault)
 	}
 	fault, err := c.Configure(s.Fault, s.Params)
 	if err != nil {
@@ -190,9 +191,9 @@ func (s *Step) validateWait(v document.Value, system sut.System) error {
 	case s.On != "" && s.During != "":
 		return v.At("during").Errorf("a step waits for an event or for a window, not for both")
 	case s.On == "" && s.Target == Struck:
-		return v.Errorf("the target %s can be used only with on", Struck)
+		return v.Errorf("the target %s can be used only in a step with the key \"on\"", Struck)
 	case s.On == "" && s.During == "" && s.Within != 0:
-		return v.Errorf("within can be used only with on or during")
+		return v.Errorf("the key \"within\" can be used only together with \"on\" or \"during\"")
 	case s.On == "" && s.During == "":
 		return nil
 	case s.Within < 0 || s.Within > maxWithin:
@@ -218,7 +219,7 @@ func (s *Step) validateWindow(v document.Value, system sut.System) error {
 		return v.Unknown(fmt.Sprintf("there is no window %q", written), written, names)
 	case s.During == snapshotWindow && system != nil && len(snapshotEvents(system)) == 0:
 		return v.Errorf("%q: the nodes of %s write no trace, and the system has no log pattern for "+
-			"the event installing or snapshot_sent", written, system.Name())
+			"the event \"installing\" or \"snapshot_sent\"", written, system.Name())
 	case s.Target == "":
 		s.Target = subject
 	}

@@ -118,7 +118,7 @@ func (s *probeResults) evidenceFor(began, inForce time.Time, slack time.Duration
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.firstOpen.IsZero() || s.firstOpen.After(began) {
-		return windowEvidence{Missed: "the window was not seen open"}
+		return windowEvidence{Missed: "the window was never observed to be open"}
 	}
 	age := max(inForce.Sub(s.lastOpen), 0)
 	seen := windowEvidence{Node: s.node, SeenOpen: new(age.Microseconds())}

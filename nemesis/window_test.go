@@ -24,8 +24,8 @@ func TestAStrikeCountsOnlyInsideItsWindow(t *testing.T) {
 		{"the node is dead soon after a probe", []windowState{o, u}, 10, 40, ""},
 		{"the node is dead long after a probe", []windowState{o, u}, 10, 90, "last seen open more"},
 		{"closed meanwhile", []windowState{o, c}, 10, 110, "closed before"},
-		{"open only afterwards", []windowState{u, o}, 10, 20, "not seen open"},
-		{"never open", []windowState{c}, 10, 20, "not seen open"},
+		{"open only afterwards", []windowState{u, o}, 10, 20, "never observed to be open"},
+		{"never open", []windowState{c}, 10, 20, "never observed to be open"},
 	} {
 		var seen probeResults
 		for i, state := range test.probes {
@@ -159,8 +159,8 @@ func TestMistakesInAStepWithAWindow(t *testing.T) {
 	for step, want := range map[string]string{
 		"during: catchup":              `there is no window "catchup": did you mean catch-up`,
 		"during: catch_up, on: commit": "an event or for a window, not for both",
-		"within: 1s":                   "only with on or during",
-		"during: snapshot_transfer":    "no log pattern for the event installing or snapshot_sent",
+		"within: 1s":                   `only together with "on" or "during"`,
+		"during: snapshot_transfer":    `no log pattern for the event "installing" or "snapshot_sent"`,
 	} {
 		plan := "steps:\n  - {at: 0s, for: 1s, fault: kill, " + step + "}\n"
 		_, err := ReadPlan(strings.NewReader(plan), time.Minute, 3, untraced{})

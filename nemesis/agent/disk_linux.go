@@ -130,7 +130,7 @@ func (d *disks) open(_ context.Context, args wire.DiskArgs) (any, error) {
 	}
 	if !args.Here && !args.HasGate {
 		if err := copyGate(args.Backing, args.Libraries); err != nil {
-			return nil, fmt.Errorf("copy the gate to %s: %w", args.Backing, err)
+			return nil, fmt.Errorf("copy the node's launcher to %s: %w", args.Backing, err)
 		}
 	}
 	d.plain, d.missing = args.Backing, tryMount()
@@ -308,7 +308,7 @@ func (d *disks) copy(context.Context, json.RawMessage) (any, error) {
 	}
 	packed, err := disk.Copy()
 	if len(packed) > wire.MaxCopy {
-		return nil, wire.Errorf(wire.Unable, "its files are too large to be copied: packed they have "+
+		return nil, wire.Errorf(wire.Unable, "the node's files are too large to copy: the archive has "+
 			"%d MiB, and the limit is %d MiB", len(packed)>>20, wire.MaxCopy>>20)
 	}
 	return wire.DiskCopy{Packed: packed}, err

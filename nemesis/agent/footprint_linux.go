@@ -20,7 +20,7 @@ func (m *meter) footprint(ctx context.Context, args footprint.Args) (any, error)
 		return nil, fmt.Errorf("list the node's processes: %w", err)
 	}
 	if len(living) == 0 {
-		return footprint.Footprint{Unseen: "the node does not run"}, nil
+		return footprint.Footprint{Unseen: "the node is not running"}, nil
 	}
 	var f footprint.Footprint
 	if f.Listens, f.Remotes, err = network.Sockets(); err != nil {

@@ -33,7 +33,7 @@ func Gate(args []string) error {
 		args = args[1:]
 	}
 	if len(args) == 0 {
-		return errors.New("the gate was given no program to start")
+		return errors.New("the node's launcher was given no program to start")
 	}
 	if !hasDisk {
 		return execute(args)
@@ -44,7 +44,7 @@ func Gate(args []string) error {
 	}
 	conn, err := net.Dial("unix", wire.GateSocket)
 	if err != nil {
-		return fmt.Errorf("connect to the fault agent at the gate: %w", err)
+		return fmt.Errorf("connect the node's launcher to the fault agent: %w", err)
 	}
 	defer runtime.KeepAlive(conn) // its end tells the agent that the program has started
 	if _, err := bufio.NewReader(conn).ReadString('\n'); err != nil {

@@ -86,7 +86,7 @@ func (d *disks) atGate(ctx context.Context, do func(pid int) error) error {
 	for {
 		conn, err := d.gate.AcceptUnix()
 		if err != nil {
-			return fmt.Errorf("wait for the node at the gate: %w", err)
+			return fmt.Errorf("wait for the node's launcher to connect: %w", err)
 		}
 		pid, err := releaseFromGate(ctx, conn, do)
 		if err == nil || unix.Kill(pid, 0) == nil {
@@ -112,7 +112,7 @@ func releaseFromGate(
 		peer, asked = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
 	})
 	if err := errors.Join(err, asked); err != nil {
-		return 0, fmt.Errorf("get the PID of the process at the gate: %w", err)
+		return 0, fmt.Errorf("get the PID of the node's launcher: %w", err)
 	}
 	pid = int(peer.Pid)
 	if err := do(pid); err != nil {

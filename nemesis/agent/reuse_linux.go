@@ -117,7 +117,7 @@ func (p *reusedPod) restore(d *disks, args resident.RestoreArgs) (any, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.container == nil {
-		return nil, wire.Errorf(wire.Refused, "the node has no gate")
+		return nil, wire.Errorf(wire.Refused, "the node was not started through raftcheck's launcher")
 	}
 	err := errors.Join(d.mustBeGone(), d.unmount())
 	if err == nil && args.All {

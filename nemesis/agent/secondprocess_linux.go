@@ -83,7 +83,7 @@ func (s *second) start() error {
 		return err
 	}
 	if len(all) == 0 {
-		return wire.Errorf(wire.Unable, "the node has no process beside which a second one could start")
+		return wire.Errorf(wire.Unable, "the node is not running")
 	}
 	dir := fmt.Sprintf("/proc/%d/", all[0].PID)
 	args, err := readStrings(dir + "cmdline")

@@ -100,14 +100,15 @@ var ErrTooLarge = errors.New("too large")
 // Validate returns an error if the command must not be proposed.
 func (c *Command) Validate() error {
 	if c.Op < OpOpenSession && (c.Session.ID == 0) != (c.Session.Seq == 0) {
-		return fmt.Errorf("%w: session and seq go together", ErrBadCommand)
+		return fmt.Errorf("%w: session and seq must both be set, or neither", ErrBadCommand)
 	}
 	switch c.Op {
 	case OpTxn:
 		return c.Txn.validate()
 	case OpOpenSession:
 		if c.Session != (Session{}) {
-			return fmt.Errorf("%w: a session is opened outside of any", ErrBadCommand)
+			return fmt.Errorf("%w: a command that opens a session must not belong to a session",
+				ErrBadCommand)
 		}
 		return nil
 	case OpCloseSession, OpKeepSession:
@@ -148,12 +149,13 @@ func (t *Txn) validate() error {
 		return fmt.Errorf("%w: an empty transaction", ErrBadCommand)
 	}
 	if n := len(t.Compare) + len(t.Then) + len(t.Else); n > MaxTxnSteps {
-		return fmt.Errorf("%w: a transaction of %d parts exceeds %d", ErrTooLarge, n, MaxTxnSteps)
+		return fmt.Errorf("%w: a transaction has %d parts, but the limit is %d",
+			ErrTooLarge, n, MaxTxnSteps)
 	}
 	size := 0
 	for _, c := range t.Compare {
 		if c.Target < TargetValue || c.Target > TargetAbsent {
-			return fmt.Errorf("%w: compare with target %d", ErrBadCommand, c.Target)
+			return fmt.Errorf("%w: a comparison has the unknown target %d", ErrBadCommand, c.Target)
 		}
 		if err := validPair(c.Key, c.Value); err != nil {
 			return err

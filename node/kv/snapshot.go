@@ -145,7 +145,7 @@ func Restore(r io.Reader) (*Machine, error) {
 		m.rehash(s)
 	}
 	if _, err := d.r.ReadByte(); d.err == nil && !errors.Is(err, io.EOF) {
-		d.err = errors.New("something follows the end")
+		d.err = errors.New("there is extra data after the end of the snapshot")
 	}
 	if d.err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrSnapshot, d.err)

@@ -77,7 +77,8 @@ func (t *Transport) dial(ctx context.Context, to raft.ID, addr string, why purpo
 	return conn, nil
 }
 
-var errHungUp = errors.New("it answers, but hangs up on our hello: do both nodes use TLS?")
+var errHungUp = errors.New(
+	"the peer closed the connection during the handshake; do both nodes use TLS?")
 
 // hungUp reports whether the other side closed the connection without answering.
 func hungUp(err error) bool {

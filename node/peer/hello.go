@@ -58,7 +58,8 @@ func readHello(r io.Reader) (hello, error) {
 	}
 	rest := buf[len(helloMagic):]
 	if rest[0] != Protocol {
-		return hello{}, fmt.Errorf("peer protocol %d, this node speaks %d", rest[0], Protocol)
+		return hello{}, fmt.Errorf("the peer uses protocol version %d, but this node uses version %d",
+			rest[0], Protocol)
 	}
 	h := hello{
 		purpose: purpose(rest[1]),

@@ -92,7 +92,7 @@ func (t *Transport) check(h hello) error {
 	case h.to != t.opts.ID:
 		return fmt.Errorf("this is node %s, not %s", t.opts.ID, h.to)
 	case h.from == t.opts.ID || h.from == 0:
-		return fmt.Errorf("%s is no other node", h.from)
+		return fmt.Errorf("the sender's id %s is invalid or is this node's own id", h.from)
 	case h.purpose == purposeMessages:
 		return nil
 	case h.purpose == purposeSnapshot && t.opts.ServeSnapshot != nil:

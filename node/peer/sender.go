@@ -126,7 +126,7 @@ func (s *sender) write(conn net.Conn) error {
 		var b [1]byte
 		_, err := conn.Read(b[:])
 		if err == nil {
-			err = errors.New("peer spoke out of turn")
+			err = errors.New("the peer sent unexpected data")
 		}
 		gone <- err
 	})

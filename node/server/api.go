@@ -92,7 +92,7 @@ func readBody(w http.ResponseWriter, r *http.Request, v any) *Error {
 		return errBadRequest("the request is not UTF-8")
 	}
 	if err := json.Unmarshal(body, v); err != nil {
-		return errBadRequest("request is not JSON as expected: " + err.Error())
+		return errBadRequest("the request is not JSON of the expected form: " + err.Error())
 	}
 	return nil
 }

@@ -63,7 +63,7 @@ func (id *Identity) adoptUnused(fsys wal.FS, cfg Config) error {
 	used := errors.New("in use")
 	owner, torn, err := wal.Scan(fsys, func(wal.Position, wal.Record) error { return used })
 	if err != nil || torn || owner.ID != cfg.ID {
-		return fmt.Errorf("%w: it has a log, but no %s", ErrIdentity, identityName)
+		return fmt.Errorf("%w: the directory has a log, but no %s", ErrIdentity, identityName)
 	}
 	id.Incarnation = hex.EncodeToString(owner.Incarnation[:])
 	return nil

@@ -78,10 +78,11 @@ func (s *Server) serveMetrics(w http.ResponseWriter, _ *http.Request) {
 	x.single("last_index", "gauge", "Last entry of the log.", st.LastIndex)
 	x.single("durable_index", "gauge", "Last entry that is on this node's disk.", st.Durable)
 	x.single("snapshot_index", "gauge", "Last entry of the newest snapshot.", st.Snapshot)
-	x.single("log_memory_bytes", "gauge", "Payload of the log in memory.", st.LogBytes)
+	x.single("log_memory_bytes", "gauge", "Bytes of log entry data held in memory.", st.LogBytes)
 	x.single("keys", "gauge", "Keys in the state machine.", st.Keys)
 	x.single("sessions", "gauge", "Open client sessions.", st.Sessions)
-	x.single("pending_writes", "gauge", "Writes appended and not decided.", st.Pending)
+	x.single("pending_writes", "gauge", "Writes that were appended to the log and have no "+
+		"outcome yet.", st.Pending)
 	disk := s.wal.Stats()
 	x.single("wal_frames_total", "counter", "Frames written to the log.", disk.Frames)
 	x.single("wal_syncs_total", "counter", "Calls of fdatasync for the log.", disk.Syncs)

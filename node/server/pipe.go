@@ -91,7 +91,7 @@ func (p *pipe) readAll(r *bufio.Reader) error {
 				reads = append(reads, rd)
 			}
 		default:
-			p.answer(id, answer{err: errBadRequest(fmt.Sprintf("no request of kind %d", tag))})
+			p.answer(id, answer{err: errBadRequest(fmt.Sprintf("unknown request type %d", tag))})
 		}
 		if len(writes)+len(reads) > 0 && !wire.FrameBuffered(r) {
 			p.submit(writes, reads)

@@ -118,8 +118,8 @@ func (s *Server) openLog(fsys wal.FS, meta raft.SnapshotMeta) (wal.Recovered, er
 	if found.Snapshot != nil && found.Snapshot.Index > meta.Index {
 		return found, errors.Join(log.Abandon(), &snapshot.DamagedError{
 			File: s.cfg.Data, Reason: fmt.Sprintf(
-				"the log begins after %d, but the newest snapshot is of %d",
-				found.Snapshot.Index, meta.Index),
+				"entries are missing: the log begins after index %d, but the newest snapshot ends at "+
+					"index %d", found.Snapshot.Index, meta.Index),
 		})
 	}
 	if found.TornBytes > 0 {

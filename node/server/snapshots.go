@@ -171,7 +171,8 @@ func load(store *snapshot.Store, name string) (*kv.Machine, raft.SnapshotMeta, e
 	}
 	m, err := kv.Restore(r)
 	if err == nil && m.Applied() != uint64(r.Meta.Index) {
-		err = fmt.Errorf("%w: %s holds the state after %d", ErrState, name, m.Applied())
+		err = fmt.Errorf("%w: the state in %s is at index %d, which is not the index of that snapshot",
+			ErrState, name, m.Applied())
 	}
 	return m, r.Meta, errors.Join(err, r.Close())
 }

@@ -228,7 +228,7 @@ func (t *tracer) run(w io.Writer) {
 			}
 		}
 		if dropped > 0 {
-			t.log.Warn("trace is not read quickly enough", "dropped", dropped)
+			t.log.Warn("dropped trace events, because the trace is read too slowly", "dropped", dropped)
 		}
 		t.mu.Lock()
 		t.done = max(t.done, upTo)

@@ -45,7 +45,7 @@ func txnCommand(r *request) (kv.Command, *Error) {
 		}
 		if given != 1 {
 			return kv.Command{}, errBadRequest(fmt.Sprintf(
-				"compare %d needs exactly one of value, version and exists", i))
+				"comparison %d needs exactly one of \"value\", \"version\" and \"exists\"", i))
 		}
 		t.Compare = append(t.Compare, out)
 	}
@@ -77,7 +77,8 @@ func steps(in []stepJSON) ([]kv.Step, *Error) {
 				out[i].Delta = *s.Delta
 			}
 		default:
-			return nil, errBadRequest(fmt.Sprintf("step %d: no operation %q in a transaction", i, s.Op))
+			return nil, errBadRequest(fmt.Sprintf(
+				"step %d: a transaction does not support the operation %q", i, s.Op))
 		}
 	}
 	return out, nil

@@ -173,7 +173,7 @@ func (r *Reader) begin() (err error) {
 	clear(head[16:])
 	r.crc = crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, body)
 	if r.crc != want {
-		return r.damaged("checksum of the header")
+		return r.damaged("the header's checksum is wrong")
 	}
 	meta, rest, err := wal.DecodeMeta(body)
 	if err != nil || len(rest) > 0 {
@@ -234,7 +234,7 @@ func (r *Reader) next() error {
 	if n == 0 {
 		r.done = true
 		if r.off != r.Size {
-			return r.damaged("something follows the end")
+			return r.damaged("there is extra data after the end of the snapshot")
 		}
 		return io.EOF
 	}

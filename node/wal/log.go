@@ -55,7 +55,7 @@ const (
 )
 
 // ErrBroken is what every call returns after a write or sync has failed.
-var ErrBroken = errors.New("write-ahead log failed before")
+var ErrBroken = errors.New("write-ahead log is unusable after an earlier failure")
 
 // Log is an open log. One goroutine at a time may use it; Stats may be called from any.
 type Log struct {

@@ -27,7 +27,7 @@ func Open(fsys FS, opts Options) (*Log, Recovered, error) {
 		return l, Recovered{Clean: true}, l.begin()
 	}
 	if err := rewriteTail(fsys, numbers); err != nil {
-		return nil, Recovered{}, fmt.Errorf("make durable what the last process left: %w", err)
+		return nil, Recovered{}, fmt.Errorf("sync the data that the previous process wrote: %w", err)
 	}
 	rec, err := l.recover(numbers)
 	if err != nil {
@@ -221,7 +221,8 @@ func (w *walker) each(visit func(name string, c contents) error) error {
 		want := prev.header.firstSeq + uint64(len(prev.frames))
 		if i > 0 && c.header.firstSeq != want {
 			return &CorruptError{name, 0, fmt.Sprintf(
-				"begins with frame %d where %d belongs", c.header.firstSeq, want)}
+				"the segment begins with frame %d, but should begin with frame %d",
+				c.header.firstSeq, want)}
 		}
 		if last && c.sealed {
 			return &CorruptError{segmentName(number + 1), 0, "the last segment is missing"}
@@ -248,7 +249,7 @@ func sealOf(c contents) (bool, error) {
 	}
 	seal := records[0].Seal
 	if seal != 0 && seal != c.header.number+1 {
-		return false, fmt.Errorf("the seal names segment %d", seal)
+		return false, fmt.Errorf("the end-of-segment record names the wrong next segment, %d", seal)
 	}
 	return seal != 0, nil
 }

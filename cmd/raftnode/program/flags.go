@@ -19,9 +19,9 @@ func parse(args []string, stdout, stderr io.Writer) (cfg server.Config, code int
 	fs.SetOutput(io.Discard)
 	var id, peers, voters, level string
 	var clientPort, peerPort int
-	fs.StringVar(&id, "id", "", "this node's `name`: n and a number from 1")
-	fs.StringVar(&peers, "peers", "", "the members, itself included: `id=host,…`; "+
-		"host:peerport:clientport where the ports differ")
+	fs.StringVar(&id, "id", "", "this node's `name`: n1, n2, n3 and so on")
+	fs.StringVar(&peers, "peers", "", "all members, including this node, as `id=host,…`; "+
+		"write id=host:peerport:clientport for a member with other ports")
 	fs.StringVar(&voters, "voters", "",
 		"the peers that vote at the first start, `id,…`; all if empty")
 	fs.StringVar(&cfg.Cluster, "cluster", server.DefaultCluster, "`name` of the cluster")
@@ -31,8 +31,8 @@ func parse(args []string, stdout, stderr io.Writer) (cfg server.Config, code int
 	fs.IntVar(&peerPort, "peer-port", server.DefaultPeerPort, "`port` for Raft traffic")
 	fs.DurationVar(&cfg.Heartbeat, "heartbeat", server.DefaultHeartbeat, "leader's heartbeat interval")
 	fs.DurationVar(&cfg.ElectionTimeout, "election-timeout", server.DefaultElectionTimeout,
-		"the shortest election timeout; the longest is twice that, and more after elections without "+
-			"a winner")
+		"the minimum election timeout; the maximum is twice as long, and grows after elections "+
+			"without a winner")
 	fs.Int64Var(&cfg.SnapshotBytes, "snapshot-bytes", server.DefaultSnapshotBytes,
 		"take a snapshot when the log has grown by this many `bytes` and by twice the size of the last "+
 			"snapshot")
@@ -48,7 +48,7 @@ func parse(args []string, stdout, stderr io.Writer) (cfg server.Config, code int
 	fs.StringVar(&cfg.PeerTLS.Key, "peer-key", "", "`file` with its key")
 	fs.StringVar(&cfg.PeerTLS.CA, "peer-ca", "", "`file` with the CA of all nodes' certificates")
 	fs.BoolVar(&cfg.TraceEntries, "trace-entries", false,
-		"trace what is saved, acknowledged and applied, with the digest of the state")
+		"trace the entries that are saved, acknowledged and applied, and the state's digest")
 	fs.BoolVar(&cfg.TraceMessages, "trace-messages", false,
 		"trace every message, not only those of elections and snapshots")
 	noTrace := fs.Bool("no-trace", false, "print no trace, like most other stores")

@@ -122,7 +122,7 @@ func explain(err error) (code int, hint string) {
 	switch {
 	case corrupt || damaged || errors.Is(err, server.ErrState) || errors.Is(err, kv.ErrSnapshot):
 		return exitCorrupt, "other nodes may rely on the lost data: empty the directory and add the " +
-			"node under a new id; raftnode dump DIR prints the readable records"
+			"node under a new id; `raftnode dump DIR` prints the readable records"
 	case errors.Is(err, server.ErrIdentity):
 		return exitCorrupt, "check --data, --id and --cluster"
 	case errors.Is(err, server.ErrInUse):

@@ -340,7 +340,7 @@ func TestBadInput(t *testing.T) {
 			"less than two heartbeats"},
 		{"a log without an owner", []string{"--id", "n1", "--peers", peers, "--data", corrupt,
 			"--listen", host},
-			exitCorrupt, "it has a log, but no identity.json"},
+			exitCorrupt, "the directory has a log, but no identity.json"},
 		{"a file for a directory", []string{"--id", "n1", "--peers", peers, "--data", os.Args[0],
 			"--listen", host},
 			exitFailure, "not a directory"},

@@ -27,8 +27,8 @@ func (h *Host) SkewClocks(ctx context.Context, wall, monotonic *cluster.Skew) er
 	h.clocksMu.Lock()
 	defer h.clocksMu.Unlock()
 	if (wall != nil || monotonic != nil) && h.frozen() {
-		return cluster.Unable{Err: fmt.Errorf("skew clocks of %s: it is frozen", h.Node.ID),
-			Later: true}
+		return cluster.Unable{Later: true,
+			Err: fmt.Errorf("cannot skew the clocks of %s: the node is frozen", h.Node.ID)}
 	}
 	if _, err := h.Agent.Skew(ctx, args); err != nil {
 		err = h.failed("skew clocks of", err)
@@ -68,7 +68,7 @@ func (h *Host) Launch(ctx context.Context, held bool, start func(skewed bool) er
 		_ = <-booted // the error of the cancelled call
 		return err
 	}
-	return h.failed("skew clocks at the start of", <-booted)
+	return h.failed("set the initial clock skew of", <-booted)
 }
 
 // ReadClocks is for [cluster.ClockSkewer]. It waits while the node is being started: only one
@@ -77,11 +77,11 @@ func (h *Host) ReadClocks(ctx context.Context) (wall, monotonic time.Duration, e
 	h.clocksMu.Lock()
 	defer h.clocksMu.Unlock()
 	if h.frozen() {
-		return 0, 0, fmt.Errorf("read clocks of %s: it is frozen", h.Node.ID)
+		return 0, 0, fmt.Errorf("cannot read the clocks of %s: the node is frozen", h.Node.ID)
 	}
 	res, err := h.Agent.Clocks(ctx)
 	if err == nil && len(res.Processes) == 0 {
-		err = errors.New("it has no process")
+		err = errors.New("the node has no process")
 	}
 	if err != nil {
 		return 0, 0, h.failed("read clocks of", err)

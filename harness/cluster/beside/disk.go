@@ -101,7 +101,7 @@ func (h *Host) TrapDisk(ctx context.Context, t diskpoint.Trap) (hit diskpoint.Hi
 	if err == nil && t.Action == "" {
 		h.disk.setTrap(t.ID, false, hit.Point != "")
 	}
-	return hit, h.failed("set a trap on the disk of", err)
+	return hit, h.failed("set a failpoint on the disk of", err)
 }
 
 func countsOf(r wire.DiskResult) cluster.DiskCounts {
@@ -111,7 +111,7 @@ func countsOf(r wire.DiskResult) cluster.DiskCounts {
 // DiskCounts is for [cluster.DiskBreaker].
 func (h *Host) DiskCounts(ctx context.Context) (cluster.DiskCounts, error) {
 	res, err := h.Agent.Disk(ctx)
-	return countsOf(res), h.failed("read the counts of the disk of", err)
+	return countsOf(res), h.failed("read the disk counters of", err)
 }
 
 // FailPower is for [cluster.DiskBreaker]. The caller must make sure that the node is not

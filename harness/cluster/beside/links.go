@@ -32,7 +32,7 @@ func (h *Host) Reset(ctx context.Context, peers []sut.NodeID) (int, error) {
 		peer := h.Peers[id]
 		g.Go(func() error {
 			_, err := peer.Agent.Reset(ctx, []netip.Addr{h.Node.Addr})
-			return peer.failed(fmt.Sprintf("reset connections with %s of", h.Node.ID), err)
+			return peer.failed(fmt.Sprintf("reset the connections between %s and", h.Node.ID), err)
 		})
 	}
 	return broken, g.Wait()

@@ -49,7 +49,7 @@ func readContext(name string) (clicontext.EndpointMetaBase, *clicontext.TLSData,
 	}
 	at, ok := meta.Endpoints[engineEndpoint].(clicontext.EndpointMetaBase)
 	if !ok {
-		return at, nil, errors.New("it names no Docker engine")
+		return at, nil, errors.New("the context names no Docker engine")
 	}
 	certs, err := clicontext.LoadTLSData(contexts, name, engineEndpoint)
 	return at, certs, err
@@ -85,13 +85,13 @@ func tlsConfig(certs *clicontext.TLSData) (*tls.Config, error) {
 	if certs.CA != nil {
 		cfg.RootCAs = x509.NewCertPool()
 		if !cfg.RootCAs.AppendCertsFromPEM(certs.CA) {
-			return nil, errors.New("its ca.pem contains no certificate")
+			return nil, errors.New("the context's ca.pem contains no certificate")
 		}
 	}
 	if certs.Cert != nil && certs.Key != nil {
 		pair, err := tls.X509KeyPair(certs.Cert, certs.Key)
 		if err != nil {
-			return nil, fmt.Errorf("its cert.pem and key.pem: %w", err)
+			return nil, fmt.Errorf("load the context's cert.pem and key.pem: %w", err)
 		}
 		cfg.Certificates = []tls.Certificate{pair}
 	}

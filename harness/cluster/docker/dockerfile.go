@@ -39,7 +39,8 @@ func (e *Engine) BuildContext(ctx context.Context, b deploy.Build) (string, erro
 	}
 	path := filepath.Join(dir, file)
 	if file = filepath.ToSlash(filepath.Clean(file)); !filepath.IsLocal(file) {
-		return "", &Error{Problem: fmt.Sprintf("%s is outside of the context %s", path, dir),
+		return "", &Error{Problem: fmt.Sprintf("the Dockerfile %s is outside the build context %s",
+			path, dir),
 			Advice: "build the image yourself, and name it with --image"}
 	}
 	if _, err := os.Stat(path); err != nil {

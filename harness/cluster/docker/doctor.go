@@ -41,12 +41,12 @@ func (e *Engine) Examine(ctx context.Context, toolImage func(context.Context) (s
 	fs = append(fs, e.examineHost(ctx)...)
 	image, err := toolImage(ctx)
 	if err != nil {
-		return append(fs, failed("tool image", err, "faults and clients cannot work without it"))
+		return append(fs, failed("tool image", err, "faults and clients need the tool image"))
 	}
 	fs = append(fs, Finding{Name: "tool image", OK: true, Detail: image})
 	abilities, err := e.probe(ctx, image)
 	if err != nil {
-		hint := "its container needs the capabilities NET_ADMIN, NET_RAW, KILL and SYS_PTRACE"
+		hint := "the fault agent needs the capabilities NET_ADMIN, NET_RAW, KILL and SYS_PTRACE"
 		if errors.Is(err, context.DeadlineExceeded) {
 			hint = fmt.Sprintf("the engine took more than %v; check the load on this machine",
 				callTimeout)
@@ -127,7 +127,7 @@ func examineGo(ctx context.Context) Finding {
 	out, err := exec.CommandContext(ctx, "go", "version").Output()
 	if err != nil {
 		return Finding{Name: "Go toolchain", Optional: true, Detail: err.Error(),
-			Hint: "install Go to test the node of a checkout, or name an image with --image"}
+			Hint: "install Go to build raftnode from source, or name an image with --image"}
 	}
 	return Finding{Name: "Go toolchain", OK: true, Optional: true,
 		Detail: strings.TrimSpace(string(out))}

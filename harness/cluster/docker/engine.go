@@ -153,7 +153,8 @@ func connect(ctx context.Context, a address, log *slog.Logger) (*Engine, error) 
 func (e *Engine) checkSupported() error {
 	if !apiAtLeast(e.API, MinAPI) {
 		return &Error{
-			Problem: fmt.Sprintf("the Docker engine %s at %s is too old: its API is %s, %s is needed",
+			Problem: fmt.Sprintf(
+				"the Docker engine %s at %s is too old: it has API version %s, but raftcheck needs %s",
 				e.Version, e.Host, e.API, MinAPI),
 			Advice: "install Docker Engine 20.10 or newer"}
 	}

@@ -29,7 +29,7 @@ func TestConnectRefuses(t *testing.T) {
 		name, api, os string
 		problem, hint string
 	}{
-		{"an engine that is too old", "1.40", "linux", "too old: its API is 1.40, 1.41 is needed",
+		{"an engine that is too old", "1.40", "linux", "API version 1.40, but raftcheck needs 1.41",
 			"20.10"},
 		{"an engine for Windows containers", "1.47", "windows", "windows containers", "Linux"},
 	} {

@@ -124,7 +124,8 @@ func (s *site) guardOnEngine(ctx context.Context, mounts []mount.Mount,
 	unblock()
 	said, _, _ = strings.Cut(strings.TrimSpace(line), ":")
 	if err != nil || said != ready && said != powerless {
-		words := fmt.Errorf("the reaper printed %q and %q", line, stream.errs.String())
+		words := fmt.Errorf("the reaper did not start: it printed %q on stdout and %q on stderr",
+			line, stream.errs.String())
 		return nil, "", errors.Join(words, err, stream.Close())
 	}
 	return &pod.Guardian{Input: stream, Close: s.watchGuardian(stream, id)}, said, nil

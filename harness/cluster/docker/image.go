@@ -299,7 +299,8 @@ func (e *Engine) CanRun(path string) error {
 	}
 	defer f.Close()
 	if want, ok := machines[e.Arch]; ok && f.Machine != want {
-		return fmt.Errorf("%s is for %v, the engine runs %s", path, f.Machine, e.Arch)
+		return fmt.Errorf("%s is built for %v, but the engine's architecture is %s",
+			path, f.Machine, e.Arch)
 	}
 	return nil
 }

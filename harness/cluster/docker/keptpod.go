@@ -68,8 +68,8 @@ func (p *keptPod) startGate(ctx context.Context, e *Engine, save []string) error
 	}
 	if err != nil {
 		words, _ := e.lastLines(ctx, id, 10) // the error is useful without them
-		return beside.WithLastWords(fmt.Errorf("wait for the gate: %w", errors.Join(ctx.Err(), err)),
-			words)
+		return beside.WithLastWords(
+			fmt.Errorf("wait for the node's launcher: %w", errors.Join(ctx.Err(), err)), words)
 	}
 	p.saved = save
 	return p.agent.Call(ctx, resident.OpAdopt, resident.AdoptArgs{PID: p.gate.PID, Save: save}, nil)

@@ -128,7 +128,7 @@ func startTime(pid int) (uint64, error) {
 	s := string(b)
 	f := strings.Fields(s[strings.LastIndexByte(s, ')')+1:])
 	if len(f) < 20 {
-		return 0, fmt.Errorf("stat of process %d: %d fields", pid, len(f))
+		return 0, fmt.Errorf("/proc/%d/stat has only %d fields", pid, len(f))
 	}
 	if f[0] == "Z" || f[0] == "X" {
 		return 0, os.ErrNotExist

@@ -44,7 +44,7 @@ func (n *node) Freeze(ctx context.Context, freeze, was bool) (frozen bool, err e
 			return is.Running && is.Paused, nil
 		}
 		if late {
-			return was, fmt.Errorf("the engine says that it is %s", is.Status)
+			return was, fmt.Errorf("the engine still reports the container as %s", is.Status)
 		}
 		if is.Paused != freeze && !asked {
 			err := change(ctx, id)

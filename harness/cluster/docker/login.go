@@ -94,8 +94,8 @@ func examineLogins() Finding {
 	switch {
 	case len(missing) > 0:
 		f.OK = false
-		f.Detail = fmt.Sprintf("%s names %s, which is not installed", cfg.Filename,
-			strings.Join(missing, " and "))
+		f.Detail = fmt.Sprintf("%s names the credential helper %s, which is not installed",
+			cfg.Filename, strings.Join(missing, " and "))
 		f.Hint = "install it, or remove it from that file and log in again: docker login"
 	case err != nil:
 		f.OK = false

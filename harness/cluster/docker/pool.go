@@ -165,7 +165,7 @@ func (p *Pool) giveBack(s *site) bool {
 // use on this engine.
 func (p *Pool) giveUp(wasReused bool, why error) {
 	if wasReused {
-		p.tellOnce("some runs get new containers, since an idle container did not work", why)
+		p.tellOnce("some runs get new containers, because an idle container could not be reused", why)
 	} else {
 		p.disable(why)
 	}

@@ -133,7 +133,8 @@ func (c *pooledCluster) Down(ctx context.Context) error {
 			resetting, cancel := context.WithTimeout(ctx, downTimeout/2)
 			defer cancel()
 			if err := c.reset(resetting); err != nil {
-				c.pool.tellOnce("some runs get new containers, since a pod could not be cleaned", err)
+				c.pool.tellOnce(
+					"some runs get new containers, because a used container could not be cleaned", err)
 			} else if c.pool.giveBack(c.site) {
 				return nil
 			}

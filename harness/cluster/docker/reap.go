@@ -117,7 +117,7 @@ func (e *Engine) Reap(ctx context.Context, run string) ([]Item, error) {
 // reap is [Engine.Reap] except for the objects for which spared returns true.
 func (e *Engine) reap(ctx context.Context, run string, spared func(labelled) bool) ([]Item, error) {
 	if run == "" {
-		return nil, errors.New("reap: the run is missing")
+		return nil, errors.New("reap: no run was specified")
 	}
 	found, err := e.list(ctx, run)
 	if err != nil {

@@ -57,7 +57,8 @@ type member struct {
 func (c *dockerCluster) assignServices() error {
 	d := deploy.Of(c.spec.System)
 	if d != nil && len(d.Nodes) != c.spec.Nodes {
-		return fmt.Errorf("the Compose file has %d nodes, not %d", len(d.Nodes), c.spec.Nodes)
+		return fmt.Errorf("the Compose file has %d nodes, but the run needs %d",
+			len(d.Nodes), c.spec.Nodes)
 	}
 	c.named, c.addresses = map[string]*member{}, map[netip.Addr]netip.Addr{}
 	add := func(s deploy.Service, n *node, addr netip.Addr) {
@@ -74,7 +75,8 @@ func (c *dockerCluster) assignServices() error {
 			n.service, _ = d.Spare(i+1, n.Node.Addr) // the command sets what is unclear
 			taken := func(s deploy.Service) bool { return slices.Contains(s.Aliases, n.service.Name) }
 			if slices.ContainsFunc(slices.Concat(d.Nodes, d.Others), taken) {
-				return fmt.Errorf("a new member needs the name %s; rename that service", n.service.Name)
+				return fmt.Errorf("the name %s is reserved for a new member; rename the Compose service "+
+					"that has this name", n.service.Name)
 			}
 		}
 		add(n.service, n, n.Node.Addr)
@@ -203,7 +205,7 @@ func (c *dockerCluster) awaitNeeds(ctx context.Context, m *member) error {
 			if other.node != nil {                            // its output may bypass the engine
 				words = other.node.lastWords(ctx)
 			}
-			return beside.WithLastWords(fmt.Errorf("it depends on %s: %w", name, err), words)
+			return beside.WithLastWords(fmt.Errorf("wait for the dependency %s: %w", name, err), words)
 		}
 	}
 	return nil

@@ -163,7 +163,7 @@ func (s streamSocket) bypass(a *attachment) error {
 // itself, an engine in a virtual machine, SELinux, or a temporary directory that is mounted noexec.
 func (e *Engine) CanShare(ctx context.Context, toolImage, binary string) error {
 	if !e.isLocal() || e.podman { // Podman would create the missing source of a mount
-		return errors.New("the engine is not Docker on this machine")
+		return errors.New("the engine is remote, or it is Podman")
 	}
 	ctx, cancel := uninterruptible(ctx)
 	defer cancel()

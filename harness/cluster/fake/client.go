@@ -213,7 +213,7 @@ func (c *conn) lead(n *node) error {
 	case c.store.behaviour.NeedsAll && slices.ContainsFunc(n.nodes, func(o *node) bool {
 		return o.member && !talks(n, o)
 	}):
-		return sut.Failed(errors.New("not all nodes are there"))
+		return sut.Failed(errors.New("some members are unreachable"))
 	case n == n.leader, n.leads && c.store.behaviour.EarlyAck:
 		return nil
 	case n.leader == nil || !talks(n, n.leader):

@@ -146,7 +146,7 @@ func (g group) freeze(ctx context.Context, freeze bool) error {
 	case !freeze:
 		return nil
 	default:
-		return cluster.Unable{Err: fmt.Errorf("there is no freezer: %s", g.Missing)}
+		return cluster.Unable{Err: fmt.Errorf("the cgroup freezer is not available: %s", g.Missing)}
 	}
 	for {
 		// Write again each time: in version 1 a new process can interrupt the change.

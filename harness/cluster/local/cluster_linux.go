@@ -174,7 +174,7 @@ func (c *localCluster) Down(context.Context) error {
 		c.down = err == nil
 		return err
 	case <-time.After(downTimeout):
-		return fmt.Errorf("take run %s down: it still exists after %v", c.spec.Run, downTimeout)
+		return fmt.Errorf("stop run %s: its cluster still exists after %v", c.spec.Run, downTimeout)
 	}
 }
 

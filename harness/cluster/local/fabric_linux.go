@@ -63,7 +63,8 @@ type fabric struct {
 // prepare sets up the fabric's own namespaces.
 func (f *fabric) prepare() error {
 	if os.Getpid() != 1 {
-		return errors.New("a fabric must be process 1 of its own namespaces; raftcheck starts it")
+		return errors.New(
+			"this internal command must run as process 1 of its own namespaces; only raftcheck starts it")
 	}
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
 		return fmt.Errorf("make all mounts private: %w", err)
@@ -98,7 +99,7 @@ func (f *fabric) serve() error {
 			err = json.Unmarshal(buf[:n], &req)
 		}
 		if err == nil && len(files) == 0 {
-			err = errors.New("it has no stream for events")
+			err = errors.New("the file descriptor for events is missing")
 		}
 		if err != nil {
 			return fmt.Errorf("request: %w", err)

@@ -47,7 +47,7 @@ type remote struct {
 }
 
 // errGone is returned after the fabric has ended.
-var errGone = errors.New("the fabric, process 1 of the run, is gone")
+var errGone = errors.New("the run's init process has exited")
 
 // launch starts a fabric and waits until it is ready.
 func launch(ctx context.Context, argv, env []string) (*remote, error) {

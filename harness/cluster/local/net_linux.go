@@ -56,7 +56,7 @@ func connect(pid int, req request) error {
 	veth := &netlink.Veth{LinkAttrs: attrs, PeerName: "eth0", PeerHardwareAddr: hardwareAddr(req.Addr),
 		PeerNamespace: netlink.NsFd(ns)}
 	if err := netlink.LinkAdd(veth); err != nil {
-		return fmt.Errorf("create a pair of devices: %w", err)
+		return fmt.Errorf("create a veth pair: %w", err)
 	}
 	if err := netlink.LinkSetUp(veth); err != nil {
 		return err

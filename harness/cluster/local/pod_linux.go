@@ -23,7 +23,8 @@ func Pod(arg string) error {
 		return fmt.Errorf("pod: %w", err)
 	}
 	if os.Getpid() != 1 {
-		return errors.New("a pod must be process 1 of its own namespaces; raftcheck starts it")
+		return errors.New("this internal command must run as process 1 of a node's namespaces; only " +
+			"raftcheck starts it")
 	}
 	if err := unix.Sethostname([]byte(spec.Name)); err != nil {
 		return fmt.Errorf("set the host name: %w", err)

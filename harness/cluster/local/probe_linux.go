@@ -37,7 +37,7 @@ func (r *Runtime) Probe(ctx context.Context) (all []wire.Ability, err error) {
 
 // abilities returns the abilities that depend on the control group.
 func (g group) abilities() []wire.Ability {
-	freeze := wire.Ability{Name: wire.FreezeProcesses, Needs: "the freezer of control groups"}
+	freeze := wire.Ability{Name: wire.FreezeProcesses, Needs: "the cgroup freezer"}
 	if g.Freezer == "" && g.Unified == "" {
 		freeze.Missing = g.Missing
 	}

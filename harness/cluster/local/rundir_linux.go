@@ -239,7 +239,8 @@ func Guard(dir, run string, in io.Reader) error {
 			return h.remove()
 		}
 		if time.Now().After(deadline) {
-			return fmt.Errorf("guard run %s: its raftcheck still holds %s", run, h.dir)
+			return fmt.Errorf(
+				"clean up run %s: the raftcheck process that started the run still locks %s", run, h.dir)
 		}
 		time.Sleep(time.Millisecond)
 	}

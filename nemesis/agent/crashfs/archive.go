@@ -109,7 +109,8 @@ func unpack(packed []byte) (files []entry, err error) {
 			return nil, errTooMuch
 		case !fs.ValidPath(e.Name) || e.Name == Hidden || types[e.Name] != 0 ||
 			types[path.Dir(e.Name)] != tar.TypeDir:
-			return nil, fmt.Errorf("%q is not a new name in a directory of the archive", h.Name)
+			return nil, fmt.Errorf(
+				"the archive entry %q has an invalid or duplicate name, or no parent directory", h.Name)
 		case h.Typeflag == tar.TypeDir:
 			e.Mode |= fs.ModeDir
 		case h.Typeflag == tar.TypeSymlink:

@@ -98,7 +98,7 @@ func (d *Disk) copyAtMost(limit int) ([]byte, error) {
 			data := trimZeros(buf)
 			if copied += len(data); copied > limit {
 				return wire.Errorf(wire.Unable,
-					"its files are too large to be copied: they have more than %d MiB of data", limit>>20)
+					"the node's files are too large to copy: they have more than %d MiB of data", limit>>20)
 			}
 			if len(data) > 0 {
 				e.Parts = append(e.Parts, part{c.from, bytes.Clone(data)})

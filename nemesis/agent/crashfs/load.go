@@ -70,7 +70,7 @@ func (r *Recorder) named(source crashstate.Source) *captured {
 // overwrite replaces all files for good, and counts the new files as synced. The caller holds mu.
 func (d *Disk) overwrite(files []entry) error {
 	if d.undo.all || d.dead != nil {
-		return wire.Errorf(wire.Unable, "a fault of its disk was not healed")
+		return wire.Errorf(wire.Unable, "a fault on the node's disk was not healed")
 	}
 	old, err := os.ReadDir(d.dir)
 	err = errors.Join(err, d.undo.forget())
@@ -98,7 +98,7 @@ func (r *Recorder) Export(source crashstate.Source) ([]byte, error) {
 	c := r.named(source)
 	r.disk.mu.Unlock()
 	if c == nil {
-		return nil, wire.Errorf(wire.Refused, "there is no state %q", source)
+		return nil, wire.Errorf(wire.Refused, "there is no crash state %q", source)
 	}
 	return pack(c.files)
 }

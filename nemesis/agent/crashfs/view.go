@@ -126,7 +126,7 @@ func (v *view) listInode(ino uint64, name string) (err error) {
 	first, isListed := v.listed[ino]
 	switch e.Name = name; {
 	case isListed && e.Mode.IsDir():
-		return fmt.Errorf("the directory %s would also be %s", first, name)
+		return fmt.Errorf("one directory would have two paths, %s and %s", first, name)
 	case isListed && e.Mode.IsRegular():
 		e.SameAs, e.Size = first, 0
 	case e.Mode.IsRegular():

@@ -17,7 +17,7 @@ func (p *Pod) CallAgent(ctx context.Context, op string, args, out any) error {
 // Divert ends the node's log. All later lines go to onLine, which must not keep a line, and must
 // not block.
 func (p *Pod) Divert(ctx context.Context, onLine func(line []byte)) error {
-	return p.change("end the log of", func() error {
+	return p.change("stop recording the log of", func() error {
 		err := p.Runner.DrainLog(ctx)
 		if err == nil {
 			p.Log.mu.Lock()

@@ -43,7 +43,7 @@ func Validate(spec cluster.Spec) error {
 		return fmt.Errorf("run %q: want letters, digits, '.', '_' and '-'", spec.Run)
 	}
 	if spec.Nodes < 1 || spec.Spares < 0 || spec.Nodes+spec.Spares > maxNodes {
-		return fmt.Errorf("%d nodes and %d spares: want 1 to %d together", spec.Nodes, spec.Spares,
+		return fmt.Errorf("%d nodes and %d spares: want a total of 1 to %d", spec.Nodes, spec.Spares,
 			maxNodes)
 	}
 	return nil

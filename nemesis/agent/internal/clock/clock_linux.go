@@ -117,8 +117,8 @@ func checkSkew(args wire.SkewArgs) error {
 			continue
 		}
 		if math.IsNaN(s.Rate) || s.Rate < 1.0/maxRate || s.Rate > maxRate {
-			return wire.Errorf(wire.Refused, "rate %v: want 1/%d to %d, or 0 for 1", s.Rate, maxRate,
-				maxRate)
+			return wire.Errorf(wire.Refused, "clock rate %v: want 1/%d to %d, or 0 for normal speed",
+				s.Rate, maxRate, maxRate)
 		}
 	}
 	if m := args.Monotonic; m != nil && m.Offset < 0 {
@@ -172,8 +172,8 @@ func endsSoon(ctx context.Context, pr wire.Process) bool {
 }
 
 var errMonotonic = wire.Errorf(wire.Refused, "its monotonic clock cannot be skewed: only "+
-	"Go programs without code in other languages support that, since others may wait in the "+
-	"kernel for a time of that clock")
+	"pure Go programs support this fault, because other programs may pass deadlines on that "+
+	"clock to the kernel")
 
 func (c *clocks) applyTo(ctx context.Context, pr wire.Process, args wire.SkewArgs,
 ) (wire.Clocks, error) {
@@ -297,8 +297,8 @@ func verifyInProcess(h *held, p *patch, seen *wire.Clocks) error {
 		}
 		l := p.lines[clock.id]
 		if shown < l.at(before) || shown > l.at(after) {
-			return wire.Errorf(wire.Unverified, "its clock %d shows %d, want %d to %d", clock.id, shown,
-				l.at(before), l.at(after))
+			return wire.Errorf(wire.Unverified, "the skew did not take effect: clock %d shows %d, "+
+				"want %d to %d", clock.id, shown, l.at(before), l.at(after))
 		}
 		// The clock was read at some time between the two.
 		*clock.out = time.Duration(shown - before - (after-before)/2)
@@ -333,7 +333,7 @@ func waitForBend(ctx context.Context, l clockLine) error {
 func checkBend(l clockLine) error {
 	now, err := realTime(monotonic)
 	if err == nil && l.mult < l.before && now > l.base {
-		err = wire.Errorf(wire.Unverified, "its monotonic clock became slower %v too late: "+
+		err = wire.Errorf(wire.Unverified, "the slowdown of the monotonic clock took effect %v late: "+
 			"the process may have seen time go back", time.Duration(now-l.base))
 	}
 	return err

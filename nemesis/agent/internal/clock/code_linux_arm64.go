@@ -68,7 +68,7 @@ func trapPage() []byte {
 // displaced code signs the address again, since the original authenticates it before it returns.
 func findSite(code []byte) (site, error) {
 	if len(code) < 2*insnAlign {
-		return site{}, errors.New("it is cut off")
+		return site{}, errors.New("the function's code is truncated")
 	}
 	s := site{size: jumpSize}
 	switch first := binary.LittleEndian.Uint32(code); first {

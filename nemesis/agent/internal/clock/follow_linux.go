@@ -145,7 +145,7 @@ func (c *clocks) retryAfterExec(key proc.Key, do func() error) error {
 	}
 }
 
-var errPatchLost = errors.New("it has started another program")
+var errPatchLost = errors.New("the process has called exec")
 
 // holdPatched is like [hold], but returns errPatchLost if the process no longer has the pages of p:
 // it may call exec until it is held. p is nil if it has no pages yet.

@@ -225,7 +225,8 @@ func (v *vdso) entries() ([]entry, []byte, error) {
 		start, code := v.base+symbol.Value, v.image[symbol.Value:][s.skip:]
 		if i == 0 {
 			if displaced = s.displaced; displaced == nil {
-				return nil, nil, fmt.Errorf("%s: its first instructions, % x, depend on their place",
+				return nil, nil, fmt.Errorf(
+					"cannot patch %s: its first instructions (% x) are position-dependent",
 					f.name, code[:s.size])
 			}
 		}
@@ -302,22 +303,22 @@ func (p *patch) change(mem *os.File, lines clockLines) error {
 	block := p.base + offBlocks + uint64(next&1)*blockSize
 	want := encodeLines(lines)
 	if _, err := mem.WriteAt(want, int64(block)); err != nil {
-		return fmt.Errorf("write clock lines: %w", err)
+		return fmt.Errorf("write the clock parameters: %w", err)
 	}
 	storeBarrier() // a thread that sees the new generation must see the new lines
 	if _, err := mem.WriteAt([]byte{next}, int64(p.base+pageSize)); err != nil {
-		return fmt.Errorf("switch to the new clock lines: %w", err)
+		return fmt.Errorf("switch to the new clock parameters: %w", err)
 	}
 	storeBarrier() // and it must see the generation before the next change overwrites the old lines
 	p.gen, p.lines = next, lines
 	got := make([]byte, len(want))
 	if _, err := mem.ReadAt(got, int64(block)); err != nil || !bytes.Equal(got, want) {
-		return fmt.Errorf("read clock lines back: %w", errors.Join(err, errDiffer))
+		return fmt.Errorf("verify the clock parameters: %w", errors.Join(err, errDiffer))
 	}
 	return nil
 }
 
-var errDiffer = errors.New("they are not what was written")
+var errDiffer = errors.New("the values read differ from the values written")
 
 // readClock makes the process read one of its own clocks through its vDSO.
 func (h *held) readClock(p *patch, clock uint64) (int64, error) {

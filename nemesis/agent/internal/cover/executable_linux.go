@@ -113,7 +113,7 @@ func (e *executable) findCounters(m memory) (span, error) {
 			}
 		}
 	}
-	return span{}, errors.New("its counters are not where raftcheck looks for them")
+	return span{}, errors.New("raftcheck cannot find the coverage counters in the program's memory")
 }
 
 // memory is the memory of a process. shift is the distance by which its executable was moved.

@@ -62,7 +62,8 @@ func (p *programs) sample(process proc.Stat) {
 	}
 }
 
-var errNoMeta = errors.New("it wrote no metadata; does its start script keep GOCOVERDIR?")
+var errNoMeta = errors.New(
+	"the program wrote no coverage metadata; does its start script pass on GOCOVERDIR?")
 
 // readCounters adds the counters in the memory of a process to its program.
 func (p *programs) readCounters(e *executable, pid int) (err error) {
@@ -86,7 +87,7 @@ func (p *programs) readCounters(e *executable, pid int) (err error) {
 	}
 	executed, err := e.meta.ReadMemory(counters)
 	if err != nil {
-		return fmt.Errorf("its counters do not fit its metadata: %w", err)
+		return fmt.Errorf("the program's coverage counters do not match its metadata: %w", err)
 	}
 	if id, err := executableID(pid); err != nil || id != e.id {
 		return err // the memory may be that of another program
@@ -129,7 +130,8 @@ func (p *programs) report() coverage.Report {
 	for id, program := range p.byID {
 		for _, name := range filesIn(p.dir, coverage.GoCountersPrefix+id, "") {
 			if err := program.addFile(filepath.Join(p.dir, name)); err != nil {
-				r.Problems = append(r.Problems, "the coverage lacks what ran just before exits: "+err.Error())
+				r.Problems = append(r.Problems, "coverage is missing for code that ran just before a "+
+					"process exited: "+err.Error())
 			}
 		}
 		r.Programs[id] = slices.Clone(program.executed)
@@ -137,16 +139,17 @@ func (p *programs) report() coverage.Report {
 	for _, e := range p.executables {
 		switch {
 		case e.err != nil && !e.wasRead:
-			r.Problems = append(r.Problems, fmt.Sprintf("no coverage of a program that %s built "+
-				"with -cover: %v", e.goVersion, e.err))
+			r.Problems = append(r.Problems, fmt.Sprintf(
+				"cannot read the coverage of a program that was built by %s "+
+					"with -cover: %v", e.goVersion, e.err))
 		case e.hasLLVMCounters && r.RawProfiles == nil:
 			r.Problems = append(r.Problems, "a program with LLVM's counters wrote no profile; build it "+
 				"with LLVM's option -runtime-counter-relocation, and keep LLVM_PROFILE_FILE")
 		}
 	}
 	if len(p.byID) == 0 && p.inspectErr != nil && filesIn(p.dir, coverage.GoMetaPrefix, "") != nil {
-		r.Problems = append(r.Problems, "no coverage of a program that was built with -cover: "+
-			withoutPath(p.inspectErr).Error())
+		r.Problems = append(r.Problems, "cannot read the coverage of a program that was built with "+
+			"-cover: "+withoutPath(p.inspectErr).Error())
 	}
 	return r
 }

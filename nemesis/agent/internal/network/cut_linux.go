@@ -74,7 +74,7 @@ func (f *firewall) setCut(_ context.Context, args wire.CutArgs) (any, error) {
 		return nil, err
 	}
 	if err := f.filter.Flush(); err != nil {
-		return nil, wire.Errorf(wire.Unable, "change the cut to %+v: %v", args, err)
+		return nil, wire.Errorf(wire.Unable, "set the partition rules to %+v: %v", args, err)
 	}
 	f.from = slices.Concat(args.From, args.Data)
 	return f.readBack(args)

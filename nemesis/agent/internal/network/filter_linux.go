@@ -72,8 +72,8 @@ func (f *filter) readSet(set *nftables.Set, want []netip.Addr) ([]netip.Addr, er
 	}
 	got = distinct(got)
 	if want = distinct(want); !slices.Equal(got, want) {
-		return got, wire.Errorf(wire.Unverified, "asked for %v in set %s, the kernel holds %v",
-			want, set.Name, got)
+		return got, wire.Errorf(wire.Unverified, "wrote %v to the nftables set %s, but the set "+
+			"contains %v", want, set.Name, got)
 	}
 	return got, nil
 }

@@ -84,7 +84,8 @@ func (f frames) next() ([]byte, error) {
 	}
 	length := f.length(head[f.LengthAt:][:f.LengthSize])
 	if length > maxMessage {
-		return nil, fmt.Errorf("a message of %d bytes: the framing of the system is wrong", length)
+		return nil, fmt.Errorf(
+			"the system's framing is wrong: it yields a message of %d bytes, which is too long", length)
 	}
 	text := head
 	for left := int(length); left > 0; left -= maxPreallocated {
@@ -129,7 +130,8 @@ func (f frames) line() (text []byte, err error) {
 			return text, withinMessage(err)
 		}
 	}
-	return nil, fmt.Errorf("a line of over %d bytes: the framing of the system is wrong", maxLine)
+	return nil, fmt.Errorf("the system's framing is wrong: it yields a line of more than %d bytes",
+		maxLine)
 }
 
 // hasFrames reports whether f says where messages end. If not, the relay looks for HTTP and gRPC.

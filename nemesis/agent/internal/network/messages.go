@@ -248,20 +248,22 @@ func checkFraming(f wire.Framing) error {
 	case f == wire.Framing{Port: f.Port, Repeatable: f.Repeatable, Unordered: f.Unordered}:
 		return nil // HTTP or gRPC
 	case len(paths) > 0:
-		return wire.Errorf(wire.Refused, "framing: paths are for HTTP and gRPC, which need no frames")
+		return wire.Errorf(wire.Refused, "framing: paths apply only to HTTP and gRPC; remove either "+
+			"the paths or the frame format")
 	case f.Port == 0:
 		return wire.Errorf(wire.Refused,
 			"framing: the port on which nodes listen for each other is missing")
 	case f.Lines && (f.HeaderSize != 0 || f.LengthAt != 0 || f.LengthSize != 0):
-		return wire.Errorf(wire.Refused, "framing: lines have no header and no length")
+		return wire.Errorf(wire.Refused, "framing: line framing takes no header size or length "+
+			"field; remove them")
 	case !slices.Contains([]int{0, 1, 2, 4, 8}, f.LengthSize) || f.LengthAt < 0 ||
 		!f.Lines && f.HeaderSize < 1 || f.LengthAt > f.HeaderSize-f.LengthSize || f.HeaderSize > 1<<10:
 		return wire.Errorf(wire.Refused,
-			"framing: a length of %d bytes at offset %d of a header of %d bytes", f.LengthSize,
-			f.LengthAt, f.HeaderSize)
+			"framing: invalid length field or header: a %d-byte field at offset %d in a %d-byte header",
+			f.LengthSize, f.LengthAt, f.HeaderSize)
 	case f.OpeningSize < len(f.Opening) || f.OpeningSize > 1<<16 || f.OpeningTexts < 0:
-		return wire.Errorf(wire.Refused, "framing: an opening of %d bytes in opening_size %d",
-			len(f.Opening), f.OpeningSize)
+		return wire.Errorf(wire.Refused, "framing: invalid opening: the opening has %d bytes, and "+
+			"opening_size is %d", len(f.Opening), f.OpeningSize)
 	}
 	return nil
 }
@@ -269,11 +271,13 @@ func checkFraming(f wire.Framing) error {
 // checkFaults returns an error if the faults of what is sent to an address are invalid.
 func checkFaults(a netip.Addr, delay time.Duration, fractions ...float64) error {
 	if !a.Is4() || delay < 0 {
-		return wire.Errorf(wire.Refused, "faults to %v: want IPv4, and no negative delay", a)
+		return wire.Errorf(wire.Refused, "faults on the link to %v: want an IPv4 address and a "+
+			"delay of 0 or more", a)
 	}
 	for _, x := range fractions {
 		if !(x >= 0 && x <= 1) { // also true for NaN
-			return wire.Errorf(wire.Refused, "faults to %v: fraction %v is not from 0 to 1", a, x)
+			return wire.Errorf(wire.Refused, "faults on the link to %v: the fraction %v is not "+
+				"between 0 and 1", a, x)
 		}
 	}
 	return nil

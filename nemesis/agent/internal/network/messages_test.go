@@ -137,8 +137,8 @@ func TestBadFramingsAreRefused(t *testing.T) {
 		{Repeatable: "raft"}:                     "not a path",
 		{Unordered: "/raft/["}:                   "not a path",
 		{Port: 1, Lines: true, HeaderSize: 4}:    "no header",
-		{Port: 1, Lines: true, Repeatable: "/a"}: "paths are for HTTP",
-		{Port: 1, LengthSize: 4}:                 "header of 0 bytes",
+		{Port: 1, Lines: true, Repeatable: "/a"}: "paths apply only to HTTP",
+		{Port: 1, LengthSize: 4}:                 "in a 0-byte header",
 	} {
 		err := checkFraming(f)
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

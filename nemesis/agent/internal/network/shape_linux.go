@@ -144,7 +144,8 @@ func (s *shaper) readBack() (wire.ShapeResult, error) {
 		}
 	}
 	if !maps.Equal(res.Installed, s.shaped) {
-		return res, wire.Errorf(wire.Unverified, "asked to shape %v, the kernel has routes for %v",
+		return res, wire.Errorf(wire.Unverified, "requested traffic shaping for %v, but the kernel "+
+			"has routes for %v",
 			slices.Collect(maps.Keys(s.shaped)), slices.Collect(maps.Keys(res.Installed)))
 	}
 	return res, nil
