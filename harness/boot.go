@@ -125,6 +125,9 @@ type BootError struct {
 	Text, Tail string
 	// Ended reports that the node's process exited by itself.
 	Ended bool
+
+	// noCluster reports that the runtime failed to create the cluster, so none can be kept.
+	noCluster bool
 }
 
 func (e *BootError) Error() string {
@@ -143,7 +146,11 @@ func (e *BootError) Hint() string {
 		return "process 1 of a node is raftcheck's agent, and not the store; log to /dev/stdout or " +
 			"/dev/stderr instead of /proc/1/fd, and start the store without an init system"
 	}
-	return "run the node by hand to see why it does not start, or keep the cluster with --keep"
+	const byHand = "run the node by hand to see why it does not start"
+	if e.noCluster {
+		return byHand
+	}
+	return byHand + ", or keep the cluster with --keep"
 }
 
 func (r *run) diedAtBoot(e cluster.Exit) error {
@@ -168,7 +175,7 @@ func asBootError(err error, spec cluster.Spec) error {
 	if tail != "" {
 		tail = "  " + strings.ReplaceAll(tail, "\n", "\n  ")
 	}
-	return &BootError{Node: node, Tail: tail, Ended: true,
+	return &BootError{Node: node, Tail: tail, Ended: true, noCluster: true,
 		Text: fmt.Sprintf("node %s ended %s as soon as it was started", node, code)}
 }
 

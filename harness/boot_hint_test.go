@@ -1,0 +1,32 @@
+package harness
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// exitedAtStart is the error of a runtime whose node exited as soon as it was started.
+type exitedAtStart struct{}
+
+func (exitedAtStart) Error() string { return "exited" }
+
+func (exitedAtStart) EndedAtOnce() (node sut.NodeID, code, lastWords string) {
+	return "n1", "with exit code 1", ""
+}
+
+func TestBootErrorSuggestsKeepOnlyWithACluster(t *testing.T) {
+	atOnce, ok := errors.AsType[*BootError](asBootError(exitedAtStart{}, cluster.Spec{}))
+	if !ok {
+		t.Fatal("got no BootError")
+	}
+	if hint := atOnce.Hint(); strings.Contains(hint, "--keep") {
+		t.Errorf("without a cluster, the hint is %q", hint)
+	}
+	if hint := (&BootError{Ended: true}).Hint(); !strings.Contains(hint, "--keep") {
+		t.Errorf("with a cluster, the hint is %q", hint)
+	}
+}
