@@ -71,8 +71,8 @@ func (c *nodeCheck) startBaseline(ctx context.Context) (err error) {
 	c.baseline, err = c.startOnBaseline(ctx, c.limit,
 		func(s *loneStart) bool { return s.UsedDisk && c.answers(ctx, s) })
 	if err == nil && !c.baseline.UsedDisk {
-		return untestableError(fmt.Sprintf("without its peers, it opens no file in its data directory "+
-			"within %v", c.limit.Round(time.Second)))
+		return untestableError(fmt.Sprintf("started without its peers, the node opens no file in its "+
+			"data directory within %v", c.limit.Round(time.Second)))
 	}
 	return err
 }
@@ -86,12 +86,12 @@ func (c *nodeCheck) startOnBaseline(
 		return loneStart{}, err
 	case !loaded.Found:
 		return loneStart{}, untestableError("could not capture a state without data loss: " +
-			cmp.Or(loaded.Why, "it became a member too late"))
+			cmp.Or(loaded.Why, "the node joined the cluster too late"))
 	}
 	s, err := c.start(ctx, limit, isReady)
 	if err == nil && s.failed() {
-		err = untestableError("without its peers, it does not start even on a state without data " +
-			"loss (" + s.symptom() + ")")
+		err = untestableError("without its peers, the node does not start even on a state with no " +
+			"data loss (" + s.symptom() + ")")
 	}
 	return s, err
 }

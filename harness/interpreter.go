@@ -288,7 +288,7 @@ func (in *interpreter) overtimeActivity() string {
 	case len(in.counts.Broken) == 0 && !in.works():
 		return "waiting for the cluster to serve before the next fault"
 	}
-	return "waiting for late faults"
+	return "waiting for faults that are behind schedule"
 }
 
 func (in *interpreter) record(op history.Op) error {

@@ -36,7 +36,8 @@ const (
 func Run(ctx context.Context, t *Test) (*Outcome, error) {
 	patterns, err := alarm.Of(t.Spec.System)
 	if err != nil {
-		return &Outcome{TornDown: closed()}, fmt.Errorf("the alarms of the system: %w", err)
+		return &Outcome{TornDown: closed()},
+			fmt.Errorf("the system's alarm patterns are not valid: %w", err)
 	}
 	spec, alarms := t.Spec, newAlarmReader(patterns, t.Spec.Lines)
 	spec.Lines = alarms.read

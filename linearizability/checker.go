@@ -136,7 +136,8 @@ func (s *explainer) registers(ctx context.Context) ([]subject, error) {
 			explain: func(ctx context.Context) (check.Finding, bool) {
 				k, err := decode(s.h, s.calls, on)
 				if err != nil {
-					panic("linearizability: operations that were decided cannot be decoded: " + err.Error())
+					panic("linearizability: cannot decode operations that were already checked: " +
+						err.Error())
 				}
 				r := newInvalidRegister(k.ops)
 				p, found := prove(ctx, r)

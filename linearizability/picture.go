@@ -38,7 +38,7 @@ func Picture(h *history.History, f *check.Finding, w io.Writer) error {
 		}
 	}
 	if len(core) == 0 {
-		return errors.New("the finding names no operations of clients")
+		return errors.New("the finding has no client operations to draw")
 	}
 	slices.SortStableFunc(core, func(a, b history.Call) int { return cmp.Compare(a.From, b.From) })
 	p := newPicture(core)

@@ -96,7 +96,7 @@ type numbers struct {
 func (n *numbers) get(text string) any {
 	i, err := strconv.Atoi(text)
 	if err != nil {
-		panic("linearizability: not a number that was given: " + text)
+		panic("linearizability: not the number of a known value: " + text)
 	}
 	return n.all[i]
 }

@@ -75,9 +75,9 @@ func judgeCounters(_ context.Context, j *judge.Judgement) (untested string, err 
 		return cmp.Compare(a.Time, b.Time)
 	})
 	f.Operations, f.Counters = len(j.Calls), len(counters.All)
-	j.Result.Summary = fmt.Sprintf("%d operations on %d counters; %d increments, %d sent again, %d "+
-		"without a response, of which %d were seen", f.Operations, f.Counters, f.Increments,
-		f.Retries, f.Indeterminate, f.Applied)
+	j.Result.Summary = fmt.Sprintf("%d operations on %d counters; %d increments, %d retried, %d "+
+		"without a response (%d of those were seen to take effect)", f.Operations, f.Counters,
+		f.Increments, f.Retries, f.Indeterminate, f.Applied)
 	j.Result.Details = payload.JSON(f)
 	if f.Increments == 0 {
 		untested = "nothing was counted"

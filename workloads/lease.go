@@ -41,7 +41,7 @@ func (Lease) Name() string { return "lease" }
 
 // Doc implements [Workload].
 func (Lease) Doc() string {
-	return "keys with a lease stay while it is renewed, and are gone for good after it"
+	return "a key exists while its lease is renewed, and never returns after the lease ends"
 }
 
 // Model implements [Workload].

@@ -44,7 +44,7 @@ func (Lock) Name() string { return "lock" }
 
 // Doc implements [Workload].
 func (Lock) Doc() string {
-	return "locks with a lease: tokens protect the data; also counts the errors without tokens"
+	return "locks with a lease: fencing tokens protect the data; also counts unfenced overwrites"
 }
 
 // Model implements [Workload].

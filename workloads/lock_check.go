@@ -50,8 +50,8 @@ func judgeLocks(_ context.Context, all *judge.Judgement) (untested string, err e
 	if broken {
 		j.Result.Reason = strings.TrimPrefix(j.Result.Findings[0].Class+"; "+j.Result.Reason, "; ")
 	}
-	j.Result.Summary = fmt.Sprintf("%d holds, %d of which outlived their lease; %d of their writes "+
-		"were refused by token; without tokens, %d writes overwrote a newer write", j.holds,
+	j.Result.Summary = fmt.Sprintf("locks were held %d times, %d of them past the lease; fencing "+
+		"tokens blocked %d writes; on the unfenced key, %d writes overwrote a newer write", j.holds,
 		j.lapsed, j.refused, j.unprotected)
 	j.Result.Details = payload.JSON(map[string]int{"holds": j.holds, "lapsed": j.lapsed,
 		"refused_by_token": j.refused, "unprotected_overwrites": j.unprotected})

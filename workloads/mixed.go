@@ -233,7 +233,8 @@ func (p partChecker) Check(ctx context.Context, in *check.Input) check.Result {
 	}
 	res := p.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
 	if calls, _ := part.Calls(); len(calls) == 0 {
-		res.Validity, res.Reason = check.NotObservable, "the run has no operations of this kind"
+		res.Validity = check.NotObservable
+		res.Reason = "the run has no operations for this part of the workload"
 	}
 	if res.Reason == allCompacted {
 		res.Validity = check.NotObservable

@@ -52,8 +52,8 @@ func CanJudge(w Workload, p sut.Promises) error {
 	switch w.(type) {
 	case Bank, Lock:
 		if !txn.Consistency(p.Consistency).IsStrict() {
-			return fmt.Errorf("workload %q needs strictly serializable transactions, but they are %s",
-				w.Name(), p.Consistency)
+			return fmt.Errorf("workload %q needs strictly serializable transactions, but the store "+
+				"promises only %s", w.Name(), p.Consistency)
 		}
 	}
 	return nil

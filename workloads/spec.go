@@ -87,7 +87,7 @@ func (w *specified[C]) Operations(rng *rand.Rand, _ Load) Operations {
 func (w *specified[C]) Do(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
 	c, ok := conn.(C)
 	if !ok {
-		err := fmt.Errorf("workload %q needs a connection of type %v, but the system's is a %T",
+		err := fmt.Errorf("workload %q needs a connection of type %v, but the system provides a %T",
 			w.spec.Name, reflect.TypeFor[C](), conn)
 		return Complete(op, false, nil, sut.Failed(sut.Own(err)))
 	}

@@ -112,7 +112,7 @@ func Fits(w Workload, s sut.System) error {
 	err := fmt.Errorf("workload %q needs %s, which the system %q does not support",
 		w.Name(), strings.Join(names, ", "), s.Name())
 	if keys := capability.Of(s).KeysForWorkload(w.Name(), missing); keys != "" {
-		return fmt.Errorf("%w; for that, its file needs %s", err, keys)
+		return fmt.Errorf("%w; to support the workload, the system file needs %s", err, keys)
 	}
 	return err
 }

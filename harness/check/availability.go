@@ -56,7 +56,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	switch {
 	case limit == 0:
 		res.Validity = NotObservable
-		res.Reason = "no limit was set: " + res.Summary
+		res.Reason = "no limit on outages was set: " + res.Summary
 	case worst.Length() > limit:
 		if worst.explained(limit) {
 			return unknown(property, "for %.3f s from %s no %s succeeded although a majority could "+

@@ -38,7 +38,7 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 			res.Findings = append(res.Findings, timedAlarms(in, patterns, node, nil)...)
 		}
 		if len(exits) == 0 && len(res.Findings) == 0 {
-			return notObservable(res.Property, "there are no logs, and no exit was observed")
+			return notObservable(res.Property, "there are no node logs, and no node was seen to exit")
 		}
 		res.Property, nodes = "no node died by itself", nil // only logs show panics and races
 	}
@@ -81,7 +81,7 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 	case len(cut) > 0:
 		res.Reason = logsWereCut(cut)
 	case read == 0 && len(exits) == 0:
-		return notObservable(res.Property, "there are no logs, and no exit was observed")
+		return notObservable(res.Property, "there are no node logs, and no node was seen to exit")
 	default:
 		res.Validity = Valid
 	}

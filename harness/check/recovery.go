@@ -72,7 +72,7 @@ func judgeServices(ctx context.Context, in *Input) Result {
 		slow = max(slow, r.judge(ctx, &res, s))
 	}
 	res.Details = details(map[string]int64{"slowest_ns": int64(slow)})
-	res.Summary = fmt.Sprintf("%s and %s; the slowest took %.3f s to respond after the heal",
+	res.Summary = fmt.Sprintf("checked %s and %s after the heal; the slowest responded in %.3f s",
 		phrase.Count(r.keys, "key"), phrase.Count(r.nodes, "node"), slow.Seconds())
 	switch {
 	case len(res.Findings) == 0:

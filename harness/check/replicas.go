@@ -90,7 +90,7 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 		compared += d.compared
 		res.Findings = append(res.Findings, in.deviations(d)...)
 	}
-	res.Summary = fmt.Sprintf("%s of digests, %s at the end",
+	res.Summary = fmt.Sprintf("%s of state digests; %s reported a final digest",
 		phrase.Count(compared, "comparison"), phrase.Count(len(final), "node"))
 	switch {
 	case len(res.Findings) > 0:

@@ -68,7 +68,7 @@ func Core(
 		z.whole = z.findings(all, all)
 	}
 	if !slices.ContainsFunc(z.whole, z.isFound) {
-		return nil, errors.New("the client operations alone do not show the finding")
+		return nil, errors.New("the finding cannot be reproduced from the client operations alone")
 	}
 	if p, ok := c.(Prover); ok && p.Proves(found) && z.resemblesWhole(z.findings(cited, cited)) {
 		return z.historyOf(cited, cited), nil

@@ -64,7 +64,7 @@ func (SlowMinority) Check(_ context.Context, in *Input) Result {
 	all := func(f string) bool { return f != timeline.Watch }
 	before := throughputOf(in.History, calls, quiet, all)
 	during := throughputOf(in.History, calls, hit, all)
-	const tooFew = "needs %d successful operations %s; had %d"
+	const tooFew = "the check needs %d successful operations %s, but the run had %d"
 	if before.ok < minOps {
 		return notObservable(property, fmt.Sprintf(tooFew, minOps, "without faults", before.ok))
 	}

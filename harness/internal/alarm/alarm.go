@@ -128,7 +128,8 @@ var notice = regexp.MustCompile(`^\{.*"ev":"(cut|damaged|repaired|upgraded)"`)
 func compile(text string) (*regexp.Regexp, error) {
 	expr, err := regexp.Compile(text)
 	if err == nil && expr.MatchString("") {
-		return nil, fmt.Errorf("%q matches even an empty line: want some text of the message", text)
+		return nil, fmt.Errorf("%q matches even an empty line; the pattern must require some text of "+
+			"the log message", text)
 	}
 	return expr, err
 }

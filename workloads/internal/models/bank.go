@@ -52,7 +52,7 @@ func judgeSums(j *judge.Judgement, overdraft bool) (untested string, err error) 
 	}
 	j.Result.Summary = fmt.Sprintf("%d reads of all accounts, checked individually", reads)
 	if total.guess != "" {
-		j.Result.Summary += fmt.Sprintf("; the true sum is taken to be %d, and --initial sets it",
+		j.Result.Summary += fmt.Sprintf("; the correct sum is assumed to be %d (set it with --initial)",
 			total.sum)
 	}
 	if reads == 0 {

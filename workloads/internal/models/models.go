@@ -33,19 +33,19 @@ type Model struct {
 // workloads.
 func Models() []Model {
 	all := []Model{
-		{"bank", "transfers, and reads of all accounts: the sum is constant, none is negative",
+		{"bank", "transfers, and reads of all accounts: the sum is constant, no balance is negative",
 			ConstantSum(false)},
 		{"etcd", "requests to one etcd store: each change increments the revision",
 			mvcc.Checker{}},
-		{"list-append", "transactions of appends to lists and reads: strictly serializable",
+		{"list-append", "transactions that append to lists and read them: strictly serializable",
 			Transactions{}},
-		{"long-fork", "transactions that write one key or read several: all see writes in one order",
+		{"long-fork", "writes of one key, reads of several: all reads see writes in the same order",
 			longForkChecker},
-		{"rw-register", "transactions of writes and reads of registers: strictly serializable",
+		{"rw-register", "transactions that write and read registers: strictly serializable",
 			Transactions{registers: true}},
-		{"set-full", "add, and read of all elements: no element is lost or stale",
+		{"set-full", "add to a set, and read all elements: no element is lost or stale",
 			Sets("")},
-		{"unique-ids", "generate: all ids are unique", uniqueIDChecker},
+		{"unique-ids", "generate IDs: every ID is unique", uniqueIDChecker},
 	}
 	all = append(all, weakerModels()...)
 	for _, m := range linearizability.Models() {
@@ -88,8 +88,8 @@ func (m Model) withConsistency(name string) (Model, error) {
 	}
 	c, ok := m.checker.(Transactions)
 	if !ok {
-		return m, fmt.Errorf("the model %s is not for transactions, so it cannot be %s", m.Name,
-			name)
+		return m, fmt.Errorf("the model %s has no transactions, so the consistency %s does not apply",
+			m.Name, name)
 	}
 	var err error
 	c.consistency, err = txn.ConsistencyNamed(name)

@@ -53,7 +53,7 @@ func judgeVersions(_ context.Context, all *judge.Judgement) (untested string, er
 			return "", err
 		}
 	}
-	j.Result.Summary = fmt.Sprintf("%d versions returned for %d keys", j.count, len(keys))
+	j.Result.Summary = fmt.Sprintf("checked %d version numbers of %d keys", j.count, len(keys))
 	j.Result.Details = payload.JSON(map[string]any{"told": j.count, "violations": j.Classes})
 	slices.SortStableFunc(j.Result.Findings, func(a, b check.Finding) int {
 		return cmp.Compare(a.Time, b.Time)

@@ -18,15 +18,15 @@ func Weaker(model string) []Promise {
 	switch model {
 	case "mutex":
 		return []Promise{{"reentrant-mutex", "the owner of a lock may acquire it again"},
-			{"semaphore", "a lock may let in several clients, as many as --initial says"}}
+			{"semaphore", "several clients may hold a lock at once; --initial sets how many"}}
 	case "bank":
 		return []Promise{{"bank-total", "accounts may be overdrawn"}}
 	case "fifo-queue":
-		return []Promise{{"unordered-queue", "elements may be dequeued in another order than enqueued"}}
+		return []Promise{{"unordered-queue", "elements may be dequeued in any order"}}
 	case "set", "set-full":
-		return []Promise{{"eventual-set", "reads may be stale until the last one"}}
+		return []Promise{{"eventual-set", "all reads but the final read may be stale"}}
 	case "counter":
-		return []Promise{{"eventual-counter", "reads may be stale until the last one"}}
+		return []Promise{{"eventual-counter", "all reads but the final read may be stale"}}
 	}
 	return nil
 }
@@ -37,15 +37,16 @@ func weakerModels() []Model {
 		return linearizability.NewChecker(linearizability.Options{Model: name})
 	}
 	return []Model{
-		{"bank-total", "transfers that may overdraw accounts, and reads of all: the sum is constant",
+		{"bank-total",
+			"transfers, and reads of all accounts: the sum is constant, overdrafts are allowed",
 			ConstantSum(true)},
-		{"eventual-counter", "add, and read of the sum: only final reads have to be right",
+		{"eventual-counter", "add to a counter, and read the sum: only final reads must be correct",
 			eventualCounter{linearizable("counter")}},
-		{"eventual-set", "add, and read of all elements: only final reads have to be right",
+		{"eventual-set", "add to a set, and read all elements: only final reads must be correct",
 			eventualSet},
 		{"reentrant-mutex", "acquire and release of locks that their owner may acquire again",
 			reentrant{linearizability.NewChecker(linearizability.Options{Own: newReentrant()})}},
-		{"semaphore", "acquire and release of as many permits as --initial says",
+		{"semaphore", "acquire and release of permits; --initial sets the number of permits",
 			semaphore{linearizability.NewChecker(linearizability.Options{Own: newSemaphore()})}},
 	}
 }

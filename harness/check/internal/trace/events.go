@@ -47,9 +47,9 @@ const evGap = "gap"
 // of the traces as a whole.
 const (
 	// inSession is an applied request of a session, with the version that it led to.
-	inSession = "apply with session and version"
+	inSession = "apply with a session and a version"
 	// withMembers is an event that names the members.
-	withMembers = "start or config with the members"
+	withMembers = "start or config with a list of members"
 	// withPatience is a start that says how long the node grants no vote after it heard from a leader.
 	withPatience = "start with patience"
 	// withReply is a response to a leader, with the id that the other node gave to it.
@@ -57,7 +57,7 @@ const (
 	// twoTraces says that at least two nodes have traces. appliedByTwo is an entry that two nodes
 	// applied.
 	twoTraces    = "of a second node"
-	appliedByTwo = "apply of an entry that another node applied too"
+	appliedByTwo = "apply for an entry that another node also applied"
 	// eachTerm says that nodes report each term in which they follow.
 	eachTerm = "become_follower in each term"
 )

@@ -38,7 +38,7 @@ func (all *Set) Replay(h *history.History, effects Effects) (Result, error) {
 	res := Result{Findings: j.findings, Summary: fmt.Sprintf("%s against %s",
 		phrase.Count(j.judged, "operation"), phrase.Count(len(all.applied.entries), "applied entry"))}
 	if len(res.Findings) == 0 && (j.skipped > 0 || j.judged == 0) {
-		res.NotObservable = fmt.Sprintf("%s are of a kind that is not re-executed; %s",
+		res.NotObservable = fmt.Sprintf("skipped %s whose type raftcheck cannot replay; checked %s",
 			phrase.Count(j.skipped, "operation"), res.Summary)
 	}
 	return res, nil

@@ -83,7 +83,8 @@ func execute(all *appliedLog) (*replay, error) {
 	}
 	for i, index := range all.indices() {
 		if want := uint64(i + 1); index != want {
-			return nil, fmt.Errorf("index %d is in no trace of applied entries", want)
+			return nil, fmt.Errorf("the log cannot be replayed: no trace shows that index %d was applied",
+				want)
 		}
 		e := all.entries[index]
 		if reason := r.entry(e); reason != "" {
@@ -119,7 +120,7 @@ func (r *replay) entry(e *appliedEntry) (reason string) {
 		}
 	}
 	if !e.hasDetails() {
-		return "a command that is not re-executed: " + e.Op
+		return "a command that raftcheck cannot replay: " + e.Op
 	}
 	one := []step{{e.Op, e.Key, e.Value, e.Delta}}
 	switch e.Op {
@@ -137,7 +138,7 @@ func (r *replay) entry(e *appliedEntry) (reason string) {
 	}
 	var t txn
 	if json.Unmarshal(e.Txn, &t) != nil {
-		return "a transaction that is not written in full"
+		return "a transaction that the trace does not show in full"
 	}
 	steps := t.Then
 	if !r.allHold(t.Compare) {
@@ -204,7 +205,7 @@ func (r *replay) steps(index uint64, steps []step) (reason string) {
 			it.text, it.found = "", false
 		case "increment":
 			if s.Delta == 0 { // as older builds print it
-				return "an increment without its size"
+				return "an increment whose amount is missing from the trace"
 			}
 			n, err := strconv.ParseInt(it.text, 10, 64)
 			if it.found && err != nil {
@@ -212,7 +213,7 @@ func (r *replay) steps(index uint64, steps []step) (reason string) {
 			}
 			it.text, it.found, it.changed = strconv.FormatInt(n+s.Delta, 10), true, true
 		default:
-			return "a step that is not re-executed: " + s.Op
+			return "a transaction step that raftcheck cannot replay: " + s.Op
 		}
 	}
 	for i := range r.draft {

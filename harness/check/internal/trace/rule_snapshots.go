@@ -101,8 +101,8 @@ func judgeSessions(all *Set) (string, []Finding) {
 					"state both times.", a.Request, a.Session, f.Index, a.Index)
 		}
 	}
-	return fmt.Sprintf("%s of sessions, %d of them sent again", phrase.Count(len(first), "request"),
-			again),
+	return fmt.Sprintf("%s in client sessions, %d of them retried",
+			phrase.Count(len(first), "request"), again),
 		found
 }
 

@@ -97,11 +97,13 @@ func (r Rule) Check(all *Set) Result {
 	switch {
 	case i >= 0 && (len(found) == 0 || !r.certain):
 		res.Findings, res.NotObservable = nil, "no node prints the event "+r.needed[i]
-		if all.upgraded {
+		if r.needed[i] == twoTraces {
+			res.NotObservable = "fewer than two nodes print a trace"
+		} else if all.upgraded {
 			res.NotObservable = "one of the two builds does not print the event " + r.needed[i]
 		}
 	case summary == "" && len(found) == 0:
-		return Result{NotObservable: "no event occurred to which the promise applies"}
+		return Result{NotObservable: "the traces have no event that this promise applies to"}
 	}
 	return res
 }

@@ -650,7 +650,7 @@ func TestUnchangedMembershipIsNotObservable(t *testing.T) {
 		r := checker.Check(t.Context(), in)
 		if checker.Name() == "trace-memberships" &&
 			(r.Validity != check.NotObservable ||
-				r.Reason != "no event occurred to which the promise applies") {
+				r.Reason != "the traces have no event that this promise applies to") {
 			t.Errorf("got %s, %q", r.Validity, r.Reason)
 		}
 	}
