@@ -33,7 +33,7 @@ func CheckKinds(kinds []sut.Kind, locate func(index int, key string, err error) 
 			"two kinds have the name %q", k.Name)
 		add(k.Count < 1 || k.Count > maxOfKind, "count", "want a count of 1 to %d nodes", maxOfKind)
 		add(k.Needed < 0 || k.Needed > k.Count && k.Count > 0, "needed",
-			"%d nodes are needed, but the kind has %d", k.Needed, k.Count)
+			"%d nodes are needed, but this kind of node has a count of %d", k.Needed, k.Count)
 		add(i == 0 && !k.Votes || i > 0 && k.Votes && kinds[0].Votes && !kinds[i-1].Votes, "votes",
 			"the list must begin with the kinds that vote")
 		add(i == 0 && !serves, "serves", "at least one kind must serve clients")

@@ -55,8 +55,8 @@ func (d *decoder) goHeader(magic string) error {
 		return errDamaged
 	}
 	if version := d.fixed(4); version != goFormatVersion {
-		return fmt.Errorf("its format has version %d, and this raftcheck reads version %d", version,
-			goFormatVersion)
+		return fmt.Errorf("the file has format version %d, but this raftcheck reads version %d",
+			version, goFormatVersion)
 	}
 	return nil
 }

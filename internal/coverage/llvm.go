@@ -19,7 +19,8 @@ func (s *Set) addRawProfile(name string, data []byte) {
 	if s.RawProfiles[name] == nil {
 		s.RawProfiles[name] = bytes.Clone(data)
 	} else if err := addCounters(s.RawProfiles[name], data); err != nil {
-		s.addProblems(fmt.Sprintf("%s has the counters of only some nodes and runs, since %v", name, err))
+		s.addProblems(fmt.Sprintf("%s lacks the counters of some nodes and runs, because %v",
+			name, err))
 	}
 }
 

@@ -182,7 +182,7 @@ func (s *Summary) Lines(dir string) (lines []string) {
 	}
 	if s.Goals > 0 {
 		const listed = 3
-		text := fmt.Sprintf("%d of %d sometimes and reachable assertions were satisfied",
+		text := fmt.Sprintf("%d of %d assertions of type Sometimes or Reachable were satisfied",
 			s.Goals-len(s.Unsatisfied), s.Goals)
 		if n := len(s.Unsatisfied); n > 0 {
 			text += "; never: " + strings.Join(s.Unsatisfied[:min(n, listed)], ", ")

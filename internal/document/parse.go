@@ -157,9 +157,9 @@ func (p *parsing) repeat(v Value, name string) Value {
 	p.size += old.size
 	switch {
 	case !ok:
-		p.errs = append(p.errs, v.Errorf("there is no &%s before this *%s", name, name))
+		p.errs = append(p.errs, v.Errorf("no anchor &%s is defined before the alias *%s", name, name))
 	case p.size > maxFileBytes && p.size-old.size <= maxFileBytes:
-		p.errs = append(p.errs, v.Errorf("aliases repeat more than %d values", maxFileBytes))
+		p.errs = append(p.errs, v.Errorf("YAML aliases expand to more than %d values", maxFileBytes))
 	case p.size <= maxFileBytes:
 		v.kind, v.text, v.parts = old.kind, old.text, old.parts
 	}

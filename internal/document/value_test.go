@@ -80,8 +80,8 @@ func TestMistakesHaveTheirPlace(t *testing.T) {
 		{"list:\n  - 1\n\t- 2", "f:3:1: this line is indented with a tab"},
 		{"port: 1\nname:\u00a0x", "f:2:1: this line has a non-breaking space"},
 		{"name: |\n\tx", "f:2:1: this line is indented with a tab"},
-		{"name: *x", "f:1:1: name: there is no &x before"},
-		{"inner: &x {path: *x}", "f:1:12: path: there is no &x before"},
+		{"name: *x", "f:1:1: name: no anchor &x is defined before"},
+		{"inner: &x {path: *x}", "f:1:12: path: no anchor &x is defined before"},
 		{"inner: {<<: 5}", "f:1:9: <<: want keys and values"},
 		{"naem: x", "f:1:1: naem: there is no such key: did you mean name?"},
 		{"inner: {\n  size: x}", "f:2:3: size: there is no such key: there is path"},
@@ -160,7 +160,7 @@ func TestAliasesCannotFillTheMemory(t *testing.T) {
 	for i := range 9 {
 		text += fmt.Sprintf("l%d: &l%[1]d [%s]\n", i+1, strings.Repeat(fmt.Sprintf("*l%d, ", i), 10))
 	}
-	if _, err := Parse("f", text); err == nil || !strings.Contains(err.Error(), "aliases repeat") {
+	if _, err := Parse("f", text); err == nil || !strings.Contains(err.Error(), "aliases expand") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -38,6 +38,7 @@ func (c *ReuseCheck) Warning() string {
 	if c.Reused.Failed == 0 || c.New.Failed > 0 || c.New.Runs == 0 {
 		return ""
 	}
-	return fmt.Sprintf("the failure occurred only in reused containers (%v replays, against %v in "+
-		"new containers); check it with raftcheck replay --new-containers", c.Reused, c.New)
+	return fmt.Sprintf("the failure occurred only in reused containers (in %v replays, compared "+
+		"with %v in new containers); confirm the failure with raftcheck replay --new-containers",
+		c.Reused, c.New)
 }

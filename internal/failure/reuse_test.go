@@ -11,8 +11,8 @@ func TestReplaysGetNewContainersUntilTheFailureShowsThere(t *testing.T) {
 		"everywhere": {Shown, Shown, "NRRRRR", ""},
 		"nowhere":    {Passed, Passed, "NRRRRR", ""},
 		"only in reused containers": {Passed, Shown, "NRNRNR", "the failure occurred only in reused " +
-			"containers (3 of 3 replays, against 0 of 3 in new containers); check it with raftcheck " +
-			"replay --new-containers"},
+			"containers (in 3 of 3 replays, compared with 0 of 3 in new containers); confirm the " +
+			"failure with raftcheck replay --new-containers"},
 		"no evidence from new containers": {Inconclusive, Shown, "NRNRNR", ""},
 	} {
 		var check ReuseCheck

@@ -65,7 +65,7 @@ func Compile(library string, own map[string]string) (Patterns, error) {
 		expr, err := regexp.Compile(all[event])
 		switch {
 		case !slices.Contains(Names(), event):
-			err = fmt.Errorf("%q is not an event of logs: want one of %s", event,
+			err = fmt.Errorf("%q is not a known log event: want one of %s", event,
 				strings.Join(Names(), ", "))
 		case err == nil && expr.MatchString(""):
 			err = fmt.Errorf("%q matches even an empty line: want some text of the message", all[event])

@@ -62,7 +62,7 @@ func LeaveStopped(pid int) error {
 			err = unix.ESRCH
 		}
 		if err != nil {
-			return fmt.Errorf("wait for its first instruction: %w", err)
+			return fmt.Errorf("wait for the process to reach its first instruction: %w", err)
 		}
 		break
 	}

@@ -13,7 +13,7 @@ import (
 const Latest = "latest"
 
 // ErrForeign says that something of the user has the name [Latest]. That fails no command.
-var ErrForeign = errors.New("not a link to a run, and stays")
+var ErrForeign = errors.New("not a link to a run, so raftcheck does not replace it")
 
 // LatestRun returns the name of the run for which the [Latest] at path stands. That run need not
 // exist. Archives return the link as a link, as a copy of the run, or as a file that holds the

@@ -54,7 +54,7 @@ var activities = map[string]string{
 	"final status": "waiting for the nodes to apply the same entries",
 	"idle":         "waiting for the nodes to become idle",
 	"collect":      "collecting the logs",
-	"crash states": "starting each node in isolation on its crash states",
+	"crash states": "restarting each node in isolation from its crash states",
 	"remove":       "removing the cluster",
 	"judge":        "checking the history",
 }

@@ -130,7 +130,7 @@ func (r *reader) addKind(k Kind) {
 		data, err := dataOf(c.ServiceConfig, given, len(r.Counts) == 1)
 		r.check(c.Name, err)
 		if data == "" && err == nil {
-			r.note("%s has no volume and no node.data, so disk faults leave it out", c.Name)
+			r.note("%s has no volume and no node.data, so disk faults skip this service", c.Name)
 		}
 		n := r.convert(c, data)
 		if r.Nodes = append(r.Nodes, n); !n.SameBuild(r.Nodes[first]) {

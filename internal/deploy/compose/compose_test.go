@@ -94,7 +94,7 @@ func TestReadsAFileAsPeopleSaveIt(t *testing.T) {
 
 func TestRefusesByName(t *testing.T) {
 	for keys, want := range map[string]string{
-		"privileged: true":     "service a: an isolated run cannot honour privileged",
+		"privileged: true":     "service a: an isolated run does not support privileged",
 		"network_mode: host":   "network_mode: host",
 		"cap_add: [NET_ADMIN]": "cap_add: NET_ADMIN",
 		`volumes: ["/var/run/docker.sock:/var/run/docker.sock"]`: "the socket /var/run/docker.sock",

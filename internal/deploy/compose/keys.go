@@ -201,8 +201,8 @@ func refusal(all []string) error {
 	if len(all) == 0 {
 		return nil
 	}
-	return fmt.Errorf("an isolated run cannot honour %s; remove that, or override it in a second "+
-		"file under compose.file", strings.Join(all, ", "))
+	return fmt.Errorf("an isolated run does not support %s; remove each such setting, or override "+
+		"it in a second file listed in compose.file", strings.Join(all, ", "))
 }
 
 // breaksIsolation reports whether a capability lets a node undo faults or change the machine.

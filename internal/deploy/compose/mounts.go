@@ -65,8 +65,8 @@ func (r *reader) addAllMounts() {
 			r.check(s.Origin, errors.Join(r.addMounts(s, from), r.addConfigs(s, from)))
 		}
 	}
-	r.noteAll("a run begins with copies of the writable directories %s; mount them with :ro, or "+
-		"empty them if they hold data of a former cluster", r.inherited)
+	r.noteAll("each run starts with copies of the writable directories %s, which may hold data of "+
+		"an earlier cluster; empty them, or mount them with :ro", r.inherited)
 	r.noteAll("these directories are below node.data and begin empty: %s; mount them with :ro to "+
 		"have them copied", r.emptied)
 }
@@ -181,7 +181,8 @@ func (r *reader) noteNested(s *deploy.Service, part types.ServiceVolumeConfig) {
 	for _, name := range r.project.ServiceNames() {
 		for _, v := range r.project.Services[name].Volumes {
 			if name != s.Origin && !v.ReadOnly && deploy.IsBelow(part.Source, v.Source) {
-				r.note("writes to %s do not reach services that mount only a part of it",
+				r.note("writes to %s are not visible to services that mount only a path inside that "+
+					"directory",
 					r.short(v.Source))
 			}
 		}

@@ -26,7 +26,7 @@ func TestOldDataIsNoFirstState(t *testing.T) {
 		{"a second directory has a log", "/data, ./a:/wal", "/data", "", "data of a former cluster"},
 		{"a part of the data is mounted", "", "./b:/data/wal", "", "begin empty: ./b;"},
 		{"nodes share settings below the data", "./conf:/data/c", "./conf:/data/c",
-			"/data/c/x /data/c/x", "copies of the writable directories ./conf;"},
+			"/data/c/x /data/c/x", "copies of the writable directories ./conf,"},
 		{"nodes share logs below the data", "./a:/data/w", "./a:/data/w", "", "begin empty: ./a;"},
 		{"nodes share the data", "./a:/data", "./a:/data", "", "each node has its own disk"},
 	} {

@@ -191,7 +191,8 @@ func TestMissingHistoryIsRefusedWithTheRemedy(t *testing.T) {
 	const shallow = `git clone -q --depth 1 "file://$PWD" ../c; cd ../c; `
 	for _, c := range []struct{ name, script, want string }{
 		{"good is missing", shallow, "is not a commit"},
-		{"good is fetched", shallow + "git fetch -q --depth 1 origin tag good", "no history leads"},
+		{"good is fetched", shallow + "git fetch -q --depth 1 origin tag good",
+			"the git history has no path"},
 		{"good is a second parent", `git checkout -q -b side good; echo >side; commit side
 			git tag -f good; git checkout -q main; git merge -q side -m merge
 			git clone -q --depth 2 "file://$PWD" ../c`, "the history of HEAD ends at"},

@@ -153,7 +153,8 @@ func (c *clone) git(ctx context.Context, input string, args ...string) error {
 		return err
 	}
 	if info, err := os.Lstat(gitDir); resolved != c.tree || err == nil && !info.IsDir() {
-		return fmt.Errorf("%s leads to another repository", gitDir)
+		return fmt.Errorf("%s may point to another repository: its path has a symbolic link, or it "+
+			"is not a directory", gitDir)
 	}
 	cmd := exec.CommandContext(ctx, "git", append([]string{"--git-dir=" + gitDir,
 		"--work-tree=" + c.tree, "-c", "core.hooksPath=" + os.DevNull}, args...)...)

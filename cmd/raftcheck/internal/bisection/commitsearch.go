@@ -179,7 +179,8 @@ func (b *commitSearch) runEnded(at int, res run.Result) error {
 	if r.inconclusive++; r.Skipped || !failure.IsFutile(r.inconclusive, r.Failed+r.Passed) {
 		return nil
 	}
-	text := fmt.Sprintf("%.10s cannot show the failure: %s", b.commits[at].Hash, report.Printable(why))
+	text := fmt.Sprintf("%.10s cannot be tested for the failure: %s",
+		b.commits[at].Hash, report.Printable(why))
 	if at == len(b.commits)-1 {
 		return exit.With(exit.Unknown, errors.New("the bad revision "+text))
 	}

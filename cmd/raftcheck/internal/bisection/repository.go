@@ -68,7 +68,8 @@ func (r *Repository) Between(ctx context.Context, good, bad string) ([]Commit, e
 	}
 	if _, err := r.read(ctx, "merge-base", "--is-ancestor", hashes[0], hashes[1]); err != nil {
 		if r.isShallow(ctx) {
-			return nil, r.explainShallow(ctx, fmt.Errorf("no history leads from %s to %s", good, bad))
+			return nil, r.explainShallow(ctx, fmt.Errorf("the git history has no path from %s to %s",
+				good, bad))
 		}
 		return nil, fmt.Errorf("%s is not an ancestor of %s", good, bad)
 	}

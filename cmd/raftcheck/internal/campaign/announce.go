@@ -30,8 +30,8 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 		}
 	}
 	untrusted := !p.Trusted && !p.Options.Trust && foreign != nil
-	warning := "only the history names the " + strings.Join(foreign, " and the ") +
-		", and a history file can name any program"
+	warning := "only the history file specifies the " + strings.Join(foreign, " and the ") +
+		", and such a file can make raftcheck run any program"
 	fmt.Fprintln(env.Stderr, "the runs will start:")
 	for _, s := range all {
 		const width = 140

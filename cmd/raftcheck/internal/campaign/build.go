@@ -82,26 +82,28 @@ func (p *Plan) findCopy(
 	switch {
 	case p.isBuild(ctx, kept, ran):
 		if named == "" {
-			notify(fmt.Sprintf("using the build of the run, %v; %s FILE tries another", ran, flag))
+			notify(fmt.Sprintf("using the run's original build, %v; pass %s FILE to try another build",
+				ran, flag))
 		} else if changed {
-			notify(fmt.Sprintf("%s has changed since the run; using the build of the run, %v; "+
-				"%s %s tries the new one", named, ran, flag, named))
+			notify(fmt.Sprintf("%s has changed since the run; using the run's original build, %v; pass "+
+				"%s %s to try the new build", named, ran, flag, named))
 		}
 		p.copied = append(p.copied, cmp.Or(named, src.Dockerfile))
 		return kept, nil
 	case findErr != nil && (src.Binary != "" || p.Config.Runtime == "local"):
-		return kept, hint.Add(fmt.Errorf("the build of the run is gone, %s: %w", which, findErr),
-			flag+" FILE names the build to use")
+		return kept, hint.Add(fmt.Errorf("cannot find the run's original build, %s: %w",
+			which, findErr), flag+" FILE selects the build to use")
 	case findErr != nil:
-		notify(fmt.Sprintf("the image of the run, %s, is not on this machine; pulling %s; %s FILE "+
-			"names another build", which, named, flag))
+		notify(fmt.Sprintf("the run's original image, %s, is not on this machine; pulling %s; pass "+
+			"%s FILE to use another build", which, named, flag))
 	case known && named == "":
 		p.OtherBuild = true
-		notify(fmt.Sprintf("the build of the run, %v, is gone; rebuilding the node; %s FILE names "+
-			"another build", ran, flag))
+		notify(fmt.Sprintf("the run's original build, %v, is gone; rebuilding the node; pass %s FILE "+
+			"to use another build", ran, flag))
 	case changed:
 		p.OtherBuild = true
-		notify(fmt.Sprintf("%s differs from the build of the run, which is gone: %v, not %v", named,
+		notify(fmt.Sprintf("%s differs from the run's original build, which is gone: the current "+
+			"build is %v, and the original was %v", named,
 			current, ran))
 	}
 	return sut.Source{}, nil

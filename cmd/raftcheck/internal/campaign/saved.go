@@ -134,7 +134,7 @@ func (p *Plan) savedSettings(saved *store.Run) (config.Config, error) {
 				"and name the copy")
 		}
 	case h.Header.Config == nil:
-		return cfg, hint.Add(fmt.Errorf("%s does not have the settings of a run: it was shrunk, or "+
+		return cfg, hint.Add(fmt.Errorf("%s contains no run settings: the history was shrunk, or "+
 			"another tool recorded it", saved.ID()), "name the whole history of a run of raftcheck")
 	default:
 		if err := json.Unmarshal(h.Header.Config, &cfg); err != nil {
@@ -213,8 +213,8 @@ func NotInvalid(saved *store.Run) error {
 	advice := "name a run that is INVALID"
 	if isOnlyHistory(saved) {
 		advice = "if only the logs or traces of its nodes showed the failure, " +
-			run.ReplayCommand(saved.HistoryPath()) + " makes runs that have logs and traces; name one of " +
-			"those runs"
+			run.ReplayCommand(saved.HistoryPath()) + " creates new runs with logs and traces; pass one " +
+			"of those runs instead"
 	}
 	return exit.Usagef(advice, "%s is not INVALID: it broke no promise", saved.ID())
 }

@@ -40,7 +40,7 @@ func TestComparisonWithoutSearch(t *testing.T) {
 		{"one failure is no proof, and no clearance", firstOnNew(stale, always(valid, valid)), 0, 0,
 			exit.Unknown, 10 + maxReplays, "may or may not be new"},
 		{"runs without a verdict", always(valid, runtest.Run{Undecided: "no time"}), 0, 0, exit.Unknown,
-			8, "0 pairs measured speed"},
+			8, "speed was measured in 0 pairs"},
 		{"half a pair does not count", always(valid, valid), 20, 99 * time.Second, exit.Unknown, 4,
 			"for 3 of 20 pairs"},
 		{"enough pairs decide", always(valid, valid), 20, 340 * time.Second, exit.Valid, 12,

@@ -84,7 +84,7 @@ func (n *newCoverage) lines() (lines []string) {
 	case !n.HasOld:
 		lines = append(lines, "OLD produced no coverage, so it is not known which functions are new")
 	case count == 0:
-		lines = append(lines, "added in NEW and never executed: no function")
+		lines = append(lines, "every function that NEW adds was executed")
 	default:
 		lines = append(lines, "added in NEW and never executed: "+terminal.Count(count, "function"))
 		for _, f := range n.Untested[:min(count, listed)] {

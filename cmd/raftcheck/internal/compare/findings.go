@@ -180,6 +180,6 @@ func (f *finding) whyOpen() string {
 	if f.inconclusive <= f.pairs.Count() {
 		return ""
 	}
-	return fmt.Sprintf("; %s could not have shown it: %s", phrase.Count(f.inconclusive, "replay"),
-		f.why)
+	return fmt.Sprintf("; %s could not have shown the failure: %s",
+		phrase.Count(f.inconclusive, "replay"), f.why)
 }

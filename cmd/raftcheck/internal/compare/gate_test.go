@@ -66,7 +66,7 @@ func TestGateFindsTheOriginOfAFailure(t *testing.T) {
 		{"a failure that never shows again", firstOnNew(stale, underFaults(valid, valid)), exit.Unknown,
 			"too rare to tell: stale read"},
 		{"OLD is not cleared by runs without a verdict", underFaults(undecided, stale), exit.Unknown,
-			"could not have shown it: OLD: linearizability is unknown"},
+			"could not have shown the failure: OLD: linearizability is unknown"},
 		{"OLD is not cleared by faults that missed", underFaults(runtest.Run{FaultsMissed: true}, stale),
 			exit.Unknown, "OLD: no kill took effect"},
 		{"only NEW has no verdict", underFaults(valid, undecided), exit.Unknown,

@@ -55,7 +55,8 @@ func (g *gate) readRegression(path string) error {
 		return err
 	}
 	if !t.IsFor(cfg.System) {
-		return fmt.Errorf("%s is for the system %s, but NEW is %s; pass --system, or other files", path,
+		return fmt.Errorf("%s is for the system %s, but NEW is %s; pass --system, or choose other "+
+			"regression files", path,
 			t.Config.System, cfg.System)
 	}
 	t.Config.SystemOptions = changeOptions(t.Config.SystemOptions, g.sides[0].cfg.SystemOptions,

@@ -110,7 +110,8 @@ func (r *comparison) whySpeedIsOpen() string {
 			return fmt.Sprintf("after %s, %s may be %.0f %% worse", pairs, f.Name, 100**f.AtMost)
 		}
 	}
-	return fmt.Sprintf("%s measured speed, but at least %d are needed", pairs, r.Needed)
+	return fmt.Sprintf("speed was measured in %s of runs, but at least %d pairs are needed",
+		pairs, r.Needed)
 }
 
 // speedText describes the speed of a NEW that is shown to be no slower.

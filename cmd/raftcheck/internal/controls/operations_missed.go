@@ -70,8 +70,8 @@ func (r *opsRun) appliedTwice(context.Context) evidence {
 	case r.workload.Name() == workloads.Set{}.Name():
 		o = r.impossible("adding an element to a set twice changes nothing")
 	case reads.MayBeStale() && onlyOverwrites:
-		o = r.impossible(fmt.Sprintf("a write that is applied again brings back an old value, "+
-			"which %s reads may return anyway", reads))
+		o = r.impossible(fmt.Sprintf("a duplicated write only restores an old value, which %s reads "+
+			"may return anyway", reads))
 		o.again = o.again || !r.user.Capabilities.Lacks("cas") // which may find the old value
 	}
 	return evidence{r.concerns, o}
@@ -98,7 +98,8 @@ func (r *opsRun) unnoticed(needed string) outcome {
 		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the run broke a promise for another "+
 			"reason, which may hide the injected bug: %s [%s]", firstLine(broken.Reason), broken.Checker)
 	case few && reads+writes < plant.MaxOps*plant.Rarity:
-		o.text = fmt.Sprintf("too few operations for a rare bug: %d succeeded in %v, and %d misbehaved",
+		o.text = fmt.Sprintf("too few operations for a rare bug: %d succeeded in %v, and the "+
+			"injected bug affected %d",
 			reads+writes, r.cfg.TimeLimit, len(r.planted))
 		o.advice = fmt.Sprintf("%s: raise the rate; or %s: raise the time limit",
 			r.placeOf("rate"), r.placeOf("time-limit"))
@@ -113,9 +114,9 @@ func (r *opsRun) unnoticed(needed string) outcome {
 		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the checker %s did not decide: %s",
 			unsure.Checker, firstLine(unsure.Reason))
 	default:
-		o.text = fmt.Sprintf("the workload %s left no evidence: in run %d, %d of its "+
-			"operations misbehaved, and later writes overwrote the keys of %d of them", r.workload.Name(),
-			len(r.earlier)+1, len(r.planted), r.overwritten())
+		o.text = fmt.Sprintf("the workload %s left no evidence of the injected bug: in run %d, the "+
+			"bug affected %d operations, and later writes overwrote the keys of %d of them",
+			r.workload.Name(), len(r.earlier)+1, len(r.planted), r.overwritten())
 		o.advice = r.loadAdvice()
 	}
 	return o

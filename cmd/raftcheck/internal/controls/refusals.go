@@ -41,11 +41,11 @@ func (r *opsRun) refusedButDone(context.Context) evidence {
 	case cfg.SystemSpec == "" || rules.CanFail && (failed || refusal < 0):
 		return evidence{r.concerns, r.unnoticed("write that changes the store")}
 	case rules.CatchAll != "":
-		o.text = "a rule maps every error to unknown, so a refusal never counts"
+		o.text = "a rule maps every error to \"unknown\", so a refused write never counts as failed"
 		o.advice = rules.CatchAll + fix + ", and remove this rule"
 	case refusal >= 0:
-		o.text = "a refusal never counts: every error response to a write is treated as unknown, " +
-			"even " + firstLine(unknown[refusal])
+		o.text = "a refused write never counts as failed: every error response to a write is treated " +
+			"as \"unknown\", even " + firstLine(unknown[refusal])
 		o.advice, o.again = r.placeOfRules()+fix, rules.CanFail
 		if r.systemDocument().At("program").IsMap() {
 			o.advice = r.placeInSystem("program") + `: make the program report refusals with "definite": true`

@@ -77,11 +77,13 @@ func Read(path string, now time.Time) (k Issues, err error) {
 // parse checks the issue, and parses Evidence and Until.
 func (i *issue) parse(now time.Time) (err error) {
 	if i.Name == "" || i.Failure+i.Finding+i.Evidence == "" || i.Until == "" {
-		return i.In.Errorf("an issue needs name, until (a date), and at least one of finding, failure " +
-			"and evidence (a pattern); without until it would hide later failures")
+		return i.In.Errorf("an issue needs the keys \"name\", \"until\" (a date), and at least one " +
+			"of \"finding\", \"failure\" and \"evidence\" (a pattern); without \"until\", the issue " +
+			"would hide later failures")
 	}
 	if i.Promise != "" && i.Property != "" {
-		return i.In.At("property").Errorf("property is the former name of promise; keep only promise")
+		return i.In.At("property").Errorf("\"property\" is the former name of the key \"promise\"; " +
+			"keep only \"promise\"")
 	}
 	i.Promise = cmp.Or(i.Promise, i.Property)
 	if i.evidence, err = regexp.Compile(i.Evidence); err != nil {

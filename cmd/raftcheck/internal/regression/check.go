@@ -134,7 +134,7 @@ func (r *result) conclusion() (report.Outcome, string) {
 		case r.failed.Row.Observed == failure.Shown:
 			what = fmt.Sprintf("the failure %q is back", name)
 		default:
-			what += fmt.Sprintf(", under another name than %q; it may still be the same bug", name)
+			what += fmt.Sprintf(", but the failure is not named %q; it may still be the same bug", name)
 		}
 		return report.RunInvalid, fmt.Sprintf("%s%s\n         raftcheck show %s", what,
 			buildOf(r.failed.Result), shell.Quote(r.failed.Dir))

@@ -88,7 +88,8 @@ func Read(path string) (*Test, error) {
 	}
 	for _, name := range []string{"faults", "plan"} {
 		if s, ok := t.places[name]; ok && t.steps.Key != "" {
-			errs = append(errs, s.Errorf("it contradicts steps; keep only one of them"))
+			errs = append(errs, s.Errorf("this key conflicts with \"steps\"; keep only one of the "+
+				"two keys"))
 		}
 	}
 	if t.repeat.Key != "" && t.steps.Key == "" {

@@ -71,7 +71,8 @@ func (r *replay) runSavedStates(ctx context.Context, saved *store.Run) (shown bo
 	states, err := r.savedStates(saved)
 	if err != nil {
 		terminal.PrintNotes(r.env.Stderr, []string{terminal.Sanitize(
-			"a saved crash state cannot be read, so only the plan can reach it again: " + err.Error())})
+			"cannot read a saved crash state, so only a replay of the plan can reproduce that " +
+				"state: " + err.Error())})
 	}
 	if len(states) == 0 {
 		return false, nil
@@ -85,7 +86,8 @@ func (r *replay) runSavedStates(ctx context.Context, saved *store.Run) (shown bo
 	q.SavedCrashStates = states
 	out, res := r.env.Stdout, run.Do(ctx, q)
 	row := crashStatesRow(res.Evidence().Results)
-	fmt.Fprintf(out, "started on %s of the saved run: ", terminal.Count(len(states), "crash state"))
+	fmt.Fprintf(out, "restarted from %s of the saved run: ",
+		terminal.Count(len(states), "crash state"))
 	switch {
 	case row.Validity == check.Invalid:
 		fmt.Fprintf(out, "%s\n  %s\n  %s\n", row.Summary, terminal.Clip(row.Reason, 200), res.Dir)

@@ -76,7 +76,8 @@ type measured struct {
 }
 
 // biasedRate is the caveat for [measured.biased].
-const biasedRate = "The failure rate includes the runs that chose this plan, so it may be too high."
+const biasedRate = "The failure rate includes the runs that were used to select this plan, so it " +
+	"may be too high."
 
 // unmeasured returns a candidate without runs.
 func (s *planShrinker) unmeasured(c candidate) measured {
@@ -137,9 +138,9 @@ func (s *planShrinker) describe(c candidate) string {
 		len(s.replay.Schedule.Steps), terminal.Count(s.runs, "run"))
 	switch n := s.roundsOf(c); {
 	case len(c.steps) == 0:
-		return "the failure occurs without faults, after " + terminal.Count(s.runs, "run")
+		return "the failure occurs without faults; shrinking took " + terminal.Count(s.runs, "run")
 	case n > 1:
-		return fmt.Sprintf("%s, and repeat %d times in each run", text, n)
+		return fmt.Sprintf("%s; these faults repeat %d times in each run", text, n)
 	}
 	return text
 }
@@ -177,7 +178,7 @@ func (s *planShrinker) writeRegression(m measured) error {
 		Runs: m.PassesNeeded(), Config: cfg, Steps: m.firstRound(s.replay.Config), Movable: s.movable}
 	t.Repeat, t.Period = m.rounds(s.replay.Config)
 	command := run.ReplayCommand(t.Path) + " --binary FILE"
-	origin := "The failure rate was measured with " + cmp.Or(m.build, "the build of the run") + "."
+	origin := "The failure rate was measured with " + cmp.Or(m.build, "the original build") + "."
 	if m.biased {
 		origin = biasedRate
 	}

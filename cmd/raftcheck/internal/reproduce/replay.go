@@ -227,7 +227,8 @@ func (r *replay) reasonToStop(rate failure.Rate, outcomes failure.Tally) string 
 	case r.OtherBuild && outcomes[failure.Invalid] > 0:
 		return "a run of this build broke a promise"
 	case r.OtherBuild && needed > 0 && rate.Runs >= needed:
-		return fmt.Sprintf("%d passes rule out the previous failure rate", rate.Runs)
+		return fmt.Sprintf("%d passing runs show that this build fails less often than the "+
+			"original build", rate.Runs)
 	case !r.OtherBuild && rate.Runs == decisiveRuns && rate.Failed == rate.Runs:
 		return "the plan breaks a promise in most runs"
 	}
@@ -254,7 +255,7 @@ func (r *replay) printRate(out io.Writer, p *replayed) {
 		100*rate.Share(), 100*low, 100*high)
 	switch needed := r.baseline.PassesNeeded(); {
 	case !r.OtherBuild && rate.Failed > 0:
-		fmt.Fprintf(out, "to call it fixed: %d runs without a failure\n", rate.PassesNeeded())
+		fmt.Fprintf(out, "proving a fix needs %d runs without a failure\n", rate.PassesNeeded())
 	case rate.Failed > 0:
 		fmt.Fprintln(out, "not fixed")
 	case !r.OtherBuild:

@@ -283,4 +283,4 @@ func (s *planShrinker) discard(res run.Result) {
 }
 
 // errDecided ends the runs of a candidate whose further results would change nothing.
-var errDecided = errors.New("the candidate is decided")
+var errDecided = errors.New("the candidate plan needs no more runs")

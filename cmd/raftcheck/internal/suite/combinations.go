@@ -49,7 +49,8 @@ func (s *suiteFile) runs(
 		}
 	}
 	if len(all) == 0 && s.search == nil && errors.Join(errs...) == nil {
-		errs = append(errs, fmt.Errorf("%s: no run is left: %s", s.path, strings.Join(skipped, "; ")))
+		errs = append(errs, fmt.Errorf("%s: every run was skipped: %s",
+			s.path, strings.Join(skipped, "; ")))
 	}
 	return all, skipped, errors.Join(errs...)
 }

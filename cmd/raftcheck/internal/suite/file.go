@@ -93,8 +93,8 @@ func readSuiteFile(path string) (*suiteFile, error) {
 			errs = append(errs, s.readAxis(axis, setting))
 		case key == "system", key == "workload", key == "seed", key == "plan":
 			errs = append(errs, setting.Wrong(
-				errors.New("a suite takes a list here: use systems, workloads or seeds, and list plans "+
-					"under faults")))
+				errors.New("a suite takes lists instead of this key: use \"systems\", \"workloads\" or "+
+					"\"seeds\", and list plans under \"faults\"")))
 		case settings.Lookup(known, key) == nil:
 			errs = append(errs, settings.Unknown(setting, known, OwnKeys...))
 		default:
@@ -215,7 +215,7 @@ func readEntry(e config.Setting, primaryKey string) (v entry, err error) {
 		}
 	}
 	if v.name == "" {
-		return v, e.Wrong(fmt.Errorf("want a name: or a %s: key to identify the entry", primaryKey))
+		return v, e.Wrong(fmt.Errorf("the entry needs the key \"name\" or \"%s\"", primaryKey))
 	}
 	return v, nil
 }

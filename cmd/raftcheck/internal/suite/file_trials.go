@@ -85,8 +85,8 @@ func (f *fileTrial) ended(r trial.Run) {
 	row.Group, row.Number = row.Group+", replaced runs", s.opts.Shard.number(f.Inconclusive)
 	row.Name = fmt.Sprintf("%s run %d", row.Group, row.Number)
 	s.summary.Runs = append(s.summary.Runs, row)
-	fmt.Fprintf(s.env.Stderr, "replaced a run of %s: %s\n", report.Printable(f.first.Group),
-		report.Printable(row.WhyInconclusive))
+	fmt.Fprintf(s.env.Stderr, "an inconclusive run of %s does not count: %s\n",
+		report.Printable(f.first.Group), report.Printable(row.WhyInconclusive))
 }
 
 // conclude says in the empty rows why their runs were not made, or removes the rows if the file

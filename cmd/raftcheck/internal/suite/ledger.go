@@ -63,8 +63,8 @@ func readLedger(path string) (*night.Ledger, error) {
 		return nil, fmt.Errorf("%s is damaged (%w)", path, err)
 	}
 	if l.Schema != night.LedgerSchema {
-		return nil, fmt.Errorf("%s has schema %d, and this raftcheck reads %d", path, l.Schema,
-			night.LedgerSchema)
+		return nil, fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
+			path, l.Schema, night.LedgerSchema)
 	}
 	return &l, nil
 }

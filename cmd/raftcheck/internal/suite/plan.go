@@ -80,7 +80,7 @@ func (s *suite) planResume(
 		}
 		if i < 0 {
 			return exit.Usagef("omit --resume to start over",
-				"%s has changed since the suite began: it did not have the run %q then", path, r.Name)
+				"%s has changed since the suite began: the run %q is new", path, r.Name)
 		}
 		old := last.Runs[i]
 		repeat, err := s.mustRepeat(ctx, current, r, &old)
@@ -134,7 +134,7 @@ func (s *suite) mustRepeat(
 	}
 	why := fmt.Sprintf("the %s has changed", kind)
 	if old.Inputs == nil {
-		why = "an earlier release of raftcheck made them, possibly on another build"
+		why = "those runs come from an older raftcheck release, and may have tested another build"
 	}
 	note := fmt.Sprintf("repeating the earlier runs of %s: %s", r.System, why)
 	if !slices.Contains(s.summary.Notes, note) {

@@ -45,8 +45,8 @@ func (s *suiteFile) readRetention(setting config.Setting) error {
 	s.retention = &retentionRule{}
 	if n := value.Nights; n != nil {
 		if s.retention.nights = *n; *n < 1 || *n > maxRetainedNights {
-			return setting.At("nights").Errorf("%d: want 1 to %d; to keep more, give only size", *n,
-				maxRetainedNights)
+			return setting.At("nights").Errorf("%d: want 1 to %d; to keep more nights, set only \"size\"",
+				*n, maxRetainedNights)
 		}
 	}
 	if text := value.Size; text != nil {

@@ -270,7 +270,7 @@ func (x *search) printStatus() {
 		return
 	}
 	x.printedRuns = runs
-	status := fmt.Sprintf("%s, %.1f per minute; %s; reached %s of the cluster",
+	status := fmt.Sprintf("%s, %.1f per minute; %s; the cluster reached %s",
 		terminal.Count(runs, "run"), float64(runs)/time.Since(x.began).Minutes(),
 		terminal.Count(len(x.Failures), "distinct failure"),
 		terminal.Count(len(x.Situations), "situation"))

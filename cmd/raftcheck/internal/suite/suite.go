@@ -81,7 +81,7 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	}
 	all = opts.Shard.pick(all)
 	if len(all)+len(s.searches) == 0 {
-		return exit.Usagef("use fewer shards", "no run falls into shard %v", opts.Shard.String())
+		return exit.Usagef("use fewer shards", "shard %v has no runs", opts.Shard.String())
 	}
 	planning, cancel := campaign.WithBudget(ctx, s.deadline()) // a resumed suite builds its systems
 	defer cancel()
@@ -254,8 +254,8 @@ func (s *suite) announce() {
 		work += r.TimeLimit
 	}
 	out := s.env.Stderr
-	fmt.Fprintf(out, "%d runs, seed %d: %v of work, %d at once, plus the time to start and check "+
-		"each run\n", len(s.todo), s.opts.Seed,
+	fmt.Fprintf(out, "%d runs, seed %d: expect %v with %d at once, plus the time to start and "+
+		"check each run\n", len(s.todo), s.opts.Seed,
 		(work / time.Duration(s.opts.Jobs)).Round(time.Second), s.opts.Jobs)
 	const maxListed = 10
 	for _, r := range s.todo[:min(len(s.todo), maxListed)] {

@@ -39,7 +39,7 @@ func (r *Report) events(h *history.History, from, to time.Duration) (all []logLi
 		case o.Op.F == "exit" && !o.Asked:
 			add(o.Op.Time, "%s exits by itself with code %d", o.Op.Node, o.Code)
 		case o.Change == "set-members" && o.Type != "invoke":
-			add(o.Op.Time, "the request to %s to change the voters to %s ends: %s", o.Op.Node,
+			add(o.Op.Time, "%s was asked to change the voters to %s; the result is %s", o.Op.Node,
 				strings.Join(o.Members, ", "), o.Type)
 		}
 	}

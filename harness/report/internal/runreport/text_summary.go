@@ -208,9 +208,9 @@ func untriedFaults(r *Report) string {
 	case 0:
 		return ""
 	case 1:
-		return "; no time for " + render.Plain(missing[0])
+		return "; no time to inject " + render.Plain(missing[0])
 	}
-	return fmt.Sprintf("; no time for %d other faults", len(missing))
+	return fmt.Sprintf("; no time to inject %d other faults", len(missing))
 }
 
 // countInstalled counts the faults that took effect, grouped by the result of name.

@@ -128,19 +128,19 @@ func (f *Failure) describeOccurrences() string {
 	case f.State == night.Unseen && f.Ran == 0:
 		return "no run tonight could have shown it; last seen on " + day(f.Last)
 	case f.State == night.Fixed:
-		return fmt.Sprintf("%d %s without it%s; last seen on %s%s", f.Ran,
+		return fmt.Sprintf("absent from %d %s%s; last seen on %s%s", f.Ran,
 			render.Plural(f.Ran, "run"),
 			in(f.Build), day(f.Last), in(f.LastBuild))
 	case f.State == night.Unseen && len(f.tracked().Nights) > 0 &&
 		f.tracked().Nights[0].Grid().Ran == 0:
-		return phrase.Count(f.Ran, "run") + " without it, but it has no saved plan, and a search can " +
-			"miss it; last seen on " + day(f.Last)
+		return phrase.Count(f.Ran, "run") + " did not show the failure, but it has no saved plan, " +
+			"and a search can miss it; last seen on " + day(f.Last)
 	case f.State == night.Unseen && f.Chance < night.ChanceLimit:
-		return fmt.Sprintf("%d %s without it, though the build is the same; last seen on %s", f.Ran,
+		return fmt.Sprintf("absent from %d %s, though the build is the same; last seen on %s", f.Ran,
 			render.Plural(f.Ran, "run"), day(f.Last))
 	case f.State == night.Unseen:
-		return fmt.Sprintf("%d %s without it, which happens by chance in %.0f %% of such nights; last "+
-			"seen on %s", f.Ran, render.Plural(f.Ran, "run"), 100*f.Chance, day(f.Last))
+		return fmt.Sprintf("absent from %d %s, which happens by chance in %.0f %% of such nights; "+
+			"last seen on %s", f.Ran, render.Plural(f.Ran, "run"), 100*f.Chance, day(f.Last))
 	}
 	text := fmt.Sprintf("%d of %d %s", f.Shown, f.Ran, render.Plural(f.Ran, "run"))
 	if len(f.tracked().Nights) > 0 { // a failure that was read from a file has none

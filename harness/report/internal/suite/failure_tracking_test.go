@@ -73,11 +73,11 @@ func TestNightsTellOfEachFailureOnce(t *testing.T) {
 				"still failing lost update (1 of 17 runs, since 2026-12-01)"}},
 		{"fixed, by the runs since it began", "v1 v1 v1 v2 v3",
 			[]string{ok16, ok16, ok16, stale16, "ok ok ok ok"},
-			[]string{"fixed stale read (4 runs without it in build v3; last seen on 2026-12-04 in build " +
-				"v2)"}},
+			[]string{"fixed stale read (absent from 4 runs in build v3; last seen on 2026-12-04 in " +
+				"build v2)"}},
 		{"absent from an unchanged build", "v2 v2", []string{stale16, "ok ok ok ok"},
-			[]string{"not seen stale read (4 runs without it, though the build is the same; last seen on " +
-				"2026-12-01)"}},
+			[]string{"not seen stale read (absent from 4 runs, though the build is the same; last " +
+				"seen on 2026-12-01)"}},
 		{"the builds", "v1 v2 v2", []string{ok16, stale16, stale16},
 			[]string{"still failing stale read (16 of 16 runs, since 2026-12-02 and build v2; last " +
 				"good build v1)"}},

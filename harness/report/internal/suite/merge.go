@@ -23,7 +23,7 @@ func Merge(parts []*Suite) (*Suite, error) {
 	for _, p := range parts {
 		var i, n int
 		if _, err := fmt.Sscanf(p.Shard, "%d/%d", &i, &n); err != nil || i < 1 || i > n {
-			return nil, fmt.Errorf("suite %s of %s is not a shard", p.File,
+			return nil, fmt.Errorf("the result of suite %s from %s is not a shard", p.File,
 				p.Began.UTC().Format(time.DateTime))
 		}
 		if latest == nil {

@@ -101,7 +101,8 @@ func (f *Failure) cell(n *night.Count, began time.Time) nightCell {
 		return nightCell{"unknown", "?", day + ": its symptoms occurred only together with another " +
 			"failure", n.Link}
 	case n.Ran+n.Plans.Ran > 0:
-		return nightCell{"valid", "✓", fmt.Sprintf("%s: in none of %d runs", day, n.Ran+n.Plans.Ran), ""}
+		return nightCell{"valid", "✓", fmt.Sprintf("%s: not seen in %d runs",
+			day, n.Ran+n.Plans.Ran), ""}
 	}
 	return nightCell{"none", "·", day + ": no run could show it", ""}
 }

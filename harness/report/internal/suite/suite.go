@@ -190,7 +190,8 @@ func ReadSuite(r io.Reader) (*Suite, error) {
 		return nil, err
 	}
 	if s.Schema != runreport.Schema {
-		return nil, fmt.Errorf("its schema is %d; this raftcheck reads %d", s.Schema, runreport.Schema)
+		return nil, fmt.Errorf("the file has schema version %d, but this raftcheck reads version %d",
+			s.Schema, runreport.Schema)
 	}
 	if len(s.Runs) == 0 {
 		return nil, errors.New("it contains no runs")
@@ -214,7 +215,7 @@ func (s *Suite) AllNotes() []string {
 				func(p night.SavedPlan) bool { return night.IsPlanOfIssue(p, k) }) {
 				end = "; its saved plan decides whether it is fixed"
 			}
-			note = fmt.Sprintf("known issue %q did not show in %d %s%s", k.Name, k.Possible,
+			note = fmt.Sprintf("known issue %q did not occur in %d %s%s", k.Name, k.Possible,
 				render.Plural(k.Possible, "run"), end)
 		case k.Seen == 0:
 			note = fmt.Sprintf("known issue %q matches no run of this suite", k.Name)

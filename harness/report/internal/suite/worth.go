@@ -105,14 +105,14 @@ func (t *testedSum) add(run *tested.Tested) {
 	}
 	if run.Sharded {
 		t.sharded = true
-		t.relaxed["leaders, replicas, traces, and availability while several voters are down, because "+
-			"of sharded: true"]++
+		t.relaxed["leaders, replicas, traces, and availability while several voters are down, "+
+			"because of the setting sharded: true"]++
 	}
 	if run.Reads != "" {
-		t.relaxed["whether reads are current, because of reads: "+run.Reads]++
+		t.relaxed["stale reads, because of the setting reads: "+run.Reads]++
 	}
 	if run.Consistency != "" {
-		t.relaxed["strict serializability, because of consistency: "+run.Consistency]++
+		t.relaxed["strict serializability, because of the setting consistency: "+run.Consistency]++
 	}
 	if len(run.Waived) > 0 {
 		t.relaxed["the verdict ignores the promises in waive: ["+render.List(run.Waived)+"]"]++
