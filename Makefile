@@ -245,7 +245,7 @@ traced-examples: build ## 200 runs of each example with a trace, and its mistake
 
 .PHONY: week
 week: ## two weeks of nights with mistakes that come and go: what each morning says of them
-	$(GO) test -count=1 -v -run 'Test(Another)?Week$$' ./cmd/raftcheck/program
+	RAFTCHECK_LONG=1 $(GO) test -count=1 -v -run 'Test(Another)?Week$$' ./cmd/raftcheck/program
 
 CORES ?= C06 B27 C16
 SEEDS ?= 34

@@ -16,7 +16,7 @@ inputs:
   args:
     description: Further arguments, one on each line and without quotes, such as --known=known.yaml.
   runs-dir:
-    description: The directory of runs.
+    description: The runs directory.
     default: raftcheck-runs # not store, which in the repository of a store may hold its sources
   name:
     description: Names the cache and the artifact. Each night in a repository needs its own name.

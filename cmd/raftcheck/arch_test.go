@@ -99,7 +99,8 @@ var layout = []rule{
 	{"harness/raftchecktest", nil, nil},
 	{"harness/driver", []string{"=harness/history", "=harness/sut", "=internal/exchange"}, nil},
 	{"harness/sut", []string{"=harness/sut"}, nil},
-	{"harness/sut/internal", []string{"=harness/sut"}, []string{"github.com/klauspost/compress"}},
+	{"harness/sut/internal", []string{"=harness/sut", "harness/sut/internal"},
+		[]string{"github.com/klauspost/compress"}},
 	{"harness/sut/web", []string{"=harness/sut", "harness/sut/internal"}, nil},
 	// Adapters share the HTTP client, but do not import each other.
 	{"harness/sut/raftkv", []string{"=harness/sut", "harness/sut/internal"}, nil},

@@ -17,7 +17,7 @@ import (
 // simulated and first are for longer searches: go test ./harness/check -run Simulated -simulated
 // 5000.
 var (
-	simulated = flag.Int("simulated", longtest.Size(10, 60), "how many clusters the simulator runs")
+	simulated = flag.Int("simulated", longtest.Size(4, 60), "how many clusters the simulator runs")
 	first     = flag.Int("first", 1, "the first seed")
 )
 

@@ -94,9 +94,9 @@ func TestSlowMinorityCost(t *testing.T) {
 		{"the others take over the load", "kill", []string{"n2"}, during(2*ms, 2*ms),
 			during(40*ms, 50*ms), Valid, "kept 100 % of their"},
 		{"the leader does not count", "pause", []string{"n1"}, during(2*ms, 2*ms), steady,
-			NotObservable, "needs 200 successful operations"},
+			NotObservable, "the check needs 200 successful operations"},
 		{"two of three do not count", "pause", []string{"n2", "n3"}, during(2*ms, 2*ms), steady,
-			NotObservable, "needs 200 successful operations"},
+			NotObservable, "the check needs 200 successful operations"},
 	} {
 		res := SlowMinority{}.Check(t.Context(), runWith(c.fault, c.nodes, c.took, c.every))
 		if res.Validity != c.want || !strings.Contains(res.Summary+res.Reason, c.says) {

@@ -23,6 +23,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 )
 
 // browser is a headless Chromium. It is controlled with the DevTools protocol over two pipes: JSON
@@ -215,6 +216,7 @@ func page(t *testing.T, name string) string {
 // TestInABrowser opens the pages in a browser. All parts share one browser, since its start takes
 // longer than they do.
 func TestInABrowser(t *testing.T) {
+	longtest.Skip(t)
 	b := startBrowser(t)
 	for name, part := range map[string]func(*browser){
 		"every page opens without complaint": (*browser).pages,

@@ -38,11 +38,11 @@ func TestDoctorShowsTheRequestsOfASystem(t *testing.T) {
 		"--system-option", "token=opensesame", "--runtime", "local", "--store", dir,
 		"--binary", testProgram(t, provision.NodeName)).CombinedOutput()
 	for _, want := range []string{
-		`status on n\d\n  request  GET /v1/status\n  answer   200 .*\n` +
+		`status on n\d\n  request  GET /v1/status\n  response 200 .*\n` +
 			`  means    ok, by the rule at .*store.yaml:\d+`,
 		`request  POST /v1/put\?token=\[secret\]`,
 		`n1, reports the ID n1\n    listens  7000, .*\n    wrote    /data: `,
-		`more would need: raftcheck list --system `, `\npromises that were checked\n`,
+		`: raftcheck list --system `, `\npromises that were checked\n`,
 	} {
 		if !regexp.MustCompile(want).Match(out) {
 			t.Errorf("the output does not match %q:\n%s", want, out)

@@ -67,7 +67,7 @@ func exploreCmd() *cobra.Command {
 	hideFlags(f, "plan", "keep")
 	f.Lookup("time-limit").Usage = runTimeUsage
 	describeDefault(f, "random for each run", explore.DrawnSettings()...)
-	describeDefault(f, "chosen for each run, to fit its faults", "crash-states")
+	describeDefault(f, "random for each run, to fit its faults", "crash-states")
 	mainFlags(cmd, "system image binary budget jobs workload faults known fail-fast config")
 	return cmd
 }

@@ -14,7 +14,7 @@ func TestExploreLeavesOutFaultsThatCannotWork(t *testing.T) {
 		t.Skip("needs Linux and root for the local runtime")
 	}
 	t.Parallel()
-	leftOut := regexp.MustCompile("(?m)^left out.*clock-leap")
+	leftOut := regexp.MustCompile("(?m)^skipped faults.*clock-leap")
 	gaveUp := regexp.MustCompile("(?s)searching for .*INVALID +raftkv: does not start")
 	for faults, want := range map[string]bool{"clock": true, "clock-leap": false} {
 		cmd := exec.CommandContext(t.Context(), testProgram(t, "raftcheck"), "explore", "--runtime",

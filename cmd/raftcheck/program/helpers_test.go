@@ -96,7 +96,7 @@ func loseHelper(t *testing.T, cmd *exec.Cmd, kill func(pid int, run string)) {
 	if code := cmd.ProcessState.ExitCode(); code != exit.Failure {
 		t.Errorf("exit code %d, want %d\n%s", code, exit.Failure, &said)
 	}
-	if !strings.Contains(said.String(), "a process of raftcheck itself") {
+	if !strings.Contains(said.String(), "one of raftcheck's own processes") {
 		t.Errorf("it does not say what happened:\n%s", &said)
 	}
 	if strings.Contains(said.String(), "INVALID") {

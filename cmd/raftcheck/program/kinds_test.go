@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 )
 
 // behindGateways puts the nodes of examples/raftnode.yaml behind another program.
@@ -27,6 +28,7 @@ kinds:
 `
 
 func TestClientsReachAStoreThroughItsGateways(t *testing.T) {
+	longtest.Skip(t)
 	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
 		t.Skip("needs Linux and root, for the runtime local")
 	}
@@ -43,7 +45,7 @@ func TestClientsReachAStoreThroughItsGateways(t *testing.T) {
 	system, c := filepath.Join(dir, "system.yaml"), command{path: testProgram(t, "raftcheck")}
 	addFile(t, system, string(text)+behindGateways)
 	if code, _, said := c.run(t, "test", "--system", system, "--nodes", "5"); code != exit.Usage ||
-		!strings.Contains(said, "3 nodes that vote") {
+		!strings.Contains(said, "3 voters") {
 		t.Errorf("--nodes 5: exit code %d, want a refusal", code)
 	}
 	code, _, _ := c.run(t, "test", "--system", system, "--runtime", "local", "--store", dir,

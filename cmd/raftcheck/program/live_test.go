@@ -64,7 +64,7 @@ func TestATerminalHasOneLineOfProgress(t *testing.T) {
 	var out bytes.Buffer
 	l := newLive(&out, false, 30*time.Second)
 	l.terminal = true
-	l.setActivity("waiting for late faults")
+	l.setActivity("waiting for faults that are behind schedule")
 	progressOf(l)
 	l.say("judging")
 	lines := strings.Split(out.String(), "\n")
@@ -78,7 +78,7 @@ func TestATerminalHasOneLineOfProgress(t *testing.T) {
 		seen[stage] = true
 	}
 	for _, stage := range []string{"[##########----------] 15s of 30s",
-		"6s over the time limit, waiting for late faults", "final reads"} {
+		"6s over the time limit, waiting for faults that are behind schedule", "final reads"} {
 		if !seen[stage] {
 			t.Errorf("it never says %q", stage)
 		}

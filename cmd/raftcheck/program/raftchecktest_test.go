@@ -66,7 +66,7 @@ func TestFaultyStoreFailsTheTestWithProof(t *testing.T) {
 			t.Errorf("it does not say %q:\n%s", want, f.errors[0])
 		}
 	}
-	if log := strings.Join(f.log, "\n"); !strings.Contains(log, "working for 4s") {
+	if log := strings.Join(f.log, "\n"); !strings.Contains(log, "running the workload for 4s") {
 		t.Errorf("the log does not tell how it goes:\n%s", log)
 	}
 	assertTyped(t, filepath.Join(rep.Run.Dir, "report.json"), rep)

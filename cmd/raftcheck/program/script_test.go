@@ -17,6 +17,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 )
 
 func TestMain(m *testing.M) {
@@ -76,12 +77,18 @@ func TestScripts(t *testing.T) {
 		t.Fatal(err)
 	}
 	testscript.Run(t, testscript.Params{
-		Dir: "testdata/script",
+		Dir: "testdata/script", ContinueOnError: true,
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("FIRST", first)
 			env.Setenv("RELEASED", filepath.Join(first, "..", "released"))
 			env.Vars = append(env.Vars, virtualEnv(filepath.Join(env.WorkDir, ".tmp"))...)
 			return nil
+		},
+		Condition: func(name string) (bool, error) {
+			if name != "long" {
+				return false, fmt.Errorf("unknown condition %q", name)
+			}
+			return longtest.Enabled(), nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits":  exits,

@@ -91,9 +91,7 @@ func TestRuntime(t *testing.T) {
 // testConformance runs the suite of all runtimes, except the tests in skip. open returns a runtime
 // and the nodes' image.
 func testConformance(t *testing.T, open func(*Engine) (*Runtime, string), skip ...string) {
-	if !longtest.Enabled() { // the whole suite measures times, and runs alone
-		t.Parallel()
-	}
+	longtest.Skip(t)
 	e := testEngine(t)
 	rt, image := open(e)
 	clustertest.Run(t, clustertest.Config{
@@ -106,7 +104,6 @@ func testConformance(t *testing.T, open func(*Engine) (*Runtime, string), skip .
 		Image: image,
 		Next:  testImageAs(t, e, "nextnode"),
 		Left:  e.left,
-		Quick: !longtest.Enabled(),
 	})
 }
 

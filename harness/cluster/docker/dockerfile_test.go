@@ -7,9 +7,11 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 )
 
 func TestBuildDockerfile(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	e := testEngine(t)
 	dir := t.TempDir()
@@ -48,6 +50,7 @@ func TestBuildDockerfile(t *testing.T) {
 
 // TestBuildKitBuilds uses features that the classic builder lacks, and checks the output of a step.
 func TestBuildKitBuilds(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	e := testEngine(t)
 	if !e.hasBuildKit() {

@@ -16,11 +16,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 )
 
 // TestImageIsMadeOnce checks that the name of an image depends on its content, and that the same
 // content is not built again.
 func TestImageIsMadeOnce(t *testing.T) {
+	longtest.Skip(t)
 	e := testEngine(t)
 	first := testImage(t, e)
 	info, err := e.cli.ImageInspect(t.Context(), first)

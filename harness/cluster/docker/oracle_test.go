@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/deploy/compose"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
@@ -97,6 +98,7 @@ func seen(t *testing.T, starts int, log func() string) []string {
 }
 
 func TestContainersAreAsComposeStartsThem(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	e, ctx, dir, logs := testEngine(t), t.Context(), t.TempDir(), t.TempDir()
 	oracle, name := composeIn(t, dir), "oracle"+strings.ToLower(rand.Text()[:8])

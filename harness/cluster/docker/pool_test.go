@@ -143,6 +143,7 @@ func breakEverything(t *testing.T, h *pod.Pod) {
 }
 
 func TestRunSeesNothingOfEarlierRun(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	rt, image := pooledRuntime(t, testEngine(t))
 	for _, user := range []string{"", "1234"} {
@@ -186,6 +187,7 @@ func mustBeReachable(t *testing.T, l *littered) {
 }
 
 func TestRestartKeepsWhatContainerRestartKeeps(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	e := testEngine(t)
 	rt, image := pooledRuntime(t, e)
@@ -213,6 +215,7 @@ func TestRestartKeepsWhatContainerRestartKeeps(t *testing.T) {
 }
 
 func TestChangedFilesAreReplacedAndThenRestored(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	rt, image := pooledRuntime(t, testEngine(t))
 	var surveys [][]string

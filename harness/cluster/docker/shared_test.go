@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/handover"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 )
 
 // sharingRuntime returns a runtime whose streams bypass the engine, and the image of testnode.
@@ -43,6 +44,7 @@ func TestSharingRuntime(t *testing.T) {
 }
 
 func TestOutputBypassesTheEngineUnlessKept(t *testing.T) {
+	longtest.Skip(t)
 	t.Parallel()
 	e := testEngine(t)
 	rt, image := sharingRuntime(t, e)

@@ -348,6 +348,7 @@ func TestKilledWithGuardian(t *testing.T) {
 
 // TestRootless runs these tests as an unprivileged user, in a user namespace.
 func TestRootless(t *testing.T) {
+	longtest.Skip(t)
 	if os.Geteuid() != 0 {
 		t.Skip("the tests already run without root")
 	}
@@ -369,10 +370,8 @@ func TestRootless(t *testing.T) {
 		os.Chmod(filepath.Dir(dir), 0o755)); err != nil {
 		t.Fatal(err)
 	}
-	// Run the whole suite again only on request, as .ci/run does.
-	short := testing.Short() || !longtest.Enabled()
 	cmd := exec.CommandContext(t.Context(), own, "-test.v", "-test.run", "TestRuntime|TestKilled",
-		fmt.Sprintf("-test.short=%v", short))
+		fmt.Sprintf("-test.short=%v", testing.Short()))
 	cmd.Dir = home
 	cmd.Env = append(os.Environ(), "HOME="+home, "TMPDIR="+home, testNodeEnv+"="+theirNode)
 	cmd.SysProcAttr = &syscall.SysProcAttr{

@@ -77,7 +77,7 @@ func TestMistakesInKindsHaveALine(t *testing.T) {
 		{"name: meta", "name: a+b", "want a name"},
 		{"count: 2", "count: -1", "want a count"},
 		{"count: 2", "count: 9999999999", "want a count"},
-		{"count: 2", "count: 2, needed: 3", "the kind has 2"},
+		{"count: 2", "count: 2, needed: 3", "this kind of node has a count of 2"},
 		{"count: 2", "count: 2, port: [1, 2, 3]", "each of the 2 nodes"},
 		{"count: 2", "count: 2, port: []", "want the port"},
 		{"count: 2", "services: [a]", `requires "compose"`},

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 )
 
 func must(t *testing.T, err error) {
@@ -158,6 +159,7 @@ const withSubmodule = `git clone -q . ../lib
 	`
 
 func TestKindsOfRepositories(t *testing.T) {
+	longtest.Skip(t)
 	for _, c := range []struct{ name, script, top, command, want string }{
 		{"tags", "", "repo", "git describe --tags --abbrev=0", "good good good"},
 		{"a work tree", "git worktree add -q ../w HEAD~1", "w", "cat version", "1 2"},

@@ -33,7 +33,7 @@ func TestARefusalNamesTheKeysToAdd(t *testing.T) {
 	s := openFile(t, bareFile)
 	want := map[string]string{
 		"membership-add": "needs members with list", "membership-transfer": "needs transfer",
-		"leader-cut": "needs status with role", "maintenance": "needs maintenance",
+		"leader-cut": `needs "status" with "role"`, "maintenance": "needs maintenance",
 	}
 	for _, f := range nemesis.Faults() {
 		err := nemesis.Suits(f, s)
@@ -50,7 +50,7 @@ func TestARefusalNamesTheKeysToAdd(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = workloads.Fits(queue, s)
-	if err == nil || !strings.Contains(err.Error(), "its file needs") {
+	if err == nil || !strings.Contains(err.Error(), "the system file needs") {
 		t.Errorf("queue: got %v, want an error that names the keys", err)
 	}
 }

@@ -92,7 +92,7 @@ func TestEveryFieldIsJudgedOrNamed(t *testing.T) {
 			file: table("op,value,old,new,output", "put,1,,,", "cas,,1,2,1", "cas,,1,3,2")},
 		{name: "revisions that writes return", want: valid, says: "were not used: .output of put",
 			file: table("op,value,output", "put,1,701", "put,2,705", "get,,2")},
-		{name: "a write that ends with another value", want: unknown, says: "than it began with",
+		{name: "a write that ends with another value", want: unknown, says: "has different values",
 			file: jepsen("write 1\nwrite 2\nwrite 3 -> 4\nread nil -> 3")},
 		{name: "a second key", file: twoKeys, want: unknown, says: "'key=[.key,.register]' if it is"},
 		{name: "both keys", file: twoKeys, rules: "key=[.key,.register]", want: unknown,

@@ -85,7 +85,7 @@ func TestGuessesAreNamed(t *testing.T) {
 			jepsen("read nil -> [5 5]\n" + transfer + "\nread nil -> [3 5]\nread nil -> [3 5]"), How{},
 			invalid, "wrong sum: 2"},
 		{"all reads agree", jepsen(transfer + "\nread nil -> [3 5]"), How{},
-			valid, "taken to be 8, and --initial"},
+			valid, "assumed to be 8 (set it with --initial"},
 		{"the true sum is no read", jepsen(transfer), How{Initial: "10"}, unknown, "nobody read"},
 		{"a time may be a start or an end", log, How{}, unknown, "--map 'end=.ts'"},
 		{"it is said to be a start", log, How{Map: "start=.ts"}, invalid, "--map 'end=.ts' gives"},
@@ -199,7 +199,7 @@ func TestNoVerdictRestsOnAFieldThatWasPassedOver(t *testing.T) {
 		{"an answer beside Jepsen's value", edn("", " :saw 5"), How{}, unknown, "answer=.saw"},
 		{"a step with an unknown field", txn(`,"txn":[{"f":"r","key":"x","got":[9]}]`), How{}, unknown,
 			`"got"`},
-		{"a transaction without its answer", txn(""), How{}, unknown, "no steps say what the reads"},
+		{"a transaction without its answer", txn(""), How{}, unknown, "has no steps with the"},
 		{"a field that all operations have", edn(" :zone 3", " :value nil :zone 3"), How{}, invalid,
 			"stale read"},
 	})

@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/internal/coverage"
+	"github.com/raftcheck/raftcheck/internal/longtest"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
 )
 
@@ -122,6 +123,7 @@ func linesOf(profile string) (lines []string) {
 // TestProfileIsThatOfGo kills one process and lets another process exit. Go's own tool reads what
 // the same commands leave behind when both processes exit.
 func TestProfileIsThatOfGo(t *testing.T) {
+	longtest.Skip(t)
 	for _, flags := range []string{"-covermode=set", "-covermode=atomic", "-ldflags=-s -w",
 		"-buildmode=pie"} {
 		t.Run(flags, func(t *testing.T) {
