@@ -120,7 +120,7 @@ func TestOnlyTheStateIsBlamedOnTheStore(t *testing.T) {
 			script: script{"state": exits("no peer at 12:00"), "empty": exits("no peer at 12:01")}},
 		{name: "such a node with another error", want: "failed on state: ",
 			script: script{"state": exits("bad log"), "empty": exits("no peer")}},
-		{name: "a node that always needs its peers", want: "without data loss (exit code 1: no peer)",
+		{name: "a node that always needs its peers", want: "with no data loss (exit code 1: no peer)",
 			script: script{"baseline": exits("no peer"), "state": exits("no peer")}},
 		{name: "a node that gives up after it has answered", want: "does not start even on a state",
 			script: script{"baseline": {exitsAfter: time.Second},

@@ -56,7 +56,7 @@ func checkCustom(f Fault) error {
 			"the fault declares no harms; give %T a method Harms() history.Harms, which returns "+
 				"history.HarmsNothing if the store must work as usual", f)
 	case harms > history.HarmsNothing:
-		return wrong("Harms must not combine history.HarmsNothing with other or unknown harms")
+		return wrong("Harms must be history.HarmsNothing alone, or a combination of known harms")
 	case harms.Any(history.ChangesMembers):
 		return wrong("only built-in faults can change the members, since the nemesis must track them")
 	}

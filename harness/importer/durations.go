@@ -131,7 +131,7 @@ func (r *reader) areEndTimes(all []*call, ends []int64) bool {
 	case explicit || begins || atEnd:
 		q.Text = fmt.Sprintf("the verdict depends on whether %s is the start or the end of an "+
 			"operation", source)
-		q.Hint = fmt.Sprintf("the field was read as %s; --map '%s' gives a different verdict",
+		q.Hint = fmt.Sprintf("the field was read as %s, but the verdict changes with --map '%s'",
 			chosen, other)
 		r.out.Remarks = append(r.out.Remarks, q)
 	default:

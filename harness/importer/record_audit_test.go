@@ -33,7 +33,7 @@ func TestEveryRecord(t *testing.T) {
 			file: "op,value,start,end\nput,5,1,2\nping,,3,4\n", want: put,
 			says: `skipped 1 record matching the "ignore" rule of --map: line 3`},
 		{name: "a line about something else", rules: pattern, file: "1 2 put 5\n\nleader elected\n",
-			want: put, says: "gives nothing: line 3"},
+			want: put, says: "selects nothing: line 3"},
 		{name: "an operation that the pattern misses", rules: pattern, file: "1 2 put 5\n3 - put 6\n",
 			want: put, says: "doubt true true line 2: a line with put does not match"},
 		{name: "the hint leaves it out", rules: pattern + ` ignore=(.line // "" | test("put"))`,

@@ -478,7 +478,7 @@ ts=10:00:00.200 op=delete client=2 took=160.5ms`,
 			want: "0 invoke write 5\n0 ok write null\n1 invoke read null\n0 invoke read null\n" +
 				"1 ok read null\n0 ok read 5\n"},
 		{name: "lines of text that the map takes apart",
-			says: "gives nothing: line 2",
+			says: "selects nothing: line 2",
 			opts: Options{Map: `fields=(.line | capture("^(?<time>\\S+) .*(?<phase>start|done) (?<op>\\w+) ` +
 				`(?<key>\\w+)(=(?<value>\\d+))?(: (?<result>.*))?"))`},
 			file: "10:00:00,001 INFO start PUT x=5\n10:00:00,002 INFO elected node 3\n" +

@@ -41,7 +41,7 @@ func CheckKinds(kinds []sut.Kind, locate func(index int, key string, err error) 
 			func(name string) bool { return name == "" })
 		add(len(builds) > 1, "", "image, binary, dockerfile: set at most one of them")
 		add(i == 0 && len(builds) > 0, "", "the first kind runs the build under test: "+
-			"set its image, binary or dockerfile for the whole system")
+			"move its image, binary or dockerfile to the top level of the system file")
 	}
 	return errors.Join(errs...)
 }

@@ -146,7 +146,7 @@ func (c *Checker) Begin(kind register.Kind, a, b Value, call, id int64) *Op {
 	}
 	if kind == register.Write || kind == register.CAS {
 		if b <= c.written {
-			c.GiveUp("values were not written in order, each once")
+			c.GiveUp("values were written out of order or more than once")
 			return o
 		}
 		c.written = b

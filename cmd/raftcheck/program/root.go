@@ -89,7 +89,7 @@ func (w With) execute(
 	machine := provision.NewMachine(note)
 	defer func() {
 		if err := machine.Close(ctx); err != nil {
-			note(err.Error() + "; raftcheck cleanup removes the rest")
+			note(err.Error() + `; run "raftcheck cleanup" to remove the rest`)
 		}
 	}()
 	ctx = context.WithValue(ctx, envKey{}, run.Env{Catalog: c, Machine: machine})

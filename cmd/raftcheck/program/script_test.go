@@ -77,7 +77,7 @@ func TestScripts(t *testing.T) {
 		t.Fatal(err)
 	}
 	testscript.Run(t, testscript.Params{
-		Dir: "testdata/script", ContinueOnError: true,
+		Dir: "testdata/script",
 		Setup: func(env *testscript.Env) error {
 			env.Setenv("FIRST", first)
 			env.Setenv("RELEASED", filepath.Join(first, "..", "released"))

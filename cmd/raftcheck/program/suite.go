@@ -85,7 +85,7 @@ func suiteCmd() *cobra.Command {
 	addSuiteFlags(f, &opts)
 	cmd.AddCommand(suiteMergeCmd(), suiteCloseCmd())
 	f.Lookup("time-limit").Usage = runTimeUsage
-	describeDefault(f, "from the suite file, otherwise the default of test or explore",
+	describeDefault(f, "from the suite file, or else as in raftcheck test or raftcheck explore",
 		"time-limit", "runtime")
 	mainFlags(cmd, "budget known jobs shard resume seed runs-dir out keep-last")
 	return cmd

@@ -100,7 +100,7 @@ func (s *spec) validateMembers(wrong *mistakes) {
 	wrong.add(m.has(demoteVoter) && !m.has(addLearner), m.From,
 		"\"demote\" requires \"add_learner\" and \"promote\"")
 	wrong.add(m.Learners && !m.has(setMembers), at("learners"),
-		"this key requires \"set\"; otherwise use \"add_learner\" and \"promote\" for learners")
+		`this key requires the key "set"; without that key, use "add_learner" and "promote"`)
 	wrong.add(s.leaderless(), m.From, "membership changes go to the leader: \"status\" needs the "+
 		"key \"role\" or \"leader\"")
 	s.validateNode(wrong, m.Join.node(), at("join"))

@@ -81,7 +81,7 @@ func New(options map[string]string) (sut.System, error) {
 			changing = value == "change"
 		case "txns":
 			if value != "succeed" && value != "fail" {
-				return nil, fmt.Errorf("option txns=%s of etcd: want succeed or fail", value)
+				return nil, fmt.Errorf(`etcd option txns=%s: want "succeed" or "fail"`, value)
 			}
 			s.failingTxns = value == "fail"
 		case "retries":

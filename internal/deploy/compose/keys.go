@@ -60,8 +60,8 @@ var rules = []rule{
 		"the order and the time limit of the first start. A health check runs only while another " +
 			"service waits for it. A dependency that is started must succeed"},
 	{honoured, "restart deploy.restart_policy.condition", "a node that exits while the cluster " +
-		"boots is started again, up to eight times, also after a panic or a failed assertion. Later, " +
-		"such an exit is a finding"},
+		"boots is started again, up to eight times, even after a panic or a failed assertion. " +
+		"After the boot, such an exit is a finding"},
 
 	{refused, "privileged pid uts userns_mode devices gpus use_api_socket provider",
 		"the run would not be isolated"},

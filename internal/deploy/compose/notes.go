@@ -36,7 +36,7 @@ func (r *reader) noteProject() {
 	}
 	r.noteAll("these services are not started unless compose.services names them: %s", absent)
 	if len(p.Networks) > 1 {
-		r.noteAll("one network replaces the networks %s", p.NetworkNames())
+		r.noteAll("all services share one network, in place of the networks %s", p.NetworkNames())
 	}
 	if !slices.Contains(cli.DefaultFileNames, filepath.Base(p.ComposeFiles[0])) {
 		return

@@ -111,7 +111,7 @@ func (r *Recorder) Import(saved crashstate.Import) error {
 	}
 	baseline, err := unpack(saved.Baseline)
 	if err != nil {
-		return fmt.Errorf("read the baseline of the saved crash state: %w", err)
+		return fmt.Errorf("read the initial files of the saved crash state: %w", err)
 	}
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()

@@ -129,7 +129,7 @@ func speedLimit(budget time.Duration) time.Duration {
 func (g *gate) compareSpeed(ctx context.Context) error {
 	if !g.comparesSpeed {
 		g.comparesSpeed = true
-		g.say("comparing the speed of OLD and NEW, using up to %s of runs",
+		g.say("comparing the speed of OLD and NEW in at most %s of runs",
 			terminal.Count(g.opts.Pairs, "pair"))
 		cfg := g.search.Space.Base
 		cfg.Faults, cfg.OnEvents, cfg.Event, cfg.LongFault = []string{"none"}, 0, "", 0

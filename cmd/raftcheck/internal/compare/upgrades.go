@@ -29,7 +29,7 @@ func whyNoUpgrade(from, to build) string {
 	switch {
 	case from.cfg.System != to.cfg.System ||
 		!maps.Equal(from.cfg.SystemOptions, to.cfg.SystemOptions):
-		return "OLD and NEW differ in their system or its options, which an upgrade cannot change"
+		return "an upgrade needs the same system and the same options for OLD and NEW"
 	case from.program() == "" || to.program() == "":
 		return "OLD and NEW must each name an executable or an image"
 	case from.program() == to.program():

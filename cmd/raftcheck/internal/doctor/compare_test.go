@@ -52,7 +52,7 @@ func TestCompare(t *testing.T) {
 		{"the paths move with their nodes", func(i int, n *node) {
 			n.storeID, n.data = fmt.Sprint("n", 2-i), "/"+n.service
 			n.Written[0].Path = n.data
-		}, "[{[compose nodes] [b, a]} {[node data] [/b, /a]}]", "different nodes"},
+		}, "[{[compose nodes] [b, a]} {[node data] [/b, /a]}]", "different order"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			nodes := []node{{service: "a"}, {service: "b"}}

@@ -32,7 +32,7 @@ type MeasureOptions struct {
 	Budget   time.Duration // time for all attempts of one fault
 	Runtimes []string
 	Faults   []nemesis.Fault
-	Markdown bool // print the whole page nemesis/TIMINGS.md, not only its table
+	Markdown bool // print a whole page, not only its table
 	// Watch starts to show the progress of a run with the given time limit, until stop is called.
 	Watch func(limit time.Duration) (w run.Watch, stop func())
 }
@@ -157,7 +157,7 @@ func (f *faultTimings) outcome() string {
 	return "not installed: " + oneLine(f.failure)
 }
 
-// writeHeader writes the beginning of nemesis/TIMINGS.md.
+// writeHeader writes the beginning of the page, which explains the table.
 func (opts MeasureOptions) writeHeader(w io.Writer) error {
 	kernel, err := os.ReadFile("/proc/sys/kernel/osrelease")
 	if err != nil {

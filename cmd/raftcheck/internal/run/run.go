@@ -246,7 +246,7 @@ func (r *running) work(ctx context.Context) (err error) {
 // close releases the runtime and the files of the run.
 func (r *running) close(ctx context.Context) {
 	if !r.awaitRemoval(ctx, timing.RemovedBy) {
-		r.log.Error("the budget left no time to remove the cluster; raftcheck cleanup removes the rest")
+		r.log.Error(`the budget left no time to remove the cluster; run "raftcheck cleanup"`)
 	} else if r.nodes != nil {
 		r.nodes.Close()
 	}
