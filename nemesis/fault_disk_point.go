@@ -44,7 +44,8 @@ func diskFailpoints() []fault {
 
 // point reads the failpoint parameter; "" if it is not set.
 func (s *settings) point() string {
-	text, ok := s.text("point", `the failpoint: a call and a path in the data directory, as in "sync wal/*.log"`)
+	text, ok := s.text("point",
+		`the failpoint: a call and a path in the data directory, as in "sync wal/*.log"`)
 	point, err := diskpoint.Parse(text)
 	if ok && err != nil {
 		s.wrong("point", "%v", err)

@@ -88,7 +88,7 @@ func ParseID(s string) (raft.ID, error) {
 	digits, ok := strings.CutPrefix(s, "n")
 	n, err := strconv.ParseUint(digits, 10, 64)
 	if !ok || err != nil || n == 0 || raft.ID(n).String() != s {
-		return 0, fmt.Errorf("node id %q is not of the form n1, n2, ...", s)
+		return 0, fmt.Errorf("node id %q is not of the form n1, n2 and so on", s)
 	}
 	return raft.ID(n), nil
 }

@@ -48,7 +48,8 @@ func (r *opsRun) refusedButDone(context.Context) evidence {
 			"as \"unknown\", even " + firstLine(unknown[refusal])
 		o.advice, o.again = r.placeOfRules()+fix, rules.CanFail
 		if r.systemDocument().At("program").IsMap() {
-			o.advice = r.placeInSystem("program") + `: make the program report refusals with "definite": true`
+			o.advice = r.placeInSystem("program") +
+				`: make the program report refusals with "definite": true`
 		}
 	default:
 		o.result, o.again = report.ControlNotPossible, len(r.earlier) == 0

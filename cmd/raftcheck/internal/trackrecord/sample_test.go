@@ -24,7 +24,7 @@ var (
 	sampleSeed   = flag.Int("sample.seed", 1, "seed of the sample and of the searches")
 	sampleSize   = flag.Int("sample.size", 0, "how many mutants to try; 0 is all")
 	sampleBudget = flag.String("sample.budget", "1m", "time limit for each search")
-	sampleUntil  = flag.Duration("sample.until", 0, "begin no further mutant after this time; 0 is never")
+	sampleUntil  = flag.Duration("sample.until", 0, "try no further mutant after this; 0 is never")
 )
 
 // sample is a measurement of one commit, as saved in docs/results.
