@@ -79,7 +79,7 @@ func Run(
 				strings.Join(Names(), ", "))
 		}
 		rows[i] = report.Control{System: setup.System, Name: name, Ran: time.Now(),
-			Result: report.ControlUndecided, Text: "the budget ended before the control finished"}
+			Result: report.ControlUndecided, Text: "the control was stopped before it finished"}
 		r.waiting = append(r.waiting, &series{control: table()[at], row: &rows[i]})
 	}
 	ctx, cancel := campaign.WithBudget(ctx, opts.Until)
