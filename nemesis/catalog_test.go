@@ -84,7 +84,7 @@ func TestNewCatalogRefusesUnusableFaults(t *testing.T) {
 		"the fault's targets are []":       func(f *testFault) { f.targets = nil },
 		`the fault's targets are ["boss"]`: func(f *testFault) { f.targets = []Target{"boss"} },
 		"declares no harms":                func(f *testFault) { f.harms = 0 },
-		"not combine history.HarmsNothing": func(f *testFault) { f.harms |= history.HarmsNothing },
+		"history.HarmsNothing alone":       func(f *testFault) { f.harms |= history.HarmsNothing },
 		"can change the members":           func(f *testFault) { f.harms = history.ChangesMembers },
 	} {
 		f := crash()
