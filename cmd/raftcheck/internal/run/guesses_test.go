@@ -88,7 +88,7 @@ func TestGuessesAreNamed(t *testing.T) {
 			valid, "assumed to be 8 (set it with --initial"},
 		{"the true sum is no read", jepsen(transfer), How{Initial: "10"}, unknown, "nobody read"},
 		{"a time may be a start or an end", log, How{}, unknown, "--map 'end=.ts'"},
-		{"it is said to be a start", log, How{Map: "start=.ts"}, invalid, "changes with --map 'end=.ts'"},
+		{"it is said to be a start", log, How{Map: "start=.ts"}, invalid, "with --map 'end=.ts'"},
 		{"it is said to be an end", log, How{Map: "end=.ts"}, valid, "changes with --map 'start=.ts'"},
 	})
 }
