@@ -15,7 +15,7 @@ import (
 
 // TestKnownBugsAreWithinReach counts the runs that have the ingredients of each real bug that a
 // search hardly finds. It stops when it has seen enough of them, or after 100,000 draws. With
-// RAFTCHECK_DRAWS=100000 and -v, it makes all draws and prints the shares.
+// RAFTCHECK_LONG=1, RAFTCHECK_DRAWS=100000 and -v, it makes all draws and prints the shares.
 func TestKnownBugsAreWithinReach(t *testing.T) {
 	longtest.Skip(t)
 	const mostDraws = 100_000

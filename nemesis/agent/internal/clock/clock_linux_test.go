@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/longtest"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -222,7 +221,6 @@ func TestRatesNeverGoBack(t *testing.T) {
 
 // TestManySkews applies and removes skews on a busy process, which exits if its clock goes back.
 func TestManySkews(t *testing.T) {
-	longtest.Skip(t)
 	v := newVictim(t)
 	cycles := 1000
 	if testing.Short() {
