@@ -139,10 +139,10 @@ func plainEvent(entries []forms.Entry) []forms.Entry {
 	switch phase := eventKinds[plainWord(string(entries[kind].Value))]; phase {
 	case "call":
 		plain[at("value")].Key = []byte("input")
-		plain[kind].Value = quoted([]byte(phase))
+		plain[kind].Value = forms.Quote([]byte(phase))
 	case "return":
 		plain[at("value")].Key = []byte("output")
-		plain[kind].Value = quoted([]byte(phase))
+		plain[kind].Value = forms.Quote([]byte(phase))
 	}
 	return plain
 }
@@ -187,7 +187,7 @@ func (r *reader) add(entries []forms.Entry, at place) error {
 		case r.isJepsen() && slices.Contains([]string{"ok", "fail", "info"}, nameOf(f.value)):
 			f.part = partOutcome // this outcome is certain
 		case f.part != partOutcome:
-			f.part, f.value = partState, quoted([]byte(phaseWord(f.value)))
+			f.part, f.value = partState, forms.Quote([]byte(phaseWord(f.value)))
 		}
 		f.isReply = true
 	}

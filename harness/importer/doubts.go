@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
 // A Doubt is something in a file that was not understood and could change a verdict.
@@ -109,7 +111,7 @@ func (r *reader) unknownFunction(f *fact, line int) {
 	}
 	name, value := nameOf(f.value), f.value
 	if value[0] == '"' {
-		value = quoted([]byte(name))
+		value = forms.Quote([]byte(name))
 	}
 	is := fmt.Sprintf("=%s==%.40s", where, value)
 	r.out.doubt(Doubt{

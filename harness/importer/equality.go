@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
 // This file is the one place that decides whether two values are equal. Programs write one value in
@@ -105,7 +106,7 @@ func (n *normalizer) spelling(all []*call) *spelling {
 			}
 		}
 	}
-	note(scalarsIn(cellValue(n.opts.Initial)))
+	note(scalarsIn(formats.CellValue(n.opts.Initial)))
 	for _, c := range all {
 		note(c.scalars())
 	}
@@ -117,7 +118,7 @@ func (s *spelling) write(scalar []byte) []byte {
 	plain, isText := plainText(scalar), scalar[0] == '"'
 	switch {
 	case s.texts && !isText:
-		return quoted(scalar)
+		return forms.Quote(scalar)
 	case s.texts, isText && !s.bare[plain] && (!s.numbers || !isPrinted(scalar)):
 		return scalar
 	}
@@ -151,7 +152,7 @@ func scalarsIn(value []byte) iter.Seq[[]byte] {
 			yield(value)
 			return
 		}
-		for _, inner := range members(value) {
+		for _, inner := range forms.Members(value) {
 			for scalar := range scalarsIn(inner) {
 				if !yield(scalar) {
 					return
@@ -170,7 +171,7 @@ func eachScalar(value []byte, how func([]byte) []byte) []byte {
 		return how(value)
 	}
 	out := []byte{value[0]}
-	for name, inner := range members(value) {
+	for name, inner := range forms.Members(value) {
 		if len(out) > 1 {
 			out = append(out, ',')
 		}

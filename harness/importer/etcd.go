@@ -36,7 +36,7 @@ func withoutEmptyMembers(b, value []byte) (out []byte, unknown string) {
 	}
 	b = append(b, value[0])
 	first := true
-	for name, member := range members(value) {
+	for name, member := range forms.Members(value) {
 		if name != nil && isEmpty(member) {
 			continue
 		}
@@ -110,7 +110,7 @@ func (r *reader) watch(entries []forms.Entry, at place) error {
 	r.watches++
 	r.all = append(r.all, &call{place: at, from: times[0].Time, to: times[len(times)-1].Time,
 		facts: facts{
-			{part: partProcess, value: quoted(fmt.Appendf(nil, "watch %d", r.watches))},
+			{part: partProcess, value: forms.Quote(fmt.Appendf(nil, "watch %d", r.watches))},
 			{part: partRequest, value: fmt.Appendf(nil, `{"Type":"watch","Watch":%s}`, entries[0].Value)},
 			{part: partReply, isReply: true, value: fmt.Appendf(nil, `{"Watch":%s}`, entries[1].Value)},
 		}})

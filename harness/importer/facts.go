@@ -213,12 +213,12 @@ func (f *field) openAll(all facts, value []byte, isReply bool) facts {
 	if isReply && !hasKnown(value) && len(value) > len("{}") {
 		return append(all, fact{f, partValue, true, value}) // one value, such as all balances
 	}
-	for name, inner := range members(value) {
+	for name, inner := range forms.Members(value) {
 		m := f.member(name)
 		alone := len(value) == len(`{"":}`)+len(name)+len(inner)
 		if alone && functions[plainWord(string(name))] != "" { // {"put":{…}}, as Rust writes it
 			m.functions++
-			return m.openAll(append(all, fact{m, partFunction, false, quoted(name)}), inner, isReply)
+			return m.openAll(append(all, fact{m, partFunction, false, forms.Quote(name)}), inner, isReply)
 		}
 		all = m.open(all, inner, isReply)
 	}
@@ -261,7 +261,7 @@ func (f *field) flag(value []byte) (part, []byte) {
 		return partSuccess, value
 	}
 	if string(value) == "true" {
-		return partState, quoted([]byte(name))
+		return partState, forms.Quote([]byte(name))
 	}
 	return irrelevant, value
 }
@@ -270,7 +270,7 @@ func isBool(value []byte) bool { return string(value) == "true" || string(value)
 
 // hasKnown reports whether an object has a field that is in the tables of vocabulary.go.
 func hasKnown(object []byte) bool {
-	for name := range members(object) {
+	for name := range forms.Members(object) {
 		if partOf(string(name)) != partUnknown || functions[plainWord(string(name))] != "" {
 			return true
 		}
@@ -280,7 +280,7 @@ func hasKnown(object []byte) bool {
 
 // hasKey reports whether an object has a field for the key.
 func hasKey(object []byte) bool {
-	for name := range members(object) {
+	for name := range forms.Members(object) {
 		if partOf(string(name)) == partKey {
 			return isObject(object)
 		}
@@ -297,7 +297,7 @@ func attributes(value []byte) (object []byte, listed bool) {
 	}
 	var names []string
 	var values [][]byte
-	for _, one := range members(value) {
+	for _, one := range forms.Members(value) {
 		name, inner := member(one, "key", "name"), member(one, "value")
 		if name == nil || name[0] != '"' || inner == nil || stepName(one) != "" {
 			return value, false
@@ -318,7 +318,7 @@ func withoutTypeWrapper(value []byte) []byte {
 	if !isObject(value) || !typed.Match(value) {
 		return stepsAsLists(value)
 	}
-	for name, inner := range members(value) {
+	for name, inner := range forms.Members(value) {
 		if len(value) == len(`{"":}`)+len(name)+len(inner) { // there is nothing else
 			return inner
 		}
@@ -337,7 +337,7 @@ func unwrapped(p part, value []byte) (part, []byte) {
 		if m == nil {
 			break
 		}
-		if value = cellValue(m[2]); m[1] == "Err" || m[1] == "Left" {
+		if value = formats.CellValue(m[2]); m[1] == "Err" || m[1] == "Left" {
 			p = partError
 		}
 	}
@@ -363,13 +363,14 @@ func parseDescription(text string) (request, reply []byte) {
 	}
 	parts := description.FindStringSubmatch(text)
 	if parts == nil || functions[plainWord(parts[1])] == "" || functions[plainWord(text)] != "" ||
-		isOutcome(quoted([]byte(parts[2]))) {
+		isOutcome(forms.Quote([]byte(parts[2]))) {
 		return nil, nil
 	}
-	names, values := []string{"Op"}, [][]byte{quoted([]byte(parts[1]))}
+	names, values := []string{"Op"}, [][]byte{forms.Quote([]byte(parts[1]))}
 	if named := namedValue.FindAllStringSubmatch(parts[2], -1); named != nil {
 		for _, n := range named {
-			names, values = append(names, n[1]), append(values, cellValue(strings.Trim(n[2], `'"`)))
+			names = append(names, n[1])
+			values = append(values, formats.CellValue(strings.Trim(n[2], `'"`)))
 		}
 		return objectOf(names, values), []byte("{}")
 	}
@@ -407,7 +408,7 @@ func objectOf(names []string, values [][]byte) []byte {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = fmt.Appendf(b, "%s:%s", quoted([]byte(names[i])), v)
+		b = fmt.Appendf(b, "%s:%s", forms.Quote([]byte(names[i])), v)
 	}
 	return append(b, '}')
 }
@@ -416,7 +417,7 @@ func objectOf(names []string, values [][]byte) []byte {
 // unless they are numbers.
 func valuesIn(list string) (all [][]byte) {
 	for _, v := range listedValue.FindAllString(list, -1) {
-		all = append(all, cellValue(strings.Trim(v, "'")))
+		all = append(all, formats.CellValue(strings.Trim(v, "'")))
 	}
 	return all
 }

@@ -2,11 +2,9 @@ package importer
 
 import (
 	"encoding/json"
-	"iter"
 	"slices"
 	"strconv"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
@@ -22,7 +20,7 @@ func splitList(value []byte) (p listElements, isList bool) {
 	if len(value) < 2 || value[0] != '[' {
 		return p, false
 	}
-	for _, element := range members(value) {
+	for _, element := range forms.Members(value) {
 		if p.n < len(p.all) {
 			p.all[p.n] = element
 		}
@@ -43,18 +41,9 @@ func isInteger(value []byte) bool {
 	return ok
 }
 
-// members is [forms.Members].
-func members(object []byte) iter.Seq2[[]byte, []byte] { return forms.Members(object) }
-
-// quoted returns text as a JSON string.
-func quoted(text []byte) []byte { return forms.Quote(text) }
-
-// cellValue is [formats.CellValue].
-func cellValue(cell string) []byte { return formats.CellValue(cell) }
-
 // member returns the first member of a JSON object that has one of the names, or nil.
 func member(object []byte, names ...string) []byte {
-	for name, value := range members(object) {
+	for name, value := range forms.Members(object) {
 		if slices.Contains(names, string(name)) {
 			return value
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
 // withoutHost returns the path of a URL, which identifies the object rather than the server. It
@@ -18,7 +20,7 @@ func withoutHost(value []byte) []byte {
 		return value
 	}
 	path, _, _ := strings.Cut(text, "?")
-	return quoted([]byte(path))
+	return forms.Quote([]byte(path))
 }
 
 // isPath reports whether the field's name suggests a URL path, which can identify the object.

@@ -275,7 +275,7 @@ func (m *mappedRecords) fromFields(fields any) ([]forms.Entry, int, error) {
 	for _, name := range slices.Sorted(maps.Keys(object)) {
 		value, err := gojq.Marshal(object[name])
 		if text, isText := object[name].(string); isText {
-			value = cellValue(text)
+			value = formats.CellValue(text)
 		}
 		if err == nil {
 			object[name], err = decoded(value)
@@ -317,7 +317,7 @@ func (m *mapping) apply(
 		if does, err := m.holds(name, object); err != nil {
 			return nil, err
 		} else if does {
-			give("f", quoted([]byte(name)))
+			give("f", forms.Quote([]byte(name)))
 			function = true
 			break
 		}
@@ -337,7 +337,7 @@ func (m *mapping) apply(
 		return nil, err
 	}
 	if word != "" {
-		give("outcome", quoted([]byte(word)))
+		give("outcome", forms.Quote([]byte(word)))
 	}
 	return append(out, entries...), nil
 }

@@ -28,7 +28,7 @@ func pathTo(head []byte) []string {
 	if path := searchOperations([][]byte{file}, nil); path != nil || top.namesFunction() {
 		return path
 	}
-	for name, value := range members(file) {
+	for name, value := range forms.Members(file) {
 		p := partOf(string(name))
 		if (p == partUnknown || p == irrelevant) && bytes.HasPrefix(value, []byte("[{")) {
 			return []string{string(name)}
@@ -50,8 +50,8 @@ func hasColumns(head []byte) bool {
 	}
 	file, _ := forms.Begin(head)
 	listed := 0
-	for _, column := range members(file) {
-		for name, first := range members(column) {
+	for _, column := range forms.Members(file) {
+		for name, first := range forms.Members(column) {
 			if (string(name) == "0" || column[0] == '[') && first[0] != '{' {
 				listed++
 			}
@@ -66,11 +66,11 @@ func searchOperations(objects [][]byte, path []string) []string {
 	inner := map[string][][]byte{}
 	var names []string
 	for _, object := range objects {
-		for name, value := range members(object) {
+		for name, value := range forms.Members(object) {
 			elements := [][]byte{value}
 			if value[0] == '[' {
 				elements = nil
-				for _, element := range members(value) {
+				for _, element := range forms.Members(value) {
 					elements = append(elements, element)
 				}
 			}

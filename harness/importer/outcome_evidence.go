@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 )
 
 // outcomeEvidence is what the operations themselves prove about the words in their records.
@@ -36,7 +38,7 @@ func (d *outcomeDecider) collectEvidence(all []*call) {
 		}
 	}
 	d.readsReturnWritten = d.readsReturnWritten && len(d.written) > 0
-	for scalar := range scalarsIn(cellValue(d.opts.Initial)) {
+	for scalar := range scalarsIn(formats.CellValue(d.opts.Initial)) {
 		d.written[plainText(scalar)] = true
 	}
 	for _, c := range all {

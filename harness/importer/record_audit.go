@@ -153,7 +153,7 @@ func holdsOperations(value []byte) bool {
 			return true
 		}
 	}
-	for _, inner := range members(value) {
+	for _, inner := range forms.Members(value) {
 		if holdsOperations(inner) {
 			return true
 		}

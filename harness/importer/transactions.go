@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
 // steps maps functions to the names that models use for the steps of a transaction.
@@ -47,13 +49,13 @@ func stepsAsLists(value []byte) []byte {
 		return value
 	}
 	var all [][]byte
-	for _, object := range members(value) {
+	for _, object := range forms.Members(value) {
 		f := stepName(object)
 		if f == "" {
 			return value
 		}
 		var key, given, answer []byte
-		for name, part := range members(object) {
+		for name, part := range forms.Members(object) {
 			switch p := partOf(string(name)); {
 			case isNull(part):
 			case p == partKey:
@@ -73,7 +75,7 @@ func stepsAsLists(value []byte) []byte {
 		if given == nil || f == "r" && answer != nil {
 			given = answer
 		}
-		all = append(all, fmt.Appendf(nil, "[%s,%s,%s]", quoted([]byte(f)), key, orNull(given)))
+		all = append(all, fmt.Appendf(nil, "[%s,%s,%s]", forms.Quote([]byte(f)), key, orNull(given)))
 	}
 	return slices.Concat([]byte{'['}, bytes.Join(all, []byte{','}), []byte{']'})
 }
@@ -85,7 +87,7 @@ var typeName = regexp.MustCompile(`^(?:str(?:ing)?|bool(?:ean)?|u?int\d*|integer
 // stepName returns the function of a step that is an object: the models' name for it, or else its
 // own name. It returns "" if the object is not a step.
 func stepName(object []byte) string {
-	for name, value := range members(object) {
+	for name, value := range forms.Members(object) {
 		if partOf(string(name)) != partFunction || !isScalar(value) {
 			continue
 		}
@@ -114,7 +116,7 @@ func plainSteps(group string, value []byte) []byte {
 			s[0] = bytes.Replace(s[0], []byte(name), []byte(stepOf(name)), 1)
 		}
 		if group != "" && !strings.HasPrefix(textOf(s[1]), group+"/") {
-			s[1] = quoted([]byte(group + "/" + textOf(s[1])))
+			s[1] = forms.Quote([]byte(group + "/" + textOf(s[1])))
 		}
 	}
 	out, err := json.Marshal(all)

@@ -1,6 +1,10 @@
 package importer
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+)
 
 // findValues identifies the fields for written and read values when no recognised field has them.
 // It looks for a pair of fields such that reads return in the second field the values that were
@@ -107,7 +111,7 @@ func (f *field) valuesOf(c *call) (values []string) {
 		if _, isList := splitList(list); !isList {
 			return []string{plainText(item.value)}
 		}
-		for _, element := range members(list) {
+		for _, element := range forms.Members(list) {
 			values = append(values, plainText(element))
 		}
 		return values

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 )
 
 // kinds is a set of JSON types.
@@ -125,7 +127,7 @@ func printedList(value []byte) []byte {
 	}
 	text := textOf(value)
 	text = text[1 : len(text)-1]
-	if list := cellValue("[" + text + "]"); list[0] == '[' {
+	if list := formats.CellValue("[" + text + "]"); list[0] == '[' {
 		return list
 	}
 	return slices.Concat([]byte{'['}, bytes.Join(valuesIn(text), []byte{','}), []byte{']'})
