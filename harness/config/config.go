@@ -102,11 +102,12 @@ type Config struct {
 	BootLimit time.Duration `json:"boot_limit_ns"`
 	// RecoveryLimit bounds the time without success on each node and key while no fault is active.
 	// AvailabilityLimit bounds the time without any success while a majority of the nodes was
-	// connected. The defaults are reduced for a fast store. Zero turns the check off.
+	// connected. The defaults adapt to the election timeout of the store; other values are used
+	// exactly. Zero turns the check off.
 	RecoveryLimit     time.Duration `json:"recovery_limit_ns"`
 	AvailabilityLimit time.Duration `json:"availability_limit_ns"`
 	// RecoveryLimitFixed and AvailabilityLimitFixed say that the user has set a limit to its default
-	// value, which is then not reduced.
+	// value, which is then used exactly.
 	RecoveryLimitFixed     bool `json:"recovery_limit_fixed,omitempty"`
 	AvailabilityLimitFixed bool `json:"availability_limit_fixed,omitempty"`
 	// CheckLimit bounds the time for checking the history. Checkers that do not finish return Unknown.

@@ -66,7 +66,7 @@ type Faults struct {
 	// with when=last begin. Both count from the start of the work.
 	HurryAfter time.Duration `json:"hurry_after_ns"`
 	LastStart  time.Duration `json:"last_start_ns"`
-	// Hold is how long a step may wait until the cluster serves.
+	// Hold is how long a step may wait until the cluster serves: long enough to prove an outage.
 	Hold time.Duration `json:"hold_ns"`
 	// Stall ends the plan once that much time has passed since HurryAfter, and since a fault that
 	// took effect was last injected or healed.
@@ -77,11 +77,13 @@ type Faults struct {
 }
 
 const (
-	// minElections is the number of elections that every limit allows: the first elections may fail,
-	// as they do in ZooKeeper when nodes still follow a leader that was just suspended.
+	// minElections is the number of elections that an automatic limit allows even above its cap: the
+	// first elections may fail, as in ZooKeeper when nodes still follow a suspended leader.
 	minElections = 4
-	// autoElections is the number of elections that an automatic limit allows.
+	// autoElections is the number of elections that an automatic limit allows below its cap, and
+	// reconnectTime is what it adds for clients to find the new leader.
 	autoElections = 8
+	reconnectTime = time.Second
 
 	// maxFaultDelay is how long after the time limit a fault may still begin. On a busy machine
 	// faults come late, and clients continue until each kind was active.
@@ -103,7 +105,8 @@ const (
 func New(s Settings, store Store) Timing {
 	t := Timing{
 		Pace: Pace(store.Start), Stretch: 1,
-		RecoveryLimit: s.Recovery.For(store), AvailabilityLimit: s.Availability.For(store),
+		RecoveryLimit:     s.Recovery.For(store.Election),
+		AvailabilityLimit: s.Availability.For(store.Election),
 	}
 	if s.Planned {
 		t.Overtime = maxFaultDelay + lastFaultTime
@@ -114,7 +117,7 @@ func New(s Settings, store Store) Timing {
 	t.Work = time.Duration(float64(s.Work) * t.Stretch)
 	t.Faults = Faults{
 		HurryAfter: t.Work * 3 / 2, LastStart: t.Work + maxFaultDelay,
-		Hold:        max(t.RecoveryLimit, t.AvailabilityLimit) * 3 / 2, // long enough to prove an outage
+		Hold:        t.afterBoot(max(t.RecoveryLimit, t.AvailabilityLimit) * 3 / 2),
 		FollowStore: s.Planned && s.Adjustable && !s.Search,
 	}
 	if s.Search {
@@ -129,34 +132,39 @@ func New(s Settings, store Store) Timing {
 	return t
 }
 
-// For returns how long a store may take to serve again.
-func (l Limit) For(store Store) time.Duration {
-	pace := Pace(store.Start)
-	if store.Election == 0 || l.Value == 0 {
-		return pace.Extend(l.Value)
+// For returns how long a store with this election timeout, 0 if unknown, may take to serve again.
+// It depends on nothing that is measured, so a build cannot get a looser limit by being slower.
+func (l Limit) For(election time.Duration) time.Duration {
+	if !l.Auto || election == 0 {
+		return l.Value
 	}
-	limit := pace.Extend(max(l.Value, minElections*store.Election))
-	if l.Auto {
-		limit = min(limit, pace.Extend(autoElections*store.Election)+store.Start)
+	return max(minElections*election, min(autoElections*election+reconnectTime, l.Value))
+}
+
+// afterBoot adds the time that a restarted node may need to boot to a wait, since limits do not
+// include that time. Zero stays zero.
+func (t Timing) afterBoot(wait time.Duration) time.Duration {
+	if wait == 0 {
+		return 0
 	}
-	return limit
+	return time.Duration(t.Pace) + wait
 }
 
 // ServiceWait returns how long a run waits for a cluster after the last heal. That is longer than
 // recovery may take, so that a cluster that never serves is unavailable and not undecided.
-func (t Timing) ServiceWait() time.Duration { return t.RecoveryLimit * 3 / 2 }
+func (t Timing) ServiceWait() time.Duration { return t.afterBoot(t.RecoveryLimit * 3 / 2) }
 
 // ReadOnlyWait returns how long only readers work after a heal, if a node does not answer them.
-func (t Timing) ReadOnlyWait() time.Duration { return t.RecoveryLimit * 5 / 4 }
+func (t Timing) ReadOnlyWait() time.Duration { return t.afterBoot(t.RecoveryLimit * 5 / 4) }
 
 // OutageLimit returns the length of the outages that clients must be able to prove.
 func (t Timing) OutageLimit() time.Duration { return cmp.Or(t.AvailabilityLimit, t.RecoveryLimit) }
 
 // HealWait returns how long the final heal may take.
-func (t Timing) HealWait() time.Duration { return max(Cleanup, t.RecoveryLimit) }
+func (t Timing) HealWait() time.Duration { return max(t.Pace.Extend(Cleanup), t.ServiceWait()) }
 
 // QuiescenceWait returns how long the nodes may take to apply the same entries at the end.
-func (t Timing) QuiescenceWait() time.Duration { return max(ShortWait, t.RecoveryLimit) }
+func (t Timing) QuiescenceWait() time.Duration { return max(ShortWait, t.ServiceWait()) }
 
 // StallLimit returns how long a member that lacks acknowledged writes may apply nothing while all
 // faults are healed. It is at least 20 s, since a leader may back off from a follower that was
@@ -166,4 +174,4 @@ func StallLimit(recoveryLimit time.Duration) time.Duration {
 }
 
 // CatchUpWait returns how long the end of a run waits for a member that is behind but advances.
-func (t Timing) CatchUpWait() time.Duration { return 3 * StallLimit(t.RecoveryLimit) }
+func (t Timing) CatchUpWait() time.Duration { return t.afterBoot(3 * StallLimit(t.RecoveryLimit)) }

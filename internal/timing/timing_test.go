@@ -5,25 +5,42 @@ import (
 	"time"
 )
 
-func TestALimitFollowsThePaceOfTheStore(t *testing.T) {
+func TestALimitDependsOnlyOnSettings(t *testing.T) {
 	const s = time.Second
 	auto := Limit{Value: 10 * s, Auto: true}
 	for _, c := range []struct {
-		name                  string
-		limit                 Limit
-		election, start, want time.Duration
+		name           string
+		limit          Limit
+		election, want time.Duration
 	}{
-		{"a fast store gets less than the cap", auto, s / 2, s, 5 * s},
-		{"the cap holds", auto, s, 4 * s, 10 * s},
-		{"without an election timeout the cap is the limit", auto, 0, s, 10 * s},
-		{"slow elections exceed the cap", auto, 9 * s, s, 36 * s},
-		{"a limit that equals the cap is kept", Limit{Value: 10 * s}, s / 2, s, 10 * s},
-		{"a slow start extends a limit", Limit{Value: 12 * s}, s, 10 * s, 24 * s},
-		{"a limit allows four elections", Limit{Value: s}, s, s, 4 * s},
-		{"zero is no limit", Limit{}, 9 * s, s, 0},
+		{"a fast store gets less than the cap", auto, s / 2, 5 * s},
+		{"the cap holds", auto, 2 * s, 10 * s},
+		{"without an election timeout the cap is the limit", auto, 0, 10 * s},
+		{"slow elections raise the cap", auto, 20 * s, 80 * s},
+		{"a limit that equals the cap is kept", Limit{Value: 10 * s}, s / 2, 10 * s},
+		{"slow elections do not raise the user's limit", Limit{Value: 45 * s}, 20 * s, 45 * s},
+		{"zero is no limit", Limit{}, 9 * s, 0},
 	} {
-		if got := c.limit.For(Store{Start: c.start, Election: c.election}); got != c.want {
-			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
+		for _, start := range []time.Duration{s, time.Minute} {
+			got := New(Settings{Recovery: c.limit, Availability: c.limit},
+				Store{Start: start, Boot: start, Election: c.election})
+			if got.RecoveryLimit != c.want || got.AvailabilityLimit != c.want {
+				t.Errorf("%s, after a start of %v: got %v and %v, want %v", c.name, start,
+					got.RecoveryLimit, got.AvailabilityLimit, c.want)
+			}
+		}
+	}
+}
+
+func TestWaitsLeaveTimeToBootAndToExceedTheLimit(t *testing.T) {
+	const boot, limit = 2 * time.Minute, 10 * time.Second
+	got := New(Settings{Recovery: Limit{Value: limit}}, Store{Start: boot})
+	for name, wait := range map[string]time.Duration{
+		"hold": got.Faults.Hold, "service": got.ServiceWait(), "read-only": got.ReadOnlyWait(),
+		"heal": got.HealWait(), "quiescence": got.QuiescenceWait(), "catch-up": got.CatchUpWait(),
+	} {
+		if wait <= boot+limit {
+			t.Errorf("%s: got %v, want more than %v", name, wait, boot+limit)
 		}
 	}
 }

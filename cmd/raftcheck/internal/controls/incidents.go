@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/plant"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/class"
@@ -97,7 +97,7 @@ func (t *trial) whyOutagePassed(length, limit time.Duration) outcome {
 		o.text = what + ", and the availability limit is off"
 	case limit >= length:
 		o.text = fmt.Sprintf("%s, and the availability limit allows %v", what, limit.Round(time.Second))
-		if t.cfg.AvailabilityLimit <= config.Default().AvailabilityLimit {
+		if _, availability := settings.Limits(&t.cfg); availability.Auto {
 			o.advice = t.placeInSystem("election_timeout") +
 				": lower election_timeout, which determines the limit"
 		}

@@ -125,10 +125,9 @@ func (p *nodePlanter) timing() timing.Timing {
 // outageLength returns a time that clearly exceeds the default limit of outages for this store. It
 // does not depend on the user's limit, which the control tests.
 func (p *nodePlanter) outageLength() time.Duration {
-	store := timing.Store{Start: time.Duration(p.test.Timing().Pace),
-		Election: capability.Of(p.test.Spec.System).ElectionTimeout}
-	limit := timing.Limit{Value: config.Default().AvailabilityLimit}.For(store)
-	return min(limit*7/5, timing.Pace(store.Start).Extend(longestOutage))
+	auto := timing.Limit{Value: config.Default().AvailabilityLimit, Auto: true}
+	limit := max(auto.Value, auto.For(capability.Of(p.test.Spec.System).ElectionTimeout))
+	return min(limit*7/5, longestOutage)
 }
 
 // crash kills the node that the seed chooses.

@@ -156,9 +156,9 @@ func (fastStore) ElectionTimeout() time.Duration { return time.Second / 2 }
 
 func TestALimitThatIsSetToItsDefaultValueCounts(t *testing.T) {
 	for args, want := range map[string][2]time.Duration{
-		"--recovery-limit auto":    {4 * time.Second, 4 * time.Second},
-		"--recovery-limit 15s":     {15 * time.Second, 4 * time.Second},
-		"--availability-limit 10s": {4 * time.Second, 10 * time.Second},
+		"--recovery-limit auto":    {5 * time.Second, 5 * time.Second},
+		"--recovery-limit 15s":     {15 * time.Second, 5 * time.Second},
+		"--availability-limit 10s": {5 * time.Second, 10 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			cfg := derived(t, strings.Fields(args+" --runtime fake --faults none --time-limit 1s")...)

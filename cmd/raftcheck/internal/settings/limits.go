@@ -13,7 +13,7 @@ func Limits(cfg *config.Config) (recovery, availability timing.Limit) {
 	return recoveryFlag(cfg).limit(), availabilityFlag(cfg).limit()
 }
 
-// autoLimit is the argument of a limitFlag for a limit that follows the pace of the store.
+// autoLimit is the argument of a limitFlag for a limit that follows the election timeout.
 const autoLimit = "auto"
 
 // limitFlag is a flag that bounds outages. Saved settings have the default value for an automatic

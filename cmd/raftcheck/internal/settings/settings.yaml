@@ -55,7 +55,7 @@ quiet_time: 1500ms # time without faults at the beginning and at the end
 # Time limits.
 op_timeout: 3s # how long a client waits for a response
 boot_limit: 5m # until every node knows a leader
-recovery_limit: auto # from the last heal until everything works; auto adapts to the store's speed
+recovery_limit: auto # from the last heal until everything works; auto follows the election timeout
 availability_limit: auto # longest outage while a majority can communicate; 0s for no limit
 check_limit: 1m # for checking the history; a check that runs out of time is unknown
 
