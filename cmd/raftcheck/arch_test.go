@@ -94,6 +94,8 @@ var layout = []rule{
 		"=internal/tail"}, nil},
 	{"harness/internal/logtimes", nil, nil},
 	{"harness/internal/timeline", []string{"=harness/history", "=harness/internal/alarm"}, nil},
+	{"harness/internal/service", []string{"=harness/history", "=harness/internal/timeline",
+		"=harness/stats"}, nil},
 	{"harness/config", []string{"=internal/document", "=internal/suggest"}, nil},
 	// Tests of other projects import it, and should get as few dependencies as possible.
 	{"harness/raftchecktest", nil, nil},
@@ -121,7 +123,7 @@ var layout = []rule{
 	{"harness/cluster/beside", []string{"=internal/footprint", "=harness/cluster", "=harness/sut",
 		"=nemesis/agent/wire"}, []string{"golang.org/x/"}},
 	{"harness/cluster/internal/pod", []string{"=harness/cluster", "=harness/cluster/beside",
-		"=harness/internal/alarm", "=harness/internal/logtimes", "=harness/sut", "=internal/deploy",
+		"=harness/internal/alarm", "=harness/internal/logtimes", "=harness/internal/service", "=harness/sut", "=internal/deploy",
 		"=nemesis/agent/wire"},
 		[]string{"golang.org/x/"}},
 	{"harness/cluster/docker", []string{"=harness/cluster", "=harness/cluster/beside",

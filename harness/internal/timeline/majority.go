@@ -107,15 +107,6 @@ func (t *Timeline) Healed() (last time.Duration) {
 	return last
 }
 
-// Stretch is a time between two moments.
-type Stretch struct {
-	From time.Duration `json:"from_ns"`
-	To   time.Duration `json:"to_ns"`
-}
-
-// Length returns how long it lasts.
-func (s Stretch) Length() time.Duration { return s.To - s.From }
-
 // Majorities returns the longest stretches in which the same majority of the members could serve,
 // whatever happened to other nodes. They may overlap, and the last stretch may end at
 // [history.Never]. With kinds of node, the majority includes the nodes that each kind needs.

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/service"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/collect"
 )
@@ -52,6 +53,21 @@ type Fault struct {
 	// SyncfsUnseen says that the fault cut the power of a node whose calls of sync and syncfs could
 	// not be seen.
 	SyncfsUnseen bool `json:"syncfs_unseen,omitempty"`
+	// WriteOutage is the longest time without a successful write that overlaps the period from this
+	// injection to the next.
+	WriteOutage time.Duration `json:"write_outage_ns,omitempty"`
+}
+
+// setWriteOutages sets [Fault.WriteOutage] of faults that are in order of time.
+func setWriteOutages(faults []Fault, requests service.Requests) {
+	for gap := range requests.Where(service.Scope{Access: service.Writes}.Includes).Gaps() {
+		for len(faults) > 1 && faults[1].From <= gap.From {
+			faults = faults[1:]
+		}
+		for i := 0; i < len(faults) && faults[i].From < gap.To; i++ {
+			faults[i].WriteOutage = max(faults[i].WriteOutage, gap.Length())
+		}
+	}
 }
 
 // overtime returns how long a run went on after its time limit because faults began late.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/service"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/stats"
@@ -29,8 +30,10 @@ type Figures struct {
 	// Rate is the number of operations per second that ended in ok, from the first invocation to the
 	// last completion.
 	Rate float64 `json:"ok_per_s"`
-	// Unavailable is the longest time in which operations were pending and none succeeded.
-	Unavailable Span `json:"unavailable"`
+	// Unavailable is the longest time in which clients asked, and no read or no write succeeded.
+	// UnavailableFor is "reads" or "writes", or empty for both.
+	Unavailable    Span   `json:"unavailable"`
+	UnavailableFor string `json:"unavailable_for,omitempty"`
 	// Faults counts the faults by name. Terms and LeaderChanges count the elections that were
 	// observed.
 	Faults        []FaultCount `json:"faults"`
@@ -68,16 +71,24 @@ func OverallFacts(f *Figures) []render.Fact {
 	if f.Times != "" {
 		return nil
 	}
-	outage := render.Duration(f.Unavailable.Length())
-	if f.Unavailable.Length() > 0 {
-		outage += ", from " + render.Seconds(f.Unavailable.From) + " s"
-	}
 	return []render.Fact{{"throughput", fmt.Sprint(f.Rate) + " ok per second"},
-		{"longest outage", outage}, {"terms with an observed leader", fmt.Sprint(f.Terms)},
+		{"longest outage", f.longestOutage()}, {"terms with an observed leader", fmt.Sprint(f.Terms)},
 		{"whole run", render.Duration(f.measuredDuration())}}
 }
 
-func figures(h *history.History, calls []history.Call, fs []Fault) Figures {
+// longestOutage describes [Figures.Unavailable].
+func (f *Figures) longestOutage() string {
+	text := render.Duration(f.Unavailable.Length())
+	if f.Unavailable.Length() == 0 {
+		return text
+	}
+	return text + render.Prefixed(" without ", f.UnavailableFor) + ", from " +
+		render.Seconds(f.Unavailable.From) + " s"
+}
+
+func figures(
+	h *history.History, calls []history.Call, requests service.Requests, fs []Fault,
+) Figures {
 	f := Figures{Duration: h.Ops.End(), Functions: []Count{}, Faults: countFaults(fs),
 		Times: h.Header.Times}
 	if h.Header.Imported && len(calls) > 0 {
@@ -106,7 +117,8 @@ func figures(h *history.History, calls []history.Call, fs []Fault) Figures {
 	f.Total = total.count("")
 	if f.Times == "" {
 		f.Rate = okRate(h, calls, f.Total.Ok)
-		f.Unavailable = unavailable(h, calls)
+		longest, scope := requests.LongestOutage()
+		f.Unavailable, f.UnavailableFor = longest, string(scope.Access)
 	}
 	return f
 }
@@ -158,23 +170,4 @@ func okRate(h *history.History, calls []history.Call, ok int) float64 {
 		return 0
 	}
 	return math.Round(float64(ok)/(to-from).Seconds()*100) / 100
-}
-
-// unavailable returns the longest period without a success while operations were pending. The
-// period starts with the last success or, if no operation was pending then, with the next
-// invocation. It ends with the next success, or with the end of the last operation.
-func unavailable(h *history.History, calls []history.Call) (longest Span) {
-	of := func(c *history.Call) (Span, bool) {
-		return Span{From: c.From, To: endOf(h, c)}, c.Outcome == history.Ok
-	}
-	isWatch := func(c history.Call) bool { return h.Invocation(&c).F == timeline.Watch }
-	if slices.ContainsFunc(calls, isWatch) {
-		calls = slices.DeleteFunc(slices.Clone(calls), isWatch)
-	}
-	for _, s := range timeline.Outages(calls, of, []Span{{To: history.Never}}, history.Never) {
-		if s.Length() > longest.Length() {
-			longest = s
-		}
-	}
-	return longest
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/service"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
@@ -185,7 +186,9 @@ func Build(in Input) *Report {
 	nodes := timeline.New(h)
 	r.Leaders = nodes.Reigns
 	r.nodes = groupByKind(nodeLanes(r, nodes), r.Run.Kinds)
-	r.Figures = figures(h, calls, r.Faults)
+	requests := service.Of(h)
+	setWriteOutages(r.Faults, requests)
+	r.Figures = figures(h, calls, requests, r.Faults)
 	r.Figures.Errors, r.crashes = countErrors(h, calls)
 	r.Tested = testedBy(h, nodes, r.Figures.Total.Ok, in.Dir)
 	terms := map[uint64]bool{}

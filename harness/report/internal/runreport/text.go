@@ -237,9 +237,8 @@ func (t *textWriter) figures(r *Report) {
 	if f.Times == "" {
 		t.linef("  %.1f ok per second; %s in total", f.Rate, render.Duration(f.measuredDuration()))
 	}
-	if u := f.Unavailable; u.Length() > 0 {
-		t.linef("  longest outage: %s, from %s s", render.Duration(u.Length()),
-			render.Seconds(u.From))
+	if f.Unavailable.Length() > 0 {
+		t.line("  longest outage: " + f.longestOutage())
 	}
 	t.section(errorTable(f))
 	if len(f.Faults) == 0 {

@@ -110,8 +110,7 @@ func (r *Report) outage() string {
 	}) {
 		return ""
 	}
-	return fmt.Sprintf("longest: %s, from %s s", render.Duration(u.Length()),
-		render.Seconds(u.From))
+	return "longest: " + r.Figures.longestOutage()
 }
 
 // factIndent is the width of a fact's label, in columns.

@@ -1,0 +1,187 @@
+// Package service measures how a store served its clients: the gaps between successes, the success
+// rate and the latency, for any selection of requests. It knows no faults and excuses nothing;
+// package outage does that. Checkers and reports measure a history with it, and the harness measures
+// a run in progress.
+package service
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+)
+
+// Interval is a period of a run.
+type Interval = timeline.Stretch
+
+// Request is an operation of a client. It is small, since there may be millions.
+type Request struct {
+	Interval
+	*attributes
+	// Call is the index of the request in the calls of its history.
+	Call int32
+	size int32 // of its value, in bytes
+}
+
+// attributes are the fields that many requests share.
+type attributes struct {
+	F, Node, Key string
+	Access       Access
+	Succeeded    bool
+	// rejection is the error of a conditional request that certainly failed; otherwise nil.
+	rejection *errorKind
+}
+
+// errorKind stands for the errors that differ only in numbers.
+type errorKind struct{ hitUnconditional bool }
+
+// Access says whether a request reads or writes. It is empty for a watch, which may succeed on a
+// node that is cut off.
+type Access string
+
+// The kinds of access.
+const (
+	Reads  Access = "reads"
+	Writes Access = "writes"
+)
+
+// ManyDeclined is the number of declined requests in a row that rules out chance: if the store
+// worked, some client would have got the lock or changed the value.
+const ManyDeclined = 50
+
+// Declined reports whether the store may have executed the request and responded no, for example
+// because a lock is held. A node that does not serve also fails requests. The errors tell the two
+// cases apart: an error that unconditional requests also get is not such a response.
+func (r Request) Declined() bool { return r.rejection != nil && !r.rejection.hitUnconditional }
+
+// Served reports whether the request succeeded or was declined.
+func (r Request) Served() bool { return r.Succeeded || r.Declined() }
+
+// IsUnconditional reports whether a function can always be carried out, whatever the store holds.
+func IsUnconditional(f string) bool {
+	return (&history.Op{F: f}).OnlyReads() ||
+		slices.Contains([]string{"write", "append", "add", "add-once", "enqueue"}, f)
+}
+
+// Converter turns the operations of one run into requests. The zero value is ready for use.
+type Converter struct {
+	shared map[attributes]*attributes
+	errors map[string]*errorKind
+}
+
+// Request returns the request that began at the time began, and that done completed.
+func (c *Converter) Request(done *history.Op, began time.Duration) Request {
+	if c.shared == nil {
+		c.shared, c.errors = map[attributes]*attributes{}, map[string]*errorKind{}
+	}
+	r := Request{Interval: Interval{From: began, To: done.Time}, size: int32(len(done.Value))}
+	a := attributes{F: done.F, Node: done.Node, Key: done.Key, Succeeded: done.Type == history.Ok}
+	switch {
+	case !done.OnlyReads():
+		a.Access = Writes
+	case done.F != timeline.Watch:
+		a.Access = Reads
+	case a.Succeeded:
+		r.To = r.From // the client listened, and did not wait for service
+	}
+	switch {
+	case a.Succeeded:
+	case IsUnconditional(done.F):
+		c.kindOf(done.Error).hitUnconditional = done.Error != "" // other tools may record no errors
+	case done.Type == history.Fail:
+		a.rejection = c.kindOf(done.Error)
+	}
+	if r.attributes = c.shared[a]; r.attributes == nil {
+		r.attributes = new(a)
+		c.shared[a] = r.attributes
+	}
+	return r
+}
+
+// kindOf returns the kind of an error, which is its innermost part without numbers: "connection
+// refused" of "dial tcp 10.0.0.1:7000: connect: connection refused".
+func (c *Converter) kindOf(text string) *errorKind {
+	text = strings.TrimSpace(strings.Map(func(r rune) rune {
+		if '0' <= r && r <= '9' {
+			return -1
+		}
+		return r
+	}, text[strings.LastIndex(text, ": ")+1:]))
+	if c.errors[text] == nil {
+		c.errors[text] = &errorKind{}
+	}
+	return c.errors[text]
+}
+
+// Requests is a list of requests, sorted by their start.
+type Requests []Request
+
+// Of returns the requests of a history, or nothing if the history is malformed. A request without a
+// completion lasts until the end of the history.
+func Of(h *history.History) Requests {
+	calls, _ := h.Calls() // checkers report the error
+	all := make(Requests, 0, len(calls))
+	var converter Converter
+	for i := range calls {
+		c := &calls[i]
+		op := h.Invocation(c)
+		if op.Process == history.Initial {
+			continue
+		}
+		op.Type, op.Time = c.Outcome, h.Ops.End()
+		if c.Done >= 0 {
+			done := h.Completion(c)
+			op.Time, op.Value, op.Error = h.Ended(c), done.Value, done.Error
+		}
+		r := converter.Request(&op, c.From)
+		r.Call = int32(i)
+		all = append(all, r)
+	}
+	slices.SortStableFunc(all, func(a, b Request) int { return cmp.Compare(a.From, b.From) })
+	return all
+}
+
+// Where returns the requests for which keep returns true.
+func (rs Requests) Where(keep func(Request) bool) (kept Requests) {
+	for _, r := range rs {
+		if keep(r) {
+			kept = append(kept, r)
+		}
+	}
+	return kept
+}
+
+// StartedIn returns the requests that began during an interval. It does not copy them.
+func (rs Requests) StartedIn(in Interval) Requests {
+	byStart := func(r Request, t time.Duration) int { return cmp.Compare(r.From, t) }
+	first, _ := slices.BinarySearchFunc(rs, in.From, byStart)
+	n, _ := slices.BinarySearchFunc(rs[first:], in.To, byStart)
+	return rs[first : first+n]
+}
+
+// PendingIn returns the requests that were pending at some time of an interval.
+func (rs Requests) PendingIn(in Interval) Requests {
+	return rs.Where(func(r Request) bool { return r.From < in.To && in.From <= r.To })
+}
+
+// Span returns the time from the first start to the last end.
+func (rs Requests) Span() (span Interval) {
+	for _, r := range rs {
+		span = Interval{From: rs[0].From, To: max(span.To, r.To)}
+	}
+	return span
+}
+
+// FirstSuccess returns when the first request succeeded, or [history.Never].
+func (rs Requests) FirstSuccess() time.Duration {
+	first := history.Never
+	for _, r := range rs {
+		if r.Succeeded {
+			first = min(first, r.To)
+		}
+	}
+	return first
+}
