@@ -120,7 +120,7 @@ func (l *toLeader) Next(now time.Duration, worker int) (history.Op, generator.St
 	if state == generator.Ready {
 		leader := l.in.servingLeader()
 		if leader == "" || l.failed {
-			leader = l.in.serving[l.turn%len(l.in.serving)].ID
+			leader = l.in.asked[l.turn%len(l.in.asked)].ID
 			l.turn++
 		}
 		op.Node, l.failed = string(leader), false

@@ -126,8 +126,8 @@ func (in *interpreter) takeObserved() error {
 func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) error {
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	want := slices.Sorted(slices.Values(in.voterNames()))
-	for _, node := range want {
+	want := expectedVoters(limited, in)
+	for _, node := range slices.Sorted(slices.Values(in.voterNames())) {
 		var have []string
 		var err error
 		began := in.now()
@@ -150,6 +150,19 @@ func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) err
 		}
 	}
 	return nil
+}
+
+// expectedVoters returns the voters that the members should name, in sorted order. A possible
+// member is among them if all members name it.
+func expectedVoters(ctx context.Context, in *interpreter) []string {
+	possible := namesOf(in.possibleNodes())
+	for _, node := range in.voterNames() {
+		if len(possible) > 0 {
+			have, _ := voters(ctx, in.clients, node) // the caller asks again, and reports errors
+			possible = slices.DeleteFunc(possible, func(n string) bool { return !slices.Contains(have, n) })
+		}
+	}
+	return slices.Sorted(slices.Values(append(possible, in.voterNames()...)))
 }
 
 // voters asks a node for the voting members, and returns them in sorted order.

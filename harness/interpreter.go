@@ -66,9 +66,11 @@ type interpreter struct {
 	kinds                topology.Kinds[string]
 	members              []sut.Node // the voters, and the nodes of the other kinds
 	serving              []sut.Node // the members that clients use
+	asked                []sut.Node // serving, followed by the possible members that would serve
+	possible             possibleMembers
 	lookupNodes          func([]sut.NodeID) []sut.Node
-	onMembers            func([]sut.Node)  // called when the members change
-	onFault              func(name string) // called when a step of the nemesis has ended; may be nil
+	onMembers            func(members, possible []sut.Node) // called when either changes
+	onFault              func(name string)                  // called after a nemesis step; may be nil
 	observed             <-chan history.Op
 	latestLeader         func() (leader sut.NodeID, term uint64)
 	counts               Progress
@@ -294,6 +296,7 @@ func (in *interpreter) overtimeActivity() string {
 func (in *interpreter) record(op history.Op) error {
 	if op.Process == history.Observer {
 		in.noteCrash(&op)
+		in.noteMembership(&op)
 	}
 	if op.Process == history.Nemesis {
 		in.noteFaultThatExcusesExits(&op)

@@ -6,16 +6,19 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// setNodes replaces the nodes of the cluster.
+// setNodes sets the first nodes of the cluster.
 func (in *interpreter) setNodes(nodes []sut.Node) {
-	in.members = nodes
-	in.serving = slices.DeleteFunc(slices.Clone(nodes), func(n sut.Node) bool {
+	in.members, in.serving, in.asked = nodes, in.thatServe(nodes), in.thatServe(nodes)
+}
+
+// thatServe returns the nodes whose kind serves clients.
+func (in *interpreter) thatServe(nodes []sut.Node) []sut.Node {
+	return slices.DeleteFunc(slices.Clone(nodes), func(n sut.Node) bool {
 		return !in.kinds.Of(string(n.ID)).Serves
 	})
 }
 
-// setMembers follows a change of the voters, and spreads the clients over the nodes that serve now.
-// A roaming client keeps its node, unless that node has left.
+// setMembers follows a change of the voters.
 func (in *interpreter) setMembers(voters []sut.NodeID) {
 	if len(voters) == 0 {
 		return
@@ -24,32 +27,41 @@ func (in *interpreter) setMembers(voters []sut.NodeID) {
 	for _, name := range in.kinds.NonVoters() {
 		ids = append(ids, sut.NodeID(name))
 	}
-	nodes, before := in.lookupNodes(ids), in.serving
+	nodes := in.lookupNodes(ids)
 	if slices.Equal(namesOf(nodes), namesOf(in.members)) {
 		return
 	}
-	if in.setNodes(nodes); len(in.serving) == 0 { // all voters that serve have left
-		in.serving = before
+	in.members = nodes
+	if serving := in.thatServe(nodes); len(serving) > 0 { // all voters that serve may have left
+		in.serving = serving
 	}
+	in.spreadClients()
+}
+
+// spreadClients spreads the clients over the members that serve now. A roaming client keeps its
+// node, unless that node has certainly left.
+func (in *interpreter) spreadClients() {
+	before, possible := in.asked, in.possibleNodes()
+	in.asked = slices.Concat(in.serving, in.thatServe(possible))
 	for _, w := range in.workers {
-		at := in.servingIndex(before[w.at].ID)
+		at := in.askedIndex(before[w.at].ID)
 		if at < 0 || !w.roams {
 			at = w.seat % len(in.serving)
 		}
 		w.at = at
 	}
 	in.addReaders()
-	in.onMembers(in.members)
+	in.onMembers(in.members, possible)
 }
 
-// servingIndex returns the index of a node in in.serving, or -1.
-func (in *interpreter) servingIndex(id sut.NodeID) int {
-	return slices.IndexFunc(in.serving, func(n sut.Node) bool { return n.ID == id })
+// askedIndex returns the index of a node in in.asked, or -1.
+func (in *interpreter) askedIndex(id sut.NodeID) int {
+	return slices.IndexFunc(in.asked, func(n sut.Node) bool { return n.ID == id })
 }
 
 // servingLeader returns the latest known leader if clients may use it, and otherwise "".
 func (in *interpreter) servingLeader() sut.NodeID {
-	if leader, _ := in.latestLeader(); in.servingIndex(leader) >= 0 {
+	if leader, _ := in.latestLeader(); in.askedIndex(leader) >= 0 {
 		return leader
 	}
 	return ""
@@ -63,4 +75,8 @@ func namesOf(nodes []sut.Node) (names []string) {
 		names = append(names, string(n.ID))
 	}
 	return names
+}
+
+func hasNode(nodes []sut.Node, id sut.NodeID) bool {
+	return slices.ContainsFunc(nodes, func(n sut.Node) bool { return n.ID == id })
 }

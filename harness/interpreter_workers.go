@@ -24,7 +24,7 @@ type worker struct {
 	// seat is the worker's number among the pinned, the roaming or the read-only workers. It spreads
 	// the workers of each kind over the nodes.
 	seat  int
-	at    int // index of its current node
+	at    int // index of its current node in interpreter.asked
 	roams bool
 }
 
@@ -111,7 +111,7 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	op.Process, op.Type, op.Time = w.process, history.Invoke, now
 	w.began, w.busy = now, true
 	if op.Node == "" {
-		op.Node = string(in.serving[w.at].ID)
+		op.Node = string(in.asked[w.at].ID)
 	}
 	in.busy++
 	in.prober.invoked(&op)
@@ -154,6 +154,7 @@ func (in *interpreter) completed(e workerResult, gen generator.Generator) error 
 	if e.Op.F != timeline.Watch {
 		in.service.add(&e.Op, w.began)
 	}
+	in.noteLeaderHint(e.Leader)
 	in.move(w, e.Done)
 	in.watchOwnErrors(&e.Op)
 	switch e.Op.Type {
@@ -180,9 +181,9 @@ func (in *interpreter) move(w *worker, d driver.Done) {
 	if !w.roams || d.Op.Type == history.Ok {
 		return
 	}
-	if i := in.servingIndex(d.Leader); i >= 0 {
+	if i := in.askedIndex(d.Leader); i >= 0 {
 		w.at = i
 		return
 	}
-	w.at = (w.at + 1) % len(in.serving)
+	w.at = (w.at + 1) % len(in.asked)
 }

@@ -31,7 +31,7 @@ func TestClientsStayWithNodesThatServe(t *testing.T) {
 	test := &Test{Concurrency: 8, Readers: Readers{Rate: 1}, Spec: cluster.Spec{System: tiered{}}}
 	in := newInterpreter(test, nil, nil, nodesNamed([]sut.NodeID{"n1", "n2", "n3"}), nil)
 	var watched []string
-	in.lookupNodes, in.onMembers = nodesNamed, func(nodes []sut.Node) { watched = namesOf(nodes) }
+	in.lookupNodes, in.onMembers = nodesNamed, func(nodes, _ []sut.Node) { watched = namesOf(nodes) }
 	in.latestLeader = func() (sut.NodeID, uint64) { return "n4", 2 }
 	in.setMembers([]sut.NodeID{"n4"})
 	if want := []string{"n2", "n3", "n4"}; !slices.Equal(watched, want) {

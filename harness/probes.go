@@ -97,7 +97,7 @@ func (in *interpreter) probe() (generator.State, time.Duration, error) {
 		if in.readOnly.until > 0 && !(&history.Op{F: o.f}).OnlyReads() {
 			continue
 		}
-		for _, n := range in.serving {
+		for _, n := range in.asked {
 			node := string(n.ID)
 			if due := in.probeTime(o, node); due > now {
 				wake = min(wake, due)

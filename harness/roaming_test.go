@@ -55,7 +55,7 @@ func TestANewMemberGetsAReaderAndClients(t *testing.T) {
 	test := &Test{Concurrency: 12, Readers: Readers{Rate: 1}}
 	in := newInterpreter(test, nil, echoClients{}, nodes[:3], nil)
 	in.lookupNodes = func(ids []sut.NodeID) []sut.Node { return nodes[:len(ids)] }
-	in.onMembers = func([]sut.Node) {}
+	in.onMembers = func(_, _ []sut.Node) {}
 	defer in.start(t.Context())()
 	in.setMembers([]sut.NodeID{"n1", "n2", "n3", "n4"})
 

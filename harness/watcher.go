@@ -42,6 +42,7 @@ type watcher struct {
 
 	mu         sync.Mutex // guards the fields below
 	nodes      []sut.Node // the members
+	possible   []sut.Node // see [possibleMembers]
 	last       map[sut.NodeID]sut.Status
 	statusErrs map[sut.NodeID]error // why a node did not answer the latest request
 }
@@ -90,7 +91,7 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 		case a := <-w.alarms:
 			w.send(ctx, observation(max(0, a.at.Sub(began)), alarm.Observation, string(a.node), a))
 		case <-ticker.C:
-			for _, n := range w.members() {
+			for _, n := range w.polled() {
 				if _, pending := asked[n.ID]; pending {
 					continue // requests to other nodes do not wait for this node
 				}
@@ -120,7 +121,14 @@ type answer struct {
 	err    error
 }
 
-// members returns the nodes that the watcher asks.
+// polled returns the members and the possible members.
+func (w *watcher) polled() []sut.Node {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Concat(w.nodes, w.possible)
+}
+
+// members returns the nodes that must answer and agree.
 func (w *watcher) members() []sut.Node {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -144,12 +152,12 @@ func (w *watcher) statusErrors() map[sut.NodeID]error {
 }
 
 // follow replaces the nodes that the watcher asks.
-func (w *watcher) follow(nodes []sut.Node) {
+func (w *watcher) follow(nodes, possible []sut.Node) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.nodes = nodes
+	w.nodes, w.possible = nodes, possible
 	for id := range w.last {
-		if !slices.ContainsFunc(nodes, func(n sut.Node) bool { return n.ID == id }) {
+		if !hasNode(nodes, id) && (!hasNode(possible, id) || !topology.Leads(w.last[id].Role)) {
 			delete(w.last, id)
 		}
 	}
@@ -181,14 +189,16 @@ func (w *watcher) send(ctx context.Context, op history.Op) {
 }
 
 // changed remembers st and reports whether it is worth recording. A new commit index is not: it
-// changes all the time.
+// changes all the time. The status of a possible member is recorded only once it has led, since
+// checkers take a status as a sign that the node has joined.
 func (w *watcher) changed(id sut.NodeID, st sut.Status) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if !slices.ContainsFunc(w.nodes, func(n sut.Node) bool { return n.ID == id }) {
-		return false // the node has left since the request
-	}
 	old, known := w.last[id]
+	hasLed := hasNode(w.possible, id) && (known || topology.Leads(st.Role))
+	if !hasNode(w.nodes, id) && !hasLed {
+		return false
+	}
 	w.last[id] = st
 	return !known || old.Term != st.Term || old.Role != st.Role || old.Leader != st.Leader
 }

@@ -242,12 +242,17 @@ func (e *Env) withRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.Nod
 }
 
 // expendable returns how many of its voters the cluster can lose. With several Raft groups, any two
-// voters may be the majority of a group.
+// voters may be the majority of a group. An unanswered request for fewer voters lowers the number,
+// but not to zero, so that faults still have a target.
 func (e *Env) expendable(voters int) int {
-	if e.topology().Sharded {
-		return min(topology.Minority(voters), 1)
+	few := topology.Minority(voters)
+	for _, r := range e.members.listUnanswered() {
+		few = min(few, max(topology.Minority(len(r.voters)), 1))
 	}
-	return topology.Minority(voters)
+	if e.topology().Sharded {
+		return min(few, 1)
+	}
+	return few
 }
 
 // StartExited starts the nodes of ids that have exited although no fault stops them. A process may,

@@ -174,10 +174,11 @@ func (e *Env) prepareStep(ctx context.Context) error {
 	if err := e.settle(ctx); err != nil {
 		return err
 	}
-	if t = e.topology(); len(t.Joint) > 0 {
+	if e.isChanging() {
 		return errors.New("the outcome of an earlier change is unknown")
 	}
-	if e.members.strayLearner {
+	e.adoptLateChange(ctx)
+	if t = e.topology(); e.members.strayLearner {
 		if err := e.requestOnce(ctx, t.Voters, t.Learners); err != nil {
 			return err
 		}

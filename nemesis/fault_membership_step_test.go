@@ -85,7 +85,7 @@ func TestTheNodesTellTheOutcomeOfAStep(t *testing.T) {
 		newcomer cluster.State
 	}{
 		{true, context.DeadlineExceeded, "installed [[n1 n2 n3 n4]]", cluster.Running},
-		{false, context.DeadlineExceeded, "indeterminate [[n1 n2 n3]]", cluster.Gone},
+		{false, context.DeadlineExceeded, "indeterminate [[n1 n2 n3] [n1 n2 n3 n4]]", cluster.Gone},
 		{false, sut.Failed(errors.New("busy")), "skipped [[n1 n2 n3]]", cluster.Gone},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -330,8 +330,10 @@ func TestHealResolvesChangeWithUnknownOutcome(t *testing.T) {
 			}
 			doubt.effect, env.Admin = true, doubt.Admin // changes return their real result again
 			n.Heal(t.Context())
-			if got := len(env.topology().VoterSets()); got != 1 {
-				t.Errorf("effect %v: after the heal the outcome is still unknown", effect)
+			// A request that has had no effect so far may still have one.
+			if got := env.undecided(); env.isChanging() || (len(got) == 0) != effect {
+				t.Errorf("effect %v: after the heal %v are undecided, and the voters are %v", effect, got,
+					env.awaitedVoters())
 			}
 			want := []sut.NodeID{"n1", "n2", "n3"} // the added member was removed
 			if got := env.ids(); !slices.Equal(got, want) {

@@ -35,8 +35,12 @@ type members struct {
 
 	mu     sync.Mutex // guards the fields below
 	voters []sut.NodeID
-	// pending holds the voter sets of changes that are in progress or whose outcome is unknown.
+	// pending holds the voter sets of the changes that the nemesis still waits for.
 	pending [][]sut.NodeID
+	// unanswered holds the requests for other voters whose outcome is unknown. Unlike pending, they do
+	// not hold up other changes. Each may take effect at any time, so it stays until the nodes name
+	// its voters or a later request succeeds.
+	unanswered []memberRequest
 	// learners are the members that do not vote.
 	learners []sut.NodeID
 	joined   map[sut.NodeID]bool // was started as a newcomer, or was a member from the start
@@ -82,16 +86,38 @@ func (e *Env) topology() *topology.Topology[sut.NodeID] {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.init(e)
-	return &topology.Topology[sut.NodeID]{Voters: m.voters, Joint: m.pending, Learners: m.learners,
+	joint := slices.Clip(m.pending)
+	for _, r := range m.unanswered {
+		if !hasSet(joint, r.voters) {
+			joint = append(joint, r.voters)
+		}
+	}
+	return &topology.Topology[sut.NodeID]{Voters: m.voters, Joint: joint, Learners: m.learners,
 		Kinds: m.kinds, Sharded: m.sharded}
 }
 
-// set records that the members are ids, and that no change is in progress or has an unknown
-// outcome.
+func hasSet(sets [][]sut.NodeID, ids []sut.NodeID) bool {
+	return slices.ContainsFunc(sets, func(set []sut.NodeID) bool { return slices.Equal(ids, set) })
+}
+
+// awaitedVoters returns the voters, followed by those of each change that the nemesis waits for.
+func (e *Env) awaitedVoters() [][]sut.NodeID {
+	m := &e.members
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.init(e)
+	return append([][]sut.NodeID{m.voters}, m.pending...)
+}
+
+// isChanging reports whether the nemesis waits for a membership change.
+func (e *Env) isChanging() bool { return len(e.awaitedVoters()) > 1 }
+
+// set records that the members are ids, and that the nemesis waits for no change.
 func (m *members) set(ids []sut.NodeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.voters, m.pending = sorted(ids), nil
+	m.dropUnanswered(m.voters)
 	m.learners = without(m.learners, ids)
 }
 
@@ -256,11 +282,13 @@ func (e *Env) joining(id sut.NodeID, voters []sut.NodeID) sut.Joining {
 	return m.Joining(self, append(members, among(learners)...), e.nodes())
 }
 
-// withLearners returns an injector for which the target [All] includes the learners.
+// withLearners returns an injector for which the target [All] includes the learners, and the nodes
+// that may have become voters.
 func withLearners(inject injector) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
 		if t := env.topology(); step.Target == All {
-			for _, id := range without(t.Learners, t.Voters) {
+			started := slices.DeleteFunc(env.undecided(), env.members.isUnstarted)
+			for _, id := range without(union(t.Learners, started), t.Voters) {
 				step.Target += "+" + Target(id)
 			}
 		}

@@ -260,6 +260,7 @@ func (e *Env) sendMembers(
 		if err != nil && errors.Is(context.Cause(ctx), errDeposed) {
 			err = fmt.Errorf("%w: %w", errDeposed, err)
 		}
+		e.members.noteResponse(memberRequest{sorted(want), learners}, err)
 		return err
 	})
 }
@@ -319,7 +320,8 @@ func (e *Env) refresh(ctx context.Context) error {
 	if o := e.members.open; e.settle(ctx) != nil && o.done {
 		e.closeStep(o.after) // the checkers report nodes that disagree or do not respond
 	}
-	if len(e.topology().Joint) == 0 {
+	if !e.isChanging() {
+		e.adoptLateChange(ctx)
 		return nil
 	}
 	ctx, cancel := e.within(ctx, changeLimit)
@@ -332,7 +334,7 @@ func (e *Env) refresh(ctx context.Context) error {
 			return false
 		}
 		ids = sorted(ids)
-		if slices.ContainsFunc(sets, func(set []sut.NodeID) bool { return slices.Equal(ids, set) }) {
+		if hasSet(sets, ids) {
 			e.closeStep(ids)
 			return true
 		}

@@ -42,8 +42,9 @@ func (e *Env) closeStep(voters []sut.NodeID) {
 }
 
 // settle watches the nodes until the open step, if any, is settled, and returns an error if that
-// takes too long. It sends no change. A request counts as lost if an undisturbed cluster with a
-// leader names the old voters for two election timeouts. The caller holds members.change.
+// takes too long. It sends no change. It stops waiting for a request if an undisturbed cluster with
+// a leader names the old voters for two election timeouts; the request stays unanswered.
+// The caller holds members.change.
 func (e *Env) settle(ctx context.Context) error {
 	o := e.members.open
 	if o == nil {
@@ -70,7 +71,8 @@ func (e *Env) settle(ctx context.Context) error {
 	return fmt.Errorf("the membership change %q of %s is not known to have completed", o.name, o.id)
 }
 
-// reviewMembers checks the open step once, if any: the end of a fault may have let it complete.
+// reviewMembers checks the open step and the unanswered requests once: the end of a fault may have
+// let them complete.
 func (e *Env) reviewMembers(ctx context.Context) {
 	if !e.members.change.lockWithin(0) {
 		return
@@ -79,6 +81,7 @@ func (e *Env) reviewMembers(ctx context.Context) {
 	if o := e.members.open; o != nil {
 		e.advanceStep(ctx, o, listMembersLimit)
 	}
+	e.adoptLateChange(ctx)
 }
 
 // advanceStep asks the nodes for the voters, and advances o as far as their responses allow. It

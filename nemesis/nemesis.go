@@ -177,8 +177,8 @@ func (n *Nemesis) Active() (names []string) {
 }
 
 // Members lists the nodes that should serve clients from now on; nil if the members have not
-// changed.
-func (n *Nemesis) Members() []sut.NodeID { return n.env.changedMembers() }
+// changed. It omits nodes that a request with an unknown outcome may have added or removed.
+func (n *Nemesis) Members() []sut.NodeID { return n.env.certainMembers() }
 
 // Value is the value of a fault's operations in the history, see FORMAT.md of package history.
 type Value struct {
@@ -197,8 +197,11 @@ type Value struct {
 	// during the whole operation.
 	Majority *bool `json:"majority,omitempty"`
 	// Members lists the members from now on, if they have changed since the start of the run.
-	Members  []sut.NodeID `json:"members,omitempty"`
-	Evidence any          `json:"evidence,omitempty"`
+	Members []sut.NodeID `json:"members,omitempty"`
+	// Undecided lists the nodes that a request with an unknown outcome may still add to the voters or
+	// remove from them. The final heal omits them from Members.
+	Undecided []sut.NodeID `json:"undecided,omitempty"`
+	Evidence  any          `json:"evidence,omitempty"`
 	// Effects is the effect of the step on each node from now on, nil for none. During is its effect
 	// while the operation ran, for nodes on which the effect is different now.
 	Effects map[sut.NodeID]history.Effect `json:"effects,omitempty"`
@@ -242,7 +245,7 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 	}
 	v.note(n.env.ledger.end(v.Step))
 	v.Majority = new(n.leave(risky))
-	v.Members = n.env.changedMembers()
+	v.Members, v.Undecided = n.env.changedMembers(), n.env.undecided()
 	n.log.Info("fault", "fault", op.F, "action", v.Action, "outcome", v.Outcome,
 		"nodes", v.Nodes, "reason", v.Reason)
 	return v.op(op.F)
@@ -402,7 +405,7 @@ func (n *Nemesis) Heal(ctx context.Context) history.Op {
 	}), n.env.refresh(ctx))
 	errs = append(errs, heal(true)...)
 	v := Value{Action: "heal", Target: All, Outcome: Healed, Nodes: n.env.present(),
-		Members: n.env.changedMembers()}
+		Members: n.env.certainMembers(), Undecided: n.env.undecided()}
 	err := errors.Join(errs...)
 	if err != nil {
 		v.Outcome, v.Reason = Indeterminate, err.Error()

@@ -178,7 +178,7 @@ func watchJoining(ctx context.Context, e *Env, _ sut.NodeID) (probe, error) {
 	before := e.ids()
 	goal := e.highestApplied(ctx)
 	return func(ctx context.Context) (windowState, sut.NodeID) {
-		newcomers := without(slices.Concat(e.topology().VoterSets()...), before)
+		newcomers := without(slices.Concat(e.awaitedVoters()...), before)
 		if len(newcomers) == 0 {
 			return windowUnseen, ""
 		}
@@ -194,7 +194,7 @@ func watchJoining(ctx context.Context, e *Env, _ sut.NodeID) (probe, error) {
 func watchLeaving(_ context.Context, e *Env, _ sut.NodeID) (probe, error) {
 	before := e.ids()
 	return func(context.Context) (windowState, sut.NodeID) {
-		for i, members := range e.topology().VoterSets() {
+		for i, members := range e.awaitedVoters() {
 			if gone := without(before, members); len(gone) > 0 {
 				return openIf(i > 0), gone[0] // the first configuration is the current one
 			}

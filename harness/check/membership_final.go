@@ -46,6 +46,12 @@ func undecidedVoters(in *Input) (nodes []string) {
 			nodes = append(nodes, symmetricDifference(s.Members, in.finalVoters())...)
 		}
 	}
+	for op := range in.History.Ops.Others() {
+		var v timeline.FaultRecord
+		if op.Process == history.Nemesis && op.F == "heal" && v.Decode(op.Value, &v.Undecided) {
+			nodes = append(nodes, v.Undecided...)
+		}
+	}
 	return nodes
 }
 

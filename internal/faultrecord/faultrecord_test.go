@@ -38,7 +38,8 @@ func TestRecordReadsTheTypesThatTheNemesisWrites(t *testing.T) {
 	raw, err := json.Marshal(nemesis.Value{
 		Step: 3, Action: "inject", Target: "leader", Scenario: "ending", Window: "election",
 		Outcome: "installed", Reason: "late", Nodes: []sut.NodeID{"n1"}, Majority: new(true),
-		Members: []sut.NodeID{"n1", "n2"}, Evidence: 7, Harms: history.PausesProcess, Custom: true,
+		Undecided: []sut.NodeID{"n3"},
+		Members:   []sut.NodeID{"n1", "n2"}, Evidence: 7, Harms: history.PausesProcess, Custom: true,
 		Effects: map[sut.NodeID]history.Effect{"n1": {Process: "paused"}},
 		During:  map[sut.NodeID]history.Effect{"n2": {NoClients: true}},
 	})
@@ -52,7 +53,8 @@ func TestRecordReadsTheTypesThatTheNemesisWrites(t *testing.T) {
 	want := record{
 		Step: 3, Action: "inject", Target: "leader", Scenario: "ending", Window: "election",
 		Outcome: "installed", Reason: "late", Nodes: []string{"n1"}, Majority: true,
-		Members: []string{"n1", "n2"}, Evidence: json.RawMessage("7"), Harms: history.PausesProcess,
+		Undecided: []string{"n3"},
+		Members:   []string{"n1", "n2"}, Evidence: json.RawMessage("7"), Harms: history.PausesProcess,
 		Custom: true, Effects: map[string]history.Effect{"n1": {Process: "paused"}},
 		During: json.RawMessage(`{"n2":{"no_clients":true}}`),
 	}
