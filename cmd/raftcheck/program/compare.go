@@ -36,6 +36,10 @@ together. It counts as no slower only if the upper confidence bound of the slowd
 within the tolerance. Throughput cannot exceed --rate; to compare capacity, set a rate
 that neither build can reach.
 
+Failover is compared in further pairs, which kill and isolate the leader and restart a
+node, if --faults includes kill and partition-leader. NEW passes only if writes are
+shown to stop for less than twice as long as in OLD.
+
 Exit code 0 if NEW is no worse; 1 if a failure is new, is more frequent or has returned,
 or if NEW is slower by more than --tolerance; 2 if there were too few runs to tell; 130,
 254 and 255 as for other commands. The results are written to the directory compare in

@@ -50,6 +50,15 @@ func (g *gate) result(interrupted bool) *answer {
 	}
 	a.addFailures()
 	a.addRuns(searched, g.opts.Budget)
+	failover := g.failover.result(g.opts)
+	switch {
+	case failover.Verdict == worse:
+		a.add("failover", report.RunInvalid, failover.text)
+	case failover.Verdict == noWorse:
+		a.add("failover", report.RunValid, failover.text)
+	case failover.Verdict == tooFew && len(a.Worse) == 0:
+		a.add("failover", report.RunUnknown, failover.text)
+	}
 	switch {
 	case speed == worse:
 		a.add("speed", report.RunInvalid, "slower: "+slower)
@@ -59,6 +68,7 @@ func (g *gate) result(interrupted bool) *answer {
 		a.add("speed", report.RunUnknown, "speed is undecided: "+a.whySpeedIsOpen()+" ("+
 			g.speedAdvice(a.comparison)+")")
 	}
+	a.addFailover(failover)
 	for i, f := range a.Figures {
 		if !f.Worse {
 			a.Figures[i].Runs = nil // they were removed

@@ -34,6 +34,7 @@ func (a *answer) writeText(out io.Writer) {
 	for _, text := range a.Notes {
 		line("%s.", text)
 	}
+	a.Failover.writeSkipped(out)
 	for _, text := range a.Coverage.lines() {
 		line("%s", text)
 	}
@@ -136,6 +137,11 @@ func (a *answer) evidence() string {
 	}
 	if a.Pairs == 0 {
 		all[2] = "speed not compared"
+	}
+	if n := a.Failover.Pairs; n > 0 {
+		all = append(all, "failover in "+terminal.Count(n, "pair"))
+	} else {
+		all = append(all, "failover not compared")
 	}
 	if n := len(a.Regressions); n > 0 {
 		passed := slices.DeleteFunc(slices.Clone(a.Regressions), func(f *regressionFile) bool {

@@ -5,9 +5,11 @@ import (
 	"maps"
 	"path/filepath"
 	"reflect"
+	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 )
@@ -49,6 +51,13 @@ func readBuild(name string, common config.Config) (s build, err error) {
 
 // program returns the executable or the image of the build; "" if its settings name neither.
 func (b build) program() string { return cmp.Or(b.cfg.Binary, b.cfg.Image) }
+
+// shareLimits keeps NEW from getting looser limits for outages by declaring slower elections.
+func (c *comparer) shareLimits(specs [2]run.Spec) {
+	settings.ShareLimits([2]*config.Config{&c.sides[oldSide].cfg, &c.sides[newSide].cfg},
+		[2]time.Duration{specs[oldSide].Capabilities.ElectionTimeout,
+			specs[newSide].Capabilities.ElectionTimeout})
+}
 
 // onOld returns the settings with which OLD repeats a run of NEW.
 func (c *comparer) onOld(cfg config.Config) config.Config {

@@ -1,6 +1,7 @@
 // Package compare runs the same fault plans on two builds, OLD and NEW, and decides whether NEW is
-// worse: whether it breaks a promise that OLD keeps, breaks a promise more often, or is slower.
-// With [Options.Search] it is a release gate, whose plans come from a search of NEW.
+// worse: whether it breaks a promise that OLD keeps, breaks a promise more often, is slower, or
+// fails over more slowly. With [Options.Search] it is a release gate, whose plans come from a
+// search of NEW.
 package compare
 
 import (
@@ -92,6 +93,7 @@ type comparer struct {
 	drawnBegun, replays int
 	inProgress          []*pair // the pairs that have not been counted, the oldest first
 	findings            findings
+	failover            failoverPairs
 
 	startErr    error // why there can be no random pairs
 	outOfBudget bool  // a random pair did not fit into the budget
@@ -111,13 +113,10 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 	if opts.Search {
 		return runGate(ctx, env, sides, cfg.Store, opts)
 	}
-	for i, b := range sides {
-		sides[i].cfg.Paced = false // a slow build must not get more time than the other build
-		if _, err := run.Resolve(env.Catalog, sides[i].cfg, nil); err != nil {
-			return exit.With(exit.Usage, b.from.Locate(err))
-		}
-	}
 	c, within := newPlain(env, sides, opts), ""
+	if err := c.prepare(ctx); err != nil {
+		return exit.With(exit.Usage, err)
+	}
 	if opts.Budget > 0 {
 		within = fmt.Sprintf(" within %v", opts.Budget)
 	}

@@ -47,6 +47,7 @@ func TestComparisonWithoutSearch(t *testing.T) {
 			"for 12 of 20 pairs"},
 	} {
 		s := simulationOf(c.builds)
+		s.cluster = func(spec *run.Spec) { spec.Faults = nil } // count no runs for failover
 		if s.opts.Budget = c.budget; c.pairs > 0 {
 			s.opts.Pairs, s.opts.AllPairs = c.pairs, true
 		}

@@ -38,6 +38,7 @@ type comparison struct {
 	Failures []failureChange `json:"failures,omitempty"`
 	Promises []promiseChange `json:"promises"`
 	Figures  []figureChange  `json:"figures"`
+	Failover *failoverResult `json:"failover"`
 }
 
 // failureChange says in how many runs of each build a failure occurred. One failure may break
@@ -81,6 +82,11 @@ type promiseChange struct {
 	Worse     bool    `json:"worse"`
 	// Runs has the directory of a run that broke the promise, if possible a run of NEW.
 	Runs []string `json:"runs,omitempty"`
+}
+
+// addFailover adds the comparison of failover to that of speed.
+func (r *comparison) addFailover(f *failoverResult) {
+	r.Failover, r.Figures = f, append(r.Figures, f.figures...)
 }
 
 // conclude sets the verdict from what is worse, and what is open.

@@ -31,12 +31,16 @@ const (
 	unbounded bound = iota
 	// withinMargin is [Options.Margin].
 	withinMargin
-	// withinDouble is twice the value of OLD, or the margin if that is larger. It applies only to runs
-	// without faults: with faults, the figure depends on where a fault happens to hit.
+	// withinDouble is twice the value of OLD, or the margin if that is larger.
 	withinDouble
 )
 
-// figures returns the figures that are compared.
+// margin returns the largest slowdown that NEW may have, given [Options.Margin].
+func (b bound) margin(margin float64) float64 {
+	return [...]float64{unbounded: math.Inf(1), withinMargin: margin, withinDouble: max(margin, 1)}[b]
+}
+
+// figures returns the figures of speed.
 func figures() []figure {
 	inSeconds := func(measure func(*report.Report) time.Duration) func(*report.Report) float64 {
 		return func(r *report.Report) float64 { return measure(r).Seconds() }
@@ -103,20 +107,30 @@ type figureChange struct {
 	figure
 }
 
+// sample is a measurement on both builds, with the directories of the two runs.
+type sample struct {
+	onOld, onNew float64
+	runs         []string
+}
+
+// samples returns a sample for each pair in which both runs have the figure.
+func (f figure) samples(pairs [][2]*report.Report) (all []sample) {
+	for _, p := range pairs {
+		if a, b := f.measure(p[oldSide]), f.measure(p[newSide]); a > 0 && b > 0 {
+			all = append(all, sample{a, b, []string{p[oldSide].Run.Dir, p[newSide].Run.Dir}})
+		}
+	}
+	return all
+}
+
 // compare tests whether a figure got worse by more than the tolerance. It compares the ratios of
 // the pairs, so that slow and fast plans have equal weight. levelPerFigure is the significance
 // level of this test.
-func (f figure) compare(
-	pairs [][2]*report.Report, opts Options, levelPerFigure float64,
-) figureChange {
-	tolerance := opts.Tolerance
+func (f figure) compare(samples []sample, tolerance, margin, levelPerFigure float64) figureChange {
 	var olds, news, changes, slower []float64
 	var worst []string
-	for _, p := range pairs {
-		a, b := f.measure(p[0]), f.measure(p[1])
-		if a <= 0 || b <= 0 {
-			continue
-		}
+	for _, s := range samples {
+		a, b := s.onOld, s.onNew
 		olds, news = append(olds, a), append(news, b)
 		change := math.Log(b / a)
 		changes = append(changes, change)
@@ -124,7 +138,7 @@ func (f figure) compare(
 			change = -change
 		}
 		if len(slower) == 0 || change-math.Log1p(tolerance) > slices.Max(slower) {
-			worst = []string{p[0].Run.Dir, p[1].Run.Dir}
+			worst = s.runs
 		}
 		slower = append(slower, change-math.Log1p(tolerance))
 	}
@@ -138,22 +152,19 @@ func (f figure) compare(
 	c.Worse = c.Chance < levelPerFigure
 	if !c.Worse {
 		c.ToTell = stats.PairsToTell(slower, levelPerFigure)
-		c.setBound(slower, math.Log1p(tolerance), f.marginFor(pairs, opts.Margin))
+		c.setBound(slower, math.Log1p(tolerance), margin)
 	}
 	return c
 }
 
 // marginFor returns the largest slowdown that NEW may have for the figure, or infinity if there is
-// no limit.
+// no limit. In runs with random faults, tail latency depends on where a fault happens to hit.
 func (f figure) marginFor(pairs [][2]*report.Report, margin float64) float64 {
 	hasFaults := func(p [2]*report.Report) bool { return len(p[newSide].Faults) > 0 }
-	switch {
-	case f.bound == withinMargin:
-		return margin
-	case f.bound == withinDouble && !slices.ContainsFunc(pairs, hasFaults):
-		return max(margin, 1)
+	if f.bound == withinDouble && slices.ContainsFunc(pairs, hasFaults) {
+		return math.Inf(1)
 	}
-	return math.Inf(1)
+	return f.bound.margin(margin)
 }
 
 // setBound sets the upper bound of the figure. slower has the logarithms of how much slower NEW

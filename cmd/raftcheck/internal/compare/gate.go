@@ -24,7 +24,8 @@ import (
 
 // gate is a comparison with --search in progress. In the first half of its budget, it runs the
 // regression files and a search on NEW, and replays what fails on both builds. The second half goes
-// to the open question that matters most: failures, then speed, then more of the search.
+// to the open question that matters most: failures, then speed and failover, then more of the
+// search.
 type gate struct {
 	comparer
 	search   *explore.Search
@@ -77,7 +78,7 @@ func runGate(ctx context.Context, env run.Env, sides [2]build, store string, opt
 	}
 	r := g.result(ctx.Err() != nil)
 	r.Coverage = g.coverage.save(filepath.Join(store, resultsDir))
-	g.removeSpeedRuns(r)
+	g.removeMeasuredRuns(r)
 	err = errors.Join(publish(env, r, store, opts), campaign.MarkLatest(store, r.keptRuns()...))
 	switch {
 	case ctx.Err() != nil:
@@ -118,15 +119,15 @@ func (g *gate) isFixed(flag string) bool {
 // prepare reads the files, and finds what the search can vary. Every error is about the arguments.
 func (g *gate) prepare(ctx context.Context) (err error) {
 	s := g.search
-	for _, b := range g.sides { // NEW comes last, and is searched
-		if b.cfg.Plan != "" || b.cfg.UpgradeTo != "" ||
-			slices.Contains(b.cfg.Faults, run.ExternalFaults) {
-			return hint.Add(errors.New("--search generates its own plans and upgrades"),
-				"remove --plan, --upgrade-to and --faults external; --regressions runs saved plans")
+	var specs [2]run.Spec
+	for side, b := range g.sides {
+		if specs[side], err = g.resolve(b); err != nil {
+			return err
 		}
-		if s.Space, err = explore.SpaceOf(g.env.Catalog, b.cfg, g.isFixed); err != nil {
-			return b.from.Locate(err)
-		}
+	}
+	g.shareLimits(specs)
+	if s.Space, err = explore.SpaceOf(g.env.Catalog, g.sides[newSide].cfg, g.isFixed); err != nil {
+		return err
 	}
 	s.System = s.Space.Base.System
 	s.Known, err = known.Read(g.opts.Known, time.Now())
@@ -140,7 +141,33 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 	if err := s.Space.DropUnsupported(ctx, g.env); err != nil && ctx.Err() == nil {
 		return err
 	}
+	specs[newSide].Faults = slices.DeleteFunc(specs[newSide].Faults,
+		func(f nemesis.Fault) bool { return s.Space.Lacks[f.Name()] != "" })
+	g.planFailover(specs)
 	return s.Load()
+}
+
+// resolve checks that a build can be searched, and returns the cluster on which it is measured.
+func (g *gate) resolve(b build) (run.Spec, error) {
+	if b.cfg.Plan != "" || b.cfg.UpgradeTo != "" || slices.Contains(b.cfg.Faults, run.ExternalFaults) {
+		return run.Spec{}, hint.Add(errors.New("--search generates its own plans and upgrades"),
+			"remove --plan, --upgrade-to and --faults external; --regressions runs saved plans")
+	}
+	space, err := explore.SpaceOf(g.env.Catalog, b.cfg, g.isFixed)
+	if err != nil {
+		return run.Spec{}, b.from.Locate(err)
+	}
+	spec, err := space.Spec()
+	spec.Config.Nodes = usualNodes(space)
+	return spec, err
+}
+
+// usualNodes returns the size of the cluster in the runs that do not choose one at random.
+func usualNodes(space explore.Space) int {
+	if space.Fixed("nodes") {
+		return space.Base.Nodes
+	}
+	return min(space.Base.Nodes, explore.Nodes)
 }
 
 // searchEnded records a random run.
@@ -200,21 +227,24 @@ func (g *gate) ended(p plan, res run.Result, evidence failure.Run) {
 	}
 }
 
-// endPair removes the runs of a replay that are not needed. Runs that measure speed stay until the
+// endPair removes the runs of a replay that are not needed. Runs of [gate.measured] stay until the
 // figures are known.
 func (g *gate) endPair(p *pair) {
 	for side, res := range p.runs {
 		if p.keep && side == newSide || g.noteTrouble(res) {
 			p.runs[side].Dir = "" // so that nothing removes it
-		} else if !slices.Contains(g.drawn, p) {
+		} else if !slices.Contains(g.measured(), p) {
 			campaign.RemoveRun(res)
 		}
 	}
 }
 
-// removeSpeedRuns removes the runs that measured speed, except for those that the answer names.
-func (g *gate) removeSpeedRuns(a *answer) {
-	for _, p := range g.drawn {
+// measured returns the pairs that have measured speed or failover.
+func (g *gate) measured() []*pair { return slices.Concat(g.drawn, g.failover.ended) }
+
+// removeMeasuredRuns removes the runs of [gate.measured], except for those that the answer names.
+func (g *gate) removeMeasuredRuns(a *answer) {
+	for _, p := range g.measured() {
 		for _, res := range p.runs {
 			if !slices.ContainsFunc(a.Figures,
 				func(f figureChange) bool { return slices.Contains(f.Runs, res.Dir) }) {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
@@ -19,13 +18,13 @@ func (g *gate) run(ctx context.Context) error {
 	half := c.Until.Add(-g.opts.Budget / 2)
 	err := c.Run(ctx, g.while(func() bool { return time.Now().Before(half) }, g.nextInTurn))
 	// Speed pauses when its runs show a failure, and goes on when that is settled.
-	for begun := -1; err == nil && begun < g.drawnBegun && !g.isWorse(); {
-		begun = g.drawnBegun
+	for begun := -1; err == nil && begun < g.drawnBegun+g.failover.begun && !g.isWorse(); {
+		begun = g.drawnBegun + g.failover.begun
 		if err = c.Run(ctx, g.while(g.isOpen, g.nextForSafety)); err == nil && !g.isWorse() {
 			err = g.compareSpeed(ctx)
 		}
 	}
-	if err != nil || g.speed().Verdict == worse {
+	if err != nil || g.speed().Verdict == worse || g.failover.result(g.opts).Verdict == worse {
 		return err
 	}
 	return c.Run(ctx, g.while(g.isOpen, func() (*campaign.Job, error) {
@@ -124,21 +123,19 @@ func speedLimit(budget time.Duration) time.Duration {
 	return min(max(budget/360, time.Second), 10*time.Second).Round(time.Second)
 }
 
-// compareSpeed runs short pairs without faults, while nothing else runs. It returns when speed is
-// settled, or when a failure needs replays.
+// compareSpeed runs short pairs without faults and pairs that measure failover, while nothing else
+// runs. It returns when both are settled, or when a failure needs replays.
 func (g *gate) compareSpeed(ctx context.Context) error {
 	if !g.comparesSpeed {
 		g.comparesSpeed = true
-		g.say("comparing the speed of OLD and NEW in at most %s of runs",
+		g.say("comparing speed and failover, each in at most %s of runs",
 			terminal.Count(g.opts.Pairs, "pair"))
 		cfg := g.search.Space.Base
 		cfg.Faults, cfg.OnEvents, cfg.Event, cfg.LongFault = []string{"none"}, 0, "", 0
 		cfg.TimeLimit, cfg.Paced = speedLimit(g.opts.Budget), false
 		cfg.CrashStates = ""                 // capturing them takes a slower disk
 		cfg.Load = g.sides[newSide].cfg.Load // without the watches and leases of a search
-		if !g.search.Space.Fixed("nodes") {
-			cfg.Nodes = min(cfg.Nodes, explore.Nodes)
-		}
+		cfg.Nodes = usualNodes(g.search.Space)
 		g.drawnSettings = cfg
 	}
 	c := g.campaign
@@ -149,7 +146,7 @@ func (g *gate) compareSpeed(ctx context.Context) error {
 		return f == nil && g.hasRoomForPair() && g.isOpen()
 	}
 	began := time.Now()
-	err := c.Run(ctx, g.while(goOn, func() (*campaign.Job, error) { return g.nextForSpeed(), nil }))
+	err := c.Run(ctx, g.while(goOn, func() (*campaign.Job, error) { return g.nextForFigures(), nil }))
 	g.speedTook += time.Since(began)
 	return cmp.Or(err, g.startErr)
 }
@@ -174,6 +171,9 @@ func (g *gate) speedAdvice(r *comparison) string {
 	overhead := g.pairOverhead
 	if r.Pairs > 0 {
 		overhead = g.speedTook/time.Duration(r.Pairs) - g.drawnSettings.TimeLimit
+	}
+	if f := &g.failover; f.schedule != nil && len(f.ended) == 0 { // speedTook lacks these pairs
+		overhead += overhead + f.length
 	}
 	advice := fmt.Sprintf("--budget %.0fm", budgetForSpeed(g.opts.Budget, pairs, overhead).Minutes())
 	if pairs > r.Planned {

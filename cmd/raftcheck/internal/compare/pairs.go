@@ -17,7 +17,7 @@ const oldSide, newSide = 0, 1
 type pair struct {
 	plan
 	// owner and replayed are the finding and the plan that a replay is made for. Both are nil for a
-	// random pair, which also measures speed.
+	// pair that measures speed or failover.
 	owner    *finding
 	replayed *failingPlan
 
@@ -98,7 +98,9 @@ func (c *comparer) requestOn(side int, p plan) (run.Request, error) {
 		if p.cfg.UpgradeTo != "" && p.schedule != nil {
 			p = c.withoutUpgrade(p)
 		}
-		p.cfg = c.onOld(p.cfg)
+		if p.cfg = c.onOld(p.cfg); c.failover.owns(p) {
+			p.cfg = c.failover.settings(p.cfg)
+		}
 	}
 	q, err := c.request(p.cfg, p.schedule)
 	q.Doubted = p.doubted
@@ -130,7 +132,10 @@ func (c *comparer) countPairs() {
 		switch {
 		case p.replayed != nil:
 			p.replayed.inProgress--
-		case !p.runs[oldSide].Cut && !p.runs[newSide].Cut:
+		case p.runs[oldSide].Cut || p.runs[newSide].Cut:
+		case c.failover.owns(p.plan):
+			c.failover.ended = append(c.failover.ended, p)
+		default:
 			c.drawn = append(c.drawn, p)
 		}
 		for _, name := range slices.Concat(p.evidence[newSide].Failures(),

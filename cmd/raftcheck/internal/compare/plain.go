@@ -29,7 +29,7 @@ const maxReplays = 30
 
 func newPlain(env run.Env, sides [2]build, opts Options) *plain {
 	c, common := &plain{}, &provision.Common{}
-	c.comparer = comparer{env: env, opts: opts, sides: sides, drawnSettings: sides[newSide].cfg,
+	c.comparer = comparer{env: env, opts: opts, sides: sides,
 		judge: run.Result.Evidence, pairEnded: c.ended,
 		campaign: &campaign.Campaign{AtOnce: maxAtOnce(), Progress: env.Stderr},
 		request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
@@ -43,8 +43,25 @@ func newPlain(env run.Env, sides [2]build, opts Options) *plain {
 	return c
 }
 
+// prepare checks the settings of both builds, and plans the pairs that measure failover.
+func (c *plain) prepare(ctx context.Context) (err error) {
+	var specs [2]run.Spec
+	for side := range c.sides {
+		b := &c.sides[side]
+		b.cfg.Paced = false // a slow build must not get more time than the other build
+		if specs[side], err = run.Resolve(c.env.Catalog, b.cfg, nil); err != nil {
+			return b.from.Locate(err)
+		}
+	}
+	c.shareLimits(specs)
+	c.dropUnsupported(ctx, &specs[newSide])
+	c.planFailover(specs)
+	return nil
+}
+
 // run makes pairs until the answer is clear, or there may be no more pairs.
 func (c *plain) run(ctx context.Context) error {
+	c.drawnSettings = c.sides[newSide].cfg
 	return cmp.Or(c.campaign.Run(ctx, c.next), c.startErr)
 }
 
@@ -61,7 +78,7 @@ func (c *plain) next() (*campaign.Job, error) {
 			return job, nil
 		}
 	}
-	return c.nextForSpeed(), nil
+	return c.nextForFigures(), nil
 }
 
 func (c *plain) ended(p *pair) {
@@ -69,6 +86,8 @@ func (c *plain) ended(p *pair) {
 	label := fmt.Sprintf("%3d of %d", len(c.drawn), c.opts.Pairs)
 	if p.replayed != nil {
 		label = fmt.Sprintf("%*s", len(label), "replay")
+	} else if c.failover.owns(p.plan) {
+		label = fmt.Sprintf("%*s", len(label), "failover")
 	}
 	for side, res := range p.runs {
 		if c.startErr == nil && !res.Interrupted {
@@ -109,6 +128,12 @@ func (c *plain) result() *comparison {
 	}
 	if r.Verdict == tooFew {
 		r.Open = append(r.Open, r.whySpeedIsOpen()+"; "+r.remedy())
+	}
+	switch r.addFailover(c.failover.result(c.opts)); r.Failover.Verdict {
+	case worse:
+		r.Worse = append(r.Worse, r.Failover.text)
+	case tooFew:
+		r.Open = append(r.Open, r.Failover.text)
 	}
 	r.Worse = append(broken, r.Worse...)
 	r.conclude()

@@ -33,6 +33,8 @@ type simulation struct {
 	opts     Options
 	known    known.Issues
 	coverage run.CoverageFunc
+	// cluster changes what failover is planned for. It may be nil.
+	cluster func(*run.Spec)
 	// made counts the runs of each build.
 	made [2]int
 }
@@ -57,7 +59,7 @@ func (s *simulation) env() run.Env {
 func testBuilds() (sides [2]build) {
 	for side, image := range []string{"old", "new"} {
 		cfg := explore.Defaults(config.Default())
-		cfg.Runtime, cfg.Image, cfg.Faults = "fake", image, []string{"kill"}
+		cfg.Runtime, cfg.Image, cfg.Faults = "fake", image, []string{"kill", "partition-leader"}
 		sides[side] = build{name: image, cfg: cfg}
 	}
 	return sides
@@ -73,6 +75,18 @@ func (s *simulation) request(cfg config.Config, plan *nemesis.Schedule) (run.Req
 var resolved = sync.OnceValues(func() (run.Spec, error) {
 	return run.Resolve(catalog.Catalog{}, testBuilds()[newSide].cfg, nil)
 })
+
+func (s *simulation) specs(t *testing.T) [2]run.Spec {
+	t.Helper()
+	spec, err := resolved()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s.cluster != nil {
+		s.cluster(&spec)
+	}
+	return [2]run.Spec{spec, spec}
+}
 
 // gate runs a release gate.
 func (s *simulation) gate(t *testing.T) (a *answer) {
@@ -93,6 +107,7 @@ func (s *simulation) gate(t *testing.T) (a *answer) {
 		g.search.Space, g.search.Request, g.search.Known = space, s.request, s.known
 		s.coverage = g.env.Coverage
 		g.search.Scenarios.Share, g.campaign.AtOnce = 0, 1
+		g.planFailover(s.specs(t))
 		if err := g.run(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -108,6 +123,7 @@ func (s *simulation) plain(t *testing.T) (r *comparison) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newPlain(s.env(), testBuilds(), s.opts)
 		c.request, c.campaign.AtOnce = s.request, 1
+		c.planFailover(s.specs(t))
 		if err := c.run(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -117,11 +133,13 @@ func (s *simulation) plain(t *testing.T) (r *comparison) {
 }
 
 // situation is two builds whose latency varies from run to run with a standard deviation of 20 %.
+// Their outages vary by 10 % from run to run, and by 40 % from fault to fault.
 type situation struct {
 	name string
 	// rates are the shares of the runs with faults that fail on OLD and on NEW.
-	rates  [2]float64
-	slower float64
+	rates [2]float64
+	// slower and longer are how much latency and failover time NEW adds: 1 is twice as much.
+	slower, longer float64
 	// known lists the failure as a known issue, and plain compares without a search.
 	known, plain bool
 	// The limits are shares of all comparisons, in percent; 0 is no limit.
@@ -134,6 +152,14 @@ func (s situation) builds(rng *rand.Rand) builds {
 			return time.Duration(float64(d) * (1 + float64(side)*s.slower) * math.Exp(0.2*rng.NormFloat64()))
 		}
 		r.Latency, r.SlowLatency = noisy(time.Millisecond), noisy(10*time.Millisecond)
+		usual := float64(time.Second) * math.Exp(0.1*rng.NormFloat64())
+		r.Outage = func(step nemesis.Step) time.Duration {
+			outage := usual * math.Exp(0.4*rng.NormFloat64())
+			if step.Target == nemesis.Leader {
+				outage *= 1 + float64(side)*s.longer
+			}
+			return time.Duration(outage)
+		}
 		if (q.Plan != nil || s.plain) && rng.Float64() < s.rates[side] {
 			r.Findings = []string{"stale read"}
 		}
@@ -195,12 +221,19 @@ func TestSimulatedComparisons(t *testing.T) {
 		{name: "50 % more latency", slower: 0.5, clearedAtMost: 5},
 		{name: "25 % more latency", slower: 0.25, clearedAtMost: 5},
 		{name: "10 % more latency", slower: 0.1, blamedAtMost: 5},
+		{name: "three times the failover time", longer: 2, clearedAtMost: 5},
+		{name: "twice the failover time", longer: 1, clearedAtMost: 5},
+		{name: "50 % more failover time", longer: 0.5},
 		{name: "equal builds without failures", clearedAtLeast: 90, blamedAtMost: 5},
 		{name: "equal builds with a known issue in 20 % of runs", rates: [2]float64{0.2, 0.2},
 			known: true, clearedAtLeast: 90, blamedAtMost: 5},
 		{name: "equal builds with an unlisted failure in 20 % of runs", rates: [2]float64{0.2, 0.2},
 			blamedAtMost: 5},
 		{name: "equal builds with an unlisted failure in 2 % of runs", rates: [2]float64{0.02, 0.02},
+			blamedAtMost: 5},
+		{name: "without `--search`: three times the failover time", plain: true, longer: 2,
+			clearedAtMost: 5},
+		{name: "without `--search`: equal builds without failures", plain: true, clearedAtLeast: 90,
 			blamedAtMost: 5},
 		{name: "without `--search`: equal builds that fail in 10 % of runs", plain: true,
 			rates: [2]float64{0.1, 0.1}, blamedAtMost: 5},

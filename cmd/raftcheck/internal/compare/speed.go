@@ -35,6 +35,19 @@ func (c *comparer) needsSpeedPair() bool {
 	return c.opts.AllPairs || len(c.drawn) < failure.MinRuns || c.speed().Verdict == tooFew
 }
 
+// nextForFigures returns the first run of a pair that measures speed or failover, or nil. The two
+// take turns while both are undecided, so that neither uses up the budget.
+func (c *comparer) nextForFigures() *campaign.Job {
+	first, second := c.nextForSpeed, c.nextForFailover
+	if c.failover.begun < c.drawnBegun {
+		first, second = second, first
+	}
+	if job := first(); job != nil {
+		return job
+	}
+	return second()
+}
+
 // nextForSpeed returns the first run of a random pair, or nil if none is needed or there is no
 // time.
 func (c *comparer) nextForSpeed() *campaign.Job {
@@ -67,20 +80,16 @@ func (c *comparer) speed() *comparison {
 		Margin: c.opts.Margin, Promises: []promiseChange{}, Figures: []figureChange{},
 		Planned: c.opts.Pairs, Budget: c.opts.Budget,
 		OutOfBudget: c.outOfBudget || !c.fits(0) && len(c.drawn) < c.opts.Pairs}
-	measured := slices.DeleteFunc(figures(), func(f figure) bool {
-		return !slices.ContainsFunc(pairs, func(p [2]*report.Report) bool {
-			return f.measure(p[oldSide]) > 0 && f.measure(p[newSide]) > 0
-		})
-	})
+	measured := slices.DeleteFunc(figures(), func(f figure) bool { return f.samples(pairs) == nil })
 	level := significanceLevel / float64(max(len(measured), 1))
 	r.Needed = max(stats.PairsFor(level), min(failure.MinRuns, c.opts.Pairs))
-	if !c.opts.AllPairs { // each further look is another chance for a false alarm
-		const firstLook = 8.0
-		level *= math.Pow(min(firstLook/float64(len(pairs)), 1), 3)
+	if !c.opts.AllPairs {
+		const firstLook = 8
+		level = levelAtLook(level, firstLook, len(pairs))
 	}
 	open := r.Pairs < r.Needed || len(measured) == 0
 	for _, f := range measured {
-		change := f.compare(pairs, c.opts, level)
+		change := f.compare(f.samples(pairs), r.Tolerance, f.marginFor(pairs, r.Margin), level)
 		if r.Figures, open = append(r.Figures, change), open || change.Open; change.Worse {
 			r.Worse = append(r.Worse, fmt.Sprintf("%s is worse by more than %g %%", f.name, 100*r.Tolerance))
 		}
@@ -89,6 +98,12 @@ func (c *comparer) speed() *comparison {
 		r.Verdict = tooFew
 	}
 	return r
+}
+
+// levelAtLook returns the significance level of a test that is repeated after each pair from
+// firstLook on. Each further look is another chance for a false alarm.
+func levelAtLook(level float64, firstLook, pairs int) float64 {
+	return level * math.Pow(min(float64(firstLook)/float64(pairs), 1), 3)
 }
 
 // pairsToSettle estimates how many pairs with a verdict would settle speed.
@@ -122,7 +137,11 @@ func (r *comparison) speedText() string {
 			most = max(most, *f.AtMost)
 		}
 	}
+	return boundText(most, r.Pairs)
+}
+
+// boundText describes the upper bound of a slowdown.
+func boundText(most float64, pairs int) string {
 	return fmt.Sprintf("at most %.0f %% slower (95 %% confidence) in %s",
-		math.Ceil(max(100*most-1e-9, 0)),
-		terminal.Count(r.Pairs, "pair"))
+		math.Ceil(max(100*most-1e-9, 0)), terminal.Count(pairs, "pair"))
 }

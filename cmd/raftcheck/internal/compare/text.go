@@ -28,6 +28,10 @@ func (r *comparison) writeText(out io.Writer) {
 	fmt.Fprintf(out, "%s.\n\n%s", report.Printable(r.conclusion()), t.Text())
 	fmt.Fprintf(out, "\nBoth builds kept %s. Pairs of runs: %d; figures are medians.\n",
 		terminal.Count(kept, "promise"), r.Pairs)
+	if r.Failover.Verdict == noWorse {
+		printLine(out, "Time for %s.", r.Failover.text)
+	}
+	r.Failover.writeSkipped(out)
 	if r.Early && r.Verdict == worse { // which ends a comparison even with --pairs
 		fmt.Fprintln(out, "The other pairs were skipped, because the result was clear.")
 	} else if r.Early {

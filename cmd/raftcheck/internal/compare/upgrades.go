@@ -60,9 +60,7 @@ func (g *gate) nextUpgrade() *campaign.Job {
 	space.Base.UpgradeTo = g.sides[1].program()
 	// OLD may not start with all options and sizes of NEW.
 	space.Options = explore.Options{}
-	if !space.Fixed("nodes") {
-		space.Base.Nodes = min(space.Base.Nodes, explore.Nodes)
-	}
+	space.Base.Nodes = usualNodes(space)
 	space.Fixed = func(setting string) bool {
 		return setting == "time-limit" || setting == "nodes" || g.search.Space.Fixed(setting)
 	}

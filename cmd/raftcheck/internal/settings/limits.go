@@ -13,6 +13,22 @@ func Limits(cfg *config.Config) (recovery, availability timing.Limit) {
 	return recoveryFlag(cfg).limit(), availabilityFlag(cfg).limit()
 }
 
+// ShareLimits gives two builds with these election timeouts the same limits for outages: a limit
+// that the user has set for one of them, or else the automatic limit of the first. Limits that are
+// set for each build stay.
+func ShareLimits(builds [2]*config.Config, elections [2]time.Duration) {
+	for _, flagOf := range []func(*config.Config) limitFlag{recoveryFlag, availabilityFlag} {
+		first, second := flagOf(builds[0]), flagOf(builds[1])
+		switch a, b := first.limit().For(elections[0]), second.limit().For(elections[1]); {
+		case a == b:
+		case second.limit().Auto:
+			second.fix(a)
+		case first.limit().Auto:
+			first.fix(b)
+		}
+	}
+}
+
 // autoLimit is the argument of a limitFlag for a limit that follows the election timeout.
 const autoLimit = "auto"
 
@@ -58,6 +74,9 @@ func (f limitFlag) Set(text string) error {
 	if err != nil {
 		return fmt.Errorf("want a duration such as 30s, or %s", autoLimit)
 	}
-	*f.value, *f.fixed = d, d == f.defaultValue
+	f.fix(d)
 	return nil
 }
+
+// fix sets a limit that is used exactly.
+func (f limitFlag) fix(d time.Duration) { *f.value, *f.fixed = d, d == f.defaultValue }

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // Took is how long each run takes, in a bubble of [testing/synctest]. No run then ends at the very
@@ -32,6 +33,8 @@ type Run struct {
 	// Latency and SlowLatency are the median and the 99th percentile; 0 means a millisecond. Clients
 	// wait for each response, so throughput falls as Latency rises.
 	Latency, SlowLatency time.Duration
+	// Outage returns how long writes stop after a step of the plan. It may be nil.
+	Outage func(nemesis.Step) time.Duration
 }
 
 // Make waits until the run is over or cut, and returns its result.
@@ -73,7 +76,12 @@ func (r Run) faults(q run.Request) (all []report.Fault) {
 	case r.FaultsMissed:
 	case q.Plan != nil:
 		for _, step := range q.Plan.Steps {
-			all = append(all, report.Fault{Name: step.Fault, Outcome: report.Installed, From: step.At})
+			f := report.Fault{Name: step.Fault, Outcome: report.Installed, From: step.At,
+				Scenario: step.Scenario}
+			if r.Outage != nil {
+				f.WriteOutage = r.Outage(step)
+			}
+			all = append(all, f)
 		}
 	case !slices.Contains(q.Config.Faults, "none"):
 		all = []report.Fault{{Name: faultname.Kill, Outcome: report.Installed}}
