@@ -20,9 +20,8 @@ const (
 	// merely busy, it wakes up less than wakeInterval late.
 	wakeInterval = 250 * time.Millisecond
 	// firstIdleWait is how long nodes are measured after the last operation. If a node is still busy
-	// then, the measurements go on every usageInterval, for leastIdle or for slightly longer than the
-	// recovery limit, whichever is longer.
-	firstIdleWait, leastIdle = 100 * time.Millisecond, 5 * time.Second
+	// then, or may be leaking, the measurements go on every usageInterval.
+	firstIdleWait = 100 * time.Millisecond
 )
 
 // usageMeter measures the resource usage of the nodes, and writes the samples to [Test.Usage].
@@ -34,10 +33,10 @@ type usageMeter struct {
 	// disk faults. If raftcheck itself had to wait, id is empty.
 	starved func(ctx context.Context, id sut.NodeID, from, to usage.Sample)
 
-	mu    sync.Mutex // guards the fields below
-	enc   *json.Encoder
-	first map[sut.NodeID][]usage.Sample // the first two samples of each node
-	load  usage.Load
+	mu      sync.Mutex // guards the fields below
+	enc     *json.Encoder
+	samples map[sut.NodeID][]usage.Sample
+	load    usage.Load
 }
 
 // newUsageMeter finds the nodes that can be measured, spares included. There may be none.
@@ -136,7 +135,8 @@ func (g *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s u
 	}
 	s = usage.Sample{
 		Time: g.run.now(), Node: string(id), Idle: idle, CPU: u.CPU, Waited: u.Waited,
-		Machine: u.Processors, Memory: int64(u.Memory),
+		Machine: u.Processors, Memory: int64(u.Memory), Allocated: int64(u.Allocated),
+		Disk: signed(u.Disk), Descriptors: signed(u.Descriptors),
 		Written: signed(u.Written), Syncs: signed(u.Syncs), DiskBusy: u.DiskBusy,
 		Received: int64(u.Received), Sent: int64(u.Sent),
 	}
@@ -145,12 +145,10 @@ func (g *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s u
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.first == nil {
-		g.first = map[sut.NodeID][]usage.Sample{}
+	if g.samples == nil {
+		g.samples = map[sut.NodeID][]usage.Sample{}
 	}
-	if len(g.first[id]) < 2 {
-		g.first[id] = append(g.first[id], s)
-	}
+	g.samples[id] = append(g.samples[id], s)
 	if err := g.enc.Encode(s); err != nil {
 		g.run.Log.Warn("cannot record the resource usage of a node", "node", id, "error", err)
 	}
@@ -167,23 +165,18 @@ func signed(n *uint64) *int64 {
 // watchIdle measures the nodes after the last operation, for as long as that may lead to a finding
 // or a note; see [usage.NeedsWatching].
 func (g *usageMeter) watchIdle(ctx context.Context) {
-	before, began := g.measureAll(ctx, false), g.run.now()
-	end := began + firstIdleWait + max(leastIdle, g.run.times().RecoveryLimit+usageInterval)
-	for wait := firstIdleWait; g.run.now() < end && len(g.hosts) > 0; wait = usageInterval {
+	g.measureAll(ctx, false)
+	for wait, watch := firstIdleWait, len(g.hosts) > 0; watch; wait = usageInterval {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(wait):
 		}
-		now, watch := g.measureAll(ctx, true), false
-		for id, s := range now {
-			last, known := before[id]
-			watch = watch || known && usage.NeedsWatching(g.first[id], last, s, s.Time-began)
+		g.measureAll(ctx, true)
+		watch = false
+		for _, all := range g.samples {
+			watch = watch || usage.NeedsWatching(all, g.run.now(), g.run.times().RecoveryLimit)
 		}
-		if !watch {
-			return
-		}
-		before = now
 	}
 }
 

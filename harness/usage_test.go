@@ -41,7 +41,7 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 	}{
 		{"it is idle", 0, firstIdleWait, 0},
 		{"it had something to finish", 1200 * time.Millisecond, firstIdleWait + usageInterval, 0},
-		{"it never ends", time.Hour, firstIdleWait + leastIdle, 1},
+		{"it never ends", time.Hour, firstIdleWait + 5*usageInterval, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			var out bytes.Buffer
@@ -69,6 +69,31 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 			}
 		})
 	}
+}
+
+// leaker opens a new file of 1 MiB every 700 ms.
+type leaker struct{ began time.Time }
+
+func (l leaker) Usage(context.Context) (cluster.Usage, error) {
+	files := uint64(time.Since(l.began) / (700 * time.Millisecond))
+	return cluster.Usage{Memory: 1 << 20, Disk: new(files << 20), Descriptors: &files}, nil
+}
+
+func TestLeakIsWatchedForLongerThanTheRecoveryLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const limit = 30 * time.Second
+		var out bytes.Buffer
+		g := &usageMeter{run: &run{Test: &Test{RecoverLimit: limit}, began: time.Now()},
+			hosts: map[sut.NodeID]cluster.Metered{"n1": leaker{time.Now()}}, enc: json.NewEncoder(&out)}
+		stop := g.start(t.Context())
+		time.Sleep(7200 * time.Millisecond) // no file is opened during firstIdleWait
+		stop()
+		g.watchIdle(t.Context())
+		all, err := usage.Read(&out)
+		if leaks := usage.Leaks(all, limit); err != nil || len(leaks) != 2 {
+			t.Errorf("got %v, %v, want leaks of disk space and file descriptors", leaks, err)
+		}
+	})
 }
 
 // waiter uses little processor time and mostly waits for a processor.

@@ -8,9 +8,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// Rest checks quiescence: whether every node becomes idle once all faults are healed and clients
-// have stopped. The baseline for a node's load is measured before the first fault, while clients
-// work.
+// Rest checks quiescence: whether every node becomes idle and stops growing once all faults are
+// healed and clients have stopped. The baseline for a node's load is measured before the first
+// fault, while clients work.
 type Rest struct{}
 
 // Name implements [Checker].
@@ -45,6 +45,10 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 		for _, what := range usage.Restless(of[node], limit) {
 			found.add(node, class.NeverRests, "Node %s %s. Before the first fault, while clients worked, "+
 				"it did less than half of that.", node, what)
+		}
+		for _, leak := range usage.Leaks(of[node], limit) {
+			found.add(node, leak.Class, "Node %s %s. It was still growing when the run ended.", node,
+				leak.Text)
 		}
 	}
 	if idle == 0 && len(found) == 0 {

@@ -33,6 +33,16 @@ func measured(work [3]float64, idle ...[3]float64) fstest.MapFS {
 	return fstest.MapFS{usage.File: {Data: []byte(b.String())}}
 }
 
+// growing returns usage samples of n1, whose files grow by 1 MiB in each idle second.
+func growing(seconds int) fstest.MapFS {
+	var data []byte
+	for i := range seconds + 1 {
+		data = fmt.Appendf(data, `{"time_ns":%d,"node":"n1","idle":%v,"memory_bytes":1,"disk_bytes":%d}`,
+			time.Duration(i)*time.Second, i > 0, i<<20)
+	}
+	return fstest.MapFS{usage.File: {Data: data}}
+}
+
 func TestRest(t *testing.T) {
 	p := Promises{Nodes: []string{"n1"}, RecoveryLimit: 3 * time.Second}
 	work, calm := [3]float64{0.3, 300, 60}, [3]float64{0.01, 5, 0}
@@ -53,6 +63,9 @@ func TestRest(t *testing.T) {
 			files: measured(work, always([3]float64{1, 5, 0}, 4)...)},
 		{name: "not for long enough", want: Valid, promises: p,
 			files: measured(work, always([3]float64{1, 5, 0}, 2)...)},
+		{name: "its files keep growing", want: Invalid, promises: p, files: growing(16),
+			says: "n1 grew by 16 MiB of disk use in 16 s"},
+		{name: "its files grow briefly", want: Valid, promises: p, files: growing(10)},
 		{name: "it keeps sending", want: Invalid, promises: p, says: "sending 5000 KiB a second",
 			files: measured(work, always([3]float64{0.1, 5000, 0}, 4)...)},
 		{name: "it keeps syncing", want: Invalid, promises: p,

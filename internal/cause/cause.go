@@ -84,6 +84,8 @@ var symptomGroups = []symptomGroup{
 	{string(class.Unavailable), []class.Class{class.NoProgress}},
 	{string(class.Unavailable), []class.Class{class.Never, class.Stuck, class.Unavailable,
 		class.Slow}},
+	// The store serves, but will run out of a resource. Open files hold disk space and memory.
+	{"", []class.Class{class.DescriptorLeak, class.DiskLeak, class.MemoryLeak}},
 }
 
 // unlisted is the rank of a class that is in no list: the same as for anomalies that clients see.

@@ -213,7 +213,10 @@ const (
 const (
 	ChangeNeverDone  Class = "change never done"
 	ChangeNotInForce Class = "change not in force"
+	DescriptorLeak   Class = "file descriptor leak"
 	DigestNotSteady  Class = "digest not steady"
+	DiskLeak         Class = "disk leak"
+	MemoryLeak       Class = "memory leak"
 	NeverRests       Class = "never rests"
 	TwoLeaders       Class = "two leaders"
 	WrongMembers     Class = "wrong members"

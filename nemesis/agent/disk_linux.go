@@ -94,6 +94,13 @@ func (d *disks) counts() (sum crashfs.Counts, ok bool) {
 	return plus(d.former, d.disk.Counts()), true
 }
 
+// backing returns the directory that holds the files of the disk. ok is false if there is no disk.
+func (d *disks) backing() (dir string, ok bool) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.plain, d.disk != nil
+}
+
 func plus(a, b crashfs.Counts) crashfs.Counts {
 	return crashfs.Counts{Bytes: a.Bytes + b.Bytes, Syncs: a.Syncs + b.Syncs, Busy: a.Busy + b.Busy}
 }

@@ -3,7 +3,9 @@ package agent
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"runtime"
 	"strconv"
@@ -25,22 +27,28 @@ type meter struct {
 	// received and sent are the bytes of earlier runs in this network namespace.
 	received, sent uint64
 
-	mu     sync.Mutex         // guards the fields below
-	seen   map[proc.Key]spent // usage at the last call, by process
-	gone   time.Duration      // CPU time of processes that have ended
-	waited time.Duration      // see [wire.UsageResult]
+	mu       sync.Mutex         // guards the fields below
+	seen     map[proc.Key]spent // usage at the last call, by process
+	gone     time.Duration      // CPU time of processes that have ended
+	waited   time.Duration      // see [wire.UsageResult]
+	nextWalk time.Time          // when the files may be measured again
 }
 
 // spent holds the resources that a process has used.
 type spent struct {
-	cpu    time.Duration
-	waited map[string]time.Duration // time spent waiting for a CPU, by thread
-	memory uint64                   // in use now, in bytes
+	cpu       time.Duration
+	waited    map[string]time.Duration // time spent waiting for a CPU, by thread
+	memory    uint64                   // in use now, in bytes
+	allocated uint64                   // see [wire.UsageResult]
 }
 
 // usage returns the total usage since the run began. What a process used between the last call
 // and its exit is missing.
-func (m *meter) usage(context.Context, json.RawMessage) (any, error) {
+func (m *meter) usage(_ context.Context, raw json.RawMessage) (any, error) {
+	var args wire.UsageArgs
+	if err := json.Unmarshal(raw, &args); len(raw) > 0 && err != nil {
+		return nil, wire.Errorf(wire.Refused, "arguments %.200q: %v", raw, err)
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now, err := m.look()
@@ -58,6 +66,10 @@ func (m *meter) usage(context.Context, json.RawMessage) (any, error) {
 	for _, s := range now {
 		res.CPU += s.cpu
 		res.Memory += s.memory
+		res.Allocated += s.allocated
+	}
+	if living, _ := m.disks.processes.Living(); len(living) > 0 { // look has reported any error
+		res.Disk, res.Descriptors = m.diskUse(living[0].PID, args), countDescriptors(living)
 	}
 	// The kernel's count of written bytes is useless here: for one byte it can count the whole
 	// cached range around it, up to some megabytes.
@@ -77,14 +89,14 @@ func (m *meter) look() (map[proc.Key]spent, error) {
 	}
 	now := map[proc.Key]spent{}
 	for _, st := range all {
-		memory, err := memoryOf(fmt.Sprintf("/proc/%d/", st.PID))
+		memory, allocated, err := memoryOf(fmt.Sprintf("/proc/%d/", st.PID))
 		if proc.Gone(err) {
 			continue
 		}
 		if err != nil {
 			return nil, fmt.Errorf("read the memory of process %d: %w", st.PID, err)
 		}
-		now[st.Key()] = spent{st.CPU, waitedBy(st.PID), memory}
+		now[st.Key()] = spent{st.CPU, waitedBy(st.PID), memory, allocated}
 	}
 	return now, nil
 }
@@ -119,13 +131,46 @@ func waitedBy(pid int) map[string]time.Duration {
 	return all
 }
 
-// memoryOf returns the memory of a process in bytes, without mapped files.
-func memoryOf(dir string) (uint64, error) {
+// memoryOf returns the bytes that a process uses and has allocated, without mapped files.
+func memoryOf(dir string) (used, allocated uint64, err error) {
 	text, err := proc.ReadFile(dir + "statm")
+	if err != nil {
+		return 0, 0, err
+	}
+	var unused, resident, shared, data uint64 // in pages
+	_, err = fmt.Sscan(text, &unused, &resident, &shared, &unused, &unused, &data)
+	page := uint64(os.Getpagesize())
+	return (resident - min(shared, resident)) * page, data * page, err
+}
+
+// countDescriptors returns the number of open file descriptors, or nil if it is not known.
+func countDescriptors(processes []proc.Stat) *uint64 {
+	var sum uint64
+	for _, p := range processes {
+		n, err := descriptorsOf(p.PID)
+		if err != nil && !proc.Gone(err) {
+			return nil
+		}
+		sum += uint64(n)
+	}
+	return &sum
+}
+
+// descriptorsOf counts the file descriptors of a process. Since Linux 6.2, their number is the size
+// of their directory. On older kernels the count stops at maxEntries.
+func descriptorsOf(pid int) (int, error) {
+	path := fmt.Sprintf("/proc/%d/fd", pid)
+	if info, err := os.Stat(path); err == nil && info.Size() > 0 {
+		return int(info.Size()), nil
+	}
+	dir, err := os.Open(path)
 	if err != nil {
 		return 0, err
 	}
-	var size, resident, shared uint64 // in pages
-	_, err = fmt.Sscan(text, &size, &resident, &shared)
-	return (resident - min(shared, resident)) * uint64(os.Getpagesize()), err
+	defer dir.Close()
+	names, err := dir.Readdirnames(maxEntries)
+	if errors.Is(err, io.EOF) {
+		return 0, nil
+	}
+	return len(names), err
 }

@@ -38,6 +38,7 @@ func testUsage(t *testing.T, cfg Config) {
 		now = look()
 		if now.Memory < size<<20 || now.CPU < first.CPU+100*time.Millisecond ||
 			now.Received <= first.Received || now.Sent <= first.Sent ||
+			first.Descriptors != nil && (now.Disk == nil || *now.Disk < 10_000) ||
 			first.Written != nil && *now.Written < *first.Written+10_000 {
 			return fmt.Errorf("from %+v to %+v", first, now)
 		}

@@ -29,7 +29,7 @@ func (c *dockerCluster) mayHaveDisks() bool { return c.spec.Disk || c.pods != ni
 
 // diskPrivileges gives an agent the privileges to mount file systems for its node.
 func (e *Engine) diskPrivileges(h *container.HostConfig) {
-	h.CapAdd = append(h.CapAdd, "SYS_ADMIN", "SYS_CHROOT", "DAC_OVERRIDE", "CHOWN", "FOWNER")
+	h.CapAdd = append(h.CapAdd, "SYS_ADMIN", "SYS_CHROOT", "CHOWN", "FOWNER")
 	h.SecurityOpt = append(h.SecurityOpt, "apparmor=unconfined") // the default denies mounts
 	if _, err := os.Stat(fusePath); err == nil || !e.isLocal() {
 		h.Devices = append(h.Devices, container.DeviceMapping{PathOnHost: fusePath,

@@ -157,6 +157,7 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 	defer cancel()
 	s := n.c.relocate(withCommand(n.service, cmd))
 	n.command, n.data = cmd, s.Data
+	n.SetDirs(n.c.ownDirs(s))
 	gated, err := n.addGate(ctx, &s, image)
 	if err != nil {
 		return err

@@ -82,6 +82,7 @@ func (n *pooledNode) prepare(ctx context.Context, cmd sut.Command, image string)
 	}
 	s := n.c.relocate(withCommand(n.service, cmd))
 	n.image, n.command, n.data = "", cmd, s.Data
+	n.SetDirs(n.c.ownDirs(s))
 	n.program = resident.Program{Args: info.commandOf(s), Env: maps.Clone(s.Env)}
 	preload := preloadOf(s, info.env)
 	if s = withoutProgram(s); preload != "" { // the gate may not work with these libraries

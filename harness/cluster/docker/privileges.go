@@ -21,7 +21,8 @@ func restrict(h *container.HostConfig) {
 // agentPrivileges gives an agent the privileges that faults need. Its streams are attached, so it
 // needs no log.
 func (e *Engine) agentPrivileges(h *container.HostConfig) {
-	h.CapAdd = []string{"NET_ADMIN", "NET_RAW", "KILL", "SYS_PTRACE", "SYS_CHROOT"}
+	h.CapAdd = []string{"NET_ADMIN", "NET_RAW", "KILL", "SYS_PTRACE", "SYS_CHROOT",
+		"DAC_OVERRIDE"} // to measure the files of a node that runs as another user
 	h.LogConfig = container.LogConfig{Type: "none"}
 	if _, err := os.Stat(tunPath); err == nil && e.isLocal() {
 		h.Devices = []container.DeviceMapping{{PathOnHost: tunPath, PathInContainer: tunPath,

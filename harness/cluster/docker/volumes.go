@@ -19,6 +19,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 
 	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // volumesOf returns the volumes of a container, apart from its data. They include the volumes that
@@ -85,6 +86,21 @@ func (c *dockerCluster) mountPoints(s deploy.Service) (dirs []deploy.File) {
 	for _, v := range s.Volumes {
 		if c.mayHaveDisks() && !isRoot(s.User) && deploy.IsBelow(v.Path, s.Data) {
 			dirs = append(dirs, deploy.File{Path: v.Path[len(s.Data):], Mode: fs.ModeDir | 0o700})
+		}
+	}
+	return dirs
+}
+
+// ownDirs returns the directories to which only the node s writes. None is below another.
+func (c *dockerCluster) ownDirs(s deploy.Service) wire.UsageArgs {
+	dirs := wire.UsageArgs{Data: s.Data}
+	for _, v := range s.Volumes {
+		overlaps := func(dir string) bool {
+			return dir == v.Path || deploy.IsBelow(dir, v.Path) || deploy.IsBelow(v.Path, dir)
+		}
+		if !v.ReadOnly && len(c.sharers(v.Name)) <= 1 && !overlaps(s.Data) &&
+			!slices.ContainsFunc(dirs.Volumes, overlaps) {
+			dirs.Volumes = append(dirs.Volumes, v.Path)
 		}
 	}
 	return dirs

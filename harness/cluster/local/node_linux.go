@@ -90,6 +90,7 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 	if s.Next {
 		program, name = podNext, filepath.Base(n.c.spec.Next)
 	}
+	n.SetDirs(wire.UsageArgs{Data: s.Command.DataDir})
 	ooms := n.group.ooms()
 	err = n.c.fabric.ask(ctx, request{Op: opNode, Name: string(n.ID()), Program: program,
 		Argv: append([]string{name}, s.Command.Args...), Env: env,

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 )
 
@@ -29,6 +30,12 @@ type Sample struct {
 	Machine int `json:"-"`
 	// Memory is the current memory of its processes in bytes, without mapped files.
 	Memory int64 `json:"memory_bytes"`
+	// Allocated is the private memory that they have mapped in bytes, used or not.
+	Allocated int64 `json:"allocated_bytes,omitempty"`
+	// Disk is the current size of its files in bytes, and Descriptors the number of its open file
+	// descriptors; each is nil if it was not measured. See [cluster.Usage].
+	Disk        *int64 `json:"disk_bytes,omitempty"`
+	Descriptors *int64 `json:"file_descriptors,omitempty"`
 	// Written is the number of bytes written to its disk, Syncs how often the disk was synced; each is
 	// nil if it is not known.
 	Written *int64 `json:"written_bytes,omitempty"`
@@ -59,10 +66,10 @@ func Read(r io.Reader) ([]Sample, error) {
 }
 
 const (
-	// growth is the growth of memory, in bytes per second, that is worth a note, if it is also more
+	// growth is the growth of memory, in bytes per second, that shows work, if it is also more
 	// than timesReceived times what the node received meanwhile.
 	growth, timesReceived = 4 << 20, 4
-	// noteAfter is how long an idle node must keep working to get a note.
+	// noteAfter is how long an idle node must keep working or growing to get a note.
 	noteAfter = 4 * time.Second
 	// restlessFactor is the multiple of its baseline, its load while clients worked, that an idle node
 	// must exceed to count as restless.
@@ -138,17 +145,24 @@ func Busy(a, b Sample) bool {
 	return grows(a, b)
 }
 
-// NeedsWatching reports whether further samples of a node that has been idle for some time may lead
-// to a result of [Restless] or [Notes]. first has the node's first samples, and a and b are its
-// latest samples.
-func NeedsWatching(first []Sample, a, b Sample, idle time.Duration) bool {
+// NeedsWatching reports whether samples of an idle node after the time now may lead to a result of
+// [Restless], [Leaks] or [Notes]. limit is the recovery limit.
+func NeedsWatching(all []Sample, now, limit time.Duration) bool {
+	return mayBeRestless(all, now, limit) || mayLeak(all, now, limit)
+}
+
+func mayBeRestless(all []Sample, now, limit time.Duration) bool {
+	first := slices.IndexFunc(all, func(s Sample) bool { return s.Idle })
+	if first < 1 || now-all[first].Time >= max(noteAfter, limit)+time.Second {
+		return false
+	}
 	for _, l := range loads {
-		if now := l.of(a, b); now >= l.least &&
-			(len(first) < 2 || now > restlessFactor*l.of(first[0], first[1])) {
+		load := l.of(all[len(all)-2], all[len(all)-1])
+		if load >= l.least && load > restlessFactor*l.of(all[0], all[1]) {
 			return true
 		}
 	}
-	return grows(a, b) && idle <= noteAfter+time.Second
+	return false
 }
 
 func grows(a, b Sample) bool {
@@ -183,13 +197,14 @@ func Restless(all []Sample, least time.Duration) (what []string) {
 	return what
 }
 
-// Notes returns what is unusual about a node: that it went on working, or taking memory, while it
+// Notes returns what is unusual about a node: that it went on working, or grew steadily, while it
 // was idle. These are facts, not verdicts.
 func Notes(all []Sample) []string {
 	notes := Restless(all, noteAfter)
-	if a, b, ok := finalIdlePeriod(all, grows); ok && b.Time-a.Time >= noteAfter {
-		notes = append(notes, fmt.Sprintf("grew by %d MiB of memory in %.0f s, with all faults healed "+
-			"and all clients idle", (b.Memory-a.Memory)>>20, (b.Time-a.Time).Seconds()))
+	for _, t := range trends(all) {
+		if s, ok := t.steady(); ok {
+			notes = append(notes, t.describe(s))
+		}
 	}
 	return notes
 }

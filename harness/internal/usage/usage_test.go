@@ -33,10 +33,9 @@ func TestNotesReportOnlyUnexplainedUsage(t *testing.T) {
 		{"it had something to finish", idle(0.1, 0.98, 0, 0, 3), ""},
 		{"it polls, and always did", idle(1, 1, 0, 0, 5), ""},
 		{"it grows", idle(0.1, 0, 6<<20, 100, 5), "grew by 30 MiB of memory"},
-		{"it is sent a snapshot", idle(0.1, 0, 20<<20, 20<<20, 5), ""},
-		{"it collects garbage now and then", idle(0.1, 0, 1<<20, 0, 5), ""},
+		{"it makes a little garbage", idle(0.1, 0, 20<<10, 0, 5), ""},
 		{"it was busy and is idle in the end",
-			append(idle(0.1, 0.98, 20<<20, 0, 5), idle(0.1, 0.98, 20<<20, 0, 5)[6]), ""},
+			append(idle(0.1, 0.98, 0, 0, 5), idle(0.1, 0.98, 0, 0, 5)[6]), ""},
 	} {
 		got := strings.Join(Notes(c.samples), "; ")
 		if c.want == "" && got != "" || !strings.Contains(got, c.want) {
@@ -85,7 +84,7 @@ func TestOnlyNodesThatMayBeRestlessAreWatched(t *testing.T) {
 		{"a node that has become busy", 0.1, 0.5, true},
 	} {
 		all := idle(tc.atWork, tc.processors, 0, 0, 2)
-		if got := NeedsWatching(all[:2], all[2], all[3], time.Second); got != tc.want {
+		if got := NeedsWatching(all, all[3].Time, time.Second); got != tc.want {
 			t.Errorf("%s: got %v, want %v", tc.name, got, tc.want)
 		}
 	}

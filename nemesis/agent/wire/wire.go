@@ -43,7 +43,7 @@ const (
 	OpClocks  = "clocks"  // -> [ClocksResult]
 	OpSecond  = "second"  // [SecondArgs] -> [SecondResult]
 	OpMove    = "move"    // [MoveArgs]
-	OpUsage   = "usage"   // -> [UsageResult]
+	OpUsage   = "usage"   // optional [UsageArgs] -> [UsageResult]
 	OpObserve = "observe" // [ObserveArgs] -> [ObserveResult]
 
 	OpDiskOpen    = "disk-open"    // [DiskArgs]

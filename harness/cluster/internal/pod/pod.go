@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -82,6 +83,8 @@ type Pod struct {
 	build    build
 	damaged  bool // its last process started on damaged files
 	joined   bool // it has the command of a new member
+
+	dirs atomic.Pointer[wire.UsageArgs] // see [Pod.SetDirs]
 
 	polling sync.Mutex // serializes the polls for coverage
 
