@@ -13,6 +13,9 @@ import (
 // fault, while clients work.
 type Rest struct{}
 
+var leakClasses = map[usage.Resource]class.Class{usage.Disk: class.DiskLeak,
+	usage.Memory: class.MemoryLeak, usage.Descriptors: class.DescriptorLeak}
+
 // Name implements [Checker].
 func (Rest) Name() string { return "rest" }
 
@@ -47,8 +50,8 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 				"it did less than half of that.", node, what)
 		}
 		for _, leak := range usage.Leaks(of[node], limit) {
-			found.add(node, leak.Class, "Node %s %s. It was still growing when the run ended.", node,
-				leak.Text)
+			found.add(node, leakClasses[leak.Of], "Node %s %s. It was still growing when the run ended.",
+				node, leak.Text)
 		}
 	}
 	if idle == 0 && len(found) == 0 {

@@ -5,8 +5,6 @@ import (
 	"math"
 	"slices"
 	"time"
-
-	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 const (
@@ -31,10 +29,19 @@ const (
 	sparePool = 16
 )
 
-// resource is something that a node can leak.
+// Resource is something that a node can leak.
+type Resource string
+
+// The resources.
+const (
+	Disk        Resource = "disk use"
+	Memory      Resource = "memory"
+	Descriptors Resource = "file descriptors"
+)
+
+// resource has the rules for a [Resource].
 type resource struct {
-	class class.Class
-	name  string
+	name Resource
 	// of returns the amount in a sample, or nil if it was not measured.
 	of func(Sample) *int64
 	// holdsData says that the amount is in bytes, and grows with the data that the node receives.
@@ -43,26 +50,26 @@ type resource struct {
 	leastRate float64
 	// jump is a growth that is suspicious in the first moment without clients.
 	jump float64
-	// isOdd reports whether steady growth during recent, the end of work, is more than clients explain.
+	// isOdd reports whether steady growth during recent, the end of work, is suspicious.
 	isOdd func(work, recent series) bool
 	// harmless returns how much a correct node may grow during idle.
 	harmless func(work, idle series) float64
 }
 
 var resources = [...]resource{
-	{class: class.DiskLeak, name: "disk use", of: func(s Sample) *int64 { return s.Disk },
+	{name: Disk, of: func(s Sample) *int64 { return s.Disk },
 		holdsData: true, leastRate: 8 * kib, jump: 32 * kib, harmless: harmlessDisk,
 		isOdd: func(work, recent series) bool {
 			return outgrowsTraffic(recent) ||
 				recent.growth() > recent.received() && outgrowsStart(work, recent)
 		}},
-	{class: class.MemoryLeak, name: "memory", of: func(s Sample) *int64 { return &s.Memory },
+	{name: Memory, of: func(s Sample) *int64 { return &s.Memory },
 		holdsData: true, leastRate: 64 * kib, jump: 512 * kib, harmless: harmlessMemory,
 		isOdd: func(work, recent series) bool {
 			return outgrowsTraffic(recent) && work.growth() > smallHeap/3 &&
 				(outgrowsStart(work, recent) || work.growth() > max(smallHeap, work[0].amount))
 		}},
-	{class: class.DescriptorLeak, name: "file descriptors",
+	{name: Descriptors,
 		of: func(s Sample) *int64 { return s.Descriptors }, leastRate: 0.2, jump: 2,
 		harmless: func(_, _ series) float64 { return sparePool },
 		isOdd:    func(work, _ series) bool { return work.growth() >= sparePool/2 }},
@@ -215,7 +222,7 @@ func (t trend) describe(s series) string {
 
 // Leak is a resource that an idle node keeps taking.
 type Leak struct {
-	Class class.Class
+	Of Resource
 	// Text is a clause whose subject is the node.
 	Text string
 }
@@ -225,7 +232,7 @@ type Leak struct {
 func Leaks(all []Sample, limit time.Duration) (leaks []Leak) {
 	for _, t := range trends(all) {
 		if s, ok := t.leak(limit); ok {
-			leaks = append(leaks, Leak{t.class, t.describe(s)})
+			leaks = append(leaks, Leak{t.name, t.describe(s)})
 		}
 	}
 	return leaks

@@ -55,15 +55,15 @@ func TestOnlyUnexplainedGrowthIsALeak(t *testing.T) {
 	for _, c := range []struct {
 		name    string
 		node    extra
-		want    string  // a class, "note" or ""
+		want    string  // a resource, "note" or ""
 		longest float64 // bounds the idle seconds
 	}{
 		{"a healthy node", extra{}, "", 0.1},
-		{"abandoned snapshots", extra{disk: steps(500*kib, 0.2, 6, ever)}, "disk leak", 21},
-		{"a file every four seconds", extra{disk: steps(mib, 4, 5, ever)}, "disk leak", 25},
-		{"a slow disk leak", extra{disk: steps(32*kib, 1, 6, ever)}, "disk leak", 21},
-		{"a flood from the start", extra{disk: steps(mib, 1, 0, ever)}, "disk leak", 21},
-		{"a leak that begins at the end", extra{disk: steps(mib, 0.05, 30, ever)}, "disk leak", 21},
+		{"abandoned snapshots", extra{disk: steps(500*kib, 0.2, 6, ever)}, "disk use", 21},
+		{"a file every four seconds", extra{disk: steps(mib, 4, 5, ever)}, "disk use", 25},
+		{"a slow disk leak", extra{disk: steps(32*kib, 1, 6, ever)}, "disk use", 21},
+		{"a flood from the start", extra{disk: steps(mib, 1, 0, ever)}, "disk use", 21},
+		{"a leak that begins at the end", extra{disk: steps(mib, 0.05, 30, ever)}, "disk use", 21},
 		{"it always writes a little", extra{disk: steps(20*kib, 1, 0, ever)}, "", 0.1},
 		{"it always writes more", extra{disk: steps(200*kib, 1, 0, ever)}, "note", 7},
 		{"it preallocates a file", extra{disk: steps(64*mib, 30.45, 0, 31)}, "", 2.2},
@@ -73,14 +73,15 @@ func TestOnlyUnexplainedGrowthIsALeak(t *testing.T) {
 			extra{disk: steps(2*mib, 1, 20, ever), received: steps(mib, 1, 20, ever)}, "note", 7},
 		{"it compacts large data", extra{received: steps(60*mib, 1, 5, 6),
 			disk: steps(mib, 1, 20, 80)}, "", 76},
-		{"a memory leak", extra{memory: steps(mib, 0.5, 6, ever)}, "memory leak", 21},
-		{"a slow memory leak", extra{memory: steps(400*kib, 1, 6, ever)}, "memory leak", 70},
+		{"a memory leak", extra{memory: steps(mib, 0.5, 6, ever)}, "memory", 21},
+		{"a slow memory leak", extra{memory: steps(400*kib, 1, 6, ever)}, "memory", 70},
 		{"too slow to tell from garbage", extra{memory: steps(150*kib, 1, 6, ever)}, "note", 7},
 		{"its heap doubles", extra{memory: steps(600*kib, 1, 25, 60)}, "", 47},
-		{"it fills a young generation", extra{memory: steps(4*mib, 1, 6, ever), heap: 1 << 30}, "note", 7},
+		{"it fills a young generation",
+			extra{memory: steps(4*mib, 1, 6, ever), heap: 1 << 30}, "note", 7},
 		{"it always makes garbage", extra{memory: steps(700*kib, 1, 0, ever)}, "note", 7},
 		{"it collects garbage", extra{memory: sawtooth}, "", 5},
-		{"a socket every 2 s", extra{descriptors: steps(1, 2, 0, ever)}, "file descriptor leak", 35},
+		{"a socket every 2 s", extra{descriptors: steps(1, 2, 0, ever)}, "file descriptors", 35},
 		{"it warms up after a restart", extra{memory: func(at float64) float64 {
 			return steps(-15*mib, 27, 0, 27)(at) + steps(5*mib, 1, 27, 30)(at)
 		}}, "", 1.2},
@@ -89,7 +90,7 @@ func TestOnlyUnexplainedGrowthIsALeak(t *testing.T) {
 		all, idle := c.node.watch(limit)
 		got := ""
 		if leaks := Leaks(all, limit); len(leaks) > 0 {
-			got = string(leaks[0].Class)
+			got = string(leaks[0].Of)
 		} else if len(Notes(all)) > 0 {
 			got = "note"
 		}
