@@ -72,7 +72,9 @@ func (f *failoverPairs) result(opts Options) *failoverResult {
 		if len(samples) > 0 {
 			fig := figure{name: d.figure, format: formatOutage, bound: d.bound}
 			change = fig.compare(samples, opts.Tolerance, d.bound.margin(opts.Margin), level)
-			change.Worse = change.Worse && len(samples) >= minSamples
+			if len(samples) < minSamples {
+				change.Worse, change.Open = false, d.bound != unbounded
+			}
 			change.ToTell = (change.ToTell + rounds - 1) / rounds // from samples to pairs
 			r.figures = append(r.figures, change)
 		}
