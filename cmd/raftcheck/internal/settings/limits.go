@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/spf13/pflag"
+
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -27,6 +29,14 @@ func ShareLimits(builds [2]*config.Config, elections [2]time.Duration) {
 			first.fix(b)
 		}
 	}
+}
+
+func addLimitFlags(f *pflag.FlagSet, cfg *config.Config) {
+	f.Var(recoveryFlag(cfg), "recovery-limit", "how soon after the last fault heals every node and "+
+		"key must be available;\nauto is 8 election timeouts plus 1s, "+
+		"capped at the larger of 15s and 4 timeouts")
+	f.Var(availabilityFlag(cfg), "availability-limit", "longest allowed outage with a quorum; "+
+		"0 for no limit;\nauto is as for --recovery-limit, with 10s in place of 15s")
 }
 
 // autoLimit is the argument of a limitFlag for a limit that follows the election timeout.

@@ -83,11 +83,7 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 		"how long a client waits for a response")
 	f.DurationVar(&cfg.BootLimit, "boot-limit", cfg.BootLimit,
 		"how long nodes may take to start and to elect a leader")
-	f.Var(recoveryFlag(cfg), "recovery-limit", "how soon after the last fault heals every node and "+
-		"key must be available;\nauto is 8 election timeouts plus 1s, "+
-		"capped at the larger of 15s and 4 timeouts")
-	f.Var(availabilityFlag(cfg), "availability-limit", "longest allowed outage with a quorum; "+
-		"0 for no limit;\nauto is as for --recovery-limit, with 10s in place of 15s")
+	addLimitFlags(f, cfg)
 	f.DurationVar(&cfg.CheckLimit, "check-limit", cfg.CheckLimit,
 		"time limit for checking the history")
 	f.IntVar(&cfg.NodeLogLimit, "node-log-limit", cfg.NodeLogLimit,
