@@ -7,15 +7,15 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/internal/service"
 )
 
 // serviceTracker compares the service of the cluster with a baseline: the functions that succeeded
 // on each node before the first fault. The cluster has recovered when everything in the baseline
 // has succeeded again since the latest fault was injected or healed.
 type serviceTracker struct {
-	baseline, sinceFault timeline.Work
-	whole                timeline.Work // the service of the whole run
+	baseline, sinceFault service.Work
+	whole                service.Work  // the service of the whole run
 	faultSeen            bool          // a fault has ended the baseline
 	triedWrite, wrote    bool          // a write has ended, and a write has succeeded
 	lastFaultChange      time.Duration // when a fault was last injected or healed
@@ -28,7 +28,7 @@ func (s *serviceTracker) noteFaultChange(now time.Duration) {
 	if s.baseline.IsEmpty() {
 		return
 	}
-	s.faultSeen, s.lastFaultChange, s.sinceFault = true, now, timeline.Work{}
+	s.faultSeen, s.lastFaultChange, s.sinceFault = true, now, service.Work{}
 }
 
 // add records the outcome of an operation that began at the time began. An operation that began
@@ -67,11 +67,17 @@ func (in *interpreter) works() bool {
 }
 
 // worksOnEveryNode is like [interpreter.works], but a function that succeeded on every node in the
-// baseline must have succeeded again on every surviving node. Until then it suspends write pauses.
-func (in *interpreter) worksOnEveryNode() bool {
-	works := in.works() && in.survivorsServe()
-	in.lulls.suspended = !works
-	return works
+// baseline must have succeeded again on every surviving node.
+func (in *interpreter) worksOnEveryNode() bool { return in.works() && in.survivorsServe() }
+
+// hasRecovered implements [Site.Recovered]. Until it returns true, it suspends write pauses.
+func (in *interpreter) hasRecovered() bool {
+	if !in.service.faultSeen {
+		return true
+	}
+	recovered := in.worksOnEveryNode() && !in.needsSample()
+	in.lulls.suspended = !recovered
+	return recovered
 }
 
 // survivorsServe reports whether the surviving nodes again serve the functions that every node
@@ -89,7 +95,8 @@ func (in *interpreter) survivorsServe() bool {
 }
 
 // awaitRecovery lets clients go on after all faults are healed, until the cluster is back at its
-// baseline on every node, or for long enough to show that the cluster does not recover.
+// baseline on every node, or for long enough to show that the cluster does not recover. A
+// [recoveryWatch] may prolong that.
 func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
 	needsWrite := func() bool { return r.MustWrite && in.service.triedWrite && !in.service.wrote }
 	if in.nemesis == nil && !needsWrite() {
@@ -98,7 +105,10 @@ func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
 	r.Stopwatch.Begin("recover")
 	began := r.now()
 	over := func() bool { return in.worksOnEveryNode() && !needsWrite() || in.tooManyCrashed() }
-	enough := func() bool { return over() || r.now() >= began+r.times().ServiceWait() }
+	enough := func() bool {
+		waited := r.now() >= began+r.times().ServiceWait()
+		return in.tooManyCrashed() || (waited || over() && !in.needsSample()) && !in.watch.period.suspicious
+	}
 	err := in.run(ctx, generator.Unless(enough, r.Operations), true)
 	if err != nil || ctx.Err() != nil || over() || r.times().ServiceWait() == 0 {
 		return err

@@ -55,7 +55,7 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, limit time.Duration,
 ) (all map[sut.NodeID]sut.Status, quiescent bool, err error) {
 	began, stall := r.now(), timing.StallLimit(r.times().RecoveryLimit)
-	end := began + limit
+	end, booted := began+limit, began+time.Duration(r.times().Pace)
 	rounds := 0 // quiescent rounds in a row; some nodes report a digest only when idle
 	all, _ = w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
 		rounds++
@@ -63,7 +63,7 @@ func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, 
 			rounds = 0
 		}
 		for _, lag := range w.applied.behind(all) {
-			end = max(end, min(max(lag.Since, began)+stall, began+r.times().CatchUpWait()))
+			end = max(end, min(max(lag.Since, booted)+stall, began+r.times().CatchUpWait()))
 		}
 		err = in.takeObserved()
 		return err != nil || rounds == 2 || rounds == 0 && r.now() > end

@@ -52,6 +52,7 @@ type interpreter struct {
 	startWorker  func(i int) // nil until the workers run
 
 	service     serviceTracker
+	watch       recoveryWatch
 	applied     *appliedIndexes
 	readOnly    readOnlyPeriod
 	nemesis     Nemesis // nil for none
@@ -101,6 +102,7 @@ func newInterpreter(
 		prober: prober{ops: t.Unpaced, workers: map[string][]int{},
 			interval: t.times().OutageLimit() / probesPerLimit},
 	}
+	in.watch.limit = timing.WatchTime(t.times().RecoveryLimit)
 	in.lulls = lulls{length: t.Lull, hasRequired: t.HasRequired}
 	in.kinds = capability.Of(t.Spec.System).Kinds.Strings()
 	in.setNodes(nodes)
@@ -180,7 +182,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 			}
 			wake = min(wake, at)
 		}
-		if !in.faultsOver && in.nemesisBusy < in.nemesisMax {
+		if !in.faultsOver && in.nemesisBusy < in.nemesisMax && !in.watch.pausesPlan() {
 			state, at, err := in.startFault(ctx)
 			if err != nil {
 				return err
@@ -260,6 +262,7 @@ func (in *interpreter) takeAll(gen generator.Generator) error {
 // history behind.
 func (in *interpreter) tick() error {
 	now := in.now()
+	in.assessService(now)
 	if in.nemesis != nil && now-in.lastMemberCheck >= 50*time.Millisecond {
 		in.lastMemberCheck = now
 		in.setMembers(in.nemesis.Members())
@@ -285,6 +288,8 @@ func (in *interpreter) overtimeActivity() string {
 	switch {
 	case in.nemesisBusy > 0:
 		return "waiting for a fault to be injected or healed"
+	case in.watch.pausesPlan():
+		return "watching the cluster, which serves worse than before the faults"
 	case in.faultsOver:
 		return "waiting for the last responses from the nodes"
 	case len(in.counts.Broken) == 0 && !in.works():
@@ -297,6 +302,7 @@ func (in *interpreter) record(op history.Op) error {
 	if op.Process == history.Observer {
 		in.noteCrash(&op)
 		in.noteMembership(&op)
+		in.watch.observe(&op)
 	}
 	if op.Process == history.Nemesis {
 		in.noteFaultThatExcusesExits(&op)

@@ -18,13 +18,12 @@ type faultResult struct {
 // startFault starts the next step of the nemesis, if it is due.
 func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Duration, error) {
 	now := in.now()
-	op, state := in.nemesis.Next(now, 0)
+	op, state := in.nemesis.Next(now-in.watch.paused, 0)
 	if state != generator.Ready {
-		at := op.Time
-		if at == 0 {
-			at = time.Duration(1<<63 - 1)
+		if op.Time == 0 || op.Time == history.Never {
+			return state, history.Never, nil
 		}
-		return state, at, nil
+		return state, op.Time + in.watch.paused, nil
 	}
 	op.Process, op.Type, op.Time = history.Nemesis, history.Invoke, now
 	if err := in.record(op); err != nil {
@@ -33,6 +32,7 @@ func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Du
 	in.nemesisBusy++
 	in.lulls.suspended = false
 	in.service.noteFaultChange(now)
+	in.watch.noteFaultChange()
 	in.counts.Broken = in.nemesis.Active()
 	in.readOnly.faultBegins(&op)
 	go func() {
@@ -57,7 +57,10 @@ func (in *interpreter) recordFault(s faultResult) error {
 	if s.err != nil {
 		return s.err
 	}
-	in.nemesis.Update(s.op)
+	onItsClock := s.op
+	onItsClock.Time -= in.watch.paused
+	in.nemesis.Update(onItsClock)
+	in.watch.noteFaultChange()
 	if in.onFault != nil {
 		in.onFault(s.op.F)
 	}

@@ -22,7 +22,8 @@ type lulls struct {
 // write pause after its time limit or while the checkers need an operation.
 func (in *interpreter) isLull(now time.Duration) bool {
 	l := &in.lulls
-	if l.length == 0 || l.suspended || now >= in.workEnds || l.hasRequired != nil && l.hasRequired() {
+	if l.length == 0 || l.suspended || in.watch.period.suspicious || now >= in.workEnds ||
+		l.hasRequired != nil && l.hasRequired() {
 		return false
 	}
 	began := in.workEnds - in.counts.TimeLimit

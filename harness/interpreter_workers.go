@@ -153,6 +153,7 @@ func (in *interpreter) completed(e workerResult, gen generator.Generator) error 
 	}
 	if e.Op.F != timeline.Watch {
 		in.service.add(&e.Op, w.began)
+		in.watch.add(&e.Op, max(w.began, e.Op.Start))
 	}
 	in.noteLeaderHint(e.Leader)
 	in.move(w, e.Done)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/internal/service"
 )
 
 const (
@@ -134,7 +134,7 @@ func (in *interpreter) probeTime(o *overdue, node string) time.Duration {
 		return o.since + longestSilence
 	}
 	if pending == 0 && in.needsManyAnswers(o, node) {
-		return last + in.prober.interval*probesPerLimit/2/timeline.ManyDeclined
+		return last + in.prober.interval*probesPerLimit/2/service.ManyDeclined
 	}
 	return last + in.prober.interval
 }
@@ -144,7 +144,7 @@ func (in *interpreter) probeTime(o *overdue, node string) time.Duration {
 // collected from a third of the limit on. Without a leader that serves, the first node stands in.
 func (in *interpreter) needsManyAnswers(o *overdue, node string) bool {
 	if o.asked[node] < o.since+in.prober.interval*probesPerLimit/3 ||
-		timeline.IsUnconditional(history.Op{F: o.f}) {
+		service.IsUnconditional(o.f) {
 		return false
 	}
 	return node == string(cmp.Or(in.servingLeader(), in.serving[0].ID))

@@ -148,8 +148,8 @@ func (r *run) drive(ctx context.Context) error {
 	stop := in.start(answers)
 	defer stop()
 	g := r.newUsageMeter()
-	g.starved = func(ctx context.Context, id sut.NodeID, a, b usage.Sample) {
-		w.send(ctx, observation(b.Time, history.Starved, string(id), usage.WaitBetween(a, b)))
+	g.note = func(ctx context.Context, f string, id sut.NodeID, a, b usage.Sample) {
+		w.send(ctx, observation(b.Time, f, string(id), usage.WaitBetween(a, b)))
 	}
 	stopMeter := g.start(ctx)
 	err = r.phasesUntilDeadline(ctx, in, w)
@@ -194,7 +194,7 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 	if r.Nemesis != nil {
 		nemesis, err := r.Nemesis(Site{
 			Cluster: r.cluster, Clients: in.clients, Start: start, Works: in.works,
-			Recovered: func() bool { return !in.service.faultSeen || in.worksOnEveryNode() },
+			Recovered: in.hasRecovered,
 			Note: func(f string, node sut.NodeID, value any) {
 				w.send(ctx, observation(r.now(), f, string(node), value))
 			},
@@ -266,6 +266,9 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 	defer cancel()
 	invoke := history.Op{
 		Process: history.Nemesis, Type: history.Invoke, F: "heal", Time: r.now(),
+	}
+	if !in.isFaultFree() {
+		in.watch.noteFaultChange()
 	}
 	clear(in.crashed) // the heal restarts crashed nodes
 	err := in.record(invoke)

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -29,9 +31,9 @@ type usageMeter struct {
 	run   *run
 	hosts map[sut.NodeID]cluster.Metered
 
-	// starved is called when a node had to wait for a CPU or for the file system that injects
-	// disk faults. If raftcheck itself had to wait, id is empty.
-	starved func(ctx context.Context, id sut.NodeID, from, to usage.Sample)
+	// note records that a node was [history.Starved] or [timeline.Busy] between two samples. If
+	// raftcheck itself was starved, id is empty.
+	note func(ctx context.Context, f string, id sut.NodeID, from, to usage.Sample)
 
 	mu      sync.Mutex // guards the fields below
 	enc     *json.Encoder
@@ -69,7 +71,9 @@ func (g *usageMeter) start(ctx context.Context) (stop func()) {
 			for ctx.Err() == nil {
 				now, ok := g.measure(ctx, id, false)
 				if g.isStarved(last, now) {
-					g.starved(ctx, id, last, now)
+					g.note(ctx, history.Starved, id, last, now)
+				} else if ok && last.Node != "" && usage.Occupied(last, now) {
+					g.note(ctx, timeline.Busy, id, last, now)
 				}
 				if ok {
 					last = now
@@ -109,7 +113,7 @@ func (g *usageMeter) watchSelf(ctx context.Context) {
 			continue
 		}
 		if usage.Starved(last.Sample, now.Sample) {
-			g.starved(ctx, "", last.Sample, now.Sample)
+			g.note(ctx, history.Starved, "", last.Sample, now.Sample)
 		}
 		last = now
 	}

@@ -49,7 +49,8 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 			// n1 becomes busy after two seconds.
 			hosts := map[sut.NodeID]cluster.Metered{"n1": burner{began: time.Now().Add(2 * time.Second),
 				enough: c.enough}}
-			g := &usageMeter{run: r, hosts: hosts, enc: json.NewEncoder(&out)}
+			g := &usageMeter{run: r, hosts: hosts, enc: json.NewEncoder(&out),
+				note: func(context.Context, string, sut.NodeID, usage.Sample, usage.Sample) {}}
 			stop := g.start(t.Context())
 			time.Sleep(3 * time.Second)
 			stop()
@@ -107,17 +108,22 @@ func (w waiter) Usage(context.Context) (cluster.Usage, error) {
 func TestStarvedNodeIsRecorded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &run{Test: &Test{Log: slog.New(slog.DiscardHandler)}, began: time.Now()}
-		noted := map[sut.NodeID]int{}
+		noted, got := make(chan string, 100), map[string]int{}
 		hosts := map[sut.NodeID]cluster.Metered{
 			"n1": waiter{time.Now()}, "n2": burner{began: time.Now(), enough: time.Hour},
 		}
 		g := &usageMeter{run: r, enc: json.NewEncoder(io.Discard), hosts: hosts,
-			starved: func(_ context.Context, id sut.NodeID, _, _ usage.Sample) { noted[id]++ }}
+			note: func(_ context.Context, f string, id sut.NodeID, _, _ usage.Sample) {
+				noted <- string(id) + " " + f
+			}}
 		stop := g.start(t.Context())
 		time.Sleep(3500 * time.Millisecond)
 		stop()
-		if noted["n1"] != 3 || noted["n2"] != 0 {
-			t.Errorf("n1 waited for three seconds, n2 was busy: got %v", noted)
+		for range len(noted) {
+			got[<-noted]++
+		}
+		if got["n1 starved"] != 3 || got["n2 busy"] != 3 || len(got) != 2 {
+			t.Errorf("n1 waited for three seconds, n2 was busy: got %v", got)
 		}
 	})
 }

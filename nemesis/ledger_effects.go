@@ -3,7 +3,9 @@ package nemesis
 import (
 	"maps"
 	"reflect"
+	"time"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
@@ -48,5 +50,27 @@ func (h impacts) effects() map[sut.NodeID]history.Effect {
 	if len(all) == 0 {
 		return nil
 	}
+	delay := h.pureDelay()
+	for id, eff := range all {
+		eff.Delay = delay
+		all[id] = eff
+	}
 	return all
+}
+
+// pureDelay returns the longest delay of syncs and packets, or 0 if h does anything else.
+func (h impacts) pureDelay() (longest time.Duration) {
+	for _, rest := range h {
+		for _, l := range rest.links {
+			if l != (cluster.Link{Delay: l.Delay, Jitter: l.Jitter}) {
+				return 0
+			}
+			longest = max(longest, l.Delay+l.Jitter)
+		}
+		longest = max(longest, rest.disk.SyncDelay)
+		if rest.links, rest.seed, rest.disk.SyncDelay = nil, 0, 0; !reflect.ValueOf(rest).IsZero() {
+			return 0
+		}
+	}
+	return longest
 }

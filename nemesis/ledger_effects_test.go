@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -14,6 +15,7 @@ import (
 
 func TestEffectsInHistory(t *testing.T) {
 	type effects = map[sut.NodeID]history.Effect
+	bothDelayed := cmp.Comparer(func(a, b time.Duration) bool { return (a > 0) == (b > 0) })
 	for fault, want := range map[string]effects{
 		"kill":              {"n1": {Process: "stopped"}},
 		"pause":             {"n1": {Process: "paused"}},
@@ -22,8 +24,8 @@ func TestEffectsInHistory(t *testing.T) {
 		"partition-clients": {"n1": {NoClients: true}},
 		"partition-leader": {"n1": {CutFrom: []string{"n2", "n3"}}, "n2": {CutFrom: []string{"n1"}},
 			"n3": {CutFrom: []string{"n1"}}},
-		"network-slow": {"n1": {DegradedFrom: []string{"n2", "n3"}},
-			"n2": {DegradedFrom: []string{"n1"}}, "n3": {DegradedFrom: []string{"n1"}}},
+		"network-slow": {"n1": {DegradedFrom: []string{"n2", "n3"}, Delay: 1},
+			"n2": {DegradedFrom: []string{"n1"}, Delay: 1}, "n3": {DegradedFrom: []string{"n1"}, Delay: 1}},
 		"kill-loop":       {"n1": {Process: "stopped", Repeated: true}},
 		"rolling-restart": nil, // it has ended when the injection returns
 	} {
@@ -37,7 +39,7 @@ func TestEffectsInHistory(t *testing.T) {
 					t.Fatal(err)
 				}
 				v := act(t, n)
-				if diff := cmp.Diff(want, v.Effects); diff != "" {
+				if diff := cmp.Diff(want, v.Effects, bothDelayed); diff != "" {
 					t.Errorf("in force (-want +got):\n%s", diff)
 				}
 				if want == nil {

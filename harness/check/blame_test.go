@@ -49,6 +49,19 @@ func TestAvailabilityBlamesOnlyTheCluster(t *testing.T) {
 		addFault(r, `{"step":%d,"action":"inject","outcome":"installed","majority":true,"nodes":[%q]}`, step,
 			node)
 	}
+	addN4 := func(r *run, outcome string) *run {
+		const request = `{"op":"set-members","members":["n1","n2","n3","n4"],"type":%q}`
+		r.see("membership", "n1", fmt.Sprintf(request, "invoke"))
+		return r.see("membership", "n1", fmt.Sprintf(request, outcome))
+	}
+	restartSlowly := func(r *run) *run {
+		r.h.Header.AvailabilityLimit = p.AvailabilityLimit
+		three(r.wait(5000).see("phase", "", `"work"`)).status("status", "n1", "leader", 1, 1, "")
+		for _, node := range r.h.Header.Nodes {
+			r.see("exit", node, `{"code":137,"asked":true}`).wait(10).see("status", node, `{}`)
+		}
+		return r
+	}
 	testChecker(t, Availability{}, []checkCase{
 		{name: "raftcheck itself could not send requests", want: Valid, promises: p, run: func(r *run) {
 			three(r)
@@ -152,6 +165,26 @@ func TestAvailabilityBlamesOnlyTheCluster(t *testing.T) {
 					fail(r, "n3", 1)
 				}
 			}},
+		{name: "a node that may have joined was never asked", want: Unknown, promises: p,
+			says: "n4 was not asked", run: func(r *run) { failOnAll(addN4(three(r), "info"), 15) }},
+		{name: "a node that may have joined was restarted, and never asked", want: Unknown, promises: p,
+			says: "n4 was not asked", run: func(r *run) {
+				addN4(three(r), "info").see("exit", "n4", `{"code":137,"asked":true}`).wait(10)
+				failOnAll(r.ask(0, "n1", "read", "a", history.Ok), 15)
+			}},
+		{name: "a node that did not join was never asked", want: Invalid, promises: p,
+			run: func(r *run) { failOnAll(addN4(three(r), "fail"), 15) }},
+		{name: "a node that may have joined was asked too", want: Invalid, promises: p,
+			run: func(r *run) {
+				addN4(three(r), "info")
+				for range 15 {
+					failOnAll(r.ask(0, "n4", "read", "a", history.Fail), 1)
+				}
+			}},
+		{name: "restarted nodes respond early, and boot as long as at first", want: Valid, promises: p,
+			run: func(r *run) { failOnAll(restartSlowly(r), 45) }},
+		{name: "restarted nodes take much longer than at first", want: Invalid, promises: p,
+			run: func(r *run) { failOnAll(restartSlowly(r), 70) }},
 		{name: "the nodes were asked one after the other", want: Unknown, promises: p,
 			says: "--rate", run: func(r *run) {
 				for _, node := range three(r).h.Header.Nodes {

@@ -22,6 +22,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/outage"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
@@ -84,6 +85,8 @@ type Finding struct {
 	Time time.Duration `json:"time_ns,omitempty"`
 	// Until is the end of an outage that began at Time; 0 if it never ended.
 	Until time.Duration `json:"until_ns,omitempty"`
+	// Outage is set if clients were not served. Findings of earlier releases lack it.
+	Outage *Outage `json:"outage,omitempty"`
 }
 
 // Result is a checker's verdict on one promise: a row of the property table.
@@ -108,6 +111,8 @@ type Result struct {
 	Reason string `json:"reason,omitempty"`
 	// Findings is the evidence, the most important first.
 	Findings []Finding `json:"findings,omitempty"`
+	// Notes say what the checker saw but does not blame the store for, and why. Summaries show them.
+	Notes []string `json:"notes,omitempty"`
 	// Details are the checker's figures, as JSON. The same history must give the same bytes.
 	Details json.RawMessage `json:"details,omitempty"`
 }
@@ -153,9 +158,9 @@ type Input struct {
 		once sync.Once
 		all  *timeline.Timeline
 	}
-	timeout struct {
-		once  sync.Once
-		doubt string
+	service struct {
+		once sync.Once
+		run  *outage.Run
 	}
 	pauses struct {
 		once sync.Once
@@ -205,6 +210,6 @@ type Checker interface {
 func Stock() []Checker {
 	return []Checker{
 		Coverage{}, OneLeader{}, ReplicasAgree{}, NodeHealth{}, Availability{}, Recovery{},
-		Changes{}, Rest{}, SlowMinority{}, RoundTrips{},
+		degradation{}, stableLeader{}, Changes{}, Rest{}, SlowMinority{}, RoundTrips{},
 	}
 }

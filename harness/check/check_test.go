@@ -180,9 +180,8 @@ func testChecker(t *testing.T, c Checker, cases []checkCase) {
 			text.WriteString(res.Reason + "\n")
 			for _, f := range res.Findings {
 				text.WriteString(f.Text + "\n")
-				extent := cause.Outages{}.Extent(cause.Finding{Class: f.Class, Text: f.Text})
-				if cause.IsOutage(f.Class) && extent == "" {
-					t.Errorf("package cause cannot read the extent of the outage in %q", f.Text)
+				if cause.IsOutage(f.Class) && f.Outage == nil {
+					t.Errorf("the outage has no fields: %q", f.Text)
 				}
 			}
 			if !strings.Contains(text.String(), tc.says) {
@@ -650,12 +649,21 @@ func TestRecovery(t *testing.T) {
 			}},
 		{name: "a node refuses operations that need the leader", want: Valid, promises: p,
 			run: func(r *run) {
+				r.h.Header.Nodes = p.Nodes
 				r.ask(0, "n2", "read", "a", history.Ok)
 				broken(r)
 				for range 12 {
 					r.ask(0, "n2", "read", "a", history.Ok).askAndFail("n2", "write", "a", 1)
 				}
-				r.ask(0, "n1", "read", "b", history.Ok)
+				r.ask(0, "n1", "write", "b", history.Ok)
+			}},
+		{name: "writes never come back on any node", want: Invalid, promises: p,
+			says: "No write succeeded after the heal", run: func(r *run) {
+				broken(r)
+				for range 12 {
+					r.ask(0, "n1", "read", "a", history.Ok).askAndFail("n1", "write", "a", 1)
+					r.ask(0, "n2", "read", "b", history.Ok).askAndFail("n2", "write", "a", 1)
+				}
 			}},
 		{name: "followers never serve", want: Unknown, promises: p, says: `"serves: leader"`,
 			run: func(r *run) {
@@ -669,7 +677,7 @@ func TestRecovery(t *testing.T) {
 				for range 12 {
 					r.ask(0, "n2", "read", "a", history.Ok).askAndFail("n2", "write", "b", 1)
 				}
-				r.ask(0, "n1", "read", "b", history.Ok)
+				r.ask(0, "n1", "write", "b", history.Ok)
 			}},
 		{name: "too slow", want: Invalid, promises: p, says: "it should have worked within 1.000 s",
 			run: func(r *run) {
@@ -811,6 +819,12 @@ func TestAvailability(t *testing.T) {
 			run: func(r *run) { fail(served(r, "read"), 12) }},
 		{name: "a request that never succeeds", want: Unknown, promises: p, says: "check --load",
 			run: func(r *run) { fail(served(r, "write"), 12) }},
+		{name: "a store that must serve accepts no write", want: Invalid, says: "accepted no write",
+			promises: Promises{AvailabilityLimit: time.Second, MustServe: true}, run: func(r *run) {
+				for range 12 {
+					served(r, "read").askAndFail("n1", "write", "a", 1)
+				}
+			}},
 		{name: "an outage without a majority", want: Valid, promises: p, run: func(r *run) {
 			r.fault("cut", 1, "inject", "installed", false)
 			fail(r, 30)
@@ -827,7 +841,7 @@ func TestAvailability(t *testing.T) {
 		{name: "only reads succeed", want: Invalid, promises: p, says: "no write succeeded",
 			run: func(r *run) { refuse(r, "write") }},
 		{name: "one function fails on a busy machine, another on an idle one",
-			want: Invalid, promises: p, says: "no list or write succeeded", run: func(r *run) {
+			want: Invalid, promises: p, says: "no write succeeded", run: func(r *run) {
 				refuse(r, "list")
 				r.see("starved", "n1", `{"for_ns":500000000,"waited_ns":500000000}`)
 				refuse(r, "write")
@@ -854,11 +868,13 @@ func TestAvailability(t *testing.T) {
 					r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n1", "cas", "a", history.Fail)
 				}
 			}},
-		{name: "only reads work on a full disk", want: Valid, promises: p, run: func(r *run) {
-			r.fault("disk-full", 1, "inject", "installed", true)
-			refuse(r, "write")
-			r.fault("disk-full", 1, "heal", "healed", true)
-		}},
+		{name: "only reads work while a possible leader has a full disk", want: Valid, promises: p,
+			run: func(r *run) {
+				r.add(history.Op{Process: history.Nemesis, Type: history.Info, F: "disk-full", Value: []byte(
+					`{"step":1,"action":"inject","outcome":"installed","majority":true,"nodes":["n2"]}`)})
+				refuse(r, "write")
+				served(r.fault("disk-full", 1, "heal", "healed", true), "write")
+			}},
 		{name: "a request that an election may have lost", want: Valid, promises: p,
 			run: func(r *run) { hang(served(r, "read")) }},
 		{name: "the next request hangs too", want: Invalid, promises: p,

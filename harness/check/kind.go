@@ -27,7 +27,7 @@ func KindOf(checker string) Kind {
 	case Coverage{}.Name():
 		return ""
 	case "availability", "recovery", "node-health", "membership-changes", "membership",
-		crashcheck.Checker:
+		"degradation", "stable-leader", crashcheck.Checker:
 		return Liveness
 	case "rest", "slow-minority", "round-trips", "trace-stickiness", "trace-leadership",
 		"trace-timeouts":

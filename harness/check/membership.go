@@ -42,7 +42,8 @@ func (Changes) Check(_ context.Context, in *Input) Result {
 		before = s
 	}
 	limit := in.Promises.AvailabilityLimit
-	if c := longestStalledChange(in); limit > 0 && c.Length() > limit {
+	boot := in.timeline().BootTime() // of a new member
+	if c := longestStalledChange(in); limit > 0 && c.Length() > limit+boot {
 		asked++
 		found.add("", class.ChangeNeverDone, "From %s to %s the members did not change to %s, although "+
 			"clients were served and nothing else was broken.", phrase.Time(c.From), phrase.Time(c.To),

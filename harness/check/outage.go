@@ -4,139 +4,123 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/outage"
+	"github.com/raftcheck/raftcheck/harness/internal/service"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// The checkers of availability and recovery share one rule: an operation that clients keep retrying
-// succeeds within a time derived from the store's pace. The rule applies to everything that worked
-// before the first fault, whenever Raft guarantees progress. The checkers choose the operations and
-// the periods.
+// Outage says what did not work, and when, in the [Finding] of an outage.
+type Outage struct {
+	// Scope is "cluster", "node" or "key". The finding names the node or the key.
+	Scope string `json:"scope"`
+	// Functions are the functions that did not succeed; empty for all.
+	Functions []string `json:"functions,omitempty"`
+	// From and To bound the whole time without a success. The times of the finding leave out the parts
+	// that are exempt.
+	From time.Duration `json:"from_ns"`
+	To   time.Duration `json:"to_ns"`
+}
 
 // gap is a time without a success.
 type gap = timeline.Stretch
 
-// attempt is an operation of a client, reduced to its interval and its outcome, since there may be
-// millions.
-type attempt struct {
-	gap
-	call      int32 // its index in the calls of the history
-	succeeded bool  // it succeeded
-	declined  bool  // see [timeline.Declined]
+// outages returns the requests of the run, and finds their outages. Checkers share it.
+func (in *Input) outages() *outage.Run {
+	in.service.once.Do(func() { in.service.run = outage.New(in.History, &in.Promises, in.timeline()) })
+	return in.service.run
 }
 
-// clientAttempts returns the operations that show whether the cluster serves clients, sorted by
-// their start.
-func clientAttempts(in *Input, calls []history.Call) (all []attempt) {
-	h := in.History
-	declined := timeline.Declined(h, calls)
-	for i := range calls {
-		c := &calls[i]
-		if c.Done < 0 || timeline.OwnTrouble(h, c) { // its duration is not known
-			continue
-		}
-		t := attempt{gap: gap{From: c.From, To: h.Ended(c)}, call: int32(i),
-			succeeded: c.Outcome == history.Ok, declined: declined(c)}
-		if t.succeeded && h.Invocation(c).F == timeline.Watch {
-			t.To = t.From // the client listened, and did not wait for service
-		}
-		all = append(all, t)
+// outageFinding returns a finding with the place and the times of o, but without class and text.
+func outageFinding(o *outage.Outage) Finding {
+	fields := &Outage{Scope: cause.ClusterScope, Functions: failedFunctions(o), From: o.Gap.From,
+		To: o.Gap.To}
+	switch {
+	case o.Node != "":
+		fields.Scope = cause.NodeScope
+	case o.Key != "":
+		fields.Scope = cause.KeyScope
 	}
-	slices.SortStableFunc(all, func(a, b attempt) int { return cmp.Compare(a.From, b.From) })
+	return Finding{Node: o.Node, Key: o.Key, Time: o.Counted.From, Until: o.Counted.To, Outage: fields}
+}
+
+// failedFunctions returns [Outage.Functions].
+func failedFunctions(o *outage.Outage) (names []string) {
+	if o.Access == "" && o.F != timeline.Watch {
+		return nil
+	}
+	for _, r := range o.Requests {
+		names = collect.AppendUnique(names, r.F)
+	}
+	slices.Sort(names)
+	return names
+}
+
+// whatFailed completes "no ... succeeded": "cas or write", or "operation on node n2".
+func whatFailed(o *outage.Outage) string {
+	if o.F == outage.Status {
+		return "request for the status of node " + o.Node
+	}
+	return cmp.Or(strings.Join(failedFunctions(o), " or "), "operation") + o.Place()
+}
+
+// withVerdict returns the outages with one of the verdicts, the longest first.
+func withVerdict(all []outage.Outage, verdicts ...outage.Verdict) []outage.Outage {
+	all = slices.DeleteFunc(slices.Clone(all), func(o outage.Outage) bool {
+		return !slices.Contains(verdicts, o.Verdict)
+	})
+	slices.SortStableFunc(all, func(a, b outage.Outage) int {
+		return cmp.Or(cmp.Compare(b.Counted.Length(), a.Counted.Length()),
+			cmp.Compare(b.Gap.Length(), a.Gap.Length()))
+	})
 	return all
 }
 
-// outage is a time in which clients kept trying without success.
-type outage struct {
-	gap
-	waited time.Duration // how long a node waited for a CPU during the outage
-	disk   bool          // the node also waited for raftcheck's disk
-	doubt  string        // why the requests do not prove the outage, as the end of a sentence
-}
-
-// explained reports whether the store may have kept the limit if it had been asked properly, on an
-// idle machine.
-func (o *outage) explained(limit time.Duration) bool {
-	return o.doubt != "" || o.Length()-o.waited <= limit
-}
-
-// worse reports whether o is stronger evidence than other: only other is explained, or else o is
-// longer.
-func (o *outage) worse(other *outage, limit time.Duration) bool {
-	if explained := o.explained(limit); explained != other.explained(limit) {
-		return !explained
+// byExemption groups outages that are not proved by the exemption that decided them.
+func byExemption(all []outage.Outage) (groups [][]outage.Outage) {
+	for _, o := range all {
+		group := collect.FindOrAdd(&groups, nil, func(group []outage.Outage) bool {
+			return group[0].Decisive().Name == o.Decisive().Name
+		})
+		*group = append(*group, o)
 	}
-	return o.Length() > other.Length()
+	return groups
 }
 
-// explanation says why an outage that exceeds the limit is explained.
-func (o *outage) explanation() string {
-	if o.doubt != "" {
-		return o.doubt
+// describeGroup describes the first outage of a group of [byExemption], and counts the others.
+func describeGroup(group []outage.Outage) string {
+	if len(group) == 1 {
+		return group[0].String()
 	}
-	if o.disk {
-		return fmt.Sprintf(busyDisk, o.waited.Seconds())
-	}
-	return fmt.Sprintf(busyMachine, o.waited.Seconds())
+	return fmt.Sprintf("%s; likewise %s", &group[0], phrase.Count(len(group)-1, "other gap"))
 }
 
-// longestOutage returns the longest outage within the stretches, preferably an outage that is not
-// explained. limit is the longest allowed outage; 0 if that is not known. filter may be nil.
-func longestOutage(
-	in *Input, tries []attempt, stretches []timeline.Stretch, limit time.Duration, filter outageFilter,
-) outage {
-	worst := longestWithoutSuccess(in, tries, func(t *attempt) bool { return t.succeeded }, stretches,
-		limit, filter)
-	declined := 0
-	for i := range tries {
-		if t := &tries[i]; t.declined && worst.From <= t.From && t.To <= worst.To {
-			declined++
+// examplesOf returns the outages for [Result.Details]: the first few of each group of [byExemption].
+func examplesOf(groups [][]outage.Outage) []outage.Outage {
+	const perExemption = 10
+	all := []outage.Outage{}
+	for _, group := range groups {
+		all = append(all, group[:min(len(group), perExemption)]...)
+	}
+	return all
+}
+
+// followersRefuse reports whether followers were asked to read, and never served any request.
+func followersRefuse(in *Input) (asked bool) {
+	t := in.timeline()
+	for _, r := range in.outages().Requests {
+		if !t.Follows(r.Node, r.From) || !t.Follows(r.Node, r.From+statusLag) {
+			continue
 		}
-	}
-	if limit == 0 || worst.Length() <= limit || declined == 0 || declined >= timeline.ManyDeclined {
-		return worst
-	}
-	served := func(t *attempt) bool { return t.succeeded || t.declined }
-	return longestWithoutSuccess(in, tries, served, stretches, limit, filter)
-}
-
-// longestWithoutSuccess returns the longest time without a success.
-func longestWithoutSuccess(
-	in *Input, tries []attempt, ok func(*attempt) bool, stretches []timeline.Stretch,
-	limit time.Duration, filter outageFilter,
-) (worst outage) {
-	of := func(t *attempt) (gap, bool) { return t.gap, ok(t) }
-	for _, g := range timeline.Outages(tries, of, stretches, longestPause(limit)) {
-		o := outage{gap: g}
-		if limit > 0 && o.Length() > limit {
-			if o.doubt = in.timeoutDoubt(); o.doubt == "" && filter != nil {
-				filter(in, &o, tries, limit)
-			}
-			o.waited = in.timeline().WaitedMost(o.From, o.To)
-			o.disk = in.timeline().WaitedForDisk(o.From, o.To)
+		if r.Succeeded && t.Follows(r.Node, r.To+statusLag) {
+			return false
 		}
-		if o.worse(&worst, limit) {
-			worst = o
-		}
+		asked = asked || r.Access != service.Writes
 	}
-	return worst
+	return asked
 }
-
-// longestPause returns the longest time between two requests in which clients still count as
-// trying.
-func longestPause(limit time.Duration) time.Duration {
-	if limit == 0 {
-		return history.Never
-	}
-	return limit / 4
-}
-
-// busyMachine ends a sentence about a store that was too slow.
-const busyMachine = "but for %.3f s of them a node or its clients had no processor, since the " +
-	"machine was busy"
-
-// busyDisk is busyMachine for a run in which raftcheck's own disk was slow, too.
-const busyDisk = "but for %.3f s of them a node waited for a processor or for the file system " +
-	"with which raftcheck injects disk faults"

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/service"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
@@ -25,16 +26,20 @@ type errorGroup struct {
 
 var digits = regexp.MustCompile(`\d+`)
 
-// describeAttempts describes the failed attempts of clients during an outage: whether raftcheck
-// held writes back, and on a line each, the most frequent errors with their functions and nodes.
-func describeAttempts(in *Input, tries []attempt, outage gap) string {
-	calls, _ := in.Calls() // the attempts come from them
+// describeAttempts describes the requests during an outage: whether raftcheck held writes back, and
+// their errors.
+func describeAttempts(in *Input, requests service.Requests, outage gap) string {
+	return describeHeldWrites(in, outage) + describeErrors(in, requests.PendingIn(outage))
+}
+
+// describeErrors returns a line for each of the most frequent errors, with its functions and nodes.
+func describeErrors(in *Input, requests service.Requests) (text string) {
 	var groups []errorGroup
-	for _, t := range tries {
-		if t.succeeded || t.To <= outage.From || t.From >= outage.To {
+	for _, op := range requests {
+		if op.Succeeded {
 			continue
 		}
-		op, end := in.History.Invocation(&calls[t.call]), in.History.Completion(&calls[t.call])
+		end := in.outages().Completion(op)
 		text := phrase.Truncate(strings.Join(strings.Fields(end.Error), " "), 200)
 		kind := digits.ReplaceAllString(text, "0")
 		if len(groups) == maxErrorKinds {
@@ -46,7 +51,6 @@ func describeAttempts(in *Input, tries []attempt, outage gap) string {
 		g.functions = collect.AppendUnique(g.functions, op.F)
 		g.nodes = collect.AppendUnique(g.nodes, op.Node)
 	}
-	text := describeHeldWrites(in, outage)
 	slices.SortStableFunc(groups, func(a, b errorGroup) int { return b.count - a.count })
 	if len(groups) > 0 {
 		text += " Clients tried:"
@@ -62,7 +66,7 @@ func describeAttempts(in *Input, tries []attempt, outage gap) string {
 	return text
 }
 
-// maxErrorKinds bounds the groups of [describeAttempts]; the last group takes all further errors.
+// maxErrorKinds bounds the groups of [describeErrors]; the last group takes all further errors.
 const maxErrorKinds = 100
 
 // describeHeldWrites says so if no write was in progress for more than half of an outage. raftcheck

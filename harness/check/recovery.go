@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/outage"
+	"github.com/raftcheck/raftcheck/harness/internal/service"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/phrase"
@@ -46,8 +48,7 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 // judgeServices checks whether every key and every node serves clients again.
 func judgeServices(ctx context.Context, in *Input) Result {
 	const property = "back to work after heal"
-	calls, err := in.History.Calls()
-	if err != nil {
+	if _, err := in.Calls(); err != nil {
 		return unknown(property, "%v", err)
 	}
 	if lost := in.timeline().Lost; lost != nil {
@@ -55,33 +56,30 @@ func judgeServices(ctx context.Context, in *Input) Result {
 			"from then on",
 			lost.Helper, phrase.Time(lost.Op.Time))
 	}
-	healed := in.timeline().Healed()
-	switch healed {
-	case 0:
-		return notObservable(property, "no fault was recorded")
-	case history.Never:
+	r := &recoveryCheck{in: in, healed: in.timeline().Healed(), threadErrors: map[string]string{}}
+	if r.healed == history.Never {
 		return unknown(property, "the faults were never healed")
 	}
-	r := newRecoveryCheck(in, calls, healed)
-	if len(r.services) == 0 {
-		return unknown(property, "no key and no node is known that would have to work again")
-	}
-	res := Result{Property: property}
-	slow := time.Duration(0)
-	for _, s := range r.services {
-		slow = max(slow, r.judge(ctx, &res, s))
-	}
-	res.Details = details(map[string]int64{"slowest_ns": int64(slow)})
-	res.Summary = fmt.Sprintf("checked %s and %s after the heal; the slowest responded in %.3f s",
-		phrase.Count(r.keys, "key"), phrase.Count(r.nodes, "node"), slow.Seconds())
+	r.afterHeal = in.outages().Requests.StartedIn(gap{From: r.healed, To: history.Never})
+	r.answered = r.afterHeal.Where(service.Scope{}.Includes).FirstSuccess() != history.Never
+	comebacks := r.comebacks()
+	outages := r.outages(comebacks)
+	res := summarizeRecovery(comebacks, byExemption(withVerdict(outages, outage.Exempt)))
+	res.Property, res.Findings = property, r.findings(ctx, comebacks, outages)
+	isOwnFailure := func(req service.Request) bool { return in.outages().Completion(req).IsOwnTrouble() }
 	switch {
+	case len(res.Findings) == 0 && r.healed == 0:
+		res.Validity, res.Summary, res.Reason = NotObservable, "", "no fault was recorded"
+		return res
+	case len(res.Findings)+len(comebacks) == 0:
+		return unknown(property, "no key and no node is known that would have to work again")
 	case len(res.Findings) == 0:
 		res.Validity = Valid
 		return res
-	case r.ownTrouble:
+	case slices.ContainsFunc(r.afterHeal, isOwnFailure):
 		return unknown(property, "raftcheck itself failed after the heal at %s, so it is not known "+
-			"when everything answered again", phrase.Time(healed))
-	case r.answered && in.Promises.Serves != OnlyLeader && followersRefuse(in, calls):
+			"when everything answered again", phrase.Time(r.healed))
+	case r.answered && in.Promises.Serves != OnlyLeader && followersRefuse(in):
 		return unknown(property, "no follower ever served a client; if only the leader does, the "+
 			`system file needs "serves: leader"`)
 	case slices.ContainsFunc(res.Findings, func(f Finding) bool {
@@ -91,230 +89,132 @@ func judgeServices(ctx context.Context, in *Input) Result {
 		res.Findings = slices.DeleteFunc(res.Findings, func(f Finding) bool {
 			return f.Class == string(class.BusyMachine) // it would look like a failure of the store
 		})
+		for _, group := range byExemption(withVerdict(outages, outage.Undecided)) {
+			res.Notes = append(res.Notes, describeGroup(group))
+		}
 	}
 	slices.SortStableFunc(res.Findings, func(a, b Finding) int {
-		return cmp.Compare(b.Class, a.Class) // slow and stuck before never
+		// Slow and stuck come before never, and the cluster before nodes and keys.
+		return cmp.Or(cmp.Compare(b.Class, a.Class), cmp.Compare(a.Key, b.Key),
+			cmp.Compare(a.Node, b.Node))
 	})
 	res.Reason = res.Findings[0].Text
 	return res
 }
 
-// recoveryCheck holds the state of [Recovery] for one history: the services that must work again.
+// summarizeRecovery returns a result with the figures of the recovery. Exempt gaps share one note,
+// since every run has some: a killed node does not serve, and many followers refuse writes.
+func summarizeRecovery(comebacks []comeback, exempt [][]outage.Outage) (res Result) {
+	keys, slowest := 0, time.Duration(0)
+	for _, c := range comebacks {
+		if c.Key != "" {
+			keys++
+		}
+		if c.took != history.Never {
+			slowest = max(slowest, c.took)
+		}
+	}
+	res.Summary = fmt.Sprintf("checked %s and %s after the heal; the slowest responded in %.3f s",
+		phrase.Count(keys, "key"), phrase.Count(len(comebacks)-keys, "node"), slowest.Seconds())
+	res.Details = details(map[string]any{"slowest_ns": slowest, "examples": examplesOf(exempt)})
+	var parts []string
+	for _, group := range exempt {
+		o := &group[0]
+		parts = append(parts, fmt.Sprintf("%d x [%s], up to %.0f s%s", len(group), o.Decisive().Name,
+			o.Gap.Length().Seconds(), o.Place()))
+	}
+	if len(parts) > 0 {
+		res.Notes = []string{"exempt gaps of single nodes or keys: " + strings.Join(parts, "; ")}
+	}
+	return res
+}
+
+// recoveryCheck holds the state of [Recovery] for one history.
 type recoveryCheck struct {
 	in           *Input
-	healed       time.Duration
-	final        time.Duration // when the final reads began
-	services     []*service
-	keys, nodes  int                           // how many of each the clients used
-	ownTrouble   bool                          // raftcheck itself failed after the heal
-	answered     bool                          // something succeeded after the heal
-	threadErrors map[string]string             // by node, what its log says of threads that ended
-	healthyTimes map[string][]timeline.Stretch // caches healthy
+	healed       time.Duration // 0 if there was no fault
+	afterHeal    service.Requests
+	answered     bool              // something succeeded after the heal
+	threadErrors map[string]string // by node, what its log says of threads that ended
 }
 
-// service is a set of operations that must succeed again: those on a key, or on a node.
-type service struct {
-	what         string // "operation on key k1" or "read on node n2"
-	key, node, f string // node is empty if any node may do it
-	onlyStatus   bool   // the node need not serve clients
-	attempts     []attempt
+// comeback says how long a node or a key took to respond after the last heal.
+type comeback struct {
+	service.Scope
+	took     time.Duration // [history.Never] if it did not respond
+	requests service.Requests
 }
 
-func newRecoveryCheck(in *Input, calls []history.Call, healed time.Duration) *recoveryCheck {
-	r := &recoveryCheck{in: in, healed: healed, threadErrors: map[string]string{},
-		healthyTimes: map[string][]timeline.Stretch{}}
-	services := map[[3]string]*service{} // by key, node and function
-	add := func(key, node, f string, tries ...attempt) {
-		id := [3]string{key, node, f}
-		if services[id] == nil {
-			what := cmp.Or(f, "operation") + " on node " + node
-			if node == "" {
-				what = "operation on key " + key
-			}
-			services[id] = &service{what: what, key: key, node: node, f: f}
-		}
-		services[id].attempts = append(services[id].attempts, tries...)
+// comebacks returns the comeback of each member, and of each key that clients used.
+func (r *recoveryCheck) comebacks() (all []comeback) {
+	if r.healed == 0 {
+		return nil
 	}
-	members := in.finalMembers()
-	end := in.timeline().Topology(members)
+	in, final := r.in, timeline.Phase(r.in.History, "final")
+	add := func(scope service.Scope, requests service.Requests) {
+		c := comeback{scope, history.Never, requests.StartedIn(gap{From: r.healed, To: history.Never})}
+		if first := c.requests.FirstSuccess(); first != history.Never {
+			c.took = first - r.healed
+			// The wait of a key for its turn in the final reads depends on the number of keys.
+			if reads := c.requests.StartedIn(gap{From: final, To: first}); scope.Key != "" &&
+				len(reads) > 0 {
+				c.took -= reads[0].From - final
+			}
+		}
+		all = append(all, c)
+	}
+	end := in.timeline().Topology(in.finalMembers())
 	end.OnlyLeaderServes = in.Promises.Serves == OnlyLeader
-	for _, n := range members {
-		if end.MustServe(n) {
-			add("", n, "")
+	for _, node := range in.finalMembers() {
+		if scope := (service.Scope{Node: node}); end.MustServe(node) {
+			add(scope, r.afterHeal.Where(scope.Includes))
 		} else {
-			services[[3]string{"", n, ""}] = statusService(in, n, healed)
+			all = append(all, r.statusComeback(node))
 		}
 	}
-	everywhere := in.timeline().Baseline(in.History, calls).Everywhere()
-	r.final = timeline.Phase(in.History, "final") // when every node is asked for everything
-	for _, t := range clientAttempts(in, calls) {
-		op := in.History.Invocation(&calls[t.call])
-		began := func(s timeline.Stretch) bool { return s.From <= t.From && t.From < s.To }
-		// A transaction over many keys has no key. A key that one node refuses may be available on
-		// other nodes.
-		if op.Key != "" && (t.succeeded || slices.ContainsFunc(r.healthy(op.Node), began)) {
-			add(op.Key, "", "", t)
-		}
-		if op.Node != "" && (end.MustServe(op.Node) || members == nil && !end.OnlyLeaderServes) {
-			if op.F != timeline.Watch && (t.succeeded || everywhere[op.F] || t.From >= r.final) {
-				add("", op.Node, "", t)
-			}
-			if everywhere[op.F] {
-				add("", op.Node, op.F, t)
-			}
-		}
-		r.answered = r.answered || t.succeeded && t.From >= healed && op.F != timeline.Watch
-	}
-	for i := range calls {
-		r.ownTrouble = r.ownTrouble || calls[i].From >= healed &&
-			timeline.OwnTrouble(in.History, &calls[i])
-	}
-	for _, id := range slices.SortedFunc(maps.Keys(services), func(a, b [3]string) int {
-		return slices.Compare(a[:], b[:])
-	}) {
-		s := services[id]
-		r.services = append(r.services, s)
-		switch {
-		case s.key != "":
-			r.keys++
-		case s.f == "":
-			r.nodes++
+	byKey := func(req service.Request) service.Scope { return service.Scope{Key: req.Key} }
+	for scope, requests := range in.outages().Requests.GroupBy(byKey) {
+		wasUsed := requests.FirstSuccess() != history.Never || requests[len(requests)-1].From >= r.healed
+		if scope.Key != "" && wasUsed {
+			add(scope, requests)
 		}
 	}
-	return r
+	return all
 }
 
-// healthy is [timeline.Timeline.Healthy], which is too slow to call for each of thousands of keys.
-func (r *recoveryCheck) healthy(node string) []timeline.Stretch {
-	times, known := r.healthyTimes[node]
-	if !known {
-		times = r.in.timeline().Healthy(node)
-		r.healthyTimes[node] = times
+// statusComeback returns the comeback of a node that does not have to serve clients. The history has
+// the first status of each of its processes, and its last status.
+func (r *recoveryCheck) statusComeback(node string) comeback {
+	c := comeback{Scope: service.Scope{Node: node, F: outage.Status}, took: history.Never}
+	back := r.restartedBy(node)
+	if back != history.Never && slices.ContainsFunc(
+		timeline.Observed(r.in.History, "status", "final_status"),
+		func(o observation) bool { return o.Op.Node == node && o.Op.Time >= r.healed }) {
+		c.took = back - r.healed
 	}
-	return times
+	return c
 }
 
-// statusService returns the service of a node that does not have to serve clients. raftcheck asks
-// it for its status all the time, and records the first response of each process and the last
-// response.
-func statusService(in *Input, node string, healed time.Duration) *service {
-	s := &service{what: "request for the status of node " + node, node: node, onlyStatus: true}
-	back := healed
-	if x := in.timeline().LastExit(node); x != nil {
-		back = max(back, x.Back)
+// restartedBy returns when the last process of a node first responded, but no time before the heal.
+func (r *recoveryCheck) restartedBy(node string) time.Duration {
+	if x := r.in.timeline().LastExit(node); x != nil {
+		return max(r.healed, x.Back)
 	}
-	answered := slices.ContainsFunc(timeline.Observed(in.History, "status", "final_status"),
-		func(o observation) bool { return o.Op.Node == node && o.Op.Time >= healed })
-	switch {
-	case back == history.Never:
-		const askEvery = 200 * time.Millisecond
-		for from := healed; from+askEvery <= in.History.Ops.End(); from += askEvery {
-			s.attempts = append(s.attempts, attempt{gap: gap{From: from, To: from + askEvery}})
-		}
-	case answered:
-		s.attempts = []attempt{{gap: gap{From: back, To: back}, succeeded: true}}
-	default:
-		s.what = "last " + s.what
-	}
-	return s
+	return r.healed
 }
 
-// judge adds a finding if a service was unavailable for too long or never came back, and returns
-// how long it took to recover after the heal.
-func (r *recoveryCheck) judge(ctx context.Context, res *Result, s *service) (took time.Duration) {
-	limit, nodes := r.in.Promises.RecoveryLimit, r.in.timeline()
-	first := history.Never
-	for i := range s.attempts {
-		if t := &s.attempts[i]; t.succeeded && t.From >= r.healed {
-			first = min(first, t.To)
+// outages returns the outages of nodes and keys, and of functions that the cluster lost for good.
+func (r *recoveryCheck) outages(comebacks []comeback) []outage.Outage {
+	run, limit := r.in.outages(), r.in.Promises.RecoveryLimit
+	all := run.OfNodesAndKeys(limit)
+	for _, c := range comebacks {
+		if c.F == outage.Status && r.restartedBy(c.Node) == history.Never {
+			silent := gap{From: r.healed, To: r.in.History.Ops.End()}
+			all = append(all, run.OfStatus(c.Node, silent, limit)...)
 		}
 	}
-	var filter outageFilter
-	if s.key != "" { // it only has to be served once, by any node
-		filter = requireEveryNodeAsked
-		s.attempts = slices.DeleteFunc(s.attempts, func(t attempt) bool { return t.From > first })
-	} else if first != history.Never {
-		filter = requireSecondRequest
+	if r.healed > 0 && r.answered {
+		all = append(all, run.LostFunctions(r.healed, limit)...)
 	}
-	worst := longestOutage(r.in, s.attempts, r.healthy(s.node), limit, filter)
-	f := Finding{Time: r.healed, Key: s.key, Node: s.node}
-	switch {
-	case first == history.Never && s.f != "" && !r.stuck(s, &worst):
-		return 0 // there may have been no attempts
-	case first == history.Never:
-		f.Class = string(class.Never)
-		f.Text = fmt.Sprintf("No %s succeeded after the heal at %s.", s.what, phrase.Time(r.healed))
-		if s.node != "" {
-			f.Text += describeLastFault(r.in, s.node, r.healed+1,
-				nodes.At(s.node, r.healed).State == timeline.Booting)
-		}
-		f.Text += r.tried(s, gap{From: r.healed, To: r.in.History.Ops.End()})
-		if s.node != "" && r.answered && s.f == "" && r.in.Promises.Serves != OnlyLeader &&
-			r.in.Promises.Kinds.Of(s.node).Serves &&
-			!slices.ContainsFunc(s.attempts, func(t attempt) bool { return t.succeeded }) {
-			f.Text += "\n  This node never served a client; if only the leader does, the system file " +
-				`needs "serves: leader".`
-		}
-		if r.stuck(s, &worst) {
-			f.Class = string(class.Stuck)
-		}
-	case limit > 0 && worst.Length() > limit && (s.key == "" || worst.doubt == ""):
-		f.Class, f.Time, f.Until = string(class.Slow), worst.From, worst.To
-		f.Text = fmt.Sprintf("From %s to %s no %s succeeded, although nothing was broken; it should "+
-			"have worked within %.3f s", phrase.Time(worst.From), phrase.Time(worst.To), s.what,
-			limit.Seconds())
-		if worst.explained(limit) {
-			f.Class = string(class.BusyMachine)
-			f.Text += "; " + worst.explanation()
-		}
-		f.Text += "." + r.tried(s, worst.gap)
-		took = first - r.healed
-	default:
-		return first - r.healed - r.queued(s)
-	}
-	if s.node != "" {
-		text, known := r.threadErrors[s.node]
-		if !known {
-			text = endedThreads(ctx, r.in, s.node)
-			r.threadErrors[s.node] = text
-		}
-		f.Text += text
-	}
-	f.Text += outlivedDiskErrors(r.in, f.Time)
-	res.Findings = append(res.Findings, f)
-	return took
-}
-
-// queued returns how long a key waited for its turn in the final reads, if no client had used it
-// successfully since the heal. That time depends on the number of keys, not on the recovery.
-func (r *recoveryCheck) queued(s *service) time.Duration {
-	i := slices.IndexFunc(s.attempts, func(t attempt) bool { return t.From >= r.final })
-	if s.key == "" || i < 0 {
-		return 0
-	}
-	return s.attempts[i].From - r.final
-}
-
-// tried returns [describeAttempts] for a service. Requests for the status are not in the history.
-func (r *recoveryCheck) tried(s *service, outage gap) string {
-	if s.onlyStatus {
-		return ""
-	}
-	tries := s.attempts
-	if s.node != "" && s.f == "" { // also the functions that the node need not serve
-		calls, _ := r.in.Calls()
-		tries = slices.DeleteFunc(clientAttempts(r.in, calls), func(t attempt) bool {
-			return r.in.History.Invocation(&calls[t.call]).Node != s.node
-		})
-	}
-	return describeAttempts(r.in, tries, outage)
-}
-
-// stuck reports whether a service did not work for longer than a recovery may take, while other
-// services did. The node must have had a CPU for a third of that time.
-func (r *recoveryCheck) stuck(s *service, o *outage) bool {
-	limit := r.in.Promises.RecoveryLimit
-	return limit > 0 && r.answered && o.doubt == "" && o.Length() > limit &&
-		o.Length()-o.waited >= limit/3 &&
-		!r.in.timeline().EndedSince(s.node, r.healed) // NodeHealth reports that
+	return all
 }

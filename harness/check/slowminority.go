@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/service"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/stats"
 )
@@ -52,6 +53,40 @@ func (p *throughput) quantile(q float64) time.Duration {
 
 // Check implements [Checker].
 func (SlowMinority) Check(_ context.Context, in *Input) Result {
+	res := measureSlowMinority(in)
+	res.Notes = describeCostlyMinority(in)
+	return res
+}
+
+// describeCostlyMinority returns a note about the first slow minority under which another node served
+// many times worse than before the first fault, unless load explains that.
+func describeCostlyMinority(in *Input) []string {
+	t, run := in.timeline(), in.outages()
+	baselines := service.Baselines(run.BeforeFaults())
+	for _, f := range t.SlowMinorities(len(in.finalVoters()), settleTime) {
+		during := gap{From: f.From, To: f.To}
+		if during.Length() < settleTime || wasBusy(t, during) || len(t.Elections(during)) > 0 {
+			continue
+		}
+		for scope, requests := range run.Requests.StartedIn(during).GroupBy(service.ByAccess) {
+			baseline, nodes := baselines[scope.Access], requests.QualityByNode()
+			for _, scope.Node = range baseline.Serving(nodes) {
+				for _, d := range newDeclines(scope, baseline.Quality) {
+					if q := nodes[scope.Node]; !slices.Contains(f.Nodes, scope.Node) &&
+						min(q.Requests, baseline.Requests) >= service.MinSample &&
+						d.TimesWorse(q, d.normal) >= d.Severe {
+						return []string{fmt.Sprintf("%s were degraded from %.1f s to %.1f s, although %s hit "+
+							"only a minority of followers: %s", scope, f.From.Seconds(), f.To.Seconds(), f.Name,
+							d.describeChange(q))}
+					}
+				}
+			}
+		}
+	}
+	return nil
+}
+
+func measureSlowMinority(in *Input) Result {
 	const property = "a slow minority costs nothing"
 	if in.Promises.Sharded {
 		return notObservable(property, errSharded.Error())

@@ -1,5 +1,7 @@
 package history
 
+import "time"
+
 // Effect is what a fault does to one node, as the nemesis records it; see FORMAT.md. The zero value
 // is no effect.
 type Effect struct {
@@ -14,6 +16,9 @@ type Effect struct {
 	NoClients bool `json:"no_clients,omitempty"`
 	// Disk is "failing", "full", "slow" or "damaged".
 	Disk string `json:"disk,omitempty"`
+	// Delay is the longest delay of the node's syncs, or of packets to it, if the fault does nothing
+	// but delay them; otherwise it is 0.
+	Delay time.Duration `json:"delay_ns,omitempty"`
 	// WrongClock says that the node reads a clock that is wrong or runs at the wrong speed.
 	WrongClock bool `json:"wrong_clock,omitempty"`
 	// Limited says that the node may use little CPU time or memory.

@@ -84,6 +84,7 @@ var symptomGroups = []symptomGroup{
 	{string(class.Unavailable), []class.Class{class.NoProgress}},
 	{string(class.Unavailable), []class.Class{class.Never, class.Stuck, class.Unavailable,
 		class.Slow}},
+	{"", []class.Class{class.RepeatedElections, class.LowSuccessRate, class.HighLatency}},
 	// The store serves, but will run out of a resource. Open files hold disk space and memory.
 	{"", []class.Class{class.DescriptorLeak, class.DiskLeak, class.MemoryLeak}},
 }

@@ -38,7 +38,12 @@ var (
 
 // Finding is a finding of a checker. Its message is read from its text, since that is all
 // that stored runs have.
-type Finding struct{ Class, Node, Text string }
+type Finding struct {
+	Class, Node, Text string
+	// Scope and Functions describe an outage, as in check.Outage. Earlier releases stored neither.
+	Scope     string
+	Functions []string
+}
 
 // Message returns the [Stable] message of the line that a finding quotes, or "".
 func (f Finding) Message(nodes ...string) string {

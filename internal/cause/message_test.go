@@ -27,13 +27,13 @@ func TestStableMessages(t *testing.T) {
 
 func TestAnExitHasTheMessageOfItsCrash(t *testing.T) {
 	got := Messages([]Finding{
-		{"node panicked", "n1", "n1 printed in line 3 of its log: panic: gap"},
-		{"node panicked", "n1", "n1 printed at 1.5 s: panic: nil map, in wal.Open\n  No fault"},
-		{"node died", "n1", "exit code 2,\n  panic: gap\n  panic: nil map\n  wal.Open()"},
-		{"node died", "n1", "exit code 2,\n  the end of a long stack trace"},
-		{"node died", "n1", "exit code 139,\n  working"},
-		{"node died", "n2", "exit code 134,\n  log.c:7: Assertion `n > 0' failed."},
-		{"node died", "n3", "exit code 2,"},
+		finding("node panicked", "n1", "n1 printed in line 3 of its log: panic: gap"),
+		finding("node panicked", "n1", "n1 printed at 1.5 s: panic: nil map, in wal.Open\n  No fault"),
+		finding("node died", "n1", "exit code 2,\n  panic: gap\n  panic: nil map\n  wal.Open()"),
+		finding("node died", "n1", "exit code 2,\n  the end of a long stack trace"),
+		finding("node died", "n1", "exit code 139,\n  working"),
+		finding("node died", "n2", "exit code 134,\n  log.c:7: Assertion `n > 0' failed."),
+		finding("node died", "n3", "exit code 2,"),
 	}, nil)
 	want := []string{"gap", "nil map, in wal.Open", "nil map, in wal.Open", "gap", "exit code 139",
 		"log.c:#: Assertion `n > #' failed.", "exit code 2"}
@@ -49,8 +49,12 @@ func TestAnExitWithoutACrashHasItsCodeAndLastLine(t *testing.T) {
 		"exit code -1,\n  working":                            "exit code -1",
 		"exit code 137, It had run out of memory.\n  working": "exit code 137: out of memory",
 	} {
-		if got := Messages([]Finding{{"node died", "n1", text}}, nil)[0]; got != want {
+		if got := Messages([]Finding{finding("node died", "n1", text)}, nil)[0]; got != want {
 			t.Errorf("%q: got %q, want %q", text, got, want)
 		}
 	}
+}
+
+func finding(class, node, text string) Finding {
+	return Finding{Class: class, Node: node, Text: text}
 }

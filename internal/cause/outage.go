@@ -1,6 +1,7 @@
 package cause
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 
@@ -81,9 +82,12 @@ const (
 	forKey     place = "for a key"
 )
 
-// unserved matches what did not succeed, in the findings of the availability and recovery checkers.
-var unserved = regexp.MustCompile(
-	`^(?:No|From .*? no) (.*?)( on key | on node | for the status of node | succeeded)`)
+// The values of [Finding.Scope].
+const (
+	ClusterScope = "cluster"
+	NodeScope    = "node"
+	KeyScope     = "key"
+)
 
 // outage returns the place and the functions that the finding alone shows to be unavailable. The
 // place is empty if the finding describes no outage.
@@ -94,25 +98,38 @@ func (f Finding) outage() (where place, what functions) {
 	if !IsOutage(f.Class) {
 		return "", 0
 	}
-	m := unserved.FindStringSubmatch(f.Text)
-	if m == nil {
-		return "", 0
+	if f.Scope == "" {
+		f.Scope, f.Functions = parseReleasedOutage(f.Text)
 	}
-	for name := range strings.SplitSeq(m[1], " or ") {
-		switch {
-		case name == "operation" || strings.Contains(m[2], "status"):
-			what |= everything
-		case name == "read" || name == "list" || name == "watch": // as in history.Op.OnlyReads
+	for _, name := range f.Functions {
+		if name == "read" || name == "list" || name == "watch" { // as in history.Op.OnlyReads
 			what |= reads
-		default:
+		} else {
 			what |= writes
 		}
 	}
+	places := map[string]place{ClusterScope: inCluster, NodeScope: onNode, KeyScope: forKey}
+	return places[f.Scope], cmp.Or(what, everything)
+}
+
+// unserved matches what did not succeed, in the findings of releases up to 84ca2f6.
+var unserved = regexp.MustCompile(
+	`^(?:No|From .*? no) (.*?)( on key | on node | for the status of node | succeeded)`)
+
+// parseReleasedOutage reads the fields of an outage from the text that an earlier release stored.
+func parseReleasedOutage(text string) (scope string, names []string) {
+	m := unserved.FindStringSubmatch(text)
+	if m == nil {
+		return "", nil
+	}
+	if m[1] != "operation" && !strings.Contains(m[2], "status") {
+		names = strings.Split(m[1], " or ")
+	}
 	switch m[2] {
 	case " succeeded":
-		return inCluster, what
+		return ClusterScope, names
 	case " on key ":
-		return forKey, what
+		return KeyScope, names
 	}
-	return onNode, what
+	return NodeScope, names
 }

@@ -209,6 +209,13 @@ const (
 	Unavailable Class = "unavailable"
 )
 
+// Service that stays worse than normal without a fault.
+const (
+	HighLatency       Class = "high latency"
+	LowSuccessRate    Class = "low success rate"
+	RepeatedElections Class = "repeated elections"
+)
+
 // What the nodes report about themselves, and their use of resources.
 const (
 	ChangeNeverDone  Class = "change never done"

@@ -40,6 +40,8 @@ var promises = map[string]Promise{
 	"replicas-agree":       {"replica consistency", false},
 	"availability":         {"availability", true},
 	"recovery":             {"recovery after heal", true},
+	"degradation":          {"normal service after heal", true},
+	"stable-leader":        {"stable leader", false},
 	"node-health":          {"node health", false},
 	"crash-states":         {"crash recovery", false},
 	"rest":                 {"idle nodes", false},

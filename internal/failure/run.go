@@ -120,7 +120,11 @@ func (r *Run) messages(row check.Result) []string {
 
 func causeFindings(row check.Result) (all []cause.Finding) {
 	for _, f := range row.Findings {
-		all = append(all, cause.Finding{Class: f.Class, Node: f.Node, Text: f.Text})
+		found := cause.Finding{Class: f.Class, Node: f.Node, Text: f.Text}
+		if f.Outage != nil {
+			found.Scope, found.Functions = f.Outage.Scope, f.Outage.Functions
+		}
+		all = append(all, found)
 	}
 	return all
 }

@@ -4,6 +4,7 @@ package tested
 
 import (
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 )
@@ -67,11 +68,23 @@ func Describe(builds []history.Build) string {
 // keeps it after the run is deleted.
 type Tested struct {
 	// Counts has a lower bound for each kind of event. It lacks the kinds that the run could not show.
-	Counts map[string]int `json:"counts"`
+	Counts  map[string]int `json:"counts"`
+	Service Service        `json:"service,omitzero"`
 	// These fields are those of [history.Header].
 	Traced      bool     `json:"traced,omitempty"`
 	Reads       string   `json:"reads,omitempty"`
 	Consistency string   `json:"consistency,omitempty"`
 	Waived      []string `json:"waived,omitempty"`
 	Sharded     bool     `json:"sharded,omitempty"`
+}
+
+// Service says how much of the service of a run was checked, and what was seen but is no finding.
+type Service struct {
+	// Worked is how long clients worked, and Checked for how much of it availability was checked.
+	Worked  time.Duration `json:"worked_ns"`
+	Checked time.Duration `json:"checked_ns"`
+	// Exemptions counts the cluster's outages above the limit by the name of their exemption.
+	Exemptions map[string]int `json:"exemptions,omitempty"`
+	// Suspicion is the first note about degraded service, elections or resources; "" for none.
+	Suspicion string `json:"suspicion,omitempty"`
 }

@@ -109,7 +109,7 @@ func New(s Settings, store Store) Timing {
 		AvailabilityLimit: s.Availability.For(store.Election),
 	}
 	if s.Planned {
-		t.Overtime = maxFaultDelay + lastFaultTime
+		t.Overtime = maxFaultDelay + lastFaultTime + 2*WatchTime(t.RecoveryLimit)
 		if s.Adjustable {
 			t.Stretch = Pace(store.Boot).Stretch()
 		}
@@ -127,7 +127,7 @@ func New(s Settings, store Store) Timing {
 	// as the run had operations.
 	ending := t.Work + t.Pace.Extend(minFinalReadTime) + time.Duration(s.Nodes)*t.Work
 	waits := t.HealWait() + t.RecoveryLimit + 2*t.ServiceWait() + t.CatchUpWait() +
-		t.QuiescenceWait()
+		t.QuiescenceWait() + 2*WatchTime(t.RecoveryLimit)
 	t.Deadline = t.Work + t.Overtime + ending + waits
 	return t
 }
@@ -175,3 +175,15 @@ func StallLimit(recoveryLimit time.Duration) time.Duration {
 
 // CatchUpWait returns how long the end of a run waits for a member that is behind but advances.
 func (t Timing) CatchUpWait() time.Duration { return t.afterBoot(3 * StallLimit(t.RecoveryLimit)) }
+
+// WatchTime returns how long service must stay worse than normal, without a fault, before that is a
+// finding; 0 without a recovery limit. It is as long as a member may take to begin catching up.
+func WatchTime(recoveryLimit time.Duration) time.Duration {
+	if recoveryLimit == 0 {
+		return 0
+	}
+	return StallLimit(recoveryLimit)
+}
+
+// WatchWindows is the number of windows in [WatchTime]. Service must be worse in each of them.
+const WatchWindows = 4

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/collect"
 )
 
 // Quality says how well some requests were served.
@@ -12,7 +13,8 @@ type Quality struct {
 	Requests, Successes int
 	// SuccessRate is the fraction of the requests that were served; see [Request.Served].
 	SuccessRate float64
-	// Latency is the median of the successful requests.
+	// Latency is the median of the successful requests. It leaves out conditional requests unless there
+	// are no others: a dequeue, for example, first reads a queue of any length.
 	Latency time.Duration
 
 	size int32 // the median size of the values of the successful requests
@@ -22,16 +24,20 @@ type Quality struct {
 func (rs Requests) Quality() Quality {
 	var latencies []time.Duration
 	var sizes []int32
-	served := 0
+	served, successes := 0, 0
+	hasPlain := slices.ContainsFunc(rs, func(r Request) bool { return r.Succeeded && r.unconditional })
 	for _, r := range rs {
 		if r.Succeeded {
+			successes++
+		}
+		if r.Succeeded && r.unconditional == hasPlain {
 			latencies, sizes = append(latencies, r.Length()), append(sizes, r.size)
 		}
 		if r.Served() {
 			served++
 		}
 	}
-	q := Quality{Requests: len(rs), Successes: len(latencies),
+	q := Quality{Requests: len(rs), Successes: successes,
 		SuccessRate: float64(served) / float64(max(len(rs), 1))}
 	if q.Successes > 0 {
 		slices.Sort(latencies)
@@ -44,25 +50,56 @@ func (rs Requests) Quality() Quality {
 // MinSample is the number of requests below which a [Quality] says nothing.
 const MinSample = 5
 
-// Normal returns the quality to expect of any node that serves, given the requests before the first
-// fault. Nodes change their roles, so each figure is that of the worst node. The result lacks a kind
-// of access with too few successes.
-func Normal(beforeFaults Requests) map[Access]Quality {
-	normal := map[Access]Quality{}
+// Baseline is the quality to expect of the reads or the writes of a node that serves. Nodes change
+// their roles, so each figure is that of the worst such node before the first fault.
+type Baseline struct {
+	Quality
+	// Everywhere says that several nodes were asked, and all of them served.
+	Everywhere bool
+}
+
+// Baselines measures the requests before the first fault. The result lacks a kind of access with too
+// few successes.
+func Baselines(beforeFaults Requests) map[Access]Baseline {
+	all := map[Access]Baseline{}
 	for _, access := range []Access{Reads, Writes} {
-		worst := Quality{SuccessRate: 1}
-		for _, rs := range beforeFaults.Where(Scope{Access: access}.Includes).GroupBy(ByNodeAndAccess) {
-			if q := rs.Quality(); q.Successes > 0 {
-				worst = Quality{worst.Requests + q.Requests, worst.Successes + q.Successes,
-					min(worst.SuccessRate, q.SuccessRate), max(worst.Latency, q.Latency),
-					max(worst.size, q.size)}
-			}
+		nodes := beforeFaults.Where(Scope{Access: access}.Includes).QualityByNode()
+		b, serving := Baseline{Quality: Quality{SuccessRate: 1}}, Baseline{}.Serving(nodes)
+		for _, node := range serving {
+			q := nodes[node]
+			b.Quality = Quality{b.Requests + q.Requests, b.Successes + q.Successes,
+				min(b.SuccessRate, q.SuccessRate), max(b.Latency, q.Latency), max(b.size, q.size)}
 		}
-		if worst.Successes >= MinSample {
-			normal[access] = worst
+		if b.Everywhere = len(nodes) > 1 && len(serving) == len(nodes); b.Successes >= MinSample {
+			all[access] = b
 		}
 	}
-	return normal
+	return all
+}
+
+// Serving returns the nodes that are compared with the baseline, in order. Unless every node served
+// in the baseline, those are the nodes that do nearly as well as the best: even a follower that
+// refuses writes may complete a few, such as a dequeue from an empty queue.
+func (b Baseline) Serving(nodes map[string]Quality) []string {
+	best := 0.0
+	for _, q := range nodes {
+		if q.Successes > 0 {
+			best = max(best, q.SuccessRate)
+		}
+	}
+	return slices.DeleteFunc(collect.SortedKeys(nodes), func(node string) bool {
+		q := nodes[node]
+		return q.Successes == 0 || !b.Everywhere && q.SuccessRate*SuccessRate.Suspicious < best
+	})
+}
+
+// QualityByNode measures the requests of each node.
+func (rs Requests) QualityByNode() map[string]Quality {
+	nodes := map[string]Quality{}
+	for scope, own := range rs.GroupBy(func(r Request) Scope { return Scope{Node: r.Node} }) {
+		nodes[scope.Node] = own.Quality()
+	}
+	return nodes
 }
 
 // Metric compares one figure of a [Quality] with its normal value.

@@ -64,5 +64,5 @@ func (rs Requests) GroupBy(scopeOf func(Request) Scope) iter.Seq2[Scope, Request
 	}
 }
 
-// ByNodeAndAccess groups the reads and the writes of each node; see [Requests.GroupBy].
-func ByNodeAndAccess(r Request) Scope { return Scope{Node: r.Node, Access: r.Access} }
+// ByAccess separates the cluster's reads from its writes; see [Requests.GroupBy].
+func ByAccess(r Request) Scope { return Scope{Access: r.Access} }

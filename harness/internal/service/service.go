@@ -28,9 +28,10 @@ type Request struct {
 
 // attributes are the fields that many requests share.
 type attributes struct {
-	F, Node, Key string
-	Access       Access
-	Succeeded    bool
+	F, Node, Key  string
+	Access        Access
+	Succeeded     bool
+	unconditional bool
 	// rejection is the error of a conditional request that certainly failed; otherwise nil.
 	rejection *errorKind
 }
@@ -78,7 +79,8 @@ func (c *Converter) Request(done *history.Op, began time.Duration) Request {
 		c.shared, c.errors = map[attributes]*attributes{}, map[string]*errorKind{}
 	}
 	r := Request{Interval: Interval{From: began, To: done.Time}, size: int32(len(done.Value))}
-	a := attributes{F: done.F, Node: done.Node, Key: done.Key, Succeeded: done.Type == history.Ok}
+	a := attributes{F: done.F, Node: done.Node, Key: done.Key, Succeeded: done.Type == history.Ok,
+		unconditional: IsUnconditional(done.F)}
 	switch {
 	case !done.OnlyReads():
 		a.Access = Writes
@@ -89,7 +91,7 @@ func (c *Converter) Request(done *history.Op, began time.Duration) Request {
 	}
 	switch {
 	case a.Succeeded:
-	case IsUnconditional(done.F):
+	case a.unconditional:
 		c.kindOf(done.Error).hitUnconditional = done.Error != "" // other tools may record no errors
 	case done.Type == history.Fail:
 		a.rejection = c.kindOf(done.Error)

@@ -8,7 +8,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
-// This file decides what faults excuse. Checkers query it, since they cannot see what a fault does.
+// This file decides what faults excuse, apart from outages, for which package outage has its table.
+// Checkers query it, since they cannot see what a fault does.
 
 // mayHave reports whether a fault with any of the harms in h may have been active during s.
 func (t *Timeline) mayHave(h history.Harms, s Stretch) bool {
@@ -19,10 +20,6 @@ func (t *Timeline) mayHave(h history.Harms, s Stretch) bool {
 	}
 	return false
 }
-
-// MayRefuseWrites reports whether a correct store may refuse writes at a moment of s and still
-// answer reads, as it does when the disk of its leader is full.
-func (t *Timeline) MayRefuseWrites(s Stretch) bool { return t.mayHave(hitsDisk, s) }
 
 // HadWrongClock reports whether the clock of a node may have been wrong at a moment of s.
 func (t *Timeline) HadWrongClock(s Stretch) bool {
@@ -93,13 +90,4 @@ func Attempted(h *history.History) Attempts {
 		ChangeMembers:     all.Any(history.ChangesMembers),
 		SetOnlyWallClocks: all.Any(history.SetsWallClock) && !all.Any(history.SetsMonotonicClock),
 	}
-}
-
-// OwnTrouble reports whether raftcheck itself caused the error of c.
-func OwnTrouble(h *history.History, c *history.Call) bool {
-	if c.Outcome == history.Ok || c.Done < 0 {
-		return false
-	}
-	op := h.Completion(c)
-	return op.IsOwnTrouble()
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 // Exit is the end of a node's process. Its Lines are the last lines of the node's log at that time,
@@ -62,6 +63,7 @@ func (t *Timeline) addExits(h *history.History) {
 			t.Exits = append(t.Exits, Exit{Observation: o, Booting: silent, Back: history.Never})
 		}
 	}
+	statuses := Observed(h, "status")
 	for i := range t.Exits {
 		x := &t.Exits[i]
 		node, at := x.Op.Node, x.Op.Time
@@ -77,7 +79,24 @@ func (t *Timeline) addExits(h *history.History) {
 		t.add(node, Span{State: state, From: at, To: min(restarted, x.Back), Cause: x.Cause})
 		t.add(node, Span{State: Booting, From: restarted, To: x.Back, Cause: x.Cause,
 			neverCameBack: x.Back == history.Never && lastServed(h)-t.boot > restarted})
+		t.addWarmUp(x, restarted, statuses)
 	}
+}
+
+// addWarmUp prolongs the boot of a node that responds long before it is ready. As at the first
+// start, it is ready once it knows a leader. The limits on outages already allow for the election.
+func (t *Timeline) addWarmUp(x *Exit, restarted time.Duration, statuses []Observation) {
+	if restarted == history.Never || x.Back == history.Never || len(t.Reigns) == 0 {
+		return
+	}
+	ready := restarted + t.BootTime()
+	for _, o := range statuses {
+		knowsLeader := o.Leader != "" || topology.Leads(o.Role)
+		if o.Op.Node == x.Op.Node && o.Op.Time >= x.Back && knowsLeader {
+			ready = min(ready, o.Op.Time)
+		}
+	}
+	t.add(x.Op.Node, Span{State: Booting, From: x.Back, To: ready, Cause: x.Cause})
 }
 
 // lastServed returns when the last successful operation of a client began.

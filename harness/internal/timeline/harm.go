@@ -9,8 +9,6 @@ import (
 const (
 	// breaksDisk is the harms after which a disk returns errors or wrong data.
 	breaksDisk = history.FailsDisk | history.FillsDisk | history.ShortensFiles
-	// hitsDisk is all harms to a disk.
-	hitsDisk = breaksDisk | history.SlowsDisk | history.LosesData
 	// stopsProcess is the harms that end a process.
 	stopsProcess = history.EndsProcess | history.RestartsProcess
 )

@@ -8,6 +8,9 @@ func (t *Timeline) Topology(nodes []string) *topology.Topology[string] {
 		Sharded: t.sharded}
 }
 
+// ServingNodes returns the nodes of the kinds that clients use.
+func (t *Timeline) ServingNodes() []string { return t.kinds.Serving(t.Nodes) }
+
 // IsBehindGateways reports whether clients reach the voters only through other nodes.
 func (t *Timeline) IsBehindGateways() bool {
 	for _, k := range t.kinds {

@@ -63,3 +63,17 @@ func (t *Timeline) Follows(node string, at time.Duration) bool {
 	r := t.reign(at)
 	return r.Node != "" && r.Node != node && at <= r.To && t.kinds.Of(node).Votes
 }
+
+// Elections returns the reigns that began with an election during s. The first leader does not
+// count. If the system reports no terms, only another node is a new leader.
+func (t *Timeline) Elections(s Stretch) (all []Reign) {
+	var last Reign
+	for i, r := range t.Reigns {
+		if r.Term > last.Term || r.Term == last.Term && r.Node != last.Node {
+			if last = r; i > 0 && s.From <= r.From && r.From < s.To {
+				all = append(all, r)
+			}
+		}
+	}
+	return all
+}

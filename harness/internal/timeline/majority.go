@@ -8,120 +8,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// change is a time at which the nemesis begins or ends an operation.
-type change struct {
-	at time.Duration
-	// majority says that a majority is up and can talk from here on, as far as the nemesis knows. It
-	// is false while the nemesis injects or heals a fault, unless that fault keeps a majority.
-	majority bool
-	// running says that the nemesis is injecting or healing a fault, and unclear that the history does
-	// not say which nodes that affected.
-	running, unclear bool
-	// unsettled says that a membership change had an unknown outcome, so that only the nemesis
-	// knows which nodes are a majority.
-	unsettled bool
-	// healed says that the nemesis has healed everything, as far as it could.
-	healed  bool
-	members []string // from here on, with the nodes that do not vote
-}
-
-// changes reads what the nemesis did. The first change is the beginning of the run.
-func changes(h *history.History) []change {
-	type action struct {
-		step int
-		name string
-	}
-	running := map[action]int{} // the position of the change with which it began
-	members := h.Header.Nodes
-	all := []change{{majority: true, members: members}}
-	unclear := func(since int) {
-		for i := range all[since:] {
-			all[since+i].unclear = true
-		}
-	}
-	for op := range h.Ops.Others() {
-		var v FaultRecord
-		if op.Process != history.Nemesis || op.Value != nil &&
-			!v.Decode(op.Value, &v.Step, &v.Action, &v.Majority, &v.Members, &v.Outcome, &v.Harms) {
-			continue
-		}
-		key := action{v.Step, v.Action}
-		c := change{at: op.Time, healed: op.F == "heal" && op.Type != history.Invoke}
-		began, known := running[key]
-		switch {
-		case op.Type != history.Invoke:
-			if known && v.Outcome == "skipped" && v.During != nil {
-				unclear(began)
-			}
-			delete(running, key)
-		case v.Majority:
-			continue
-		default:
-			running[key] = len(all)
-		}
-		if c.healed {
-			for _, began := range running {
-				unclear(began)
-			}
-			clear(running)
-		}
-		c.unsettled = all[len(all)-1].unsettled && !c.healed
-		if v.Harms.Any(history.ChangesMembers) {
-			c.unsettled = v.Outcome == "indeterminate" || c.unsettled && v.Outcome != "installed"
-		}
-		if v.Members != nil {
-			members = h.Header.Kinds.WithNonVoters(v.Members)
-		}
-		c.running = len(running) > 0
-		c.majority, c.members = v.Majority && !c.running, members
-		all = append(all, c)
-	}
-	for _, began := range running {
-		unclear(began)
-	}
-	return all
-}
-
-// HealedAll returns when the nemesis first healed everything after a time, as far as it could, and
-// started nodes that had exited; [history.Never] if it did not.
-func (t *Timeline) HealedAll(after time.Duration) time.Duration {
-	for _, c := range t.changes {
-		if c.healed && c.at >= after {
-			return c.at
-		}
-	}
-	return history.Never
-}
-
-// Healed returns when the last fault was seen to be gone, and everything healed; [history.Never] if
-// something may still be active, 0 if there was nothing to heal.
-func (t *Timeline) Healed() (last time.Duration) {
-	for _, f := range t.Faults {
-		last = max(last, f.To)
-	}
-	for _, c := range t.changes {
-		if c.healed {
-			last = max(last, c.at)
-		}
-	}
-	return last
-}
-
 // Majorities returns the longest stretches in which the same majority of the members could serve,
 // whatever happened to other nodes. They may overlap, and the last stretch may end at
 // [history.Never]. With kinds of node, the majority includes the nodes that each kind needs.
 // A stretch also ends where the store may need an election: when a fault hits its leader, or when
-// other nodes come back in such quick succession that the store had no time for an election. Times
-// in which the leader was slow do not count: as long as the followers hear from the leader, they
-// elect no new leader, and Raft guarantees nothing.
+// other nodes come back in such quick succession that the store had no time for an election.
 func (t *Timeline) Majorities() []Stretch {
-	return t.stretches(func(at time.Duration, now map[string][]Span) bool {
-		leader := t.Leader(at)
-		return !slices.ContainsFunc(t.Nodes, func(node string) bool {
-			return (node == leader || leader == "" || t.mayCarryAll(node)) &&
-				slices.ContainsFunc(now[node], func(s Span) bool { return s.State == Slowed })
-		})
-	})
+	return t.stretches(func(time.Duration, map[string][]Span) bool { return true })
 }
 
 // Healthy returns the stretches of [Timeline.Majorities] in which no fault was active, and
@@ -136,7 +29,7 @@ func (t *Timeline) Healthy(node string) []Stretch {
 		for range t.During(Stretch{at, at}) {
 			return false
 		}
-		return !slices.ContainsFunc(needs, func(n string) bool {
+		return !t.isUndecided(node, at) && !slices.ContainsFunc(needs, func(n string) bool {
 			hasLeft := n != node && worst(now[n]).State == Outside
 			return !hasLeft && slices.ContainsFunc(now[n], func(s Span) bool {
 				return at < t.bootDeadline(&s) && s.State != Starved
@@ -211,6 +104,9 @@ func (t *Timeline) moments(also condition) (all []moment) {
 	for _, r := range t.Reigns {
 		times = append(times, r.From)
 	}
+	for _, r := range t.openRequests {
+		times = append(times, r.From, r.To)
+	}
 	next := 0
 	var last moment
 	var elected time.Duration // when the store last may have needed an election
@@ -227,16 +123,16 @@ func (t *Timeline) moments(also condition) (all []moment) {
 		m.spared = t.spared(&c, m.up, at)
 		cluster := t.Topology(m.members)
 		m.serves = c.majority && (cluster.Suffice(m.up) || !t.nemesisMissed(c.members, at, now))
-		if c.running {
+		if c.running || !m.serves && t.nemesisIsTooStrict(at) {
 			m.serves = cluster.Suffice(m.spared) && !c.unsettled
 		}
-		m.serves = m.serves && at < t.unknown && also(at, now)
+		m.serves = m.serves && t.requestedSuffice(now, at) && at < t.unknown && also(at, now)
 		changed := next > before
 		m.election = changed &&
 			(m.spared == nil || last.spared == nil || !slices.Equal(m.members, last.members))
 		hit, back := t.leaderHit(last.up, m.up, at), changed && len(without(m.up, last.up)) > 0
 		if hit || back {
-			m.election = m.election || hit || at-elected < t.boot
+			m.election = m.election || hit || at-elected < t.electionTime
 			elected = at
 		}
 		if len(all) > 0 {
@@ -263,6 +159,9 @@ func (t *Timeline) spared(c *change, up []string, at time.Duration) []string {
 		return nil
 	}
 	for _, f := range t.During(Stretch{at, at}) {
+		if t.hasShortDelay(&f) {
+			continue
+		}
 		if !sparesOthers(&f) {
 			return nil
 		}
@@ -289,11 +188,11 @@ func sparesOthers(f *history.Fault) bool {
 		return false
 	}
 	for node, e := range f.Effects {
-		if e.Repeated || e.NoClients {
+		if e.Repeated {
 			return false
 		}
 		others := without(slices.Concat(e.CutFrom, e.DegradedFrom), f.Nodes)
-		e.CutFrom, e.DegradedFrom = nil, nil
+		e.CutFrom, e.DegradedFrom, e.Delay = nil, nil, 0
 		if !slices.Contains(f.Nodes, node) && (len(others) > 0 || !reflect.ValueOf(e).IsZero()) {
 			return false
 		}
@@ -304,8 +203,21 @@ func sparesOthers(f *history.Fault) bool {
 // isDown reports whether any of the current spans of a node keeps it from serving.
 func (t *Timeline) isDown(now []Span, at time.Duration) bool {
 	return slices.ContainsFunc(now, func(s Span) bool {
-		return at < t.downUntil(&s) && s.State != Starved
+		delayed := s.State == Slowed && t.hasShortDelay(&t.Faults[s.Cause])
+		return at < t.downUntil(&s) && s.State != Starved && !delayed
 	})
+}
+
+// nemesisIsTooStrict reports whether a fault was active for which the nemesis denies a majority that
+// may exist: a short delay, or clients that are cut off from some node.
+func (t *Timeline) nemesisIsTooStrict(at time.Duration) bool {
+	for _, f := range t.During(Stretch{at, at}) {
+		hidden := func(node string) bool { return f.Effects[node].NoClients }
+		if t.hasShortDelay(&f) || slices.ContainsFunc(f.Nodes, hidden) {
+			return true
+		}
+	}
+	return false
 }
 
 // nemesisMissed reports whether the nemesis counted members that could not serve. It knows which

@@ -59,3 +59,61 @@ func (t *Timeline) addOutside(node string, from, to time.Duration) {
 	}
 	t.add(node, s)
 }
+
+// openRequest is a membership change with an unknown outcome. It may take effect at any time, until
+// a later change succeeds.
+type openRequest struct {
+	Stretch
+	members []string // with the nodes that do not vote
+}
+
+func openRequests(h *history.History) (all []openRequest) {
+	for _, o := range Observed(h, "membership") {
+		switch {
+		case o.Change != "set-members":
+		case o.Type == "info":
+			all = append(all, openRequest{Stretch{o.Op.Time, history.Never},
+				h.Header.Kinds.WithNonVoters(o.Members)})
+		case o.Type == "ok":
+			for i := range all {
+				all[i].To = min(all[i].To, o.Op.Time)
+			}
+		}
+	}
+	return all
+}
+
+// isUndecided reports whether an open request may have added or removed a node at a time.
+func (t *Timeline) isUndecided(node string, at time.Duration) bool {
+	return slices.ContainsFunc(t.openRequests, func(r openRequest) bool {
+		return r.From <= at && at < r.To &&
+			slices.Contains(r.members, node) != slices.Contains(t.changeAt(at).members, node)
+	})
+}
+
+// undecidedTimes returns the times in which [Timeline.isUndecided] holds.
+func (t *Timeline) undecidedTimes(node string) (all []Stretch) {
+	for _, r := range t.openRequests {
+		until := history.Never
+		for _, c := range slices.Backward(t.changes) {
+			if s := r.Intersect(Stretch{c.at, until}); s.Length() > 0 && t.isUndecided(node, s.From) {
+				all = append(all, s)
+			}
+			until = c.at
+		}
+	}
+	return all
+}
+
+// requestedSuffice reports whether a quorum would be up if any open request took effect.
+func (t *Timeline) requestedSuffice(now map[string][]Span, at time.Duration) bool {
+	isDown := func(node string) bool {
+		return t.isDown(slices.DeleteFunc(slices.Clone(now[node]), func(s Span) bool {
+			return s.State == Outside
+		}), at)
+	}
+	return !slices.ContainsFunc(t.openRequests, func(r openRequest) bool {
+		return r.From <= at && at < r.To &&
+			!t.Topology(r.members).Suffice(slices.DeleteFunc(slices.Clone(r.members), isDown))
+	})
+}

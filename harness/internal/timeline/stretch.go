@@ -1,6 +1,10 @@
 package timeline
 
-import "time"
+import (
+	"cmp"
+	"slices"
+	"time"
+)
 
 // Stretch is a time between two moments.
 type Stretch struct {
@@ -19,3 +23,17 @@ func (s Stretch) Intersect(other Stretch) Stretch {
 
 // Overlaps reports whether some time is in both stretches.
 func (s Stretch) Overlaps(other Stretch) bool { return s.Intersect(other).Length() > 0 }
+
+// Without returns the parts of s that none of the others covers.
+func (s Stretch) Without(others []Stretch) (rest []Stretch) {
+	others = append(slices.Clone(others), Stretch{s.To, s.To})
+	slices.SortFunc(others, func(a, b Stretch) int { return cmp.Compare(a.From, b.From) })
+	from := s.From
+	for _, other := range others {
+		if to := min(other.From, s.To); from < to {
+			rest = append(rest, Stretch{from, to})
+		}
+		from = max(from, other.To)
+	}
+	return rest
+}

@@ -5,7 +5,6 @@ package timeline
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 	"time"
 
@@ -87,17 +86,22 @@ type Timeline struct {
 	// observations say nothing about the nodes.
 	Lost *Observation
 
-	kinds       topology.Kinds[string]
-	sharded     bool
-	troubles    map[string][]Span // by node, in order of From; spans may overlap
-	restarts    []Observation     // during the boot of the cluster
-	starved     []Observation
-	leftRunning []Observation // after errors of their disks
-	changes     []change
-	unknown     time.Duration // from when on the states of the nodes are not known
-	boot        time.Duration // how long the cluster took to serve at the beginning
-	final       time.Duration // when the final reads began
-	end         time.Duration // of the history
+	kinds        topology.Kinds[string]
+	sharded      bool
+	troubles     map[string][]Span // by node, in order of From; spans may overlap
+	restarts     []Observation     // during the boot of the cluster
+	starved      []Observation
+	leftRunning  []Observation // after errors of their disks
+	changes      []change
+	openRequests []openRequest
+	busy         []Observation
+	downtimes    map[string][]Stretch // see [Timeline.CannotServe]
+	shortDelay   time.Duration        // see [Timeline.hasShortDelay]
+	electionTime time.Duration        // how long an election may take
+	unknown      time.Duration        // from when on the states of the nodes are not known
+	boot         time.Duration        // how long the cluster took to serve at the beginning
+	final        time.Duration        // when the final reads began
+	end          time.Duration        // of the history
 }
 
 // New reads the timeline of a history.
@@ -111,6 +115,10 @@ func New(h *history.History) *Timeline {
 	if t.boot = Phase(h, "work"); t.boot == history.Never {
 		t.boot = 0
 	}
+	t.openRequests, t.busy = openRequests(h), Observed(h, Busy, history.Starved)
+	// The first start included an election, but perhaps also much one-time work.
+	t.electionTime = min(t.boot, cmp.Or(h.Header.AvailabilityLimit/2, t.boot))
+	t.shortDelay = shortDelay(h.Header.AvailabilityLimit)
 	if lost := Observed(h, history.HelperLost); len(lost) > 0 {
 		t.Lost = &lost[0]
 	}
@@ -120,11 +128,12 @@ func New(h *history.History) *Timeline {
 	for _, s := range t.starved {
 		t.add(s.Op.Node, Span{State: Starved, From: s.Op.Time - s.For, To: s.Op.Time, Cause: Raftcheck})
 	}
-	t.unknown = t.unknownFrom(h)
+	t.unknown, t.downtimes = t.unknownFrom(h), map[string][]Stretch{}
 	for _, n := range t.Nodes {
 		t.add(n, Span{State: Booting, To: t.boot, Cause: Raftcheck})
 		t.add(n, Span{State: Unknown, From: t.unknown, To: history.Never, Cause: Raftcheck})
 		slices.SortStableFunc(t.troubles[n], func(a, b Span) int { return cmp.Compare(a.From, b.From) })
+		t.downtimes[n] = t.findDowntimes(n)
 	}
 	return t
 }
@@ -230,7 +239,7 @@ func worst(all []Span) Span {
 // before s begins; otherwise the end of s.
 func (t *Timeline) UpTo(node string, s Stretch) time.Duration {
 	up := s.To
-	for down := range t.downtimes(node) {
+	for _, down := range t.downtimes[node] {
 		if down.From <= s.To && s.From < down.To {
 			up = min(up, down.From-1)
 		}
@@ -238,54 +247,40 @@ func (t *Timeline) UpTo(node string, s Stretch) time.Duration {
 	return up
 }
 
-// downtimes yields the times in which a node's responses say nothing about the cluster.
-func (t *Timeline) downtimes(node string) iter.Seq[Stretch] {
-	return func(yield func(Stretch) bool) {
-		for _, s := range t.troubles[node] {
-			switch s.State {
-			case Cut, BadDisk, Booting, Paused, Stopped, Exited, Outside:
-				if !yield(Stretch{s.From, t.downUntil(&s)}) {
-					return
-				}
-			}
+// CannotServe returns the times in which a node's responses say nothing about the cluster. A node
+// that may be a member can serve.
+func (t *Timeline) CannotServe(node string) []Stretch { return t.downtimes[node] }
+
+func (t *Timeline) findDowntimes(node string) (all []Stretch) {
+	for _, s := range t.troubles[node] {
+		switch down := (Stretch{s.From, t.downUntil(&s)}); s.State {
+		case Cut, BadDisk, Paused, Stopped, Exited:
+			all = append(all, down)
+		case Outside, Booting: // the end of the boot is recorded only for members
+			all = append(all, down.Without(t.undecidedTimes(node))...)
 		}
 	}
+	return all
 }
+
+// Affected returns the nodes that had a fault, had exited or were booting at some time of s.
+func (t *Timeline) Affected(s Stretch) []string {
+	return slices.DeleteFunc(slices.Clone(t.Nodes), func(node string) bool {
+		return !slices.ContainsFunc(t.troubles[node], func(span Span) bool {
+			return span.State != Starved && span.State < Outside && s.Overlaps(Stretch{span.From, span.To})
+		})
+	})
+}
+
+// BootTime returns how long a node may take to boot, beyond the election that limits allow for.
+func (t *Timeline) BootTime() time.Duration { return t.boot - t.electionTime }
+
+// Unobserved returns the time after raftcheck lost one of its own processes. It may be empty.
+func (t *Timeline) Unobserved() Stretch { return Stretch{t.unknown, history.Never} }
 
 // At returns the state of a node at a time.
 func (t *Timeline) At(node string, at time.Duration) Span {
 	return worst(slices.DeleteFunc(slices.Clone(t.troubles[node]), func(s Span) bool {
 		return !s.covers(at)
 	}))
-}
-
-// WaitedForDisk reports whether a part of [Timeline.WaitedMost] was for raftcheck's disk.
-func (t *Timeline) WaitedForDisk(from, to time.Duration) bool {
-	return slices.ContainsFunc(t.starved, func(s Observation) bool {
-		return s.Disk && from < s.Op.Time && s.Op.Time-s.For < to
-	})
-}
-
-// WaitedMost returns how long the cluster was starved between from and to. Slowness
-// during that time is not the store's fault. At each moment the node that waited most counts, since
-// a request passes through several.
-func (t *Timeline) WaitedMost(from, to time.Duration) (sum time.Duration) {
-	var cuts []time.Duration
-	for _, s := range t.starved {
-		cuts = append(cuts, min(max(s.Op.Time-s.For, from), to), min(max(s.Op.Time, from), to))
-	}
-	slices.Sort(cuts)
-	cuts = slices.Compact(cuts)
-	most := make([]time.Duration, len(cuts)) // from each cut to the next
-	for _, s := range t.starved {
-		i, _ := slices.BinarySearch(cuts, s.Op.Time-s.For)
-		for ; i+1 < len(cuts) && cuts[i+1] <= s.Op.Time; i++ {
-			share := min(float64(s.Waited)/float64(s.For), 1) // it may have waited since before
-			most[i] = max(most[i], time.Duration(share*float64(cuts[i+1]-cuts[i])))
-		}
-	}
-	for _, waited := range most {
-		sum += waited
-	}
-	return sum
 }

@@ -69,6 +69,8 @@ const (
 	// growth is the growth of memory, in bytes per second, that shows work, if it is also more
 	// than timesReceived times what the node received meanwhile.
 	growth, timesReceived = 4 << 20, 4
+	// keptFactor is how many times its first file descriptors a node may keep without a note.
+	keptFactor = 5
 	// noteAfter is how long an idle node must keep working or growing to get a note.
 	noteAfter = 4 * time.Second
 	// restlessFactor is the multiple of its baseline, its load while clients worked, that an idle node
@@ -116,6 +118,12 @@ func WaitBetween(a, b Sample) Wait {
 func Starved(a, b Sample) bool {
 	w := WaitBetween(a, b)
 	return w.Waited >= w.For/2 && Processors(a, b) < 0.5
+}
+
+// Occupied reports whether a node worked or waited for half of the time between two samples.
+func Occupied(a, b Sample) bool {
+	w := WaitBetween(a, b)
+	return b.CPU-a.CPU+w.Waited >= w.For/2
 }
 
 // Load is the number of CPUs that each node of a cluster has used lately.
@@ -204,6 +212,10 @@ func Notes(all []Sample) []string {
 	for _, t := range trends(all) {
 		if s, ok := t.steady(); ok {
 			notes = append(notes, t.describe(s))
+		} else if first, last := t.work.head(time.Second).peak(), t.idle.last().amount; !t.holdsData &&
+			last > keptFactor*max(first, sparePool) {
+			notes = append(notes, fmt.Sprintf("ended with %.0f %s, after %.0f at the start", last, t.name,
+				first))
 		}
 	}
 	return notes

@@ -112,3 +112,15 @@ func TestNodesThatBurnTheProcessorsAreNotStarved(t *testing.T) {
 		}
 	}
 }
+
+func TestDescriptorsThatAreNeverClosedAreNoted(t *testing.T) {
+	for last, want := range map[int64]int{60: 0, 230: 1} {
+		var all []Sample
+		for i, open := range []int64{20, 20, 300, last, last} {
+			all = append(all, Sample{Time: time.Duration(i) * time.Second, Memory: 1, Descriptors: &open})
+		}
+		if notes := Notes(all); len(notes) != want {
+			t.Errorf("%d descriptors at the end: got the notes %q, want %d", last, notes, want)
+		}
+	}
+}

@@ -158,8 +158,10 @@ func (p *failoverPlan) settings(cfg config.Config) config.Config {
 	// Each node needs a client that stays with it, or the next fault would wait in vain for that node
 	// to serve. The other half of the clients look for the new leader.
 	cfg.Load.Clients = ""
-	if clients, _ := cfg.Clients(); clients < 2*cfg.Nodes { // the settings have been validated
-		cfg.Concurrency = "2n"
+	enough := config.Config{Concurrency: "2n", Nodes: cfg.Nodes}
+	needed, _ := enough.Clients()
+	if clients, _ := cfg.Clients(); clients < needed { // the settings have been validated
+		cfg.Concurrency = enough.Concurrency
 	}
 	if p.election > 0 && cfg.OpTimeout == config.Default().OpTimeout {
 		cfg.OpTimeout = min(cfg.OpTimeout, max(p.election/4, minOpTimeout))

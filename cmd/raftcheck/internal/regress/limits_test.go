@@ -118,6 +118,7 @@ var notLimits = map[string]string{
 	"delaySteps":          "it is a setting of a generator",
 	"maxRequiredAttempts": "it is a setting of a generator",
 	"MaxIllegal":          "it is exported; beyond it a proof is not confirmed, and so not used",
+	"maxChance":           "it is the threshold of a rule",
 	"maxOverdue":          "it is the threshold of a rule",
 	"maxRefusals":         "it is the threshold of a rule",
 	"maxSlowdown":         "it is the threshold of a rule",

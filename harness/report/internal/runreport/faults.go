@@ -53,8 +53,8 @@ type Fault struct {
 	// SyncfsUnseen says that the fault cut the power of a node whose calls of sync and syncfs could
 	// not be seen.
 	SyncfsUnseen bool `json:"syncfs_unseen,omitempty"`
-	// WriteOutage is the longest time without a successful write that overlaps the period from this
-	// injection to the next.
+	// WriteOutage is the longest time without a successful write that ended after this injection,
+	// and lay mostly before the next.
 	WriteOutage time.Duration `json:"write_outage_ns,omitempty"`
 }
 
@@ -65,7 +65,10 @@ func setWriteOutages(faults []Fault, requests service.Requests) {
 			faults = faults[1:]
 		}
 		for i := 0; i < len(faults) && faults[i].From < gap.To; i++ {
-			faults[i].WriteOutage = max(faults[i].WriteOutage, gap.Length())
+			// The gap after a fault starts at the last success, just before the injection.
+			if i+1 == len(faults) || faults[i+1].From > gap.From+gap.Length()/2 {
+				faults[i].WriteOutage = max(faults[i].WriteOutage, gap.Length())
+			}
 		}
 	}
 }

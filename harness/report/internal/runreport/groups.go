@@ -23,6 +23,7 @@ const (
 func groupOf(checker string) group {
 	switch checker {
 	case "availability", "recovery", "node-health", "rest", "membership-changes", "slow-minority",
+		"degradation", "stable-leader",
 		"round-trips", "rotation", "membership", crashcheck.Checker, coverage:
 		return serviceGroup
 	case "one-leader-per-term", "replicas-agree", "re-execution", "traces":

@@ -25,6 +25,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 	return render.RenderPage(w, template.FuncMap{
 		"name": name, "details": details, "explained": Explained,
 		"facts": Facts, "headline": VerdictWord, "outcome": OutcomeOf, "about": (*Report).about,
+		"availabilityChecked": availabilityChecked, "serviceNotes": serviceNotes,
 		"timesNote": (*Figures).timesNote, "overall": OverallFacts, "operations": OperationTable,
 		"used": usageTable, "injected": faultTable, "plan": planText, "hash": scriptHash,
 		"rowWord": rowWord, "advice": (*Report).advice,

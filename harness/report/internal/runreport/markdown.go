@@ -94,7 +94,7 @@ func (r *Report) markdownFinding(b *markdown) {
 // run.
 func (r *Report) markdownRun(b *markdown) {
 	notes := slices.Concat([]string{render.Prefixed("CONTROL: ", r.Planted)}, r.Timeouts, r.Notes,
-		[]string{r.advice()})
+		[]string{r.advice()}, serviceNotes(r))
 	b.section("Notes", "", first(slices.DeleteFunc(notes, func(s string) bool { return s == "" }), 6))
 	var facts []string
 	for _, f := range Facts(r) {

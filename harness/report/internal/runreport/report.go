@@ -207,6 +207,9 @@ func Build(in Input) *Report {
 	r.logs = readLogs(in.Dir, r.Run.Nodes)
 	r.pictures = pictures(in.Dir)
 	r.Usage, r.Phases = readUsage(in.Dir), readPhases(in.Dir)
+	if r.Tested != nil {
+		r.Tested.Service = testedService(r)
+	}
 	r.merged = r.mergeLogs(in.Dir, h)
 	return r
 }

@@ -38,7 +38,7 @@ func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS
 		}
 	}
 	if len(t.Reigns) > 0 {
-		counts[Elections] = countElections(t.Reigns)
+		counts[Elections] = len(t.Elections(Span{To: history.Never}))
 	}
 	if n, known := countSnapshots(dir, t.Nodes, h.Header.Installing); known {
 		counts[Snapshots] = n
@@ -48,18 +48,6 @@ func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS
 	}
 	return &tested.Tested{Counts: counts, Traced: h.Header.Traced, Reads: h.Header.Reads,
 		Consistency: h.Header.Consistency, Waived: h.Header.Waived, Sharded: h.Header.Sharded}
-}
-
-// countElections counts the leaders after the first. If the system reports no terms, only another
-// node is a new leader.
-func countElections(reigns []timeline.Reign) (n int) {
-	last := reigns[0]
-	for _, r := range reigns {
-		if r.Term > last.Term || r.Term == last.Term && r.Node != last.Node {
-			n, last = n+1, r
-		}
-	}
-	return n
 }
 
 // countMemberChanges counts how often a verified step of the nemesis changed the members.

@@ -5,6 +5,7 @@ import (
 	"testing/fstest"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
 func TestNoSnapshotIsKnownOnlyIfTheLogsWouldTell(t *testing.T) {
@@ -63,7 +64,8 @@ func TestALeaderThatIsSeenAgainIsNoElection(t *testing.T) {
 		{{Node: "n1", Term: 1}, {Node: "n2", Term: 4}, {Node: "n1", Term: 1}, {Node: "n2", Term: 4}},
 		{{Node: "n1"}, {Node: "n1"}, {Node: "n2"}},
 	} {
-		if got := countElections(reigns); got != 1 {
+		run := timeline.Timeline{Reigns: reigns}
+		if got := len(run.Elections(Span{To: history.Never})); got != 1 {
 			t.Errorf("%v: got %d elections, want 1", reigns, got)
 		}
 	}

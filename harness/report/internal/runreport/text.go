@@ -79,11 +79,6 @@ func (r *Report) WriteText(w io.Writer, opt Options) error {
 	t.figures(r)
 	t.faultReasons(r.Faults)
 	t.section(usageTable(r.Usage))
-	for _, u := range r.Usage {
-		for _, n := range u.Notes {
-			t.para("  ", "! "+u.Node+" "+n)
-		}
-	}
 	t.leaders(r.Leaders)
 	t.phases(r.Phases)
 	t.end(r)
@@ -296,6 +291,7 @@ func (t *textWriter) faultReasons(fs []Fault) {
 // first.
 func (t *textWriter) end(r *Report) {
 	t.line("")
+	t.notes(r)
 	t.fact("build", render.Plain(tested.Describe(r.Run.Builds)))
 	t.fact("rerun", render.Copyable(cmp.Or(r.Run.Replay, r.Run.Repeat)))
 	t.fact("recheck", render.Copyable(r.Run.Recheck))

@@ -63,6 +63,8 @@ func (t *textWriter) summary(r *Report, opt Options) {
 			render.Plural(c.Count, "time"), render.Plain(c.Example)))
 	}
 	t.fact("outage", r.outage())
+	t.fact("service", render.Plain(availabilityChecked(r)))
+	t.notes(r)
 	if VerdictWord(r) != "VALID" {
 		t.fact("build", render.Plain(tested.Describe(r.Run.Builds)))
 		t.fact("rerun", render.Copyable(cmp.Or(r.Run.Replay, r.Run.Repeat)))
@@ -120,6 +122,17 @@ const factIndent = 12
 func (t *textWriter) fact(label, s string) {
 	if s != "" {
 		t.linef("  %-*s%s", factIndent-2, label, s)
+	}
+}
+
+// notes writes the [serviceNotes] as wrapped facts.
+func (t *textWriter) notes(r *Report) {
+	for _, note := range serviceNotes(r) {
+		label := "note"
+		for _, line := range wrap(render.Plain(note), t.prose-factIndent) {
+			t.fact(label, render.Inert(line))
+			label = ""
+		}
 	}
 }
 

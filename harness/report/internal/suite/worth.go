@@ -17,6 +17,8 @@ const (
 	controlsNoticed = "controls noticed"
 	ruledOut        = "ruled out"
 	happened        = "happened"
+	availability    = "availability"
+	suspicious      = "suspicious"
 	neverHappened   = "never happened"
 	notSeen         = "could not be seen"
 	notChecked      = "not checked"
@@ -36,15 +38,16 @@ func (s *Suite) worth(verdict failure.Outcome) (facts []render.Fact) {
 	byLabel := map[string][]render.Reason{}
 	for _, system := range systems {
 		own := s.controlFacts(system)
+		sum := s.sumTested(system)
 		if verdict != failure.Invalid && verdict != failure.Failed {
-			own = slices.Concat(s.ruledOutFacts(system), s.sumTested(system).facts(), own)
+			own = slices.Concat(s.ruledOutFacts(system), sum.facts(), sum.service.facts(), own)
 		}
 		for _, f := range render.WithValues(own) {
 			byLabel[f.Name] = render.ByReason(byLabel[f.Name], f.Value, system)
 		}
 	}
-	for _, label := range []string{ruledOut, controlsNoticed, happened, neverHappened, notSeen,
-		notChecked} {
+	for _, label := range []string{ruledOut, controlsNoticed, happened, availability, suspicious,
+		neverHappened, notSeen, notChecked} {
 		for _, r := range byLabel[label] {
 			if names := render.List(r.Names); len(systems) > 1 && names != "" {
 				r.Why = names + ": " + r.Why
@@ -72,6 +75,7 @@ type testedSum struct {
 	watched       map[string]int // the runs that could show each kind
 	relaxed       map[string]int // the runs with each relaxed promise, by its description
 	searched      int            // the runs that a search generated
+	service       serviceSum
 	traced        bool
 	sharded       bool
 }
@@ -98,6 +102,7 @@ func (s *Suite) sumTested(system string) *testedSum {
 
 func (t *testedSum) add(run *tested.Tested) {
 	t.counted++
+	t.service.add(run.Service)
 	t.traced = t.traced || run.Traced
 	for kind, n := range run.Counts {
 		t.events[kind] += n

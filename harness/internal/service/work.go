@@ -1,4 +1,4 @@
-package timeline
+package service
 
 import (
 	"maps"
@@ -6,10 +6,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 )
-
-// Watch is the function that listens for changes. It lasts as long as the client likes, and may
-// succeed on a node that is cut off, so it shows neither the latency nor the health of a node.
-const Watch = "watch"
 
 // Work records the operations that nodes served in a period. The zero value is no work.
 type Work struct {
@@ -67,7 +63,7 @@ func (w *Work) Usual() (usual []string) {
 			usual = append(usual, f)
 		}
 		op, rank := history.Op{F: f}, w.asked[f]
-		if IsUnconditional(op) {
+		if IsUnconditional(f) {
 			rank += w.all
 		}
 		if !op.OnlyReads() && rank > best {
@@ -105,17 +101,14 @@ func (w *Work) Reads() *Work {
 	return &reads
 }
 
-// Baseline returns what worked before the first fault.
-func (t *Timeline) Baseline(h *history.History, calls []history.Call) (w Work) {
-	first := history.Never
-	if len(t.Faults) > 0 {
-		first = t.Faults[0].Asked
-	}
-	for i := range calls {
-		if c := &calls[i]; c.Done >= 0 && h.Ended(c) < first {
-			begin := h.Invocation(c)
-			w.Add(begin.F, begin.Node, c.Outcome)
+// Work returns which nodes served the requests.
+func (rs Requests) Work() (w Work) {
+	for _, r := range rs {
+		outcome := history.Fail
+		if r.Succeeded {
+			outcome = history.Ok
 		}
+		w.Add(r.F, r.Node, outcome)
 	}
 	return w
 }

@@ -1,0 +1,196 @@
+package check
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// degradation checks whether each node serves as well after a heal as the cluster did before the
+// first fault. A success rate or a latency is a finding if it is still many times worse at the end
+// of a long period without faults. If anything else may explain it, it is a note.
+type degradation struct{}
+
+// Name implements [Checker].
+func (degradation) Name() string { return "degradation" }
+
+// Needs returns the checker's [Evidence].
+func (degradation) Needs() Evidence { return AnyAnswer }
+
+// Check implements [Checker].
+func (degradation) Check(_ context.Context, in *Input) Result {
+	const property = "as fast and reliable after heal as before"
+	if len(in.timeline().Faults) == 0 || in.Promises.RecoveryLimit == 0 {
+		return notObservable(property, "no fault was recorded, or there is no recovery limit")
+	}
+	all, compared := findDeclines(in)
+	if compared < service.MinSample {
+		return notObservable(property, "too few requests before the first fault, or after a heal")
+	}
+	slices.SortStableFunc(all, func(a, b decline) int { return len(b.windows) - len(a.windows) })
+	var found []Finding
+	var notes []string
+	noted := map[class.Class]bool{}
+	for _, d := range all {
+		if why := d.whyUnproved(in); why == "" {
+			noted[d.class], found = true, append(found, d.finding(in))
+		} else if !noted[d.class] {
+			noted[d.class], notes = true, append(notes, d.describe()+"; not a finding, since "+why)
+		}
+	}
+	res := judged(property, "compared "+phrase.Count(compared, "request")+" after heals", found)
+	if len(found) == 0 && len(notes) > 0 {
+		res = notObservable(property, "service was degraded, but the run does not prove a bug")
+	}
+	res.Notes = notes
+	return res
+}
+
+// faultFreePeriods returns the periods in which clients worked as usual, and no fault was active.
+func faultFreePeriods(in *Input) (periods []gap) {
+	work := in.outages().Requests.StartedIn(gap{To: timeline.Phase(in.History, "final")})
+	if len(work) == 0 {
+		return nil
+	}
+	whole := gap{From: work[0].From, To: work[len(work)-1].From + 1}
+	return whole.Without(whole.Without(in.outages().Healthy("")))
+}
+
+// decline is a metric of a node that was suspicious in the last windows of a period.
+type decline struct {
+	gap
+	service.Metric
+	class    class.Class
+	scope    service.Scope
+	normal   service.Quality
+	windows  []service.Quality // the latest first
+	requests service.Requests
+}
+
+// newDeclines returns an empty decline for each metric.
+func newDeclines(scope service.Scope, normal service.Quality) []decline {
+	return []decline{
+		{Metric: service.SuccessRate, class: class.LowSuccessRate, scope: scope, normal: normal},
+		{Metric: service.Latency, class: class.HighLatency, scope: scope, normal: normal},
+	}
+}
+
+// findDeclines returns the declines after all heals, and the number of requests that it compared.
+func findDeclines(in *Input) (all []decline, compared int) {
+	run := in.outages()
+	baselines := service.Baselines(run.BeforeFaults())
+	for _, period := range faultFreePeriods(in) {
+		end := gap{From: period.To - timing.WatchTime(in.Promises.RecoveryLimit)/2, To: period.To}
+		for scope, requests := range run.Requests.StartedIn(period).GroupBy(service.ByAccess) {
+			baseline, known := baselines[scope.Access]
+			if !known || period.From < in.timeline().Faults[0].Asked {
+				continue
+			}
+			for _, scope.Node = range baseline.Serving(requests.StartedIn(end).QualityByNode()) {
+				if slices.ContainsFunc(run.Healthy(scope.Node), end.Overlaps) {
+					own := requests.Where(scope.Includes)
+					compared += len(own)
+					all = append(all, declinesOf(in, scope, own, period, baseline.Quality)...)
+				}
+			}
+		}
+	}
+	return all, compared
+}
+
+// declinesOf returns the declines of the reads or the writes of a node, at the end of a period.
+func declinesOf(
+	in *Input, scope service.Scope, requests service.Requests, period gap, normal service.Quality,
+) (all []decline) {
+	window := timing.WatchTime(in.Promises.RecoveryLimit) / timing.WatchWindows
+	for _, d := range newDeclines(scope, normal) {
+		d.gap = gap{From: period.To, To: period.To}
+		for d.From-window >= period.From {
+			q := requests.StartedIn(gap{From: d.From - window, To: d.From}).Quality()
+			if !d.IsSuspicious(q, normal) {
+				break
+			}
+			d.From, d.windows = d.From-window, append(d.windows, q)
+		}
+		// A node that stops or starts serving has an outage, or another role.
+		middle := d.From + d.Length()/2
+		if d.requests = requests.StartedIn(d.gap); len(d.requests) >= service.MinSample &&
+			requests.StartedIn(gap{From: d.From, To: middle}).Quality().Successes > 0 &&
+			requests.StartedIn(gap{From: middle, To: d.To}).Quality().Successes > 0 {
+			all = append(all, d)
+		}
+	}
+	return all
+}
+
+// whyUnproved returns what else may explain the decline, or "" if it is a finding.
+func (d *decline) whyUnproved(in *Input) string {
+	t, watched := in.timeline(), timing.WatchTime(in.Promises.RecoveryLimit)
+	last, before := gap{From: max(d.From, d.To-watched), To: d.To}, in.outages().BeforeFaults()
+	middle := last.From + last.Length()/2
+	early := d.TimesWorse(d.requests.StartedIn(gap{From: last.From, To: middle}).Quality(), d.normal)
+	late := d.TimesWorse(d.requests.StartedIn(gap{From: middle, To: last.To}).Quality(), d.normal)
+	switch {
+	case wasBusy(t, last) && !d.respondsPromptly():
+		return busyReason
+	case d.class == class.HighLatency &&
+		perSecond(in.outages().Requests.StartedIn(last)) > 1.5*perSecond(before):
+		return "clients sent more requests than before the first fault"
+	case d.class == class.HighLatency && len(in.finalMembers()) > len(in.History.Header.Nodes):
+		return "the cluster has more members than before the first fault"
+	case len(t.Elections(last)) > 0:
+		return "the leader changed meanwhile"
+	case min(early, late) < d.Severe:
+		return fmt.Sprintf("it was not always %.0f times worse", d.Severe)
+	case d.Length() < watched || len(d.requests) < timing.WatchWindows*service.MinSample:
+		return "it was not seen for long enough"
+	case late < early/2:
+		return "it was still improving"
+	}
+	return ""
+}
+
+// respondsPromptly reports whether most requests ended about as fast as normal, whatever their
+// outcome. Load does not explain prompt refusals.
+func (d *decline) respondsPromptly() bool {
+	slow := d.requests.Where(func(r service.Request) bool {
+		return service.Latency.IsSuspicious(service.Quality{Requests: 1, Latency: r.Length()}, d.normal)
+	})
+	return d.class == class.LowSuccessRate && 2*len(slow) < len(d.requests)
+}
+
+const busyReason = "the nodes or the machine were busy"
+
+// wasBusy reports whether load may explain slow requests and elections in a period. It may come from
+// other programs, from a compaction or from a larger data set.
+func wasBusy(t *timeline.Timeline, period gap) bool { return t.BusyTime(period) > period.Length()/3 }
+
+func perSecond(requests service.Requests) float64 {
+	return float64(len(requests)) / max(requests.Span().Length(), time.Millisecond).Seconds()
+}
+
+func (d *decline) describe() string {
+	return fmt.Sprintf("%s were degraded from %.1f s to %.1f s, with no fault active: %s", d.scope,
+		d.From.Seconds(), d.To.Seconds(), d.describeChange(d.requests.Quality()))
+}
+
+func (d *decline) describeChange(now service.Quality) string {
+	if d.class == class.HighLatency {
+		return fmt.Sprintf("their median latency rose from %s before the first fault to %s",
+			milliseconds(d.normal.Latency), milliseconds(now.Latency))
+	}
+	return fmt.Sprintf("their success rate fell from %.0f %% before the first fault to %.0f %%",
+		100*d.normal.SuccessRate, 100*now.SuccessRate)
+}
+
+func (d *decline) finding(in *Input) Finding {
+	return Finding{Class: string(d.class), Node: d.scope.Node, Time: d.From, Until: d.To,
+		Text: "The " + d.describe() + "." + describeErrors(in, d.requests)}
+}

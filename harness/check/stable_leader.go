@@ -1,0 +1,68 @@
+package check
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// stableLeader checks whether elections stop when no fault is active.
+type stableLeader struct{}
+
+// Name implements [Checker].
+func (stableLeader) Name() string { return "stable-leader" }
+
+// Needs returns the checker's [Evidence].
+func (stableLeader) Needs() Evidence { return AnyAnswer }
+
+// usualElections is the number of elections that a heal may cause: a node that returns may depose
+// the leader, and the new leader may hand over to a preferred node.
+const usualElections = 2
+
+// Check implements [Checker].
+func (stableLeader) Check(_ context.Context, in *Input) Result {
+	const property = "elections stop when faults do"
+	t, watched := in.timeline(), timing.WatchTime(in.Promises.RecoveryLimit)
+	switch {
+	case in.Promises.Sharded:
+		return notObservable(property, errSharded.Error())
+	case len(t.Reigns) == 0 || in.Promises.RecoveryLimit == 0:
+		return notObservable(property, "no leader was seen, or there is no recovery limit")
+	}
+	var found []Finding
+	var note string
+	total, most := 0, usualElections
+	for _, period := range faultFreePeriods(in) {
+		elections := t.Elections(period)
+		if total += len(elections); len(elections) <= usualElections {
+			continue
+		}
+		text := fmt.Sprintf("%d elections were seen from %.1f s to %.1f s, with no fault active",
+			len(elections), period.From.Seconds(), period.To.Seconds())
+		early := gap{From: period.To - watched, To: period.To - watched/2}
+		late := gap{From: early.To, To: period.To}
+		switch {
+		case wasBusy(t, period):
+			text += "; not a finding, since " + busyReason
+		case period.Length() < watched ||
+			min(len(t.Elections(early)), len(t.Elections(late))) < usualElections:
+			text += "; not a finding, since they were not seen to go on for long"
+		default:
+			found = append(found, Finding{Class: string(class.RepeatedElections), Time: elections[0].From,
+				Until: period.To, Text: text + ". A leader should stay until something disturbs it."})
+			continue
+		}
+		if len(elections) > most {
+			note, most = text, len(elections)
+		}
+	}
+	res := judged(property, phrase.Count(total, "election")+" with no fault active", found)
+	if len(found) == 0 && note != "" {
+		res = notObservable(property, "the leader changed often, but the run does not prove a bug")
+		res.Notes = []string{note}
+	}
+	return res
+}

@@ -1,0 +1,247 @@
+package outage
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/topology"
+)
+
+// exemptions is the table of all reasons not to blame a store for a gap. Each row takes time out of
+// the gap, or extends the limit. The row after which no part exceeds the limit gives its verdict.
+// docs/PROMISES.md shows the same table.
+var exemptions = []struct {
+	name    string
+	verdict Verdict
+	apply   func(*candidate) Exemption
+}{
+	{"raftcheck failed", Exempt, ownFailure},
+	{"leader only", Exempt, leaderOnly},
+	{"no quorum", Exempt, noQuorum},
+	{"hindered leader", Exempt, hinderedLeader},
+	{"fault active", Exempt, faultActive},
+	{"new election", Exempt, newElection},
+	{"bounded delay", Exempt, boundedDelay},
+	{"few requests", Exempt, fewRequests},
+	{"declined", Exempt, declined},
+	{"unsuitable requests", Undecided, unsuitableRequests},
+	{"node not asked", Undecided, nodeNotAsked},
+	{"busy machine", Undecided, busyMachine},
+}
+
+func ownFailure(c *candidate) Exemption {
+	c.ignore(func(r service.Request) bool { return c.Completion(r).IsOwnTrouble() })
+	return Exemption{Interval: c.remove([]interval{c.timeline.Unobserved()}),
+		Reason: "raftcheck could not send requests"}
+}
+
+// leaderOnly ignores what a node may refuse as a follower. After faults, the final reads must succeed
+// on every node.
+func leaderOnly(c *candidate) Exemption {
+	if c.scope.Node == "" || c.scope.F == Status {
+		return Exemption{}
+	}
+	c.ignore(func(r service.Request) bool {
+		showsRecovery := r.From >= c.final && c.scope.F == "" && len(c.timeline.Faults) > 0
+		return c.promises.Serves == topology.Leader || !c.everywhere[r.F] && !showsRecovery
+	})
+	return Exemption{Nodes: []string{c.scope.Node},
+		Reason: "not every node served such requests before the first fault"}
+}
+
+func noQuorum(c *candidate) Exemption {
+	span := c.remove(c.gap.Without(c.quorums))
+	nodes := c.timeline.Affected(span)
+	reason := "no healthy quorum was certain to exist"
+	if len(nodes) > 0 {
+		reason = "faults or restarts of " + phrase.List(nodes) + " left no healthy quorum"
+	}
+	return Exemption{Nodes: nodes, Interval: span, Reason: reason}
+}
+
+func hinderedLeader(c *candidate) (e Exemption) {
+	var causes []string
+	for _, h := range c.hindrances {
+		if !h.Overlaps(c.gap.Interval) || c.isBounded(h, c.limit) || h.OnlyWrites && !c.onlyWrites(h) {
+			continue
+		}
+		if span := c.remove([]interval{h.Stretch}); span.Length() > 0 {
+			e.Nodes, e.Interval = collect.AppendUnique(e.Nodes, h.Node), join(e.Interval, span)
+			who := "a possible leader, "
+			if h.Leads {
+				who = "the leader, "
+			}
+			causes = collect.AppendUnique(causes, h.Fault.Name+" was active on "+who+h.Node)
+		}
+	}
+	e.Reason = phrase.List(causes)
+	return e
+}
+
+// onlyWrites reports whether no read failed during a hindrance.
+func (c *candidate) onlyWrites(h timeline.Hindrance) bool {
+	return !slices.ContainsFunc(c.requests.PendingIn(h.Stretch), func(r service.Request) bool {
+		return !r.Succeeded && r.Access != service.Writes
+	})
+}
+
+// faultActive counts the gap of a node only while no fault is active: Raft promises nothing for a
+// single node, which may depend on any other node to reach the leader or to catch up. The same holds
+// for a key, unless other keys were served for longer than the cluster may take to fail over.
+func faultActive(c *candidate) Exemption {
+	failover := c.promises.AvailabilityLimit
+	if c.scope.IsCluster() || c.scope.Key != "" && failover > 0 &&
+		c.whileOnlyKeyFailed(c.longest().interval).Length() > failover {
+		return Exemption{}
+	}
+	span := c.remove(c.gap.Without(c.Healthy(c.scope.Node)))
+	return Exemption{Nodes: c.timeline.Affected(span), Interval: span,
+		Reason: "a fault was active, or the node was down, booting or not a member"}
+}
+
+func newElection(c *candidate) Exemption {
+	c.split(func(interval) []interval { return c.quorums })
+	return Exemption{Nodes: c.timeline.Affected(c.gap.Interval),
+		Reason: "a fault hit the leader or changed the quorum, which restarts the limit"}
+}
+
+// delaysPerRecovery bounds the syncs and messages that follow each other in a few elections and a
+// commit. delaysPerRequest does the same for a request that has to queue.
+const delaysPerRecovery, delaysPerRequest = 16, 8
+
+// isBounded reports whether a hindrance is a delay that at most doubles the limit, and under which
+// requests can succeed before clients give up.
+func (r *Run) isBounded(h timeline.Hindrance, limit time.Duration) bool {
+	return h.Delay > 0 && h.Delay <= limit/delaysPerRecovery &&
+		(r.opTimeout == 0 || h.Delay <= r.opTimeout/delaysPerRequest)
+}
+
+func boundedDelay(c *candidate) (e Exemption) {
+	var longest time.Duration
+	for _, h := range c.hindrances {
+		for i := range c.parts {
+			if p := &c.parts[i]; h.Overlaps(p.interval) && c.isBounded(h, c.limit) {
+				p.allowance, longest = max(p.allowance, delaysPerRecovery*h.Delay), max(longest, h.Delay)
+				e.Nodes = collect.AppendUnique(e.Nodes, h.Node)
+				e.Interval = join(e.Interval, h.Intersect(p.interval))
+			}
+		}
+	}
+	e.Reason = fmt.Sprintf("a delay of %v on %s extends the limit by %v", longest,
+		phrase.List(e.Nodes), delaysPerRecovery*longest)
+	return e
+}
+
+// fewRequests counts only the time in which clients kept asking. For the cluster or a key, a request
+// says nothing once its node is down, nor does a final read that another node has served.
+func fewRequests(c *candidate) Exemption {
+	if c.scope.Node == "" {
+		var kept service.Requests
+		for _, r := range c.requests {
+			if !r.Succeeded {
+				r.To = c.timeline.UpTo(r.Node, r.Interval)
+			}
+			served, isFinal := c.firstFinalRead[service.Scope{F: r.F, Key: r.Key}]
+			if r.Succeeded || r.From <= r.To && (!isFinal || r.To < served) {
+				kept = append(kept, r)
+			}
+		}
+		c.requests = kept
+	}
+	c.split(c.whileAsked)
+	return Exemption{Reason: "clients did not keep asking the nodes that could serve"}
+}
+
+func declined(c *candidate) Exemption {
+	c.split(func(p interval) []interval {
+		var responses []interval
+		for _, r := range c.requests.PendingIn(p) {
+			// A follower may refuse anything, which says nothing about the other nodes.
+			if r.Declined() && (c.scope.Node != "" || !c.timeline.Follows(r.Node, r.From)) {
+				responses = append(responses, interval{From: r.To, To: r.To})
+			}
+		}
+		if len(responses) >= service.ManyDeclined && c.scope.Key == "" { // one lock may stay taken
+			return []interval{p}
+		}
+		return p.Without(responses)
+	})
+	return Exemption{Reason: "the store responded, but declined conditional requests"}
+}
+
+// tooLarge matches the errors with which stores and proxies reject a request for its size.
+var tooLarge = regexp.MustCompile(`(?i)too[ _-]?(large|big)|larger than max`)
+
+// unsuitableRequests withholds the verdict if the requests could not have succeeded.
+func unsuitableRequests(c *candidate) Exemption {
+	if c.opTimeout > 0 && c.latency() >= c.opTimeout/4 {
+		c.parts = nil
+		return Exemption{Reason: fmt.Sprintf("clients gave up after %v, and the store usually needs "+
+			"%.1f ms; raise --op-timeout", c.opTimeout, 1000*c.latency().Seconds())}
+	}
+	if c.scope.Node != "" { // the other nodes show that the requests are suitable
+		return Exemption{}
+	}
+	rejected := c.ignore(func(r service.Request) bool {
+		owed := r.Access == service.Writes && c.OwesFirstWrite()
+		return !c.worked[r.F] && !owed || tooLarge.MatchString(c.Completion(r).Error)
+	})
+	if len(rejected) == 0 {
+		return Exemption{}
+	}
+	nodeNotAsked(c) // with suitable requests
+	atLeader := func(r service.Request) bool { return c.timeline.Leader(r.From) == r.Node }
+	example := rejected[max(slices.IndexFunc(rejected, atLeader), 0)]
+	format := "the store rejected requests for their size (%.200s); lower keys or value-bytes of --load"
+	if !tooLarge.MatchString(c.Completion(example).Error) {
+		format = "none succeeded at any other time either, so the store may not accept such requests " +
+			"at all (%.200s); check --load, --op-timeout and the system file"
+	}
+	return Exemption{Reason: fmt.Sprintf(format, c.Completion(example).Error)}
+}
+
+func nodeNotAsked(c *candidate) Exemption {
+	if !c.scope.IsCluster() {
+		return Exemption{}
+	}
+	_, node := c.unasked(c.longest().interval)
+	c.split(func(p interval) []interval {
+		unasked, _ := c.unasked(p)
+		return p.Without(unasked)
+	})
+	return Exemption{Nodes: []string{node},
+		Reason: node + " was not asked throughout, and may have served; raise --rate and --concurrency"}
+}
+
+// busyMachine extends the limit by the time that nodes or clients waited for the machine. If a node
+// or key never came back while others served, the machine was fast enough for a request, and a third
+// of the limit without waiting suffices.
+func busyMachine(c *candidate) Exemption {
+	longest := c.longest().interval
+	for i := range c.parts {
+		p := &c.parts[i]
+		waited := c.timeline.WaitedMost(p.From, p.To)
+		if c.gap.Open && !c.scope.IsCluster() && c.lastSuccess > p.From {
+			waited = max(waited-c.limit*2/3, 0)
+		}
+		p.allowance += waited
+	}
+	return Exemption{Reason: DescribeBusyMachine(c.timeline, longest)}
+}
+
+// DescribeBusyMachine says how long nodes or clients waited for the machine. It continues a sentence
+// that names the seconds of the interval.
+func DescribeBusyMachine(t *timeline.Timeline, in service.Interval) string {
+	what := "a node or its clients had no processor, since the machine was busy"
+	if t.WaitedForDisk(in.From, in.To) {
+		what = "a node waited for a processor or for the file system with which raftcheck injects " +
+			"disk faults"
+	}
+	return fmt.Sprintf("for %.3f s of them %s", t.WaitedMost(in.From, in.To).Seconds(), what)
+}

@@ -1,0 +1,274 @@
+// Package outage decides which gaps in a store's service are the store's fault. Package service
+// measures the gaps. Each gap above the limit then passes through one table of named exemptions, in
+// exemptions.go, and ends as proved, exempt or undecided.
+package outage
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+)
+
+type interval = service.Interval
+
+// Verdict says whether an outage is the store's fault.
+type Verdict string
+
+const (
+	// Proved: the store had to serve for longer than the limit, was asked, and did not serve.
+	Proved Verdict = "proved"
+	// Exempt: a correct store may have such an outage.
+	Exempt Verdict = "exempt"
+	// Undecided: the store had to serve, but the run does not prove that it could not.
+	Undecided Verdict = "undecided"
+)
+
+// Outage is a gap above the limit.
+type Outage struct {
+	service.Scope
+	// Gap is the time without a success, as it was measured.
+	Gap     service.Interval `json:"gap"`
+	Limit   time.Duration    `json:"limit_ns"`
+	Verdict Verdict          `json:"verdict"`
+	// Exemptions are the exemptions that shortened the outage. Unless it is proved, the last
+	// exemption decided the verdict.
+	Exemptions []Exemption `json:"exemptions,omitempty"`
+
+	// Counted is the longest part of the gap in which the store had to serve, and Requests are the
+	// requests that count in that part. Both are empty if the outage is exempt.
+	Counted  service.Interval `json:"counted,omitzero"`
+	Requests service.Requests `json:"-"`
+	// Open says that nothing succeeded after the gap.
+	Open bool `json:"-"`
+}
+
+// Exemption is a row of the table, applied to an outage.
+type Exemption struct {
+	Name  string   `json:"name"`
+	Nodes []string `json:"nodes,omitempty"`
+	service.Interval
+	Reason string `json:"reason"`
+}
+
+// Decisive returns the exemption that decided an outage that is not proved.
+func (o *Outage) Decisive() Exemption { return o.Exemptions[len(o.Exemptions)-1] }
+
+// String describes an outage that is not proved, with its exemptions.
+func (o *Outage) String() string {
+	text := fmt.Sprintf("%s stopped for %.1f s from %.1f s (limit %.1f s); %s:", o.Scope,
+		o.Gap.Length().Seconds(), o.Gap.From.Seconds(), o.Limit.Seconds(), o.Verdict)
+	var reasons []string
+	for _, e := range o.Exemptions {
+		reasons = append(reasons, fmt.Sprintf("%s [%s]", e.Reason, e.Name))
+	}
+	return text + " " + strings.Join(reasons, "; ")
+}
+
+// Run finds the outages of one history. Its methods may be called concurrently.
+type Run struct {
+	// Requests are all requests of the history.
+	Requests service.Requests
+
+	history     *history.History
+	calls       []history.Call
+	timeline    *timeline.Timeline
+	quorums     []interval
+	hindrances  []timeline.Hindrance
+	healthy     map[string]func() []interval // by node
+	promises    *history.Header
+	final       time.Duration // when the final reads began
+	opTimeout   time.Duration // 0 if it is not known
+	latency     func() time.Duration
+	everywhere  map[string]bool // the functions that followers serve
+	worked      map[string]bool // the functions that ever succeeded
+	wrote       bool            // a write succeeded
+	lastSuccess time.Duration   // when the last successful request began
+	// firstFinalRead has the time at which the final read of each key first succeeded.
+	firstFinalRead map[service.Scope]time.Duration
+}
+
+// New returns the run of a history with its timeline.
+func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Run {
+	r := &Run{Requests: service.Of(h), history: h, timeline: t, quorums: t.Majorities(),
+		hindrances: t.Hindrances(), healthy: map[string]func() []interval{},
+		final: timeline.Phase(h, "final"), worked: map[string]bool{}, promises: promises,
+		firstFinalRead: map[service.Scope]time.Duration{}}
+	r.calls, _ = h.Calls() // without calls there are no requests
+	r.latency = sync.OnceValue(func() time.Duration { return r.Requests.Quality().Latency })
+	var config struct {
+		Timeout time.Duration `json:"op_timeout_ns"`
+	}
+	if json.Unmarshal(promises.Config, &config) == nil {
+		r.opTimeout = config.Timeout
+	}
+	r.everywhere = r.BeforeFaults().Work().Everywhere()
+	for _, node := range append([]string{""}, t.Nodes...) {
+		r.healthy[node] = sync.OnceValue(func() []interval { return t.Healthy(node) })
+	}
+	for _, req := range r.Requests {
+		if !req.Succeeded {
+			continue
+		}
+		r.worked[req.F], r.lastSuccess = true, req.From
+		r.wrote = r.wrote || req.Access == service.Writes
+		read := service.Scope{F: req.F, Key: req.Key}
+		if _, known := r.firstFinalRead[read]; !known && req.From >= r.final {
+			r.firstFinalRead[read] = req.To
+		}
+	}
+	return r
+}
+
+// BeforeFaults returns the requests that ended before the first fault or, in a run without faults,
+// in its first second.
+func (r *Run) BeforeFaults() service.Requests {
+	end := r.Requests.Span().From + time.Second
+	if len(r.timeline.Faults) > 0 {
+		end = r.timeline.Faults[0].Asked
+	}
+	return r.Requests.Where(func(req service.Request) bool { return req.To < end })
+}
+
+// Healthy is [timeline.Timeline.Healthy], which is too slow to call for each gap.
+func (r *Run) Healthy(node string) []service.Interval {
+	if healthy, known := r.healthy[node]; known {
+		return healthy()
+	}
+	return r.healthy[""]()
+}
+
+// OwesFirstWrite reports whether the store was required to accept writes, and never accepted any.
+func (r *Run) OwesFirstWrite() bool { return r.promises.MustServe && !r.wrote }
+
+// Completion returns the operation that ended a request.
+func (r *Run) Completion(req service.Request) *history.Op {
+	if req.F == Status {
+		return &history.Op{}
+	}
+	return new(r.history.Completion(&r.calls[req.Call]))
+}
+
+// OfCluster returns the outages of the cluster: of all requests, of its reads and its writes, and
+// of each function.
+func (r *Run) OfCluster(limit time.Duration) []Outage {
+	return r.find(limit,
+		func(service.Request) service.Scope { return service.Scope{} },
+		service.ByAccess, byFunction)
+}
+
+// OfNodesAndKeys returns the outages of each node and each key: of all its requests, of each
+// function of a node, and of the reads and the writes of a key.
+func (r *Run) OfNodesAndKeys(limit time.Duration) []Outage {
+	type (
+		request = service.Request
+		scope   = service.Scope
+	)
+	all := r.find(limit,
+		func(req request) scope { return scope{Node: req.Node} },
+		func(req request) scope { return scope{Node: req.Node, Access: req.Access, F: req.F} },
+		func(req request) scope { return scope{Key: req.Key} },
+		func(req request) scope { return scope{Key: req.Key, Access: req.Access} })
+	// A transaction has no key.
+	return slices.DeleteFunc(all, func(o Outage) bool { return o.IsCluster() })
+}
+
+// LostFunctions returns the outages of the cluster's functions that had worked, but never succeeded
+// from a time on. It leaves the exempt outages to [Run.OfCluster].
+func (r *Run) LostFunctions(since, limit time.Duration) (all []Outage) {
+	later := r.Requests.StartedIn(interval{From: since, To: history.Never})
+	for scope, requests := range later.GroupBy(byFunction) {
+		if r.worked[scope.F] && requests.FirstSuccess() == history.Never {
+			all = append(all, r.of(scope, requests, limit)...)
+		}
+	}
+	return slices.DeleteFunc(all, func(o Outage) bool { return o.Verdict == Exempt })
+}
+
+func byFunction(r service.Request) service.Scope { return service.Scope{Access: r.Access, F: r.F} }
+
+// Status is the function of the status requests, which raftcheck sends to every node all the time.
+const Status = "status"
+
+// OfStatus returns the outages of a node that responded to no status request during an interval.
+// The history does not record such requests.
+func (r *Run) OfStatus(node string, silent service.Interval, limit time.Duration) []Outage {
+	const pollInterval = 200 * time.Millisecond
+	var polls service.Requests
+	var converter service.Converter
+	for at := silent.From + pollInterval; at <= silent.To; at += pollInterval {
+		failed := history.Op{F: Status, Node: node, Type: history.Info, Time: at}
+		polls = append(polls, converter.Request(&failed, at-pollInterval))
+	}
+	return r.of(service.Scope{Node: node, F: Status}, polls, limit)
+}
+
+// of returns the outages of the requests of a scope.
+func (r *Run) of(scope service.Scope, requests service.Requests, limit time.Duration) (all []Outage) {
+	for gap := range requests.Gaps() {
+		if limit == 0 || gap.Length() <= limit {
+			continue
+		}
+		o := r.examine(scope, gap, limit)
+		// Most keys and some functions are rarely used. A few failures, far apart, measure no gap.
+		if scope.Key+scope.F == "" || o.Verdict != Exempt || len(gap.Requests()) >= minFailures {
+			all = append(all, o)
+		}
+	}
+	return all
+}
+
+// find returns the outages of the scopes of each grouping. Wider groupings come first, so that an
+// outage is not listed again for each part of its scope.
+func (r *Run) find(limit time.Duration, groupings ...func(service.Request) service.Scope,
+) (all []Outage) {
+	listed := map[string][]Outage{} // by place
+	for _, scopeOf := range groupings {
+		for scope, requests := range r.Requests.GroupBy(scopeOf) {
+			for _, o := range r.of(scope, requests, limit) {
+				if !slices.ContainsFunc(listed[scope.Place()], o.repeats) {
+					all, listed[scope.Place()] = append(all, o), append(listed[scope.Place()], o)
+				}
+			}
+		}
+	}
+	return all
+}
+
+// repeats reports whether o adds nothing to another outage of the same place: it is at most a limit
+// longer, and has a narrower scope or the same exemption.
+func (o *Outage) repeats(other Outage) bool {
+	if o.Gap.Length()-o.Gap.Intersect(other.Gap).Length() > o.Limit {
+		return false
+	}
+	if o.Verdict == Exempt && other.Verdict == Exempt {
+		return o.Decisive().Name == other.Decisive().Name
+	}
+	isNarrower := other.F == "" && (other.Access == "" || other.Access == o.Access)
+	return isNarrower && other.Verdict != Exempt && (o.Verdict != Proved || other.Verdict == Proved)
+}
+
+// Checked returns for how long clients worked, and for how much of that time the cluster had to
+// serve both reads and writes.
+func (r *Run) Checked(limit time.Duration) (checked, worked time.Duration) {
+	work := r.Requests.Span()
+	if limit == 0 {
+		return 0, work.Length()
+	}
+	exempt := work.Without(r.quorums)
+	for _, h := range r.hindrances {
+		if !r.isBounded(h, limit) {
+			exempt = append(exempt, h.Stretch)
+		}
+	}
+	for _, part := range work.Without(exempt) {
+		checked += part.Length()
+	}
+	return checked, work.Length()
+}

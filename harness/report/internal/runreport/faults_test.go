@@ -1,0 +1,21 @@
+package runreport
+
+import (
+	"testing"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/service"
+)
+
+func TestAWriteOutageBelongsToTheFaultThatCausedIt(t *testing.T) {
+	var writes service.Requests
+	var c service.Converter
+	for _, w := range [][2]time.Duration{{9, 20}, {49, 90}} {
+		writes = append(writes, c.Request(&history.Op{F: "write", Type: history.Ok, Time: w[1]}, w[0]))
+	}
+	faults := []Fault{{From: 10}, {From: 50}}
+	if setWriteOutages(faults, writes); faults[0].WriteOutage != 11 || faults[1].WriteOutage != 41 {
+		t.Errorf("got %d and %d, want 11 and 41", faults[0].WriteOutage, faults[1].WriteOutage)
+	}
+}

@@ -1,0 +1,64 @@
+package runreport
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/tested"
+)
+
+// availabilityRow returns the result of the availability checker, or the zero value.
+func availabilityRow(r *Report) check.Result {
+	for _, row := range r.Properties {
+		if row.Checker == (check.Availability{}).Name() {
+			return row
+		}
+	}
+	return check.Result{}
+}
+
+// availabilityChecked says for what share of the time availability was checked. It returns "" if
+// that is not known, as in the verdicts of earlier releases.
+func availabilityChecked(r *Report) string {
+	if testedService(r).Worked == 0 {
+		return ""
+	}
+	return "availability " + availabilityRow(r).Summary
+}
+
+// serviceNotes returns what the run saw but does not blame the store for.
+func serviceNotes(r *Report) []string { return slices.Concat(splitNotes(r)) }
+
+// splitNotes returns the notes about degraded service and resources, and the notes about outages.
+func splitNotes(r *Report) (suspicions, outages []string) {
+	for _, row := range r.Properties {
+		switch row.Checker {
+		case check.Availability{}.Name(), check.Recovery{}.Name():
+			outages = append(outages, row.Notes...)
+		default:
+			suspicions = append(suspicions, row.Notes...)
+		}
+	}
+	for _, u := range r.Usage {
+		for _, note := range u.Notes {
+			note = u.Node + " " + note
+			if !slices.ContainsFunc(r.findings(), func(f finding) bool {
+				return strings.Contains(f.Text, note)
+			}) {
+				suspicions = append(suspicions, note)
+			}
+		}
+	}
+	return suspicions, outages
+}
+
+// testedService returns what a night keeps about the service of the run.
+func testedService(r *Report) (s tested.Service) {
+	_ = json.Unmarshal(availabilityRow(r).Details, &s) // a run that was cut has no details
+	if suspicions, _ := splitNotes(r); len(suspicions) > 0 {
+		s.Suspicion = suspicions[0]
+	}
+	return s
+}

@@ -1,0 +1,48 @@
+package suite
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/tested"
+)
+
+// serviceSum is the sum of what the runs of one system saw of its service.
+type serviceSum struct {
+	tested.Service
+	suspiciousRuns int
+}
+
+func (s *serviceSum) add(run tested.Service) {
+	s.Worked, s.Checked = s.Worked+run.Worked, s.Checked+run.Checked
+	if s.Exemptions == nil {
+		s.Exemptions = map[string]int{}
+	}
+	for name, n := range run.Exemptions {
+		s.Exemptions[name] += n
+	}
+	if s.Suspicion = cmp.Or(s.Suspicion, run.Suspicion); run.Suspicion != "" {
+		s.suspiciousRuns++
+	}
+}
+
+// facts says for what share of the time availability was checked, and what the runs saw without
+// blaming the store. Runs of earlier releases give no facts.
+func (s *serviceSum) facts() []render.Fact {
+	if s.Worked == 0 {
+		return nil
+	}
+	var exempt []string
+	for _, name := range collect.SortedKeys(s.Exemptions) {
+		exempt = append(exempt, fmt.Sprintf("%d x [%s]", s.Exemptions[name], name))
+	}
+	share := fmt.Sprintf("checked for %d %% of the time", 100*s.Checked/s.Worked)
+	return []render.Fact{
+		{availability, share + render.Prefixed("; exempt outages above the limit: ", render.List(exempt))},
+		{suspicious, render.Prefixed("in "+phrase.Count(s.suspiciousRuns, "run")+", such as: ",
+			s.Suspicion)},
+	}
+}
