@@ -107,7 +107,8 @@ func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
 	over := func() bool { return in.worksOnEveryNode() && !needsWrite() || in.tooManyCrashed() }
 	enough := func() bool {
 		waited := r.now() >= began+r.times().ServiceWait()
-		return in.tooManyCrashed() || (waited || over() && !in.needsSample()) && !in.watch.period.suspicious
+		return in.tooManyCrashed() ||
+			(waited || over() && !in.needsSample()) && !in.watch.period.suspicious
 	}
 	err := in.run(ctx, generator.Unless(enough, r.Operations), true)
 	if err != nil || ctx.Err() != nil || over() || r.times().ServiceWait() == 0 {

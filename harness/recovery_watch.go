@@ -20,9 +20,10 @@ const (
 	maxBaselineRequests = 10_000
 )
 
-// recoveryWatch prolongs a period without faults while the cluster serves, but worse than before the
-// first fault. Meanwhile the plan is paused, since the next fault might cure the cluster, and the run
-// does not end. That gives the checkers the evidence that they need, and costs a healthy run little.
+// recoveryWatch prolongs a period without faults while the cluster serves, but worse than before
+// the first fault. Meanwhile the plan is paused, since the next fault might cure the cluster, and
+// the run does not end. That gives the checkers the evidence that they need, and costs a healthy
+// run little.
 type recoveryWatch struct {
 	limit        time.Duration // the longest watch of a period; 0 for no watches
 	converter    service.Converter
@@ -42,9 +43,11 @@ type recoveryWatch struct {
 // watchedPeriod is the time since a fault was last injected or healed.
 type watchedPeriod struct {
 	monitor *service.Monitor
-	// recovered is when the cluster was first seen to serve everywhere without a fault; 0 if it was not.
+	// recovered is when the cluster was first seen to serve everywhere without a fault; 0 if it was
+	// not.
 	recovered      time.Duration
 	unsettledUntil time.Duration // until when another election is looked for
+	mayPause       bool          // earlier periods have not used up the pauses of the run
 	hasSample      bool
 	suspicious     bool
 }
@@ -56,7 +59,8 @@ func (w *recoveryWatch) noteFaultChange() {
 	if w.baselines == nil {
 		w.baselines, w.beforeFaults = service.Baselines(w.beforeFaults), nil
 	}
-	w.period = watchedPeriod{monitor: service.NewMonitor(w.baselines, w.window())}
+	w.period = watchedPeriod{monitor: service.NewMonitor(w.baselines, w.window()),
+		mayPause: w.paused < w.limit}
 }
 
 // add records an operation that began at the time began, and has just ended.
@@ -87,14 +91,13 @@ func (w *recoveryWatch) noteLeader(leader sut.NodeID, term uint64, now time.Dura
 	}
 	p := &w.period
 	w.leader, w.term = leader, term
-	if p.recovered > 0 && now-p.recovered > 2*watchInterval { // otherwise the fault caused the election
+	if p.recovered > 0 && now-p.recovered > 2*watchInterval { // otherwise the fault caused it
 		p.unsettledUntil = now + w.window()
 	}
 }
 
-// pausesPlan reports whether the nemesis has to wait. The pauses of a run leave room for one full
-// watch after a few short watches.
-func (w *recoveryWatch) pausesPlan() bool { return w.period.suspicious && w.paused < w.limit*3/2 }
+// pausesPlan reports whether the nemesis has to wait.
+func (w *recoveryWatch) pausesPlan() bool { return w.period.suspicious && w.period.mayPause }
 
 // needsSample reports whether the cluster has recovered too recently to say how well it serves.
 func (in *interpreter) needsSample() bool {

@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// Availability checks that the cluster has no outage above the limit: of all requests, of its reads,
-// of its writes or of one function. It notes each outage that is exempt, with the reason.
+// Availability checks that the cluster has no outage above the limit: of all requests, of its
+// reads, of its writes or of one function. It notes each outage that is exempt, with the reason.
 type Availability struct{}
 
 // Name implements [Checker].

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -34,7 +35,7 @@ func (degradation) Check(_ context.Context, in *Input) Result {
 	if compared < service.MinSample {
 		return notObservable(property, "too few requests before the first fault, or after a heal")
 	}
-	slices.SortStableFunc(all, func(a, b decline) int { return len(b.windows) - len(a.windows) })
+	slices.SortStableFunc(all, func(a, b decline) int { return cmp.Compare(b.Length(), a.Length()) })
 	var found []Finding
 	var notes []string
 	noted := map[class.Class]bool{}
@@ -63,14 +64,14 @@ func faultFreePeriods(in *Input) (periods []gap) {
 	return whole.Without(whole.Without(in.outages().Healthy("")))
 }
 
-// decline is a metric of a node that was suspicious in the last windows of a period.
+// decline is a metric of a node that was suspicious in successive windows of a period.
 type decline struct {
 	gap
 	service.Metric
 	class    class.Class
 	scope    service.Scope
 	normal   service.Quality
-	windows  []service.Quality // the latest first
+	ended    bool // before its period did
 	requests service.Requests
 }
 
@@ -105,39 +106,49 @@ func findDeclines(in *Input) (all []decline, compared int) {
 	return all, compared
 }
 
-// declinesOf returns the declines of the reads or the writes of a node, at the end of a period.
+// declinesOf returns the declines of the reads or the writes of a node that lasted until the end of
+// a period, or for a whole watch time before that.
 func declinesOf(
 	in *Input, scope service.Scope, requests service.Requests, period gap, normal service.Quality,
 ) (all []decline) {
-	window := timing.WatchTime(in.Promises.RecoveryLimit) / timing.WatchWindows
+	watched := timing.WatchTime(in.Promises.RecoveryLimit)
+	window := watched / timing.WatchWindows
 	for _, d := range newDeclines(scope, normal) {
-		d.gap = gap{From: period.To, To: period.To}
-		for d.From-window >= period.From {
-			q := requests.StartedIn(gap{From: d.From - window, To: d.From}).Quality()
-			if !d.IsSuspicious(q, normal) {
-				break
+		for d.To = period.To; d.To-window >= period.From; d.To = d.From - window {
+			for d.From = d.To; d.From-window >= period.From; d.From -= window {
+				q := requests.StartedIn(gap{From: d.From - window, To: d.From}).Quality()
+				if !d.IsSuspicious(q, normal) {
+					break
+				}
 			}
-			d.From, d.windows = d.From-window, append(d.windows, q)
-		}
-		// A node that stops or starts serving has an outage, or another role.
-		middle := d.From + d.Length()/2
-		if d.requests = requests.StartedIn(d.gap); len(d.requests) >= service.MinSample &&
-			requests.StartedIn(gap{From: d.From, To: middle}).Quality().Successes > 0 &&
-			requests.StartedIn(gap{From: middle, To: d.To}).Quality().Successes > 0 {
-			all = append(all, d)
+			d.requests, d.ended = requests.StartedIn(d.gap), d.To < period.To
+			// A node that stops or starts serving has an outage, or another role.
+			early, late := d.halves(d.gap)
+			if len(d.requests) >= service.MinSample && min(early.Successes, late.Successes) > 0 &&
+				(!d.ended || d.Length() >= watched) {
+				all = append(all, d)
+			}
 		}
 	}
 	return all
+}
+
+// halves measures each half of a part of the decline.
+func (d *decline) halves(part gap) (early, late service.Quality) {
+	middle := part.From + part.Length()/2
+	return d.requests.StartedIn(gap{From: part.From, To: middle}).Quality(),
+		d.requests.StartedIn(gap{From: middle, To: part.To}).Quality()
 }
 
 // whyUnproved returns what else may explain the decline, or "" if it is a finding.
 func (d *decline) whyUnproved(in *Input) string {
 	t, watched := in.timeline(), timing.WatchTime(in.Promises.RecoveryLimit)
 	last, before := gap{From: max(d.From, d.To-watched), To: d.To}, in.outages().BeforeFaults()
-	middle := last.From + last.Length()/2
-	early := d.TimesWorse(d.requests.StartedIn(gap{From: last.From, To: middle}).Quality(), d.normal)
-	late := d.TimesWorse(d.requests.StartedIn(gap{From: middle, To: last.To}).Quality(), d.normal)
+	first, second := d.halves(last)
+	early, late := d.TimesWorse(first, d.normal), d.TimesWorse(second, d.normal)
 	switch {
+	case d.ended:
+		return "it ended by itself"
 	case wasBusy(t, last) && !d.respondsPromptly():
 		return busyReason
 	case d.class == class.HighLatency &&
@@ -168,9 +179,11 @@ func (d *decline) respondsPromptly() bool {
 
 const busyReason = "the nodes or the machine were busy"
 
-// wasBusy reports whether load may explain slow requests and elections in a period. It may come from
-// other programs, from a compaction or from a larger data set.
-func wasBusy(t *timeline.Timeline, period gap) bool { return t.BusyTime(period) > period.Length()/3 }
+// wasBusy reports whether load may explain slow requests and elections in a period. It may come
+// from other programs, from a compaction or from a larger data set.
+func wasBusy(t *timeline.Timeline, period gap) bool {
+	return t.BusyTime(period) > period.Length()/3
+}
 
 func perSecond(requests service.Requests) float64 {
 	return float64(len(requests)) / max(requests.Span().Length(), time.Millisecond).Seconds()
@@ -183,8 +196,9 @@ func (d *decline) describe() string {
 
 func (d *decline) describeChange(now service.Quality) string {
 	if d.class == class.HighLatency {
-		return fmt.Sprintf("their median latency rose from %s before the first fault to %s",
-			milliseconds(d.normal.Latency), milliseconds(now.Latency))
+		return fmt.Sprintf("their median latency went from %s before the first fault to %s, and their "+
+			"mean from %s to %s", milliseconds(d.normal.Latency), milliseconds(now.Latency),
+			milliseconds(d.normal.MeanLatency), milliseconds(now.MeanLatency))
 	}
 	return fmt.Sprintf("their success rate fell from %.0f %% before the first fault to %.0f %%",
 		100*d.normal.SuccessRate, 100*now.SuccessRate)

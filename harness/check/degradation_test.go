@@ -11,7 +11,7 @@ import (
 )
 
 func TestServiceAfterTheHealIsComparedWithNormal(t *testing.T) {
-	const healed, end = 4 * time.Second, 27 * time.Second
+	const healed, end = 4 * time.Second, 30 * time.Second
 	type change = func(g *generated, op *history.Op)
 	slow := func(_ *generated, op *history.Op) { op.Time += 100 * time.Millisecond }
 	failWrites := func(share float64) change {
@@ -42,6 +42,12 @@ func TestServiceAfterTheHealIsComparedWithNormal(t *testing.T) {
 		{name: "half of the writes fail", change: failWrites(0.5), note: "not always 3 times worse"},
 		{name: "everything is slow", change: slow, finding: "high latency"},
 		{name: "slow while it catches up", change: during(0, 15*time.Second, slow)},
+		{name: "slow for long, then normal", change: during(0, end-5*time.Second, slow), note: "ended"},
+		{name: "one key stalls", finding: "high latency", change: func(_ *generated, op *history.Op) {
+			if op.Key == "k1" {
+				op.Time += time.Second
+			}
+		}},
 		{name: "slow only lately", change: during(15*time.Second, end, slow), note: "long enough"},
 		{name: "slow on a busy machine", change: slow, observed: "starved", note: "were busy"},
 		{name: "slow during a compaction", change: slow, observed: "busy", note: "were busy"},
@@ -53,7 +59,7 @@ func TestServiceAfterTheHealIsComparedWithNormal(t *testing.T) {
 		}},
 		{name: "two elections follow the heal", elections: 2},
 		{name: "elections die down", elections: 6, note: "6 elections"},
-		{name: "elections go on", elections: 22, finding: "repeated elections"},
+		{name: "elections go on", elections: 25, finding: "repeated elections"},
 		{name: "elections on a busy machine", elections: 22, observed: "starved", note: "were busy"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -104,7 +110,7 @@ func TestAFollowerThatCompletesAFewWritesIsNotDegraded(t *testing.T) {
 			}
 		})
 		if res := (degradation{}).Check(t.Context(), g.input()); res.Validity != want {
-			t.Errorf("the leader serves %v: got %v (%s), want %v", leaderRate, res.Validity, res.Reason, want)
+			t.Errorf("rate %v: got %v (%s), want %v", leaderRate, res.Validity, res.Reason, want)
 		}
 	}
 }
@@ -122,6 +128,40 @@ func TestASlowFollowerThatSlowsOtherNodesIsNoted(t *testing.T) {
 		})
 		if notes := (SlowMinority{}).Check(t.Context(), g.input()).Notes; len(notes) != want {
 			t.Errorf("%s is slow: got the notes %q, want %d", slowNode, notes, want)
+		}
+	}
+}
+
+func TestNodesThatRefuseRequestsAfterTheHeal(t *testing.T) {
+	const healed = 4 * time.Second
+	for _, c := range []struct {
+		name          string
+		before, after map[string]float64 // the share of writes that each node refuses
+		checker       Checker
+		want          Validity
+	}{
+		{"shards move to other leaders", map[string]float64{"n1": 0.5, "n2": 0.5, "n3": 0.5},
+			map[string]float64{"n1": 0.3, "n2": 0.3, "n3": 0.9}, degradation{}, Valid},
+		{"a few early failures exempt nothing", map[string]float64{"n2": 0.1},
+			map[string]float64{"n3": 1}, Recovery{}, Invalid},
+	} {
+		g, owed := &generated{rng: rand.New(rand.NewPCG(1, 1))}, map[string]float64{}
+		g.fault("pause", gap{From: healed - time.Second, To: healed}, history.Effect{}, "n3")
+		g.work(30*time.Second, func(op *history.Op) {
+			shares := c.before
+			if op.Time > healed {
+				shares = c.after
+			}
+			if op.F != "write" {
+				return
+			}
+			if owed[op.Node] += shares[op.Node]; owed[op.Node] >= 1 {
+				op.Type = history.Fail
+				owed[op.Node]--
+			}
+		})
+		if res := c.checker.Check(t.Context(), g.input()); res.Validity != c.want {
+			t.Errorf("%s: got %v (%s), want %v", c.name, res.Validity, res.Reason, c.want)
 		}
 	}
 }

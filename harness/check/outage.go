@@ -100,7 +100,8 @@ func describeGroup(group []outage.Outage) string {
 	return fmt.Sprintf("%s; likewise %s", &group[0], phrase.Count(len(group)-1, "other gap"))
 }
 
-// examplesOf returns the outages for [Result.Details]: the first few of each group of [byExemption].
+// examplesOf returns the outages for [Result.Details]: the first few of each group of
+// [byExemption].
 func examplesOf(groups [][]outage.Outage) []outage.Outage {
 	const perExemption = 10
 	all := []outage.Outage{}

@@ -138,7 +138,8 @@ func TestNoOutageIsSilentAndNoShortGapIsBlamed(t *testing.T) {
 }
 
 func TestABoundedDelayExtendsTheLimit(t *testing.T) {
-	slow := faultFamily{name: "disk-slow", effect: history.Effect{Disk: "slow", Delay: time.Second / 4}}
+	slow := faultFamily{name: "disk-slow",
+		effect: history.Effect{Disk: "slow", Delay: time.Second / 4}}
 	for _, c := range []struct {
 		target string
 		length time.Duration

@@ -66,7 +66,9 @@ func judgeServices(ctx context.Context, in *Input) Result {
 	outages := r.outages(comebacks)
 	res := summarizeRecovery(comebacks, byExemption(withVerdict(outages, outage.Exempt)))
 	res.Property, res.Findings = property, r.findings(ctx, comebacks, outages)
-	isOwnFailure := func(req service.Request) bool { return in.outages().Completion(req).IsOwnTrouble() }
+	isOwnFailure := func(req service.Request) bool {
+		return in.outages().Completion(req).IsOwnTrouble()
+	}
 	switch {
 	case len(res.Findings) == 0 && r.healed == 0:
 		res.Validity, res.Summary, res.Reason = NotObservable, "", "no fault was recorded"
@@ -182,8 +184,8 @@ func (r *recoveryCheck) comebacks() (all []comeback) {
 	return all
 }
 
-// statusComeback returns the comeback of a node that does not have to serve clients. The history has
-// the first status of each of its processes, and its last status.
+// statusComeback returns the comeback of a node that does not have to serve clients. The history
+// has the first status of each of its processes, and its last status.
 func (r *recoveryCheck) statusComeback(node string) comeback {
 	c := comeback{Scope: service.Scope{Node: node, F: outage.Status}, took: history.Never}
 	back := r.restartedBy(node)

@@ -12,15 +12,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// findings returns a finding for each outage that is not exempt, and for each other node or key that
-// did not respond after the heal.
+// findings returns a finding for each outage that is not exempt, and for each other node or key
+// that did not respond after the heal.
 func (r *recoveryCheck) findings(
 	ctx context.Context, comebacks []comeback, outages []outage.Outage,
 ) (found []Finding) {
 	reported := map[service.Scope]bool{}
 	for _, o := range withVerdict(outages, outage.Proved, outage.Undecided) {
-		if o.Open && r.healed > 0 && o.Gap.To > r.healed &&
-			r.afterHeal.Where(o.Includes).FirstSuccess() == history.Never {
+		if r.healed > 0 && o.LastSuccess <= r.healed && r.healed < o.Gap.To {
 			found, reported[o.Scope] = append(found, r.neverCameBack(&o)), true
 		} else {
 			found = append(found, r.tooSlow(&o))
@@ -42,8 +41,8 @@ func (r *recoveryCheck) findings(
 	return found
 }
 
-// neverCameBack describes an outage that lasted from the heal to the end. Its class is stuck if it is
-// proved, unless [Availability] or [NodeHealth] report its cause.
+// neverCameBack describes an outage that lasted from the heal to the end. Its class is stuck if it
+// is proved, unless [Availability] or [NodeHealth] report its cause.
 func (r *recoveryCheck) neverCameBack(o *outage.Outage) Finding {
 	t, what := r.in.timeline(), whatFailed(o)
 	f := outageFinding(o)

@@ -58,8 +58,8 @@ func (SlowMinority) Check(_ context.Context, in *Input) Result {
 	return res
 }
 
-// describeCostlyMinority returns a note about the first slow minority under which another node served
-// many times worse than before the first fault, unless load explains that.
+// describeCostlyMinority returns a note about the first slow minority under which another node
+// served many times worse than before the first fault, unless load explains that.
 func describeCostlyMinority(in *Input) []string {
 	t, run := in.timeline(), in.outages()
 	baselines := service.Baselines(run.BeforeFaults())

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/service"
 )
 
@@ -29,7 +30,11 @@ type part struct {
 func (r *Run) examine(scope service.Scope, gap service.Gap, limit time.Duration) Outage {
 	c := &candidate{Run: r, scope: scope, gap: gap, limit: limit,
 		parts: []part{{interval: gap.Interval}}, requests: gap.Requests()}
-	o := Outage{Scope: scope, Gap: gap.Interval, Limit: limit, Verdict: Proved, Open: gap.Open}
+	o := Outage{Scope: scope, Gap: gap.Interval, Limit: limit, Verdict: Proved,
+		LastSuccess: history.Never}
+	if gap.Open {
+		o.LastSuccess = gap.Previous
+	}
 	for _, rule := range exemptions {
 		before, requests := c.longest(), c.requests
 		e := rule.apply(c)

@@ -41,8 +41,8 @@ func ownFailure(c *candidate) Exemption {
 		Reason: "raftcheck could not send requests"}
 }
 
-// leaderOnly ignores what a node may refuse as a follower. After faults, the final reads must succeed
-// on every node.
+// leaderOnly ignores what a node may refuse as a follower. After faults, the final reads must
+// succeed on every node.
 func leaderOnly(c *candidate) Exemption {
 	if c.scope.Node == "" || c.scope.F == Status {
 		return Exemption{}
@@ -92,8 +92,8 @@ func (c *candidate) onlyWrites(h timeline.Hindrance) bool {
 }
 
 // faultActive counts the gap of a node only while no fault is active: Raft promises nothing for a
-// single node, which may depend on any other node to reach the leader or to catch up. The same holds
-// for a key, unless other keys were served for longer than the cluster may take to fail over.
+// single node, which may depend on any other node to reach the leader or to catch up. The same
+// holds for a key, unless other keys were served for longer than the cluster may take to fail over.
 func faultActive(c *candidate) Exemption {
 	failover := c.promises.AvailabilityLimit
 	if c.scope.IsCluster() || c.scope.Key != "" && failover > 0 &&
@@ -138,8 +138,8 @@ func boundedDelay(c *candidate) (e Exemption) {
 	return e
 }
 
-// fewRequests counts only the time in which clients kept asking. For the cluster or a key, a request
-// says nothing once its node is down, nor does a final read that another node has served.
+// fewRequests counts only the time in which clients kept asking. For the cluster or a key, a
+// request says nothing once its node is down, nor does a final read that another node has served.
 func fewRequests(c *candidate) Exemption {
 	if c.scope.Node == "" {
 		var kept service.Requests
@@ -198,7 +198,8 @@ func unsuitableRequests(c *candidate) Exemption {
 	nodeNotAsked(c) // with suitable requests
 	atLeader := func(r service.Request) bool { return c.timeline.Leader(r.From) == r.Node }
 	example := rejected[max(slices.IndexFunc(rejected, atLeader), 0)]
-	format := "the store rejected requests for their size (%.200s); lower keys or value-bytes of --load"
+	format := "the store rejected requests for their size (%.200s); lower keys or value-bytes " +
+		"of --load"
 	if !tooLarge.MatchString(c.Completion(example).Error) {
 		format = "none succeeded at any other time either, so the store may not accept such requests " +
 			"at all (%.200s); check --load, --op-timeout and the system file"
@@ -220,8 +221,8 @@ func nodeNotAsked(c *candidate) Exemption {
 }
 
 // busyMachine extends the limit by the time that nodes or clients waited for the machine. If a node
-// or key never came back while others served, the machine was fast enough for a request, and a third
-// of the limit without waiting suffices.
+// or key never came back while others served, the machine was fast enough for a request, and a
+// third of the limit without waiting suffices.
 func busyMachine(c *candidate) Exemption {
 	longest := c.longest().interval
 	for i := range c.parts {
@@ -235,8 +236,8 @@ func busyMachine(c *candidate) Exemption {
 	return Exemption{Reason: DescribeBusyMachine(c.timeline, longest)}
 }
 
-// DescribeBusyMachine says how long nodes or clients waited for the machine. It continues a sentence
-// that names the seconds of the interval.
+// DescribeBusyMachine says how long nodes or clients waited for the machine. It continues a
+// sentence that names the seconds of the interval.
 func DescribeBusyMachine(t *timeline.Timeline, in service.Interval) string {
 	what := "a node or its clients had no processor, since the machine was busy"
 	if t.WaitedForDisk(in.From, in.To) {

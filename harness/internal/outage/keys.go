@@ -1,7 +1,9 @@
 package outage
 
 import (
+	"maps"
 	"math"
+	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/internal/service"
 )
@@ -15,8 +17,8 @@ const (
 	minFailureRate, minFailures = 0.09, 6
 )
 
-// whileOnlyKeyFailed returns the part of p in which the nodes failed the requests for the key of the
-// scope, while they served the same functions for other keys. A key gets too few requests to be
+// whileOnlyKeyFailed returns the part of p in which the nodes failed the requests for the key of
+// the scope, while they served the same functions for other keys. A key gets too few requests to be
 // asked for all the time, so that contrast is the proof. The result is empty if chance may explain
 // the failures, or if a node that might have served the key was not asked.
 func (c *candidate) whileOnlyKeyFailed(p interval) interval {
@@ -24,32 +26,62 @@ func (c *candidate) whileOnlyKeyFailed(p interval) interval {
 	if len(own) < minFailures {
 		return interval{}
 	}
-	functions, asked := map[string]bool{}, map[string]bool{}
-	for _, r := range own {
-		functions[r.F], asked[r.Node] = true, true
+	index := c.index()
+	if c.promises.Sharded && slices.ContainsFunc(c.timeline.Nodes, func(node string) bool {
+		return index.succeeded(service.Scope{Node: node, F: own[0].F}, p) &&
+			!slices.ContainsFunc(own, service.Scope{Node: node}.Includes)
+	}) {
+		return interval{}
 	}
-	others := c.Requests.StartedIn(p).Where(func(r service.Request) bool { return functions[r.F] })
-	working := map[string]bool{}               // by key
-	successes := map[string]service.Requests{} // by node
-	for _, r := range others {
-		if r.Succeeded {
-			if !asked[r.Node] && c.history.Header.Sharded {
-				return interval{}
-			}
-			working[r.Key], successes[r.Node] = true, append(successes[r.Node], r)
-		}
-	}
-	nodeServed := func(r service.Request) bool {
-		before := interval{From: r.From - c.limit, To: r.From}
-		after := interval{From: r.From, To: r.From + c.limit}
-		return len(successes[r.Node].StartedIn(before)) > 0 && len(successes[r.Node].StartedIn(after)) > 0
-	}
-	own, others = own.Where(nodeServed), others.Where(func(r service.Request) bool {
-		return working[r.Key] && nodeServed(r)
+	own = own.Where(func(r service.Request) bool {
+		return index.succeeded(byNodeAndFunction(r), interval{From: r.From - c.limit, To: r.From}) &&
+			index.succeeded(byNodeAndFunction(r), interval{From: r.From, To: r.From + c.limit})
 	})
-	failureRate := max(1-others.Quality().SuccessRate, minFailureRate)
-	if math.Pow(failureRate, float64(len(own))) > maxChance {
+	others := index.neighbours(own, p).Quality()
+	if math.Pow(max(1-others.SuccessRate, minFailureRate), float64(len(own))) > maxChance {
 		return interval{}
 	}
 	return own.Span()
+}
+
+// requestIndex finds the requests around the gap of a key quickly. Thousands of keys may have a
+// gap.
+type requestIndex struct {
+	all       map[service.Scope]service.Requests // by node and function
+	successes map[service.Scope]service.Requests // likewise, and by key and access
+}
+
+func byNodeAndFunction(r service.Request) service.Scope {
+	return service.Scope{Node: r.Node, F: r.F}
+}
+
+func byKeyAndAccess(r service.Request) service.Scope {
+	return service.Scope{Key: r.Key, Access: r.Access}
+}
+
+func newRequestIndex(requests service.Requests) *requestIndex {
+	successes := requests.Where(func(r service.Request) bool { return r.Succeeded })
+	x := &requestIndex{maps.Collect(requests.GroupBy(byNodeAndFunction)),
+		maps.Collect(successes.GroupBy(byNodeAndFunction))}
+	maps.Insert(x.successes, successes.GroupBy(byKeyAndAccess))
+	return x
+}
+
+func (x *requestIndex) succeeded(scope service.Scope, during interval) bool {
+	return len(x.successes[scope].StartedIn(during)) > 0
+}
+
+// neighbours returns the requests that followed each failure on its node, for keys that worked at
+// some time of p. They show how often any request failed there and then.
+func (x *requestIndex) neighbours(failures service.Requests, p interval) (all service.Requests) {
+	const perFailure = 10
+	for _, f := range failures {
+		next := x.all[byNodeAndFunction(f)].StartedIn(interval{From: f.From, To: p.To})
+		for _, r := range next[:min(len(next), perFailure)] {
+			if x.succeeded(byKeyAndAccess(r), p) {
+				all = append(all, r)
+			}
+		}
+	}
+	return all
 }

@@ -45,8 +45,8 @@ type Outage struct {
 	// requests that count in that part. Both are empty if the outage is exempt.
 	Counted  service.Interval `json:"counted,omitzero"`
 	Requests service.Requests `json:"-"`
-	// Open says that nothing succeeded after the gap.
-	Open bool `json:"-"`
+	// LastSuccess is when the scope last had a success, or [history.Never] if that was after the gap.
+	LastSuccess time.Duration `json:"-"`
 }
 
 // Exemption is a row of the table, applied to an outage.
@@ -86,6 +86,7 @@ type Run struct {
 	final       time.Duration // when the final reads began
 	opTimeout   time.Duration // 0 if it is not known
 	latency     func() time.Duration
+	index       func() *requestIndex
 	everywhere  map[string]bool // the functions that followers serve
 	worked      map[string]bool // the functions that ever succeeded
 	wrote       bool            // a write succeeded
@@ -102,6 +103,7 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 		firstFinalRead: map[service.Scope]time.Duration{}}
 	r.calls, _ = h.Calls() // without calls there are no requests
 	r.latency = sync.OnceValue(func() time.Duration { return r.Requests.Quality().Latency })
+	r.index = sync.OnceValue(func() *requestIndex { return newRequestIndex(r.Requests) })
 	var config struct {
 		Timeout time.Duration `json:"op_timeout_ns"`
 	}
@@ -174,7 +176,7 @@ func (r *Run) OfNodesAndKeys(limit time.Duration) []Outage {
 		func(req request) scope { return scope{Node: req.Node} },
 		func(req request) scope { return scope{Node: req.Node, Access: req.Access, F: req.F} },
 		func(req request) scope { return scope{Key: req.Key} },
-		func(req request) scope { return scope{Key: req.Key, Access: req.Access} })
+		byKeyAndAccess)
 	// A transaction has no key.
 	return slices.DeleteFunc(all, func(o Outage) bool { return o.IsCluster() })
 }
@@ -210,7 +212,8 @@ func (r *Run) OfStatus(node string, silent service.Interval, limit time.Duration
 }
 
 // of returns the outages of the requests of a scope.
-func (r *Run) of(scope service.Scope, requests service.Requests, limit time.Duration) (all []Outage) {
+func (r *Run) of(scope service.Scope, requests service.Requests, limit time.Duration) []Outage {
+	var all []Outage
 	for gap := range requests.Gaps() {
 		if limit == 0 || gap.Length() <= limit {
 			continue

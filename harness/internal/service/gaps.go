@@ -12,6 +12,8 @@ import (
 // with the next request. It ends with the next success, or with the end of the last request.
 type Gap struct {
 	Interval
+	// Previous is when the success before the gap ended; 0 if there was none.
+	Previous time.Duration
 	// Open says that no request succeeded after the gap.
 	Open bool
 
@@ -46,7 +48,7 @@ func (rs Requests) Gaps() iter.Seq[Gap] {
 			}
 			if first < started {
 				g := Gap{Interval{From: max(previous, rs[first].From), To: min(next, lastEnd)},
-					next == history.Never, rs[first:started]}
+					previous, next == history.Never, rs[first:started]}
 				if g.Length() > 0 && !yield(g) {
 					return
 				}
@@ -76,8 +78,8 @@ func (rs Requests) LongestOutage() (longest Interval, of Scope) {
 	return longest, of
 }
 
-// Explains reports whether the gap of a wide scope covers nearly all of the gap of a narrower scope.
-// They never match exactly, since the narrower scope has fewer requests.
+// Explains reports whether the gap of a wide scope covers nearly all of the gap of a narrower
+// scope. They never match exactly, since the narrower scope has fewer requests.
 func Explains(wide, narrow Interval) bool {
 	return wide.Intersect(narrow).Length() >= narrow.Length()/5*4
 }

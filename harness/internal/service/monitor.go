@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// Monitor follows a period without faults while it happens, and says whether the service looks worse
-// than normal. It only decides whether to go on watching; checkers decide the rest from the history.
+// Monitor follows a period without faults while it happens, and says whether the service looks
+// worse than normal. It only decides whether to go on watching; checkers decide the rest from the
+// history.
 type Monitor struct {
 	baselines map[Access]Baseline
 	window    time.Duration
@@ -47,7 +48,7 @@ func (m *Monitor) Add(r Request) {
 	if node.recent = appendRecent(node.recent, r); r.Access == Writes {
 		m.writes++
 	}
-	if !r.Served() && r.Key != "" {
+	if !r.Served() && r.Key != "" && m.baselines[r.Access].servesEveryKey() {
 		m.failures[key] = appendRecent(m.failures[key], r)
 	}
 }

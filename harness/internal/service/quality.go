@@ -13,9 +13,11 @@ type Quality struct {
 	Requests, Successes int
 	// SuccessRate is the fraction of the requests that were served; see [Request.Served].
 	SuccessRate float64
-	// Latency is the median of the successful requests. It leaves out conditional requests unless there
-	// are no others: a dequeue, for example, first reads a queue of any length.
+	// Latency is the median of the successful requests. It leaves out conditional requests unless
+	// there are no others: a dequeue, for example, first reads a queue of any length.
 	Latency time.Duration
+	// MeanLatency also shows stalls, in which each client contributes only one slow request.
+	MeanLatency time.Duration
 
 	size int32 // the median size of the values of the successful requests
 }
@@ -42,6 +44,9 @@ func (rs Requests) Quality() Quality {
 	if q.Successes > 0 {
 		slices.Sort(latencies)
 		slices.Sort(sizes)
+		for _, latency := range latencies {
+			q.MeanLatency += latency / time.Duration(len(latencies))
+		}
 		q.Latency, q.size = stats.Quantile(latencies, 0.5), sizes[len(sizes)/2]
 	}
 	return q
@@ -54,12 +59,12 @@ const MinSample = 5
 // their roles, so each figure is that of the worst such node before the first fault.
 type Baseline struct {
 	Quality
-	// Everywhere says that several nodes were asked, and all of them served.
+	// Everywhere says that several nodes were asked, and all of them served every key.
 	Everywhere bool
 }
 
-// Baselines measures the requests before the first fault. The result lacks a kind of access with too
-// few successes.
+// Baselines measures the requests before the first fault. The result lacks a kind of access with
+// too few successes.
 func Baselines(beforeFaults Requests) map[Access]Baseline {
 	all := map[Access]Baseline{}
 	for _, access := range []Access{Reads, Writes} {
@@ -68,14 +73,20 @@ func Baselines(beforeFaults Requests) map[Access]Baseline {
 		for _, node := range serving {
 			q := nodes[node]
 			b.Quality = Quality{b.Requests + q.Requests, b.Successes + q.Successes,
-				min(b.SuccessRate, q.SuccessRate), max(b.Latency, q.Latency), max(b.size, q.size)}
+				min(b.SuccessRate, q.SuccessRate), max(b.Latency, q.Latency),
+				max(b.MeanLatency, q.MeanLatency), max(b.size, q.size)}
 		}
-		if b.Everywhere = len(nodes) > 1 && len(serving) == len(nodes); b.Successes >= MinSample {
+		b.Everywhere = len(nodes) > 1 && len(serving) == len(nodes) && b.servesEveryKey()
+		if b.Successes >= MinSample {
 			all[access] = b
 		}
 	}
 	return all
 }
+
+// servesEveryKey is false if nodes refuse many requests by design, as for shards that they do not
+// lead.
+func (b Baseline) servesEveryKey() bool { return b.SuccessRate*SuccessRate.Suspicious >= 1 }
 
 // Serving returns the nodes that are compared with the baseline, in order. Unless every node served
 // in the baseline, those are the nodes that do nearly as well as the best: even a follower that
@@ -114,6 +125,8 @@ type Metric struct {
 const (
 	// latencyFloor replaces a lower normal latency: a scheduler or a shared disk can multiply that.
 	latencyFloor = 4 * time.Millisecond
+	// meanDiscount allows for the single slow requests that raise a mean.
+	meanDiscount = 3
 	// sizeFloor is the size in bytes up to which all values cost the same.
 	sizeFloor = 32
 )
@@ -125,7 +138,9 @@ var (
 	}}
 	Latency = Metric{Suspicious: 5, Severe: 10, TimesWorse: func(now, normal Quality) float64 {
 		growth := max(1, float64(now.size)/float64(max(normal.size, sizeFloor)))
-		return float64(now.Latency) / float64(max(normal.Latency, latencyFloor)) / growth
+		median := float64(now.Latency) / float64(max(normal.Latency, latencyFloor))
+		mean := float64(now.MeanLatency) / float64(max(normal.MeanLatency, latencyFloor))
+		return max(median, mean/meanDiscount) / growth
 	}}
 )
 

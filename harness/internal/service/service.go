@@ -1,7 +1,7 @@
 // Package service measures how a store served its clients: the gaps between successes, the success
 // rate and the latency, for any selection of requests. It knows no faults and excuses nothing;
-// package outage does that. Checkers and reports measure a history with it, and the harness measures
-// a run in progress.
+// package outage does that. Checkers and reports measure a history with it, and the harness
+// measures a run in progress.
 package service
 
 import (

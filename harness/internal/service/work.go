@@ -10,7 +10,7 @@ import (
 // Work records the operations that nodes served in a period. The zero value is no work.
 type Work struct {
 	done    map[string]map[string]bool // by function, the nodes on which it succeeded
-	refused map[string]bool            // functions that failed on some node
+	balance map[string]map[string]int  // by function and node, see [Work.Add]
 	asked   map[string]int             // by function, the number of requests
 	all     int                        // the number of all requests
 }
@@ -19,17 +19,26 @@ type Work struct {
 // client calls it.
 const rare = 10
 
-// Add adds an operation that ended.
+// successesPerFailure is how many successes on a node make up for a failure.
+const successesPerFailure = 3
+
+// Add adds an operation that ended. A negative balance says that the node refuses the function.
 func (w *Work) Add(f, node string, outcome history.Type) {
 	if w.done == nil {
-		w.done, w.refused = map[string]map[string]bool{}, map[string]bool{}
+		w.done, w.balance = map[string]map[string]bool{}, map[string]map[string]int{}
 		w.asked = map[string]int{}
 	}
 	w.asked[f]++
 	w.all++
+	if w.balance[f] == nil {
+		w.balance[f] = map[string]int{}
+	}
 	if outcome != history.Ok {
-		w.refused[f] = true
+		w.balance[f][node] -= successesPerFailure
 		return
+	}
+	if IsUnconditional(f) { // a follower may complete a conditional write that changes nothing
+		w.balance[f][node]++
 	}
 	if w.done[f] == nil {
 		w.done[f] = map[string]bool{}
@@ -41,14 +50,17 @@ func (w *Work) Add(f, node string, outcome history.Type) {
 func (w *Work) IsEmpty() bool { return len(w.done) == 0 }
 
 // Everywhere returns the functions that do not need the leader: every node that served anything
-// served the function, there were several such nodes, and the function never failed.
+// served the function, there were several such nodes, and no node refuses it.
 func (w Work) Everywhere() map[string]bool {
 	nodes, all := map[string]bool{}, map[string]bool{}
 	for _, by := range w.done {
 		maps.Copy(nodes, by)
 	}
 	for f, by := range w.done {
-		all[f] = len(nodes) > 1 && len(by) == len(nodes) && !w.refused[f]
+		all[f] = len(nodes) > 1 && len(by) == len(nodes)
+		for _, balance := range w.balance[f] {
+			all[f] = all[f] && balance >= 0
+		}
 	}
 	return all
 }
@@ -94,7 +106,7 @@ func (w *Work) Includes(before *Work, members []string) bool {
 func (w *Work) Reads() *Work {
 	const f = "read"
 	reads := Work{all: w.asked[f], asked: map[string]int{f: w.asked[f]},
-		refused: map[string]bool{f: w.refused[f]}, done: map[string]map[string]bool{}}
+		balance: map[string]map[string]int{f: w.balance[f]}, done: map[string]map[string]bool{}}
 	if by, ok := w.done[f]; ok {
 		reads.done[f] = by
 	}

@@ -84,9 +84,10 @@ func (t *Timeline) addExits(h *history.History) {
 }
 
 // addWarmUp prolongs the boot of a node that responds long before it is ready. As at the first
-// start, it is ready once it knows a leader. The limits on outages already allow for the election.
+// start, it is ready once it knows a leader; a store that names no leader gets the whole time. The
+// limits on outages already allow for the election.
 func (t *Timeline) addWarmUp(x *Exit, restarted time.Duration, statuses []Observation) {
-	if restarted == history.Never || x.Back == history.Never || len(t.Reigns) == 0 {
+	if restarted == history.Never || x.Back == history.Never {
 		return
 	}
 	ready := restarted + t.BootTime()

@@ -208,8 +208,8 @@ func (t *Timeline) isDown(now []Span, at time.Duration) bool {
 	})
 }
 
-// nemesisIsTooStrict reports whether a fault was active for which the nemesis denies a majority that
-// may exist: a short delay, or clients that are cut off from some node.
+// nemesisIsTooStrict reports whether a fault was active for which the nemesis denies a majority
+// that may exist: a short delay, or clients that are cut off from some node.
 func (t *Timeline) nemesisIsTooStrict(at time.Duration) bool {
 	for _, f := range t.During(Stretch{at, at}) {
 		hidden := func(node string) bool { return f.Effects[node].NoClients }

@@ -12,8 +12,8 @@ import (
 // succeed on a node that is cut off, so it shows neither the latency nor the health of a node.
 const Watch = "watch"
 
-// Busy is the observation that a node worked, or waited for a CPU or its disk, for most of a period.
-// Its value has the length of the period.
+// Busy is the observation that a node worked, or waited for a CPU or its disk, for most of a
+// period. Its value has the length of the period.
 const Busy = "busy"
 
 // Deadline is the observation that the run was cut at its deadline.

@@ -41,7 +41,8 @@ func VerdictReasons(r *Report) []string {
 		return []string{r.Failure}
 	case failure.Valid:
 		if s := testedService(r); len(s.Exemptions) > 0 || s.Suspicion != "" {
-			return []string{"No promise was broken, but the store did not always work as usual; see the notes."}
+			return []string{"No promise was broken, but the store did not always work as usual; " +
+				"see the notes."}
 		}
 		return []string{cmp.Or(r.Why,
 			"Every observable promise was tested and kept.")}

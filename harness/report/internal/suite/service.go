@@ -40,8 +40,9 @@ func (s *serviceSum) facts() []render.Fact {
 		exempt = append(exempt, fmt.Sprintf("%d x [%s]", s.Exemptions[name], name))
 	}
 	share := fmt.Sprintf("checked for %d %% of the time", 100*s.Checked/s.Worked)
+	share += render.Prefixed("; exempt outages above the limit: ", render.List(exempt))
 	return []render.Fact{
-		{availability, share + render.Prefixed("; exempt outages above the limit: ", render.List(exempt))},
+		{availability, share},
 		{suspicious, render.Prefixed("in "+phrase.Count(s.suspiciousRuns, "run")+", such as: ",
 			s.Suspicion)},
 	}
