@@ -783,6 +783,16 @@ func TestAvailability(t *testing.T) {
 				r.see("starved", "n1", `{"for_ns":500000000,"waited_ns":500000000,"disk":true}`)
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
+		{name: "an outage while a working node often waited for a CPU", want: Unknown, promises: p,
+			says: "0.400 s of them", run: func(r *run) {
+				fail(served(r, "read"), 13)
+				served(r.see("busy", "n1", `{"for_ns":1000000000,"waited_ns":400000000}`), "read")
+			}},
+		{name: "an outage while the nodes themselves used all CPUs", want: Invalid, promises: p,
+			run: func(r *run) {
+				fail(served(r, "read"), 13)
+				served(r.see("busy", "n1", `{"for_ns":1000000000,"waited_ns":700000000}`), "read")
+			}},
 		{name: "an outage while raftcheck was starved", want: Unknown, promises: p, says: "0.500 s",
 			run: func(r *run) {
 				fail(r, 11)

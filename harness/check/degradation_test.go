@@ -39,6 +39,14 @@ func TestServiceAfterTheHealIsComparedWithNormal(t *testing.T) {
 		{name: "most writes fail", change: failWrites(0.8), finding: "low success rate"},
 		{name: "a busy machine does not explain refusals", change: failWrites(0.8), observed: "starved",
 			finding: "low success rate"},
+		{name: "appends to hot keys lose conflicts", change: func(_ *generated, op *history.Op) {
+			if op.F == "write" {
+				op.F = "append"
+			}
+			if op.F == "append" && op.Key != "k1" {
+				op.Type, op.Error = history.Fail, "conflict"
+			}
+		}},
 		{name: "half of the writes fail", change: failWrites(0.5), note: "not always 3 times worse"},
 		{name: "everything is slow", change: slow, finding: "high latency"},
 		{name: "slow while it catches up", change: during(0, 15*time.Second, slow)},

@@ -57,6 +57,7 @@ func (g *generated) work(until time.Duration, serve func(op *history.Op)) {
 			done := op
 			done.Type, done.Time = history.Ok, op.Time+2*time.Millisecond
 			serve(&done)
+			op.F = done.F
 			g.ops = append(g.ops, op, done)
 		}
 	}

@@ -32,12 +32,15 @@ type attributes struct {
 	Access        Access
 	Succeeded     bool
 	unconditional bool
-	// rejection is the error of a conditional request that certainly failed; otherwise nil.
+	// rejection is the error of a request that certainly failed; otherwise nil.
 	rejection *errorKind
 }
 
 // errorKind stands for the errors that differ only in numbers.
-type errorKind struct{ hitUnconditional bool }
+type errorKind struct {
+	hitUnconditional bool
+	hitPlain         bool // a write, or a read without an argument
+}
 
 // Access says whether a request reads or writes. It is empty for a watch, which may succeed on a
 // node that is cut off.
@@ -56,10 +59,14 @@ const ManyDeclined = 50
 // Declined reports whether the store may have executed the request and responded no, for example
 // because a lock is held. A node that does not serve also fails requests. The errors tell the two
 // cases apart: an error that unconditional requests also get is not such a response.
-func (r Request) Declined() bool { return r.rejection != nil && !r.rejection.hitUnconditional }
+func (r Request) Declined() bool {
+	return r.rejection != nil && !r.unconditional && !r.rejection.hitUnconditional
+}
 
-// Served reports whether the request succeeded or was declined.
-func (r Request) Served() bool { return r.Succeeded || r.Declined() }
+// Served reports whether the request succeeded, or failed with an error that no plain read or write
+// gets. That is more lenient than [Request.Declined]: some append must succeed, but any share of
+// them may lose a conflict, and a read may ask for a version that is gone.
+func (r Request) Served() bool { return r.Succeeded || r.rejection != nil && !r.rejection.hitPlain }
 
 // IsUnconditional reports whether a function can always be carried out, whatever the store holds.
 func IsUnconditional(f string) bool {
@@ -89,12 +96,14 @@ func (c *Converter) Request(done *history.Op, began time.Duration) Request {
 	case a.Succeeded:
 		r.To = r.From // the client listened, and did not wait for service
 	}
-	switch {
-	case a.Succeeded:
-	case a.unconditional:
-		c.kindOf(done.Error).hitUnconditional = done.Error != "" // other tools may record no errors
-	case done.Type == history.Fail:
-		a.rejection = c.kindOf(done.Error)
+	if !a.Succeeded {
+		kind := c.kindOf(done.Error)
+		// Other tools may record no errors.
+		kind.hitUnconditional = kind.hitUnconditional || a.unconditional && done.Error != ""
+		kind.hitPlain = kind.hitPlain || done.F == "write" || done.F == "read" && done.Value == nil
+		if done.Type == history.Fail {
+			a.rejection = kind
+		}
 	}
 	if r.attributes = c.shared[a]; r.attributes == nil {
 		r.attributes = new(a)

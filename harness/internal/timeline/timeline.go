@@ -90,8 +90,8 @@ type Timeline struct {
 	sharded      bool
 	troubles     map[string][]Span // by node, in order of From; spans may overlap
 	restarts     []Observation     // during the boot of the cluster
-	starved      []Observation
-	leftRunning  []Observation // after errors of their disks
+	waits        []Observation     // see [machineWaits]
+	leftRunning  []Observation     // after errors of their disks
 	changes      []change
 	openRequests []openRequest
 	busy         []Observation
@@ -107,7 +107,7 @@ type Timeline struct {
 // New reads the timeline of a history.
 func New(h *history.History) *Timeline {
 	t := &Timeline{Faults: faultsOf(h), troubles: map[string][]Span{}, end: h.Ops.End(),
-		starved: Observed(h, history.Starved), changes: changes(h), Reigns: reigns(h)}
+		changes: changes(h), Reigns: reigns(h)}
 	t.kinds, t.sharded = h.Header.Kinds, h.Header.Sharded
 	t.leftRunning = Observed(h, "left_running")
 	t.restarts = Observed(h, alarm.BootRestart)
@@ -116,6 +116,7 @@ func New(h *history.History) *Timeline {
 		t.boot = 0
 	}
 	t.openRequests, t.busy = openRequests(h), Observed(h, Busy, history.Starved)
+	t.waits = machineWaits(t.busy)
 	// The first start included an election, but perhaps also much one-time work.
 	t.electionTime = min(t.boot, cmp.Or(h.Header.AvailabilityLimit/2, t.boot))
 	t.shortDelay = shortDelay(h.Header.AvailabilityLimit)
@@ -125,7 +126,7 @@ func New(h *history.History) *Timeline {
 	t.addOutsiders(h)
 	t.addFaults()
 	t.addExits(h)
-	for _, s := range t.starved {
+	for _, s := range Observed(h, history.Starved) {
 		t.add(s.Op.Node, Span{State: Starved, From: s.Op.Time - s.For, To: s.Op.Time, Cause: Raftcheck})
 	}
 	t.unknown, t.downtimes = t.unknownFrom(h), map[string][]Stretch{}

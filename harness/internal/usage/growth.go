@@ -48,6 +48,8 @@ type resource struct {
 	holdsData bool
 	// leastRate is the slowest growth per second that counts.
 	leastRate float64
+	// leastNote is the least growth that is worth a note. Status requests alone make garbage.
+	leastNote float64
 	// jump is a growth that is suspicious in the first moment without clients.
 	jump float64
 	// isOdd reports whether steady growth during recent, the end of work, is suspicious.
@@ -65,6 +67,7 @@ var resources = [...]resource{
 		}},
 	{name: Memory, of: func(s Sample) *int64 { return &s.Memory },
 		holdsData: true, leastRate: 64 * kib, jump: 512 * kib, harmless: harmlessMemory,
+		leastNote: smallHeap / 4,
 		isOdd: func(work, recent series) bool {
 			return outgrowsTraffic(recent) && work.growth() > smallHeap/3 &&
 				(outgrowsStart(work, recent) || work.growth() > max(smallHeap, work[0].amount))

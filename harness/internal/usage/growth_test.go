@@ -75,7 +75,7 @@ func TestOnlyUnexplainedGrowthIsALeak(t *testing.T) {
 			disk: steps(mib, 1, 20, 80)}, "", 76},
 		{"a memory leak", extra{memory: steps(mib, 0.5, 6, ever)}, "memory", 21},
 		{"a slow memory leak", extra{memory: steps(400*kib, 1, 6, ever)}, "memory", 70},
-		{"too slow to tell from garbage", extra{memory: steps(150*kib, 1, 6, ever)}, "note", 7},
+		{"as slow as the garbage of status requests", extra{memory: steps(150*kib, 1, 6, ever)}, "", 7},
 		{"its heap doubles", extra{memory: steps(600*kib, 1, 25, 60)}, "", 47},
 		{"it fills a young generation",
 			extra{memory: steps(4*mib, 1, 6, ever), heap: 1 << 30}, "note", 7},

@@ -210,7 +210,7 @@ func Restless(all []Sample, least time.Duration) (what []string) {
 func Notes(all []Sample) []string {
 	notes := Restless(all, noteAfter)
 	for _, t := range trends(all) {
-		if s, ok := t.steady(); ok {
+		if s, ok := t.steady(); ok && s.growth() >= t.leastNote {
 			notes = append(notes, t.describe(s))
 		} else if first, last := t.work.head(time.Second).peak(), t.idle.last().amount; !t.holdsData &&
 			last > keptFactor*max(first, sparePool) {
