@@ -126,6 +126,13 @@ func TestAvailabilityBlamesOnlyTheCluster(t *testing.T) {
 				r.add(history.Op{Process: history.Nemesis, Type: history.Info, F: "kill",
 					Value: []byte(inject + `,"outcome":"skipped","majority":true}`)})
 			}},
+		{name: "the final heal had nothing to heal", want: Invalid, promises: p, run: func(r *run) {
+			failOnAll(three(r), 8)
+			r.add(history.Op{Process: history.Nemesis, Type: history.Invoke, F: "heal"})
+			r.wait(10).add(history.Op{Process: history.Nemesis, Type: history.Info, F: "heal",
+				Value: []byte(`{"action":"heal","outcome":"healed","majority":true}`)})
+			failOnAll(r, 8)
+		}},
 		{name: "each new leader was paused", want: Valid, promises: p, run: func(r *run) {
 			three(r)
 			for step, leader := range []string{"n1", "n3", "n1", "n3"} {

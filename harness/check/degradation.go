@@ -205,6 +205,7 @@ func (d *decline) describeChange(now service.Quality) string {
 }
 
 func (d *decline) finding(in *Input) Finding {
-	return Finding{Class: string(d.class), Node: d.scope.Node, Time: d.From, Until: d.To,
-		Text: "The " + d.describe() + "." + describeErrors(in, d.requests)}
+	return Finding{Class: string(d.class), Node: d.scope.Node, Time: d.From,
+		Until: d.To - 1, // the next fault may begin at d.To
+		Text:  "The " + d.describe() + "." + describeErrors(in, d.requests)}
 }

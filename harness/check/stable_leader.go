@@ -52,7 +52,8 @@ func (stableLeader) Check(_ context.Context, in *Input) Result {
 			text += "; not a finding, since they were not seen to go on for long"
 		default:
 			found = append(found, Finding{Class: string(class.RepeatedElections), Time: elections[0].From,
-				Until: period.To, Text: text + ". A leader should stay until something disturbs it."})
+				Until: elections[len(elections)-1].From,
+				Text:  text + ". A leader should stay until something disturbs it."})
 			continue
 		}
 		if len(elections) > most {

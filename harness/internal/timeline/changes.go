@@ -59,6 +59,7 @@ func changes(h *history.History) []change {
 			running[key] = len(all)
 		}
 		if c.healed {
+			delete(running, action{}) // its own invocation, which has no value
 			for _, began := range running {
 				unclear(began)
 			}

@@ -188,7 +188,7 @@ func sparesOthers(f *history.Fault) bool {
 		return false
 	}
 	for node, e := range f.Effects {
-		if e.Repeated {
+		if e.Repeated || e.NoClients && f.Harms.Any(history.Misconfigures) { // it may lead, unseen
 			return false
 		}
 		others := without(slices.Concat(e.CutFrom, e.DegradedFrom), f.Nodes)
