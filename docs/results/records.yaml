@@ -26,6 +26,20 @@
       of: 10
       note: four bugs need a crash between two particular calls
 
+- block: liveness
+  head: [version, INVALID]
+  records:
+    - what: this version
+      commit: before 76f796b
+      count: 7
+      of: 12
+      note: X03 was not triggered; X04, X06, X07 and X12 were missed
+    - what: release 84ca2f6
+      commit: 84ca2f6
+      count: 5
+      of: 12
+      note: X01 was UNKNOWN; X03 and X11 were not triggered
+
 - block: false-alarms
   head: [store and flags, runs with a false alarm]
   records:
