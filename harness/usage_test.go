@@ -60,8 +60,8 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 				t.Errorf("%s: it was watched for %v, want %v", c.what, took, c.rests)
 			}
 			all, err := usage.Read(&out)
-			if err != nil || len(usage.Notes(all)) != c.notes {
-				t.Errorf("%s: got the notes %q of %d samples, %v", c.what, usage.Notes(all), len(all), err)
+			if notes := usage.Notes(all, 0); err != nil || len(notes) != c.notes {
+				t.Errorf("%s: got the notes %q of %d samples, %v", c.what, notes, len(all), err)
 			}
 			hosts["n2"] = burner{hangs: true}
 			now := g.measureAll(t.Context(), false)

@@ -91,7 +91,7 @@ func TestOnlyUnexplainedGrowthIsALeak(t *testing.T) {
 		got := ""
 		if leaks := Leaks(all, limit); len(leaks) > 0 {
 			got = string(leaks[0].Of)
-		} else if len(Notes(all)) > 0 {
+		} else if len(Notes(all, 0)) > 0 {
 			got = "note"
 		}
 		if got != c.want || idle > c.longest {

@@ -206,14 +206,14 @@ func Restless(all []Sample, least time.Duration) (what []string) {
 }
 
 // Notes returns what is unusual about a node: that it went on working, or grew steadily, while it
-// was idle. These are facts, not verdicts.
-func Notes(all []Sample) []string {
+// was idle. These are facts, not verdicts. Each of the clients may hold a connection to the node.
+func Notes(all []Sample, clients int) []string {
 	notes := Restless(all, noteAfter)
 	for _, t := range trends(all) {
 		if s, ok := t.steady(); ok && s.growth() >= t.leastNote {
 			notes = append(notes, t.describe(s))
 		} else if first, last := t.work.head(time.Second).peak(), t.idle.last().amount; !t.holdsData &&
-			last > keptFactor*max(first, sparePool) {
+			last > keptFactor*max(first, sparePool)+float64(clients) {
 			notes = append(notes, fmt.Sprintf("ended with %.0f %s, after %.0f at the start", last, t.name,
 				first))
 		}

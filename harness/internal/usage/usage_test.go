@@ -37,7 +37,7 @@ func TestNotesReportOnlyUnexplainedUsage(t *testing.T) {
 		{"it was busy and is idle in the end",
 			append(idle(0.1, 0.98, 0, 0, 5), idle(0.1, 0.98, 0, 0, 5)[6]), ""},
 	} {
-		got := strings.Join(Notes(c.samples), "; ")
+		got := strings.Join(Notes(c.samples, 0), "; ")
 		if c.want == "" && got != "" || !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q", c.what, got, c.want)
 		}
@@ -114,13 +114,16 @@ func TestNodesThatBurnTheProcessorsAreNotStarved(t *testing.T) {
 }
 
 func TestDescriptorsThatAreNeverClosedAreNoted(t *testing.T) {
-	for last, want := range map[int64]int{60: 0, 230: 1} {
+	for _, c := range []struct {
+		last           int64
+		clients, notes int
+	}{{60, 10, 0}, {230, 10, 1}, {230, 200, 0}} {
 		var all []Sample
-		for i, open := range []int64{20, 20, 300, last, last} {
+		for i, open := range []int64{20, 20, 300, c.last, c.last} {
 			all = append(all, Sample{Time: time.Duration(i) * time.Second, Memory: 1, Descriptors: &open})
 		}
-		if notes := Notes(all); len(notes) != want {
-			t.Errorf("%d descriptors at the end: got the notes %q, want %d", last, notes, want)
+		if notes := Notes(all, c.clients); len(notes) != c.notes {
+			t.Errorf("%+v: got the notes %q", c, notes)
 		}
 	}
 }

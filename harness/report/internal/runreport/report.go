@@ -206,7 +206,7 @@ func Build(in Input) *Report {
 	}
 	r.logs = readLogs(in.Dir, r.Run.Nodes)
 	r.pictures = pictures(in.Dir)
-	r.Usage, r.Phases = readUsage(in.Dir), readPhases(in.Dir)
+	r.Usage, r.Phases = readUsage(in.Dir, r.Run.Concurrency), readPhases(in.Dir)
 	if r.Tested != nil {
 		r.Tested.Service = testedService(r)
 	}

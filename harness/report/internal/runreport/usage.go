@@ -39,7 +39,7 @@ type NodeUsage struct {
 }
 
 // readUsage summarizes the samples of each node. It returns nil if they cannot be read.
-func readUsage(dir fs.FS) (all []NodeUsage) {
+func readUsage(dir fs.FS, clients int) (all []NodeUsage) {
 	if dir == nil {
 		return nil
 	}
@@ -57,20 +57,21 @@ func readUsage(dir fs.FS) (all []NodeUsage) {
 		byNode[s.Node] = append(byNode[s.Node], s)
 	}
 	for _, node := range collect.SortedKeys(byNode) {
-		if u := sumUsage(node, byNode[node]); u.MostMemory > 0 { // otherwise it is a spare that never ran
+		u := sumUsage(node, byNode[node], clients)
+		if u.MostMemory > 0 { // otherwise it is a spare that never ran
 			all = append(all, u)
 		}
 	}
 	return all
 }
 
-func sumUsage(node string, samples []usage.Sample) NodeUsage {
+func sumUsage(node string, samples []usage.Sample, clients int) NodeUsage {
 	first, last := samples[0], samples[len(samples)-1]
 	u := NodeUsage{
 		Node: node, CPU: last.CPU - first.CPU, FirstMemory: first.Memory, LastMemory: last.Memory,
 		Written: difference(last.Written, first.Written), Syncs: difference(last.Syncs, first.Syncs),
 		Received: last.Received - first.Received, Sent: last.Sent - first.Sent,
-		Notes: usage.Notes(samples), samples: samples,
+		Notes: usage.Notes(samples, clients), samples: samples,
 	}
 	for i, s := range samples {
 		u.MostMemory = max(u.MostMemory, s.Memory)
