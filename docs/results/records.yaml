@@ -43,21 +43,23 @@
 - block: false-alarms
   head: [store and flags, runs with a false alarm]
   records:
-    - what: raftnode, `--runtime local`; 15 min with seed 1, and 8.5 min with seed 2
-      commit: f27b442
+    - what: raftnode, `--runtime local`; 44 min with seeds 3 to 5
+      commit: up to e85b87f
       count: 0
-      of: 203
-      note: all VALID; nodes recovered from all 4854 crash states
+      of: 202
+      note: 4 of 150 runs on a busy machine were UNKNOWN, and none of 52 on an idle machine
     - what: raftnode on Docker
       commit: up to 2db6a6f
       count: 1
       of: 116
       note: the false alarm came from a mistake in a trace rule for leases, which is corrected
-    - what: etcd 3.7.4, `--system etcd --runtime local --budget 15m`
-      commit: f27b442
-      count: 0
-      of: 62
-      note: "2 UNKNOWN; 14 INVALID runs show etcd #21966, and one shows a torn first write of the database"
+    - what: etcd 3.7.4, `--system etcd --runtime local`; seeds 1 to 5
+      commit: up to e85b87f
+      count: 1
+      of: 83
+      note: >-
+        the probable false alarm was an outage that the exemption `busy machine` covers. 10 runs were UNKNOWN. The other INVALID
+        runs show etcd #21966, a torn first write of the database, or a damaged log after a failed `fsync`
     - what: "`--system examples/ovsdb.yaml --runtime local --nodes 3 --crash-states all`"
       commit: 70e74a5
       count: 0
