@@ -26,6 +26,8 @@ type Run struct {
 	Problems []Problem
 	// Faults has the time at which each kind of fault first took effect.
 	Faults map[string]time.Duration
+	// Upgrade is nil if no upgrade began.
+	Upgrade *UpgradeStep
 	// Promised is what the store promised about reads and transactions, see [Promised].
 	Promised string
 	// ReusedContainers reports that an earlier run had used the containers of its nodes.

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
@@ -40,7 +41,9 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 		return found, exit.With(exit.Usage, err)
 	}
 	defer saved.Close()
-	plan, err := campaign.OpenPlan(ctx, env, saved, ref, opts.Options)
+	asSaved := opts.Options
+	asSaved.Binary = "" // the plan says which of its builds the revisions replace
+	plan, err := campaign.OpenPlan(ctx, env, saved, ref, asSaved)
 	if err != nil {
 		return found, exit.With(exit.Usage, err)
 	}
@@ -50,7 +53,7 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 	if !plan.Failed() {
 		return found, campaign.NotInvalid(saved)
 	}
-	b := &commitSearch{Plan: plan, env: env, limit: opts.Runs}
+	b := &commitSearch{Plan: plan, env: env, limit: opts.Runs, testsUpgrade: testsUpgrade(plan)}
 	plan.Cut(plan.Until)
 	if err := b.open(ctx, opts, plan.Name(saved)); err != nil {
 		if ctx.Err() != nil { // git was ended, so its failure means nothing
@@ -64,15 +67,40 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 			err = exit.With(code, errors.Join(why, down))
 		}
 	}()
-	// The nodes run what the user's command builds, whatever the saved run names.
-	plan.Options.Binary = b.builds.Binary
-	plan.Config.Image, plan.Config.Binary, plan.Config.Dockerfile = "", b.builds.Binary, ""
-	if err := plan.FindBuild(ctx, env.Stderr); err != nil {
+	if err := b.replaceBuild(ctx, opts.Binary); err != nil {
 		return found, exit.With(exit.Usage, err)
 	}
-	plan.Options.Binary = opts.Binary // without the flag, the saved run chose the file
 	if err := plan.Announce(ctx, env); err != nil {
 		return found, err
 	}
 	return b.find(ctx)
+}
+
+// testsUpgrade reports whether the failure may come from the build that the nodes were upgraded to.
+func testsUpgrade(p *campaign.Plan) bool {
+	return p.Config.UpgradeTo != "" && !p.Evidence.FailedBeforeUpgrade()
+}
+
+// executable returns the setting that names the build which the revisions replace.
+func (b *commitSearch) executable(cfg *config.Config) *string {
+	if b.testsUpgrade {
+		return &cfg.UpgradeTo
+	}
+	return &cfg.Binary
+}
+
+// replaceBuild makes the plan run what the user's command builds, and finds the other build of an
+// upgrade. given is the value of --binary; without it, the saved run chose the file.
+func (b *commitSearch) replaceBuild(ctx context.Context, given string) error {
+	if b.testsUpgrade {
+		b.Config.UpgradeTo = "" // no revision has been built yet
+		err := b.FindBuild(ctx, b.env.Stderr)
+		b.Config.UpgradeTo, b.Options.UpgradeTo = b.builds.Binary, given
+		return err
+	}
+	b.Options.Binary = b.builds.Binary
+	b.Config.Image, b.Config.Binary, b.Config.Dockerfile = "", b.builds.Binary, ""
+	err := b.FindBuild(ctx, b.env.Stderr)
+	b.Options.Binary = given
+	return err
 }

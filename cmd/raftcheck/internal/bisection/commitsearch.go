@@ -38,6 +38,8 @@ type commitSearch struct {
 	// results has the results of this search and of earlier searches, by commit hash. It is saved in a
 	// file, so that a search can be resumed.
 	results map[string]*Revision
+	// testsUpgrade reports that the nodes begin on the saved build, and are upgraded to each revision.
+	testsUpgrade bool
 }
 
 // open reads the commits and the results of an earlier search. If open succeeds, the caller must
@@ -51,7 +53,8 @@ func (b *commitSearch) open(ctx context.Context, opts Options, id string) error 
 	if b.builds.Repo, err = Find(ctx, "."); err != nil {
 		return err
 	}
-	if b.builds.Binary, err = b.builds.Repo.BinaryPath(opts.Binary, b.Config.Binary); err != nil {
+	b.builds.Binary, err = b.builds.Repo.BinaryPath(opts.Binary, *b.executable(&b.Config))
+	if err != nil {
 		return err
 	}
 	// Another build command may produce different programs, so each command has its own directory.
@@ -222,7 +225,7 @@ func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err err
 		}
 		cfg := b.Config
 		cfg.Store = b.builds.Dir // keeps "latest" pointing to the run under investigation
-		cfg.Binary = program
+		*b.executable(&cfg) = program
 		if cfg.Runtime == "fake" { // its programs are lists of simulated bugs
 			bugs, err := os.ReadFile(program)
 			if err != nil {

@@ -34,8 +34,9 @@ type answer struct {
 // result evaluates the runs.
 func (g *gate) result(interrupted bool) *answer {
 	searched := g.searched()
-	a := &answer{comparison: g.speed(), Seed: g.sides[newSide].cfg.Seed, Upgrades: g.upgrades,
-		Search: runCount{searched.Made(), searched.Decided()}, Regressions: g.files, Notes: g.notes}
+	a := &answer{comparison: g.speed(), Seed: g.sides[newSide].cfg.Seed,
+		Upgrades: g.upgrades.result(), Search: runCount{searched.Made(), searched.Decided()},
+		Regressions: g.files, Notes: append(g.findings.notesOnOld(), g.notes...)}
 	speed, slower := a.Verdict, a.whatIsWorse()
 	if a.Worse = nil; interrupted {
 		a.Open = append(a.Open, "the comparison was interrupted")

@@ -31,7 +31,7 @@ type failoverPairs struct {
 type failoverResult struct {
 	Verdict string `json:"verdict"`
 	Pairs   int    `json:"pairs"`
-	// NotCompared names each figure that the plan leaves out, with the reason.
+	// NotCompared names each figure that is left out, with the reason.
 	NotCompared []string `json:"not_compared,omitempty"`
 
 	figures []figureChange
@@ -69,6 +69,10 @@ func (f *failoverPairs) result(opts Options) *failoverResult {
 	most, open := 0.0, ""
 	for _, d := range f.disruptions {
 		samples, change := f.samples(d), figureChange{}
+		if len(samples) < minSamples && f.roundsLostToOld(d) >= minSamples {
+			r.NotCompared = append(r.NotCompared, d.figure+": OLD fails before it can be measured")
+			continue
+		}
 		if len(samples) > 0 {
 			fig := figure{name: d.figure, format: formatOutage, bound: d.bound}
 			change = fig.compare(samples, opts.Tolerance, d.bound.margin(opts.Margin), level)
@@ -94,7 +98,7 @@ func (f *failoverPairs) result(opts Options) *failoverResult {
 		r.Verdict, r.text = worse, "slower failover: "+longer
 	case open != "":
 		r.Verdict, r.text = tooFew, fmt.Sprintf("failover is undecided: %s (%s)", open, r.remedy(opts))
-	default:
+	case len(r.figures) > 0:
 		r.Verdict, r.text = noWorse, "failover: "+boundText(most, r.Pairs)
 	}
 	return r
@@ -134,6 +138,22 @@ func (f *failoverPairs) samples(d disruption) (all []sample) {
 		}
 	}
 	return all
+}
+
+// roundsLostToOld counts the rounds that only a valid run of NEW measured, since OLD had failed.
+func (f *failoverPairs) roundsLostToOld(d disruption) (n int) {
+	for _, p := range f.ended {
+		onOld, onNew := p.runs[oldSide], p.runs[newSide]
+		if onOld.Outcome() != report.RunInvalid || onNew.Outcome() != report.RunValid {
+			continue
+		}
+		for round := range rounds {
+			if d.outage(onOld, round) == 0 && d.outage(onNew, round) > 0 {
+				n++
+			}
+		}
+	}
+	return n
 }
 
 // outage returns how long writes stopped in a round; 0 if no fault of the round took effect. The

@@ -21,6 +21,7 @@ const (
 	newInBuild   = "new in this build"
 	moreFrequent = "more frequent in this build"
 	inBoth       = "in both"
+	onlyInOld    = "only in OLD"
 	tooRare      = "too rare to tell"
 )
 
@@ -35,6 +36,9 @@ type finding struct {
 	found int
 	// plans are the plans with which NEW showed it; none if only OLD has.
 	plans []*failingPlan
+	// inUpgrade reports that a run with both builds showed it, and inNewAlone that a run with only
+	// NEW did.
+	inUpgrade, inNewAlone bool
 	// inOld is a run of OLD that showed it, or nil.
 	inOld *report.Report
 	// inconclusive counts its replays in which a run could not have shown it, and why has the reason
@@ -43,9 +47,20 @@ type finding struct {
 	why          string
 }
 
+// belongsToOld reports whether the nodes that still ran OLD explain why upgrades showed the
+// finding: it came before the upgrades began, or OLD shows it about as often by itself.
+func (f *finding) belongsToOld() bool {
+	return f.inUpgrade && !f.inNewAlone && (len(f.plans) == 0 || f.pairs.IsNoWorse())
+}
+
+// isInNew reports whether NEW has shown the finding.
+func (f *finding) isInNew() bool { return len(f.plans) > 0 && !f.belongsToOld() }
+
 // origin returns what the pairs so far say about the finding.
 func (f *finding) origin() string {
 	switch {
+	case f.belongsToOld(), len(f.plans) == 0 && f.pairs.IsNoWorse():
+		return onlyInOld
 	case f.pairs.IsWorse() && f.inOld != nil:
 		return moreFrequent
 	case f.pairs.IsWorse():
@@ -167,12 +182,14 @@ func (fs *findings) named(name string) *finding {
 
 // inNew returns the findings that NEW has shown.
 func (fs findings) inNew() findings {
-	return slices.DeleteFunc(slices.Clone(fs), func(f *finding) bool { return len(f.plans) == 0 })
+	return slices.DeleteFunc(slices.Clone(fs), func(f *finding) bool { return !f.isInNew() })
 }
 
 // isWorse reports whether NEW is shown to have a failure more often than OLD.
 func (fs findings) isWorse() bool {
-	return slices.ContainsFunc(fs, func(f *finding) bool { return !f.isReason && f.pairs.IsWorse() })
+	return slices.ContainsFunc(fs, func(f *finding) bool {
+		return f.isInNew() && !f.isReason && f.pairs.IsWorse()
+	})
 }
 
 // whyOpen returns the end of a sentence about replays that were no evidence, or "".

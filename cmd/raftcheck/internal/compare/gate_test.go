@@ -99,6 +99,42 @@ func TestGateFindsTheOriginOfAFailure(t *testing.T) {
 	}
 }
 
+func TestGateBlamesTheBuildThatFailed(t *testing.T) {
+	valid, stale := showing(), showing("stale read")
+	dead := runtest.Run{Findings: []string{"node died"}, FaultsMissed: true}
+	for _, c := range []struct {
+		why                     string
+		onOld, inUpgrade, onNew runtest.Run
+		want                    int
+		listed, says            string
+	}{
+		{"NEW fixes a bug", stale, stale, valid, exit.Valid, "", "may hide others there: stale read"},
+		{"NEW keeps a bug", stale, stale, stale, exit.Valid, "stale read", "in both: stale read"},
+		{"the upgrade adds a failure", stale, showing("stale read", "odd"), valid, exit.Invalid, "odd",
+			"new in this build: odd, in an upgrade"},
+		{"OLD fails before the upgrade, but not in replays", valid, dead, valid, exit.Valid, "",
+			"Upgrades were not tested: OLD failed before"},
+		{"OLD does not live until a failover", dead, dead, valid, exit.Valid, "",
+			"Not compared: write outage, leader killed: OLD fails"},
+	} {
+		a := simulationOf(func(side int, q run.Request) runtest.Run {
+			if q.Config.UpgradeTo != "" {
+				return c.inUpgrade
+			}
+			return underFaults(c.onOld, c.onNew)(side, q)
+		}).gate(t)
+		listed := ""
+		for _, f := range a.Failures {
+			listed += f.Name
+		}
+		text := textOf(a)
+		if a.exitCode() != c.want || listed != c.listed || !strings.Contains(text, c.says) {
+			t.Errorf("%s: exit code %d with failures %q, want %d with %q, and %q in\n%s", c.why,
+				a.exitCode(), listed, c.want, c.listed, c.says, text)
+		}
+	}
+}
+
 // TestShortGateNamesABudgetThatWouldDo follows the advice of the gate until NEW may ship.
 func TestShortGateNamesABudgetThatWouldDo(t *testing.T) {
 	s := simulationOf(underFaults(showing(), showing()))

@@ -159,6 +159,9 @@ func (c *comparer) count(p *pair, f *finding) {
 	if inOld {
 		f.inOld = p.runs[oldSide].Report
 	}
+	if inNew {
+		c.noteBuilds(f, p.plan)
+	}
 	switch {
 	case isReplay:
 		p.replayed.learn(p, inOld, inNew)
@@ -206,6 +209,9 @@ func (p *failingPlan) learn(replay *pair, inOld, inNew bool) {
 
 // found records a run of NEW that showed a finding, and reports whether the run is needed.
 func (c *comparer) found(f *finding, p plan, res run.Result, evidence failure.Run) (keep bool) {
+	if c.noteBuilds(f, p); c.isUpgrade(p) && evidence.PrecedesUpgrade(f.name) {
+		return false
+	}
 	if f.found++; f.found == 1 {
 		c.say("found  %s  %s", f.name, res.Dir)
 	}

@@ -93,10 +93,13 @@ func (g *gate) nextRegression() *campaign.Job {
 // replayed like those of the search.
 func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
 	f.Passed = f.trial.Passes()
+	p := plan{cfg: r.Request.Config, schedule: r.Request.Plan}
 	switch shown := r.Row.Observed == failure.Shown; {
 	case shown && f.Result == fileFailed:
 		campaign.RemoveRun(r.Result)
 		return
+	case shown && g.isUpgrade(p) && r.Evidence.FailedBeforeUpgrade():
+		g.note(f.File + " cannot test NEW, since the build that it begins with fails before the upgrade")
 	case shown && !f.trial.Target.IsKnownIn(r.Evidence):
 		f.Result, f.Run = fileFailed, r.Dir
 		g.say("found  %s  %s", cmp.Or(strings.Join(r.Evidence.Failures(), ", "), f.File), r.Dir)
@@ -106,5 +109,5 @@ func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
 	case f.trial.IsRuledOut():
 		f.Result = filePassed
 	}
-	g.ended(plan{cfg: r.Request.Config, schedule: r.Request.Plan}, r.Result, r.Evidence)
+	g.ended(p, r.Result, r.Evidence)
 }

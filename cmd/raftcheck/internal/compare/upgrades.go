@@ -7,6 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -19,6 +20,38 @@ type upgrades struct {
 	Skipped string `json:"skipped,omitempty"`
 
 	begun, drawn int
+	// reached reports that some run got as far as its upgrade.
+	reached bool
+}
+
+// result returns the upgrades as the answer reports them.
+func (u upgrades) result() upgrades {
+	if u.Decided > 0 && !u.reached {
+		u.Decided, u.Skipped = 0, "OLD failed before any node was upgraded"
+	}
+	return u
+}
+
+// isUpgrade reports whether a plan for NEW begins on an earlier build.
+func (c *comparer) isUpgrade(p plan) bool { return c.opts.Search && p.cfg.UpgradeTo != "" }
+
+// noteBuilds records which builds took part when a plan for NEW showed a finding.
+func (c *comparer) noteBuilds(f *finding, p plan) {
+	if c.isUpgrade(p) {
+		f.inUpgrade = true
+	} else {
+		f.inNewAlone = true
+	}
+}
+
+// notesOnOld returns a note for each failure in upgrades that does not count against NEW.
+func (fs findings) notesOnOld() (notes []string) {
+	for _, f := range fs {
+		if f.belongsToOld() {
+			notes = append(notes, "Upgrades showed a failure of OLD, which may hide others there: "+f.name)
+		}
+	}
+	return notes
 }
 
 // sameProgram is a reason why there are no upgrades.
@@ -71,6 +104,7 @@ func (g *gate) nextUpgrade() *campaign.Job {
 		if q, err = g.search.Request(space.Draw(u.drawn)); err == nil {
 			u.begun++
 			return &campaign.Job{Request: q, Interrupted: g.cut, Ended: func(res run.Result) {
+				u.reached = u.reached || reachedUpgrade(res)
 				if u.add(res); !res.Outcome().HasVerdict() && hasOneBuild(res) {
 					u.Skipped = sameProgram
 				}
@@ -80,6 +114,13 @@ func (g *gate) nextUpgrade() *campaign.Job {
 	}
 	u.Skipped = err.Error()
 	return nil
+}
+
+// reachedUpgrade reports whether a run tried to restart a node with the new build.
+func reachedUpgrade(res run.Result) bool {
+	return res.Report != nil && slices.ContainsFunc(res.Report.Faults, func(f report.Fault) bool {
+		return f.Name == nemesis.UpgradeFault && f.Outcome != report.Skipped
+	})
 }
 
 // hasOneBuild reports whether the two builds of an upgrade turned out to be the same, as two tags

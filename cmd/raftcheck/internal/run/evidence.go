@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // Evidence returns what the run has shown, for decisions about failures.
@@ -33,6 +34,9 @@ func EvidenceOf(rep *report.Report) failure.Run {
 	for _, f := range slices.Backward(rep.Faults) { // the first of each kind is written last
 		if f.Outcome == report.Installed {
 			e.Faults[f.Name] = f.From
+		}
+		if f.Name == nemesis.UpgradeFault { // even a step that failed may have started the new build
+			e.Upgrade = &failure.UpgradeStep{From: f.From, Op: f.Op}
 		}
 	}
 	return e
