@@ -81,6 +81,7 @@ var layout = []rule{
 	{"internal/night", []string{"=harness/history", "=harness/stats", "=internal/cause",
 		"=internal/class", "=internal/failure", "=internal/tested"}, nil},
 	{"internal/tested", []string{"=harness/history"}, nil},
+	{"internal/runsdir", []string{"=internal/owned"}, nil},
 	{"internal/document", []string{"=internal/suggest"},
 		[]string{"github.com/goccy/go-yaml", "golang.org/x/text/"}},
 

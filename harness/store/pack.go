@@ -16,6 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/raftcheck/raftcheck/harness/scratch"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // Pack writes the run as an archive, which [Open] accepts. The same run always gives the same
@@ -157,13 +158,13 @@ func (r *Run) Thin() error {
 }
 
 // compress replaces the file name by a compressed file. At any time, one of the two files exists
-// and is complete. It leaves links alone, and files that already have a compressed copy: the user
-// may have unpacked and edited such a file.
+// and is complete. It leaves alone links, edited files, and files that already have a compressed
+// copy: the user may have unpacked and edited such a file.
 func (r *Run) compress(name string) error {
 	if info, err := r.root.Lstat(name); err != nil || !info.Mode().IsRegular() {
 		return err
 	}
-	if _, err := r.root.Lstat(name + packed); err == nil {
+	if _, err := r.root.Lstat(name + packed); err == nil || runsdir.IsEdited(r.path, name) {
 		return nil
 	}
 	in, err := r.root.Open(name)

@@ -112,6 +112,7 @@ func (r *Run) Write(name string, write func(io.Writer) error) error {
 	if err != nil {
 		return errors.Join(r.writeError(name, err), r.root.Remove(tmp))
 	}
+	runsdir.Reseal(r.path, name)
 	return nil
 }
 
@@ -193,7 +194,7 @@ func (r *Run) MarkLatest() error {
 }
 
 // Discard removes the directory of a run without a history, which never started. A run with a
-// history is evidence, and is not removed.
+// history is evidence, and is not removed. Neither is a run with files of the user.
 func (r *Run) Discard() error {
 	if r.store == "" {
 		return errSingleFile
@@ -201,12 +202,7 @@ func (r *Run) Discard() error {
 	if info, err := os.Stat(historyIn(r.path)); err == nil && info.Size() > 0 {
 		return fmt.Errorf("cannot discard run %s because it has a history", r.id)
 	}
-	root, err := os.OpenRoot(r.store)
-	if err != nil {
-		return fmt.Errorf("discard run %s: %w", r.id, err)
-	}
-	defer root.Close()
-	if err := root.RemoveAll(r.id); err != nil {
+	if err := runsdir.Remove(filepath.Join(r.store, r.id)); err != nil {
 		return fmt.Errorf("discard run %s: %w", r.id, err)
 	}
 	return nil

@@ -13,6 +13,7 @@
 //	    usage.jsonl     the resource usage of each node
 //	    timing.json     the limits of the run, and how long its phases took
 //	    raftcheck.log   the log of the harness
+//	    raftcheck.sums  checksums, which show whether the user has changed the run
 //	    verdict.json    the results of the checkers
 //	    report.json     the report, also as report.txt, report.md, report.html and junit.xml
 //

@@ -1,7 +1,6 @@
 package runsdir
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"path"
@@ -41,12 +40,7 @@ func Claim(dir string, patterns ...string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	f, err := os.OpenFile(filepath.Join(dir, ListFile), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString(text)
-	return errors.Join(err, f.Close())
+	return appendText(filepath.Join(dir, ListFile), text)
 }
 
 // ClaimFile claims a file that is about to be written, if [Claim] was called for its directory.
@@ -93,7 +87,7 @@ func IsResults(file string) bool {
 	switch {
 	case err != nil:
 		return false
-	case info.Name() == ListFile, isClaimed(file), isOwnGitignore(file):
+	case info.Name() == ListFile, info.Name() == SumsFile, isClaimed(file), isOwnGitignore(file):
 		return true
 	case info.Name() == Latest && LatestRun(file) != "":
 		return true

@@ -1,7 +1,6 @@
 package runsdir
 
 import (
-	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,7 +14,7 @@ const gitignoreHeader = "# Written by raftcheck. It hides this file and results,
 func gitignoreLines() []string {
 	const run = runGlob + "/"
 	lines := []string{gitignoreHeader, "/.gitignore", ListFile, "/" + run, "/latest", "!/latest/",
-		"/controls/" + run, "/doctor/" + run, "/doctor/latest"}
+		"/controls/" + run, "/doctor/" + run, "/doctor/latest", SumsFile}
 	for _, p := range usualPatterns {
 		lines = append(lines, "/"+p)
 	}
@@ -43,12 +42,7 @@ func HideResults(dir string) error {
 	if present[len(present)-1] != "" { // the last line has no end
 		missing = slices.Insert(missing, 0, "")
 	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
-	if err != nil {
-		return err
-	}
-	_, err = f.WriteString(strings.Join(missing, "\n") + "\n")
-	return errors.Join(err, f.Close())
+	return appendText(path, strings.Join(missing, "\n")+"\n")
 }
 
 // isOwnGitignore reports whether [HideResults] wrote the file at path.

@@ -2,13 +2,13 @@
 //
 // The name of the directory does not tell: the default is store, which in many projects also has
 // sources. Runs and the link to the latest run are recognized by their names and contents. For all
-// other files there is a list in their directory, see [Claim].
+// other files there is a list in their directory, see [Claim]. That is enough to leave a file out
+// of a build. To be removed, it must also have the content that raftcheck wrote, see [SumsFile].
 package runsdir
 
 import (
 	"encoding/json"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -43,26 +43,11 @@ func IsRun(dir string) bool {
 		runName.MatchString(filepath.Base(dir)) && hasAny(dir, "nodes")
 }
 
-// IsOriginal reports whether dir is a run that the user has not renamed, copied or added files to.
+// IsOriginal reports whether dir is a run that the user has not renamed, copied, edited or added to.
 // The run need not have a report.
 func IsOriginal(dir string) bool {
 	name, id := filepath.Base(dir), idOf(dir)
 	return runName.MatchString(name) && (id == "" || id == name) && hasOnlyRunFiles(dir)
-}
-
-// runFile matches the names of the files at the top of a run, also the compressed and the temporary
-// ones. It lists types of data, so that a new file of a run usually needs no change here.
-var runFile = regexp.MustCompile(`^\.?([a-z-]+\.(jsonl?|html|svg)|nodes|coverage|running|` +
-	`raftcheck\.log|report\.(txt|md)|junit\.xml|PLANTED\.txt|core-plan\.yaml)(\.zst)?(\.tmp|-\d+)?$`)
-
-// hasOnlyRunFiles reports whether dir is a directory, and not a link, with only the files of a run.
-func hasOnlyRunFiles(dir string) bool {
-	if info, err := os.Lstat(dir); err != nil || !info.IsDir() {
-		return false
-	}
-	entries, err := os.ReadDir(dir)
-	return err == nil && !slices.ContainsFunc(entries,
-		func(e fs.DirEntry) bool { return !runFile.MatchString(e.Name()) })
 }
 
 // idOf returns the name that the run in dir was given, or "" if it has recorded none.
@@ -84,9 +69,13 @@ func decodeFirst(path string, into any) {
 	}
 }
 
-// Remove deletes the run in dir. It first removes [Latest] if that leads to the run, so that the
-// link never leads nowhere, however the process ends.
+// Remove deletes the run in dir, unless the user has edited it or added to it. It first removes
+// [Latest] if that leads to the run, so that the link never leads nowhere, however the process
+// ends.
 func Remove(dir string) error {
+	if !hasOnlyRunFiles(dir) {
+		return nil
+	}
 	latest := filepath.Join(filepath.Dir(dir), Latest)
 	if LatestRun(latest) == filepath.Base(dir) {
 		if err := RemoveLatest(latest); err != nil {

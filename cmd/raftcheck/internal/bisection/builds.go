@@ -15,6 +15,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/internal/owned"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // Builds builds revisions of a git repository in a clone, each revision once. It changes neither
@@ -54,7 +55,12 @@ func (b *Builds) Build(ctx context.Context, c Commit) (program string, err error
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = log.Close() }() // only the command writes to it
+	defer func() {
+		_ = log.Close() // only the command writes to it
+		for _, name := range []string{c.Hash + ".log", c.Hash} {
+			_ = runsdir.Record(b.Dir, name) // there may be no program
+		}
+	}()
 	failed, err := runShell(ctx, b.Command, b.clone.tree, b.Repo.env, log)
 	switch {
 	case ctx.Err() != nil:

@@ -29,7 +29,7 @@ func prune(dir string) error {
 			continue
 		}
 		kind := [2]string{cfg.System, cfg.Control}
-		if newer[kind]++; newer[kind] > keptRuns {
+		if newer[kind]++; newer[kind] > keptRuns && runsdir.IsOriginal(path) {
 			err = errors.Join(err, runsdir.Remove(path))
 		}
 	}

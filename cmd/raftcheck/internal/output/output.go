@@ -18,10 +18,13 @@ import (
 
 // Write writes a file atomically. It replaces only a regular file: as root it would otherwise
 // replace /dev/null or the link /dev/stdout. In a directory of results, the file is claimed, so
-// that it never counts as a source of a build.
+// that it never counts as a source of a build. In a run, it replaces no file that the user edited.
 func Write(path string, write func(io.Writer) error) error {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return exit.Usagef("name another file", "%s already exists, and is not a regular file", path)
+	}
+	if err := RefuseEdited(path); err != nil {
+		return err
 	}
 	_ = runsdir.ClaimFile(path) // if the list cannot be written, neither can the file
 	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-")
@@ -37,6 +40,15 @@ func Write(path string, write func(io.Writer) error) error {
 			err = p.Err
 		}
 		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.Remove(tmp.Name()))
+	}
+	runsdir.Reseal(filepath.Dir(path), filepath.Base(path))
+	return nil
+}
+
+// RefuseEdited returns an error if path is a file of a run, and the user has edited it.
+func RefuseEdited(path string) error {
+	if runsdir.IsEdited(filepath.Dir(path), filepath.Base(path)) {
+		return exit.Usagef("rename or remove it; nothing is overwritten", "%s was edited", path)
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // ratesFile is the file in a saved run that holds the failure rate from its longest replay.
@@ -39,10 +40,15 @@ func (r *replay) rateInStore(saved *store.Run) string {
 
 // saveRate saves the failure rate of the run's own build, for a later replay of another build.
 func (r *replay) saveRate(saved *store.Run, measured rate) error {
-	if !saved.Packed() && !r.OnlyHistory && saved.WriteJSON(ratesFile, measured) == nil {
+	if !saved.Packed() && !r.OnlyHistory && !runsdir.IsEdited(saved.Dir(), ratesFile) &&
+		saved.WriteJSON(ratesFile, measured) == nil {
 		return nil
 	}
-	return output.SaveState(r.rateInStore(saved), measured)
+	path := r.rateInStore(saved)
+	if err := output.SaveState(path, measured); err != nil {
+		return err
+	}
+	return runsdir.Record(filepath.Dir(path), filepath.Base(path))
 }
 
 // readRate returns the rate from the run or from the store, whichever rests on more runs. It is

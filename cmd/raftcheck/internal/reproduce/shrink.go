@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 // ShrinkOptions are the options of [Shrink].
@@ -166,8 +168,9 @@ var (
 // not write. flag is the flag with which the user can choose another path.
 func checkReplaceable(path string, signature *regexp.Regexp, flag string) error {
 	info, err := os.Lstat(path)
-	if err != nil || info.Size() == 0 || output.BeginsWith(path, signature) {
-		return nil //nolint:nilerr // writing the file reports what is wrong with the path
+	if err != nil || info.Size() == 0 || output.BeginsWith(path, signature) ||
+		runsdir.IsUnchanged(filepath.Dir(path), corePlanFile) && filepath.Base(path) == corePlanFile {
+		return output.RefuseEdited(path) // writing the file reports what else is wrong with the path
 	}
 	return exit.Usagef("name another file with "+flag+"; nothing is overwritten",
 		"%s already exists, and is not a file that shrink wrote", path)

@@ -10,13 +10,11 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
@@ -70,21 +68,28 @@ func Prune(runsDir, out string, limits Limits, protected []string) (res Result, 
 	return res, err
 }
 
-// planStart matches the beginning of a regression file that raftcheck wrote.
-var planStart = regexp.MustCompile(`^(# yaml-language-server: [^\n]*\n)?# raftcheck replay `)
-
 // PrunePlans removes the regression files that a suite has written into out, except for the
 // protected paths and the files that were written tonight, perhaps by another part of the suite.
 func PrunePlans(out string, tonight time.Time, protected []string) (err error) {
-	keep := newPathSet(protected)
-	for _, path := range glob(out, runsdir.PlanPattern) {
-		written := modified(path)
-		isNew := !written.Before(tonight) && !written.After(time.Now())
-		if !isNew && !keep.has(path) && output.BeginsWith(path, planStart) {
-			err = errors.Join(err, os.Remove(path))
+	names, _ := fs.Glob(os.DirFS(out), runsdir.PlanPattern) // the pattern is valid
+	for _, name := range names {
+		written := modified(filepath.Join(out, name))
+		if written.Before(tonight) || written.After(time.Now()) {
+			err = errors.Join(err, RemovePlan(out, name, protected))
 		}
 	}
 	return err
+}
+
+// RemovePlan removes the regression file with a path relative to out, unless it is protected, or is
+// not as a suite has recorded it. Names do not tell plans from the user's copies, so the plans that
+// only earlier releases wrote stay.
+func RemovePlan(out, name string, protected []string) error {
+	path := filepath.Join(out, name)
+	if !runsdir.IsUnchanged(out, name) || newPathSet(protected).has(path) {
+		return nil
+	}
+	return os.Remove(path)
 }
 
 // item is something that is removed as a whole.
@@ -113,12 +118,12 @@ func itemsOf(runsDir string) (all []item) {
 		}
 	}
 	for _, path := range glob(runsDir, runsdir.BisectionPattern) {
-		if runsdir.IsResults(path) {
+		if runsdir.IsOriginalBisection(path) {
 			add(path, filepath.Base(filepath.Dir(path)), removeBisection)
 		}
 	}
 	for _, path := range glob(runsDir, "replays/*.json") {
-		if runsdir.IsResults(path) {
+		if runsdir.IsOriginalRate(path) {
 			add(path, strings.TrimSuffix(filepath.Base(path), ".json"), os.Remove)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
 func day(n int) time.Time { return time.Date(2026, time.March, n, 3, 0, 0, 0, time.UTC) }
@@ -23,6 +25,9 @@ func runOf(n int) string { return store.NewID(day(n), "set", 1) }
 func withRuns(t *testing.T, files fstest.MapFS, dirs ...string) string {
 	t.Helper()
 	for _, dir := range dirs {
+		if strings.HasPrefix(dir, "bisect/") {
+			dir += "/" + runOf(1)
+		}
 		files[dir+"/nodes/n1.log"] = &fstest.MapFile{Data: make([]byte, 1000)}
 	}
 	root := filepath.Join(t.TempDir(), "[odd]")
@@ -95,11 +100,46 @@ func TestOnlyUnusedRunsOfRaftcheckGo(t *testing.T) {
 	}
 }
 
+func TestBisectionsAndRatesGoOnlyIfUnchanged(t *testing.T) {
+	dir, log := "bisect/"+runOf(1)+"/0000000", strings.Repeat("a", 40)+".log"
+	edited := []string{dir + "1/" + log, "replays/" + runOf(1) + ".json"}
+	stay := append([]string{dir + "2/notes.txt", dir + "3/" + runOf(2) + "/nodes/notes.txt",
+		"replays/history-mine.json", "replays/" + runOf(1) + "-old.json"}, edited...)
+	all := append([]string{dir + "4/" + log, dir + "4/runs.json", "replays/" + runOf(2) + ".json"},
+		stay...)
+	files := fstest.MapFS{}
+	for _, name := range all {
+		files[name] = &fstest.MapFile{}
+	}
+	root := withRuns(t, files)
+	for _, name := range edited {
+		path := filepath.Join(root, name)
+		recordAndEdit(t, filepath.Dir(path), filepath.Base(path))
+	}
+	later := time.Now().AddDate(10, 0, 0)
+	_, err := Prune(root, "suite", Limits{Tonight: later, Oldest: later}, nil)
+	if d := cmp.Diff(existing(root, all), stay); d != "" || err != nil {
+		t.Errorf("error %v; left (-got +want):\n%s", err, d)
+	}
+}
+
+// recordAndEdit records files in dir, and then edits the first of them.
+func recordAndEdit(t *testing.T, dir string, names ...string) {
+	t.Helper()
+	if err := runsdir.Record(dir, names...); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, names[0]), []byte("mine"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestOnlyUnusedPlansOfRaftcheckGo(t *testing.T) {
 	ours := &fstest.MapFile{Data: []byte("# yaml-language-server: x\n# raftcheck replay x\n")}
-	stay := []string{"plans/open-0123ab.yaml", "plans/copy.yaml", "plans/mine-0123ab.yaml"}
+	stay := []string{"plans/open-0123ab.yaml", "plans/copy-0123ab.yaml", "plans/edited-0123ab.yaml"}
 	const old = "plans/old-0123ab.yaml"
-	out := withRuns(t, fstest.MapFS{stay[0]: ours, stay[1]: ours, stay[2]: {}, old: ours})
+	out := withRuns(t, fstest.MapFS{stay[0]: ours, stay[1]: ours, stay[2]: ours, old: ours})
+	recordAndEdit(t, out, stay[2], stay[0], old)
 	err := PrunePlans(out, time.Now().Add(time.Hour), []string{filepath.Join(out, stay[0])})
 	if d := cmp.Diff(existing(out, append(stay, old)), stay); d != "" || err != nil {
 		t.Errorf("error %v; left (-got +want):\n%s", err, d)

@@ -245,13 +245,18 @@ func (r *running) work(ctx context.Context) (err error) {
 
 // close releases the runtime and the files of the run.
 func (r *running) close(ctx context.Context) {
-	if !r.awaitRemoval(ctx, timing.RemovedBy) {
+	removed := r.awaitRemoval(ctx, timing.RemovedBy)
+	if !removed {
 		r.log.Error(`the budget left no time to remove the cluster; run "raftcheck cleanup"`)
 	} else if r.nodes != nil {
 		r.nodes.Close()
 	}
 	// At worst the end of a log is missing.
-	_ = errors.Join(r.logFile.Close(), r.usage.Close(), r.dir.Close())
+	_ = errors.Join(r.logFile.Close(), r.usage.Close())
+	if removed && !r.Config.Keep { // otherwise the logs may still grow
+		_ = runsdir.Seal(r.dir.Dir()) // the run is complete without it
+	}
+	_ = r.dir.Close() // it writes nothing
 }
 
 // nameGivenPlan makes the settings name the plan of a run that was given its plan, as a replay is.

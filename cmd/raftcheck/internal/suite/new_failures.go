@@ -74,14 +74,6 @@ func (s *suite) dropSurplusPlans() {
 	})
 }
 
-// removePlanFile removes a regression file that the night has replaced. A file that cannot be
-// removed does no harm.
-func (s *suite) removePlanFile(file string) {
-	if file != "" {
-		_ = os.Remove(filepath.Join(s.opts.Out, plansFolder, filepath.Base(file)))
-	}
-}
-
 // setReserve keeps a third of the search's time for shrinking new failures, if there are any, and
 // another third for bisecting them.
 func (x *search) setReserve() {
@@ -159,6 +151,7 @@ func (s *suite) savePlan(
 		}
 		return
 	}
+	s.recordPlanFile(opts.Path)
 	if filepath.Base(p.File) != filepath.Base(opts.Path) {
 		s.removePlanFile(p.File)
 	}
@@ -227,5 +220,5 @@ func (s *suite) reportsOf(f report.Failure) (all []*report.Report) {
 func (s *suite) planPath(system, failure, dir string) string {
 	sum := sha256.Sum256([]byte(system + failure + dir))
 	name := fmt.Sprintf("%s-%x.yaml", regression.NameFor(failure), sum[:3])
-	return filepath.Join(s.opts.Out, plansFolder, name)
+	return s.freePlanPath(name, "")
 }

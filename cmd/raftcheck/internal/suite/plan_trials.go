@@ -4,16 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
-	"os"
-	"path/filepath"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/trial"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -91,19 +86,10 @@ func (x *search) cannotRun(p report.SavedPlan, err error) {
 // restore writes the regression file of a saved plan, since a new machine may lack it, and prepares
 // its steps and its load for tonight's settings.
 func (x *search) restore(p *report.SavedPlan) (*regression.Test, error) {
-	out := x.night.opts.Out
 	if p.Text == "" {
 		return nil, errors.New("it could not be saved")
 	}
-	p.File = filepath.Join(out, plansFolder, filepath.Base(p.File))
-	p.Link = results.RelativeLink(out, p.File)
-	if err := os.MkdirAll(filepath.Dir(p.File), 0o755); err != nil {
-		return nil, err
-	}
-	if err := output.Write(p.File, func(w io.Writer) error {
-		_, err := io.WriteString(w, p.Text)
-		return err
-	}); err != nil {
+	if err := x.night.writePlanFile(p); err != nil {
 		return nil, err
 	}
 	t, err := regression.Read(p.File)

@@ -117,7 +117,7 @@ func (s *suite) applyRetention() {
 
 // protectedPaths returns the runs and files that retention must not remove.
 func (s *suite) protectedPaths() []string {
-	var paths []string
+	paths := s.namedPaths()
 	for _, part := range append(s.otherShards(), s.summary) {
 		paths = append(paths, evidenceOf(part, s.opts.Out)...)
 	}
@@ -128,6 +128,25 @@ func (s *suite) protectedPaths() []string {
 		paths = append(paths, evidenceOf(&report.Suite{Controls: last.Controls}, s.opts.Out)...)
 	}
 	return paths
+}
+
+// namedPaths returns the files that the suite file names. They may be in a run, among the builds of
+// a bisection, or among the plans.
+func (s *suite) namedPaths() (paths []string) {
+	add := func(cfg config.Config) {
+		paths = append(paths, cfg.Plan, cfg.Binary, cfg.UpgradeTo)
+	}
+	for _, r := range s.whole {
+		add(r.spec.Config)
+	}
+	for _, x := range s.searches {
+		add(x.Space.Base)
+	}
+	if s.file != nil {
+		paths = append(paths, s.file.regressions...)
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
 }
 
 // otherShards returns tonight's shards that share the directory, perhaps including this shard.
