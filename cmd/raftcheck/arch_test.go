@@ -77,7 +77,8 @@ var layout = []rule{
 	{"internal/crashcheck", []string{"=harness/history"}, nil},
 	{"internal/phrase", []string{"=harness/history"}, nil},
 	// Decisions about failures know no report and no command.
-	{"internal/failure", []string{"=harness/check", "=internal/cause", "=internal/class"}, nil},
+	{"internal/failure", []string{"=harness/check", "=harness/sut", "=internal/cause",
+		"=internal/class"}, nil},
 	{"internal/night", []string{"=harness/history", "=harness/stats", "=internal/cause",
 		"=internal/class", "=internal/failure", "=internal/tested"}, nil},
 	{"internal/tested", []string{"=harness/history"}, nil},

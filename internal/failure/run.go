@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/collect"
@@ -30,6 +31,9 @@ type Run struct {
 	Upgrade *UpgradeStep
 	// Promised is what the store promised about reads and transactions, see [Promised].
 	Promised string
+	// Limits and Alarms are those with which the run was checked.
+	Limits Limits
+	Alarms sut.Alarms
 	// ReusedContainers reports that an earlier run had used the containers of its nodes.
 	ReusedContainers bool
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/collect"
@@ -26,6 +27,10 @@ type Target struct {
 	// Promised is [Run.Promised] of the run that showed the failure, if a weaker promise would allow
 	// the failure. It is empty otherwise, or if that is not known.
 	Promised string
+	// Limits and Alarms are also those of that run, as far as the failure depends on them. Alarms is
+	// nil if it does not, or if that is not known.
+	Limits Limits
+	Alarms *sut.Alarms
 }
 
 // Named returns the target with this name, of which nothing else is known. The empty name is any
@@ -49,6 +54,8 @@ func TargetOf(r Run, names ...string) Target {
 	if slices.Contains(names, string(class.StaleRead)) || slices.Contains(t.Checkers, "transactions") {
 		t.Promised = r.Promised
 	}
+	t.RequireLimits(r.Limits)
+	t.requireAlarms(r)
 	t.Narrow(r)
 	return t
 }
@@ -127,7 +134,8 @@ const (
 
 // Observe returns what a run says about the failure, and the reason if that is [Inconclusive]. A
 // run passes only if it could have shown the failure: it ran to its end, the faults that the
-// failure may need took effect, and the checkers that found the failure said valid.
+// failure may need took effect, and the checkers that found the failure were at least as strict and
+// found nothing that may hide it.
 func (t *Target) Observe(r Run) (o Observation, why string) { return t.ObserveBeside(r, Run{}) }
 
 // ObserveBeside is [Target.Observe] for a run of a pair. If the other run showed the failure in
@@ -139,7 +147,8 @@ func (t *Target) ObserveBeside(r, other Run) (o Observation, why string) {
 	if !t.ShowsIn(other) {
 		other = Run{}
 	}
-	if why := cmp.Or(whyIncomplete(r), t.whyUntested(r), t.whyUnchecked(r, other)); why != "" {
+	why = cmp.Or(whyIncomplete(r), t.WhyWeaker(r), t.whyUntested(r), t.whyUnchecked(r, other))
+	if why != "" {
 		return Inconclusive, why
 	}
 	return Passed, ""
@@ -176,10 +185,6 @@ func (t *Target) whyUntested(r Run) string {
 
 // whyUnchecked says which checker could not rule out the failure, or returns "".
 func (t *Target) whyUnchecked(r, beside Run) string {
-	if t.Promised != "" && !slices.Contains([]string{"", t.Promised, strongest}, r.Promised) {
-		return fmt.Sprintf("the failure broke the promise %q, but these settings promise %q", t.Promised,
-			r.Promised)
-	}
 	if len(t.Checkers) == 0 && r.Outcome != Valid && r.Outcome != Known {
 		if len(r.Problems) == 0 {
 			return "the run has no verdict"
@@ -187,21 +192,32 @@ func (t *Target) whyUnchecked(r, beside Run) string {
 		return describe(&r.Problems[0])
 	}
 	for _, name := range t.Checkers {
-		i := slices.IndexFunc(r.Results, func(row check.Result) bool { return row.Checker == name })
-		switch {
-		case i < 0 || r.Results[i].Waived != "":
-			return "these settings do not check " + name
-		case r.Results[i].Validity == check.Invalid:
-			if len(beside.Problems) == 0 || slices.ContainsFunc(r.Problems, func(p Problem) bool {
-				return p.Checker == name && !new(Named(p.Failure())).ShowsIn(beside)
-			}) {
-				return name + " found another failure, which may hide this one"
+		switch row := r.resultOf(name); {
+		case row == nil: // see [Target.WhyWeaker]
+		case row.Validity == check.Invalid:
+			for _, p := range r.Problems {
+				if p.Checker == name && t.mayBeHiddenBy(&p) && !new(Named(p.Failure())).ShowsIn(beside) {
+					return name + " found another failure, which may hide this one: " + p.Failure()
+				}
 			}
-		case r.Results[i].Validity != check.Valid:
-			return fmt.Sprintf("%s is %v: %s", name, r.Results[i].Validity, r.Results[i].Reason)
+		case row.Validity != check.Valid:
+			return fmt.Sprintf("%s is %v: %s", name, row.Validity, row.Reason)
 		}
 	}
 	return ""
+}
+
+// mayBeHiddenBy reports whether another problem of the same checker may hide the failure. A new
+// problem may be the same bug under another name. A known issue hides only the failures whose place
+// it can take: a key has one first violation, a process crashes once, and outages overlap.
+func (t *Target) mayBeHiddenBy(p *Problem) bool {
+	kind := cause.Kind(p.Failure())
+	exclusive := kind == string(class.NodeCrashed) || cause.IsOutage(kind)
+	return p.Known == "" || p.Checker == "linearizability" ||
+		slices.ContainsFunc(t.Names, func(name string) bool {
+			name, _ = cause.Of(name)
+			return cause.Confusable(name, kind) || exclusive && cause.Kind(name) == kind
+		})
 }
 
 // describe says how a problem keeps a run from being evidence against a failure.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -19,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/crashcheck"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -79,6 +81,7 @@ func OpenPlan(
 	if p.Config, err = p.savedSettings(saved); err != nil {
 		return nil, err
 	}
+	original := p.Config
 	opts.Apply(&p.Config)
 	plan, err := p.savedPlan(saved)
 	if err != nil && p.Config.Control != "" {
@@ -101,7 +104,10 @@ func OpenPlan(
 	}
 	p.Config = run.Result{CrashStates: crashcheck.Read(h)}.Aim(p.Config)
 	p.Config.Plan, p.Config.Keep = "", false
-	if err := p.resolve(env, plan); err != nil {
+	if err = p.resolve(env, plan); err == nil && p.restoreDefaults(original) {
+		err = p.resolve(env, plan)
+	}
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w", saved.ID(), err)
 	}
 	v, err := p.savedVerdict(ctx, env, saved)
@@ -111,6 +117,21 @@ func OpenPlan(
 		p.Target.Limit(KindsOf(p.Schedule.Steps))
 	}
 	return p, err
+}
+
+// restoreDefaults sets the options whose defaults have changed since the original run to their
+// former values, if the system still lists those. It reports whether there are any.
+func (p *Plan) restoreDefaults(original config.Config) (changed bool) {
+	now, listed := catalog.EffectiveOptions(p.Config, p.System), capability.Of(p.System).OptionValues
+	for name, value := range catalog.EffectiveOptions(original, p.System) {
+		if value != now[name] && slices.Contains(listed[name], value) {
+			now[name], changed = value, true
+		}
+	}
+	if changed {
+		p.Config.SystemOptions = now
+	}
+	return changed
 }
 
 // isOnlyHistory reports whether a saved run lacks its settings or its plan as files. A history may

@@ -70,7 +70,8 @@ func (c *comparer) onOld(cfg config.Config) config.Config {
 		}
 	}
 	if old.Seed = cfg.Seed; c.opts.Search { // without a search, each build keeps its own settings
-		old.Faults, old.TimeLimit = cfg.Faults, cfg.TimeLimit
+		old = settings.Take(old, cfg, settings.Planning)
+		old.TimeLimit = cfg.TimeLimit // the steps must fit
 	}
 	old.SystemOptions = changeOptions(cfg.SystemOptions, from.SystemOptions, to.SystemOptions)
 	if from.System != to.System {

@@ -55,8 +55,8 @@ type Test struct {
 }
 
 // OwnKeys are the keys of a regression file that are not settings of a run.
-var OwnKeys = []string{"failure", "checkers", "promised", "optional_faults", "failure_rate",
-	"runs", "steps", "repeat", "repeat_every"}
+var OwnKeys = []string{"failure", "checkers", "promised", "alarms", "optional_faults",
+	"failure_rate", "runs", "steps", "repeat", "repeat_every"}
 
 const (
 	// defaultRuns is the number of runs for a file that has neither runs nor a failure rate.
@@ -115,6 +115,9 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 		err = s.Decode(&t.Target.Checkers)
 	case "promised":
 		err = s.Decode(&t.Target.Promised)
+	case "alarms":
+		t.Target.Alarms = &sut.Alarms{}
+		err = s.Decode(t.Target.Alarms)
 	case "optional_faults":
 		err = s.Decode(&t.optional)
 		t.optional = append([]string{}, t.optional...)
@@ -245,21 +248,6 @@ func (t *Test) neededFaults(steps []nemesis.Step) []string {
 	return campaign.KindsOf(slices.DeleteFunc(slices.Clone(steps), func(s nemesis.Step) bool {
 		return slices.Contains(t.optional, s.Fault) || t.optional == nil && s.Scenario == timing.Ending
 	}))
-}
-
-// KeepOnly removes the steps with other faults than these from a prepared test. It fails if the
-// failure may need such a step.
-func (t *Test) KeepOnly(faults []nemesis.Fault) error {
-	allowed := func(kind string) bool {
-		return slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Name() == kind })
-	}
-	for _, kind := range t.Target.Faults {
-		if !allowed(kind) {
-			return fmt.Errorf("it needs the fault %s, which the suite no longer has", kind)
-		}
-	}
-	t.Steps = slices.DeleteFunc(t.Steps, func(s nemesis.Step) bool { return !allowed(s.Fault) })
-	return nil
 }
 
 // Failure returns the name of the failure that the test guards against, or "".

@@ -2,6 +2,7 @@ package regression
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -112,6 +113,10 @@ func (t *Test) targetKeys() string {
 	if t.Target.Promised != "" {
 		text += "promised: " + settings.Scalar(t.Target.Promised) + "\n"
 	}
+	if t.Target.Alarms != nil {
+		alarms, _ := json.Marshal(t.Target.Alarms) // it has only strings and booleans
+		text += "alarms: " + string(alarms) + "\n"
+	}
 	optional := slices.DeleteFunc(campaign.KindsOf(t.Steps),
 		func(kind string) bool { return slices.Contains(t.Target.Faults, kind) })
 	if !slices.Equal(t.neededFaults(t.Steps), t.Target.Faults) {
@@ -120,21 +125,23 @@ func (t *Test) targetKeys() string {
 	return text
 }
 
-// essentials returns the settings without those that generate a plan, and without those that belong
-// to a machine or to the build with the bug.
+// essentials returns the settings that the file records: the experiment, how strictly it is
+// checked, and the system.
 func (t *Test) essentials() config.Config {
-	cfg, def := t.Config, config.Default()
-	cfg.Faults, cfg.Plan, cfg.Store, cfg.Keep = nil, "", def.Store, false
-	cfg.Quiet, cfg.FaultInterval, cfg.FaultDuration = def.Quiet, def.FaultInterval, def.FaultDuration
-	cfg.LongFault, cfg.Overlap, cfg.OnEvents, cfg.Event, cfg.KeepMajority = 0, 0, 0, "", false
-	if len(t.Steps) == 0 {
+	cfg := settings.Take(config.Default(), t.Config, settings.Experiment, settings.Strictness)
+	if t.Config.UpgradeTo != "" { // an upgrade keeps the build from which it starts
+		cfg = settings.Take(cfg, t.Config, settings.Build)
+	}
+	cfg.System, cfg.SystemSpec = t.Config.System, t.Config.SystemSpec
+	cfg.SystemFiles = t.Config.SystemFiles
+	if t.Config.Runtime == "fake" { // it is also the system under test
+		cfg.Runtime = "fake"
+	}
+	if cfg.Faults = nil; len(t.Steps) == 0 {
 		cfg.Faults = []string{"none"}
 	}
-	if cfg.Runtime != "fake" { // keep fake: it is also the system under test
-		cfg.Runtime = ""
-	}
-	if cfg.UpgradeTo == "" { // an upgrade keeps the build from which it starts
-		cfg.Image, cfg.Binary, cfg.Dockerfile = "", "", ""
+	if l := t.Target.Limits; l.Recovery > 0 { // automatic limits grow with the election timeout
+		settings.FixLimits(&cfg, l.Recovery, l.Availability)
 	}
 	return cfg
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"reflect"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -174,6 +175,7 @@ func (s *planShrinker) writeRegression(m measured) error {
 		cfg.Image, cfg.Binary, cfg.Dockerfile = named.Image, named.Binary, named.Dockerfile
 		cfg.UpgradeTo = named.UpgradeTo
 	}
+	cfg.SystemOptions = catalog.EffectiveOptions(cfg, s.replay.System) // defaults may change
 	t := regression.Test{Path: s.opts.KeepAs, Target: m.sample.Target, Rate: m.Rate,
 		Runs: m.PassesNeeded(), Config: cfg, Steps: m.firstRound(s.replay.Config), Movable: s.movable}
 	t.Repeat, t.Period = m.rounds(s.replay.Config)

@@ -1,10 +1,12 @@
 package run
 
 import (
+	"encoding/json"
 	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/failure"
@@ -15,7 +17,7 @@ import (
 func (r Result) Evidence() failure.Run {
 	var e failure.Run
 	if r.Report != nil {
-		e = EvidenceOf(r.Report)
+		e = evidenceOf(r.Report, r.header)
 	}
 	if e.Outcome, e.Cut = r.Outcome(), r.Cut; e.Outcome == failure.Failed {
 		e.Problems = []failure.Problem{failure.FailedBy(r.Failure.Error())}
@@ -23,13 +25,18 @@ func (r Result) Evidence() failure.Run {
 	return e
 }
 
-// EvidenceOf is [Result.Evidence] for a saved report.
-func EvidenceOf(rep *report.Report) failure.Run {
+// evidenceOf is [Result.Evidence] for a report and the header of its history.
+func evidenceOf(rep *report.Report, h history.Header) failure.Run {
 	e := failure.Judged(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure)
 	e.ReusedContainers = rep.Run.ReusedContainers
 	if t := rep.Tested; t != nil {
 		e.Promised = failure.Promised(t.Reads, t.Consistency)
 	}
+	var cfg config.Config
+	_ = json.Unmarshal(h.Config, &cfg) // not every history has settings and alarms
+	_ = json.Unmarshal(h.Alarms, &e.Alarms)
+	e.Limits = failure.Limits{Boot: cfg.BootLimit, Recovery: h.RecoveryLimit,
+		Availability: h.AvailabilityLimit}
 	e.Faults = map[string]time.Duration{}
 	for _, f := range slices.Backward(rep.Faults) { // the first of each kind is written last
 		if f.Outcome == report.Installed {
@@ -44,5 +51,6 @@ func EvidenceOf(rep *report.Report) failure.Run {
 
 // EvidenceIn is [Result.Evidence] for a saved history and its verdict.
 func EvidenceIn(h *history.History, v check.Verdict) failure.Run {
-	return EvidenceOf(report.Build(report.Input{History: h, Verdict: v.Validity, Results: v.Results}))
+	rep := report.Build(report.Input{History: h, Verdict: v.Validity, Results: v.Results})
+	return evidenceOf(rep, h.Header)
 }

@@ -123,6 +123,8 @@ type Result struct {
 	Inputs []tested.Input
 	// Took is the time from the beginning of the run until its reports were written.
 	Took time.Duration
+
+	header history.Header // of the history that Report is about
 }
 
 // Outcome returns the result as one word. A broken promise outranks an error of the harness, since
@@ -369,7 +371,7 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 	if r.nodes.Engine != "" {
 		j.versions["engine"] = r.nodes.Engine
 	}
-	res.Verdict, res.Report = j.Verdict.Validity, j.Report()
+	res.Verdict, res.Report, res.header = j.Verdict.Validity, j.Report(), j.History.Header
 	if err := j.save(res.Report); err != nil {
 		res.Failure = errors.Join(failed, err)
 		return res

@@ -334,6 +334,7 @@ regressionFile:
   failure: The name of the failure that the file guards against.
   checkers: The checkers that found the failure. A run passes only if they say valid.
   promised: The reads and the consistency that the failure broke. A run that promises less does not pass.
+  alarms: The alarms of the system when a log showed the failure. A run that ignores more lines does not pass.
   optional_faults: The faults in the steps that need not take effect for a run to pass.
   failure_rate: How often the build with the bug failed, such as 7 of 10.
   runs: The number of runs that must pass. By default it follows from failure_rate.

@@ -16,6 +16,7 @@ import (
 	"github.com/invopop/jsonschema"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -90,6 +91,7 @@ type (
 		Failure        string         `json:"failure"`
 		Checkers       []string       `json:"checkers"`
 		Promised       string         `json:"promised"`
+		Alarms         sut.Alarms     `json:"alarms"`
 		OptionalFaults []string       `json:"optional_faults"`
 		FailureRate    string         `json:"failure_rate"`
 		Runs           int            `json:"runs"`

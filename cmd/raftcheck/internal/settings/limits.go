@@ -15,6 +15,12 @@ func Limits(cfg *config.Config) (recovery, availability timing.Limit) {
 	return recoveryFlag(cfg).limit(), availabilityFlag(cfg).limit()
 }
 
+// FixLimits sets the limits for outages to values that are used exactly.
+func FixLimits(cfg *config.Config, recovery, availability time.Duration) {
+	recoveryFlag(cfg).fix(recovery)
+	availabilityFlag(cfg).fix(availability)
+}
+
 // ShareLimits gives two builds with these election timeouts the same limits for outages: a limit
 // that the user has set for one of them, or else the automatic limit of the first. Limits that are
 // set for each build stay.

@@ -4,15 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/trial"
-	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // plansFolder is the folder of the output directory that has the regression files of failures.
@@ -84,7 +82,7 @@ func (x *search) cannotRun(p report.SavedPlan, err error) {
 }
 
 // restore writes the regression file of a saved plan, since a new machine may lack it, and prepares
-// its steps and its load for tonight's settings.
+// it for tonight's settings.
 func (x *search) restore(p *report.SavedPlan) (*regression.Test, error) {
 	if p.Text == "" {
 		return nil, errors.New("it could not be saved")
@@ -96,48 +94,18 @@ func (x *search) restore(p *report.SavedPlan) (*regression.Test, error) {
 	if err != nil {
 		return nil, err
 	}
-	tonight, faults := x.settingsFor(p.Group, t.Config)
-	t.Config = withLoadOf(tonight, t.Config)
-	if err := t.Prepare(x.night.env.Catalog, campaign.OptionsFor(t.Config)); err != nil {
-		return nil, err
-	}
-	return t, t.KeepOnly(faults)
+	return t, t.PrepareSaved(x.night.env.Catalog, x.specOf(p.Group))
 }
 
-// settingsFor returns tonight's settings and faults of the combination that showed a failure, or
-// else those of the search. Of the saved settings, it takes only what a search could choose again
-// tonight.
-func (x *search) settingsFor(group string, saved config.Config) (config.Config, []nemesis.Fault) {
+// specOf returns tonight's settings and faults of the combination that showed a failure, or else
+// those of the search.
+func (x *search) specOf(group string) run.Spec {
 	for _, r := range x.night.whole {
 		if r.Group == group && r.System == x.System && !r.Search {
-			return r.spec.Config, r.spec.Faults
+			return r.spec
 		}
 	}
-	cfg := x.Space.Base
-	if !x.Space.Fixed("op-timeout") {
-		cfg.OpTimeout = saved.OpTimeout
-	}
-	cfg.SystemOptions = map[string]string{}
-	maps.Copy(cfg.SystemOptions, x.Space.Base.SystemOptions)
-	for name, value := range saved.SystemOptions {
-		if x.Space.Options.Offers(name, value) {
-			cfg.SystemOptions[name] = value
-		}
-	}
-	return cfg, x.Space.Faults
-}
-
-// withLoadOf returns cfg with the cluster size and the load of a saved plan. The plan comes from a
-// cache, so it must not name a build, a system or a file, and its promises and limits may be
-// outdated.
-func withLoadOf(cfg, saved config.Config) config.Config {
-	cfg.Nodes, cfg.Workload, cfg.Seed = saved.Nodes, saved.Workload, saved.Seed
-	cfg.Rate, cfg.Load, cfg.Concurrency = saved.Rate, saved.Load, saved.Concurrency
-	cfg.TimeLimit, cfg.Paced = saved.TimeLimit, false
-	cfg.Faults, cfg.Plan = []string{"none"}, "" // the steps say it all
-	cfg.LongFault, cfg.OnEvents, cfg.Event = 0, 0, ""
-	if saved.UpgradeTo == "" {
-		cfg.UpgradeTo = ""
-	}
-	return cfg
+	spec := x.pending.spec
+	spec.Faults = x.Space.Faults
+	return spec
 }
