@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/runsdir"
+	"github.com/raftcheck/raftcheck/internal/secret"
 )
 
 // Run is the directory of a run, or a single history file. Its methods may be called concurrently,
@@ -105,7 +106,7 @@ func (r *Run) Write(name string, write func(io.Writer) error) error {
 		return storeWriteError(r.path, err)
 	}
 	buffered := bufio.NewWriterSize(f, 64<<10)
-	err = errors.Join(cmp.Or(write(buffered), buffered.Flush(), f.Sync()), f.Close())
+	err = errors.Join(cmp.Or(secret.Output(buffered, write), buffered.Flush(), f.Sync()), f.Close())
 	if err == nil {
 		err = r.root.Rename(tmp, name)
 	}

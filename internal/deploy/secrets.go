@@ -4,7 +4,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
+
+	"github.com/raftcheck/raftcheck/internal/secret"
 )
 
 var (
@@ -38,7 +39,7 @@ func (c *Cluster) Secrets() (values []string) {
 			}
 		}
 		for _, f := range s.Files {
-			if f.Secret && f.Mode.IsRegular() && utf8.ValidString(f.Content) {
+			if f.Secret && f.Mode.IsRegular() {
 				values = append(values, secretsIn(f.Content, isSetting)...)
 			}
 		}
@@ -53,11 +54,15 @@ var (
 	assignment = regexp.MustCompile(`(\w+)["']?\s*[=:]\s*["']?([^\s"',]+)`)
 )
 
-// secretsIn returns the lines of a secret file, and the credentials in those lines.
+// secretsIn returns the lines of a secret file, or all of a binary file, and the credentials in it.
 func secretsIn(text string, isSetting func(string) bool) (values []string) {
+	isBinary := secret.IsBinary(text)
+	if isBinary {
+		values = append(values, text)
+	}
 	text = strings.TrimSpace(certificate.ReplaceAllString(text, ""))
 	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); line == text || !isSetting(line) {
+		if line = strings.TrimSpace(line); !isBinary && (line == text || !isSetting(line)) {
 			values = append(values, line)
 		}
 		for _, m := range assignment.FindAllStringSubmatch(line, -1) {

@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/secret"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 )
 
@@ -80,6 +81,7 @@ func reusesContainers(cmd *cobra.Command) *cobra.Command {
 func (w With) execute(
 	ctx context.Context, args []string, stdin io.Reader, stdout, stderr io.Writer,
 ) int {
+	stdout, stderr = secret.Stream{To: stdout}, secret.Stream{To: stderr}
 	c, err := w.catalog()
 	if err != nil {
 		return printError(fmt.Errorf("this program has an invalid extension of raftcheck: %w",

@@ -78,14 +78,15 @@ volumes: {own: {external: true}, unused: {driver: nfs}}`})
 
 func TestContentsOfSecretsAreSecret(t *testing.T) {
 	d, err := readPair(t, map[string]string{".env": "P=tiger", "login": "leader\npassword: lion\n",
-		"compose.yml": `
-services: {a: {image: x, secrets: [login, pass], configs: [c]}, b: {image: x}}
-secrets: {login: {file: login}, pass: {environment: P}}
+		"raw": "\xffraw\nkey ", "compose.yml": `
+services: {a: {image: x, secrets: [login, pass, raw], configs: [c]}, b: {image: x}}
+secrets: {login: {file: login}, pass: {environment: P}, raw: {file: raw}}
 configs: {c: {content: not-a-secret}}`})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if want := []string{"password: lion", "lion", "tiger"}; !slices.Equal(d.Secrets(), want) {
+	want := []string{"password: lion", "lion", "tiger", "\xffraw\nkey "}
+	if !slices.Equal(d.Secrets(), want) {
 		t.Errorf("got %q, want %q", d.Secrets(), want)
 	}
 }

@@ -97,6 +97,7 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	cfg.SystemFiles = ref.Files
 	if hides, ok := s.(withSecrets); ok && err == nil {
 		if ref.Options, err = separateSecrets(cfg, hides); err == nil {
+			protect(cfg, nil)
 			s, err = c.OpenSystem(ref)
 		}
 	}
@@ -105,6 +106,7 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 			return ref, nil, hint.Add(err, composeAdvice)
 		}
 		if d := described.Deployment(); d != nil {
+			protect(cfg, d.Secrets())
 			cfg.Nodes, ref.Nodes = len(d.Nodes), len(d.Nodes)
 			ref.Aliases, ref.Hosts, ref.Counts = d.NodeAliases(), d.NodeNames(), d.Counts
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/internal/runsdir"
+	"github.com/raftcheck/raftcheck/internal/secret"
 )
 
 // Write writes a file atomically. It replaces only a regular file: as root it would otherwise
@@ -31,7 +32,7 @@ func Write(path string, write func(io.Writer) error) error {
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	err = errors.Join(write(tmp), tmp.Chmod(0o644), tmp.Close())
+	err = errors.Join(secret.Output(tmp, write), tmp.Chmod(0o644), tmp.Close())
 	if err == nil {
 		err = os.Rename(tmp.Name(), path)
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 	"os"
+
+	"github.com/raftcheck/raftcheck/internal/secret"
 )
 
 // maxSummary is the maximum size of a job summary in bytes. GitHub drops a longer summary as a
@@ -19,7 +21,7 @@ func AppendJobSummary(write func(io.Writer) error) error {
 		return nil
 	}
 	var text bytes.Buffer
-	if err := write(&text); err != nil {
+	if err := secret.Output(&text, write); err != nil {
 		return err
 	}
 	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644)

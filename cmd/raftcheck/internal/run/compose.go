@@ -10,7 +10,7 @@ func (s *Spec) ComposeNotes() (notes []string) {
 	if d := deploy.Of(s.System); d != nil {
 		secrets := newFilter(s.secretOptions()...) // compose.env may put them into names
 		for _, note := range d.Notes {
-			notes = append(notes, "Compose: "+report.Printable(secrets.text(note)))
+			notes = append(notes, "Compose: "+report.Printable(secrets.Text(note)))
 		}
 	}
 	return notes

@@ -47,7 +47,9 @@ func (r *running) collectCoverage(ctx context.Context, c cluster.Cluster) {
 	r.printed.mu.Lock()
 	printed := maps.Clone(r.printed.goals)
 	r.printed.mu.Unlock()
-	switch set := coverage.Collect(ctx, r.System.Name(), agents, printed); {
+	set := coverage.Collect(ctx, r.System.Name(), agents, printed)
+	set.Hide(r.secrets.Text)
+	switch {
 	case set.IsEmpty():
 	case r.Coverage != nil:
 		r.Coverage(r.Config, set)

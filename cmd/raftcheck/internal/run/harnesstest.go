@@ -57,7 +57,7 @@ func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
 			LogDir: r.dir.Path("nodes"), LogLimit: int64(c.NodeLogLimit) << 20,
 			Lines: r.printed.before(events.Feed),
 			Keep:  c.Keep, Disk: r.needsDisks() || r.countsSyncs(),
-			Hide: r.secrets.bytes, CrashStates: r.crashStateOptions(),
+			Hide: r.secrets.Bytes, CrashStates: r.crashStateOptions(),
 		},
 		Operations: generator.Unless(
 			func() bool { return r.FailFast && r.watched.found != nil }, paced),

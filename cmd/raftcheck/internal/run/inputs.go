@@ -21,5 +21,5 @@ func (s *Spec) Inputs(ctx context.Context) (_ []tested.Input, err error) {
 
 // identify returns the inputs of a run whose nodes have been provided.
 func (r *running) identify(ctx context.Context) ([]tested.Input, error) {
-	return r.nodes.Inputs(ctx, r.Config, r.System, newFilter(r.secretOptions()...).bytes)
+	return r.nodes.Inputs(ctx, r.Config, r.System, newFilter(r.secretOptions()...).Bytes)
 }

@@ -417,6 +417,6 @@ func holdsText(dir string) bool {
 
 func (r *running) say(format string, args ...any) {
 	if r.Watch.Say != nil {
-		r.Watch.Say(r.secrets.text(fmt.Sprintf(format, args...)))
+		r.Watch.Say(r.secrets.Text(fmt.Sprintf(format, args...)))
 	}
 }

@@ -30,7 +30,7 @@ func TestSecretsAreFoundHoweverTheyAreWritten(t *testing.T) {
 		base64.StdEncoding.EncodeToString([]byte("bob:" + secret + "!")),
 		base64.StdEncoding.EncodeToString([]byte("user:" + secret)),
 	} {
-		if got := f.text("before " + text + " after"); !strings.Contains(got, config.Hidden) ||
+		if got := f.Text("before " + text + " after"); !strings.Contains(got, config.Hidden) ||
 			!strings.HasPrefix(got, "before ") || !strings.HasSuffix(got, " after") {
 			t.Errorf("%s became %s", text, got)
 		}
@@ -44,7 +44,7 @@ func TestSecretsAreFoundHoweverTheyAreWritten(t *testing.T) {
 func TestNoCutLeavesAPieceOfASecret(t *testing.T) {
 	const secret = `Zq7<hé/W9=xK2&mVb81`
 	f, chars, filler := newFilter(secret, "W9=x"), []rune(secret), strings.Repeat(".", 100)
-	for n := shortestSecret; n <= len(chars); n++ {
+	for n := 4; n <= len(chars); n++ {
 		head, tail := string(chars[:n]), string(chars[len(chars)-n:])
 		for _, format := range []string{"status 500: %q", "it said: %s", "%s: timeout"} {
 			for text, want := range map[string]string{
@@ -52,7 +52,7 @@ func TestNoCutLeavesAPieceOfASecret(t *testing.T) {
 				filler + url.QueryEscape(head): filler + config.Hidden,
 				tail + filler:                  config.Hidden + filler,
 			} {
-				if got, want := f.text(fmt.Sprintf(format, text)), fmt.Sprintf(format, want); got != want {
+				if got, want := f.Text(fmt.Sprintf(format, text)), fmt.Sprintf(format, want); got != want {
 					t.Errorf("%s: got %s, want %s", text, got, want)
 				}
 			}
@@ -66,7 +66,7 @@ func TestOutputLosesTheLinesOfASecretButNotItsWords(t *testing.T) {
 		"12:00 second-line\n": "12:00 [secret]\n",
 		`{"ev":"snapshot"}`:   `{"ev":"snapshot"}`,
 	} {
-		if got := string(f.bytes([]byte(line))); got != want {
+		if got := string(f.Bytes([]byte(line))); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

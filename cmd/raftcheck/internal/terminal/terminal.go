@@ -11,17 +11,18 @@ import (
 	"golang.org/x/term"
 
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/secret"
 )
 
 // Is reports whether w is a terminal that can show colours and change its last line.
 func Is(w io.Writer) bool {
-	f, ok := w.(*os.File)
+	f, ok := fileOf(w)
 	return ok && term.IsTerminal(int(f.Fd())) && os.Getenv("TERM") != "dumb"
 }
 
 // Width returns the width of the terminal behind w, in columns; 0 if w is no terminal.
 func Width(w io.Writer) int {
-	f, ok := w.(*os.File)
+	f, ok := fileOf(w)
 	if !ok {
 		return 0
 	}
@@ -30,6 +31,15 @@ func Width(w io.Writer) int {
 		return 0
 	}
 	return wide
+}
+
+// fileOf returns the file to which w writes, if there is one.
+func fileOf(w io.Writer) (*os.File, bool) {
+	if s, ok := w.(secret.Stream); ok {
+		w = s.To
+	}
+	f, ok := w.(*os.File)
+	return f, ok
 }
 
 // Sanitize makes untrusted text, such as the output of a node or a name from a file,

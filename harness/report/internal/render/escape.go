@@ -1,6 +1,7 @@
 package render
 
 import (
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -30,8 +31,26 @@ func Copyable(command string) string {
 	return command
 }
 
-// MarkdownCell escapes a text for a cell of a Markdown table.
+// activeWord matches a word that GitHub or GitLab may turn into a link, a mention, a reference, an
+// emoji or a formula. They do most of that after they have removed Markdown's escapes.
+var activeWord = regexp.MustCompile(
+	`(?i)[^ |]*(://|www\.|[@$]|(#|!|\bGH-)\d|:(\d*[a-z+-][\w+-]*|100|1234):)[^ |]*`)
+
+// MarkdownCell escapes a text for a line of Markdown or a cell of a table. Words that no escape
+// would keep as text become code.
 func MarkdownCell(s string) string {
+	s = Visible(s)
+	var b strings.Builder
+	done := 0
+	for _, at := range activeWord.FindAllStringIndex(s, -1) {
+		b.WriteString(MarkdownWithLinks(s[done:at[0]]) + CodeSpan(s[at[0]:at[1]]))
+		done = at[1]
+	}
+	return b.String() + MarkdownWithLinks(s[done:])
+}
+
+// MarkdownWithLinks escapes a text that the user wrote. Its URLs and references stay active.
+func MarkdownWithLinks(s string) string {
 	return strings.NewReplacer(`\`, `\\`, "|", `\|`, "&", "&amp;", "<", "&lt;", "`", "'", "*", `\*`,
 		"[", `\[`, "_", `\_`, "~", `\~`).Replace(Visible(s))
 }

@@ -132,6 +132,8 @@ func (b *summary) failure(f *Failure) {
 		case !b.markdown:
 			fmt.Fprintf(b, "%s%-*s", indent, render.RemarkIndent, l.Name)
 			b.line(l.Value)
+		case l.Name == "known":
+			b.WriteString(indent + "known: " + render.MarkdownWithLinks(l.Value) + "\n")
 		case l.Name == "repeat":
 			b.WriteString("\n" + render.Fenced(l.Value, "    ") + "\n")
 		default:

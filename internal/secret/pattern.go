@@ -1,8 +1,7 @@
-package run
+package secret
 
 import (
 	"bytes"
-	"encoding/base64"
 	"fmt"
 	"regexp"
 	"slices"
@@ -12,9 +11,11 @@ import (
 	"unicode/utf8"
 )
 
-// secretPattern finds one form of a secret, whichever of its characters are escaped.
-type secretPattern struct {
-	*regexp.Regexp
+// Pattern finds one form of a secret, whichever of its characters are escaped.
+type Pattern struct {
+	form string
+	// whole is nil for the forms of a binary secret, which must occur exactly.
+	whole *regexp.Regexp
 	// first and last find the first and the last shortestSecret characters.
 	first, last *regexp.Regexp
 	chars       []charPattern
@@ -23,9 +24,9 @@ type secretPattern struct {
 // charPattern finds a character at the start and at the end of a text.
 type charPattern struct{ atStart, atEnd *regexp.Regexp }
 
-// newSecretPattern returns the pattern of a form. compiled caches the patterns of characters.
-func newSecretPattern(form string, compiled map[rune]charPattern) *secretPattern {
-	p := &secretPattern{}
+// newPattern returns the pattern of a form. compiled caches the patterns of characters.
+func newPattern(form string, compiled map[rune]charPattern) *Pattern {
+	p := &Pattern{form: form}
 	var each []string
 	for _, r := range form {
 		spelled := spellings(r)
@@ -36,8 +37,38 @@ func newSecretPattern(form string, compiled map[rune]charPattern) *secretPattern
 	}
 	join := func(parts []string) *regexp.Regexp { return regexp.MustCompile(strings.Join(parts, "")) }
 	n := min(shortestSecret, len(each))
-	p.Regexp, p.first, p.last = join(each), join(each[:n]), join(each[len(each)-n:])
+	p.whole, p.first, p.last = join(each), join(each[:n]), join(each[len(each)-n:])
 	return p
+}
+
+// Match reports whether b contains the whole form.
+func (p *Pattern) Match(b []byte) bool { return p.find(b) != nil }
+
+func (p *Pattern) isExact() bool { return p.whole == nil }
+
+// match is an occurrence of a form, or of a piece of it.
+type match struct {
+	start, end int
+	text       string // without escapes
+}
+
+// find returns the matches of the whole form in b.
+func (p *Pattern) find(b []byte) (all []match) {
+	if !p.isExact() {
+		for _, at := range p.whole.FindAllIndex(b, -1) {
+			all = append(all, match{at[0], at[1], p.form})
+		}
+		return all
+	}
+	for end := 0; len(b)-end >= len(p.form); {
+		i := bytes.Index(b[end:], []byte(p.form))
+		if i < 0 {
+			break
+		}
+		end += i + len(p.form)
+		all = append(all, match{end - len(p.form), end, p.form})
+	}
+	return all
 }
 
 const (
@@ -50,8 +81,8 @@ const (
 	longestSpelling = 64
 )
 
-// beginnings returns the offsets of the secret in text, also where its end is cut off.
-func (p *secretPattern) beginnings(text []byte) (spans [][]int) {
+// beginnings returns the matches of the secret in text, also where its end is cut off.
+func (p *Pattern) beginnings(text []byte) (all []match) {
 	for _, at := range p.first.FindAllIndex(text, -1) {
 		end, n := at[0], 0
 		for _, c := range p.chars {
@@ -64,14 +95,14 @@ func (p *secretPattern) beginnings(text []byte) (spans [][]int) {
 		atCut := end >= shortestQuotation &&
 			(end == len(text) || bytes.ContainsAny(text[end:end+1], `"\:`))
 		if n >= certainPiece || atCut {
-			spans = append(spans, []int{at[0], end})
+			all = append(all, match{at[0], end, string([]rune(p.form)[:n])})
 		}
 	}
-	return spans
+	return all
 }
 
-// endings returns the offsets of the secret in text, also where its start is cut off.
-func (p *secretPattern) endings(text []byte) (spans [][]int) {
+// endings returns the matches of the secret in text, also where its start is cut off.
+func (p *Pattern) endings(text []byte) (all []match) {
 	for _, at := range p.last.FindAllIndex(text, -1) {
 		start, n := at[1], 0
 		for _, c := range slices.Backward(p.chars) {
@@ -84,32 +115,14 @@ func (p *secretPattern) endings(text []byte) (spans [][]int) {
 		atCut := len(text)-start >= shortestQuotation &&
 			quotationStart.Match(text[max(0, start-2):start])
 		if n >= certainPiece || atCut {
-			spans = append(spans, []int{start, at[1]})
+			all = append(all, match{start, at[1], string([]rune(p.form)[len(p.chars)-n:])})
 		}
 	}
-	return spans
+	return all
 }
 
 // quotationStart matches what messages put before the last output of a program.
 var quotationStart = regexp.MustCompile(`(?:^|"|\n|: |  )$`)
-
-// formsOf returns a text as it is and in Base64, where it looks different at each of three offsets.
-// Each line of the text is a form too, since output arrives line by line.
-func formsOf(text string) []string {
-	forms := []string{text}
-	for line := range strings.Lines(text) {
-		if line = strings.TrimSpace(line); len(line) >= shortestSecret {
-			forms = append(forms, line)
-		}
-	}
-	for offset := range 3 {
-		padded := append(make([]byte, offset), text...)
-		from, to := (offset*8+5)/6, len(padded)*8/6 // the digits that depend on the text alone
-		forms = append(forms, base64.StdEncoding.EncodeToString(padded)[from:to],
-			base64.URLEncoding.EncodeToString(padded)[from:to])
-	}
-	return forms
-}
 
 // spellings returns a pattern for a character, as it is or escaped for a string literal, a URL or
 // HTML. Programs differ in which characters they escape, except for ASCII letters and digits.

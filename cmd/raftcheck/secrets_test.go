@@ -1,0 +1,50 @@
+package main_test
+
+import (
+	"go/ast"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// directWriters lists the files and directories whose code creates files or uses the standard
+// streams by itself, under the reason why no secret gets out that way.
+var directWriters = map[string]string{
+	"it applies the filter of all output": `cmd/raftcheck/internal/output
+		cmd/raftcheck/internal/results/github.go cmd/raftcheck/program/program.go harness/store/run.go`,
+	"it writes what the filter of the run has passed": `harness/history/recorder.go
+		harness/cluster/internal/pod/log.go harness/cluster/internal/pod/set.go
+		harness/cluster/docker/services.go harness/crash_save.go`,
+	"it writes no text of a real store": `harness/cluster/docker/lock_unix.go harness/cluster/fake
+		harness/cluster/local harness/internal/logtimes harness/scratch internal/coverage/files.go
+		internal/document/text.go internal/owned internal/process internal/runsdir
+		linearizability/simulate`,
+	"it writes sources, builds and their logs, or unpacks a run": `cmd/raftcheck/internal/bisection
+		cmd/raftcheck/internal/provision/sources.go harness/store/pack.go`,
+	"it runs inside the cluster": `node nemesis/agent internal/handover internal/resident
+		harness/sut/driver/process.go`,
+}
+
+func TestNoOutputBypassesTheFilterOfSecrets(t *testing.T) {
+	var allowed []string
+	for _, paths := range directWriters {
+		allowed = append(allowed, strings.Fields(paths)...)
+	}
+	direct := strings.Fields(`os.Create os.CreateTemp os.OpenFile os.WriteFile os.CopyFS os.Stdout
+		os.Stderr fmt.Print fmt.Printf fmt.Println`)
+	for _, s := range sources(t) {
+		if len(s.files) == 0 || s.files[0].Name.Name == "main" {
+			continue
+		}
+		s.selectors(func(sel *ast.SelectorExpr, imported string) {
+			name := imported + "." + sel.Sel.Name
+			file, _, _ := strings.Cut(filepath.ToSlash(s.at(sel)), ":")
+			if slices.Contains(direct, name) &&
+				!slices.ContainsFunc(allowed, func(path string) bool { return within(file, path) }) {
+				t.Errorf("%s: %s bypasses the filter of secrets; use output.Write, store.Run.Write or the "+
+					"command's streams, or add the file to directWriters", s.at(sel), name)
+			}
+		})
+	}
+}

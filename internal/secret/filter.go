@@ -1,0 +1,140 @@
+// Package secret keeps the values of secrets out of what raftcheck prints and saves.
+//
+// All output passes through [Output] or [Stream], whatever its source. There, text from the store
+// is mixed with raftcheck's own words, numbers and syntax, so they hide only values that cannot be
+// any of those. A run therefore also applies a [Filter] to the store's text when it receives it.
+// That hides a password such as "postgres", and comes before the text is cut or rewritten.
+package secret
+
+import (
+	"bytes"
+	"encoding/json"
+	"regexp"
+	"slices"
+)
+
+// hidden replaces a secret.
+const hidden = "[secret]"
+
+// shortestSecret is the length of the shortest value that is looked for. A shorter one would be
+// found in words and numbers that have nothing to do with it.
+const shortestSecret = 4
+
+// Filter takes secrets out of text. The zero value changes nothing.
+type Filter []*Pattern
+
+// NewFilter returns a filter for values, which may be binary.
+func NewFilter(values ...string) (f Filter) {
+	var forms, exact []string
+	for _, value := range values {
+		switch {
+		case len(value) < shortestSecret:
+		case IsBinary(value):
+			exact = append(exact, binaryForms(value)...)
+			if len(value) <= longestKey {
+				forms = append(forms, base64Forms(value)...)
+			}
+		default:
+			forms = append(forms, formsOf(value)...)
+		}
+	}
+	slices.Sort(forms)
+	slices.Sort(exact)
+	chars := map[rune]charPattern{}
+	for _, form := range slices.Compact(forms) {
+		f = append(f, newPattern(form, chars))
+	}
+	for _, form := range slices.Compact(exact) {
+		f = append(f, &Pattern{form: form})
+	}
+	return f
+}
+
+// Bytes returns whole lines or values without secrets. Checkers read the result, so words that
+// merely occur in a secret stay, and so do numbers that contain a short secret by chance.
+func (f Filter) Bytes(b []byte) []byte {
+	var all []match
+	for _, p := range f {
+		all = append(all, p.find(b)...)
+	}
+	return hide(b, slices.DeleteFunc(all, func(m match) bool {
+		return shortNumber.MatchString(m.text) &&
+			inNumber.Match(b[max(0, m.start-longestSpelling):m.start])
+	}))
+}
+
+var (
+	shortNumber = regexp.MustCompile(`^\d{1,7}$`)
+	// inNumber matches the text before a digit of a JSON number, or of a fraction of a second.
+	inNumber = regexp.MustCompile(`(": ?(\[[\d, \[\]]*)?-?[\d.]*|:\d\d\.\d*)$`)
+)
+
+// Text returns a message without secrets, and without their beginnings and endings. A message may
+// quote text that was cut where the secrets are not known: in an adapter, an agent or the store.
+func (f Filter) Text(s string) string {
+	if len(f) == 0 {
+		return s
+	}
+	b := []byte(s)
+	return string(hide(b, f.pieces(b)))
+}
+
+// Record is like [Filter.Text] for a record of a log. In JSON it changes only string values.
+func (f Filter) Record(b []byte) []byte {
+	found := f.pieces(b)
+	if len(found) == 0 || !json.Valid(b) {
+		return hide(b, found)
+	}
+	return mapStrings(b, false, f.Text)
+}
+
+// Values applies [Filter.Bytes] to the string values of a JSON document.
+func (f Filter) Values(document []byte) []byte {
+	return mapStrings(document, false, func(s string) string { return string(f.Bytes([]byte(s))) })
+}
+
+// pieces returns the whole secrets in b, and their beginnings and endings.
+func (f Filter) pieces(b []byte) (all []match) {
+	for _, p := range f {
+		all = append(all, p.find(b)...)
+		if !p.isExact() {
+			all = append(append(all, p.beginnings(b)...), p.endings(b)...)
+		}
+	}
+	return all
+}
+
+// hide returns b with [hidden] in place of the matches, which may overlap.
+func hide(b []byte, matches []match) (out []byte) {
+	if len(matches) == 0 {
+		return b
+	}
+	slices.SortFunc(matches, func(a, b match) int { return a.start - b.start })
+	done := 0
+	for _, m := range matches {
+		if m.start >= done {
+			out = append(append(out, b[done:m.start]...), hidden...)
+		}
+		done = max(done, m.end)
+	}
+	return append(out, b[done:]...)
+}
+
+// jsonString finds the strings in JSON, and the colon after those that are keys.
+var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"\s*:?`)
+
+// mapStrings applies change to the decoded strings of a JSON document. All other bytes stay.
+func mapStrings(document []byte, withKeys bool, change func(string) string) []byte {
+	return jsonString.ReplaceAllFunc(document, func(found []byte) []byte {
+		end, old := bytes.LastIndexByte(found, '"')+1, ""
+		if found[len(found)-1] == ':' && !withKeys || json.Unmarshal(found[:end], &old) != nil {
+			return found
+		}
+		changed := change(old)
+		if changed == old {
+			return found
+		}
+		quoted, _ := json.Marshal(changed) // every string can be encoded
+		return append(quoted, found[end:]...)
+	})
+}

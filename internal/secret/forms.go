@@ -1,0 +1,58 @@
+package secret
+
+import (
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+)
+
+// IsBinary reports whether data is not text.
+func IsBinary(data string) bool { return !utf8.ValidString(data) || strings.Contains(data, "\x00") }
+
+// formsOf returns a text as it is and in Base64. Each line of the text is a form too, since output
+// arrives line by line.
+func formsOf(text string) []string {
+	forms := append(base64Forms(text), text)
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); len(line) >= shortestSecret {
+			forms = append(forms, line)
+		}
+	}
+	return forms
+}
+
+// base64Forms returns data in Base64, where it looks different at each of three offsets.
+func base64Forms(data string) (forms []string) {
+	for offset := range 3 {
+		padded := append(make([]byte, offset), data...)
+		from, to := (offset*8+5)/6, len(padded)*8/6 // the digits that depend on the data alone
+		forms = append(forms, base64.StdEncoding.EncodeToString(padded)[from:to],
+			base64.URLEncoding.EncodeToString(padded)[from:to])
+	}
+	return forms
+}
+
+// longestKey is the size in bytes up to which the Base64 of a binary secret is found even if it is
+// escaped or cut. The pattern of a whole key store would be too large.
+const longestKey = 256
+
+// binaryForms returns binary data as it is and as programs print it. Zero bytes at its ends are
+// left out, since they cannot be told from padding.
+func binaryForms(data string) []string {
+	if data = strings.Trim(data, "\x00"); len(data) < shortestSecret {
+		return nil
+	}
+	quoted, decimal := strconv.Quote(data), strings.Trim(fmt.Sprint([]byte(data)), "[]")
+	forms := append(base64Forms(data), data, string([]rune(data)), quoted[1:len(quoted)-1],
+		fmt.Sprintf("%x", data), fmt.Sprintf("%X", data), decimal, strings.ReplaceAll(decimal, " ", ", "))
+	for line := range strings.SplitSeq(data, "\n") {
+		distinct := slices.Compact(slices.Sorted(slices.Values([]byte(line))))
+		if len(distinct) >= certainPiece && IsBinary(line) {
+			forms = append(forms, line)
+		}
+	}
+	return forms
+}
