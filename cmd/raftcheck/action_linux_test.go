@@ -156,20 +156,31 @@ func TestActionClosesAFailureBeforeTheNight(t *testing.T) {
 	}
 }
 
+func TestActionClosesAFailureWhereTheNightKeepsIt(t *testing.T) {
+	out, err := actionStep(t, `IFS='|'; echo "$*"`, map[string]string{"suite": "a", "close": "b",
+		"reason": "c", "args": "--out\nmy site\n--runs-dir=r"}).Output()
+	const want = "suite|close|--runs-dir=r|--out=my site|--reason=c|--|a|b\n"
+	if !strings.HasPrefix(string(out), want) || err != nil {
+		t.Errorf("got %q and the error %v, want %q first", out, err, want)
+	}
+}
+
 func TestActionUploadsOnlyTheReportsAndTheirRuns(t *testing.T) {
 	const linked, old = "20260302T030000Z-set-01/report.html", "20260301T030000Z-set-01/report.html"
 	files := fstest.MapFS{"r/" + linked: {}, "r/controls/" + linked: {}, "r/" + old: {},
 		"r/scenarios.json": {}, "r/suite/plans/a.yaml": {}, "r/suite/suite.json": {Data: []byte(old)},
 		"r/suite/index.html":     {Data: []byte(`"../` + linked + `#a" "../controls/` + linked)},
 		"r/compare/compare.json": {Data: []byte(old)},
-		"my site/index.html":     {Data: []byte(linked)}, "my site/own.css": {}}
+		"my site/index.html":     {Data: []byte(linked)}, "my site/own.css": {},
+		"my site/coverage/own.out": {}, "r/compare/coverage/raftcheck-coverage.json": {}}
 	for _, c := range []struct {
 		inputs map[string]string
 		want   []string
 	}{
 		{map[string]string{"suite": "a"}, []string{linked, "controls/" + linked, "suite/index.html",
 			"suite/plans/a.yaml", "suite/suite.json"}},
-		{map[string]string{"old": "a", "new": "b"}, []string{old, "compare/compare.json"}},
+		{map[string]string{"old": "a", "new": "b"}, []string{old, "compare/compare.json",
+			"compare/coverage/raftcheck-coverage.json"}},
 		{map[string]string{"suite": "a", "args": "--out\nmy site"},
 			[]string{"my site/index.html", "r/" + linked}},
 		{map[string]string{"suite": "a", "args": "--out=none"}, nil},
