@@ -105,6 +105,16 @@ func TestOnlyOwnFilesAreReplaced(t *testing.T) {
 	}
 }
 
+func TestADatedCopyOfAProfileStays(t *testing.T) {
+	dir := t.TempDir()
+	must(t, runsOf(t, "put").Save(dir, writeFile))
+	dated := filepath.Join(dir, Folder, "coverage-20260301.out")
+	must(t, os.WriteFile(dated, nil, 0o644))
+	must(t, Remove(dir))
+	_, err := os.Stat(dated)
+	must(t, err)
+}
+
 func TestRawProfilesAddUp(t *testing.T) {
 	for _, name := range []string{"llvm-14.profraw", "llvm-19.profraw"} {
 		var s Set

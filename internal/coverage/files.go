@@ -115,9 +115,16 @@ func Remove(dir string) error {
 	}
 	files, err := os.ReadDir(dir)
 	for _, f := range files {
-		if ownFile.MatchString(f.Name()) {
+		if filepath.Ext(f.Name()) == RawProfileSuffix && ownFile.MatchString(f.Name()) {
 			err = errors.Join(err, os.Remove(filepath.Join(dir, f.Name())))
 		}
+	}
+	for i := range files { // profiles are numbered without gaps, unlike the user's dated copies
+		failed := os.Remove(filepath.Join(dir, profileName(i)))
+		if errors.Is(failed, fs.ErrNotExist) {
+			break
+		}
+		err = errors.Join(err, failed)
 	}
 	if err != nil {
 		return err
