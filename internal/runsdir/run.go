@@ -43,7 +43,7 @@ func IsRun(dir string) bool {
 		runName.MatchString(filepath.Base(dir)) && hasAny(dir, "nodes")
 }
 
-// IsOriginal reports whether dir is a run that the user has not renamed, copied, edited or added to.
+// IsOriginal reports whether dir is a run that the user has not renamed, copied or changed.
 // The run need not have a report.
 func IsOriginal(dir string) bool {
 	name, id := filepath.Base(dir), idOf(dir)

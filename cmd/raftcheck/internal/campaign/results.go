@@ -6,7 +6,9 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -34,10 +36,10 @@ func RemoveRun(res run.Result) {
 	}
 }
 
-// MarkLatest makes "latest" point to the first of runs that is in the runs directory. Call it after
-// removing runs, since "latest" is removed with its run.
+// MarkLatest makes "latest" point to the first of runs that is in the runs directory, or else to
+// the newest run there. Call it after removing runs, since "latest" is removed with its run.
 func MarkLatest(storeDir string, runs ...string) error {
-	for _, dir := range runs {
+	for _, dir := range append(slices.Clip(runs), newestRun(storeDir)) {
 		if _, err := os.Stat(dir); err != nil || filepath.Dir(dir) != filepath.Clean(storeDir) {
 			continue
 		}
@@ -51,4 +53,16 @@ func MarkLatest(storeDir string, runs ...string) error {
 		return errors.Join(err, saved.Close())
 	}
 	return nil
+}
+
+// newestRun returns the directory of the newest run that has a report and is no control, or "".
+func newestRun(storeDir string) string {
+	entries, _ := store.List(storeDir) // there may be no directory
+	for _, e := range entries {
+		has := func(name string) bool { return output.IsRegular(filepath.Join(storeDir, e.ID, name)) }
+		if _, isRun := runsdir.Began(e.ID); isRun && has(store.ReportJSON) && !has(store.PlantedFile) {
+			return filepath.Join(storeDir, e.ID)
+		}
+	}
+	return ""
 }

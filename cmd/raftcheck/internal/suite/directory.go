@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
@@ -37,8 +38,9 @@ type directory struct {
 // openDirectory creates and locks the output directory of a suite, and retracts the results of an
 // earlier night. Other shards of the same suite may use the directory at the same time. The locks
 // are released when the process ends, and leave no file. If a suite is resumed without --shard,
-// openDirectory sets *part to the shard that ran before.
-func openDirectory(out, file string, part *Shard, resume bool) (*directory, error) {
+// openDirectory sets opts.Shard to the shard that ran before.
+func openDirectory(file string, opts *Options) (*directory, error) {
+	out, part, resume := opts.Out, &opts.Shard, opts.Resume
 	d := &directory{out: out}
 	last, err := results.ReadLastSuite(out)
 	if resume && err == nil && part.total == 0 && last.Shard != "" {
@@ -57,7 +59,7 @@ func openDirectory(out, file string, part *Shard, resume bool) (*directory, erro
 	mode := dirlock.Exclusive
 	if part.total > 0 {
 		mode = dirlock.Shared
-		d.part = filepath.Join(out, shardsFolder, strings.ReplaceAll(part.String(), "/", "-of-"))
+		d.part = filepath.Join(out, shardsFolder, shardFolder(part.String()))
 	}
 	if err := d.lock(out, mode); err != nil {
 		return nil, err
@@ -65,7 +67,7 @@ func openDirectory(out, file string, part *Shard, resume bool) (*directory, erro
 	if part.total == 0 {
 		err = d.takeOver(resume)
 	} else {
-		err = d.join(file, part, resume)
+		err = d.join(file, opts)
 	}
 	if err != nil {
 		d.close()
@@ -122,8 +124,8 @@ func (d *directory) lockShards() (unlock func(), err error) {
 }
 
 // join adds this shard to the existing shards. It starts a new night instead if this shard has
-// already run, or if the existing shards belong to a different suite.
-func (d *directory) join(file string, part *Shard, resume bool) error {
+// already run and is not being retried, or if the existing shards belong to a different suite.
+func (d *directory) join(file string, opts *Options) error {
 	unlock, err := d.lockShards()
 	if err != nil {
 		return err
@@ -132,32 +134,67 @@ func (d *directory) join(file string, part *Shard, resume bool) error {
 	if err := d.lock(d.part, dirlock.Exclusive); err != nil {
 		return err
 	}
-	if resume {
+	if opts.Resume {
 		if d.last, err = results.ReadLastSuite(d.part); err != nil {
 			return exit.Usagef("omit --resume to start over",
-				"there is no shard %s to resume: %w", part, err)
+				"there is no shard %s to resume: %w", &opts.Shard, err)
 		}
 		return nil
 	}
 	parts, _ := readShards(shardDirs(d.out)) // a damaged shard is missing until it runs again
-	earlier := slices.ContainsFunc(parts, func(p *report.Suite) bool {
+	// tonight has the folders of the other shards that certainly belong to this night.
+	var tonight []string
+	var attempt *report.Suite
+	isNewNight := len(parts) == 0
+	for _, p := range parts {
 		var other Shard
 		_ = other.Set(p.Shard) // raftcheck wrote the value, so it is valid
-		return other == *part || other.total != part.total || p.File != file
-	})
-	if earlier || len(parts) == 0 {
-		return cmp.Or(results.RetractSuite(d.out), d.removeEarlierShards())
+		switch {
+		case other.total != opts.Shard.total || p.File != file:
+			isNewNight = true
+		case !isSameNight(p, opts.Seed, time.Now()):
+			isNewNight = isNewNight || other == opts.Shard
+		case other == opts.Shard:
+			attempt, isNewNight = p, isNewNight || len(parts) == 1
+		default:
+			tonight = append(tonight, p.Dir)
+		}
+	}
+	if isNewNight {
+		return cmp.Or(results.RetractSuite(d.out), d.removeEarlierShards(tonight))
 	}
 	// Tonight's other shards have the earlier nights.
 	d.last = &report.Suite{Nights: parts[0].Nights, Plans: parts[0].Plans, Started: parts[0].Started}
-	d.joined, d.lastErr = true, nil
-	return nil
+	if d.joined, d.lastErr = true, nil; attempt != nil {
+		d.last.Plans = plansForRetry(d.out, attempt)
+	}
+	return coverage.Remove(d.part)
 }
 
-// removeEarlierShards removes the results of the shards of the last night. It skips shards that are
-// running.
-func (d *directory) removeEarlierShards() error {
+// plansForRetry returns the plans with which a shard starts again. The passes of its earlier
+// attempt are replaced, but the failures stay open, unless the user has closed them since.
+func plansForRetry(out string, attempt *report.Suite) []report.SavedPlan {
+	plans := slices.Clone(attempt.Plans)
+	for _, p := range attempt.Results().HandOn().Plans {
+		i := slices.IndexFunc(plans, func(o report.SavedPlan) bool {
+			return o.System == p.System && o.File == p.File
+		})
+		if i >= 0 && p.Last.Equal(attempt.Began) {
+			plans[i] = p
+		}
+	}
+	l, err := readLedger(ledgerOf(out, attempt.File).path()) // writing it reports any damage
+	return slices.DeleteFunc(plans,
+		func(p report.SavedPlan) bool { return err == nil && l.ClosedAfter(p, p.Last) })
+}
+
+// removeEarlierShards removes the results of the shards of the last night. It skips the folders of
+// tonight's shards, and shards that are running.
+func (d *directory) removeEarlierShards(tonight []string) error {
 	for _, dir := range shardDirs(d.out) {
+		if slices.Contains(tonight, dir) {
+			continue
+		}
 		if dir != d.part {
 			lock, err := dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
 			if err != nil {
@@ -200,12 +237,20 @@ func (d *directory) write(s *report.Suite) error {
 	if err != nil {
 		return err
 	}
+	if len(parts) == 1 { // a shard that has shared the directory is expected here again
+		whole.Missing = slices.DeleteFunc(shardsBeside(whole.Shard), func(shard string) bool {
+			return !exists(filepath.Join(d.out, shardsFolder, shardFolder(shard)))
+		})
+	}
 	whole.Coverage = results.SaveCoverage(d.out, coverageOf(parts))
 	dropDeadLinks(whole, d.out) // another shard may have removed runs
 	err = record(d.out, whole)
 	s.Lost = cmp.Or(s.Lost, whole.Lost)
 	return errors.Join(err, results.WriteSuite(d.out, whole))
 }
+
+// shardFolder returns the name of the folder of a shard such as 1/4.
+func shardFolder(shard string) string { return strings.ReplaceAll(shard, "/", "-of-") }
 
 // shardName matches the name of a shard's folder.
 var shardName = regexp.MustCompile(`^\d+-of-\d+$`)

@@ -33,14 +33,9 @@ func Merge(stdout io.Writer, dirs []string, out string) error {
 	if err != nil {
 		return exit.Usagef("create shards with raftcheck suite --shard, such as --shard 1/4", "%w", err)
 	}
-	var only Shard
-	if only.Set(whole.Shard) == nil && only.total > 1 { // report.Merge returns a single shard as it is
-		whole.Shard = ""
-		for i := 1; i <= only.total; i++ {
-			if i != only.part {
-				whole.Missing = append(whole.Missing, (&Shard{i, only.total}).String())
-			}
-		}
+	// report.Merge returns a single shard as it is.
+	if others := shardsBeside(whole.Shard); others != nil {
+		whole.Shard, whole.Missing = "", others
 	}
 	whole.Notes = append(whole.Notes, notes...)
 	whole.Coverage = results.SaveCoverage(out, covered)
@@ -65,15 +60,21 @@ func tonightsShards(all []*report.Suite) (parts []*report.Suite, notes []string)
 
 // isFromEarlierNight reports whether shard p belongs to a night that a later shard remembers. That
 // is certain if that night was merged after p began. Otherwise p must be nearer to that night than
-// to the later shard. A later shard with the same seed may be a retry, unless it began much later.
+// to the later shard. The later shard may also be a retry.
 func isFromEarlierNight(p, later *report.Suite) bool {
-	const longestRetry = 12 * time.Hour
 	if len(later.Nights) == 0 || !p.Began.Add(p.Took).Before(later.Began) {
 		return false
 	}
 	last, gap := later.Nights[0], later.Began.Sub(p.Began)
 	return p.Began.Before(last.Ended) ||
-		(later.Seed != p.Seed || gap > longestRetry) && p.Began.Sub(last.Began) < gap
+		!isSameNight(p, later.Seed, later.Began) && p.Began.Sub(last.Began) < gap
+}
+
+// isSameNight reports whether a shard with this seed and start belongs to the night of p. Some
+// users give every night the same seed, so the time counts too.
+func isSameNight(p *report.Suite, seed uint64, began time.Time) bool {
+	const longestRetry = 12 * time.Hour
+	return seed == p.Seed && began.Sub(p.Began) <= longestRetry
 }
 
 // findAllShards reads the shards in several directories, see [findShards].

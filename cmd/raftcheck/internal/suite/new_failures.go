@@ -129,7 +129,6 @@ func (x *search) improvePlan(ctx context.Context, f report.Failure, until time.T
 		p.Failure = f.Title
 	}
 	s.savePlan(ctx, p, f, opts)
-	s.shrunk = append(s.shrunk, f.Dir)
 }
 
 // savePlan writes the regression file of a failure, and makes it the plan p. After an error the

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -19,7 +18,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -287,21 +285,4 @@ func (x *search) printStatus() {
 		status += "; " + terminal.Count(n, "crash state") + " recovered"
 	}
 	fmt.Fprintln(x.night.env.Stderr, status)
-}
-
-// markLatest makes "latest" point to a run that was shrunk or shows a failure, or else to any
-// run that was kept, since the run that ended last has usually been removed.
-func (s *suite) markLatest() error {
-	dirs := s.shrunk
-	for _, f := range s.summary.Sum() {
-		dirs = append(dirs, f.Dir)
-	}
-	for i := range s.summary.Runs {
-		if r := &s.summary.Runs[i]; r.Link != "" {
-			dirs = append(dirs, r.Dir)
-		}
-	}
-	return campaign.MarkLatest(s.opts.Store, slices.DeleteFunc(dirs, func(dir string) bool {
-		return !exists(filepath.Join(dir, store.ReportJSON))
-	})...)
 }

@@ -29,6 +29,20 @@ func (s *Shard) Set(text string) error {
 	return nil
 }
 
+// shardsBeside returns the other shards of the suite that has a shard such as 1/4.
+func shardsBeside(shard string) (others []string) {
+	var s Shard
+	if s.Set(shard) != nil {
+		return nil
+	}
+	for i := 1; i <= s.total; i++ {
+		if i != s.part {
+			others = append(others, (&Shard{i, s.total}).String())
+		}
+	}
+	return others
+}
+
 // pick returns the runs of this shard. It takes every Nth run, so that each shard gets some of the
 // most informative runs.
 func (s Shard) pick(all []*suiteRun) (picked []*suiteRun) {

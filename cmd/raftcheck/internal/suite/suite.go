@@ -39,8 +39,6 @@ type suite struct {
 	searches []*search
 	// controlled has the setups whose controls this shard runs.
 	controlled []controlled
-	// shrunk has the directories of the runs whose plans were saved.
-	shrunk []string
 	// file has the retention. It is nil for [Explore].
 	file *suiteFile
 
@@ -62,7 +60,7 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 		return usageErr // there are no results to retract
 	}
 	var err error
-	if s.dir, err = openDirectory(opts.Out, path, &opts.Shard, opts.Resume); err != nil {
+	if s.dir, err = openDirectory(path, &opts); err != nil {
 		return cmp.Or(usageErr, err)
 	}
 	defer s.dir.close()
@@ -190,7 +188,7 @@ func (s *suite) runAll(ctx context.Context) (err error) {
 			err = errors.Join(err, x.run(ctx, slice(s.deadline(), len(s.searches)-i)))
 		}
 	}
-	return errors.Join(err, s.markLatest())
+	return err
 }
 
 // runBeforeSearch runs the controls, the trials and the matrix. Each leaves at least half of the
@@ -354,6 +352,9 @@ func (s *suite) finish(ctx context.Context, failed error) error {
 	s.summary.Interrupted, s.summary.Took = interrupted, time.Since(s.summary.Began)
 	s.summary.Known = append(s.summary.Known, s.known.Tally()...)
 	s.applyRetention()
+	if len(s.searches) > 0 { // the run that ended last has usually been removed
+		failed = errors.Join(failed, campaign.MarkLatest(s.opts.Store))
+	}
 	failed = errors.Join(failed, results.Publish(s.env.Stdout, s.opts.Out, s.summary,
 		func() error { return s.dir.write(s.summary) }))
 	if s.opts.KeepLast > 0 && !interrupted {
