@@ -44,12 +44,15 @@ const (
 // addExits finds what ended each process, and when the next process answered. raftcheck records the
 // first status of a node that comes back.
 func (t *Timeline) addExits(h *history.History) {
-	away := map[string]int{}   // by node, the exit after which it has not answered yet
-	latest := map[string]int{} // by node, its latest exit
+	away := map[string]int{} // by node, the exit after which it has not answered yet
+	// By node, the exits whose last lines are yet to be recorded. That may take longer than the next
+	// process lives.
+	awaited := map[string][]int{}
 	for _, o := range Observed(h, "exit", "status", "final_status", history.LastWords) {
 		if o.Op.F == history.LastWords {
-			if i, ok := latest[o.Op.Node]; ok && t.Exits[i].Lines == nil {
-				t.Exits[i].Lines = o.Lines
+			if exits := awaited[o.Op.Node]; len(exits) > 0 {
+				last := len(exits) - 1
+				t.Exits[exits[last]].Lines, awaited[o.Op.Node] = o.Lines, exits[:last]
 			}
 			continue
 		}
@@ -59,7 +62,10 @@ func (t *Timeline) addExits(h *history.History) {
 			delete(away, o.Op.Node)
 		}
 		if o.Op.F == "exit" {
-			away[o.Op.Node], latest[o.Op.Node] = len(t.Exits), len(t.Exits)
+			away[o.Op.Node] = len(t.Exits)
+			if !o.Asked {
+				awaited[o.Op.Node] = append(awaited[o.Op.Node], len(t.Exits))
+			}
 			t.Exits = append(t.Exits, Exit{Observation: o, Booting: silent, Back: history.Never})
 		}
 	}

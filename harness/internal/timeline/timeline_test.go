@@ -359,3 +359,15 @@ func TestNoMajorityIsAssumedWhileTheMembersAreInDoubt(t *testing.T) {
 		}
 	}
 }
+
+func TestEachExitOfACrashLoopHasItsLastLines(t *testing.T) {
+	const exit, lines = `exit n1 {"code":1}`, `last_words n1 {"lines":["bad format"]}`
+	var got [][]string
+	for _, x := range read(t, "1 "+exit, "1.03 "+exit, `1.06 exit n1 {"code":137,"asked":true}`,
+		"1.1 "+lines, "1.1 "+lines).Exits {
+		got = append(got, x.Lines)
+	}
+	if d := cmp.Diff([][]string{{"bad format"}, {"bad format"}, nil}, got); d != "" {
+		t.Errorf("last lines (-want +got)\n%s", d)
+	}
+}
