@@ -46,7 +46,7 @@ func (e *emitter) emit(m *moment) {
 		Value: orNull(c.arg), Node: nameOf(c.facts.find(partNode, m.ends && c.until.line > 0))}
 	if !m.ends {
 		e.countCall(c)
-		op.Extra = e.finalMark(c)
+		op.Extra = c.finalMark()
 	}
 	switch {
 	case !c.isClient():

@@ -45,7 +45,7 @@ type Options struct {
 	// built-in tables are used.
 	Map string
 	// Reads is "sequential" or "eventual" if the model checks reads that may be stale. The history
-	// then has all reads, and the extra field "final" wherever the file says which are final.
+	// always has all reads, and the extra field "final" wherever the file says which are final.
 	Reads string
 
 	// unknownOutcomes says how to treat outcomes that are not understood, and incrementAnswer what

@@ -56,9 +56,8 @@ func TestSources(t *testing.T) {
 			file: `{:process 0 :type :invoke :f :add :value 3} {:process 0 :type :ok :f :add :value 3}
 {:process 1 :type :invoke :f :read} {:process 1 :type :ok :f :read :value 0}
 {:process 1 :type :invoke :f :read :final? true} {:process 1 :type :ok :f :read :value 3 :final? true}`,
-			want: "0 invoke add 3\n0 ok add 3\n1 invoke read null\n1 info read\n1 invoke read null\n" +
-				"1 ok read 3\n",
-			says: "the other reads may be stale"},
+			want: "0 invoke add 3\n0 ok add 3\n1 invoke read null\n1 ok read 0\n1 invoke read null\n" +
+				"1 ok read 3\n"},
 		{name: "etcd: a field of a later release",
 			file: `{"ClientId":1,"Input":{"Type":"range","Range":{"Start":"a","Downwards":true}},"Call":1,
 "Output":{"Range":{"KVs":[]}},"Return":2}`,

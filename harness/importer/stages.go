@@ -51,7 +51,6 @@ func (r *reader) interpret(all []*call) error {
 		r.doubtGroups()
 	}
 	evidence := r.decideOutcomes(all, l)
-	r.keepFinalReads(all)
 	r.doubtSessions(all)
 	format, err := r.detectFormat(all, l, evidence)
 	if err != nil {

@@ -114,12 +114,13 @@ func (m Model) Checkers() []check.Checker {
 func Suggest(h *history.History) string {
 	const enough = 10_000 // transactions to look into; the only reads of a set may be the last ones
 	used, steps := map[string]bool{}, ""
-	lists, accounts := false, false
+	lists, accounts, finals := false, false, false
 	for op := range h.Ops.All() {
 		if !op.Process.IsClient() {
 			continue
 		}
 		used[op.F] = true
+		finals = finals || isMarkedFinal(h, &op)
 		lists = lists || op.F == "read" && op.Type == history.Ok && len(op.Value) > 0 &&
 			op.Value[0] == '['
 		var balances map[string]float64
@@ -145,11 +146,11 @@ func Suggest(h *history.History) string {
 		return "mutex"
 	case used["append"]:
 		return "kv"
-	case used["add"] && lists && h.Header.FinalReads:
+	case used["add"] && lists && finals: // as Maelstrom records an eventually consistent store
 		return "eventual-set"
 	case used["add"] && lists:
 		return "set"
-	case (used["add"] || used["increment"]) && h.Header.FinalReads:
+	case (used["add"] || used["increment"]) && finals:
 		return "eventual-counter"
 	case used["add"], used["increment"]:
 		return "counter"

@@ -14,15 +14,17 @@ import (
 // doubtAssumptions turns an INVALID verdict into UNKNOWN if it depends on something that the
 // history does not say: the initial values of objects, or a promise that the store may not have
 // made. If even the weakest promise is broken, v becomes the verdict on that promise. --initial
-// removes the first doubt. --model removes the second, unless the file marks final reads.
+// removes the first doubt. --model removes the second, and so does --reads for stale reads.
 func doubtAssumptions(
 	ctx context.Context, v *check.Verdict, r *importer.Reading, how *How,
 ) (err error) {
 	header := &r.History.Header
 	strict := how.modelOf(header)
 	promises := []workloads.Promise{{Model: strict}}
-	if how.suggested || header.FinalReads {
-		promises = append(promises, workloads.Weaker(strict)...)
+	for _, p := range workloads.Weaker(strict) {
+		if how.suggested && how.strictEnough(p.Model) == p.Model {
+			promises = append(promises, p)
+		}
 	}
 	weakest, ours := v, header.Workload != "" || header.Checker != ""
 	var begun *withInitialValues

@@ -93,6 +93,24 @@ func TestGuessesAreNamed(t *testing.T) {
 	})
 }
 
+func TestFinalMarksDoNotWeakenACheck(t *testing.T) {
+	const valid, invalid = check.Valid, check.Invalid
+	strict := How{Reads: sut.Linearizable}
+	register := jepsen("write 5\nwrite 6\n1:read nil -> 5") + finalRead("6")
+	set := jepsen("add 1\n1:read nil -> #{}") + finalRead("#{1}")
+	expectReports(t, []reportCase{
+		{"a register", register, How{}, invalid, "pass --reads sequential."},
+		{"a register with the flag", register, strict, invalid, "read 5"},
+		{"a set without flags", set, How{}, valid, "final reads"},
+		{"a set with a model", set, How{Model: "set"}, invalid, "linearizab"},
+		{"a set with the flag", set, strict, invalid, "linearizab"},
+		{"the flag outweighs the model", set, How{Model: "eventual-set", Reads: sut.Linearizable},
+			invalid, "linearizab"},
+		{"an eventual model sees all reads", jepsen("add 1\n1:read nil -> 9") + finalRead("1"),
+			How{Initial: "0"}, invalid, "at most 1"},
+	})
+}
+
 func TestStaleReadsOfOtherTools(t *testing.T) {
 	const valid, invalid, unknown = check.Valid, check.Invalid, check.Unknown
 	sequential, eventual := How{Reads: sut.Sequential}, How{Reads: sut.Eventual}

@@ -85,12 +85,16 @@ func judgeReading(
 	ctx context.Context, r *importer.Reading, how *How, dir fs.FS,
 ) (*check.Verdict, error) {
 	if header := &r.History.Header; header.Workload == "" && header.Model == "" {
-		switch suggested := workloads.Suggest(r.History); {
+		switch suggested := how.strictEnough(workloads.Suggest(r.History)); {
 		case suggested == "" || suggested == how.Model:
 		case how.Model == "":
 			how.Model, how.suggested = suggested, true
 			r.Notes = append(r.Notes, "checked as "+suggested+", based on the operations in the "+
 				"history; use --model to choose another model")
+			if how.Reads == "" && strings.HasPrefix(suggested, "eventual-") {
+				r.Notes = append(r.Notes, "the file marks final reads, so the other reads may be stale; "+
+					"--reads linearizable forbids that")
+			}
 		case suggested == "etcd": // only this model knows the function of etcd's requests
 			r.Notes = append(r.Notes, "checked as etcd, a model that includes "+
 				"everything that "+how.Model+" promises")
@@ -112,6 +116,9 @@ func judgeReading(
 		return nil, err
 	}
 	if why := r.Unclear(v.Validity == check.Valid, v.Validity == check.Invalid); why != "" {
+		doubt(v, why)
+	}
+	if why := how.uncheckedReads(&r.History.Header); why != "" && v.Validity == check.Valid {
 		doubt(v, why)
 	}
 	if v.Validity == check.Invalid {

@@ -48,10 +48,30 @@ func applyReads(h *history.Header, how *How) error {
 	base, level, _ := strings.Cut(how.modelOf(h), "/")
 	if how.Reads.MayBeStale() {
 		how.Model = base + "/" + string(how.Reads)
-	} else if sut.Reads(level).MayBeStale() {
-		how.Model = base
+	} else if strict := how.strictEnough(base); strict != base || sut.Reads(level).MayBeStale() {
+		how.Model = strict
 	}
 	return nil
+}
+
+// strictEnough returns the linearizable form of an eventual model if how asks for linearizable
+// reads. Otherwise it returns model.
+func (how How) strictEnough(model string) string {
+	if how.Reads == sut.Linearizable {
+		return strings.TrimPrefix(model, "eventual-")
+	}
+	return model
+}
+
+// uncheckedReads returns why a history cannot show that all reads are as fresh as how asks, or "".
+// Earlier releases of convert kept only the results of final reads.
+func (how How) uncheckedReads(h *history.Header) string {
+	eventual := how.Reads != sut.Sequential && strings.Contains(how.modelOf(h), "eventual")
+	if h.FinalReads && !eventual {
+		return "this converted file has only the results of final reads; check the original file, " +
+			"or pass --reads eventual"
+	}
+	return ""
 }
 
 // weakerReadsOfModel is like [weakerReads], for a history of another tool as it was read.
