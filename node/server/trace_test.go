@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/raftcheck/raftcheck/node/kv"
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
@@ -188,6 +189,15 @@ func TestTraceUsesClientSyntaxForTransactions(t *testing.T) {
 	}
 	e := raft.Entry{Kind: raft.EntryCommand, Data: c.Encode()}
 	want := `,"op":"txn","txn":` + asked
+	if got := string(traceEntry(nil, &e, 0)); got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
+func TestTraceCountsPadding(t *testing.T) {
+	c := kv.Command{Op: kv.OpCAS, Key: "k", Value: " 7" + strings.Repeat(" ", 5000), Old: "6 "}
+	e := raft.Entry{Kind: raft.EntryCommand, Data: c.Encode()}
+	want := `,"op":"cas","key":"k","value":" 7","value_padding":5000,"old":"6 "`
 	if got := string(traceEntry(nil, &e, 0)); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}

@@ -2,6 +2,7 @@ package server
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/node/kv"
 	"github.com/raftcheck/raftcheck/node/raft"
@@ -51,11 +52,11 @@ func traceEntry(b []byte, e *raft.Entry, version uint64) []byte {
 	}
 	switch c.Op {
 	case kv.OpPut, kv.OpAppend:
-		b = appendJSONString(append(b, `,"value":`...), c.Value)
+		b = traceValue(b, "value", c.Value)
 	case kv.OpCAS:
-		b = appendJSONString(append(b, `,"value":`...), c.Value)
+		b = traceValue(b, "value", c.Value)
 		if !c.OldAbsent {
-			b = appendJSONString(append(b, `,"old":`...), c.Old)
+			b = traceValue(b, "old", c.Old)
 		}
 	case kv.OpIncrement:
 		b = strconv.AppendInt(append(b, `,"delta":`...), c.Delta, 10)
@@ -71,6 +72,18 @@ func traceEntry(b []byte, e *raft.Entry, version uint64) []byte {
 	return appendNumber(b, `,"version":`, version)
 }
 
+// traceValue appends a field, and counts the spaces at its end instead of printing them. Tests pad
+// large values with spaces, and each restart applies them again, which would fill the log.
+func traceValue(b []byte, name, value string) []byte {
+	const worthCounting = 32
+	b = append(b, `,"`+name+`":`...)
+	text := strings.TrimRight(value, " ")
+	if n := len(value) - len(text); n >= worthCounting {
+		return appendNumber(appendJSONString(b, text), `,"`+name+`_padding":`, uint64(n))
+	}
+	return appendJSONString(b, value)
+}
+
 // traceTxn appends a transaction in the syntax of the client API.
 func traceTxn(b []byte, t *kv.Txn) []byte {
 	b = append(b, `{"compare":[`...)
@@ -81,7 +94,7 @@ func traceTxn(b []byte, t *kv.Txn) []byte {
 		b = appendJSONString(append(b, `{"key":`...), c.Key)
 		switch c.Target {
 		case kv.TargetValue:
-			b = appendJSONString(append(b, `,"value":`...), c.Value)
+			b = traceValue(b, "value", c.Value)
 		case kv.TargetVersion:
 			b = strconv.AppendUint(append(b, `,"version":`...), c.Version, 10)
 		case kv.TargetExists, kv.TargetAbsent:
@@ -103,7 +116,7 @@ func traceSteps(b []byte, steps []kv.Step) []byte {
 		b = appendJSONString(append(b, `,"key":`...), s.Key)
 		switch s.Op {
 		case kv.OpPut, kv.OpAppend:
-			b = appendJSONString(append(b, `,"value":`...), s.Value)
+			b = traceValue(b, "value", s.Value)
 		case kv.OpIncrement:
 			b = strconv.AppendInt(append(b, `,"delta":`...), s.Delta, 10)
 		}

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"hash/maphash"
+	"regexp"
 	"strconv"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/internal/scan"
 )
@@ -34,6 +36,9 @@ type eventLine struct {
 	Old     *string `json:"old"` // nil if a cas expects the key to be absent
 	Session uint64  `json:"session"`
 	Request uint64  `json:"request"`
+	// ValuePadding and OldPadding count the spaces that the line omits at the end of Value and Old.
+	ValuePadding uint64 `json:"value_padding"`
+	OldPadding   uint64 `json:"old_padding"`
 	// Version is the index of the entry that last changed what the response shows.
 	Version uint64 `json:"version"`
 	// The client does not repeat requests below Ack. Delta is what an increment adds. Txn is a
@@ -78,8 +83,36 @@ func (l *eventLine) parse(text []byte) bool {
 			return false
 		}
 	}
-	return l.compactTxn() && l.Ev != "" && l.Seq > 0
+	return l.compactTxn() && l.pad() && l.Ev != "" && l.Seq > 0
 }
+
+// pad restores the spaces at the end of the values. It returns false if there are more than the
+// format allows.
+func (l *eventLine) pad() bool {
+	left, ok := uint64(1<<20), true
+	spaces := func(n uint64) string {
+		if ok = ok && n <= left; !ok {
+			return ""
+		}
+		left -= n
+		return strings.Repeat(" ", int(n))
+	}
+	if l.Value += spaces(l.ValuePadding); l.Old != nil {
+		*l.Old += spaces(l.OldPadding)
+	}
+	if bytes.Contains(l.Txn, []byte(paddingField)) {
+		l.Txn = paddingInTxn.ReplaceAllFunc(l.Txn, func(field []byte) []byte {
+			n, _ := strconv.ParseUint(string(field[len(paddingField):]), 10, 64) // or the maximum
+			return []byte(spaces(n) + `"`)
+		})
+	}
+	return ok
+}
+
+// paddingField is the end of a value in a compact transaction, if a number of spaces follows.
+const paddingField = `","value_padding":`
+
+var paddingInTxn = regexp.MustCompile(paddingField + `\d+`)
 
 // compactTxn removes the white space from the transaction. It returns false if that is not JSON.
 func (l *eventLine) compactTxn() bool {
@@ -162,7 +195,8 @@ func (l *eventLine) setNumber(name string, n uint64) bool {
 		{"seq", &l.Seq}, {"t", (*uint64)(&l.T)}, {"term", &l.Term}, {"index", &l.Index},
 		{"first", &l.First}, {"session", &l.Session}, {"request", &l.Request},
 		{"version", &l.Version}, {"ack", &l.Ack}, {"patience", (*uint64)(&l.Patience)},
-		{"lease", (*uint64)(&l.Lease)},
+		{"lease", (*uint64)(&l.Lease)}, {"value_padding", &l.ValuePadding},
+		{"old_padding", &l.OldPadding},
 	} {
 		if f.name == name {
 			*f.into = n
