@@ -252,6 +252,12 @@ func (d *disks) crash(ctx context.Context, args wire.CrashArgs) (any, error) {
 	begin := time.Now()
 	d.processes.Mu.Lock()
 	defer d.processes.Mu.Unlock()
+	syncfs := d.syncfs.Load()
+	if syncfs != nil && syncfs.Count() > 0 {
+		// A process writes its mapped pages when it is killed. They must not pass for those of a call.
+		_, _ = d.processes.send(unix.SIGSTOP, map[proc.Key]wire.Process{}) // the kill reports errors
+		time.Sleep(synccalls.WritebackTime)
+	}
 	killed := map[proc.Key]wire.Process{}
 	_, err = d.processes.send(unix.SIGKILL, killed)
 	disk.Release() // killed processes can end only when their calls return
@@ -259,7 +265,6 @@ func (d *disks) crash(ctx context.Context, args wire.CrashArgs) (any, error) {
 		_, err = d.processes.until(ctx, unix.SIGKILL, wire.Gone)
 	}
 	lost, undone := disk.Recover()
-	syncfs := d.syncfs.Load()
 	return wire.CrashResult{Bytes: lost.Bytes, Files: lost.Files, Entries: lost.Entries,
 		Torn: lost.Torn, Killed: len(killed), Took: time.Since(begin),
 		SyncfsUnseen: syncfs != nil && syncfs.Err() != nil}, errors.Join(err, undone)

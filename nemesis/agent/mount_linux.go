@@ -32,7 +32,7 @@ func (d *disks) mount(ctx context.Context, args wire.DiskArgs) (any, error) {
 		}
 		defer m.Close()
 		attach = func(pid int) error { return m.Attach(pid, args.Target) }
-		calls := synccalls.New(d.livingIDs)
+		calls := synccalls.New(d.livingIDs, "fuse")
 		disk.FollowSyncfs(calls.Count)
 		d.replaceSyncfs(calls)
 	} else if args.Here {

@@ -298,15 +298,7 @@ func (d *Disk) write(ino uint64, f *os.File, data []byte, offset int64) (int, sy
 	if e := d.lock(); e != 0 {
 		return 0, e
 	}
-	d.writes.Add(1)
-	d.undo.cache.changed(ino, span{offset, offset + int64(len(data))})
-	file, err := d.undo.touch(ino, f)
-	if err == nil {
-		err = file.write(offset, int64(len(data)))
-		if file.grown == 0 && offset+int64(len(data)) > file.size {
-			file.grown = d.undo.journals[wire.Ext4].commits + 1
-		}
-	}
+	file, err := d.beforeWrite(ino, f, offset, len(data))
 	if err == nil && d.cut != nil && d.cut.Tear != nil {
 		if left := d.cut.Tear(offset, len(data)); left > 0 {
 			return 0, d.tearWrite(ino, f, data[:left], offset)
@@ -321,6 +313,21 @@ func (d *Disk) write(ino uint64, f *os.File, data []byte, offset int64) (int, sy
 	}
 	d.mu.Unlock()
 	return n, errno(err)
+}
+
+// beforeWrite records what is needed to undo a write of n bytes. The caller holds mu.
+func (d *Disk) beforeWrite(ino uint64, f *os.File, offset int64, n int) (*dirty, error) {
+	end := offset + int64(n)
+	d.writes.Add(1)
+	d.undo.cache.changed(ino, span{offset, end})
+	file, err := d.undo.touch(ino, f)
+	if err == nil {
+		err = file.write(offset, int64(n))
+		if file.grown == 0 && end > file.size {
+			file.grown = d.undo.journals[wire.Ext4].commits + 1
+		}
+	}
+	return file, err
 }
 
 // hasRoom reports whether a file already has space on the disk from one offset to another: in a

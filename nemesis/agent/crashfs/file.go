@@ -54,6 +54,11 @@ func (h *file) Read(_ context.Context, buf []byte, offset int64) (fuse.ReadResul
 }
 
 func (h *file) Write(ctx context.Context, data []byte, offset int64) (uint32, syscall.Errno) {
+	if callerOf(ctx) == 0 { // the kernel writes pages of a mapped file
+		if done, err := h.disk.writeForSyncfs(h.ino, h.f, data, offset); done {
+			return uint32(len(data)), errno(err)
+		}
+	}
 	n, e := h.disk.write(h.ino, h.f, data, offset)
 	if e == 0 && h.flags&syscall.O_DSYNC != 0 { // O_SYNC is that and one bit more
 		e = h.disk.sync(ctx, h.ino, false, h.flags&syscall.O_SYNC != syscall.O_SYNC)

@@ -213,3 +213,26 @@ func TestSyncfsSavesWhatWasChangedBeforeIt(t *testing.T) {
 	crash(t, d, at)
 	wants(t, at+"/new", "saved too")
 }
+
+func TestSyncfsSavesMappedPagesThatArriveLater(t *testing.T) {
+	d, at := mounted(t)
+	put(t, at+"/log", 0, "old old", true)
+	f, err := os.OpenFile(d.dir+"/log", os.O_RDWR, 0)
+	do(t, err)
+	defer f.Close()
+	var st syscall.Stat_t
+	do(t, syscall.Fstat(int(f.Fd()), &st))
+	writeBack := func(offset int64) { // a write without a caller comes from the kernel
+		if _, e := (&file{disk: d, ino: st.Ino, f: f}).Write(t.Context(), []byte("new"), offset); e != 0 {
+			t.Fatal(e)
+		}
+	}
+	d.FollowSyncfs(func() uint64 { return 1 })
+	writeBack(0)
+	d.mu.Lock()
+	d.whole.seen = d.whole.seen.Add(-time.Minute)
+	d.mu.Unlock()
+	writeBack(4)
+	crash(t, d, at)
+	wants(t, at+"/log", "new old")
+}

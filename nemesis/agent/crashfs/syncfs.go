@@ -2,7 +2,12 @@
 
 package crashfs
 
-import "time"
+import (
+	"os"
+	"time"
+
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/synccalls"
+)
 
 // syncfsPoll is the least time between two checks for the first call of sync or syncfs. Few stores
 // make such calls, and other stores should not pay for a check before each write.
@@ -12,7 +17,7 @@ const syncfsPoll = 10 * time.Millisecond
 type wholeSyncs struct {
 	count  func() uint64 // nil if the calls cannot be seen
 	last   uint64
-	seen   bool
+	seen   time.Time // when the latest call was noticed
 	looked time.Time
 }
 
@@ -32,7 +37,7 @@ func (d *Disk) FollowSyncfs(count func() uint64) {
 // the check may be postponed. The caller holds mu.
 func (d *Disk) applySyncfs(now bool) {
 	w := &d.whole
-	if w.count == nil || !now && !w.seen && time.Since(w.looked) < syncfsPoll {
+	if w.count == nil || !now && w.seen.IsZero() && time.Since(w.looked) < syncfsPoll {
 		return
 	}
 	calls := w.count()
@@ -40,9 +45,32 @@ func (d *Disk) applySyncfs(now bool) {
 		return
 	}
 	d.syncs.Add(1)
-	if w.last, w.seen = calls, true; !d.undo.all && !d.Ills().IgnoresSync {
+	if w.last, w.seen = calls, w.looked; d.honoursSyncs() {
 		d.undo.syncedAll()
 	}
+}
+
+func (d *Disk) honoursSyncs() bool { return !d.undo.all && !d.Ills().IgnoresSync }
+
+// writeForSyncfs writes pages of a mapped file durably if a recent call of sync or syncfs may have
+// sent them, and reports whether it did. The call need not wait for them, so the node may have
+// acknowledged their data already. They are therefore saved even if the power is off.
+func (d *Disk) writeForSyncfs(ino uint64, f *os.File, data []byte, offset int64) (bool, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.applySyncfs(true)
+	if w := d.whole; w.seen.IsZero() || w.looked.Sub(w.seen) > synccalls.WritebackTime ||
+		!d.honoursSyncs() {
+		return false, nil
+	}
+	if _, err := d.beforeWrite(ino, f, offset, len(data)); err != nil {
+		return true, err
+	}
+	n, err := f.WriteAt(data, offset)
+	if d.bytes.Add(uint64(n)); err != nil {
+		return true, err
+	}
+	return true, d.undo.synced(ino, false)
 }
 
 // syncedAll records that all contents and names are on the disk. What an earlier sync has lost

@@ -17,28 +17,40 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
 
+// WritebackTime is how long the pages of mapped files may take to reach a FUSE server after a call.
+const WritebackTime = 300 * time.Millisecond
+
 // Counter counts calls. It needs CAP_SYS_ADMIN outside of a user namespace, and a kernel with the
 // tracepoints. Its methods may be called concurrently.
 type Counter struct {
 	processes func() []int
+	fsType    string
 
-	mu     sync.Mutex // guards the fields below
-	events []int      // file descriptors, for each thread and tracepoint
-	last   uint64
-	closed bool
-	err    error
+	mu      sync.Mutex // guards the fields below
+	events  []int      // file descriptors, for each thread and tracepoint
+	all     uint64     // the calls on any file system
+	last    uint64     // the result of Count
+	samples *sampler   // nil before the first call
+	closed  bool
+	err     error
 }
 
-// New returns a counter for the processes whose IDs the function lists. It begins to count at the
-// first call of [Counter.Count] at which there are processes. The counter must be closed.
-func New(processes func() []int) *Counter { return &Counter{processes: processes} }
+// New returns a counter for the processes whose IDs the function lists, and for file systems of a
+// type. It begins to count at the first call of [Counter.Count] at which there are processes. The
+// counter must be closed.
+func New(processes func() []int, fsType string) *Counter {
+	return &Counter{processes: processes, fsType: fsType}
+}
 
-// Count returns the number of calls that have begun. It only grows, and may count a call twice.
+// Count returns a number that has grown if a call has begun since the last Count. It leaves out
+// calls that certainly synced another type of file system. Few stores make any call, so it looks at
+// their arguments only after it has counted the first.
 func (c *Counter) Count() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -46,16 +58,50 @@ func (c *Counter) Count() uint64 {
 		return c.last
 	}
 	if len(c.events) == 0 {
-		c.events, c.err = openEvents(c.processes)
+		c.err = c.open()
 	}
-	var count [8]byte
-	c.last = 0
-	for _, fd := range c.events {
-		if n, _ := unix.Read(fd, count[:]); n == len(count) { // an open counter is always readable
-			c.last += binary.NativeEndian.Uint64(count[:])
-		}
+	before := c.all
+	c.all = c.read()
+	synced := c.all > before
+	if c.samples != nil {
+		found, complete := c.samples.synced(c.fsType)
+		synced = found || !complete && c.read() > before
+	} else if synced && before == 0 {
+		c.samples, _ = newSampler(c.processes) // without it, every call counts
+	}
+	if synced {
+		c.last++
 	}
 	return c.last
+}
+
+// open opens the counters.
+func (c *Counter) open() error {
+	tracepoints, err := tracepointIDs("sync", "syncfs")
+	if err != nil {
+		return err
+	}
+	return eachThread(c.processes, func(tid int) error {
+		for _, id := range tracepoints {
+			fd, err := openEvent(unix.PerfEventAttr{Config: id}, tid, -1)
+			if err != nil {
+				return err
+			}
+			c.events = append(c.events, fd)
+		}
+		return nil
+	})
+}
+
+// read returns the sum of the counters.
+func (c *Counter) read() (sum uint64) {
+	var count [8]byte
+	for _, fd := range c.events {
+		if n, _ := unix.Read(fd, count[:]); n == len(count) { // an open counter is always readable
+			sum += binary.NativeEndian.Uint64(count[:])
+		}
+	}
+	return sum
 }
 
 // Err returns why the calls cannot be counted, or nil.
@@ -70,7 +116,8 @@ func (c *Counter) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	closeAll(c.events)
-	c.events, c.closed = nil, true
+	c.samples.close()
+	c.events, c.samples, c.closed = nil, nil, true
 }
 
 func closeAll(events []int) {
@@ -79,31 +126,24 @@ func closeAll(events []int) {
 	}
 }
 
-// openEvents opens the counters for all threads of the processes. A thread that starts meanwhile
-// may not inherit them, so it repeats until it finds no new thread.
-func openEvents(processes func() []int) (events []int, err error) {
-	tracepoints, err := tracepointIDs()
-	if err != nil {
-		return nil, err
-	}
+// eachThread calls open for all threads of the processes. A thread that starts meanwhile may not
+// inherit the events, so it repeats until it finds no new thread.
+func eachThread(processes func() []int, open func(tid int) error) error {
 	const maxRounds = 10 // a thread that starts later than that has a parent with counters
 	seen := map[int]bool{}
 	for round, before := 0, -1; round < maxRounds && before < len(seen); round++ {
 		before = len(seen)
 		for _, tid := range threadsOf(processes()) {
-			for i := 0; i < len(tracepoints) && !seen[tid]; i++ {
-				switch fd, err := openEvent(tid, tracepoints[i]); {
-				case err == nil:
-					events = append(events, fd)
-				case !errors.Is(err, unix.ESRCH): // or else the thread has ended
-					closeAll(events)
-					return nil, err
-				}
+			if seen[tid] {
+				continue
+			}
+			if err := open(tid); err != nil && !errors.Is(err, unix.ESRCH) { // or the thread has ended
+				return err
 			}
 			seen[tid] = true
 		}
 	}
-	return events, nil
+	return nil
 }
 
 // threadsOf returns the IDs of the threads of some processes.
@@ -119,16 +159,16 @@ func threadsOf(pids []int) (tids []int) {
 	return tids
 }
 
-func openEvent(tid int, tracepoint uint64) (int, error) {
-	attr := unix.PerfEventAttr{Type: unix.PERF_TYPE_TRACEPOINT, Config: tracepoint,
-		Bits: unix.PerfBitInherit}
+// openEvent opens the tracepoint attr.Config for a thread and its descendants. cpu is -1 for all.
+func openEvent(attr unix.PerfEventAttr, tid, cpu int) (int, error) {
+	attr.Type, attr.Bits = unix.PERF_TYPE_TRACEPOINT, unix.PerfBitInherit
 	attr.Size = uint32(unsafe.Sizeof(attr))
-	fd, err := unix.PerfEventOpen(&attr, tid, -1, -1, unix.PERF_FLAG_FD_CLOEXEC)
+	fd, err := unix.PerfEventOpen(&attr, tid, cpu, -1, unix.PERF_FLAG_FD_CLOEXEC)
 	return fd, os.NewSyscallError("perf_event_open", err)
 }
 
-// tracepointIDs reads the IDs of the two tracepoints from a mount of tracefs that no process sees.
-func tracepointIDs() (ids []uint64, err error) {
+// tracepointIDs reads the tracepoints of system calls from a mount of tracefs that no process sees.
+func tracepointIDs(calls ...string) (ids []uint64, err error) {
 	config, err := unix.Fsopen("tracefs", unix.FSOPEN_CLOEXEC)
 	if err != nil {
 		return nil, fmt.Errorf("open tracefs: %w", err)
@@ -142,7 +182,7 @@ func tracepointIDs() (ids []uint64, err error) {
 		return nil, fmt.Errorf("mount tracefs: %w", err)
 	}
 	defer closeAll([]int{root})
-	for _, call := range []string{"sync", "syncfs"} {
+	for _, call := range calls {
 		path := fmt.Sprintf("/proc/self/fd/%d/events/syscalls/sys_enter_%s/id", root, call)
 		text, err := os.ReadFile(path)
 		id, malformed := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64)
