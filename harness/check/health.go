@@ -65,6 +65,8 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		switch {
 		case err != nil:
 			doubts = append(doubts, err.Error())
+		case log.unreadable != "":
+			doubts = append(doubts, log.unreadable)
 		case log.incomplete:
 			cut = append(cut, node)
 		default:

@@ -7,6 +7,7 @@ import (
 	"testing/fstest"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/antithesis"
 )
 
 // harm injects a fault with one harm into n1, calls during, and heals the fault.
@@ -51,6 +52,8 @@ func TestAlarms(t *testing.T) {
 	testChecker(t, NodeHealth{}, []checkCase{
 		{name: "a panic of a thread is shown with its message", want: Invalid, promises: one,
 			run: panics, files: log(rust + "\nboom\n"), says: rust + " boom"},
+		{name: "the assertions cannot be read", want: Unknown, promises: one,
+			files: log(antithesis.Unreadable + "permission denied\n"), says: "permission denied"},
 		{name: "the history is enough", want: Invalid, promises: one, run: panics, says: rust},
 		{name: "a panic after the end of the history", want: Valid, promises: one, files: log(rust)},
 		{name: "a partition is no excuse", want: Invalid, promises: one, files: quiet,

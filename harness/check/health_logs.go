@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/internal/antithesis"
 	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/tail"
@@ -28,6 +29,8 @@ type scannedLog struct {
 	messages map[string]string
 	// incomplete says that raftcheck cut a part out of the log, and may have lost alarms with it.
 	incomplete bool
+	// unreadable is the notice that the node's assertions could not be read, or "".
+	unreadable string
 }
 
 // maxMessages bounds the size of [scannedLog.messages].
@@ -70,6 +73,8 @@ func scanLog(
 		case bytes.Contains(line, cutNotice):
 			log.incomplete = log.incomplete || !bytes.Contains(line, []byte(alarm.Kept))
 			top = alarm.TopFrame{}
+		case bytes.HasPrefix(line, []byte(antithesis.Unreadable)) && patterns.Named("antithesis") != nil:
+			log.unreadable = node + ": " + alarm.Quote(line)
 		default:
 			if function := top.Next(text); function != "" {
 				log.alarms[len(log.alarms)-1].Text += function

@@ -12,6 +12,9 @@ import (
 // OutputVariable is the environment variable that names the output file of an SDK.
 const OutputVariable = "ANTITHESIS_SDK_LOCAL_OUTPUT"
 
+// Unreadable begins the line that raftcheck adds to a node's log if it cannot read that file.
+const Unreadable = "raftcheck cannot read the file of assertions: "
+
 // Assertion is a line that declares or evaluates an assertion.
 type Assertion struct {
 	Type    string `json:"assert_type"`
@@ -62,12 +65,16 @@ func (a Assertion) Failed() bool {
 	return a.Hit && (a.Kind() == "always" && isFalse(a.Condition) || a.Kind() == "unreachable")
 }
 
-// IsGoal reports whether the assertion must hold at least once in many runs, and not in each run.
-func (a Assertion) IsGoal() bool { return a.Kind() == "sometimes" || a.Kind() == "reachable" }
+// IsGoal reports whether some run must satisfy the assertion. An "always" must be evaluated, unless
+// the program allows it to be unreachable.
+func (a Assertion) IsGoal() bool {
+	return a.Kind() == "sometimes" || a.Kind() == "reachable" ||
+		a.Kind() == "always" && !isFalse(a.MustHit)
+}
 
-// Satisfied reports whether a "sometimes" was true, or a "reachable" was reached.
+// Satisfied reports whether a "sometimes" or an "always" was true, or a "reachable" was reached.
 func (a Assertion) Satisfied() bool {
-	return a.Hit && (a.Kind() == "sometimes" && !isFalse(a.Condition) || a.Kind() == "reachable")
+	return a.Hit && a.IsGoal() && (a.Kind() == "reachable" || !isFalse(a.Condition))
 }
 
 // String names the assertion and its place, and says what happened if it failed.

@@ -47,11 +47,14 @@ const (
 type PollArgs struct {
 	// Ended says that the node has no process. Its next process starts a new file of assertions.
 	Ended bool `json:"ended,omitempty"`
+	// Repeat says that the result of the last poll did not arrive, so its lines are wanted again.
+	Repeat bool `json:"repeat,omitempty"`
 }
 
 // PollResult is the result of [OpPoll].
 type PollResult struct {
-	// Failed has the lines of the assertions that have failed since the last poll.
+	// Failed has the lines of the assertions that have failed since the last poll, and a line that
+	// begins with [antithesis.Unreadable] if the assertions cannot be read.
 	Failed []byte `json:"failed,omitempty"`
 	// Instrumented says that the node has counters or assertions, and so is worth polling often.
 	Instrumented bool `json:"instrumented,omitempty"`

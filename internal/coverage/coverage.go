@@ -36,7 +36,7 @@ type Program struct {
 	FirstRun []int `json:"first_run"`
 }
 
-// Goals has the assertions of the kinds "sometimes" and "reachable", by kind and message.
+// Goals has the assertions that some run should satisfy, by kind and message.
 type Goals map[string]Goal
 
 // Goal is an assertion that some run should satisfy.
@@ -44,6 +44,8 @@ type Goal struct {
 	// Text names the assertion and its place.
 	Text      string `json:"text"`
 	Satisfied bool   `json:"satisfied"`
+	// Undeclared says that the assertion is known only because it was evaluated.
+	Undeclared bool `json:"undeclared,omitempty"`
 }
 
 // maxGoals bounds the goals of a store that puts values into the messages of its assertions.
@@ -52,7 +54,9 @@ const maxGoals = 10_000
 // Record records a line of an SDK, if that is about a goal.
 func (g *Goals) Record(a antithesis.Assertion) {
 	if a.IsGoal() {
-		g.add(Goals{a.Kind() + " " + a.Message: {a.String(), a.Satisfied()}})
+		declaration := a
+		declaration.Hit = false // the text must not depend on the outcome
+		g.add(Goals{a.Kind() + " " + a.Message: {declaration.String(), a.Satisfied(), a.Hit}})
 	}
 }
 
@@ -62,7 +66,8 @@ func (g *Goals) add(more Goals) {
 			*g = Goals{}
 		}
 		if old, ok := (*g)[key]; ok || len(*g) < maxGoals {
-			(*g)[key] = Goal{cmp.Or(old.Text, goal.Text), old.Satisfied || goal.Satisfied}
+			(*g)[key] = Goal{cmp.Or(old.Text, goal.Text), old.Satisfied || goal.Satisfied,
+				goal.Undeclared && (!ok || old.Undeclared)}
 		}
 	}
 }

@@ -210,3 +210,22 @@ func TestARunThatWasCutShortReportsNoMissingNode(t *testing.T) {
 		t.Errorf("got %+v, want no coverage and no problem", s)
 	}
 }
+
+func TestANewMethodMayHaveAnOldName(t *testing.T) {
+	truncateIn := func(files ...string) *Program {
+		pkg := Package{Path: "raft"}
+		for _, file := range files {
+			pkg.Functions = append(pkg.Functions,
+				Function{Name: "Truncate", File: file, Blocks: []Block{{Statements: 1}}})
+		}
+		return &Program{Meta: &Meta{Packages: []Package{pkg}}, FirstRun: []int{0}}
+	}
+	old := truncateIn("cache.go")
+	got := truncateIn("cache.go", "log.go").NeverRan(old, old)
+	if len(got) != 1 || got[0].File != "log.go" {
+		t.Errorf("an added method: got %v, want the method in log.go", got)
+	}
+	if got := truncateIn("moved.go").NeverRan(old); got != nil {
+		t.Errorf("a moved method: got %v, want none", got)
+	}
+}

@@ -18,7 +18,9 @@ type Summary struct {
 	// Goals counts the goals, and Unsatisfied names those that no run has satisfied.
 	Goals       int      `json:"goals,omitempty"`
 	Unsatisfied []string `json:"unsatisfied,omitempty"`
-	Problems    []string `json:"problems,omitempty"`
+	// Undeclared says that the store does not declare all goals, so Goals omits those never reached.
+	Undeclared bool     `json:"undeclared,omitempty"`
+	Problems   []string `json:"problems,omitempty"`
 }
 
 // ProgramSummary describes the coverage of a Go program.
@@ -71,6 +73,7 @@ func (s *Set) Summary() *Summary {
 		sum.RawProfiles = append(sum.RawProfiles, path.Join(Folder, name))
 	}
 	for _, goal := range s.Goals {
+		sum.Undeclared = sum.Undeclared || goal.Undeclared
 		if !goal.Satisfied {
 			sum.Unsatisfied = append(sum.Unsatisfied, goal.Text)
 		}
@@ -121,18 +124,13 @@ func (c *Count) add(b Block, ran bool) {
 // NeverRan returns the functions that never ran and that none of the other programs has, the
 // largest first. It leaves out the code that is generated for protocol buffers.
 func (p *Program) NeverRan(others ...*Program) (all []FunctionSummary) {
-	inOthers := map[[2]string]bool{}
-	for _, o := range others {
-		for pkg, f := range o.functions() {
-			inOthers[[2]string{pkg, f.Name}] = true
-		}
-	}
+	isNew := p.newFunctions(others)
 	for pkg, f := range p.functions() {
 		var c Count
 		for i, b := range f.Blocks {
 			c.add(b, p.FirstRun[f.Offset+i] != 0)
 		}
-		if c.Covered == 0 && c.Statements > 0 && !f.IsLiteral && !inOthers[[2]string{pkg, f.Name}] &&
+		if c.Covered == 0 && c.Statements > 0 && !f.IsLiteral && isNew(pkg, f) &&
 			!strings.Contains(path.Base(f.File), ".pb.") {
 			name := path.Base(pkg) + "." + strings.TrimPrefix(f.Name, "*")
 			all = append(all, FunctionSummary{name, f.File, f.Blocks[0].StartLine, c.Statements})
@@ -140,6 +138,39 @@ func (p *Program) NeverRan(others ...*Program) (all []FunctionSummary) {
 	}
 	slices.SortStableFunc(all, func(a, b FunctionSummary) int { return b.Statements - a.Statements })
 	return all
+}
+
+// newFunctions returns a test for the functions of p that none of the other programs has. Names are
+// not unique: Go omits the receiver of a generic type, and a package may have several init
+// functions. If p has more functions of a name than the others, their files and sizes decide.
+func (p *Program) newFunctions(others []*Program) func(pkg string, f Function) bool {
+	own, old := p.countFunctions(), map[string]int{}
+	for _, o := range others {
+		for key, n := range o.countFunctions() {
+			old[key] = max(old[key], n)
+		}
+	}
+	return func(pkg string, f Function) bool {
+		name, shape := f.keys(pkg)
+		return own[name] > old[name] && own[shape] > old[shape]
+	}
+}
+
+// countFunctions counts the functions by each of their [Function.keys].
+func (p *Program) countFunctions() map[string]int {
+	counts := map[string]int{}
+	for pkg, f := range p.functions() {
+		name, shape := f.keys(pkg)
+		counts[name]++
+		counts[shape]++
+	}
+	return counts
+}
+
+// keys returns the full name of a function, and that name with its file and its number of blocks.
+func (f Function) keys(pkg string) (name, shape string) {
+	name = pkg + "." + f.Name
+	return name, fmt.Sprintf("%s %s %d", name, path.Base(f.File), len(f.Blocks))
 }
 
 // Percent returns the share of the statements that ran. It rounds down, so 100 % means all.
@@ -165,6 +196,16 @@ func (p ProgramSummary) String() string {
 	return text + "; still growing: " + last + " added " + phrase.Count(p.Recent, "statement")
 }
 
+// GoalCount says how many goals were satisfied, and of how many if that is known.
+func (s *Summary) GoalCount() string {
+	satisfied := s.Goals - len(s.Unsatisfied)
+	if s.Undeclared {
+		return phrase.Count(satisfied, "assertion") + " held at least once, of an unknown number " +
+			"(the build does not declare all of its assertions)"
+	}
+	return fmt.Sprintf("%d of %d assertions held at least once", satisfied, s.Goals)
+}
+
 // Lines returns a few lines for a terminal. dir is the directory of the report.
 func (s *Summary) Lines(dir string) (lines []string) {
 	if s == nil {
@@ -182,8 +223,7 @@ func (s *Summary) Lines(dir string) (lines []string) {
 	}
 	if s.Goals > 0 {
 		const listed = 3
-		text := fmt.Sprintf("%d of %d assertions of type Sometimes or Reachable were satisfied",
-			s.Goals-len(s.Unsatisfied), s.Goals)
+		text := s.GoalCount()
 		if n := len(s.Unsatisfied); n > 0 {
 			text += "; never: " + strings.Join(s.Unsatisfied[:min(n, listed)], ", ")
 			if n > listed {

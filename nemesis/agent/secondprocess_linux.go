@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path"
 	"strings"
 	"sync"
 	"syscall"
@@ -12,6 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/internal/antithesis"
+	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/internal/tail"
 	"github.com/raftcheck/raftcheck/internal/thread"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
@@ -94,6 +97,8 @@ func (s *second) start() error {
 	if err != nil {
 		return err
 	}
+	// Some SDKs truncate their file when they start, which would delete the node's assertions.
+	env = append(env, antithesis.OutputVariable+"="+path.Join(coverage.Dir, "second-process.jsonl"))
 	cwd, err := os.Readlink(dir + "cwd")
 	if err != nil {
 		return err

@@ -83,6 +83,8 @@ func (n *newCoverage) lines() (lines []string) {
 	case len(n.Programs) == 0:
 	case !n.HasOld:
 		lines = append(lines, "OLD produced no coverage, so it is not known which functions are new")
+	case count == 0 && len(n.Problems) > 0:
+		lines = append(lines, "in the coverage that could be read, every new function was executed")
 	case count == 0:
 		lines = append(lines, "every function that NEW adds was executed")
 	default:

@@ -42,7 +42,9 @@ func (p *Pod) poll(args coverage.PollArgs) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), pollLimit)
 	defer cancel()
 	var res coverage.PollResult
-	if p.Agent.Call(ctx, coverage.OpPoll, args, &res) == nil && res.Failed != nil && p.Log != nil {
+	args.Repeat = p.pollFailed
+	p.pollFailed = p.Agent.Call(ctx, coverage.OpPoll, args, &res) != nil
+	if !p.pollFailed && res.Failed != nil && p.Log != nil {
 		_, _ = p.Log.Write(res.Failed)
 	}
 	return res.Instrumented

@@ -86,7 +86,8 @@ type Pod struct {
 
 	dirs atomic.Pointer[wire.UsageArgs] // see [Pod.SetDirs]
 
-	polling sync.Mutex // serializes the polls for coverage
+	polling    sync.Mutex // serializes the polls for coverage, and guards pollFailed
+	pollFailed bool
 
 	mu      sync.Mutex // guards the fields below, and is held during a kill
 	life    *life      // the latest life; nil before the first start

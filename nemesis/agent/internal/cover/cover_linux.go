@@ -87,7 +87,7 @@ func (c *Collector) Sample() bool {
 }
 
 func (c *Collector) poll(_ context.Context, args coverage.PollArgs) (any, error) {
-	failed, hasAssertions := c.assertions.read(args.Ended)
+	failed, hasAssertions := c.assertions.poll(args)
 	hasCounters := !args.Ended && c.Sample()
 	return coverage.PollResult{Failed: failed, Instrumented: hasAssertions || hasCounters}, nil
 }
@@ -97,7 +97,7 @@ func (c *Collector) report(context.Context, json.RawMessage) (any, error) {
 	if !ok {
 		return nil, errors.New("the memory of the node's processes cannot be read in time")
 	}
-	r.Goals = c.assertions.allGoals()
+	c.assertions.addTo(&r)
 	return r, nil
 }
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/raftcheck/raftcheck/internal/antithesis"
 	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/internal/longtest"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
@@ -222,12 +223,50 @@ func TestAssertionsOfSeveralProcesses(t *testing.T) {
 		{file: failed + declared + line("sometimes", "elects", true, true) + declared, want: failed},
 	} {
 		must(t, os.WriteFile(filepath.Join(n.dir, coverage.AssertionsFile), []byte(step.file), 0o644))
-		if got, _ := n.assertions.read(step.ended); string(got) != step.want {
+		if got, _ := n.assertions.poll(coverage.PollArgs{Ended: step.ended}); string(got) != step.want {
 			t.Errorf("poll %d: got %q, want %q", i, got, step.want)
 		}
 	}
-	got, want := n.collect(t).Summary(), []string{`reachable "cut"`, `sometimes "restores"`}
-	if got.Goals != 3 || !slices.Equal(got.Unsatisfied, want) {
-		t.Errorf("got %d goals and the unsatisfied %q, want 3 and %q", got.Goals, got.Unsatisfied, want)
+	got, want := n.collect(t).Summary(), []string{`always "ordered"`, `reachable "cut"`, `sometimes "restores"`}
+	if got.Goals != 4 || !slices.Equal(got.Unsatisfied, want) {
+		t.Errorf("got %d goals and the unsatisfied %q, want 4 and %q", got.Goals, got.Unsatisfied, want)
+	}
+}
+
+func TestMissingAssertionsAreReported(t *testing.T) {
+	const failed = `{"antithesis_assert":{"assert_type":"always","message":"m","hit":true,"condition":false}}` + "\n"
+	declared := strings.Replace(failed, "true", "false", 1)
+	held := strings.Replace(failed, "false", "true", 1)
+	for _, c := range []struct{ name, file, failed, says string }{
+		{"a hole precedes the line", "\x00\x00" + failed, failed, overwritten},
+		{"a line is damaged", failed[9:], "", overwritten},
+		{"nothing was flushed", "", "", notFlushed},
+		{"half a line was flushed", held + failed[:30], "", notFlushed},
+		{"only the newline is missing", strings.TrimSpace(failed), failed, `always "m"`},
+		{"an always is never evaluated", declared, "", `0 of 1 assertions held at least once; never: always "m"`},
+		{"it is evaluated", declared + held, "", "1 of 1 assertions held at least once"},
+		{"it is not declared", held, "", "does not declare all of its assertions)"},
+	} {
+		n := newNode(t)
+		must(t, os.WriteFile(n.assertions.path, []byte(c.file), 0o644))
+		for _, args := range []coverage.PollArgs{{}, {Repeat: true, Ended: true}} {
+			if got, _ := n.assertions.poll(args); string(got) != c.failed {
+				t.Errorf("%s, %+v: got %q, want %q", c.name, args, got, c.failed)
+			}
+		}
+		if got := strings.Join(n.collect(t).Summary().Lines(""), "\n"); !strings.HasSuffix(got, c.says) {
+			t.Errorf("%s: got %q, want it to end with %q", c.name, got, c.says)
+		}
+	}
+}
+
+func TestAnUnreadableFileIsLoggedOnce(t *testing.T) {
+	n := newNode(t)
+	must(t, os.Symlink("elsewhere", n.assertions.path))
+	for i, want := range []int{1, 0} {
+		got, _ := n.assertions.poll(coverage.PollArgs{})
+		if strings.Count(string(got), antithesis.Unreadable) != want {
+			t.Errorf("poll %d: got %q, want %d notices", i, got, want)
+		}
 	}
 }
