@@ -143,10 +143,10 @@ type Commit struct {
 // Failures returns the failures of tonight and of earlier nights, the worst first, and new failures
 // before older failures of the same severity.
 func (s *Results) Failures() []Failure {
-	if !s.Searches() {
+	if !s.TracksPlans() {
 		return s.sum(nil)
 	}
-	return s.sum(s.currentPlans())
+	return s.sum(s.Plans)
 }
 
 // sum is [Results.Failures] for the given plans. Its result has a failure for each of them.

@@ -74,12 +74,12 @@ func (s *Results) tests(system string) bool {
 	return slices.ContainsFunc(s.Runs, func(r *Run) bool { return r.System == system })
 }
 
-// TakeOver moves the open failures of some systems from another ledger to this one.
-func (l *Ledger) TakeOver(other *Ledger, wanted func(system string) bool) {
+// TakeOver moves some open failures from another ledger to this one.
+func (l *Ledger) TakeOver(other *Ledger, wanted func(SavedPlan) bool) {
 	other.Open = slices.DeleteFunc(other.Open, func(p SavedPlan) bool {
-		if wanted(p.System) {
+		if wanted(p) {
 			l.Add(p)
 		}
-		return wanted(p.System)
+		return wanted(p)
 	})
 }

@@ -16,13 +16,11 @@ type Progress struct {
 	// last such run, or why the plan cannot run.
 	Inconclusive int
 	Why          string
-	// Shards is the number of shards that share the runs; 1 for a whole suite.
-	Shards int
 }
 
 // progressOf counts tonight's runs of a plan of the failure.
 func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
-	p := Progress{SavedPlan: plan, Shards: s.shards()}
+	p := Progress{SavedPlan: plan}
 	p.Needed = max(p.Needed, 1)
 	failedOn := newInputSet(p.FailedOn)
 	for _, r := range s.Runs {
@@ -50,12 +48,6 @@ func (p *Progress) Passes() int {
 		return 0
 	}
 	return p.Passed + p.Changed
-}
-
-// hasEnoughPasses reports whether the failure is fixed if the plan passes as often in the other
-// shards.
-func (p *Progress) hasEnoughPasses() bool {
-	return p.Shown == 0 && p.Passed+p.Changed*p.Shards >= p.Needed
 }
 
 // trackPlans sets f.details.Plan. Failures that were merged may have a plan each; then the plan
@@ -91,8 +83,8 @@ func (f *Failure) setStateByPlan(issues []KnownIssue) {
 }
 
 // IsUnresolved reports whether the failure leaves the night unknown: it did not show, but is
-// neither known nor shown to be fixed. A shard is responsible only for its share of the passes.
+// neither known nor shown to be fixed. A shard counts only its own passes, since the other shards
+// may not have the plan.
 func (f *Failure) IsUnresolved() bool {
-	return f.details.Plan != nil && f.State == Unseen && f.Known == "" &&
-		!f.details.Plan.hasEnoughPasses()
+	return f.details.Plan != nil && f.State == Unseen && f.Known == ""
 }

@@ -43,6 +43,11 @@ type SavedPlan struct {
 	// Entry is the text that makes the failure a known issue.
 	Entry string `json:"entry,omitempty"`
 
+	// Blocked says why no run with tonight's settings can show a fix, or is empty. Close is the
+	// command that closes the failure. Each night sets both anew.
+	Blocked string `json:"blocked,omitempty"`
+	Close   string `json:"close,omitempty"`
+
 	// [Results.HandOn] sets the other fields. They describe the nights before tonight.
 
 	// Passed counts the passes since the failure last showed, with other inputs than FailedOn.
@@ -82,11 +87,12 @@ func (s *Results) RunsWanted(plan SavedPlan) int {
 }
 
 // NeedsBetterPlan reports whether a failure that showed tonight has a plan that may not show it:
-// no replay failed when the plan was saved, or it has just passed as often as it would after a fix.
+// the plan is blocked, no replay failed when it was saved, or it has just passed as often as it
+// would after a fix.
 func (f *Failure) NeedsBetterPlan() bool {
 	p := f.details.Plan
 	return p != nil && len(f.Runs) > 0 && f.Known == "" &&
-		(p.ReplaysFailed == 0 || p.Shown == 0 && p.Passes()+p.Unchanged >= p.Needed)
+		(p.Blocked != "" || p.ReplaysFailed == 0 || p.Shown == 0 && p.Passes()+p.Unchanged >= p.Needed)
 }
 
 // owns reports whether the plan was saved for the failure, under any of its names.
@@ -134,19 +140,19 @@ func (p *SavedPlan) isEntryOf(k KnownIssue) bool {
 	return name != "" && (k.Name == name || strings.HasSuffix(k.Name, ": "+name))
 }
 
-// currentPlans returns the plans of the systems that are still in the suite.
-func (s *Results) currentPlans() []SavedPlan {
-	return slices.DeleteFunc(slices.Clone(s.Plans), func(p SavedPlan) bool {
-		return len(s.Runs) > 0 && len(s.Missing) == 0 && !s.tests(p.System)
-	})
+// TracksPlans reports whether the night is responsible for open failures: it searches, or its suite
+// has lost the search that found them.
+func (s *Results) TracksPlans() bool {
+	isBlocked := func(p SavedPlan) bool { return p.Blocked != "" }
+	return s.Searches() || slices.ContainsFunc(s.Plans, isBlocked)
 }
 
 // plansToCarry returns the plans that the next night needs, updated with tonight's runs. It marks
 // the groups of the fixed plans in tonight, which is the summary of s.
 func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
-	plans := s.currentPlans()
-	failures := s.sum(plans)
-	for _, p := range plans {
+	failures := s.sum(s.Plans)
+	for _, p := range s.Plans {
+		p.Blocked, p.Close = "", ""
 		f := ownerOf(&p, failures)
 		switch progress := f.progressOf(s, p); {
 		case len(s.Runs) == 0 && p.Last.IsZero():

@@ -39,7 +39,7 @@ func Close(stdout io.Writer, path, out, name, reason string) error {
 		return exit.Usagef("run the suite again; its output explains how to recover", "%w", err)
 	}
 	last, _ := results.ReadLastSuite(out) // the ledger works without it
-	l, _, err := f.open(last, func(string) bool { return true })
+	l, _, err := f.open(last, func(p night.SavedPlan) bool { return isNamed(p, name) })
 	if err != nil {
 		return err
 	}
@@ -51,8 +51,21 @@ func Close(stdout io.Writer, path, out, name, reason string) error {
 		return err
 	}
 	fmt.Fprintf(stdout, "closed %s; a night reopens it if it occurs again\n",
-		report.Printable(p.System+": "+p.Failure))
+		report.Printable(fullName(p)))
 	return nil
+}
+
+// closeCommand returns the command that closes an open failure, from the directory of the night.
+func (s *suite) closeCommand(p night.SavedPlan) string {
+	return fmt.Sprintf("raftcheck suite close --out %s --reason 'accepted without a proven fix' "+
+		"-- %s %s", shell.Quote(s.opts.Out), shell.Quote(s.summary.File), shell.Quote(fullName(p)))
+}
+
+// fullName returns the name of a plan's failure with its system.
+func fullName(p night.SavedPlan) string { return p.System + ": " + p.Failure }
+
+func isNamed(p night.SavedPlan, name string) bool {
+	return name == fullName(p) || name == p.Failure
 }
 
 // openFailure returns the only open failure with a name. The error carries the exit code.
@@ -60,8 +73,7 @@ func openFailure(l *night.Ledger, name string) (night.SavedPlan, error) {
 	var all []string
 	var named []night.SavedPlan
 	for _, p := range l.Open {
-		full := p.System + ": " + p.Failure
-		if all = append(all, shell.Quote(full)); name == full || name == p.Failure {
+		if all = append(all, shell.Quote(fullName(p))); isNamed(p, name) {
 			named = append(named, p)
 		}
 	}

@@ -91,11 +91,11 @@ func (f ledgerFile) update(change func(*night.Ledger)) (lost string, err error) 
 }
 
 // record writes the open failures of a night, which may be in progress, to the ledger of its suite.
-// If the ledger was damaged, that leaves the night unknown. Only a night with a search has a
-// ledger.
+// If the ledger was damaged, that leaves the night unknown. Only a suite that has had a search
+// has a ledger.
 func record(out string, s *report.Suite) error {
 	tonight := s.Results()
-	if !tonight.Searches() || s.File == exploreFile {
+	if !tonight.TracksPlans() || s.File == exploreFile {
 		return nil
 	}
 	lost, err := ledgerOf(out, s.File).update(func(l *night.Ledger) { l.Record(tonight) })
@@ -120,10 +120,9 @@ func (f ledgerFile) recordLast(last *report.Suite) (lost string, err error) {
 }
 
 // open returns the ledger for a new night, after it has recorded the last night. It takes over the
-// open failures of suite files that no longer exist, which may have been renamed, if the night
-// searches their systems.
+// wanted open failures of suite files that no longer exist, which may have been renamed.
 func (f ledgerFile) open(
-	last *report.Suite, searches func(system string) bool,
+	last *report.Suite, wanted func(night.SavedPlan) bool,
 ) (l *night.Ledger, lost string, err error) {
 	if lost, err = f.recordLast(last); err != nil {
 		return nil, lost, err
@@ -132,7 +131,7 @@ func (f ledgerFile) open(
 	damaged, err := f.update(func(own *night.Ledger) {
 		l = own
 		for _, orphan := range orphans {
-			own.TakeOver(orphan, searches)
+			own.TakeOver(orphan, wanted)
 		}
 	})
 	for _, orphan := range orphans {
@@ -179,21 +178,26 @@ func (s *suite) loadOpenFailures() error {
 		return nil
 	case s.dir.joined: // the first of tonight's shards has loaded them
 		return nil
-	case len(s.searches) == 0: // no run could show that they are fixed
+	case len(s.searches) == 0 && !exists(f.path()):
 		s.summary.Plans = nil
-		_, err := f.recordLast(s.dir.last)
-		return err
+		if _, err := f.recordLast(s.dir.last); err != nil || !exists(f.path()) {
+			s.noteOrphans(f)
+			return err // the suite has never searched
+		}
 	}
 	if s.dir.lastErr != nil && !exists(f.path()) {
 		s.summary.Lost = fmt.Sprintf("open failures may be lost: %v. To recover, restore that file "+
 			"from an earlier night", s.dir.lastErr)
 	}
-	l, lost, err := f.open(s.dir.last, func(system string) bool { return s.searchOf(system) != nil })
+	isNew := !exists(f.path()) // its systems may have been renamed together with the file
+	l, lost, err := f.open(s.dir.last,
+		func(p night.SavedPlan) bool { return isNew || s.searchOf(p.System) != nil })
 	if err != nil {
 		return err
 	}
-	s.summary.Lost, s.summary.Plans = cmp.Or(lost, s.summary.Lost), nil
-	s.takePlans(l)
+	s.summary.Lost, s.summary.Plans = cmp.Or(lost, s.summary.Lost), l.Open
+	s.noteClosures(l)
+	s.noteOrphans(f)
 	if s.summary.Lost == "" && exists(f.damagedPath()) {
 		s.note("an earlier night may have lost open failures; delete %s once you have checked for them",
 			f.damagedPath())
@@ -201,17 +205,33 @@ func (s *suite) loadOpenFailures() error {
 	return nil
 }
 
-// takePlans takes the plans of the systems that the night searches, and adds a note for each other
-// open failure, and for each failure that was closed since the last night.
-func (s *suite) takePlans(l *night.Ledger) {
-	for _, p := range l.Open {
-		if s.searchOf(p.System) == nil {
-			s.note("%s: %s is open, but this suite no longer searches %[1]s; close the failure with "+
-				"raftcheck suite close", p.System, p.Failure)
-			continue
+// reviewPlans gives each open failure the command that closes it, and blocks the plans of systems
+// that the suite no longer searches.
+func (s *suite) reviewPlans() {
+	for i := range s.summary.Plans {
+		p := &s.summary.Plans[i]
+		p.Close = s.closeCommand(*p)
+		searches := func(r *suiteRun) bool { return r.Search && r.System == p.System }
+		if !slices.ContainsFunc(s.whole, searches) {
+			p.Blocked = "the suite no longer searches a system named " + p.System
+		} else if s.searchOf(p.System) != nil { // a resumed night tries the plan again
+			p.Blocked = ""
 		}
-		s.summary.Plans = append(s.summary.Plans, p)
 	}
+}
+
+// noteOrphans adds a note for each open failure that no suite has taken over.
+func (s *suite) noteOrphans(f ledgerFile) {
+	for _, l := range f.orphans() {
+		for _, p := range l.Open {
+			s.note("%s is open in %s, which no longer exists; restore that file, or run: %s",
+				fullName(p), l.Suite, s.closeCommand(p))
+		}
+	}
+}
+
+// noteClosures adds a note for each failure that was closed since the last night.
+func (s *suite) noteClosures(l *night.Ledger) {
 	for _, c := range l.Closed {
 		if nights := s.summary.Nights; len(nights) == 0 || c.At.After(nights[0].Began) {
 			s.note("%s: %s was closed by hand on %s: %s", c.System, c.Failure,

@@ -156,7 +156,7 @@ func (s *suite) savePlan(
 	}
 	p.Text, p.File, p.Link = string(text), opts.Path, results.RelativeLink(s.opts.Out, opts.Path)
 	p.Group, p.Shrunk = s.groupOf(f.Dir, p.Group), kept.Shrunk
-	p.Rate = kept.Rate
+	p.Rate, p.Blocked = kept.Rate, ""
 	p.Needed = night.PassesNeeded(p)
 	p.ReplaysFailed, p.Replays = kept.Replayed.Failed, kept.Replayed.Runs
 	if p.Reuse = nil; kept.Reuse.Warning() != "" {

@@ -48,6 +48,7 @@ func (x *search) planTrial(ctx context.Context, p *report.SavedPlan) (*planTrial
 	s := x.night
 	test, err := x.restore(p)
 	if err != nil {
+		p.Blocked, _, _ = strings.Cut(err.Error(), "\n")
 		return nil, err
 	}
 	building, cancel := campaign.WithBudget(ctx, s.deadline())
@@ -56,7 +57,8 @@ func (x *search) planTrial(ctx context.Context, p *report.SavedPlan) (*planTrial
 		return nil, err
 	}
 	t := &planTrial{Trial: test.Trial(x.Request), search: x, plan: *p}
-	t.Needed, t.Ended = s.opts.Shard.share(s.summary.RunsWanted(*p)), t.ended
+	// A shard makes all the runs, since it may be the only shard that has the plan.
+	t.Needed, t.Ended = s.summary.RunsWanted(*p), t.ended
 	t.Row = report.SuiteRun{System: p.System, PlanOf: p.Failure}
 	return t, nil
 }
@@ -71,7 +73,21 @@ func (t *planTrial) ended(r trial.Run) {
 	if x.night.summary.RunsWanted(t.plan) == 0 { // another run may have shown the failure
 		t.Stop()
 	}
+	if why := t.Target.WhyWeaker(r.Evidence); why != "" {
+		t.block(why)
+	}
 	x.night.saveProgress()
+}
+
+// block ends a trial whose runs can never pass.
+func (t *planTrial) block(why string) {
+	t.Stop()
+	plans := t.search.night.summary.Plans
+	for i := range plans {
+		if groupOfPlan(plans[i]) == groupOfPlan(t.plan) {
+			plans[i].Blocked = why
+		}
+	}
 }
 
 // cannotRun records why a plan has no runs tonight.

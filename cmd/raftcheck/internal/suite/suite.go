@@ -89,6 +89,7 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	if err := s.loadOpenFailures(); err != nil {
 		return err
 	}
+	s.reviewPlans()
 	s.noteCompose(all)
 	s.rememberControls(last, file.accepted)
 	s.summary.Owners = file.owners

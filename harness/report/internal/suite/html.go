@@ -35,7 +35,7 @@ func (s *Suite) WriteHTML(w io.Writer) error {
 		"pageOf": failure.PageOf, "bugReport": (*Failure).bugReport,
 		"cells": cellsOf, "news": (*Failure).news,
 		"doubts": func(s *Suite) []string { return s.Results().Doubts() }, "advice": (*Failure).advice,
-		"plan":  (*Failure).openPlan,
+		"plan": (*Failure).openPlan, "closeCommand": (*Failure).closeCommand,
 		"worth": (*Suite).worth, "result": controlLabel,
 		"listedSets":  func(f *Failure) []night.FindingSet { listed, _ := f.splitSets(); return listed },
 		"otherSets":   func(f *Failure) []night.FindingSet { _, rest := f.splitSets(); return rest },

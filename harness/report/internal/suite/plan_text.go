@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/night"
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
@@ -18,11 +19,11 @@ type planProgress night.Progress
 func describePasses(p *night.Progress) string {
 	text := "its plan passed " + phrase.Count(p.Passes(), "time")
 	switch {
+	case p.Blocked != "":
+		return "its plan cannot show a fix: " + phrase.Truncate(p.Blocked, 300)
 	case p.Unchanged > 0 && p.Changed == 0:
 		text = "its plan passed " + phrase.Count(p.Unchanged, "time") +
 			", but on a build and setup that are known to have the failure"
-	case p.Shards > 1:
-		text += fmt.Sprintf("; proving a fix needs %d across all shards", p.Needed)
 	default:
 		text += fmt.Sprintf("; proving a fix needs %d", p.Needed)
 	}
@@ -55,14 +56,27 @@ func (f *Failure) advice() string {
 	if !f.isUnresolved() {
 		return ""
 	}
-	const orElse = ", add the failure to the known issues, or close it with raftcheck suite close"
+	const orElse = ", add the failure to the known issues, or close it"
+	const noBudget = "no budget can prove a fix; "
 	switch p := f.tracked().Plan; {
+	case p.Blocked != "":
+		return noBudget + "restore what its plan needs" + orElse
 	case p.Unchanged > 0 && p.Changed == 0:
-		return "test a build with a fix" + orElse
+		return noBudget + "test a build with a fix" + orElse
+	case failure.IsFutile(p.Inconclusive, p.Changed+p.Unchanged):
+		return noBudget + "correct what keeps its runs from showing the failure" + orElse
 	case p.Why != "" && p.Inconclusive >= p.Changed:
 		return "find out why its runs cannot show the failure and correct that" + orElse
 	}
 	return "run the suite again (passes accumulate across nights), raise the budget" + orElse
+}
+
+// closeCommand returns the command that closes a failure which leaves the night unknown, or "".
+func (f *Failure) closeCommand() string {
+	if !f.isUnresolved() {
+		return ""
+	}
+	return f.tracked().Plan.Close
 }
 
 // planFacts describes the plan of a failure that somebody must act on, and says what to do.
@@ -71,8 +85,8 @@ func (f *Failure) planFacts() []render.Fact {
 	if p == nil {
 		return nil
 	}
-	return render.WithValues([]render.Fact{{"to do", f.advice()}, {"rate", p.Replayed()},
-		{"file", strings.TrimSpace(p.File + " (" + p.About() + ")")}})
+	return render.WithValues([]render.Fact{{"to do", f.advice()}, {"close", f.closeCommand()},
+		{"rate", p.Replayed()}, {"file", strings.TrimSpace(p.File + " (" + p.About() + ")")}})
 }
 
 // openPlan returns the plan of a failure that is neither known nor fixed, or nil.

@@ -193,13 +193,24 @@ func TestAKnownFailureNeedNotShow(t *testing.T) {
 	}
 }
 
-func TestAPlanLeavesWithItsSystem(t *testing.T) {
-	s := searchNights(t, foundOnce+"v1 10*ok")
-	for i := range s.Runs {
-		s.Runs[i].System, s.Runs[i].Group = "other", "other search"
-	}
-	if next := searchNight(t, s, "v1 ok"); s.Judge() != failure.Valid || len(next.Plans) > 0 {
-		t.Errorf("the night is %v, and leaves the plans %v", s.Judge(), next.Plans)
+func TestAFailureStaysOpenWithoutItsSystemOrItsSearch(t *testing.T) {
+	for _, runs := range []string{"v2 10*ok", "v2 grid ok"} {
+		s := searchNights(t, foundOnce+runs)
+		for i := range s.Runs {
+			s.Runs[i].System, s.Runs[i].Group = "other", "other runs"
+		}
+		s.Plans[0].Blocked, s.Plans[0].Close = "it is gone", "raftcheck suite close my_night.yaml"
+		next := searchNight(t, s, "v2 ok")
+		if s.Judge() != failure.Unknown || len(next.Plans) != 1 || next.Plans[0].Blocked != "" {
+			t.Errorf("%s: the night is %v, and leaves the plans %v", runs, s.Judge(), next.Plans)
+		}
+		for format, text := range formats(t, s) {
+			for _, want := range []string{"no budget", s.Plans[0].Blocked, s.Plans[0].Close} {
+				if !strings.Contains(text, want) {
+					t.Errorf("%s: the %s lacks %q", runs, format, want)
+				}
+			}
+		}
 	}
 }
 
@@ -257,8 +268,8 @@ func TestPartsThatSearchAreMerged(t *testing.T) {
 		p := searchNights(t, foundOnce+"v2 5*ok garbage save plan 3*ok")
 		p.Shard, p.Plans[1].Shrunk = fmt.Sprintf("%d/2", i+1), i == 1
 		p.Scenarios = []Scenario{{Name: "a", Tried: i, Hit: i}, {Name: "b", Tried: 1 - i}}
-		if doubts := p.Results().Doubts(); doubts != nil {
-			t.Errorf("part %s made its share of the passes, but says %q", p.Shard, doubts)
+		if doubts := p.Results().Doubts(); len(doubts) != 1 {
+			t.Errorf("part %s has too few passes of its own, but says %q", p.Shard, doubts)
 		}
 		parts = append(parts, p)
 	}

@@ -134,7 +134,7 @@ func (b *summary) failure(f *Failure) {
 			b.line(l.Value)
 		case l.Name == "known":
 			b.WriteString(indent + "known: " + render.MarkdownWithLinks(l.Value) + "\n")
-		case l.Name == "repeat":
+		case l.Name == "repeat", l.Name == "close":
 			b.WriteString("\n" + render.Fenced(l.Value, "    ") + "\n")
 		default:
 			b.WriteString(indent)
