@@ -102,7 +102,7 @@ func (p *reusedPod) adopt(d *disks, args resident.AdoptArgs) (err error) {
 		return err
 	}
 	p.processes.SetGate(args.PID)
-	p.container, err = baseline.Record(args.PID, args.Save)
+	p.container, err = baseline.Record(args.PID, resident.DataVolume, args.Save)
 	return err
 }
 

@@ -59,10 +59,12 @@ type litterer struct {
 
 func (l litterer) Command(sut.Node, []sut.Node) sut.Command { return l.command }
 
-// littering returns the command of a litterer that also changes some files.
+// littering returns the command of a litterer that also changes some files. A disk for faults
+// covers its volume /data/wal.
 func littering(user string, changes ...string) sut.Command {
 	return sut.Command{Args: append([]string{"litter"}, changes...), DataDir: "/data", User: user,
-		Unconfined: true, Writable: []string{"/cache"}, Files: map[string]string{"/etc/store": "first"}}
+		Unconfined: true, Writable: []string{"/cache", "/data/wal"},
+		Files: map[string]string{"/etc/store": "first"}}
 }
 
 // littered is a cluster of one litterer.

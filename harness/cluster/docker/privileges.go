@@ -77,7 +77,13 @@ func (e *Engine) sysctls() map[string]string {
 		// Replies may arrive on another device than the requests left by, because of slow links.
 		"net.ipv4.conf.all.rp_filter": "2",
 	}
-	if k := versionNumbers(e.Kernel); k[0] > 6 || k[0] == 6 && k[1] >= 15 {
+	k := versionNumbers(e.Kernel)
+	if k[0] > 4 || k[0] == 4 && k[1] >= 15 {
+		// With saved metrics, the next run in a container would start with the timeouts of a link that
+		// was slow. Only the host's root could delete them.
+		s["net.ipv4.tcp_no_metrics_save"] = "1"
+	}
+	if k[0] > 6 || k[0] == 6 && k[1] >= 15 {
 		// By default TCP may wait up to two minutes after a cut link is healed before it retries.
 		s["net.ipv4.tcp_rto_max_ms"] = "1000"
 		// With shorter retries alone, TCP would close a connection after some seconds, not after minutes.

@@ -21,7 +21,7 @@ func runLitter(ctx context.Context, args []string) error {
 	if err := errors.Join(printFiles(), printKernelState()); err != nil {
 		return err
 	}
-	for _, dir := range []string{"/", "/data", "/cache", "/tmp", "/dev", "/dev/shm"} {
+	for _, dir := range []string{"/", "/data", "/data/wal", "/cache", "/tmp", "/dev", "/dev/shm"} {
 		// Some directories are missing or forbidden, which the next survey shows.
 		_ = os.MkdirAll(filepath.Join(dir, "litter/deep"), 0o500)
 		_ = os.Symlink("/", filepath.Join(dir, "litter-link"))

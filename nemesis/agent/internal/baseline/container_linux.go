@@ -19,15 +19,24 @@ type Container struct {
 	pid    int
 	mounts []*mountinfo.Info
 	trees  *trees
+	data   *volume // nil if the container has no data
 }
 
-// Record records the container of a process. save lists the files whose content it keeps.
-func Record(pid int, save []string) (*Container, error) {
+// Record records the container of a process. data is the agent's own mount of the node's data
+// volume. save lists the files whose content it keeps.
+func Record(pid int, data string, save []string) (*Container, error) {
 	c := &Container{pid: pid}
-	err := c.enter(func(mounts []*mountinfo.Info) (err error) {
+	dataInfo, err := os.Stat(data)
+	if err != nil {
+		return nil, err
+	}
+	var dataAt string
+	err = c.enter(func(mounts []*mountinfo.Info) (err error) {
 		var all, changeable []string
 		for _, m := range mounts {
-			if all = append(all, m.Mountpoint); canChange(m) {
+			if all = append(all, m.Mountpoint); dataAt == "" && isSame(m.Mountpoint, dataInfo) {
+				dataAt = m.Mountpoint
+			} else if canChange(m) {
 				changeable = append(changeable, m.Mountpoint)
 			}
 		}
@@ -35,14 +44,45 @@ func Record(pid int, save []string) (*Container, error) {
 		c.trees, err = recordTrees(changeable, all, append(NameFiles(), save...))
 		return err
 	})
+	if err == nil && dataAt != "" {
+		c.data, err = recordVolume(data, dataAt, save)
+	}
 	return c, err
+}
+
+// Storage returns the mount points in the container of a process whose files can be written and
+// survive a restart, except those of the directory data. It also returns all mount points.
+func Storage(pid int, data string) (storage, all []string, err error) {
+	dataInfo, err := os.Stat(data)
+	if err != nil {
+		return nil, nil, err
+	}
+	err = (&Container{pid: pid}).enter(func(mounts []*mountinfo.Info) error {
+		for _, m := range mounts {
+			all = append(all, m.Mountpoint)
+			if canChange(m) && !isReadOnly(m) && !isTemporary(m) && !isSame(m.Mountpoint, dataInfo) {
+				storage = append(storage, m.Mountpoint)
+			}
+		}
+		return nil
+	})
+	return storage, all, err
+}
+
+func isSame(name string, other os.FileInfo) bool {
+	info, err := os.Stat(name)
+	return err == nil && os.SameFile(info, other)
+}
+
+func isReadOnly(m *mountinfo.Info) bool {
+	return slices.Contains(strings.Split(m.Options, ","), "ro")
 }
 
 // canChange reports whether a mount has files that a process could change. That includes read-only
 // volumes, to which other containers may write.
 func canChange(m *mountinfo.Info) bool {
 	if m.Mountpoint == "/" {
-		return !slices.Contains(strings.Split(m.Options, ","), "ro")
+		return !isReadOnly(m)
 	}
 	return !slices.ContainsFunc([]string{"/proc/", "/sys/", "/dev/pts/", "/.raftcheck"},
 		func(prefix string) bool { return strings.HasPrefix(m.Mountpoint+"/", prefix) })
@@ -73,6 +113,9 @@ func (c *Container) Restore(all bool, except []string) (changed []string, err er
 		}
 		return removeIPC()
 	})
+	if err == nil && all && c.data != nil && !slices.Contains(except, c.data.mountPoint) {
+		changed = append(changed, c.data.restore()...)
+	}
 	return changed, err
 }
 

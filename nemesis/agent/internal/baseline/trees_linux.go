@@ -139,8 +139,13 @@ func (t *trees) restoreDirectory(at string, f *file, now attributes, changed *[]
 		}
 	}
 	names, err := t.list(at)
-	for _, name := range names {
-		if f.children[name] == nil && os.RemoveAll(path.Join(at, name)) != nil {
+	isRecorded := func(name string) bool { return f.children[name] != nil }
+	if added := slices.DeleteFunc(names, isRecorded); err == nil && len(added) > 0 {
+		for _, name := range added {
+			_ = os.RemoveAll(path.Join(at, name)) // the directory is read again
+		}
+		names, err = t.list(at)
+		for _, name := range slices.DeleteFunc(names, isRecorded) {
 			*changed = append(*changed, path.Join(at, name))
 		}
 	}

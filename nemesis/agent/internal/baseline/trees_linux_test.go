@@ -122,3 +122,12 @@ func TestRestoreStopsAtMountPoints(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestVolumeUsesThePathsOfTheContainer(t *testing.T) {
+	newTree(t)
+	v, err := recordVolume("root", "/data", []string{"/data/etc/conf", "/blank"})
+	must(t, err, os.Remove("root/etc/conf"), os.Remove("root/blank"))
+	if got, want := v.restore(), []string{"/data/blank"}; !slices.Equal(got, want) {
+		t.Errorf("got the changes %q, want %q", got, want)
+	}
+}

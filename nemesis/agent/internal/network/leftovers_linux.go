@@ -5,17 +5,16 @@ import (
 	"fmt"
 
 	"github.com/vishvananda/netlink"
-	"github.com/vishvananda/netlink/nl"
-	"golang.org/x/sys/unix"
 )
 
 // RemoveLeftovers removes what the kernel keeps of the traffic of processes that have ended: their
 // connections, and what it has learned about their peers. Faults remove their own rules and routes.
+// It needs no privileges outside the user namespace.
 func RemoveLeftovers() error {
 	err := abortAll()
 	// Without its module the kernel tracks no connections, or has no way to list them.
 	_ = netlink.ConntrackTableFlush(netlink.ConntrackTable)
-	return errors.Join(err, forgetNeighbors(), forgetRoundTrips())
+	return errors.Join(err, forgetNeighbors())
 }
 
 // abortAll aborts connections until there are none. Connections in TIME-WAIT need Linux 6.0.
@@ -52,22 +51,6 @@ func forgetNeighbors() error {
 	}
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
 		return fmt.Errorf("list neighbors: %w", err)
-	}
-	return nil
-}
-
-// forgetRoundTrips removes the TCP metrics. With them, a new connection would start with the
-// timeouts of a link that was slow.
-func forgetRoundTrips() error {
-	const deleteAll, version = 2, 1 // from the kernel's tcp_metrics.h
-	family, err := netlink.GenlFamilyGet("tcp_metrics")
-	if err == nil {
-		req := nl.NewNetlinkRequest(int(family.ID), unix.NLM_F_ACK)
-		req.AddRawData([]byte{deleteAll, version, 0, 0})
-		_, err = req.Execute(unix.NETLINK_GENERIC, 0)
-	}
-	if err != nil {
-		return fmt.Errorf("remove the TCP metrics: %w", err)
 	}
 	return nil
 }
