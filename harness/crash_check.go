@@ -26,6 +26,8 @@ type nodeCheck struct {
 	run *run
 	// limit is how long a start may take.
 	limit time.Duration
+	// hangLimit is the least time after which a silent node hangs; 0 for never.
+	hangLimit time.Duration
 	// hasSavedStates says that the states come from an earlier run.
 	hasSavedStates bool
 
@@ -33,6 +35,8 @@ type nodeCheck struct {
 	// withoutData is the symptom of a start on an empty directory, if that has failed. Many nodes need
 	// their peers until they have joined the cluster.
 	withoutData string
+	// isSilentWithoutData caches [nodeCheck.waitsForPeers].
+	isSilentWithoutData *bool
 
 	summary  crashcheck.Summary
 	failures []crashcheck.Failure
@@ -51,7 +55,13 @@ func (c *nodeCheck) checkAll(ctx context.Context, most int, within time.Duration
 	for n := 0; err == nil && n < most && len(c.failures) < maxFailuresPerNode &&
 		(n < minStatesPerNode || time.Now().Before(end)); n++ {
 		var next crashstate.Loaded
-		if next, err = c.load(ctx, crashstate.Next); err != nil || !next.Found {
+		next, err = c.load(ctx, crashstate.Next)
+		c.summary.Skipped += next.Skipped
+		c.summary.Outside = cmp.Or(c.summary.Outside, next.Outside)
+		if n == 0 && !next.Found && next.Skipped > 0 {
+			err = untestableError(crashstate.DescribeOutside(next.Outside))
+		}
+		if err != nil || !next.Found {
 			break
 		}
 		if err = c.check(ctx, next.State); err == nil {
@@ -69,7 +79,7 @@ func (c *nodeCheck) checkAll(ctx context.Context, most int, within time.Duration
 // startBaseline measures how the isolated node behaves on an undamaged state.
 func (c *nodeCheck) startBaseline(ctx context.Context) (err error) {
 	c.baseline, err = c.startOnBaseline(ctx, c.limit,
-		func(s *loneStart) bool { return s.UsedDisk && c.answers(ctx, s) })
+		func(s *loneStart) bool { return s.UsedDisk && c.answers(ctx, s, loneStatusTimeout) })
 	if err == nil && !c.baseline.UsedDisk {
 		return untestableError(fmt.Sprintf("started without its peers, the node opens no file in its "+
 			"data directory within %v", c.limit.Round(time.Second)))
@@ -92,6 +102,10 @@ func (c *nodeCheck) startOnBaseline(
 	if err == nil && s.failed() {
 		err = untestableError("without its peers, the node does not start even on a state with no " +
 			"data loss (" + s.symptom() + ")")
+		// Only now does the agent know whether the baseline was complete.
+		if loaded, _ := c.load(ctx, crashstate.Baseline); loaded.Outside != "" {
+			err = fmt.Errorf("%s; %w", crashstate.DescribeOutside(loaded.Outside), err)
+		}
 	}
 	return s, err
 }
@@ -110,13 +124,13 @@ func (c *nodeCheck) hasRecovered(s *loneStart) bool {
 // startAndSettle starts the node on the files of its disk, and waits until it has recovered.
 func (c *nodeCheck) startAndSettle(ctx context.Context) (loneStart, error) {
 	return c.start(ctx, c.limit, func(s *loneStart) bool {
-		return (!c.baseline.answered || c.answers(ctx, s)) && c.hasRecovered(s)
+		return (!c.baseline.answered || c.answers(ctx, s, loneStatusTimeout)) && c.hasRecovered(s)
 	})
 }
 
 // check starts the node on the state that was loaded, and then on the files that its recovery left.
 func (c *nodeCheck) check(ctx context.Context, state crashstate.State) error {
-	s, err := c.startAndSettle(ctx)
+	s, err := c.startPatiently(ctx)
 	if err == nil && !s.failed() && c.hasRecovered(&s) {
 		var left crashstate.Loaded
 		if left, err = c.load(ctx, crashstate.AsItIs); err != nil || !left.Found {
@@ -124,13 +138,15 @@ func (c *nodeCheck) check(ctx context.Context, state crashstate.State) error {
 			return err
 		}
 		state = crashstate.State{Crash: crashstate.Kill, At: left.State.At, Earlier: new(state)}
-		s, err = c.startAndSettle(ctx)
+		s, err = c.startPatiently(ctx)
 	}
 	switch {
 	case err != nil:
 		return err
 	case s.failed():
 		return c.confirm(ctx, state, &s)
+	case s.hung > 0:
+		return c.confirmHang(ctx, state, &s)
 	case c.hasRecovered(&s):
 		c.summary.Recovered++
 	default:
@@ -163,8 +179,15 @@ func (c *nodeCheck) confirm(ctx context.Context, state crashstate.State, s *lone
 	if _, err := c.startOnBaseline(ctx, survivalTimeFor(s), never); err != nil {
 		return err
 	}
+	return c.addFailure(ctx, state, s, !again.failed())
+}
+
+// addFailure records and saves a failure on the current state. once says that it did not repeat.
+func (c *nodeCheck) addFailure(
+	ctx context.Context, state crashstate.State, s *loneStart, once bool,
+) error {
 	f := crashcheck.Failure{Launch: c.host.Launched(), State: state, Line: s.line,
-		Once: !again.failed(), Lines: lastLinesOf(linesOf(s.text))}
+		Once: once, Hung: s.hung, Lines: lastLinesOf(linesOf(s.text))}
 	if !c.hasSavedStates { // a node may write before the clock of the run starts
 		f.Time = max(state.First().At.Sub(c.run.began), time.Millisecond)
 	}
@@ -174,7 +197,7 @@ func (c *nodeCheck) confirm(ctx context.Context, state crashstate.State, s *lone
 	if s.pattern != nil {
 		f.Pattern = s.pattern.Name
 	}
-	err = c.save(ctx, &f, s.text)
+	err := c.save(ctx, &f, s.text)
 	c.failures = append(c.failures, f)
 	return err
 }
@@ -182,7 +205,7 @@ func (c *nodeCheck) confirm(ctx context.Context, state crashstate.State, s *lone
 // needsPeers reports whether the node fails in the same way on an empty directory.
 func (c *nodeCheck) needsPeers(ctx context.Context, s *loneStart) (bool, error) {
 	if c.withoutData == "" {
-		if _, err := c.load(ctx, crashstate.Empty); err != nil {
+		if err := c.loadEmpty(ctx); err != nil {
 			return false, err
 		}
 		empty, err := c.start(ctx, survivalTimeFor(s), never)
@@ -192,6 +215,15 @@ func (c *nodeCheck) needsPeers(ctx context.Context, s *loneStart) (bool, error) 
 		c.withoutData = empty.symptom()
 	}
 	return c.withoutData == s.symptom(), nil
+}
+
+// loadEmpty removes everything that the node has written from its disk.
+func (c *nodeCheck) loadEmpty(ctx context.Context) error {
+	loaded, err := c.load(ctx, crashstate.Empty)
+	if err == nil && !loaded.Found {
+		return untestableError("could not capture the files that it began with: " + loaded.Why)
+	}
+	return err
 }
 
 // survivalTimeFor returns how long another start must live to show that it does not fail as s did.

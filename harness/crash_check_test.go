@@ -23,6 +23,9 @@ type conduct struct {
 	exitsAfter time.Duration // 0 for never
 	silent     bool          // it does not answer
 	sleeps     bool          // it uses neither its disk nor the CPU
+	readyAfter time.Duration
+	starves    bool // it always waits for a CPU
+	spins      bool
 }
 
 // scriptedHost has a single crash state, named "state". A start adds "+" to the name of its files.
@@ -56,9 +59,12 @@ func (h *scriptedHost) CallAgent(_ context.Context, op string, args, out any) er
 	switch op {
 	case crashstate.OpAwaitIdle:
 		time.Sleep(20 * time.Millisecond)
-		a := crashstate.Activity{Gone: h.isGone(), Idle: true}
+		a := crashstate.Activity{Gone: h.isGone(), Idle: !h.now.starves && !h.now.spins}
 		if !h.now.sleeps {
 			a.UsedDisk, a.CPU = true, time.Second
+		}
+		if h.now.spins {
+			a.CPU = time.Since(h.began)
 		}
 		*out.(*crashstate.Activity) = a
 	case crashstate.OpExport:
@@ -84,7 +90,7 @@ func (h *scriptedHost) Finish(context.Context) (cluster.Exit, error) {
 }
 
 func (h *scriptedHost) Status(context.Context, sut.NodeID) (sut.Status, error) {
-	if h.now.silent {
+	if h.now.silent || time.Since(h.began) < h.now.readyAfter {
 		return sut.Status{}, errors.New("no answer")
 	}
 	return sut.Status{}, nil
@@ -129,7 +135,23 @@ func TestOnlyTheStateIsBlamedOnTheStore(t *testing.T) {
 			script: script{"baseline": {silent: true, sleeps: true}}},
 		{name: "a start script that waits only on this state", want: "1 undecided",
 			script: script{"baseline": {silent: true}, "state": {silent: true, sleeps: true}}},
-		{name: "a node that hangs", script: script{"state": {silent: true}}, want: "1 undecided"},
+		{name: "a node that hangs", script: script{"state": {silent: true}}, want: "hung on state"},
+		{name: "a hang at the second start", script: script{"state+": {silent: true}},
+			want: "hung on state+"},
+		{name: "an endless loop", script: script{"state": {silent: true, spins: true}},
+			want: "hung on state"},
+		{name: "a hang that does not repeat", script: script{"state": {silent: true}}, once: true,
+			want: "1 recovered"},
+		{name: "a slow recovery", script: script{"state": {readyAfter: 9 * time.Second}},
+			want: "1 recovered"},
+		{name: "a store that always starts slowly", want: "1 recovered", script: script{
+			"baseline": {readyAfter: 1900 * time.Millisecond}, "state": {readyAfter: 15 * time.Second}}},
+		{name: "a late exit", script: script{"state": {silent: true, exitsAfter: 5 * time.Second}},
+			want: "failed on state: "},
+		{name: "a busy machine", script: script{"state": {silent: true, starves: true}},
+			want: "1 undecided"},
+		{name: "a node that waits for its peers until it has joined", want: "1 undecided",
+			script: script{"state": {silent: true}, "empty": {silent: true}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			got := checkScripted(t, func(files string, starts int) conduct {
@@ -145,6 +167,15 @@ func TestOnlyTheStateIsBlamedOnTheStore(t *testing.T) {
 	}
 }
 
+func TestAHangDoesNotCountIfTheBaselineStopsResponding(t *testing.T) {
+	got := checkScripted(t, func(files string, starts int) conduct {
+		return conduct{silent: files == "state" || starts > 1}
+	})
+	if want := "1 undecided"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // checkScripted checks a scripted node, and returns its results with semicolons between them.
 func checkScripted(t *testing.T, script func(string, int) conduct) string {
 	patterns, err := alarm.Of(nil)
@@ -154,7 +185,8 @@ func checkScripted(t *testing.T, script func(string, int) conduct) string {
 	h := &scriptedHost{script: script, output: &outputReader{patterns: patterns},
 		starts: map[string]int{}}
 	c := &nodeCheck{loneNode: loneNode{"n1", h, h, h.output}, limit: minStartLimit,
-		run: &run{Test: &Test{Spec: cluster.Spec{LogDir: t.TempDir()}}}}
+		hangLimit: 10 * time.Second,
+		run:       &run{Test: &Test{Spec: cluster.Spec{LogDir: t.TempDir()}}}}
 	synctest.Test(t, func(t *testing.T) {
 		if err := c.checkAll(t.Context(), 1, time.Minute); err != nil {
 			t.Fatal(err)
@@ -170,6 +202,10 @@ func checkScripted(t *testing.T, script func(string, int) conduct) string {
 		}
 	}
 	for _, f := range c.failures {
+		if f.Hung > 0 {
+			all = append(all, "hung on "+h.current)
+			continue
+		}
 		all = append(all, fmt.Sprintf("failed on %s: %s", h.current, f.Line))
 	}
 	return strings.Join(all, ";")

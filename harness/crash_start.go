@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,7 +41,11 @@ type loneStart struct {
 	answered            bool
 	exit                *cluster.Exit // nil if it was killed
 	took                time.Duration
+	hung                time.Duration // for how long it hung; 0 if it did not
 }
+
+// isSilent reports whether the node neither responded nor failed.
+func (s *loneStart) isSilent() bool { return !s.answered && !s.failed() }
 
 // failed reports whether the node exited or raised an alarm.
 func (s *loneStart) failed() bool { return s.exit != nil || s.pattern != nil }
@@ -77,7 +82,8 @@ func (n *loneNode) start(
 	for end := time.Now().Add(limit); ; {
 		var a crashstate.Activity
 		if err := n.host.CallAgent(ctx, crashstate.OpAwaitIdle, time.Until(end), &a); err != nil {
-			return s, err
+			_, killErr := n.host.Finish(ctx)
+			return s, cmp.Or(killErr, err)
 		}
 		if a.Gone {
 			break
@@ -99,8 +105,8 @@ func (n *loneNode) start(
 const loneStatusTimeout = statusTimeout / 4
 
 // answers asks the node for its status, and records whether it answered.
-func (n *loneNode) answers(ctx context.Context, s *loneStart) bool {
-	ctx, cancel := context.WithTimeout(ctx, loneStatusTimeout)
+func (n *loneNode) answers(ctx context.Context, s *loneStart, timeout time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	_, err := n.clients.Status(ctx, n.id)
 	s.answered = err == nil

@@ -100,7 +100,7 @@ func (r *run) isolateNodes(ctx context.Context, in *interpreter) (checks []*node
 		}
 		if n.output.take(); r.hasStatesToTest(n.id, in) {
 			checks = append(checks, &nodeCheck{loneNode: n, run: r,
-				limit: max(minStartLimit, time.Duration(r.times().Pace))})
+				limit: max(minStartLimit, time.Duration(r.times().Pace)), hangLimit: r.times().ServiceWait()})
 		}
 	}
 	return checks, nil

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/crashcheck"
+	"github.com/raftcheck/raftcheck/internal/crashstate"
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
@@ -55,6 +56,10 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 	}
 	if results.Undecided > 0 {
 		summary += fmt.Sprintf(", %d undecided", results.Undecided)
+	}
+	if results.Skipped > 0 {
+		summary += fmt.Sprintf(", %d skipped because %s", results.Skipped,
+			crashstate.DescribeOutside(results.Outside))
 	}
 	if why := untestable(results); why != "" {
 		summary += "; " + why
@@ -104,6 +109,11 @@ func crashStateFinding(f crashcheck.Failure, pattern *alarm.Pattern) Finding {
 		found.Class = string(pattern.Class)
 		found.Text = fmt.Sprintf("%s printed at its start on a crash state: %s\n  %s",
 			f.Node, f.Line, story)
+	case f.Hung > 0:
+		found.Class = string(class.NodeHung)
+		found.Text = fmt.Sprintf("%s did not serve its status when it was started alone on a crash "+
+			"state, although it does on its intact data. raftcheck waited for %s. %s",
+			f.Node, phrase.Time(f.Hung), story)
 	case f.Code != nil:
 		found.Text = fmt.Sprintf("The process of %s ended with exit code %d, when it was started alone "+
 			"on a crash state. %s", f.Node, *f.Code, story)

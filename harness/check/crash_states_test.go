@@ -2,6 +2,7 @@ package check
 
 import (
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 
@@ -35,6 +36,8 @@ func TestCrashStates(t *testing.T) {
 			want: NotObservable, says: "cannot be tested in isolation for n1: it exits"},
 		{name: "an exit names the call and the loss", run: func(r *run) { r.failsOnState(`"code":1`) },
 			want: Invalid, says: `its call "rename a.tmp". On xfs, that lost 12 unsynced bytes of a.`},
+		{name: "a hang", run: func(r *run) { r.failsOnState(`"hung_ns":15000000000`) },
+			want: Invalid, says: "n1 did not serve its status"},
 		{name: "a node that was no member may give up", want: NotObservable,
 			run: func(r *run) { leaves(withNodes(r)).failsOnState(`"code":1`) }},
 		{name: "but it must not panic", want: Invalid, says: "panic: bad", run: func(r *run) {
@@ -65,5 +68,13 @@ func TestABugHasOneNameAtARestartAndOnACrashState(t *testing.T) {
 			!slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestSkippedCrashStatesAreInTheSummary(t *testing.T) {
+	r := new(run).see(crashcheck.SummaryObservation, "n1", `{"recovered":1,"skipped":2,"outside":"/wal"}`)
+	got := CrashStates{}.Check(t.Context(), &Input{History: &r.h}).Summary
+	if want := `2 skipped because the node changes data in "/wal"`; !strings.Contains(got, want) {
+		t.Errorf("got %q, want %q in it", got, want)
 	}
 }

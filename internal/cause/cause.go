@@ -79,6 +79,8 @@ var symptomGroups = []symptomGroup{
 	{"", []class.Class{class.AnotherAnswerThanLog, class.NotLinearizable}},
 	// The store never works.
 	{"", []class.Class{class.DoesNotStart, class.NoWriteAccepted}},
+	// A node never finishes its recovery.
+	{"", []class.Class{class.NodeHung}},
 	// The store is correct but too slow. A follower that is stuck says more than the outage that it
 	// causes.
 	{string(class.Unavailable), []class.Class{class.NoProgress}},

@@ -189,6 +189,7 @@ const (
 	MemoryError        Class = "memory error"
 	NodeCrashed        Class = "node crashed"
 	NodeDied           Class = "node died"
+	NodeHung           Class = "node hung"
 	NodePanicked       Class = "node panicked"
 	UncaughtException  Class = "uncaught exception"
 	UndefinedBehaviour Class = "undefined behaviour"

@@ -3,6 +3,7 @@
 package crashcheck
 
 import (
+	"cmp"
 	"encoding/json"
 	"time"
 
@@ -26,6 +27,10 @@ type Summary struct {
 	// neither got as far as on its baseline nor failed for certain.
 	Recovered int `json:"recovered"`
 	Undecided int `json:"undecided,omitempty"`
+	// Skipped counts the states that were not used, because the node later changed the path Outside,
+	// which they do not cover.
+	Skipped int    `json:"skipped,omitempty"`
+	Outside string `json:"outside,omitempty"`
 	// Untestable says why the node cannot be tested alone; empty if it can.
 	Untestable string `json:"untestable,omitempty"`
 	// Keys are the keys of the states, and Took is the time for all of them.
@@ -33,7 +38,7 @@ type Summary struct {
 	Took time.Duration    `json:"took_ns"`
 }
 
-// Failure is a start on a crash state in which the node exited or raised an alarm.
+// Failure is a start on a crash state in which the node exited, hung or raised an alarm.
 type Failure struct {
 	Node string `json:"-"`
 	crashstate.Launch
@@ -43,6 +48,8 @@ type Failure struct {
 	Time time.Duration `json:"time_ns"`
 	// Code is the exit code; nil if the node did not exit.
 	Code *int `json:"code,omitempty"`
+	// Hung is how long the node ran without serving its status; 0 if it failed in another way.
+	Hung time.Duration `json:"hung_ns,omitempty"`
 	// Pattern names the first alarm, and Line quotes it. Both are empty if there was none.
 	Pattern string `json:"pattern,omitempty"`
 	Line    string `json:"line,omitempty"`
@@ -77,6 +84,7 @@ func Read(h *history.History) (r Results) {
 		case op.F == SummaryObservation && json.Unmarshal(op.Value, &s) == nil:
 			r.Recovered, r.Undecided = r.Recovered+s.Recovered, r.Undecided+s.Undecided
 			r.Keys, r.Took = append(r.Keys, s.Keys...), max(r.Took, s.Took)
+			r.Skipped, r.Outside = r.Skipped+s.Skipped, cmp.Or(r.Outside, s.Outside)
 			if r.Untestable == "" {
 				r.Untestable = s.Untestable
 			}

@@ -1,6 +1,9 @@
 package crashstate
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // The operations of an agent. Those from OpLoad to OpImport need a node without processes.
 const (
@@ -16,7 +19,8 @@ const (
 	// OpImport takes an [Import].
 	OpImport = "crash-import"
 	// OpAwaitIdle takes a duration, and returns an [Activity] when the node is idle or has no process,
-	// or when the duration has passed.
+	// or when the duration has passed. It fails if the node's data outside the disk has changed since
+	// the end of the run.
 	OpAwaitIdle = "await-idle"
 )
 
@@ -43,10 +47,9 @@ const (
 	AsItIs Source = "as-it-is"
 	// Current is the current state.
 	Current Source = "current"
-	// Baseline is a state from the time when the node began to serve, in which nothing is lost. It is
-	// older than most states, so a node that also keeps data elsewhere is likely to refuse it, too.
+	// Baseline is a state from the time when the node began to serve, in which nothing is lost.
 	Baseline Source = "baseline"
-	// Empty is an empty directory.
+	// Empty has only the files from before the node's first start, such as mounted settings.
 	Empty Source = "empty"
 )
 
@@ -58,6 +61,16 @@ type Loaded struct {
 	// State and Keys describe a state from [Next].
 	State State `json:"state"`
 	Keys  []Key `json:"keys,omitempty"`
+	// Skipped counts the states that [Next] has dropped, because the node later changed the path
+	// Outside, which is not on its disk. Outside is also set for such a [Baseline]. Both are known
+	// only after a start on the baseline.
+	Skipped int    `json:"skipped,omitempty"`
+	Outside string `json:"outside,omitempty"`
+}
+
+// DescribeOutside says why a path keeps the states of a node from being tested.
+func DescribeOutside(path string) string {
+	return fmt.Sprintf("the node changes data in %.200q, outside node.data", path)
 }
 
 // Import gives an agent the archives of a [Saved]. They replace its baseline and all its states.

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"math/rand/v2"
 	"time"
@@ -25,6 +26,7 @@ func (d *disks) crashStates() op.Family {
 			return r.Export(s)
 		}),
 		crashstate.OpImport: withRecorder(d, func(r *crashfs.Recorder, s crashstate.Import) (any, error) {
+			d.hasImported.Store(true)
 			return nil, r.Import(s)
 		}),
 		crashstate.OpAwaitIdle: op.Takes(d.awaitIdle),
@@ -35,6 +37,7 @@ func (d *disks) record(_ context.Context, o crashstate.Options) (any, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.recording = &o
+	d.outside.begin()
 	d.addRecorder()
 	return nil, nil
 }
@@ -76,7 +79,22 @@ func (d *disks) load(r *crashfs.Recorder, source crashstate.Source) (any, error)
 	if err := d.mustBeGone(); err != nil {
 		return nil, err
 	}
+	if source != crashstate.AsItIs {
+		d.outside.diskRestored()
+	}
 	loaded, err := r.Load(source)
+	isOfThisRun := !d.hasImported.Load()
+	if source == crashstate.Baseline && isOfThisRun {
+		loaded.Outside = d.outside.changedAfter(loaded.State.At)
+	}
+	for err == nil && loaded.Found && source == crashstate.Next && isOfThisRun {
+		changed, skipped := d.outside.changedAfter(loaded.State.First().At), loaded.Skipped
+		if changed == "" {
+			break
+		}
+		loaded, err = r.Load(source)
+		loaded.Skipped, loaded.Outside = skipped+1, changed
+	}
 	d.callsAtLoad.Store(int64(r.Calls()))
 	if syncfs := d.syncfs.Load(); len(loaded.State.Lost) > 0 && syncfs != nil {
 		loaded.State.SyncfsUnseen = syncfs.Err() != nil
@@ -93,7 +111,7 @@ const (
 
 func (d *disks) awaitIdle(ctx context.Context, limit time.Duration) (any, error) {
 	r, err := d.recorder()
-	if err != nil {
+	if err = cmp.Or(err, d.outside.check()); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit)

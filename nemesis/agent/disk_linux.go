@@ -37,6 +37,9 @@ type disks struct {
 	syncfs atomic.Pointer[synccalls.Counter] // of the latest mount
 	// callsAtLoad is the number of calls to the disk before it got the files of a crash state.
 	callsAtLoad atomic.Int64
+	outside     outsideData
+	// hasImported says that the crash states come from an earlier run.
+	hasImported atomic.Bool
 
 	mu      sync.Mutex // guards the fields below
 	disk    *crashfs.Disk

@@ -109,7 +109,11 @@ func (w *diskWalk) add(path string, info fs.FileInfo, mayBeLog bool) error {
 // isText reports whether a file begins with text. A write-ahead log often has the same kind of name
 // as a text log, but is binary.
 func isText(path string) bool {
-	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK|syscall.O_NOFOLLOW, 0)
+	const flags = os.O_RDONLY | syscall.O_NONBLOCK | syscall.O_NOFOLLOW
+	f, err := os.OpenFile(path, flags|syscall.O_NOATIME, 0) // see [wasRead]
+	if errors.Is(err, syscall.EPERM) {                      // an agent without a disk lacks CAP_FOWNER
+		f, err = os.OpenFile(path, flags, 0)
+	}
 	if err != nil {
 		return true // in doubt, the file does not count
 	}

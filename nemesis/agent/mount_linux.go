@@ -31,7 +31,10 @@ func (d *disks) mount(ctx context.Context, args wire.DiskArgs) (any, error) {
 			return nil, wire.Errorf(wire.Unable, "mount the disk: %v", err)
 		}
 		defer m.Close()
-		attach = func(pid int) error { return m.Attach(pid, args.Target) }
+		attach = func(pid int) error {
+			d.outside.beforeStart(func(s *dataScan) error { return s.addNode(pid, plain) })
+			return m.Attach(pid, args.Target)
+		}
 		calls := synccalls.New(d.livingIDs, "fuse")
 		disk.FollowSyncfs(calls.Count)
 		d.replaceSyncfs(calls)

@@ -27,7 +27,7 @@ func (r *Recorder) Load(source crashstate.Source) (loaded crashstate.Loaded, err
 		r.current, r.failure = r.captureAtMost(&moment{}, "", everything.to, kept+maxKeptBytes)
 		r.kept, c = kept, r.current
 	case crashstate.Empty:
-		c = &captured{}
+		c = r.initial
 	default:
 		c = r.named(source)
 	}

@@ -29,6 +29,9 @@ type Detached struct {
 // to clean up if that is never called. The kernel caches what it sees through a mount: after any
 // other change of the backing directory, such as [Disk.Recover], use a new mount.
 func (d *Disk) Mount() (*Detached, error) {
+	if r := d.states; r != nil {
+		r.firstMount.Do(r.captureInitial)
+	}
 	top, err := d.newRoot()
 	if err != nil {
 		return nil, err

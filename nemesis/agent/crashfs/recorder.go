@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -52,6 +53,8 @@ type Recorder struct {
 	kept    int64         // bytes in memory
 	failure error         // of the latest capture that failed
 
+	firstMount        sync.Once
+	initial           *captured // see [crashstate.Empty]
 	baseline, current *captured
 	imported          bool // the baseline and the states come from an earlier run
 	// alone says that the run is over. From then on states are captured only while the node recovers
@@ -79,6 +82,15 @@ func (d *Disk) RecordStates(o crashstate.Options, tear Tear) *Recorder {
 		chooser: crashstate.NewChooser[*captured](o.Tried, o.Seed),
 		rng:     rand.New(rand.NewPCG(o.Seed, 1))}
 	return d.states
+}
+
+// captureInitial captures the files that the node begins with. No node waits for that, so it does
+// not count against the limits of captures.
+func (r *Recorder) captureInitial() {
+	r.disk.mu.Lock()
+	defer r.disk.mu.Unlock()
+	r.initial, r.failure = r.captureAtMost(&moment{}, "", maxCopied, maxKeptBytes)
+	r.kept = 0
 }
 
 // Calls returns how many calls the node has made at disk failpoints.

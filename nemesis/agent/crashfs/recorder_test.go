@@ -276,3 +276,18 @@ func BenchmarkCapture(b *testing.B) {
 		})
 	}
 }
+
+func TestAnEmptyDiskKeepsTheSettings(t *testing.T) {
+	d, at := opened(t), t.TempDir()
+	r := d.RecordStates(crashstate.Options{}, tearAt512)
+	do(t, os.WriteFile(d.dir+"/conf", []byte("seed"), 0o644))
+	remount(t, d, at)
+	do(t, os.WriteFile(at+"/log", []byte("entry"), 0o644))
+	remount(t, d, at)
+	_, err := r.Load(crashstate.Empty)
+	do(t, err)
+	want := map[string]string{".": "/", "conf": "seed"}
+	if diff := cmp.Diff(contentsOf(t, d.dir), want); diff != "" {
+		t.Errorf("-got +want:\n%s", diff)
+	}
+}
