@@ -44,7 +44,7 @@ var layout = []rule{
 		"=internal/exchange", "internal/deploy", "=internal/document", "=internal/tested",
 		"nemesis", "workloads", "linearizability", "=internal/timing"}, []string{"golang.org/x/"}},
 	{"cmd/raftcheck/internal/catalog", []string{"cmd/raftcheck/internal", "harness",
-		"=internal/suggest", "=internal/wait", "nemesis", "workloads"}, nil},
+		"=internal/document", "=internal/suggest", "=internal/wait", "nemesis", "workloads"}, nil},
 	{"cmd/raftcheck/internal/bisection", []string{"cmd/raftcheck/internal", "=harness/report",
 		"=harness/store", "=internal/owned"}, nil},
 	{"cmd/raftcheck/internal/plant", []string{"harness", "nemesis", "workloads", "=internal/wait",
