@@ -27,7 +27,7 @@ func (t *Target) RequireLimits(of Limits) {
 		switch {
 		case cause.Kind(name) == string(class.DoesNotStart):
 			t.Limits.Boot = of.Boot
-		case cause.IsOutage(name) || slices.Contains(timedCheckers, name):
+		case cause.IsOutage(name), name == string(class.NodeHung), slices.Contains(timedCheckers, name):
 			t.Limits.Recovery, t.Limits.Availability = of.Recovery, of.Availability
 		}
 	}

@@ -39,6 +39,7 @@ func TestPassNeedsACheckThatIsAtLeastAsStrict(t *testing.T) {
 		{"degradation", "high latency", wider, "recovery_limit"},
 		{"availability", "unavailable", func(r *Run) { r.Limits.Availability = 0 }, "now off"},
 		{"availability", "unavailable", func(r *Run) { r.Limits.Availability /= 2 }, ""},
+		{"crash-states", "node hung", wider, "recovery_limit"},
 		{"set", "lost element", wider, ""},
 		{"node-health", "does not start", func(r *Run) { r.Limits.Boot *= 2 }, "boot_limit"},
 		{"node-health", "data race", ignores, `ignores "new"`},
@@ -63,7 +64,8 @@ func TestKnownIssueHidesOnlyRelatedFailures(t *testing.T) {
 	}{
 		{"node-health", "node panicked: bad log", "data race", Passed},
 		{"node-health", "assertion failed: a", "assertion failed: b", Passed},
-		{"node-health", "node panicked: bad log", "node panicked: bad term", Inconclusive},
+		{"node-health", "node panicked: bad log", "node died: bad term", Inconclusive},
+		{"node-health", "node panicked: bad log", "node panicked: recovered", Passed},
 		{"node-health", "node panicked: bad log", "node panicked: bad log", Shown},
 		{"set", "lost element", "stale read", Inconclusive},
 		{"linearizability", "phantom value", "stale read", Inconclusive},

@@ -209,10 +209,10 @@ func (t *Target) whyUnchecked(r, beside Run) string {
 
 // mayBeHiddenBy reports whether another problem of the same checker may hide the failure. A new
 // problem may be the same bug under another name. A known issue hides only the failures whose place
-// it can take: a key has one first violation, a process crashes once, and outages overlap.
+// it can take: a key has one first violation, a process exits once, and outages overlap.
 func (t *Target) mayBeHiddenBy(p *Problem) bool {
 	kind := cause.Kind(p.Failure())
-	exclusive := kind == string(class.NodeCrashed) || cause.IsOutage(kind)
+	exclusive := p.Class == string(class.NodeDied) || cause.IsOutage(kind)
 	return p.Known == "" || p.Checker == "linearizability" ||
 		slices.ContainsFunc(t.Names, func(name string) bool {
 			name, _ = cause.Of(name)
