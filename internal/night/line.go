@@ -98,6 +98,10 @@ func (s *Results) searchDoubts(outcomes failure.Tally, runs []*Run) (all []strin
 		needed = 1
 	}
 	if why := outcomes.Shortfall(needed, s.Took); why != "" {
+		if isStoppedByKnownIssues(runs) {
+			why += " (a known issue keeps them from being checked, so no budget helps: fix it, or " +
+				"leave out the faults or settings that cause it)"
+		}
 		return []string{why}
 	}
 	for _, reason := range recurringReasons(runs) {
@@ -107,6 +111,18 @@ func (s *Results) searchDoubts(outcomes failure.Tally, runs []*Run) (all []strin
 		}
 	}
 	return all
+}
+
+// isStoppedByKnownIssues reports whether most runs showed a known issue and had no verdict.
+func isStoppedByKnownIssues(runs []*Run) bool {
+	const fewestRuns = 3
+	stopped := 0
+	for _, r := range runs {
+		if r.Outcome == failure.Unknown && len(r.Problems) > 0 && r.Problems[0].Known != "" {
+			stopped++
+		}
+	}
+	return stopped >= fewestRuns && 2*stopped > len(runs)
 }
 
 // recurringReason is a reason for no verdict that is tracked like a failure.
