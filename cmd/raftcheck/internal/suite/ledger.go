@@ -48,6 +48,19 @@ func (f ledgerFile) path() string {
 // damagedPath is where a ledger that cannot be read is put.
 func (f ledgerFile) damagedPath() string { return f.path() + ".damaged" }
 
+// moveDamaged moves the ledger to [ledgerFile.damagedPath]. A file that is already there gets a
+// number, since it may have other failures.
+func (f ledgerFile) moveDamaged() error {
+	for n := 1; exists(f.damagedPath()); n++ {
+		if older := fmt.Sprintf("%s.%d.damaged", f.path(), n); !exists(older) {
+			if err := os.Rename(f.damagedPath(), older); err != nil {
+				return err
+			}
+		}
+	}
+	return os.Rename(f.path(), f.damagedPath())
+}
+
 // maxLedgerBytes bounds what is read of a ledger.
 const maxLedgerBytes = 64 << 20
 
@@ -78,7 +91,7 @@ func (f ledgerFile) update(change func(*night.Ledger)) (lost string, err error) 
 			"it from an earlier night, or copy the files of open failures from %s to your regression "+
 			"files", err,
 			filepath.Base(f.damagedPath()), filepath.Join(f.out, plansFolder))
-		if err := os.Rename(f.path(), f.damagedPath()); err != nil {
+		if err := f.moveDamaged(); err != nil {
 			return lost, err
 		}
 	}
