@@ -15,6 +15,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
 
@@ -110,7 +111,8 @@ func linesOf(raw []byte) []string {
 func printable(line string) string {
 	line = tail.WithoutColour(line)
 	if len(line) > maxLineBytes {
-		line = strings.ToValidUTF8(line[:maxLineBytes], "") + "…"
+		head := strings.ToValidUTF8(line[:maxLineBytes], "")
+		line = head + "…" + cause.CutError(line, head)
 	}
 	var b strings.Builder
 	for _, c := range line {

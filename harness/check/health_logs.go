@@ -104,8 +104,8 @@ func (l *scannedLog) addMessage(first, message string) {
 
 // quoteLogLine returns a sentence that quotes line n of the log of a node.
 func quoteLogLine(node string, n int, line []byte) string {
-	return fmt.Sprintf("%s printed in line %d of its log: %.200s", node, n,
-		tail.WithoutColour(string(bytes.TrimSpace(line))))
+	return fmt.Sprintf("%s printed in line %d of its log: %s", node, n,
+		cause.Excerpt(tail.WithoutColour(string(bytes.TrimSpace(line)))))
 }
 
 // logsWereCut returns the reason for an Unknown if raftcheck cut the middle out of some logs.

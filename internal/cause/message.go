@@ -85,10 +85,11 @@ func crashMessage(text string, crashes []string, exits int, nodes []string) stri
 	}
 	for _, line := range slices.Backward(lines[1:]) {
 		message, isFatal := Stable(line, nodes...), fatal.MatchString(strings.TrimSpace(line))
-		// The finding of a crash may add a function, or the next line.
+		// The finding of a crash may add a function or the next line, or lack the error.
+		plain := WithoutError(message)
 		if i := slices.IndexFunc(crashes, func(c string) bool {
-			return c == message || strings.HasPrefix(c, message+", in ") ||
-				strings.HasPrefix(c, message+": ")
+			return c == message || c == plain || strings.HasPrefix(c, plain+", in ") ||
+				strings.HasPrefix(c, plain+": ")
 		}); i >= 0 {
 			return crashes[i]
 		}
@@ -155,11 +156,20 @@ var (
 
 // Stable returns the message in a line of a log, with # for the words that differ from run to run:
 // those with digits, and the names of nodes. It keeps only the beginning of a long message, since
-// findings cut a line at a place that depends on the length of these words.
+// findings cut a line at a place that depends on the length of these words. The message of a
+// structured line is followed by its error.
 func Stable(line string, nodes ...string) string {
+	var why string
 	if m := structured.FindStringSubmatch(line); m != nil {
-		line = m[1]
+		line, why = m[1], stableError(line, m[1], nodes)
 	}
+	line = framing.ReplaceAllString(mask(line, nodes), "")
+	where := function.FindString(line)
+	return strings.TrimSpace(fmt.Sprintf("%.100s", strings.TrimSuffix(line, where))) + where + why
+}
+
+// mask returns a line with # for the words that differ from run to run.
+func mask(line string, nodes []string) string {
 	line = strings.TrimSpace(unprintable.ReplaceAllString(string([]rune(line)), " "))
 	line = word.ReplaceAllStringFunc(line, func(w string) string {
 		if slices.Contains(nodes, w) {
@@ -167,8 +177,5 @@ func Stable(line string, nodes ...string) string {
 		}
 		return w
 	})
-	line = series.ReplaceAllString(varying.ReplaceAllString(line, "#"), "#")
-	line = framing.ReplaceAllString(line, "")
-	where := function.FindString(line)
-	return strings.TrimSpace(fmt.Sprintf("%.100s", strings.TrimSuffix(line, where))) + where
+	return series.ReplaceAllString(varying.ReplaceAllString(line, "#"), "#")
 }

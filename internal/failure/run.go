@@ -103,6 +103,21 @@ func (r *Run) FindingsOf(p Problem) (found []check.Finding) {
 	return found
 }
 
+// Variants returns the distinct values of [cause.Finding.Variant] for the named failure.
+func (r *Run) Variants(name string) (all []string) {
+	for _, p := range r.Problems {
+		if p.Outcome != Invalid || p.Failure() != name {
+			continue
+		}
+		for _, f := range r.FindingsOf(p) {
+			if v := (cause.Finding{Text: f.Text}).Variant(r.Nodes...); v != "" {
+				all = collect.AppendUnique(all, v)
+			}
+		}
+	}
+	return all
+}
+
 // messages returns the [Problem.Message] of each finding of a promise.
 func (r *Run) messages(row check.Result) []string {
 	found := causeFindings(row)
@@ -198,7 +213,7 @@ func (r *Run) SignOf(f check.Finding, failure string) bool {
 // without a message, such as "node crashed", stands for that failure with any message.
 func (r *Run) IsSymptom(p *Problem, failure string) bool {
 	failure, _ = cause.Of(failure)
-	if name, _ := cause.Of(p.Class); name == failure || p.Failure() == failure || p.Text == failure {
+	if NameOf(p.Class) == failure || Covers(failure, p.Failure()) || p.Text == failure {
 		return true
 	}
 	all := r.Problems
@@ -211,5 +226,5 @@ func (r *Run) IsSymptom(p *Problem, failure string) bool {
 	}
 	// Any of several crashes may have caused an effect, not only the first.
 	return cause.Explains(failure, p.Failure()) &&
-		slices.ContainsFunc(all[:i], func(o Problem) bool { return o.Failure() == failure })
+		slices.ContainsFunc(all[:i], func(o Problem) bool { return Covers(failure, o.Failure()) })
 }

@@ -98,8 +98,11 @@ func (p *Problem) shows(name string) bool {
 }
 
 // Covers reports whether a name stands for the failure with another name. A name without a message,
-// such as "node crashed", stands for that failure with any message.
-func Covers(name, other string) bool { return name == other || name == cause.Kind(other) }
+// such as "node crashed", stands for that failure with any message. Likewise, a message without an
+// error stands for that message with any error.
+func Covers(name, other string) bool {
+	return name == other || name == cause.Kind(other) || name == cause.WithoutError(other)
+}
 
 func (t *Target) matches(p *Problem) bool {
 	return len(t.Names) == 0 && p.Outcome == Invalid && p.Known == "" ||

@@ -77,3 +77,30 @@ func TestOpenFailureOfAnEarlierReleaseTakesItsNewName(t *testing.T) {
 		}
 	}
 }
+
+func TestOpenFailureWithoutItsErrorFollowsItsPlan(t *testing.T) {
+	const former = "node crashed: cannot start"
+	crash := func(r Run, message string) *Run {
+		r.Problems = []failure.Problem{{Class: "node died", Message: message, Outcome: failure.Invalid}}
+		return &r
+	}
+	s := &story{}
+	first := s.begin(true)
+	first.Runs = []*Run{crash(*first.Runs[0], "cannot start")}
+	first.Plans = []SavedPlan{{System: "store", Failure: former, Needed: 3}}
+	s.end(first)
+
+	tonight := s.begin(true)
+	frequent := crash(*tonight.Runs[0], "cannot start; error: bad snapshot")
+	planned := crash(*frequent, "cannot start; error: bad log")
+	planned.Group, planned.PlanOf, planned.Search = "plan", former, false
+	tonight.Runs = []*Run{frequent, frequent, planned}
+	all := tonight.Failures()
+	if len(all) != 2 || all[0].State != New || all[1].State != Still || tonight.NeedsPlan(all[1]) {
+		t.Errorf("got %+v, want a new failure and one that still fails", all)
+	}
+	s.end(tonight)
+	if open := s.ledger.Open; len(open) != 1 || open[0].Failure != former+"; error: bad log" {
+		t.Errorf("the ledger has %+v", open)
+	}
+}

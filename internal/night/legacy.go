@@ -15,13 +15,26 @@ import (
 // hasMessage reports whether a failure is named after a message, such as that of a panic.
 func hasMessage(name string) bool { return cause.Kind(name) != name }
 
-// crashKind is a failure of a system without its message, as earlier releases named it.
+// crashKind is a failure of a system without its message or its error, as earlier releases named it.
 type crashKind struct{ system, name string }
 
 // namedCrash is a failure with a message on one night.
 type namedCrash struct {
 	name        string
 	night, runs int
+	// inPlan reports that the plan which was saved under the former name showed it.
+	inPlan bool
+}
+
+// isBetterThan reports whether c is more likely than o to be the failure that had the former name.
+func (c namedCrash) isBetterThan(o namedCrash) bool {
+	switch {
+	case c.night != o.night:
+		return c.night > o.night
+	case c.inPlan != o.inPlan:
+		return c.inPlan
+	}
+	return c.runs > o.runs
 }
 
 func (c namedCrash) isExitOrOutage() bool {
@@ -29,19 +42,30 @@ func (c namedCrash) isExitOrOutage() bool {
 	return cause.IsOutage(kind) || strings.HasPrefix(message, cause.ExitPrefix)
 }
 
-// nameOldCrashes returns the nights, tonight first, with a message for the crashes and outages that
-// an earlier release recorded without it. They get the most frequent message of the first night
-// with messages, unless the name without a message went on. renamed has the names that were given.
+// nameOldCrashes returns the nights, tonight first, with today's names for the crashes and outages
+// that an earlier release recorded without an error or a message. renamed has the names that were
+// given.
 func nameOldCrashes(nights []Night) (named []Night, renamed map[crashKind]string) {
 	named, renamed = slices.Clone(nights), map[crashKind]string{}
-	for kind, first := range firstNamedCrashes(nights) {
-		if slices.ContainsFunc(nights[first.night].Groups, kind.occursIn) {
+	extendNames(named, cause.WithoutError, renamed)
+	extendNames(named, cause.Kind, renamed)
+	return named, renamed
+}
+
+// extendNames gives failures with a former name the name from [firstNamedCrashes], unless the
+// former name went on. former returns the former name for one of today.
+func extendNames(named []Night, former func(string) string, renamed map[crashKind]string) {
+	for kind, first := range firstNamedCrashes(named, former) {
+		if slices.ContainsFunc(named[first.night].Groups, kind.occursIn) {
 			continue
+		}
+		if first.inPlan { // the nights with the former name may be forgotten
+			renamed[kind] = first.name
 		}
 		for i := first.night + 1; i < len(named); i++ {
 			groups := slices.Clone(named[i].Groups)
 			if slices.ContainsFunc(groups, func(g NightGroup) bool { return g.Search || g.PlanOf != "" }) &&
-				!first.isExitOrOutage() {
+				!first.isExitOrOutage() && !hasMessage(kind.name) {
 				continue // since nights have searched, only exits and outages have lacked a message
 			}
 			for j := range groups {
@@ -53,7 +77,6 @@ func nameOldCrashes(nights []Night) (named []Night, renamed map[crashKind]string
 			named[i].Groups = groups
 		}
 	}
-	return named, renamed
 }
 
 // occursIn reports whether a group has the crash without a message.
@@ -62,16 +85,17 @@ func (k crashKind) occursIn(g NightGroup) bool {
 		slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure == k.name })
 }
 
-// firstNamedCrashes returns the most frequent crash of each kind, on the earliest night on which
-// that kind had a message.
-func firstNamedCrashes(nights []Night) map[crashKind]namedCrash {
+// firstNamedCrashes returns a crash for each former name, from the earliest night with a longer
+// name: the crash that its saved plan showed, or else the most frequent.
+func firstNamedCrashes(nights []Night, former func(string) string) map[crashKind]namedCrash {
 	first := map[crashKind]namedCrash{}
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			for _, p := range g.Problems {
-				kind := crashKind{g.System, cause.Kind(p.Failure)}
-				if c := first[kind]; hasMessage(p.Failure) && (i > c.night || p.Runs > c.runs) {
-					first[kind] = namedCrash{p.Failure, i, p.Runs}
+				kind := crashKind{g.System, former(p.Failure)}
+				c := namedCrash{p.Failure, i, p.Runs, g.PlanOf == kind.name}
+				if kind.name != c.name && c.isBetterThan(first[kind]) {
+					first[kind] = c
 				}
 			}
 		}

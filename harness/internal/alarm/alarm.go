@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/antithesis"
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
@@ -179,7 +180,7 @@ func Quote(line []byte) string {
 	if a := antithesis.Parse(line); a.Failed() {
 		line = []byte(a.String())
 	}
-	return strings.ToValidUTF8(fmt.Sprintf("%.200s", tail.WithoutColour(string(line))), "?")
+	return strings.ToValidUTF8(cause.Excerpt(tail.WithoutColour(string(line))), "?")
 }
 
 // Observation is the name of the observation in a history that a node printed a timed alarm.

@@ -76,11 +76,11 @@ type Search struct {
 	// CrashStates counts the crash states that the generated runs have tested.
 	CrashStates CrashStates
 
-	sets        map[string]int // how many runs had each set of failures
-	random      int            // how many settings of random runs were generated
-	toReplay    []*Find        // each failure as often as its first run is still to be repeated
-	failedBoots int            // how many of the latest runs did not start
-	stop        func()         // interrupts all runs
+	examples
+	random      int     // how many settings of random runs were generated
+	toReplay    []*Find // each failure as often as its first run is still to be repeated
+	failedBoots int     // how many of the latest runs did not start
+	stop        func()  // interrupts all runs
 }
 
 // Find is a failure that the search has found.
@@ -117,7 +117,7 @@ type Run struct {
 	// Row and Evidence describe a generated run, with the known issues applied.
 	Row      report.SuiteRun
 	Evidence failure.Run
-	// Keep reports that the run is worth keeping, see [Search.IsExample].
+	// Keep reports that the run is worth keeping, see [examples.IsExample].
 	Keep bool
 	// Find is the failure that the run showed, or nil. New reports that the run was the first to show
 	// the failure. Replay reports that the run repeated Find.First, whatever the run showed.
@@ -271,21 +271,6 @@ func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused stri
 	return ""
 }
 
-// maxExamples is the number of runs that are kept for each set of failures.
-const maxExamples = 3
-
-// IsExample counts a run, and reports whether it is among the first with its set of failures. A
-// finding that is nearer to the cause may explain the others, but they may also be all that a rare
-// bug ever shows.
-func (s *Search) IsExample(row *report.SuiteRun) bool {
-	if s.sets == nil {
-		s.sets = map[string]int{}
-	}
-	set := row.Outcome.String() + row.FailureSet() + failure.Reason(row.Problems)
-	s.sets[set]++
-	return row.Outcome != report.RunValid && s.sets[set] <= maxExamples
-}
-
 // ended records the result of a generated run. If the run shows a new failure, f is added to the
 // finds.
 func (s *Search) ended(f Find, r Run) {
@@ -302,7 +287,7 @@ func (s *Search) ended(f Find, r Run) {
 		Seed: f.Config.Seed}
 	r.Evidence = results.FillRow(&r.Row, res, s.Out, s.Known)
 	s.Outcomes[r.Row.Outcome]++
-	r.Keep = s.IsExample(&r.Row)
+	r.Keep = s.IsExample(&r.Row, r.Evidence)
 	s.countSituations(res.Report)
 	if cause, ok := s.causeOf(&r.Row); ok && (s.Only == nil || s.Only.ShowsIn(r.Evidence)) {
 		if r.Find = s.find(cause); r.Find == nil || s.Only != nil {

@@ -68,7 +68,7 @@ func groupOfPlan(p report.SavedPlan) string { return p.System + " plan of " + p.
 
 func (t *planTrial) ended(r trial.Run) {
 	x, group := t.search, groupOfPlan(t.plan)
-	x.addRow(group, r.Row, x.IsExample(&r.Row))
+	x.addRow(group, r.Row, x.IsExample(&r.Row, r.Evidence))
 	fmt.Fprintf(x.night.env.Stderr, "%-8s %s\n", r.Row.Outcome, report.Printable(group))
 	if x.night.summary.RunsWanted(t.plan) == 0 { // another run may have shown the failure
 		t.Stop()
