@@ -83,8 +83,8 @@ func (r *recoveryCheck) tooSlow(o *outage.Outage) Finding {
 // tried returns [describeAttempts] for a part of an outage.
 func (r *recoveryCheck) tried(o *outage.Outage, during gap) string {
 	switch {
-	case o.F == outage.Status: // these requests are not in the history
-		return ""
+	case o.F == outage.Status: // these requests are not in the history, but those of clients are
+		return describeErrors(r.in, r.afterHeal.Where(service.Scope{Node: o.Node}.Includes))
 	case o.Key != "": // a key gets few requests, so all of them are shown
 		return describeHeldWrites(r.in, o.Counted) + describeErrors(r.in, o.Requests)
 	}

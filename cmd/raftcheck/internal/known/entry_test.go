@@ -10,11 +10,9 @@ import (
 	"testing/fstest"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
@@ -81,7 +79,7 @@ func finding(class, node, text string) []check.Finding {
 
 func stuck(node, err string) []check.Finding {
 	return finding("stuck", node, "No operation on node "+node+
-		" succeeded after the heal at 3.1 s. The last operation ended with: "+err)
+		" succeeded after the heal at 3.1 s. Clients tried:\n  9 x read on "+node+": "+err)
 }
 
 func died(line string) []check.Finding {
@@ -193,16 +191,7 @@ func TestAnEntryMatchesOnlyItsOwnSavedRun(t *testing.T) {
 	for _, name := range []string{"bug-B11-ack-before-fsync", "bug-B27-ack-before-commit",
 		"bug-F08-leave-joint-early", "bug-G01-retry-applied-twice", "fake-crash-mixed",
 		"fake-torn-reads-bank"} {
-		saved, err := store.Open("", filepath.Join("..", "regress", "testdata", name+".zip"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { saved.Close() })
-		judged, err := run.Judge(t.Context(), saved, run.How{Limit: time.Hour})
-		if err != nil {
-			t.Fatal(err)
-		}
-		runs[name] = judged.Report()
+		runs[name] = checked(t, filepath.Join("..", "regress", "testdata", name+".zip"))
 	}
 	for from, example := range runs {
 		items := entryOf(example)
@@ -262,6 +251,25 @@ func TestAnIssueNamesTheReasonForNoVerdict(t *testing.T) {
 			(row.Problems[0].Known != "") != (c.seen > 0) {
 			t.Errorf("%s: got %s with %+v, seen %d times, want unknown, seen %d times, with\n%s",
 				name, row.Outcome, row.Problems, seen, c.seen, items)
+		}
+	}
+}
+
+func TestDifferentErrorsAreDifferentFailures(t *testing.T) {
+	const former = "node crashed: cannot start"
+	fatal := func(err string) *report.Report {
+		return stored(t, died(`level=fatal msg="cannot start" err="`+err+`"`), stuck("n1", "down"))
+	}
+	k := paste(t, entryOf(fatal("bad log /data/a")), today)
+	for err, want := range map[string]string{
+		"bad log /data/b": "", "bad snapshot": former + "; error: bad snapshot"} {
+		r := fatal(err)
+		if got := news(k, r); got != want {
+			t.Errorf("%s: new is %q, want %q", err, got, want)
+		}
+		if news(Issues{{Name: "#1", Failure: former}}, r) != "" ||
+			!new(failure.Named(former)).ShowsIn(*judged(r)) {
+			t.Errorf("%s: the name without the error does not match", err)
 		}
 	}
 }

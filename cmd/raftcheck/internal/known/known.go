@@ -86,7 +86,7 @@ func (i *issue) parse(now time.Time) (err error) {
 			"keep only \"promise\"")
 	}
 	i.Promise = cmp.Or(i.Promise, i.Property)
-	if i.evidence, err = regexp.Compile(i.Evidence); err != nil {
+	if i.evidence, err = compileEvidence(i.Evidence); err != nil {
 		return i.In.At("evidence").Wrong(err)
 	}
 	day, err := time.ParseInLocation(time.DateOnly, i.Until, time.Local)
@@ -159,9 +159,9 @@ func (k Issues) excuse(run *failure.Run) (failure.Outcome, []failure.Problem, []
 // findings match, p becomes known. Otherwise p describes the first finding that does not.
 func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) (by Issues) {
 	var unmatched []check.Finding
-	about := k.about(run, row, p)
+	about, outage := k.about(run, row, p), releasedOutageOf(run, p)
 	for _, f := range run.FindingsOf(*p) {
-		if i := about.matching(p, f); i == nil {
+		if i := about.matching(p, f, outage); i == nil {
 			unmatched = append(unmatched, f)
 		} else {
 			by = append(by, i)
@@ -195,7 +195,7 @@ func (i *issue) wouldHideLoss(p *failure.Problem) bool {
 }
 
 // matching returns the first issue whose evidence matches f, a finding of p, or nil.
-func (k Issues) matching(p *failure.Problem, f check.Finding) *issue {
+func (k Issues) matching(p *failure.Problem, f check.Finding, outage releasedOutage) *issue {
 	for _, i := range k {
 		// Entries of earlier releases may quote a former name of the finding. That name may belong to
 		// another failure today, so it never extends an issue from its failure to an effect.
@@ -205,7 +205,7 @@ func (k Issues) matching(p *failure.Problem, f check.Finding) *issue {
 		}
 		if i.evidence == nil || slices.ContainsFunc(headlines, func(headline string) bool {
 			return i.evidence.MatchString(headline + ": " + f.Text)
-		}) {
+		}) || slices.ContainsFunc(outage.forms(f), i.evidence.MatchString) {
 			return i
 		}
 	}
@@ -222,7 +222,7 @@ func (k Issues) Excusing(
 	}
 	run := judged(r)
 	p := run.ProblemOf(f)
-	if i := k.about(run, row, &p).matching(&p, f); i != nil {
+	if i := k.about(run, row, &p).matching(&p, f, releasedOutageOf(run, &p)); i != nil {
 		return i.Name, i.In.Position()
 	}
 	return "", ""

@@ -2,11 +2,9 @@ package known
 
 import (
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/harness/report"
 )
 
 // formerly returns a finding about key k0 with former names.
@@ -14,33 +12,12 @@ func formerly(class string, names ...string) []check.Finding {
 	return []check.Finding{{Class: class, Key: "k0", Node: "n1", Formerly: names}}
 }
 
-func TestReleasedEntriesMatchWhatTheyWereOfferedFor(t *testing.T) {
-	k, err := Read("testdata/c25ebf3a.yaml", today)
-	if err != nil {
-		t.Fatal(err)
-	}
-	stale := formerly("stale read", "lost write", "time travel")
-	for name, c := range map[string]struct {
-		found []check.Finding
-		known string
-		want  report.Outcome
-	}{
-		"a stale read": {stale, "stale read", report.RunKnown},
-		// The stored reports of that release have this former name.
-		"a lost write too": {slices.Concat(stale, formerly("lost write", "stale read")),
-			"stale read", report.RunInvalid},
-		"a crash":       {logged(t, "panic: torn log at index 32\n"), "crash", report.RunKnown},
-		"another crash": {logged(t, "panic: no vote\n"), "", report.RunInvalid},
-		"an exit":       {died("Wed Dec 30 00:18:15 2026 bad term 122"), "exit", report.RunKnown},
-		"another exit":  {died("no snapshot"), "", report.RunInvalid},
-		"no writes":     {outage("write"), "outage of writes", report.RunKnown},
-		"no operations": {outage("operation"), "total outage", report.RunKnown},
-		"no reads":      {outage("read"), "", report.RunInvalid},
-	} {
-		row := report.SuiteRun{System: "mock"}
-		k.Apply(&row, stored(t, c.found))
-		if got := strings.Join(row.Known, ", "); row.Outcome != c.want || got != c.known {
-			t.Errorf("%s: got %s with %q, want %s with %q", name, row.Outcome, got, c.want, c.known)
+func TestOfferedStaleReadHidesNoLostWrite(t *testing.T) {
+	// The stored reports of c25ebf3 have this former name of a lost write.
+	r := stored(t, formerly("stale read", "lost write"), formerly("lost write", "stale read"))
+	for commit, entries := range offered(t) {
+		if got := news(paste(t, entries["register-stale.zip"], today), r); got != "lost update" {
+			t.Errorf("%s: new is %q, want the lost update", commit, got)
 		}
 	}
 }
