@@ -15,7 +15,7 @@ import (
 // hasMessage reports whether a failure is named after a message, such as that of a panic.
 func hasMessage(name string) bool { return cause.Kind(name) != name }
 
-// crashKind is a failure of a system without its message or its error, as earlier releases named it.
+// crashKind is a failure of a system without its message or error, as earlier releases named it.
 type crashKind struct{ system, name string }
 
 // namedCrash is a failure with a message on one night.

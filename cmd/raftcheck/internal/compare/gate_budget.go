@@ -97,7 +97,7 @@ func (g *gate) nextOther() *campaign.Job {
 // nextForSafety returns a run that NEW needs in order to ship, regardless of its speed, or nil.
 func (g *gate) nextForSafety() (*campaign.Job, error) {
 	searched := g.searched()
-	lacksUpgrade := g.upgrades.Skipped == "" && g.upgrades.begun == 0
+	lacksUpgrade := g.upgrades.Skipped == "" && (g.upgrades.begun == 0 || g.upgrades.needsRetry())
 	if searched.Decided() < failure.MinRuns && searched.Made() < 2*failure.MinRuns || lacksUpgrade {
 		if job, err := g.nextOfSearch(); job != nil || err != nil {
 			return job, err

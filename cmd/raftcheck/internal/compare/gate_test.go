@@ -135,6 +135,23 @@ func TestGateBlamesTheBuildThatFailed(t *testing.T) {
 	}
 }
 
+func TestUpgradeIsRetriedIfOldFailsFirst(t *testing.T) {
+	upgrades := 0
+	s := simulationOf(func(_ int, q run.Request) runtest.Run {
+		if q.Config.UpgradeTo == "" {
+			return showing()
+		}
+		if upgrades++; upgrades < patience {
+			return runtest.Run{Findings: []string{"node died"}, FaultsMissed: true}
+		}
+		return showing("lost write")
+	})
+	s.opts.Budget = 15 * time.Minute // too short for that many regular upgrades
+	if a := s.gate(t); a.exitCode() != exit.Invalid {
+		t.Errorf("got\n%s", textOf(a))
+	}
+}
+
 // TestShortGateNamesABudgetThatWouldDo follows the advice of the gate until NEW may ship.
 func TestShortGateNamesABudgetThatWouldDo(t *testing.T) {
 	s := simulationOf(underFaults(showing(), showing()))

@@ -24,12 +24,21 @@ type upgrades struct {
 	reached bool
 }
 
+// needsRetry reports whether the runs so far have ended with verdicts that are only about OLD, and
+// another run may get further.
+func (u *upgrades) needsRetry() bool {
+	return !u.reached && u.Decided > 0 && u.Runs == u.begun && u.Runs < patience
+}
+
 // result returns the upgrades as the answer reports them.
-func (u upgrades) result() upgrades {
+func (u *upgrades) result() upgrades {
+	r := *u
 	if u.Decided > 0 && !u.reached {
-		u.Decided, u.Skipped = 0, "OLD failed before any node was upgraded"
+		if r.Decided = 0; u.Runs >= patience {
+			r.Skipped = "OLD failed before any node was upgraded"
+		}
 	}
-	return u
+	return r
 }
 
 // isUpgrade reports whether a plan for NEW begins on an earlier build.
@@ -84,7 +93,7 @@ func (g *gate) nextUpgrade() *campaign.Job {
 	if !g.isFixed("time-limit") {
 		space.Base.TimeLimit *= 2 // for faults before, between and after the steps of an upgrade
 	}
-	if u.Skipped != "" || g.searchBegun < u.begun*upgradePeriod+2 ||
+	if u.Skipped != "" || g.searchBegun < u.begun*upgradePeriod+2 && !u.needsRetry() ||
 		!g.search.Campaign.Fits(space.Base.TimeLimit) {
 		return nil
 	}

@@ -14,8 +14,8 @@ const (
 	maxVariants = 10
 )
 
-// examples chooses the runs that are kept. The zero value has seen no run.
-type examples struct {
+// exampleRuns chooses the runs that are kept. The zero value has seen no run.
+type exampleRuns struct {
 	sets     map[string]int      // how many runs had each set of failures
 	variants map[string][]string // by failure, the variants of the kept runs
 	kept     map[string]int      // by failure, the runs that had a new variant
@@ -24,9 +24,9 @@ type examples struct {
 // IsExample counts a run, and reports whether it is among the first with its set of failures, or
 // the first with a variant of a failure. A finding that is nearer to the cause may explain the
 // others, but they may also be all that a rare bug ever shows.
-func (e *examples) IsExample(row *report.SuiteRun, evidence failure.Run) bool {
+func (e *exampleRuns) IsExample(row *report.SuiteRun, evidence failure.Run) bool {
 	if e.sets == nil {
-		*e = examples{map[string]int{}, map[string][]string{}, map[string]int{}}
+		*e = exampleRuns{map[string]int{}, map[string][]string{}, map[string]int{}}
 	}
 	set := row.Outcome.String() + row.FailureSet() + failure.Reason(row.Problems)
 	e.sets[set]++
@@ -34,7 +34,7 @@ func (e *examples) IsExample(row *report.SuiteRun, evidence failure.Run) bool {
 }
 
 // addVariants reports whether a run has a new variant of a failure that is no effect of another.
-func (e *examples) addVariants(r failure.Run) (isNew bool) {
+func (e *exampleRuns) addVariants(r failure.Run) (isNew bool) {
 	for _, p := range failure.Causes(r.Problems) {
 		name := p.Failure()
 		fresh := slices.DeleteFunc(r.Variants(name),

@@ -76,7 +76,7 @@ type Search struct {
 	// CrashStates counts the crash states that the generated runs have tested.
 	CrashStates CrashStates
 
-	examples
+	exampleRuns
 	random      int     // how many settings of random runs were generated
 	toReplay    []*Find // each failure as often as its first run is still to be repeated
 	failedBoots int     // how many of the latest runs did not start
@@ -117,7 +117,7 @@ type Run struct {
 	// Row and Evidence describe a generated run, with the known issues applied.
 	Row      report.SuiteRun
 	Evidence failure.Run
-	// Keep reports that the run is worth keeping, see [examples.IsExample].
+	// Keep reports that the run is worth keeping, see [exampleRuns.IsExample].
 	Keep bool
 	// Find is the failure that the run showed, or nil. New reports that the run was the first to show
 	// the failure. Replay reports that the run repeated Find.First, whatever the run showed.

@@ -72,8 +72,9 @@ func madeUpRuns() map[string]madeUpRun {
 			value: `{"for_ns":35000000000,"waited_ns":35000000000}`},
 		"unknown-only-leader-serves": {refuses: func(r request) bool { return r.node != "n1" },
 			always: true},
-		"node-never-serves":           {refuses: onN2, always: true},
-		"follower-stays-silent":       {refuses: func(r request) bool { return r.node == "n3" }, silent: true},
+		"node-never-serves": {refuses: onN2, always: true},
+		"follower-stays-silent": {refuses: func(r request) bool { return r.node == "n3" },
+			silent: true},
 		"node-stays-down-with-spaces": {refuses: onN2, err: "503:  no leader\nretry later"},
 	}
 	for name, refuses := range map[string]func(request) bool{
