@@ -48,9 +48,11 @@ type finding struct {
 }
 
 // belongsToOld reports whether the nodes that still ran OLD explain why upgrades showed the
-// finding: it came before the upgrades began, or OLD shows it about as often by itself.
+// finding: it came before the upgrades began, or OLD shows it about as often by itself. Replays
+// go on until the latter is proved, and come before the runs that NEW needs in order to ship.
 func (f *finding) belongsToOld() bool {
-	return f.inUpgrade && !f.inNewAlone && (len(f.plans) == 0 || f.pairs.IsNoWorse())
+	asOften := f.pairs.IsNoWorse() || f.pairs.Old().Failed >= max(f.pairs.New().Failed, 1)
+	return f.inUpgrade && !f.inNewAlone && (len(f.plans) == 0 || asOften)
 }
 
 // isInNew reports whether NEW has shown the finding.

@@ -135,6 +135,20 @@ func TestGateBlamesTheBuildThatFailed(t *testing.T) {
 	}
 }
 
+func TestShortGateDoesNotListABugOfOld(t *testing.T) {
+	s := simulationOf(func(_ int, q run.Request) runtest.Run {
+		if q.Config.Image == "old" {
+			return showing("stale read")
+		}
+		return showing()
+	})
+	s.opts.Budget = 4 * time.Minute
+	if a := s.gate(t); a.exitCode() != exit.Unknown || len(a.Failures) > 0 ||
+		!strings.Contains(textOf(a), "a failure of OLD") {
+		t.Errorf("want no clearance and a note, got\n%s", textOf(a))
+	}
+}
+
 func TestUpgradeIsRetriedIfOldFailsFirst(t *testing.T) {
 	upgrades := 0
 	s := simulationOf(func(_ int, q run.Request) runtest.Run {

@@ -93,8 +93,9 @@ func (g *gate) nextUpgrade() *campaign.Job {
 	if !g.isFixed("time-limit") {
 		space.Base.TimeLimit *= 2 // for faults before, between and after the steps of an upgrade
 	}
-	if u.Skipped != "" || g.searchBegun < u.begun*upgradePeriod+2 && !u.needsRetry() ||
-		!g.search.Campaign.Fits(space.Base.TimeLimit) {
+	isDue := g.searchBegun >= u.begun*upgradePeriod+2 ||
+		u.needsRetry() && g.searchBegun >= failure.MinRuns
+	if u.Skipped != "" || !isDue || !g.search.Campaign.Fits(space.Base.TimeLimit) {
 		return nil
 	}
 	space.Base.Seed = ^space.Base.Seed
