@@ -41,18 +41,26 @@ const (
 	memorySlack = time.Second
 )
 
+// exitAwaitingLines returns the latest exit of a node that has no last lines yet, or nil. It
+// prefers an unexpected exit, whose lines may be recorded after the next process has ended too.
+func (t *Timeline) exitAwaitingLines(node string) (found *Exit) {
+	for i := range t.Exits {
+		x := &t.Exits[i]
+		if x.Op.Node == node && x.Lines == nil && (found == nil || found.Asked || !x.Asked) {
+			found = x
+		}
+	}
+	return found
+}
+
 // addExits finds what ended each process, and when the next process answered. raftcheck records the
 // first status of a node that comes back.
 func (t *Timeline) addExits(h *history.History) {
 	away := map[string]int{} // by node, the exit after which it has not answered yet
-	// By node, the exits whose last lines are yet to be recorded. That may take longer than the next
-	// process lives.
-	awaited := map[string][]int{}
 	for _, o := range Observed(h, "exit", "status", "final_status", history.LastWords) {
 		if o.Op.F == history.LastWords {
-			if exits := awaited[o.Op.Node]; len(exits) > 0 {
-				last := len(exits) - 1
-				t.Exits[exits[last]].Lines, awaited[o.Op.Node] = o.Lines, exits[:last]
+			if x := t.exitAwaitingLines(o.Op.Node); x != nil {
+				x.Lines = o.Lines
 			}
 			continue
 		}
@@ -63,9 +71,6 @@ func (t *Timeline) addExits(h *history.History) {
 		}
 		if o.Op.F == "exit" {
 			away[o.Op.Node] = len(t.Exits)
-			if !o.Asked {
-				awaited[o.Op.Node] = append(awaited[o.Op.Node], len(t.Exits))
-			}
 			t.Exits = append(t.Exits, Exit{Observation: o, Booting: silent, Back: history.Never})
 		}
 	}
