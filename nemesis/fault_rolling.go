@@ -18,7 +18,7 @@ func rollingRestart() fault {
 		doc:   "the nodes are restarted one after the other, as in an upgrade",
 		harms: history.RestartsProcess, majority: always,
 		targets: []Target{All}, needs: []string{wire.SignalProcesses},
-		configure: fixed(aimed(restartInTurn("restarted", func(cluster.Host) bool { return true })))}
+		configure: fixed(aimed(restartInTurn("restarted", nil)))}
 }
 
 // UpgradeFault is the name of the fault for which [Plan] has two fixed times: a minority is
@@ -44,17 +44,21 @@ func useNewBuild(host cluster.Host) bool {
 	return able && u.Upgrade()
 }
 
-// restartInTurn returns an injector that restarts nodes one after the other. It calls prepare
-// before each restart, and skips the node if that returns false. There is nothing to heal.
-func restartInTurn(what string, prepare func(cluster.Host) bool) targetedInjector {
+// restartInTurn returns an injector that restarts nodes one after the other. If change is not
+// nil, it is called before each restart, and the node is skipped if it returns false. There is
+// nothing to heal.
+func restartInTurn(what string, change func(cluster.Host) bool) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		var done []sut.NodeID
 		for i, id := range nodes {
-			if !prepare(env.Cluster.Host(id)) || !env.belongs(id) {
+			if change != nil && !change(env.Cluster.Host(id)) || !env.belongs(id) {
 				continue
 			}
 			one, err := terminate(ctx, env, c.step.part(i).at(Target(id)))
 			if Skipped(err) { // another fault has stopped it
+				if change != nil { // it starts with the change when that fault is healed
+					done = append(done, id)
+				}
 				continue
 			}
 			done = append(done, id)

@@ -70,6 +70,18 @@ func TestUpgradeRestartsNodesWithTheOldBuild(t *testing.T) {
 	})
 }
 
+func TestUpgradeOfAStoppedNodeTakesEffect(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		env := up(t, 3)
+		injectAll(t, env, Step{ID: 1, Fault: "kill", Target: "n2"})
+		effect, err := upgrade().Inject(t.Context(), env, Step{ID: 2, Target: "n2"})
+		if err != nil || !slices.Equal(effect.Nodes, []sut.NodeID{"n2"}) {
+			t.Errorf("upgraded %v with the error %v, want n2", effect.Nodes, err)
+		}
+		wantProcess(t, env, "n2", cluster.Gone)
+	})
+}
+
 func TestPlanUpgradesAMinorityFirst(t *testing.T) {
 	for seed := range uint64(50) {
 		rng := rand.New(rand.NewPCG(seed, 1))

@@ -147,10 +147,10 @@ func hasOneBuild(res run.Result) bool {
 const restartFault = faultname.RollingRestart
 
 // countRestartsAsUpgrade lets a run of [comparer.withoutUpgrade] be evidence about a failure that
-// may need the upgrade.
+// may need the upgrade. Its restart is skipped if the nodes are down, but they then restart anyway.
 func countRestartsAsUpgrade(r failure.Run) {
-	if from, tookEffect := r.Faults[restartFault]; tookEffect {
-		r.Faults[nemesis.UpgradeFault] = from
+	if len(r.Faults) > 0 {
+		r.Faults[nemesis.UpgradeFault] = r.Faults[restartFault]
 	}
 }
 
