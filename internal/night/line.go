@@ -98,9 +98,9 @@ func (s *Results) searchDoubts(outcomes failure.Tally, runs []*Run) (all []strin
 		needed = 1
 	}
 	if why := outcomes.Shortfall(needed, s.Took); why != "" {
-		if isStoppedByKnownIssues(runs) {
-			why += " (a known issue keeps them from being checked, so no budget helps: fix it, or " +
-				"leave out the faults or settings that cause it)"
+		if issue := blockingIssue(runs); issue != "" {
+			why += fmt.Sprintf(" (no budget helps, since the known issue %q prevents the other checks: "+
+				"fix it, or leave out the faults or settings that cause it)", issue)
 		}
 		return []string{why}
 	}
@@ -113,16 +113,20 @@ func (s *Results) searchDoubts(outcomes failure.Tally, runs []*Run) (all []strin
 	return all
 }
 
-// isStoppedByKnownIssues reports whether most runs showed a known issue and had no verdict.
-func isStoppedByKnownIssues(runs []*Run) bool {
+// blockingIssue returns a known issue that left most of the runs without a verdict, or "".
+func blockingIssue(runs []*Run) string {
 	const fewestRuns = 3
-	stopped := 0
+	counts := map[string]int{}
 	for _, r := range runs {
-		if r.Outcome == failure.Unknown && len(r.Problems) > 0 && r.Problems[0].Known != "" {
-			stopped++
+		if r.Outcome != failure.Unknown || len(r.Problems) == 0 {
+			continue
+		}
+		issue := r.Problems[0].Known
+		if counts[issue]++; counts[issue] >= fewestRuns && 2*counts[issue] > len(runs) {
+			return issue
 		}
 	}
-	return stopped >= fewestRuns && 2*stopped > len(runs)
+	return ""
 }
 
 // recurringReason is a reason for no verdict that is tracked like a failure.
