@@ -150,7 +150,7 @@ func newSeed() uint64 {
 
 // runTest is `raftcheck test` with parsed arguments.
 func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
-	withoutKnown, err := known.ForRun(opts.known, time.Now())
+	issues, err := known.Read(opts.known, time.Now())
 	if err != nil {
 		return exit.Usagef("docs/CI.md describes such a file", "%w", err)
 	}
@@ -182,9 +182,14 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 	if opts.known == "" || res.Outcome() != report.RunInvalid || res.Failure != nil {
 		return ended(res)
 	}
-	outcome, names := withoutKnown(res.Report)
+	outcome, names := issues.OutcomeOf(res.Report)
 	for _, name := range names {
 		fmt.Fprintf(cmd.ErrOrStderr(), "known issue: %s\n", terminal.Sanitize(name))
+	}
+	for _, issue := range issues.Tally() {
+		if !issue.Ended.IsZero() {
+			fmt.Fprintf(cmd.ErrOrStderr(), "expired known issue: %s\n", terminal.Sanitize(issue.Name))
+		}
 	}
 	return exit.With(exit.CodeFor(outcome), nil)
 }

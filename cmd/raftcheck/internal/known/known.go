@@ -277,12 +277,9 @@ func (k Issues) Tally() (all []report.KnownIssue) {
 	return all
 }
 
-// ForRun reads a file of known issues for a single run. The function that it returns gives the
-// outcome of a run without these issues, and the names of the issues that the run showed.
-func ForRun(path string, now time.Time) (func(*report.Report) (report.Outcome, []string), error) {
-	k, err := Read(path, now)
-	return func(r *report.Report) (report.Outcome, []string) {
-		outcome, _, names := k.active(r, "", "").excuse(judged(r))
-		return outcome, names
-	}, err
+// OutcomeOf returns the outcome of a single run without these issues, and the names of the issues
+// that the run showed.
+func (k Issues) OutcomeOf(r *report.Report) (report.Outcome, []string) {
+	outcome, _, names := k.active(r, "", "").excuse(judged(r))
+	return outcome, names
 }

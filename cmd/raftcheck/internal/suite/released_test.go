@@ -52,7 +52,7 @@ func TestAReleasedSuiteHasTheSameRuns(t *testing.T) {
 }
 
 func TestReleasedKnownIssuesAreFound(t *testing.T) {
-	withoutKnown, err := known.ForRun(released("known.yaml"), time.Now())
+	issues, err := known.Read(released("known.yaml"), time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestReleasedKnownIssuesAreFound(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	outcome, by := withoutKnown(judged.Report())
+	outcome, by := issues.OutcomeOf(judged.Report())
 	if outcome != report.RunKnown || len(by) != 3 {
 		t.Errorf("the run is %s, known as %q, want all three", outcome, by)
 	}
