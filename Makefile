@@ -247,6 +247,11 @@ traced-examples: build ## 200 runs of each example with a trace, and its mistake
 week: ## two weeks of nights with mistakes that come and go: what each morning says of them
 	RAFTCHECK_LONG=1 $(GO) test -count=1 -v -run 'Test(Another)?Week$$' ./cmd/raftcheck/program
 
+.PHONY: lifecycle
+lifecycle: ## each kind of failure from found to fixed; needs root and Docker; KINDS='outage|alarm'
+	RAFTCHECK_LONG=1 $(GO) test -count=1 -v -timeout 2h -run 'TestLifeOfAFailure/($(KINDS))' \
+		./cmd/raftcheck/internal/lifecycle -lifecycle.rows 0
+
 CORES ?= C06 B27 C16
 SEEDS ?= 34
 
