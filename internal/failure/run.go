@@ -76,6 +76,14 @@ func (r *Run) Failures() (names []string) {
 	return names
 }
 
+// IsUnfinishedLoss reports whether a run was cut, shows only a stale read, and one of the earlier
+// failures is a lost update. Without final reads that loss looks the same, so the run is no
+// evidence of a second failure.
+func (r *Run) IsUnfinishedLoss(earlier []string) bool {
+	return r.Cut && slices.Equal(r.Failures(), class.Names(class.StaleRead)) &&
+		slices.Contains(earlier, string(class.LostUpdate))
+}
+
 // Headline returns the headline of a finding with its time, if it has one.
 func Headline(f check.Finding) string {
 	if f.Time == 0 {

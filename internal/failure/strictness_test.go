@@ -77,3 +77,20 @@ func TestKnownIssueHidesOnlyRelatedFailures(t *testing.T) {
 		}
 	}
 }
+
+func TestCutRunDoesNotTurnALossIntoAStaleRead(t *testing.T) {
+	for _, c := range []struct {
+		problem, earlier string
+		cut, want        bool
+	}{
+		{"stale read", "lost update", true, true},
+		{"stale read", "lost update", false, false},
+		{"stale read", "data race", true, false},
+		{"phantom", "lost update", true, false},
+	} {
+		r := checkedBy("set", c.problem)
+		if r.Cut = c.cut; r.IsUnfinishedLoss([]string{c.earlier}) != c.want {
+			t.Errorf("%+v: got %t", c, !c.want)
+		}
+	}
+}

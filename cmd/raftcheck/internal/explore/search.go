@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -77,10 +78,11 @@ type Search struct {
 	CrashStates CrashStates
 
 	exampleRuns
-	random      int     // how many settings of random runs were generated
-	toReplay    []*Find // each failure as often as its first run is still to be repeated
-	failedBoots int     // how many of the latest runs did not start
-	stop        func()  // interrupts all runs
+	random      int      // how many settings of random runs were generated
+	toReplay    []*Find  // each failure as often as its first run is still to be repeated
+	seen        []string // the failures of all runs, known issues too
+	failedBoots int      // how many of the latest runs did not start
+	stop        func()   // interrupts all runs
 }
 
 // Find is a failure that the search has found.
@@ -169,6 +171,14 @@ func (s *Search) Next() (*campaign.Job, error) {
 	f := Find{Number: s.Drawn, Config: q.Config, Plan: q.Plan} // used if the run shows a new failure
 	return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 		Ended: func(res run.Result) {
+			e := res.Evidence()
+			if e.IsUnfinishedLoss(s.seen) {
+				campaign.RemoveRun(res)
+				return
+			}
+			for _, name := range e.Failures() {
+				s.seen = collect.AppendUnique(s.seen, name)
+			}
 			counted(res)
 			s.CrashStates.add(res)
 			f.Config = res.Aim(q.Config)

@@ -116,6 +116,10 @@ func (t *Trial) begin() *campaign.Job {
 }
 
 func (t *Trial) ended(q run.Request, res run.Result) {
+	if e := res.Evidence(); e.IsUnfinishedLoss(t.Target.Names) && !t.Target.ShowsIn(e) {
+		t.interrupted(res)
+		return
+	}
 	t.inProgress--
 	r := Run{Result: res, Request: q, Row: t.Row}
 	r.Row.Workload, r.Row.Seed, r.Row.TimeLimit = q.Config.Workload, q.Config.Seed, q.Config.TimeLimit
