@@ -45,7 +45,7 @@ func binaryForms(data string) []string {
 	if data = strings.Trim(data, "\x00"); len(data) < shortestSecret {
 		return nil
 	}
-	quoted, decimal := strconv.Quote(data), strings.Trim(fmt.Sprint([]byte(data)), "[]")
+	quoted, decimal := strconv.Quote(data), strings.Trim(fmt.Sprintf("%d", []byte(data)), "[]")
 	forms := append(base64Forms(data), data, string([]rune(data)), quoted[1:len(quoted)-1],
 		fmt.Sprintf("%x", data), fmt.Sprintf("%X", data), decimal, strings.ReplaceAll(decimal, " ", ", "))
 	for line := range strings.SplitSeq(data, "\n") {
