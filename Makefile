@@ -104,6 +104,13 @@ bench-runtimes: build ## Docker beside namespaces: three searches of SEARCH=3m e
 	$(GO) run ./harness/cluster/bench -raftcheck bin/raftcheck -search $(SEARCH)
 	$(GO) test -run '^$$' -bench Restart -benchtime 20x ./harness/cluster/docker
 
+NIGHT      ?= 15m
+RAFTCHECKS ?= bin/raftcheck
+
+.PHONY: bench-probes
+bench-probes: build ## rare conditions per CPU minute in a NIGHT=15m of each of RAFTCHECKS; needs an idle machine
+	$(GO) run ./node/mutants/bench -budget $(NIGHT) -seed $(SEED) $(FLAGS) $(RAFTCHECKS)
+
 .PHONY: bench-check
 bench-check: ## the checker beside plain porcupine, on the same histories; takes minutes
 	$(GO) run ./linearizability/bench

@@ -124,6 +124,7 @@ var layout = []rule{
 	// The agents' protocol defines the parameters of faults.
 	{"harness/cluster", []string{"harness/cluster", "=harness/sut", "=internal/wait",
 		"=nemesis/agent/wire", "=internal/timing"}, nil},
+	{"harness/cluster/bench", []string{"=internal/cpucost"}, nil},
 	// The runtimes start agents, so they use the agents' protocol, but nothing else of the nemesis.
 	{"harness/cluster/beside", []string{"=internal/footprint", "=harness/cluster", "=harness/sut",
 		"=nemesis/agent/wire"}, []string{"golang.org/x/"}},
@@ -202,6 +203,7 @@ var layout = []rule{
 	{"linearizability/bench", []string{"=harness/check", "=harness/history", "linearizability"},
 		[]string{"github.com/anishathalye/porcupine", "golang.org/x/"}},
 	{"node", []string{"node"}, []string{"golang.org/x/"}},
+	{"node/mutants/bench", []string{"node/mutants", "=internal/cpucost"}, nil},
 	{"node/mutants", []string{"node"}, []string{"github.com/bluekeyes/go-gitdiff"}},
 }
 

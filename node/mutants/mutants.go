@@ -21,15 +21,15 @@ package mutants
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/bluekeyes/go-gitdiff/gitdiff"
+
+	"github.com/raftcheck/raftcheck/node/mutants/internal/overlay"
 )
 
 // Mutant is one planted bug.
@@ -40,6 +40,7 @@ type Mutant struct {
 	Note                              string
 	Path                              string // of the patch
 
+	patch string
 	files []*gitdiff.File
 }
 
@@ -76,7 +77,7 @@ func Read(path string) (*Mutant, error) {
 	if err != nil {
 		return nil, fmt.Errorf("parse %s: %w", path, err)
 	}
-	m := &Mutant{Path: path, files: files}
+	m := &Mutant{Path: path, patch: string(text), files: files}
 	for line := range strings.Lines(header) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), ": ")
 		key = strings.ToLower(key)
@@ -125,62 +126,9 @@ func (m *Mutant) valid() error {
 // Overlay writes the mutated files into dir, and a JSON file for "go build -overlay", whose path
 // it returns. Root is the module's root directory, which is only read.
 func (m *Mutant) Overlay(root, dir string) (string, error) {
-	root, err := filepath.Abs(root)
+	path, err := overlay.Write(root, filepath.Join(dir, m.ID), m.patch)
 	if err != nil {
-		return "", fmt.Errorf("overlay %s: %w", m.ID, err)
-	}
-	tree, err := filepath.Abs(filepath.Join(dir, m.ID))
-	if err != nil {
-		return "", fmt.Errorf("overlay %s: %w", m.ID, err)
-	}
-	replace := map[string]string{}
-	for _, f := range m.files {
-		name := filepath.FromSlash(f.NewName)
-		to := filepath.Join(tree, name)
-		replace[filepath.Join(root, name)] = to
-		if f.IsNew {
-			continue
-		}
-		if err := copyFile(to, filepath.Join(root, name)); err != nil {
-			return "", fmt.Errorf("overlay %s: %w", m.ID, err)
-		}
-	}
-	if err := m.apply(tree); err != nil {
-		return "", fmt.Errorf("overlay %s: %w", m.ID, err)
-	}
-	text, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		return "", fmt.Errorf("overlay %s: %w", m.ID, err)
-	}
-	path := filepath.Join(dir, m.ID+".json")
-	if err := os.WriteFile(path, text, 0o644); err != nil {
 		return "", fmt.Errorf("overlay %s: %w", m.ID, err)
 	}
 	return path, nil
-}
-
-// apply changes the copies in tree. It uses git, which finds code that has moved.
-func (m *Mutant) apply(tree string) error {
-	patch, err := filepath.Abs(m.Path)
-	if err != nil {
-		return err
-	}
-	cmd := exec.Command("git", "apply", "--whitespace=nowarn", patch)
-	cmd.Dir = tree
-	cmd.Env = append(os.Environ(), "GIT_CEILING_DIRECTORIES="+filepath.Dir(tree))
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("git apply: %w: %s", err, bytes.TrimSpace(out))
-	}
-	return nil
-}
-
-func copyFile(to, from string) error {
-	text, err := os.ReadFile(from)
-	if err != nil {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
-		return err
-	}
-	return os.WriteFile(to, text, 0o644)
 }

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/cpucost"
 )
 
 func main() {
@@ -64,12 +66,14 @@ func writeTable(w io.Writer, docker, local []result) {
 	faults := func(r result) float64 { return float64(r.faults) }
 	each("runs", "%.0f", func(r result) float64 { return float64(r.runs) })
 	each("faults", "%.0f", faults)
-	each("CPU seconds", "%.0f", func(r result) float64 { return r.busy })
-	each("faults per CPU second", "%.2f", func(r result) float64 { return faults(r) / r.busy })
-	share("share of the CPU time: the nodes", func(r result) float64 { return r.by[nodes] })
-	share("raftcheck, its agents and clients", func(r result) float64 { return r.by[harness] })
-	share("the rest: the engine, runc, short-lived processes", func(r result) float64 {
-		return max(0, r.busy-r.by[nodes]-r.by[harness])
+	each("CPU seconds", "%.0f", func(r result) float64 { return r.Busy })
+	each("faults per CPU second", "%.2f", func(r result) float64 { return faults(r) / r.Busy })
+	share("share of the CPU time: the nodes", func(r result) float64 { return r.By[cpucost.Nodes] })
+	share("raftcheck, its agents and clients", func(r result) float64 {
+		return r.By[cpucost.Raftcheck] + r.By[cpucost.Agents] + r.By[cpucost.Driver]
+	})
+	share("the rest: the engine, runc, other processes", func(r result) float64 {
+		return r.By[cpucost.Engine] + r.By[cpucost.Other]
 	})
 	fmt.Fprintf(w, "\nfaults per CPU second, Docker to namespaces: %.2f\n",
 		perCPU(docker, faults)/perCPU(local, faults))
@@ -79,7 +83,7 @@ func writeTable(w io.Writer, docker, local []result) {
 func perCPU(all []result, value func(result) float64) float64 {
 	var sum, busy float64
 	for _, r := range all {
-		sum, busy = sum+value(r), busy+r.busy
+		sum, busy = sum+value(r), busy+r.Busy
 	}
 	return sum / busy
 }

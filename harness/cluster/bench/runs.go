@@ -8,6 +8,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"time"
+
+	"github.com/raftcheck/raftcheck/internal/cpucost"
 )
 
 // subject is raftcheck with one runtime. Its runs are stored below dir.
@@ -15,7 +17,7 @@ type subject struct{ program, runtime, dir string }
 
 // result holds the figures of one search.
 type result struct {
-	cost
+	cpucost.Cost
 	runs, faults int // of the runs that ended within the budget
 }
 
@@ -24,7 +26,7 @@ func (s subject) measure(search time.Duration, seed string) (r result, err error
 	if _, err := s.execute("test", "--time-limit=2s", "--nodes=3", "--faults=none"); err != nil {
 		return r, err
 	}
-	if r.cost, err = s.execute("explore", "--seed="+seed, "--budget="+search.String()); err != nil {
+	if r.Cost, err = s.execute("explore", "--seed="+seed, "--budget="+search.String()); err != nil {
 		return r, err
 	}
 	text, err := os.ReadFile(filepath.Join(s.dir, "explore", "suite.json"))
@@ -42,12 +44,12 @@ func (s subject) measure(search time.Duration, seed string) (r result, err error
 }
 
 // execute runs a command of raftcheck, and returns its cost.
-func (s subject) execute(args ...string) (cost, error) {
+func (s subject) execute(args ...string) (cpucost.Cost, error) {
 	cmd := exec.Command(s.program, append(args, "--runtime="+s.runtime, "--runs-dir="+s.dir)...)
 	fmt.Fprintln(os.Stderr, cmd)
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
-	c, err := costOf(cmd.Run)
+	c, err := cpucost.Of(cmd.Run)
 	if err != nil {
 		return c, fmt.Errorf("%v: %w\n%s", cmd, err, &out)
 	}

@@ -1,0 +1,117 @@
+package main
+
+import (
+	"bytes"
+	"crypto/sha256"
+	_ "embed" // for the patch
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/node/mutants"
+	"github.com/raftcheck/raftcheck/node/mutants/internal/overlay"
+)
+
+//go:embed probes.patch
+var probesPatch string
+
+var (
+	probeCall = regexp.MustCompile(`probe\.If\("(\w+)"`)
+	// markerName matches the names that all mutants with a marker declare, and the name of their file.
+	markerName = regexp.MustCompile(`\b(triggered|triggerOnce)\b`)
+)
+
+// probes returns the sorted names of the probes. The first third in the order of their SHA-256 is
+// held out.
+func probes() (tuning, heldOut []string) {
+	all := captures(probeCall, probesPatch)
+	slices.SortFunc(all, func(a, b string) int {
+		x, y := sha256.Sum256([]byte(a)), sha256.Sum256([]byte(b))
+		return bytes.Compare(x[:], y[:])
+	})
+	return sortedSet(all[len(all)/3:]), sortedSet(all[:len(all)/3])
+}
+
+// captures returns the different texts that the first group of expr matches.
+func captures(expr *regexp.Regexp, text string) []string {
+	var all []string
+	for _, match := range expr.FindAllStringSubmatch(text, -1) {
+		all = append(all, strings.Clone(match[1])) // text may be large
+	}
+	return sortedSet(all)
+}
+
+func sortedSet(s []string) []string { return slices.Compact(slices.Sorted(slices.Values(s))) }
+
+// buildNode builds raftnode with a selection of mutants, or with the probes if that is empty.
+func buildNode(checkout, selection, to string) (err error) {
+	patches := []string{probesPatch}
+	if selection != "" {
+		if patches, err = mutantPatches(checkout, selection); err != nil {
+			return err
+		}
+	}
+	if to, err = filepath.Abs(to); err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "raftcheck-bench-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	file, err := overlay.Write(checkout, filepath.Join(dir, "node"), patches...)
+	if err != nil {
+		return fmt.Errorf("patch the node: %w", err)
+	}
+	cmd := exec.Command("go", "build", "-buildvcs=false", "-overlay", file, "-o", to, "./cmd/raftnode")
+	cmd.Dir, cmd.Env = checkout, append(os.Environ(), "CGO_ENABLED=0")
+	_, err = output(cmd)
+	return err
+}
+
+// mutantPatches returns the patches of the selected mutants, each with its own names for its
+// marker. The selection is a list of prefixes of IDs; a prefix after "-" is left out.
+func mutantPatches(checkout, selection string) (patches []string, _ error) {
+	all, err := mutants.Load(filepath.Join(checkout, "node", "mutants"))
+	if err != nil {
+		return nil, err
+	}
+	chosen := map[string]bool{}
+	for item := range strings.SplitSeq(selection, ",") {
+		prefix, without := strings.CutPrefix(item, "-")
+		found := false
+		for _, m := range all {
+			if prefix != "" && strings.HasPrefix(m.ID, prefix) {
+				chosen[m.ID], found = !without, true
+			}
+		}
+		if !found {
+			return nil, fmt.Errorf("unknown mutant %q", prefix)
+		}
+	}
+	for _, m := range slices.DeleteFunc(all, func(m *mutants.Mutant) bool { return !chosen[m.ID] }) {
+		text, err := os.ReadFile(m.Path)
+		if err != nil {
+			return nil, err
+		}
+		patches = append(patches, markerName.ReplaceAllString(string(text), "${1}"+m.ID))
+	}
+	if len(patches) == 0 {
+		return nil, fmt.Errorf("%q selects no mutant", selection)
+	}
+	return patches, nil
+}
+
+// output runs cmd and returns its standard output. The error includes all that it printed.
+func output(cmd *exec.Cmd) (string, error) {
+	var stdout, stderr strings.Builder
+	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	if err := cmd.Run(); err != nil {
+		return "", fmt.Errorf("%v: %w\n%s%s", cmd, err, &stdout, &stderr)
+	}
+	return stdout.String(), nil
+}
