@@ -20,6 +20,17 @@ import (
 	"github.com/raftcheck/raftcheck/internal/night"
 )
 
+// printNewFailures prints the failures of a run that are neither known issues nor printed already.
+func (s *suite) printNewFailures(row *report.SuiteRun) {
+	for _, p := range row.Causes() {
+		id := [2]string{row.System, p.Failure()}
+		if p.Outcome == report.RunInvalid && p.Known == "" && !slices.Contains(s.printed, id) {
+			s.printed = append(s.printed, id)
+			fmt.Fprintf(s.env.Stderr, "found   %s  %s\n", report.Printable(p.Failure()), row.Dir)
+		}
+	}
+}
+
 // openNewFailures saves the whole plan of each failure that has none, which takes no run. A night
 // that is killed then forgets nothing.
 func (s *suite) openNewFailures() {

@@ -204,8 +204,6 @@ func (x *search) ended(r explore.Run) {
 	case r.Refused != "", r.Replay:
 		campaign.RemoveRun(r.Result)
 		return
-	case r.New:
-		fmt.Fprintf(stderr, "found   %s  %s\n", report.Printable(r.Find.Name()), r.Dir)
 	case r.Failure != nil:
 		fmt.Fprintf(stderr, "failed  %v\n", r.Failure)
 	}
@@ -252,6 +250,7 @@ func (x *search) addRow(group string, row report.SuiteRun, keep bool) {
 		x.night.made = append(x.night.made, row.Dir)
 	}
 	x.night.summary.Runs = append(x.night.summary.Runs, row)
+	x.night.printNewFailures(&row)
 }
 
 // printStatus prints the progress of the search, if a run has ended since the last call.

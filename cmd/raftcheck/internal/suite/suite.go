@@ -45,6 +45,8 @@ type suite struct {
 	// made has the directories of the runs of this process. Other runs may come from a cache, which is
 	// not trusted to name programs.
 	made []string
+	// printed has the system and the name of each failure that has been printed.
+	printed [][2]string
 	// summary has a row for each run, and the results of earlier nights.
 	summary  *report.Suite
 	coverage nightCoverage
@@ -325,6 +327,7 @@ func (s *suite) setRow(row report.SuiteRun) {
 	}
 	fmt.Fprintf(s.env.Stderr, "%3d of %d  %-8s %s  %v\n", done, total, row.Outcome,
 		report.Printable(row.Name), row.Took.Round(time.Second/10))
+	s.printNewFailures(&row)
 	s.saveProgress()
 }
 
