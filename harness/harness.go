@@ -93,6 +93,9 @@ type Test struct {
 	// Converged is set if reads may be stale. It reports whether the latest round of final reads,
 	// which has been flushed to the recorder, found every acknowledged write.
 	Converged func(ctx context.Context) bool
+	// CertainFailure returns the name of a failure for which the work should end early, or "". The
+	// goroutine that records calls it often, until it returns a name. It may be nil.
+	CertainFailure func() string
 
 	// TimeLimit is how long clients work. Overtime is how much longer they may go on while the
 	// nemesis has steps left: on a busy machine faults come late or need a second attempt.

@@ -38,6 +38,9 @@ type interpreter struct {
 	stopwatch *timing.Stopwatch
 	workEnds  time.Duration // when the time limit is reached; 0 outside of the work
 
+	certainFailure func() string // may be nil
+	endsEarly      bool          // the work is ending because of a failure
+
 	workers      []*worker
 	free         workerQueue
 	finalWorkers []int // workers that start when all faults are healed
@@ -105,6 +108,7 @@ func newInterpreter(
 	in.watch.limit = timing.WatchTime(t.times().RecoveryLimit)
 	in.lulls = lulls{length: t.Lull, hasRequired: t.HasRequired}
 	in.kinds = capability.Of(t.Spec.System).Kinds.Strings()
+	in.certainFailure = t.CertainFailure
 	in.setNodes(nodes)
 	seats := map[bool]int{} // the next seat of roaming and of pinned workers
 	for i := range all {
@@ -156,7 +160,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 		if err := in.takeAll(gen); err != nil {
 			return err
 		}
-		if ctx.Err() != nil {
+		if ctx.Err() != nil || in.endsEarly {
 			genDone, in.faultsOver = true, true
 		}
 		wake := in.now() + time.Second
@@ -263,6 +267,9 @@ func (in *interpreter) takeAll(gen generator.Generator) error {
 func (in *interpreter) tick() error {
 	now := in.now()
 	in.assessService(now)
+	if err := in.endWorkIfFailed(); err != nil {
+		return err
+	}
 	if in.nemesis != nil && now-in.lastMemberCheck >= 50*time.Millisecond {
 		in.lastMemberCheck = now
 		in.setMembers(in.nemesis.Members())

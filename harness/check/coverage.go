@@ -25,9 +25,8 @@ func (Coverage) Name() string { return "coverage" }
 // Check implements [Checker].
 func (c Coverage) Check(_ context.Context, in *Input) Result {
 	const property = "the run tested what it set out to test"
-	if in.wasCut() { // whatever else is missing may follow from that
-		return Result{Property: property, Reason: cutReason, Findings: []Finding{{
-			Class: string(class.HistoryCutShort), Text: "The budget cut the run before its end."}}}
+	if reason, found := in.whyShortened(); reason != "" { // other gaps may follow from that
+		return Result{Property: property, Reason: reason, Findings: found}
 	}
 	calls, err := in.History.Calls()
 	if err != nil {

@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -13,6 +15,27 @@ const cutReason = "the budget cut the run before its end"
 // wasCut reports whether a budget cut the run.
 func (in *Input) wasCut() bool {
 	return in.History != nil && len(timeline.Observed(in.History, timing.CutObservation)) > 0
+}
+
+// whyShortened says why the run did not carry out its whole plan. The reason is "" if it did.
+func (in *Input) whyShortened() (reason string, found findings) {
+	for _, o := range timeline.Observed(in.History, timeline.EndedEarly) {
+		reason = "the run ended early for a failure"
+		found.add("", class.HistoryCutShort, "The run ended early: at %s it had shown the failure %q, "+
+			"so the rest of its plan was skipped.", phrase.Time(o.Op.Time), o.Failure)
+	}
+	if in.wasCut() {
+		reason = cutReason
+		found.add("", class.HistoryCutShort, "The budget cut the run before its end.")
+	}
+	return reason, found
+}
+
+// reportsEarlyEnd reports whether c is the checker that keeps this run from being valid because it
+// ended early. That cannot be waived.
+func (in *Input) reportsEarlyEnd(c Checker) bool {
+	return c.Name() == Coverage{}.Name() &&
+		len(timeline.Observed(in.History, timeline.EndedEarly)) > 0
 }
 
 // excuseCut withdraws a result that may only be due to a cut: the store did not get its time to

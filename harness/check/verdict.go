@@ -76,7 +76,7 @@ func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 		if v.Results[i] = await(ctx, c, done[i], graceEnds); cut {
 			v.Results[i].excuseCut()
 		}
-		if waives(in.Promises.Waived, c.Name()) {
+		if waives(in.Promises.Waived, c.Name()) && !in.reportsEarlyEnd(c) {
 			v.Results[i].waive()
 		}
 	}

@@ -19,6 +19,9 @@ const Busy = "busy"
 // Deadline is the observation that the run was cut at its deadline.
 const Deadline = "deadline"
 
+// EndedEarly is the observation that the rest of the plan was skipped because of a failure.
+const EndedEarly = "ended_early"
+
 // Behind is the observation that a member still lacked acknowledged writes at the end of the run.
 // Its value is a [Lag].
 const Behind = "behind"
@@ -74,6 +77,8 @@ type Observation struct {
 	Lag  // of [Behind]
 	Wait // of [GaveUp]
 
+	// Of [EndedEarly].
+	Failure string `json:"failure"`
 	// Of [history.HelperLost].
 	Helper string `json:"helper"`
 	// Of [history.LastWords].

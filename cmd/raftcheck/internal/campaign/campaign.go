@@ -142,7 +142,8 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		if !e.job.Request.InMemory() {
 			processes--
 		}
-		if e.res.Failure == nil && !e.res.Cut { // a failed run may have waited for a timeout
+		// A failed run may have waited for a timeout.
+		if e.res.Failure == nil && !e.res.Cut && e.res.EndedBy == "" {
 			c.recordOverhead(e.res.Took - e.job.Request.Config.TimeLimit)
 		}
 		if DiskFull(e.res.Failure) {

@@ -47,6 +47,7 @@ type progress struct {
 	out               io.Writer                       // may be nil
 	activities        map[int]*atomic.Pointer[string] // of the runs in progress, by their numbers
 	lastEnd, lastLine time.Time
+	failing           failingRuns
 }
 
 func newProgress(out io.Writer) *progress {
@@ -58,6 +59,7 @@ func (p *progress) watch(n int, q run.Request) run.Request {
 	activity, next := &atomic.Pointer[string]{}, q.Watch.Activity
 	activity.Store(new("starting"))
 	p.activities[n] = activity
+	q.Watch.Failing = p.failing.add
 	q.Watch.Activity = func(text string) {
 		if activity.Store(&text); next != nil {
 			next(text)
@@ -68,12 +70,14 @@ func (p *progress) watch(n int, q run.Request) run.Request {
 
 // ended records that run n has ended.
 func (p *progress) ended(n int) {
+	p.failing.tell(p.out)
 	delete(p.activities, n)
 	p.lastEnd = time.Now()
 }
 
 // tell prints what the runs are doing, if that is due.
 func (p *progress) tell() {
+	p.failing.tell(p.out)
 	waited := time.Since(p.lastEnd)
 	if p.out == nil || waited < longestSilence || time.Since(p.lastLine) < pauseAfter(waited) {
 		return

@@ -50,7 +50,7 @@ func (g *gate) result(interrupted bool) *answer {
 		}
 	}
 	a.addFailures()
-	a.addRuns(searched, g.opts.Budget)
+	a.addRuns(searched, g.neededRuns(), g.opts.Budget)
 	failover := g.failover.result(g.opts)
 	switch {
 	case failover.Verdict == worse:
@@ -141,7 +141,7 @@ func (a *answer) addFailures() {
 }
 
 // addRuns adds the parts that say whether the search and the upgrades had enough runs.
-func (a *answer) addRuns(searched failure.Tally, budget time.Duration) {
+func (a *answer) addRuns(searched failure.Tally, neededRuns int, budget time.Duration) {
 	add := func(name string, runs failure.Tally, needed int, enough string) {
 		if why := runs.Shortfall(needed, budget); why != "" {
 			a.add(name, report.RunUnknown, name+": "+why)
@@ -153,7 +153,7 @@ func (a *answer) addRuns(searched failure.Tally, budget time.Duration) {
 	if searched.Decided() > 0 && searched[failure.Invalid] == 0 {
 		text = searched.RuledOut()
 	}
-	add("search", searched, failure.MinRuns, text)
+	add("search", searched, neededRuns, text)
 	if u := a.Upgrades; u.Skipped == "" {
 		add("upgrades", failure.Tally{failure.Valid: u.Decided, failure.Unknown: u.Runs - u.Decided}, 1,
 			u.text())

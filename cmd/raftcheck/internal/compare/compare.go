@@ -101,7 +101,9 @@ type comparer struct {
 }
 
 // isComplete reports whether a run had a verdict, and worked for all of its time.
-func isComplete(r run.Result) bool { return r.Outcome().HasVerdict() && !r.Cut && r.Boot == nil }
+func isComplete(r run.Result) bool {
+	return r.Outcome().HasVerdict() && !r.Cut && r.EndedBy == "" && r.Boot == nil
+}
 
 // Run compares the two builds, OLD first, prints the result, and writes it to the runs directory.
 // Its error has the exit code.

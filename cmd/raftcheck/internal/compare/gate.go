@@ -109,6 +109,10 @@ func newGate(env run.Env, sides [2]build, opts Options) *gate {
 // searched counts the runs of the search by outcome.
 func (g *gate) searched() failure.Tally { return g.search.Outcomes }
 
+// neededRuns returns how many runs of the search must have a verdict. Runs that ended early do not
+// count: NEW may ship with a failure that OLD has too, and the rest of their plans was not tested.
+func (g *gate) neededRuns() int { return failure.MinRuns + g.search.EndedEarly }
+
 // isFixed reports whether the user has set a flag, for both builds or in the file of one.
 func (g *gate) isFixed(flag string) bool {
 	_, inOld := g.sides[0].from[flag]

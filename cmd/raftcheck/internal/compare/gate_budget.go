@@ -9,7 +9,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
-	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // run makes all runs. It ends at half of the budget if the answer is no by then.
@@ -98,7 +97,7 @@ func (g *gate) nextOther() *campaign.Job {
 func (g *gate) nextForSafety() (*campaign.Job, error) {
 	searched := g.searched()
 	lacksUpgrade := g.upgrades.Skipped == "" && (g.upgrades.begun == 0 || g.upgrades.needsRetry())
-	if searched.Decided() < failure.MinRuns && searched.Made() < 2*failure.MinRuns || lacksUpgrade {
+	if searched.Decided() < g.neededRuns() && searched.Made() < 2*g.neededRuns() || lacksUpgrade {
 		if job, err := g.nextOfSearch(); job != nil || err != nil {
 			return job, err
 		}

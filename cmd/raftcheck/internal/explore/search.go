@@ -78,6 +78,7 @@ type Search struct {
 	CrashStates CrashStates
 
 	exampleRuns
+	earlyEnds
 	random      int      // how many settings of random runs were generated
 	toReplay    []*Find  // each failure as often as its first run is still to be repeated
 	seen        []string // the failures of all runs, known issues too
@@ -159,6 +160,9 @@ func (s *Search) Next() (*campaign.Job, error) {
 		s.toReplay = s.toReplay[1:]
 		q, err := s.Request(f.Config, f.Plan)
 		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
+		q.EndsEarlyFor = s.unexplained(func(name string) bool {
+			return slices.Contains(f.target.Names, name)
+		})
 		return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 			Ended: func(res run.Result) { s.replayed(f, res) }}, err
 	}
@@ -167,6 +171,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 	}
 	q, scenarios, err := s.draw()
 	q.Doubted, q.TriedCrashStates = s.Effects.doubted(), s.CrashStates.all
+	q.EndsEarlyFor = s.endsEarlyFor(q.Config.Seed)
 	counted := s.Scenarios.began(scenarios, q.Config.TimeLimit)
 	f := Find{Number: s.Drawn, Config: q.Config, Plan: q.Plan} // used if the run shows a new failure
 	return &campaign.Job{Request: q, Interrupted: s.Interrupted,
@@ -297,6 +302,7 @@ func (s *Search) ended(f Find, r Run) {
 		Seed: f.Config.Seed}
 	r.Evidence = results.FillRow(&r.Row, res, s.Out, s.Known)
 	s.Outcomes[r.Row.Outcome]++
+	s.noteEarlyEnd(&r)
 	r.Keep = s.IsExample(&r.Row, r.Evidence)
 	s.countSituations(res.Report)
 	if cause, ok := s.causeOf(&r.Row); ok && (s.Only == nil || s.Only.ShowsIn(r.Evidence)) {

@@ -123,6 +123,19 @@ func (i *issue) appliesTo(r *report.Report, system, workload string) bool {
 // known ones marked, and the names of the issues that it showed. One new finding makes its problem
 // new, and its promise count as broken.
 func (k Issues) excuse(run *failure.Run) (failure.Outcome, []failure.Problem, []string) {
+	outcome, problems, used := k.match(run)
+	var names []string
+	for _, issue := range k {
+		if slices.Contains(used, issue) {
+			issue.tally.Seen++
+			names = append(names, issue.Name)
+		}
+	}
+	return outcome, problems, names
+}
+
+// match is [Issues.excuse] without counting the issues.
+func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Issues) {
 	var used Issues
 	var rest []check.Validity
 	problems := slices.Clone(run.Problems)
@@ -139,20 +152,13 @@ func (k Issues) excuse(run *failure.Run) (failure.Outcome, []failure.Problem, []
 			rest = append(rest, row.Validity)
 		}
 	}
-	var names []string
-	for _, issue := range k {
-		if slices.Contains(used, issue) {
-			issue.tally.Seen++
-			names = append(names, issue.Name)
-		}
-	}
 	switch check.Merge(rest...) {
 	case check.Valid:
-		return failure.Known, problems, names
+		return failure.Known, problems, used
 	case check.Invalid:
-		return failure.Invalid, problems, names
+		return failure.Invalid, problems, used
 	}
-	return failure.Unknown, problems, names
+	return failure.Unknown, problems, used
 }
 
 // explain returns the issues that match findings of p, a problem of the promise in row. If all its

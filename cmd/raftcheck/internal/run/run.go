@@ -42,6 +42,9 @@ type Request struct {
 	Spec
 	// FailFast ends the run at the first anomaly, if the workload [CanFailFast].
 	FailFast bool
+	// EndsEarlyFor returns the problems for which the rest of the plan should be skipped, given the
+	// report of the run so far. Another goroutine calls it. If it is nil, the run does not end early.
+	EndsEarlyFor func(soFar *report.Report) []report.Problem
 	// InSearch shortens the run: it waits for late faults only as long as faults keep taking effect,
 	// and more clients make the final reads.
 	InSearch bool
@@ -89,6 +92,8 @@ type Watch struct {
 	Progress func(harness.Progress)
 	// Anomaly receives the first violation that is found during the run.
 	Anomaly func(*check.Finding)
+	// Failing receives [Result.EndedBy] and the directory of the run, before the run is healed.
+	Failing func(name, dir string)
 	// RemoteEngine receives the number of CPUs of the engine, if that runs on another machine.
 	RemoteEngine func(cpus int)
 	// Log receives log messages at Level or above.
@@ -110,6 +115,9 @@ type Result struct {
 	// doing, such as "waiting for n1 to serve".
 	Cut      bool
 	CutWhile string
+	// EndedBy names the failure for which the run ended early, or is "". Such a run is never valid.
+	// Its report may name a failure that is nearer to the cause.
+	EndedBy string
 	// Failure is an error of the harness. It says nothing about the system, and does not change the
 	// verdict.
 	Failure error
@@ -158,6 +166,7 @@ type running struct {
 	isReused bool               // an earlier run has used its containers
 
 	printed  printedGoals
+	endedBy  string // see [Result.EndedBy]
 	coverage *coverage.Summary
 
 	activity atomic.Pointer[string] // what the run is doing, or was doing when it was cut
@@ -229,7 +238,9 @@ func (r *running) work(ctx context.Context) (err error) {
 		return err
 	}
 	r.say("bringing up %d nodes (%s)", r.AllNodes(), r.nodes.Runtime.Name())
-	outcome, err := plant.Run(ctx, r.Config, r.test(ctx, header), r.dir.WriteJSON)
+	test := r.test(ctx, header)
+	defer r.watchForFailure(ctx, test)()
+	outcome, err := plant.Run(ctx, r.Config, test, r.dir.WriteJSON)
 	if pooled := borrower(nil); errors.As(err, &pooled) {
 		r.isReused, _ = pooled.Borrowed()
 	}
@@ -347,6 +358,7 @@ func (r *running) imageOf(index int, id sut.NodeID) string {
 // judge checks the history and writes the reports. failed is the error of the run itself, or nil.
 func (r *running) judge(ctx context.Context, failed error) Result {
 	res := Result{Dir: r.dir.Dir(), Interrupted: isInterrupted(ctx), Failure: failed}
+	res.EndedBy = r.endedBy
 	if comesFromCut(ctx, failed) {
 		r.log.Info("the budget ran out during a step of the run", "error", failed)
 		res.Failure, failed = nil, nil

@@ -1,0 +1,116 @@
+package run
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
+)
+
+func anyProblem(r *report.Report) []report.Problem {
+	return failure.Judged(r.Verdict, r.Properties, r.Run.Nodes, "").Problems
+}
+
+// doLong makes a run with long partitions in virtual time.
+func doLong(t *testing.T, ends func(*report.Report) []report.Problem, set func(*config.Config),
+) (res Result) {
+	t.Helper()
+	spec := fakeSpec(t, func(cfg *config.Config) {
+		cfg.TimeLimit, cfg.AvailabilityLimit, cfg.Rate = time.Minute, 2*time.Second, 30
+		cfg.FaultInterval, cfg.FaultDuration = 12*time.Second, 10*time.Second
+		set(cfg)
+	})
+	synctest.Test(t, func(t *testing.T) {
+		res = Do(t.Context(), Request{Spec: spec, EndsEarlyFor: ends})
+	})
+	if res.Failure != nil {
+		t.Fatal(res.Failure)
+	}
+	return res
+}
+
+func TestAFailingRunEndsEarly(t *testing.T) {
+	for _, bug := range []string{"crash", "needs-all", "local-reads"} {
+		t.Run(bug, func(t *testing.T) {
+			set := func(cfg *config.Config) { cfg.Fake, cfg.Waive = bug, []string{"coverage"} }
+			whole, early := doLong(t, nil, set), doLong(t, anyProblem, set)
+			if early.EndedBy == "" || early.Verdict != check.Invalid || early.Took >= time.Minute {
+				t.Fatalf("got %v after %v, ended by %q", early.Verdict, early.Took, early.EndedBy)
+			}
+			got, want := early.Evidence(), whole.Evidence()
+			if diff := cmp.Diff(got.Failures(), want.Failures()); diff != "" {
+				t.Errorf("the failures differ from those of the whole run:\n%s", diff)
+			}
+			if m := early.Report.Missing; len(m) != 1 || !strings.Contains(m[0], early.EndedBy) {
+				t.Errorf("the report does not say why the run ended: %q", m)
+			}
+			if v := judgeAgain(t, early); v.Reason != early.Report.Why {
+				t.Errorf("a later check says %q, want %q", v.Reason, early.Report.Why)
+			}
+			other := failure.Target{Names: []string{"two leaders"},
+				Checkers: []string{check.OneLeader{}.Name()}}
+			if o, why := other.Observe(got); !strings.Contains(why, "ended early") {
+				t.Errorf("for another failure, the run counts as %s (%s)", o, why)
+			}
+		})
+	}
+}
+
+func TestInterimChecksDoNotBlameACorrectStore(t *testing.T) {
+	for _, w := range (catalog.Catalog{}).WorkloadsFor(fakeSpec(t, func(*config.Config) {}).System) {
+		if w.Name() == "register-stale" { // it is meant to fail
+			continue
+		}
+		doLong(t, func(r *report.Report) []report.Problem {
+			t.Errorf("%s: an interim check found %+v", w.Name(), anyProblem(r))
+			return nil
+		}, func(cfg *config.Config) {
+			cfg.Workload, cfg.TimeLimit = w.Name(), 30*time.Second
+			cfg.Faults = []string{"partition-leader", "kill", "pause"}
+			cfg.FaultInterval, cfg.FaultDuration = 5*time.Second, 3*time.Second
+		})
+	}
+}
+
+func TestFailureWatch(t *testing.T) {
+	for name, c := range map[string]struct {
+		checks []string // the failures of each check
+		took   time.Duration
+		began  []int // the second at which each check begins
+		want   string
+	}{
+		"a second check confirms":     {[]string{"a", "b a"}, time.Second, []int{15, 19}, "a"},
+		"a failure may be excused":    {[]string{"a", "", "a"}, 0, []int{15, 18, 21}, ""},
+		"slow checks are rare":        {[]string{"", ""}, time.Second, []int{15, 66}, ""},
+		"changing failures are cheap": {[]string{"a", "b", "c"}, time.Second, []int{15, 19, 120}, ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			start, began, got := time.Now(), []int(nil), ""
+			w := failureWatch{snapshot: func() func(context.Context) []string {
+				failures := strings.Fields(c.checks[len(began)])
+				began = append(began, int(time.Since(start).Seconds()))
+				return func(context.Context) []string {
+					time.Sleep(c.took)
+					return failures
+				}
+			}}
+			for got == "" && (len(began) < len(c.checks) || w.pending != nil) {
+				got = w.poll(t.Context())
+				time.Sleep(10 * time.Millisecond)
+			}
+			if got != c.want || !slices.Equal(began, c.began) {
+				t.Errorf("%s: got %q after checks at %v, want %q and %v", name, got, began, c.want, c.began)
+			}
+		})
+	}
+}

@@ -1,0 +1,98 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/class"
+)
+
+// interimLimit is the time for the checkers in an interim check. What they cannot decide in that
+// time is left to the final check.
+const interimLimit = 3 * time.Second
+
+// snapshot implements [failureWatch.snapshot]. Only the goroutine that records may call it.
+func (r *running) snapshot() func(context.Context) []string {
+	flushErr := r.recorder.Flush()
+	file, statErr := os.Stat(r.dir.HistoryPath())
+	return func(ctx context.Context) (names []string) {
+		began, err := time.Now(), errors.Join(flushErr, statErr)
+		if err == nil {
+			names, err = r.failuresSoFar(ctx, file.Size())
+		}
+		// After an error the run goes on, and its final check reports what is wrong with the history.
+		r.log.Debug("interim check", "took", time.Since(began), "failures", names, "error", err)
+		return names
+	}
+}
+
+// failuresSoFar checks the first bytes of the history, and returns the failures that end the run.
+func (r *running) failuresSoFar(ctx context.Context, size int64) (names []string, err error) {
+	file, err := os.Open(r.dir.HistoryPath())
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	h, err := history.Read(io.LimitReader(file, size))
+	if err != nil {
+		return nil, err
+	}
+	checkers, err := checkersOf(r.catalog, h.Header, "")
+	if err != nil {
+		return nil, err
+	}
+	in := &check.Input{History: h, Promises: check.PromisesOf(h), Dir: r.dir.FS()}
+	v := judgeSoFar(ctx, in, checkers, decidesEarly)
+	if v.Validity != check.Invalid {
+		return nil, nil
+	}
+	// A trace may show that the failure is a symptom of a known issue.
+	v.Results = append(v.Results, judgeSoFar(ctx, in, checkers, readsTraces).Results...)
+	j := &Judged{Run: r.dir, History: h, Verdict: v, catalog: r.catalog}
+	for _, p := range r.EndsEarlyFor(report.Build(report.Input{Run: j.describe(), History: h,
+		Verdict: v.Validity, Results: v.Results})) {
+		if decidesEarly(p.Checker) {
+			names = append(names, p.Failure())
+		}
+	}
+	return names, nil
+}
+
+// judgeSoFar applies the wanted checkers to an unfinished run. It drops the findings that a node or
+// a key never came back, since the final reads are yet to ask for them.
+func judgeSoFar(
+	ctx context.Context, in *check.Input, all []check.Checker, wanted func(checker string) bool,
+) *check.Verdict {
+	ctx, cancel := context.WithTimeout(ctx, interimLimit)
+	defer cancel()
+	v := check.Judge(ctx, in, slices.DeleteFunc(slices.Clone(all),
+		func(c check.Checker) bool { return !wanted(c.Name()) }))
+	for i := range v.Results {
+		v.Results[i].Findings = slices.DeleteFunc(v.Results[i].Findings,
+			func(f check.Finding) bool { return f.Class == string(class.Never) })
+	}
+	return v
+}
+
+// decidesEarly reports whether a checker's violations hold however the run goes on. The other
+// checkers judge the run as a whole, or compare traces, which end at different moments while nodes
+// still write them.
+func decidesEarly(checker string) bool {
+	switch checker {
+	case check.NodeHealth{}.Name(), check.Availability{}.Name(), check.Recovery{}.Name():
+		return true
+	}
+	return check.KindOf(checker) == check.Safety && !readsTraces(checker)
+}
+
+func readsTraces(checker string) bool {
+	return slices.ContainsFunc(append(check.Traces(), check.Reexecution(nil)),
+		func(c check.Checker) bool { return c.Name() == checker })
+}
