@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
 const (
@@ -47,6 +49,8 @@ type agenda struct {
 	recovered func() bool
 	// down says that the cluster did not work within times.Hold. No step begins after that.
 	down bool
+	// standby says whether a store that needs a standby owes service.
+	standby topology.Standby[sut.NodeID]
 	// healed is when the latest step was healed.
 	healed time.Duration
 	// delay is how far the steps of scenarios are behind their planned times, and endingDelay is
@@ -71,6 +75,8 @@ type planned struct {
 	// injected says that the fault may be in effect: its injection has ended, and was not skipped.
 	// installed says that the latest injection was seen to take effect.
 	injected, installed bool
+	// hit lists the nodes that the fault harms now.
+	hit []sut.NodeID
 	// deposes: another leader must be elected because of it.
 	deposes bool
 }
@@ -110,7 +116,7 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 				wake = at
 			}
 		case !p.heal && a.mustWait(p):
-		case a.waitsForTurn(p), a.waitsForPlan(p),
+		case a.waitsForTurn(p), a.waitsForPlan(p), !p.heal && a.waitsForStandby(p, now),
 			p.heal && a.waitsForService(p, max(at, a.healed), now),
 			!p.heal && a.times.FollowStore && !p.inScenario() && a.waitsForService(p, a.healed, now),
 			!p.heal && a.waitsForRecovery(p, now):
@@ -141,7 +147,7 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 // effect, and the cluster has not had times.Hold since the given time. Once that limit has passed,
 // no other step begins: the cluster has shown that it does not serve.
 func (a *agenda) waitsForService(p *planned, since, now time.Duration) bool {
-	if a.works == nil || !a.isAlone(p) || a.works() {
+	if a.works == nil || !a.isAlone(p) || a.standby.MayBeMissing() || a.works() {
 		return false
 	}
 	if now >= since+a.times.Hold {
@@ -256,6 +262,7 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 	}
 	p := a.steps[at]
 	p.busy, p.injected = false, v.Action == "inject" && v.Outcome != SkippedFault
+	a.updateStandby(p, v, now)
 	if p.step.inEnding() {
 		a.endingDelay = max(a.endingDelay, now-p.at)
 	} else if p.inScenario() {

@@ -77,6 +77,8 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 	n := &Nemesis{env: env, catalog: catalog, log: log, start: start, tasks: map[int]*task{}}
 	n.agenda = agenda{mode: s.mode(), atOnce: s.AtOnce(), tested: map[string]bool{},
 		deposes: n.deposes, healed: start, windowWaitEnded: env.windowWaitEnded}
+	n.agenda.standby.CatchUp = capability.Of(env.System).StandbyTime()
+	n.agenda.standby.Restart(start)
 	for _, step := range s.Steps {
 		f, err := n.add(step)
 		if err != nil {

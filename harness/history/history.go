@@ -63,6 +63,9 @@ type Header struct {
 	Kinds Kinds `json:"kinds,omitempty"`
 	// Sharded says that the nodes form several Raft groups.
 	Sharded bool `json:"sharded,omitempty"`
+	// StandbyTime is set if only a synchronous standby can replace the leader. It is how long a whole
+	// cluster may take to get such a standby.
+	StandbyTime time.Duration `json:"standby_time_ns,omitempty"`
 	// Builds are the builds of the nodes: the first build, and the build to which the nodes were
 	// upgraded, if any. Older histories have no builds.
 	Builds []Build `json:"builds,omitempty"`

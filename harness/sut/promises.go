@@ -43,6 +43,9 @@ type Promises struct {
 	// RestartAfterDiskError says that a node may stay unavailable after a disk error until it is
 	// restarted. By default it must either exit, or work again when the disk does.
 	RestartAfterDiskError bool
+	// NeedsStandby says that only a synchronous standby can replace the leader. By default any
+	// majority must elect a leader.
+	NeedsStandby bool
 }
 
 // Promising is a System that promises less than raftcheck requires by default. Flags take

@@ -102,6 +102,15 @@ func Of(s sut.System) Set {
 // Lacks reports whether the system does not support a function; see [sut.Limited].
 func (c Set) Lacks(function string) bool { return c.limited != nil && c.limited.Lacks(function) }
 
+// StandbyTime returns [topology.Standby.CatchUp] for the system. It is one election timeout, but
+// even a store that elects quickly needs time to reconnect to a node and send it the log.
+func (c Set) StandbyTime() time.Duration {
+	if !c.Promises.NeedsStandby {
+		return 0
+	}
+	return max(c.ElectionTimeout, 10*time.Second)
+}
+
 // Source returns what the nodes are built from by default; see [sut.Sourced].
 func (c Set) Source() sut.Source { return valueOf(c.sourced, sut.Sourced.Source) }
 

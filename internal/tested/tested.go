@@ -76,6 +76,8 @@ type Tested struct {
 	Consistency string   `json:"consistency,omitempty"`
 	Waived      []string `json:"waived,omitempty"`
 	Sharded     bool     `json:"sharded,omitempty"`
+	// NeedsStandby says that only a synchronous standby can replace the leader.
+	NeedsStandby bool `json:"needs_standby,omitempty"`
 }
 
 // Service says how much of the service of a run was checked, and what was seen but is no finding.

@@ -25,6 +25,7 @@ var exemptions = []struct {
 	{"leader only", Exempt, leaderOnly},
 	{"no quorum", Exempt, noQuorum},
 	{"hindered leader", Exempt, hinderedLeader},
+	{"no standby", Exempt, noStandby},
 	{"fault active", Exempt, faultActive},
 	{"new election", Exempt, newElection},
 	{"bounded delay", Exempt, boundedDelay},
@@ -89,6 +90,13 @@ func (c *candidate) onlyWrites(h timeline.Hindrance) bool {
 	return !slices.ContainsFunc(c.requests.PendingIn(h.Stretch), func(r service.Request) bool {
 		return !r.Succeeded && r.Access != service.Writes
 	})
+}
+
+func noStandby(c *candidate) Exemption {
+	span := c.remove(c.noStandby)
+	return Exemption{Nodes: c.timeline.Affected(span), Interval: span, Reason: fmt.Sprintf(
+		"the store promotes only a standby, and may have lost its leader together with another node, "+
+			"or within %v of a start, a heal or an election", c.promises.StandbyTime)}
 }
 
 // faultActive counts the gap of a node only while no fault is active: Raft promises nothing for a

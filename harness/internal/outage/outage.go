@@ -80,6 +80,7 @@ type Run struct {
 	calls       []history.Call
 	timeline    *timeline.Timeline
 	quorums     []interval
+	noStandby   []interval
 	hindrances  []timeline.Hindrance
 	healthy     map[string]func() []interval // by node
 	promises    *history.Header
@@ -100,7 +101,7 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 	r := &Run{Requests: service.Of(h), history: h, timeline: t, quorums: t.Majorities(),
 		hindrances: t.Hindrances(), healthy: map[string]func() []interval{},
 		final: timeline.Phase(h, "final"), worked: map[string]bool{}, promises: promises,
-		firstFinalRead: map[service.Scope]time.Duration{}}
+		firstFinalRead: map[service.Scope]time.Duration{}, noStandby: t.WithoutStandby()}
 	r.calls, _ = h.Calls() // without calls there are no requests
 	r.latency = sync.OnceValue(func() time.Duration { return r.Requests.Quality().Latency })
 	r.index = sync.OnceValue(func() *requestIndex { return newRequestIndex(r.Requests) })
@@ -264,7 +265,7 @@ func (r *Run) Checked(limit time.Duration) (checked, worked time.Duration) {
 	if limit == 0 {
 		return 0, work.Length()
 	}
-	exempt := work.Without(r.quorums)
+	exempt := append(work.Without(r.quorums), r.noStandby...)
 	for _, h := range r.hindrances {
 		if !r.isBounded(h, limit) {
 			exempt = append(exempt, h.Stretch)

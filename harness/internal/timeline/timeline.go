@@ -98,6 +98,7 @@ type Timeline struct {
 	downtimes    map[string][]Stretch // see [Timeline.CannotServe]
 	shortDelay   time.Duration        // see [Timeline.hasShortDelay]
 	electionTime time.Duration        // how long an election may take
+	standbyTime  time.Duration        // see [history.Header.StandbyTime]
 	unknown      time.Duration        // from when on the states of the nodes are not known
 	boot         time.Duration        // how long the cluster took to serve at the beginning
 	final        time.Duration        // when the final reads began
@@ -108,7 +109,7 @@ type Timeline struct {
 func New(h *history.History) *Timeline {
 	t := &Timeline{Faults: faultsOf(h), troubles: map[string][]Span{}, end: h.Ops.End(),
 		changes: changes(h), Reigns: reigns(h)}
-	t.kinds, t.sharded = h.Header.Kinds, h.Header.Sharded
+	t.kinds, t.sharded, t.standbyTime = h.Header.Kinds, h.Header.Sharded, h.Header.StandbyTime
 	t.leftRunning = Observed(h, "left_running")
 	t.restarts = Observed(h, alarm.BootRestart)
 	t.Nodes, t.final = t.nodes(h), Phase(h, "final")

@@ -6,13 +6,20 @@ import "github.com/raftcheck/raftcheck/harness/sut"
 type promiseSpec struct {
 	Reads       text     `json:"reads"`
 	Consistency text     `json:"consistency"`
+	Failover    text     `json:"failover"`
 	Waive       []string `json:"waive"`
 
 	RestartAfterDiskError bool `json:"restart_after_disk_error"`
 }
 
+// toStandby is the value of the key "failover" for [sut.Promises.NeedsStandby].
+const toStandby = "standby"
+
 func (s *spec) validatePromises(wrong *mistakes) {
-	s.validateTemplates(wrong, optionsOnly{}, s.Reads, s.Consistency)
+	s.validateTemplates(wrong, optionsOnly{}, s.Reads, s.Consistency, s.Failover)
+	failover, _ := s.Failover.fill(optionsOnly{s.Options}) // the line above reports errors
+	wrong.add(failover != "" && failover != "majority" && failover != toStandby,
+		s.From.At("failover"), "%q: want majority or standby", failover)
 	if err := s.promises(s.Options).Reads.Validate(); err != nil {
 		wrong.add(true, s.From.At("reads"), "%w", err)
 	}
@@ -25,6 +32,7 @@ func (s *spec) promises(options map[string]string) sut.Promises {
 	// The names in the templates were checked. A template that fails gives the strongest promise.
 	reads, _ := s.Reads.fill(optionsOnly{options})
 	consistency, _ := s.Consistency.fill(optionsOnly{options})
+	failover, _ := s.Failover.fill(optionsOnly{options})
 	return sut.Promises{Reads: sut.Reads(reads), Consistency: consistency, Waive: s.Waive,
-		RestartAfterDiskError: s.RestartAfterDiskError}
+		RestartAfterDiskError: s.RestartAfterDiskError, NeedsStandby: failover == toStandby}
 }

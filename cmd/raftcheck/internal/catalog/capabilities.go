@@ -36,7 +36,7 @@ func optionalOf[T any](purpose string, enabled bool) optional {
 func optionals(c capability.Set) []optional {
 	p := c.Promises
 	promisesLess := p.Reads.MayBeStale() || p.Consistency != "" || len(p.Waive) > 0 ||
-		p.RestartAfterDiskError
+		p.RestartAfterDiskError || p.NeedsStandby
 	return []optional{
 		optionalOf[sut.Able]("lists the abilities of the clients", true),
 		optionalOf[sut.Acquainted]("clients need the addresses of all nodes", true),

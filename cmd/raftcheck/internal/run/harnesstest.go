@@ -220,7 +220,7 @@ func (s *Spec) header() (history.Header, error) {
 	if has.OnlyLeader {
 		h.Serves = check.OnlyLeader
 	}
-	h.Kinds, h.Sharded = has.Kinds.Strings(), has.Sharded
+	h.Kinds, h.Sharded, h.StandbyTime = has.Kinds.Strings(), has.Sharded, has.StandbyTime()
 	h.AtomicRanges = has.AtomicRanges
 	h.Installing = has.LogEvents.Patterns["installing"]
 	if !has.Alarms.IsZero() {

@@ -49,6 +49,7 @@ spec:
   events: Lines of a node's log that faults can wait for.
   reads: "What reads promise: linearizable (the default), sequential or eventual; a template."
   consistency: The isolation of transactions; a template. The default is strict-serializable.
+  failover: "What a failover needs: any majority (the default), or a synchronous standby; a template that gives majority or standby."
   waive: Promises that are shown but do not affect the verdict.
   restart_after_disk_error: Whether a node that survives an error of its disk needs a restart.
 spec.serves:

@@ -47,7 +47,8 @@ func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS
 		counts[CrashStates] = n
 	}
 	return &tested.Tested{Counts: counts, Traced: h.Header.Traced, Reads: h.Header.Reads,
-		Consistency: h.Header.Consistency, Waived: h.Header.Waived, Sharded: h.Header.Sharded}
+		Consistency: h.Header.Consistency, Waived: h.Header.Waived, Sharded: h.Header.Sharded,
+		NeedsStandby: h.Header.StandbyTime > 0}
 }
 
 // countMemberChanges counts how often a verified step of the nemesis changed the members.

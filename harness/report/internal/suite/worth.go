@@ -113,6 +113,10 @@ func (t *testedSum) add(run *tested.Tested) {
 		t.relaxed["leaders, replicas, traces, and availability while several voters are down, "+
 			"because of the setting sharded: true"]++
 	}
+	if run.NeedsStandby {
+		t.relaxed["failover during or soon after another fault, because of the setting "+
+			"failover: standby"]++
+	}
 	if run.Reads != "" {
 		t.relaxed["stale reads, because of the setting reads: "+run.Reads]++
 	}

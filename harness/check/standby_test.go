@@ -1,0 +1,46 @@
+package check
+
+import (
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+)
+
+func TestOnlyAMissingStandbyExemptsAnOutage(t *testing.T) {
+	const s = time.Second
+	// n1 leads. The fault lasts from 20 s to 30 s, and the outage begins with it.
+	for _, c := range []struct {
+		name                      string
+		node                      string
+		standby                   time.Duration
+		followerBack, elected, to time.Duration
+		want                      string // the exemption, or "" for a finding
+	}{
+		{"the cluster was whole", "n1", 10 * s, 5 * s, 0, 30 * s, ""},
+		{"a follower was just down", "n1", 10 * s, 15 * s, 0, 30 * s, "no standby"},
+		{"the leader was just elected", "n1", 10 * s, 5 * s, 15 * s, 30 * s, "no standby"},
+		{"the store needs no standby", "n1", 0, 15 * s, 0, 30 * s, ""},
+		{"only followers were lost", "n2", 10 * s, 15 * s, 0, 30 * s, ""},
+		{"the outage outlasts the heal", "n1", 10 * s, 15 * s, 0, 38 * s, ""},
+	} {
+		g, out := &generated{rng: rand.New(rand.NewPCG(1, 1))}, gap{From: 20 * s, To: c.to}
+		if g.elect(0, "n1", 1); c.elected > 0 {
+			g.elect(c.elected, "n1", 2)
+		}
+		paused := history.Effect{Process: "paused"}
+		g.fault("pause", gap{From: s, To: c.followerBack}, paused, "n3")
+		g.fault("pause", gap{From: 20 * s, To: 30 * s}, paused, c.node)
+		g.work(40*s, func(op *history.Op) {
+			if out.From <= op.Time && op.Time < out.To {
+				op.Type, op.Error = history.Fail, "unavailable"
+			}
+		})
+		in := g.input()
+		in.History.Header.StandbyTime, in.Promises.StandbyTime = c.standby, c.standby
+		if blamed, got := (outageCase{}).reported(t, in, out); blamed != (c.want == "") || got != c.want {
+			t.Errorf("%s: blamed %t, exemption %q, want %q", c.name, blamed, got, c.want)
+		}
+	}
+}

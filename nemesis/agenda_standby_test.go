@@ -1,0 +1,56 @@
+package nemesis
+
+import (
+	"testing"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+func agendaWithStandby(times timing.Faults) *agenda {
+	a := &agenda{tested: map[string]bool{}, times: times,
+		deposes: func(s Step) bool { return s.Target == Leader }}
+	a.standby.CatchUp = 20 * time.Second
+	return a
+}
+
+func TestAFaultIsHeldOnlyIfAStandbyMustTakeOver(t *testing.T) {
+	const s = time.Second
+	for _, c := range []struct {
+		name   string
+		at     time.Duration
+		target Target
+		nodes  []sut.NodeID
+		held   bool
+	}{
+		{"the leader of a whole cluster", 20 * s, Leader, []sut.NodeID{"n1"}, true},
+		{"the leader of a new cluster", 5 * s, Leader, []sut.NodeID{"n1"}, false},
+		{"a follower of a new cluster", 5 * s, Follower, []sut.NodeID{"n2"}, true},
+		{"a follower, and then the leader", 20 * s, Follower, []sut.NodeID{"n1", "n2"}, false},
+	} {
+		a := agendaWithStandby(timing.Faults{Hold: time.Minute})
+		a.works = func() bool { return false }
+		a.add(Step{ID: 1, Fault: "kill", Target: c.target}, fault{}, c.at, c.at+s)
+		a.next(c.at)
+		a.ended(Value{Step: 1, Action: "inject", Outcome: Installed, Nodes: c.nodes,
+			Harms: history.EndsProcess}, c.at, false)
+		if heal, _ := a.next(c.at + 2*s); (heal == nil) != c.held {
+			t.Errorf("%s: held %t, want %t", c.name, heal == nil, c.held)
+		}
+	}
+}
+
+func TestTheFirstFailoverOfATestWaitsForTheStandby(t *testing.T) {
+	const s = time.Second
+	a := agendaWithStandby(timing.Faults{FollowStore: true})
+	a.add(Step{ID: 1, Fault: "kill", Target: Leader}, fault{}, s, 2*s)
+	a.add(Step{ID: 2, Fault: "pause", Target: Follower}, fault{}, 3*s, 4*s)
+	if p, _ := a.next(19 * s); p != nil {
+		t.Fatalf("at 19 s: got %s, want no fault", p.step.Fault)
+	}
+	if p, _ := a.next(20 * s); p == nil || p.step.ID != 1 {
+		t.Errorf("at 20 s: got %+v, want the kill", p)
+	}
+}
