@@ -3,6 +3,7 @@ package program
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"path/filepath"
 	"slices"
 	"time"
@@ -29,6 +30,8 @@ a crash or an outage. The run is then checked with your workload, waivers and kn
 issues. The command takes the same settings as raftcheck test, or reads them from the
 suite file SUITE.
 
+Controls run side by side. A control that does not finish within --budget is undecided.
+
 Each control is reported as "noticed", "allowed" (by the store's promises), "not
 possible" or "missed". For a missed control, the report gives the cause and the fix. The
 runs, controls.json and junit.xml are written to the directory controls in --runs-dir.
@@ -36,8 +39,12 @@ runs, controls.json and junit.xml are written to the directory controls in --run
 Exit code 0 if nothing was missed, 2 if a control was missed or undecided, 255 if
 raftcheck failed; 130 if interrupted.`
 
+// controlsBudget is the default of --budget for each system.
+const controlsBudget = 15 * time.Minute
+
 func controlsCmd() *cobra.Command {
 	var opts testOptions
+	var budget time.Duration
 	all := opts.flags()
 	cmd := &cobra.Command{
 		Use:   "controls [SUITE]",
@@ -51,7 +58,9 @@ func controlsCmd() *cobra.Command {
 			}
 			return nil
 		},
-		RunE: func(cmd *cobra.Command, args []string) error { return runControls(cmd, &opts, args) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return runControls(cmd, &opts, budget, args)
+		},
 	}
 	f, ofRun := cmd.Flags(), settings.Flags(new(opts.cfg))
 	all.VisitAll(func(flag *pflag.Flag) {
@@ -60,6 +69,8 @@ func controlsCmd() *cobra.Command {
 			f.AddFlag(flag)
 		}
 	})
+	f.DurationVar(&budget, "budget", 0, fmt.Sprintf(
+		"time limit for the whole command (default: %.0fm for each system)", controlsBudget.Minutes()))
 	// Each control has a plan of its own.
 	hideFlags(f, "keep", "upgrade-to", "long-fault", "max-concurrent-faults", "on-events", "event",
 		"crash-states", "crash-points")
@@ -67,22 +78,30 @@ func controlsCmd() *cobra.Command {
 		"less time"
 	f.Lookup("known").Usage = "your known issues (YAML), to check that they do not hide a " +
 		"simulated bug"
-	mainFlags(cmd, "system image binary workload faults known config json")
+	mainFlags(cmd, "system image binary workload faults known config budget json")
 	return cmd
 }
 
 // runControls is `raftcheck controls`, with its arguments parsed.
-func runControls(cmd *cobra.Command, opts *testOptions, args []string) error {
+func runControls(cmd *cobra.Command, opts *testOptions, budget time.Duration, args []string) error {
+	began := time.Now()
 	setups, accepted, err := controlSetups(cmd, opts, args)
+	if budget <= 0 && cmd.Flags().Changed("budget") {
+		err = exit.Usagef("--budget 15m", "--budget %v: want a positive duration", budget)
+	}
 	out := filepath.Join(opts.cfg.Store, "controls")
 	if err := cmp.Or(err, results.Retract(out, results.ControlsFile, results.JUnitFile)); err != nil {
 		return err
 	}
 	ctx, env := cmd.Context(), envOf(cmd)
 	var all []report.Control
-	for _, setup := range setups {
+	end := began.Add(cmp.Or(budget, controlsBudget*time.Duration(len(setups))))
+	for i, setup := range setups {
+		share := max(time.Until(end), 0) / time.Duration(len(setups)-i)
+		fmt.Fprintf(env.Stderr, "running the controls of %s for at most %v\n",
+			report.Printable(setup.System), share.Round(time.Second))
 		done, failed := controls.Run(ctx, env, setup, controls.Names(),
-			controls.Options{Jobs: campaign.Carried(explore.Nodes), Out: out})
+			controls.Options{Jobs: campaign.Carried(explore.Nodes), Out: out, Until: time.Now().Add(share)})
 		all, err = append(all, done...), errors.Join(err, failed)
 	}
 	for i := range all {

@@ -82,9 +82,16 @@ func Run(
 			Result: report.ControlUndecided, Text: "the control was stopped before it finished"}
 		r.waiting = append(r.waiting, &series{control: table()[at], row: &rows[i]})
 	}
+	if r.campaign.AtOnce > 1 { // the last controls take longest, and mostly wait
+		slices.Reverse(r.waiting)
+	}
+	all := slices.Clone(r.waiting)
 	ctx, cancel := campaign.WithBudget(ctx, opts.Until)
 	defer cancel()
 	err = r.campaign.Run(ctx, func() (*campaign.Job, error) { return r.next(ctx), nil })
+	if err == nil && (ctx.Err() == nil || campaign.IsCut(ctx)) {
+		r.finishLate(all)
+	}
 	return rows, errors.Join(err, r.firstErr, prune(r.store))
 }
 
@@ -104,8 +111,9 @@ type runner struct {
 // series is the runs of one control.
 type series struct {
 	control
-	row    *report.Control
-	trials []*trial
+	row        *report.Control
+	trials     []*trial
+	isFinished bool
 }
 
 // next returns the next run, or nil if no control is waiting for one.
@@ -167,6 +175,20 @@ func (r *runner) fail(s *series, err error) {
 	r.finish(s, undecided("%s", firstLine(err.Error())))
 }
 
+// finishLate finishes the controls for which the budget was too short.
+func (r *runner) finishLate(all []*series) {
+	for _, s := range all {
+		if s.isFinished {
+			continue
+		}
+		o := outOfTime()
+		if n := len(s.trials); n > 0 {
+			o.text += fmt.Sprintf(" (run %d: %s)", n, s.trials[n-1].checked.text)
+		}
+		r.finish(s, o)
+	}
+}
+
 // finish fills in the row of a control, and keeps only the run that decides it.
 func (r *runner) finish(s *series, o outcome) {
 	deciding := len(s.trials) - 1
@@ -177,7 +199,7 @@ func (r *runner) finish(s *series, o outcome) {
 		}
 	}
 	s.row.Result, s.row.Text, s.row.Advice, s.row.Ran = o.result, o.text, o.advice, time.Now()
-	r.finished++
+	r.finished, s.isFinished = r.finished+1, true
 	status := fmt.Sprintf("control %s: %s (%d of %d)", s.name, o.result, r.finished, r.total)
 	if o.result != report.ControlNoticed {
 		status += ": " + strings.TrimSuffix(o.text+"; "+o.advice, "; ")

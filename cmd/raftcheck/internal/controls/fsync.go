@@ -26,10 +26,10 @@ import (
 
 const (
 	powerFault = faultname.DiskPower
-	// The power fails after powerFailsAt, for powerOffFor, in a run of fsyncRun.
-	powerFailsAt = 3 * time.Second
-	powerOffFor  = 500 * time.Millisecond
-	fsyncRun     = 6 * time.Second
+	// The power fails for powerOffFor in the middle of the run. The first run takes fsyncRun, and each
+	// further run twice as long.
+	powerOffFor = 500 * time.Millisecond
+	fsyncRun    = 6 * time.Second
 )
 
 // missingFsync is the control in which the disks ignore fsync, and then the power fails everywhere.
@@ -41,10 +41,11 @@ func prepareFsync(ctx context.Context, t *trial) (outcome, error) {
 	if t.user.InMemory() {
 		return outcome{result: report.ControlNotPossible, text: "the fake runtime has no disks"}, nil
 	}
+	limit := fsyncRun << len(t.earlier)
 	// XFS keeps unsynced names as long as unsynced contents. So each disk returns to a state that it
 	// once had, from which a node can start.
-	t.setPlan(fsyncRun, powerFault, nemesis.Step{Fault: powerFault, Target: nemesis.All,
-		At: powerFailsAt, For: powerOffFor, Seed: t.cfg.Seed, Params: nemesis.Params{"fs": wire.XFS}})
+	t.setPlan(limit, powerFault, nemesis.Step{Fault: powerFault, Target: nemesis.All,
+		At: limit / 2, For: powerOffFor, Seed: t.cfg.Seed, Params: nemesis.Params{"fs": wire.XFS}})
 	if len(t.earlier) > 0 {
 		return outcome{}, nil
 	}

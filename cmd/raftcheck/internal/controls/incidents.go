@@ -19,34 +19,26 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// The time limits of the runs. Package plant lengthens the outage of a slow store, and its run.
-const (
-	crashRun  = 4 * time.Second
-	outageRun = 17 * time.Second
-)
-
 // crash is the control in which a node dies.
 func crash() control {
-	return control{name: plant.Crash, runs: 2, prepare: faultless(crashRun), examine: examineCrash}
+	return control{name: plant.Crash, runs: 2, prepare: faultless, examine: examineCrash}
 }
 
 // outage is the control in which all nodes stop responding for some time.
 func outage() control {
-	return control{name: plant.Outage, runs: 2, prepare: faultless(outageRun), examine: examineOutage}
+	return control{name: plant.Outage, runs: 2, prepare: faultless, examine: examineOutage}
 }
 
 // faultless prepares a run without faults, which could excuse the incident.
-func faultless(limit time.Duration) func(context.Context, *trial) (outcome, error) {
-	return func(_ context.Context, t *trial) (outcome, error) {
-		t.setPlan(limit, "none")
-		return outcome{}, nil
-	}
+func faultless(_ context.Context, t *trial) (outcome, error) {
+	t.setPlan(plant.WorkFor(t.cfg.Control, t.user.System), "none")
+	return outcome{}, nil
 }
 
-// setPlan replaces the user's time limit and faults.
+// setPlan replaces the user's time limit and faults. They are the same for a slow store.
 func (t *trial) setPlan(limit time.Duration, fault string, steps ...nemesis.Step) {
 	t.cfg.TimeLimit, t.cfg.Faults, t.cfg.Plan, t.cfg.LongFault = limit, []string{fault}, "", 0
-	t.plan = new(nemesis.Schedule{Steps: steps}.Number())
+	t.plan, t.cfg.Paced = new(nemesis.Schedule{Steps: steps}.Number()), false
 }
 
 func examineCrash(_ context.Context, t *trial) (evidence, error) {

@@ -39,7 +39,7 @@ func (c control) outcomeOfRun(ctx context.Context, t *trial) (outcome, error) {
 		}
 	}
 	if t.res.Cut {
-		return undecided("the budget ended during the control's run"), t.res.Failure
+		return outOfTime(), t.res.Failure
 	}
 	return cmp.Or(excused, planted.otherwise), t.res.Failure
 }

@@ -48,7 +48,20 @@ func prepareOperations(_ context.Context, t *trial) (outcome, error) {
 	cfg.Workload = names[n%len(names)]
 	cfg.Faults = t.lightFaults(int(cfg.TimeLimit / timePerFault))
 	cfg.Plan, cfg.LongFault, cfg.Overlap, cfg.OnEvents, cfg.Event = "", 0, 0, 0, ""
+	if t.postponesFaults() {
+		t.setPlan(cfg.TimeLimit, "none")
+	}
 	return outcome{}, nil
+}
+
+// postponesFaults reports whether this run leaves the user's faults to a later run, since one
+// failover would take longer than the rest of the control. Only refusals may need a fault to show.
+func (t *trial) postponesFaults() bool {
+	runs := opsRuns - 1
+	if t.cfg.Control == plant.RefusedButDone {
+		runs = 1
+	}
+	return t.user.Capabilities.ElectionTimeout > timePerFault && len(t.earlier) < runs
 }
 
 // nightWorkloads returns the user's workload, and those of the night that the system can run. The

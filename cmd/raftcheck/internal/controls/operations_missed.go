@@ -31,7 +31,9 @@ func (r *opsRun) staleRead(ctx context.Context) evidence {
 		advice: place + ": set reads to linearizable if the store promises that"}
 	switch r.checkRealReads(ctx) {
 	case check.Valid:
-		o.text += "; no real read in this run was stale, so the declaration may be too weak"
+		if !r.postponesFaults() { // most stale reads need a fault
+			o.text += "; no real read in this run was stale, so the declaration may be too weak"
+		}
 	case check.Invalid:
 		o.text += "; the real reads of this run were not linearizable either"
 	default:

@@ -121,3 +121,26 @@ func TestABugOfTheStoreDoesNotCountForAnOperation(t *testing.T) {
 		}
 	}
 }
+
+func TestASlowStoreGetsFaultsOnlyInLaterRuns(t *testing.T) {
+	for _, c := range []struct {
+		control  string
+		election time.Duration
+		earlier  int
+		faults   bool
+	}{
+		{plant.LostWrite, time.Second, 0, true},
+		{plant.LostWrite, 20 * time.Second, 1, false},
+		{plant.LostWrite, 20 * time.Second, 2, true},
+		{plant.RefusedButDone, 20 * time.Second, 0, false},
+		{plant.RefusedButDone, 20 * time.Second, 1, true},
+	} {
+		tr := &trial{setup: Setup{Config: config.Default(), Faults: []string{"kill"}},
+			cfg: config.Default(), earlier: make([]*trial, c.earlier)}
+		tr.cfg.Control, tr.user.Capabilities.ElectionTimeout = c.control, c.election
+		_, err := prepareOperations(t.Context(), tr)
+		if err != nil || (tr.cfg.Faults[0] == "kill") != c.faults {
+			t.Errorf("%+v: got the faults %v, %v", c, tr.cfg.Faults, err)
+		}
+	}
+}

@@ -38,6 +38,8 @@ func (r *opsRun) refusedButDone(context.Context) evidence {
 	const fix = `: use "is: fail" for responses that prove that a request had no effect`
 	o := outcome{result: report.ControlMissed}
 	switch {
+	case cfg.SystemSpec != "" && rules.CanFail && !failed && r.postponesFaults():
+		o = tryAgain(undecided("no write failed in a run without faults"))
 	case cfg.SystemSpec == "" || rules.CanFail && (failed || refusal < 0):
 		return evidence{r.concerns, r.unnoticed("write that changes the store")}
 	case rules.CatchAll != "":

@@ -70,3 +70,8 @@ type outcome struct {
 func undecided(format string, args ...any) outcome {
 	return outcome{result: report.ControlUndecided, text: fmt.Sprintf(format, args...)}
 }
+
+func outOfTime() outcome {
+	return outcome{result: report.ControlUndecided, text: "the budget was too short for this control",
+		advice: "raise --budget"}
+}

@@ -113,20 +113,25 @@ func (p *nodePlanter) begin(ctx context.Context, rec harness.Recorder) (harness.
 
 // timing returns the times of the run, in which clients work until after the incident.
 func (p *nodePlanter) timing() timing.Timing {
-	t, need := p.test.Timing(), 2*calmTime
-	if p.control == Outage {
-		need += p.outageLength()
-	}
-	more := max(need-t.Work, 0)
+	t := p.test.Timing()
+	more := max(WorkFor(p.control, p.test.Spec.System)-t.Work, 0)
 	t.Work, t.Deadline = t.Work+more, t.Deadline+more
 	return t
 }
 
+// WorkFor returns how long clients must work to see the whole incident of a control.
+func WorkFor(control string, s sut.System) time.Duration {
+	if control == Outage {
+		return 2*calmTime + outageLength(s)
+	}
+	return 2*calmTime + time.Second // for the kill
+}
+
 // outageLength returns a time that clearly exceeds the default limit of outages for this store. It
 // does not depend on the user's limit, which the control tests.
-func (p *nodePlanter) outageLength() time.Duration {
+func outageLength(s sut.System) time.Duration {
 	auto := timing.Limit{Value: config.Default().AvailabilityLimit, Auto: true}
-	limit := max(auto.Value, auto.For(capability.Of(p.test.Spec.System).ElectionTimeout))
+	limit := max(auto.Value, auto.For(capability.Of(s).ElectionTimeout))
 	return min(limit*7/5, longestOutage)
 }
 
@@ -155,7 +160,7 @@ func (p *nodePlanter) suspend(ctx context.Context) (err error) {
 		p.incident.Nodes = append(p.incident.Nodes, n.ID)
 	}
 	if err == nil {
-		wait.Sleep(ctx, p.outageLength())
+		wait.Sleep(ctx, outageLength(p.test.Spec.System))
 	}
 	p.incident.To = p.now()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timing.Cleanup)

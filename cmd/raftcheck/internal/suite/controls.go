@@ -175,10 +175,10 @@ func (s *suite) rememberControls(last *report.Suite, accepted []string) {
 	}
 }
 
-// runControls runs the controls that are due, until a deadline. The next night goes on with
-// controls for which there was no time.
-func (s *suite) runControls(ctx context.Context, until time.Time) (err error) {
-	n := len(controls.Names())
+// runControls runs the controls that are due, for at most a quarter of the budget. The next night
+// goes on with controls for which there was no time.
+func (s *suite) runControls(ctx context.Context) (err error) {
+	n, until := len(controls.Names()), slice(s.deadline(), 4)
 	for i, c := range s.controlled {
 		if ctx.Err() == nil && !s.failedFast() {
 			err = errors.Join(err, s.runControlsOf(ctx, c, s.summary.Controls[i*n:][:n],

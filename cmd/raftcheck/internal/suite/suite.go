@@ -176,7 +176,7 @@ func (s *suite) runAll(ctx context.Context) (err error) {
 	grid := slices.DeleteFunc(slices.Clone(s.todo), func(r *suiteRun) bool { return r.test != nil })
 	if len(s.searches) == 0 {
 		until := s.deadline()
-		err = errors.Join(s.runControls(ctx, slice(until, 3)), s.runTrials(ctx, s.opts.Jobs, until))
+		err = errors.Join(s.runControls(ctx), s.runTrials(ctx, s.opts.Jobs, until))
 		if !campaign.DiskFull(err) {
 			err = errors.Join(err, s.runListed(ctx, grid, until))
 		}
@@ -197,11 +197,7 @@ func (s *suite) runAll(ctx context.Context) (err error) {
 // runBeforeSearch runs the controls, the trials and the matrix. Each leaves at least half of the
 // time that is left to those after it, if they need it.
 func (s *suite) runBeforeSearch(ctx context.Context, grid []*suiteRun, until time.Time) error {
-	controlsUntil := until
-	if len(s.todo)+len(s.summary.Plans) > 0 {
-		controlsUntil = slice(until, 2)
-	}
-	controlsErr := s.runControls(ctx, controlsUntil)
+	controlsErr := s.runControls(ctx)
 	var forGrid time.Duration
 	for _, r := range grid {
 		forGrid += 2 * s.expectedDuration(r) / time.Duration(s.opts.Jobs) // estimates are rough
