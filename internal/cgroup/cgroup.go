@@ -1,4 +1,4 @@
-// Package cgroup finds the control groups of this process, and the CPU quotas that they impose. It
+// Package cgroup finds the control groups of this process, and the limits that they impose. It
 // reads versions 1 and 2. On a system without control groups it finds none.
 package cgroup
 
@@ -100,9 +100,8 @@ func CPUs() float64 {
 func OOMKills(dir string) int {
 	system := os.DirFS("/")
 	for _, file := range []string{"memory.events", "memory.oom_control", "memory/memory.oom_control"} {
-		if _, count, ok := strings.Cut(read(system, dir, file), "oom_kill "); ok {
-			n, _ := strconv.Atoi(strings.SplitN(count, "\n", 2)[0]) // zero if it is not a number
-			return n
+		if n, ok := numberAfter(read(system, dir, file), "oom_kill"); ok {
+			return int(n)
 		}
 	}
 	return 0

@@ -23,7 +23,7 @@ import (
 // makes one run at a time, without a time limit.
 type Campaign struct {
 	// AtOnce is the maximum number of concurrent runs; 0 means 1. Fewer runs are started while the
-	// machine is busy: otherwise timers fire late, which looks like faults.
+	// machine is short of memory or CPU time: timers that fire late look like faults.
 	AtOnce int
 	// Until is the deadline: no run starts after it, and runs in progress are cut. Zero is no limit.
 	// [Campaign.Fits] says whether a run is worth starting.
@@ -63,10 +63,25 @@ func IsCut(ctx context.Context) bool { return timing.IsCut(ctx) }
 // MaxRuns is the largest number of repeated runs that a flag or setting may ask for.
 const MaxRuns = failure.MaxRuns
 
-// Carried returns how many clusters with the given number of nodes the machine can run at once,
-// within its CPU quota. A cluster of five nodes takes 0.4 of a CPU. With more clusters, timers fire
-// late, which looks like faults.
-func Carried(nodes int) int { return max(int(10*cgroup.CPUs())/max(nodes, 1), 1) }
+// nodesPerCPU bounds the nodes of clusters that are mostly idle, which may all become busy at once.
+const nodesPerCPU = 15
+
+// Carried returns the largest number of clusters with the given number of nodes that the machine
+// runs at once, however little CPU time and memory they take.
+func Carried(nodes int) int { return max(int(nodesPerCPU*cgroup.CPUs())/max(nodes, 1), 1) }
+
+// Clusters estimates how many clusters a campaign runs at once on the idle machine, from what a
+// cluster takes; 0 means unknown. [Campaign.AtOnce] may allow fewer.
+func Clusters(cpusPerCluster float64, bytesPerCluster int64) int {
+	n := float64(Carried(1))
+	if cpusPerCluster > 0 {
+		n = min(n, highLoad*cgroup.CPUs()/cpusPerCluster)
+	}
+	if available, ok := cgroup.AvailableMemory(); ok && bytesPerCluster > 0 {
+		n = min(n, float64(available/bytesPerCluster-spareClusters))
+	}
+	return max(int(n), 1)
+}
 
 // Job is a run to make.
 type Job struct {
@@ -115,14 +130,13 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 				break
 			}
 			n, q := begun, progress.watch(begun, job.Request)
-			q.Watch.RemoteEngine = func(cpus int) { gauge.remoteCPUs.Store(int64(cpus)) }
 			gauge.pool = q.Machine
 			begun++
 			running++
 			if !job.Request.InMemory() {
 				processes++
 			}
-			go func() { results <- ended{n, job, do(ctx, q)} }()
+			go func() { results <- ended{n, job, gauge.watch(ctx, q, do)} }()
 		}
 		if running == 0 {
 			return err

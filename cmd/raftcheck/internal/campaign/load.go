@@ -2,14 +2,18 @@ package campaign
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/internal/cgroup"
 )
 
@@ -20,13 +24,15 @@ const measureInterval = 2 * time.Second
 const (
 	// fullLoad is the load at which the number of concurrent runs is reduced.
 	fullLoad = 0.97
+	// highLoad is the load from which on no run is added.
+	highLoad = 0.85
 	// plannedLoad is the highest expected load at which another run is added. It is above 1, since
 	// runs often wait, and a run that ends leaves a gap.
 	plannedLoad = 1.2
 )
 
 // loadGauge measures how busy the CPUs are that runs can use: those of the machine, and the share
-// of them that each CPU quota allows.
+// of them that each CPU quota allows. It also measures the memory that is left.
 type loadGauge struct {
 	cpus   float64
 	quotas []cgroup.Quota
@@ -36,6 +42,9 @@ type loadGauge struct {
 	// pool has the containers that runs reuse; nil for none.
 	pool   *provision.Machine
 	growth growth
+	memory memoryGauge
+	// booting counts the runs whose clients have not begun to work.
+	booting atomic.Int64
 
 	// The last reading.
 	at      time.Time
@@ -53,10 +62,27 @@ func newLoadGauge() *loadGauge {
 	return &loadGauge{cpus: cgroup.CPUs(), quotas: quotas, used: make([]time.Duration, len(quotas))}
 }
 
+// watch makes a run with do, and learns where its engine is and when its cluster has booted.
+func (g *loadGauge) watch(
+	ctx context.Context, q run.Request, do func(context.Context, run.Request) run.Result,
+) run.Result {
+	g.booting.Add(1)
+	booted, next := sync.OnceFunc(func() { g.booting.Add(-1) }), q.Watch.Progress
+	defer booted()
+	q.Watch.RemoteEngine = func(cpus int) { g.remoteCPUs.Store(int64(cpus)) }
+	q.Watch.Progress = func(p harness.Progress) {
+		if booted(); next != nil {
+			next(p)
+		}
+	}
+	return do(ctx, q)
+}
+
 // capacity returns how many runs fit on the machine, given the number of runs that have kept it
 // busy since the last measurement. The load of other programs is attributed to the runs, so a
 // campaign gives way to other programs. The result is at most runs+1, since a new cluster takes
-// time to reach its full load.
+// time to reach its full load. For the same reason no run is added while more clusters are booting
+// than there are CPUs.
 //
 // The load of a remote engine cannot be measured. It gets a cluster for each CPU, which is about
 // what the short runs of a search take in containers.
@@ -76,7 +102,13 @@ func (g *loadGauge) capacity(runs int) int {
 		idle = time.Duration((1 - t.load()) * g.cpus * float64(now.Sub(g.at)))
 	}
 	g.at, g.machine = now, machine
-	fit := capacityFor(runs, t.busy, t.idle)
+	fit, booting := capacityFor(runs, t.busy, t.idle), int(g.booting.Load())
+	if float64(booting) > g.cpus {
+		fit = min(fit, runs)
+	}
+	if available, ok := cgroup.AvailableMemory(); ok {
+		fit = min(fit, g.memory.capacity(runs, booting, available))
+	}
 	if size, cost := g.pool.PoolSize(); !g.growth.allows(runs, size, idle, cost) {
 		return min(fit, max(size, runs))
 	}
@@ -119,7 +151,7 @@ func capacityFor(runs int, busy, idle float64) int {
 		return runs + 1
 	case load >= fullLoad:
 		return max(1, runs-1)
-	case load*float64(runs+1) < plannedLoad*float64(runs):
+	case load < highLoad && load*float64(runs+1) < plannedLoad*float64(runs):
 		return runs + 1
 	}
 	return runs

@@ -1,0 +1,27 @@
+package campaign
+
+// spareClusters is the number of clusters for which memory is left unused, since a cluster may be
+// larger than all earlier clusters.
+const spareClusters = 1
+
+// memoryGauge learns how much memory a cluster takes. The zero value is ready for use.
+type memoryGauge struct {
+	// mostAvailable is the memory that was available without any cluster.
+	mostAvailable int64
+	// mostRuns is the largest number of runs at once. Their containers keep some memory afterwards.
+	mostRuns int
+	// perCluster is the most that the clusters have taken on average.
+	perCluster int64
+}
+
+// capacity returns how many runs fit into memory, but at most one more than are in progress.
+// Clusters that are booting have yet to take their memory.
+func (m *memoryGauge) capacity(runs, booting int, available int64) int {
+	m.mostAvailable, m.mostRuns = max(m.mostAvailable, available), max(m.mostRuns, runs)
+	m.perCluster = max(m.perCluster, (m.mostAvailable-available)/int64(max(m.mostRuns, 1)))
+	if m.perCluster == 0 {
+		return runs + 1
+	}
+	more := available/m.perCluster - int64(booting) - spareClusters
+	return max(runs+int(min(more, 1)), 1)
+}
