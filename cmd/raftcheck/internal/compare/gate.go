@@ -133,7 +133,7 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 	if s.Space, err = explore.SpaceOf(g.env.Catalog, g.sides[newSide].cfg, g.isFixed); err != nil {
 		return err
 	}
-	s.System = s.Space.Base.System
+	s.System, s.Space.Budget = s.Space.Base.System, g.opts.Budget
 	s.Known, err = known.Read(g.opts.Known, time.Now())
 	if err = errors.Join(err, g.readRegressions()); err != nil {
 		return err

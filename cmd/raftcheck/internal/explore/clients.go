@@ -57,7 +57,7 @@ func (d *draft) drawClients(takes time.Duration) {
 	}
 	alone := c.Concurrency == "1"
 	if !d.fixed("op-timeout") {
-		c.OpTimeout = millis(usualOr(d.rng, c.OpTimeout, 2*election, 20*election))
+		c.OpTimeout = millis(usualOr(d.rng, c.OpTimeout, 2*election, d.longestWait()))
 		if alone { // the run sees nothing while its client waits
 			c.OpTimeout = 2 * election
 		}

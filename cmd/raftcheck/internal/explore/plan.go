@@ -70,17 +70,16 @@ func (d *draft) drawPlan(n int, covered *EventCoverage) nemesis.Schedule {
 }
 
 // drawTempo randomly chooses the time limit and the tempo. Faults last from a tenth of an election
-// timeout to twenty, since some bugs show only after all timeouts of a store have expired. Half of
-// the runs are dense instead, with faults of at most two election timeouts, since races need many
-// tries.
+// timeout to [draft.longestWait]. Half of the runs are dense instead, with faults of at most two
+// election timeouts, since races need many tries.
 func (d *draft) drawTempo() tempo {
 	c, election := &d.cfg, d.election()
-	t, span := tempo{shortest: election / 10, longest: 20 * election}, 25*election
+	t, span := tempo{shortest: election / 10, longest: d.longestWait()}, d.longestWait()*5/4
 	if oneIn(d.rng, 2) {
 		t.longest, span = 2*election, 10*election
 	}
 	if !d.fixed("time-limit") {
-		span = logUniform(d.rng, span*2/3, span).Round(100 * time.Millisecond)
+		span = min(logUniform(d.rng, span*2/3, span), d.runTime()/2).Round(100 * time.Millisecond)
 		c.TimeLimit = max(c.TimeLimit, span+scenario.EndingTime)
 	}
 	t.from = millis(min(c.Quiet, c.TimeLimit/8))
@@ -163,7 +162,7 @@ func (d *draft) drawBackground(t tempo) (steps []nemesis.Step) {
 // drawOutage returns an outage to follow the other faults, and extends the time limit.
 func (d *draft) drawOutage(t tempo) []nemesis.Step {
 	f := d.fault(faultname.PartitionAll)
-	if f == nil || d.fixed("time-limit") || d.fixed("fault-duration") {
+	if f == nil || d.fixed("time-limit") || d.fixed("fault-duration") || d.runTime() < shortestOutage {
 		return nil
 	}
 	lasts := millis(logUniform(d.rng, shortestOutage, 2*shortestOutage))

@@ -58,7 +58,7 @@ func (s *Scenarios) began(r *scenario.Run, limit time.Duration) (ended func(run.
 // The steps wait for the cluster, so a store that is slower than raftnode takes longer.
 const scenarioStretch = 3
 
-// scenarioElections is the least time limit of a run with scenarios, in election timeouts.
+// scenarioElections is the planned time that the scenarios of a run may fill, in election timeouts.
 const scenarioElections = 5
 
 // draw returns the settings and the scenarios of the next run. The run is nil if these settings
@@ -66,12 +66,17 @@ const scenarioElections = 5
 func (s *Scenarios) draw(space Space) (config.Config, *scenario.Run) {
 	s.drawn++
 	d := space.newDraft(rand.New(rand.NewPCG(^space.Base.Seed, uint64(s.drawn))), true)
+	k, limit := d.scenarioCluster(), d.cfg.TimeLimit
 	if !d.fixed("time-limit") {
-		d.cfg.TimeLimit = max(d.cfg.TimeLimit, scenarioElections*d.election())
+		limit = max(limit, scenarioElections*d.election())
+		k.MaxScenarios = max(int(d.runTime()/(electionsPerScenario*d.election())), 1)
 	}
-	r, ok := s.Next(d.scenarioCluster(), d.cfg.TimeLimit, d.rng)
+	r, ok := s.Next(k, limit, d.rng)
 	if !ok {
 		return d.cfg, nil
+	}
+	if !d.fixed("time-limit") {
+		d.cfg.TimeLimit = max(d.cfg.TimeLimit, r.TimeLimit, 2*d.election())
 	}
 	return d.complete(&r.Plan, scenarioStretch*d.cfg.TimeLimit), &r
 }
@@ -85,7 +90,7 @@ func (d *draft) cluster() scenario.Cluster {
 	return scenario.Cluster{Nodes: d.cfg.Nodes, Quick: d.quick, Election: d.election(),
 		KeepMajority: d.cfg.KeepMajority, Leaderless: capability.Of(d.System).Leaderless,
 		Snapshots: slices.Contains(d.Events, "installing") || slices.Contains(d.Events, "snapshot_sent"),
-		NonVoters: d.nonVoters,
+		NonVoters: d.nonVoters, ShortEnding: d.runTime() < fullEndingElections*d.election(),
 		Lacks: func(fault string) string {
 			if d.has(fault) {
 				return ""

@@ -45,6 +45,8 @@ type Space struct {
 	Lacks  map[string]string
 	// Catalog has the Workloads.
 	Catalog catalog.Catalog
+	// Budget is the time of the whole search, of which a run takes a small share; 0 is [NightBudget].
+	Budget time.Duration
 
 	sizes sizes
 	// configure returns the system with other options. If it is nil, options do not affect the other

@@ -116,9 +116,11 @@ func TestDurationsFollowTheStore(t *testing.T) {
 				}
 			}
 		}
-		if least, most := slices.Min(elections), slices.Max(elections); least > 0.2 || most < 10 ||
-			most > 20 {
-			t.Errorf("%s: pauses last %.1f to %.1f elections, want about 0.1 to 20", system, least, most)
+		want := min(20, float64(longestTimeout)/float64(election))
+		if least, most := slices.Min(elections), slices.Max(elections); least > 0.2 || most < want/2 ||
+			most > want {
+			t.Errorf("%s: pauses last %.1f to %.1f elections, want about 0.1 to %.1f", system, least, most,
+				want)
 		}
 	}
 }

@@ -205,6 +205,7 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 	if err != nil {
 		return err
 	}
+	space.Budget = h.Budget
 	search := &explore.Search{Space: space, Request: explore.Requests(h.env),
 		Scenarios: explore.Scenarios{Share: explore.ScenarioShare}}
 	ctx, stop := context.WithCancel(ctx)

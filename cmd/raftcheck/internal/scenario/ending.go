@@ -75,7 +75,18 @@ func (b *builder) leaveMinimalQuorum(outsiders nemesis.Target, active ...step) {
 // node cannot start. The nemesis begins each step only when the cluster has recovered.
 func (b *builder) finish() {
 	b.scenario = timing.Ending
-	b.changeLeaders()
+	switch {
+	case !b.ShortEnding:
+		b.changeLeaders()
+		b.restartAll()
+	case b.KeepMajority || !b.Leaderless && b.rng.IntN(2) == 0:
+		b.changeLeaders()
+	default:
+		b.restartAll()
+	}
+}
+
+func (b *builder) restartAll() {
 	restarts := []string{killAll}
 	if !b.has(killAll) {
 		restarts = []string{kill}
@@ -110,7 +121,9 @@ func (b *builder) changeLeaders() {
 		endSoon(b.begin(transfer, nemesis.Follower, "race", []string{"no", "yes"}[b.rng.IntN(2)]))
 	case b.Nodes >= 3: // each turn costs an election
 		turn(nemesis.Leader, pause, cut)
-		turn(nemesis.Leader, cut)
+		if !b.ShortEnding {
+			turn(nemesis.Leader, cut)
+		}
 	}
 }
 

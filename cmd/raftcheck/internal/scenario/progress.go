@@ -34,8 +34,10 @@ type Progress struct {
 // Run is the part of a run that scenarios determine.
 type Run struct {
 	// Plan includes the liveness phase.
-	Plan  nemesis.Schedule
-	cells []Cell
+	Plan nemesis.Schedule
+	// TimeLimit is the least time limit for Plan.
+	TimeLimit time.Duration
+	cells     []Cell
 }
 
 // Next returns a run with the least tried cells that are possible in a cluster, as many as fit into
@@ -44,7 +46,7 @@ func (p *Progress) Next(k Cluster, limit time.Duration, rng *rand.Rand) (r Run, 
 	left := slices.DeleteFunc(Cells(), func(c Cell) bool { return c.Obstacle(k) != "" })
 	rng.Shuffle(len(left), func(i, j int) { left[i], left[j] = left[j], left[i] })
 	b := builder{Cluster: k, rng: rng, now: quiet, longest: limit / 5}
-	for len(left) > 0 {
+	for len(left) > 0 && (k.MaxScenarios == 0 || len(r.cells) < k.MaxScenarios) {
 		next, longer := p.leastTried(left), b
 		longer.add(next)
 		if longer.now+finishTime > limit {
@@ -54,6 +56,7 @@ func (p *Progress) Next(k Cluster, limit time.Duration, rng *rand.Rand) (r Run, 
 		r.cells, p.running = append(r.cells, next), append(p.running, next)
 		left = slices.DeleteFunc(left, func(c Cell) bool { return c == next })
 	}
+	r.TimeLimit = b.now + finishTime
 	b.finish()
 	r.Plan.Steps = b.steps
 	return r, len(r.cells) > 0

@@ -94,6 +94,11 @@ type Cluster struct {
 	Election time.Duration
 	// KeepMajority says that a majority must keep working.
 	KeepMajority bool
+	// ShortEnding says that the run has little time for failovers. Its liveness phase then either
+	// changes the leader once or restarts all nodes.
+	ShortEnding bool
+	// MaxScenarios bounds the scenarios of the run; 0 is no limit.
+	MaxScenarios int
 }
 
 func (k Cluster) has(fault string) bool { return k.Lacks(fault) == "" }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -102,7 +103,7 @@ func readSuiteFile(path string) (*suiteFile, error) {
 		}
 	}
 	if s.search != nil {
-		s.budget = cmp.Or(s.budget, defaultBudget)
+		s.budget = cmp.Or(s.budget, explore.NightBudget)
 		errs = append(errs, s.findDefaultRegressions())
 	}
 	noGrid := (s.regressions != nil || s.search != nil) && s.axes[1] == nil && s.axes[2] == nil
@@ -116,9 +117,6 @@ func readSuiteFile(path string) (*suiteFile, error) {
 	}
 	return s, errors.Join(errs...)
 }
-
-// defaultBudget is how long a night with a search takes if neither its file nor a flag says so.
-const defaultBudget = time.Hour
 
 func (s *suiteFile) readBudget(setting config.Setting) error {
 	err := setting.Decode(&s.budget)

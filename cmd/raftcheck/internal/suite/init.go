@@ -43,7 +43,7 @@ func Init(env run.Env, cfg config.Config, budget time.Duration) error {
 	}{
 		Config:    cfg,
 		Name:      space.System.Name(),
-		Budget:    zeroUnits.ReplaceAllString(cmp.Or(budget, defaultBudget).String(), "$1"),
+		Budget:    zeroUnits.ReplaceAllString(cmp.Or(budget, explore.NightBudget).String(), "$1"),
 		Workloads: strings.Join(slices.Compact(space.Workloads), ", "),
 	})
 }

@@ -158,6 +158,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		return nil
 	}
 	x.began, x.lastStatus, x.Space.Base.Seed = time.Now(), time.Now(), x.seed()
+	x.Space.Budget = s.opts.Budget / time.Duration(len(s.searches))
 	x.Space.RememberStarted(s.summary.Started[x.System])
 	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, Patience: patience,
 		Progress: s.env.Stderr}

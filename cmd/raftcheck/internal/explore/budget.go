@@ -1,0 +1,39 @@
+package explore
+
+import (
+	"cmp"
+	"time"
+)
+
+// NightBudget is how long a night with a search takes if neither its file nor a flag says so.
+const NightBudget = time.Hour
+
+const (
+	// runsPerBudget is the least number of runs that fit into a budget one after the other.
+	runsPerBudget = 15
+	// A run needs minRunTime and minRunElections however small the budget is: it has to see a
+	// failover, and a recovery.
+	minRunTime      = 15 * time.Second
+	minRunElections = 4
+	// fullEndingElections is the least run time, in election timeouts, that has room for all parts of
+	// the liveness phase.
+	fullEndingElections = 12
+	// electionsPerScenario is the run time that each scenario needs, in election timeouts.
+	electionsPerScenario = 6
+)
+
+// runTime returns for how long a run may be planned. Its faults get half of that, and the other
+// half is for waiting until the cluster has recovered.
+func (d *draft) runTime() time.Duration {
+	return max(cmp.Or(d.Budget, NightBudget)/runsPerBudget, minRunTime, minRunElections*d.election())
+}
+
+// longestTimeout bounds the timeouts of a store other than its election timeout, such as those of
+// connections and snapshots.
+const longestTimeout = 30 * time.Second
+
+// longestWait returns the longest duration of a fault or a request. It outlasts a failover, and the
+// store's other timeouts, since some bugs show only after all of them have expired.
+func (d *draft) longestWait() time.Duration {
+	return max(2*d.election(), min(20*d.election(), longestTimeout))
+}
