@@ -40,9 +40,9 @@ func kindOf(commandLine string) (own, children Kind) {
 		return Nodes, Nodes
 	case !isNamed("raftcheck", "gate", "exe"): // raftcheck also starts itself as /proc/self/exe
 		return Other, Other
-	case command == "gate", command == "pod":
+	case command == "gate", command == "fabric":
 		return Agents, Nodes
-	case command == "agent":
+	case command == "agent", command == "pod":
 		return Agents, Agents
 	case command == "driver":
 		return Driver, Driver

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/raftcheck/raftcheck/internal/cpucost"
 )
 
 const checkout = "../../.."
@@ -83,10 +81,11 @@ func TestTablesCountEachRunOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	a, b := &measurement{Runs: runs[:1]}, &measurement{Runs: runs}
+	a.Cost.Busy, b.Cost.Busy = 60, 30
 	for _, show := range []bool{false, true} {
 		var out strings.Builder
-		writeTables(&out, []*measurement{{Cost: cpucost.Cost{Busy: 60}, Runs: runs[:1]},
-			{Cost: cpucost.Cost{Busy: 30}, Runs: runs}}, show)
+		writeTables(&out, []*measurement{a, b}, show)
 		got := regexp.MustCompile(` +`).ReplaceAllString(out.String(), " ")
 		for _, want := range []string{"all 1 2 2.00", "node logs not seen 1 1",
 			tuning[0] + " 0 (0.00) 1 (2.00) -\ngeometric mean 0.500 3.000 6.00",
