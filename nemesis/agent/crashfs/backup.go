@@ -44,7 +44,7 @@ func (b *backup) save(f *os.File, s span, size int64) error {
 				}
 				break
 			}
-			data, err := readSpan(f, c, nil)
+			data, err := readChunk(f, c)
 			if err != nil {
 				return err
 			}

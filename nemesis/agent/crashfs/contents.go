@@ -47,22 +47,24 @@ func (c contentCache) read(
 	if len(f.stale) == 0 {
 		return f.parts, nil
 	}
-	in, err := os.Open(file.path)
+	in, err := openFile(file.path, os.O_RDONLY)
 	if err != nil {
 		return nil, err
 	}
 	defer in.Close()
 	f.parts = without(f.parts, f.stale)
-	var buf []byte
+	buf := chunkBuffers.Get().(*[chunkSize]byte)
+	defer chunkBuffers.Put(buf)
 	for _, s := range slices.Clone(f.stale) {
 		for next := range chunks(in, span{s.from, min(s.to, file.Size)}) {
 			if !allow(next.size()) {
 				return nil, errTooMuch
 			}
-			if buf, err = readSpan(in, next, buf); err != nil {
+			data, err := readSpan(in, next, buf[:])
+			if err != nil {
 				return nil, err
 			}
-			if data := trimZeros(buf); len(data) > 0 {
+			if data = trimZeros(data); len(data) > 0 {
 				keep(int64(len(data)))
 				f.parts = append(f.parts, part{next.from, bytes.Clone(data)})
 			}

@@ -4,6 +4,7 @@ package crashfs
 
 import (
 	"context"
+	"errors"
 	"os"
 	"syscall"
 
@@ -34,6 +35,20 @@ var _ interface {
 
 // fsyncData is the flag that the kernel sets for fdatasync.
 const fsyncData = 1
+
+// openFile opens a regular file. [os.OpenFile] would make four more system calls, to find out that
+// the file cannot be polled.
+func openFile(path string, mode int) (*os.File, error) {
+	for {
+		fd, err := unix.Open(path, mode|unix.O_CLOEXEC, 0)
+		if err == nil {
+			return os.NewFile(uintptr(fd), path), nil
+		}
+		if !errors.Is(err, unix.EINTR) {
+			return nil, &os.PathError{Op: "open", Path: path, Err: err}
+		}
+	}
+}
 
 // newFile returns a file for f, which the node opened with flags. f must be open for reading and
 // writing if the flags allow writing.

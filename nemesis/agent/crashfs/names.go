@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -138,7 +139,8 @@ func (n *names) release(inos ...uint64) {
 	for _, j := range n.journals {
 		inos, j.freed = append(inos, j.freed...), nil
 	}
-	for _, ino := range inos {
+	slices.Sort(inos)
+	for _, ino := range slices.Compact(inos) {
 		wanted := ino == 0
 		for _, j := range n.journals {
 			wanted = wanted || j.before[ino] > 0
@@ -152,19 +154,19 @@ func (n *names) release(inos ...uint64) {
 
 // set records that name, in the directory dir, referred to the inode was and now refers to now.
 func (n *names) set(dir, name string, was, now uint64) error {
+	ino := inodeOf(dir)
 	for _, j := range n.journals {
 		if len(j.dirs) == 0 {
 			j.since = n.clock()
 		}
-		if err := j.set(dir, name, was, now); err != nil {
+		if err := j.set(ino, dir, name, was, now); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (j *journal) set(dir, name string, was, now uint64) error {
-	ino := inodeOf(dir)
+func (j *journal) set(ino uint64, dir, name string, was, now uint64) error {
 	d := j.dirs[ino]
 	if d == nil {
 		fd, err := unix.Open(dir, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
@@ -360,8 +362,9 @@ func (n *names) rename(fromDir, from, toDir, to string) error {
 		}
 		return err
 	}
+	dir := inodeOf(fromDir)
 	for _, j := range n.journals {
-		j.renamed(inodeOf(fromDir), ino, n.clock())
+		j.renamed(dir, ino, n.clock())
 	}
 	return errors.Join(n.set(fromDir, from, ino, 0), n.set(toDir, to, replaced, ino))
 }

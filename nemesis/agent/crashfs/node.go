@@ -168,7 +168,7 @@ func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out 
 			return nil, e
 		}
 		var err error
-		f, err = os.OpenFile(filepath.Join(n.path(), name), os.O_RDWR, 0)
+		f, err = openFile(filepath.Join(n.path(), name), os.O_RDWR)
 		return made, errno(err)
 	})
 	if e != 0 {
@@ -295,10 +295,10 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 		return nil, 0, e
 	}
 	mode := os.O_RDWR
-	if flags&syscall.O_ACCMODE == syscall.O_RDONLY {
+	if flags&(syscall.O_ACCMODE|syscall.O_TRUNC) == syscall.O_RDONLY {
 		mode = os.O_RDONLY
 	}
-	f, err := os.OpenFile(n.path(), mode, 0)
+	f, err := openFile(n.path(), mode)
 	if err != nil {
 		return nil, 0, errno(err)
 	}
@@ -341,7 +341,7 @@ func (n *node) truncate(f fs.FileHandle, size int64) syscall.Errno {
 	if h, isOpen := f.(*file); isOpen {
 		return h.truncate(size)
 	}
-	opened, err := os.OpenFile(n.path(), os.O_RDWR, 0)
+	opened, err := openFile(n.path(), os.O_RDWR)
 	if err != nil {
 		return errno(err)
 	}

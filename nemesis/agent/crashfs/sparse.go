@@ -8,12 +8,19 @@ import (
 	"io"
 	"iter"
 	"os"
+	"sync"
 
 	"golang.org/x/sys/unix"
 )
 
 // chunkSize is how many bytes of a file are read or written at a time.
 const chunkSize = 256 << 10
+
+// chunkBuffers holds buffers for reading chunks. New memory costs a page fault for each block.
+var chunkBuffers = sync.Pool{New: func() any { return new([chunkSize]byte) }}
+
+// zeroChunk is never written, so parts that consist of zeros can share it.
+var zeroChunk [chunkSize]byte
 
 // chunks returns the parts of s in which f may have data, in order, each of at most chunkSize
 // bytes. It skips holes and preallocated space, of which some stores have gigabytes. The parts
@@ -55,6 +62,18 @@ func readSpan(f *os.File, s span, buf []byte) ([]byte, error) {
 	return buf[:n], err
 }
 
+// readChunk returns the contents of a chunk, which must not be modified. Zeros take no memory: a
+// preallocated log has little else.
+func readChunk(f *os.File, c span) ([]byte, error) {
+	buf := chunkBuffers.Get().(*[chunkSize]byte)
+	defer chunkBuffers.Put(buf)
+	data, err := readSpan(f, c, buf[:])
+	if zeros := zeroChunk[:len(data):len(data)]; bytes.Equal(data, zeros) {
+		return zeros, err
+	}
+	return bytes.Clone(data), err
+}
+
 // copyData copies the data in s to the same offsets of another file.
 func copyData(to, from *os.File, s span) (err error) {
 	var buf []byte
@@ -76,7 +95,7 @@ func erase(f *os.File, s span) error {
 		return nil
 	}
 	for c := range chunks(f, s) { // the file system cannot make holes
-		if _, err := f.WriteAt(make([]byte, c.size()), c.from); err != nil {
+		if _, err := f.WriteAt(zeroChunk[:c.size()], c.from); err != nil {
 			return err
 		}
 	}
@@ -85,8 +104,7 @@ func erase(f *os.File, s span) error {
 
 // trimZeros returns data without the zeros at its end.
 func trimZeros(data []byte) []byte {
-	var zeros [blockSize]byte
-	for bytes.HasSuffix(data, zeros[:]) {
+	for bytes.HasSuffix(data, zeroChunk[:blockSize]) {
 		data = data[:len(data)-blockSize]
 	}
 	return bytes.TrimRight(data, "\x00")

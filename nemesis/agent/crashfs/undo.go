@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"syscall"
 	"time"
 
@@ -59,7 +58,7 @@ type dirty struct {
 }
 
 // touch returns the record of unsynced changes of f, which is about to change, and creates the
-// record if necessary.
+// record if necessary. f must be open for reading and writing.
 func (u *undo) touch(ino uint64, f *os.File) (_ *dirty, err error) {
 	u.changed[ino] = true
 	d := u.files[ino]
@@ -80,13 +79,11 @@ func (u *undo) touch(ino uint64, f *os.File) (_ *dirty, err error) {
 }
 
 func (u *undo) newDirty(f *os.File) (*dirty, error) {
-	// This happens after every sync, and [os.OpenFile] would make five more system calls.
-	path := "/proc/self/fd/" + strconv.Itoa(int(f.Fd()))
-	fd, err := unix.Open(path, unix.O_RDWR|unix.O_CLOEXEC, 0)
+	fd, err := unix.FcntlInt(f.Fd(), unix.F_DUPFD_CLOEXEC, 0)
 	if err != nil {
-		return nil, &fs.PathError{Op: "open", Path: path, Err: err}
+		return nil, &fs.PathError{Op: "dup", Path: f.Name(), Err: err}
 	}
-	own := os.NewFile(uintptr(fd), path)
+	own := os.NewFile(uintptr(fd), f.Name())
 	st, err := own.Stat()
 	if err != nil {
 		return nil, errors.Join(err, own.Close())
