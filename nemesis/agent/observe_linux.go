@@ -16,10 +16,12 @@ const observePause = 2 * time.Millisecond
 // returns when the event has happened, or args.Within is over.
 func (m *meter) observe(ctx context.Context, args wire.ObserveArgs) (any, error) {
 	var happened func() (bool, error)
+	pause := observePause
 	switch args.Event {
 	case wire.DiskSync:
 		happened = m.diskSync()
 	case wire.LargeTransfer:
+		pause = transferWindow
 		happened = largeTransfer(time.Now, func() (uint64, error) {
 			received, _, err := network.Bytes()
 			return received, err
@@ -33,7 +35,7 @@ func (m *meter) observe(ctx context.Context, args wire.ObserveArgs) (any, error)
 	defer cancel()
 	for {
 		seen, err := happened()
-		if err != nil || seen || !proc.Sleep(ctx, observePause) {
+		if err != nil || seen || !proc.Sleep(ctx, pause) {
 			return wire.ObserveResult{Seen: seen}, err
 		}
 	}

@@ -12,7 +12,14 @@ import (
 // did not exist at the first call.
 func NewConnection(peers []netip.Addr) func() (bool, error) {
 	var known map[[2]uint32]bool
+	var listedAt string
 	return func() (bool, error) {
+		// To list connections, the kernel searches the sockets of the whole machine.
+		opens := tcpOpens()
+		if opens != "" && opens == listedAt {
+			return false, nil
+		}
+		listedAt = opens
 		now, err := connections(peers)
 		if err != nil {
 			return false, err
@@ -30,6 +37,19 @@ func NewConnection(peers []netip.Addr) func() (bool, error) {
 		}
 		return false, nil
 	}
+}
+
+// tcpOpens returns a text that changes whenever this network namespace opens or accepts a TCP
+// connection. It is empty if that is unknown.
+func tcpOpens() string {
+	const activeOpens, passiveOpens = 4, 5 // in the order of RFC 1213
+	text, _ := proc.ReadFile("/proc/self/net/snmp")
+	_, names, _ := strings.Cut(text, "\nTcp: ")
+	_, values, _ := strings.Cut(names, "\nTcp: ")
+	if f := strings.SplitN(values, " ", passiveOpens+2); len(f) > passiveOpens+1 {
+		return f[activeOpens] + " " + f[passiveOpens]
+	}
+	return ""
 }
 
 // Bytes returns the bytes that went over the devices of this network namespace, which is the

@@ -2,7 +2,7 @@ package proc
 
 import (
 	"fmt"
-	"os"
+	"strconv"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -24,9 +24,10 @@ func ExactCPU(processes []Stat) (sum time.Duration) {
 func HasBusyThread(processes []Stat) bool {
 	for _, p := range processes {
 		tasks := fmt.Sprintf("/proc/%d/task/", p.PID)
-		threads, _ := os.ReadDir(tasks) // a process that has ended has none
+		threads, _ := IDs(tasks) // a process that has ended has none
 		for _, t := range threads {
-			if st, err := readStat(tasks + t.Name()); err == nil && (st.State == "R" || st.State == "D") {
+			st, err := readStat(tasks + strconv.Itoa(t))
+			if err == nil && (st.State == "R" || st.State == "D") {
 				return true
 			}
 		}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -54,7 +53,7 @@ func parseStat(line string) (Stat, error) {
 }
 
 // ReadFile reads a short file of /proc. Faults and measurements read such files for every thread,
-// again and again, and [os.ReadFile] would make more than twice as many system calls.
+// again and again, and os.ReadFile would make more than twice as many system calls.
 func ReadFile(path string) (string, error) {
 	fd, err := unix.Open(path, unix.O_RDONLY|unix.O_CLOEXEC, 0)
 	if err != nil {
@@ -67,6 +66,35 @@ func ReadFile(path string) (string, error) {
 		return "", err
 	}
 	return string(text[:n]), nil
+}
+
+// IDs returns the processes or threads in a directory of /proc, with fewer system calls and less
+// garbage than os.ReadDir.
+func IDs(dir string) (ids []int, err error) {
+	fd, err := unix.Open(dir, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+	if err != nil {
+		return nil, &fs.PathError{Op: "open", Path: dir, Err: err}
+	}
+	defer func() { _ = unix.Close(fd) }()
+	var entries [4096]byte
+	for {
+		n, err := unix.Getdents(fd, entries[:])
+		if err != nil {
+			return nil, &fs.PathError{Op: "read", Path: dir, Err: err}
+		}
+		if n == 0 {
+			return ids, nil
+		}
+		_, _, names := unix.ParseDirent(entries[:n], -1, nil)
+		for _, name := range names {
+			if name[0] > '9' { // an error of Atoi would allocate
+				continue
+			}
+			if id, err := strconv.Atoi(name); err == nil {
+				ids = append(ids, id)
+			}
+		}
+	}
 }
 
 // readStat reads the stat file of a process or thread from its directory.
@@ -101,17 +129,16 @@ func Gone(err error) bool {
 
 // List returns all processes of the namespace except some, oldest first.
 func List(except ...int) ([]Stat, error) {
-	dirs, err := os.ReadDir("/proc")
+	pids, err := IDs("/proc")
 	if err != nil {
 		return nil, err
 	}
 	var all []Stat
-	for _, d := range dirs {
-		pid, err := strconv.Atoi(d.Name())
-		if err != nil || slices.Contains(except, pid) {
+	for _, pid := range pids {
+		if slices.Contains(except, pid) {
 			continue
 		}
-		st, err := ReadProcess("/proc/" + d.Name())
+		st, err := ReadProcess("/proc/" + strconv.Itoa(pid))
 		if Gone(err) {
 			continue
 		}
@@ -136,22 +163,19 @@ func byAge(a, b Stat) int {
 // Once SIGSTOP is pending or has stopped one thread, the kernel stops each other thread before it
 // returns to its program. Such a thread can still look as if it slept, waited for a disk or ran.
 func AllThreadsStopped(pid int) (bool, error) {
-	if stopped, err := signalStopped(pid); stopped || err != nil {
-		return stopped, err
-	}
 	if pending, err := stopPending(pid); pending || err != nil {
 		return pending, err
 	}
-	return signalStopped(pid) // it may have handled the signal in between
+	return signalStopped(pid) // last, since a thread may handle the signal at any time
 }
 
 // signalStopped reports whether SIGSTOP has stopped a thread of the process, or whether no thread
 // is left that could run: debuggers hold them, or they have ended.
 func signalStopped(pid int) (bool, error) {
 	tasks := fmt.Sprintf("/proc/%d/task/", pid)
-	held := map[string]bool{}
+	held := map[int]bool{}
 	for {
-		threads, err := os.ReadDir(tasks)
+		threads, err := IDs(tasks)
 		if Gone(err) {
 			return true, nil
 		}
@@ -160,10 +184,10 @@ func signalStopped(pid int) (bool, error) {
 		}
 		before, runs := len(held), false
 		for _, t := range threads {
-			if held[t.Name()] {
+			if held[t] {
 				continue
 			}
-			st, err := readStat(tasks + t.Name())
+			st, err := readStat(tasks + strconv.Itoa(t))
 			switch {
 			case err != nil && !Gone(err):
 				return false, err
@@ -172,7 +196,7 @@ func signalStopped(pid int) (bool, error) {
 			case err == nil && !strings.Contains("tZX", st.State):
 				runs = true
 			default:
-				held[t.Name()] = true
+				held[t] = true
 			}
 		}
 		// A thread may have started another before it was held.

@@ -21,6 +21,8 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
 )
 
 // WritebackTime is how long the pages of mapped files may take to reach a FUSE server after a call.
@@ -149,12 +151,8 @@ func eachThread(processes func() []int, open func(tid int) error) error {
 // threadsOf returns the IDs of the threads of some processes.
 func threadsOf(pids []int) (tids []int) {
 	for _, pid := range pids {
-		threads, _ := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid)) // the process may have ended
-		for _, thread := range threads {
-			if tid, err := strconv.Atoi(thread.Name()); err == nil {
-				tids = append(tids, tid)
-			}
-		}
+		threads, _ := proc.IDs(fmt.Sprintf("/proc/%d/task", pid)) // the process may have ended
+		tids = append(tids, threads...)
 	}
 	return tids
 }
