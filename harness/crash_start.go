@@ -16,8 +16,7 @@ import (
 // crashHost is a host whose node can be started on its crash states.
 type crashHost interface {
 	cluster.Host
-	// CallAgent sends an op to the agent, and decodes the result into out unless that is nil.
-	CallAgent(ctx context.Context, op string, args, out any) error
+	agentHost
 	// Divert ends the node's log, and passes all later lines to onLine.
 	Divert(ctx context.Context, onLine func(line []byte)) error
 	// Finish kills the node unless it has exited, waits for its last output, and returns its exit.

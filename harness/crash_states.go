@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/crashcheck"
 	"github.com/raftcheck/raftcheck/internal/crashstate"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 const (
@@ -44,7 +45,7 @@ func (r *run) checkCrashStates(ctx context.Context, in *interpreter) error {
 	if r.Spec.CrashStates == nil {
 		return nil
 	}
-	r.Stopwatch.Begin("crash states")
+	r.Stopwatch.Begin(timing.CrashStatesPhase)
 	r.marking.Wait()
 	ended := r.now() // the time of the results, so that the run does not seem longer
 	checks, err := r.isolateNodes(ctx, in)

@@ -119,6 +119,8 @@ func (r *run) drive(ctx context.Context) error {
 			r.Log.Debug("close the clients", "error", err)
 		}
 	}()
+	r.Stopwatch.AddMeter(r.podCPU)
+	defer r.Stopwatch.StopMeters(ctx) // before the clients are closed
 	ctx, abort := context.WithCancelCause(ctx)
 	defer r.marking.Wait()
 	defer abort(nil)

@@ -64,7 +64,7 @@ var layout = []rule{
 		"=internal/document", "=internal/suggest"},
 		[]string{"github.com/invopop/jsonschema", "github.com/spf13/pflag"}},
 	{"cmd/raftcheck/internal/suite", []string{"cmd/raftcheck/internal", "harness",
-		"=internal/deploy", "=internal/tested", "=nemesis"},
+		"=internal/deploy", "=internal/tested", "=internal/timing", "=nemesis"},
 		[]string{"github.com/spf13/pflag"}},
 	{"cmd/raftnode", []string{"cmd/raftnode", "node"}, nil},
 	{strings.TrimSuffix(module, "/"), nil, nil}, // the package at the top
@@ -175,7 +175,7 @@ var layout = []rule{
 	{"harness/report/internal/suite", []string{"=harness/history", "=harness/check",
 		"=internal/cause", "=harness/report/internal/render",
 		"=harness/report/internal/runreport", "=harness/stats", "=internal/class",
-		"=internal/tested"}, nil},
+		"=internal/tested", "=internal/timing"}, nil},
 	{"harness/report/internal/site", []string{"=harness/history", "=harness/check",
 		"=harness/internal/timeline", "harness/report/internal"}, nil},
 
@@ -227,7 +227,7 @@ func (r *rule) allows(path string) bool {
 		if slices.Contains([]string{"internal/topology", "internal/shell", "internal/diskpoint",
 			"internal/crashstate", "internal/crashcheck", "internal/coverage", "internal/antithesis",
 			"internal/collect", "internal/phrase", "internal/runsdir", "internal/cgroup",
-			"internal/faultname", "internal/faultrecord", "internal/secret"},
+			"internal/faultname", "internal/faultrecord", "internal/secret", "internal/cputime"},
 			inner) { // for all layers but the node
 			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/cputime"
 )
 
 // protocolVersion must be the same on both sides. They use the same binary, so a mismatch means a
@@ -27,6 +28,8 @@ type request struct {
 	Op     *history.Op `json:"op,omitempty"`
 	Status sut.NodeID  `json:"status,omitempty"`
 	Change *change     `json:"change,omitempty"`
+	// CPU asks for the CPU of the reply to a ping.
+	CPU bool `json:"cpu,omitempty"`
 	// Observe asks for the Exchanges of the reply.
 	Observe bool `json:"observe,omitempty"`
 }
@@ -44,6 +47,7 @@ type reply struct {
 	HarnessError bool `json:"own,omitempty"`
 	Permanent    bool `json:"hopeless,omitempty"`
 
+	CPU       cputime.Times      `json:"cpu_ns,omitempty"`
 	Changed   *changeResult      `json:"changed,omitempty"`
 	Exchanges []observedExchange `json:"exchanges,omitempty"`
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/cputime"
 	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
@@ -145,6 +146,12 @@ func (r *Remote) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) 
 		return sut.Status{}, err
 	}
 	return *rep.Status, nil
+}
+
+// CPU returns the CPU time of the driver and its client programs, or nil if it is not known.
+func (r *Remote) CPU(ctx context.Context) cputime.Times {
+	rep, _ := r.ask(ctx, request{CPU: true}) // after an error the reply is empty
+	return rep.CPU
 }
 
 // Gone returns a channel that is closed when the driver has exited for any reason. No more requests

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/cputime"
 )
 
 // Lookup returns the system and the client function of the workload that the harness names.
@@ -54,7 +55,7 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, lookup Lookup) erro
 			return fmt.Errorf("read a request: %w", err)
 		}
 		if req.Op == nil && req.Status == "" && req.Change == nil {
-			w.reply(reply{ID: req.ID, Now: now()})
+			w.reply(answerPing(req, now()))
 			continue
 		}
 		respond := func(ctx context.Context) reply { return answer(ctx, local, req, now) }
@@ -64,6 +65,16 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, lookup Lookup) erro
 			wg.Go(func() { w.reply(respond(ctx)) })
 		}
 	}
+}
+
+func answerPing(req request, now time.Duration) reply {
+	rep := reply{ID: req.ID, Now: now}
+	if req.CPU {
+		if used, ok := cputime.Tree(); ok {
+			rep.CPU = cputime.Times{cputime.Clients: used}
+		}
+	}
+	return rep
 }
 
 func answer(ctx context.Context, local *Local, req request, now func() time.Duration) reply {

@@ -1,6 +1,12 @@
 package timing
 
-import "time"
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/cputime"
+)
 
 // File is the file of a run's directory that holds a [Saved].
 const File = "timing.json"
@@ -15,22 +21,34 @@ type Saved struct {
 type Phase struct {
 	Name string        `json:"name"`
 	Took time.Duration `json:"took_ns"`
+	// CPU is the CPU time of the processes that could be measured.
+	CPU cputime.Times `json:"cpu_ns,omitempty"`
 }
 
+// CrashStatesPhase is the name of the phase in which nodes start on their crash states.
+const CrashStatesPhase = "crash states"
+
 // Stopwatch measures consecutive phases. The zero value is ready for use by one goroutine, and a
-// nil Stopwatch ignores [Stopwatch.Begin] and [Stopwatch.Doing].
+// nil Stopwatch ignores all calls except [Stopwatch.Phases].
 type Stopwatch struct {
 	// Tell receives what the run is doing, in words that follow "the run is". It may be nil.
 	Tell func(activity string)
+	// OwnCPU returns the CPU time that the run has used in this process. It may be nil.
+	OwnCPU func() cputime.Times
 
-	phases []Phase
+	phases []Phase   // without the CPU time of the meters
 	since  time.Time // the beginning of the last phase
+
+	series        []*series
+	metersStopped bool
 }
 
 // Begin ends the current phase and begins another.
 func (s *Stopwatch) Begin(name string) {
 	if s != nil {
-		s.phases, s.since = append(s.Phases(), Phase{Name: name}), time.Now()
+		s.update()
+		s.readMeters()
+		s.phases, s.since = append(s.phases, Phase{Name: name}), time.Now()
 		s.Doing(activities[name])
 	}
 }
@@ -44,25 +62,42 @@ func (s *Stopwatch) Doing(activity string) {
 
 // activities says what a run does in each phase.
 var activities = map[string]string{
-	"prepare":      "preparing the programs and images of the nodes",
-	"start":        "starting the nodes",
-	"boot":         "waiting for the nodes to serve",
-	"work":         "running the workload",
-	"heal":         "healing all faults",
-	"recover":      "waiting for the cluster to recover",
-	"final reads":  "making the final reads",
-	"final status": "waiting for the nodes to apply the same entries",
-	"idle":         "waiting for the nodes to become idle",
-	"collect":      "collecting the logs",
-	"crash states": "restarting each node in isolation from its crash states",
-	"remove":       "removing the cluster",
-	"judge":        "checking the history",
+	"prepare":        "preparing the programs and images of the nodes",
+	"start":          "starting the nodes",
+	"boot":           "waiting for the nodes to serve",
+	"work":           "running the workload",
+	"heal":           "healing all faults",
+	"recover":        "waiting for the cluster to recover",
+	"final reads":    "making the final reads",
+	"final status":   "waiting for the nodes to apply the same entries",
+	"idle":           "waiting for the nodes to become idle",
+	"collect":        "collecting the logs",
+	CrashStatesPhase: "restarting each node in isolation from its crash states",
+	"remove":         "removing the cluster",
+	"judge":          "checking the history",
 }
 
 // Phases returns the phases up to now.
 func (s *Stopwatch) Phases() []Phase {
-	if n := len(s.phases); n > 0 {
-		s.phases[n-1].Took = time.Since(s.since)
+	s.update()
+	phases := slices.Clone(s.phases)
+	for i := range phases {
+		phases[i].CPU = maps.Clone(phases[i].CPU)
 	}
-	return s.phases
+	for _, m := range s.series {
+		m.addTo(phases)
+	}
+	return phases
+}
+
+// update extends the current phase until now.
+func (s *Stopwatch) update() {
+	if len(s.phases) == 0 {
+		return
+	}
+	current := &s.phases[len(s.phases)-1]
+	current.Took = time.Since(s.since)
+	if s.OwnCPU != nil {
+		current.CPU.Add(increase(CPU(s.phases), s.OwnCPU()))
+	}
 }

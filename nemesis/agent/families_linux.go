@@ -8,6 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/internal/coverage"
+	"github.com/raftcheck/raftcheck/internal/cputime"
 	"github.com/raftcheck/raftcheck/internal/footprint"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/clock"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/cover"
@@ -25,13 +26,13 @@ func newProcesses() *processes { return &processes{Table: proc.Table{Self: os.Ge
 // familiesOf returns the families for the node with these disks.
 func familiesOf(d *disks) []op.Family {
 	p := d.processes
-	m := &meter{disks: d, began: time.Now()}
+	m := &meter{disks: d, began: time.Now(), cpu: newCPUAccount(&p.Table)}
 	m.received, m.sent, _ = network.Bytes() // each measurement reports the error
 	measuring := op.Family{
 		Ops: map[string]op.Handler{wire.OpUsage: m.usage, wire.OpObserve: op.Takes(m.observe),
-			footprint.Op: op.Takes(m.footprint)}}
+			footprint.Op: op.Takes(m.footprint), cputime.Op: m.cpu.times}}
 	covering := cover.New(coverage.Dir, p.Living)
-	p.beforeEnd = func() { covering.Sample() }
+	p.beforeEnd = func() { covering.Sample(); m.cpu.saveRoots() }
 	return slices.Concat([]op.Family{p.family(), (&second{processes: p}).family()},
 		network.Families(), []op.Family{clock.Family(&p.Table), d.family(), d.crashStates(), measuring,
 			covering.Family()})

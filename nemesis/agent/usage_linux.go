@@ -23,6 +23,7 @@ import (
 // waits for its disk.
 type meter struct {
 	disks *disks
+	cpu   *cpuAccount
 	began time.Time // when the run began
 	// received and sent are the bytes of earlier runs in this network namespace.
 	received, sent uint64
@@ -49,6 +50,7 @@ func (m *meter) usage(_ context.Context, raw json.RawMessage) (any, error) {
 	if err := json.Unmarshal(raw, &args); len(raw) > 0 && err != nil {
 		return nil, wire.Errorf(wire.Refused, "arguments %.200q: %v", raw, err)
 	}
+	m.cpu.saveRoots()
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	now, err := m.look()

@@ -79,6 +79,9 @@ func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
 		if err != nil {
 			return nil, err
 		}
+		if remote, ok := clients.(*driver.Remote); ok {
+			r.stopwatch.AddMeter(remote.CPU)
+		}
 		return plant.Wrap(clients, &r.Config, now, r.dir.WriteJSON), nil
 	}
 	test.Begin = func(nodes []sut.Node) (harness.Recorder, error) {

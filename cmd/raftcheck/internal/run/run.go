@@ -29,6 +29,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/coverage"
+	"github.com/raftcheck/raftcheck/internal/cputime"
 	"github.com/raftcheck/raftcheck/internal/crashcheck"
 	"github.com/raftcheck/raftcheck/internal/crashstate"
 	"github.com/raftcheck/raftcheck/internal/deploy"
@@ -131,9 +132,14 @@ type Result struct {
 	Inputs []tested.Input
 	// Took is the time from the beginning of the run until its reports were written.
 	Took time.Duration
+	// Phases are the phases of the run with their CPU time; nil if the run was abandoned.
+	Phases []timing.Phase
 
 	header history.Header // of the history that Report is about
 }
+
+// CPU returns the CPU time of the run, as far as it was measured.
+func (r Result) CPU() time.Duration { return timing.CPU(r.Phases).Total() }
 
 // Outcome returns the result as one word. A broken promise outranks an error of the harness, since
 // it is proven. An interrupted run must be repeated, and so must a cut run that proved nothing.
@@ -191,6 +197,10 @@ func Do(ctx context.Context, q Request) Result {
 
 func (r *running) do(ctx context.Context) (res Result) {
 	defer func() { res.Inputs, res.Boot, res.Coverage = r.inputs, r.boot, r.coverage }()
+	share := cputime.NewShare()
+	defer share.Close()
+	defer func() { res.Phases = r.stopwatch.Phases() }()
+	r.stopwatch.OwnCPU = share.Times
 	r.stopwatch.Begin("prepare")
 	if err := r.open(); err != nil {
 		return Result{Failure: err}

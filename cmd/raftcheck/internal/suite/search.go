@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/tested"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // search is the search of one system in a night. Each random run gets a row, so that counts are
@@ -195,6 +196,7 @@ const statusInterval = 30 * time.Second
 
 // ended records a run of the search.
 func (x *search) ended(r explore.Run) {
+	x.addPhases(r.Result)
 	stderr := x.night.env.Stderr
 	if r.Refused != "" && !slices.Contains(x.refused, r.Refused) {
 		x.refused = append(x.refused, r.Refused)
@@ -220,6 +222,11 @@ func (x *search) ended(r explore.Run) {
 	}
 }
 
+// addPhases adds the phases of a run to those of the night.
+func (x *search) addPhases(res run.Result) {
+	x.night.summary.Phases = timing.AddPhases(x.night.summary.Phases, res.Phases)
+}
+
 // noteStarted records the settings with which clusters have started, for later nights.
 func (x *search) noteStarted() {
 	summary := x.night.summary
@@ -232,6 +239,7 @@ func (x *search) noteStarted() {
 // interrupted removes a run that ended early. If the search has no other runs, its row says what
 // this run was waiting for, and the run stays for its logs.
 func (x *search) interrupted(res run.Result) {
+	x.addPhases(res)
 	if row := x.night.rowOf(x.pending.Name); res.Cut && len(x.Outcomes) == 0 && row.Why == nil {
 		row.Why, row.Dir = []string{x.night.whyCut(res)}, res.Dir
 		return

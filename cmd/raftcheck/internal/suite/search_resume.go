@@ -12,7 +12,7 @@ import (
 func (s *suite) resumeSearches(
 	ctx context.Context, current currentInputs, last *report.Suite,
 ) error {
-	s.summary.Scenarios = last.Scenarios
+	s.summary.Scenarios, s.summary.Phases = last.Scenarios, last.Phases
 	var unfinished []*search
 	for _, x := range s.searches {
 		var rows []report.SuiteRun

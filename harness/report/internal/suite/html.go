@@ -36,12 +36,12 @@ func (s *Suite) WriteHTML(w io.Writer) error {
 		"cells": cellsOf, "news": (*Failure).news,
 		"doubts": func(s *Suite) []string { return s.Results().Doubts() }, "advice": (*Failure).advice,
 		"plan": (*Failure).openPlan, "closeCommand": (*Failure).closeCommand,
-		"worth": (*Suite).worth, "result": controlLabel,
+		"worth": (*Suite).worth, "result": controlLabel, "cpuTable": cpuTableOf,
 		"listedSets":  func(f *Failure) []night.FindingSet { listed, _ := f.splitSets(); return listed },
 		"otherSets":   func(f *Failure) []night.FindingSet { _, rest := f.splitSets(); return rest },
 		"newSymptoms": func(f *Failure) []night.NewSymptom { return f.tracked().NewSymptoms },
 	}, &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst(), gridOf(s.Scenarios),
-		s.Judge(), s.NewsLine()}, NightsHTML, scenariosHTML, coverageHTML, suiteHTML)
+		s.Judge(), s.NewsLine()}, NightsHTML, scenariosHTML, coverageHTML, cpuHTML, suiteHTML)
 }
 
 // PageOf returns the link to the page of a run, by its name.

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/night"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // Merge combines the shards of a suite that ran on several machines, or in parallel. If a shard ran
@@ -71,6 +72,7 @@ func (s *Suite) join(parts []*Suite) {
 		s.mergeNotes(p)
 		s.mergeScenarios(p)
 		s.mergeControls(p)
+		s.Phases = timing.AddPhases(s.Phases, p.Phases)
 		s.Plans = append(s.Plans, p.Plans...)
 	}
 	for _, p := range parts {

@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/night"
 	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // Suite is the result of a suite of runs. As JSON it is suite.json.
@@ -72,6 +73,8 @@ type Suite struct {
 	Controls []night.Control `json:"controls,omitempty"`
 	// Coverage says which of the store's code has run; nil unless that is instrumented.
 	Coverage *coverage.Summary `json:"coverage,omitempty"`
+	// Phases sums the phases of the runs of all searches.
+	Phases []timing.Phase `json:"phases,omitempty"`
 }
 
 // Tell fills the row from the report of the run.

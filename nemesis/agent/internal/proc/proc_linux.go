@@ -12,17 +12,16 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/raftcheck/raftcheck/internal/cputime"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
-
-// clockTick is the unit of times in /proc, on every architecture that we support.
-const clockTick = 10 * time.Millisecond
 
 // Stat holds the fields of /proc/PID/stat that the agent needs.
 type Stat struct {
 	wire.Process
 	Parent int
 	CPU    time.Duration // CPU time of all its threads, including threads that have ended
+	Reaped time.Duration // CPU time of the children that it has waited for
 }
 
 // parseStat parses a line of /proc/PID/stat. The name is in parentheses and may contain anything,
@@ -33,23 +32,28 @@ func parseStat(line string) (Stat, error) {
 		return Stat{}, fmt.Errorf("stat %.60q: no name in parentheses", line)
 	}
 	f := strings.Fields(line[end+1:])
-	// Fields 3, 4, 14, 15, 20 and 22 of proc(5).
-	const state, parent, user, system, threads, started = 0, 1, 11, 12, 17, 19
+	// Fields 3, 4, 14, 16, 20 and 22 of proc(5).
+	const state, parent, own, reaped, threads, started = 0, 1, 11, 13, 17, 19
 	if len(f) <= started {
 		return Stat{}, fmt.Errorf("stat %.60q: %d fields", line, len(f))
 	}
 	var st Stat
 	var errs [6]error
-	var inUser, inSystem uint64
 	st.Name, st.State = line[open+1:end], f[state]
 	st.PID, errs[0] = strconv.Atoi(strings.TrimSpace(line[:open]))
 	st.Parent, errs[1] = strconv.Atoi(f[parent])
 	st.Threads, errs[2] = strconv.Atoi(f[threads])
 	st.Started, errs[3] = strconv.ParseUint(f[started], 10, 64)
-	inUser, errs[4] = strconv.ParseUint(f[user], 10, 64)
-	inSystem, errs[5] = strconv.ParseUint(f[system], 10, 64)
-	st.CPU = time.Duration(inUser+inSystem) * clockTick
+	st.CPU, errs[4] = parseCPU(f[own], f[own+1])
+	st.Reaped, errs[5] = parseCPU(f[reaped], f[reaped+1])
 	return st, errors.Join(errs[:]...)
+}
+
+// parseCPU returns the sum of a user time and a system time, which are in clock ticks.
+func parseCPU(user, system string) (time.Duration, error) {
+	u, userErr := strconv.ParseUint(user, 10, 64)
+	s, systemErr := strconv.ParseUint(system, 10, 64)
+	return time.Duration(u+s) * cputime.Tick, errors.Join(userErr, systemErr)
 }
 
 // ReadFile reads a short file of /proc. Faults and measurements read such files for every thread,
