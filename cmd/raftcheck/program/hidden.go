@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"runtime"
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
@@ -58,14 +59,18 @@ func hiddenCmds() []*cobra.Command {
 	}
 }
 
-// helperGCPercent is the GOGC of agents and client drivers. Their heaps are so small that with the
-// default they would collect garbage many times a second.
+// helperGCPercent is the GOGC of client drivers. Their heaps are so small that with the default
+// they would collect garbage many times a second.
 const helperGCPercent = 400
 
 // runAgent runs the agent beside a node. As process 1 of a pod it does not exit when its input
 // ends, since the namespaces of the node exist only as long as it does.
 func runAgent(cmd *cobra.Command, _ []string) error {
-	debug.SetGCPercent(helperGCPercent)
+	// An agent's heap is tiny, unless it holds crash states. The ballast keeps collections of a tiny
+	// heap rare without multiplying a large heap. It is never touched, so it takes no memory.
+	const ballastBytes, gcPercent = 24 << 20, 50
+	defer runtime.KeepAlive(make([]byte, ballastBytes))
+	debug.SetGCPercent(gcPercent)
 	return agent.Run(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(),
 		agent.Options{Stay: os.Getpid() == 1, Log: textLog(cmd.ErrOrStderr())})
 }
