@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // serviceTracker compares the service of the cluster with a baseline: the functions that succeeded
@@ -94,6 +95,16 @@ func (in *interpreter) survivorsServe() bool {
 		(!reads || since.Includes(before.Reads(), in.survivors(in.serving)))
 }
 
+// hasBeenDownFor reports whether the cluster or a node has not served for the time d, although the
+// final heal has nothing to heal or to restart. It ignores the loss of single functions, which
+// checkers prove only from the requests after the final heal.
+func (in *interpreter) hasBeenDownFor(d time.Duration) bool {
+	s := &in.service
+	undisturbed := s.faultSeen && in.isFaultFree() && len(in.crashed) == 0
+	return d > 0 && undisturbed && in.now() >= s.lastFaultChange+d &&
+		(s.sinceFault.IsEmpty() || in.works() && !in.survivorsServe())
+}
+
 // awaitRecovery lets clients go on after all faults are healed, until the cluster is back at its
 // baseline on every node, or for long enough to show that the cluster does not recover. A
 // [recoveryWatch] may prolong that.
@@ -103,15 +114,23 @@ func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
 		return nil
 	}
 	r.Stopwatch.Begin("recover")
-	began := r.now()
+	if r.Degradations != nil && in.watch.paused > in.watch.limit/2 {
+		in.watch.proved = r.Degradations(ctx)
+	}
+	began, limit := r.now(), r.times().ServiceWait()
+	if in.sawOutage {
+		limit = min(limit, timing.ShortWait)
+	}
+	in.activity = func() string { return in.recoveryActivity(limit) }
 	over := func() bool { return in.worksOnEveryNode() && !needsWrite() || in.tooManyCrashed() }
 	enough := func() bool {
-		waited := r.now() >= began+r.times().ServiceWait()
+		waited := r.now() >= began+limit
 		return in.tooManyCrashed() ||
 			(waited || over() && !in.needsSample()) && !in.watch.period.suspicious
 	}
 	err := in.run(ctx, generator.Unless(enough, r.Operations), true)
-	if err != nil || ctx.Err() != nil || over() || r.times().ServiceWait() == 0 {
+	in.activity, in.sawOutage = nil, !over() && limit > 0
+	if err != nil || ctx.Err() != nil || !in.sawOutage {
 		return err
 	}
 	return in.gaveUp(began, "every node to serve the same operations as before the faults")

@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
@@ -47,7 +48,7 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 		}
 		agree, _ := agreement(all, len(w.members()), &r.system)
 		if !agree {
-			r.Stopwatch.Doing(r.bootActivity(all))
+			r.Stopwatch.Doing(timing.Waiting(r.BootLimit, r.bootCondition(all)))
 		}
 		if !agree && r.now() > late {
 			late = history.Never
@@ -70,8 +71,8 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 	return context.Cause(ctx)
 }
 
-// bootActivity says what a cluster that does not serve yet is waiting for.
-func (r *run) bootActivity(answers map[sut.NodeID]sut.Status) string {
+// bootCondition says what a cluster that does not serve yet is waiting for.
+func (r *run) bootCondition(answers map[sut.NodeID]sut.Status) string {
 	var silent []string
 	for _, n := range r.cluster.Nodes() {
 		if _, answered := answers[n.ID]; !answered {
@@ -79,9 +80,9 @@ func (r *run) bootActivity(answers map[sut.NodeID]sut.Status) string {
 		}
 	}
 	if silent == nil {
-		return "waiting for the nodes to agree on a leader"
+		return "the nodes to agree on a leader"
 	}
-	return "waiting for " + strings.Join(silent, ", ") + " to serve"
+	return strings.Join(silent, ", ") + " to serve"
 }
 
 const (

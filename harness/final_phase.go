@@ -12,11 +12,14 @@ import (
 )
 
 // finalWaitLimit returns how long the end of a run waits for the cluster. That is limit, unless no
-// operation has succeeded since all faults were healed: the history already proves that outage, so
-// a short wait is enough.
+// operation has succeeded since all faults were healed, or the wait for recovery was in vain: the
+// history already proves that outage, so a short wait is enough.
 func (in *interpreter) finalWaitLimit(limit time.Duration) time.Duration {
 	if in.healed && in.service.sinceFault.IsEmpty() {
 		return timing.ShortWait
+	}
+	if in.sawOutage && !in.worksOnEveryNode() {
+		return min(limit, timing.ShortWait)
 	}
 	return limit
 }
@@ -55,16 +58,17 @@ func (r *run) readFinally(ctx context.Context, in *interpreter) error {
 		if err := in.phase("final"); err != nil {
 			return err
 		}
-		reads := generator.Unless(in.tooManyCrashed, &untilStalled{
-			Generator: r.finalReads(in, r.Final()),
-			limit:     in.finalWaitLimit(r.times().ServiceWait()),
-		})
+		limit := in.finalWaitLimit(r.times().ServiceWait())
+		r.Stopwatch.Doing(timing.Waiting(limit, "each of the final reads"))
+		reads := generator.Unless(in.tooManyCrashed,
+			&untilStalled{Generator: r.finalReads(in, r.Final()), limit: limit})
 		if err := in.run(ctx, reads, false); err != nil || last || ctx.Err() != nil {
 			return err
 		}
 		if err := in.rec.Flush(); err != nil || r.Converged(ctx) {
 			return err
 		}
+		r.Stopwatch.Doing(timing.Waiting(r.times().RecoveryLimit, "reads to return every write"))
 		wait.Sleep(ctx, min(pause, end-r.now()))
 	}
 }

@@ -16,11 +16,18 @@ import (
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
+// survivorsWait is how long the end of a run waits for nodes that are too few to serve. They can
+// only apply what they already have.
+const survivorsWait = time.Second
+
 // finalStatus waits for quiescence, and records the status of every node. Then it stops the watcher
 // and records the watcher's remaining observations.
 func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) error {
 	r.Stopwatch.Begin("final status")
 	began, limit := r.now(), in.finalWaitLimit(r.times().QuiescenceWait())
+	if in.tooManyCrashed() {
+		limit = survivorsWait
+	}
 	all, quiescent, err := r.awaitQuiescence(ctx, in, w, limit)
 	if err != nil || ctx.Err() != nil { // the nodes did not get their time to catch up
 		return err
@@ -55,16 +62,25 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, limit time.Duration,
 ) (all map[sut.NodeID]sut.Status, quiescent bool, err error) {
 	began, stall := r.now(), timing.StallLimit(r.times().RecoveryLimit)
-	end, booted := began+limit, began+time.Duration(r.times().Pace)
+	end, booted := began+limit, in.healedAt+time.Duration(r.times().Pace)
 	rounds := 0 // quiescent rounds in a row; some nodes report a digest only when idle
 	all, _ = w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
 		rounds++
 		if _, quiescent := agreement(all, len(in.survivors(in.members)), &r.system); !quiescent {
 			rounds = 0
 		}
-		for _, lag := range w.applied.behind(all) {
-			end = max(end, min(max(lag.Since, booted)+stall, began+r.times().CatchUpWait()))
+		activity := timing.Waiting(limit, "the nodes to agree on their leader and their state")
+		var behind []string
+		for id, lag := range w.applied.behind(all) {
+			if !in.tooManyCrashed() {
+				end = max(end, min(max(lag.Since, booted)+stall, began+r.times().CatchUpWait()))
+				behind = append(behind, string(id))
+			}
 		}
+		if slices.Sort(behind); len(behind) > 0 {
+			activity = timing.Waiting(r.times().CatchUpWait(), strings.Join(behind, ", ")+" to catch up")
+		}
+		r.Stopwatch.Doing(activity)
 		err = in.takeObserved()
 		return err != nil || rounds == 2 || rounds == 0 && r.now() > end
 	})
@@ -131,6 +147,7 @@ func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) err
 		var have []string
 		var err error
 		began := in.now()
+		in.stopwatch.Doing(timing.Waiting(limit, node+" to list the current members"))
 		_ = wait.Until(limited, wait.Usual, func() bool { // a checker examines the last response
 			have, err = voters(ctx, in.clients, node)
 			return err != nil || slices.Equal(have, want)

@@ -23,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -96,6 +97,9 @@ type Test struct {
 	// CertainFailure returns the name of a failure for which the work should end early, or "". The
 	// goroutine that records calls it often, until it returns a name. It may be nil.
 	CertainFailure func() string
+	// Degradations returns the kinds of degraded service that the flushed history already proves. The
+	// end of the run does not watch them again. It may be nil.
+	Degradations func(ctx context.Context) []class.Class
 
 	// TimeLimit is how long clients work. Overtime is how much longer they may go on while the
 	// nemesis has steps left: on a busy machine faults come late or need a second attempt.

@@ -36,6 +36,7 @@ type interpreter struct {
 	progress func(Progress)
 
 	stopwatch *timing.Stopwatch
+	activity  func() string // says what the run is doing; nil if that does not change
 	workEnds  time.Duration // when the time limit is reached; 0 outside of the work
 
 	certainFailure func() string // may be nil
@@ -62,8 +63,12 @@ type interpreter struct {
 	nemesisMax  int     // how many faults may run at once
 	nemesisBusy int     // how many run now
 	nemesisDone chan faultResult
-	faultsOver  bool // the nemesis has nothing left to do
-	healed      bool // all faults are healed, and no fault follows
+	faultsOver  bool          // the nemesis has nothing left to do
+	healed      bool          // all faults are healed, and no fault follows
+	healedAt    time.Duration // when the final heal ended
+	// sawOutage says that the cluster has not recovered, although it had no fault for long enough
+	// to prove an outage.
+	sawOutage bool
 
 	crashed              map[string]bool // nodes that exited unasked and have not answered since
 	stepsThatExcuseExits []int           // steps during which processes may exit unasked
@@ -284,25 +289,10 @@ func (in *interpreter) tick() error {
 		return nil
 	}
 	in.lastFlush = now
-	if in.workEnds > 0 && now > in.workEnds {
-		in.stopwatch.Doing(in.overtimeActivity())
+	if in.activity != nil {
+		in.stopwatch.Doing(in.activity())
 	}
 	return in.rec.Flush()
-}
-
-// overtimeActivity says why the work goes on after its time limit.
-func (in *interpreter) overtimeActivity() string {
-	switch {
-	case in.nemesisBusy > 0:
-		return "waiting for a fault to be injected or healed"
-	case in.watch.pausesPlan():
-		return "watching the cluster, which serves worse than before the faults"
-	case in.faultsOver:
-		return "waiting for the last responses from the nodes"
-	case len(in.counts.Broken) == 0 && !in.works():
-		return "waiting for the cluster to serve before the next fault"
-	}
-	return "waiting for faults that are behind schedule"
 }
 
 func (in *interpreter) record(op history.Op) error {

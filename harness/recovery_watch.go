@@ -1,12 +1,14 @@
 package harness
 
 import (
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/service"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -38,6 +40,8 @@ type recoveryWatch struct {
 	sampled                 bool          // some period has been watched for sampleTime
 	// paused is how long the plan has been paused. The clock of the nemesis is behind by that much.
 	paused time.Duration
+	// proved lists the findings that earlier periods have proved, and that need no further watch.
+	proved []class.Class
 }
 
 // watchedPeriod is the time since a fault was last injected or healed.
@@ -50,6 +54,7 @@ type watchedPeriod struct {
 	mayPause       bool          // earlier periods have not used up the pauses of the run
 	hasSample      bool
 	suspicious     bool
+	awaited        string // what would end the suspicion, in words that follow "waiting for"
 }
 
 func (w *recoveryWatch) window() time.Duration { return w.limit / timing.WatchWindows }
@@ -133,5 +138,19 @@ func (in *interpreter) assessService(now time.Duration) {
 	// If nodes are busy, one window is watched all the same, for a note in the report.
 	slow = slow && (now >= w.busyUntil || now >= w.starvedUntil && age < w.window()+sampleTime)
 	unsettled := now < p.unsettledUntil && now >= w.busyUntil
-	p.suspicious = age < w.limit+sampleTime && (slow || unsettled || fails)
+	p.awaited = w.awaited(fails, slow, unsettled)
+	p.suspicious = age < w.limit+sampleTime && p.awaited != ""
+}
+
+// awaited returns [watchedPeriod.awaited] for these symptoms; "" if none of them needs a watch.
+func (w *recoveryWatch) awaited(fails, slow, unsettled bool) string {
+	switch {
+	case fails && !slices.Contains(w.proved, class.LowSuccessRate):
+		return "the success rate to return to normal"
+	case slow && !slices.Contains(w.proved, class.HighLatency):
+		return "the latency to return to normal"
+	case unsettled && !slices.Contains(w.proved, class.RepeatedElections):
+		return "the leader to stop changing"
+	}
+	return ""
 }

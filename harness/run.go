@@ -208,11 +208,11 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 	}
 	end := start + r.times().Work
 	in.counts.TimeLimit, in.counts.Leaderless = r.times().Work, r.system.Leaderless || r.system.Sharded
-	in.workEnds, in.stopwatch = end, r.Stopwatch
+	in.workEnds, in.stopwatch, in.activity = end, r.Stopwatch, in.workActivity
 	err := in.run(ctx, generator.Unless(
 		func() bool { return in.tooManyCrashed() || in.faultsOver && r.now() >= end },
 		generator.Until(end+r.times().Overtime, r.Operations)), true)
-	in.workEnds, in.endsEarly = 0, false
+	in.workEnds, in.endsEarly, in.activity = 0, false, nil
 	err = errors.Join(err, r.ownFailure(ctx, in), r.heal(ctx, in))
 	if err != nil || ctx.Err() != nil {
 		return err
@@ -259,6 +259,7 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 		return nil
 	}
 	r.Stopwatch.Begin("heal")
+	r.Stopwatch.Doing(timing.Waiting(r.times().HealWait(), "all faults to be healed"))
 	if err := in.phase("heal"); err != nil {
 		r.Log.Error("cannot record the start of the heal phase", "error", err)
 	}
@@ -272,12 +273,13 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 	if !in.isFaultFree() {
 		in.watch.noteFaultChange()
 	}
+	in.sawOutage = in.hasBeenDownFor(r.times().Faults.Hold)
 	clear(in.crashed) // the heal restarts crashed nodes
 	err := in.record(invoke)
 	done, failed := in.healAndRecord(func() history.Op { return in.nemesis.Heal(ctx) })
 	in.setMembers(in.nemesis.Members())
 	in.awaitService(r.now())
-	in.healed = true
+	in.healed, in.healedAt = true, r.now()
 	done.Process, done.Type, done.Time = history.Nemesis, history.Info, r.now()
 	return errors.Join(err, failed, in.record(done), in.rec.Flush())
 }

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 const (
@@ -170,6 +173,7 @@ func signed(n *uint64) *int64 {
 // or a note; see [usage.NeedsWatching].
 func (g *usageMeter) watchIdle(ctx context.Context) {
 	g.measureAll(ctx, false)
+	limit := g.run.times().RecoveryLimit
 	for wait, watch := firstIdleWait, len(g.hosts) > 0; watch; wait = usageInterval {
 		select {
 		case <-ctx.Done():
@@ -177,9 +181,16 @@ func (g *usageMeter) watchIdle(ctx context.Context) {
 		case <-time.After(wait):
 		}
 		g.measureAll(ctx, true)
-		watch = false
-		for _, all := range g.samples {
-			watch = watch || usage.NeedsWatching(all, g.run.now(), g.run.times().RecoveryLimit)
+		var busy []string
+		for id, all := range g.samples {
+			if usage.NeedsWatching(all, g.run.now(), limit) {
+				busy = append(busy, string(id))
+			}
+		}
+		if watch = len(busy) > 0; watch {
+			slices.Sort(busy)
+			g.run.Stopwatch.Doing(timing.Waiting(usage.WatchLimit(limit),
+				"the resource usage of "+strings.Join(busy, ", ")+" to settle"))
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"time"
@@ -58,6 +59,19 @@ type agenda struct {
 	// its window.
 	delay, endingDelay time.Duration
 	windowWaitEnded    func(step int) bool
+
+	// held and upcoming say why [agenda.next] last returned no step: upcoming is the first step whose
+	// time had not come, or nil. acted is when the latest injection or heal ended.
+	held     hold
+	upcoming *planned
+	acted    time.Duration
+}
+
+// hold is a step whose next action waits for the cluster. The zero value is no such step.
+type hold struct {
+	step      *planned
+	condition string // in words that follow "waiting for"
+	limit     time.Duration
 }
 
 // planned is a step and the next action for it.
@@ -105,6 +119,7 @@ func (a *agenda) isDone() bool {
 // next returns the step to act on now. If there is none, wake is when to call next again; 0 means
 // after the next operation has ended.
 func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
+	a.held, a.upcoming = hold{}, nil
 	for _, p := range a.steps {
 		if !p.open && a.isTooLate(p, now) {
 			p.over = true
@@ -113,14 +128,18 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 		case p.over || p.busy:
 		case at > now:
 			if at < onRequest && (wake == 0 || at < wake) {
-				wake = at
+				wake, a.upcoming = at, p
 			}
 		case !p.heal && a.mustWait(p):
-		case a.waitsForTurn(p), a.waitsForPlan(p), !p.heal && a.waitsForStandby(p, now),
-			p.heal && a.waitsForService(p, max(at, a.healed), now),
-			!p.heal && a.times.FollowStore && !p.inScenario() && a.waitsForService(p, a.healed, now),
-			!p.heal && a.waitsForRecovery(p, now):
+		case a.waitsForTurn(p), a.waitsForPlan(p):
 			wake = now + holdPause
+		case !p.heal && a.waitsForStandby(p, now):
+			wake, a.held = now+holdPause, cmp.Or(a.held, hold{p, "a standby to catch up", a.standby.CatchUp})
+		case p.heal && a.waitsForService(p, max(at, a.healed), now),
+			!p.heal && a.times.FollowStore && !p.inScenario() && a.waitsForService(p, a.healed, now):
+			wake, a.held = now+holdPause, cmp.Or(a.held, hold{p, "the cluster to serve", a.times.Hold})
+		case !p.heal && a.waitsForRecovery(p, now):
+			wake, a.held = now+holdPause, cmp.Or(a.held, hold{p, "every node to serve", a.times.Hold})
 		case due == nil || p.at < due.at:
 			due = p
 		}
@@ -261,6 +280,7 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 		return
 	}
 	p := a.steps[at]
+	a.held, a.upcoming, a.acted = hold{}, nil, now
 	p.busy, p.injected = false, v.Action == "inject" && v.Outcome != SkippedFault
 	a.updateStandby(p, v, now)
 	if p.step.inEnding() {

@@ -33,6 +33,7 @@ type Env struct {
 	ledger  ledger
 	members members
 	choices choiceLog
+	waits   waitList
 	waiting sync.Mutex // see leaderDuringFault
 
 	// The fields below are for scenarios.
@@ -72,7 +73,7 @@ func (e *Env) nodes() []sut.Node {
 
 const (
 	// leaderLimit is how long a fault that targets the leader waits for a leader: long enough for
-	// another fault that stops a majority to end, and for some elections.
+	// another fault that stops a majority to end, and for some elections of a fast store.
 	leaderLimit = 10 * time.Second
 	// verifyLimit bounds the wait for evidence. A node on a JVM takes two seconds until it reads its
 	// disk, and a node may send nothing for as long during an election.
@@ -88,12 +89,13 @@ func (e *Env) within(
 
 // leader waits until a node leads.
 func (e *Env) leader(ctx context.Context) (sut.NodeID, error) {
-	waiting, cancel := e.within(ctx, leaderLimit)
+	limit := e.allow(max(leaderLimit, e.electionTime()))
+	waiting, cancel := e.waits.begin(ctx, limit, "a leader, which a fault needs")
 	defer cancel()
 	var id sut.NodeID
 	err := poll(waiting, func() bool { id = e.currentLeader(waiting); return id != "" })
 	if err != nil {
-		return "", Skip("there was no leader for %v%s", e.Pace.Extend(leaderLimit).Round(time.Second),
+		return "", Skip("there was no leader for %v%s", limit.Round(time.Second),
 			e.describeUnknownLeader(ctx))
 	}
 	return id, nil

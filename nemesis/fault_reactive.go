@@ -81,7 +81,7 @@ func reportsEvent(s sut.System, event string) bool {
 		slices.Contains(polledEvents(), event) || slices.Contains(observedEvents(), event)
 }
 
-// reactLimit bounds the wait for a provoked event; an election takes less.
+// reactLimit bounds the wait for a provoked event, unless an election may take longer.
 const reactLimit = 3 * time.Second
 
 // react returns an injector that provokes an event with one fault, and injects another fault into
@@ -89,7 +89,7 @@ const reactLimit = 3 * time.Second
 // fail.
 func react(provoke injector, on string, followUp injector, mayFail bool) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
-		t, err := env.eventTrigger(ctx, on, reactLimit)
+		t, err := env.eventTrigger(ctx, on, max(reactLimit, env.electionTime()))
 		if err != nil {
 			return Effect{}, err
 		}

@@ -89,7 +89,7 @@ func (e *Env) ready(ctx context.Context, id sut.NodeID) error {
 
 // awaitResponse is like ready with the given limit.
 func (e *Env) awaitResponse(ctx context.Context, id sut.NodeID, limit time.Duration) error {
-	ctx, cancel := e.within(ctx, limit)
+	ctx, cancel := e.waits.begin(ctx, e.Pace.Extend(limit), string(id)+" to respond after its start")
 	defer cancel()
 	var last error
 	err := poll(ctx, func() bool {

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
@@ -50,7 +49,7 @@ func (e *Env) settle(ctx context.Context) error {
 	if o == nil {
 		return nil
 	}
-	calm := e.Pace.Extend(max(2*capability.Of(e.System).ElectionTimeout, time.Second))
+	calm := e.allow(max(e.electionTime(), time.Second))
 	since := time.Now()
 	for end := since.Add(calm + e.Pace.Extend(verifyLimit)); ctx.Err() == nil; {
 		unchanged := e.advanceStep(ctx, o, readyLimit)

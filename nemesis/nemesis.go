@@ -76,7 +76,7 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 	}
 	n := &Nemesis{env: env, catalog: catalog, log: log, start: start, tasks: map[int]*task{}}
 	n.agenda = agenda{mode: s.mode(), atOnce: s.AtOnce(), tested: map[string]bool{},
-		deposes: n.deposes, healed: start, windowWaitEnded: env.windowWaitEnded}
+		deposes: n.deposes, healed: start, acted: start, windowWaitEnded: env.windowWaitEnded}
 	n.agenda.standby.CatchUp = capability.Of(env.System).StandbyTime()
 	n.agenda.standby.Restart(start)
 	for _, step := range s.Steps {
@@ -229,13 +229,15 @@ const doLimit = 30 * time.Second
 
 // Do implements the harness's Nemesis: it injects or heals what op says.
 func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
-	ctx, cancel := n.env.within(ctx, doLimit)
-	defer cancel()
 	var v Value
 	if err := json.Unmarshal(op.Value, &v); err != nil {
 		op.Error = err.Error()
 		return op
 	}
+	// A reactive fault waits for a leader, and then for its successor.
+	limit := n.env.Pace.Extend(doLimit) + 2*n.env.electionTime()
+	ctx, cancel := n.env.waits.begin(ctx, limit, n.describe(v.Step)+" to be "+v.Action+"ed")
+	defer cancel()
 	risky := v.Majority == nil
 	n.enter(risky)
 	n.env.ledger.begin(v.Step)

@@ -67,8 +67,9 @@ func (t trigger) fire(ctx context.Context, env *Env, step Step, inject injector)
 // provocation is verified, so the caller must call provoked, which waits for the provocation's
 // result. provoked is nil if the trigger provokes nothing.
 func (t trigger) wait(ctx context.Context, env *Env) (came bool, provoked func() (Effect, error)) {
+	limit, what := env.allow(t.limit), t.name+", which triggers a fault"
 	if t.provoke == nil {
-		waiting, cancel := env.within(ctx, t.limit)
+		waiting, cancel := env.waits.begin(ctx, limit, what)
 		defer cancel()
 		return t.moment.await(waiting), nil
 	}
@@ -80,7 +81,7 @@ func (t trigger) wait(ctx context.Context, env *Env) (came bool, provoked func()
 	provoking.Go(func() {
 		defer giveUp()
 		if cause, err = t.provoke(); !Skipped(err) {
-			limited, cancel := env.within(waiting, t.limit)
+			limited, cancel := env.waits.begin(waiting, limit, what)
 			defer cancel()
 			<-limited.Done()
 		}
@@ -94,7 +95,7 @@ func (t trigger) wait(ctx context.Context, env *Env) (came bool, provoked func()
 // missed returns the result of a step whose fault is not injected, since its moment did not come.
 func (t trigger) missed(env *Env, provoked func() (Effect, error)) (Effect, error) {
 	miss := fmt.Errorf("no node reported %s within %v", t.name,
-		env.Pace.Extend(t.limit).Round(time.Millisecond))
+		env.allow(t.limit).Round(time.Millisecond))
 	if provoked == nil {
 		return Effect{}, Skip("%v", miss)
 	}

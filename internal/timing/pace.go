@@ -16,6 +16,12 @@ func (p Pace) Extend(limit time.Duration) time.Duration {
 	return time.Duration(float64(limit) * max(1, float64(p)/float64(usualPace)))
 }
 
+// Allow is like [Pace.Extend], but adds at most the time of one boot. It is for a limit that
+// already follows the store, as a multiple of its election timeout does.
+func (p Pace) Allow(limit time.Duration) time.Duration {
+	return min(p.Extend(limit), limit+time.Duration(p))
+}
+
 // maxStretch is the largest result of [Pace.Stretch].
 const maxStretch = 4
 

@@ -65,7 +65,7 @@ var activities = map[string]string{
 	"prepare":        "preparing the programs and images of the nodes",
 	"start":          "starting the nodes",
 	"boot":           "waiting for the nodes to serve",
-	"work":           "running the workload",
+	"work":           Working,
 	"heal":           "healing all faults",
 	"recover":        "waiting for the cluster to recover",
 	"final reads":    "making the final reads",

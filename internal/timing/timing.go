@@ -125,7 +125,7 @@ func New(s Settings, store Store) Timing {
 	}
 	// Late required operations may double the work. Then each node may have to answer as many reads
 	// as the run had operations.
-	ending := t.Work + t.Pace.Extend(minFinalReadTime) + time.Duration(s.Nodes)*t.Work
+	ending := t.Work + t.Pace.Allow(minFinalReadTime) + time.Duration(s.Nodes)*t.Work
 	waits := t.HealWait() + t.RecoveryLimit + 2*t.ServiceWait() + t.CatchUpWait() +
 		t.QuiescenceWait() + 2*WatchTime(t.RecoveryLimit)
 	t.Deadline = t.Work + t.Overtime + ending + waits

@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // live shows the progress of a run: on a terminal as one line that updates itself, otherwise as a
@@ -71,10 +72,18 @@ func (l *live) breakSilence() {
 	defer l.mu.Unlock()
 	if l.silence != nil {
 		l.erase()
-		fmt.Fprintf(l.out, "%s (%v so far)\n", l.activity, time.Since(l.activityBegan).Round(time.Second))
+		fmt.Fprintln(l.out, l.activitySoFar())
 		l.notePrinted()
 	}
 }
+
+// activitySoFar says what the run is doing, and for how long it has done that.
+func (l *live) activitySoFar() string {
+	return fmt.Sprintf("%s (%v so far)", l.activity, time.Since(l.activityBegan).Round(time.Second))
+}
+
+// noticeableWait is the time after which a wait replaces the progress of the work.
+const noticeableWait = 2 * time.Second
 
 // notePrinted starts the wait for the next silence.
 func (l *live) notePrinted() {
@@ -160,10 +169,13 @@ func (l *live) line(p harness.Progress) string {
 	return strings.Join(append(parts, l.faults(p)), "  ")
 }
 
-// stage returns the phase of the run, or how long clients have worked.
+// stage returns what the run waits for, its phase, or how long clients have worked.
 func (l *live) stage(p harness.Progress) string {
 	worked := (p.At - l.began).Round(time.Second)
 	switch {
+	case l.activity != "" && l.activity != timing.Working &&
+		time.Since(l.activityBegan) >= noticeableWait:
+		return l.activitySoFar()
 	case p.Phase == "heal": // which lasts until the cluster has recovered
 		return l.activity
 	case p.Phase == "final" || p.Phase == "done":

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // progressOf reports the progress of a run of 30 s that lasts 6 s longer, ten times a second.
@@ -64,7 +65,7 @@ func TestATerminalHasOneLineOfProgress(t *testing.T) {
 	var out bytes.Buffer
 	l := newLive(&out, false, 30*time.Second)
 	l.terminal = true
-	l.setActivity("waiting for faults that are behind schedule")
+	l.setActivity(timing.Working)
 	progressOf(l)
 	l.say("judging")
 	lines := strings.Split(out.String(), "\n")
@@ -78,9 +79,22 @@ func TestATerminalHasOneLineOfProgress(t *testing.T) {
 		seen[stage] = true
 	}
 	for _, stage := range []string{"[##########----------] 15s of 30s",
-		"6s over the time limit, waiting for faults that are behind schedule", "final reads"} {
+		"6s over the time limit, running the workload", "final reads"} {
 		if !seen[stage] {
 			t.Errorf("it never says %q", stage)
 		}
 	}
+}
+
+func TestALongWaitIsShownWithinTheTimeLimit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLive(&bytes.Buffer{}, false, 30*time.Second)
+		l.setActivity("waiting up to 2m for n1")
+		for _, want := range []string{"9s of 30s", "waiting up to 2m for n1 (5s so far)"} {
+			if got := l.stage(harness.Progress{Phase: "work", At: 9 * time.Second}); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+			time.Sleep(5 * time.Second)
+		}
+	})
 }

@@ -186,10 +186,13 @@ func (t trend) patience() time.Duration {
 	return 0
 }
 
+// WatchLimit returns how long idle nodes are watched at most. limit is the recovery limit.
+func WatchLimit(limit time.Duration) time.Duration { return max(longestWatch, 2*limit) }
+
 // needsWatching reports whether samples after now may lead to a note or a leak.
 func (t trend) needsWatching(now, limit time.Duration) bool {
 	idle, patience := now-t.idle[0].time, t.patience()
-	longest := max(longestWatch, 2*limit)
+	longest := WatchLimit(limit)
 	if _, proved := t.leak(limit); proved || patience == 0 || idle >= longest {
 		return false
 	}

@@ -145,7 +145,7 @@ func (s *Spec) lacks(function string) bool {
 
 // addFaults adds a nemesis that carries out the plan.
 func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
-	test.FaultsAtOnce = r.Plan.AtOnce()
+	test.FaultsAtOnce, test.Degradations = r.Plan.AtOnce(), r.degradations
 	if r.external() {
 		test.FaultsAtOnce = config.MaxNodes
 	}

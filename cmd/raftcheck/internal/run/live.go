@@ -2,10 +2,13 @@ package run
 
 import (
 	"cmp"
+	"context"
+	"slices"
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/linearizability"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -51,4 +54,32 @@ func (w *watched) Append(op history.Op) error {
 		w.tell(w.found)
 	}
 	return nil
+}
+
+// degradations implements [harness.Test.Degradations].
+func (r *running) degradations(ctx context.Context) (proved []class.Class) {
+	checkers := slices.DeleteFunc(check.Stock(), func(c check.Checker) bool {
+		return c.Name() != "degradation" && c.Name() != "stable-leader"
+	})
+	for _, res := range r.checkSoFar(ctx, checkers).Results {
+		for _, f := range res.Findings {
+			if res.Validity == check.Invalid {
+				proved = append(proved, class.Class(f.Class))
+			}
+		}
+	}
+	return proved
+}
+
+// checkSoFar checks the part of the history that has been flushed. The verdict is unknown if the
+// history cannot be read.
+func (r *running) checkSoFar(ctx context.Context, checkers []check.Checker) *check.Verdict {
+	h, err := history.ReadFile(r.dir.HistoryPath())
+	if err != nil {
+		r.log.Warn("could not read the history during the run", "error", err)
+		return &check.Verdict{}
+	}
+	ctx, cancel := context.WithTimeout(ctx, r.Config.CheckLimit)
+	defer cancel()
+	return check.Judge(ctx, &check.Input{History: h, Promises: check.PromisesOf(h)}, checkers)
 }

@@ -64,15 +64,7 @@ func (s *Spec) validateWaived() error {
 
 // converged reports whether the latest round of final reads has found every acknowledged write.
 func (r *running) converged(ctx context.Context) bool {
-	h, err := history.ReadFile(r.dir.HistoryPath())
-	if err != nil {
-		r.log.Warn("could not read the history to see whether the nodes have converged", "error", err)
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, r.Config.CheckLimit)
-	defer cancel()
-	in := &check.Input{History: h, Promises: check.PromisesOf(h)}
-	return check.Judge(ctx, in, workloads.CheckersFor(r.Workload, r.Promises.Reads)).Validity ==
+	return r.checkSoFar(ctx, workloads.CheckersFor(r.Workload, r.Promises.Reads)).Validity ==
 		check.Valid
 }
 

@@ -113,7 +113,7 @@ type Result struct {
 	// Interrupted says that the context ended before the run, and not because of a budget.
 	Interrupted bool
 	// Cut says that a budget ended the run, which is then never valid. CutWhile says what the run was
-	// doing, such as "waiting for n1 to serve".
+	// doing, such as "waiting up to 5m for n1 to serve".
 	Cut      bool
 	CutWhile string
 	// EndedBy names the failure for which the run ended early, or is "". Such a run is never valid.

@@ -1,0 +1,90 @@
+package nemesis
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// Activity says what the plan is waiting for, in words that follow "the run is". planned reports
+// that it only waits for the time of its next action. The goroutine that calls Next may call it.
+func (n *Nemesis) Activity() (text string, planned bool) {
+	if text := n.env.waits.latest(); text != "" {
+		return text, false
+	}
+	a := &n.agenda
+	if p := a.held.step; p != nil {
+		return timing.Waiting(a.held.limit, a.held.condition+" before "+n.action(p)), false
+	}
+	if p := a.upcoming; p != nil {
+		return timing.Waiting(a.timeOf(p)-a.acted, "the planned time of "+n.action(p)), true
+	}
+	return timing.Working, true
+}
+
+// action describes the next action of p, such as "healing kill on n1".
+func (n *Nemesis) action(p *planned) string {
+	if p.heal {
+		return "healing " + n.describe(p.step.ID)
+	}
+	return "injecting " + n.describe(p.step.ID)
+}
+
+// describe names the fault of a step and its nodes, or its target until the nodes are known.
+func (n *Nemesis) describe(step int) string {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	t := n.tasks[step]
+	where := string(t.step.Target)
+	if len(t.effect.Nodes) > 0 {
+		where = strings.Trim(fmt.Sprint(t.effect.Nodes), "[]")
+	}
+	return t.step.Fault + " on " + where
+}
+
+// waitList holds the descriptions of the waits of faults that are being injected or healed. Its
+// methods may be called concurrently.
+type waitList struct {
+	mu    sync.Mutex
+	texts []*string // in the order in which the waits began
+}
+
+// begin is [context.WithTimeout] for a wait that is listed until it is cancelled.
+func (l *waitList) begin(
+	ctx context.Context, limit time.Duration, what string,
+) (context.Context, context.CancelFunc) {
+	text := timing.Waiting(limit, what)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.texts = append(l.texts, &text)
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	return ctx, func() {
+		cancel()
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.texts = slices.DeleteFunc(l.texts, func(t *string) bool { return t == &text })
+	}
+}
+
+// latest describes the wait that began last, which is the most specific; "" if there is none.
+func (l *waitList) latest() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.texts) == 0 {
+		return ""
+	}
+	return *l.texts[len(l.texts)-1]
+}
+
+// electionTime returns how long the store may take to elect a leader if the first attempt fails; 0
+// if it declares no election timeout.
+func (e *Env) electionTime() time.Duration { return 2 * capability.Of(e.System).ElectionTimeout }
+
+// allow is [timing.Pace.Allow] for the pace of the cluster.
+func (e *Env) allow(limit time.Duration) time.Duration { return timing.Pace(e.Pace).Allow(limit) }
