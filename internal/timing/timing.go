@@ -18,6 +18,8 @@ type Settings struct {
 	Planned bool
 	// Adjustable says that the user has set none of the plan's times, so they may follow the store.
 	Adjustable bool
+	// Fitted says that the plan's times already follow the store, and are not stretched.
+	Fitted bool
 	// Search says that the run is one of many, and should not wait for faults that make no progress.
 	Search                 bool
 	Recovery, Availability Limit
@@ -110,7 +112,7 @@ func New(s Settings, store Store) Timing {
 	}
 	if s.Planned {
 		t.Overtime = maxFaultDelay + lastFaultTime + 2*WatchTime(t.RecoveryLimit)
-		if s.Adjustable {
+		if s.Adjustable && !s.Fitted {
 			t.Stretch = Pace(store.Boot).Stretch()
 		}
 	}

@@ -130,6 +130,7 @@ func testCmd() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			q.PlanFromElections()
 			return runTest(cmd, q, opts)
 		},
 	}

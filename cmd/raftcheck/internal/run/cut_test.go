@@ -129,7 +129,7 @@ func (stuckRuntime) Up(context.Context, cluster.Spec) (cluster.Cluster, error) {
 func TestABudgetEndsAStartThatHangs(t *testing.T) {
 	for want, hang := range map[string]func(*Spec){
 		"waiting up to 5m for n2 to serve": func(s *Spec) { s.System = silentNode{s.System} },
-		"starting the nodes":      func(s *Spec) { s.runtime = stuckRuntime{s.runtime} },
+		"starting the nodes":               func(s *Spec) { s.runtime = stuckRuntime{s.runtime} },
 	} {
 		spec := fakeSpec(t, func(*config.Config) {})
 		hang(&spec)

@@ -73,10 +73,16 @@ func (s *Spec) Draw(missing Missing) (dropped Dropped, err error) {
 	}
 	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults),
 		func(f nemesis.Fault) bool { return s.Drops(f, missing, &dropped) })
-	if short, ok := errors.AsType[*nemesis.TooShortError](s.wishes(s.Faults).Check()); ok {
-		fit := s.fewest(short.Fit)
-		dropped.NoTime, s.Faults = len(s.Faults)-len(fit), fit
+	supported := len(s.Faults)
+	if s.slowElections {
+		if err := s.fitFailovers(); err != nil {
+			return dropped, err
+		}
 	}
+	if short, ok := errors.AsType[*nemesis.TooShortError](s.wishes(s.Faults).Check()); ok {
+		s.Faults = s.fewest(short.Fit)
+	}
+	dropped.NoTime = supported - len(s.Faults)
 	cfg := &s.Config
 	plan, err := nemesis.Plan(s.wishes(s.Faults), source(cfg.Seed, "faults"))
 	if err != nil {
@@ -126,17 +132,19 @@ func (s *Spec) wishes(faults []nemesis.Fault) nemesis.Wishes {
 }
 
 // fewest chooses n kinds of fault, and at least one. It takes all faults that the settings name,
-// even if there are more than n, then the essential faults of the default group, then others by the
-// seed.
+// even if there are more than n, then the failovers of a store that elects slowly, then the
+// essential faults of the default group, then others by the seed.
 func (s *Spec) fewest(n int) (chosen []nemesis.Fault) {
 	rank := func(i int) int {
 		switch f := s.Faults[i]; {
 		case s.isNamed(f):
 			return 0
-		case nemesis.IsEssential(f) && isNamed(s.Config.Faults, DefaultFaults):
+		case s.causesFailover(f):
 			return 1
+		case nemesis.IsEssential(f) && isNamed(s.Config.Faults, DefaultFaults):
+			return 2
 		}
-		return 2
+		return 3
 	}
 	order := source(s.Config.Seed, "kinds").Perm(len(s.Faults))
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(rank(a), rank(b)) })
@@ -234,7 +242,13 @@ func (r *running) tellDropped(d Dropped) {
 	for _, text := range d.Sentences() {
 		r.say("%s", text)
 	}
-	if d.NoTime > 0 {
+	switch {
+	case d.NoTime == 0:
+	case r.slowElections:
+		r.say("an election takes up to %v, so there is time for only %d of %d faults: %s; use --faults "+
+			"to name others", r.Capabilities.ElectionTimeout, len(r.Faults), len(r.Faults)+d.NoTime,
+			strings.Join(r.Config.Faults, ", "))
+	default:
 		r.say("there is time for only %d of %d faults; these were chosen at random: %s", len(r.Faults),
 			len(r.Faults)+d.NoTime, strings.Join(r.Config.Faults, ", "))
 	}

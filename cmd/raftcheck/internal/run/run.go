@@ -179,6 +179,7 @@ type running struct {
 	tornDown <-chan error           // nil unless the cluster is being removed
 
 	timing    timing.Timing // set once the cluster serves
+	estimate  time.Duration // the expected length of the run, as the user was told
 	stopwatch timing.Stopwatch
 	recorder  *history.Recorder
 	watched   *watched // the recorder, with a checker that checks each operation
@@ -247,6 +248,7 @@ func (r *running) work(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	r.tellEstimate()
 	r.say("bringing up %d nodes (%s)", r.AllNodes(), r.nodes.Runtime.Name())
 	test := r.test(ctx, header)
 	defer r.watchForFailure(ctx, test)()

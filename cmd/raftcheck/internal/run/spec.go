@@ -37,6 +37,8 @@ type Spec struct {
 	drawn  []string // the names of the Faults that were drawn from a group
 	// Plan says which fault comes when. It is nil until it is drawn.
 	Plan *nemesis.Schedule
+	// slowElections says that the times of the plan follow from the election timeout.
+	slowElections bool
 
 	catalog catalog.Catalog
 	ref     sut.Ref         // names System to the client driver

@@ -15,7 +15,7 @@ func (r *running) setTiming(h history.Header, store timing.Store) (_ history.Hea
 	store.Election = r.Capabilities.ElectionTimeout
 	asked := timing.Settings{
 		Work: r.Config.TimeLimit, Nodes: r.AllNodes(), Planned: len(r.Plan.Steps) > 0,
-		Adjustable: r.Config.Paced, Search: r.InSearch,
+		Adjustable: r.Config.Paced, Fitted: r.slowElections, Search: r.InSearch,
 	}
 	asked.Recovery, asked.Availability = settings.Limits(&r.Config)
 	r.timing = timing.New(asked, store)
@@ -26,6 +26,7 @@ func (r *running) setTiming(h history.Header, store timing.Store) (_ history.Hea
 		r.Config.Stretch(by)
 		h, err = r.save()
 	}
+	r.correctEstimate(store.Boot)
 	h.RecoveryLimit, h.AvailabilityLimit = r.timing.RecoveryLimit, r.timing.AvailabilityLimit
 	return h, err
 }

@@ -32,7 +32,7 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 	f.StringVar(&cfg.Plan, "plan", cfg.Plan, "a YAML file with the faults and their times")
 	f.DurationVar(&cfg.TimeLimit, "time-limit", cfg.TimeLimit,
 		"how long clients work; extended by up to 5m if a busy machine delays the faults.\n"+
-			"Without this flag or fault times, a slow cluster gets up to four times as long")
+			"Without this flag or fault times, a cluster that boots or elects slowly gets more time")
 	f.Float64Var(&cfg.Rate, "rate", cfg.Rate, "total operations per second of all clients")
 	f.Var(loadFlag{&cfg.Load}, "load", "shape of the load, as comma-separated name=value pairs: "+
 		strings.Join(config.LoadNames(), ", "))

@@ -1,0 +1,51 @@
+package run
+
+import (
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+const (
+	// usualOverhead is how long a healthy run takes to start its nodes, and again to end.
+	usualOverhead = 2 * time.Second
+	// noticeableError is the least error of an estimate that is worth a correction.
+	noticeableError = 15 * time.Second
+)
+
+// tellEstimate says how long the run should take, if the cluster serves after one election.
+func (r *running) tellEstimate() {
+	start := usualOverhead + r.Capabilities.ElectionTimeout
+	r.estimate = time.Since(r.began) + start + r.expectedRest(0)
+	r.say("the run should take about %s", timing.RoundUp(r.estimate))
+}
+
+// correctEstimate tells a new estimate if the boot has changed it by more than a quarter.
+func (r *running) correctEstimate(boot time.Duration) {
+	total := time.Since(r.began) + r.expectedRest(boot)
+	if (total - r.estimate).Abs() > max(noticeableError, r.estimate/4) {
+		r.say("the run is now expected to take about %s in total", timing.RoundUp(total))
+	}
+}
+
+// expectedRest returns how long a correct store needs from the start of the work to the verdict.
+// Faults outlast the time limit if they wait for slow elections and restarts.
+func (s *Spec) expectedRest(boot time.Duration) time.Duration {
+	var faults time.Duration
+	for _, step := range s.Plan.Steps {
+		if faults += step.For; deposes(step) {
+			faults += max(s.Capabilities.ElectionTimeout-step.For, 0)
+		}
+		if step.Fault == faultname.Kill {
+			faults += boot
+		}
+	}
+	return max(s.Config.TimeLimit, faults/time.Duration(max(s.Plan.AtOnce(), 1))) + usualOverhead
+}
+
+// deposes reports whether a step causes an election if it lasts long enough.
+func deposes(step nemesis.Step) bool {
+	return nemesis.Schedule{Steps: []nemesis.Step{step}}.DeposesLeader(0)
+}
