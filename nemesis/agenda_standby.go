@@ -26,6 +26,9 @@ func (a *agenda) updateStandby(p *planned, v Value, now time.Duration) {
 // waitsForStandby reports whether p is the first fault to depose the leader, or comes after it, and
 // the store may not have a standby yet. Without this wait, a test might never check a failover.
 func (a *agenda) waitsForStandby(p *planned, now time.Duration) bool {
+	if a.times.AwaitStandby { // the plan has so few faults that each failover must count
+		return !a.standby.IsReady(now)
+	}
 	return a.times.FollowStore && !a.deposed && !a.standby.IsReady(now) &&
 		slices.ContainsFunc(a.steps, func(q *planned) bool {
 			return q.deposes && !q.heal && q.at <= p.at

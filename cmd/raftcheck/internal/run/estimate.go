@@ -38,6 +38,9 @@ func (s *Spec) expectedRest(boot time.Duration) time.Duration {
 		if faults += step.For; deposes(step) {
 			faults += max(s.Capabilities.ElectionTimeout-step.For, 0)
 		}
+		if s.slowElections {
+			faults += s.Capabilities.StandbyTime()
+		}
 		if step.Fault == faultname.Kill {
 			faults += boot
 		}

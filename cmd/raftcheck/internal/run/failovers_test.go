@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
+	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -114,6 +115,24 @@ func TestAHeldFaultSaysWhatItWaitsFor(t *testing.T) {
 		const want = " for the cluster to serve before healing kill on n2"
 		if res.Verdict != check.Invalid || !strings.Contains(said, want) {
 			t.Errorf("got %v, want invalid after waiting%s:\n%s", res.Verdict, want, said)
+		}
+	})
+}
+
+// standbyStore elects slowly, and promotes only a standby.
+type standbyStore struct{ *fake.Store }
+
+func (standbyStore) ElectionTimeout() time.Duration { return slowElection }
+func (standbyStore) Promises() sut.Promises         { return sut.Promises{NeedsStandby: true} }
+
+// Otherwise the outages of all three failovers would be exempt.
+func TestEachFailoverWaitsForTheStandby(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := electing(t, slowElection, "")
+		s.System = standbyStore{s.System.(*fake.Store)}
+		_, said := doAndListen(t.Context(), s)
+		if got := strings.Count(said, "waiting up to 20s for a standby"); got != 3 {
+			t.Errorf("%d faults waited for a standby, want 3:\n%s", got, said)
 		}
 	})
 }
