@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/doctor"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
@@ -39,8 +40,8 @@ func doctorCmd() *cobra.Command {
 			"With --system, start one small cluster of that system. Show each request, its response\n" +
 			"and how raftcheck interpreted the response. Then list the workloads, faults and promises\n" +
 			"that apply to the system. Compare the file with the ports, data directories and IDs that\n" +
-			"the nodes use, and print corrected lines. The exit code reflects the verdict of this\n" +
-			"short run.",
+			"the nodes use, and print corrected lines. Estimate the runs per hour of a night on\n" +
+			"this machine. The exit code reflects the verdict of this short run.",
 		Example: "  raftcheck doctor\n  raftcheck doctor --system store.yaml\n" +
 			"  raftcheck doctor --measure 20 --faults disk",
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -105,7 +106,7 @@ func trySystem(
 	if err != nil {
 		return err
 	}
-	faults := doctor.AdminFaults(system)
+	faults, night := doctor.AdminFaults(system), explore.Defaults(opts.cfg)
 	opts.cfg.Nodes = 3 // unless a Compose file sets the number
 	set := map[string]string{
 		"faults":     cmp.Or(strings.Join(faults, ","), "none"),
@@ -145,6 +146,7 @@ func trySystem(
 		return err
 	}
 	trial.WritePromises(out)
+	writeEstimate(cmd, trial, night)
 	wrong := trial.WriteNodes(out)
 	trial.WriteAdvice(out)
 	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", report.Word(trial.Verdict),
@@ -160,4 +162,18 @@ func trySystem(
 			settings.Arguments(next))
 	}
 	return ended(trial.Result)
+}
+
+// writeEstimate prints the runs per hour of a night with these settings, if the trial was valid.
+func writeEstimate(cmd *cobra.Command, trial *doctor.Trial, night config.Config) {
+	if trial.Outcome() != report.RunValid {
+		return
+	}
+	space, err := explore.SpaceOf(envOf(cmd).Catalog, night, func(string) bool { return false })
+	if err != nil {
+		fmt.Fprintln(cmd.OutOrStdout(), "\na night cannot search this system:",
+			report.Printable(err.Error()))
+		return
+	}
+	trial.WriteEstimate(cmd.OutOrStdout(), space)
 }
