@@ -144,7 +144,8 @@ func (r *runner) job(ctx context.Context, s *series) (*campaign.Job, error) {
 	case o != outcome{}:
 		r.finish(s, o)
 		return nil, nil
-	case !r.campaign.Fits(t.cfg.TimeLimit):
+	case !r.campaign.Until.IsZero() && time.Until(r.campaign.Until) < t.cfg.TimeLimit:
+		// Campaign.Fits would expect each control to build the images or to recover from an outage.
 		return nil, nil
 	}
 	q, err := r.env.Request(t.cfg, t.plan)
