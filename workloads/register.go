@@ -261,13 +261,11 @@ func swapVersioned(
 // registerValue returns what the store holds, as JSON. A text that is not JSON becomes a JSON
 // string, which no client wrote, so that the checker reports it.
 func registerValue(v sut.Value) json.RawMessage {
-	switch {
-	case !v.Present:
+	if !v.Present {
 		return json.RawMessage("null")
-	case json.Valid([]byte(v.Data)):
-		if text := strings.TrimRight(v.Data, " "); padded(text) == v.Data {
-			return json.RawMessage(text)
-		}
+	}
+	if text := strings.TrimRight(v.Data, " "); json.Valid([]byte(text)) && padded(text) == v.Data {
+		return json.RawMessage(text)
 	}
 	return payload.JSON(describeAltered(v.Data))
 }

@@ -172,3 +172,17 @@ func TestUnknownSystemIsReportedAtOnce(t *testing.T) {
 		}
 	})
 }
+
+func TestNoRequestWaitsForAnother(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		pool, began := &goroutinePool{idle: make(chan func())}, time.Now()
+		pool.run(func() {})
+		synctest.Wait() // its goroutine is idle
+		for range 3 {
+			pool.run(func() { time.Sleep(time.Second) })
+		}
+		if pool.close(); time.Since(began) != time.Second {
+			t.Errorf("three requests of a second took %v together, want 1s", time.Since(began))
+		}
+	})
+}

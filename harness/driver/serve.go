@@ -43,8 +43,8 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, lookup Lookup) erro
 	w.reply(reply{Now: now()})
 
 	ctx, cancel := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	defer wg.Wait()
+	pool := &goroutinePool{idle: make(chan func())}
+	defer pool.close()
 	defer cancel()
 	for {
 		var req request
@@ -60,11 +60,38 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, lookup Lookup) erro
 		}
 		respond := func(ctx context.Context) reply { return answer(ctx, local, req, now) }
 		if req.Observe {
-			wg.Go(func() { w.reply(answerObserved(ctx, respond)) })
+			pool.run(func() { w.reply(answerObserved(ctx, respond)) })
 		} else {
-			wg.Go(func() { w.reply(respond(ctx)) })
+			pool.run(func() { w.reply(respond(ctx)) })
 		}
 	}
+}
+
+// goroutinePool reuses goroutines, since a new one must grow its stack several times for each
+// request.
+type goroutinePool struct {
+	idle chan func() // unbuffered, so that no task waits for another
+	all  sync.WaitGroup
+}
+
+// run starts task at once.
+func (p *goroutinePool) run(task func()) {
+	select {
+	case p.idle <- task:
+	default:
+		p.all.Go(func() {
+			task()
+			for next := range p.idle {
+				next()
+			}
+		})
+	}
+}
+
+// close waits for all tasks.
+func (p *goroutinePool) close() {
+	close(p.idle)
+	p.all.Wait()
 }
 
 func answerPing(req request, now time.Duration) reply {

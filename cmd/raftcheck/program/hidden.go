@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/handover"
+	"github.com/raftcheck/raftcheck/internal/process"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 
@@ -81,8 +82,9 @@ func runDriver(cmd *cobra.Command, _ []string) error {
 		return fmt.Errorf("driver: %w", err)
 	}
 	debug.SetGCPercent(helperGCPercent)
+	process.RelaxAllTimers()
 	c := envOf(cmd).Catalog
-	err := driver.Serve(cmd.Context(), cmd.InOrStdin(), cmd.OutOrStdout(),
+	err := driver.Serve(cmd.Context(), process.Polled(cmd.InOrStdin()), cmd.OutOrStdout(),
 		func(system sut.Ref, workload string) (sut.System, driver.Do, error) {
 			s, err := c.OpenSystem(system)
 			if err != nil {

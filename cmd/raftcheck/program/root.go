@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/process"
 	"github.com/raftcheck/raftcheck/internal/secret"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 )
@@ -100,7 +101,11 @@ func (w With) execute(
 	root.SetIn(stdin)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	root.PersistentPreRun = func(*cobra.Command, []string) { parsed = true }
+	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
+		if parsed = true; !cmd.Hidden { // helper processes set their own timers
+			process.RelaxAllTimers()
+		}
+	}
 	err = root.ExecuteContext(ctx)
 	if _, coded := errors.AsType[exit.Error](err); err != nil && !coded {
 		if !parsed {

@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -116,7 +115,7 @@ func (t text) fill(data any) (string, error) {
 	if t.Template == nil {
 		return "", nil
 	}
-	var buf bytes.Buffer
+	var buf strings.Builder
 	if err := t.Execute(&buf, data); err != nil {
 		return "", err
 	}

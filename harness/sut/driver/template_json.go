@@ -32,6 +32,9 @@ func (quotedZero) MarshalJSON() ([]byte, error) { return []byte(`"0"`), nil }
 // decode decodes a JSON body for templates. It returns nil if the body is not JSON. Only an object
 // or a list may be followed by more, as in JSON lines: "404 not found" is not a number.
 func decode(body []byte) any {
+	if len(body) == 0 {
+		return nil
+	}
 	dec := json.NewDecoder(bytes.NewReader(body))
 	dec.UseNumber()
 	var v any
@@ -138,6 +141,9 @@ func comparison(name string) func(a, b any) (bool, error) {
 	return func(a, b any) (bool, error) {
 		_, aIsText := a.(string)
 		_, bIsText := b.(string)
+		if aIsText && bIsText && name == "eq" { // the usual case needs no template
+			return a == b, nil
+		}
 		operands := struct{ A, B any }{numberAsText(a), numberAsText(b)}
 		if x, y := numericValue(a), numericValue(b); x != nil && y != nil && (!aIsText || !bIsText) {
 			operands.A, operands.B = x.Cmp(y), 0

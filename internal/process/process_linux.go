@@ -1,12 +1,9 @@
-//go:build linux
-
-// Package process has what the programs that start nodes share: the gate in a container, and the
-// fabric of the runtime without containers.
 package process
 
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"syscall"
 	"time"
@@ -47,6 +44,25 @@ func RelaxAllTimers() {
 	for _, t := range threads {
 		_ = os.WriteFile("/proc/"+t.Name()+"/timerslack_ns", fmt.Append(nil, int64(timerSlack)), 0)
 	}
+}
+
+// Polled returns a reader to use instead of r. If r is an inherited pipe, the reader waits in Go's
+// network poller. A blocking read would hand each message over to another thread.
+func Polled(r io.Reader) io.Reader {
+	f, ok := r.(*os.File)
+	if !ok {
+		return r
+	}
+	// A socket or a terminal may share its mode with the standard output.
+	if info, err := f.Stat(); err != nil || info.Mode()&os.ModeNamedPipe == 0 {
+		return r
+	}
+	fd, err := unix.FcntlInt(f.Fd(), unix.F_DUPFD_CLOEXEC, 0)
+	if err != nil {
+		return r
+	}
+	_ = unix.SetNonblock(fd, true) // blocking reads work too
+	return os.NewFile(uintptr(fd), f.Name())
 }
 
 // LeaveStopped detaches from a process that this thread has traced since its start. The process has

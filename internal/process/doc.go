@@ -1,0 +1,3 @@
+// Package process has what raftcheck's processes share: they start nodes, and avoid needless
+// wake-ups.
+package process
