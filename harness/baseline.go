@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -124,6 +125,11 @@ func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
 	in.activity = func() string { return in.recoveryActivity(limit) }
 	over := func() bool { return in.worksOnEveryNode() && !needsWrite() || in.tooManyCrashed() }
 	enough := func() bool {
+		// An early end skips the plan's last time without faults. If the final reads came at once, a
+		// write that was just lost would look like a stale read.
+		if in.endsEarly && r.now() < began+timeline.Convergence {
+			return false
+		}
 		waited := r.now() >= began+limit
 		return in.tooManyCrashed() ||
 			(waited || over() && !in.needsSample()) && !in.watch.period.suspicious

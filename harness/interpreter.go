@@ -40,7 +40,7 @@ type interpreter struct {
 	workEnds  time.Duration // when the time limit is reached; 0 outside of the work
 
 	certainFailure func() string // may be nil
-	endsEarly      bool          // the work is ending because of a failure
+	endsEarly      bool          // a failure has ended the work
 
 	workers      []*worker
 	free         workerQueue
@@ -165,7 +165,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 		if err := in.takeAll(gen); err != nil {
 			return err
 		}
-		if ctx.Err() != nil || in.endsEarly {
+		if ctx.Err() != nil || in.endsEarly && in.workEnds > 0 {
 			genDone, in.faultsOver = true, true
 		}
 		wake := in.now() + time.Second

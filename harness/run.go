@@ -212,7 +212,7 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 	err := in.run(ctx, generator.Unless(
 		func() bool { return in.tooManyCrashed() || in.faultsOver && r.now() >= end },
 		generator.Until(end+r.times().Overtime, r.Operations)), true)
-	in.workEnds, in.endsEarly, in.activity = 0, false, nil
+	in.workEnds, in.activity = 0, nil
 	err = errors.Join(err, r.ownFailure(ctx, in), r.heal(ctx, in))
 	if err != nil || ctx.Err() != nil {
 		return err

@@ -21,12 +21,14 @@ func anyProblem(r *report.Report) []report.Problem {
 	return failure.Judged(r.Verdict, r.Properties, r.Run.Nodes, "").Problems
 }
 
+const longWork = 45 * time.Second
+
 // doLong makes a run with long partitions in virtual time.
 func doLong(t *testing.T, ends func(*report.Report) []report.Problem, set func(*config.Config),
 ) (res Result) {
 	t.Helper()
 	spec := fakeSpec(t, func(cfg *config.Config) {
-		cfg.TimeLimit, cfg.AvailabilityLimit, cfg.Rate = time.Minute, 2*time.Second, 30
+		cfg.TimeLimit, cfg.AvailabilityLimit, cfg.Rate = longWork, 2*time.Second, 30
 		cfg.FaultInterval, cfg.FaultDuration = 12*time.Second, 10*time.Second
 		set(cfg)
 	})
@@ -40,11 +42,16 @@ func doLong(t *testing.T, ends func(*report.Report) []report.Problem, set func(*
 }
 
 func TestAFailingRunEndsEarly(t *testing.T) {
-	for _, bug := range []string{"crash", "needs-all", "local-reads"} {
+	for bug, workload := range map[string]string{
+		"crash": "register", "needs-all": "register", "local-reads": "register", "early-ack": "set",
+	} {
 		t.Run(bug, func(t *testing.T) {
-			set := func(cfg *config.Config) { cfg.Fake, cfg.Waive = bug, []string{"coverage"} }
+			set := func(cfg *config.Config) {
+				cfg.Fake, cfg.Workload, cfg.Seed = bug, workload, 4
+				cfg.Waive = []string{"coverage"} // which must not hide the early end
+			}
 			whole, early := doLong(t, nil, set), doLong(t, anyProblem, set)
-			if early.EndedBy == "" || early.Verdict != check.Invalid || early.Took >= time.Minute {
+			if early.EndedBy == "" || early.Verdict != check.Invalid || early.Took >= longWork {
 				t.Fatalf("got %v after %v, ended by %q", early.Verdict, early.Took, early.EndedBy)
 			}
 			got, want := early.Evidence(), whole.Evidence()
