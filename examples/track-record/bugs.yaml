@@ -501,6 +501,23 @@
   search: found
   searcher: up to 28754d0
 
+- bug: pysyncobj journal
+  about: a node does not start after a power failure that left its new journal empty
+  cause: >-
+    `ResizableFile` creates the journal without a sync, and writes its header only if the file does
+    not exist. If the name survives without the content, every later start fails to map the file.
+    No upstream report was found; bakwc/PySyncObj#197 is about another effect of the unsynced journal.
+    The baseline only kills the nodes.
+  finds: cannot mmap an empty file
+  besides: two leaders|lost|stale read
+  test: >-
+    raftcheck test --system examples/pysyncobj.yaml --nodes 3 --workload register --rate 20
+    --time-limit 10s --plan examples/plans/pysyncobj-journal.yaml
+  affected: {0.3.11: 3 of 3}
+  control: {0.3.11: 0 of 3}
+  but: {--plan examples/plans/pysyncobj-journal.yaml: "--faults kill:target=all"}
+  search: not searched
+
 - bug: zookeeper snapshot
   about: a node does not start after a power failure that took its first snapshot
   cause: >-
