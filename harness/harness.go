@@ -95,8 +95,9 @@ type Test struct {
 	// which has been flushed to the recorder, found every acknowledged write.
 	Converged func(ctx context.Context) bool
 	// CertainFailure returns the name of a failure for which the work should end early, or "". The
-	// goroutine that records calls it often, until it returns a name. It may be nil.
-	CertainFailure func() string
+	// goroutine that records calls it often, until it returns a name. All steps of the nemesis that
+	// began before the time settled have their results in the history. It may be nil.
+	CertainFailure func(settled time.Time) string
 	// Degradations returns the kinds of degraded service that the flushed history already proves. The
 	// end of the run does not watch them again. It may be nil.
 	Degradations func(ctx context.Context) []class.Class

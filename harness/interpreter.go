@@ -39,8 +39,8 @@ type interpreter struct {
 	activity  func() string // says what the run is doing; nil if that does not change
 	workEnds  time.Duration // when the time limit is reached; 0 outside of the work
 
-	certainFailure func() string // may be nil
-	endsEarly      bool          // a failure has ended the work
+	certainFailure func(settled time.Time) string // may be nil
+	endsEarly      bool                           // a failure has ended the work
 
 	workers      []*worker
 	free         workerQueue
@@ -59,9 +59,10 @@ type interpreter struct {
 	watch       recoveryWatch
 	applied     *appliedIndexes
 	readOnly    readOnlyPeriod
-	nemesis     Nemesis // nil for none
-	nemesisMax  int     // how many faults may run at once
-	nemesisBusy int     // how many run now
+	nemesis     Nemesis     // nil for none
+	nemesisMax  int         // how many faults may run at once
+	nemesisBusy int         // how many run now
+	stepsBegan  []time.Time // when each of them began, the oldest first
 	nemesisDone chan faultResult
 	faultsOver  bool          // the nemesis has nothing left to do
 	healed      bool          // all faults are healed, and no fault follows

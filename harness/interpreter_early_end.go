@@ -1,18 +1,23 @@
 package harness
 
-import "github.com/raftcheck/raftcheck/harness/internal/timeline"
+import (
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+)
 
 // endWorkIfFailed ends the work if [Test.CertainFailure] names a failure, and records that. The
 // heal and all later phases follow as usual, so checkers get the evidence that names the failure.
-//
-// It waits for the steps of the nemesis that are in progress: only the result of a step says which
-// exits and outages it excuses.
 func (in *interpreter) endWorkIfFailed() error {
 	hasWorkLeft := in.workEnds > 0 && (!in.faultsOver || in.now() < in.workEnds)
-	if in.certainFailure == nil || !hasWorkLeft || in.endsEarly || in.nemesisBusy > 0 {
+	if in.certainFailure == nil || !hasWorkLeft || in.endsEarly {
 		return nil
 	}
-	name := in.certainFailure()
+	settled := time.Now()
+	if len(in.stepsBegan) > 0 {
+		settled = in.stepsBegan[0]
+	}
+	name := in.certainFailure(settled)
 	if name == "" {
 		return nil
 	}

@@ -3,6 +3,7 @@ package harness
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/generator"
@@ -11,8 +12,9 @@ import (
 
 // faultResult is what a call of the nemesis returned. The error is a bug in raftcheck.
 type faultResult struct {
-	op  history.Op
-	err error
+	op    history.Op
+	err   error
+	began time.Time
 }
 
 // startFault starts the next step of the nemesis, if it is due.
@@ -35,9 +37,12 @@ func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Du
 	in.watch.noteFaultChange()
 	in.counts.Broken = in.nemesis.Active()
 	in.readOnly.faultBegins(&op)
+	began := time.Now()
+	in.stepsBegan = append(in.stepsBegan, began)
 	go func() {
 		done := in.callNemesis(func() history.Op { return in.nemesis.Do(ctx, op) })
 		done.op.Process, done.op.Type, done.op.Time = history.Nemesis, history.Info, in.now()
+		done.began = began
 		in.nemesisDone <- done
 	}()
 	return state, time.Duration(1<<63 - 1), nil
@@ -54,6 +59,9 @@ func (in *interpreter) callNemesis(do func() history.Op) (s faultResult) {
 
 func (in *interpreter) recordFault(s faultResult) error {
 	in.nemesisBusy--
+	if i := slices.IndexFunc(in.stepsBegan, s.began.Equal); i >= 0 {
+		in.stepsBegan = slices.Delete(in.stepsBegan, i, i+1)
+	}
 	if s.err != nil {
 		return s.err
 	}

@@ -12,7 +12,7 @@ type earlyEnds struct {
 	// EndedEarly counts the generated runs that ended early and are invalid.
 	EndedEarly int
 
-	// confirmed has the failures that ended an invalid run. refuted has those that ended a run in
+	// confirmed has all failures of those runs. refuted has the failures that ended a run in
 	// vain, for example because only its final check showed that they follow from a known issue.
 	confirmed, refuted []string
 }
@@ -23,7 +23,9 @@ func (e *earlyEnds) noteEarlyEnd(r *Run) {
 	case r.EndedBy == "":
 	case r.Row.Outcome == report.RunInvalid:
 		e.EndedEarly++
-		e.confirmed = collect.AppendUnique(e.confirmed, r.EndedBy)
+		for _, name := range append(r.Evidence.Failures(), r.EndedBy) {
+			e.confirmed = collect.AppendUnique(e.confirmed, name)
+		}
 	default:
 		e.refuted = collect.AppendUnique(e.refuted, r.EndedBy)
 	}

@@ -90,29 +90,32 @@ func TestInterimChecksDoNotBlameACorrectStore(t *testing.T) {
 }
 
 func TestFailureWatch(t *testing.T) {
+	a, laterA, b := suspect{"a", 1}, suspect{"a", 2}, suspect{"b", 1}
+	type checks = [][]suspect
 	for name, c := range map[string]struct {
-		checks []string // the failures of each check
-		took   time.Duration
-		began  []int // the second at which each check begins
-		want   string
+		checks     checks
+		took, step time.Duration // how long each check takes, and each step of the nemesis
+		began      []int         // the second at which each check begins
+		want       string
 	}{
-		"a second check confirms":     {[]string{"a", "b a"}, time.Second, []int{15, 19}, "a"},
-		"a failure may be excused":    {[]string{"a", "", "a"}, 0, []int{15, 18, 21}, ""},
-		"slow checks are rare":        {[]string{"", ""}, time.Second, []int{15, 66}, ""},
-		"changing failures are cheap": {[]string{"a", "b", "c"}, time.Second, []int{15, 19, 120}, ""},
+		"a second check confirms":     {checks{{a}, {b, a}}, time.Second, 0, []int{15, 19}, "a"},
+		"a finding may be excused":    {checks{{a}, {laterA}, {}}, 0, 0, []int{15, 18, 21}, ""},
+		"a step may yet excuse it":    {checks{{a}, {a}}, 0, 10 * time.Second, []int{15, 25}, "a"},
+		"slow checks are rare":        {checks{{}, {}}, time.Second, 0, []int{15, 66}, ""},
+		"changing findings are cheap": {checks{{a}, {b}, {a}}, time.Second, 0, []int{15, 19, 120}, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			start, began, got := time.Now(), []int(nil), ""
-			w := failureWatch{snapshot: func() func(context.Context) []string {
-				failures := strings.Fields(c.checks[len(began)])
+			w := failureWatch{snapshot: func() func(context.Context) []suspect {
+				found := c.checks[len(began)]
 				began = append(began, int(time.Since(start).Seconds()))
-				return func(context.Context) []string {
+				return func(context.Context) []suspect {
 					time.Sleep(c.took)
-					return failures
+					return found
 				}
 			}}
 			for got == "" && (len(began) < len(c.checks) || w.pending != nil) {
-				got = w.poll(t.Context())
+				got = w.poll(t.Context(), time.Now().Add(-c.step))
 				time.Sleep(10 * time.Millisecond)
 			}
 			if got != c.want || !slices.Equal(began, c.began) {

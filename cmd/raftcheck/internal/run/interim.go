@@ -19,22 +19,22 @@ import (
 const interimLimit = 3 * time.Second
 
 // snapshot implements [failureWatch.snapshot]. Only the goroutine that records may call it.
-func (r *running) snapshot() func(context.Context) []string {
+func (r *running) snapshot() func(context.Context) []suspect {
 	flushErr := r.recorder.Flush()
 	file, statErr := os.Stat(r.dir.HistoryPath())
-	return func(ctx context.Context) (names []string) {
+	return func(ctx context.Context) (found []suspect) {
 		began, err := time.Now(), errors.Join(flushErr, statErr)
 		if err == nil {
-			names, err = r.failuresSoFar(ctx, file.Size())
+			found, err = r.failuresSoFar(ctx, file.Size())
 		}
 		// After an error the run goes on, and its final check reports what is wrong with the history.
-		r.log.Debug("interim check", "took", time.Since(began), "failures", names, "error", err)
-		return names
+		r.log.Debug("interim check", "took", time.Since(began), "findings", len(found), "error", err)
+		return found
 	}
 }
 
-// failuresSoFar checks the first bytes of the history, and returns the failures that end the run.
-func (r *running) failuresSoFar(ctx context.Context, size int64) (names []string, err error) {
+// failuresSoFar checks the first bytes of the history, and returns the findings that end the run.
+func (r *running) failuresSoFar(ctx context.Context, size int64) (found []suspect, err error) {
 	file, err := os.Open(r.dir.HistoryPath())
 	if err != nil {
 		return nil, err
@@ -56,13 +56,17 @@ func (r *running) failuresSoFar(ctx context.Context, size int64) (names []string
 	// A trace may show that the failure is a symptom of a known issue.
 	v.Results = append(v.Results, judgeSoFar(ctx, in, checkers, readsTraces).Results...)
 	j := &Judged{Run: r.dir, History: h, Verdict: v, catalog: r.catalog}
-	for _, p := range r.EndsEarlyFor(report.Build(report.Input{Run: j.describe(), History: h,
-		Verdict: v.Validity, Results: v.Results})) {
+	soFar := report.Build(report.Input{Run: j.describe(), History: h, Verdict: v.Validity,
+		Results: v.Results})
+	evidence := evidenceOf(soFar, h.Header)
+	for _, p := range r.EndsEarlyFor(soFar) {
 		if decidesEarly(p.Checker) {
-			names = append(names, p.Failure())
+			for _, f := range evidence.FindingsOf(p) {
+				found = append(found, suspect{p.Failure(), f.Time})
+			}
 		}
 	}
-	return names, nil
+	return found, nil
 }
 
 // judgeSoFar applies the wanted checkers to an unfinished run. It drops the findings that a node or
