@@ -20,7 +20,7 @@ const chunkSize = 256 << 10
 var chunkBuffers = sync.Pool{New: func() any { return new([chunkSize]byte) }}
 
 // zeroChunk is never written, so parts that consist of zeros can share it.
-var zeroChunk [chunkSize]byte
+var zeroChunk = [chunkSize]byte{}
 
 // chunks returns the parts of s in which f may have data, in order, each of at most chunkSize
 // bytes. It skips holes and preallocated space, of which some stores have gigabytes. The parts
