@@ -89,7 +89,7 @@ var layout = []rule{
 	// The harness uses the interfaces of faults, workloads, systems and checkers, but none of them.
 	{"harness", []string{"=harness/cluster", "=harness/config", "=harness/driver",
 		"=harness/generator", "=harness/history", "=harness/internal/timeline",
-		"=harness/internal/service",
+		"=harness/internal/service", "=internal/class",
 		"=harness/internal/alarm", "=harness/internal/usage", "=harness/sut", "=internal/wait",
 		"=internal/cause", "=internal/deploy", "=internal/tail", "=internal/timing"}, nil},
 	{"harness/internal", nil, nil},

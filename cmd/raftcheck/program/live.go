@@ -13,7 +13,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // live shows the progress of a run: on a terminal as one line that updates itself, otherwise as a
@@ -173,7 +172,7 @@ func (l *live) line(p harness.Progress) string {
 func (l *live) stage(p harness.Progress) string {
 	worked := (p.At - l.began).Round(time.Second)
 	switch {
-	case l.activity != "" && l.activity != timing.Working &&
+	case l.activity != "" && l.activity != run.Working &&
 		time.Since(l.activityBegan) >= noticeableWait:
 		return l.activitySoFar()
 	case p.Phase == "heal": // which lasts until the cluster has recovered

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness"
-	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // progressOf reports the progress of a run of 30 s that lasts 6 s longer, ten times a second.
@@ -65,7 +64,7 @@ func TestATerminalHasOneLineOfProgress(t *testing.T) {
 	var out bytes.Buffer
 	l := newLive(&out, false, 30*time.Second)
 	l.terminal = true
-	l.setActivity(timing.Working)
+	l.setActivity("running the workload")
 	progressOf(l)
 	l.say("judging")
 	lines := strings.Split(out.String(), "\n")

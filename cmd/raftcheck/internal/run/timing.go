@@ -8,6 +8,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
+// Working is the [Watch.Activity] of a run that waits for nothing but its plan.
+const Working = timing.Working
+
 // setTiming computes the times of the run once the cluster serves, and returns h with these times.
 // If a slow store gets more time, setTiming saves the new settings, so that another run can repeat
 // them.
