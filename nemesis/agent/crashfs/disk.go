@@ -130,8 +130,18 @@ func At(dir string) *Disk {
 	return d
 }
 
-// Set replaces the faults. Delayed syncs return at once.
-func (d *Disk) Set(i Faults) { close(d.faults.Swap(&failing{i, make(chan struct{})}).over) }
+// Set replaces the faults. Delayed syncs return at once. A disk that begins to ignore syncs first
+// saves all earlier changes, so that a power failure loses only what follows.
+func (d *Disk) Set(i Faults) {
+	if i.IgnoresSync {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		if d.honoursSyncs() {
+			d.undo.syncedAll()
+		}
+	}
+	close(d.faults.Swap(&failing{i, make(chan struct{})}).over)
+}
 
 // Ills returns the current faults.
 func (d *Disk) Ills() Faults { return d.faults.Load().Faults }

@@ -191,7 +191,7 @@ func letNamesPass(d *Disk) {
 func TestIgnoredSyncMakesNothingDurable(t *testing.T) {
 	d, at := mounted(t)
 	path := at + "/log"
-	put(t, path, 0, "kept", true)
+	put(t, path, 0, "kept", false)
 	d.Set(Faults{IgnoresSync: true})
 	put(t, path, 4, " and lost", true)
 	wants(t, path, "kept and lost")

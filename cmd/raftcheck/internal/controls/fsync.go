@@ -162,6 +162,8 @@ func examineFsync(_ context.Context, t *trial) (evidence, error) {
 		return noEvidence(tryAgain(undecided("the power failure did not take effect"))), nil
 	case t.res.Verdict == check.Invalid:
 		o = undecided("the run failed, but not because writes were lost")
+	case !wroteBefore(h, faults[at].From):
+		o = undecided("no write succeeded before the power failure, so there was nothing to lose")
 	case did.Syncs == 0:
 		o.text = "no node synced a file below " + t.dataDir() + ", and no checker found a lost write"
 	default:
@@ -173,6 +175,15 @@ func examineFsync(_ context.Context, t *trial) (evidence, error) {
 	return evidence{otherwise: tryAgain(o), concerns: func(row check.Result, f check.Finding) bool {
 		return check.KindOf(row.Checker) == check.Safety && showsLoss(f, faults[at])
 	}}, nil
+}
+
+// wroteBefore reports whether a write had succeeded by a time.
+func wroteBefore(h *history.History, at time.Duration) bool {
+	calls, _ := h.Calls() // the run was checked
+	return slices.ContainsFunc(calls, func(c history.Call) bool {
+		op := h.Invocation(&c)
+		return c.Outcome == history.Ok && c.To < at && !op.OnlyReads()
+	})
 }
 
 // showsLoss reports whether a violation of safety shows that a power failure lost data: responses
