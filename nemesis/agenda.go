@@ -52,6 +52,8 @@ type agenda struct {
 	down bool
 	// standby says whether a store that needs a standby owes service.
 	standby topology.Standby[sut.NodeID]
+	// leader is the node that led before the step that was acted on last; "" if that is not known.
+	leader sut.NodeID
 	// healed is when the latest step was healed.
 	healed time.Duration
 	// delay is how far the steps of scenarios are behind their planned times, and endingDelay is

@@ -28,10 +28,12 @@ func TestAFaultIsHeldOnlyIfAStandbyMustTakeOver(t *testing.T) {
 		{"the leader of a whole cluster", 20 * s, Leader, []sut.NodeID{"n1"}, true},
 		{"the leader of a new cluster", 5 * s, Leader, []sut.NodeID{"n1"}, false},
 		{"a follower of a new cluster", 5 * s, Follower, []sut.NodeID{"n2"}, true},
+		{"a minority without the leader", 5 * s, Minority, []sut.NodeID{"n2"}, true},
+		{"a minority with the leader", 5 * s, Minority, []sut.NodeID{"n1"}, false},
 		{"a follower, and then the leader", 20 * s, Follower, []sut.NodeID{"n1", "n2"}, false},
 	} {
 		a := agendaWithStandby(timing.Faults{Hold: time.Minute})
-		a.works = func() bool { return false }
+		a.mode, a.leader, a.works = searchMode, "n1", func() bool { return false }
 		a.add(Step{ID: 1, Fault: "kill", Target: c.target}, fault{}, c.at, c.at+s)
 		a.next(c.at)
 		a.ended(Value{Step: 1, Action: "inject", Outcome: Installed, Nodes: c.nodes,
@@ -42,9 +44,9 @@ func TestAFaultIsHeldOnlyIfAStandbyMustTakeOver(t *testing.T) {
 	}
 }
 
-func TestTheFirstFailoverOfATestWaitsForTheStandby(t *testing.T) {
+func TestAFailoverWaitsForTheStandby(t *testing.T) {
 	const s = time.Second
-	a := agendaWithStandby(timing.Faults{FollowStore: true})
+	a := agendaWithStandby(timing.Faults{})
 	a.add(Step{ID: 1, Fault: "kill", Target: Leader}, fault{}, s, 2*s)
 	a.add(Step{ID: 2, Fault: "pause", Target: Follower}, fault{}, 3*s, 4*s)
 	if p, _ := a.next(19 * s); p != nil {
@@ -52,5 +54,16 @@ func TestTheFirstFailoverOfATestWaitsForTheStandby(t *testing.T) {
 	}
 	if p, _ := a.next(20 * s); p == nil || p.step.ID != 1 {
 		t.Errorf("at 20 s: got %+v, want the kill", p)
+	}
+}
+
+func TestASearchWaitsForTheStandbyOnlyInItsLivenessPhase(t *testing.T) {
+	for scenario, waits := range map[string]bool{"": false, "deposed": false, timing.Ending: true} {
+		a := agendaWithStandby(timing.Faults{})
+		a.mode = searchMode
+		a.add(Step{ID: 1, Fault: "kill", Target: Leader, Scenario: scenario}, fault{}, 1, 2)
+		if p, _ := a.next(time.Second); (p == nil) != waits {
+			t.Errorf("in scenario %q: waits %t, want %t", scenario, p == nil, waits)
+		}
 	}
 }

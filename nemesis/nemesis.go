@@ -61,6 +61,8 @@ type task struct {
 	impossible bool
 	// unhealed says that the last attempt to heal the step failed.
 	unhealed bool
+	// leader is the result of [Env.leaderBefore].
+	leader sut.NodeID
 }
 
 // New returns a Nemesis that runs s on the cluster of env. start is when the clients begin.
@@ -163,6 +165,9 @@ func (n *Nemesis) Update(done history.Op) {
 	n.mu.Lock()
 	t := n.tasks[v.Step]
 	retry := n.external == nil && t != nil && !t.impossible
+	if t != nil {
+		n.agenda.leader = t.leader
+	}
 	n.mu.Unlock()
 	n.agenda.ended(v, done.Time, retry)
 }
@@ -301,6 +306,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	if t.step.inEnding() && strings.HasPrefix(string(t.step.Target), string(others)) {
 		n.env.focus.chooseLastHit(n.env.ids(), t.step.part(0).rng())
 	}
+	leader := n.env.leaderBefore(ctx, t.step)
 	var eff Effect
 	switch {
 	case err != nil:
@@ -330,6 +336,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 		s.permanent = n.unusedDisks >= maxUnusedDisks
 	}
 	n.tasks[v.Step].effect, n.tasks[v.Step].impossible = eff, s.permanent
+	n.tasks[v.Step].leader = leader
 	n.mu.Unlock()
 	switch {
 	case skipped:

@@ -194,9 +194,6 @@ func (Coverage) changes(in *Input, missing *findings) {
 		func(x timeline.Exit) bool { return x.Back != history.Never }) {
 		missing.add("", class.NoRestart, "No node was seen to come back after its process had ended.")
 	}
-	if len(in.Promises.Optional) > 0 && len(in.timeline().WithoutStandby()) > 0 {
-		return // the store was right to keep its leader, and other runs of the search depose it
-	}
 	if reigns := in.timeline().Reigns; in.Promises.LeaderChange && !slices.ContainsFunc(reigns,
 		func(r timeline.Reign) bool { return r.Node != reigns[0].Node }) {
 		missing.add("", class.NoLeaderChange, "The leader was never seen to change.")

@@ -76,8 +76,6 @@ type Faults struct {
 	// FollowStore says that each fault waits until the cluster serves again, and lasts as long as
 	// planned even if it began late.
 	FollowStore bool `json:"follow_store"`
-	// AwaitStandby says that each fault waits until a store that needs a standby must have one.
-	AwaitStandby bool `json:"await_standby,omitempty"`
 }
 
 const (
@@ -122,7 +120,7 @@ func New(s Settings, store Store) Timing {
 	t.Faults = Faults{
 		HurryAfter: t.Work * 3 / 2, LastStart: t.Work + maxFaultDelay,
 		Hold:        t.afterBoot(max(t.RecoveryLimit, t.AvailabilityLimit) * 3 / 2),
-		FollowStore: s.Planned && s.Adjustable && !s.Search, AwaitStandby: s.Fitted,
+		FollowStore: s.Planned && s.Adjustable && !s.Search,
 	}
 	if s.Search {
 		t.Faults.Stall = t.Faults.Hold + retryTime

@@ -56,6 +56,9 @@ func TestAStoreThatElectsSlowlyFailsOverThreeTimes(t *testing.T) {
 		if failovers < 3 || s.Config.TimeLimit > max(3*time.Minute, 8*election) {
 			t.Errorf("%v: %d failovers in %v: %+v", election, failovers, s.Config.TimeLimit, steps)
 		}
+		if h, err := s.header(); err != nil || !h.LeaderChange {
+			t.Errorf("%v: the run does not require a leader change: %v", election, err)
+		}
 		command := strings.ReplaceAll(settings.Command(s.Config), "'", "")
 		if diff := cmp.Diff(stepsOf(t, new(electing(t, election, command))), steps); diff != "" {
 			t.Errorf("%s draws another plan (-got +want):\n%s", command, diff)

@@ -231,9 +231,12 @@ func (s *Spec) header() (history.Header, error) {
 			return history.Header{}, fmt.Errorf("save the alarms: %w", err)
 		}
 	}
-	if has.Timed {
+	if election := has.ElectionTimeout; has.Timed {
+		if s.slowElections { // its faults are planned for one election, and last until clients are served
+			election /= 2
+		}
 		h.LeaderChange = !has.Leaderless && !has.Sharded && topology.Minority(cfg.Nodes) > 0 &&
-			s.Plan.DeposesLeader(has.ElectionTimeout)
+			s.Plan.DeposesLeader(election)
 	}
 	return h, nil
 }
