@@ -81,3 +81,15 @@ func TestARemovedMemberThatExitsIsASurvivor(t *testing.T) {
 		t.Errorf("survivors() = %v, want [n1]", got)
 	}
 }
+
+func TestReadersDoNotWaitForNodesThatHaveAllCrashed(t *testing.T) {
+	in := &interpreter{crashed: map[string]bool{}, nemesisBusy: 1}
+	in.setNodes([]sut.Node{{ID: "n1"}})
+	in.readOnly.until, in.readers.ops = history.Never, []history.Op{{F: "read"}}
+	if !in.isReadOnly(0) {
+		t.Fatal("the read-only period ended during the heal")
+	}
+	if in.crashed["n1"] = true; in.isReadOnly(0) {
+		t.Error("the read-only period goes on although no node is left")
+	}
+}

@@ -56,7 +56,7 @@ func (in *interpreter) isReadOnly(now time.Duration) bool {
 		nodes = namesOf(in.serving)
 	}
 	answered := in.service.sinceFault.Reads().Includes(in.service.baseline.Reads(), nodes)
-	if in.nemesisBusy == 0 && answered || now >= in.readOnly.until {
+	if in.nemesisBusy == 0 && answered || now >= in.readOnly.until || in.tooManyCrashed() {
 		in.readOnly.until = 0
 	}
 	return in.readOnly.until > 0
