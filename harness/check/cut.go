@@ -2,6 +2,7 @@ package check
 
 import (
 	"slices"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
@@ -41,12 +42,32 @@ func (in *Input) reportsEarlyEnd(c Checker) bool {
 // excuseCut withdraws a result that may only be due to a cut: the store did not get its time to
 // recover, and pending operations were cancelled. Violations of safety stay, and so do the crashes
 // that the history records. A crash that only a log shows may have come after the cut, when nothing
-// recorded its excuse.
-func (r *Result) excuseCut() {
+// recorded its excuse. The failure that had ended the run early stays too.
+func (r *Result) excuseCut(in *Input) {
 	kind := KindOf(r.Checker)
 	crashed := r.Checker == NodeHealth{}.Name() &&
 		slices.ContainsFunc(r.Findings, func(f Finding) bool { return len(f.Ops) > 0 })
-	if (kind == Liveness || kind == Conduct) && r.Validity != NotObservable && !crashed {
+	if kind != Liveness && kind != Conduct || r.Validity == NotObservable || crashed {
+		return
+	}
+	if r.Findings = in.provedBeforeEarlyEnd(r); len(r.Findings) == 0 {
 		*r = Result{Checker: r.Checker, Property: r.Property, Reason: cutReason}
 	}
+}
+
+// provedBeforeEarlyEnd returns the alarms and outages of r that had exceeded their limits when the
+// run ended early. Only a complete run shows that something never came back.
+func (in *Input) provedBeforeEarlyEnd(r *Result) []Finding {
+	limit, endsRuns := map[string]time.Duration{
+		NodeHealth{}.Name():   0,
+		Availability{}.Name(): in.Promises.AvailabilityLimit,
+		Recovery{}.Name():     in.Promises.RecoveryLimit,
+	}[r.Checker]
+	ends := timeline.Observed(in.History, timeline.EndedEarly)
+	if !endsRuns || len(ends) == 0 || r.Validity != Invalid {
+		return nil
+	}
+	return slices.DeleteFunc(r.Findings, func(f Finding) bool {
+		return f.Time == 0 || f.Time+limit > ends[0].Op.Time || f.Class == string(class.Never)
+	})
 }

@@ -74,7 +74,7 @@ func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 	cut, graceEnds := in.wasCut(), sync.OnceValue(func() time.Time { return time.Now().Add(grace) })
 	for i, c := range checkers {
 		if v.Results[i] = await(ctx, c, done[i], graceEnds); cut {
-			v.Results[i].excuseCut()
+			v.Results[i].excuseCut(in)
 		}
 		if waives(in.Promises.Waived, c.Name()) && !in.reportsEarlyEnd(c) {
 			v.Results[i].waive()
