@@ -130,7 +130,7 @@ func TestTheGaugeSeesABusyMachine(t *testing.T) {
 		runs, want int
 	}{
 		{0, 0, 0, 1}, {0, 0, 3, 4}, {1, 99, 1, 2}, {100, 0, 1, 1}, {60, 40, 1, 1}, {60, 40, 3, 4},
-		{80, 20, 3, 4}, {95, 5, 3, 3}, {90, 10, 8, 8}, {100, 0, 3, 2},
+		{80, 20, 3, 4}, {95, 5, 3, 3}, {92, 8, 8, 8}, {100, 0, 3, 2},
 	} {
 		if got := capacityFor(c.runs, c.busy, c.idle); got != c.want {
 			t.Errorf("%d runs, busy %v, idle %v: got %d, want %d", c.runs, c.busy, c.idle, got, c.want)

@@ -25,7 +25,7 @@ const (
 	// fullLoad is the load at which the number of concurrent runs is reduced.
 	fullLoad = 0.97
 	// highLoad is the load from which on no run is added.
-	highLoad = 0.85
+	highLoad = 0.9
 	// plannedLoad is the highest expected load at which another run is added. It is above 1, since
 	// runs often wait, and a run that ends leaves a gap.
 	plannedLoad = 1.2

@@ -4,13 +4,17 @@ package campaign
 // larger than all earlier clusters.
 const spareClusters = 1
 
+// decaySamples is the number of measurements in which a peak loses about two thirds of its weight.
+const decaySamples = 30
+
 // memoryGauge learns how much memory a cluster takes. The zero value is ready for use.
 type memoryGauge struct {
 	// mostAvailable is the memory that was available without any cluster.
 	mostAvailable int64
 	// mostRuns is the largest number of runs at once. Their containers keep some memory afterwards.
 	mostRuns int
-	// perCluster is the most that the clusters have taken on average.
+	// perCluster is the most that the clusters have lately taken on average. It decays, since a peak
+	// may be due to a build or to another program.
 	perCluster int64
 }
 
@@ -18,7 +22,8 @@ type memoryGauge struct {
 // Clusters that are booting have yet to take their memory.
 func (m *memoryGauge) capacity(runs, booting int, available int64) int {
 	m.mostAvailable, m.mostRuns = max(m.mostAvailable, available), max(m.mostRuns, runs)
-	m.perCluster = max(m.perCluster, (m.mostAvailable-available)/int64(max(m.mostRuns, 1)))
+	m.perCluster = max(m.perCluster-m.perCluster/decaySamples,
+		(m.mostAvailable-available)/int64(max(m.mostRuns, 1)))
 	if m.perCluster == 0 {
 		return runs + 1
 	}

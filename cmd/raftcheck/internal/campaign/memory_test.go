@@ -23,3 +23,15 @@ func TestClustersStayWithinMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestAPeakOfMemoryIsForgotten(t *testing.T) {
+	var m memoryGauge
+	m.capacity(0, 0, 7000)
+	during, after := m.capacity(1, 0, 3000), 0
+	for range decaySamples {
+		after = m.capacity(1, 0, 6900)
+	}
+	if during != 1 || after != 2 {
+		t.Errorf("got %d runs during the peak and %d after it, want 1 and 2", during, after)
+	}
+}
