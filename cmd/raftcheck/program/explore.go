@@ -35,11 +35,11 @@ func exploreCmd() *cobra.Command {
 		Short: "Search for bugs with many short, varied runs",
 		Long: "Make many short runs, several at once. Each run chooses its cluster, store options,\n" +
 			"clients, faults and fault durations at random; values that you set with flags stay\n" +
-			"fixed. Half of the time goes to scenarios, which inject faults during a window in which\n" +
+			"fixed. A third of the time goes to scenarios, which inject faults in a window in which\n" +
 			"Raft is vulnerable. Scenarios with the fewest runs in earlier searches go first.\n\n" +
 			"Each run ends with a liveness phase: a minimal quorum must serve clients, leadership\n" +
-			"moves to other nodes, and all nodes restart. Then each node starts alone on disk states\n" +
-			"that a crash could have left.\n\n" +
+			"moves to other nodes, and all nodes restart. After some runs, each node starts alone on\n" +
+			"disk states that a crash could have left.\n\n" +
 			"When a run breaks a promise in a new way, explore runs its plan again to measure the\n" +
 			"failure rate, and shrinks the plan to a regression file. raftcheck suite runs the same\n" +
 			"search and writes the same reports, but it also tracks failures from night to night.\n\n" +

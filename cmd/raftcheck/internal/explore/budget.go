@@ -15,9 +15,9 @@ const (
 	// failover, and a recovery.
 	minRunTime      = 15 * time.Second
 	minRunElections = 4
-	// fullEndingElections is the least run time, in election timeouts, that has room for all parts of
-	// the liveness phase.
-	fullEndingElections = 12
+	// fullEndingElections is the least run time, in election timeouts, that has room for a
+	// [leaderRotation].
+	fullEndingElections = 15
 	// electionsPerScenario is the run time that each scenario needs, in election timeouts.
 	electionsPerScenario = 6
 )

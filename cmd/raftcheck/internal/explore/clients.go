@@ -23,6 +23,10 @@ const (
 	// together. No store promises to serve under any load, and such a run would starve the other runs.
 	// A bulk load may be faster, since it has few clients and a limited volume.
 	maxThroughput = 12 << 20
+	// More than usualRate operations per second, or values above smallValue bytes, are a [heavyLoad].
+	usualRate, smallValue = 200.0, 1 << 10
+	// Fewer than sparseRate operations per second are a [sparseLoad], and so is a single client.
+	sparseRate = 60.0
 )
 
 // drawWorkload mostly keeps the default workload, which does some of everything.
@@ -53,7 +57,11 @@ func (d *draft) drawClients(takes time.Duration) {
 			most = 10
 		}
 		some := strconv.Itoa(logUniform(d.rng, 1, most)) + "n"
-		c.Concurrency = oneOf(d.rng, "1", "2n", "2n", "10n", "10n", some, some, some)
+		fewest := "1"
+		if d.omitted[sparseLoad] {
+			fewest = "1n"
+		}
+		c.Concurrency = oneOf(d.rng, fewest, "2n", "2n", "10n", "10n", some, some, some)
 	}
 	alone := c.Concurrency == "1"
 	if !d.fixed("op-timeout") {
@@ -68,13 +76,25 @@ func (d *draft) drawClients(takes time.Duration) {
 		}
 	}
 	if !d.fixed("rate") {
-		c.Rate = min(usualOr(d.rng, 200.0, 5, 1000), maxOperations/takes.Seconds(),
-			d.bytesPerSecond(takes)/float64(max(c.Load.ValueBytes, 1)))
-		c.Rate = max(math.Floor(c.Rate), math.Ceil(minOperations/c.TimeLimit.Seconds()))
+		d.drawRate(takes)
 	}
 	for !d.fixed("load") && float64(c.Load.ValueBytes)*c.Rate > d.bytesPerSecond(takes) {
 		c.Load.ValueBytes /= 2
 	}
+}
+
+// drawRate randomly chooses the rate of a run that takes about the given time.
+func (d *draft) drawRate(takes time.Duration) {
+	c, lowest, highest := &d.cfg, 5.0, 1000.0
+	fitsValues := d.bytesPerSecond(takes) / float64(max(c.Load.ValueBytes, 1))
+	if d.omitted[sparseLoad] && !d.fixed("load") { // the values get smaller instead
+		lowest, fitsValues = sparseRate, max(fitsValues, sparseRate)
+	}
+	if d.omitted[heavyLoad] {
+		highest = usualRate
+	}
+	c.Rate = min(usualOr(d.rng, usualRate, lowest, highest), maxOperations/takes.Seconds(), fitsValues)
+	c.Rate = max(math.Floor(c.Rate), math.Ceil(minOperations/c.TimeLimit.Seconds()))
 }
 
 // drawLoad gives each property of the load an unusual value in some runs.
@@ -85,10 +105,13 @@ func (d *draft) drawLoad() {
 	}
 	l.Keys = oneOf(rng, 0, usualOr(rng, 3, 1, 30))
 	largest := d.largestValue()
+	if d.omitted[heavyLoad] {
+		largest = min(largest, smallValue)
+	}
 	for _, vary := range []func(){
 		func() { l.Reads = float64(5+rng.IntN(91)) / 100 },
 		func() { l.Skew = float64(logUniform(rng, 11, 30)) / 10 },
-		func() { l.ValueBytes = usualOr(rng, largest, min(largest, 1<<10), largest) },
+		func() { l.ValueBytes = usualOr(rng, largest, min(largest, smallValue), largest) },
 		func() { l.Burst, l.BurstEvery = logUniform(rng, 2.0, 20), max(period(), time.Second) },
 		func() { l.Lull = period() },
 		func() { l.Clients = oneOf(rng, "pinned", "roaming") },

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/crashstate"
 	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // drawCrashStates gives a run the states of those crashes that its faults may cause. disk-slow
@@ -32,8 +33,9 @@ func (d *draft) drawCrashStates() {
 }
 
 const (
-	// crashStateShare is the share of the time of a search that crash states may take.
-	crashStateShare = 0.2
+	// Crash states may take newStatesShare of the cost of a search while they are all new to it, and
+	// oldStatesShare when they only repeat what it has tested.
+	newStatesShare, oldStatesShare = 0.2, 0.02
 	// maxUntestableRuns is the number of runs in which no node could be tested, after which a search
 	// that has never tested a state gives up.
 	maxUntestableRuns = 3
@@ -47,8 +49,10 @@ type CrashStates struct {
 
 	// all includes the counts of earlier searches, and own has those of this search.
 	all, own crashstate.Tried
-	// spent is the part of total, the time of all runs, that crash states have taken.
-	spent, total time.Duration
+	// credit is what crash states may still cost; each run adds their share of its cost.
+	credit time.Duration
+	// repeated is the share of the latest run's keys that this search had tested before.
+	repeated float64
 	// untestable counts the runs in which no node could be tested, and why has the last reason.
 	untestable int
 	why        string
@@ -64,19 +68,30 @@ func (c *CrashStates) Untestable() string {
 
 // isDue reports whether the next run should test crash states.
 func (c *CrashStates) isDue() bool {
-	return c.Untestable() == "" && c.spent.Seconds() <= crashStateShare*c.total.Seconds()
+	return c.Untestable() == "" && c.credit >= 0
 }
 
-// add counts a run.
-func (c *CrashStates) add(res run.Result) {
+// add counts a run. cost is [Search.cost].
+func (c *CrashStates) add(res run.Result, cost func(...timing.Phase) time.Duration) {
 	r := res.CrashStates
-	c.Recovered, c.spent, c.total = c.Recovered+r.Recovered, c.spent+r.Took, c.total+res.Took
+	c.Recovered += r.Recovered
+	share := newStatesShare - c.repeated*(newStatesShare-oldStatesShare)
+	c.credit += time.Duration(share * float64(cost(res.Phases...)))
+	for _, p := range res.Phases {
+		if p.Name == timing.CrashStatesPhase {
+			c.credit -= cost(p)
+		}
+	}
 	if r.Untestable != "" && len(r.Keys) == 0 {
 		c.untestable, c.why = c.untestable+1, r.Untestable
 	}
-	tried := crashstate.Tried{}
+	tried, repeated := crashstate.Tried{}, 0
 	for _, key := range r.Keys {
 		tried[key]++
+		repeated += min(c.own[key], 1)
+	}
+	if len(r.Keys) > 0 {
+		c.repeated = float64(repeated) / float64(len(r.Keys))
 	}
 	c.all, c.own = plus(c.all, tried), plus(c.own, tried)
 }

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/internal/crashcheck"
 	"github.com/raftcheck/raftcheck/internal/crashstate"
+	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -36,21 +38,30 @@ func TestASearchTestsTheCrashesThatItsFaultsMayCause(t *testing.T) {
 	}
 }
 
-func runWith(s crashcheck.Summary) run.Result {
-	return run.Result{Took: 10*time.Second + s.Took, CrashStates: crashcheck.Results{Summary: s}}
+// runWith returns the arguments of [CrashStates.add] for a run that works for 10 s.
+func runWith(s crashcheck.Summary) (run.Result, func(...timing.Phase) time.Duration) {
+	return run.Result{CrashStates: crashcheck.Results{Summary: s}, Phases: []timing.Phase{
+		{Name: "work", Took: 10 * time.Second}, {Name: timing.CrashStatesPhase, Took: s.Took},
+	}}, new(Search).cost
 }
 
-func TestSlowCrashStatesKeepToTheirShareOfASearch(t *testing.T) {
-	var c CrashStates
-	for range 200 {
-		if c.isDue() {
-			c.add(runWith(crashcheck.Summary{Recovered: 1, Took: 30 * time.Second}))
-		} else {
-			c.add(runWith(crashcheck.Summary{}))
+func TestCrashStatesGetLessWhenTheyStopBeingNew(t *testing.T) {
+	const runs = 500
+	for distinctKeys, want := range map[int]float64{runs: newStatesShare, 1: oldStatesShare} {
+		var c CrashStates
+		var spent time.Duration
+		for n := range runs {
+			var s crashcheck.Summary
+			if c.isDue() {
+				s = crashcheck.Summary{Recovered: 1, Took: 10 * time.Second,
+					Keys: []crashstate.Key{crashstate.Key(n % distinctKeys)}}
+			}
+			spent += s.Took
+			c.add(runWith(s))
 		}
-	}
-	if share := c.spent.Seconds() / c.total.Seconds(); share < 0.18 || share > 0.22 {
-		t.Errorf("crash states took %.2f of the time", share)
+		if got := spent.Seconds() / (spent.Seconds() + 10*runs); math.Abs(got-want) > 0.01 {
+			t.Errorf("%d distinct states took %.2f of the time, want %v", distinctKeys, got, want)
+		}
 	}
 }
 

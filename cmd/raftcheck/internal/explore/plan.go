@@ -92,7 +92,7 @@ func (d *draft) drawTempo() tempo {
 func (d *draft) drawLanes(classes []faultClass, t tempo, covered *EventCoverage) []nemesis.Step {
 	c := &d.cfg
 	if !d.fixed("max-concurrent-faults") {
-		c.Overlap = 1 + d.rng.IntN(3)
+		c.Overlap = oneOf(d.rng, 1, 2, 2, 3, 3, 3)
 	}
 	var plan nemesis.Schedule
 	var round []int

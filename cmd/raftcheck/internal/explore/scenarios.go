@@ -15,7 +15,7 @@ import (
 )
 
 // ScenarioShare is the usual share of the time of a search that runs with scenarios get.
-const ScenarioShare = 0.5
+const ScenarioShare = 0.35
 
 // Scenarios decides which runs of a search consist of scenarios, and records how they went.
 type Scenarios struct {
@@ -89,8 +89,9 @@ var timingSettings = []string{"fault-interval", "fault-duration", "max-concurren
 func (d *draft) cluster() scenario.Cluster {
 	return scenario.Cluster{Nodes: d.cfg.Nodes, Quick: d.quick, Election: d.election(),
 		KeepMajority: d.cfg.KeepMajority, Leaderless: capability.Of(d.System).Leaderless,
-		Snapshots: slices.Contains(d.Events, "installing") || slices.Contains(d.Events, "snapshot_sent"),
-		NonVoters: d.nonVoters, ShortEnding: d.runTime() < fullEndingElections*d.election(),
+		Snapshots:   slices.Contains(d.Events, "installing") || slices.Contains(d.Events, "snapshot_sent"),
+		NonVoters:   d.nonVoters,
+		ShortEnding: d.omitted[leaderRotation] || d.runTime() < fullEndingElections*d.election(),
 		Lacks: func(fault string) string {
 			if d.has(fault) {
 				return ""

@@ -78,6 +78,7 @@ type Search struct {
 	CrashStates CrashStates
 
 	exampleRuns
+	expenses expenses
 	earlyEnds
 	random      int      // how many settings of random runs were generated
 	toReplay    []*Find  // each failure as often as its first run is still to be repeated
@@ -173,6 +174,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 	q.Doubted, q.TriedCrashStates = s.Effects.doubted(), s.CrashStates.all
 	q.EndsEarlyFor = s.endsEarlyFor(q.Config.Seed)
 	counted := s.Scenarios.began(scenarios, q.Config.TimeLimit)
+	paid := s.expenses.began(s.affordable().ingredientsOf(q.Config, q.Plan))
 	f := Find{Number: s.Drawn, Config: q.Config, Plan: q.Plan} // used if the run shows a new failure
 	return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 		Ended: func(res run.Result) {
@@ -185,7 +187,8 @@ func (s *Search) Next() (*campaign.Job, error) {
 				s.seen = collect.AppendUnique(s.seen, name)
 			}
 			counted(res)
-			s.CrashStates.add(res)
+			paid(s.cost(res.Phases...))
+			s.CrashStates.add(res, s.cost)
 			f.Config = res.Aim(q.Config)
 			s.ended(f, Run{Result: res, Config: f.Config, Plan: q.Plan, Doubted: q.Doubted})
 		}}, err
@@ -206,7 +209,7 @@ const maxRedraws = 100
 // draw returns the request for a new run, and its scenarios, which are nil for a random run.
 func (s *Search) draw() (run.Request, *scenario.Run, error) {
 	if s.Scenarios.isDue() {
-		if cfg, r := s.Scenarios.draw(s.Space); r != nil {
+		if cfg, r := s.Scenarios.draw(s.affordable()); r != nil {
 			if q, err := s.request(cfg, &r.Plan); err == nil {
 				s.Drawn++
 				return q, r, nil
@@ -241,7 +244,7 @@ func (s *Search) drawNth(n int, short bool) (config.Config, *nemesis.Schedule) {
 	if s.Draw != nil {
 		return s.Draw(n)
 	}
-	space := s.Space
+	space := s.affordable()
 	space.Fixed = func(setting string) bool {
 		return short && setting == "time-limit" || s.Space.fixed(setting)
 	}

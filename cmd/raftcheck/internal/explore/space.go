@@ -3,7 +3,8 @@
 // explore and the release gate all search with it.
 //
 // Some runs go through a table of [Scenarios]. The other runs are random: earlier runs decide only
-// which events and failpoints their faults wait for, see [EventCoverage] and [Points].
+// which events and failpoints their faults wait for, see [EventCoverage] and [Points], and which
+// expensive ingredients they go without.
 package explore
 
 import (
@@ -49,6 +50,8 @@ type Space struct {
 	Budget time.Duration
 
 	sizes sizes
+	// omitted has the ingredients that the next run goes without, unless the user has asked for them.
+	omitted ingredientSet
 	// configure returns the system with other options. If it is nil, options do not affect the other
 	// random choices.
 	configure func(options map[string]string) (configured, error)
@@ -89,7 +92,11 @@ func (s Space) newDraft(rng *rand.Rand, canLoseNode bool) *draft {
 	d.cfg.Seed = uint64(rng.Uint32()) // short enough to type
 	options := s.Options.draw(rng)
 	if !s.fixed("nodes") {
-		d.cfg.Nodes = cmp.Or(options.nodes, s.sizes.draw(capability.Of(s.System).MaxNodes, rng))
+		most := capability.Of(s.System).MaxNodes
+		if s.omitted[largeCluster] {
+			most = min(cmp.Or(most, Nodes), Nodes)
+		}
+		d.cfg.Nodes = cmp.Or(options.nodes, s.sizes.draw(most, rng))
 		if canLoseNode && options.nodes == 0 {
 			d.cfg.Nodes = max(d.cfg.Nodes, min(Nodes, s.Base.Nodes))
 		}
@@ -103,7 +110,8 @@ func (s Space) newDraft(rng *rand.Rand, canLoseNode bool) *draft {
 		d.System = with.system
 	}
 	d.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
-		return with.system != nil && !with.faults[f.Name()]
+		return with.system != nil && !with.faults[f.Name()] ||
+			s.omitted[faultyDisks] && breaksDisks(f) && !s.fixed("faults")
 	})
 	if !slices.ContainsFunc(d.Faults, d.fits) { // the user has chosen faults for a larger cluster
 		d.cfg.Nodes = s.Base.Nodes
@@ -133,7 +141,7 @@ func (d *draft) complete(plan *nemesis.Schedule, takes time.Duration) config.Con
 	if len(faults) == 0 {
 		d.cfg.Faults = []string{"none"} // an empty list means the default faults
 	}
-	if d.allowsBulkLoad() && oneIn(d.rng, bulkOneIn) {
+	if d.allowsBulkLoad() && !d.omitted[heavyLoad] && oneIn(d.rng, bulkOneIn) {
 		d.setBulkLoad(plan)
 	} else {
 		d.drawWorkload(slices.ContainsFunc(faults, changesMembers))
@@ -170,13 +178,12 @@ func (s *Space) DropFaults(drop func(nemesis.Fault) bool) {
 // events returns the events that faults can wait for. Syncs can be seen only on disks that can be
 // broken.
 func (s Space) events() []string {
-	breaksDisks := func(f nemesis.Fault) bool {
-		return slices.Contains(nemesis.Needs(f), wire.BreakDisks)
-	}
 	return slices.DeleteFunc(slices.Clone(s.Events), func(event string) bool {
 		return event == wire.DiskSync && !slices.ContainsFunc(s.Faults, breaksDisks)
 	})
 }
+
+func breaksDisks(f nemesis.Fault) bool { return slices.Contains(nemesis.Needs(f), wire.BreakDisks) }
 
 // fault returns the fault with a name and no parameters, or nil if the space lacks it.
 func (s Space) fault(name string) nemesis.Fault {

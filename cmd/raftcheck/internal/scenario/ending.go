@@ -75,18 +75,7 @@ func (b *builder) leaveMinimalQuorum(outsiders nemesis.Target, active ...step) {
 // node cannot start. The nemesis begins each step only when the cluster has recovered.
 func (b *builder) finish() {
 	b.scenario = timing.Ending
-	switch {
-	case !b.ShortEnding:
-		b.changeLeaders()
-		b.restartAll()
-	case b.KeepMajority || !b.Leaderless && b.rng.IntN(2) == 0:
-		b.changeLeaders()
-	default:
-		b.restartAll()
-	}
-}
-
-func (b *builder) restartAll() {
+	b.changeLeaders()
 	restarts := []string{killAll}
 	if !b.has(killAll) {
 		restarts = []string{kill}
@@ -101,7 +90,7 @@ func (b *builder) restartAll() {
 
 // changeLeaders changes the leader several times. No process exits, so a process may lead again
 // with its in-memory state from an earlier term. A leader that is cut off keeps entries that its
-// successor replaces, so that every run has logs that diverge.
+// successor replaces, so that logs diverge.
 func (b *builder) changeLeaders() {
 	endSoon := func(s step) {
 		b.wait(50*time.Millisecond, 100*time.Millisecond)
@@ -114,6 +103,8 @@ func (b *builder) changeLeaders() {
 	}
 	switch {
 	case b.Leaderless:
+	case b.ShortEnding && b.Nodes >= 3 && (b.has(cut) || b.has(pause)):
+		turn(nemesis.Leader, cut, cut, pause)
 	case b.Nodes >= 2 && b.has(transfer):
 		turn(subject, transfer)
 		turn(nemesis.Leader, cut)
@@ -121,9 +112,7 @@ func (b *builder) changeLeaders() {
 		endSoon(b.begin(transfer, nemesis.Follower, "race", []string{"no", "yes"}[b.rng.IntN(2)]))
 	case b.Nodes >= 3: // each turn costs an election
 		turn(nemesis.Leader, pause, cut)
-		if !b.ShortEnding {
-			turn(nemesis.Leader, cut)
-		}
+		turn(nemesis.Leader, cut)
 	}
 }
 

@@ -27,7 +27,7 @@ func TestTheEndingHasThePartsThatTheClusterAllows(t *testing.T) {
 		{"one node", slowDisk, func(k *Cluster) { k.Nodes = 1 }, "(kill-all|disk-power) all;"},
 		{"two nodes", pause, func(k *Cluster) { k.Nodes = 2 }, `(membership-transfer \w+;){3}` + restart},
 		{"little time", pause, func(k *Cluster) { k.ShortEnding = true },
-			"early " + bare + "(" + leads + "|" + restart + ")"},
+			"early " + bare + "(pause|partition-halves) leader;" + restart},
 		{"no leader", pause, func(k *Cluster) { k.Leaderless = true }, "early " + bare + restart},
 		{"majority is kept", pause, func(k *Cluster) { k.KeepMajority = true }, bare + leads},
 		{"only pauses", pause, func(k *Cluster) { *k = clusterWith(pause) },

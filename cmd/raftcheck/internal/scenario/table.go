@@ -94,8 +94,7 @@ type Cluster struct {
 	Election time.Duration
 	// KeepMajority says that a majority must keep working.
 	KeepMajority bool
-	// ShortEnding says that the run has little time for failovers. Its liveness phase then either
-	// changes the leader once or restarts all nodes.
+	// ShortEnding says that the liveness phase changes the leader only once.
 	ShortEnding bool
 	// MaxScenarios bounds the scenarios of the run; 0 is no limit.
 	MaxScenarios int
