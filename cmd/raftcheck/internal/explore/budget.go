@@ -15,6 +15,8 @@ const (
 	// failover, and a recovery.
 	minRunTime      = 15 * time.Second
 	minRunElections = 4
+	// usualRunElections is how long even a short plan takes with its failovers, in election timeouts.
+	usualRunElections = 8
 	// fullEndingElections is the least run time, in election timeouts, that has room for a
 	// [leaderRotation].
 	fullEndingElections = 15
@@ -22,11 +24,14 @@ const (
 	electionsPerScenario = 6
 )
 
-// runTime returns for how long a run may be planned. Its faults get half of that, and the other
-// half is for waiting until the cluster has recovered.
+// runTime returns how long the clients of a run should work at most.
 func (d *draft) runTime() time.Duration {
 	return max(cmp.Or(d.Budget, NightBudget)/runsPerBudget, minRunTime, minRunElections*d.election())
 }
+
+// planTime returns the part of [draft.runTime] that faults may fill. The rest is for waiting until
+// the cluster has recovered.
+func (d *draft) planTime() time.Duration { return d.runTime() / 2 }
 
 // longestTimeout bounds the timeouts of a store other than its election timeout, such as those of
 // connections and snapshots.

@@ -17,6 +17,7 @@ func TestRunsOfASlowStoreTakeASmallShareOfTheBudget(t *testing.T) {
 	for budget, mostScenarios := range map[time.Duration]int{12 * time.Minute: 1, time.Hour: 2} {
 		s, scenarios := testSpace(), Scenarios{}
 		s.System, s.Options, s.Budget = slowStore{}, Options{}, budget
+		s.Base.Paced = true
 		runs := drawRuns(t, s, 100)
 		for range 20 {
 			cfg, r := scenarios.draw(s)
@@ -33,12 +34,21 @@ func TestRunsOfASlowStoreTakeASmallShareOfTheBudget(t *testing.T) {
 				}
 			}
 			isLate := func(step nemesis.Step) bool { return step.At+step.For > r.TimeLimit }
-			if r.TimeLimit > budget/8 || windows > mostScenarios || r.any(isLate) {
-				t.Fatalf("with %v, a run takes %v for %+v", budget, r.TimeLimit, r.steps)
+			if r.TimeLimit > budget/8 || r.Paced || windows > mostScenarios || r.any(isLate) {
+				t.Fatalf("with %v, a run takes %v (may be stretched: %t) for %+v", budget, r.TimeLimit,
+					r.Paced, r.steps)
 			}
 		}
 		if longest < 25*time.Second || longest > 45*time.Second {
 			t.Errorf("with %v, the longest pause takes %v; want one or two failovers", budget, longest)
 		}
+	}
+}
+
+func TestAShortPlanMayBeStretchedForASlowBoot(t *testing.T) {
+	s := testSpace()
+	s.Base.Paced = true
+	if cfg, _ := s.Draw(1); !cfg.Paced {
+		t.Errorf("a plan of %v may not be stretched in a night of an hour", cfg.TimeLimit)
 	}
 }

@@ -76,10 +76,10 @@ func (d *draft) drawTempo() tempo {
 	c, election := &d.cfg, d.election()
 	t, span := tempo{shortest: election / 10, longest: d.longestWait()}, d.longestWait()*5/4
 	if oneIn(d.rng, 2) {
-		t.longest, span = 2*election, 10*election
+		t.longest, span = 2*election, min(span, 10*election)
 	}
 	if !d.fixed("time-limit") {
-		span = min(logUniform(d.rng, span*2/3, span), d.runTime()/2).Round(100 * time.Millisecond)
+		span = min(logUniform(d.rng, span*2/3, span), d.planTime()).Round(100 * time.Millisecond)
 		c.TimeLimit = max(c.TimeLimit, span+scenario.EndingTime)
 	}
 	t.from = millis(min(c.Quiet, c.TimeLimit/8))

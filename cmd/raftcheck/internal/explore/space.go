@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -145,8 +146,10 @@ func (d *draft) complete(plan *nemesis.Schedule, takes time.Duration) config.Con
 		d.setBulkLoad(plan)
 	} else {
 		d.drawWorkload(slices.ContainsFunc(faults, changesMembers))
-		d.drawClients(takes)
+		d.drawClients(max(takes, usualRunElections*d.election()))
 	}
+	// A slow boot may stretch only a plan that still fits afterwards.
+	d.cfg.Paced = d.cfg.Paced && timing.MaxStretch*d.cfg.TimeLimit <= d.planTime()
 	d.drawCrashStates()
 	return d.cfg
 }
