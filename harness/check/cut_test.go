@@ -13,7 +13,9 @@ import (
 func TestACutDoesNotExcuseTheOutageThatEndedARunEarly(t *testing.T) {
 	const s = time.Second
 	// The outage lasts from 10 s until the cut at 40 s.
-	for endedEarly, want := range map[time.Duration]Validity{0: Unknown, 11 * s: Unknown, 30 * s: Invalid} {
+	for endedEarly, want := range map[time.Duration]Validity{
+		0: Unknown, 11 * s: Unknown, 30 * s: Invalid,
+	} {
 		g := &generated{rng: rand.New(rand.NewPCG(1, 1))}
 		g.elect(0, "n1", 1)
 		g.work(40*s, func(op *history.Op) {
@@ -21,13 +23,16 @@ func TestACutDoesNotExcuseTheOutageThatEndedARunEarly(t *testing.T) {
 				op.Type, op.Error = history.Fail, "unavailable"
 			}
 		})
-		for f, at := range map[string]time.Duration{timeline.EndedEarly: endedEarly, timing.CutObservation: 40 * s} {
+		for f, at := range map[string]time.Duration{
+			timeline.EndedEarly: endedEarly, timing.CutObservation: 40 * s,
+		} {
 			if at > 0 {
 				g.ops = append(g.ops,
 					history.Op{Process: history.Observer, Type: history.Info, F: f, Time: at, Value: []byte("{}")})
 			}
 		}
-		if got := Judge(t.Context(), g.input(), []Checker{Availability{}}).Results[0]; got.Validity != want {
+		got := Judge(t.Context(), g.input(), []Checker{Availability{}}).Results[0]
+		if got.Validity != want {
 			t.Errorf("with an early end at %v: got %+v, want %v", endedEarly, got, want)
 		}
 	}

@@ -89,7 +89,8 @@ var timingSettings = []string{"fault-interval", "fault-duration", "max-concurren
 func (d *draft) cluster() scenario.Cluster {
 	return scenario.Cluster{Nodes: d.cfg.Nodes, Quick: d.quick, Election: d.election(),
 		KeepMajority: d.cfg.KeepMajority, Leaderless: capability.Of(d.System).Leaderless,
-		Snapshots:   slices.Contains(d.Events, "installing") || slices.Contains(d.Events, "snapshot_sent"),
+		Snapshots: slices.Contains(d.Events, "installing") ||
+			slices.Contains(d.Events, "snapshot_sent"),
 		NonVoters:   d.nonVoters,
 		ShortEnding: d.omitted[leaderRotation] || d.runTime() < fullEndingElections*d.election(),
 		Lacks: func(fault string) string {

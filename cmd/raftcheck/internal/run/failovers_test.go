@@ -23,13 +23,14 @@ const slowElection = 20 * time.Second
 // electing returns the run of raftcheck test for a fake store with this election timeout.
 func electing(t *testing.T, election time.Duration, args string) Spec {
 	t.Helper()
-	cfg := derived(t, strings.Fields(args+" --runtime fake --nodes 3 --rate 10 --workload register")...)
+	args += " --runtime fake --nodes 3 --rate 10 --workload register"
+	cfg := derived(t, strings.Fields(args)...)
 	cfg.Store = t.TempDir()
 	s, err := Resolve(catalog.Catalog{}, cfg, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Capabilities.ElectionTimeout = election
+	s.Capabilities.ElectionTimeout, s.Capabilities.Timed = election, election > 0
 	s.PlanFromElections()
 	return s
 }

@@ -32,17 +32,7 @@ import (
 func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
 	c := r.Config
 	events := &nemesis.Events{}
-	load := workloads.Load{
-		Keys: c.Load.Keys, Skew: c.Load.Skew, Reads: c.Load.Reads, ValueBytes: c.Load.ValueBytes,
-		Volume:   c.Load.Volume,
-		AllParts: c.Load.Parts == "all" && !r.Promises.Reads.MayBeStale(),
-	}
-	if load.ValueBytes > 0 && len(sut.Missing(r.System, []sut.Ability{sut.AbleText})) > 0 {
-		r.log.Warn("value-bytes is ignored, because the system file does not say \"values: text\"",
-			"value-bytes", load.ValueBytes)
-		load.ValueBytes = 0
-	}
-	ops := r.Workload.Operations(source(c.Seed, "operations"), load)
+	ops := r.Workload.Operations(source(c.Seed, "operations"), r.load())
 	possible := generator.Without(func(op history.Op) bool { return r.lacks(op.F) }, ops)
 	paced := generator.Waves(c.Rate, c.Load.Burst, c.Load.BurstEvery, source(c.Seed, "pace"), possible)
 	clients, _ := c.Clients() // Resolve has checked this
@@ -135,6 +125,22 @@ func (r *running) optionalFaults() (names []string) {
 		}
 	}
 	return names
+}
+
+// load returns the part of the configured load that the system supports.
+func (r *running) load() workloads.Load {
+	c := r.Config
+	load := workloads.Load{
+		Keys: c.Load.Keys, Skew: c.Load.Skew, Reads: c.Load.Reads, ValueBytes: c.Load.ValueBytes,
+		Volume:   c.Load.Volume,
+		AllParts: c.Load.Parts == "all" && !r.Promises.Reads.MayBeStale(),
+	}
+	if load.ValueBytes > 0 && len(sut.Missing(r.System, []sut.Ability{sut.AbleText})) > 0 {
+		r.log.Warn("value-bytes is ignored, because the system file does not say \"values: text\"",
+			"value-bytes", load.ValueBytes)
+		load.ValueBytes = 0
+	}
+	return load
 }
 
 // lacks reports whether the system lacks a function of the workload. A system that lacks "transfer"
