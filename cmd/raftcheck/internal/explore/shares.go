@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -35,9 +34,12 @@ var shareOf = [ingredientCount]float64{
 // does not count, even if the user's settings put it into the run. Otherwise --crash-states, for
 // example, would use up the share of disk faults for good.
 func (s Space) ingredientsOf(cfg config.Config, plan *nemesis.Schedule) ingredientSet {
+	spec := run.Spec{Config: cfg, Plan: plan}
+	if plan != nil {
+		spec.Faults = plan.Faults()
+	}
 	set := ingredientSet{
-		faultyDisks: run.TestsCrashStates(cfg) ||
-			plan != nil && slices.ContainsFunc(plan.Faults(), breaksDisks),
+		faultyDisks:    spec.NeedsDisks(),
 		largeCluster:   cfg.Nodes > Nodes,
 		heavyLoad:      cfg.Rate > usualRate || cfg.Load.ValueBytes > smallValue,
 		sparseLoad:     cfg.Rate < sparseRate || cfg.Concurrency == "1",

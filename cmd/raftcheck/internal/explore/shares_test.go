@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/internal/cputime"
 	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -55,7 +56,7 @@ func TestOmittedIngredientsAreLeftOutUnlessTheUserAsksForThem(t *testing.T) {
 		}
 	}
 	expect(ingredientSet{})
-	s.Faults = slices.DeleteFunc(s.Faults, func(f nemesis.Fault) bool { return !breaksDisks(f) })
+	s.Faults = slices.DeleteFunc(s.Faults, func(f nemesis.Fault) bool { return !run.BreaksDisks(f) })
 	s.Base.Nodes, s.Base.Rate, s.Base.Concurrency = 5, 500, "1"
 	s.Fixed = fixing("faults", "nodes", "rate", "concurrency")
 	expect(s.omitted)
@@ -67,12 +68,22 @@ func TestCrashStatesInEveryRunDoNotDisplaceDiskFaults(t *testing.T) {
 	for n := range 100 {
 		cfg, plan := s.drawNth(n, false)
 		s.expenses.began(s.affordable().ingredientsOf(cfg, plan))(time.Second)
-		if slices.ContainsFunc(plan.Faults(), breaksDisks) {
+		if slices.ContainsFunc(plan.Faults(), run.BreaksDisks) {
 			withDiskFaults++
 		}
 	}
 	if withDiskFaults < 30 {
 		t.Errorf("%d of 100 runs have disk faults", withDiskFaults)
+	}
+}
+
+func TestARunThatWaitsForASyncPaysForItsDisks(t *testing.T) {
+	s := testSpace()
+	for event, want := range map[string]bool{"disk_sync": true, "become_leader": false} {
+		plan := &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "kill", On: event}}}
+		if got := s.ingredientsOf(s.Base, plan)[faultyDisks]; got != want {
+			t.Errorf("a kill on %s counts as faulty disks: %v, want %v", event, got, want)
+		}
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
@@ -112,7 +113,7 @@ func (s Space) newDraft(rng *rand.Rand, canLoseNode bool) *draft {
 	}
 	d.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
 		return with.system != nil && !with.faults[f.Name()] ||
-			s.omitted[faultyDisks] && breaksDisks(f) && !s.fixed("faults")
+			s.omitted[faultyDisks] && run.BreaksDisks(f) && !s.fixed("faults")
 	})
 	if !slices.ContainsFunc(d.Faults, d.fits) { // the user has chosen faults for a larger cluster
 		d.cfg.Nodes = s.Base.Nodes
@@ -182,11 +183,9 @@ func (s *Space) DropFaults(drop func(nemesis.Fault) bool) {
 // broken.
 func (s Space) events() []string {
 	return slices.DeleteFunc(slices.Clone(s.Events), func(event string) bool {
-		return event == wire.DiskSync && !slices.ContainsFunc(s.Faults, breaksDisks)
+		return event == wire.DiskSync && !slices.ContainsFunc(s.Faults, run.BreaksDisks)
 	})
 }
-
-func breaksDisks(f nemesis.Fault) bool { return slices.Contains(nemesis.Needs(f), wire.BreakDisks) }
 
 // fault returns the fault with a name and no parameters, or nil if the space lacks it.
 func (s Space) fault(name string) nemesis.Fault {

@@ -46,7 +46,7 @@ func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
 			Images: r.nodes.Images, Nodes: r.AllNodes(), Spares: max(r.spares(), r.sparesForSavedStates()),
 			LogDir: r.dir.Path("nodes"), LogLimit: int64(c.NodeLogLimit) << 20,
 			Lines: r.printed.before(events.Feed),
-			Keep:  c.Keep, Disk: r.needsDisks() || r.countsSyncs(),
+			Keep:  c.Keep, Disk: r.NeedsDisks() || r.countsSyncs(),
 			Hide: r.secrets.Bytes, CrashStates: r.crashStateOptions(),
 		},
 		Operations: generator.Unless(
@@ -274,16 +274,17 @@ func nodesAndSpares(c cluster.Cluster) []sut.Node {
 	return c.Nodes()
 }
 
-// needsDisks reports whether the plan breaks the disks of nodes, or waits for what happens on them,
+// NeedsDisks reports whether the plan breaks the disks of nodes, or waits for what happens on them,
 // or whether crash states are captured.
-func (s *Spec) needsDisks() bool {
-	return TestsCrashStates(s.Config) || slices.ContainsFunc(s.Faults, breaksDisks) ||
+func (s *Spec) NeedsDisks() bool {
+	return TestsCrashStates(s.Config) || slices.ContainsFunc(s.Faults, BreaksDisks) ||
 		s.Plan != nil && slices.ContainsFunc(s.Plan.Steps, func(step nemesis.Step) bool {
 			return slices.Contains(strings.Split(step.On, "+"), wire.DiskSync)
 		})
 }
 
-func breaksDisks(f nemesis.Fault) bool { return slices.Contains(nemesis.Needs(f), wire.BreakDisks) }
+// BreaksDisks reports whether f needs the data of the nodes to be on crashfs.
+func BreaksDisks(f nemesis.Fault) bool { return slices.Contains(nemesis.Needs(f), wire.BreakDisks) }
 
 // spares returns the number of nodes that may become members later.
 func (s *Spec) spares() int {

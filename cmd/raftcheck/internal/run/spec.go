@@ -270,7 +270,7 @@ func (s *Spec) Allows(f nemesis.Fault) error {
 			return err
 		}
 	}
-	if breaksDisks(f) && cfg.Runtime == "fake" {
+	if BreaksDisks(f) && cfg.Runtime == "fake" {
 		return fmt.Errorf("%s needs a disk that supports faults; the fake runtime has none", f.Name())
 	}
 	if cfg.Plan == "" && !s.isNamed(f) && slices.Contains(s.Capabilities.Without, f.Name()) {
