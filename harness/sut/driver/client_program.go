@@ -76,7 +76,7 @@ func (b programBackend) call(ctx context.Context, op operation, q question) (out
 
 // askProgram sends a single message to a program of its own for n.
 func (s *System) askProgram(ctx context.Context, n sut.Node, message request) error {
-	c := s.program(n)
+	c := s.privateProgram(n)
 	defer c.Close()
 	_, err := c.do(ctx, message)
 	return err

@@ -101,7 +101,7 @@ func (s *System) askAboutMembers(
 			return nil, sut.Failed(err)
 		}
 	}
-	c := s.programClient(s.program(n))
+	c := s.programClient(s.privateProgram(n))
 	defer c.Close()
 	return c.Do(ctx, "members", function, "", raw)
 }

@@ -23,6 +23,9 @@ type process struct {
 	errs     outputTail
 	since    time.Time
 	answered bool // it has sent a reply
+	// onlyRefused is set while all its replies say that its node is unavailable.
+	onlyRefused bool
+	secondHand  bool // another client has started it
 	// stuck is set if the program has read its first request, and two operations have timed out
 	// waiting for the reply.
 	stuck    bool
@@ -33,6 +36,16 @@ type process struct {
 
 // isBusy reports whether the program may still reply to its latest request.
 func (p *process) isBusy() bool { return p.busy && time.Since(p.asked) < startTimeout }
+
+// isBroken reports whether an idle program has exited, or has replied without a request.
+func (p *process) isBroken() bool {
+	select {
+	case <-p.results:
+		return true
+	default:
+		return false
+	}
+}
 
 // result is a reply, or the reason why there is none.
 type result struct {
@@ -50,7 +63,7 @@ const (
 
 func startProcess(argv []string) (*process, error) {
 	p := &process{cmd: exec.Command(argv[0], argv[1:]...), results: make(chan result),
-		since: time.Now()}
+		since: time.Now(), onlyRefused: true}
 	p.cmd.Stderr = &p.errs
 	p.cmd.WaitDelay = exitTimeout // its children may keep its streams open
 	readEnd, writeEnd, err := os.Pipe()

@@ -26,6 +26,7 @@ type programConn struct {
 	spec    *programSpec
 	program string // the executable, or empty
 	at      place
+	private bool // it neither takes nor leaves a spare program
 
 	mu   sync.Mutex // guards proc, and is held during a request
 	proc *process
@@ -80,44 +81,25 @@ type (
 
 // The error codes are those of Maelstrom's protocol, which defines for each whether it is definite.
 const (
+	nodeNotFound  = 1
+	unavailable   = 11
 	keyAbsent     = 20
 	preconditions = 22
 )
 
 var definiteCodes = map[int]string{
-	1: "node not found", 10: "not supported", 11: "temporarily unavailable",
+	nodeNotFound: "node not found", 10: "not supported", unavailable: "temporarily unavailable",
 	12: "malformed request", 14: "aborted", keyAbsent: "key does not exist",
 	21: "key already exists", preconditions: "precondition failed", 30: "transaction conflict",
 }
 
-// Close implements [sut.Conn]. It kills the program, unless the program is still busy with a
-// request: then the next client of the node takes it over. Otherwise clients on a busy machine, or
-// of a node that does not respond, would do nothing but start programs.
+// Close implements [sut.Conn]. It kills the program, or leaves it to the next client of the node.
 func (c *programConn) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.proc != nil && c.proc.isBusy() {
-		c.system.keepBusy(c.at.Node.ID, c.proc)
-		c.proc = nil
-	}
+	c.leaveSpare()
 	c.end()
 	return nil
-}
-
-// keepBusy stores a busy program for the next client of its node; see [System.takeBusy].
-func (s *System) keepBusy(node string, p *process) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.busy[node] = append(s.busy[node], p)
-}
-
-func (s *System) takeBusy(node string) (p *process) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if all := s.busy[node]; len(all) > 0 {
-		p, s.busy[node] = all[0], all[1:]
-	}
-	return p
 }
 
 // replaceShare is the fraction of the time that may be spent on starting replacement programs.
@@ -164,9 +146,7 @@ func (c *programConn) end() {
 
 // start starts the program unless it is running. The caller holds mu.
 func (c *programConn) start() error {
-	if c.proc == nil {
-		c.proc = c.system.takeBusy(c.at.Node.ID)
-	}
+	c.takeSpare()
 	if c.proc != nil && c.proc.busy && (c.proc.answered || c.proc.stuck) &&
 		c.system.mayReplace(c.at.Node.ID, c.proc) {
 		c.end()
@@ -237,6 +217,7 @@ func (c *programConn) await(ctx context.Context) (reply, error) {
 	}
 	c.system.sawAnswer(c.at.Node.ID, proc, t.Error == nil)
 	proc.answered, proc.busy = true, false
+	proc.onlyRefused = proc.onlyRefused && hasCode(t.Error.err(), nodeNotFound, unavailable)
 	c.system.answered.Store(true)
 	return t.reply, nil
 }

@@ -47,8 +47,8 @@ type System struct {
 	ready         map[sut.NodeID]bool         // nodes that returned the value of the probe
 	reported      map[sut.NodeID]bool         // nodes whose status has been returned
 	statusClients map[sut.NodeID]*programConn // programs that report the status
-	// busy holds, by node, the programs whose client has closed while they were working on a request.
-	busy         map[string][]*process
+	// spares holds, by node, the programs that wait for their next client.
+	spares       map[string][]*process
 	lastAnswer   map[string]time.Time // when each node last answered a client program
 	startTime    time.Duration        // how long a client program takes to start
 	nextReplaced time.Time            // when the next program may be replaced
@@ -69,7 +69,7 @@ func New(ref sut.Ref) (*System, error) {
 		spec: spec, dir: filepath.Dir(ref.Name), options: maps.Clone(spec.Options),
 		ready: map[sut.NodeID]bool{}, statusClients: map[sut.NodeID]*programConn{},
 		reported: map[sut.NodeID]bool{},
-		busy:     map[string][]*process{}, lastAnswer: map[string]time.Time{},
+		spares:   map[string][]*process{}, lastAnswer: map[string]time.Time{},
 	}
 	if err := spec.checkOptions(ref.Options); err != nil {
 		return nil, err
