@@ -1,11 +1,20 @@
 # Figures that `make sample` does not write: held-out tests, and runs whose findings had to be read.
 # `make results` writes each table into the block of that name in docs/RESULTS.md. The first record
-# of the blocks `mutants` and `false-alarms` is also a headline figure of the README.
+# of the blocks `night` and `false-alarms` is also a headline figure of the README.
 #
 #   what       what was measured
 #   commit     the version of raftcheck; "up to" means several versions
 #   count, of  the figure, which the second column of head names
 #   note       what else a reader must know
+
+- block: night
+  head: [mutants, found]
+  records:
+    - what: series W, in one hour on Docker, without traces
+      commit: 5ec7ca3
+      count: 12
+      of: 20
+      note: W03, W05, W11, W13, W15 and W20 were triggered without a finding of their own; W06 and W16 were never triggered
 
 - block: mutants
   head: [mutants and search, found]

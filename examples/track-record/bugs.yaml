@@ -516,7 +516,8 @@
   affected: {0.3.11: 3 of 3}
   control: {0.3.11: 0 of 3}
   but: {--plan examples/plans/pysyncobj-journal.yaml: "--faults kill:target=all"}
-  search: not searched
+  search: found
+  searcher: 84ca2f6
 
 - bug: zookeeper snapshot
   about: a node does not start after a power failure that took its first snapshot

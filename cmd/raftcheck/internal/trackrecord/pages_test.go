@@ -93,7 +93,7 @@ func blocks(t *testing.T) map[string]string {
 		t.Fatal(err)
 	}
 	all["sample"] = s.markdown()
-	all["headline"] = headline(bugs, records["mutants"][0], records["false-alarms"][0])
+	all["headline"] = headline(bugs, records["night"][0], records["false-alarms"][0])
 	return all
 }
 
@@ -128,8 +128,8 @@ func share(count, of int) string {
 // headline returns the figures of the README.
 func headline(bugs []bug, mutants, falseAlarms record) string {
 	return fmt.Sprintf(`- **%d real bugs** in unmodified stores, each with a command that has shown it.
-- **%d of %d deliberate bugs** in our own Raft store were found, with three minutes on Docker for
-  each bug. raftcheck had not been tuned on these bugs.
+- **%d of %d deliberate bugs** in our own Raft store were found in one hour on Docker, the length
+  of a default night. raftcheck was improved with these bugs at hand, so expect less.
 - **%d false alarms in %d runs** of that store without a bug. Other runs have raised false
   alarms, so check the evidence of each finding.
 `, len(bugs), mutants.Count, mutants.Of, falseAlarms.Count, falseAlarms.Of)
