@@ -13,15 +13,21 @@ import (
 
 // HelperError reports that one of raftcheck's own processes ended during a run: the client driver,
 // or the agent beside a node, which may have taken the node with it. The error says nothing about
-// the system.
+// the system. It also reports that a command for a running cluster failed.
 type HelperError struct {
-	// Helper is "client driver" or "agent"; Node is the agent's node.
+	// Helper is "client driver", "agent" or "command"; Node is the agent's node.
 	Helper string
 	Node   sut.NodeID
 	Err    error
 }
 
+// commandHelper is [HelperError.Helper] for the commands of a running cluster.
+const commandHelper = "command"
+
 func (e *HelperError) Error() string {
+	if e.Helper == commandHelper {
+		return e.Err.Error()
+	}
 	what := "the " + e.Helper
 	if e.Node != "" {
 		what += " beside " + string(e.Node)
@@ -35,11 +41,16 @@ func (e *HelperError) Unwrap() error { return e.Err }
 
 // Hint says what to check.
 func (e *HelperError) Hint() string {
+	if e.Helper == commandHelper {
+		return "try the command by hand, and correct it in the system file; the history up to that " +
+			"moment was checked"
+	}
 	return "check whether a user or the kernel's out-of-memory killer killed it; the history up to " +
 		"that moment was checked"
 }
 
-// exiter is implemented by clients whose process may exit, such as [driver.Remote].
+// exiter is implemented by clients whose process may exit, such as [driver.Remote], and by clusters
+// whose commands may fail.
 type exiter interface {
 	Gone() <-chan struct{}
 	Err() error
@@ -64,6 +75,9 @@ func (r *run) watchHelpers(
 	}
 	if c, ok := clients.(exiter); ok {
 		watch(c.Gone(), &HelperError{Helper: "client driver"}, c.Err)
+	}
+	if c, ok := r.cluster.(exiter); ok {
+		watch(c.Gone(), &HelperError{Helper: commandHelper}, c.Err)
 	}
 	for _, n := range r.allNodes() {
 		if h, ok := r.cluster.Host(n.ID).(cluster.Attended); ok {

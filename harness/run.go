@@ -217,8 +217,11 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 		generator.Until(end+r.times().Overtime, r.Operations)), true)
 	in.workEnds, in.activity = 0, nil
 	err = errors.Join(err, r.ownFailure(ctx, in), r.heal(ctx, in), r.recordChildWatch(in))
-	if err != nil || ctx.Err() != nil {
+	if err != nil {
 		return err
+	}
+	if ctx.Err() != nil {
+		return r.ownFailure(ctx, in) // which may have happened during the heal
 	}
 	if err := r.awaitRecovery(ctx, in); err != nil || ctx.Err() != nil {
 		return errors.Join(err, r.ownFailure(ctx, in))

@@ -73,6 +73,7 @@ var layout = []rule{
 		[]string{"github.com/compose-spec/compose-go/v2/", "github.com/sirupsen/logrus"}},
 	{"internal/deploy/infer", []string{"=internal/deploy/compose"}, nil},
 	{"internal/deploy/tree", nil, []string{"github.com/moby/patternmatcher"}},
+	{"internal/attached", []string{"=harness/sut"}, nil},
 	{"internal/capability", []string{"=harness/sut"}, nil},
 	{"internal/cause", []string{"=internal/class"}, nil},
 	{"internal/crashcheck", []string{"=harness/history"}, nil},
@@ -128,6 +129,9 @@ var layout = []rule{
 	// The agents' protocol defines the parameters of faults.
 	{"harness/cluster", []string{"harness/cluster", "=harness/sut", "=internal/wait",
 		"=nemesis/agent/wire", "=internal/timing"}, nil},
+	{"harness/cluster/attach", []string{"=harness/cluster", "=harness/cluster/internal/pod",
+		"=harness/sut", "=internal/wait"}, []string{"github.com/gofrs/flock",
+		"github.com/moby/sys/atomicwriter", "github.com/shirou/gopsutil/v4/process"}},
 	{"harness/cluster/bench", []string{"=internal/cpucost"}, nil},
 	// The runtimes start agents, so they use the agents' protocol, but nothing else of the nemesis.
 	{"harness/cluster/beside", []string{"=internal/footprint", "=harness/cluster", "=harness/sut",
@@ -232,7 +236,7 @@ func (r *rule) allows(path string) bool {
 		if slices.Contains([]string{"internal/topology", "internal/shell", "internal/diskpoint",
 			"internal/crashstate", "internal/crashcheck", "internal/coverage", "internal/antithesis",
 			"internal/collect", "internal/phrase", "internal/runsdir", "internal/cgroup",
-			"internal/childcrash",
+			"internal/childcrash", "internal/attached",
 			"internal/faultname", "internal/faultrecord", "internal/secret", "internal/cputime"},
 			inner) { // for all layers but the node
 			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")

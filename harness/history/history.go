@@ -59,6 +59,8 @@ type Header struct {
 	Images map[string]string `json:"images,omitempty"`
 	// ReusedContainers says that an earlier run of the same command ran in the nodes' containers.
 	ReusedContainers bool `json:"reused_containers,omitempty"`
+	// Attached describes a cluster that was already running; nil if raftcheck started the nodes.
+	Attached *Attached `json:"attached,omitempty"`
 	// Kinds divides Nodes into kinds. If it is empty, every node votes and serves.
 	Kinds Kinds `json:"kinds,omitempty"`
 	// Sharded says that the nodes form several Raft groups.

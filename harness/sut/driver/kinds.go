@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strconv"
@@ -58,6 +59,7 @@ func (s *System) nodeOf(n sut.Node, all []sut.Node) node {
 	} else if number >= 1 && len(s.hosts) > 0 {
 		of.Name = deploy.SpareName(s.hosts[:s.counts[0]], number)
 	}
+	s.spec.Attach.locate(&of)
 	for ; of.kind < len(s.counts) && of.NumberInKind > s.counts[of.kind]; of.kind++ {
 		of.NumberInKind -= s.counts[of.kind]
 	}
@@ -91,7 +93,7 @@ func (s *spec) portOf(n node) uint16 {
 		ports[count-1] == ports[count-2]+1 { // as in [deploy.Cluster.Spare]
 		return ports[count-1] + uint16(n.Number-count)
 	}
-	return valueFor(n, ports)
+	return cmp.Or(n.Port, valueFor(n, ports))
 }
 
 // valueFor returns the value for n in a list that has no value, a value for all nodes of a kind, or

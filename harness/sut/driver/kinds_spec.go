@@ -48,6 +48,8 @@ func (s *spec) allKinds() []kindSpec {
 		kinds = []kindSpec{{From: s.From, Votes: new(true), Serves: new(true)}}
 		if s.Compose != nil {
 			kinds[0].Services = s.Compose.Nodes
+		} else if s.Attach != nil {
+			kinds[0].Count = len(s.Attach.Endpoints)
 		}
 	}
 	for i := range kinds {
@@ -105,7 +107,9 @@ func (s *spec) statuses() []*statusSpec {
 }
 
 // hasPort reports whether the file or one of its kinds has a port.
-func (s *spec) hasPort() bool { return slices.ContainsFunc(s.allKinds(), kindSpec.hasPort) }
+func (s *spec) hasPort() bool {
+	return s.Attach != nil || slices.ContainsFunc(s.allKinds(), kindSpec.hasPort)
+}
 
 func (k kindSpec) hasPort() bool { return len(k.Ports) > 0 && k.Ports[0] != 0 }
 

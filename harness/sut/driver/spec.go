@@ -23,6 +23,7 @@ type spec struct {
 	Dockerfile string `json:"dockerfile"`
 
 	Compose *composeSpec `json:"compose"`
+	Attach  *attachSpec  `json:"attach"`
 
 	optionSpec
 	Secret          []string          `json:"secret"` // options whose values are not shown

@@ -28,6 +28,7 @@ type place struct {
 type node struct {
 	ID, Addr, Name string
 	Number         int
+	Port           uint16 // of its endpoint, in a running cluster
 	// Kind is the name of its kind, among whose nodes NumberInKind counts from 1.
 	Kind         string
 	NumberInKind int

@@ -108,14 +108,17 @@ func (f fileFault) Inject(
 	if err != nil {
 		return eff, err
 	}
-	in := &injection{fileFault: f, env: env, admin: admin}
+	in := &injection{fileFault: f, env: env, admin: admin, injector: admin}
+	if journaled, ok := env.Cluster.(nemesis.Maintainer); ok {
+		in.injector = journaled
+	}
 	var refused, unknown error
 	for _, id := range target {
 		if in.hasEnded(ctx, id) { // not through this fault
 			refused = errors.Join(refused, fmt.Errorf("%s is not running", id))
 			continue
 		}
-		err := admin.Maintain(ctx, id, f.spec.Inject)
+		err := in.injector.Maintain(ctx, id, f.spec.Inject)
 		if sut.Definite(err) {
 			refused = errors.Join(refused, fmt.Errorf("inject into %s: %w", id, err))
 			continue
@@ -143,7 +146,9 @@ type injection struct {
 	fileFault
 	env   *nemesis.Env
 	admin nemesis.Maintainer
-	nodes []sut.NodeID // the nodes on which the fault has not been undone
+	// injector injects and undoes the fault: admin, or a running cluster, which saves each undo.
+	injector nemesis.Maintainer
+	nodes    []sut.NodeID // the nodes on which the fault has not been undone
 }
 
 // verify waits until the fault is seen to be in effect on a node, if the file says how.
@@ -172,7 +177,7 @@ func (in *injection) undo(ctx context.Context) (any, error) {
 			if err := in.startEnded(ctx); err != nil {
 				return err
 			}
-			return in.admin.Maintain(ctx, id, in.spec.Undo)
+			return in.injector.Maintain(ctx, id, in.spec.Undo)
 		})
 		if err != nil {
 			left, errs = append(left, id), append(errs, fmt.Errorf("undo on %s: %w", id, err))

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/etcd"
 	"github.com/raftcheck/raftcheck/harness/sut/nats"
 	"github.com/raftcheck/raftcheck/harness/sut/raftkv"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 )
@@ -110,6 +111,9 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 			cfg.Nodes, ref.Nodes = len(d.Nodes), len(d.Nodes)
 			ref.Aliases, ref.Hosts, ref.Counts = d.NodeAliases(), d.NodeNames(), d.Counts
 		}
+	}
+	if running := attached.Of(s); running != nil {
+		cfg.Runtime, cfg.Nodes, ref.Nodes = attached.Runtime, len(running.Nodes), len(running.Nodes)
 	}
 	if err == nil {
 		err = countKinds(cfg, &ref, s)

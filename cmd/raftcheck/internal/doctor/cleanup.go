@@ -9,15 +9,25 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/cluster/attach"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/cluster/local"
 	"github.com/raftcheck/raftcheck/harness/scratch"
 )
 
-// Cleanup removes what interrupted runs left on this machine and on the Docker engine, and writes
-// to w what it removed, what it kept, and why. It never touches a running run. With all set it also
-// removes images, cached programs, and clusters that were kept on purpose.
+// Cleanup heals the faults that interrupted runs left in running clusters, and removes what they
+// left on this machine and on the Docker engine. It writes to w what it did, what it kept, and why.
+// It never touches a running run. With all set it also removes images, cached programs, and
+// clusters that were kept on purpose.
 func Cleanup(ctx context.Context, w io.Writer, all bool, log *slog.Logger) error {
+	healed, err := attach.Cleanup(ctx)
+	if err != nil { // nothing may distract from a cluster that still has faults
+		return err
+	}
+	for _, text := range healed {
+		fmt.Fprintln(w, terminal.Sanitize(text))
+	}
 	reaped, err := local.ReapDead("", log)
 	for _, run := range reaped {
 		fmt.Fprintf(w, "removed run %s: its directory and control groups\n", run)
@@ -60,7 +70,7 @@ func Cleanup(ctx context.Context, w io.Writer, all bool, log *slog.Logger) error
 			fmt.Fprintf(w, "removed %s\n", listItems(removed))
 		}
 	}
-	if len(runs) == 0 {
+	if len(runs)+len(healed) == 0 {
 		fmt.Fprintln(w, "no run left anything behind")
 	}
 	return errors.Join(errs...)

@@ -13,10 +13,12 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/attach"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/cluster/local"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
@@ -79,6 +81,9 @@ func Open(ctx context.Context, q Request) (*Ready, error) { return q.open(ctx, r
 
 // open is [Open] on the operating system goos.
 func (q Request) open(ctx context.Context, goos string) (*Ready, error) {
+	if q.Runtime == attached.Runtime {
+		return &Ready{Runtime: attach.Runtime{}}, nil
+	}
 	if err := CheckOS(goos); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -53,7 +54,10 @@ func (r *running) awaitRemoval(ctx context.Context, by time.Duration) bool {
 	defer cancel()
 	select {
 	case err := <-r.tornDown:
-		if r.tornDown = nil; err != nil {
+		r.tornDown = nil
+		if _, ok := errors.AsType[*attached.UnhealedError](err); ok {
+			r.unhealed = err
+		} else if err != nil {
 			r.log.Error("remove the cluster", "error", err)
 			r.say("could not remove everything: %v; raftcheck cleanup tries again", err)
 		}

@@ -208,7 +208,7 @@ func (s *Spec) header() (history.Header, error) {
 		Workload: s.Workload.Name(), Model: s.Workload.Model(), System: s.System.Name(),
 		Seed: cfg.Seed, Functions: s.Workload.Functions(), Config: raw,
 		Restart: s.Plan.Uses(faultname.Kill), Drawn: s.drawn, Waived: s.Promises.Waive,
-		CrashStates: TestsCrashStates(cfg),
+		CrashStates: TestsCrashStates(cfg), Attached: s.attachedHeader(),
 	}
 	if h.Plan, err = json.Marshal(s.Plan); err != nil {
 		return history.Header{}, fmt.Errorf("save the plan: %w", err)

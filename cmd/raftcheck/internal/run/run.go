@@ -177,6 +177,7 @@ type running struct {
 
 	activity atomic.Pointer[string] // what the run is doing, or was doing when it was cut
 	tornDown <-chan error           // nil unless the cluster is being removed
+	unhealed error                  // why a running cluster may still have faults
 
 	timing    timing.Timing // set once the cluster serves
 	estimate  time.Duration // the expected length of the run, as the user was told
@@ -267,7 +268,7 @@ func (r *running) work(ctx context.Context) (err error) {
 	}
 	r.tornDown = outcome.TornDown
 	r.awaitRemoval(ctx, timing.LogsBy) // a slow removal must not take the time for checking
-	return err
+	return errors.Join(r.unhealed, err)
 }
 
 // close releases the runtime and the files of the run.

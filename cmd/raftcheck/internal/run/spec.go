@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -90,7 +91,7 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 		}
 		both := fake.New(b)
 		s.System, s.runtime = both, both
-	case "", "docker", "local":
+	case "", "docker", "local", attached.Runtime:
 		if s.ref, s.System, err = c.ChooseSystem(&s.Config); err != nil {
 			return s, mistake("system", err)
 		}

@@ -1,0 +1,19 @@
+package run
+
+import (
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/attached"
+)
+
+// attachedHeader returns [history.Header.Attached].
+func (s *Spec) attachedHeader() *history.Attached {
+	c := attached.Of(s.System)
+	if c == nil {
+		return nil
+	}
+	h := &history.Attached{Endpoints: map[string]string{}, Logs: c.Can(attached.Log)}
+	for _, n := range c.Nodes {
+		h.Endpoints[string(n.ID)] = n.Endpoint
+	}
+	return h
+}

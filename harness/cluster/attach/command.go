@@ -1,0 +1,104 @@
+package attach
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/shell"
+)
+
+// process is a command that may be running.
+type process struct {
+	PID     int       `json:"pid"`
+	Started time.Time `json:"started"`
+	// Limit is how long the command may take if it outlives raftcheck.
+	Limit time.Duration `json:"limit_ns"`
+}
+
+var errNotStarted = errors.New("could not start")
+
+// quotedOutput is how many of the last bytes of a command's output an error quotes.
+const quotedOutput = 400
+
+// run runs a command that injects or heals a fault. Only the time limit ends the command, since an
+// interrupted command would leave its node in an unknown state.
+func (j *journal) run(command []string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), j.Timeout)
+	defer cancel()
+	// A node that the command starts may inherit its output, and would die of a closed pipe. Without a
+	// file the output is lost, which must not prevent a heal.
+	var output io.Writer
+	file, err := os.CreateTemp("", "raftcheck-output-")
+	if err == nil {
+		if os.Remove(file.Name()) != nil { // Windows removes only closed files
+			defer func() { _ = os.Remove(file.Name()) }()
+		}
+		defer file.Close()
+		output = file
+	}
+	if err = j.execute(ctx, command, j.Timeout, output); err == nil {
+		return nil
+	}
+	if ctx.Err() != nil {
+		err = fmt.Errorf("it took longer than %v (attach.timeout)", j.Timeout)
+	}
+	if last := endOf(file); last != "" {
+		err = fmt.Errorf("%w; it printed %q", err, last)
+	}
+	return fmt.Errorf("%s failed: %w", quote(command), err)
+}
+
+// execute runs a command until it exits or ctx ends, and lists its process in the journal
+// meanwhile. The command has no terminal, so it neither prompts nor receives Ctrl-C.
+func (j *journal) execute(
+	ctx context.Context, command []string, limit time.Duration, output io.Writer,
+) error {
+	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = j.Dir, output, output, detached()
+	if _, err := os.Stat(j.Dir); err != nil { // as when a CI job's workspace is gone
+		cmd.Dir = filepath.Dir(j.path)
+	}
+	cmd.Cancel = func() error { return killGroup(cmd.Process.Pid) }
+	cmd.WaitDelay = time.Second // its children may keep the output open
+
+	note := func(change func()) { _ = j.update(change) } // a full disk must not prevent a heal
+	p := &process{Started: time.Now(), Limit: limit}
+	note(func() { j.Processes = append(j.Processes, p) })
+	defer note(func() {
+		j.Processes = slices.DeleteFunc(j.Processes, func(other *process) bool { return other == p })
+	})
+	if err := cmd.Start(); err != nil {
+		return fmt.Errorf("%w: %w", errNotStarted, err)
+	}
+	started := time.Now()
+	note(func() { p.PID, p.Started = cmd.Process.Pid, started })
+	return cmd.Wait()
+}
+
+// endOf returns the end of a file, which may be nil.
+func endOf(file *os.File) string {
+	info, err := file.Stat()
+	if err != nil {
+		return ""
+	}
+	text := make([]byte, quotedOutput)
+	n, _ := file.ReadAt(text, max(info.Size()-quotedOutput, 0)) // the file may be shorter
+	return strings.TrimSpace(string(text[:n]))
+}
+
+// quote returns a command as a user would type it.
+func quote(command []string) string {
+	words := make([]string, len(command))
+	for i, word := range command {
+		words[i] = shell.Quote(word)
+	}
+	return strings.Join(words, " ")
+}

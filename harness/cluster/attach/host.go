@@ -1,0 +1,157 @@
+package attach
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
+)
+
+// host implements [cluster.Host] and [cluster.ClockSkewer] with commands. It cannot see its node:
+// the state that it reports is what the journal says the commands have done, and methods that
+// would measure something return [errors.ErrUnsupported].
+type host struct {
+	cluster *running
+	id      sut.NodeID
+
+	mu     sync.Mutex    // is held while a command runs for the node, and guards offset
+	offset time.Duration // by which the clock was last shifted
+}
+
+func (h *host) Cut(ctx context.Context, from []sut.NodeID) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, peer := range from {
+		if err := h.inject(ctx, attached.Call{Action: attached.CutLink, Peer: peer}); err != nil {
+			return err
+		}
+	}
+	var errs []error
+	for _, peer := range h.cluster.described.Nodes {
+		if !slices.Contains(from, peer.ID) {
+			errs = append(errs, h.heal(attached.RestoreLink, peer.ID))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (*host) Dropped(context.Context) (map[sut.NodeID]uint64, error) {
+	return nil, errors.ErrUnsupported
+}
+
+func (h *host) Signal(ctx context.Context, sig cluster.Signal) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.state() == cluster.Gone {
+		return nil
+	}
+	if sig == cluster.Stop {
+		return h.inject(ctx, attached.Call{Action: attached.Pause})
+	}
+	// A paused node is resumed before it is killed, since the command may fail afterwards.
+	if err := h.heal(attached.Resume, ""); err != nil || sig == cluster.Cont {
+		return err
+	}
+	action, isKill := attached.Stop, sig == cluster.Kill
+	if isKill {
+		action = attached.Kill
+	}
+	if err := h.inject(ctx, attached.Call{Action: action}); err != nil {
+		return err
+	}
+	select {
+	case h.cluster.exits <- cluster.Exit{Node: h.id, At: time.Now(), Code: -1, Asked: true,
+		Terminated: !isKill, Actions: cluster.Actions{Killed: isKill, Terminated: !isKill}}:
+	default:
+	}
+	return nil
+}
+
+func (h *host) State(context.Context) (cluster.State, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.state(), nil
+}
+
+func (h *host) Start(context.Context) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.heal(attached.Start, "")
+}
+
+func (h *host) SkewClocks(ctx context.Context, wall, monotonic *cluster.Skew) error {
+	if monotonic != nil || wall != nil && wall.Rate != 0 {
+		return cluster.Unable{Err: errors.New("commands can only shift the wall clock")}
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if wall == nil || wall.Offset != h.offset {
+		if err := h.heal(attached.RestoreClock, ""); err != nil || wall == nil {
+			return err
+		}
+	}
+	h.offset = wall.Offset
+	return h.inject(ctx, attached.Call{Action: attached.ShiftClock, Offset: wall.Offset})
+}
+
+func (*host) ReadClocks(context.Context) (wall, monotonic time.Duration, err error) {
+	return 0, 0, errors.ErrUnsupported
+}
+
+func (h *host) state() cluster.State {
+	switch j := h.cluster.journal; {
+	case j.find(undoKey{attached.Start, h.id, ""}) != nil:
+		return cluster.Gone
+	case j.find(undoKey{attached.Resume, h.id, ""}) != nil:
+		return cluster.Stopped
+	}
+	return cluster.Running
+}
+
+// inject injects a fault into the node, unless the fault is active. The caller holds mu.
+func (h *host) inject(ctx context.Context, call attached.Call) error {
+	c := h.cluster
+	if !c.described.Can(call.Action) {
+		return cluster.Unable{Err: fmt.Errorf("the system file has no command attach.%s", call.Action)}
+	}
+	call.Node = h.id
+	reverse := call
+	reverse.Action = c.described.Undo[call.Action]
+	key := undoKey{reverse.Action, h.id, call.Peer}
+	if c.journal.find(key) != nil {
+		return nil
+	}
+	if ctx.Err() != nil || c.Err() != nil {
+		return errors.New("the run is ending")
+	}
+	command, err := c.described.Commands[call.Action](call)
+	undoCommand, undoErr := c.described.Commands[reverse.Action](reverse)
+	if err = errors.Join(err, undoErr); err == nil {
+		err = c.journal.inject(command, undo{key, undoCommand})
+	}
+	return h.failOn(call.Action, err)
+}
+
+// heal runs an action that heals a fault of the node, if the fault may be active. The caller holds
+// mu.
+func (h *host) heal(action attached.Action, peer sut.NodeID) error {
+	if u := h.cluster.journal.find(undoKey{action, h.id, peer}); u != nil {
+		return h.failOn(action, h.cluster.journal.heal(*u))
+	}
+	return nil
+}
+
+// failOn ends the run if the command of an action has failed.
+func (h *host) failOn(action attached.Action, err error) error {
+	if err != nil {
+		err = fmt.Errorf("%s of %s: %w", action, h.id, err)
+		h.cluster.fail(err)
+	}
+	return err
+}

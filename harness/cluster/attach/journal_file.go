@@ -1,0 +1,160 @@
+package attach
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/gofrs/flock"
+	"github.com/moby/sys/atomicwriter"
+
+	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/wait"
+)
+
+const (
+	journalVersion = 1
+	// lockWait outlasts another process that locks a journal only to read it.
+	lockWait = 250 * time.Millisecond
+)
+
+var errInUse = errors.New("another run of raftcheck is testing this cluster; wait until it ends")
+
+// journalDir returns the directory of the user's journals. They hold commands, so they must not be
+// among results or caches, which CI jobs restore from elsewhere.
+func journalDir() (string, error) {
+	if state := os.Getenv("XDG_STATE_HOME"); filepath.IsAbs(state) {
+		return filepath.Join(state, "raftcheck"), nil
+	}
+	home, err := os.UserHomeDir()
+	return filepath.Join(home, ".local", "state", "raftcheck"), err
+}
+
+// beginJournal returns an empty journal for a run on a cluster.
+func beginJournal(ctx context.Context, system string, c *attached.Cluster) (*journal, error) {
+	dir, err := journalDir()
+	if err == nil {
+		err = os.MkdirAll(dir, 0o700)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("create the directory for the commands that heal faults: %w; set "+
+			"XDG_STATE_HOME to a directory that outlasts the run", err)
+	}
+	var endpoints []string
+	for _, n := range c.Nodes {
+		endpoints = append(endpoints, n.Endpoint)
+	}
+	slices.Sort(endpoints)
+	name := fmt.Sprintf("undo-%.8x.json", sha256.Sum256(fmt.Append(nil, endpoints)))
+	j, err := openJournal(ctx, filepath.Join(dir, name))
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(j.unhealed(leftByEarlierRun), j.endOrphans(ctx)); err != nil {
+		return nil, errors.Join(err, j.close())
+	}
+	j.System, j.Dir, j.Timeout = system, c.Dir, c.Timeout
+	return j, nil
+}
+
+// openJournal locks and reads a journal. The journal is empty if its file does not exist.
+func openJournal(ctx context.Context, path string) (*journal, error) {
+	j := &journal{path: path, lock: flock.New(path + ".lock"), Version: journalVersion}
+	ctx, cancel := context.WithTimeout(ctx, lockWait)
+	defer cancel()
+	var locked bool
+	var err error
+	if wait.Until(ctx, wait.Usual, func() bool {
+		locked, err = j.lock.TryLock()
+		return locked || err != nil
+	}) != nil {
+		return nil, errInUse
+	}
+	if err != nil {
+		return nil, fmt.Errorf("lock %s: %w", path, err)
+	}
+	if err := j.read(); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, errors.Join(fmt.Errorf("read %s: %w; check that the cluster has no faults, and "+
+			"delete the file", path, err), j.close())
+	}
+	return j, nil
+}
+
+func (j *journal) read() error {
+	info, err := os.Lstat(j.path)
+	if err != nil {
+		return err
+	}
+	if !info.Mode().IsRegular() || !isPrivate(info) {
+		return errors.New("another user may have written it")
+	}
+	text, err := os.ReadFile(j.path)
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(text, j); err != nil {
+		return err
+	}
+	if j.Version != journalVersion || slices.Contains(j.Processes, nil) ||
+		slices.ContainsFunc(j.Undos, func(u undo) bool { return len(u.Command) == 0 }) {
+		return errors.New("it is damaged, or a later version of raftcheck wrote it")
+	}
+	return nil
+}
+
+// update makes a change to the journal, and returns when the change is on the disk.
+func (j *journal) update(change func()) error {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	change()
+	if len(j.Undos)+len(j.Processes) == 0 {
+		if err := os.Remove(j.path); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
+	text, err := json.MarshalIndent(j, "", "  ")
+	if err == nil {
+		err = atomicwriter.WriteFile(j.path, text, 0o600)
+	}
+	if err == nil {
+		err = syncDir(filepath.Dir(j.path))
+	}
+	if err != nil {
+		return fmt.Errorf("save the commands that heal faults: %w", err)
+	}
+	return nil
+}
+
+func (j *journal) close() error { return j.lock.Close() }
+
+// forAbandonedJournals calls do for each journal whose run has ended.
+func forAbandonedJournals(ctx context.Context, do func(*journal) error) error {
+	dir, err := journalDir()
+	if err != nil {
+		return nil //nolint:nilerr // no run starts without the directory
+	}
+	files, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	errs := []error{err}
+	for _, f := range files {
+		if isJournal, _ := filepath.Match("undo-*.json", f.Name()); !isJournal {
+			continue
+		}
+		if j, err := openJournal(ctx, filepath.Join(dir, f.Name())); err == nil {
+			errs = append(errs, do(j), j.close())
+		} else if !errors.Is(err, errInUse) {
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,10 @@
+package history
+
+// Attached describes a cluster that raftcheck did not start. It is only for checkers and reports:
+// raftcheck never contacts an endpoint that a history names.
+type Attached struct {
+	// Endpoints has the host and port of each node.
+	Endpoints map[string]string `json:"endpoints"`
+	// Logs says that the logs of the nodes were read during the run.
+	Logs bool `json:"logs,omitempty"`
+}

@@ -1,0 +1,131 @@
+package driver
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"strconv"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/document"
+)
+
+// attachSpec describes a cluster that is already running.
+type attachSpec struct {
+	From      document.Value
+	Endpoints []string `json:"endpoints"`
+	Names     []string `json:"names"` // by default the hosts of the endpoints
+
+	Timeout      time.Duration `json:"timeout"`
+	Kill         []text        `json:"kill"`
+	Stop         []text        `json:"stop"`
+	Start        []text        `json:"start"`
+	Pause        []text        `json:"pause"`
+	Resume       []text        `json:"resume"`
+	CutLink      []text        `json:"cut_link"`
+	RestoreLink  []text        `json:"restore_link"`
+	ShiftClock   []text        `json:"shift_clock"`
+	RestoreClock []text        `json:"restore_clock"`
+	Log          []text        `json:"log"`
+}
+
+// defaultCommandTimeout leaves time for ssh or kubectl to connect, and for a node to shut down.
+const defaultCommandTimeout = time.Minute
+
+// The template data of the commands that have arguments besides their node.
+type (
+	linkData struct {
+		place
+		Peer node
+	}
+	clockData struct {
+		place
+		Offset string // in seconds, with a sign
+	}
+	logData struct {
+		place
+		Since string // in the format of RFC 3339
+	}
+)
+
+// commandData returns the template data of a call on the node of at.
+func commandData(call attached.Call, at place, peer node) any {
+	switch call.Action {
+	case attached.CutLink, attached.RestoreLink:
+		return linkData{at, peer}
+	case attached.ShiftClock, attached.RestoreClock:
+		return clockData{at, fmt.Sprintf("%+.3f", call.Offset.Seconds())}
+	case attached.Log:
+		return logData{at, call.Since.UTC().Format(time.RFC3339Nano)}
+	}
+	return at
+}
+
+// attachCommands returns the commands that the file gives, including those of its custom faults,
+// and the action that heals each of these faults.
+func (s *spec) attachCommands() (map[attached.Action][]text, map[attached.Action]attached.Action) {
+	a := s.Attach
+	commands := map[attached.Action][]text{
+		attached.Kill: a.Kill, attached.Stop: a.Stop, attached.Start: a.Start,
+		attached.Pause: a.Pause, attached.Resume: a.Resume,
+		attached.CutLink: a.CutLink, attached.RestoreLink: a.RestoreLink,
+		attached.ShiftClock: a.ShiftClock, attached.RestoreClock: a.RestoreClock, attached.Log: a.Log,
+	}
+	undo := map[attached.Action]attached.Action{
+		attached.Kill: attached.Start, attached.Stop: attached.Start, attached.Pause: attached.Resume,
+		attached.CutLink: attached.RestoreLink, attached.ShiftClock: attached.RestoreClock,
+	}
+	for name, f := range s.Faults {
+		if f != nil && f.Inject != nil && f.Undo != nil {
+			inject, heal := attached.Action(taskOf(name, "inject")), attached.Action(taskOf(name, "undo"))
+			commands[inject], commands[heal], undo[inject] = f.Inject.Command, f.Undo.Command, heal
+		}
+	}
+	maps.DeleteFunc(commands, func(_ attached.Action, command []text) bool { return command == nil })
+	maps.DeleteFunc(undo, func(inject, _ attached.Action) bool { return commands[inject] == nil })
+	return commands, undo
+}
+
+// Attached returns the running cluster that the file describes, or nil. It is for raftcheck's
+// runtimes.
+func (s *System) Attached() *attached.Cluster {
+	a := s.spec.Attach
+	if a == nil {
+		return nil
+	}
+	commands, undo := s.spec.attachCommands()
+	c := &attached.Cluster{Undo: undo, Dir: s.dir, Timeout: cmp.Or(a.Timeout, defaultCommandTimeout),
+		Commands: map[attached.Action]func(attached.Call) ([]string, error){}}
+	all := s.exampleNodes(0)
+	for i, n := range s.nodesOf(all, all) {
+		c.Nodes = append(c.Nodes, attached.Node{ID: all[i].ID, Name: n.Name, Endpoint: a.Endpoints[i]})
+	}
+	for action, command := range commands {
+		c.Commands[action] = func(call attached.Call) ([]string, error) {
+			at, peer := s.place(sut.Node{ID: call.Node}, all), s.nodeOf(sut.Node{ID: call.Peer}, all)
+			argv, err := fillAll(command, commandData(call, at, peer))
+			if err == nil && len(argv) == 0 {
+				err = errors.New("the command is empty")
+			}
+			return argv, err
+		}
+	}
+	return c
+}
+
+// locate sets the host, the port and the name of a node of a running cluster.
+func (a *attachSpec) locate(n *node) {
+	if a == nil || n.Number < 1 || n.Number > len(a.Endpoints) {
+		return
+	}
+	host, port, _ := net.SplitHostPort(a.Endpoints[n.Number-1])
+	number, _ := strconv.ParseUint(port, 10, 16)
+	n.Addr, n.Port, n.Name = host, uint16(number), host
+	if n.Number <= len(a.Names) {
+		n.Name = a.Names[n.Number-1]
+	}
+}

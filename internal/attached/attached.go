@@ -1,0 +1,69 @@
+// Package attached describes a cluster that is already running: where its nodes serve, and the
+// commands that inject faults. A system file supplies the description, and the runtime in
+// harness/cluster/attach runs the commands.
+package attached
+
+import (
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// Runtime is the name of the runtime of such clusters.
+const Runtime = "attach"
+
+// Cluster is a cluster that raftcheck did not start.
+type Cluster struct {
+	Nodes []Node
+	// Commands has a function for each action that the user has given a command for. The function
+	// returns the program and its arguments, which contain no secret.
+	Commands map[Action]func(Call) ([]string, error)
+	// Undo maps each action that injects a fault to the action that heals it. Both have commands.
+	Undo map[Action]Action
+	// Dir is the working directory of the commands, and Timeout is their time limit.
+	Dir     string
+	Timeout time.Duration
+}
+
+// Node is a node of a [Cluster].
+type Node struct {
+	ID sut.NodeID
+	// Name is the user's name for the node, and Endpoint is its host and port.
+	Name, Endpoint string
+}
+
+// Action is the key of a command in a system file.
+type Action string
+
+// The built-in actions. The custom faults of a system file have actions of their own.
+const (
+	Kill         Action = "kill"
+	Stop         Action = "stop" // a graceful shutdown
+	Start        Action = "start"
+	Pause        Action = "pause"
+	Resume       Action = "resume"
+	CutLink      Action = "cut_link" // the node drops the packets that it receives from a peer
+	RestoreLink  Action = "restore_link"
+	ShiftClock   Action = "shift_clock"
+	RestoreClock Action = "restore_clock"
+	Log          Action = "log"
+)
+
+// Call is an action with its arguments.
+type Call struct {
+	Action     Action
+	Node, Peer sut.NodeID
+	Offset     time.Duration // of the clock
+	Since      time.Time     // of the log
+}
+
+// Of returns the running cluster that a system describes, or nil if raftcheck starts its nodes.
+func Of(s sut.System) *Cluster {
+	if described, ok := s.(interface{ Attached() *Cluster }); ok {
+		return described.Attached()
+	}
+	return nil
+}
+
+// Can reports whether the cluster has a command for an action.
+func (c *Cluster) Can(a Action) bool { return c.Commands[a] != nil }
