@@ -130,7 +130,7 @@ var layout = []rule{
 	{"harness/cluster", []string{"harness/cluster", "=harness/sut", "=internal/wait",
 		"=nemesis/agent/wire", "=internal/timing"}, nil},
 	{"harness/cluster/attach", []string{"=harness/cluster", "=harness/cluster/internal/pod",
-		"=harness/sut", "=internal/wait"}, []string{"github.com/gofrs/flock",
+		"=harness/sut", "=internal/tail", "=internal/wait"}, []string{"github.com/gofrs/flock",
 		"github.com/moby/sys/atomicwriter", "github.com/shirou/gopsutil/v4/process"}},
 	{"harness/cluster/bench", []string{"=internal/cpucost"}, nil},
 	// The runtimes start agents, so they use the agents' protocol, but nothing else of the nemesis.

@@ -51,6 +51,9 @@ func (r Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, er
 	for _, n := range described.Nodes {
 		c.hosts[n.ID] = &host{cluster: c, id: n.ID}
 	}
+	if err := c.forLogs(func(h *host) error { return h.streamLog(ctx, spec) }); err != nil {
+		return nil, errors.Join(err, c.Down(ctx))
+	}
 	return c, nil
 }
 
@@ -104,7 +107,12 @@ func (c *running) Maintain(ctx context.Context, id sut.NodeID, task string) erro
 	return h.heal(call.Action, "")
 }
 
-func (c *running) Collect(context.Context, string) error { return nil }
+func (c *running) Collect(ctx context.Context, _ string) error {
+	if c.Err() != nil { // the run has failed, and its faults must be healed soon
+		return nil
+	}
+	return c.forLogs(func(h *host) error { return h.stream.awaitConnection(ctx) })
+}
 
 // Down heals the faults that are left, and leaves the nodes running. If that fails, the error is an
 // [attached.UnhealedError].
@@ -116,7 +124,8 @@ func (c *running) Down(context.Context) (err error) {
 			defer h.mu.Unlock()
 		}
 		close(c.exits)
-		err = errors.Join(c.journal.healAll(func(undo) {}), c.journal.close())
+		err = errors.Join(c.journal.healAll(func(undo) {}),
+			c.forLogs(func(h *host) error { return h.stream.close() }), c.journal.close())
 	})
 	return err
 }

@@ -44,14 +44,19 @@ func (j *journal) run(command []string) error {
 		defer file.Close()
 		output = file
 	}
-	if err = j.execute(ctx, command, j.Timeout, output); err == nil {
-		return nil
-	}
-	if ctx.Err() != nil {
+	if err = j.execute(ctx, command, j.Timeout, output); err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("it took longer than %v (attach.timeout)", j.Timeout)
 	}
-	if last := endOf(file); last != "" {
-		err = fmt.Errorf("%w; it printed %q", err, last)
+	return commandError(command, err, endOf(file))
+}
+
+// commandError adds a command and the end of its output to err, unless that is nil.
+func commandError(command []string, err error, output string) error {
+	if err == nil {
+		return nil
+	}
+	if output != "" {
+		err = fmt.Errorf("%w; it printed %q", err, output)
 	}
 	return fmt.Errorf("%s failed: %w", quote(command), err)
 }

@@ -19,6 +19,7 @@ import (
 type host struct {
 	cluster *running
 	id      sut.NodeID
+	stream  *logStream // nil without a log command
 
 	mu     sync.Mutex    // is held while a command runs for the node, and guards offset
 	offset time.Duration // by which the clock was last shifted

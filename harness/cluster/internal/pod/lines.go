@@ -27,6 +27,9 @@ func (l *Lines) Add(piece []byte) error {
 	return err
 }
 
+// Write is Add as an [io.Writer].
+func (l *Lines) Write(piece []byte) (int, error) { return len(piece), l.Add(piece) }
+
 // End completes the last line, if it has no newline.
 func (l *Lines) End() error {
 	if len(l.begun) == 0 {

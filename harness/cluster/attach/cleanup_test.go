@@ -1,0 +1,91 @@
+//go:build unix
+
+package attach
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
+)
+
+// leaveFault makes a run that cannot start n1 again, and then repairs that command.
+func leaveFault(t *testing.T, s scripted) *attached.UnhealedError {
+	t.Helper()
+	s.write(t, "start", "exit 1")
+	c, ctx := s.up(t), t.Context()
+	must(t, c.Host("n1").Cut(ctx, []sut.NodeID{"n2"}), c.Host("n1").Signal(ctx, cluster.Kill))
+	e, ok := errors.AsType[*attached.UnhealedError](c.Down(ctx))
+	if !ok || len(e.Commands) != 1 || !strings.Contains(e.Commands[0], "start n1") {
+		t.Fatalf("got %v, want only the command that starts n1", e)
+	}
+	s.write(t, "start", "")
+	s.write(t, "calls", "")
+	return e
+}
+
+func TestUnhealedFaultBlocksRunsUntilCleanup(t *testing.T) {
+	s := newScripted(t)
+	leaveFault(t, s)
+	s.Nodes[0].Endpoint = "another-name.invalid:1"
+	_, err := Runtime{}.Up(t.Context(), cluster.Spec{System: s})
+	wantError(t, err, leftByEarlierRun)
+	s.wantCalls(t)
+	_, err = Cleanup(t.Context())
+	must(t, err)
+	s.up(t)
+	s.wantCalls(t, "start n1")
+}
+
+func TestCleanupRefusesJournalThatOthersCanWrite(t *testing.T) {
+	s := newScripted(t)
+	must(t, os.Chmod(leaveFault(t, s).Journal, 0o666))
+	_, err := Cleanup(t.Context())
+	wantError(t, err, "another user")
+	s.wantCalls(t)
+}
+
+func TestDamagedJournalBlocksRuns(t *testing.T) {
+	path := leaveFault(t, newScripted(t)).Journal
+	for _, text := range []string{"", "{", `{"version":2}`, `{"version":1,"undos":[{}]}`} {
+		must(t, os.WriteFile(path, []byte(text), 0o600))
+		wantError(t, Runtime{}.Check(t.Context()), path)
+	}
+}
+
+func TestCleanupWaitsForTheCommandOfAKilledRun(t *testing.T) {
+	if dir := os.Getenv("KILLED_RUN_DIR"); dir != "" {
+		t.Fatal("not killed:", scriptedIn(dir).up(t).Host("n1").Signal(t.Context(), cluster.Stop))
+	}
+	s := newScripted(t)
+	s.write(t, "pause", `await() { for i in $(seq 1000); do "$@" && break; sleep 0.05; done; }
+		await grep -qs "pid\": $$," "$XDG_STATE_HOME"/raftcheck/undo-*.json
+		kill -9 $PPID
+		await test -f proceed
+		echo paused >>calls`)
+	run := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+	run.Env = append(os.Environ(), "KILLED_RUN_DIR="+s.Dir)
+	wantError(t, run.Run(), "killed")
+
+	short, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+	defer cancel()
+	_, err := Cleanup(short)
+	wantError(t, err, "interrupted")
+	s.write(t, "proceed", "")
+	_, err = Cleanup(t.Context())
+	must(t, err, Runtime{}.Check(t.Context()))
+	s.wantCalls(t, "pause n1", "paused", "resume n1")
+}
+
+func TestReusedPIDIsNotTakenForACommand(t *testing.T) {
+	if p := (&process{PID: os.Getpid(), Started: time.Now().Add(-24 * time.Hour)}); p.runs() {
+		t.Error("this process counts as a command that started a day ago")
+	}
+}

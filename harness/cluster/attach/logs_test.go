@@ -1,0 +1,44 @@
+//go:build unix
+
+package attach
+
+import (
+	"context"
+	"hash/maphash"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
+	"github.com/raftcheck/raftcheck/internal/attached"
+)
+
+func TestLogHasOnlyTheLinesOfTheRun(t *testing.T) {
+	s := newScripted(t)
+	j := s.up(t).journal
+	log, err := pod.OpenLog(cluster.Spec{LogDir: s.Dir}, "n1")
+	must(t, err)
+	defer log.Close()
+	stream := &logStream{log: log, seed: maphash.MakeSeed(), seen: map[uint64]bool{}}
+	for i, output := range []string{"panic\n", "panic\na\n", "panic\na\nb\npanic\n", "c"} {
+		stream.isBacklog = i == 0
+		stream.follow(t.Context(), j, []string{"printf", output})
+	}
+	if got, want := s.read("n1.log"), "a\nb\npanic\nc\n"; got != want {
+		t.Errorf("got the log %q, want %q", got, want)
+	}
+}
+
+func TestLogCommandIsRestartedAndMustWorkAtTheEnd(t *testing.T) {
+	s := newScripted(t)
+	s.Commands[attached.Log] = scriptCommand
+	c := s.up(t)
+	s.write(t, "log", "echo line of $1")
+	s.await(t, "n2.log", "line of n2")
+	must(t, c.Collect(t.Context(), ""))
+
+	s.write(t, "log", "echo $1 >>attempts-$1; echo no route; exit 255")
+	s.await(t, "attempts-n2", "n2\nn2\n")
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	wantError(t, c.Collect(ended, ""), "no route")
+}
