@@ -202,7 +202,7 @@ func (Coverage) changes(in *Input, missing *findings) {
 
 // logs checks that there is a log of each node.
 func (Coverage) logs(in *Input, missing *findings) {
-	if in.Dir == nil {
+	if in.Dir == nil || in.whyHidden(NodeHealth{}) != "" {
 		return
 	}
 	for _, node := range in.Promises.Nodes {

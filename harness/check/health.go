@@ -32,7 +32,7 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 	for op := range in.History.Ops.All() {
 		patterns.NoteWritten(&op)
 	}
-	exits, nodes := in.timeline().Exits, in.Promises.Nodes
+	exits, nodes := in.visibleExits(), in.Promises.Nodes
 	res.Findings = bootFindings(in)
 	if in.Dir == nil {
 		for _, node := range nodes {
@@ -76,8 +76,7 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 			read++
 		}
 	}
-	res.Summary = fmt.Sprintf("%s, %s read", phrase.Count(len(exits), "exit"),
-		phrase.Count(read, "log")) + describeChildWatch(in, patterns)
+	describeHealthCheck(&res, in, patterns, read)
 	switch {
 	case len(res.Findings) > 0:
 		res.Validity, res.Reason = Invalid, res.Findings[0].Text
@@ -91,6 +90,27 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		res.Validity = Valid
 	}
 	return res
+}
+
+// visibleExits returns the exits of nodes, if raftcheck could see them. Of a cluster that was
+// already running, it knows only that its own commands succeeded.
+func (in *Input) visibleExits() []timeline.Exit {
+	if in.Promises.Attached != nil {
+		return nil
+	}
+	return in.timeline().Exits
+}
+
+// describeHealthCheck says in res what was checked, given the number of logs that were read.
+func describeHealthCheck(res *Result, in *Input, patterns *alarm.Set, logs int) {
+	read := phrase.Count(logs, "log") + " read"
+	if in.Promises.Attached != nil {
+		res.Property = "no node printed an alarm"
+		res.Summary = read + "; only alarms were checked, since exits of these nodes are not visible"
+		return
+	}
+	res.Summary = phrase.Count(len(in.timeline().Exits), "exit") + ", " + read +
+		describeChildWatch(in, patterns)
 }
 
 // unexcused returns the alarms of a node that no fault excuses. If it is not known whether some

@@ -127,6 +127,9 @@ func judgeOne(ctx context.Context, in *Input, c Checker) (res Result) {
 		return Result{Reason: OutOfTime(err)}
 	}
 	res = c.Check(ctx, in)
+	if why := in.whyHidden(c); why != "" {
+		return notObservable(res.Property, why)
+	}
 	res.require(EvidenceOf(c), in.History)
 	return res
 }
