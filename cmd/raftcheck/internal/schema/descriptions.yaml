@@ -9,6 +9,7 @@ spec:
   binary: The executable of the nodes. Set at most one of image, binary and dockerfile.
   dockerfile: The Dockerfile of the nodes. Set at most one of image, binary and dockerfile.
   compose: A Compose file that describes the nodes.
+  attach: A cluster that is already running, and the commands that inject faults into it.
   options: The options that --system-option sets. Each has a default, or a list of values for a search to choose from, of which the first is the default.
   max_value_bytes: The size of the largest value that clients can write; a template that can use .Options.
   secret: The options that hold passwords, tokens or keys. Their values are not shown.
@@ -149,6 +150,20 @@ sqlRule:
   code: A SQLSTATE, or an error number of MySQL.
   message: A part of the error's message. Optional.
   is: Either fail, if the transaction has certainly not committed and never will, or unknown.
+attachSpec:
+  endpoints: The host and port of each node, such as db1.staging:2379. The nodes are n1, n2 and so on, in this order.
+  names: A name for each node, for .Node.Name and to recognize the node in responses. The default is its host.
+  timeout: The time limit of each command. The default is 1m.
+  kill: The command that kills .Node; a list of templates. It requires start.
+  stop: The command that shuts .Node down gracefully; a list of templates. It requires start.
+  start: The command that starts .Node again; a list of templates.
+  pause: The command that pauses .Node; a list of templates. It requires resume.
+  resume: The command that resumes .Node; a list of templates.
+  cut_link: The command that makes .Node drop the packets from .Peer; a list of templates. It requires restore_link.
+  restore_link: The command that makes .Node accept the packets from .Peer again; a list of templates.
+  shift_clock: The command that shifts the clock of .Node by .Offset, in seconds with a sign; a list of templates. It requires restore_clock.
+  restore_clock: The command that corrects the clock of .Node; a list of templates.
+  log: The command that streams the log of .Node from the time .Since; a list of templates.
 tlsSpec:
   ca: The PEM file of the certificate authority. Without it, any certificate is accepted.
   server_name: A template for the name in a node's certificate. The default is its address.
