@@ -5,6 +5,8 @@ package history
 type Attached struct {
 	// Endpoints has the host and port of each node.
 	Endpoints map[string]string `json:"endpoints"`
+	// Prefix is what the store has before each key of the history, or before the name of the table.
+	Prefix string `json:"prefix,omitempty"`
 	// Logs says that the logs of the nodes were read during the run.
 	Logs bool `json:"logs,omitempty"`
 }

@@ -56,6 +56,9 @@ func (s *System) programClient(program *programConn) *client {
 }
 
 func (s *System) newClient(b backend, leader *sut.NodeID) *client {
+	if s.prefix != "" {
+		b = prefixBackend{b, s}
+	}
 	c := &client{backend: b, spec: s.spec, abilities: s.Abilities(),
 		operations: map[string]operation{}, leader: leader, sessions: &sessions{}}
 	// [System.probe] sends get and put even to a program whose workloads have no keys.

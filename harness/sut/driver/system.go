@@ -42,6 +42,9 @@ type System struct {
 	counts     []int           // the nodes of each kind; 0 if the settings choose the number
 	db         database        // used only by SQL clients
 
+	ref    sut.Ref // the argument of New
+	prefix string  // of all keys in a running cluster; see [System.confine]
+
 	answered atomic.Bool // a client program has responded once
 
 	mu            sync.Mutex                  // guards the fields below
@@ -67,7 +70,7 @@ func New(ref sut.Ref) (*System, error) {
 		return nil, err
 	}
 	s := &System{
-		founders: ref.Nodes, aliases: ref.Aliases,
+		ref: ref, founders: ref.Nodes, aliases: ref.Aliases,
 		spec: spec, dir: filepath.Dir(ref.Name), options: maps.Clone(spec.Options),
 		ready: map[sut.NodeID]bool{}, statusClients: map[sut.NodeID]*programConn{},
 		reported: map[sut.NodeID]bool{},
@@ -85,6 +88,9 @@ func New(ref sut.Ref) (*System, error) {
 	}
 	if err := s.loadFiles(ref.Files); err != nil {
 		return nil, err
+	}
+	if spec.Attach != nil {
+		s.confine()
 	}
 	s.countNodes(ref)
 	if spec.Compose == nil { // otherwise ReadCompose checks them

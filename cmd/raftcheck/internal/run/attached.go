@@ -15,5 +15,8 @@ func (s *Spec) attachedHeader() *history.Attached {
 	for _, n := range c.Nodes {
 		h.Endpoints[string(n.ID)] = n.Endpoint
 	}
+	if own := s.confined(); own != nil {
+		h.Prefix = own.Prefix()
+	}
 	return h
 }

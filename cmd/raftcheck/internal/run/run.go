@@ -247,6 +247,9 @@ func (r *running) work(ctx context.Context) (err error) {
 	}
 	r.tellDropped(dropped)
 	_ = runsdir.Claim(r.Config.Store) // without the list it may end up empty, and count as a source
+	if err := r.choosePrefix(); err != nil {
+		return err
+	}
 	header, err := r.save()
 	if err != nil {
 		return err
