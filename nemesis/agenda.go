@@ -320,6 +320,15 @@ func (a *agenda) ended(v Value, now time.Duration, retry bool) {
 	p.tries++
 }
 
+// keepUntil delays the healing of a step that is being injected until t at least.
+func (a *agenda) keepUntil(step int, t time.Duration) {
+	for _, p := range a.steps {
+		if p.step.ID == step {
+			p.until = max(p.until, t)
+		}
+	}
+}
+
 // healAt schedules the healing of a step for now, or for right after its injection if that has not
 // finished.
 func (a *agenda) healAt(step int, now time.Duration) {

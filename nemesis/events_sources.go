@@ -42,7 +42,9 @@ func (e *Env) listen(ctx context.Context, names ...string) (source, error) {
 	var sources []source
 	var traced, polled []string
 	for _, name := range names {
-		switch {
+		switch why := whyHidden(e.System, name); {
+		case why != "":
+			return nil, Skip("%s: %s", name, why)
 		case slices.Contains(observedEvents(), name):
 			for _, id := range e.all() {
 				sources = append(sources, e.observe(id, name))

@@ -135,6 +135,9 @@ func (n *Nemesis) command(line []byte, now time.Duration) error {
 	if err != nil {
 		return err
 	}
+	if err := dataOf(n.catalog.named(step.Fault)).checkCommands(n.env.System); err != nil {
+		return err
+	}
 	if err := checkKinds(n.catalog.named(step.Fault), step.Target, n.env.System); err != nil {
 		return err
 	}

@@ -124,6 +124,8 @@ type fault struct {
 	prefersVoters bool
 	// needs lists the capabilities that the machine must have, by their names in package wire.
 	needs []string
+	// commands is what the fault needs on a cluster that is already running.
+	commands commandUse
 	// lacks returns a feature that the fault needs and the system does not have, or "". nil means that
 	// the fault works with every system.
 	lacks func(sut.System) string

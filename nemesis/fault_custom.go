@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 )
 
 // harmful is the method with which a custom fault declares its harms.
@@ -75,6 +76,9 @@ func adapt(custom Fault) fault {
 	}
 	if needy, ok := custom.(interface{ Needs() []string }); ok {
 		f.needs = needy.Needs()
+	}
+	if ofFile, ok := custom.(interface{ Commands() []attached.Action }); ok {
+		f.commands = uses(ofFile.Commands()...)
 	}
 	if f.harms.Any(cutsClients) {
 		f.majority = never

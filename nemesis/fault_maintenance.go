@@ -22,6 +22,7 @@ func maintenances() []fault {
 		doc: "the node repeatedly does the maintenance work that its system defines, such as " +
 			"compaction, defragmentation or snapshots",
 		targets: []Target{Leader, Follower, All}, lacks: lacksMaintenance, prefersVoters: true,
+		commands: usesIfNamed(),
 		configure: func(s *settings) injector {
 			work, _ := s.text("work", "the name of the maintenance work, as the system defines it")
 			r := rhythm{on: time.Millisecond, least: 20 * time.Millisecond}

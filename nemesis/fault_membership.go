@@ -49,7 +49,7 @@ func memberships() []fault {
 		"the leader transfers leadership to a follower", 2, nil, Follower)
 	transfer.configure = configureTransfer
 	transfer.harms = history.HarmsNothing // the members stay
-	transfer.lacks, transfer.usual = lacksTransfer, true
+	transfer.lacks, transfer.usual, transfer.commands = lacksTransfer, true, usesIfNamed()
 	exchange := change("membership-exchange",
 		"a minority of the members is replaced by other nodes in one change, and later changed back",
 		5, onMembers(exchangeMembers), LeaderMinority, FollowerMinority)

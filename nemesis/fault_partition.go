@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/topology"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
@@ -19,7 +20,7 @@ import (
 func partitions() []fault {
 	links := func(name, doc string, min int, inject injector, targets ...Target) fault {
 		return fault{name: name, family: "partition", doc: doc, min: min,
-			harms:   history.CutsLinks,
+			harms: history.CutsLinks, commands: uses(attached.CutLink),
 			targets: targets, needs: []string{wire.CutLinks}, configure: fixed(inject)}
 	}
 	leader := links(faultname.PartitionLeader,
@@ -36,6 +37,12 @@ func partitions() []fault {
 		"clients cannot reach the target, but the other nodes can", 0,
 		aimedAt(serves, cutClients), Leader, Follower, Minority)
 	clients.majority, clients.requires = never, serves
+	data := links("partition-data",
+		"the target can receive data but not send it; TCP acknowledgements pass", 2,
+		cut(dropData, func(env *Env, _ *chooser, target []sut.NodeID) []link {
+			return oneWay(env.all(), target, false)
+		}), Leader, Follower)
+	clients.commands, data.commands = commandUse{}, commandUse{}
 	ofVoters := func(f fault) fault {
 		f.requires, f.prefersVoters = votes, true
 		return f
@@ -58,12 +65,7 @@ func partitions() []fault {
 				return linksAround(rest, rest[:len(rest)/2])
 			}), Leader, Follower)),
 		standard(oneway, false),
-		links("partition-data",
-			"the target can receive data but not send it; TCP acknowledgements pass", 2,
-			cut(dropData, func(env *Env, _ *chooser, target []sut.NodeID) []link {
-				return oneWay(env.all(), target, false)
-			}), Leader, Follower),
-		clients,
+		data, clients,
 		links(faultname.PartitionAll, "no node can talk to another", 2,
 			cut(dropPackets, func(env *Env, _ *chooser, _ []sut.NodeID) []link {
 				return everyLink(env.all())
@@ -250,6 +252,9 @@ func cuttingData() kind {
 // watchDropped waits until packets are dropped on one link. That is enough evidence for all links,
 // which the same rule cuts.
 func watchDropped(ctx context.Context, env *Env, h impacts) (verifier, error) {
+	if attached.Of(env.System) != nil {
+		return unverified("raftcheck cannot see the packets between the nodes"), nil
+	}
 	return watchLinks(ctx, env, h, impact.cutLinks, "dropped_packets", cluster.Host.Dropped,
 		func(n uint64) uint64 { return n })
 }

@@ -9,34 +9,35 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func processes() []fault {
 	process := func(
-		name, doc string, harms history.Harms, inject injector, targets ...Target,
+		name, doc string, harms history.Harms, inject injector, by attached.Action, targets ...Target,
 	) fault {
 		return fault{name: name, family: "process", doc: doc, harms: harms, targets: targets,
-			needs: []string{wire.SignalProcesses}, configure: fixed(inject)}
+			needs: []string{wire.SignalProcesses}, commands: uses(by), configure: fixed(inject)}
 	}
 	some := []Target{Leader, Leader, Follower, Minority}
 	paused := process(faultname.Pause, "the process is suspended without noticing it",
-		history.PausesProcess, pause, some...)
+		history.PausesProcess, pause, attached.Pause, some...)
 	paused.standard, paused.essential, paused.deposes = true, true, true
 	killed := process(faultname.Kill, "the process is killed, and started again with its data",
-		history.EndsProcess, kill, append(some, All)...)
+		history.EndsProcess, kill, attached.Kill, append(some, All)...)
 	killed.standard, killed.deposes = true, true
 	frozen := process("freeze", "the process is frozen, and SIGCONT cannot resume it",
-		history.PausesProcess, signal(freeze), some...)
-	frozen.needs = []string{wire.FreezeProcesses}
+		history.PausesProcess, signal(freeze), "", some...)
+	frozen.needs, frozen.commands = []string{wire.FreezeProcesses}, commandUse{}
 	return []fault{
 		paused, killed,
 		process(faultname.KillAll, "all processes are killed at once", history.EndsProcess,
-			withLearners(kill), All),
+			withLearners(kill), attached.Kill, All),
 		killLoop(),
 		process("stop", "the process is stopped with SIGTERM, and started again",
-			history.EndsProcess, terminate, some...),
+			history.EndsProcess, terminate, attached.Stop, some...),
 		rollingRestart(), upgrade(), frozen, pauseSlowly(),
 	}
 }
@@ -59,11 +60,17 @@ var (
 	terminate = signal(cluster.Term)
 )
 
+// processKind is the name of [holdingProcesses].
+const processKind = "process"
+
 // holdingProcesses is the kind of impact that ends or suspends processes.
 func holdingProcesses() kind {
-	return kind{name: "process", in: func(h impact) bool { return h.process != "" },
+	return kind{name: processKind, in: func(h impact) bool { return h.process != "" },
 		apply: holdProcess,
-		watch: func(_ context.Context, _ *Env, h impacts) (verifier, error) {
+		watch: func(ctx context.Context, env *Env, h impacts) (verifier, error) {
+			if c := attached.Of(env.System); c != nil {
+				return watchSilence(ctx, env, c, h), nil
+			}
 			state := cluster.Stopped
 			for _, one := range h {
 				if one.hasNoProcess() {
@@ -168,7 +175,7 @@ func (e *Env) restart(ctx context.Context, step Step, nodes []sut.NodeID, do fun
 // revive continues or starts the process of id until it runs: a process that looks stopped may be
 // about to exit. It does not start a node that is certainly not a member or has lost its disk.
 func revive(ctx context.Context, env *Env, id sut.NodeID) error {
-	ctx, cancel := env.within(ctx, doLimit)
+	ctx, cancel := context.WithTimeout(ctx, env.stepLimit())
 	defer cancel()
 	host := env.Cluster.Host(id)
 	var err error

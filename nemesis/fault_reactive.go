@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/logevent"
@@ -20,21 +21,24 @@ const reactionHarms = history.EndsProcess | history.CutsLinks | history.PausesPr
 // reactions returns the faults that react to an event. Classic bugs of Raft show at such moments,
 // which random faults rarely hit.
 func reactions() []fault {
-	reaction := func(name, doc string, provoke injector, on string, followUp injector) fault {
+	cutAndKill := usesIfNamed(attached.CutLink, attached.Kill)
+	reaction := func(
+		name, doc string, provoke injector, on string, followUp injector, commands commandUse,
+	) fault {
 		return fault{name: name, family: "reactive", doc: doc, reacts: true,
 			harms:   reactionHarms,
 			min:     5, // two nodes fail
 			targets: []Target{Leader}, needs: []string{wire.CutLinks, wire.SignalProcesses},
-			lacks:     lacksEvent(on),
+			lacks: lacksEvent(on), commands: commands,
 			configure: fixed(react(provoke, on, followUp, false))}
 	}
 	first := reaction("reactive-leader-kill",
 		"the leader is cut off, and the next leader is killed when it is elected",
-		isolate, "become_leader", kill)
+		isolate, "become_leader", kill, cutAndKill)
 	first.standard = true
 	config := reaction(faultname.ReactiveConfigKill,
 		"all members are replaced, and the leader is killed when joint consensus begins",
-		nil, "joint", nil)
+		nil, "joint", nil, commandUse{})
 	config.configure = fixed(react(onMembers(swapMembers), "joint", kill, true))
 	config.harms = history.EndsProcess | history.ChangesMembers
 	config.lacks = func(s sut.System) string {
@@ -45,16 +49,16 @@ func reactions() []fault {
 		first,
 		reaction("reactive-leader-cut",
 			"the leader is killed, and the next leader is cut off when it is elected",
-			kill, "become_leader", isolate),
+			kill, "become_leader", isolate, cutAndKill),
 		reaction("reactive-leader-pause",
 			"the leader is killed, and the next leader is suspended when it is elected",
-			kill, "become_leader", pause),
+			kill, "become_leader", pause, uses(attached.Kill, attached.Pause)),
 		reaction("reactive-voter-kill",
 			"the leader is killed, and then a voter is killed when it grants its vote",
-			kill, "vote_granted", kill),
+			kill, "vote_granted", kill, uses(attached.Kill)),
 		reaction("reactive-commit-cut",
 			"the leader is killed, and the next leader is cut off at its first commit",
-			kill, "first_commit", isolate),
+			kill, "first_commit", isolate, cutAndKill),
 		config,
 		staleFollower(), leaderReturns(), transferToPausedFault(),
 	}
@@ -77,6 +81,9 @@ func lacksEvent(event string) func(sut.System) string {
 // reportsEvent reports whether an event can be seen in a system: in the traces or logs of its
 // nodes, by polling them, or by the agents.
 func reportsEvent(s sut.System, event string) bool {
+	if whyHidden(s, event) != "" {
+		return false
+	}
 	return capability.Of(s).Traced && event != logevent.SnapshotSent || logsEvent(s, event) ||
 		slices.Contains(polledEvents(), event) || slices.Contains(observedEvents(), event)
 }

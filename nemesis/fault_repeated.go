@@ -10,6 +10,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/faultrecord"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -25,15 +27,15 @@ type rhythm struct {
 func flap() fault {
 	return fault{name: "network-flap", family: "network",
 		doc: "links are cut and restored, several times per second", min: 2,
-		harms:   history.CutsLinks | history.DisturbsMessages,
+		harms: history.CutsLinks | history.DisturbsMessages, commands: usesIfNamed(attached.CutLink),
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.CutLinks},
 		configure: repeated(isolate, rhythm{least: 50 * time.Millisecond})}
 }
 
 func killLoop() fault {
 	return fault{name: "kill-loop", family: "process",
-		doc:     "the process is repeatedly killed soon after it starts",
-		harms:   history.EndsProcess,
+		doc:   "the process is repeatedly killed soon after it starts",
+		harms: history.EndsProcess, commands: usesIfNamed(attached.Kill),
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.SignalProcesses},
 		configure: repeated(kill, rhythm{on: time.Millisecond, least: 20 * time.Millisecond})}
 }
@@ -135,6 +137,9 @@ func (l *loop) injectOnce(ctx context.Context) (all Effect, err error) {
 	}
 	for i, id := range l.nodes {
 		eff, err := l.inject(ctx, l.env, l.step.part(i*repeatStride).at(Target(id)))
+		if faultrecord.UnverifiedIn(all.Evidence) != "" {
+			eff.Evidence = all.Evidence
+		}
 		all = together(all, eff)
 		if all.Evidence = eff.Evidence; err != nil {
 			return all, err
@@ -160,7 +165,7 @@ func (l *loop) run(ctx context.Context) {
 	defer close(l.done)
 	for {
 		more := l.wait(l.on)
-		limited, cancel := l.env.within(ctx, doLimit)
+		limited, cancel := context.WithTimeout(ctx, l.env.stepLimit())
 		err := l.heal(limited)
 		if err == nil && more && l.wait(l.off) {
 			_, err = l.injectOnce(limited)

@@ -9,14 +9,16 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/internal/faultrecord"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func rollingRestart() fault {
 	return fault{name: faultname.RollingRestart, family: "process", usual: true, lengthy: true,
 		doc:   "the nodes are restarted one after the other, as in an upgrade",
-		harms: history.RestartsProcess, majority: always,
+		harms: history.RestartsProcess, majority: always, commands: uses(attached.Stop),
 		targets: []Target{All}, needs: []string{wire.SignalProcesses},
 		configure: fixed(aimed(restartInTurn("restarted", nil)))}
 }
@@ -50,6 +52,7 @@ func useNewBuild(host cluster.Host) bool {
 func restartInTurn(what string, change func(cluster.Host) bool) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		var done []sut.NodeID
+		evidence := map[string]any{}
 		for i, id := range nodes {
 			if change != nil && !change(env.Cluster.Host(id)) || !env.belongs(id) {
 				continue
@@ -62,6 +65,9 @@ func restartInTurn(what string, change func(cluster.Host) bool) targetedInjector
 				continue
 			}
 			done = append(done, id)
+			if reason := faultrecord.UnverifiedIn(one.Evidence); reason != "" {
+				evidence[faultrecord.UnverifiedKey] = reason
+			}
 			if err == nil {
 				_, err = one.Undo(ctx)
 			}
@@ -75,7 +81,8 @@ func restartInTurn(what string, change func(cluster.Host) bool) targetedInjector
 		if len(done) == 0 {
 			return Effect{}, Skip("none of the nodes %v could be %s", nodes, what)
 		}
-		return Effect{Nodes: done, Evidence: map[string]any{what: done}}, nil
+		evidence[what] = done
+		return Effect{Nodes: done, Evidence: evidence}, nil
 	}
 }
 

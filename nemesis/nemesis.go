@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -168,6 +170,11 @@ func (n *Nemesis) Update(done history.Op) {
 	retry := n.external == nil && t != nil && !t.impossible
 	if t != nil {
 		n.agenda.leader = t.leader
+		if v.Outcome == Installed && n.external == nil && attached.Of(n.env.System) != nil {
+			// The time that the commands took is not a part of the planned duration.
+			verifying := time.Since(cmp.Or(t.effect.InForce, time.Now()))
+			n.agenda.keepUntil(v.Step, done.Time-verifying+t.step.For)
+		}
 	}
 	n.mu.Unlock()
 	n.agenda.ended(v, done.Time, retry)
@@ -230,7 +237,7 @@ func (v Value) op(f string) history.Op {
 	return history.Op{F: f, Value: raw}
 }
 
-// doLimit bounds the time to inject or heal a fault.
+// doLimit is [Env.stepLimit] at the usual pace and without commands.
 const doLimit = 30 * time.Second
 
 // Do implements the harness's Nemesis: it injects or heals what op says.
@@ -241,7 +248,7 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 		return op
 	}
 	// A reactive fault waits for a leader, and then for its successor.
-	limit := n.env.Pace.Extend(doLimit) + 2*n.env.electionTime()
+	limit := n.env.stepLimit() + 2*n.env.electionTime()
 	ctx, cancel := n.env.waits.begin(ctx, limit, n.describe(v.Step)+" to be "+v.Action+"ed")
 	defer cancel()
 	risky := v.Majority == nil

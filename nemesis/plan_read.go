@@ -162,6 +162,9 @@ func (s *Step) validateAndFill(
 	if err != nil {
 		return locate(v.At("params"), err)
 	}
+	if err := dataOf(fault).checkCommands(system); err != nil {
+		return v.At("fault").Wrong(err)
+	}
 	s.Custom = dataOf(fault).custom
 	switch {
 	case !Fits(fault, n):
@@ -217,6 +220,8 @@ func (s *Step) validateWindow(v document.Value, system sut.System) error {
 			names[i] = shownWindow(name)
 		}
 		return v.Unknown(fmt.Sprintf("there is no window %q", written), written, names)
+	case s.During == snapshotWindow && whyHidden(system, "installing") != "":
+		return v.Errorf("%q: %s", written, whyHidden(system, "installing"))
 	case s.During == snapshotWindow && system != nil && len(snapshotEvents(system)) == 0:
 		return v.Errorf("%q: the nodes of %s write no trace, and the system has no log pattern for "+
 			"the event \"installing\" or \"snapshot_sent\"", written, system.Name())
@@ -231,6 +236,9 @@ func (s *Step) validateEvent(v document.Value, system sut.System) error {
 	for name := range strings.SplitSeq(s.On, "+") {
 		if !slices.Contains(eventNames(), name) {
 			return v.At("on").Unknown(fmt.Sprintf("there is no event %q", name), name, eventNames())
+		}
+		if why := whyHidden(system, name); why != "" {
+			return v.At("on").Errorf("%q: %s", name, why)
 		}
 		if system != nil && !reportsEvent(system, name) {
 			return v.At("on").Errorf("%q: the nodes of %s write no trace with this event, and the "+

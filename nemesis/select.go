@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/capability"
 )
 
@@ -18,6 +19,9 @@ func Needs(f Fault) []string { return dataOf(f).needs }
 // feature, and the keys that would add the feature to the file of s.
 func Suits(f Fault, s sut.System) error {
 	data, missing := dataOf(f), ""
+	if err := data.checkCommands(s); err != nil {
+		return err
+	}
 	if data.lacks != nil {
 		missing = data.lacks(s)
 	}
@@ -29,7 +33,10 @@ func Suits(f Fault, s sut.System) error {
 	if missing == "" {
 		return nil
 	}
-	feature, _, _ := strings.Cut(missing, withEvent)
+	feature, event, forEvent := strings.Cut(missing, withEvent)
+	if why := whyHidden(s, event); forEvent && why != "" {
+		return fmt.Errorf("the fault %s needs the event %s; %s", f.Name(), event, why)
+	}
 	if keys := has.KeysFor(sut.Feature(feature)); keys != "" {
 		return fmt.Errorf("the fault %s needs %s; to support that, the system file of %s needs %s",
 			f.Name(), missing, s.Name(), keys)
@@ -38,10 +45,11 @@ func Suits(f Fault, s sut.System) error {
 }
 
 // IsTentative reports whether only a run can show if f works with s. Such a fault should be used
-// only on request: if it is always skipped, the verdict is unknown.
+// only on request: if it is always skipped, the verdict is unknown. On a running cluster, faults
+// that may do more than the user expects are tentative too.
 func IsTentative(f Fault, s sut.System) bool {
 	tentative := dataOf(f).tentative
-	return tentative != nil && tentative(s)
+	return tentative != nil && tentative(s) || dataOf(f).commands.onlyNamed && attached.Of(s) != nil
 }
 
 // needsNoLeader reports whether a target can be resolved without knowing the leader.

@@ -39,6 +39,8 @@ type Store struct {
 	Start, Boot time.Duration
 	// Election is the store's election timeout; 0 if that is not known.
 	Election time.Duration
+	// Commands is how long the commands of a running cluster may take to inject or heal a fault.
+	Commands time.Duration
 }
 
 // Timing has the times of a run.
@@ -54,6 +56,8 @@ type Timing struct {
 	RecoveryLimit     time.Duration `json:"recovery_limit_ns"`
 	AvailabilityLimit time.Duration `json:"availability_limit_ns"`
 	Faults            Faults        `json:"faults"`
+	// Commands is [Store.Commands].
+	Commands time.Duration `json:"commands_ns,omitempty"`
 	// Deadline is the time after the start of the work at which the run is cut; 0 for never.
 	Deadline time.Duration `json:"deadline_ns"`
 }
@@ -106,19 +110,20 @@ const (
 // New returns the times of a run.
 func New(s Settings, store Store) Timing {
 	t := Timing{
-		Pace: Pace(store.Start), Stretch: 1,
+		Pace: Pace(store.Start), Stretch: 1, Commands: store.Commands,
 		RecoveryLimit:     s.Recovery.For(store.Election),
 		AvailabilityLimit: s.Availability.For(store.Election),
 	}
 	if s.Planned {
 		t.Overtime = maxFaultDelay + lastFaultTime + 2*WatchTime(t.RecoveryLimit)
+		t.Overtime += 3 * t.Commands // the last fault begins later, is injected, and is healed
 		if s.Adjustable && !s.Fitted {
 			t.Stretch = Pace(store.Boot).Stretch()
 		}
 	}
 	t.Work = time.Duration(float64(s.Work) * t.Stretch)
 	t.Faults = Faults{
-		HurryAfter: t.Work * 3 / 2, LastStart: t.Work + maxFaultDelay,
+		HurryAfter: t.Work * 3 / 2, LastStart: t.Work + maxFaultDelay + t.Commands,
 		Hold:        t.afterBoot(max(t.RecoveryLimit, t.AvailabilityLimit) * 3 / 2),
 		FollowStore: s.Planned && s.Adjustable && !s.Search,
 	}
@@ -163,7 +168,9 @@ func (t Timing) ReadOnlyWait() time.Duration { return t.afterBoot(t.RecoveryLimi
 func (t Timing) OutageLimit() time.Duration { return cmp.Or(t.AvailabilityLimit, t.RecoveryLimit) }
 
 // HealWait returns how long the final heal may take.
-func (t Timing) HealWait() time.Duration { return max(t.Pace.Extend(Cleanup), t.ServiceWait()) }
+func (t Timing) HealWait() time.Duration {
+	return max(t.Pace.Extend(Cleanup), t.ServiceWait()) + t.Commands
+}
 
 // QuiescenceWait returns how long the nodes may take to apply the same entries at the end.
 func (t Timing) QuiescenceWait() time.Duration { return max(ShortWait, t.ServiceWait()) }

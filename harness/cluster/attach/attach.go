@@ -96,6 +96,9 @@ func (c *running) Gone() <-chan struct{} { return c.failure.Done() }
 // Err returns the error of that command.
 func (c *running) Err() error { return context.Cause(c.failure) }
 
+// Fail ends the run because a command has succeeded without having its effect.
+func (c *running) Fail(err error) { c.fail(err) }
+
 // Maintain injects or heals a custom fault of the system file. task is an [attached.Action].
 func (c *running) Maintain(ctx context.Context, id sut.NodeID, task string) error {
 	h, call := c.hosts[id], attached.Call{Action: attached.Action(task)}

@@ -13,6 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	custom "github.com/raftcheck/raftcheck/harness/sut/driver"
+	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/faultrecord"
 	"github.com/raftcheck/raftcheck/internal/wait"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -75,6 +77,12 @@ func (f fileFault) Harms() history.Harms { return f.harms }
 // Solitary keeps other faults from stopping a node that has to respond to an action.
 func (fileFault) Solitary() bool { return true }
 
+// Commands returns the actions that must be commands on a running cluster, whose journal can hold
+// nothing else.
+func (f fileFault) Commands() []attached.Action {
+	return []attached.Action{attached.Action(f.spec.Inject), attached.Action(f.spec.Undo)}
+}
+
 // Targets implements [nemesis.Fault].
 func (f fileFault) Targets() (all []nemesis.Target) {
 	for _, t := range f.spec.Targets {
@@ -136,7 +144,11 @@ func (f fileFault) Inject(
 	}
 	eff = nemesis.Effect{Nodes: slices.Clone(in.nodes), Undo: in.undo}
 	if unknown == nil {
-		eff.Evidence = map[string]any{"succeeded": cmp.Or(f.spec.Verify, f.spec.Inject)}
+		evidence := map[string]any{"succeeded": cmp.Or(f.spec.Verify, f.spec.Inject)}
+		if f.spec.Verify == "" && attached.Of(env.System) != nil {
+			evidence[faultrecord.UnverifiedKey] = "the system file does not say how to verify it"
+		}
+		eff.Evidence = evidence
 	}
 	return eff, unknown
 }

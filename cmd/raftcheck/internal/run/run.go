@@ -241,6 +241,7 @@ func (r *running) work(ctx context.Context) (err error) {
 		}
 	}
 	r.nameGivenPlan()
+	r.tellNoFaults()
 	dropped, err := r.Draw(r.missing())
 	if err != nil {
 		return err

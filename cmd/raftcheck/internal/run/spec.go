@@ -184,6 +184,9 @@ func (s *Spec) chooseFaults() (err error) {
 		if s.Faults, err = faults.SelectFor(s.faultNames(), cfg.Nodes, s.Allows); err != nil {
 			return mistake("faults", hint.Add(err, "raftcheck list"))
 		}
+		if err := s.checkFamilies(); err != nil {
+			return mistake("faults", err)
+		}
 		s.dropMisaimed()
 		if err := s.wishes(s.fewest(1)).Check(); err != nil {
 			return mistake("faults", err)
@@ -197,7 +200,7 @@ func (s *Spec) chooseFaults() (err error) {
 func (s *Spec) usePlan(plan nemesis.Schedule) error {
 	plan, err := s.catalog.Faults().Bind(plan)
 	s.Plan, s.Faults = &plan, plan.Faults()
-	return err
+	return errors.Join(err, s.checkSavedPlan())
 }
 
 // DefaultFaults is the group of faults of a run without --faults.
@@ -279,7 +282,7 @@ func (s *Spec) Allows(f nemesis.Fault) error {
 			s.System.Name(), f.Name())
 	}
 	if nemesis.IsTentative(f, s.System) && cfg.Plan == "" && !s.isNamed(f) &&
-		!isNamed(cfg.Faults, f.Family()) {
+		(!isNamed(cfg.Faults, f.Family()) || attached.Of(s.System) != nil) {
 		return fmt.Errorf("the fault %s may not work with %s; name it in --faults to try it anyway",
 			f.Name(), s.System.Name())
 	}

@@ -1,0 +1,71 @@
+package nemesis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
+)
+
+// commandUse says how a fault works on a cluster that is already running. With the zero value the
+// fault is not available there, so a new fault never reaches a real cluster by accident.
+type commandUse struct {
+	// actions lists the commands that inject the fault.
+	actions []attached.Action
+	// onlyNamed keeps the fault out of groups. It is set for three sorts of fault:
+	//   - requests to the store, since a compaction, for example, affects other users' data;
+	//   - repeated faults, which run commands without a break;
+	//   - faults that change the links of a killed node, where "docker exec" and the like fail.
+	onlyNamed bool
+}
+
+// uses returns the [commandUse] of a fault that stays in its groups.
+func uses(actions ...attached.Action) commandUse { return commandUse{actions: actions} }
+
+// usesIfNamed returns the [commandUse] of a fault that the user must name.
+func usesIfNamed(actions ...attached.Action) commandUse { return commandUse{actions, true} }
+
+// checkCommands returns an error if s is a running cluster whose commands cannot inject f.
+func (f fault) checkCommands(s sut.System) error {
+	c := attached.Of(s)
+	if c == nil {
+		return nil
+	}
+	if len(f.commands.actions) == 0 && !f.commands.onlyNamed {
+		return fmt.Errorf("the fault %s needs nodes that raftcheck starts itself; the commands of a "+
+			"running cluster cannot inject it", f.name)
+	}
+	var keys []string
+	for _, action := range f.commands.actions {
+		for _, a := range []attached.Action{action, action.Undo()} {
+			if a != "" && !c.Can(a) {
+				keys = append(keys, a.Key())
+			}
+		}
+	}
+	if len(keys) == 0 {
+		return nil
+	}
+	return fmt.Errorf("the fault %s needs commands; to support that, the system file of %s needs %s",
+		f.name, s.Name(), strings.Join(keys, " and "))
+}
+
+// whyHidden returns why an event cannot be seen if s is a running cluster, and otherwise "".
+func whyHidden(s sut.System, event string) string {
+	switch c := attached.Of(s); {
+	case c == nil || slices.Contains(polledEvents(), event):
+	case slices.Contains(observedEvents(), event):
+		return "only raftcheck's agents see this event, and a running cluster has none"
+	case !c.Can(attached.Log):
+		return "this event is read from the nodes' logs, so the system file needs attach.log"
+	}
+	return ""
+}
+
+// stepLimit bounds the time to inject or heal a fault.
+func (e *Env) stepLimit() time.Duration {
+	return e.Pace.Extend(doLimit) + attached.Of(e.System).StepTime()
+}

@@ -1,0 +1,79 @@
+package nemesis
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/faultrecord"
+	"github.com/raftcheck/raftcheck/internal/wait"
+)
+
+const (
+	// minSilence is how long a node of a running cluster must not respond to count as killed or
+	// paused. A single failed request would not expose a supervisor that restarts the node at once.
+	minSilence = time.Second
+	// silenceLimit bounds the wait until that silence begins, since a command may return early.
+	silenceLimit = 10 * time.Second
+)
+
+// unverified returns a verifier for an impact whose effect cannot be seen.
+func unverified(reason string) verifier {
+	return func(context.Context) (map[string]any, error) {
+		return map[string]any{faultrecord.UnverifiedKey: reason}, nil
+	}
+}
+
+// watchSilence verifies that nodes of a running cluster stop responding. Their hosts know only what
+// the commands were told.
+func watchSilence(ctx context.Context, env *Env, c *attached.Cluster, h impacts) verifier {
+	if slices.ContainsFunc(c.Nodes, func(n attached.Node) bool { return n.Endpoint == "" }) {
+		return unverified("the nodes have no endpoints of their own")
+	}
+	before := env.statuses(ctx, h.nodes())
+	return func(ctx context.Context) (map[string]any, error) {
+		err := each(h.nodes(), func(id sut.NodeID) error { return env.awaitSilence(ctx, c, id) })
+		if err == nil && len(before) < len(h) {
+			return unverified("a node did not respond before the fault either")(ctx)
+		}
+		return map[string]any{"stopped_responding": h.nodes()}, err
+	}
+}
+
+// awaitSilence waits until a node has not responded for minSilence. If the node keeps responding,
+// the run ends as after a failed command: the command may have hit another node, and the checkers
+// would blame the store for that.
+func (e *Env) awaitSilence(ctx context.Context, c *attached.Cluster, id sut.NodeID) error {
+	defer e.ledger.lock(change{id, processKind})() // another fault may resume it to kill it
+	action, limit := attached.Pause, min(silenceLimit, c.Timeout)
+	if sig := e.ledger.of(id).process; sig == cluster.Kill {
+		action = attached.Kill
+	} else if sig == cluster.Term {
+		action, limit = attached.Stop, c.Timeout
+	}
+	for began := time.Now(); e.respondsWithin(ctx, id, minSilence); wait.Sleep(ctx, wait.Usual) {
+		if time.Since(began) < limit {
+			continue
+		}
+		err := fmt.Errorf("%s still responds %v after %s succeeded; check that the command acts on "+
+			"this node, and that no supervisor, such as systemd or Kubernetes, restarts the node",
+			id, limit, action.Key())
+		if run, ok := e.Cluster.(interface{ Fail(error) }); ok {
+			run.Fail(err)
+		}
+		return err
+	}
+	return context.Cause(ctx)
+}
+
+// respondsWithin reports whether a node responds to a status request before limit has passed.
+func (e *Env) respondsWithin(ctx context.Context, id sut.NodeID, limit time.Duration) (ok bool) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	_ = wait.Until(ctx, wait.Usual, func() bool { _, ok = e.status(ctx, id); return ok })
+	return ok && ctx.Err() == nil
+}
