@@ -116,7 +116,7 @@ var layout = []rule{
 	{"harness/sut/etcd", []string{"=harness/sut", "=harness/sut/web"}, nil},
 	{"harness/sut/nats", []string{"=harness/sut", "=internal/exchange"},
 		[]string{"github.com/nats-io/nats.go"}},
-	{"harness/sut/driver", []string{"=harness/sut", "harness/sut/driver/internal",
+	{"harness/sut/driver", []string{"=harness/sut", "=harness/config", "harness/sut/driver/internal",
 		"=harness/internal/alarm", "=internal/document", "=internal/exchange", "=internal/logevent",
 		"internal/deploy", "=internal/suggest", "=internal/tail", "=internal/wait"},
 		[]string{"golang.org/x/sys"}},

@@ -2,7 +2,6 @@ package driver
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"maps"
 	"net"
@@ -109,7 +108,7 @@ func (s *System) Attached() *attached.Cluster {
 			at, peer := s.place(sut.Node{ID: call.Node}, all), s.nodeOf(sut.Node{ID: call.Peer}, all)
 			argv, err := fillAll(command, commandData(call, at, peer))
 			if err == nil && len(argv) == 0 {
-				err = errors.New("the command is empty")
+				err = command[0].from.Wrong(errNoCommand)
 			}
 			return argv, err
 		}

@@ -140,7 +140,8 @@ func (s *spec) validateKinds(wrong *mistakes) {
 			wrong.add(k.Count != 0, from.At("count"), "remove this key: the services set the count")
 		}
 		isAsked := k.serves() && s.Program == nil || k.Status != nil && k.Status.Port == 0
-		wrong.add(isAsked && !k.hasPort() && s.hasPort(), from, "want the port of these nodes")
+		wrong.add(isAsked && !k.hasPort() && s.hasPort() && s.Attach == nil, from,
+			"want the port of these nodes")
 		s.validatePrimary(wrong, k, from)
 		s.validateNode(wrong, s.Kinds[i].Node, from.At("node"))
 		if st := s.Kinds[i].Status; st != nil && s.Program != nil { // or else validateHTTP checks it

@@ -81,11 +81,13 @@ func (s *System) askMembers(ctx context.Context, n sut.Node) (words memberWords,
 func (s *System) parseMember(word string) (m member, known bool) {
 	name, storeID, _ := strings.Cut(word, "=")
 	all := s.knownNodes()
-	t := s.topologyOf(s.nodesOf(all, all))
-	for i := range t.Nodes {
-		t.Nodes[i].StoreID = strconv.Itoa(i + 1)
+	nodes := s.nodesOf(all, all)
+	i := s.findNode(name, nodes)
+	if i < 0 {
+		number := parseAddress(name).host
+		i = slices.IndexFunc(nodes, func(n node) bool { return strconv.Itoa(n.Number) == number })
 	}
-	if i := t.Find(name); i >= 0 {
+	if i >= 0 {
 		return member{Node: all[i], storeID: storeID}, true
 	}
 	return member{}, false

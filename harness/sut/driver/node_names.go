@@ -1,6 +1,8 @@
 package driver
 
 import (
+	"slices"
+
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
@@ -18,10 +20,46 @@ func (s *System) topologyOf(nodes []node) *topology.Topology[sut.NodeID] {
 	return &t
 }
 
+// findNode returns the index of the node that a response names, or -1.
+func (s *System) findNode(name string, nodes []node) int {
+	if s.spec.Attach != nil {
+		return findAttached(name, nodes)
+	}
+	return s.topologyOf(nodes).Find(name)
+}
+
+// findAttached is [System.findNode] for a running cluster, whose nodes may share a host, and may
+// know each other by other names than their endpoints. The most specific match decides, and it must
+// be unique.
+func findAttached(name string, nodes []node) int {
+	want := parseAddress(name)
+	if want.host == "" {
+		return -1
+	}
+	for _, matches := range []func(n node, known address) bool{
+		func(n node, _ address) bool { return n.Name == name && n.Name != n.Addr },
+		func(_ node, known address) bool { return want.port != "" && known == want },
+		func(_ node, known address) bool { return known.host == want.host },
+		func(n node, _ address) bool { return n.ID == name },
+		func(_ node, known address) bool { return known.qualifies(want) || want.qualifies(known) },
+	} {
+		isNamed := func(n node) bool {
+			return matches(n, parseAddress(n.Name)) || matches(n, parseAddress(n.hostPort(n.Port)))
+		}
+		if i := slices.IndexFunc(nodes, isNamed); i >= 0 {
+			if slices.ContainsFunc(nodes[i+1:], isNamed) {
+				return -1
+			}
+			return i
+		}
+	}
+	return -1
+}
+
 // leaderID returns the ID of the node that a response names as the leader. It returns an unknown
 // name unchanged, so that messages can show it.
 func (s *System) leaderID(name string, nodes []node) sut.NodeID {
-	if i := s.topologyOf(nodes).Find(name); i >= 0 {
+	if i := s.findNode(name, nodes); i >= 0 {
 		return sut.NodeID(nodes[i].ID)
 	}
 	return sut.NodeID(name)

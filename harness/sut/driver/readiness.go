@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -60,6 +61,9 @@ func (s *spec) explainAtBoot(err error) error {
 		// This is not marked, since a server may open its port long before it responds.
 		return fmt.Errorf("%w; the port is open, but the login got no proper response: check that "+
 			"the server speaks the protocol %q on this port", err, s.sql().From.Key)
+	}
+	if lookup, ok := errors.AsType[*net.DNSError](err); ok && lookup.IsNotFound {
+		return fmt.Errorf(`%w; check the hosts under "attach" in the system file`, sut.Own(err))
 	}
 	keys := sqlclient.KeysOf(err)
 	switch a, _ := errors.AsType[answerError](err); {

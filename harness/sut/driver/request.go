@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"net/netip"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -80,15 +79,11 @@ func (c *requestConn) roundTrip(
 
 // endpoint returns the port of n that serves a request.
 func (c *requestConn) endpoint(r *opSpec, n node) (end transport.Endpoint, err error) {
-	addr, err := netip.ParseAddr(n.Addr)
-	if err != nil {
-		return end, err
-	}
-	end.Addr = netip.AddrPortFrom(addr, cmp.Or(r.Port, c.spec.portOf(n)))
+	end.Addr, end.DialTimeout = n.hostPort(cmp.Or(r.Port, c.spec.portOf(n))), c.spec.dialTimeout()
 	if c.spec.TLS != nil && !r.Plaintext {
 		at := c.at
 		at.Node = n
-		end.TLS, end.CA = true, c.system.ca
+		end.TLS, end.CA, end.SkipVerify = true, c.system.ca, c.spec.acceptsAnyCertificate()
 		end.ServerName, err = c.spec.TLS.ServerName.fill(at)
 	}
 	return end, err

@@ -18,8 +18,9 @@ type transportKeys struct {
 
 type tlsSpec struct {
 	From       document.Value
-	CA         string `json:"ca"`          // the path of a PEM file; empty to accept any certificate
+	CA         string `json:"ca"`          // the path of a PEM file
 	ServerName text   `json:"server_name"` // the name in a node's certificate; empty for its address
+	SkipVerify bool   `json:"skip_verify"`
 }
 
 // asRequest returns o, also for the types that embed an opSpec.
@@ -102,6 +103,7 @@ func (s *spec) validateRequests(wrong *mistakes) {
 	}
 	if t := s.TLS; t != nil {
 		s.validateTemplates(wrong, place{}, t.ServerName)
+		wrong.add(t.SkipVerify && t.CA != "", t.From, "ca, skip_verify: set at most one of them")
 	}
 }
 

@@ -112,7 +112,7 @@ func partlyDone(o classifiedAnswer) error {
 }
 
 // redirect returns the destination that the rule finds in a response of the node from. The
-// destination is always a node of the cluster, and a port in the response is ignored.
+// destination is always a node of the cluster, and a port in the response at most identifies it.
 func (s *System) redirect(o classifiedAnswer, from node, nodes []node) (destination, error) {
 	target, err := o.rule.Redirect.fillOptional(o.answer)
 	if err != nil {
@@ -127,7 +127,7 @@ func (s *System) redirect(o classifiedAnswer, from node, nodes []node) (destinat
 			return to, nil
 		}
 	}
-	if i := s.topologyOf(nodes).Find(host); i >= 0 {
+	if i := s.findNode(host, nodes); i >= 0 {
 		to.node = nodes[i]
 		return to, nil
 	}

@@ -271,6 +271,7 @@ func (s *spec) validate() error {
 	s.validateSQL(&wrong)
 	s.validateKinds(&wrong)
 	s.validateCompose(&wrong)
+	s.validateAttach(&wrong)
 	s.validatePromises(&wrong)
 	s.validateMembers(&wrong)
 	s.validateFraming(&wrong)

@@ -23,7 +23,7 @@ type database struct {
 // configFor returns the configuration of a client of an endpoint of n.
 func (db *database) configFor(n node, end transport.Endpoint) sqlclient.Config {
 	c := db.config
-	c.Node, c.Addr, c.TLS = n.ID, end.Addr, end.TLSConfig()
+	c.Node, c.Endpoint = n.ID, end
 	return c
 }
 

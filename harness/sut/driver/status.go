@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"net/netip"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -32,7 +31,7 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	case kind.serves() && !s.spec.hasStatus(first):
 		err = s.probe(ctx, n)
 	default:
-		err = checkPort(ctx, n, s.spec.portOf(self))
+		err = checkPort(ctx, self, s.spec.portOf(self))
 	}
 	if err == nil {
 		st, err = s.withAccess(ctx, n, kind, st)
@@ -70,11 +69,11 @@ func (s *spec) hasStatus(k kindSpec) bool {
 }
 
 // checkPort returns an error unless a port of n accepts a connection, or is 0.
-func checkPort(ctx context.Context, n sut.Node, port uint16) error {
+func checkPort(ctx context.Context, n node, port uint16) error {
 	if port == 0 {
 		return nil
 	}
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", netip.AddrPortFrom(n.Addr, port).String())
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", n.hostPort(port))
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,7 @@ type System struct {
 	founders   int
 	files      map[string]string // see [System.Files]
 	schema     *transport.Schema
-	ca         *x509.CertPool  // nil unless certificates are verified
+	ca         *x509.CertPool  // nil without tls.ca
 	deployment *deploy.Cluster // nil without a Compose file, and in the process of the clients
 	aliases    [][]string      // see [sut.Ref.Aliases]
 	hosts      []string        // see [sut.Ref.Hosts]
@@ -95,6 +95,12 @@ func New(ref sut.Ref) (*System, error) {
 	s.countNodes(ref)
 	if spec.Compose == nil { // otherwise ReadCompose checks them
 		if err := s.checkNodes(); err != nil {
+			return nil, err
+		}
+	}
+	if spec.Attach != nil {
+		s.Acquaint(s.exampleNodes(0)) // a node's position selects its endpoint
+		if err := s.checkAttachCommands(); err != nil {
 			return nil, err
 		}
 	}

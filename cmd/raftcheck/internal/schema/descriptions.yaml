@@ -165,7 +165,8 @@ attachSpec:
   restore_clock: The command that corrects the clock of .Node; a list of templates.
   log: The command that streams the log of .Node from the time .Since; a list of templates.
 tlsSpec:
-  ca: The PEM file of the certificate authority. Without it, any certificate is accepted.
+  ca: The PEM file of the certificate authority. Without it, any certificate is accepted, or with attach, any that this machine trusts.
+  skip_verify: Accepts any certificate, also on a cluster that is already running.
   server_name: A template for the name in a node's certificate. The default is its address.
 opSpec: &request
   method: The HTTP method.

@@ -79,7 +79,7 @@ type mysqlConnection struct {
 func connectMySQL(ctx context.Context, socket net.Conn, c *Config) (connection, error) {
 	config := mysql.NewConfig()
 	config.User, config.Passwd, config.DBName = c.User, c.Password, c.Database
-	config.Addr, config.TLS = c.Addr.String(), c.TLS
+	config.Addr, config.TLS = c.Addr, c.TLSConfig()
 	config.ClientFoundRows = true // a swap counts even if the value stays the same
 	config.Logger = &mysql.NopLogger{}
 	config.DialFunc = func(context.Context, string, string) (net.Conn, error) { return socket, nil }

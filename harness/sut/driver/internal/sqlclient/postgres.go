@@ -64,7 +64,12 @@ func connectPostgres(ctx context.Context, socket net.Conn, c *Config) (connectio
 		return nil, sut.Hopeless(err)
 	}
 	config.User, config.Password, config.Database = c.User, c.Password, c.Database
-	config.Host, config.Port, config.TLSConfig = c.Addr.Addr().String(), c.Addr.Port(), c.TLS
+	config.TLSConfig = c.TLSConfig()
+	// The socket is already connected, so pgconn needs the address only for its errors.
+	config.Host, _, _ = net.SplitHostPort(c.Addr)
+	config.LookupFunc = func(context.Context, string) ([]string, error) {
+		return []string{c.Addr}, nil
+	}
 	config.RuntimeParams = map[string]string{"application_name": "raftcheck"}
 	// After a timeout, pgconn dials again to cancel the statement. That would end the wait of a COMMIT
 	// for its standby, and show other clients a write that a failover can lose.

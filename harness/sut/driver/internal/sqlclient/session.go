@@ -2,17 +2,14 @@ package sqlclient
 
 import (
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
-	"net/netip"
 	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
-	"github.com/raftcheck/raftcheck/harness/sut/internal/httpclient"
 	"github.com/raftcheck/raftcheck/internal/exchange"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 )
@@ -21,8 +18,7 @@ import (
 type Config struct {
 	Dialect *Dialect
 	Node    string // its ID
-	Addr    netip.AddrPort
-	TLS     *tls.Config // nil for none
+	transport.Endpoint
 
 	User, Password, Database string
 	// Isolation is a key of [Dialect.Promises].
@@ -122,7 +118,7 @@ func (c *Client) start(ctx context.Context, operation string) error {
 }
 
 func (c *Client) logIn(ctx context.Context) (err error) {
-	if c.socket, err = exchange.Dial(ctx, c.config.Addr, httpclient.DialTimeout); err != nil {
+	if c.socket, err = exchange.Dial(ctx, c.config.Addr, c.config.DialTimeout); err != nil {
 		return err
 	}
 	if c.conn, err = c.config.Dialect.connect(ctx, c.socket, &c.config); err == nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/url"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -24,11 +25,11 @@ func NewHTTP(to Endpoint) *HTTP { return newHTTP(to, "http/1.1") }
 
 // newHTTP returns a client for a protocol, named as in the TLS handshake.
 func newHTTP(to Endpoint, protocol string) *HTTP {
-	scheme := "http://"
+	base := url.URL{Scheme: "http", Host: to.Addr}
 	if to.TLS {
-		scheme = "https://"
+		base.Scheme = "https"
 	}
-	return &HTTP{base: scheme + to.Addr.String(), client: &httpclient.Client{
+	return &HTTP{base: base.String(), client: &httpclient.Client{
 		HTTP2: protocol == "h2",
 		Dial: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return to.dial(ctx, protocol)

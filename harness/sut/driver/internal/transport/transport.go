@@ -11,21 +11,23 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/netip"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/harness/sut/internal/httpclient"
 	"github.com/raftcheck/raftcheck/internal/exchange"
 )
 
 // Endpoint is a port of a node.
 type Endpoint struct {
-	Addr netip.AddrPort
-	TLS  bool
-	// CA has the authorities that may sign the node's certificate. If CA is nil, any certificate is
-	// accepted.
+	Addr string // host:port
+	// DialTimeout limits the lookup of the host and the TCP handshake; 0 means no limit.
+	DialTimeout time.Duration
+	TLS         bool
+	// SkipVerify accepts any certificate.
+	SkipVerify bool
+	// CA has the authorities that may sign the node's certificate; nil means this machine's.
 	CA *x509.CertPool
-	// ServerName is the name in the node's certificate; empty means the node's address.
+	// ServerName is the name in the node's certificate; empty means the host in Addr.
 	ServerName string
 }
 
@@ -53,15 +55,15 @@ func (e Endpoint) TLSConfig() *tls.Config {
 	if !e.TLS {
 		return nil
 	}
+	host, _, _ := net.SplitHostPort(e.Addr) // the dial reports a bad address
 	return &tls.Config{
-		RootCAs: e.CA, ServerName: cmp.Or(e.ServerName, e.Addr.Addr().String()),
-		InsecureSkipVerify: e.CA == nil, // the peer is a node that raftcheck has started
+		RootCAs: e.CA, ServerName: cmp.Or(e.ServerName, host), InsecureSkipVerify: e.SkipVerify,
 	}
 }
 
 // WithoutCA is the advice for a CA file that is missing or out of date.
-const WithoutCA = "if the certificates are created at boot, remove tls.ca (\"tls: {}\" accepts " +
-	"any certificate)"
+const WithoutCA = "if the certificates are created at boot, remove tls.ca " +
+	`("tls: {skip_verify: true}" accepts any certificate)`
 
 // MarkRejectedCertificate marks err with [sut.Hopeless] if it says that the node's certificate was
 // rejected. It returns other errors, and nil, unchanged.
@@ -74,7 +76,7 @@ func MarkRejectedCertificate(err error) error {
 
 // dial connects to the endpoint, and offers protocols in the TLS handshake.
 func (e Endpoint) dial(ctx context.Context, protocols ...string) (net.Conn, error) {
-	conn, err := exchange.Dial(ctx, e.Addr, httpclient.DialTimeout)
+	conn, err := exchange.Dial(ctx, e.Addr, e.DialTimeout)
 	config := e.TLSConfig()
 	if err != nil || config == nil {
 		return conn, err

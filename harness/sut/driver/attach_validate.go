@@ -1,0 +1,190 @@
+package driver
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/document"
+)
+
+// validateAttach checks the key attach. [System.checkAttachCommands] checks what the templates of
+// its commands yield.
+func (s *spec) validateAttach(wrong *mistakes) {
+	a := s.Attach
+	if a == nil {
+		wrong.add(hasKey(s.From, "attach"), s.From.At("attach"), `want "endpoints" under this key`)
+		return
+	}
+	s.validateEndpoints(wrong)
+	s.validateAttachCommands(wrong)
+	wrong.add(a.Timeout < 0, a.From.At("timeout"), "want a duration such as 1m")
+	refuse := func(in document.Value, reason string, keys ...string) {
+		for _, key := range keys {
+			wrong.add(hasKey(in, key), in.At(key), `remove this key: with "attach", %s`, reason)
+		}
+	}
+	for _, in := range append([]document.Value{s.From}, s.From.At("kinds").List()...) {
+		refuse(in, "raftcheck starts no nodes", "image", "binary", "dockerfile", "compose", "node")
+		refuse(in, "each endpoint has its port", "port")
+	}
+	for _, v := range s.Variants {
+		refuse(v.From, "the endpoints set the cluster size", "nodes")
+	}
+	refuse(s.From.At("program"), "the client program runs on this machine", "image")
+}
+
+// hasKey reports whether a map has a key, with or without a value.
+func hasKey(in document.Value, key string) bool {
+	values, _ := in.Map() // any other value has no keys
+	return slices.ContainsFunc(values, func(v document.Value) bool { return v.Key == key })
+}
+
+// validateEndpoints checks the endpoints and what must agree with them.
+func (s *spec) validateEndpoints(wrong *mistakes) {
+	a, at, nodes := s.Attach, s.Attach.From.At, len(s.Attach.Endpoints)
+	wrong.add(nodes == 0 && !hasKey(a.From, "load_balancer"), at("endpoints"),
+		"want a list such as [db1:2379, db2:2379, db3:2379]")
+	wrong.add(nodes > config.MaxNodes, at("endpoints"), "want at most %d nodes", config.MaxNodes)
+	seen, hosts := map[address]bool{}, map[string]bool{}
+	for i, from := range at("endpoints").List() {
+		validateEndpoint(wrong, from, a.Endpoints[i])
+		end := parseAddress(a.Endpoints[i])
+		wrong.add(seen[end], from, "%q is listed twice; want one endpoint for each node", a.Endpoints[i])
+		seen[end], hosts[end.host] = true, true
+	}
+	for _, r := range s.allRequests() {
+		wrong.add(r.Port != 0 && len(hosts) < len(seen), r.From.At("port"), "several endpoints share a "+
+			"host, where this port reaches only one node; remove this key, or give each node its own host")
+	}
+	wrong.add(nodes > 0 && a.Names != nil && len(a.Names) != nodes, at("names"),
+		"want one name for each of the %d endpoints", nodes)
+	for i, from := range at("names").List() {
+		wrong.add(a.Names[i] == "" || slices.Contains(a.Names[:i], a.Names[i]), from,
+			"%q: want a different name for each node", a.Names[i])
+	}
+	counted := 0
+	for _, k := range s.Kinds {
+		counted += k.Count
+	}
+	wrong.add(len(s.Kinds) > 0 && counted != nodes, at("endpoints"),
+		"the kinds have %d nodes; want an endpoint for each, in the order of the kinds", counted)
+}
+
+var hostName = regexp.MustCompile(`^\w[\w-]*(\.[\w-]+)*\.?$`)
+
+// validateEndpoint checks a host and a port. It does not quote a URL, which may have a password.
+func validateEndpoint(wrong *mistakes, from document.Value, endpoint string) {
+	if strings.ContainsAny(endpoint, "/@") {
+		wrong.add(true, from, `want host:port instead of a URL; for TLS, add the key "tls: {}"`)
+		return
+	}
+	host, port, _ := net.SplitHostPort(endpoint) // both are empty after an error
+	number, badPort := strconv.ParseUint(port, 10, 16)
+	_, notIP := netip.ParseAddr(host)
+	wrong.add(badPort != nil || number == 0 || notIP != nil && !hostName.MatchString(host), from,
+		`%q: want one host and its port, such as db1:2379 or "[fd00::1]:2379"`, endpoint)
+}
+
+// validateAttachCommands checks the pairs of commands, and the names in their templates.
+func (s *spec) validateAttachCommands(wrong *mistakes) {
+	commands, undo := s.attachCommands()
+	keys, _ := s.Attach.From.Map() // it has been decoded
+	for _, from := range keys {
+		action := attached.Action(from.Key)
+		if commands[action] == nil {
+			continue
+		}
+		heal, injects := undo[action]
+		heals := slices.Contains(slices.Collect(maps.Values(undo)), action)
+		wrong.add(len(commands[action]) == 0, from, "%w", errNoCommand)
+		wrong.add(injects && commands[heal] == nil, from, "add the command %q, which heals this fault",
+			heal)
+		wrong.add(!injects && !heals && action != attached.Log, from,
+			"add the command that injects the fault which this command heals, or remove this key")
+		s.validateTemplates(wrong, commandData(attached.Call{Action: action}, place{}, node{}),
+			commands[action]...)
+	}
+	for _, a := range s.actions() {
+		wrong.add(a.Command == nil && a.From.Key != "verify", a.From, `with "attach", want a command, `+
+			`such as curl, instead of a request: "raftcheck cleanup" can only run commands`)
+	}
+}
+
+var errNoCommand = errors.New(`want a list of a program and its arguments, such as ` +
+	`[docker, kill, "{{.Node.Name}}"]; commands run without a shell`)
+
+// checkAttachCommands fills in each command for all nodes, so that no mistake shows only after a
+// fault has been injected.
+func (s *System) checkAttachCommands() error {
+	var wrong mistakes
+	cluster := s.Attached()
+	commands, _ := s.spec.attachCommands()
+	for _, action := range slices.Sorted(maps.Keys(commands)) {
+		from := s.spec.Attach.From.At(string(action))
+		custom := s.spec.actions()[string(action)]
+		if custom != nil {
+			from = custom.From
+		}
+		for _, t := range commands[action] {
+			wrong.add(s.mayShowSecret(t), t.from, "a command must not use a secret option, since commands "+
+				"are shown and saved to disk; pass the secret in the environment, which commands inherit")
+		}
+		// A custom fault may act on the whole cluster.
+		wrong = append(wrong, checkCalls(cluster, action, from, custom == nil))
+	}
+	return errors.Join(wrong...)
+}
+
+// mayShowSecret reports whether a template uses a secret option, or all options at once.
+func (s *System) mayShowSecret(t text) bool {
+	for name := range s.Secrets() {
+		if used := t.options(); slices.Contains(used, name) ||
+			t.Template != nil && strings.Count(t.Root.String(), ".Options") > len(used) {
+			return true
+		}
+	}
+	return false
+}
+
+// checkCalls checks the commands of an action on each node or link. If distinct is set, they must
+// differ: otherwise a fault or its heal would hit another node than the history says.
+func checkCalls(
+	c *attached.Cluster, action attached.Action, from document.Value, distinct bool,
+) error {
+	isLink := action == attached.CutLink || action == attached.RestoreLink
+	targets := map[string]string{} // by command
+	for _, n := range c.Nodes {
+		for _, peer := range c.Nodes {
+			if isLink == (n == peer) {
+				continue
+			}
+			target, names := string(n.ID), "{{.Node.Name}}"
+			if isLink {
+				target = fmt.Sprintf("the link from %s to %s", peer.ID, n.ID)
+				names += " and {{.Peer.Name}}"
+			}
+			argv, err := c.Commands[action](attached.Call{Action: action, Node: n.ID, Peer: peer.ID})
+			command := fmt.Sprintf("%q", argv)
+			switch {
+			case err != nil:
+				return err
+			case argv[0] == "" || len(argv) == 1 && strings.Contains(argv[0], " "):
+				return from.Wrong(errNoCommand)
+			case distinct && targets[command] != "":
+				return from.Errorf(`the command is the same for %s and %s; use %s in it, and set "names" `+
+					"if nodes share a host", targets[command], target, names)
+			}
+			targets[command] = target
+		}
+	}
+	return nil
+}
