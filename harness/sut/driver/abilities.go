@@ -173,7 +173,9 @@ func (s *System) Abilities() (all []sut.Ability) {
 		}
 	}
 	for _, workload := range s.spec.wholeWorkloads() {
-		all = append(all, sut.AbleAll(workload))
+		if s.spec.keysToConfine(workload) == "" {
+			all = append(all, sut.AbleAll(workload))
+		}
 	}
 	return all
 }

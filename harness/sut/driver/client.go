@@ -56,11 +56,11 @@ func (s *System) programClient(program *programConn) *client {
 }
 
 func (s *System) newClient(b backend, leader *sut.NodeID) *client {
-	if s.prefix != "" {
-		b = prefixBackend{b, s}
-	}
 	c := &client{backend: b, spec: s.spec, abilities: s.Abilities(),
 		operations: map[string]operation{}, leader: leader, sessions: &sessions{}}
+	if s.prefix != "" {
+		c.backend = prefixBackend{b, s, c.abilities}
+	}
 	// [System.probe] sends get and put even to a program whose workloads have no keys.
 	keys := s.spec.hasKeys() || s.spec.Program != nil
 	basic := map[string]bool{"get": keys, "put": keys, "cas": !s.Lacks("cas")}

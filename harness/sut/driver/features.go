@@ -112,6 +112,9 @@ func (s *System) KeysForWorkload(name string, missing []sut.Ability) string {
 	if s.spec.sql() != nil {
 		return ""
 	}
+	if keys := s.spec.keysToConfine(name); keys != "" {
+		return keys
+	}
 	whole := ""
 	if wholeOperations()[name] != nil {
 		whole = "workloads." + name

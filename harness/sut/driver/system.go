@@ -42,8 +42,10 @@ type System struct {
 	counts     []int           // the nodes of each kind; 0 if the settings choose the number
 	db         database        // used only by SQL clients
 
-	ref    sut.Ref // the argument of New
-	prefix string  // of all keys in a running cluster; see [System.confine]
+	ref     sut.Ref     // the argument of New
+	prefix  string      // of all keys in a running cluster; see [System.confine]
+	abort   func(error) // ends the run; nil before [System.ForRun]
+	created sync.Map    // its keys are what [System.RemoveData] removes
 
 	answered atomic.Bool // a client program has responded once
 
@@ -90,6 +92,9 @@ func New(ref sut.Ref) (*System, error) {
 		return nil, err
 	}
 	if spec.Attach != nil {
+		if err := spec.checkConfined(); err != nil {
+			return nil, err
+		}
 		s.confine()
 	}
 	s.countNodes(ref)

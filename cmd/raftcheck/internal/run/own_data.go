@@ -1,6 +1,16 @@
 package run
 
-import "github.com/raftcheck/raftcheck/internal/attached"
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
 
 // confined returns the system of a running cluster, or nil if raftcheck starts the nodes.
 func (s *Spec) confined() attached.Confined {
@@ -12,15 +22,53 @@ func (s *Spec) confined() attached.Confined {
 
 // choosePrefix gives a run on a running cluster data of its own, even if earlier runs had the same
 // [Spec]. It tells the user, who has to remove that data if raftcheck is killed.
-func (r *running) choosePrefix() error {
+func (r *running) choosePrefix(abort context.CancelCauseFunc) error {
 	if r.confined() == nil {
 		return nil
 	}
-	fresh, err := r.confined().ForRun()
+	fresh, err := r.confined().ForRun(func(err error) { abort(&harness.OwnError{Text: err.Error()}) })
 	if err != nil {
 		return err
 	}
 	r.System = fresh
-	r.say("this run uses only %s", fresh.OwnData())
+	r.tellOfData("this run uses only %s", fresh.OwnData())
 	return nil
+}
+
+// removeDataTimeout limits the removal of a run's data from a running cluster.
+const removeDataTimeout = 2 * time.Minute
+
+// removeData removes the data of the run from a running cluster, even after an interrupt, or says
+// what remains. That never changes the verdict.
+func (r *running) removeData(ctx context.Context) {
+	own := r.confined()
+	if own == nil {
+		return
+	}
+	ctx, stop := timing.Linger(ctx, timing.LogsBy)
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, removeDataTimeout)
+	defer cancel()
+	var err error
+	switch {
+	case r.Config.Keep:
+		err = errors.New("--keep is set")
+	case r.unhealed != nil: // the user must learn of that at once, and first
+		r.unhealed = errors.Join(r.unhealed, fmt.Errorf("the cluster may still have %s", own.OwnData()))
+	default:
+		r.stopwatch.Doing("removing " + own.OwnData())
+		err = own.RemoveData(ctx)
+	}
+	if err != nil {
+		r.tellOfData("the cluster may still have %s: %v", own.OwnData(), err)
+	}
+}
+
+// tellOfData is like [running.say], but also reaches the users of commands that make many runs.
+func (r *running) tellOfData(format string, args ...any) {
+	text := r.secrets.Text(fmt.Sprintf(format, args...))
+	r.log.Debug(text)
+	if r.say("%s", text); r.Watch.Say == nil && r.Watch.Log != nil {
+		fmt.Fprintln(r.Watch.Log, terminal.Sanitize(text))
+	}
 }

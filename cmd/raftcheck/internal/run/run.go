@@ -248,7 +248,9 @@ func (r *running) work(ctx context.Context) (err error) {
 	}
 	r.tellDropped(dropped)
 	_ = runsdir.Claim(r.Config.Store) // without the list it may end up empty, and count as a source
-	if err := r.choosePrefix(); err != nil {
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	if err := r.choosePrefix(abort); err != nil {
 		return err
 	}
 	header, err := r.save()
@@ -272,6 +274,7 @@ func (r *running) work(ctx context.Context) (err error) {
 	}
 	r.tornDown = outcome.TornDown
 	r.awaitRemoval(ctx, timing.LogsBy) // a slow removal must not take the time for checking
+	r.removeData(ctx)
 	return errors.Join(r.unhealed, err)
 }
 

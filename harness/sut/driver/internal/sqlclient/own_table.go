@@ -1,6 +1,7 @@
 package sqlclient
 
 import (
+	"context"
 	"regexp"
 	"slices"
 )
@@ -21,4 +22,34 @@ func (c Config) WithTable(name string) Config {
 		*s = tableName.ReplaceAllLiteralString(*s, name)
 	}
 	return c
+}
+
+// NamesTable reports whether [Config.WithTable] would change a statement.
+func NamesTable(statement string) bool { return tableName.MatchString(statement) }
+
+// MayExist reports whether there has been an attempt to create the table.
+func (t *Table) MayExist() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.attempted
+}
+
+// Drop drops the table, which has the given name, if the node accepts writes.
+func (t *Table) Drop(ctx context.Context, config Config, name string) error {
+	t.mu.Lock()
+	a := t.attempt
+	t.mu.Unlock()
+	if a != nil {
+		select {
+		case <-ctx.Done():
+			return errCreating
+		case <-a.done:
+		}
+	}
+	c := New(config)
+	defer c.Close()
+	if err := c.startOnPrimary(ctx, "table"); err != nil {
+		return err
+	}
+	return c.queryAll(ctx, []string{"DROP TABLE IF EXISTS " + name})
 }

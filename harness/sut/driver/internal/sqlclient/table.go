@@ -27,9 +27,10 @@ func (c *Client) Status(ctx context.Context) (writable bool, err error) {
 // Table creates the table of a cluster, and in MySQL also the database. It does so only once: a
 // table that is missing later was lost by the store. The zero value is ready for concurrent use.
 type Table struct {
-	mu      sync.Mutex // guards the fields below
-	created bool
-	attempt *attempt // nil unless an attempt is running, or nobody has received its result
+	mu        sync.Mutex // guards the fields below
+	created   bool
+	attempted bool
+	attempt   *attempt // nil unless an attempt is running, or nobody has received its result
 }
 
 // attempt is an attempt to create the table. Its other fields are set when done is closed.
@@ -82,7 +83,7 @@ func (t *Table) begin() *attempt {
 	if t.created || t.attempt != nil {
 		return nil
 	}
-	t.attempt = &attempt{done: make(chan struct{})}
+	t.attempt, t.attempted = &attempt{done: make(chan struct{})}, true
 	return t.attempt
 }
 
