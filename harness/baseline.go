@@ -21,6 +21,7 @@ type serviceTracker struct {
 	faultSeen            bool          // a fault has ended the baseline
 	triedWrite, wrote    bool          // a write has ended, and a write has succeeded
 	lastFaultChange      time.Duration // when a fault was last injected or healed
+	first                *firstService // nil outside of [run.awaitFirstService]
 }
 
 // noteFaultChange records that a fault is injected or healed, which ends the baseline. If the first
@@ -36,6 +37,7 @@ func (s *serviceTracker) noteFaultChange(now time.Duration) {
 // add records the outcome of an operation that began at the time began. An operation that began
 // before the latest injection or heal does not count as recovery.
 func (s *serviceTracker) add(op *history.Op, began time.Duration) {
+	s.first.add(op)
 	s.whole.Add(op.F, op.Node, op.Type)
 	if !op.OnlyReads() {
 		s.triedWrite, s.wrote = true, s.wrote || op.Type == history.Ok
@@ -102,7 +104,7 @@ func (in *interpreter) survivorsServe() bool {
 func (in *interpreter) hasBeenDownFor(d time.Duration) bool {
 	s := &in.service
 	undisturbed := s.faultSeen && in.isFaultFree() && len(in.crashed) == 0
-	return d > 0 && undisturbed && in.now() >= s.lastFaultChange+d &&
+	return d > 0 && undisturbed && in.now() >= max(s.lastFaultChange, in.restarts.excused)+d &&
 		(s.sinceFault.IsEmpty() || in.works() && !in.survivorsServe())
 }
 
@@ -130,7 +132,10 @@ func (r *run) awaitRecovery(ctx context.Context, in *interpreter) error {
 		if in.endsEarly && r.now() < began+timeline.Convergence {
 			return false
 		}
-		waited := r.now() >= began+limit
+		if in.restarts.isWaiting() {
+			return false
+		}
+		waited := r.now() >= max(began, in.restarts.excused)+limit
 		return in.tooManyCrashed() ||
 			(waited || over() && !in.needsSample()) && !in.watch.period.suspicious
 	}

@@ -51,7 +51,7 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 		} else {
 			r.Stopwatch.Doing(timing.Waiting(r.BootLimit, r.bootCondition(all)))
 		}
-		if !agree && r.now() > late {
+		if !agree && r.now() > late && ctx.Err() == nil {
 			late = history.Never
 			why := r.notReady(all, w.statusErrors(), bootWarningAfter)
 			r.Log.Warn("the nodes are not serving yet", "reason", why.Text, "limit", r.BootLimit)

@@ -20,6 +20,9 @@ import (
 // only apply what they already have.
 const survivorsWait = time.Second
 
+// idleWait is how long the end of a run waits for a cluster with other clients to become idle.
+const idleWait = time.Second
+
 // finalStatus waits for quiescence, and records the status of every node. Then it stops the watcher
 // and records the watcher's remaining observations.
 func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) error {
@@ -44,7 +47,7 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 			}
 		}
 	}
-	if quiescent && r.system.Membership != nil {
+	if quiescent && r.system.Membership != nil && !r.wasRunning() {
 		if err := finalMembers(ctx, in, limit); err != nil {
 			return err
 		}
@@ -66,7 +69,12 @@ func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, 
 	rounds := 0 // quiescent rounds in a row; some nodes report a digest only when idle
 	all, _ = w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
 		rounds++
-		if _, quiescent := agreement(all, len(in.survivors(in.members)), &r.system); !quiescent {
+		agree, quiescent := agreement(all, len(in.survivors(in.members)), &r.system)
+		if !quiescent && r.wasRunning() && r.now() >= began+idleWait {
+			// It is enough that each node has our writes. In a passive run, a node may even be down.
+			quiescent = r.Nemesis == nil || agree && len(w.applied.behind(all)) == 0
+		}
+		if !quiescent {
 			rounds = 0
 		}
 		activity := timing.Waiting(limit, "the nodes to agree on their leader and their state")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
@@ -22,7 +23,7 @@ type HelperError struct {
 }
 
 // commandHelper is [HelperError.Helper] for the commands of a running cluster.
-const commandHelper = "command"
+const commandHelper = timeline.CommandHelper
 
 func (e *HelperError) Error() string {
 	if e.Helper == commandHelper {

@@ -57,6 +57,7 @@ type interpreter struct {
 
 	service     serviceTracker
 	watch       recoveryWatch
+	restarts    restartWatch
 	applied     *appliedIndexes
 	readOnly    readOnlyPeriod
 	nemesis     Nemesis     // nil for none
@@ -114,6 +115,10 @@ func newInterpreter(
 			interval: t.times().OutageLimit() / probesPerLimit},
 	}
 	in.watch.limit = timing.WatchTime(t.times().RecoveryLimit)
+	if t.wasRunning() {
+		in.watch.busyUntil = history.Never
+	}
+	in.restarts = newRestartWatch(t.times().Faults)
 	in.lulls = lulls{length: t.Lull, hasRequired: t.HasRequired}
 	in.kinds = capability.Of(t.Spec.System).Kinds.Strings()
 	in.certainFailure = t.CertainFailure
@@ -194,7 +199,8 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 			}
 			wake = min(wake, at)
 		}
-		if !in.faultsOver && in.nemesisBusy < in.nemesisMax && !in.watch.pausesPlan() {
+		in.faultsOver = in.faultsOver || in.restarts.hasGivenUp()
+		if !in.faultsOver && in.nemesisBusy < in.nemesisMax && !in.isPlanPaused() {
 			state, at, err := in.startFault(ctx)
 			if err != nil {
 				return err
@@ -275,6 +281,7 @@ func (in *interpreter) takeAll(gen generator.Generator) error {
 func (in *interpreter) tick() error {
 	now := in.now()
 	in.assessService(now)
+	in.restarts.update(now, in.isFaultFree())
 	if err := in.endWorkIfFailed(); err != nil {
 		return err
 	}
@@ -295,7 +302,9 @@ func (in *interpreter) tick() error {
 		return nil
 	}
 	in.lastFlush = now
-	if in.activity != nil {
+	if in.restarts.isWaiting() {
+		in.stopwatch.Doing(timing.Waiting(in.restarts.times.Boot, "restarted nodes to get ready"))
+	} else if in.activity != nil {
 		in.stopwatch.Doing(in.activity())
 	}
 	return in.rec.Flush()
@@ -306,6 +315,7 @@ func (in *interpreter) record(op history.Op) error {
 		in.noteCrash(&op)
 		in.noteMembership(&op)
 		in.watch.observe(&op)
+		in.restarts.observe(&op)
 	}
 	if op.Process == history.Nemesis {
 		in.noteFaultThatExcusesExits(&op)

@@ -20,12 +20,12 @@ type faultResult struct {
 // startFault starts the next step of the nemesis, if it is due.
 func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Duration, error) {
 	now := in.now()
-	op, state := in.nemesis.Next(now-in.watch.paused, 0)
+	op, state := in.nemesis.Next(now-in.planDelay(), 0)
 	if state != generator.Ready {
 		if op.Time == 0 || op.Time == history.Never {
 			return state, history.Never, nil
 		}
-		return state, op.Time + in.watch.paused, nil
+		return state, op.Time + in.planDelay(), nil
 	}
 	op.Process, op.Type, op.Time = history.Nemesis, history.Invoke, now
 	if err := in.record(op); err != nil {
@@ -48,6 +48,12 @@ func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Du
 	return state, time.Duration(1<<63 - 1), nil
 }
 
+// isPlanPaused reports whether the nemesis has to wait for the cluster.
+func (in *interpreter) isPlanPaused() bool { return in.watch.pausesPlan() || in.restarts.isPaused }
+
+// planDelay returns how far the clock of the nemesis is behind because of pauses.
+func (in *interpreter) planDelay() time.Duration { return in.watch.paused + in.restarts.paused }
+
 // callNemesis turns a panic of the nemesis into an error.
 func (in *interpreter) callNemesis(do func() history.Op) (s faultResult) {
 	s.err = recovered(in.log, func() error {
@@ -66,7 +72,7 @@ func (in *interpreter) recordFault(s faultResult) error {
 		return s.err
 	}
 	onItsClock := s.op
-	onItsClock.Time -= in.watch.paused
+	onItsClock.Time -= in.planDelay()
 	in.nemesis.Update(onItsClock)
 	in.watch.noteFaultChange()
 	if in.onFault != nil {

@@ -54,7 +54,7 @@ type bootErrorWatch struct {
 func (o *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]error) error {
 	r, ids := o.run, slices.Sorted(maps.Keys(statusErrs))
 	ids = slices.DeleteFunc(ids, func(id sut.NodeID) bool { return !sut.IsOwn(statusErrs[id]) })
-	if len(ids) == 0 || o.nodesAreBusy(ctx) {
+	if len(ids) == 0 || r.wasRunning() || o.nodesAreBusy(ctx) {
 		o.lastBusy = r.now()
 	}
 	for _, id := range ids {

@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -91,6 +92,10 @@ type run struct {
 }
 
 func (r *run) now() time.Duration { return time.Since(r.began) }
+
+// wasRunning reports whether the cluster was already running. Other clients may use such a cluster,
+// and its load cannot be measured.
+func (t *Test) wasRunning() bool { return attached.Of(t.Spec.System) != nil }
 
 // tearDown takes the cluster down in the background.
 func (r *run) tearDown(ctx context.Context) <-chan error {
@@ -194,6 +199,11 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 	r.Stopwatch.Begin("work")
 	if err := in.phase("work"); err != nil {
 		return err
+	}
+	if r.wasRunning() {
+		if err := r.awaitFirstService(ctx, in); err != nil {
+			return err
+		}
 	}
 	start := r.now()
 	if r.Nemesis != nil {

@@ -29,6 +29,8 @@ type Env struct {
 	Note func(f string, node sut.NodeID, value any)
 	// Pace extends how long faults wait for nodes.
 	Pace cluster.Pace
+	// bootLimit is [timing.Faults.Boot].
+	bootLimit time.Duration
 	// AllWritable says that the booted cluster has no standbys, so that accepting writes does not
 	// make a node the leader or the primary. Any node then stands in for that role.
 	AllWritable bool

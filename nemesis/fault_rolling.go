@@ -72,7 +72,7 @@ func restartInTurn(what string, change func(cluster.Host) bool) targetedInjector
 				_, err = one.Undo(ctx)
 			}
 			if err == nil {
-				err = env.ready(ctx, id)
+				err = env.awaitResponse(ctx, id, max(readyLimit, env.bootLimit))
 			}
 			if err != nil {
 				return Effect{Nodes: done, Undo: one.Undo}, err

@@ -113,7 +113,7 @@ func (n *Nemesis) add(step Step) (fault, error) {
 func (n *Nemesis) Follow(times timing.Faults, works, recovered func() bool) {
 	times.HurryAfter += n.start
 	times.LastStart += n.start
-	n.agenda.times = times
+	n.agenda.times, n.env.bootLimit = times, times.Boot
 	n.HoldUntil(works, recovered, times.Hold)
 }
 
@@ -249,6 +249,7 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 	}
 	// A reactive fault waits for a leader, and then for its successor.
 	limit := n.env.stepLimit() + 2*n.env.electionTime()
+	limit += time.Duration(len(n.Members())) * n.env.bootLimit // for a rolling restart
 	ctx, cancel := n.env.waits.begin(ctx, limit, n.describe(v.Step)+" to be "+v.Action+"ed")
 	defer cancel()
 	risky := v.Majority == nil

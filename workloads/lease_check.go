@@ -65,6 +65,10 @@ func judgeLeases(_ context.Context, j *judge.Judgement) (untested string, err er
 		}
 	}
 	j.Result.Summary = fmt.Sprintf("%d leases with %d renewals; %d expired", granted, renewed, expired)
+	if j.Promises.Attached.IsPassive() {
+		j.Result.Notes = append(j.Result.Notes,
+			"early expiry of leases was not checked, since something else may have shifted clocks")
+	}
 	j.Result.Details = payload.JSON(map[string]any{"leases": granted, "renewals": renewed,
 		"expired":    expired,
 		"violations": j.Classes})

@@ -44,6 +44,10 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 			"checked_ns": checked, "worked_ns": worked, "exemptions": exemptions,
 			"examples": examplesOf(groups)})}
 	switch proved := withVerdict(all, outage.Proved); {
+	case in.Promises.Attached.IsPassive():
+		figures := res.Details
+		res = passiveAvailability(in, all)
+		res.Details = figures
 	case limit == 0:
 		res.Validity, res.Summary = NotObservable, "not checked, since there is no limit"
 		res.Reason = fmt.Sprintf("no limit on outages was set: longest outage: %.3f s, at %s",

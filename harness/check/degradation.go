@@ -149,8 +149,8 @@ func (d *decline) whyUnproved(in *Input) string {
 	switch {
 	case d.ended:
 		return "it ended by itself"
-	case wasBusy(t, last) && !d.respondsPromptly():
-		return busyReason
+	case whyBusy(in, last) != "" && !d.respondsPromptly():
+		return whyBusy(in, last)
 	case wasDeadlocked(in, last) && !d.respondsPromptly():
 		return "transactions waited for each other's locks"
 	case d.class == class.HighLatency &&
@@ -179,12 +179,16 @@ func (d *decline) respondsPromptly() bool {
 	return d.class == class.LowSuccessRate && 2*len(slow) < len(d.requests)
 }
 
-const busyReason = "the nodes or the machine were busy"
-
-// wasBusy reports whether load may explain slow requests and elections in a period. It may come
-// from other programs, from a compaction or from a larger data set.
-func wasBusy(t *timeline.Timeline, period gap) bool {
-	return t.BusyTime(period) > period.Length()/3
+// whyBusy says why load may explain slow requests and elections in a period, or returns "". Load
+// may come from other programs, from a compaction or from a larger data set.
+func whyBusy(in *Input, period gap) string {
+	switch {
+	case in.Promises.Attached != nil:
+		return "other clients may have kept the nodes busy"
+	case in.timeline().BusyTime(period) > period.Length()/3:
+		return "the nodes or the machine were busy"
+	}
+	return ""
 }
 
 // wasDeadlocked reports whether deadlocks of the workload may explain slow requests in a period.

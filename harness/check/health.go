@@ -88,6 +88,7 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		return notObservable(res.Property, "there are no node logs, and no node was seen to exit")
 	default:
 		res.Validity = Valid
+		noteShutdownAlarm(&res, in)
 	}
 	return res
 }
@@ -163,6 +164,9 @@ func deathFinding(in *Input, x timeline.Exit) Finding {
 
 // describeActiveFaults names the active faults at a time.
 func describeActiveFaults(in *Input, t time.Duration) string {
+	if in.Promises.Attached.IsPassive() {
+		return "Faults of other tools are not known."
+	}
 	var names []string
 	for _, f := range in.timeline().During(gap{From: t, To: t}) {
 		names = append(names, fmt.Sprintf("%s on %s", f.Name, phrase.List(f.Nodes)))

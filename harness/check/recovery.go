@@ -30,6 +30,9 @@ func (Recovery) Name() string { return "recovery" }
 
 // Check implements [Checker].
 func (Recovery) Check(ctx context.Context, in *Input) Result {
+	if in.Promises.Attached.IsPassive() {
+		return passiveRecovery(in)
+	}
 	res := judgeServices(ctx, in)
 	if in.timeline().Lost != nil || in.timeline().Healed() == history.Never {
 		return res
@@ -45,6 +48,9 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 	return res
 }
 
+const noFollowerServed = "no follower ever served a client; if only the leader does, the " +
+	`system file needs "serves: leader"`
+
 // judgeServices checks whether every key and every node serves clients again.
 func judgeServices(ctx context.Context, in *Input) Result {
 	const property = "back to work after heal"
@@ -52,6 +58,10 @@ func judgeServices(ctx context.Context, in *Input) Result {
 		return unknown(property, "%v", err)
 	}
 	if lost := in.timeline().Lost; lost != nil {
+		if lost.Helper == timeline.CommandHelper {
+			return unknown(property, "the run ended at %s, because a command of the system file failed",
+				phrase.Time(lost.Op.Time))
+		}
 		return unknown(property, "raftcheck lost its own %s at %s, and could not observe the nodes "+
 			"from then on",
 			lost.Helper, phrase.Time(lost.Op.Time))
@@ -82,8 +92,7 @@ func judgeServices(ctx context.Context, in *Input) Result {
 		return unknown(property, "raftcheck itself failed after the heal at %s, so it is not known "+
 			"when everything answered again", phrase.Time(r.healed))
 	case r.answered && in.Promises.Serves != OnlyLeader && followersRefuse(in):
-		return unknown(property, "no follower ever served a client; if only the leader does, the "+
-			`system file needs "serves: leader"`)
+		return unknown(property, noFollowerServed)
 	case slices.ContainsFunc(res.Findings, func(f Finding) bool {
 		return f.Class == string(class.Slow) || f.Class == string(class.Stuck)
 	}):

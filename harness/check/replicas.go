@@ -100,6 +100,9 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	default:
 		if res.Reason = c.incomplete(in.finalVoters(), final); res.Reason == "" {
 			res.Validity = Valid
+		} else if in.Promises.Attached != nil {
+			res.Validity = NotObservable
+			res.Reason = "a running cluster need not become idle, and " + res.Reason
 		}
 	}
 	return res

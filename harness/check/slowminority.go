@@ -65,7 +65,7 @@ func describeCostlyMinority(in *Input) []string {
 	baselines := service.Baselines(run.BeforeFaults())
 	for _, f := range t.SlowMinorities(len(in.finalVoters()), settleTime) {
 		during := gap{From: f.From, To: f.To}
-		if during.Length() < settleTime || wasBusy(t, during) || len(t.Elections(during)) > 0 {
+		if during.Length() < settleTime || whyBusy(in, during) != "" || len(t.Elections(during)) > 0 {
 			continue
 		}
 		for scope, requests := range run.Requests.StartedIn(during).GroupBy(service.ByAccess) {

@@ -45,8 +45,8 @@ func (stableLeader) Check(_ context.Context, in *Input) Result {
 		early := gap{From: period.To - watched, To: period.To - watched/2}
 		late := gap{From: early.To, To: period.To}
 		switch {
-		case wasBusy(t, period):
-			text += "; not a finding, since " + busyReason
+		case whyBusy(in, period) != "":
+			text += "; not a finding, since " + whyBusy(in, period)
 		case period.Length() < watched ||
 			min(len(t.Elections(early)), len(t.Elections(late))) < usualElections:
 			text += "; not a finding, since they were not seen to go on for long"

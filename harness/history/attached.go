@@ -1,5 +1,7 @@
 package history
 
+import "time"
+
 // Attached describes a cluster that raftcheck did not start. It is only for checkers and reports:
 // raftcheck never contacts an endpoint that a history names.
 type Attached struct {
@@ -9,4 +11,12 @@ type Attached struct {
 	Prefix string `json:"prefix,omitempty"`
 	// Logs says that the logs of the nodes were read during the run.
 	Logs bool `json:"logs,omitempty"`
+	// Passive says that the run has no faults of its own. Something else may have disturbed the
+	// cluster at any time.
+	Passive bool `json:"passive,omitempty"`
+	// BootLimit is how long a restarted node may take to get ready.
+	BootLimit time.Duration `json:"boot_limit_ns,omitempty"`
 }
+
+// IsPassive returns a.Passive, or false if a is nil.
+func (a *Attached) IsPassive() bool { return a != nil && a.Passive }

@@ -23,6 +23,11 @@ type Settings struct {
 	// Search says that the run is one of many, and should not wait for faults that make no progress.
 	Search                 bool
 	Recovery, Availability Limit
+	// Passive says that something else disturbs a running cluster, for an unknown time.
+	Passive bool
+	// Boot is [Faults.Boot]. Each of the plan's Steps may have to wait that long.
+	Boot  time.Duration
+	Steps int
 }
 
 // Limit is a setting that bounds outages. A Value of zero means no limit.
@@ -74,6 +79,9 @@ type Faults struct {
 	LastStart  time.Duration `json:"last_start_ns"`
 	// Hold is how long a step may wait until the cluster serves: long enough to prove an outage.
 	Hold time.Duration `json:"hold_ns"`
+	// Boot is how long the plan waits for a restarted node of a cluster that was already running. It
+	// is 0 if the run has seen the cluster boot.
+	Boot time.Duration `json:"boot_ns,omitempty"`
 	// Stall ends the plan once that much time has passed since HurryAfter, and since a fault that
 	// took effect was last injected or healed.
 	Stall time.Duration `json:"stall_ns"`
@@ -101,6 +109,10 @@ const (
 	// minFinalReadTime is the least time that the deadline leaves for the final reads.
 	minFinalReadTime = 5 * time.Minute
 
+	// outsideFaultTime is the least automatic recovery limit of a passive run. It only sets how long
+	// the final reads wait for a fault of another tool to end.
+	outsideFaultTime = 20 * time.Second
+
 	// Cleanup bounds each step of the clean-up, which also runs after an interrupt.
 	Cleanup = 30 * time.Second
 	// ShortWait is how long the end of a run waits for a cluster that has shown that it is down.
@@ -114,9 +126,15 @@ func New(s Settings, store Store) Timing {
 		RecoveryLimit:     s.Recovery.For(store.Election),
 		AvailabilityLimit: s.Availability.For(store.Election),
 	}
+	if s.Passive && s.Recovery.Auto {
+		t.RecoveryLimit = max(t.RecoveryLimit, outsideFaultTime)
+	} else if s.Passive && s.Availability.Auto {
+		t.AvailabilityLimit = 0 // so that probes follow the user's limit
+	}
 	if s.Planned {
 		t.Overtime = maxFaultDelay + lastFaultTime + 2*WatchTime(t.RecoveryLimit)
 		t.Overtime += 3 * t.Commands // the last fault begins later, is injected, and is healed
+		t.Overtime += time.Duration(s.Steps) * s.Boot
 		if s.Adjustable && !s.Fitted {
 			t.Stretch = Pace(store.Boot).Stretch()
 		}
@@ -124,6 +142,7 @@ func New(s Settings, store Store) Timing {
 	t.Work = time.Duration(float64(s.Work) * t.Stretch)
 	t.Faults = Faults{
 		HurryAfter: t.Work * 3 / 2, LastStart: t.Work + maxFaultDelay + t.Commands,
+		Boot:        s.Boot,
 		Hold:        t.afterBoot(max(t.RecoveryLimit, t.AvailabilityLimit) * 3 / 2),
 		FollowStore: s.Planned && s.Adjustable && !s.Search,
 	}
@@ -146,6 +165,14 @@ func (l Limit) For(election time.Duration) time.Duration {
 		return l.Value
 	}
 	return max(minElections*election, min(autoElections*election+reconnectTime, l.Value))
+}
+
+// OfUser returns the limit if the user has set it, or 0.
+func (l Limit) OfUser() time.Duration {
+	if l.Auto {
+		return 0
+	}
+	return l.Value
 }
 
 // afterBoot adds the time that a restarted node may need to boot to a wait, since limits do not

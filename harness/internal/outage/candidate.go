@@ -118,10 +118,11 @@ func (c *candidate) longestPause() time.Duration { return c.limit / 4 }
 // waits returns the times in which the requests waited during p. A request that begins in the first
 // half of the limit counts only for that half: a correct store may lose a request while it changes
 // its leader, and the client that still waits does not find out whether the new leader serves.
+// The limit of a passive run is on what clients see, so there each request counts in full.
 func (c *candidate) waits(requests service.Requests, p interval) (all []interval) {
 	for _, r := range requests.PendingIn(p) {
 		wait := r.Intersect(p)
-		if half := p.From + c.limit/2; wait.From < half {
+		if half := p.From + c.limit/2; wait.From < half && !c.promises.Attached.IsPassive() {
 			wait.To = min(wait.To, half)
 		}
 		all = append(all, wait)

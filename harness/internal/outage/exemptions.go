@@ -38,18 +38,22 @@ var exemptions = []struct {
 
 func ownFailure(c *candidate) Exemption {
 	c.ignore(func(r service.Request) bool { return c.Completion(r).IsOwnTrouble() })
-	return Exemption{Interval: c.remove([]interval{c.timeline.Unobserved()}),
-		Reason: "raftcheck could not send requests"}
+	reason := "raftcheck could not send requests"
+	if lost := c.timeline.Lost; lost != nil && lost.Helper == timeline.CommandHelper {
+		reason = "a command of the system file failed"
+	}
+	return Exemption{Interval: c.remove([]interval{c.timeline.Unobserved()}), Reason: reason}
 }
 
 // leaderOnly ignores what a node may refuse as a follower. After faults, the final reads must
-// succeed on every node.
+// succeed on every node. A passive run has no undisturbed time that shows what followers serve.
 func leaderOnly(c *candidate) Exemption {
 	if c.scope.Node == "" || c.scope.F == Status {
 		return Exemption{}
 	}
 	c.ignore(func(r service.Request) bool {
-		showsRecovery := r.From >= c.final && c.scope.F == "" && len(c.timeline.Faults) > 0
+		showsRecovery := c.scope.F == "" &&
+			(r.From >= c.final && len(c.timeline.Faults) > 0 || c.promises.Attached.IsPassive())
 		return c.promises.Serves == topology.Leader || !c.everywhere[r.F] && !showsRecovery
 	})
 	return Exemption{Nodes: []string{c.scope.Node},

@@ -23,7 +23,7 @@ func (t *Timeline) ExcusesAlarm(node string, kind alarm.Kind, at time.Duration) 
 		return true
 	}
 	return t.Lost != nil && at >= t.Lost.Op.Time-agentSlack || t.damaged(node, at) ||
-		kind == alarm.UnlessStopping && t.stopping(node, at)
+		kind == alarm.UnlessStopping && (t.attached.IsPassive() || t.stopping(node, at))
 }
 
 // ExcusesSignal reports whether a fault excuses an [alarm.FatalSignal]. Beyond the excuses of other

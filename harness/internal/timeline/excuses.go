@@ -23,7 +23,7 @@ func (t *Timeline) mayHave(h history.Harms, s Stretch) bool {
 
 // HadWrongClock reports whether the clock of a node may have been wrong at a moment of s.
 func (t *Timeline) HadWrongClock(s Stretch) bool {
-	return t.mayHave(history.SetsWallClock|history.SetsMonotonicClock, s)
+	return t.attached.IsPassive() || t.mayHave(history.SetsWallClock|history.SetsMonotonicClock, s)
 }
 
 // MustChangeMembers reports whether nothing excuses a membership change that does not succeed

@@ -89,7 +89,7 @@ func (t *Timeline) addExits(h *history.History) {
 		}
 		t.add(node, Span{State: state, From: at, To: min(restarted, x.Back), Cause: x.Cause})
 		t.add(node, Span{State: Booting, From: restarted, To: x.Back, Cause: x.Cause,
-			neverCameBack: x.Back == history.Never && lastServed(h)-t.boot > restarted})
+			neverCameBack: x.Back == history.Never && lastServed(h)-t.reboot > restarted})
 		t.addWarmUp(x, restarted, statuses)
 	}
 }
@@ -103,12 +103,20 @@ func (t *Timeline) addWarmUp(x *Exit, restarted time.Duration, statuses []Observ
 	}
 	ready := restarted + t.BootTime()
 	for _, o := range statuses {
-		knowsLeader := o.Leader != "" || topology.Leads(o.Role) || o.Access != ""
-		if o.Op.Node == x.Op.Node && o.Op.Time >= x.Back && knowsLeader {
+		switch {
+		case o.Op.Node != x.Op.Node || !o.KnowsLeader():
+		case o.Op.Time >= x.Back:
 			ready = min(ready, o.Op.Time)
+		case t.attached != nil: // the node will say when it is ready, so it may have the boot limit
+			ready = restarted + t.reboot
 		}
 	}
 	t.add(x.Op.Node, Span{State: Booting, From: x.Back, To: ready, Cause: x.Cause})
+}
+
+// KnowsLeader reports whether a status shows that its node has joined the cluster.
+func (o *Observation) KnowsLeader() bool {
+	return o.Leader != "" || topology.Leads(o.Role) || o.Access != ""
 }
 
 // lastServed returns when the last successful operation of a client began.

@@ -242,10 +242,10 @@ func (t *Timeline) nemesisMissed(members []string, at time.Duration, now map[str
 }
 
 // bootDeadline returns the time by which a node must serve. A booting node may take as long as the
-// cluster did at the beginning of the run.
+// cluster did at the beginning of the run or, if it was already running, up to the boot limit.
 func (t *Timeline) bootDeadline(s *Span) time.Duration {
 	if s.State == Booting {
-		return min(s.From+t.boot, s.To)
+		return min(s.From+t.reboot, s.To)
 	}
 	return s.To
 }

@@ -23,6 +23,9 @@ const Deadline = "deadline"
 // EndedEarly is the observation that the rest of the plan was skipped because of a failure.
 const EndedEarly = "ended_early"
 
+// CommandHelper is [Observation.Helper] if a command for a running cluster failed.
+const CommandHelper = "command"
+
 // Behind is the observation that a member still lacked acknowledged writes at the end of the run.
 // Its value is a [Lag].
 const Behind = "behind"

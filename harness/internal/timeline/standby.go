@@ -11,7 +11,7 @@ import (
 // WithoutStandby returns the times in which the store may have had neither its leader nor a standby
 // to promote; see [topology.Standby]. There are none if any majority can elect a leader.
 func (t *Timeline) WithoutStandby() (all []Stretch) {
-	if t.standbyTime == 0 {
+	if t.standbyTime == 0 || t.attached.IsPassive() {
 		return nil
 	}
 	standby, reigns := topology.Standby[string]{CatchUp: t.standbyTime}, t.servingReigns()

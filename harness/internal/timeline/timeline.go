@@ -102,6 +102,9 @@ type Timeline struct {
 	standbyTime  time.Duration        // see [history.Header.StandbyTime]
 	unknown      time.Duration        // from when on the states of the nodes are not known
 	boot         time.Duration        // how long the cluster took to serve at the beginning
+	reboot       time.Duration        // how long a restarted node may boot
+	attached     *history.Attached    // nil if raftcheck started the nodes
+	recovery     time.Duration        // the recovery limit
 	final        time.Duration        // when the final reads began
 	end          time.Duration        // of the history
 }
@@ -121,6 +124,10 @@ func New(h *history.History) *Timeline {
 	t.waits = machineWaits(t.busy)
 	// The first start included an election, but perhaps also much one-time work.
 	t.electionTime = min(t.boot, cmp.Or(h.Header.AvailabilityLimit/2, t.boot))
+	t.reboot, t.attached, t.recovery = t.boot, h.Header.Attached, h.Header.RecoveryLimit
+	if t.attached != nil { // the run has seen no boot
+		t.reboot, t.electionTime = max(t.boot, t.attached.BootLimit), h.Header.AvailabilityLimit/2
+	}
 	t.shortDelay = shortDelay(h.Header.AvailabilityLimit)
 	if lost := Observed(h, history.HelperLost); len(lost) > 0 {
 		t.Lost = &lost[0]
@@ -142,7 +149,8 @@ func New(h *history.History) *Timeline {
 }
 
 // unknownFrom returns the time of the last success before raftcheck lost one of its processes: from
-// then on it may not have worked any more.
+// then on it may not have worked any more. A command that failed may have had any effect since its
+// step began.
 func (t *Timeline) unknownFrom(h *history.History) (last time.Duration) {
 	if t.Lost == nil {
 		return history.Never
@@ -153,7 +161,14 @@ func (t *Timeline) unknownFrom(h *history.History) (last time.Duration) {
 			last = max(last, c.To)
 		}
 	}
-	return last
+	began := last
+	for op := range h.Ops.Others() {
+		if t.Lost.Helper == CommandHelper && op.Process == history.Nemesis &&
+			op.Type == history.Invoke && op.Index < t.Lost.Op.Index {
+			began = op.Time
+		}
+	}
+	return min(last, began)
 }
 
 // nodes returns all nodes that ever were members, followed by other nodes with observations.
@@ -276,7 +291,7 @@ func (t *Timeline) Affected(s Stretch) []string {
 }
 
 // BootTime returns how long a node may take to boot, beyond the election that limits allow for.
-func (t *Timeline) BootTime() time.Duration { return t.boot - t.electionTime }
+func (t *Timeline) BootTime() time.Duration { return max(t.boot-t.electionTime, 0) }
 
 // Unobserved returns the time after raftcheck lost one of its own processes. It may be empty.
 func (t *Timeline) Unobserved() Stretch { return Stretch{t.unknown, history.Never} }

@@ -30,8 +30,11 @@ func FinalRound(h *history.History) time.Duration {
 }
 
 // EndedEarly reports whether the last round of final reads began while the nodes still had time to
-// converge.
+// converge. In a passive run, only a limit that the user has set ends that time.
 func EndedEarly(in *check.Input) bool {
+	if in.Promises.Attached.IsPassive() && in.Promises.RecoveryLimit == 0 {
+		return true
+	}
 	return FinalRound(in.History)-lastWrite(in.History) < in.Promises.RecoveryLimit
 }
 
@@ -57,6 +60,9 @@ func (w without) Check(ctx context.Context, in *check.Input) check.Result {
 		if res = w.checkWithReadsFrom(ctx, in, history.Never); res.Validity != check.Invalid {
 			res.Validity, res.Reason = check.Unknown, "the run ended before the nodes had converged, "+
 				"and before their time to converge was over"
+			if in.Promises.Attached.IsPassive() {
+				res.Reason += "; --recovery-limit sets that time"
+			}
 		}
 	}
 	if w.Name() == "linearizability" {

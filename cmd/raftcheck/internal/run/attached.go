@@ -12,6 +12,7 @@ func (s *Spec) attachedHeader() *history.Attached {
 		return nil
 	}
 	h := &history.Attached{Endpoints: map[string]string{}, Logs: c.Can(attached.Log)}
+	h.Passive, h.BootLimit = len(s.Plan.Steps) == 0 && !s.external(), s.Config.BootLimit
 	for _, n := range c.Nodes {
 		h.Endpoints[string(n.ID)] = n.Endpoint
 	}

@@ -56,7 +56,7 @@ func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
 		Timing: func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
 		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
 		Readers:   r.readers(),
-		BootLimit: c.BootLimit, Inspect: r.inspector(ctx),
+		BootLimit: r.startLimit(), Inspect: r.inspector(ctx),
 		Usage: r.usage, Progress: r.Watch.Progress, Log: r.log,
 		Booted: func(onlyOne bool) { r.onlyOneServes = onlyOne },
 	}

@@ -258,13 +258,18 @@ func (r *running) work(ctx context.Context) (err error) {
 		return err
 	}
 	r.tellEstimate()
-	r.say("bringing up %d nodes (%s)", r.AllNodes(), r.nodes.Runtime.Name())
+	if header.Attached != nil {
+		r.say("connecting to the running cluster")
+	} else {
+		r.say("bringing up %d nodes (%s)", r.AllNodes(), r.nodes.Runtime.Name())
+	}
 	test := r.test(ctx, header)
 	defer r.watchForFailure(ctx, test)()
 	outcome, err := plant.Run(ctx, r.Config, test, r.dir.WriteJSON)
 	if pooled := borrower(nil); errors.As(err, &pooled) {
 		r.isReused, _ = pooled.Borrowed()
 	}
+	err = explainUnhealthy(err, header.Attached)
 	if r.boot, _ = errors.AsType[*harness.BootError](err); r.boot != nil && r.MustServe &&
 		ctx.Err() == nil {
 		err = r.recordFailedBoot(header)
@@ -336,7 +341,7 @@ func (r *running) open() (err error) {
 // save saves the configuration and the plan.
 func (r *running) save() (history.Header, error) {
 	h, err := r.header()
-	h.Planted, h.MustServe = PlantedNotice(r.Config.Control), r.MustServe
+	h.Planted, h.MustServe = PlantedNotice(r.Config.Control), r.MustServe && h.Attached == nil
 	return h, errors.Join(err, r.saveNotice(h.Planted), r.dir.WriteJSON(store.ConfigFile, r.Config),
 		r.dir.WriteJSON(store.ScheduleFile, r.Plan))
 }
@@ -351,15 +356,18 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 			h.Images[string(n.ID)] = image
 		}
 	}
-	if err := r.refuseMisnamedNodes(h.Nodes); err != nil {
-		return nil, err
+	startup := ""
+	if h.Attached == nil {
+		if err := r.refuseMisnamedNodes(h.Nodes); err != nil {
+			return nil, err
+		}
+		h.Traced = declaresTrace(r.Capabilities)
+		startup = "; startup took " + time.Since(r.began).Round(time.Millisecond).String()
 	}
-	h.Traced = declaresTrace(r.Capabilities)
 	if r.recorder, err = history.Create(r.dir.HistoryPath(), h); err != nil {
 		return nil, err
 	}
-	r.say("running the workload for %v; startup took %v",
-		r.Config.TimeLimit.Round(time.Millisecond), time.Since(r.began).Round(time.Millisecond))
+	r.say("running the workload for %v%s", r.Config.TimeLimit.Round(time.Millisecond), startup)
 	r.watched = watch(r.recorder, r.Workload, r.Watch.Anomaly)
 	r.watched.staleReads = r.Promises.Reads.MayBeStale()
 	return r.secrets.recorder(r.watched), nil

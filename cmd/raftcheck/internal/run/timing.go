@@ -23,6 +23,10 @@ func (r *running) setTiming(h history.Header, store timing.Store) (_ history.Hea
 		Adjustable: r.Config.Paced, Fitted: r.slowElections, Search: r.InSearch,
 	}
 	asked.Recovery, asked.Availability = settings.Limits(&r.Config)
+	if a := h.Attached; a != nil {
+		store.Start, store.Boot = 0, 0 // the time to connect says nothing about a boot
+		asked.Passive, asked.Boot, asked.Steps = a.Passive, a.BootLimit, len(r.Plan.Steps)
+	}
 	r.timing = timing.New(asked, store)
 	if by := r.timing.Stretch; by != 1 {
 		r.say("the nodes took %v to start serving, so the workload and faults last %v times as long",
@@ -33,6 +37,9 @@ func (r *running) setTiming(h history.Header, store timing.Store) (_ history.Hea
 	}
 	r.correctEstimate(store.Boot)
 	h.RecoveryLimit, h.AvailabilityLimit = r.timing.RecoveryLimit, r.timing.AvailabilityLimit
+	if asked.Passive {
+		h.RecoveryLimit, h.AvailabilityLimit = asked.Recovery.OfUser(), asked.Availability.OfUser()
+	}
 	return h, err
 }
 

@@ -170,6 +170,7 @@ func Facts(r *Report) []render.Fact {
 		{"rate", render.Count(int(r.Run.Rate), "%d operations per second")},
 		{"concurrency", render.Count(r.Run.Concurrency, "%d clients")}, {"directory", r.Run.Dir},
 	}
+	all = append(all, attachedFacts(r)...)
 	for _, name := range collect.SortedKeys(r.Run.Versions) {
 		all = append(all, render.Fact{name, r.Run.Versions[name]})
 	}

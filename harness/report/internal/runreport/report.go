@@ -40,6 +40,8 @@ type Run struct {
 	Faults   []string `json:"faults,omitempty"`
 	// ReusedContainers says that an earlier run of the same command ran in the nodes' containers.
 	ReusedContainers bool `json:"reused_containers,omitempty"`
+	// Attached describes a cluster that was already running; nil if raftcheck started the nodes.
+	Attached *history.Attached `json:"attached,omitempty"`
 	// Image is the node image, with its ID if known.
 	Image string `json:"image,omitempty"`
 	// Build names the tested build as the user did: an image, or the file of an executable.
@@ -222,6 +224,7 @@ func (run Run) fill(h history.Header) Run {
 	run.Workload = cmp.Or(run.Workload, h.Workload)
 	run.Seed = cmp.Or(run.Seed, h.Seed)
 	run.ReusedContainers = run.ReusedContainers || h.ReusedContainers
+	run.Attached = cmp.Or(run.Attached, h.Attached)
 	if run.Started.IsZero() {
 		run.Started = h.Started
 	}

@@ -49,6 +49,9 @@ func (t *textWriter) summary(r *Report, opt Options) {
 			t.fact("reads", render.Plain(row.Summary))
 		}
 	}
+	for _, f := range attachedFacts(r) {
+		t.wrappedFact(f.Name, f.Value)
+	}
 	t.fact("faults", t.countFaults(r.Figures.Faults)+untriedFaults(r))
 	if r.overtime >= time.Second {
 		t.fact("time", fmt.Sprintf("%d s longer than planned, because faults started late",
@@ -128,11 +131,15 @@ func (t *textWriter) fact(label, s string) {
 // notes writes the [serviceNotes] as wrapped facts.
 func (t *textWriter) notes(r *Report) {
 	for _, note := range serviceNotes(r) {
-		label := "note"
-		for _, line := range wrap(render.Plain(note), t.prose-factIndent) {
-			t.fact(label, render.Inert(line))
-			label = ""
-		}
+		t.wrappedFact("note", note)
+	}
+}
+
+// wrappedFact writes a fact that may need several lines.
+func (t *textWriter) wrappedFact(label, text string) {
+	for _, line := range wrap(render.Plain(text), t.prose-factIndent) {
+		t.fact(label, render.Inert(line))
+		label = ""
 	}
 }
 

@@ -1,0 +1,42 @@
+package run
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/attached"
+)
+
+// connectLimit is how long a cluster that is already running may take to be healthy at the start,
+// unless the user sets --boot-limit. It suffices for an election, or for a client program to start.
+const connectLimit = 30 * time.Second
+
+// startLimit returns how long the run waits for the cluster to serve at the start.
+func (s *Spec) startLimit() time.Duration {
+	if attached.Of(s.System) != nil && s.Config.BootLimit == config.Default().BootLimit {
+		return connectLimit
+	}
+	return s.Config.BootLimit
+}
+
+// explainUnhealthy replaces a [harness.BootError] of a cluster that was already running. The test
+// has not caused that state, so it must never become a finding.
+func explainUnhealthy(err error, a *history.Attached) error {
+	boot, ok := errors.AsType[*harness.BootError](err)
+	if !ok || a == nil {
+		return err
+	}
+	where := ""
+	if endpoint := a.Endpoints[string(boot.Node)]; endpoint != "" {
+		where = fmt.Sprintf(" (%s is %s)", boot.Node, endpoint)
+	}
+	return hint.Add(fmt.Errorf("the cluster is not ready for a test%s: %s", where, boot.Error()),
+		"no fault was injected; check that every node is healthy and reachable from this machine, and "+
+			`check the endpoints, the credentials and "serves" in the system file; --boot-limit sets `+
+			"how long raftcheck waits")
+}

@@ -1,0 +1,74 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/outage"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+)
+
+// This file has the checks of passive runs, in which something other than raftcheck may disturb the
+// cluster at any time. Their texts must not claim that a quorum existed or that a fault was healed.
+
+// passiveAvailability checks the outages of the cluster against the user's limit.
+func passiveAvailability(in *Input, all []outage.Outage) Result {
+	return checkUserLimit(in, "no outage of the cluster exceeds the limit", "--availability-limit",
+		in.Promises.AvailabilityLimit, class.Unavailable, all)
+}
+
+// passiveRecovery checks the outages of the cluster, of nodes and of keys against the user's limit.
+func passiveRecovery(in *Input) Result {
+	const property = "each node and key serves again within the limit"
+	run, limit := in.outages(), in.Promises.RecoveryLimit
+	res := checkUserLimit(in, property, "--recovery-limit", limit, class.Slow,
+		slices.Concat(run.OfCluster(limit), run.OfNodesAndKeys(limit)))
+	if res.Validity == Invalid && in.Promises.Serves != OnlyLeader && followersRefuse(in) {
+		return unknown(property, noFollowerServed)
+	}
+	return res
+}
+
+// checkUserLimit returns the result for the outages above the limit that a flag sets.
+func checkUserLimit(
+	in *Input, property, flag string, limit time.Duration, kind class.Class, all []outage.Outage,
+) Result {
+	if limit == 0 {
+		res := notObservable(property, disturbedReason+"; set "+flag+" to check outages")
+		res.Summary = "measured, but not checked without " + flag
+		return res
+	}
+	var found []Finding
+	for _, o := range withVerdict(all, outage.Proved) {
+		f := outageFinding(&o)
+		f.Class = string(kind)
+		f.Text = fmt.Sprintf("From %s to %s no %s succeeded; %s is %v.", phrase.Time(f.Time),
+			phrase.Time(f.Until), whatFailed(&o), flag, limit) + describeErrors(in, o.Requests)
+		found = append(found, f)
+	}
+	res := judged(property, fmt.Sprintf("checked with a limit of %.1f s", limit.Seconds()), found)
+	if open := withVerdict(all, outage.Undecided); len(found) == 0 && len(open) > 0 {
+		res.Validity, res.Reason = Unknown, open[0].String()
+	}
+	for _, group := range byExemption(withVerdict(all, outage.Exempt)) {
+		res.Notes = append(res.Notes, describeGroup(group))
+	}
+	return res
+}
+
+// noteShutdownAlarm withdraws a valid result of [NodeHealth] if a passive run has an alarm that is
+// excused only because its node may have been shutting down.
+func noteShutdownAlarm(res *Result, in *Input) {
+	seen := timeline.Observed(in.History, alarm.Observation)
+	if len(seen) > 0 && in.Promises.Attached.IsPassive() {
+		o := seen[0]
+		res.Validity = NotObservable
+		res.Reason = "a node printed an alarm, but something else may have been shutting it down"
+		res.Notes = []string{fmt.Sprintf("%s printed at %s: %s; not a finding, since the node may have "+
+			"been shutting down", o.Op.Node, phrase.Time(o.Op.Time), o.Line)}
+	}
+}

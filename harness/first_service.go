@@ -1,0 +1,69 @@
+package harness
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/generator"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// firstRequestsTime suffices for clients to ask each node that they use.
+const firstRequestsTime = time.Second
+
+// firstService follows the first operations on a cluster that was already running.
+type firstService struct {
+	served      map[string]bool       // by node
+	failedReads map[string]history.Op // the latest, by node
+	failedWrite history.Op            // the latest
+}
+
+// add records an operation that has ended. s may be nil.
+func (s *firstService) add(op *history.Op) {
+	switch {
+	case s == nil:
+	case op.Type == history.Ok:
+		s.served[op.Node] = true
+	case op.OnlyReads():
+		s.failedReads[op.Node] = *op
+	default:
+		s.failedWrite = *op
+	}
+}
+
+// awaitFirstService lets clients work until a cluster that was already running has accepted a
+// write and, if faults follow, no node fails all its requests. Otherwise it returns a [BootError]:
+// the cluster was unhealthy before the test, and faults would make that worse.
+func (r *run) awaitFirstService(ctx context.Context, in *interpreter) error {
+	s := &firstService{served: map[string]bool{}, failedReads: map[string]history.Op{}}
+	in.service.first = s
+	defer func() { in.service.first = nil }()
+	problem := func() (string, history.Op) {
+		if !in.service.wrote {
+			return "the cluster accepted no write", s.failedWrite
+		}
+		for _, node := range namesOf(in.serving) {
+			op, failed := s.failedReads[node]
+			if failed && !s.served[node] && r.Nemesis != nil && !r.system.OnlyLeader {
+				return "node " + node + " served no request", op
+			}
+		}
+		return "", history.Op{}
+	}
+	began := r.now()
+	r.Stopwatch.Doing(timing.Waiting(r.BootLimit, "the cluster to serve clients"))
+	err := in.run(ctx, generator.Unless(func() bool {
+		what, _ := problem()
+		askedAll := len(s.served) == len(in.serving) || r.now() >= began+firstRequestsTime
+		return what == "" && (askedAll || r.Nemesis == nil) || r.now() >= began+r.BootLimit
+	}, r.Operations), true)
+	what, op := problem()
+	if err != nil || ctx.Err() != nil || op.F == "" || r.now() < began+r.BootLimit {
+		return err
+	}
+	return &BootError{Node: sut.NodeID(op.Node), Text: fmt.Sprintf(
+		"%s within %v; the last %s ended with %.200q", what, r.BootLimit, op.F, op.Error)}
+}
