@@ -9,6 +9,9 @@ import (
 
 // identity returns what the run has tested. A build without a digest is identified by its version.
 func (r *Run) identity() (all []tested.Input) {
+	if r.Attached { // the cluster may have been redeployed before any run
+		return nil
+	}
 	for _, in := range r.Inputs {
 		if in.Group = ""; in.Digest != "" {
 			all = append(all, in)

@@ -25,6 +25,8 @@ type Run struct {
 	// Search reports that a search generated the run. Most such runs have no Dir, since it was
 	// removed.
 	Search bool `json:"search,omitempty"`
+	// Attached reports that the run tests a cluster that was already running.
+	Attached bool `json:"attached,omitempty"`
 	// PlanOf is the [SavedPlan.Failure] of the plan that the run repeated, if any.
 	PlanOf string `json:"plan_of,omitempty"`
 	// Observed is what a run of a saved plan or of a regression file says about its failure, and

@@ -140,11 +140,12 @@ func (p *SavedPlan) isEntryOf(k KnownIssue) bool {
 	return name != "" && (k.Name == name || strings.HasSuffix(k.Name, ": "+name))
 }
 
-// TracksPlans reports whether the night is responsible for open failures: it searches, or its suite
-// has lost the search that found them.
+// TracksPlans reports whether the night is responsible for open failures: it searches, it tests a
+// running cluster, or its suite has lost the search that found them.
 func (s *Results) TracksPlans() bool {
 	isBlocked := func(p SavedPlan) bool { return p.Blocked != "" }
-	return s.Searches() || slices.ContainsFunc(s.Plans, isBlocked)
+	return s.Searches() || slices.ContainsFunc(s.Plans, isBlocked) ||
+		slices.ContainsFunc(s.Runs, func(r *Run) bool { return r.Attached })
 }
 
 // plansToCarry returns the plans that the next night needs, updated with tonight's runs. It marks

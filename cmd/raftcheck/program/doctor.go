@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/doctor"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
@@ -21,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/shell"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -31,6 +33,7 @@ func doctorCmd() *cobra.Command {
 		names []string
 		trial testOptions
 	)
+	trial.mayAttach = true
 	trialFlags := trial.flags()
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Check this machine, or try a system file on a small cluster",
@@ -50,7 +53,7 @@ func doctorCmd() *cobra.Command {
 				return exit.Usagef("--measure 20", "--measure %d: want 1 to %d", opts.Attempts,
 					campaign.MaxRuns)
 			}
-			if err := provision.CheckOS(runtime.GOOS); err != nil {
+			if err := provision.CheckOS(runtime.GOOS); err != nil && !catalog.Attaches(trial.cfg.System) {
 				return err
 			}
 			if cmd.Flags().Changed("system") {
@@ -116,6 +119,14 @@ func trySystem(
 	if cmd.Flags().Changed("runtime") && len(runtimes) > 0 {
 		set["runtime"] = runtimes[0]
 	}
+	if running := attached.Of(system); running != nil {
+		if err := doctor.CheckCommands(cmd.Context(), running); err != nil {
+			return err
+		}
+		if !flags.Changed("boot-limit") {
+			set["boot-limit"] = bootPatience.String()
+		}
+	}
 	for name, value := range set {
 		if err := flags.Set(name, value); err != nil {
 			return err
@@ -125,6 +136,13 @@ func trySystem(
 	if err != nil {
 		return err
 	}
+	return runTrial(cmd, q, opts.cfg, night, summaryOf(c, system))
+}
+
+// runTrial makes the run of [trySystem], and prints the results. given has the user's settings.
+func runTrial(
+	cmd *cobra.Command, q run.Request, given, night config.Config, summary *systemSummary,
+) error {
 	live, out := newLive(cmd.ErrOrStderr(), false, q.Config.TimeLimit), cmd.OutOrStdout()
 	q.Watch = live.watch(slog.LevelWarn)
 	patience := bootPatience
@@ -138,13 +156,14 @@ func trySystem(
 	}
 	trial.WriteRequests(out)
 	fmt.Fprintln(out)
-	summary := summaryOf(c, system)
-	summary.details = "raftcheck list --system " + shell.Quote(opts.cfg.System)
+	summary.details = "raftcheck list --system " + shell.Quote(given.System)
 	if err := summary.writeText(out); err != nil {
 		return err
 	}
 	trial.WritePromises(out)
-	writeEstimate(cmd, trial, night)
+	if !q.Attaches() {
+		writeEstimate(cmd, trial, night)
+	}
 	wrong := trial.WriteNodes(out)
 	trial.WriteAdvice(out)
 	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", report.Word(trial.Verdict),
@@ -153,11 +172,14 @@ func trySystem(
 		fmt.Fprintln(out, "correct the file as shown above, and run doctor again")
 	} else if trial.Outcome() == report.RunValid {
 		next := config.Default()
-		next.System, next.Runtime = opts.cfg.System, opts.cfg.Runtime
+		next.System, next.Runtime = given.System, given.Runtime
 		next.SystemOptions = q.Config.SystemOptions // without secrets
-		next.Binary, next.Image, next.Dockerfile = opts.cfg.Binary, opts.cfg.Image, opts.cfg.Dockerfile
-		fmt.Fprintf(out, "finally, check that this setup would detect a bug: raftcheck controls %s\n",
-			settings.Arguments(next))
+		next.Binary, next.Image, next.Dockerfile = given.Binary, given.Image, given.Dockerfile
+		advice := "finally, check that this setup would detect a bug: raftcheck controls"
+		if q.Attaches() {
+			advice = "doctor injected no fault; to test with the faults above: raftcheck test"
+		}
+		fmt.Fprintln(out, advice, settings.Arguments(next))
 	}
 	return ended(trial.Result)
 }

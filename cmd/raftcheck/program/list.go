@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
@@ -52,6 +53,8 @@ func items(c catalog.Catalog) []item {
 			Doc: "a Docker container for each node"},
 		item{Kind: "runtime", Name: "local",
 			Doc: "Linux namespaces, without Docker; the default if no Docker engine responds"},
+		item{Kind: "runtime", Name: attached.Runtime,
+			Doc: "a cluster that is already running; the key attach in a system file selects it"},
 		item{Kind: "runtime", Name: "fake",
 			Doc: "an in-memory store without dependencies, for trying out raftcheck"})
 }

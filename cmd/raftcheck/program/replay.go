@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
@@ -117,11 +118,20 @@ func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) 
 	if err := checkBuildFlags(opts.Options); err != nil {
 		return err
 	}
+	jobs, err := campaign.JobsFor(opts.System, opts.Jobs)
+	if changed("search-budget") && opts.Search > 0 && catalog.Attaches(opts.System) {
+		err = catalog.NeedsFreshNodes("--search-budget", opts.System)
+	}
+	if err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	env := envOf(cmd)
+	env.Catalog, opts.Jobs = env.Catalog.WithNamed(opts.System, nil), jobs
 	if isRun(args[0]) {
 		if opts.UntilProved = !changed("runs"); changed("runs") && !changed("search-budget") {
 			opts.Search = 0
 		}
-		return reproduce.Replay(cmd.Context(), envOf(cmd), args[0], opts)
+		return reproduce.Replay(cmd.Context(), env, args[0], opts)
 	}
 	for _, name := range []string{"search-budget", "exact-targets", "all"} {
 		if changed(name) {
@@ -131,5 +141,5 @@ func runReplay(cmd *cobra.Command, args []string, opts reproduce.ReplayOptions) 
 	if !changed("runs") {
 		opts.Runs = 0
 	}
-	return regression.Check(cmd.Context(), envOf(cmd), args, opts.Options, opts.Runs)
+	return regression.Check(cmd.Context(), env, args, opts.Options, opts.Runs)
 }

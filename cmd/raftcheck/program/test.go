@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -30,6 +31,7 @@ type testOptions struct {
 	failFast             bool
 	digests              []string
 	places               settings.Places // set by [testOptions.request]
+	mayAttach            bool            // the command works on a running cluster
 }
 
 // flags returns the flags of `raftcheck test`.
@@ -55,6 +57,10 @@ func (o *testOptions) flags() *pflag.FlagSet {
 
 // request returns the requested run once flags have been parsed. Every error is a usage error.
 func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.Request, err error) {
+	system, options := "", maps.Clone(o.cfg.SystemOptions)
+	if flags.Changed("system") {
+		system = o.cfg.System
+	}
 	from, err := readSettings(&o.cfg, o.configFile, flags)
 	if err != nil {
 		return q, err
@@ -67,7 +73,17 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	if (o.cfg.Runtime == "fake" || o.cfg.Plan != "") && !inFile && !flags.Changed("faults") {
 		o.cfg.Faults = config.Default().Faults // all that fake supports; a plan has its own
 	}
-	spec, err := run.Resolve(envOf(cmd).Catalog, o.cfg, nil)
+	c := envOf(cmd).Catalog
+	if from != nil { // a settings file, and not the config.json of a saved run
+		system, options = o.cfg.System, o.cfg.SystemOptions
+	}
+	if o.mayAttach {
+		c = c.WithNamed(system, options)
+	}
+	spec, err := run.Resolve(c, o.cfg, nil)
+	if err == nil && flags.Changed("nodes") {
+		err = spec.CheckFit(o.cfg.Nodes)
+	}
 	if err != nil {
 		return q, exit.With(exit.Usage, from.Locate(err))
 	}
@@ -112,7 +128,7 @@ func readSettings(
 }
 
 func testCmd() *cobra.Command {
-	var opts testOptions
+	opts := testOptions{mayAttach: true}
 	initFile := false
 	cmd := &cobra.Command{
 		Use:   "test",
@@ -164,6 +180,9 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 	q.Watch = live.watch(level)
 	res := run.Do(cmd.Context(), q)
 	live.stop()
+	if res.Report == nil || opts.json { // a report as text begins with the notice
+		res.PrintUnhealed(cmd.ErrOrStderr())
+	}
 	if _, other := errors.AsType[*run.OtherBuildError](res.Failure); other {
 		return exit.With(exit.Usage, res.Failure)
 	}

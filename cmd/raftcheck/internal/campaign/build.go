@@ -26,6 +26,10 @@ func (p *Plan) source() sut.Source {
 // settings name, which may have changed. FindBuild writes a line to notes for each choice of a
 // build that may surprise the user.
 func (p *Plan) FindBuild(ctx context.Context, notes io.Writer) error {
+	if was := p.History.Header.Attached != nil; was || p.Attaches() { // its build is not known
+		p.OtherBuild = was != p.Attaches()
+		return nil
+	}
 	notify := func(text string) { fmt.Fprintln(notes, terminal.Sanitize(text)) }
 	cfg, src := &p.Config, p.source()
 	// Earlier releases saved no builds.

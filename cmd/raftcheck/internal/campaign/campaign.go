@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/cgroup"
@@ -70,6 +71,18 @@ const nodesPerCPU = 15
 // runs at once, however little CPU time and memory they take.
 func Carried(nodes int) int { return max(int(nodesPerCPU*cgroup.CPUs())/max(nodes, 1), 1) }
 
+// JobsFor returns the value of --jobs for a system, given the user's value. A running cluster takes
+// one run at a time.
+func JobsFor(system string, jobs int) (int, error) {
+	switch {
+	case !catalog.Attaches(system):
+		return jobs, nil
+	case jobs > 1:
+		return 0, catalog.NeedsFreshNodes(fmt.Sprint("--jobs ", jobs), system)
+	}
+	return 1, nil
+}
+
 // Clusters estimates how many clusters a campaign runs at once on the idle machine, from what a
 // cluster takes; 0 means unknown. [Campaign.AtOnce] may allow fewer.
 func Clusters(cpusPerCluster float64, bytesPerCluster int64) int {
@@ -102,7 +115,7 @@ type ended struct {
 
 // Run makes the runs that next returns. A nil job means that there is nothing to do now; next is
 // called again soon. Run returns when there is nothing to do and no run is in progress. When ctx
-// ends, next returns an error, or a run finds a disk full, Run starts no more runs, and returns the
+// ends, next returns an error, or a failure [IsFatal], Run starts no more runs, and returns the
 // error once the runs in progress have ended. Reaching c.Until is no error.
 //
 // One goroutine calls next and the functions of all jobs, so they may share variables.
@@ -160,7 +173,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		if e.res.Failure == nil && !e.res.Cut && e.res.EndedBy == "" {
 			c.recordOverhead(e.res.Took - e.job.Request.Config.TimeLimit)
 		}
-		if DiskFull(e.res.Failure) {
+		if e.res.PrintUnhealed(e.job.Request.Watch.Log); IsFatal(e.res.Failure) {
 			err = cmp.Or(err, e.res.Failure)
 		} else if e.res.Outcome() != report.RunFailed {
 			failures = 0
@@ -177,6 +190,10 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		}
 	}
 }
+
+// IsFatal reports whether no run may follow a run with this failure: a disk is full, or a running
+// cluster may still have faults.
+func IsFatal(err error) bool { return DiskFull(err) || run.UnhealedNotice(err) != "" }
 
 // DiskFull reports whether err says that raftcheck could not write because a disk is full.
 func DiskFull(err error) bool {

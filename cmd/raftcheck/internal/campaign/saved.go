@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/crashcheck"
 	"github.com/raftcheck/raftcheck/internal/failure"
@@ -52,6 +53,12 @@ func OptionsFor(cfg config.Config) Options {
 
 // Apply replaces the settings in cfg that the options name.
 func (o Options) Apply(cfg *config.Config) {
+	if catalog.Attaches(o.System) { // the saved settings may be for nodes that raftcheck started
+		cfg.Runtime, cfg.Image, cfg.Binary, cfg.Dockerfile = "", "", "", ""
+		cfg.CrashStates, cfg.UpgradeTo = "", cmp.Or(o.UpgradeTo, cfg.UpgradeTo)
+	} else if o.System != "" && cfg.Runtime == attached.Runtime {
+		cfg.Runtime = ""
+	}
 	cfg.Store, cfg.Fake, cfg.Runtime = o.Store, o.Fake, cmp.Or(o.Runtime, cfg.Runtime)
 	if o.namesBuild() {
 		cfg.Image, cfg.Binary, cfg.Dockerfile = o.Image, o.Binary, o.Dockerfile
@@ -204,6 +211,12 @@ func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
 	p.Config.UpgradeTo = "" // FindBuild looks for that build
 	spec, err := run.Resolve(env.Catalog, p.Config, plan)
 	if err != nil {
+		return err
+	}
+	if spec.Attaches() && next != "" {
+		return catalog.NeedsFreshNodes("an upgrade", p.Config.System)
+	}
+	if err := spec.CheckFit(p.Config.Nodes); err != nil {
 		return err
 	}
 	p.Config, p.System, p.Schedule = spec.Config, spec.System, spec.Plan.Repeat(p.History)

@@ -44,6 +44,9 @@ func (p *Plan) starts() (all []started, err error) {
 	if cfg.Runtime == "fake" { // which starts no program
 		return nil, nil
 	}
+	if p.Attaches() { // the user has named all of it, see [catalog.Catalog.CheckNamed]
+		return nil, nil
+	}
 	file, err := p.systemFile()
 	if err != nil {
 		return nil, err

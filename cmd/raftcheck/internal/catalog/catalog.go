@@ -21,6 +21,7 @@ type Catalog struct {
 	workloads []workloads.Workload
 	faults    nemesis.Catalog
 	custom    []nemesis.Fault // the faults that are not built in
+	named     []namedSystem   // see [Catalog.WithNamed]
 }
 
 // New returns a catalog with more systems, workloads and faults. The error names each of them that

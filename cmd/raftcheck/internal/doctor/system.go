@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/exchange"
 	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/timing"
@@ -26,6 +27,9 @@ import (
 // AdminFaults returns the faults that a system supports and that send it requests other than those
 // of clients. A trial includes them, so that these requests are shown too.
 func AdminFaults(s sut.System) (names []string) {
+	if attached.Of(s) != nil { // doctor does not disturb a running cluster
+		return nil
+	}
 	for _, name := range []string{faultname.Maintenance, faultname.MembershipTransfer,
 		faultname.MembershipAdd} {
 		if f, err := nemesis.Configure(name, nil); err == nil && nemesis.Suits(f, s) == nil {
@@ -64,7 +68,7 @@ func Try(ctx context.Context, q run.Request, patience time.Duration) *Trial {
 			progress(p)
 		}
 	}
-	if t.isFile {
+	if t.isFile && !q.Attaches() {
 		q.Inspect = func(c cluster.Cluster, runtime string) func() {
 			var watch sync.WaitGroup
 			watch.Go(func() {

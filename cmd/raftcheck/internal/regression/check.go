@@ -57,7 +57,9 @@ func Check(
 		if r.failed != nil {
 			dirs = append(dirs, r.failed.Dir)
 		}
-		err = cmp.Or(err, r.err)
+		if err = cmp.Or(err, r.err); campaign.IsFatal(r.err) {
+			break
+		}
 	}
 	fmt.Fprintln(env.Stdout)
 	for _, line := range lines {

@@ -225,6 +225,9 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 		plan = &nemesis.Schedule{}
 	}
 	spec, err := run.Resolve(c, t.Config, plan)
+	if err == nil && t.sets("nodes") {
+		err = spec.CheckFit(t.Config.Nodes)
+	}
 	if err != nil {
 		return t.locate(err)
 	}

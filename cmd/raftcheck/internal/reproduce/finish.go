@@ -16,6 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/document"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // finish measures the failure rate of the reduced candidate, and writes its files. If the reduction
@@ -180,6 +181,9 @@ func (s *planShrinker) writeRegression(m measured) error {
 		Runs: m.PassesNeeded(), Config: cfg, Steps: m.firstRound(s.replay.Config), Movable: s.movable}
 	t.Repeat, t.Period = m.rounds(s.replay.Config)
 	command := run.ReplayCommand(t.Path) + " --binary FILE"
+	if s.replay.Attaches() {
+		command = run.ReplayCommand(t.Path) + " --system " + shell.Quote(cfg.System)
+	}
 	origin := "The failure rate was measured with " + cmp.Or(m.build, "the original build") + "."
 	if m.biased {
 		origin = biasedRate

@@ -63,6 +63,9 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
+	if r.Attaches() || r.History.Header.Attached != nil {
+		baseline = r.baselineWithoutBuilds(baseline)
+	}
 	stateFails, err := r.runSavedStates(ctx, saved)
 	if err != nil {
 		return exit.With(exit.Usage, err)
@@ -85,7 +88,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	case stateFails && ctx.Err() == nil:
 		return exit.With(exit.Invalid, nil)
 	case r.OtherBuild || runs.outcomes[failure.Invalid] > 0 || measured.Runs == 0 || !r.Failed() ||
-		ctx.Err() != nil:
+		ctx.Err() != nil || r.Attaches():
 		return err
 	case opts.Search == 0:
 		fmt.Fprintln(env.Stdout, "add --search-budget 5m to look for another plan that reproduces the "+
@@ -126,6 +129,19 @@ func (r *replay) Campaign(until time.Time) campaign.Campaign {
 	c := r.Plan.Campaign(until)
 	c.Progress = r.env.Stderr
 	return c
+}
+
+// baselineWithoutBuilds returns the baseline if the saved run or the replay tests a running
+// cluster, which may be redeployed at any time. The first replay that shows the failure measures
+// its rate, and later replays test for a fix.
+func (r *replay) baselineWithoutBuilds(saved rate) rate {
+	terminal.PrintNotes(r.env.Stderr, []string{"raftcheck cannot tell which build a running cluster " +
+		"has, so it may differ from the build of the saved run"})
+	if r.OtherBuild || saved.Invalid == 0 { // a rate from another kind of cluster proves nothing
+		return rate{}
+	}
+	r.OtherBuild = true
+	return saved
 }
 
 // useBaseline takes over what the longest replay on the run's own build has measured, and cuts the
@@ -258,6 +274,8 @@ func (r *replay) printRate(out io.Writer, p *replayed) {
 		fmt.Fprintf(out, "proving a fix needs %d runs without a failure\n", rate.PassesNeeded())
 	case rate.Failed > 0:
 		fmt.Fprintln(out, "not fixed")
+	case needed == 0 && r.Failed() && (r.Attaches() || r.History.Header.Attached != nil):
+		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate on this cluster is not known")
 	case !r.OtherBuild:
 	case needed == 0:
 		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate of the original build is "+

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -15,7 +14,7 @@ import (
 // after the budget of ctx, it abandons the run; the guardian of the cluster then removes the nodes
 // when raftcheck exits.
 func (r *running) withinBudget(ctx context.Context, do func(context.Context) Result) (res Result) {
-	late, cancel := timing.Linger(ctx, timing.EndedBy)
+	late, cancel := r.linger(ctx, timing.EndedBy)
 	defer cancel()
 	r.activity.Store(new("preparing the nodes"))
 	r.stopwatch.Tell = func(activity string) {
@@ -30,6 +29,7 @@ func (r *running) withinBudget(ctx context.Context, do func(context.Context) Res
 	go func() { done <- do(ctx) }()
 	select {
 	case res = <-done:
+		r.addUnhealed(&res)
 	case <-late.Done():
 		res = Result{Cut: true, Failure: r.cutError()}
 	}
@@ -50,14 +50,12 @@ func (r *running) awaitRemoval(ctx context.Context, by time.Duration) bool {
 	if r.tornDown == nil {
 		return true
 	}
-	ctx, cancel := timing.Linger(ctx, by)
+	ctx, cancel := r.linger(ctx, by)
 	defer cancel()
 	select {
 	case err := <-r.tornDown:
 		r.tornDown = nil
-		if _, ok := errors.AsType[*attached.UnhealedError](err); ok {
-			r.unhealed = err
-		} else if err != nil {
+		if err != nil && !r.noteUnhealed(err) {
 			r.log.Error("remove the cluster", "error", err)
 			r.say("could not remove everything: %v; raftcheck cleanup tries again", err)
 		}

@@ -14,11 +14,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
@@ -41,7 +43,7 @@ func (j *Judged) describe() report.Run {
 		path = j.Run.Dir()
 		desc.Plan, _ = fs.ReadFile(dir, store.ScheduleFile) // nil if it is missing
 	}
-	desc.Replay = ReplayCommand(path)
+	desc.Replay = replayCommandFor(path, cfg)
 	desc.Recheck = "raftcheck check " + shell.Quote(path)
 	return desc
 }
@@ -131,6 +133,18 @@ func (j *Judged) test(cfg config.Config) string {
 
 // ReplayCommand returns the command that replays the saved run or the regression file at path.
 func ReplayCommand(path string) string { return "raftcheck replay " + shell.Quote(path) }
+
+// replayCommandFor is [ReplayCommand] for a run with these settings. It returns "" if replay would
+// refuse an option of the run.
+func replayCommandFor(path string, cfg config.Config) string {
+	switch {
+	case cfg.Runtime != attached.Runtime:
+		return ReplayCommand(path)
+	case catalog.UnlistedOption(cfg) != "":
+		return ""
+	}
+	return ReplayCommand(path) + " --system " + shell.Quote(cfg.System)
+}
 
 // DigestFlag is the flag of raftcheck test that sets [Request.Digests].
 const DigestFlag = "expect-build"

@@ -35,6 +35,7 @@ type Judged struct {
 	recorded    recording
 	interrupted bool
 	failure     string
+	unhealed    string            // see [UnhealedNotice]
 	versions    map[string]string // of the programs that took part, except raftcheck
 }
 
@@ -134,7 +135,7 @@ func (j *Judged) Report() *report.Report {
 		Verdict: j.Verdict.Validity, Why: j.Verdict.Reason,
 		Results: j.recorded.results(j.History, j.Verdict.Results),
 		Notes:   j.Verdict.Notes, KeptReads: string(j.keptReads),
-		Interrupted: j.interrupted, Failure: j.failure, Dir: j.Run.FS(),
+		Interrupted: j.interrupted, Failure: j.failure, Unhealed: j.unhealed, Dir: j.Run.FS(),
 	})
 }
 

@@ -190,11 +190,12 @@ type running struct {
 
 // Do makes a run, from its directory to its reports. If ctx ends early, Do still heals, saves and
 // checks everything, and removes the cluster. If ctx has a budget, Do returns within
-// [timing.EndedBy] after it.
+// [timing.EndedBy] after it, unless a running cluster takes longer to heal.
 func Do(ctx context.Context, q Request) Result {
 	if q.simulate != nil {
 		return q.simulate(ctx, q)
 	}
+	q.MustServe = q.MustServe && !q.Attaches() // the network to a running cluster may be down
 	r := &running{Request: q, secrets: newFilter(q.secretValues()...), began: time.Now()}
 	return r.withinBudget(ctx, r.do)
 }
@@ -265,7 +266,11 @@ func (r *running) work(ctx context.Context) (err error) {
 	}
 	test := r.test(ctx, header)
 	defer r.watchForFailure(ctx, test)()
+	defer r.protectHeal(ctx)()
 	outcome, err := plant.Run(ctx, r.Config, test, r.dir.WriteJSON)
+	if r.noteUnhealed(err) { // of an earlier run
+		return r.unhealed
+	}
 	if pooled := borrower(nil); errors.As(err, &pooled) {
 		r.isReused, _ = pooled.Borrowed()
 	}
@@ -388,7 +393,7 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 	res.EndedBy = r.endedBy
 	if comesFromCut(ctx, failed) {
 		r.log.Info("the budget ran out during a step of the run", "error", failed)
-		res.Failure, failed = nil, nil
+		res.Failure, failed = r.unhealed, r.unhealed
 	}
 	ctx, cancel := timing.Linger(ctx, timing.JudgedBy)
 	defer cancel()
@@ -402,7 +407,7 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 	res.Cut = recordsCut(j.History) || timing.IsCut(ctx) && j.Verdict.Validity == check.Unknown
 	j.interrupted, res.CrashStates = res.Interrupted, crashcheck.Read(j.History)
 	if failed != nil {
-		j.failure = failed.Error()
+		j.failure, j.unhealed = failed.Error(), UnhealedNotice(failed)
 	}
 	j.writePictures(ctx, r.log) // before the report, which links to them
 	r.saveTiming()

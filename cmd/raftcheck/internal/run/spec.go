@@ -103,6 +103,9 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 		return s, mistake("runtime", hint.Add(fmt.Errorf(
 			"unknown runtime %q: want docker, local or fake", cfg.Runtime), "raftcheck list"))
 	}
+	if err := s.checkAttaching(c, cfg.Runtime); err != nil {
+		return s, err
+	}
 	s.Capabilities = capability.Of(s.System)
 	if most := s.Capabilities.MaxNodes; most > 0 && cfg.Nodes > most {
 		return s, mistake("nodes", hint.Add(fmt.Errorf("%d nodes: %s supports at most %d", cfg.Nodes,

@@ -79,9 +79,13 @@ func (s *suiteFile) assemble(
 	if err == nil {
 		r.spec, err = run.Resolve(s.catalog, cfg, nil)
 	}
+	if _, given := from["nodes"]; given && err == nil {
+		err = r.spec.CheckFit(cfg.Nodes)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.Group, from.Locate(err))
 	}
+	r.Attached = r.spec.Attaches()
 	return r, nil
 }
 

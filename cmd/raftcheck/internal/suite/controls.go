@@ -76,7 +76,7 @@ func (s *suite) setupsOf(file *suiteFile) (all []controlled, err error) {
 				c.Workloads = append(c.Workloads, x.Space.Workloads...)
 			}
 		}
-		if c.Workloads == nil {
+		if c.Workloads == nil || c.spec.Attaches() {
 			continue
 		}
 		if c.Config, c.Places, err = file.settingsOf(config.Default(), s.opts.Overrides,

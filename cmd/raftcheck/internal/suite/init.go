@@ -9,6 +9,7 @@ import (
 	"text/template"
 	"time"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -31,8 +32,8 @@ func Init(env run.Env, cfg config.Config, budget time.Duration) error {
 	if err := cfg.Validate(); err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	space, err := explore.SpaceOf(env.Catalog, explore.Defaults(cfg),
-		func(string) bool { return false })
+	space, err := explore.SpaceOf(env.Catalog.WithNamed(cfg.System, cfg.SystemOptions),
+		explore.Defaults(cfg), func(string) bool { return false })
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
@@ -40,8 +41,10 @@ func Init(env run.Env, cfg config.Config, budget time.Duration) error {
 	return template.Must(t.Parse(nightTemplate)).Execute(env.Stdout, struct {
 		config.Config
 		Name, Budget, Workloads string
+		Attaches                bool
 	}{
 		Config:    cfg,
+		Attaches:  catalog.Attaches(cfg.System),
 		Name:      space.System.Name(),
 		Budget:    zeroUnits.ReplaceAllString(cmp.Or(budget, explore.NightBudget).String(), "$1"),
 		Workloads: strings.Join(slices.Compact(space.Workloads), ", "),

@@ -105,7 +105,7 @@ func (f ledgerFile) update(change func(*night.Ledger)) (lost string, err error) 
 
 // record writes the open failures of a night, which may be in progress, to the ledger of its suite.
 // If the ledger was damaged, that leaves the night unknown. Only a suite that has had a search
-// has a ledger.
+// or a running cluster has a ledger.
 func record(out string, s *report.Suite) error {
 	tonight := s.Results()
 	if !tonight.TracksPlans() || s.File == exploreFile {
@@ -191,7 +191,7 @@ func (s *suite) loadOpenFailures() error {
 		return nil
 	case s.dir.joined: // the first of tonight's shards has loaded them
 		return nil
-	case len(s.searches) == 0 && !exists(f.path()):
+	case len(s.searches)+len(s.replayers) == 0 && !exists(f.path()):
 		s.summary.Plans = nil
 		if _, err := f.recordLast(s.dir.last); err != nil || !exists(f.path()) {
 			s.noteOrphans(f)
@@ -224,8 +224,7 @@ func (s *suite) reviewPlans() {
 	for i := range s.summary.Plans {
 		p := &s.summary.Plans[i]
 		p.Close = s.closeCommand(*p)
-		searches := func(r *suiteRun) bool { return r.Search && r.System == p.System }
-		if !slices.ContainsFunc(s.whole, searches) {
+		if !s.tracksPlansOf(p.System) {
 			p.Blocked = "the suite no longer searches a system named " + p.System
 		} else if s.searchOf(p.System) != nil { // a resumed night tries the plan again
 			p.Blocked = ""

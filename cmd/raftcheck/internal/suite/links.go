@@ -18,7 +18,11 @@ func rebaseLinks(s *report.Suite, from, to string) {
 		if r.Link != "" {
 			dir := filepath.Join(from, filepath.FromSlash(r.Link))
 			if r.Link = rebaseLink(r.Link, from, to); r.Link != "" {
-				r.Dir, r.Replay = dir, run.ReplayCommand(dir)
+				replay := run.ReplayCommand(dir)
+				if r.Attached { // keep --system
+					replay = strings.Replace(r.Replay, run.ReplayCommand(r.Dir), replay, 1)
+				}
+				r.Dir, r.Replay = dir, replay
 			}
 		}
 	}

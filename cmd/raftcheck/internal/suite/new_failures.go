@@ -34,11 +34,11 @@ func (s *suite) printNewFailures(row *report.SuiteRun) {
 // openNewFailures saves the whole plan of each failure that has none, which takes no run. A night
 // that is killed then forgets nothing.
 func (s *suite) openNewFailures() {
-	if !s.summary.Results().Searches() {
+	if !s.summary.Results().TracksPlans() {
 		return
 	}
 	for _, f := range s.summary.Sum() {
-		if s.summary.NeedsPlan(f) {
+		if s.summary.NeedsPlan(f) && s.tracksPlansOf(f.System) {
 			s.summary.Plans = append(s.summary.Plans,
 				report.SavedPlan{System: f.System, Failure: f.Title, Evidence: f.Link})
 			p := &s.summary.Plans[len(s.summary.Plans)-1]

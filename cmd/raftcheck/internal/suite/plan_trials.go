@@ -59,7 +59,7 @@ func (x *search) planTrial(ctx context.Context, p *report.SavedPlan) (*planTrial
 	t := &planTrial{Trial: test.Trial(x.Request), search: x, plan: *p}
 	// A shard makes all the runs, since it may be the only shard that has the plan.
 	t.Needed, t.Ended = s.summary.RunsWanted(*p), t.ended
-	t.Row = report.SuiteRun{System: p.System, PlanOf: p.Failure}
+	t.Row = report.SuiteRun{System: p.System, PlanOf: p.Failure, Attached: x.pending.Attached}
 	return t, nil
 }
 

@@ -48,6 +48,9 @@ func (s *suite) addSearchesOf(file *suiteFile) error {
 		return nil
 	}
 	for _, system := range file.axes[0] {
+		if s.attaches(system.name) {
+			continue
+		}
 		cfg, from, err := file.settingsOf(explore.Defaults(config.Default()), s.opts.Overrides, system,
 			*file.search)
 		if err != nil {
@@ -69,8 +72,9 @@ func (s *suite) addSearchesOf(file *suiteFile) error {
 
 // searchOf returns the search of a system, or nil if it has none or that has ended.
 func (s *suite) searchOf(system string) *search {
-	if i := slices.IndexFunc(s.searches, func(x *search) bool { return x.System == system }); i >= 0 {
-		return s.searches[i]
+	all := slices.Concat(s.searches, s.replayers)
+	if i := slices.IndexFunc(all, func(x *search) bool { return x.System == system }); i >= 0 {
+		return all[i]
 	}
 	return nil
 }

@@ -37,6 +37,8 @@ type suite struct {
 	whole, todo []*suiteRun
 	// searches has the search of each system that is still to be made.
 	searches []*search
+	// replayers has a search for each running cluster. It never searches, but repeats saved plans.
+	replayers []*search
 	// controlled has the setups whose controls this shard runs.
 	controlled []controlled
 	// file has the retention. It is nil for [Explore].
@@ -75,6 +77,9 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 		s.resumeCoverage()
 	}
 	s.opts, s.file = opts, file
+	if err := s.admitRunningClusters(file); err != nil {
+		return exit.With(exit.Usage, err)
+	}
 	all, skipped, err := s.resolve(file)
 	if err != nil {
 		return exit.With(exit.Usage, err)
@@ -88,6 +93,7 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	if err := s.plan(planning, path, all, last); err != nil {
 		return err
 	}
+	s.addReplayers(last)
 	if err := s.loadOpenFailures(); err != nil {
 		return err
 	}
@@ -177,17 +183,17 @@ func (s *suite) runAll(ctx context.Context) (err error) {
 	if len(s.searches) == 0 {
 		until := s.deadline()
 		err = errors.Join(s.runControls(ctx), s.runTrials(ctx, s.opts.Jobs, until))
-		if !campaign.DiskFull(err) {
+		if !campaign.IsFatal(err) {
 			err = errors.Join(err, s.runListed(ctx, grid, until))
 		}
-		if !campaign.DiskFull(err) {
+		if !campaign.IsFatal(err) {
 			s.bisectNewFailures(ctx, s.summary.Sum(), until)
 		}
 		return err
 	}
 	err = s.runBeforeSearch(ctx, grid, s.began.Add(s.opts.Budget/2))
 	for i, x := range s.searches {
-		if !campaign.DiskFull(err) {
+		if !campaign.IsFatal(err) {
 			err = errors.Join(err, x.run(ctx, slice(s.deadline(), len(s.searches)-i)))
 		}
 	}
@@ -209,11 +215,11 @@ func (s *suite) runBeforeSearch(ctx context.Context, grid []*suiteRun, until tim
 	return errors.Join(controlsErr, err)
 }
 
-// runListed makes the runs of the matrix that fit before until. It returns an error only if a disk
-// is full.
+// runListed makes the runs of the matrix that fit before until. It returns only fatal errors, see
+// [campaign.IsFatal].
 func (s *suite) runListed(ctx context.Context, left []*suiteRun, until time.Time) error {
 	c := campaign.Campaign{AtOnce: s.opts.Jobs, Until: until, Progress: s.env.Stderr}
-	diskFull := c.Run(ctx, func() (*campaign.Job, error) {
+	fatal := c.Run(ctx, func() (*campaign.Job, error) {
 		for len(left) > 0 {
 			r := left[0]
 			left = left[1:]
@@ -232,13 +238,13 @@ func (s *suite) runListed(ctx context.Context, left []*suiteRun, until time.Time
 	})
 	for _, r := range left {
 		switch {
-		case diskFull != nil:
-			s.rowOf(r.Name).Why = []string{"the suite ended before this run, because a disk was full"}
+		case fatal != nil:
+			s.rowOf(r.Name).Why = []string{whyEnded(fatal)}
 		case ctx.Err() != nil || !s.skip(r, until):
 			s.rowOf(r.Name).Why = []string{"the suite was interrupted before this run"}
 		}
 	}
-	return diskFull
+	return fatal
 }
 
 // announce prints the number of runs, and for the first runs the reason for their position.
@@ -347,6 +353,10 @@ func (s *suite) saveProgress() {
 // error of runAll.
 func (s *suite) finish(ctx context.Context, failed error) error {
 	s.openNewFailures()
+	for _, x := range s.replayers {
+		x.updateEntries()
+	}
+	s.summary.Unhealed = run.UnhealedNotice(failed)
 	s.saveCoverage()
 	interrupted := ctx.Err() != nil
 	s.summary.Interrupted, s.summary.Took = interrupted, time.Since(s.summary.Began)

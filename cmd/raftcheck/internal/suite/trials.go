@@ -9,8 +9,8 @@ import (
 )
 
 // runTrials runs the regression files and the plans of the open failures until a deadline. They
-// take turns, and the file that has waited longest comes first. It returns an error only if a disk
-// is full.
+// take turns, and the file that has waited longest comes first. It returns only fatal errors, see
+// [campaign.IsFatal].
 func (s *suite) runTrials(ctx context.Context, atOnce int, until time.Time) error {
 	files := s.fileTrials()
 	var all []*trial.Trial
@@ -45,7 +45,7 @@ func (s *suite) runTrials(ctx context.Context, atOnce int, until time.Time) erro
 			p.search.cannotRun(p.plan, p.Err)
 		}
 	}
-	if !campaign.DiskFull(err) {
+	if !campaign.IsFatal(err) {
 		return nil // the rows have the errors of their runs
 	}
 	return err

@@ -34,6 +34,9 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 	if !r.Run.Started.IsZero() {
 		s.Timestamp = r.Run.Started.UTC().Format("2006-01-02T15:04:05")
 	}
+	if r.Unhealed != "" {
+		s.Add(render.NewCase(s.Name, "heal", failure.Failed, "harness", r.Failure, r.Unhealed))
+	}
 	for _, res := range r.Properties {
 		outcome, kind := failure.Outcome(res.Validity.String()), res.Validity.String()
 		if res.Validity == check.NotObservable {

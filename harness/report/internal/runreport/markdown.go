@@ -25,6 +25,9 @@ const (
 // mention.
 func (r *Report) WriteMarkdown(w io.Writer) error {
 	var head, tail markdown
+	if r.Unhealed != "" {
+		head.WriteString(render.FencedLines(strings.Split(r.Unhealed, "\n"), "text", "") + "\n")
+	}
 	r.markdownFinding(&head)
 	r.markdownRun(&tail)
 	if m := r.merged; m != nil && m.total > 0 {

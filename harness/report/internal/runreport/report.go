@@ -94,6 +94,8 @@ type Input struct {
 	// Failure describes a failure of the harness itself, or is empty. Such a failure is neither a
 	// pass nor proof of a bug in the system.
 	Failure string
+	// Unhealed says how to heal the faults that were left in a running cluster, or is empty.
+	Unhealed string
 	// Dir is the run directory, with the nodes' logs under nodes/; it may be nil.
 	Dir fs.FS
 }
@@ -101,6 +103,8 @@ type Input struct {
 // Report is the content of a report. Its exported fields are report.json.
 type Report struct {
 	Schema int `json:"schema"`
+	// Unhealed says how to heal the faults that were left in a running cluster, or is empty.
+	Unhealed string `json:"unhealed,omitempty"`
 	// Planted says that raftcheck planted misbehaviour in the run; it is empty for an ordinary run.
 	Planted string `json:"planted,omitempty"`
 	// Verdict is the overall verdict, and Why explains it.
@@ -162,7 +166,7 @@ func Build(in Input) *Report {
 		Schema: Schema, Verdict: in.Verdict, Why: in.Why, Failure: in.Failure,
 		Interrupted: in.Interrupted, Complete: h.Complete, Run: in.Run.fill(h.Header),
 		Properties: []check.Result{}, Imported: h.Header.Imported, Notes: in.Notes,
-		KeptReads: in.KeptReads, Planted: h.Header.Planted,
+		KeptReads: in.KeptReads, Planted: h.Header.Planted, Unhealed: in.Unhealed,
 	}
 	for _, res := range in.Results {
 		res.Term = cmp.Or(res.Term, failure.PromiseOf(res.Checker).Term)

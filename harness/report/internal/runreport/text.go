@@ -57,6 +57,11 @@ type textWriter struct {
 func (r *Report) WriteText(w io.Writer, opt Options) error {
 	wide := min(max(cmp.Or(opt.Width, defaultWidth), leastWidth), mostWidth)
 	t := &textWriter{bufio.NewWriter(w), opt.Color, wide, min(wide, defaultWidth)}
+	if r.Unhealed != "" {
+		for line := range strings.SplitSeq(r.Unhealed+"\n", "\n") {
+			t.line(render.Copyable(line))
+		}
+	}
 	t.para("", render.Prefixed("CONTROL: ", r.Planted))
 	if opt.Brief {
 		t.summary(r, opt)

@@ -25,6 +25,8 @@ import (
 // Suite is the result of a suite of runs. As JSON it is suite.json.
 type Suite struct {
 	Schema int `json:"schema"`
+	// Unhealed says how to heal the faults that were left in a running cluster, or is empty.
+	Unhealed string `json:"unhealed,omitempty"`
 	// Verdict is the overall outcome. Verdict is updated whenever the suite is written.
 	Verdict failure.Outcome `json:"verdict"`
 	// File is the suite file, Shard the shard that was run, such as "1/3".

@@ -24,6 +24,9 @@ func (s *Suite) WriteMarkdown(w io.Writer) error {
 }
 
 func (s *Suite) writeSummary(w io.Writer, b *summary) error {
+	if s.Unhealed != "" { // a terminal has shown it when the run ended
+		b.markup(render.FencedLines(strings.Split(s.Unhealed, "\n"), "text", "") + "\n")
+	}
 	b.markup("### ")
 	verdict := s.Judge()
 	b.line(s.describe() + ": " + verdict.String())

@@ -1,0 +1,63 @@
+package run
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// Attaches reports whether the run tests a cluster that is already running.
+func (s *Spec) Attaches() bool { return s.Config.Runtime == attached.Runtime }
+
+// checkAttaching refuses a running cluster that the user has not named, and settings that need
+// fresh nodes. runtime is the runtime that was asked for.
+func (s *Spec) checkAttaching(c catalog.Catalog, runtime string) error {
+	cfg := s.Config
+	switch {
+	case s.InMemory() && catalog.Attaches(cfg.System):
+		return mistake("runtime", catalog.NeedsFreshNodes("--runtime fake", cfg.System))
+	case !s.Attaches():
+		return nil
+	case attached.Of(s.System) == nil:
+		return mistake("runtime", hint.Add(fmt.Errorf("the runtime attach needs a system file with "+
+			"the key attach, which %s lacks", cfg.System), "omit --runtime, or see docs/ATTACH.md"))
+	case cfg.Control != "":
+		return catalog.NeedsFreshNodes("a control", cfg.System)
+	}
+	if err := c.CheckNamed(cfg); err != nil {
+		return mistake("system", err)
+	}
+	for _, flag := range []struct{ name, value, harmless string }{
+		{"runtime", runtime, attached.Runtime}, {"image", cfg.Image, ""}, {"binary", cfg.Binary, ""},
+		{"dockerfile", cfg.Dockerfile, ""}, {"upgrade-to", cfg.UpgradeTo, ""},
+		{"crash-states", cfg.CrashStates, "none"},
+	} {
+		if flag.value != "" && flag.value != flag.harmless {
+			return mistake(strings.ReplaceAll(flag.name, "-", "_"), hint.Add(
+				catalog.NeedsFreshNodes("--"+flag.name+" "+flag.value, cfg.System), "omit this setting"))
+		}
+	}
+	return nil
+}
+
+// CheckFit returns an error if the run's cluster is already running, and lacks a fault of the run
+// or has another number of nodes than the user or a saved plan asks for.
+func (s *Spec) CheckFit(nodes int) error {
+	if !s.Attaches() {
+		return nil
+	}
+	if nodes != s.Config.Nodes {
+		return mistake("nodes", fmt.Errorf("the run asks for %d nodes, but the running cluster of %s "+
+			"has %d", nodes, s.Config.System, s.Config.Nodes))
+	}
+	for _, f := range s.Faults {
+		if err := nemesis.Suits(f, s.System); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,85 @@
+package run
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// unhealedError stands for an [attached.UnhealedError] in [Result.Failure]. Its message is short,
+// since summaries repeat and clip failures, while the notice must be printed once and in full.
+type unhealedError struct{ notice string }
+
+func (*unhealedError) Error() string { return `faults were not healed; run "raftcheck cleanup"` }
+
+// UnhealedNotice returns the lines that say how to heal a running cluster, if the failure of a run
+// has left faults in the cluster, or else "".
+func UnhealedNotice(failure error) string {
+	if e, ok := errors.AsType[*unhealedError](failure); ok {
+		return e.notice
+	}
+	return ""
+}
+
+// PrintUnhealed prints the [UnhealedNotice] of the run, if there is any. Call it before printing
+// anything else about the result. w may be nil.
+func (r Result) PrintUnhealed(w io.Writer) {
+	if notice := UnhealedNotice(r.Failure); notice != "" && w != nil {
+		fmt.Fprintf(w, "%s\n\n", terminal.Sanitize(notice))
+	}
+}
+
+// noteUnhealed reports whether err is about faults that were not healed, and if so, saves it.
+func (r *running) noteUnhealed(err error) bool {
+	e, ok := errors.AsType[*attached.UnhealedError](err)
+	if ok {
+		r.unhealed = &unhealedError{r.secrets.Text(fmt.Sprintf("NOT HEALED: %v\n%s", err, e.Hint()))}
+	}
+	return ok
+}
+
+// addUnhealed adds a failed heal to a result. Neither an interrupt nor a budget excuses it.
+func (r *running) addUnhealed(res *Result) {
+	if r.unhealed != nil && !errors.Is(res.Failure, r.unhealed) {
+		res.Failure = errors.Join(r.unhealed, res.Failure)
+	}
+	res.Cut = res.Cut && (r.unhealed == nil || res.Verdict == check.Invalid)
+}
+
+// linger is [timing.Linger], except that no budget ends the wait for a running cluster to be
+// healed. The commands that heal it have their own time limits.
+func (r *running) linger(ctx context.Context, by time.Duration) (context.Context, func()) {
+	if r.Attaches() {
+		return context.WithoutCancel(ctx), func() {}
+	}
+	return timing.Linger(ctx, by)
+}
+
+// protectHeal asks the user to wait for the heal after an interrupt, until stop is called. It also
+// keeps the process alive if the interrupt ends a program that reads its output, such as tee.
+func (r *running) protectHeal(ctx context.Context) (stop func()) {
+	if !r.Attaches() || len(r.Faults) == 0 && !r.external() {
+		return func() {}
+	}
+	brokenPipe := make(chan os.Signal, 1)
+	signal.Notify(brokenPipe, syscall.SIGPIPE)
+	cancel := context.AfterFunc(ctx, func() {
+		if isInterrupted(ctx) {
+			r.log.Error(`interrupted; healing the cluster. If you do not wait, run "raftcheck cleanup"`)
+		}
+	})
+	return func() {
+		cancel()
+		signal.Stop(brokenPipe)
+	}
+}
