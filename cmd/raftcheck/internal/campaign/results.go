@@ -23,7 +23,7 @@ func PrintResult(out io.Writer, label string, res run.Result) {
 		return
 	}
 	why := fmt.Sprint(res.Failure)
-	if res.Report != nil {
+	if res.Report != nil && res.Outcome() != report.RunFailed {
 		why = res.Report.Why
 	}
 	fmt.Fprintf(out, "             %s\n", terminal.Clip(why, 90))

@@ -131,7 +131,7 @@ func (p *project) write(t *testing.T, name, content string) {
 func (p *project) run(t *testing.T, args ...string) int {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), p.program("raftcheck"), args...)
-	cmd.Dir = p.dir
+	cmd.Dir, cmd.Env = p.dir, append(os.Environ(), "XDG_STATE_HOME="+p.path("state"))
 	out, err := cmd.CombinedOutput()
 	t.Logf("raftcheck %s: %v\n%s", strings.Join(args, " "), err, out)
 	return cmd.ProcessState.ExitCode()

@@ -113,6 +113,10 @@ func TestLifeOfAFailure(t *testing.T) {
 		t.Skip("needs Linux and root, for namespaces and mounts")
 	}
 	programs := compile(t)
+	t.Run("running-cluster", func(t *testing.T) {
+		t.Parallel()
+		liveOnRunningCluster(t, programs)
+	})
 	for _, k := range sample() {
 		t.Run(k.bug, func(t *testing.T) {
 			t.Parallel()

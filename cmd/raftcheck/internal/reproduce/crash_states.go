@@ -68,6 +68,9 @@ func readArchive(saved *store.Run, name string) ([]byte, error) {
 // result. It reports whether that shows the failure again. On another build it never does, since a
 // fix may change what is written, and rightly refuse the old files.
 func (r *replay) runSavedStates(ctx context.Context, saved *store.Run) (shown bool, _ error) {
+	if r.Attaches() {
+		return false, nil
+	}
 	states, err := r.savedStates(saved)
 	if err != nil {
 		terminal.PrintNotes(r.env.Stderr, []string{terminal.Sanitize(

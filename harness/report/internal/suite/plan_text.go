@@ -118,7 +118,7 @@ func (p *planProgress) About() string {
 	if p.Replays > 0 {
 		return "a regression file with the whole plan; it could not be shrunk in the time left"
 	}
-	return "a regression file with the whole plan; there was no time to shrink it"
+	return "a regression file with the whole plan; the night did not shrink it"
 }
 
 // entryHeading introduces the lines of [Failure.entry].

@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"log"
 	"maps"
+	"net"
 	"net/http"
 	"os"
 	"slices"
@@ -25,10 +26,15 @@ const (
 	latency = 20 * time.Millisecond
 	// outage is how long the build "outage" refuses writes after a restart.
 	outage = 5 * time.Second
+)
 
-	metaPath, logPath = "/data/meta", "/data/log"
+var (
+	// root is set if the test deploys the store. The store then inherits its listener.
+	root = os.Getenv("STORE_ROOT")
+
+	metaPath, logPath = root + "/data/meta", root + "/data/log"
 	// auditPath is on a second volume, which only the Compose file has.
-	auditPath = "/audit/started"
+	auditPath = root + "/audit/started"
 )
 
 type store struct {
@@ -59,7 +65,14 @@ func main() {
 	http.HandleFunc("GET /kv/{key...}", s.get)
 	http.HandleFunc("PUT /kv/{key...}", s.put)
 	http.HandleFunc("GET /list", s.list)
-	log.Fatal(http.ListenAndServe(":8080", nil))
+	if root == "" {
+		log.Fatal(http.ListenAndServe(":8080", nil))
+	}
+	listener, err := net.FileListener(os.NewFile(3, "listener"))
+	if err != nil {
+		log.Fatal(err)
+	}
+	log.Fatal(http.Serve(listener, nil))
 }
 
 func open() (*store, error) {

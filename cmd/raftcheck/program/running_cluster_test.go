@@ -1,0 +1,191 @@
+//go:build unix
+
+package program
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/internal/wait"
+)
+
+// markedSystem has commands that only create and remove files. The command resume fails while the
+// file "broken" exists.
+const markedSystem = `name: marked
+election_timeout: 100ms
+options: {zone: [a, b]}
+attach:
+  endpoints: [%q]
+  pause: [touch, marker, paused]
+  resume: [sh, -c, "test ! -e broken && rm paused"]
+get: {path: "/kv/{{.Key}}", answers: [{status: [200], is: ok}, {status: [404], is: absent}]}
+put: {method: PUT, path: "/kv/{{.Key}}?value={{.Value}}", answers: [{status: [200], is: ok}]}
+status: {path: /status, answers: [{status: [200], is: ok}], role: "{{.Body}}"}
+`
+
+const (
+	markedSettings = "time_limit: 1s\nquiet_time: 100ms\nrate: 50\nop_timeout: 1s\n"
+	markedSteps    = "steps: [{fault: pause, at: 200ms, for: 200ms, target: leader}]\n"
+	markedSuite    = markedSettings + "systems: [s.yaml]\nworkloads: [register]\nseeds: [1, 2]\n" +
+		"faults: [{name: pause, plan: plan.yaml}]\nsearch: true\ncontrols: true\n"
+)
+
+// serveMarked starts a store of one node, and changes to a new directory with files that test the
+// store. It returns the count of the store's requests, which wait while "paused" exists.
+func serveMarked(t *testing.T) *atomic.Int64 {
+	t.Helper()
+	var requests atomic.Int64
+	var values sync.Map
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		requests.Add(1)
+		if wait.Until(r.Context(), wait.Usual, func() bool {
+			_, err := os.Stat("paused")
+			return err != nil
+		}) != nil {
+			return
+		}
+		if r.Method == http.MethodPut {
+			values.Store(r.URL.Path, r.FormValue("value"))
+		} else if value, ok := values.Load(r.URL.Path); ok {
+			fmt.Fprint(w, value)
+		} else {
+			w.WriteHeader(http.StatusNotFound)
+		}
+	}))
+	values.Store("/status", "leader")
+	t.Cleanup(server.Close)
+	t.Chdir(t.TempDir())
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	system := fmt.Sprintf(markedSystem, server.Listener.Addr())
+	common := markedSettings + "system: s.yaml\nworkload: register\n"
+	for name, text := range map[string]string{
+		"s.yaml": system, "missing.yaml": strings.Replace(system, "touch", "./gone", 1),
+		"plan.yaml": markedSteps, "settings.yaml": common + "plan: plan.yaml\n",
+		"night.yaml": markedSuite, "search.yaml": "systems: [s.yaml]\nsearch: true\n",
+		"bug.yaml": common + markedSteps, "five.yaml": common + markedSteps + "nodes: 5\n",
+		"option.yaml":       common + markedSteps + "system_options: {zone: c}\n",
+		"option-night.yaml": "systems: [s.yaml]\nregressions: [option.yaml]\n",
+	} {
+		addFile(t, name, text)
+	}
+	return &requests
+}
+
+// transcript has stdout and stderr in the order in which they were written.
+type transcript struct {
+	mu   sync.Mutex
+	text string
+}
+
+func (w *transcript) Write(p []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.text += string(p)
+	return len(p), nil
+}
+
+func executeLine(ctx context.Context, line string) (code int, output string) {
+	var out transcript
+	code = With{}.execute(ctx, strings.Fields(line), strings.NewReader(""), &out, &out)
+	return code, out.text
+}
+
+func TestOnlyANamedFileAttaches(t *testing.T) {
+	requests := serveMarked(t)
+	_, out := executeLine(t.Context(), "test --config settings.yaml --system-option zone=b -v")
+	_, rerun, _ := strings.Cut(out, "raftcheck replay ")
+	rerun, _, _ = strings.Cut(rerun, "\n")
+	dir, isNamed := strings.CutSuffix(rerun, " --system s.yaml")
+	if os.Remove("marker") != nil || !isNamed {
+		t.Fatalf("want a fault, and a command to replay it:\n%s", out)
+	}
+	executeLine(t.Context(), "bundle latest --out run.zip")
+	if err := os.Link(filepath.Join(dir, "history.jsonl"), "history.jsonl"); err != nil {
+		t.Fatal(err)
+	}
+	const unnamed, fresh, unlisted = "pass --system FILE", "starts itself", "does not list"
+	for _, c := range [][2]string{
+		{"replay latest", unnamed}, {"replay run.zip --trust", unnamed}, {"replay bug.yaml", unnamed},
+		{"replay history.jsonl --trust --runtime attach", unnamed},
+		{"test --config " + dir + "/config.json", unnamed},
+		{"replay option.yaml --system s.yaml --trust", unlisted}, {"suite option-night.yaml", unlisted},
+		{"replay five.yaml --system s.yaml", "5 nodes"}, {"test --system s.yaml --nodes 3", "3 nodes"},
+		{"replay " + rerun + " --jobs 2", fresh}, {"replay " + rerun + " --image x", fresh},
+		{"replay " + rerun + " --search-budget 1s", fresh},
+		{"suite night.yaml --jobs 2", fresh}, {"suite search.yaml", fresh},
+		{"explore --system s.yaml", fresh}, {"controls --system s.yaml", fresh},
+		{"controls night.yaml", fresh}, {"compare settings.yaml settings.yaml", fresh},
+		{"bisect " + rerun + " --good v1 --build true", fresh},
+		{"test --system s.yaml --runtime local", fresh}, {"test --system s.yaml --runtime fake", fresh},
+		{"test --system s.yaml --upgrade-to x", fresh},
+		{"test --system s.yaml --crash-states all", fresh},
+		{"test --runtime attach", "the key attach"}, {"doctor --system missing.yaml", "command pause"},
+	} {
+		requests.Store(0)
+		code, out := executeLine(t.Context(), c[0])
+		if code != exit.Usage || !strings.Contains(out, c[1]) {
+			t.Errorf("%s: exit code %d, want %d and %q:\n%s", c[0], code, exit.Usage, c[1], out)
+		}
+		if requests.Load() > 0 || os.Remove("marker") == nil {
+			t.Errorf("%s touched the cluster", c[0])
+		}
+	}
+	_, out = executeLine(t.Context(), "doctor --system s.yaml")
+	if requests.Load() == 0 || os.Remove("marker") == nil || strings.Contains(out, "controls") {
+		t.Errorf("doctor must send requests, and neither inject faults nor advise controls:\n%s", out)
+	}
+}
+
+func TestAFailedHealComesFirst(t *testing.T) {
+	for _, c := range []struct {
+		line, verdict, report string
+		code                  int
+	}{
+		{"test --config settings.yaml --quiet", "HARNESS FAILURE", "latest/report.md", exit.Failure},
+		{"test --config settings.yaml --time-limit 1m --plan long.yaml", "HARNESS FAILURE",
+			"latest/report.txt", exit.Interrupted},
+		{"replay bug.yaml bug2.yaml --system s.yaml", "FAILED", "latest/report.txt", exit.Failure},
+		{"suite night.yaml", "FAILED", "suite/summary.md", exit.Failure},
+	} {
+		t.Run(c.line, func(t *testing.T) {
+			serveMarked(t)
+			addFile(t, "broken", "")
+			addFile(t, "bug2.yaml", markedSteps)
+			addFile(t, "long.yaml", strings.Replace(markedSteps, "for: 200ms", "for: 50s", 1))
+			ctx, interrupt := context.WithCancel(t.Context())
+			var user sync.WaitGroup
+			if c.code == exit.Interrupted {
+				user.Go(func() {
+					defer interrupt()
+					_ = wait.Until(ctx, wait.Usual, func() bool { return os.Remove("marker") == nil })
+				})
+			}
+			code, out := executeLine(ctx, c.line)
+			interrupt()
+			user.Wait()
+			const command = "\n    sh -c 'test ! -e broken && rm paused'\n"
+			if code != c.code || strings.Count(out, command) != 1 ||
+				strings.Index(out, c.verdict) < strings.Index(out, command) {
+				t.Errorf("exit code %d, want %d and the command once, before the verdict:\n%s",
+					code, c.code, out)
+			}
+			saved, err := os.ReadFile(filepath.Join("store", c.report))
+			if head, _, _ := strings.Cut(string(saved), "\n\n"); !strings.Contains(head, command) {
+				t.Errorf("%s begins with %q, want the command (%v)", c.report, head, err)
+			}
+			code, out = executeLine(t.Context(), "test --config settings.yaml --quiet --json")
+			if code != exit.Failure || !strings.HasPrefix(out, "NOT HEALED") {
+				t.Errorf("the next run has the exit code %d:\n%s", code, out)
+			}
+		})
+	}
+}
