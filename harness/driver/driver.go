@@ -159,7 +159,7 @@ func (l *Local) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
 	return l.system.Status(ctx, node)
 }
 
-// Close closes all connections.
+// Close closes all connections, including the idle connections of the system.
 func (l *Local) Close() error {
 	l.mu.Lock()
 	conns := l.conns
@@ -168,6 +168,9 @@ func (l *Local) Close() error {
 	var errs []error
 	for _, c := range conns {
 		errs = append(errs, c.Close())
+	}
+	if keeper, ok := l.system.(interface{ CloseIdle() }); ok {
+		keeper.CloseIdle()
 	}
 	return errors.Join(errs...)
 }

@@ -10,8 +10,6 @@ import (
 type Node[ID ~string] struct {
 	// ID is raftcheck's name: n1, n2 and so on.
 	ID ID
-	// StoreID is the ID by which the store knows the node.
-	StoreID string
 	// Service is the name of the node's service in a Compose file.
 	Service string
 	// Addr is the node's IP address.
@@ -34,7 +32,6 @@ func (t *Topology[ID]) Find(name string) int {
 		func(n Node[ID]) bool { return name == n.Service || name == n.Addr },
 		func(n Node[ID]) bool { return slices.Contains(n.Aliases, name) },
 		func(n Node[ID]) bool { return name == string(n.ID) },
-		func(n Node[ID]) bool { return name == n.StoreID },
 	} {
 		if i := slices.IndexFunc(t.Nodes, matches); i >= 0 {
 			if slices.ContainsFunc(t.Nodes[i+1:], matches) {

@@ -91,11 +91,11 @@ func TestFind(t *testing.T) {
 	c := Topology[string]{Nodes: []Node[string]{
 		{ID: "n1", Service: "n0", Addr: "10.0.0.1", Aliases: []string{"db", "red.example", "n3"}},
 		{ID: "n2", Service: "n1", Addr: "fd00::2", Aliases: []string{"db", "blue_1"}},
-		{ID: "n3", StoreID: "7"},
+		{ID: "n3"},
 	}}
 	for name, want := range map[string]int{
 		"n0": 0, "10.0.0.1:80": 0, "https://red.example:1/a": 0,
-		"n1": 1, "n2": 1, "fd00::2": 1, "[fd00::2]:80": 1, "blue_1:80": 1, "n3": 0, "7": 2,
+		"n1": 1, "n2": 1, "fd00::2": 1, "[fd00::2]:80": 1, "blue_1:80": 1, "n3": 0,
 		"db": -1, "": -1, ":80": -1, "green": -1,
 	} {
 		if got := c.Find(name); got != want {

@@ -9,6 +9,7 @@ import (
 
 	ps "github.com/shirou/gopsutil/v4/process"
 
+	"github.com/raftcheck/raftcheck/internal/detach"
 	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
@@ -40,7 +41,7 @@ func (j *journal) endOrphans(ctx context.Context) error {
 			return err
 		}
 		if p.runs() {
-			_ = killGroup(p.PID) // it may have exited by now
+			_ = detach.Kill(p.PID) // it may have exited by now
 		}
 	}
 	return j.update(func() { j.Processes = nil })

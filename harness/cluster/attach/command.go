@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/internal/detach"
 	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
@@ -67,11 +68,11 @@ func (j *journal) execute(
 	ctx context.Context, command []string, limit time.Duration, output io.Writer,
 ) error {
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = j.Dir, output, output, detached()
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = j.Dir, output, output, detach.Attributes()
 	if _, err := os.Stat(j.Dir); err != nil { // as when a CI job's workspace is gone
 		cmd.Dir = filepath.Dir(j.path)
 	}
-	cmd.Cancel = func() error { return killGroup(cmd.Process.Pid) }
+	cmd.Cancel = func() error { return detach.Kill(cmd.Process.Pid) }
 	cmd.WaitDelay = time.Second // its children may keep the output open
 
 	note := func(change func()) { _ = j.update(change) } // a full disk must not prevent a heal

@@ -9,12 +9,6 @@ import (
 	"syscall"
 )
 
-// detached returns the attributes of a process that leads its own session and process group.
-func detached() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
-
-// killGroup kills such a process and its children.
-func killGroup(pid int) error { return syscall.Kill(-pid, syscall.SIGKILL) }
-
 // isPrivate reports whether only the current user can write to a file.
 func isPrivate(info fs.FileInfo) bool {
 	stat, ok := info.Sys().(*syscall.Stat_t)

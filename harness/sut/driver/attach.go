@@ -105,7 +105,7 @@ func (s *System) Attached() *attached.Cluster {
 	}
 	for action, command := range commands {
 		c.Commands[action] = func(call attached.Call) ([]string, error) {
-			at, peer := s.place(sut.Node{ID: call.Node}, all), s.nodeOf(sut.Node{ID: call.Peer}, all)
+			at, peer := s.commandPlace(sut.Node{ID: call.Node}), s.nodeOf(sut.Node{ID: call.Peer}, all)
 			argv, err := fillAll(command, commandData(call, at, peer))
 			if err == nil && len(argv) == 0 {
 				err = command[0].from.Wrong(errNoCommand)

@@ -97,11 +97,7 @@ func (s *System) act(ctx context.Context, n sut.Node, a *actionSpec) error {
 		_, _, err := c.do(ctx, &a.opSpec, question{})
 		return err
 	}
-	at := s.placeOf(n)
-	if s.spec.Program != nil {
-		at = s.program(n).at // with the path of the program
-	}
-	argv, err := fillAll(a.Command, at)
+	argv, err := fillAll(a.Command, s.commandPlace(n))
 	if err == nil && len(argv) == 0 {
 		err = errors.New("it is empty")
 	}
@@ -109,9 +105,8 @@ func (s *System) act(ctx context.Context, n sut.Node, a *actionSpec) error {
 		return sut.Failed(sut.Own(fmt.Errorf("fill in the command: %w", err)))
 	}
 	output := &tail.Buffer{Size: 200}
-	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	cmd := s.newCommand(ctx, argv)
 	cmd.Stdout, cmd.Stderr = output, output
-	cmd.WaitDelay = exitTimeout // its children may keep its streams open
 	if err := cmd.Start(); err != nil {
 		return sut.Failed(sut.Own(fmt.Errorf("start the command: %w", err)))
 	}
@@ -119,6 +114,14 @@ func (s *System) act(ctx context.Context, n sut.Node, a *actionSpec) error {
 		return fmt.Errorf("run %s: %w: %q", argv[0], err, output.String())
 	}
 	return nil
+}
+
+// commandPlace returns the template data of a command on n, with the path of the client program.
+func (s *System) commandPlace(n sut.Node) place {
+	if s.spec.Program != nil {
+		return s.program(n).at
+	}
+	return s.placeOf(n)
 }
 
 // validateFaults checks the key faults.

@@ -4,6 +4,6 @@ package driver
 
 import "os"
 
-// isDrained always returns false on this platform. In a run, client programs are always started on
-// Linux.
+// isDrained always returns false on this platform, so a program whose first request hangs is
+// replaced only after [startTimeout].
 func isDrained(*os.File) bool { return false }

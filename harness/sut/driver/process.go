@@ -3,12 +3,14 @@ package driver
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -18,6 +20,7 @@ import (
 // process is a running client program.
 type process struct {
 	cmd      *exec.Cmd
+	kill     func()      // acts only once, since the process ID may be reused later
 	in       *os.File    // its standard input
 	results  chan result // its replies; closed when it has ended
 	errs     outputTail
@@ -61,11 +64,14 @@ const (
 	exitTimeout = 300 * time.Millisecond
 )
 
-func startProcess(argv []string) (*process, error) {
-	p := &process{cmd: exec.Command(argv[0], argv[1:]...), results: make(chan result),
+func (s *System) startProcess(argv []string) (*process, error) {
+	p := &process{cmd: s.newCommand(context.Background(), argv), results: make(chan result),
 		since: time.Now(), onlyRefused: true}
 	p.cmd.Stderr = &p.errs
-	p.cmd.WaitDelay = exitTimeout // its children may keep its streams open
+	if s.spec.Attach != nil { // our standard error is the user's terminal
+		p.cmd.Stderr = &p.errs.Buffer
+	}
+	p.kill = sync.OnceFunc(func() { _ = p.cmd.Cancel() }) // it fails only if the process has exited
 	readEnd, writeEnd, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -97,8 +103,8 @@ func (p *process) listen(out *bufio.Reader) {
 			t.err = protocolError{fmt.Errorf("it wrote %.200q, which is not an answer; other output "+
 				"belongs on its standard error%s", bytes.TrimSpace(line), p.errs.quoted())}
 			p.results <- t
-			_ = p.cmd.Process.Kill() // it fails only if the process has exited
-			_ = p.cmd.Wait()         // the error is that it was killed
+			p.kill()
+			_ = p.cmd.Wait() // the error is that it was killed
 			return
 		}
 		p.results <- t
@@ -125,8 +131,9 @@ type protocolError struct{ error }
 // ended waits for the process and returns how it ended; rest is its last output, without a line
 // feed.
 func (p *process) ended(rest []byte) error {
-	timer := time.AfterFunc(exitTimeout, func() { _ = p.cmd.Process.Kill() })
+	timer := time.AfterFunc(exitTimeout, p.kill)
 	defer timer.Stop()
+	defer p.kill() // it may have left children
 	how := "with exit code 0"
 	if err := p.cmd.Wait(); err != nil {
 		how = "with " + strings.Replace(err.Error(), "exit status", "exit code", 1)
@@ -141,7 +148,7 @@ func (p *process) ended(rest []byte) error {
 // end kills the process.
 func (p *process) end() {
 	_ = p.in.Close()
-	_ = p.cmd.Process.Kill()
+	p.kill()
 	for range p.results { // discard the remaining replies
 	}
 }

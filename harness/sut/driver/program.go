@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -160,18 +161,21 @@ func (c *programConn) start() error {
 	}
 	if len(argv) == 0 {
 		argv = []string{c.program, c.at.Node.Addr}
+		if port := c.at.Node.Port; port != 0 {
+			argv = append(argv, strconv.Itoa(int(port)))
+		}
 	}
-	name := argv[0]
+	name, path := argv[0], c.system.executable(argv[0])
 	if name == c.program {
 		name = c.spec.Binary
 	}
 	if !c.system.answered.Load() {
-		if err := checkScript(name, argv[0]); err != nil {
+		if err := checkScript(name, path); err != nil {
 			return err
 		}
 	}
-	c.proc, err = startProcess(argv)
-	return explainStart(name, argv[0], err)
+	c.proc, err = c.system.startProcess(argv)
+	return explainStart(name, path, err)
 }
 
 // do sends a request and waits for its reply until ctx is done. The error is definite if nothing

@@ -36,7 +36,7 @@ func checkScript(name, program string) error {
 }
 
 const notInstalled = "which is missing; set program.image to an image that has it, or install " +
-	"it on this machine for --runtime local"
+	"it on this machine for --runtime local or a running cluster"
 
 // firstLineOf returns the first line of a program, or "" if it cannot be run or read.
 func firstLineOf(program string) string {

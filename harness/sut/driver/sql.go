@@ -68,3 +68,11 @@ func (i *idleConns[C]) put(n sut.Node, c C) {
 		_ = surplus.(C).Close()
 	}
 }
+
+func (i *idleConns[C]) closeAll() {
+	for n := range i.byNode.Range {
+		if c, ok := i.byNode.LoadAndDelete(n); ok {
+			_ = c.(C).Close()
+		}
+	}
+}
