@@ -143,7 +143,12 @@ build: ## bin/raftcheck
 	CGO_ENABLED=0 $(GO) build -trimpath -ldflags='-X $(VERSION_VARIABLE)=$(VERSION)' \
 		-o bin/raftcheck ./cmd/raftcheck
 
-# Runs need Linux; macOS gets what checks, shows and serves saved ones.
+.PHONY: cross
+cross: ## fail if raftcheck does not compile for macOS or Windows
+	CGO_ENABLED=0 GOOS=darwin $(GO) build -trimpath -o /dev/null ./cmd/raftcheck
+	CGO_ENABLED=0 GOOS=windows $(GO) build -trimpath -o /dev/null ./cmd/raftcheck
+
+# Starting nodes needs Linux. On macOS, raftcheck tests running clusters and reads saved runs.
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
 .PHONY: release

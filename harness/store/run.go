@@ -185,8 +185,10 @@ func (r *Run) MarkLatest() error {
 	if err := root.Remove(tmp); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return storeWriteError(r.store, err)
 	}
-	if err := root.Symlink(r.id, tmp); err != nil {
-		return storeWriteError(r.store, err)
+	if root.Symlink(r.id, tmp) != nil { // on Windows, only privileged users can create links
+		if err := root.WriteFile(tmp, []byte(r.id+"\n"), 0o644); err != nil {
+			return storeWriteError(r.store, err)
+		}
 	}
 	if err := root.Rename(tmp, Latest); err != nil {
 		return errors.Join(storeWriteError(r.store, err), root.Remove(tmp))

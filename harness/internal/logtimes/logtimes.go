@@ -90,7 +90,7 @@ func (w *Writer) Cut(from, to, moved int64) error {
 			after = Mark{m.Offset - to + moved, m.Time}.appendTo(after)
 		}
 	}
-	truncated := w.file.Truncate(0)
+	truncated := os.Truncate(w.file.Name(), 0) // on Windows, a handle that appends cannot truncate
 	_, err := w.file.Write(append(append(before, first...), after...))
 	return errors.Join(truncated, err)
 }

@@ -146,7 +146,7 @@ func countKinds(cfg *config.Config, ref *sut.Ref, s sut.System) error {
 
 // IsFile distinguishes the path of a file from the name of a system.
 func IsFile(system string) bool {
-	return strings.ContainsRune(system, filepath.Separator) || strings.HasSuffix(system, ".yaml") ||
+	return strings.Contains(filepath.ToSlash(system), "/") || strings.HasSuffix(system, ".yaml") ||
 		strings.HasSuffix(system, ".yml")
 }
 

@@ -11,6 +11,6 @@ const (
 	NoWait
 )
 
-// flock does nothing. The locks separate commands that start nodes, and this operating system
-// cannot start nodes.
+// flock does nothing, since this operating system cannot lock a directory. Its only runs test a
+// running cluster, which has a lock of its own.
 func flock(*os.File, Mode) error { return nil }

@@ -176,16 +176,25 @@ func (l *Log) shorten() (err error) {
 	}
 	size, err := io.Copy(next, io.MultiReader(io.NewSectionReader(l.file, 0, l.begin),
 		strings.NewReader(notice), io.NewSectionReader(l.file, from, l.size-from)))
-	if err == nil {
-		err = os.Rename(next.Name(), l.path)
+	if err = errors.Join(err, next.Close()); err == nil {
+		err = l.replaceFile(next.Name())
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("shorten %s: %w", l.path, err), next.Close(),
-			os.Remove(next.Name()))
+		return errors.Join(fmt.Errorf("shorten %s: %w", l.path, err), os.Remove(next.Name()))
 	}
-	old := l.file
-	l.file, l.size, l.end = next, size, l.begin+int64(len(notice))
-	return errors.Join(old.Close(), l.times.Cut(l.begin, from, l.end))
+	l.size, l.end = size, l.begin+int64(len(notice))
+	return l.times.Cut(l.begin, from, l.end)
+}
+
+// replaceFile renames a file to the log, which is closed meanwhile: Windows cannot replace an open
+// file.
+func (l *Log) replaceFile(with string) error {
+	failed := errors.Join(l.file.Close(), os.Rename(with, l.path))
+	file, err := os.OpenFile(l.path, os.O_RDWR|os.O_APPEND, 0)
+	if err == nil {
+		l.file = file
+	}
+	return errors.Join(failed, err)
 }
 
 // keepAlarms adds the alarms in a part of the log to l.alarms.
