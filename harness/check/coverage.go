@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -137,7 +138,7 @@ func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whol
 				installed, met = true, met || meets(f)
 			}
 		}
-		switch missed := missedLeader(in, calls, name); {
+		switch missed := cmp.Or(uncutLeader(in, calls, name), missedLeader(in, calls, name)); {
 		case !met && counted && slices.Contains(in.Promises.Optional, name):
 			whole = false
 		case !installed && len(nemesisOps(in.History, name)) == 0:

@@ -49,9 +49,7 @@ func missedLeader(in *Input, calls []history.Call, name string) (why string) {
 	}
 	ops := nemesisOps(in.History, name)
 	for _, f := range in.timeline().Faults {
-		heal := slices.IndexFunc(ops, func(n nemesisOp) bool {
-			return n.Step == f.Step && n.op.Index > f.Index && n.Action == "heal"
-		})
+		heal := healOf(ops, f)
 		if !f.Installed || heal < 0 || !strings.HasPrefix(ops[heal].Target, "leader") {
 			continue
 		}
@@ -71,6 +69,41 @@ func missedLeader(in *Input, calls []history.Call, name string) (why string) {
 			name, leader, server, phrase.Time(write.To))
 	}
 	return why
+}
+
+// uncutLeader returns an explanation if the commands of a running cluster should have isolated the
+// leader, and each time the other nodes kept following it and writes kept succeeding. Otherwise it
+// returns "". Elections that other faults caused say nothing about these commands.
+func uncutLeader(in *Input, calls []history.Call, name string) (why string) {
+	if in.Promises.Attached == nil || !in.Promises.LeaderChange {
+		return ""
+	}
+	ops, voters := nemesisOps(in.History, name), in.Promises.Kinds.Voting(in.Promises.Nodes)
+	for _, f := range in.timeline().Faults {
+		heal := healOf(ops, f)
+		witness := slices.IndexFunc(voters, func(n string) bool {
+			return !slices.Contains(f.Nodes, n) && len(f.Effects[n].CutFrom) > 0
+		})
+		if heal < 0 || witness < 0 || !strings.HasPrefix(ops[heal].Target, "leader") {
+			continue
+		}
+		active := gap{From: f.From, To: ops[heal].op.Time}
+		leader := unchallengedLeader(in.History, voters[witness], active, active.To)
+		if !silences(f, leader, voters) || firstWrite(in.History, calls, nil, active) == nil {
+			return ""
+		}
+		why = fmt.Sprintf("No %s cut off the leader: the other nodes kept following %s, and writes "+
+			"kept succeeding. Check that attach.cut_link drops all packets from the peer, also on open "+
+			"connections.", name, leader)
+	}
+	return why
+}
+
+// healOf returns the position in ops at which the healing of f begins, or -1.
+func healOf(ops []nemesisOp, f history.Fault) int {
+	return slices.IndexFunc(ops, func(n nemesisOp) bool {
+		return n.Step == f.Step && n.op.Index > f.Index && n.Action == "heal"
+	})
 }
 
 // statusLag is how long it may take until the status of any node shows an election.

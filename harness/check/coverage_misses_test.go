@@ -34,7 +34,15 @@ func TestAFaultWithoutEffectDoesNotCount(t *testing.T) {
 	writes := func(r *run) { r.ask(0, "n2", "write", "k", history.Ok) }
 	elects := func(r *run) { r.see("status", "n3", `{"role":"leader","leader":"n3"}`) }
 	p := Promises{Nodes: []string{"n1", "n2", "n3"}, Faults: []string{"pause"}}
+	running := p
+	running.Attached, running.LeaderChange = &history.Attached{}, true
+	leaderWrites := func(r *run) { r.ask(0, "n1", "write", "k", history.Ok) }
 	testChecker(t, Coverage{}, []checkCase{
+		{name: "a command cuts no link, and another fault causes an election", promises: running,
+			want: Unknown, says: "attach.cut_link",
+			run: func(r *run) { strike(isolated, leaderWrites)(r); elects(r.wait(5000)) }},
+		{name: "a command cuts off the leader", promises: running, want: Valid,
+			run: strike(isolated, func(r *run) { elects(r); writes(r) })},
 		{name: "the cluster writes without its paused leader", promises: p, run: strike(paused, writes),
 			want: Unknown, says: "while n1 was unreachable, n2 acknowledged a write"},
 		{name: "the cluster writes without its isolated leader", promises: p, want: Unknown,

@@ -15,7 +15,8 @@ type Fault struct {
 	Name  string
 	Step  int
 	Nodes []string
-	// Installed says that it was verified to be in effect. Otherwise it may have been.
+	// Installed says that it was verified to be in effect. Otherwise it may have been. On a running
+	// cluster, a fault that cannot be verified is installed if its commands succeeded.
 	Installed bool
 	// Asked is when its injection began. From is when it was verified to be in effect, and To when it
 	// was verified to be gone; [Never] if it was not.

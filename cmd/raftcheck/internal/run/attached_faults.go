@@ -3,6 +3,7 @@ package run
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -41,7 +42,7 @@ func (s *Spec) checkFamilies() (err error) {
 func (r *running) tellNoFaults() {
 	if attached.Of(r.System) != nil && r.Plan == nil && len(r.Faults) == 0 &&
 		!slices.Contains(r.Config.Faults, "none") {
-		r.say("this run injects no faults, since the system file has no commands for them, such as " +
-			"attach.kill and attach.start")
+		r.say("this run injects no faults, since the system file has no commands for the group %s, "+
+			"such as attach.kill and attach.start", strings.Join(r.Config.Faults, " or "))
 	}
 }

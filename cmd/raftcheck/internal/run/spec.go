@@ -221,6 +221,9 @@ func (s *Spec) faultNames() []string {
 		if ok && s.Config.TimeLimit >= roomForUsual {
 			names = append(names, "usual"+params)
 		}
+		if c := attached.Of(s.System); ok && c != nil && c.Can(attached.Stop) && !c.Can(attached.Kill) {
+			names = append(names, "stop"+params) // in place of the kill
+		}
 	}
 	return names
 }

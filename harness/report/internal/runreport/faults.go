@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -41,6 +42,8 @@ type Fault struct {
 	// indeterminate.
 	Outcome string `json:"outcome"`
 	Reason  string `json:"reason,omitempty"`
+	// Unverified says why the effect of an installed fault could not be seen on a running cluster.
+	Unverified string `json:"unverified,omitempty"`
 	// From is the start of the injection, To the time at which the heal was confirmed, or the end of
 	// the history if Healed is false.
 	From   time.Duration `json:"from_ns"`
@@ -114,6 +117,20 @@ func countFaults(fs []Fault) []FaultCount {
 	return counts
 }
 
+// unverifiedNotes says which faults could not be verified, with one note for each reason.
+func unverifiedNotes(fs []Fault) (notes []string) {
+	names := map[string][]string{}
+	for _, f := range fs {
+		if f.Unverified != "" {
+			names[f.Unverified] = collect.AppendUnique(names[f.Unverified], f.Name)
+		}
+	}
+	for _, reason := range slices.Sorted(maps.Keys(names)) {
+		notes = append(notes, "could not verify "+strings.Join(names[reason], ", ")+": "+reason)
+	}
+	return notes
+}
+
 // decodeFault decodes raw into v, and reports whether the fields that a [Fault] shows are readable.
 func decodeFault(v *timeline.FaultRecord, raw json.RawMessage) bool {
 	return v.Decode(raw, &v.Step, &v.Scenario, &v.Window, &v.Action, &v.Target, &v.Outcome,
@@ -179,7 +196,7 @@ func Faults(h *history.History) []Fault {
 			f.Outcome, f.Reason = cmp.Or(v.Outcome, Indeterminate), cmp.Or(v.Reason, op.Error)
 			f.Nodes, f.Op = nonNil(v.Nodes), op.Index
 			f.Event, f.Missed = triggerIn(v.Evidence)
-			f.Point = failpointIn(v.Evidence)
+			f.Point, f.Unverified = failpointIn(v.Evidence), v.Unverified()
 			f.SyncfsUnseen = bytes.Contains(v.Evidence, []byte(`"syncfs_unseen":true`))
 			if f.Outcome == Skipped {
 				f.To = op.Time

@@ -19,3 +19,19 @@ func TestAWriteOutageBelongsToTheFaultThatCausedIt(t *testing.T) {
 		t.Errorf("got %d and %d, want 11 and 41", faults[0].WriteOutage, faults[1].WriteOutage)
 	}
 }
+
+func TestNotesNameTheUnverifiedFaults(t *testing.T) {
+	injected := func(name, fields string) history.Op {
+		return history.Op{Process: history.Nemesis, Type: history.Info, F: name,
+			Value: []byte(`{"action":"inject","outcome":"installed",` + fields + `}`)}
+	}
+	h := &history.History{Ops: history.List(
+		injected("partition-all", `"step":1,"evidence":{"unverified":"no packets"}`),
+		injected("kill", `"step":2,"evidence":{"stopped_responding":["n1"]}`),
+		injected("reactive-leader-kill", `"step":3,"evidence":{"provoked":{"unverified":"no packets"}}`),
+	)}
+	const want = "could not verify partition-all, reactive-leader-kill: no packets"
+	if got := serviceNotes(&Report{Faults: Faults(h)}); len(got) != 1 || got[0] != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -31,8 +31,10 @@ func availabilityChecked(r *Report) string {
 // serviceNotes returns what the run saw but does not blame the store for.
 func serviceNotes(r *Report) []string { return slices.Concat(splitNotes(r)) }
 
-// splitNotes returns the notes about degraded service and resources, and the notes about outages.
+// splitNotes returns the notes about unverified faults, degraded service and resources, and the
+// notes about outages.
 func splitNotes(r *Report) (suspicions, outages []string) {
+	suspicions = unverifiedNotes(r.Faults)
 	for _, row := range r.Properties {
 		switch row.Checker {
 		case check.Availability{}.Name(), check.Recovery{}.Name():

@@ -269,7 +269,9 @@ func (t *textWriter) faultReasons(fs []Fault) {
 		if f.Healed {
 			not += " on the first attempt"
 		}
-		for _, why := range []render.Fact{{f.Outcome, f.Reason}, {not, f.HealFailed}} {
+		for _, why := range []render.Fact{
+			{f.Outcome, f.Reason}, {not, f.HealFailed}, {"not verified", f.Unverified},
+		} {
 			if why.Value != "" {
 				all = render.ByReason(all, f.Name+" "+why.Name+": "+why.Value, f.Name)
 			}
