@@ -3,6 +3,7 @@ package harness_test
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/driver"
+	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/attached"
@@ -74,6 +76,8 @@ func runAttached(t *testing.T, clients remoteClients) (*history.History, error) 
 	times := timing.New(timing.Settings{Work: 10 * time.Second, Planned: true, Recovery: limit,
 		Availability: limit, Boot: 90 * time.Second, Steps: 2}, timing.Store{})
 	test.Spec.System, test.Spec.LogDir = runningStore{store}, dir
+	test.Operations = generator.Stagger(25, rand.New(rand.NewPCG(1, 1)), test.Operations)
+	test.Readers = harness.Readers{Rate: 5, Rand: rand.New(rand.NewPCG(1, 2))}
 	test.Timing = func() timing.Timing { return times }
 	test.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,
 	) (_ harness.Clients, err error) {
@@ -113,9 +117,9 @@ func TestARunningClusterGetsOnlyTheTimeThatItNeeds(t *testing.T) {
 		faults  int
 		within  time.Duration
 	}{
-		{"a fast store", remoteClients{}, check.Valid, 2, 14 * time.Second},
-		{"other clients write", remoteClients{otherWriters: true}, check.Valid, 2, 15 * time.Second},
-		{"a boot takes a minute", remoteClients{boot: time.Minute}, check.Valid, 2, 75 * time.Second},
+		{"a fast store", remoteClients{}, check.Valid, 2, 20 * time.Second},
+		{"other clients write", remoteClients{otherWriters: true}, check.Valid, 2, 20 * time.Second},
+		{"a boot takes a minute", remoteClients{boot: time.Minute}, check.Valid, 2, 85 * time.Second},
 		{"a node never returns", remoteClients{boot: time.Hour}, check.Invalid, 1, 3 * time.Minute},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

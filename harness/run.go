@@ -42,7 +42,9 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 	}
 	spec, alarms := t.Spec, newAlarmReader(patterns, t.Spec.Lines)
 	spec.Lines = alarms.read
-	t.Stopwatch.Begin("start")
+	if t.Stopwatch.Begin("start"); t.wasRunning() {
+		t.Stopwatch.Doing("connecting to the cluster")
+	}
 	var c cluster.Cluster
 	err = recovered(t.Log, func() (err error) {
 		c, err = t.Runtime.Up(ctx, spec)
@@ -56,7 +58,9 @@ func Run(ctx context.Context, t *Test) (*Outcome, error) {
 		system: capability.Of(t.Spec.System)}
 	err = recovered(t.Log, func() error { return r.drive(ctx) })
 	r.out.Interrupted = ctx.Err() != nil
-	r.Stopwatch.Begin("remove")
+	if r.Stopwatch.Begin("remove"); r.wasRunning() {
+		r.Stopwatch.Doing("disconnecting from the cluster")
+	}
 	r.out.TornDown = r.tearDown(ctx)
 	return &r.out, err
 }

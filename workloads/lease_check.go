@@ -65,7 +65,7 @@ func judgeLeases(_ context.Context, j *judge.Judgement) (untested string, err er
 		}
 	}
 	j.Result.Summary = fmt.Sprintf("%d leases with %d renewals; %d expired", granted, renewed, expired)
-	if j.Promises.Attached.IsPassive() {
+	if j.Promises.Attached.IsPassive() && expired > 0 {
 		j.Result.Notes = append(j.Result.Notes,
 			"early expiry of leases was not checked, since something else may have shifted clocks")
 	}

@@ -75,3 +75,18 @@ func TestPromisesOfARunningCluster(t *testing.T) {
 		})
 	}
 }
+
+func TestANodeThatIsDownAtTheEndIsNoOutageOfARunningCluster(t *testing.T) {
+	for key, wantOutage := range map[string]bool{"served": false, "never served": true} {
+		r := &run{}
+		r.h.Header = history.Header{Nodes: []string{"n1", "n2"}, AvailabilityLimit: time.Second,
+			Attached: &history.Attached{Passive: true}}
+		r.see("phase", "", `"final"`).ask(0, "n1", "read", "served", history.Ok)
+		r.askAndFail("n2", "read", key, 50)
+		res := Availability{}.Check(t.Context(), &Input{History: &r.h, Promises: PromisesOf(&r.h)})
+		if got := res.Validity != Valid || len(res.Notes) > 0; got != wantOutage {
+			t.Errorf("a key that is %s: got %v %q, want an outage: %t", key, res.Validity, res.Notes,
+				wantOutage)
+		}
+	}
+}

@@ -30,7 +30,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	all := run.OfCluster(limit)
 	unproved := withVerdict(all, outage.Undecided, outage.Exempt)
 	groups := byExemption(unproved)
-	longest, _ := run.Requests.LongestOutage()
+	longest, _ := run.Requests.ForCluster(in.History).LongestOutage()
 	checked, worked := run.Checked(limit)
 	exemptions := map[string]int{}
 	var notes []string

@@ -161,7 +161,7 @@ func (r *Run) Completion(req service.Request) *history.Op {
 // OfCluster returns the outages of the cluster: of all requests, of its reads and its writes, and
 // of each function.
 func (r *Run) OfCluster(limit time.Duration) []Outage {
-	return r.find(limit,
+	return r.find(r.Requests.ForCluster(r.history), limit,
 		func(service.Request) service.Scope { return service.Scope{} },
 		service.ByAccess, byFunction)
 }
@@ -173,7 +173,7 @@ func (r *Run) OfNodesAndKeys(limit time.Duration) []Outage {
 		request = service.Request
 		scope   = service.Scope
 	)
-	all := r.find(limit,
+	all := r.find(r.Requests, limit,
 		func(req request) scope { return scope{Node: req.Node} },
 		func(req request) scope { return scope{Node: req.Node, Access: req.Access, F: req.F} },
 		func(req request) scope { return scope{Key: req.Key} },
@@ -230,11 +230,12 @@ func (r *Run) of(scope service.Scope, requests service.Requests, limit time.Dura
 
 // find returns the outages of the scopes of each grouping. Wider groupings come first, so that an
 // outage is not listed again for each part of its scope.
-func (r *Run) find(limit time.Duration, groupings ...func(service.Request) service.Scope,
+func (r *Run) find(
+	among service.Requests, limit time.Duration, groupings ...func(service.Request) service.Scope,
 ) (all []Outage) {
 	listed := map[string][]Outage{} // by place
 	for _, scopeOf := range groupings {
-		for scope, requests := range r.Requests.GroupBy(scopeOf) {
+		for scope, requests := range among.GroupBy(scopeOf) {
 			for _, o := range r.of(scope, requests, limit) {
 				if !slices.ContainsFunc(listed[scope.Place()], o.repeats) {
 					all, listed[scope.Place()] = append(all, o), append(listed[scope.Place()], o)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
 // Gap is a time without a success. It starts with a success or, if no request was pending then,
@@ -56,6 +57,24 @@ func (rs Requests) Gaps() iter.Seq[Gap] {
 			previous = next
 		}
 	}
+}
+
+// ForCluster returns the requests of h that show whether the cluster served. A passive run may end
+// with a node that is down, and then repeats only the final reads that other nodes have served.
+func (rs Requests) ForCluster(h *history.History) Requests {
+	if !h.Header.Attached.IsPassive() {
+		return rs
+	}
+	final, served := timeline.Phase(h, "final"), map[Scope]time.Duration{}
+	for _, r := range slices.Backward(rs) {
+		if r.From >= final && r.Succeeded {
+			served[Scope{F: r.F, Key: r.Key}] = r.To
+		}
+	}
+	return rs.Where(func(r Request) bool {
+		first, ok := served[Scope{F: r.F, Key: r.Key}]
+		return !ok || r.Succeeded || r.To <= first
+	})
 }
 
 // LongestOutage returns the longest gap of the cluster's reads, of its writes or of both, and the

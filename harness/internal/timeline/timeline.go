@@ -126,7 +126,7 @@ func New(h *history.History) *Timeline {
 	t.electionTime = min(t.boot, cmp.Or(h.Header.AvailabilityLimit/2, t.boot))
 	t.reboot, t.attached, t.recovery = t.boot, h.Header.Attached, h.Header.RecoveryLimit
 	if t.attached != nil { // the run has seen no boot
-		t.reboot, t.electionTime = max(t.boot, t.attached.BootLimit), h.Header.AvailabilityLimit/2
+		t.boot, t.reboot, t.electionTime = 0, t.attached.BootLimit, h.Header.AvailabilityLimit/2
 	}
 	t.shortDelay = shortDelay(h.Header.AvailabilityLimit)
 	if lost := Observed(h, history.HelperLost); len(lost) > 0 {

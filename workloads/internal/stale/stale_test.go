@@ -225,9 +225,12 @@ func TestAStaleFinalReadOfAnInterruptedRunProvesNoLoss(t *testing.T) {
 	in := historyOf([]call{{0, "write", "a", 1, 1, 2, ok}, {0, "write", "a", 2, 3, 4, ok},
 		{9, "read", "a", 1, finalAt + 1, finalAt + 2, ok}}, sut.Eventual)
 	for limit, want := range map[time.Duration]check.Validity{
-		finalAt / 2: check.Invalid, 2 * finalAt: check.Unknown,
+		finalAt / 2: check.Invalid, 2 * finalAt: check.Unknown, 0: check.Unknown,
 	} {
-		in.Promises.RecoveryLimit = limit
+		in.Promises.RecoveryLimit, in.Promises.Attached = limit, nil
+		if limit == 0 { // something else may still cut the node off
+			in.Promises.Attached = &history.Attached{Passive: true}
+		}
 		res := Without(linearizability.NewChecker(linearizability.Options{})).Check(t.Context(), in)
 		if res.Validity != want {
 			t.Errorf("with %v to converge: got %v (%s), want %v", limit, res.Validity, res.Reason, want)

@@ -117,7 +117,7 @@ func figures(
 	f.Total = total.count("")
 	if f.Times == "" {
 		f.Rate = okRate(h, calls, f.Total.Ok)
-		longest, scope := requests.LongestOutage()
+		longest, scope := requests.ForCluster(h).LongestOutage()
 		f.Unavailable, f.UnavailableFor = longest, string(scope.Access)
 	}
 	return f

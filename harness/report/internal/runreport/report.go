@@ -210,7 +210,9 @@ func Build(in Input) *Report {
 	if r.Figures.Times == "" {
 		r.series = newSeries(h, calls)
 	}
-	r.logs = readLogs(in.Dir, r.Run.Nodes)
+	if a := r.Run.Attached; a == nil || a.Logs {
+		r.logs = readLogs(in.Dir, r.Run.Nodes)
+	}
 	r.pictures = pictures(in.Dir)
 	r.Usage, r.Phases = readUsage(in.Dir, r.Run.Concurrency), readPhases(in.Dir)
 	if r.Tested != nil {

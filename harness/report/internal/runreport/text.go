@@ -68,6 +68,9 @@ func (r *Report) WriteText(w io.Writer, opt Options) error {
 		return t.w.Flush()
 	}
 	t.line(t.paint(OutcomeOf(r), VerdictWord(r)) + "  " + render.Plain(r.about()))
+	for _, f := range attachedFacts(r) {
+		t.wrappedFact(f.Name, f.Value)
+	}
 	if note := r.Figures.timesNote(); note != "" && len(r.findings()) > 0 {
 		t.para("  ", note)
 	}
