@@ -249,7 +249,7 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 	}
 	// A reactive fault waits for a leader, and then for its successor.
 	limit := n.env.stepLimit() + 2*n.env.electionTime()
-	limit += time.Duration(len(n.Members())) * n.env.bootLimit // for a rolling restart
+	limit += time.Duration(len(n.env.all())) * n.env.bootLimit // for a rolling restart
 	ctx, cancel := n.env.waits.begin(ctx, limit, n.describe(v.Step)+" to be "+v.Action+"ed")
 	defer cancel()
 	risky := v.Majority == nil
