@@ -84,8 +84,8 @@ func (b prefixBackend) Do(
 	return result, err
 }
 
-// prefixSteps adds a prefix to the keys in a transaction of the workload "append", which ignores the
-// keys in the response. It also returns the plain keys that the transaction writes.
+// prefixSteps adds a prefix to the keys in a transaction of the workload "append", which ignores
+// the keys in the response. It also returns the plain keys that the transaction writes.
 func prefixSteps(prefix string, txn json.RawMessage) (_ []byte, written []string, err error) {
 	var steps [][3]json.RawMessage // the function, the key and the value
 	err = json.Unmarshal(txn, &steps)

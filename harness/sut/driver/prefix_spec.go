@@ -76,7 +76,7 @@ func (s *spec) checkConfined() error {
 	return errors.Join(wrong...)
 }
 
-// keysToConfine returns what the requests of a workload lack to be used in a running cluster, or "".
+// keysToConfine returns what the requests of a workload lack for a running cluster, or "".
 func (s *spec) keysToConfine(workload string) string {
 	if s.Attach == nil {
 		return ""
