@@ -145,6 +145,35 @@ func TestOnlyANamedFileAttaches(t *testing.T) {
 	}
 }
 
+func TestCachedPlansRunOnlyOnTheClusterOfTheSuite(t *testing.T) {
+	otherRequests := serveMarked(t)
+	other, _ := os.Getwd()
+	serveMarked(t)
+	addFile(t, "once.yaml", strings.Replace(markedSuite, "[1, 2]", "[1]", 1))
+	executeLine(t.Context(), "suite once.yaml --budget 1ms")
+	ledgers, _ := filepath.Glob("store/suite/open/*.json")
+	if len(ledgers) != 1 {
+		t.Fatalf("got the ledgers %q, want one", ledgers)
+	}
+	text := markedSettings + markedSteps + "nodes: 1\nsystem: " + other + "/s.yaml\n"
+	const plan = `{"system": "s.yaml", "failure": %q, "file": "%[1]s.yaml", "text": %q}`
+	ledger := fmt.Appendf(nil, `{"schema": 1, "suite": "once.yaml", "open": [%s, %s]}`,
+		fmt.Sprintf(plan, "elsewhere", text),
+		fmt.Sprintf(plan, "option", text+"system_options: {zone: c}\n"))
+	if err := os.WriteFile(ledgers[0], ledger, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	executeLine(t.Context(), "suite once.yaml --budget 1ms")
+	_, out := executeLine(t.Context(), "suite once.yaml --resume")
+	if !strings.Contains(out, "running the saved plan of elsewhere") ||
+		!strings.Contains(out, "it needs the option zone=c") {
+		t.Errorf("want one plan to run, and the other plan to be blocked:\n%s", out)
+	}
+	if otherRequests.Load() > 0 || os.Remove(other+"/marker") == nil {
+		t.Error("the night touched the cluster that only its cache names")
+	}
+}
+
 func TestAFailedHealComesFirst(t *testing.T) {
 	for _, c := range []struct {
 		line, verdict, report string

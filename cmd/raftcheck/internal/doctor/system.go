@@ -147,7 +147,8 @@ func (t *Trial) WritePromises(w io.Writer) {
 		}
 		fmt.Fprintln(w, terminal.Sanitize("  "+who+": "+reason))
 		for _, checker := range unseen[reason] {
-			if remedy := remedies[checker]; remedy != "" && t.isFile {
+			if remedy := remedies[checker]; remedy != "" && t.isFile &&
+				(checker != "trace-elections" || !t.spec.Attaches()) {
 				fmt.Fprintln(w, "    "+remedy)
 			}
 		}

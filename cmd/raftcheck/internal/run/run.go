@@ -346,7 +346,7 @@ func (r *running) open() (err error) {
 // save saves the configuration and the plan.
 func (r *running) save() (history.Header, error) {
 	h, err := r.header()
-	h.Planted, h.MustServe = PlantedNotice(r.Config.Control), r.MustServe && h.Attached == nil
+	h.Planted, h.MustServe = PlantedNotice(r.Config.Control), r.MustServe
 	return h, errors.Join(err, r.saveNotice(h.Planted), r.dir.WriteJSON(store.ConfigFile, r.Config),
 		r.dir.WriteJSON(store.ScheduleFile, r.Plan))
 }

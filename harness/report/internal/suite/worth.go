@@ -70,6 +70,8 @@ func (s *Suite) ruledOutFacts(system string) (facts []render.Fact) {
 
 // testedSum is the sum of what the runs of one system tested.
 type testedSum struct {
+	startedNodes bool // some run was not on a running cluster
+
 	made, counted int            // runs that were made, and those with a verdict and counts
 	events        map[string]int // by kind
 	watched       map[string]int // the runs that could show each kind
@@ -90,6 +92,7 @@ func (s *Suite) sumTested(system string) *testedSum {
 			continue
 		}
 		sum.made++
+		sum.startedNodes = sum.startedNodes || !r.Attached
 		if r.Search {
 			sum.searched++
 		}
@@ -173,6 +176,9 @@ type eventKind struct {
 // adviceFor returns advice on how to make a night inject a fault. key is what the fault needs in a
 // system file, or "". A search chooses its faults at random, so it may only need more time.
 func (t *testedSum) adviceFor(fault, key string) string {
+	if !t.startedNodes && key != "" { // disks and members
+		return "that needs nodes that raftcheck starts itself"
+	}
 	advice := "add " + fault + " to the faults"
 	if t.searched > 0 {
 		advice = fmt.Sprintf("the search made %d %s: raise the budget, and do not leave out %s",
