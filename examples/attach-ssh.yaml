@@ -8,7 +8,7 @@ attach:
   endpoints: ["etcd1.test:2379", "etcd2.test:2379", "etcd3.test:2379"]
   names: [etcd1, etcd2, etcd3] # of the members
   # The second command of each pair must succeed even if there is nothing to undo.
-  # The stop keeps systemd from restarting the node.
+  # The stop keeps the node down. With a short RestartSec, systemd may restart it briefly first.
   kill: [ssh, -F, attach/ssh_config, "{{.Node.Addr}}",
     "sudo sh -c 'systemctl kill -s KILL etcd; systemctl stop etcd'"]
   # reset-failed resets systemd's limit on starts. Without --no-block, a start waits for a quorum.
