@@ -77,7 +77,7 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 // bootCondition says what a cluster that does not serve yet is waiting for.
 func (r *run) bootCondition(answers map[sut.NodeID]sut.Status) string {
 	var silent []string
-	for _, n := range r.cluster.Nodes() {
+	for _, n := range r.system.Reachable(r.cluster.Nodes()) {
 		if _, answered := answers[n.ID]; !answered {
 			silent = append(silent, string(n.ID))
 		}
@@ -155,7 +155,7 @@ func (r *run) notReady(
 	if why := accessProblem(all, &system); why != "" && len(all) == len(r.cluster.Nodes()) {
 		return &BootError{Text: fmt.Sprintf("there was no single primary after %v: %s", limit, why)}
 	}
-	for _, n := range r.cluster.Nodes() {
+	for _, n := range r.system.Reachable(r.cluster.Nodes()) {
 		var text string
 		switch st, answered := all[n.ID]; {
 		case !answered:

@@ -69,7 +69,8 @@ func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, 
 	rounds := 0 // quiescent rounds in a row; some nodes report a digest only when idle
 	all, _ = w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
 		rounds++
-		agree, quiescent := agreement(all, len(in.survivors(in.members)), &r.system)
+		asked := in.survivors(r.system.Reachable(in.members))
+		agree, quiescent := agreement(all, len(asked), &r.system)
 		if !quiescent && r.wasRunning() && r.now() >= began+idleWait {
 			// It is enough that each node has our writes. In a passive run, a node may even be down.
 			quiescent = r.Nemesis == nil || agree && len(w.applied.behind(all)) == 0

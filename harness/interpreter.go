@@ -118,7 +118,7 @@ func newInterpreter(
 	if t.wasRunning() {
 		in.watch.busyUntil = history.Never
 	}
-	in.restarts = newRestartWatch(t.times().Faults)
+	in.restarts = newRestartWatch(t.times().Faults, in.works)
 	in.lulls = lulls{length: t.Lull, hasRequired: t.HasRequired}
 	in.kinds = capability.Of(t.Spec.System).Kinds.Strings()
 	in.certainFailure = t.CertainFailure

@@ -16,6 +16,10 @@ type restartWatch struct {
 	times       timing.Faults
 	namesLeader map[string]bool // has the nodes that have reported a status
 	away        map[string]bool // the nodes that have exited, and are not ready again
+	// hiddenExited says that a node behind a load balancer has exited. Its return cannot be seen, so
+	// it may be booting whenever works returns false.
+	hiddenExited bool
+	works        func() bool
 
 	isPaused bool
 	waited   time.Duration // the length of the current pause
@@ -24,8 +28,9 @@ type restartWatch struct {
 	excused  time.Duration // the latest time at which a node was allowed to be booting
 }
 
-func newRestartWatch(times timing.Faults) restartWatch {
-	return restartWatch{times: times, namesLeader: map[string]bool{}, away: map[string]bool{}}
+func newRestartWatch(times timing.Faults, works func() bool) restartWatch {
+	return restartWatch{times: times, works: works, namesLeader: map[string]bool{},
+		away: map[string]bool{}}
 }
 
 // observe follows exits and statuses. As for checkers, a node is ready when it responds, and knows
@@ -36,6 +41,8 @@ func (w *restartWatch) observe(op *history.Op) {
 	case w.times.Boot == 0:
 	case op.F == "exit" && hasStatus:
 		w.away[op.Node] = true
+	case op.F == "exit":
+		w.hiddenExited = true
 	case op.F == "status" && json.Unmarshal(op.Value, &status) == nil:
 		if status.KnowsLeader() || !named {
 			w.namesLeader[op.Node] = status.KnowsLeader()
@@ -51,7 +58,7 @@ func (w *restartWatch) update(now time.Duration, isFaultFree bool) {
 		w.paused += now - w.updated
 		w.excused = now - max(w.waited-w.times.Boot, 0)
 	}
-	w.updated, w.isPaused = now, len(w.away) > 0 && isFaultFree
+	w.updated, w.isPaused = now, isFaultFree && (len(w.away) > 0 || w.hiddenExited && !w.works())
 	if !w.isPaused {
 		w.waited = 0
 	}

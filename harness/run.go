@@ -134,7 +134,7 @@ func (r *run) drive(ctx context.Context) error {
 	defer r.marking.Wait()
 	defer abort(nil)
 	defer r.watchHelpers(ctx, clients, abort)()
-	w := newWatcher(clients, nodes, r.now)
+	w := newWatcher(clients, r.system.Reachable(nodes), r.now)
 	w.system, w.lastLogLines, w.alarms = r.system, r.lastLogLines, r.alarms.found
 	r.Stopwatch.Begin("boot")
 	if err := r.boot(ctx, w); err != nil {

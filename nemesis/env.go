@@ -71,7 +71,7 @@ func (e *Env) all() []sut.NodeID {
 }
 
 func (e *Env) nodes() []sut.Node {
-	all := e.Cluster.Nodes()
+	all := e.firstNodes()
 	if r, ok := e.Cluster.(cluster.Reserve); ok {
 		all = append(all, r.Spares()...)
 	}

@@ -41,7 +41,7 @@ type nodeKind struct {
 // nodeKindsOf returns the kinds of node of s, which may be nil; nil if all nodes are alike.
 func nodeKindsOf(s sut.System) (all []nodeKind) {
 	has := capability.Of(s)
-	numbered := has.Kinds
+	numbered := kindsOf(s)
 	var nodes []sut.Node // a plan is generated before the nodes have their addresses
 	for _, k := range numbered {
 		for _, id := range k.Nodes {

@@ -69,12 +69,12 @@ func (m *members) init(e *Env) {
 	}
 	m.joined, m.lost, m.reserved =
 		map[sut.NodeID]bool{}, map[sut.NodeID]bool{}, map[sut.NodeID]bool{}
-	for _, n := range e.Cluster.Nodes() {
+	for _, n := range e.firstNodes() {
 		m.voters = append(m.voters, n.ID)
 		m.joined[n.ID] = true
 	}
 	has := capability.Of(e.System)
-	m.kinds, m.sharded, m.described = has.Kinds, has.Sharded, nodeKindsOf(e.System)
+	m.kinds, m.sharded, m.described = kindsOf(e.System), has.Sharded, nodeKindsOf(e.System)
 	m.voters = m.kinds.Voting(m.voters)
 	m.founders = m.voters
 }

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/capability"
 )
 
 // Schedule is the whole fault plan of a run. The same seed and the same [Wishes] give the same
@@ -152,7 +151,7 @@ func (w Wishes) Check() error {
 		}
 		once.Steps = append(once.Steps, Step{Fault: f.Name()}, Step{Fault: f.Name()})
 	}
-	nodes := w.Nodes + len(capability.Of(w.System).Kinds.NonVoters()) + once.Spares(w.Nodes)
+	nodes := w.Nodes + len(kindsOf(w.System).NonVoters()) + once.Spares(w.Nodes)
 	for _, f := range w.Faults {
 		for _, t := range targetsOf(f, w.Nodes) {
 			if !t.exists(nodes) {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/document"
 )
 
@@ -129,7 +128,7 @@ func (c Catalog) DecodeSteps(
 	if err := errors.Join(errs...); err != nil {
 		return s, err
 	}
-	nodes := n + len(capability.Of(system).Kinds.NonVoters()) + s.Spares(n)
+	nodes := n + len(kindsOf(system).NonVoters()) + s.Spares(n)
 	for i, step := range s.Steps {
 		if !step.Target.exists(nodes) {
 			errs = append(errs, steps[i].At("target").Errorf(

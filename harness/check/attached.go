@@ -26,5 +26,5 @@ func (in *Input) whyHidden(c Checker) string {
 			return "raftcheck cannot see these nodes exit, and has no logs without attach.log"
 		}
 	}
-	return ""
+	return in.whyHiddenByBalancer(c)
 }

@@ -101,7 +101,7 @@ func (Coverage) lostTooMany(in *Input) bool {
 	members := in.finalMembers()
 	left := slices.DeleteFunc(slices.Clone(members), func(node string) bool {
 		x := in.timeline().LastExit(node)
-		return x != nil && x.Back == history.Never
+		return x != nil && x.Back == history.Never && !in.Promises.Attached.Hides(node)
 	})
 	return len(members) > 0 && !in.timeline().Topology(members).Suffice(left)
 }
@@ -191,7 +191,7 @@ func (Coverage) answers(in *Input, calls []history.Call, missing *findings) {
 
 // changes checks that there was a restart and a leader change, if they were intended.
 func (Coverage) changes(in *Input, missing *findings) {
-	if in.Promises.Restart && !slices.ContainsFunc(in.timeline().Exits,
+	if in.Promises.Restart && !in.seesOnlyBalancer() && !slices.ContainsFunc(in.timeline().Exits,
 		func(x timeline.Exit) bool { return x.Back != history.Never }) {
 		missing.add("", class.NoRestart, "No node was seen to come back after its process had ended.")
 	}
@@ -206,7 +206,7 @@ func (Coverage) logs(in *Input, missing *findings) {
 	if in.Dir == nil || in.whyHidden(NodeHealth{}) != "" {
 		return
 	}
-	for _, node := range in.Promises.Nodes {
+	for _, node := range in.nodesWithLogs() {
 		if _, err := fs.Stat(in.Dir, nodelog.Path(node)); err != nil {
 			missing.add(node, class.LogMissing, "There is no log of %s.", node)
 		}

@@ -32,7 +32,7 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 	for op := range in.History.Ops.All() {
 		patterns.NoteWritten(&op)
 	}
-	exits, nodes := in.visibleExits(), in.Promises.Nodes
+	exits, nodes := in.visibleExits(), in.nodesWithLogs()
 	res.Findings = bootFindings(in)
 	if in.Dir == nil {
 		for _, node := range nodes {

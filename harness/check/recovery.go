@@ -179,7 +179,7 @@ func (r *recoveryCheck) comebacks() (all []comeback) {
 	for _, node := range in.finalMembers() {
 		if scope := (service.Scope{Node: node}); end.MustServe(node) {
 			add(scope, r.afterHeal.Where(scope.Includes))
-		} else {
+		} else if !in.Promises.Attached.Hides(node) {
 			all = append(all, r.statusComeback(node))
 		}
 	}

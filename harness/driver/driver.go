@@ -51,8 +51,13 @@ type Local struct {
 
 type boundConn struct {
 	sut.Conn
-	node sut.NodeID
+	node     sut.NodeID
+	failures int // counted only for a load balancer
 }
+
+// failuresPerConn is the number of failed operations after which a client reconnects to a load
+// balancer, which may have tied the connection to a node that no longer serves.
+const failuresPerConn = 3
 
 // NewLocal returns a Local. Each operation is cancelled after timeout. now is the clock for the
 // times of operations.
@@ -103,7 +108,10 @@ func (l *Local) Do(ctx context.Context, op history.Op) Done {
 	if hint, ok := conn.Conn.(LeaderHint); ok {
 		d.Leader = hint.Leader()
 	}
-	if done.Type == history.Info {
+	if done.Type == history.Fail && l.has.Balancer != "" {
+		conn.failures++
+	}
+	if done.Type == history.Info || conn.failures == failuresPerConn {
 		l.drop(op.Process)
 	}
 	return d

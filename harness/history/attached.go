@@ -9,6 +9,8 @@ type Attached struct {
 	Endpoints map[string]string `json:"endpoints"`
 	// Prefix is what the store has before each key of the history, or before the name of the table.
 	Prefix string `json:"prefix,omitempty"`
+	// LoadBalancer is the node that passed each request on to an unknown node, or may have done so.
+	LoadBalancer string `json:"load_balancer,omitempty"`
 	// Logs says that the logs of the nodes were read during the run.
 	Logs bool `json:"logs,omitempty"`
 	// Passive says that the run has no faults of its own. Something else may have disturbed the

@@ -4,6 +4,7 @@
 package attached
 
 import (
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -15,6 +16,9 @@ const Runtime = "attach"
 // Cluster is a cluster that raftcheck did not start.
 type Cluster struct {
 	Nodes []Node
+	// Balancer is the load balancer that gets all requests of clients; its ID is "" if there is none.
+	// It is among Nodes only if the nodes behind it are unknown, and then stands in for them.
+	Balancer Node
 	// Commands has a function for each action that the user has given a command for. The function
 	// returns the program and its arguments, which contain no secret.
 	Commands map[Action]func(Call) ([]string, error)
@@ -28,7 +32,8 @@ type Cluster struct {
 // Node is a node of a [Cluster].
 type Node struct {
 	ID sut.NodeID
-	// Name is the user's name for the node, and Endpoint is its host and port.
+	// Name is the user's name for the node, and Endpoint is its host and port. Endpoint is "" if a
+	// load balancer hides the node.
 	Name, Endpoint string
 }
 
@@ -67,3 +72,11 @@ func Of(s sut.System) *Cluster {
 
 // Can reports whether the cluster has a command for an action.
 func (c *Cluster) Can(a Action) bool { return c.Commands[a] != nil }
+
+// WithBalancer returns the nodes, followed by the load balancer in front of them.
+func (c *Cluster) WithBalancer() []Node {
+	if c.Balancer.ID == "" || slices.Contains(c.Nodes, c.Balancer) {
+		return c.Nodes
+	}
+	return append(slices.Clip(c.Nodes), c.Balancer)
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/topology"
 )
 
@@ -25,6 +26,10 @@ type Set struct {
 
 	Kinds   topology.Kinds[sut.NodeID]
 	Sharded bool // there are several Raft groups
+
+	// Balancer is the load balancer of a running cluster, or "". It hides the nodes in hidden.
+	Balancer sut.NodeID
+	hidden   []sut.NodeID
 
 	// ClientsAreProcesses says that each client is a separate process.
 	ClientsAreProcesses bool
@@ -92,6 +97,7 @@ func Of(s sut.System) Set {
 	if finder, ok := s.(standbyFinder); ok {
 		c.FindsStandbys, c.RolesByAccess = finder.FindsStandbys()
 	}
+	c.addBalancer(attached.Of(s))
 	_, c.Timed = s.(sut.Timing)
 	c.Builder, _ = s.(sut.Builder)
 	c.Acquainted, _ = s.(sut.Acquainted)

@@ -32,7 +32,7 @@ func (c Set) Meaningful(id sut.NodeID, st sut.Status) sut.Status {
 	if !c.FindsStandbys && !c.HasPrimary() || !c.Kinds.Of(id).Serves {
 		st.Access = ""
 	}
-	if !c.Kinds.Of(id).Votes {
+	if !c.Kinds.Of(id).Votes || id == c.Balancer {
 		return sut.Status{ID: id, Access: st.Access}
 	}
 	if c.RolesByAccess && c.Leaderless {

@@ -48,7 +48,7 @@ func (r Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, er
 	c := &running{described: described, journal: j, hosts: map[sut.NodeID]*host{},
 		exits: make(chan cluster.Exit, exitBuffer)}
 	c.failure, c.fail = context.WithCancelCause(context.WithoutCancel(ctx))
-	for _, n := range described.Nodes {
+	for _, n := range described.WithBalancer() {
 		c.hosts[n.ID] = &host{cluster: c, id: n.ID}
 	}
 	if err := c.forLogs(func(h *host) error { return h.streamLog(ctx, spec) }); err != nil {
@@ -75,7 +75,7 @@ type running struct {
 }
 
 func (c *running) Nodes() (nodes []sut.Node) {
-	for _, n := range c.described.Nodes {
+	for _, n := range c.described.WithBalancer() {
 		nodes = append(nodes, sut.Node{ID: n.ID})
 	}
 	return nodes

@@ -1,6 +1,7 @@
 package attach
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -49,9 +50,10 @@ func beginJournal(ctx context.Context, system string, c *attached.Cluster) (*jou
 	}
 	var endpoints []string
 	for _, n := range c.Nodes {
-		endpoints = append(endpoints, n.Endpoint)
+		endpoints = append(endpoints, cmp.Or(n.Endpoint, c.Balancer.Endpoint))
 	}
 	slices.Sort(endpoints)
+	endpoints = slices.Compact(endpoints)
 	name := fmt.Sprintf("undo-%.8x.json", sha256.Sum256(fmt.Append(nil, endpoints)))
 	j, err := openJournal(ctx, filepath.Join(dir, name))
 	if err != nil {

@@ -27,12 +27,14 @@ var exemptions = []struct {
 	{"hindered leader", Exempt, hinderedLeader},
 	{"no standby", Exempt, noStandby},
 	{"fault active", Exempt, faultActive},
+	{"load balancer", Exempt, loadBalancer},
 	{"new election", Exempt, newElection},
 	{"bounded delay", Exempt, boundedDelay},
 	{"few requests", Exempt, fewRequests},
 	{"declined", Exempt, declined},
 	{"unsuitable requests", Undecided, unsuitableRequests},
 	{"node not asked", Undecided, nodeNotAsked},
+	{"leader not asked", Undecided, leaderNotAsked},
 	{"busy machine", Undecided, busyMachine},
 }
 

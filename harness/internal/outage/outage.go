@@ -266,7 +266,7 @@ func (r *Run) Checked(limit time.Duration) (checked, worked time.Duration) {
 	if limit == 0 {
 		return 0, work.Length()
 	}
-	exempt := append(work.Without(r.quorums), r.noStandby...)
+	exempt := slices.Concat(work.Without(r.quorums), r.noStandby, r.misrouted(work))
 	for _, h := range r.hindrances {
 		if !r.isBounded(h, limit) {
 			exempt = append(exempt, h.Stretch)

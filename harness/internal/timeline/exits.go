@@ -88,9 +88,21 @@ func (t *Timeline) addExits(h *history.History) {
 			}
 		}
 		t.add(node, Span{State: state, From: at, To: min(restarted, x.Back), Cause: x.Cause})
+		if h.Header.Attached.Hides(node) {
+			t.addHiddenBoot(x, restarted)
+			continue
+		}
 		t.add(node, Span{State: Booting, From: restarted, To: x.Back, Cause: x.Cause,
 			neverCameBack: x.Back == history.Never && lastServed(h)-t.reboot > restarted})
 		t.addWarmUp(x, restarted, statuses)
+	}
+}
+
+// addHiddenBoot gives a node behind a load balancer its whole time to boot, since its return cannot
+// be seen.
+func (t *Timeline) addHiddenBoot(x *Exit, restarted time.Duration) {
+	if x.Back = history.Never; restarted != history.Never {
+		t.add(x.Op.Node, Span{State: Unknown, From: restarted, To: restarted + t.reboot, Cause: x.Cause})
 	}
 }
 

@@ -39,7 +39,8 @@ const (
 	Exited
 	// Outside: it is not a member, or has just become a member and not answered since.
 	Outside
-	// Unknown: raftcheck lost one of its own processes and cannot observe the nodes.
+	// Unknown: raftcheck lost one of its own processes and cannot observe the nodes, or a node behind
+	// a load balancer may still be booting.
 	Unknown
 )
 

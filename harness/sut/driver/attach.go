@@ -19,6 +19,8 @@ type attachSpec struct {
 	Endpoints []string `json:"endpoints"`
 	Names     []string `json:"names"` // by default the hosts of the endpoints
 
+	LoadBalancer string `json:"load_balancer"`
+
 	Timeout      time.Duration `json:"timeout"`
 	Kill         []text        `json:"kill"`
 	Stop         []text        `json:"stop"`
@@ -101,7 +103,13 @@ func (s *System) Attached() *attached.Cluster {
 		Commands: map[attached.Action]func(attached.Call) ([]string, error){}}
 	all := s.exampleNodes(0)
 	for i, n := range s.nodesOf(all, all) {
-		c.Nodes = append(c.Nodes, attached.Node{ID: all[i].ID, Name: n.Name, Endpoint: a.Endpoints[i]})
+		described := attached.Node{ID: all[i].ID, Name: n.Name, Endpoint: a.allEndpoints()[i]}
+		if described.ID == a.balancer() {
+			c.Balancer = described
+		}
+		if described != c.Balancer || len(all) == 1 {
+			c.Nodes = append(c.Nodes, described)
+		}
 	}
 	for action, command := range commands {
 		c.Commands[action] = func(call attached.Call) ([]string, error) {
@@ -118,13 +126,14 @@ func (s *System) Attached() *attached.Cluster {
 
 // locate sets the host, the port and the name of a node of a running cluster.
 func (a *attachSpec) locate(n *node) {
-	if a == nil || n.Number < 1 || n.Number > len(a.Endpoints) {
+	if a == nil || n.Number < 1 || n.Number > len(a.allEndpoints()) {
 		return
 	}
-	host, port, _ := net.SplitHostPort(a.Endpoints[n.Number-1])
+	host, port, _ := net.SplitHostPort(a.allEndpoints()[n.Number-1])
 	number, _ := strconv.ParseUint(port, 10, 16)
 	n.Addr, n.Port, n.Name = host, uint16(number), host
 	if n.Number <= len(a.Names) {
 		n.Name = a.Names[n.Number-1]
+		n.Addr = cmp.Or(n.Addr, n.Name) // a command may know how to reach a hidden node
 	}
 }

@@ -25,6 +25,7 @@ func (s *spec) validateAttach(wrong *mistakes) {
 		return
 	}
 	s.validateEndpoints(wrong)
+	s.validateBalancer(wrong)
 	s.validateAttachCommands(wrong)
 	wrong.add(a.Timeout < 0, a.From.At("timeout"), "want a duration such as 1m")
 	refuse := func(in document.Value, reason string, keys ...string) {

@@ -85,6 +85,9 @@ func (s *System) removeAll(ctx context.Context, things []any) (left error) {
 		var existed bool
 		err := s.atAnyNode(ctx, nodes, func(ctx context.Context, n sut.Node) (err error) {
 			existed, err = clients[n].Delete(ctx, fmt.Sprint(thing))
+			if err != nil && n.ID == s.spec.Attach.balancer() {
+				_ = clients[n].Close() // the next connection may reach the leader
+			}
 			return err
 		})
 		if err != nil {

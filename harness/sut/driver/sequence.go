@@ -127,6 +127,9 @@ func (s *System) redirect(o classifiedAnswer, from node, nodes []node) (destinat
 			return to, nil
 		}
 	}
+	if from.ID == string(s.spec.Attach.balancer()) {
+		nodes = []node{from} // clients never bypass a load balancer
+	}
 	if i := s.findNode(host, nodes); i >= 0 {
 		to.node = nodes[i]
 		return to, nil

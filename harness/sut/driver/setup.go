@@ -113,6 +113,9 @@ func (s *System) initialise(ctx context.Context, n sut.Node) error {
 	if len(nodes) == 0 {
 		nodes = []sut.Node{n} // Acquaint was not called
 	}
+	if s.spec.Attach.hidesNodes() {
+		nodes = nodes[len(nodes)-1:] // the load balancer stands in for all nodes
+	}
 	s.setup.nodes = nodes
 	if s.founders > 0 { // the other nodes have no process yet
 		nodes = nodes[:min(s.founders, len(nodes))]
@@ -160,7 +163,7 @@ func (s *System) sendStep(
 	defer c.Close()
 	at := c.at.Node
 	if step.At == firstNode {
-		at = s.nodeOf(all[0], all)
+		at = s.placeOf(all[0]).Node
 	}
 	return c.doAt(ctx, &step.opSpec, question{}, at)
 }

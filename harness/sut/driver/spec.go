@@ -207,7 +207,11 @@ func parse(name, raw string) (*spec, error) {
 	}
 	s.setDefaults()
 	s.setSQLDefaults()
-	return &s, s.validate()
+	if err := s.validate(); err != nil {
+		return &s, err
+	}
+	s.addBalancerKinds()
+	return &s, nil
 }
 
 // onlyLeader is the value of the key "serves" if only the leader serves clients.

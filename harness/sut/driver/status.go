@@ -15,6 +15,9 @@ import (
 // returns a probe value that was written before. Any other node without a status is ready once its
 // port is open.
 func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
+	if a := s.spec.Attach; a.hidesNodes() { // a fault that waits for a node waits for the cluster
+		n = sut.Node{ID: a.balancer()}
+	}
 	var st sut.Status
 	var request string
 	ctx = withLastRequest(ctx, &request)

@@ -67,12 +67,20 @@ func judgeReads(ctx context.Context, j *judge.Judgement, kindOf func(string) Kin
 		if ages = append(ages, 0); missed != nil {
 			ages[len(ages)-1] = op.From - missed.To
 		}
-		if sut.Reads(j.Promises.Reads) == sut.Sequential {
+		if checkedPromise(j) == sut.Sequential {
 			s.check(j, op, v, missed)
 		}
 		s.see(v.shows, op)
 	}
 	return summarize(j, ages), nil
+}
+
+// checkedPromise returns the part of the promise about reads that the history can show.
+func checkedPromise(j *judge.Judgement) sut.Reads {
+	if j.Promises.Attached.IsBalanced() {
+		return sut.Eventual
+	}
+	return sut.Reads(j.Promises.Reads)
 }
 
 // reduceToRead replaces an operation whose answer was derived from a read by that read, if the
@@ -114,7 +122,11 @@ func summarize(j *judge.Judgement, ages []time.Duration) (untested string) {
 	reads := len(ages)
 	ages = slices.DeleteFunc(ages, func(age time.Duration) bool { return age == 0 })
 	slices.Sort(ages)
-	j.Result.Term = j.Promises.Reads + " reads"
+	checked := string(checkedPromise(j))
+	if j.Result.Term = checked + " reads"; checked != j.Promises.Reads {
+		j.Result.Notes = append(j.Result.Notes, "sequential reads are not observable, and were "+
+			"checked as eventual: a load balancer may spread a connection over several nodes")
+	}
 	j.Result.Summary = fmt.Sprintf("%d of %d reads were stale", len(ages), reads)
 	figures := map[string]int64{"reads": int64(reads), "stale": int64(len(ages))}
 	if len(ages) > 0 && j.History.Header.Times == "" { // other times show only an order

@@ -13,7 +13,8 @@ func (s *Spec) attachedHeader() *history.Attached {
 	}
 	h := &history.Attached{Endpoints: map[string]string{}, Logs: c.Can(attached.Log)}
 	h.Passive, h.BootLimit = len(s.Plan.Steps) == 0 && !s.external(), s.Config.BootLimit
-	for _, n := range c.Nodes {
+	h.LoadBalancer = string(c.Balancer.ID)
+	for _, n := range c.WithBalancer() {
 		h.Endpoints[string(n.ID)] = n.Endpoint
 	}
 	if own := s.confined(); own != nil {

@@ -153,6 +153,7 @@ sqlRule:
 attachSpec:
   endpoints: The host and port of each node, such as db1.staging:2379. The nodes are n1, n2 and so on, in this order.
   names: A name for each node, for .Node.Name and to recognize the node in responses. The default is its host.
+  load_balancer: The host and port of a load balancer, which gets all requests of clients. Fault commands also need names or endpoints.
   timeout: The time limit of each command. The default is 1m.
   kill: The command that kills .Node; a list of templates. It requires start.
   stop: The command that shuts .Node down gracefully; a list of templates. It requires start.
