@@ -35,7 +35,7 @@ func TestRedirectsReachOnlyTheListedEndpoints(t *testing.T) {
 	unlisted := serveByName(t, func(http.ResponseWriter, *http.Request) {
 		t.Error("a server that the file does not list got a request")
 	})
-	for target, followed := range map[string]bool{leader: true, "b.db.test:80": true, unlisted: false} {
+	for target, followed := range map[string]bool{leader: true, "b.test:80": true, unlisted: false} {
 		follower := serveByName(t, http.RedirectHandler("http://"+target, 307).ServeHTTP)
 		s := open(t, fmt.Sprintf("attach: {endpoints: [%q, %q], names: [b, a]}", leader, follower)+
 			redirectedRequests, nil)
@@ -86,7 +86,8 @@ kinds:
 }
 
 func TestCertificatesOfARunningClusterAreVerified(t *testing.T) {
-	server := httptest.NewUnstartedServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	ok := func(http.ResponseWriter, *http.Request) {}
+	server := httptest.NewUnstartedServer(http.HandlerFunc(ok))
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.StartTLS()
 	defer server.Close()
@@ -108,5 +109,35 @@ func TestCertificatesOfARunningClusterAreVerified(t *testing.T) {
 		if c.accepted && err != nil || !c.accepted && (!sut.Definite(err) || !sut.IsHopeless(err)) {
 			t.Errorf("%+v: got %v", c, err)
 		}
+	}
+}
+
+func TestRESPReachesAHostName(t *testing.T) {
+	addr := listen(t, func(conn net.Conn) {
+		_, _ = conn.Read(make([]byte, 1024))
+		fmt.Fprint(conn, "+17\r\n")
+	})
+	s := open(t, fmt.Sprintf(`attach: {endpoints: ["localhost:1", "localhost:%d"]}
+get: {resp: [GET, "{{.Key}}"], answers: [{is: ok}]}
+put: {resp: [SET, "{{.Key}}", "{{.Value}}"], answers: [{is: ok}]}`, addr.(*net.TCPAddr).Port), nil)
+	wantStored(t, dial(t, s, sut.Node{ID: "n2"}), "k", "17")
+}
+
+func (s sqlServer) testHostName(t *testing.T) {
+	addr := listen(t, func(client net.Conn) { // the server's own address has no name
+		if server, err := net.Dial("tcp", s.Addr.String()); err == nil {
+			defer server.Close()
+			go func() { _, _ = io.Copy(client, server) }()
+			_, _ = io.Copy(server, client)
+		}
+	})
+	system := open(t, fmt.Sprintf(`attach: {endpoints: ["localhost:1", "localhost:%d"]}
+%s: {user: %q, password: %q}`, addr.(*net.TCPAddr).Port, s.key, s.User, s.Password), nil)
+	if _, err := system.Status(t.Context(), sut.Node{ID: "n2"}); err != nil {
+		t.Error(err)
+	}
+	system.CloseIdle()
+	for n := range system.db.statusClients.byNode.Range {
+		t.Errorf("the status connection of %v is still kept", n)
 	}
 }

@@ -95,6 +95,7 @@ func TestSQLOnRealServers(t *testing.T) {
 			t.Run("lost table", s.testLostTable)
 			t.Run("mistakes", s.testMistakes) // it needs a database without the table
 			t.Run("other protocol", s.testOtherProtocol)
+			t.Run("host name", s.testHostName)
 		})
 	}
 }
