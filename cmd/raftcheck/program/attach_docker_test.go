@@ -78,7 +78,8 @@ func (a attachTest) validRun(t *testing.T) {
 		t.Fatalf("exit code %d, want %d", code, exit.Valid)
 	}
 	want := []string{"kill", "partition-leader", "pause"}
-	if got := injectedFaults(t, filepath.Join(runs, "latest/history.jsonl")); !slices.Equal(got, want) {
+	got := injectedFaults(t, filepath.Join(runs, "latest/history.jsonl"))
+	if !slices.Equal(got, want) {
 		t.Errorf("the history has the faults %v, want %v", got, want)
 	}
 	if diff := cmp.Diff(list(), before); diff != "" {
