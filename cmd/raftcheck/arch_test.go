@@ -117,6 +117,7 @@ var layout = []rule{
 	{"harness/sut/nats", []string{"=harness/sut", "=internal/exchange"},
 		[]string{"github.com/nats-io/nats.go"}},
 	{"harness/sut/driver", []string{"=harness/sut", "=harness/config", "harness/sut/driver/internal",
+		"=harness/sut/internal/httpclient",
 		"=harness/internal/alarm", "=internal/document", "=internal/exchange", "=internal/logevent",
 		"internal/deploy", "=internal/detach", "=internal/suggest", "=internal/tail", "=internal/wait"},
 		[]string{"golang.org/x/sys"}},
