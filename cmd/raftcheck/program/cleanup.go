@@ -12,7 +12,9 @@ func cleanupCmd() *cobra.Command {
 		Use: "cleanup", Short: "Remove the leftovers of interrupted runs",
 		Long: "Remove the leftovers of runs whose raftcheck process has exited. Cleanup never\n" +
 			"touches a run in progress, even if it was started on another machine. It removes\n" +
-			"nothing that raftcheck did not create.",
+			"nothing that raftcheck did not create.\n\n" +
+			"If such a run left faults in a cluster that was already running, cleanup first heals\n" +
+			"them with the commands that the run saved.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			log := textLog(cmd.ErrOrStderr())
 			return doctor.Cleanup(cmd.Context(), cmd.OutOrStdout(), all, log)
