@@ -275,7 +275,7 @@ func (r *replay) printRate(out io.Writer, p *replayed) {
 	case rate.Failed > 0:
 		fmt.Fprintln(out, "not fixed")
 	case needed == 0 && r.Failed() && (r.Attaches() || r.History.Header.Attached != nil):
-		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate on this cluster is not known")
+		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate on this cluster is unknown")
 	case !r.OtherBuild:
 	case needed == 0:
 		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate of the original build is "+
