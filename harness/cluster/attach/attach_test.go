@@ -156,10 +156,20 @@ func TestMissingProgramLeavesNothingToHeal(t *testing.T) {
 	s.wantCalls(t)
 }
 
-func TestCommandHasATimeLimit(t *testing.T) {
-	c := newScripted(t).up(t)
+func TestCommandThatTimesOutIsUndoneAgainByCleanup(t *testing.T) {
+	s, ctx := newScripted(t), t.Context()
+	s.Commands[attached.Kill] = func(attached.Call) ([]string, error) {
+		return []string{"sleep", "60"}, nil
+	}
+	c := s.up(t)
 	c.journal.Timeout = 50 * time.Millisecond
-	wantError(t, c.journal.run([]string{"sleep", "60"}), "longer than 50ms")
+	wantError(t, c.Host("n1").Signal(ctx, cluster.Kill), "timed out after 50ms")
+	c.journal.Timeout = s.Timeout
+	wantError(t, c.Down(ctx), "may still have faults")
+	s.wantCalls(t, "start n1")
+	_, err := Cleanup(ctx)
+	must(t, err, Runtime{}.Check(ctx))
+	s.wantCalls(t, "start n1", "start n1")
 }
 
 func TestOneRunAtATime(t *testing.T) {

@@ -24,7 +24,10 @@ type process struct {
 	Limit time.Duration `json:"limit_ns"`
 }
 
-var errNotStarted = errors.New("could not start")
+var (
+	errNotStarted = errors.New("could not start")
+	errTimeout    = errors.New("timed out")
+)
 
 // quotedOutput is how many of the last bytes of a command's output an error quotes.
 const quotedOutput = 400
@@ -46,7 +49,7 @@ func (j *journal) run(command []string) error {
 		output = file
 	}
 	if err = j.execute(ctx, command, j.Timeout, output); err != nil && ctx.Err() != nil {
-		err = fmt.Errorf("it took longer than %v (attach.timeout)", j.Timeout)
+		err = fmt.Errorf("%w after %v (attach.timeout)", errTimeout, j.Timeout)
 	}
 	return commandError(command, err, endOf(file))
 }

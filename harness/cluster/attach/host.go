@@ -134,7 +134,7 @@ func (h *host) inject(ctx context.Context, call attached.Call) error {
 	command, err := c.described.Commands[call.Action](call)
 	undoCommand, undoErr := c.described.Commands[reverse.Action](reverse)
 	if err = errors.Join(err, undoErr); err == nil {
-		err = c.journal.inject(command, undo{key, undoCommand})
+		err = c.journal.inject(command, undo{undoKey: key, Command: undoCommand})
 	}
 	return h.failOn(call.Action, err)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/collect"
 )
 
 // journal lists what a run must undo in a cluster. Its file exists only while there is something to
@@ -34,6 +35,8 @@ type journal struct {
 type undo struct {
 	undoKey
 	Command []string `json:"command"`
+	// forCleanup says that the run must leave this undo in the journal; see [journal.inject].
+	forCleanup bool
 }
 
 // undoKey identifies an [undo] in its journal.
@@ -48,7 +51,7 @@ func (j *journal) find(key undoKey) *undo {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, u := range j.Undos {
-		if u.undoKey == key {
+		if u.undoKey == key && !u.forCleanup {
 			return &u
 		}
 	}
@@ -56,15 +59,20 @@ func (j *journal) find(key undoKey) *undo {
 }
 
 // inject saves u, and then runs the command whose fault u heals. A command that fails may still
-// have had its effect, so u stays unless the command did not start.
+// have had its effect, so u stays unless the command did not start. After a timeout, a
+// remote host may inject the fault even after the run has healed it, so a copy of u outlasts the
+// run.
 func (j *journal) inject(command []string, u undo) error {
-	if err := j.update(func() { j.Undos = append(j.Undos, u) }); err != nil {
+	if err := j.add(u); err != nil {
 		_ = j.remove(u) // the file does not have u
 		return err
 	}
 	err := j.run(command)
 	if errors.Is(err, errNotStarted) {
 		return errors.Join(err, j.remove(u))
+	}
+	if u.forCleanup = errors.Is(err, errTimeout); u.forCleanup {
+		return errors.Join(err, j.add(u))
 	}
 	return err
 }
@@ -77,9 +85,13 @@ func (j *journal) heal(u undo) error {
 	return j.remove(u)
 }
 
+func (j *journal) add(u undo) error { return j.update(func() { j.Undos = append(j.Undos, u) }) }
+
 func (j *journal) remove(u undo) error {
 	return j.update(func() {
-		j.Undos = slices.DeleteFunc(j.Undos, func(other undo) bool { return other.undoKey == u.undoKey })
+		j.Undos = slices.DeleteFunc(j.Undos, func(other undo) bool {
+			return other.undoKey == u.undoKey && !other.forCleanup
+		})
 	})
 }
 
@@ -89,7 +101,9 @@ func (j *journal) remove(u undo) error {
 func (j *journal) healAll(healed func(undo)) error {
 	byNode := map[sut.NodeID][]undo{}
 	for _, u := range slices.Backward(j.Undos) {
-		byNode[u.Node] = append(byNode[u.Node], u)
+		if !u.forCleanup {
+			byNode[u.Node] = append(byNode[u.Node], u)
+		}
 	}
 	var all sync.WaitGroup
 	var mu sync.Mutex // guards failed and the calls of healed
@@ -107,6 +121,9 @@ func (j *journal) healAll(healed func(undo)) error {
 		})
 	}
 	all.Wait()
+	if failed == nil {
+		return j.unhealed("a command timed out, and may inject its fault after raftcheck has healed it")
+	}
 	if len(j.Undos) > 0 {
 		return j.unhealed(fmt.Sprintf("raftcheck tried that, but %v", failed))
 	}
@@ -120,7 +137,7 @@ func (j *journal) unhealed(reason string) error {
 	}
 	e := &attached.UnhealedError{System: j.System, Dir: j.Dir, Journal: j.path, Reason: reason}
 	for _, u := range slices.Backward(j.Undos) {
-		e.Commands = append(e.Commands, quote(u.Command))
+		e.Commands = collect.AppendUnique(e.Commands, quote(u.Command))
 	}
 	return e
 }

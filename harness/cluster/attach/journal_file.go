@@ -140,13 +140,13 @@ func (j *journal) close() error { return j.lock.Close() }
 // forAbandonedJournals calls do for each journal whose run has ended.
 func forAbandonedJournals(ctx context.Context, do func(*journal) error) error {
 	dir, err := journalDir()
+	if err == nil {
+		_, err = os.Stat(dir)
+	}
 	if err != nil {
-		return nil //nolint:nilerr // no run starts without the directory
+		return nil //nolint:nilerr // no run attaches without the directory
 	}
 	files, err := os.ReadDir(dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
 	errs := []error{err}
 	for _, f := range files {
 		if isJournal, _ := filepath.Match("undo-*.json", f.Name()); !isJournal {

@@ -24,6 +24,8 @@ const (
 	backlogLines = 5000
 	// reconnectPause is the time between the end of a log command and its next start.
 	reconnectPause = 500 * time.Millisecond
+	// slowestFailure is how long a log command may take to notice that its host is unreachable.
+	slowestFailure = 20 * time.Second
 	// rememberedLines bounds the memory for recognizing the lines of a node.
 	rememberedLines = 1 << 22
 )
@@ -42,6 +44,7 @@ type logStream struct {
 	repeating bool            // the command has printed no new line since its start
 	started   time.Time       // of the command; zero between two commands
 	err       error           // of the last command that ended
+	lasted    time.Duration   // how long that command ran
 }
 
 // streamLog starts the log command of a node, and returns when the command has printed its old
@@ -93,6 +96,7 @@ func (s *logStream) follow(ctx context.Context, j *journal, command []string) {
 	err := errors.Join(j.execute(ctx, command, 0, io.MultiWriter(lines, last)), lines.End())
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.lasted = time.Since(s.started)
 	s.started, s.err = time.Time{}, commandError(command, err, last.String())
 }
 
@@ -117,12 +121,14 @@ func (s *logStream) Write(lines []byte) (int, error) {
 	return old + n, err
 }
 
-// awaitConnection waits until the command works: a log that ends early could hide an alarm.
+// awaitConnection waits until the command works: a log that ends early could hide an alarm. After
+// a failure, the next command works once it has run for much longer than the failure took.
 func (s *logStream) awaitConnection(ctx context.Context) (last error) {
 	_ = wait.Until(ctx, wait.Usual, func() bool { // last says why ctx ended first
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if last = s.err; !s.started.IsZero() && time.Since(s.started) > 5*connectTime {
+		enough := min(2*s.lasted+3*connectTime, slowestFailure)
+		if last = s.err; !s.started.IsZero() && time.Since(s.started) > enough {
 			last = nil
 		}
 		return last == nil

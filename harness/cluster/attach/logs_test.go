@@ -6,6 +6,8 @@ import (
 	"context"
 	"hash/maphash"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
@@ -41,4 +43,14 @@ func TestLogCommandIsRestartedAndMustWorkAtTheEnd(t *testing.T) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	wantError(t, c.Collect(ended, ""), "no route")
+}
+
+func TestLogCommandThatFailsSlowlyDoesNotCountAsConnected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &logStream{err: errTimeout, lasted: 10 * time.Second, started: time.Now()}
+		ctx, cancel := context.WithTimeout(t.Context(), 11*time.Second)
+		defer cancel()
+		wantError(t, s.awaitConnection(ctx), "timed out")
+		must(t, s.awaitConnection(t.Context()))
+	})
 }

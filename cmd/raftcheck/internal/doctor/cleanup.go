@@ -22,12 +22,17 @@ import (
 // clusters that were kept on purpose.
 func Cleanup(ctx context.Context, w io.Writer, all bool, log *slog.Logger) error {
 	healed, err := attach.Cleanup(ctx)
-	if err != nil { // nothing may distract from a cluster that still has faults
-		return err
+	if err != nil {
+		w = io.Discard // nothing may distract from a cluster that still has faults
 	}
 	for _, text := range healed {
 		fmt.Fprintln(w, terminal.Sanitize(text))
 	}
+	return errors.Join(err, removeLeftovers(ctx, w, all, len(healed) > 0, log))
+}
+
+// removeLeftovers is the part of [Cleanup] for nodes that raftcheck has started.
+func removeLeftovers(ctx context.Context, w io.Writer, all, healed bool, log *slog.Logger) error {
 	reaped, err := local.ReapDead("", log)
 	for _, run := range reaped {
 		fmt.Fprintf(w, "removed run %s: its directory and control groups\n", run)
@@ -70,7 +75,7 @@ func Cleanup(ctx context.Context, w io.Writer, all bool, log *slog.Logger) error
 			fmt.Fprintf(w, "removed %s\n", listItems(removed))
 		}
 	}
-	if len(runs)+len(healed) == 0 {
+	if len(runs) == 0 && !healed {
 		fmt.Fprintln(w, "no run left anything behind")
 	}
 	return errors.Join(errs...)
