@@ -82,7 +82,7 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	}
 	spec, err := run.Resolve(c, o.cfg, nil)
 	if err == nil && flags.Changed("nodes") {
-		err = spec.CheckFit(o.cfg.Nodes)
+		err = spec.CheckNodeCount(o.cfg.Nodes)
 	}
 	if err != nil {
 		return q, exit.With(exit.Usage, from.Locate(err))

@@ -216,7 +216,7 @@ func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
 	if spec.Attaches() && next != "" {
 		return catalog.NeedsFreshNodes("an upgrade", p.Config.System)
 	}
-	if err := spec.CheckFit(p.Config.Nodes); err != nil {
+	if err := spec.CheckNodeCount(p.Config.Nodes); err != nil {
 		return err
 	}
 	p.Config, p.System, p.Schedule = spec.Config, spec.System, spec.Plan.Repeat(p.History)

@@ -226,7 +226,7 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 	}
 	spec, err := run.Resolve(c, t.Config, plan)
 	if err == nil && t.sets("nodes") {
-		err = spec.CheckFit(t.Config.Nodes)
+		err = spec.CheckNodeCount(t.Config.Nodes)
 	}
 	if err != nil {
 		return t.locate(err)

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -44,15 +45,21 @@ func (s *Spec) checkAttaching(c catalog.Catalog, runtime string) error {
 	return nil
 }
 
-// CheckFit returns an error if the run's cluster is already running, and lacks a fault of the run
-// or has another number of nodes than the user or a saved plan asks for.
-func (s *Spec) CheckFit(nodes int) error {
-	if !s.Attaches() {
+// CheckNodeCount returns an error if the run's cluster is already running, and does not have the
+// number of nodes that the user or a saved plan asks for.
+func (s *Spec) CheckNodeCount(nodes int) error {
+	if !s.Attaches() || nodes == s.Config.Nodes {
 		return nil
 	}
-	if nodes != s.Config.Nodes {
-		return mistake("nodes", fmt.Errorf("the run asks for %d nodes, but the running cluster of %s "+
-			"has %d", nodes, s.Config.System, s.Config.Nodes))
+	return mistake("nodes", fmt.Errorf("the run asks for %d nodes, but the running cluster of %s "+
+		"has %d", nodes, s.Config.System, s.Config.Nodes))
+}
+
+// checkSavedPlan returns an error if a running cluster cannot have a fault of the plan, which may
+// be from a run with other commands or another runtime.
+func (s *Spec) checkSavedPlan() error {
+	if !s.Attaches() {
+		return nil
 	}
 	for _, f := range s.Faults {
 		if err := nemesis.Suits(f, s.System); err != nil {
@@ -60,4 +67,18 @@ func (s *Spec) CheckFit(nodes int) error {
 		}
 	}
 	return nil
+}
+
+// checkFamilies returns an error if the user has asked for families of faults, such as "partition",
+// and a running cluster would get no fault at all.
+func (s *Spec) checkFamilies() (err error) {
+	if !s.Attaches() || len(s.Faults) > 0 {
+		return nil
+	}
+	for _, f := range s.catalog.Faults().Faults() {
+		if isNamed(s.Config.Faults, f.Family()) {
+			err = cmp.Or(err, s.Allows(f))
+		}
+	}
+	return err
 }

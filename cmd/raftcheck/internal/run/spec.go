@@ -288,7 +288,7 @@ func (s *Spec) Allows(f nemesis.Fault) error {
 			s.System.Name(), f.Name())
 	}
 	if nemesis.IsTentative(f, s.System) && cfg.Plan == "" && !s.isNamed(f) &&
-		(!isNamed(cfg.Faults, f.Family()) || attached.Of(s.System) != nil) {
+		(!isNamed(cfg.Faults, f.Family()) || s.Attaches()) {
 		return fmt.Errorf("the fault %s may not work with %s; name it in --faults to try it anyway",
 			f.Name(), s.System.Name())
 	}

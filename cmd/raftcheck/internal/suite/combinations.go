@@ -80,7 +80,7 @@ func (s *suiteFile) assemble(
 		r.spec, err = run.Resolve(s.catalog, cfg, nil)
 	}
 	if _, given := from["nodes"]; given && err == nil {
-		err = r.spec.CheckFit(cfg.Nodes)
+		err = r.spec.CheckNodeCount(cfg.Nodes)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.Group, from.Locate(err))

@@ -3,6 +3,8 @@ package run
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
@@ -12,13 +14,41 @@ import (
 	"github.com/raftcheck/raftcheck/internal/attached"
 )
 
+// attachedHeader returns [history.Header.Attached].
+func (s *Spec) attachedHeader() *history.Attached {
+	c := attached.Of(s.System)
+	if c == nil {
+		return nil
+	}
+	h := &history.Attached{Endpoints: map[string]string{}, Logs: c.Can(attached.Log)}
+	h.Passive, h.BootLimit = len(s.Plan.Steps) == 0 && !s.external(), s.Config.BootLimit
+	h.LoadBalancer = string(c.Balancer.ID)
+	for _, n := range c.WithBalancer() {
+		h.Endpoints[string(n.ID)] = n.Endpoint
+	}
+	if own := s.confined(); own != nil {
+		h.Prefix = own.Prefix()
+	}
+	return h
+}
+
+// tellNoFaults says so if the commands of a running cluster leave the groups of faults empty. It
+// must be called before the plan is drawn.
+func (r *running) tellNoFaults() {
+	if r.Attaches() && r.Plan == nil && len(r.Faults) == 0 &&
+		!slices.Contains(r.Config.Faults, "none") {
+		r.say("this run injects no faults, since the system file has no commands for the group %s, "+
+			"such as attach.kill and attach.start", strings.Join(r.Config.Faults, " or "))
+	}
+}
+
 // connectLimit is how long a cluster that is already running may take to be healthy at the start,
 // unless the user sets --boot-limit. It suffices for an election, or for a client program to start.
 const connectLimit = 30 * time.Second
 
 // startLimit returns how long the run waits for the cluster to serve at the start.
 func (s *Spec) startLimit() time.Duration {
-	if attached.Of(s.System) != nil && s.Config.BootLimit == config.Default().BootLimit {
+	if s.Attaches() && s.Config.BootLimit == config.Default().BootLimit {
 		return connectLimit
 	}
 	return s.Config.BootLimit
