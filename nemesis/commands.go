@@ -40,7 +40,7 @@ func (f fault) checkCommands(s sut.System) error {
 	}
 	var keys []string
 	for _, action := range f.commands.actions {
-		for _, a := range []attached.Action{action, action.Undo()} {
+		for _, a := range []attached.Action{action, attached.BuiltInUndo()[action]} {
 			if a != "" && !c.Can(a) {
 				keys = append(keys, a.Key())
 			}

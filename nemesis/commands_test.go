@@ -61,7 +61,7 @@ func withCommands(t *testing.T, endpoint string, step Step) *Nemesis {
 	for _, a := range []attached.Action{attached.Kill, attached.Stop, attached.Pause,
 		attached.CutLink, attached.ShiftClock} {
 		c.Commands[a] = func(attached.Call) ([]string, error) { return nil, nil }
-		c.Commands[a.Undo()] = c.Commands[a]
+		c.Commands[attached.BuiltInUndo()[a]] = c.Commands[a]
 	}
 	for _, id := range names(3) {
 		c.Nodes = append(c.Nodes, attached.Node{ID: id, Endpoint: endpoint})

@@ -37,31 +37,6 @@ type Node struct {
 	Name, Endpoint string
 }
 
-// Action is the key of a command in a system file.
-type Action string
-
-// The built-in actions. The custom faults of a system file have actions of their own.
-const (
-	Kill         Action = "kill"
-	Stop         Action = "stop" // a graceful shutdown
-	Start        Action = "start"
-	Pause        Action = "pause"
-	Resume       Action = "resume"
-	CutLink      Action = "cut_link" // the node drops the packets that it receives from a peer
-	RestoreLink  Action = "restore_link"
-	ShiftClock   Action = "shift_clock"
-	RestoreClock Action = "restore_clock"
-	Log          Action = "log"
-)
-
-// Call is an action with its arguments.
-type Call struct {
-	Action     Action
-	Node, Peer sut.NodeID
-	Offset     time.Duration // of the clock
-	Since      time.Time     // of the log
-}
-
 // Of returns the running cluster that a system describes, or nil if raftcheck starts its nodes.
 func Of(s sut.System) *Cluster {
 	if described, ok := s.(interface{ Attached() *Cluster }); ok {
@@ -79,4 +54,13 @@ func (c *Cluster) WithBalancer() []Node {
 		return c.Nodes
 	}
 	return append(slices.Clip(c.Nodes), c.Balancer)
+}
+
+// StepTime returns how long the commands may take that inject or heal one fault; 0 if c is nil. A
+// rolling restart takes longest: each node in turn is stopped, shuts down, and is started.
+func (c *Cluster) StepTime() time.Duration {
+	if c == nil {
+		return 0
+	}
+	return 3 * time.Duration(len(c.Nodes)) * c.Timeout
 }

@@ -76,10 +76,7 @@ func (s *spec) attachCommands() (map[attached.Action][]text, map[attached.Action
 		attached.CutLink: a.CutLink, attached.RestoreLink: a.RestoreLink,
 		attached.ShiftClock: a.ShiftClock, attached.RestoreClock: a.RestoreClock, attached.Log: a.Log,
 	}
-	undo := map[attached.Action]attached.Action{
-		attached.Kill: attached.Start, attached.Stop: attached.Start, attached.Pause: attached.Resume,
-		attached.CutLink: attached.RestoreLink, attached.ShiftClock: attached.RestoreClock,
-	}
+	undo := attached.BuiltInUndo()
 	for name, f := range s.Faults {
 		if f != nil && f.Inject != nil && f.Undo != nil {
 			inject, heal := attached.Action(taskOf(name, "inject")), attached.Action(taskOf(name, "undo"))

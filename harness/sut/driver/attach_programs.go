@@ -3,9 +3,9 @@ package driver
 import (
 	"context"
 	"os/exec"
-	"path/filepath"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/detach"
 )
 
@@ -24,10 +24,8 @@ func (s *System) newCommand(ctx context.Context, argv []string) *exec.Cmd {
 
 // executable returns the first word of a command as this process can look it up.
 func (s *System) executable(name string) string {
-	if s.spec.Attach != nil && filepath.Base(name) != name {
-		if abs, err := filepath.Abs(s.resolve(name)); err == nil {
-			return abs
-		}
+	if s.spec.Attach != nil {
+		return attached.Executable(s.dir, name)
 	}
 	return name
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"os/exec"
-	"path/filepath"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
@@ -41,10 +40,6 @@ func findProgram(c *attached.Cluster, call attached.Call) error {
 	if err != nil {
 		return err
 	}
-	program := command[0]
-	if filepath.Base(program) != program && !filepath.IsAbs(program) {
-		program = filepath.Join(c.Dir, program)
-	}
-	_, err = exec.LookPath(program)
+	_, err = exec.LookPath(attached.Executable(c.Dir, command[0]))
 	return err
 }
