@@ -140,7 +140,7 @@ var layout = []rule{
 		"=nemesis/agent/wire"}, []string{"golang.org/x/"}},
 	{"harness/cluster/internal/pod", []string{"=harness/cluster", "=harness/cluster/beside",
 		"=harness/internal/alarm", "=harness/internal/logtimes", "=harness/sut", "=internal/deploy",
-		"=nemesis/agent/wire"},
+		"=internal/detach", "=nemesis/agent/wire"},
 		[]string{"golang.org/x/"}},
 	{"harness/cluster/docker", []string{"=harness/cluster", "=harness/cluster/beside",
 		"=internal/resident",

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+
+	"github.com/raftcheck/raftcheck/internal/detach"
 )
 
 // Dismissal is the line that tells a guardian that the harness has removed the run itself.
@@ -24,7 +26,7 @@ type Guardian struct {
 // StartGuardian starts cmd as a guardian. It runs in its own session, so that Ctrl-C does not end
 // it.
 func StartGuardian(cmd *exec.Cmd) (*Guardian, error) {
-	cmd.SysProcAttr = ownSession()
+	cmd.SysProcAttr = detach.Attributes()
 	pipe, err := cmd.StdinPipe()
 	if err == nil {
 		err = cmd.Start()
