@@ -22,11 +22,8 @@ type HelperError struct {
 	Err    error
 }
 
-// commandHelper is [HelperError.Helper] for the commands of a running cluster.
-const commandHelper = timeline.CommandHelper
-
 func (e *HelperError) Error() string {
-	if e.Helper == commandHelper {
+	if e.Helper == timeline.CommandHelper {
 		return e.Err.Error()
 	}
 	what := "the " + e.Helper
@@ -42,7 +39,7 @@ func (e *HelperError) Unwrap() error { return e.Err }
 
 // Hint says what to check.
 func (e *HelperError) Hint() string {
-	if e.Helper == commandHelper {
+	if e.Helper == timeline.CommandHelper {
 		return "try the command by hand, and correct it in the system file; the history up to that " +
 			"moment was checked"
 	}
@@ -78,7 +75,7 @@ func (r *run) watchHelpers(
 		watch(c.Gone(), &HelperError{Helper: "client driver"}, c.Err)
 	}
 	if c, ok := r.cluster.(exiter); ok {
-		watch(c.Gone(), &HelperError{Helper: commandHelper}, c.Err)
+		watch(c.Gone(), &HelperError{Helper: timeline.CommandHelper}, c.Err)
 	}
 	for _, n := range r.allNodes() {
 		if h, ok := r.cluster.Host(n.ID).(cluster.Attended); ok {

@@ -77,8 +77,8 @@ func adapt(custom Fault) fault {
 	if needy, ok := custom.(interface{ Needs() []string }); ok {
 		f.needs = needy.Needs()
 	}
-	if ofFile, ok := custom.(interface{ Commands() []attached.Action }); ok {
-		f.commands = uses(ofFile.Commands()...)
+	if fileFault, ok := custom.(interface{ Commands() []attached.Action }); ok {
+		f.commands = uses(fileFault.Commands()...)
 	}
 	if f.harms.Any(cutsClients) {
 		f.majority = never

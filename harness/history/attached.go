@@ -22,3 +22,10 @@ type Attached struct {
 
 // IsPassive returns a.Passive, or false if a is nil.
 func (a *Attached) IsPassive() bool { return a != nil && a.Passive }
+
+// IsBalanced reports whether clients used a load balancer. a may be nil.
+func (a *Attached) IsBalanced() bool { return a != nil && a.LoadBalancer != "" }
+
+// Hides reports whether a node was behind a load balancer, where raftcheck could not ask it.
+// a may be nil.
+func (a *Attached) Hides(node string) bool { return a.IsBalanced() && a.Endpoints[node] == "" }

@@ -167,8 +167,8 @@ func (l Limit) For(election time.Duration) time.Duration {
 	return max(minElections*election, min(autoElections*election+reconnectTime, l.Value))
 }
 
-// OfUser returns the limit if the user has set it, or 0.
-func (l Limit) OfUser() time.Duration {
+// Explicit returns the limit if the user has set it, or 0.
+func (l Limit) Explicit() time.Duration {
 	if l.Auto {
 		return 0
 	}

@@ -67,8 +67,8 @@ func (a *attachSpec) allEndpoints() []string {
 	return append(all, a.LoadBalancer)
 }
 
-// balancer returns the ID of the load balancer, or "". An only endpoint may be a load balancer too,
-// unless the file has commands that treat it as a node.
+// balancer returns the ID of the load balancer, or "". A single endpoint may be a load balancer
+// too, unless the file has commands that treat it as a node.
 func (a *attachSpec) balancer() sut.NodeID {
 	if a == nil || a.LoadBalancer == "" && (len(a.Endpoints) != 1 || a.injectsFaults()) {
 		return ""

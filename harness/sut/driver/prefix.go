@@ -16,7 +16,7 @@ import (
 const prefixLetters = 12
 
 // confine gives the clients of a running cluster keys or a table of their own. The prefix needs no
-// escaping in URLs, paths and SQL identifiers. No input can choose it, and so aim at other data.
+// escaping in URLs, paths and SQL identifiers. It is random, so no input can select other data.
 func (s *System) confine() {
 	s.prefix = "raftcheck_" + strings.ToLower(rand.Text()[:prefixLetters]) + "_"
 	if s.spec.sql() != nil {

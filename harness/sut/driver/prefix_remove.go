@@ -36,8 +36,8 @@ func (s *System) RemoveData(ctx context.Context) error {
 		return s.dropTable(ctx)
 	}
 	var all []any
-	for thing := range s.created.Range {
-		all = append(all, thing)
+	for item := range s.created.Range {
+		all = append(all, item)
 	}
 	errs := make([]error, requestRemovers)
 	if s.spec.Program != nil {
@@ -65,7 +65,7 @@ func (s *System) dropTable(ctx context.Context) error {
 }
 
 // removeAll removes keys of [System.created], one after the other.
-func (s *System) removeAll(ctx context.Context, things []any) (left error) {
+func (s *System) removeAll(ctx context.Context, items []any) (left error) {
 	nodes, clients := s.servingNodes(), map[sut.Node]*client{}
 	for _, n := range nodes {
 		if clients[n] = s.requestClient(n); s.spec.Program != nil {
@@ -73,8 +73,8 @@ func (s *System) removeAll(ctx context.Context, things []any) (left error) {
 		}
 		defer clients[n].Close()
 	}
-	for _, thing := range things {
-		if id, ok := thing.(createdSession); ok {
+	for _, item := range items {
+		if id, ok := item.(createdSession); ok {
 			closeSession(ctx, clients, string(id))
 			continue
 		}
@@ -84,16 +84,16 @@ func (s *System) removeAll(ctx context.Context, things []any) (left error) {
 		}
 		var existed bool
 		err := s.atAnyNode(ctx, nodes, func(ctx context.Context, n sut.Node) (err error) {
-			existed, err = clients[n].Delete(ctx, fmt.Sprint(thing))
+			existed, err = clients[n].Delete(ctx, fmt.Sprint(item))
 			if err != nil && n.ID == s.spec.Attach.balancer() {
 				_ = clients[n].Close() // the next connection may reach the leader
 			}
 			return err
 		})
 		if err != nil {
-			return fmt.Errorf("delete %s%s: %w", s.prefix, thing, err)
+			return fmt.Errorf("delete %s%s: %w", s.prefix, item, err)
 		}
-		if _, isObject := thing.(createdObject); isObject && !existed {
+		if _, isObject := item.(createdObject); isObject && !existed {
 			left = errors.New(`"delete" does not find the objects of the store's own workloads`)
 		}
 	}

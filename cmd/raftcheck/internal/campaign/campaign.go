@@ -173,7 +173,8 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 		if e.res.Failure == nil && !e.res.Cut && e.res.EndedBy == "" {
 			c.recordOverhead(e.res.Took - e.job.Request.Config.TimeLimit)
 		}
-		if e.res.PrintUnhealed(e.job.Request.Watch.Log); IsFatal(e.res.Failure) {
+		e.res.PrintUnhealed(e.job.Request.Watch.Log)
+		if IsFatal(e.res.Failure) {
 			err = cmp.Or(err, e.res.Failure)
 		} else if e.res.Outcome() != report.RunFailed {
 			failures = 0

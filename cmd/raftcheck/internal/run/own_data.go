@@ -31,7 +31,7 @@ func (r *running) choosePrefix(abort context.CancelCauseFunc) error {
 		return err
 	}
 	r.System = fresh
-	r.tellOfData("this run uses only %s", fresh.OwnData())
+	r.sayAlways("this run uses only %s", fresh.OwnData())
 	return nil
 }
 
@@ -60,15 +60,16 @@ func (r *running) removeData(ctx context.Context) {
 		err = own.RemoveData(ctx)
 	}
 	if err != nil {
-		r.tellOfData("the cluster may still have %s: %v", own.OwnData(), err)
+		r.sayAlways("the cluster may still have %s: %v", own.OwnData(), err)
 	}
 }
 
-// tellOfData is like [running.say], but also reaches the users of commands that make many runs.
-func (r *running) tellOfData(format string, args ...any) {
+// sayAlways is like [running.say], but also reaches the users of commands that make many runs.
+func (r *running) sayAlways(format string, args ...any) {
 	text := r.secrets.Text(fmt.Sprintf(format, args...))
 	r.log.Debug(text)
-	if r.say("%s", text); r.Watch.Say == nil && r.Watch.Log != nil {
+	r.say("%s", text)
+	if r.Watch.Say == nil && r.Watch.Log != nil {
 		fmt.Fprintln(r.Watch.Log, terminal.Sanitize(text))
 	}
 }

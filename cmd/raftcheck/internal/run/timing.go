@@ -38,7 +38,7 @@ func (r *running) setTiming(h history.Header, store timing.Store) (_ history.Hea
 	r.correctEstimate(store.Boot)
 	h.RecoveryLimit, h.AvailabilityLimit = r.timing.RecoveryLimit, r.timing.AvailabilityLimit
 	if asked.Passive {
-		h.RecoveryLimit, h.AvailabilityLimit = asked.Recovery.OfUser(), asked.Availability.OfUser()
+		h.RecoveryLimit, h.AvailabilityLimit = asked.Recovery.Explicit(), asked.Availability.Explicit()
 	}
 	return h, err
 }
