@@ -4,6 +4,7 @@
 package attached
 
 import (
+	"context"
 	"slices"
 	"time"
 
@@ -27,6 +28,16 @@ type Cluster struct {
 	// Dir is the working directory of the commands, and Timeout is their time limit.
 	Dir     string
 	Timeout time.Duration
+
+	// Prefix is the beginning of all keys that the system's clients use, or of the name of the table.
+	Prefix string
+	// OwnData describes the data of these clients, such as "the table raftcheck_x_kv".
+	OwnData string
+	// RemoveData removes that data, after all clients have ended. An error says why some may remain.
+	RemoveData func(context.Context) error
+	// ForRun returns the same system with a new prefix, and without the state of earlier runs. Its
+	// clients call abort if they find that they could touch other data.
+	ForRun func(abort func(error)) (sut.System, error)
 }
 
 // Node is a node of a [Cluster].

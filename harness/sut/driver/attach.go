@@ -97,6 +97,7 @@ func (s *System) Attached() *attached.Cluster {
 	}
 	commands, undo := s.spec.attachCommands()
 	c := &attached.Cluster{Undo: undo, Dir: s.dir, Timeout: cmp.Or(a.Timeout, defaultCommandTimeout),
+		Prefix: s.prefix, OwnData: s.ownData(), RemoveData: s.removeData, ForRun: s.forRun,
 		Commands: map[attached.Action]func(attached.Call) ([]string, error){}}
 	all := s.exampleNodes(0)
 	for i, n := range s.nodesOf(all, all) {

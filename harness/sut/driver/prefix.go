@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
 )
 
 // prefixLetters is the number of random characters in a prefix. Each has five bits.
@@ -26,8 +25,8 @@ func (s *System) confine() {
 
 func (s *System) ownTable() string { return s.prefix + "kv" }
 
-// ForRun implements [attached.Confined].
-func (s *System) ForRun(abort func(error)) (attached.Confined, error) {
+// forRun is [attached.Cluster.ForRun].
+func (s *System) forRun(abort func(error)) (sut.System, error) {
 	fresh, err := New(s.ref)
 	if err != nil {
 		return nil, err
@@ -36,11 +35,8 @@ func (s *System) ForRun(abort func(error)) (attached.Confined, error) {
 	return fresh, nil
 }
 
-// Prefix implements [attached.Confined]. It is empty if raftcheck starts the nodes.
-func (s *System) Prefix() string { return s.prefix }
-
-// OwnData implements [attached.Confined].
-func (s *System) OwnData() string {
+// ownData is [attached.Cluster.OwnData].
+func (s *System) ownData() string {
 	if s.spec.sql() != nil {
 		return "the table " + s.ownTable()
 	}

@@ -29,9 +29,9 @@ const (
 	removePause   = 20 * time.Millisecond
 )
 
-// RemoveData implements [attached.Confined]. It deletes the keys that clients have tried to write,
-// and never a key that the store has listed. Leases expire by themselves.
-func (s *System) RemoveData(ctx context.Context) error {
+// removeData is [attached.Cluster.RemoveData]. It deletes the keys that clients have tried to
+// write, and never a key that the store has listed. Leases expire by themselves.
+func (s *System) removeData(ctx context.Context) error {
 	if s.spec.sql() != nil {
 		return s.dropTable(ctx)
 	}

@@ -85,7 +85,7 @@ func (s *sharedStore) list(prefix string) []string {
 // beginRun returns the system of a run and a client of the leader.
 func (s *sharedStore) beginRun(t *testing.T, abort func(error)) (*System, *client) {
 	t.Helper()
-	run, err := open(t, s.file, nil).ForRun(abort)
+	run, err := open(t, s.file, nil).forRun(abort)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,16 +96,17 @@ func (s *sharedStore) beginRun(t *testing.T, abort func(error)) (*System, *clien
 
 func TestEachRunHasANewPrefix(t *testing.T) {
 	s := open(t, newSharedStore(t).file, nil)
-	seen := map[string]bool{s.Prefix(): true}
+	seen := map[string]bool{s.prefix: true}
 	for range 2 {
-		run, err := s.ForRun(nil)
+		run, err := s.forRun(nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if p := run.Prefix(); seen[p] || !regexp.MustCompile(`^raftcheck_[a-z0-9]{12}_$`).MatchString(p) {
+		p := run.(*System).Attached().Prefix
+		if seen[p] || !regexp.MustCompile(`^raftcheck_[a-z0-9]{12}_$`).MatchString(p) {
 			t.Errorf("got the prefix %q after %v", p, seen)
 		}
-		seen[run.Prefix()] = true
+		seen[p] = true
 	}
 }
 
@@ -127,7 +128,7 @@ func TestARunSeesAndRemovesOnlyItsOwnKeys(t *testing.T) {
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("all keys: %v\n%s", err, diff)
 	}
-	err = s.RemoveData(t.Context())
+	err = s.removeData(t.Context())
 	if diff := cmp.Diff(before, store.list("")); err != nil || diff != "" {
 		t.Errorf("after the removal: %v\n%s", err, diff)
 	}
@@ -140,11 +141,11 @@ func TestKeysThatRemainAreReported(t *testing.T) {
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := s.RemoveData(ended); !strings.Contains(fmt.Sprint(err), s.prefix+"k0") {
+	if err := s.removeData(ended); !strings.Contains(fmt.Sprint(err), s.prefix+"k0") {
 		t.Errorf("without time: got %v", err)
 	}
 	delete(s.spec.Operations, "delete")
-	if err := s.RemoveData(t.Context()); !strings.Contains(fmt.Sprint(err), `"delete"`) {
+	if err := s.removeData(t.Context()); !strings.Contains(fmt.Sprint(err), `"delete"`) {
 		t.Errorf("without delete: got %v", err)
 	}
 }
@@ -294,7 +295,7 @@ func TestARunHasItsOwnTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	query("SELECT v FROM "+s.ownTable(), "[[own]]")
-	if err := s.RemoveData(t.Context()); err != nil {
+	if err := s.removeData(t.Context()); err != nil {
 		t.Error(err)
 	}
 	query("SELECT tablename, v FROM pg_tables, raftcheck WHERE schemaname = 'public'",

@@ -44,8 +44,8 @@ type System struct {
 
 	ref     sut.Ref     // the argument of New
 	prefix  string      // of all keys in a running cluster; see [System.confine]
-	abort   func(error) // ends the run; nil before [System.ForRun]
-	created sync.Map    // its keys are what [System.RemoveData] removes
+	abort   func(error) // ends the run; nil before [System.forRun]
+	created sync.Map    // its keys are what [System.removeData] removes
 
 	answered atomic.Bool // a client program has responded once
 

@@ -22,12 +22,9 @@ func (s *Spec) attachedHeader() *history.Attached {
 	}
 	h := &history.Attached{Endpoints: map[string]string{}, Logs: c.Can(attached.Log)}
 	h.Passive, h.BootLimit = len(s.Plan.Steps) == 0 && !s.external(), s.Config.BootLimit
-	h.LoadBalancer = string(c.Balancer.ID)
+	h.LoadBalancer, h.Prefix = string(c.Balancer.ID), c.Prefix
 	for _, n := range c.WithBalancer() {
 		h.Endpoints[string(n.ID)] = n.Endpoint
-	}
-	if own := s.confined(); own != nil {
-		h.Prefix = own.Prefix()
 	}
 	return h
 }

@@ -12,26 +12,19 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// confined returns the system of a running cluster, or nil if raftcheck starts the nodes.
-func (s *Spec) confined() attached.Confined {
-	if c, ok := s.System.(attached.Confined); ok && c.Prefix() != "" {
-		return c
-	}
-	return nil
-}
-
 // choosePrefix gives a run on a running cluster data of its own, even if earlier runs had the same
 // [Spec]. It tells the user, who has to remove that data if raftcheck is killed.
 func (r *running) choosePrefix(abort context.CancelCauseFunc) error {
-	if r.confined() == nil {
+	c := attached.Of(r.System)
+	if c == nil {
 		return nil
 	}
-	fresh, err := r.confined().ForRun(func(err error) { abort(&harness.OwnError{Text: err.Error()}) })
+	fresh, err := c.ForRun(func(err error) { abort(&harness.OwnError{Text: err.Error()}) })
 	if err != nil {
 		return err
 	}
 	r.System = fresh
-	r.sayAlways("this run uses only %s", fresh.OwnData())
+	r.sayAlways("this run uses only %s", attached.Of(fresh).OwnData)
 	return nil
 }
 
@@ -41,8 +34,8 @@ const removeDataTimeout = 2 * time.Minute
 // removeData removes the data of the run from a running cluster, even after an interrupt, or says
 // what remains. That never changes the verdict.
 func (r *running) removeData(ctx context.Context) {
-	own := r.confined()
-	if own == nil {
+	c := attached.Of(r.System)
+	if c == nil {
 		return
 	}
 	ctx, stop := timing.Linger(ctx, timing.LogsBy)
@@ -54,13 +47,13 @@ func (r *running) removeData(ctx context.Context) {
 	case r.Config.Keep:
 		err = errors.New("--keep is set")
 	case r.unhealed != nil: // the user must learn of that at once, and first
-		r.unhealed = errors.Join(r.unhealed, fmt.Errorf("the cluster may still have %s", own.OwnData()))
+		r.unhealed = errors.Join(r.unhealed, fmt.Errorf("the cluster may still have %s", c.OwnData))
 	default:
-		r.stopwatch.Doing("removing " + own.OwnData())
-		err = own.RemoveData(ctx)
+		r.stopwatch.Doing("removing " + c.OwnData)
+		err = c.RemoveData(ctx)
 	}
 	if err != nil {
-		r.sayAlways("the cluster may still have %s: %v", own.OwnData(), err)
+		r.sayAlways("the cluster may still have %s: %v", c.OwnData, err)
 	}
 }
 
