@@ -17,7 +17,7 @@ import (
 
 // resolveAndDraw resolves a run for a machine that can do everything.
 func resolveAndDraw(cfg config.Config) (Spec, error) {
-	s, err := Resolve(catalog.Catalog{}, cfg, nil)
+	s, err := Resolve(catalog.Catalog{}.WithNamed(cfg.System, nil), cfg, nil)
 	if err == nil {
 		_, err = s.Draw(nil)
 	}
