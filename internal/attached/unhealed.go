@@ -17,11 +17,14 @@ type UnhealedError struct {
 	Journal string
 	// Reason says why raftcheck has not healed the faults.
 	Reason string
+	// OwnData is the data of the run, which was not removed either.
+	OwnData string
 }
 
 func (e *UnhealedError) Error() string {
-	return fmt.Sprintf("the cluster %s may still have faults; to heal them, run\n    cd %s\n    %s\n%s",
-		e.System, shell.Quote(e.Dir), strings.Join(e.Commands, "\n    "), e.Reason)
+	return fmt.Sprintf("the cluster %s may still have faults; to heal them, run\n"+
+		"    cd %s\n    %s\n%s\nthe cluster may also still have %s",
+		e.System, shell.Quote(e.Dir), strings.Join(e.Commands, "\n    "), e.Reason, e.OwnData)
 }
 
 // Hint says what to do next.

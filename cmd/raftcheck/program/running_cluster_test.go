@@ -128,6 +128,7 @@ func TestOnlyANamedFileAttaches(t *testing.T) {
 		{"test --system s.yaml --runtime local", fresh}, {"test --system s.yaml --runtime fake", fresh},
 		{"test --system s.yaml --upgrade-to x", fresh},
 		{"test --system s.yaml --crash-states all", fresh},
+		{"test --system s.yaml --faults pause,clock", "attach.shift_clock"},
 		{"test --runtime attach", "the key attach"}, {"doctor --system missing.yaml", "command pause"},
 	} {
 		requests.Store(0)
@@ -211,7 +212,7 @@ func TestAFailedHealComesFirst(t *testing.T) {
 			if head, _, _ := strings.Cut(string(saved), "\n\n"); !strings.Contains(head, command) {
 				t.Errorf("%s begins with %q, want the command (%v)", c.report, head, err)
 			}
-			code, out = executeLine(t.Context(), "test --config settings.yaml --quiet --json")
+			code, out = executeLine(t.Context(), "test --config settings.yaml --json")
 			if code != exit.Failure || !strings.HasPrefix(out, "NOT HEALED") {
 				t.Errorf("the next run has the exit code %d:\n%s", code, out)
 			}

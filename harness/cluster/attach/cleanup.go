@@ -17,18 +17,20 @@ import (
 const leftByEarlierRun = "an earlier run injected the faults, and ended without healing them"
 
 // Cleanup heals the faults of this user's runs that have ended. It returns a sentence for each
-// command that succeeded, even with an error.
-func Cleanup(ctx context.Context) (healed []string, err error) {
+// command that succeeded, and for the data that each run may have left.
+func Cleanup(ctx context.Context) (notes []string, err error) {
 	err = forAbandonedJournals(ctx, func(j *journal) error {
 		err := j.endOrphans(ctx)
 		if ctx.Err() != nil {
 			return j.unhealed("the cleanup was interrupted")
 		}
-		return errors.Join(j.healAll(func(u undo) {
-			healed = append(healed, fmt.Sprintf("healed %s of %s: %s", u.Node, j.System, quote(u.Command)))
+		err = errors.Join(j.healAll(func(u undo) {
+			notes = append(notes, fmt.Sprintf("healed %s of %s: %s", u.Node, j.System, quote(u.Command)))
 		}), err)
+		notes = append(notes, fmt.Sprintf("%s may still have %s", j.System, j.OwnData))
+		return err
 	})
-	return healed, err
+	return notes, err
 }
 
 // endOrphans lets the commands of a killed run finish within their time limits, and then kills

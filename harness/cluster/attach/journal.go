@@ -22,6 +22,8 @@ type journal struct {
 
 	Version int    `json:"version"`
 	System  string `json:"system"`
+	// OwnData is [attached.Cluster.OwnData].
+	OwnData string `json:"own_data"`
 	// Dir is the working directory of the commands, and Timeout is their time limit.
 	Dir     string        `json:"dir"`
 	Timeout time.Duration `json:"timeout_ns"`
@@ -135,7 +137,8 @@ func (j *journal) unhealed(reason string) error {
 	if len(j.Undos) == 0 {
 		return nil
 	}
-	e := &attached.UnhealedError{System: j.System, Dir: j.Dir, Journal: j.path, Reason: reason}
+	e := &attached.UnhealedError{System: j.System, Dir: j.Dir, Journal: j.path, Reason: reason,
+		OwnData: j.OwnData}
 	for _, u := range slices.Backward(j.Undos) {
 		e.Commands = collect.AppendUnique(e.Commands, quote(u.Command))
 	}

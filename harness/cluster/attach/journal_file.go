@@ -62,7 +62,7 @@ func beginJournal(ctx context.Context, system string, c *attached.Cluster) (*jou
 	if err := errors.Join(j.unhealed(leftByEarlierRun), j.endOrphans(ctx)); err != nil {
 		return nil, errors.Join(err, j.close())
 	}
-	j.System, j.Dir, j.Timeout = system, c.Dir, c.Timeout
+	j.System, j.OwnData, j.Dir, j.Timeout = system, c.OwnData, c.Dir, c.Timeout
 	return j, nil
 }
 

@@ -7,11 +7,13 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/capability"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
@@ -45,7 +47,7 @@ func (p *Plan) starts() (all []started, err error) {
 		return nil, nil
 	}
 	if p.Attaches() { // the user has named all of it, see [catalog.Catalog.CheckNamed]
-		return nil, nil
+		return nil, p.checkMaintenance()
 	}
 	file, err := p.systemFile()
 	if err != nil {
@@ -84,6 +86,17 @@ func (p *Plan) starts() (all []started, err error) {
 		add("file", name, opts.System == "")
 	}
 	return slices.Concat(all, keysIn(file, ""), servicesOf(p.System), unlistedFields(cfg)), nil
+}
+
+// checkMaintenance refuses maintenance on a running cluster, unless the user has asked for it: with
+// --trust, or in a trusted run that tested a running cluster too.
+func (p *Plan) checkMaintenance() error {
+	if !p.Schedule.Uses(faultname.Maintenance) || p.Options.Trust ||
+		p.Trusted && p.History.Header.Attached != nil {
+		return nil
+	}
+	return exit.Usagef("pass --trust to allow that", "the plan runs maintenance tasks, such as a "+
+		"compaction, which affect all data in the running cluster")
 }
 
 // systemFile returns the file of the system. It has no keys if the system is built in.

@@ -3,6 +3,7 @@ package run
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
@@ -69,14 +70,13 @@ func (s *Spec) checkSavedPlan() error {
 	return nil
 }
 
-// checkFamilies returns an error if the user has asked for families of faults, such as "partition",
-// and a running cluster would get no fault at all.
+// checkFamilies returns an error if the user has asked for a family of faults, such as "partition",
+// of which a running cluster would get no fault.
 func (s *Spec) checkFamilies() (err error) {
-	if !s.Attaches() || len(s.Faults) > 0 {
-		return nil
-	}
 	for _, f := range s.catalog.Faults().Faults() {
-		if isNamed(s.Config.Faults, f.Family()) {
+		inFamily := func(chosen nemesis.Fault) bool { return chosen.Family() == f.Family() }
+		if s.Attaches() && isNamed(s.Config.Faults, f.Family()) &&
+			!slices.ContainsFunc(s.Faults, inFamily) {
 			err = cmp.Or(err, s.Allows(f))
 		}
 	}

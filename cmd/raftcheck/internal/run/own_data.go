@@ -9,7 +9,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // choosePrefix gives a run on a running cluster data of its own, even if earlier runs had the same
@@ -35,20 +34,13 @@ const removeDataTimeout = 2 * time.Minute
 // what remains. That never changes the verdict.
 func (r *running) removeData(ctx context.Context) {
 	c := attached.Of(r.System)
-	if c == nil {
+	if c == nil || r.unhealed != nil { // the user must learn of a failed heal at once
 		return
 	}
-	ctx, stop := timing.Linger(ctx, timing.LogsBy)
-	defer stop()
-	ctx, cancel := context.WithTimeout(ctx, removeDataTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeDataTimeout)
 	defer cancel()
-	var err error
-	switch {
-	case r.Config.Keep:
-		err = errors.New("--keep is set")
-	case r.unhealed != nil: // the user must learn of that at once, and first
-		r.unhealed = errors.Join(r.unhealed, fmt.Errorf("the cluster may still have %s", c.OwnData))
-	default:
+	err := errors.New("--keep is set")
+	if !r.Config.Keep {
 		r.stopwatch.Doing("removing " + c.OwnData)
 		err = c.RemoveData(ctx)
 	}

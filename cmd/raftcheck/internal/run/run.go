@@ -23,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/attach"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -211,6 +212,9 @@ func (r *running) do(ctx context.Context) (res Result) {
 		return Result{Failure: err}
 	}
 	defer r.close(ctx)
+	if r.Attaches() && r.noteUnhealed(attach.Runtime{}.Check(ctx)) {
+		return r.notStarted(ctx, r.unhealed)
+	}
 	err := r.secrets.error(r.work(r.secrets.observed(ctx)))
 	if r.recorder == nil {
 		return r.notStarted(ctx, err)
@@ -249,6 +253,7 @@ func (r *running) work(ctx context.Context) (err error) {
 	}
 	r.tellDropped(dropped)
 	_ = runsdir.Claim(r.Config.Store) // without the list it may end up empty, and count as a source
+	defer r.protectHeal(ctx)()
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	if err := r.choosePrefix(abort); err != nil {
@@ -266,11 +271,7 @@ func (r *running) work(ctx context.Context) (err error) {
 	}
 	test := r.test(ctx, header)
 	defer r.watchForFailure(ctx, test)()
-	defer r.protectHeal(ctx)()
 	outcome, err := plant.Run(ctx, r.Config, test, r.dir.WriteJSON)
-	if r.noteUnhealed(err) { // of an earlier run
-		return r.unhealed
-	}
 	if pooled := borrower(nil); errors.As(err, &pooled) {
 		r.isReused, _ = pooled.Borrowed()
 	}
@@ -285,7 +286,7 @@ func (r *running) work(ctx context.Context) (err error) {
 	r.tornDown = outcome.TornDown
 	r.awaitRemoval(ctx, timing.LogsBy) // a slow removal must not take the time for checking
 	r.removeData(ctx)
-	return errors.Join(r.unhealed, err)
+	return r.withUnhealed(err)
 }
 
 // close releases the runtime and the files of the run.
@@ -395,7 +396,7 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 		r.log.Info("the budget ran out during a step of the run", "error", failed)
 		res.Failure, failed = r.unhealed, r.unhealed
 	}
-	ctx, cancel := timing.Linger(ctx, timing.JudgedBy)
+	ctx, cancel := r.linger(ctx, timing.JudgedBy)
 	defer cancel()
 	r.stopwatch.Begin("judge")
 	r.say("checking %d lines of history", r.recorder.Len())

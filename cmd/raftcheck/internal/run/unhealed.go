@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,20 +45,27 @@ func (r *running) noteUnhealed(err error) bool {
 	e, ok := errors.AsType[*attached.UnhealedError](err)
 	if ok {
 		r.unhealed = &unhealedError{r.secrets.Text(fmt.Sprintf("NOT HEALED: %v\n%s", err, e.Hint()))}
+		r.log.Debug(UnhealedNotice(r.unhealed)) // raftcheck may be killed before it reports
 	}
 	return ok
 }
 
+// withUnhealed puts a failed heal, if there was any, before err.
+func (r *running) withUnhealed(err error) error {
+	if r.unhealed == nil || err == nil || errors.Is(err, r.unhealed) {
+		return cmp.Or(err, r.unhealed)
+	}
+	return fmt.Errorf("%w; %w", r.unhealed, err)
+}
+
 // addUnhealed adds a failed heal to a result. Neither an interrupt nor a budget excuses it.
 func (r *running) addUnhealed(res *Result) {
-	if r.unhealed != nil && !errors.Is(res.Failure, r.unhealed) {
-		res.Failure = errors.Join(r.unhealed, res.Failure)
-	}
+	res.Failure = r.withUnhealed(res.Failure)
 	res.Cut = res.Cut && (r.unhealed == nil || res.Verdict == check.Invalid)
 }
 
-// linger is [timing.Linger], except that no budget ends the wait for a running cluster to be
-// healed. The commands that heal it have their own time limits.
+// linger is [timing.Linger], except that no budget cuts the end of a run on a running cluster,
+// whose heal may take long. Commands and checkers have their own time limits.
 func (r *running) linger(ctx context.Context, by time.Duration) (context.Context, func()) {
 	if r.Attaches() {
 		return context.WithoutCancel(ctx), func() {}
@@ -71,15 +79,15 @@ func (r *running) protectHeal(ctx context.Context) (stop func()) {
 	if !r.Attaches() || len(r.Faults) == 0 && !r.external() {
 		return func() {}
 	}
-	brokenPipe := make(chan os.Signal, 1)
-	signal.Notify(brokenPipe, syscall.SIGPIPE)
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // also while the reports are written
 	cancel := context.AfterFunc(ctx, func() {
 		if isInterrupted(ctx) {
 			r.log.Error(`interrupted; healing the cluster. If you do not wait, run "raftcheck cleanup"`)
 		}
 	})
 	return func() {
-		cancel()
-		signal.Stop(brokenPipe)
+		if !cancel() && isInterrupted(ctx) && r.unhealed == nil {
+			r.sayAlways("all faults of this run were healed")
+		}
 	}
 }
