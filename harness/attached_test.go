@@ -34,6 +34,7 @@ type remoteClients struct {
 	now func() time.Duration
 
 	boot         time.Duration // for how long n1 is silent after its kill
+	lingers      bool          // n1 still reports a status for a second after its kill
 	otherWriters bool          // no two nodes report the same index
 	refuses      func(history.Op) bool
 }
@@ -58,6 +59,9 @@ func (c *remoteClients) Do(ctx context.Context, op history.Op) driver.Done {
 func (c *remoteClients) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
 	if c.isBooting(string(id)) {
 		return sut.Status{}, errors.New("refused")
+	}
+	if since := c.now() - killTime; c.lingers && id == "n1" && since > 0 && since <= time.Second {
+		return sut.Status{ID: id, Role: "follower", Leader: "n2"}, nil
 	}
 	st, err := c.Clients.Status(ctx, id)
 	if c.otherWriters {
@@ -120,6 +124,8 @@ func TestARunningClusterGetsOnlyTheTimeThatItNeeds(t *testing.T) {
 		{"a fast store", remoteClients{}, check.Valid, 2, 20 * time.Second},
 		{"other clients write", remoteClients{otherWriters: true}, check.Valid, 2, 20 * time.Second},
 		{"a boot takes a minute", remoteClients{boot: time.Minute}, check.Valid, 2, 85 * time.Second},
+		{"a dying node responds", remoteClients{boot: time.Minute, lingers: true}, check.Valid, 2,
+			85 * time.Second},
 		{"a node never returns", remoteClients{boot: time.Hour}, check.Invalid, 1, 3 * time.Minute},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -136,6 +136,9 @@ func (r *run) drive(ctx context.Context) error {
 	defer r.watchHelpers(ctx, clients, abort)()
 	w := newWatcher(clients, r.system.Reachable(nodes), r.now)
 	w.system, w.lastLogLines, w.alarms = r.system, r.lastLogLines, r.alarms.found
+	if attached.Of(r.Spec.System) != nil {
+		w.host = r.cluster.Host
+	}
 	r.Stopwatch.Begin("boot")
 	if err := r.boot(ctx, w); err != nil {
 		if incomplete := r.collect(ctx); incomplete != nil {

@@ -33,6 +33,8 @@ type watcher struct {
 	out          chan history.Op
 	lastLogLines func(sut.NodeID) []string // the last lines of a node's log; may be nil
 	alarms       <-chan timedAlarm         // may be nil
+	// host is set only for a cluster that was already running; see [watcher.awaitsStart].
+	host func(sut.NodeID) cluster.Host
 	// grace lengthens the wait for a status, so that the client driver, which has the same timeout,
 	// can say why it got no response. It is set only while the cluster boots.
 	grace time.Duration
@@ -98,15 +100,16 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 				}
 				asked[n.ID] = true
 				others.Go(func() {
-					st, err := w.askOne(ctx, n.ID)
+					a := answer{from: n.ID, isDying: w.awaitsStart(ctx, n.ID)}
+					a.status, a.err = w.askOne(ctx, n.ID)
 					select {
-					case answers <- answer{n.ID, st, err}:
+					case answers <- a:
 					case <-ctx.Done():
 					}
 				})
 			}
 		case a := <-answers:
-			changed := asked[a.from] && a.err == nil && w.changed(a.from, a.status)
+			changed := asked[a.from] && !a.isDying && a.err == nil && w.changed(a.from, a.status)
 			delete(asked, a.from)
 			if changed {
 				w.send(ctx, observation(w.now(), "status", string(a.from), a.status))
@@ -117,9 +120,23 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 
 // answer is the result of a status request.
 type answer struct {
-	from   sut.NodeID
-	status sut.Status
-	err    error
+	from    sut.NodeID
+	status  sut.Status
+	err     error
+	isDying bool // a response is from the process whose exit has been recorded
+}
+
+// awaitsStart reports whether a command has ended a node, and none has started it since. The
+// command may return before the process ends, whose status must not count as the node's return.
+func (w *watcher) awaitsStart(ctx context.Context, id sut.NodeID) bool {
+	w.mu.Lock()
+	_, isBack := w.last[id]
+	w.mu.Unlock()
+	if isBack || w.host == nil {
+		return false
+	}
+	state, err := w.host(id).State(ctx)
+	return err == nil && state == cluster.Gone
 }
 
 // polled returns the members and the possible members.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/faultname"
 )
 
 // commandUse says how a fault works on a cluster that is already running. With the zero value the
@@ -37,6 +38,10 @@ func (f fault) checkCommands(s sut.System) error {
 	if len(f.commands.actions) == 0 && !f.commands.onlyNamed {
 		return fmt.Errorf("the fault %s needs nodes that raftcheck starts itself; the commands of a "+
 			"running cluster cannot inject it", f.name)
+	}
+	if f.name == faultname.RollingRestart && c.HidesNodes() {
+		return fmt.Errorf("the fault %s must see each node return before it stops the next; to "+
+			"support that, the system file of %s needs attach.endpoints", f.name, s.Name())
 	}
 	var keys []string
 	for _, action := range f.commands.actions {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/faultrecord"
@@ -26,11 +27,14 @@ func (s commandSystem) Attached() *attached.Cluster { return s.described }
 type commandCluster struct {
 	cluster.Cluster
 	failure error
+	exits   []cluster.Exit
 }
 
 const commandTime = 50 * time.Second
 
 func (c *commandCluster) Fail(err error) { c.failure = err }
+
+func (c *commandCluster) ReportExit(x cluster.Exit) { c.exits = append(c.exits, x) }
 
 func (c *commandCluster) Host(id sut.NodeID) cluster.Host {
 	h := c.Cluster.Host(id)
@@ -63,7 +67,7 @@ func withCommands(t *testing.T, endpoint string, step Step) *Nemesis {
 		c.Commands[a] = func(attached.Call) ([]string, error) { return nil, nil }
 		c.Commands[attached.BuiltInUndo()[a]] = c.Commands[a]
 	}
-	for _, id := range names(3) {
+	for _, id := range env.ids() {
 		c.Nodes = append(c.Nodes, attached.Node{ID: id, Endpoint: endpoint})
 	}
 	env.System, env.Cluster = commandSystem{env.System, c}, &commandCluster{Cluster: env.Cluster}
@@ -77,7 +81,7 @@ func withCommands(t *testing.T, endpoint string, step Step) *Nemesis {
 func TestFaultsOfSlowCommandsAreVerifiedOrSayWhyNot(t *testing.T) {
 	for _, c := range []struct{ fault, endpoint, unverified string }{
 		{"kill", "db:1", ""}, {"pause", "db:1", ""}, {"rolling-restart", "db:1", ""},
-		{"kill", "", "endpoints"}, {"kill-loop", "", "endpoints"}, {"rolling-restart", "", "endpoints"},
+		{"kill", "", "endpoints"}, {"kill-loop", "", "endpoints"},
 		{"partition-leader", "db:1", "packets"}, {"reactive-stale-follower", "db:1", "packets"},
 		{"clock-jump", "db:1", "clocks"},
 	} {
@@ -138,8 +142,9 @@ func TestAFaultLastsAsPlannedAfterASlowCommand(t *testing.T) {
 
 func TestPlansAndProgramsCannotAskForMoreThanTheCommands(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := withCommands(t, "db:1", Step{ID: 1, Fault: "kill"})
+		n := withCommands(t, "", Step{ID: 1, Fault: "kill"})
 		for step, want := range map[string]string{
+			"fault: rolling-restart":        "attach.endpoints",
 			"fault: disk-empty":             "starts itself",
 			"fault: kill, on: disk_sync":    "agents",
 			"fault: kill, on: first_commit": "attach.log",
@@ -157,4 +162,47 @@ func TestPlansAndProgramsCannotAskForMoreThanTheCommands(t *testing.T) {
 			t.Errorf("external command: got %v, want a refusal", err)
 		}
 	})
+}
+
+func TestAPortThatStaysOpenLeavesAFaultUnverified(t *testing.T) {
+	for _, name := range []string{"kill", "stop", "pause"} {
+		synctest.Test(t, func(t *testing.T) {
+			n := withCommands(t, "db:1", Step{ID: 1, Fault: name, Target: "n2"})
+			n.env.Admin = supervisedAdmin{Admin: n.env.Admin}
+			attached.Of(n.env.System).Nodes[1].OnlyPort = true
+			if v := act(t, n); v.Outcome != Installed || faultrecord.UnverifiedIn(v.Evidence) == "" {
+				t.Errorf("%s: got %+v, want an unverified fault", name, v)
+			}
+		})
+	}
+}
+
+// podDeletion is a custom fault whose command returns at once. Its node ends after a delay.
+type podDeletion struct {
+	Fault
+	delay time.Duration
+}
+
+func (f podDeletion) Inject(ctx context.Context, env *Env, _ Step) (Effect, error) {
+	host := env.Cluster.(*commandCluster).Cluster.Host("n2")
+	time.AfterFunc(f.delay, func() { _ = host.Signal(ctx, cluster.Kill) })
+	return Effect{Nodes: []sut.NodeID{"n2"}}, nil
+}
+
+func TestACustomFaultReportsTheExitOfItsNode(t *testing.T) {
+	for _, c := range []struct {
+		endpoint string
+		delay    time.Duration
+		exits    int
+	}{{"db:1", 30 * time.Second, 1}, {"db:1", time.Hour, 0}, {"", time.Hour, 1}} {
+		synctest.Test(t, func(t *testing.T) {
+			step := Step{ID: 1, Fault: "kill", Target: "n2"}
+			env := withCommands(t, c.endpoint, step).env
+			inject := aimed(injectCustom(podDeletion{delay: c.delay}, history.RestartsProcess))
+			_, err := inject(t.Context(), env, step)
+			if exits := env.Cluster.(*commandCluster).exits; err != nil || len(exits) != c.exits {
+				t.Errorf("%+v: got the exits %v and the error %v", c, exits, err)
+			}
+		})
+	}
 }

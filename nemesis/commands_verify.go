@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/faultrecord"
@@ -31,16 +33,67 @@ func unverified(reason string) verifier {
 // watchSilence verifies that nodes of a running cluster stop responding. Their hosts know only what
 // the commands were told.
 func watchSilence(ctx context.Context, env *Env, c *attached.Cluster, h impacts) verifier {
-	if slices.ContainsFunc(c.Nodes, func(n attached.Node) bool { return n.Endpoint == "" }) {
+	if c.HidesNodes() {
 		return unverified("the nodes have no endpoints of their own")
 	}
 	before := env.statuses(ctx, h.nodes())
 	return func(ctx context.Context) (map[string]any, error) {
 		err := each(h.nodes(), func(id sut.NodeID) error { return env.awaitSilence(ctx, c, id) })
+		isOpen := func(id sut.NodeID) bool {
+			return hasOnlyPort(c, id) && env.respondsWithin(ctx, id, minSilence)
+		}
+		if err == nil && slices.ContainsFunc(h.nodes(), isOpen) {
+			return unverified("a node has no status request, and its port stayed open")(ctx)
+		}
 		if err == nil && len(before) < len(h) {
 			return unverified("a node did not respond before the fault either")(ctx)
 		}
 		return map[string]any{"stopped_responding": h.nodes()}, err
+	}
+}
+
+// hasOnlyPort reports whether a node may seem to respond without running: the kernel accepts
+// connections for a paused process, and a proxy such as Docker's even for a killed process.
+func hasOnlyPort(c *attached.Cluster, id sut.NodeID) bool {
+	return slices.ContainsFunc(c.Nodes,
+		func(n attached.Node) bool { return n.ID == id && n.OnlyPort })
+}
+
+// watchExits reports an exit for each node of a running cluster that falls silent under a custom
+// fault that ends processes. It is called before the injection, since a command may return before
+// the process ends or after the next has booted. await must be called with the nodes that were hit.
+func (e *Env) watchExits(
+	ctx context.Context, harms history.Harms, target []sut.NodeID,
+) (await func(hit []sut.NodeID)) {
+	run, ok := e.Cluster.(interface{ ReportExit(cluster.Exit) })
+	if !ok || !harms.Any(history.EndsProcess|history.RestartsProcess) {
+		return func([]sut.NodeID) {}
+	}
+	c := attached.Of(e.System)
+	ctx, cancel := context.WithCancel(ctx)
+	report := func(id sut.NodeID, at time.Time) {
+		run.ReportExit(cluster.Exit{Node: id, At: at, Code: -1, Asked: true, Terminated: true})
+	}
+	var watching sync.WaitGroup
+	for _, id := range target {
+		watching.Go(func() {
+			for ; !c.HidesNodes() && ctx.Err() == nil; wait.Sleep(ctx, wait.Usual) {
+				if at := time.Now(); !e.respondsWithin(ctx, id, minSilence) && ctx.Err() == nil {
+					report(id, at)
+					return
+				}
+			}
+		})
+	}
+	return func(hit []sut.NodeID) {
+		defer cancel()
+		defer time.AfterFunc(c.Timeout, cancel).Stop()
+		watching.Wait()
+		if c.HidesNodes() { // the harms must be believed
+			for _, id := range hit {
+				report(id, time.Now())
+			}
+		}
 	}
 }
 
@@ -56,7 +109,11 @@ func (e *Env) awaitSilence(ctx context.Context, c *attached.Cluster, id sut.Node
 		action, limit = attached.Stop, c.Timeout
 	}
 	for began := time.Now(); e.respondsWithin(ctx, id, minSilence); wait.Sleep(ctx, wait.Usual) {
-		if time.Since(began) < limit {
+		isLate := time.Since(began) >= limit
+		if hasOnlyPort(c, id) && (isLate || action == attached.Pause) {
+			break
+		}
+		if !isLate {
 			continue
 		}
 		err := fmt.Errorf("%s still responds %v after %s succeeded; check that the command acts on "+

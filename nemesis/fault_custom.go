@@ -102,7 +102,9 @@ func injectCustom(custom Fault, declared history.Harms) targetedInjector {
 			return Effect{Nodes: target}, err
 		}
 		env.ledger.set(step.piece(), forEach(target, h))
+		awaitExits := env.watchExits(ctx, declared, target)
 		eff, err := custom.Inject(ctx, env, step.part(0).at(step.Target.exactly(target)))
+		awaitExits(eff.Nodes)
 		if len(eff.Nodes) == 0 {
 			eff.Nodes = target
 		}

@@ -1,6 +1,11 @@
 package check
 
-import "slices"
+import (
+	"io/fs"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
+)
 
 // This file decides what a run can show of a cluster that raftcheck did not start.
 
@@ -59,4 +64,13 @@ func (in *Input) nodesWithLogs() []string {
 		return in.Promises.Kinds.Voting(in.Promises.Nodes)
 	}
 	return in.Promises.Nodes
+}
+
+// streamedNothing reports whether all logs of a cluster that was already running are empty.
+func (in *Input) streamedNothing() bool {
+	hasLines := func(node string) bool {
+		info, err := fs.Stat(in.Dir, nodelog.Path(node))
+		return err != nil || info.Size() > 0
+	}
+	return in.Promises.Attached != nil && !slices.ContainsFunc(in.nodesWithLogs(), hasLines)
 }

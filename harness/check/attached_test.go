@@ -48,7 +48,8 @@ func TestPromisesOfARunningCluster(t *testing.T) {
 		{"no logs", NodeHealth{}, history.Attached{}, 0, healthy, NotObservable, "attach.log"},
 		{"clean logs", NodeHealth{}, active, 0, healthy, Valid, "only alarms"},
 		{"an alarm", NodeHealth{}, active, 0, panics, Invalid, "panicked"},
-		{"an alarm that a shutdown may excuse", NodeHealth{}, passive, 0, panics, NotObservable, "shut"},
+		{"an alarm that a shutdown may excuse", NodeHealth{}, passive, 0, panics, Unknown, "ignore"},
+		{"empty logs", NodeHealth{}, active, 0, healthy, NotObservable, "no line"},
 		{"elections", stableLeader{}, passive, short, healthy, NotObservable, disturbedReason},
 		{"no limit", Availability{}, passive, 0, down, NotObservable, "--availability-limit"},
 		{"a long outage", Availability{}, passive, short, down, Invalid, "--availability-limit is 2s"},
@@ -65,8 +66,12 @@ func TestPromisesOfARunningCluster(t *testing.T) {
 			r.h.Header = history.Header{Nodes: []string{"n1", "n2", "n3"}, Attached: &tc.attached,
 				AvailabilityLimit: tc.limit, RecoveryLimit: tc.limit}
 			tc.run(r)
+			log := &fstest.MapFile{}
+			if tc.name != "empty logs" {
+				log.Data = []byte("ready\n")
+			}
 			in := &Input{History: &r.h, Promises: PromisesOf(&r.h),
-				Dir: fstest.MapFS{"nodes/n1.log": {}, "nodes/n2.log": {}, "nodes/n3.log": {}}}
+				Dir: fstest.MapFS{"nodes/n1.log": {}, "nodes/n2.log": log, "nodes/n3.log": {}}}
 			res := Judge(t.Context(), in, []Checker{tc.checker}).Results[0]
 			if res.Validity != tc.want || !strings.Contains(res.Reason+res.Summary, tc.says) {
 				t.Errorf("got %v (%s; %s), want %v (%s)", res.Validity, res.Reason, res.Summary, tc.want,

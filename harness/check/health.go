@@ -86,6 +86,9 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		res.Reason = logsWereCut(cut)
 	case read == 0 && len(exits) == 0:
 		return notObservable(res.Property, "there are no node logs, and no node was seen to exit")
+	case in.streamedNothing():
+		return notObservable(res.Property, "attach.log printed no line during the run; check that it "+
+			"follows the node's log")
 	default:
 		res.Validity = Valid
 		noteShutdownAlarm(&res, in)

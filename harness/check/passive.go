@@ -66,8 +66,9 @@ func noteShutdownAlarm(res *Result, in *Input) {
 	seen := timeline.Observed(in.History, alarm.Observation)
 	if len(seen) > 0 && in.Promises.Attached.IsPassive() {
 		o := seen[0]
-		res.Validity = NotObservable
-		res.Reason = "a node printed an alarm, but something else may have been shutting it down"
+		res.Validity = Unknown
+		res.Reason = "a node printed an alarm, but something else may have been shutting it down; " +
+			"if the line is harmless, add it to alarms.ignore in the system file"
 		res.Notes = []string{fmt.Sprintf("%s printed at %s: %s; not a finding, since the node may have "+
 			"been shutting down", o.Op.Node, phrase.Time(o.Op.Time), o.Line)}
 	}

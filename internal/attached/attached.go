@@ -46,6 +46,8 @@ type Node struct {
 	// Name is the user's name for the node, and Endpoint is its host and port. Endpoint is "" if a
 	// load balancer hides the node.
 	Name, Endpoint string
+	// OnlyPort says that the node's status shows only that its port accepts connections.
+	OnlyPort bool
 }
 
 // Of returns the running cluster that a system describes, or nil if raftcheck starts its nodes.
@@ -58,6 +60,11 @@ func Of(s sut.System) *Cluster {
 
 // Can reports whether the cluster has a command for an action.
 func (c *Cluster) Can(a Action) bool { return c.Commands[a] != nil }
+
+// HidesNodes reports whether only the load balancer can be reached.
+func (c *Cluster) HidesNodes() bool {
+	return slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.Endpoint == "" })
+}
 
 // WithBalancer returns the nodes, followed by the load balancer in front of them.
 func (c *Cluster) WithBalancer() []Node {

@@ -65,7 +65,9 @@ type running struct {
 	described *attached.Cluster
 	journal   *journal
 	hosts     map[sut.NodeID]*host
-	exits     chan cluster.Exit
+
+	exitsMu sync.Mutex // prevents a send while exits is being closed
+	exits   chan cluster.Exit
 
 	// failure ends with the error of the first command that fails.
 	failure context.Context
@@ -89,6 +91,15 @@ func (c *running) Host(id sut.NodeID) cluster.Host {
 }
 
 func (c *running) Exits() <-chan cluster.Exit { return c.exits }
+
+// ReportExit passes on the exit of a node, unless the run has ended.
+func (c *running) ReportExit(x cluster.Exit) {
+	c.exitsMu.Lock()
+	defer c.exitsMu.Unlock()
+	if c.Err() == nil && len(c.exits) < cap(c.exits) {
+		c.exits <- x
+	}
+}
 
 // Gone returns a channel that is closed when a command has failed, which ends the run.
 func (c *running) Gone() <-chan struct{} { return c.failure.Done() }
@@ -126,7 +137,9 @@ func (c *running) Down(context.Context) (err error) {
 			h.mu.Lock()
 			defer h.mu.Unlock()
 		}
+		c.exitsMu.Lock()
 		close(c.exits)
+		c.exitsMu.Unlock()
 		err = errors.Join(c.journal.healAll(func(undo) {}),
 			c.forLogs(func(h *host) error { return h.stream.close() }), c.journal.close())
 	})

@@ -66,11 +66,8 @@ func (h *host) Signal(ctx context.Context, sig cluster.Signal) error {
 	if err := h.inject(ctx, attached.Call{Action: action}); err != nil {
 		return err
 	}
-	select {
-	case h.cluster.exits <- cluster.Exit{Node: h.id, At: time.Now(), Code: -1, Asked: true,
-		Terminated: !isKill, Actions: cluster.Actions{Killed: isKill, Terminated: !isKill}}:
-	default:
-	}
+	h.cluster.ReportExit(cluster.Exit{Node: h.id, At: time.Now(), Code: -1, Asked: true,
+		Terminated: !isKill, Actions: cluster.Actions{Killed: isKill, Terminated: !isKill}})
 	return nil
 }
 

@@ -101,7 +101,8 @@ func (s *System) Attached() *attached.Cluster {
 		Commands: map[attached.Action]func(attached.Call) ([]string, error){}}
 	all := s.exampleNodes(0)
 	for i, n := range s.nodesOf(all, all) {
-		described := attached.Node{ID: all[i].ID, Name: n.Name, Endpoint: a.allEndpoints()[i]}
+		described := attached.Node{ID: all[i].ID, Name: n.Name, Endpoint: a.allEndpoints()[i],
+			OnlyPort: s.spec.checksOnlyPort(s.spec.kindOf(n))}
 		if described.ID == a.balancer() {
 			c.Balancer = described
 		}

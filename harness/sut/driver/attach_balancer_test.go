@@ -21,3 +21,17 @@ func TestMistakesWithALoadBalancer(t *testing.T) {
 		}
 	}
 }
+
+func TestANodeBehindALoadBalancerShowsOnlyItsPortWithoutAStatus(t *testing.T) {
+	for lacks, want := range map[string]bool{"status": true, "cas": false} {
+		program := "program: {command: [a], lacks: [" + lacks + "]}\n"
+		s, err := New(sut.Ref{Name: "db.yaml", Spec: program +
+			`attach: {load_balancer: "db:1", endpoints: ["a:1"]}`})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := s.Attached().Nodes[0].OnlyPort; got != want {
+			t.Errorf("without %s: OnlyPort is %t, want %t", lacks, got, want)
+		}
+	}
+}

@@ -21,7 +21,7 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	var st sut.Status
 	var request string
 	ctx = withLastRequest(ctx, &request)
-	self, first := s.placeOf(n).Node, s.spec.allKinds()[0]
+	self := s.placeOf(n).Node
 	kind := s.spec.kindOf(self)
 	err := s.initialise(ctx, n)
 	switch {
@@ -31,7 +31,7 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	case kind.Status != nil:
 		st, err = s.askStatus(ctx, n, kind.Status)
 	case s.spec.asksAccess(kind):
-	case kind.serves() && !s.spec.hasStatus(first):
+	case !s.spec.checksOnlyPort(kind):
 		err = s.probe(ctx, n)
 	default:
 		err = checkPort(ctx, self, s.spec.portOf(self))
@@ -69,6 +69,11 @@ func (s *System) askStatus(ctx context.Context, n sut.Node, spec *statusSpec) (s
 // hasStatus reports whether the nodes of a kind report their status.
 func (s *spec) hasStatus(k kindSpec) bool {
 	return k.Status != nil || s.asksProgram(k) || s.asksAccess(k)
+}
+
+// checksOnlyPort reports whether the nodes of a kind have neither a status nor a probe.
+func (s *spec) checksOnlyPort(k kindSpec) bool {
+	return !s.hasStatus(k) && (!k.serves() || s.hasStatus(s.allKinds()[0]))
 }
 
 // checkPort returns an error unless a port of n accepts a connection, or is 0.
