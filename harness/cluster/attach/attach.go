@@ -122,8 +122,8 @@ func (c *running) Maintain(ctx context.Context, id sut.NodeID, task string) erro
 }
 
 func (c *running) Collect(ctx context.Context, _ string) error {
-	if c.Err() != nil { // the run has failed, and its faults must be healed soon
-		return nil
+	if c.Err() != nil {
+		return nil //nolint:nilerr // the run has reported that error, and must be healed soon
 	}
 	return c.forLogs(func(h *host) error { return h.stream.awaitConnection(ctx) })
 }

@@ -75,7 +75,8 @@ func (s scripted) await(t *testing.T, name, text string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	if wait.Until(ctx, wait.Usual, func() bool { return strings.Contains(s.read(name), text) }) != nil {
+	hasText := func() bool { return strings.Contains(s.read(name), text) }
+	if wait.Until(ctx, wait.Usual, hasText) != nil {
 		t.Fatalf("%s has %q, want %q", name, s.read(name), text)
 	}
 }

@@ -16,8 +16,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/attached"
 )
 
-// leaveFault makes a run that cannot start n1 again, and then repairs that command.
-func leaveFault(t *testing.T, s scripted) *attached.UnhealedError {
+// leaveFault makes a run that cannot start n1 again, and then repairs that command. It returns the
+// path of the journal.
+func leaveFault(t *testing.T, s scripted) string {
 	t.Helper()
 	s.write(t, "start", "exit 1")
 	c, ctx := s.up(t), t.Context()
@@ -28,7 +29,7 @@ func leaveFault(t *testing.T, s scripted) *attached.UnhealedError {
 	}
 	s.write(t, "start", "")
 	s.write(t, "calls", "")
-	return e
+	return e.Journal
 }
 
 func TestUnhealedFaultBlocksRunsUntilCleanup(t *testing.T) {
@@ -46,14 +47,14 @@ func TestUnhealedFaultBlocksRunsUntilCleanup(t *testing.T) {
 
 func TestCleanupRefusesJournalThatOthersCanWrite(t *testing.T) {
 	s := newScripted(t)
-	must(t, os.Chmod(leaveFault(t, s).Journal, 0o666))
+	must(t, os.Chmod(leaveFault(t, s), 0o666))
 	_, err := Cleanup(t.Context())
 	wantError(t, err, "another user")
 	s.wantCalls(t)
 }
 
 func TestDamagedJournalBlocksRuns(t *testing.T) {
-	path := leaveFault(t, newScripted(t)).Journal
+	path := leaveFault(t, newScripted(t))
 	for _, text := range []string{"", "{", `{"version":2}`, `{"version":1,"undos":[{}]}`} {
 		must(t, os.WriteFile(path, []byte(text), 0o600))
 		wantError(t, Runtime{}.Check(t.Context()), path)

@@ -64,7 +64,7 @@ func (a *attachSpec) allEndpoints() []string {
 	}
 	all := make([]string, max(len(a.Endpoints), len(a.Names)))
 	copy(all, a.Endpoints)
-	return append(all, a.LoadBalancer)
+	return slices.Concat(all, []string{a.LoadBalancer})
 }
 
 // balancer returns the ID of the load balancer, or "". A single endpoint may be a load balancer

@@ -36,7 +36,8 @@ func TestRedirectsReachOnlyTheListedEndpoints(t *testing.T) {
 		t.Error("a server that the file does not list got a request")
 	})
 	for target, followed := range map[string]bool{leader: true, "b.test:80": true, unlisted: false} {
-		follower := serveByName(t, http.RedirectHandler("http://"+target, 307).ServeHTTP)
+		redirect := http.RedirectHandler("http://"+target, http.StatusTemporaryRedirect)
+		follower := serveByName(t, redirect.ServeHTTP)
 		s := open(t, fmt.Sprintf("attach: {endpoints: [%q, %q], names: [b, a]}", leader, follower)+
 			redirectedRequests, nil)
 		v, err := dial(t, s, sut.Node{ID: "n2"}).Get(t.Context(), "k")

@@ -28,11 +28,13 @@ put: {method: PUT, path: "/put/{{.Key}}", answers: *ok}
 errors: [{status: 421, is: fail}]
 operations:
   delete:
-    {method: PUT, path: "/delete/{{.Key}}", answers: [{status: 200, is: ok}, {status: 404, is: absent}]}
+    {method: PUT, path: "/delete/{{.Key}}",
+     answers: [{status: 200, is: ok}, {status: 404, is: absent}]}
   open_session: {method: PUT, path: /put/session, session: session, answers: *ok}
   close_session: {method: PUT, path: "/delete/{{.Session}}", answers: *ok}
   range:
-    {path: "/list/{{.Prefix}}", items: "{{.Body}}", item: {key: "{{.Item}}", value: v}, answers: *ok}
+    {path: "/list/{{.Prefix}}", items: "{{.Body}}", item: {key: "{{.Item}}", value: v},
+     answers: *ok}
 headers: {Seq: "{{.Seq}}"}
 `
 
@@ -212,7 +214,8 @@ func TestEveryKeyOfEveryOperationGetsThePrefix(t *testing.T) {
 			text.SetString("x")
 		})
 		_, _ = b.call(t.Context(), op, q)
-		eachText("", reflect.ValueOf(&sent.question.arguments).Elem(), func(name string, v reflect.Value) {
+		sentArguments := reflect.ValueOf(&sent.question.arguments).Elem()
+		eachText("", sentArguments, func(name string, v reflect.Value) {
 			if strings.HasPrefix(v.String(), "own_") == slices.Contains(noKeys, name) {
 				t.Errorf("%s: sent %q as %s", op.name, v, name)
 			}
