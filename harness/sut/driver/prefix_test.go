@@ -268,7 +268,7 @@ func TestAWorkloadWithAFixedObjectIsLeftOut(t *testing.T) {
   counter: {add: *own, read: *own}`, nil)
 	missing := sut.Missing(s, []sut.Ability{sut.AbleAll("queue"), sut.AbleAll("counter")})
 	why := s.KeysForWorkload("queue", nil)
-	if fmt.Sprint(missing) != "[workload queue]" || !strings.Contains(why, "store.yaml:16") {
+	if fmt.Sprint(missing) != "[workload queue]" || !strings.Contains(why, "store.yaml:18") {
 		t.Errorf("%v is missing, because the file needs %s", missing, why)
 	}
 }
