@@ -136,7 +136,7 @@ func (r *run) drive(ctx context.Context) error {
 	defer r.watchHelpers(ctx, clients, abort)()
 	w := newWatcher(clients, r.system.Reachable(nodes), r.now)
 	w.system, w.lastLogLines, w.alarms = r.system, r.lastLogLines, r.alarms.found
-	if attached.Of(r.Spec.System) != nil {
+	if r.wasRunning() {
 		w.host = r.cluster.Host
 	}
 	r.Stopwatch.Begin("boot")

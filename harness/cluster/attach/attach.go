@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/attached"
 )
@@ -46,7 +47,7 @@ func (r Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, er
 		return nil, err
 	}
 	c := &running{described: described, journal: j, hosts: map[sut.NodeID]*host{},
-		exits: make(chan cluster.Exit, exitBuffer)}
+		exits: pod.NewExits()}
 	c.failure, c.fail = context.WithCancelCause(context.WithoutCancel(ctx))
 	for _, n := range described.WithBalancer() {
 		c.hosts[n.ID] = &host{cluster: c, id: n.ID}
@@ -57,17 +58,12 @@ func (r Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, er
 	return c, nil
 }
 
-// exitBuffer is far more exits than occur until the harness reads the next.
-const exitBuffer = 1024
-
 // running implements [cluster.Cluster].
 type running struct {
 	described *attached.Cluster
 	journal   *journal
 	hosts     map[sut.NodeID]*host
-
-	exitsMu sync.Mutex // prevents a send while exits is being closed
-	exits   chan cluster.Exit
+	exits     *pod.Exits
 
 	// failure ends with the error of the first command that fails.
 	failure context.Context
@@ -90,14 +86,12 @@ func (c *running) Host(id sut.NodeID) cluster.Host {
 	return nil
 }
 
-func (c *running) Exits() <-chan cluster.Exit { return c.exits }
+func (c *running) Exits() <-chan cluster.Exit { return c.exits.Channel() }
 
 // ReportExit passes on the exit of a node, unless the run has ended.
 func (c *running) ReportExit(x cluster.Exit) {
-	c.exitsMu.Lock()
-	defer c.exitsMu.Unlock()
-	if c.Err() == nil && len(c.exits) < cap(c.exits) {
-		c.exits <- x
+	if c.Err() == nil {
+		c.exits.Report(x)
 	}
 }
 
@@ -137,9 +131,7 @@ func (c *running) Down(context.Context) (err error) {
 			h.mu.Lock()
 			defer h.mu.Unlock()
 		}
-		c.exitsMu.Lock()
-		close(c.exits)
-		c.exitsMu.Unlock()
+		c.exits.Stop()
 		err = errors.Join(c.journal.healAll(func(undo) {}),
 			c.forLogs(func(h *host) error { return h.stream.close() }), c.journal.close())
 	})

@@ -116,7 +116,7 @@ func (h *host) state() cluster.State {
 func (h *host) inject(ctx context.Context, call attached.Call) error {
 	c := h.cluster
 	if !c.described.Can(call.Action) {
-		return cluster.Unable{Err: fmt.Errorf("the system file has no command attach.%s", call.Action)}
+		return cluster.Unable{Err: fmt.Errorf("the system file has no command %s", call.Action.Key())}
 	}
 	call.Node = h.id
 	reverse := call

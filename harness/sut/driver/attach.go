@@ -89,12 +89,12 @@ func (s *spec) attachCommands() (map[attached.Action][]text, map[attached.Action
 }
 
 // Attached returns the running cluster that the file describes, or nil. It is for raftcheck's
-// runtimes.
-func (s *System) Attached() *attached.Cluster {
+// runtimes, which must not change it.
+func (s *System) Attached() *attached.Cluster { return s.running }
+
+// describeRunning returns the cluster of a file with the key attach.
+func (s *System) describeRunning() *attached.Cluster {
 	a := s.spec.Attach
-	if a == nil {
-		return nil
-	}
 	commands, undo := s.spec.attachCommands()
 	c := &attached.Cluster{Undo: undo, Dir: s.dir, Timeout: cmp.Or(a.Timeout, defaultCommandTimeout),
 		Prefix: s.prefix, OwnData: s.ownData(), RemoveData: s.removeData, ForRun: s.forRun,

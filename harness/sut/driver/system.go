@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
+	"github.com/raftcheck/raftcheck/internal/attached"
 	"github.com/raftcheck/raftcheck/internal/deploy"
 	"github.com/raftcheck/raftcheck/internal/suggest"
 )
@@ -42,10 +43,11 @@ type System struct {
 	counts     []int           // the nodes of each kind; 0 if the settings choose the number
 	db         database        // used only by SQL clients
 
-	ref     sut.Ref     // the argument of New
-	prefix  string      // of all keys in a running cluster; see [System.confine]
-	abort   func(error) // ends the run; nil before [System.forRun]
-	created sync.Map    // its keys are what [System.removeData] removes
+	running *attached.Cluster // nil if raftcheck starts the nodes
+	ref     sut.Ref           // the argument of New
+	prefix  string            // of all keys in a running cluster; see [System.confine]
+	abort   func(error)       // ends the run; nil before [System.forRun]
+	created sync.Map          // its keys are what [System.removeData] removes
 
 	answered atomic.Bool // a client program has responded once
 
@@ -105,6 +107,7 @@ func New(ref sut.Ref) (*System, error) {
 	}
 	if spec.Attach != nil {
 		s.Acquaint(s.exampleNodes(0)) // a node's position selects its endpoint
+		s.running = s.describeRunning()
 		if err := s.checkAttachCommands(); err != nil {
 			return nil, err
 		}

@@ -9,15 +9,21 @@ import (
 // exitBuffer is the size of the channel's buffer: more exits than a run has.
 const exitBuffer = 4096
 
-// exits sends the exits of nodes to a channel.
-type exits struct {
+// Exits sends the exits of nodes to a channel.
+type Exits struct {
 	mu      sync.Mutex // guards stopped, and prevents sends to a closed channel
 	stopped bool
 	out     chan cluster.Exit
 }
 
-// report sends an exit. If the buffer is full, it drops the oldest exit.
-func (e *exits) report(x cluster.Exit) {
+// NewExits returns Exits with an open channel.
+func NewExits() *Exits { return &Exits{out: make(chan cluster.Exit, exitBuffer)} }
+
+// Channel returns the channel for [cluster.Cluster.Exits].
+func (e *Exits) Channel() <-chan cluster.Exit { return e.out }
+
+// Report sends an exit. If the buffer is full, it drops the oldest exit.
+func (e *Exits) Report(x cluster.Exit) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for !e.stopped {
@@ -33,8 +39,8 @@ func (e *exits) report(x cluster.Exit) {
 	}
 }
 
-// stop closes the channel. It is idempotent.
-func (e *exits) stop() {
+// Stop closes the channel. It is idempotent.
+func (e *Exits) Stop() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if !e.stopped {

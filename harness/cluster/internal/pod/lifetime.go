@@ -60,7 +60,7 @@ func (p *Pod) end(l *life, e End) {
 	defer cancel()
 	_, _ = p.Agent.Signal(ctx, string(cluster.Kill)) // it fails if the whole pod has ended
 	p.poll(coverage.PollArgs{Ended: true})
-	p.set.exits.report(x)
+	p.set.exits.Report(x)
 	l.last = x
 	close(l.ended)
 }

@@ -55,13 +55,13 @@ type Set struct {
 	nodes  []sut.Node // started initially
 	spares []sut.Node // not started initially
 	pods   map[sut.NodeID]*Pod
-	exits  exits
+	exits  *Exits
 }
 
 // NewSet returns the pods of a cluster, without agents and Runners. subnet is its /24 network.
 func NewSet(spec cluster.Spec, subnet netip.Prefix) *Set {
 	s := &Set{spec: spec, pods: map[sut.NodeID]*Pod{}}
-	s.exits.out = make(chan cluster.Exit, exitBuffer)
+	s.exits = NewExits()
 	clients := []netip.Addr{Address(subnet, Gateway)}
 	for i := range MaxDrivers { // including drivers that are started later
 		clients = append(clients, Address(subnet, FirstDriver+i))
@@ -99,10 +99,10 @@ func (s *Set) Host(id sut.NodeID) cluster.Host {
 }
 
 // Exits implements [cluster.Cluster].
-func (s *Set) Exits() <-chan cluster.Exit { return s.exits.out }
+func (s *Set) Exits() <-chan cluster.Exit { return s.exits.Channel() }
 
 // StopExits closes the channel of exits. The harness causes all later exits. It is idempotent.
-func (s *Set) StopExits() { s.exits.stop() }
+func (s *Set) StopExits() { s.exits.Stop() }
 
 // Pods returns the pods of the given nodes.
 func (s *Set) Pods(nodes ...sut.Node) []*Pod {
