@@ -76,6 +76,8 @@ var layout = []rule{
 	{"internal/attached", []string{"=harness/sut"}, nil},
 	{"internal/capability", []string{"=harness/sut"}, nil},
 	{"internal/cause", []string{"=internal/class"}, nil},
+	{"internal/findingtest", []string{"=internal/cause"},
+		[]string{"github.com/gofrs/flock", "github.com/google/go-cmp/cmp"}},
 	{"internal/crashcheck", []string{"=harness/history"}, nil},
 	{"internal/phrase", []string{"=harness/history"}, nil},
 	// Decisions about failures know no report and no command.
@@ -238,7 +240,7 @@ func (r *rule) allows(path string) bool {
 		if slices.Contains([]string{"internal/topology", "internal/shell", "internal/diskpoint",
 			"internal/crashstate", "internal/crashcheck", "internal/coverage", "internal/antithesis",
 			"internal/collect", "internal/phrase", "internal/runsdir", "internal/cgroup",
-			"internal/childcrash", "internal/attached",
+			"internal/childcrash", "internal/attached", "internal/reason",
 			"internal/faultname", "internal/faultrecord", "internal/secret", "internal/cputime"},
 			inner) { // for all layers but the node
 			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")

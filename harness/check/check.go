@@ -75,7 +75,8 @@ type Finding struct {
 	// Key and Node say where it happened; they may be empty.
 	Key  string `json:"key,omitempty"`
 	Node string `json:"node,omitempty"`
-	// Text explains it in full sentences, for a reader who did not see the run.
+	// Text explains it in full sentences, for a reader who did not see the run. Its first line is the
+	// [Finding.Summary]. Further lines give the evidence, with exact times.
 	Text string `json:"text"`
 	// Ops are the indices in the history of the operations that prove it.
 	Ops []int64 `json:"ops,omitempty"`
@@ -87,6 +88,38 @@ type Finding struct {
 	Until time.Duration `json:"until_ns,omitempty"`
 	// Outage is set if clients were not served. Findings of earlier releases lack it.
 	Outage *Outage `json:"outage,omitempty"`
+	// Wrong is set if the result of one operation shows the violation.
+	Wrong *WrongResult `json:"wrong,omitempty"`
+	// Exit is set if a process ended, and Log if the finding is about a line of a node's log. Findings
+	// of earlier releases lack both.
+	Exit *Exit     `json:"exit,omitempty"`
+	Log  *LogQuote `json:"log,omitempty"`
+}
+
+// WrongResult names the operation that a report marks as wrong.
+type WrongResult struct {
+	// Op is the index of its invocation in the history.
+	Op int64 `json:"op"`
+	// Expected says in a few words what a correct store would have returned, such as "65 or newer".
+	// It is empty if the checker cannot tell.
+	Expected string `json:"expected,omitempty"`
+}
+
+// Exit describes how a process ended.
+type Exit struct {
+	Code int `json:"code"`
+	// OOM reports that it ran out of memory.
+	OOM bool `json:"oom,omitempty"`
+	// Lines are the last lines of its log.
+	Lines []string `json:"lines,omitempty"`
+}
+
+// LogQuote is a line of a node's log.
+type LogQuote struct {
+	// Number counts from 1. It is 0 if it is not known.
+	Number int `json:"number,omitempty"`
+	// Line is the line, or the beginning of a long line.
+	Line string `json:"line"`
 }
 
 // Result is a checker's verdict on one promise: a row of the property table.
@@ -109,6 +142,9 @@ type Result struct {
 	Summary string `json:"summary,omitempty"`
 	// Reason says why it is Unknown or NotObservable, or what was broken.
 	Reason string `json:"reason,omitempty"`
+	// Code identifies the Reason of a result without findings. Unlike Reason, it is never reworded. If
+	// it is empty, Reason serves as the code.
+	Code string `json:"code,omitempty"`
 	// Findings is the evidence, the most important first.
 	Findings []Finding `json:"findings,omitempty"`
 	// Notes say what the checker saw but does not blame the store for, and why. Summaries show them.

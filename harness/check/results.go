@@ -22,7 +22,7 @@ func notObservable(property, reason string) Result {
 func judged(property, summary string, found []Finding) Result {
 	r := Result{Property: property, Validity: Valid, Summary: summary, Findings: found}
 	if len(found) > 0 {
-		r.Validity, r.Reason = Invalid, found[0].Text
+		r.Validity, r.Reason = Invalid, found[0].Summary()
 	}
 	return r
 }

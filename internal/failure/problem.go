@@ -24,6 +24,10 @@ type Problem struct {
 	// differ from run to run. For an exit without such a message, it is the exit code and the last
 	// line of the log. For an outage, it is the extent, such as "no writes on a node".
 	Message string `json:"message,omitempty"`
+	// Quote is the message of a crash, an alarm or an exit as it was in this run, without any #.
+	Quote string `json:"quote,omitempty"`
+	// Headline is the title and the summary of the first finding. Earlier releases did not store it.
+	Headline string `json:"headline,omitempty"`
 	// Outcome is invalid, unknown or failed.
 	Outcome Outcome `json:"outcome"`
 	// Text is the first finding or reason, Time the moment of the run to look at.

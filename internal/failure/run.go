@@ -169,12 +169,12 @@ func (r *Run) rowProblems(row check.Result, outcome Outcome) (all []Problem) {
 		}
 		all = append(all, Problem{Checker: row.Checker, Property: row.Property, Class: f.Class,
 			Message: message, Outcome: outcome, Text: TextOf(f, message), Time: f.Time,
-			Evidence: len(f.Ops)})
+			Evidence: len(f.Ops), Headline: cause.Title(f.Class, f.Node) + ". " + f.Summary()})
 	}
 	if len(all) == 0 {
 		reason := cmp.Or(row.Reason, row.Summary)
-		all = []Problem{{Checker: row.Checker, Property: row.Property, Class: withoutNumbers(reason),
-			Outcome: outcome, Text: reason}}
+		all = []Problem{{Checker: row.Checker, Property: row.Property,
+			Class: withoutNumbers(cmp.Or(row.Code, reason)), Outcome: outcome, Text: reason}}
 	}
 	return all
 }

@@ -1,7 +1,9 @@
 package render
 
 import (
+	"crypto/sha256"
 	_ "embed"
+	"encoding/base64"
 	"fmt"
 	"html/template"
 	"io"
@@ -15,15 +17,28 @@ import (
 //go:embed page.css
 var pageCSS string
 
+// copyJS adds a copy button to each <pre class="command"> of a page.
+//
+//go:embed copy.js
+var copyJS string
+
+// ScriptHash returns the hash by which a content security policy allows a script.
+func ScriptHash(script string) string {
+	sum := sha256.Sum256([]byte(script))
+	return "sha256-" + base64.StdEncoding.EncodeToString(sum[:])
+}
+
 // RenderPage parses the templates in order and executes the result with data. The templates may
 // call funcs, and the functions that all pages share.
 func RenderPage(w io.Writer, funcs template.FuncMap, data any, templates ...string) error {
 	t := template.New("page").Funcs(funcs).Funcs(template.FuncMap{
 		"clock": Seconds, "human": Duration, "list": List, "word": Word,
-		"css":     func() template.CSS { return template.CSS(pageCSS) },
-		"tone":    func(of fmt.Stringer) string { class, _ := Tone(of); return class },
-		"mark":    func(of fmt.Stringer) string { _, mark := Tone(of); return mark },
-		"verdict": func(word string) failure.Outcome { return failure.Outcome(strings.ToLower(word)) },
+		"css":      func() template.CSS { return template.CSS(pageCSS) },
+		"copyJS":   func() template.JS { return template.JS(copyJS) },
+		"copyHash": func() string { return ScriptHash(copyJS) },
+		"tone":     func(of fmt.Stringer) string { class, _ := Tone(of); return class },
+		"mark":     func(of fmt.Stringer) string { _, mark := Tone(of); return mark },
+		"verdict":  func(word string) failure.Outcome { return failure.Outcome(strings.ToLower(word)) },
 	})
 	for _, html := range templates {
 		if _, err := t.Parse(html); err != nil {

@@ -1,9 +1,7 @@
 package runreport
 
 import (
-	"crypto/sha256"
 	_ "embed"
-	"encoding/base64"
 	"html/template"
 	"io"
 
@@ -27,15 +25,10 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		"facts": Facts, "headline": VerdictWord, "outcome": OutcomeOf, "about": (*Report).about,
 		"availabilityChecked": availabilityChecked, "serviceNotes": serviceNotes,
 		"timesNote": (*Figures).timesNote, "overall": OverallFacts, "operations": OperationTable,
-		"used": usageTable, "injected": faultTable, "plan": planText, "hash": scriptHash,
+		"used": usageTable, "injected": faultTable, "plan": planText,
+		"hash":    func() string { return render.ScriptHash(pageJS) },
 		"rowWord": rowWord, "advice": (*Report).advice,
 		"js":  func() template.JS { return template.JS(pageJS) },
 		"pct": func(at float64) float64 { return at * chartHigh / 100 },
 	}, newPage(r), pageHTML)
-}
-
-// scriptHash returns the hash by which the content security policy allows the script of the page.
-func scriptHash() string {
-	sum := sha256.Sum256([]byte(pageJS))
-	return "sha256-" + base64.StdEncoding.EncodeToString(sum[:])
 }
