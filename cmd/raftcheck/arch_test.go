@@ -248,7 +248,7 @@ func (r *rule) allows(path string) bool {
 		if inner == "internal/capability" { // the private part of package sut
 			inner = "harness/sut"
 		}
-		if (inner == "internal/failure" || inner == "internal/night") &&
+		if (inner == "internal/failure" || inner == "internal/night" || inner == "internal/webpage") &&
 			(within(r.path, "cmd/raftcheck") || within(r.path, "harness/report")) {
 			return true // commands ask them, and reports show their answers
 		}
