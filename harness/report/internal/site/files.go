@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/suite"
 	"github.com/raftcheck/raftcheck/internal/night"
+	"github.com/raftcheck/raftcheck/internal/webpage"
 )
 
 // siteFiles are the files of a run or a suite that the site serves, with their types. The browser
@@ -30,9 +31,11 @@ var siteFiles = map[string]string{
 const suiteFile = "suite.json"
 
 // sitePolicies are the content security policies of pages with scripts. A run, and its report, may
-// come from another person: each page gets an origin of its own, without access to the network or
-// to other pages of the site.
+// come from another person: a page either gets an origin of its own, without access to the network
+// or to other pages of the site, or may run only our script for copy buttons.
 var sitePolicies = map[string]string{
+	"index.html": "default-src 'none'; script-src '" + webpage.CopyHash() + "'; " +
+		"style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
 	"report.html": "sandbox allow-scripts allow-popups; default-src 'none'; " +
 		"script-src 'unsafe-inline'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; " +
 		"form-action 'none'; frame-ancestors 'none'",

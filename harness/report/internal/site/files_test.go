@@ -8,6 +8,7 @@ import (
 	"testing/fstest"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/webpage"
 )
 
 func TestTheListTellsPanicsApart(t *testing.T) {
@@ -37,5 +38,21 @@ func TestOnlyLinkedRegressionFilesAreServed(t *testing.T) {
 		if w.Code != want {
 			t.Errorf("%s: got status %d, want %d", name, w.Code, want)
 		}
+	}
+}
+
+func get(t *testing.T, store fstest.MapFS, path string) *httptest.ResponseRecorder {
+	t.Helper()
+	w := httptest.NewRecorder()
+	Site{Store: store}.Handler().ServeHTTP(w,
+		httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://localhost"+path, http.NoBody))
+	return w
+}
+
+func TestANightMayRunOnlyTheCopyScript(t *testing.T) {
+	w := get(t, fstest.MapFS{"suite/suite.json": {}, "suite/index.html": {}}, "/suite/")
+	got, want := w.Header().Get("Content-Security-Policy"), "script-src '"+webpage.CopyHash()+"';"
+	if !strings.Contains(got, want) {
+		t.Errorf("got the policy %q, want %q in it", got, want)
 	}
 }
