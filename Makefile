@@ -243,6 +243,11 @@ sample: build ## search for a random sample of the mutants; SIZE=16 BUDGET=1m; s
 		-sample.commit $(VERSION) -sample.seed $(SEED) -sample.size $(SIZE) -sample.budget $(BUDGET) \
 		-sample.until $(UNTIL)
 
+.PHONY: findings
+findings: ## rewrite internal/findingtest/testdata/findings.md, the wording of every finding
+	RAFTCHECK_UPDATE_FINDINGS=1 $(GO) test -count=1 -run TestFindingExamples \
+		./harness ./harness/check/... ./linearizability/... ./workloads/...
+
 .PHONY: results
 results: ## write the figures of docs/results and of the list of real bugs into the pages
 	$(GO) test -count=1 -run TestPagesHaveTheData ./cmd/raftcheck/internal/trackrecord -update

@@ -54,7 +54,8 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 		if !agree && r.now() > late && ctx.Err() == nil {
 			late = history.Never
 			why := r.notReady(all, w.statusErrors(), bootWarningAfter)
-			r.Log.Warn("the nodes are not serving yet", "reason", why.Text, "limit", r.BootLimit)
+			r.Log.Warn("the nodes are not serving yet",
+				"reason", strings.ReplaceAll(why.Text, "\n", ". "), "limit", r.BootLimit)
 		}
 		return agree
 	})
@@ -91,8 +92,8 @@ func (r *run) bootCondition(answers map[sut.NodeID]sut.Status) string {
 // BootError reports that a cluster did not start to serve.
 type BootError struct {
 	Node sut.NodeID
-	// Text says what happened. Tail is the end of the node's log, and its beginning if the log is
-	// long.
+	// Text says in its first line what happened, and may add details. Tail is the end of the node's
+	// log, and its beginning if the log is long.
 	Text, Tail string
 	// Ended reports that the node's process exited by itself.
 	Ended bool
@@ -105,7 +106,7 @@ func (e *BootError) Error() string {
 	if e.Tail == "" {
 		return e.Text
 	}
-	return e.Text + "; from its log:\n" + e.Tail
+	return e.Text + "\nFrom the log of " + string(e.Node) + ":\n" + e.Tail
 }
 
 // needsProcess1 matches the errors of programs that use the files of process 1, or must be it.
@@ -125,8 +126,7 @@ func (e *BootError) Hint() string {
 }
 
 func (r *run) diedAtBoot(e cluster.Exit) error {
-	why := fmt.Sprintf("node %s ended while it booted, with %s", e.Node, exitCodeOf(e))
-	return &BootError{Node: e.Node, Text: why, Tail: r.logExcerpt(e.Node), Ended: true}
+	return &BootError{Node: e.Node, Text: describeBootExit(e), Tail: r.logExcerpt(e.Node), Ended: true}
 }
 
 // asBootError returns a [BootError] if the error of a runtime says that the process of a node ended
@@ -144,7 +144,7 @@ func asBootError(err error, spec cluster.Spec) error {
 		tail = "  " + strings.ReplaceAll(tail, "\n", "\n  ")
 	}
 	return &BootError{Node: node, Tail: tail, Ended: true, noCluster: true,
-		Text: fmt.Sprintf("node %s ended %s as soon as it was started", node, code)}
+		Text: fmt.Sprintf("node %s stopped %s as soon as it was started", node, code)}
 }
 
 // notReady returns an error that names a node that was not ready within limit, and the reason.
@@ -153,32 +153,37 @@ func (r *run) notReady(
 ) *BootError {
 	system, _ := bootAgreement(all, len(all), r.system)
 	if why := accessProblem(all, &system); why != "" && len(all) == len(r.cluster.Nodes()) {
-		return &BootError{Text: fmt.Sprintf("there was no single primary after %v: %s", limit, why)}
+		return &BootError{
+			Text: fmt.Sprintf("exactly one primary was expected, but after %v %s", limit, why)}
 	}
 	for _, n := range r.system.Reachable(r.cluster.Nodes()) {
 		var text string
 		switch st, answered := all[n.ID]; {
 		case !answered:
-			text = fmt.Sprintf("node %s did not answer within %v: %v", n.ID, limit, errs[n.ID])
+			text = fmt.Sprintf("node %s did not report its status within %v\nThe last request failed: %v",
+				n.ID, limit, errs[n.ID])
 		case st.Leader == "" && !r.system.Leaderless && r.system.Kinds.Of(n.ID).Votes:
-			text = fmt.Sprintf("node %s knew no leader after %v", n.ID, limit)
+			text = fmt.Sprintf("node %s was running, but still had no leader after %v", n.ID, limit)
 		default:
 			continue
 		}
-		return &BootError{Node: n.ID, Text: text + r.otherAnswers(n.ID, errs), Tail: r.logExcerpt(n.ID)}
+		if others := r.otherResponses(n.ID, errs); others != "" {
+			text += "\nThe other nodes: " + others
+		}
+		return &BootError{Node: n.ID, Text: text, Tail: r.logExcerpt(n.ID)}
 	}
-	return &BootError{Text: fmt.Sprintf("the nodes did not agree on a leader within %v; if they "+
+	return &BootError{Text: fmt.Sprintf("the nodes did not agree on a leader within %v\nIf they "+
 		`form several Raft groups, the system file needs "sharded: true"`, limit)}
 }
 
-// otherAnswers says in parentheses how the nodes besides id answered the latest request.
-func (r *run) otherAnswers(id sut.NodeID, errs map[sut.NodeID]error) string {
+// otherResponses says how the nodes besides id responded to the latest request.
+func (r *run) otherResponses(id sut.NodeID, errs map[sut.NodeID]error) string {
 	var all []string
 	for _, n := range r.cluster.Nodes() {
 		switch err, asked := errs[n.ID]; {
 		case n.ID == id || !asked:
 		case err == nil:
-			all = append(all, string(n.ID)+" answered")
+			all = append(all, string(n.ID)+" responded")
 		default:
 			first, _, _ := strings.Cut(err.Error(), "\n")
 			if !strings.Contains(first, " of "+string(n.ID)+":") {
@@ -187,10 +192,7 @@ func (r *run) otherAnswers(id sut.NodeID, errs map[sut.NodeID]error) string {
 			all = append(all, first)
 		}
 	}
-	if len(all) == 0 {
-		return ""
-	}
-	return " (the other nodes: " + strings.Join(all, "; ") + ")"
+	return strings.Join(all, "; ")
 }
 
 // blameCrash says that the store crashed, if a cluster did not start and the log of a node has the
@@ -198,9 +200,16 @@ func (r *run) otherAnswers(id sut.NodeID, errs map[sut.NodeID]error) string {
 func blameCrash(err error, spec cluster.Spec, patterns *alarm.Set) error {
 	for i := range spec.Nodes {
 		id := fmt.Sprintf("n%d", i+1)
-		if line := crashIn(filepath.Join(spec.LogDir, id+".log"), patterns); line != "" {
-			return fmt.Errorf("the store crashed while it started: %s printed %q\n%w", id, line, err)
+		line := crashIn(filepath.Join(spec.LogDir, id+".log"), patterns)
+		if line == "" {
+			continue
 		}
+		crash := fmt.Sprintf("the store crashed while it started: %s printed %q\n", id, line)
+		err = fmt.Errorf("%s%w", crash, err)
+		if boot, ok := errors.AsType[*BootError](err); ok { // findings quote only this error
+			boot.Text = crash + boot.Text
+		}
+		break
 	}
 	return err
 }

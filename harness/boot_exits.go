@@ -145,22 +145,29 @@ func (b *bootExits) explain(err error) error {
 }
 
 func (n *bootingNode) summary() string {
-	return fmt.Sprintf("node %s exited during the boot with %s (exits: %d, restarts: %d)",
-		n.id, exitCodeOf(n.last), len(n.exits), n.restarts)
+	if len(n.exits) == 1 {
+		return describeBootExit(n.last)
+	}
+	return fmt.Sprintf("node %s exited %d times during startup, the last time with %s",
+		n.id, len(n.exits), exitCodeOf(n.last))
 }
 
 func (n *bootingNode) quoteLog() string {
 	if n.lastLog == "" {
 		return fmt.Sprintf("\n%s logged nothing before its last exit", n.id)
 	}
-	return fmt.Sprintf("\nfrom the log of %s, up to its last exit:\n%s", n.id, n.lastLog)
+	return fmt.Sprintf("\nFrom the log of %s, up to its last exit:\n%s", n.id, n.lastLog)
+}
+
+func describeBootExit(e cluster.Exit) string {
+	return fmt.Sprintf("node %s exited with %s during startup", e.Node, exitCodeOf(e))
 }
 
 func exitCodeOf(e cluster.Exit) string {
 	if e.OOM {
-		return fmt.Sprintf("exit code %d (out of memory)", e.Code)
+		return fmt.Sprintf("code %d (out of memory)", e.Code)
 	}
-	return fmt.Sprintf("exit code %d", e.Code)
+	return fmt.Sprintf("code %d", e.Code)
 }
 
 // exitsError is the error of a boot in which nodes exited and did not come up again.

@@ -37,8 +37,8 @@ func TestABootExplainsExits(t *testing.T) {
 		upAt  times
 		want  string // in the first line of the error
 	}{
-		{"a crash loop ends the boot", 20, times{"n1": time.Hour}, "(exits: 4, restarts: 3)"},
-		{"a node hangs after exits", 2, times{"n1": time.Hour}, "(exits: 2, restarts: 2)"},
+		{"a crash loop ends the boot", 20, times{"n1": time.Hour}, "exited 4 times during startup"},
+		{"a node hangs after exits", 2, times{"n1": time.Hour}, "exited 2 times during startup"},
 		{"a node exits until another is up", 7, times{"n1": 90 * time.Second, "n2": time.Minute}, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -65,5 +65,5 @@ func (r *run) awaitFirstService(ctx context.Context, in *interpreter) error {
 		return err
 	}
 	return &BootError{Node: sut.NodeID(op.Node), Text: fmt.Sprintf(
-		"%s within %v; the last %s ended with %.200q", what, r.BootLimit, op.F, op.Error)}
+		"%s within %v\nThe last %s failed with %.200q", what, r.BootLimit, op.F, op.Error)}
 }

@@ -398,36 +398,6 @@ func TestAnInterruptedRunIsHealedSavedAndJudged(t *testing.T) {
 	})
 }
 
-func TestBootErrorNamesTheNode(t *testing.T) {
-	for _, c := range []struct {
-		name      string
-		behaviour fake.Behaviour
-		want      []string
-	}{
-		{"a node dies", fake.Behaviour{DieAtBoot: true},
-			[]string{"node n1 ended while it booted, with exit code 2", "panic: no configuration"}},
-		{"no node is ever ready", fake.Behaviour{NeverReady: true},
-			[]string{"node n1 knew no leader after 10s"}},
-	} {
-		t.Run(c.name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				w := runAndJudge(t, t.Context(), c.behaviour, 1)
-				if w.err == nil {
-					t.Fatal("no error")
-				}
-				for _, want := range c.want {
-					if !strings.Contains(w.err.Error(), want) {
-						t.Errorf("the error does not say %q:\n%v", want, w.err)
-					}
-				}
-				if w.history != nil {
-					t.Error("there is a history of a run that never began")
-				}
-			})
-		})
-	}
-}
-
 // failing is a recorder whose disk gets full.
 type failing struct{ left int }
 

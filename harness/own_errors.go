@@ -60,9 +60,11 @@ func (o *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]er
 	for _, id := range ids {
 		err, idle := statusErrs[id], r.now()-o.lastBusy
 		if sut.IsHopeless(err) || idle >= r.BootLimit/20 || r.now()-o.began >= r.BootLimit/3 {
-			text := fmt.Sprintf("raftcheck could not query node %s, through no fault of the node: %v%s",
-				id, err,
-				r.otherAnswers(id, statusErrs))
+			text := fmt.Sprintf("raftcheck could not query node %s, through no fault of the node: %v",
+				id, err)
+			if others := r.otherResponses(id, statusErrs); others != "" {
+				text += " (the other nodes: " + others + ")"
+			}
 			if lines := r.logExcerpt(id); lines != "" {
 				text += "; from its log:\n" + lines
 			}

@@ -36,7 +36,7 @@ func accessProblem(all map[sut.NodeID]sut.Status, system *capability.Set) string
 		return phrase.List(writable) + " accepted writes"
 	}
 	return phrase.List(writable) + " accepted writes, but not " + phrase.List(standbys) +
-		`; if that is intended, put the read-only nodes into a kind with "serves: false"`
+		"\nIf that is intended, put the read-only nodes into a kind with \"serves: false\""
 }
 
 // withAccess returns the nodes that report an access, in order.

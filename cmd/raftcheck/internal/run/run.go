@@ -436,6 +436,8 @@ func (r *running) notStarted(ctx context.Context, failed error) Result {
 		res.Interrupted = false
 	} else if res.Interrupted {
 		res.Failure = errors.New("interrupted before the first operation")
+	} else if r.boot != nil {
+		res.Failure = fmt.Errorf("the cluster did not start: %w", failed)
 	}
 	if logs := r.dir.Path(store.NodesDir); holdsText(logs) {
 		advice := "all logs are in " + logs
