@@ -4,16 +4,18 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // finding is a finding with its checker and its position among the findings of that checker.
 type finding struct {
 	check.Finding
+	// Title begins the headline, as in "Stale read on n1". The summary follows it.
+	Title   string
 	checker string
 	broken  bool // the promise is broken, not undecided
 	index   int
@@ -23,7 +25,8 @@ type finding struct {
 // findings returns the findings in the order of the report. Findings of broken promises come before
 // findings of undecided promises, and findings of waived promises come last. Within each verdict,
 // the simplest finding of every class comes before the second finding of any class, and then
-// findings that are nearer to the root cause, or simpler, come first.
+// findings that are nearer to the root cause, or simpler, come first. The very first finding shows
+// the failure after which a night names the run.
 // Findings of the coverage checker are left out, since they have a section of their own.
 func (r *Report) findings() (all []finding) {
 	for _, v := range []check.Validity{check.Invalid, check.Unknown, check.Valid,
@@ -36,9 +39,10 @@ func (r *Report) findings() (all []finding) {
 			}
 			first := len(all)
 			for i, f := range row.Findings {
-				all = append(all, finding{f, row.Checker, v == check.Invalid, i, 0})
+				all = append(all, finding{Finding: f, checker: row.Checker, broken: v == check.Invalid,
+					index: i})
 			}
-			slices.SortStableFunc(all[first:], func(a, b finding) int { return a.Compare(b.Finding) })
+			slices.SortStableFunc(all[first:], compareFindings)
 			seen := map[string]int{}
 			for i := range all[first:] {
 				f := &all[first+i]
@@ -47,15 +51,70 @@ func (r *Report) findings() (all []finding) {
 			}
 		}
 		slices.SortStableFunc(all[start:], func(a, b finding) int {
-			return cmp.Or(cmp.Compare(a.nth, b.nth), a.Compare(b.Finding))
+			return cmp.Or(cmp.Compare(a.nth, b.nth), compareFindings(a, b))
 		})
 	}
+	judged := r.judged()
+	setTitles(all, judged)
+	leadWithFirstFailure(all, judged)
 	return all
 }
 
-// Sentences returns the text of the finding by sentences. The first says plainly what went wrong.
+// compareFindings is [check.Finding.Compare], but at the same distance from the root cause it
+// prefers a finding that names a wrong operation.
+func compareFindings(a, b finding) int {
+	switch {
+	case (a.Wrong == nil) == (b.Wrong == nil), failure.Distance(a.Class) != failure.Distance(b.Class):
+		return a.Compare(b.Finding)
+	case a.Wrong != nil:
+		return -1
+	}
+	return 1
+}
+
+// setTitles looks up a title once for each class and node, since a lookup reads all findings.
+func setTitles(all []finding, judged *failure.Run) {
+	titles := map[[2]string]string{}
+	for i, f := range all {
+		key := [2]string{f.Class, f.Node}
+		if titles[key] == "" {
+			titles[key] = judged.Title(f.Finding)
+		}
+		all[i].Title = titles[key]
+	}
+}
+
+// leadWithFirstFailure moves the best finding of the run's first failure to the front.
+func leadWithFirstFailure(all []finding, judged *failure.Run) {
+	shows := map[[3]string]bool{}
+	for _, p := range judged.Problems {
+		if p.Failure() == judged.Problems[0].Failure() {
+			for _, f := range judged.FindingsOf(p) {
+				shows[[3]string{p.Checker, f.Class, f.Text}] = true
+			}
+		}
+	}
+	for i, f := range all {
+		if shows[[3]string{f.checker, f.Class, f.Text}] {
+			copy(all[1:], all[:i])
+			all[0] = f
+			return
+		}
+	}
+}
+
+// Sentences returns the summary of the finding, and then the lines of its evidence. A quoted line
+// keeps its indentation. Earlier releases wrote a long paragraph in place of a summary, which is
+// split into sentences.
 func (f finding) Sentences() []string {
-	return sentences(class.Class(f.Class).Meaning() + "\n" + f.Text)
+	const summaryLength, summarySentences = 200, 2
+	lines := strings.Split(strings.TrimRight(f.Text, "\n"), "\n")
+	if len(lines[0]) > summaryLength && f.Wrong == nil && f.Exit == nil && f.Log == nil {
+		if old := sentences(lines[0]); len(old) > summarySentences {
+			return append(old, lines[1:]...)
+		}
+	}
+	return lines
 }
 
 // byCause returns the rows sorted by the distance of their nearest finding from the root cause.
