@@ -48,9 +48,8 @@ func TestVersionsChecker(t *testing.T) {
 			classes: []string{"version went back"},
 			ops:     []testOp{write(1, 3, 1, 2), write(1, 4, 3, 4), read(1, 3, 5, 6)}},
 		{name: "a write was carried out twice", want: check.Invalid, classes: []string{"written twice"},
-			contains: "process 1000 on n1 writes 1 in version 3 (from 0.001000 to 0.002000 s), and " +
-				"process 1001 on n1 reads 1 in version 4",
-			ops: []testOp{write(1, 3, 1, 2), read(1, 4, 3, 4), read(1, 5, 5, 6), cas("[1,2]", 6, 7, 8)}},
+			contains: "appeared as version 3 and again as version 4",
+			ops:      []testOp{write(1, 3, 1, 2), read(1, 4, 3, 4), read(1, 5, 5, 6), cas("[1,2]", 6, 7, 8)}},
 		{name: "one version has two values", want: check.Invalid,
 			classes: []string{"one version for two values"},
 			ops:     []testOp{write(1, 3, 1, 3), write(2, 3, 2, 4)}},

@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/limit"
+	"github.com/raftcheck/raftcheck/internal/reason"
 )
 
 // Checker is a [check.Checker] for the operations of clients. ID is its name, and Property is the
@@ -30,7 +31,7 @@ type Checker struct {
 type Judgement struct {
 	*check.Input
 	Calls   []history.Call
-	Result  check.Result   // an empty Reason is filled in from Classes
+	Result  check.Result   // an empty Reason is filled in from the findings
 	Classes map[string]int // how many violations of each class there are
 }
 
@@ -95,6 +96,39 @@ func (j *Judgement) Found(
 	j.Add(FindingOf(kind, c, proof, format, args...))
 }
 
+// Wrong is [Judgement.Found] for a violation that lies in the result of c. See [Operation.Marked]
+// for expected.
+func (j *Judgement) Wrong(
+	kind class.Class, c *Operation, proof []*Operation, expected, format string, args ...any,
+) {
+	j.Add(c.Marked(FindingOf(kind, c, proof, format, args...), expected))
+}
+
+// Marked returns f, which must cite c, with c marked as the wrong operation. expected says what a
+// correct store would have returned, and may be empty.
+func (c *Operation) Marked(f check.Finding, expected string) check.Finding {
+	f.Wrong = &check.WrongResult{Op: c.Begin.Index, Expected: expected}
+	return f
+}
+
+// Untested records the code of a reason, and returns its text for [Checker.Judge] to return.
+func (j *Judgement) Untested(why *reason.Error) string {
+	j.Result.Code = why.Code
+	return why.Text
+}
+
+// brokenReason returns the summary of the first finding, with the number of violations.
+func (j *Judgement) brokenReason() string {
+	n := len(j.Result.Findings)
+	for _, count := range j.Classes {
+		n += max(count-limit.FindingsOfClass.Value(), 0)
+	}
+	if n == 1 {
+		return j.Result.Findings[0].Summary()
+	}
+	return fmt.Sprintf("%s (%d findings)", j.Result.Findings[0].Summary(), n)
+}
+
 // FindingOf returns a finding with the key, node and time of c. It cites the operations in proof,
 // or c if proof is nil.
 func FindingOf(
@@ -127,10 +161,10 @@ func (c Checker) Check(ctx context.Context, in *check.Input) check.Result {
 	}
 	switch {
 	case err != nil:
-		return check.Result{Property: c.Property, Reason: err.Error()}
+		return check.Result{Property: c.Property, Reason: err.Error(), Code: reason.CodeOf(err)}
 	case len(j.Result.Findings) > 0:
-		j.Result.Validity, j.Result.Reason = check.Invalid,
-			cmp.Or(j.Result.Reason, classCounts(j.Classes))
+		j.Result.Validity, j.Result.Code = check.Invalid, ""
+		j.Result.Reason = cmp.Or(j.Result.Reason, j.brokenReason())
 	case untested != "":
 		j.Result.Reason = untested
 	default:

@@ -1,24 +1,42 @@
 package judge
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
-	"slices"
+	"strconv"
+	"strings"
 	"time"
+	"unicode"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// classCounts returns text such as "phantom: 1, stale read: 3".
-func classCounts(classes map[string]int) (text string) {
-	for i, class := range slices.Sorted(maps.Keys(classes)) {
-		if i > 0 {
-			text += ", "
-		}
-		text += fmt.Sprintf("%s: %d", class, classes[class])
+// shortLength is how many characters of a key or a value a sentence shows.
+const shortLength = 48
+
+// Short returns a key, a value or a name for use in a sentence: on one line, and without its middle
+// if it is long.
+func Short[T ~string | ~[]byte](text T) string {
+	s := string(text)
+	if runes := []rune(s); len(runes) > shortLength {
+		s = string(runes[:shortLength/2]) + "…" + string(runes[len(runes)-shortLength/2+1:])
 	}
-	return text
+	if strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsGraphic(r) }) {
+		return strconv.Quote(s)
+	}
+	return s
 }
+
+// Key returns the key of c after a preposition, such as " of k8", or "" if c has no key.
+func (c *Operation) Key(preposition string) string {
+	if c.Begin.Key == "" {
+		return ""
+	}
+	return " " + preposition + " " + Short(c.Begin.Key)
+}
+
+// Server returns the node that served c, or "the store" if the node is unknown.
+func (c *Operation) Server() string { return cmp.Or(Short(c.Begin.Node), "the store") }
 
 // Time formats a time of the run for use in a sentence.
 func Time(d time.Duration) string { return fmt.Sprintf("%.6f s", d.Seconds()) }
@@ -36,7 +54,7 @@ func OnNode(node string) string {
 	if node == "" {
 		return ""
 	}
-	return " on " + node
+	return " on " + Short(node)
 }
 
 // Capitalized returns s, which must begin with a lower-case ASCII letter, with a capital.

@@ -188,8 +188,11 @@ func TestModels(t *testing.T) {
 				}
 			}
 			res := checkModel(t, h, tc.model)
-			if said := res.Reason + res.Summary + res.Property; res.Validity != tc.want ||
-				!strings.Contains(said, tc.says) {
+			said := res.Reason + res.Summary + res.Property
+			for _, f := range res.Findings {
+				said += f.Class
+			}
+			if res.Validity != tc.want || !strings.Contains(said, tc.says) {
 				t.Errorf("got %v (%s), want %v, %q", res.Validity, said, tc.want, tc.says)
 			}
 		})

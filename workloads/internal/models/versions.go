@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -33,13 +34,25 @@ type versionSeen struct {
 	*judge.Operation
 }
 
-func (s *versionSeen) describe() string {
-	did := "reads"
-	if s.wrote {
-		did = "writes"
+// function returns what sentences call the operation.
+func (s *versionSeen) function() string {
+	if s.Begin.F == "cas" {
+		return "compare-and-set"
 	}
-	return fmt.Sprintf("process %v%s %s %s in version %d (%s)", s.Begin.Process,
-		judge.OnNode(s.Begin.Node), did, s.value, s.version, judge.Span(s.Call))
+	return s.Begin.F
+}
+
+// verb says how the store reported the value.
+func (s *versionSeen) verb() string {
+	if s.wrote {
+		return "acknowledged"
+	}
+	return "returned"
+}
+
+// describe returns a clause such as "n2 acknowledged 65 as version 181".
+func (s *versionSeen) describe() string {
+	return fmt.Sprintf("%s %s %s as version %d", s.Server(), s.verb(), judge.Short(s.value), s.version)
 }
 
 func judgeVersions(_ context.Context, all *judge.Judgement) (untested string, err error) {
@@ -53,7 +66,8 @@ func judgeVersions(_ context.Context, all *judge.Judgement) (untested string, er
 			return "", err
 		}
 	}
-	j.Result.Summary = fmt.Sprintf("checked %d version numbers of %d keys", j.count, len(keys))
+	j.Result.Summary = fmt.Sprintf("checked %s of %s", phrase.Count(j.count, "version number"),
+		phrase.Count(len(keys), "key"))
 	j.Result.Details = payload.JSON(map[string]any{"told": j.count, "violations": j.Classes})
 	slices.SortStableFunc(j.Result.Findings, func(a, b check.Finding) int {
 		return cmp.Compare(a.Time, b.Time)
@@ -69,11 +83,34 @@ type versionsJudge struct {
 	count int
 }
 
-func (j *versionsJudge) found(kind class.Class, a, b *versionSeen, but string) {
-	f := judge.FindingOf(kind, b.Operation, nil, "Of %s, %s, and %s: %s.", b.Begin.Key, a.describe(),
-		b.describe(), but)
-	f.Ops = []int64{int64(a.Done), int64(b.Done)}
-	j.Add(f)
+// found reports that b contradicts a. The evidence gives both versions.
+func (j *versionsJudge) found(
+	kind class.Class, a, b *versionSeen, expected, format string, args ...any,
+) {
+	j.Wrong(kind, b.Operation, []*judge.Operation{a.Operation, b.Operation}, expected,
+		"%s\nAt %s, %s.\nIn a %s that began at %s, %s.", fmt.Sprintf(format, args...),
+		judge.Time(a.To), a.describe(), b.function(), judge.Time(b.From), b.describe())
+}
+
+// reportOld reports that the version of s is too low, given that newest had ended when s began.
+func (j *versionsJudge) reportOld(kind class.Class, newest, s *versionSeen) {
+	got, known := fmt.Sprint("version ", s.version), fmt.Sprint("version ", newest.version)
+	did, expected := "returned", known+" or newer"
+	switch {
+	case s.wrote:
+		did, expected = "was given", fmt.Sprint("a version above ", newest.version)
+	case s.value != newest.value:
+		got, known = judge.Short(s.value), "the newer value "+judge.Short(newest.value)
+		expected = judge.Short(newest.value) + " or newer"
+	}
+	if !s.wrote && s.Begin.F == "cas" {
+		did = "found"
+	}
+	if s.version == newest.version {
+		known = "another value with that version"
+	}
+	j.found(kind, newest, s, expected, "A %s%s %s %s, although %s had %s %s before the %[1]s began.",
+		s.function(), s.Key("of"), did, got, newest.Server(), newest.verb(), known)
 }
 
 // judge checks one key. of lists the operations on the key, in order of invocation.
@@ -105,13 +142,17 @@ func (j *versionsJudge) judge(of []int32) error {
 	first := map[string]*versionSeen{} // by value
 	for i, s := range seen {
 		if i > 0 && seen[i-1].version == s.version && seen[i-1].value != s.value {
-			j.found(class.OneVersionForTwoValues, seen[i-1], s, "each version belongs to one change")
+			j.found(class.OneVersionForTwoValues, seen[i-1], s, "",
+				"Version %d%s had two values, %s and %s, although each write must get its own version.",
+				s.version, s.Key("of"), judge.Short(seen[i-1].value), judge.Short(s.value))
 		}
 		switch f := first[s.value]; {
 		case f == nil:
 			first[s.value] = s
 		case f.version != s.version && written[s.value] < 2:
-			j.found(class.WrittenTwice, f, s, "only one operation wrote that value")
+			j.found(class.WrittenTwice, f, s, fmt.Sprint("version ", f.version),
+				"The value %s%s appeared as version %d and again as version %d, although no client "+
+					"wrote it a second time.", judge.Short(s.value), s.Key("of"), f.version, s.version)
 			written[s.value]++ // report it only once
 		}
 	}
@@ -145,9 +186,9 @@ func (j *versionsJudge) checkTime(seen []*versionSeen) {
 		switch {
 		case newest == nil || newest.version < s.version:
 		case newest.version > s.version:
-			j.found(class.VersionWentBack, newest, s, "the second began when the first had ended")
+			j.reportOld(class.VersionWentBack, newest, s)
 		case s.wrote && newest.value != s.value: // a store may ignore a write of the same value
-			j.found(class.VersionDidNotGrow, newest, s, "the second began when the first had ended")
+			j.reportOld(class.VersionDidNotGrow, newest, s)
 		}
 	}
 }
@@ -157,13 +198,16 @@ func (j *versionsJudge) checkTime(seen []*versionSeen) {
 // version.
 func (j *versionsJudge) checkCAS(before []*versionSeen, old, s *versionSeen) {
 	if old.version > s.version {
-		j.found(class.SwappedBeforeItWasWritten, old, s, "it replaced what was written later")
+		j.found(class.SwappedBeforeItWasWritten, old, s, fmt.Sprint("a version above ", old.version),
+			"A compare-and-set%s replaced the value %s in version %d, although that value was not "+
+				"written until version %d.", s.Key("of"), judge.Short(s.old), s.version, old.version)
 		return
 	}
 	for i := len(before) - 1; i >= 0 && before[i].version > old.version; i-- {
 		if b := before[i]; b.version < s.version && b.value != s.old {
-			j.found(class.LostUpdate, b, s, "it replaced "+s.old+" of version "+
-				fmt.Sprint(old.version)+", which was no longer there")
+			j.found(class.LostUpdate, b, s, "no swap", "A compare-and-set%s from %s to %s succeeded, "+
+				"although the value had already changed to %s.\nThe value %[2]s was version %[5]d.",
+				s.Key("of"), judge.Short(s.old), judge.Short(s.value), judge.Short(b.value), old.version)
 			return
 		}
 	}

@@ -212,8 +212,12 @@ func TestSetsAndCountersAndTheirAges(t *testing.T) {
 			res := Checker(func(string) Kind { return kind }).Check(t.Context(),
 				&check.Input{History: h, Promises: h.Header})
 			want := []string{"1 of 1 reads were stale, by 1.000 s (median) and at most 1.000 s",
-				"phantom value: 1"}[i]
-			if got := cmp.Or(res.Reason, res.Summary); got != want {
+				"phantom value"}[i]
+			got := res.Summary
+			if len(res.Findings) > 0 {
+				got = res.Findings[0].Class
+			}
+			if got != want {
 				t.Errorf("%s: got %q, want %q", answer, got, want)
 			}
 		}
