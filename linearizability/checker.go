@@ -172,10 +172,10 @@ func (s *subject) explainAmong(ctx context.Context, n int) (check.Finding, bool)
 	}
 	f, confirmed := s.explain(ctx)
 	if f.Class == "" {
-		f = check.Finding{Class: string(class.NotLinearizable),
-			Key: s.key, Text: fmt.Sprintf("No order explains "+
-				"all %d operations. Finding a small proof took too long; --check-limit allows more time.",
-				s.operations)}
+		f = check.Finding{Class: string(class.NotLinearizable), Key: s.key,
+			Text: fmt.Sprintf("No order of the %d operations%s explains their results.\nThere was no "+
+				"time to find the operations that contradict each other; raise --check-limit.",
+				s.operations, qualifier(" on key ", s.key))}
 	}
 	return f, confirmed
 }
@@ -313,21 +313,16 @@ func conclude(
 	switch {
 	case illegal > 0:
 		res.Validity = check.Invalid
-		first := check.Finding{Class: res.Findings[0].Class, Key: res.Findings[0].Key}
-		res.Reason = fmt.Sprintf("%d of %d %s are not linearizable; %s", illegal, len(subjects), what,
-			first.Headline())
-		if len(subjects) == 1 {
-			res.Reason = first.Headline()
+		res.Reason = res.Findings[0].Summary()
+		if len(subjects) > 1 {
+			res.Reason += fmt.Sprintf(" (violations on %d of %d %s)", illegal, len(subjects), what)
 		}
 	case len(f.Undecided) > 0:
-		u := f.Undecided[0]
 		res.Validity = check.Unknown
-		res.Reason = fmt.Sprintf("%d of %d %s are proven, no violation was found; key %s: %s "+
-			"with %d operations, those up to %s are right", len(subjects)-len(f.Undecided),
-			len(subjects), what, keyName(u.Key), u.Reason, u.Operations, at(time.Duration(u.Upto)))
+		res.Reason, res.Code = unfinished(ctx, &f, what)
 	case f.Operations == 0:
 		res.Validity = check.Unknown
-		res.Reason = "there are no operations to judge"
+		res.Reason, res.Code = nothingToCheck()
 	}
 	return res
 }
@@ -343,12 +338,7 @@ func engineCounts(engines map[string]int) string {
 }
 
 // keyName returns a key for use in a sentence.
-func keyName(key string) string {
-	if key == "" {
-		return `""`
-	}
-	return key
-}
+func keyName(key string) string { return cmp.Or(key, `""`) }
 
 var _ check.Prover = (*Checker)(nil)
 

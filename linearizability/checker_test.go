@@ -42,7 +42,7 @@ func script(t testing.TB, lines ...string) *history.History {
 		done := begin
 		done.Type, done.Time = end, time.Duration(to)*time.Millisecond
 		switch f {
-		case "read":
+		case "read", "get", "dequeue":
 			done.Value = json.RawMessage(value)
 		case "cas":
 			begin.Value, done.Value = json.RawMessage(value), json.RawMessage(answer)
@@ -87,12 +87,12 @@ func TestCheckerJudges(t *testing.T) {
 			name:    "absent after an acknowledged write that was seen is a stale read",
 			history: []string{"0 1-2 ok write x 5", "1 3-4 ok read x null", "2 5-6 ok read x 5"},
 			want:    check.Invalid, class: "stale read",
-			says: "Process 1 at n1 read absent",
+			says: "A read of x returned no value",
 		}, {
 			name: "an acknowledged write that nobody ever sees is lost",
 			history: []string{"0 1-2 ok write x 5", "0 3-4 ok write x 6", "1 5-6 ok read x 5",
 				"2 2007-2008 ok read x 5"},
-			want: check.Invalid, class: "lost write", says: "write of 6 by process 0 at n0",
+			want: check.Invalid, class: "lost write", says: "n0 had acknowledged the newer value 6",
 		}, {
 			name: "reads by two clients must not go back in time",
 			history: []string{"0 1-2 ok write x 5", "3 3-90 ok write x 6", "1 5-6 ok read x 6",
@@ -147,7 +147,7 @@ func TestCheckerJudges(t *testing.T) {
 			name:    "a failed write has no effect",
 			history: []string{"0 1-2 fail write x 1", "1 3-4 ok read x 1"},
 			want:    check.Invalid, class: "aborted read",
-			says: "The write of 1 by process 0 had failed, yet process 1 read 1",
+			says: "the write of 1 on n0 was reported as failed",
 		}, {
 			name:    "a string and a number are different values",
 			history: []string{`0 1-2 ok write x "1"`, "1 3-4 ok read x 1"},

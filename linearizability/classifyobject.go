@@ -4,83 +4,97 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// classifyObject returns the class of the contradiction between x and b, the last operation that
-// had returned before, and a sentence that states it. The class is [class.NotLinearizable] if
-// these two operations alone do not show it.
-func (s *explainer) classifyObject(
-	ops []generalOp, x, b *generalOp,
-) (kind class.Class, point string) {
-	at := timeFormatter(time.Duration(b.ret), time.Duration(x.ret))
-	then, now := at(time.Duration(b.ret)), at(time.Duration(x.ret))
-	other, process := s.begin(b).Process, s.begin(x).Process
+// classifyObject returns the contradiction between x and b, the last operation that had returned
+// before. It is zero if these two operations alone do not show it.
+func (s *explainer) classifyObject(o *objectOps, x, b *generalOp) contradiction {
+	missing := func(element string) contradiction {
+		element = phrase.Inline(element)
+		return contradiction{class.MissingElement, fmt.Sprintf("A read%s did not return %s, although %s.",
+			ofKey(o.key), element, s.wasPresent(b, x)), "a set with " + element}
+	}
 	switch {
 	case x.F == "acquire" && b.F == "acquire":
-		return class.DoubleAcquire,
-			fmt.Sprintf("%s, and nobody had released it, yet process %v acquired it "+
-				"at %s.", s.orInitial(b, "Process %v had acquired it at %s", other, then), process, now)
-	case x.F == "dequeue" && x.Answer == "null":
-		for i := range ops {
-			if o := &ops[i]; o.F == "enqueue" && o.ret < x.call && !maybeDequeued(ops, o.Arg, x.ret) {
-				enqueued := s.orInitial(o, "%.200s had been enqueued at %s", o.Arg, at(time.Duration(o.ret)))
-				return s.lostOrMissing(ops, o), fmt.Sprintf("%s, and nobody had dequeued it, yet process "+
-					"%v found the queue empty at %s.", enqueued, process, now)
-			}
+		why := "it was still held"
+		if slices.ContainsFunc(o.ops, func(op generalOp) bool { return op.F == "permit" }) {
+			why = "all its permits were taken"
 		}
-	case x.F == "dequeue" && !slices.ContainsFunc(ops, func(o generalOp) bool {
-		return o.F == "enqueue" && o.Arg == x.Answer && o.call <= x.ret
-	}):
-		return class.PhantomElement,
-			fmt.Sprintf("Nobody had begun to enqueue %.200s when process %v dequeued "+
-				"it at %s.", x.Answer, process, now)
-	case x.F == "dequeue" && b.F == "dequeue" && b.Answer == x.Answer:
-		return class.DuplicateDequeue,
-			fmt.Sprintf("Process %v had dequeued %.200s at %s; process %v dequeued it "+
-				"once more at %s.", other, x.Answer, then, process, now)
-	case x.F == "dequeue" && b.F == "dequeue" && enqueuedBefore(ops, x.Answer, b.Answer):
-		return class.DequeueOutOfOrder, overtaken(x.Answer, b.Answer, then)
-	case x.F == "dequeue" && b.F == "enqueue" && enqueuedBefore(ops, b.Arg, x.Answer):
-		return class.DequeueOutOfOrder, overtaken(b.Arg, x.Answer, now)
+		return contradiction{class.DoubleAcquire, fmt.Sprintf("A client acquired the lock%s, although %s.",
+			qualifier(" ", o.key), why), "a refusal"}
+	case x.F == "dequeue":
+		return s.classifyDequeue(o, x, b)
 	case x.F == "read" && b.F == "add" && isList([]byte(x.Answer)):
 		if !slices.Contains(x.sorted(), b.Arg) {
-			return class.MissingElement, fmt.Sprintf("%s; the read by process %v did not have it at %s.",
-				s.orInitial(b, "%.200s had been added at %s", b.Arg, then), process, now)
+			return missing(b.Arg)
 		}
 	case x.F == "read" && b.F == "read" && isList([]byte(x.Answer)):
-		has := x.sorted()
 		for _, e := range b.sorted() {
-			if _, found := slices.BinarySearch(has, e); !found {
-				return class.MissingElement,
-					fmt.Sprintf("Process %v had read %.200s at %s; the read by process %v "+
-						"did not have it at %s.", other, e, then, process, now)
+			if _, found := slices.BinarySearch(x.sorted(), e); !found {
+				return missing(e)
 			}
 		}
 	case (x.F == "read" || x.F == "get") && (b.F == "add" || b.F == "increment"):
-		if least, most, ok := counterBounds(ops, x); ok {
+		if least, most, ok := counterBounds(o.ops, x); ok {
 			sum := strconv.FormatInt(least, 10)
 			if most > least {
-				sum = fmt.Sprintf("From %d to %d", least, most)
+				sum = fmt.Sprintf("between %d and %d", least, most)
 			}
-			return class.WrongCount,
-				fmt.Sprintf("%s had been added by then; the read by process %v gave %s "+
-					"at %s.", sum, process, x.Answer, now)
+			return contradiction{class.WrongCount, fmt.Sprintf("A read of the counter%s returned %s, "+
+				"although the updates so far should have made it %s.", qualifier(" ", o.key), x.Answer, sum), sum}
 		}
 	}
-	return class.NotLinearizable, ""
+	return contradiction{}
 }
 
-// orInitial formats a clause about an operation, unless the operation stands for the initial state.
-func (s *explainer) orInitial(o *generalOp, format string, args ...any) string {
-	if s.begin(o).Process == history.Initial {
-		return initialState(o)
+// classifyDequeue is [explainer.classifyObject] for a dequeue.
+func (s *explainer) classifyDequeue(o *objectOps, x, b *generalOp) contradiction {
+	dequeue, got := "A dequeue"+qualifier(" from ", o.key), phrase.Inline(x.Answer)
+	switch {
+	case x.Answer == "null":
+		for i := range o.ops {
+			if e := &o.ops[i]; e.F == "enqueue" && e.ret < x.call && !maybeDequeued(o.ops, e.Arg, x.ret) {
+				element := phrase.Inline(e.Arg)
+				return contradiction{s.lostOrMissing(o.ops, e), fmt.Sprintf("%s found the queue empty, "+
+					"although no client had dequeued %s and %s.", dequeue, element, s.wasPresent(e, x)),
+					"an element such as " + element}
+			}
+		}
+	case !slices.ContainsFunc(o.ops, func(e generalOp) bool {
+		return e.F == "enqueue" && e.Arg == x.Answer && e.call <= x.ret
+	}):
+		return contradiction{class.PhantomElement, fmt.Sprintf("%s returned %s, although no enqueue of "+
+			"%[2]s could have succeeded by then.", dequeue, got), "an element that was enqueued"}
+	case b.F == "dequeue" && b.Answer == x.Answer:
+		return contradiction{class.DuplicateDequeue, fmt.Sprintf("%s returned %s, although another "+
+			"dequeue%s had already removed it.", dequeue, got, onNode(s.begin(b).Node)), "anything but " + got}
+	case b.F == "dequeue" && enqueuedBefore(o.ops, x.Answer, b.Answer):
+		return overtaken(o.key, x.Answer, b.Answer)
+	case b.F == "enqueue" && enqueuedBefore(o.ops, b.Arg, x.Answer):
+		return overtaken(o.key, b.Arg, x.Answer)
 	}
-	return fmt.Sprintf(format, args...)
+	return contradiction{}
+}
+
+// wasPresent returns a clause that says how the operation b shows an element that x did not find.
+func (s *explainer) wasPresent(b, x *generalOp) string {
+	begin, verb := s.begin(b), "acknowledged"
+	if b.observer {
+		verb = "returned"
+	}
+	switch {
+	case begin.Process == history.Initial:
+		return "it was there from the start"
+	case b.ret >= x.call:
+		return fmt.Sprintf("%s %s it in an operation that must have come first",
+			nodeOrStore(begin.Node), verb)
+	}
+	return fmt.Sprintf("%s had %s it before the %s began", nodeOrStore(begin.Node), verb, x.F)
 }
 
 // lostOrMissing returns the class for an enqueued element that a dequeue did not find. It is lost
@@ -106,9 +120,12 @@ func maybeDequeued(ops []generalOp, element string, then int64) bool {
 	})
 }
 
-func overtaken(first, second, at string) string {
-	return fmt.Sprintf("%.200s had been enqueued before %.200s, which was dequeued first all "+
-		"the same, at %s.", first, second, at)
+// overtaken returns the contradiction of a queue that returned its second element before its first.
+func overtaken(key, first, second string) contradiction {
+	first, second = phrase.Inline(first), phrase.Inline(second)
+	return contradiction{class.DequeueOutOfOrder, fmt.Sprintf("The queue%s returned %s ahead of %s, "+
+		"although %[3]s had been enqueued first.", qualifier(" ", key), second, first),
+		first + " before " + second}
 }
 
 // enqueuedBefore reports whether the only enqueue of a had returned before the only enqueue of b

@@ -53,15 +53,14 @@ func ExampleChecker() {
 	res := checker.Check(context.Background(), &check.Input{History: h})
 	fmt.Println(res.Validity)
 	fmt.Println(res.Findings[0].Class)
-	for sentence := range strings.SplitSeq(res.Findings[0].Text, ". ") {
-		fmt.Println(sentence)
-	}
+	fmt.Println("expected:", res.Findings[0].Wrong.Expected)
+	fmt.Println(strings.ReplaceAll(res.Findings[0].Summary(), ", ", ",\n"))
 	// Output:
 	// invalid
 	// stale read
-	// The write of 7 by process 0 was acknowledged (from 0.001000 to 0.002000 s)
-	// Process 1 read absent from 0.003000 to 0.004000 s
-	// 7 had been written at 0.002 s, yet process 1 read absent at 0.004 s.
+	// expected: 7 or newer
+	// A read returned no value,
+	// although the store had acknowledged the value 7 before the read began.
 }
 
 // A Live receives each operation as it is recorded, and reports the first violation at once.

@@ -1,6 +1,7 @@
 package linearizability
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/linearizability/register"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // maxDescribed bounds how many operations a finding describes, and how many earlier faults it
@@ -21,39 +22,40 @@ const maxDescribed = 12
 // explanation holds the parts of a finding about one object; [explainer.finding] puts them
 // together.
 type explanation struct {
-	check.Finding                 // without time, node and text
-	ops                   []int32 // the operations of the finding
-	sentence              func(i int32) string
-	before, contradiction string // the sentences before and after the operations
+	check.Finding // with the key and the former names
+	contradiction
+	ops      []int32 // the operations of the finding
+	sentence func(i int32) string
+	evidence []string
 }
 
-// finding describes a violation for a reader who did not see the run: the contradicting operations
-// in order of time, the active faults, and finally the impossible step. The finding has the time of
-// p.step, the operation that cannot be linearized, and lists every operation of the counterexample,
-// p.core. call maps an index in this object's history to an index in s.calls.
+// finding describes a violation for a reader who did not see the run: the summary, the evidence and
+// the faults. The finding has the time of p.step, the operation that cannot be linearized, and
+// lists every operation of the counterexample, p.core. Reports show these operations, so the text
+// describes the highlights only if the summary does not explain them or if they are hard to find
+// among the others. call maps an index in this object's history to an index in s.calls.
 func (s *explainer) finding(
 	a explanation, p *provenCore, highlights []int32, call func(i int32) int,
 ) check.Finding {
 	step := &s.calls[call(p.step)]
 	f := a.Finding
-	f.Time, f.Node = step.From, s.h.Served(step).Node
+	f.Class, f.Time, f.Node = string(a.class), step.From, s.h.Served(step).Node
+	if step.Outcome == history.Ok {
+		f.Wrong = &check.WrongResult{Op: int64(step.Invoke), Expected: a.expected}
+	}
 	for _, i := range a.ops {
 		f.Ops = append(f.Ops, int64(s.calls[call(i)].Invoke))
 	}
 	slices.Sort(f.Ops)
-	var text []string
+	text := []string{a.summary}
 	highlights = highlights[max(0, len(highlights)-maxDescribed):]
-	switch n := len(p.core) - len(highlights); {
-	case n == 1:
-		text = append(text, "1 earlier operation led up to these.")
-	case n > 1:
-		text = append(text, fmt.Sprintf("%d earlier operations led up to these.", n))
-	}
-	if a.before != "" {
-		text = append(text, a.before)
-	}
-	for _, i := range highlights {
-		text = append(text, a.sentence(i))
+	if others := len(p.core) - len(highlights); others > 0 || a.class == class.NotLinearizable {
+		for _, i := range highlights {
+			text = append(text, a.sentence(i))
+		}
+		if others > 0 {
+			text = append(text, "The full proof has "+phrase.Count(others, "more operation")+".")
+		}
 	}
 	changed := step.From // the start of the last change that the step should reflect
 	for _, i := range slices.Backward(highlights) {
@@ -63,8 +65,7 @@ func (s *explainer) finding(
 			break
 		}
 	}
-	text = append(text, s.faultsDuring(step, changed)...)
-	f.Text = strings.Join(append(text, a.contradiction), " ")
+	f.Text = strings.Join(slices.Concat(text, a.evidence, s.faultsDuring(step, changed)), "\n")
 	return f
 }
 
@@ -79,16 +80,16 @@ func (s *explainer) explain(
 			p, v = worse, w
 		}
 	}
+	words, step := registerWords{s, k}, &k.ops[p.step]
 	a := explanation{
-		Finding:       check.Finding{Class: string(v.class), Formerly: v.formerly, Key: k.key},
+		Finding:       check.Finding{Formerly: v.formerly, Key: k.key},
+		contradiction: words.contradiction(step, v),
 		ops:           v.coreWithWitness(k.ops, p.core),
-		sentence:      func(i int32) string { return s.sentence(k, &k.ops[i]) },
-		contradiction: s.contradiction(k, &p, v),
+		sentence:      func(i int32) string { return words.sentence(&k.ops[i]) },
+		evidence:      words.evidence(step, v),
 	}
 	if v.failed >= 0 {
-		o := &k.failed[v.failed]
-		a.before = s.refusal(k, o)
-		a.Ops = append(a.Ops, int64(s.calls[o.ID].Invoke))
+		a.Ops = append(a.Ops, int64(s.calls[k.failed[v.failed].ID].Invoke))
 	}
 	return s.finding(a, &p, r.highlights(&p), func(i int32) int { return int(k.ops[i].ID) })
 }
@@ -96,68 +97,6 @@ func (s *explainer) explain(
 // converged calls [check.Input.HadTimeToConverge] with times in nanoseconds.
 func (s *explainer) converged(changed, read int64) bool {
 	return s.in.HadTimeToConverge(time.Duration(changed), time.Duration(read))
-}
-
-// sentence describes one operation.
-func (s *explainer) sentence(k *keyOps, o *register.Op) string {
-	c := &s.calls[o.ID]
-	begin := s.h.Served(c)
-	who := clientOf(&begin)
-	v := func(n register.Value) string { return k.text(n) }
-	switch {
-	case begin.Process == history.Initial:
-		return fmt.Sprintf("The initial value was %s.", v(o.B))
-	case o.Kind == register.Read && begin.F == "cas":
-		return fmt.Sprintf("%s was told %s that its %s found %s.", capitalize(who), span(c),
-			begin.F, v(o.A))
-	case o.Kind == register.Read && begin.F == "delete":
-		return fmt.Sprintf("%s was told %s that there was nothing to delete.", capitalize(who), span(c))
-	case o.Kind == register.Read:
-		return fmt.Sprintf("%s read %s %s.", capitalize(who), v(o.A), span(c))
-	case o.Kind == register.Impossible:
-		return fmt.Sprintf("%s was told %s that its cas from %s failed, and that it had found %s.",
-			capitalize(who), span(c), v(o.A), v(o.A))
-	case o.Kind == register.Miss:
-		return fmt.Sprintf("%s was told %s that its cas from %s failed.", capitalize(who), span(c),
-			v(o.A))
-	}
-	if c.Outcome == history.Ok {
-		return fmt.Sprintf("The %s by %s was acknowledged (%s).", k.change(o, begin.F), who, span(c))
-	}
-	return unanswered(k.change(o, begin.F), who, c)
-}
-
-// refusal describes a write, delete or cas that was reported as failed.
-func (s *explainer) refusal(k *keyOps, o *register.Op) string {
-	c := &s.calls[o.ID]
-	begin := s.h.Served(c)
-	return fmt.Sprintf("%s was told that its %s had failed (%s).", capitalize(clientOf(&begin)),
-		k.change(o, begin.F), span(c))
-}
-
-// clientOf returns the process of an operation, and its node if that is known.
-func clientOf(begin *history.Op) string {
-	if begin.Node == "" {
-		return fmt.Sprintf("process %v", begin.Process)
-	}
-	return fmt.Sprintf("process %v at %s", begin.Process, begin.Node)
-}
-
-// unanswered describes a change that may or may not have taken effect.
-func unanswered(what, who string, c *history.Call) string {
-	return fmt.Sprintf("The %s by %s began at %s, and it is unknown when or whether it took effect.",
-		what, who, at(c.From))
-}
-
-// change returns the change that an operation asks for, in words.
-func (k *keyOps) change(o *register.Op, function string) string {
-	switch {
-	case function == "delete":
-		return "delete"
-	case o.Kind == register.CAS:
-		return fmt.Sprintf("cas from %s to %s", k.text(o.A), k.text(o.B))
-	}
-	return "write of " + k.text(o.B)
 }
 
 // faultsDuring describes the faults that were active during c or shortly before, and names the
@@ -170,11 +109,8 @@ func (s *explainer) faultsDuring(c *history.Call, changed time.Duration) []strin
 		if f.From > end {
 			continue
 		}
-		where := ""
-		if len(f.Nodes) > 0 {
-			where = " on " + strings.Join(f.Nodes, ", ")
-		}
-		until := "was not healed"
+		where := onNode(strings.Join(f.Nodes, ", "))
+		until := "the end"
 		if f.To != history.Never {
 			if f.To < c.From-before {
 				if f.To >= changed {
@@ -182,32 +118,42 @@ func (s *explainer) faultsDuring(c *history.Call, changed time.Duration) []strin
 				}
 				continue
 			}
-			until = "was healed at " + at(f.To)
+			until = phrase.Time(f.To)
 		}
-		text = append(text, fmt.Sprintf("A %s%s was in force from %s and %s.", f.Name, where,
-			at(f.From), until))
+		text = append(text, fmt.Sprintf("The %s fault%s was active from %s to %s.", f.Name, where,
+			phrase.Time(f.From), until))
 	}
 	if len(earlier) > 0 {
 		earlier = earlier[max(0, len(earlier)-maxDescribed):]
 		text = slices.Insert(text, 0,
-			"Earlier faults since the last change: "+strings.Join(earlier, "; ")+".")
+			"Earlier faults since the last write: "+strings.Join(earlier, "; ")+".")
 	}
 	return text
 }
 
-// text returns a value in words.
-func (k *keyOps) text(v register.Value) string {
-	if v == register.Absent {
-		return "absent"
-	}
-	return k.values[v]
-}
+// unknownOutcome follows the name of an indeterminate operation.
+const unknownOutcome = " may or may not have taken effect"
 
-// span returns the time interval of c.
-func span(c *history.Call) string {
-	return fmt.Sprintf("from %.6f to %s", c.From.Seconds(), at(c.To))
+// during ends a sentence about c with its times.
+func during(c *history.Call) string {
+	if c.Outcome == history.Info {
+		return " (sent at " + at(c.From) + ")."
+	}
+	return fmt.Sprintf(" (%.6f to %s).", c.From.Seconds(), at(c.To))
 }
 
 func at(d time.Duration) string { return fmt.Sprintf("%.6f s", d.Seconds()) }
 
-func capitalize(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+// The histories of other tools may have neither keys nor nodes.
+
+func ofKey(key string) string        { return qualifier(" of ", key) }
+func onNode(node string) string      { return qualifier(" on ", node) }
+func nodeOrStore(node string) string { return cmp.Or(phrase.Inline(node), "the store") }
+
+// qualifier returns a name after a prefix, or nothing if the name is empty.
+func qualifier(prefix, name string) string {
+	if name == "" {
+		return ""
+	}
+	return prefix + phrase.Inline(name)
+}

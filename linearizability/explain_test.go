@@ -30,14 +30,14 @@ func TestExplanationNamesEarlierFaults(t *testing.T) {
 	fault(2, "disk-power", "heal", 5000)
 	h.Ops.Append(clients[4:]...)
 	text := judge(t, h).Findings[0].Text
-	if want := " Earlier faults since the last change: disk-power on n2. "; !strings.Contains(text,
+	if want := "\nEarlier faults since the last write: disk-power on n2."; !strings.Contains(text,
 		want) {
 		t.Errorf("got %q, want it to say %q", text, want)
 	}
 }
 
 // TestExplanation checks that a finding says what happened and when, why it is impossible, and
-// which faults were in force.
+// which faults were active.
 func TestExplanation(t *testing.T) {
 	h := script(t, "0 1-2 ok write x 5", "0 3-4 ok write x 6", "1 5-6 ok read x 6",
 		"2 7-8 ok read x 5")
@@ -54,18 +54,11 @@ func TestExplanation(t *testing.T) {
 	if f.Class != "stale read" || f.Key != "x" || f.Node != "n2" || f.Time != 7*time.Millisecond {
 		t.Errorf("got %s of %s at %s, %v", f.Class, f.Key, f.Node, f.Time)
 	}
-	for _, want := range []string{
-		"The write of 6 by process 0 at n0 was acknowledged (from 0.003000 to 0.004000 s).",
-		"Process 2 at n2 read 5 from 0.007000 to 0.008000 s.",
-		"A pause on n2 was in force from 0.001000 s and was healed at 0.009000 s.",
-	} {
-		if !strings.Contains(f.Text, want) {
-			t.Errorf("got %q, want it to say %q", f.Text, want)
-		}
-	}
-	if end := "6 had replaced 5 at 0.004 s, yet process 2 read 5 at 0.008 s."; !strings.
-		HasSuffix(f.Text, end) {
-		t.Errorf("got %q, want it to end with %q", f.Text, end)
+	want := "A read of x returned 5, although n0 had acknowledged the newer value 6 before the read " +
+		"began.\nThe write of 6 ended at 0.004000 s, and the read that missed it began at 0.007000 s." +
+		"\nThe pause fault on n2 was active from 0.001 s to 0.009 s."
+	if f.Text != want {
+		t.Errorf("got %q, want %q", f.Text, want)
 	}
 	for _, index := range f.Ops {
 		if op := h.Ops.At(int(index)); op.Type != history.Invoke || op.Key != "x" {

@@ -1,89 +1,178 @@
 package linearizability
 
 import (
+	"cmp"
 	"fmt"
-	"strconv"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 
-// contradiction returns a sentence that states the contradiction: the state, and the step that
-// contradicts it.
-func (s *explainer) contradiction(k *keyOps, p *provenCore, v classification) string {
-	x := &k.ops[p.step]
-	value := k.text(x.A)
-	now := s.calls[x.ID].To
-	alone := timeFormatter(now, now)
-	switch {
-	case v.class == class.SpuriousCASFailure:
-		return fmt.Sprintf("%s was there all the time, yet %s.", capitalize(value),
-			s.action(k, x, alone))
-	case v.failed >= 0:
-		failed := &s.calls[k.failed[v.failed].ID]
-		begin := s.h.Served(failed)
-		return fmt.Sprintf("The %s by process %v had failed, yet %s.",
-			k.change(&k.failed[v.failed], begin.F), begin.Process, s.action(k, x, alone))
-	case v.class == class.PhantomValue:
-		return fmt.Sprintf("Nobody had begun to write %s when %s.", value, s.action(k, x, alone))
-	case v.by < 0:
-		return fmt.Sprintf("No order explains these operations from the moment when %s.",
-			s.action(k, x, alone))
-	}
-	by := &k.ops[v.by]
-	then := s.calls[by.ID].To
-	at := timeFormatter(then, now)
-	if by.Ret >= x.Call && by.Kind == register.Read {
-		return fmt.Sprintf("%s while another read found %s; one of the two values had been replaced.",
-			capitalize(s.action(k, x, alone)), k.text(by.A))
-	}
-	if by.Ret >= x.Call {
-		return fmt.Sprintf("Only one cas from %s can have succeeded; one did at %s, the other at %s.",
-			value, at(then), at(now))
-	}
-	if s.h.Invocation(&s.calls[by.ID]).Process == history.Initial {
-		return fmt.Sprintf("%s was there from the start, yet %s.", capitalize(k.text(by.B)),
-			s.action(k, x, alone))
-	}
-	what := fmt.Sprintf("%s had replaced %s", capitalize(k.text(by.B)), value)
-	switch {
-	case !by.Mutates():
-		what = fmt.Sprintf("Process %v had already read %s", s.h.Invocation(&s.calls[by.ID]).Process,
-			k.text(by.A))
-	case by.B == register.Absent:
-		what = "The key had been deleted"
-	case x.A == register.Absent:
-		what = capitalize(k.text(by.B)) + " had been written"
-	}
-	return fmt.Sprintf("%s at %s, yet %s.", what, at(then), s.action(k, x, at))
+// contradiction is a violation in words.
+type contradiction struct {
+	class   class.Class
+	summary string // see [check.Finding.Summary]
+	// expected is what the impossible operation should have returned, or empty if that is not known.
+	expected string
 }
 
-// action returns a clause that says what an operation did and when it was answered.
-func (s *explainer) action(k *keyOps, o *register.Op, at func(time.Duration) string) string {
-	c := &s.calls[o.ID]
-	begin := s.h.Served(c)
-	when := " at " + at(c.To)
+// noOrder ends the summary of a violation that has no simpler explanation.
+const noOrder = ", which is impossible in any order of the earlier and concurrent operations."
+
+// registerWords puts the operations on one register into words.
+type registerWords struct {
+	*explainer
+	*keyOps
+}
+
+// contradiction says why the operation x is impossible.
+func (w registerWords) contradiction(x *register.Op, v classification) contradiction {
+	observed := w.describe(x, ofKey(w.key))
+	although := func(why, expected string) contradiction {
+		return contradiction{v.class, observed + ", although " + why + ".", expected}
+	}
+	switch {
+	case x.Kind == register.Impossible:
+		return although("its own response said that the key had "+w.found(x.A), "success")
+	case x.Kind == register.Miss:
+		return although("the key had "+w.found(x.A)+" the whole time", "success")
+	case v.failed >= 0:
+		failed := &w.failed[v.failed]
+		return although("the "+w.change(failed)+onNode(w.served(failed).Node)+" was reported as failed",
+			expectedOf(x, "the value of a write that did not fail"))
+	case v.class == class.PhantomValue:
+		return although("no client had tried to write "+w.found(x.A)+" by then",
+			expectedOf(x, "a value that a client wrote"))
+	case v.by < 0:
+		return contradiction{v.class, observed + noOrder, ""}
+	}
+	by := &w.ops[v.by]
+	switch where := onNode(w.served(by).Node); {
+	case v.class == class.ConflictingCAS:
+		return contradiction{v.class, fmt.Sprintf("Two compare-and-sets%s both replaced %s, with %s%s "+
+			"and with %s%s. Only one of them should have succeeded.", ofKey(w.key), w.literal(x.A),
+			w.literal(by.B), where, w.literal(x.B), onNode(w.served(x).Node)), mismatch}
+	case by.Ret >= x.Call:
+		return contradiction{v.class, fmt.Sprintf("%s while another read%s returned %s, although one "+
+			"of the two values had already been overwritten.", observed, where, w.found(by.A)), ""}
+	}
+	c := although(w.superseded(x, by))
+	if v.class == class.LostWrite {
+		c.summary += " The write was still missing after the cluster had time to converge."
+	}
+	return c
+}
+
+// superseded returns a clause that says how the earlier operation by shows that the value which x
+// found was out of date, and the result that x should have had.
+func (w registerWords) superseded(x, by *register.Op) (clause, expected string) {
+	newer, verb := by.B, "acknowledged"
+	if !by.Mutates() {
+		newer, verb = by.A, "returned"
+	}
+	did, expected := verb+" the newer value "+w.found(newer), w.found(newer)+" or newer"
+	switch {
+	case newer == register.Absent:
+		did, expected = "reported the key as deleted", "no value, or a newer value"
+	case x.A == register.Absent:
+		did = verb + " the value " + w.found(newer)
+	}
+	begin := w.served(by)
+	if begin.Process == history.Initial {
+		return "the initial value was " + w.literal(newer), expectedOf(x, expected)
+	}
+	return fmt.Sprintf("%s had %s before the %s began", nodeOrStore(begin.Node), did, w.function(x)),
+		expectedOf(x, expected)
+}
+
+// mismatch is the result of a compare-and-set that does not find the value that it expects.
+const mismatch = "a mismatch"
+
+// expectedOf returns the result that x should have had, given the correct result of a read.
+func expectedOf(x *register.Op, read string) string {
+	if x.Kind == register.CAS {
+		return mismatch
+	}
+	return read
+}
+
+// evidence returns the times that make x impossible, and what became of the value that it missed.
+func (w registerWords) evidence(x *register.Op, v classification) (lines []string) {
+	if v.by < 0 {
+		return nil
+	}
+	if by := &w.ops[v.by]; by.Ret < x.Call && w.served(by).Process != history.Initial {
+		first, second := "earlier "+w.function(by), "later "+w.function(x)
+		if by.Mutates() {
+			first, second = w.change(by), w.function(x)+" that missed it"
+		}
+		lines = append(lines, fmt.Sprintf("The %s ended at %s, and the %s began at %s.", first,
+			at(w.calls[by.ID].To), second, at(w.calls[x.ID].From)))
+	}
+	if v.witness >= 0 && w.ops[v.witness].Call > x.Call {
+		lines = append(lines, "Later: "+w.sentence(&w.ops[v.witness]))
+	}
+	return lines
+}
+
+// sentence describes one operation with its node and its times.
+func (w registerWords) sentence(o *register.Op) string {
+	begin := w.served(o)
+	if begin.Process == history.Initial {
+		return "The initial value was " + w.literal(o.B) + "."
+	}
+	return w.describe(o, onNode(begin.Node)) + during(&w.calls[o.ID])
+}
+
+// describe returns a clause with an operation and its result. where names its key or its node.
+func (w registerWords) describe(o *register.Op, where string) string {
+	subject, outcome := "A "+w.function(o)+where, " succeeded"
+	if o.Maybe {
+		outcome = unknownOutcome
+	}
+	switch {
+	case o.Kind == register.Read && w.function(o) == "read":
+		return subject + " returned " + w.found(o.A)
+	case o.Kind == register.Read:
+		return subject + " found " + w.found(o.A)
+	case o.Kind == register.CAS:
+		return subject + " from " + w.literal(o.A) + " to " + w.literal(o.B) + outcome
+	case o.Kind != register.Write:
+		return subject + " that expected " + w.found(o.A) + " reported " + mismatch
+	case w.function(o) == "delete":
+		return subject + outcome
+	}
+	return subject + " with the value " + w.literal(o.B) + outcome
+}
+
+// change names the change that an operation asks for: "write of 5".
+func (w registerWords) change(o *register.Op) string {
 	switch {
 	case o.Kind == register.CAS:
-		return fmt.Sprintf("the cas from %s succeeded%s", k.text(o.A), when)
-	case o.Kind == register.Miss || o.Kind == register.Impossible:
-		return fmt.Sprintf("the cas from %s failed%s", k.text(o.A), when)
-	case begin.F == "cas":
-		return fmt.Sprintf("the cas by process %v found %s%s", begin.Process, k.text(o.A), when)
+		return "compare-and-set from " + w.literal(o.A) + " to " + w.literal(o.B)
+	case w.function(o) == "delete":
+		return "delete"
 	}
-	return fmt.Sprintf("process %v read %s%s", begin.Process, k.text(o.A), when)
+	return "write of " + w.literal(o.B)
 }
 
-// timeFormatter returns a function that formats times in seconds, with enough decimals to tell a
-// and b apart.
-func timeFormatter(a, b time.Duration) func(time.Duration) string {
-	decimals := 2
-	for unit := 10 * time.Millisecond; a != b && max(a-b, b-a) < unit && decimals < 6; unit /= 10 {
-		decimals++
-	}
-	return func(d time.Duration) string {
-		return strconv.FormatFloat(d.Seconds(), 'f', decimals, 64) + " s"
-	}
+// function returns the usual name of the function of o.
+func (w registerWords) function(o *register.Op) string {
+	f := w.served(o).F
+	return cmp.Or(map[string]string{"get": "read", "put": "write", "cas": "compare-and-set"}[f], f)
 }
+
+func (w registerWords) served(o *register.Op) history.Op { return w.h.Served(&w.calls[o.ID]) }
+
+// found returns a value that was found, in words.
+func (k *keyOps) found(v register.Value) string {
+	if v == register.Absent {
+		return "no value"
+	}
+	return k.literal(v)
+}
+
+// literal returns a value as the history has it, but shortened.
+func (k *keyOps) literal(v register.Value) string { return phrase.Inline(k.values[v]) }

@@ -58,8 +58,8 @@ func (l *Live) Append(op history.Op) *check.Finding {
 	if v != nil {
 		l.bad = &check.Finding{
 			Class: v.Class, Key: op.Key, Node: op.Node, Time: op.Time, Ops: []int64{op.Index},
-			Text: fmt.Sprintf("When process %v ended its %s of %s at %s, the history was no longer "+
-				"linearizable.", op.Process, op.F, keyName(op.Key), at(op.Time)),
+			Text: fmt.Sprintf("The result of a %s%s contradicted earlier operations.\nIt arrived at %s.",
+				op.F, ofKey(op.Key), at(op.Time)),
 		}
 	}
 	return l.bad

@@ -123,13 +123,13 @@ func TestModels(t *testing.T) {
 		{"an unknown model", "nothing", "0 1 2 ok read - 1", check.Unknown},
 	}
 	told := map[string]struct{ class, says string }{
-		"a lock has one holder":              {"double acquire", "and nobody had released it"},
-		"a queue does not change its order":  {"dequeue out of order", "1 had been enqueued before 2"},
-		"a bag has no duplicates":            {"duplicate dequeue", "process 1 dequeued it once more"},
-		"a duplicate after a lost answer":    {"duplicate dequeue", "process 1 dequeued it once more"},
-		"a set loses nothing":                {"missing element", "2 had been added"},
-		"a counter counts":                   {"wrong count", "From 3 to 7 had been added"},
-		"an element that was never enqueued": {"phantom element", "Nobody had begun to enqueue 5"},
+		"a lock has one holder":              {"double acquire", "it was still held"},
+		"a queue does not change its order":  {"dequeue out of order", "returned 2 ahead of 1"},
+		"a bag has no duplicates":            {"duplicate dequeue", "had already removed it"},
+		"a duplicate after a lost answer":    {"duplicate dequeue", "had already removed it"},
+		"a set loses nothing":                {"missing element", "did not return 2"},
+		"a counter counts":                   {"wrong count", "between 3 and 7"},
+		"an element that was never enqueued": {"phantom element", "no enqueue of 5"},
 	}
 	for _, tc := range tests {
 		t.Run(tc.name, func(t *testing.T) {
@@ -143,7 +143,7 @@ func TestModels(t *testing.T) {
 			}
 			want, named := told[tc.name]
 			if !named {
-				want.class, want.says = "not linearizable", "it is impossible that"
+				want.class, want.says = "not linearizable", "impossible in any order"
 			}
 			if f := res.Findings[0]; f.Class != want.class || !strings.Contains(f.Text, want.says) {
 				t.Errorf("got %s: %q, want %v", f.Class, f.Text, want)

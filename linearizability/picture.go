@@ -15,6 +15,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/cause"
 )
 
 // The dimensions of a picture, in pixels.
@@ -43,7 +44,11 @@ func Picture(h *history.History, f *check.Finding, w io.Writer) error {
 	slices.SortStableFunc(core, func(a, b history.Call) int { return cmp.Compare(a.From, b.From) })
 	p := newPicture(core)
 	for i := range core {
-		p.call(h, &core[i], core[i].From == f.Time)
+		wrong := core[i].From == f.Time
+		if f.Wrong != nil {
+			wrong = int64(core[i].Invoke) == f.Wrong.Op
+		}
+		p.call(h, &core[i], wrong)
 	}
 	p.faults(h.Faults())
 	p.axis()
@@ -51,7 +56,7 @@ func Picture(h *history.History, f *check.Finding, w io.Writer) error {
 	fmt.Fprintf(out, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" `+
 		`font-family="sans-serif" font-size="13" role="img">`+"\n<title>%s</title>\n"+
 		`<rect width="100%%" height="100%%" fill="#fff"/>`+"\n%s</svg>\n",
-		pictureWidth, p.y+30, html.EscapeString(f.Headline()), p.b.String())
+		pictureWidth, p.y+30, html.EscapeString(cause.Title(f.Class, f.Node)), p.b.String())
 	return out.Flush()
 }
 
@@ -128,7 +133,7 @@ func (p *picture) call(h *history.History, c *history.Call, wrong bool) {
 	}
 	label := "process " + begin.Process.String()
 	if begin.Node != "" {
-		label += " at " + begin.Node
+		label += " on " + begin.Node
 	}
 	if begin.Process == history.Initial {
 		label, text = "initial state", short(begin.Value)

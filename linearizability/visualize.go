@@ -110,3 +110,11 @@ func (k *keyOps) describe(o *register.Op) string {
 	}
 	return "cas refused"
 }
+
+// text returns a value in full.
+func (k *keyOps) text(v register.Value) string {
+	if v == register.Absent {
+		return "absent"
+	}
+	return k.values[v]
+}

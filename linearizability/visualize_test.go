@@ -88,7 +88,7 @@ func TestPictureShowsProofAndFaults(t *testing.T) {
 	}
 	for _, want := range []string{"write 5", "write 6 – outcome unknown", "read → null",
 		"partition n4",
-		"&lt;b&gt;", "<title>stale read of x</title>"} {
+		"&lt;b&gt;", "<title>Stale read</title>"} {
 		if !strings.Contains(svg.String(), want) {
 			t.Errorf("the picture does not show %q:\n%s", want, svg.String())
 		}

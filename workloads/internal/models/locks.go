@@ -3,8 +3,6 @@ package models
 import (
 	"context"
 	"encoding/json"
-	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -45,7 +43,7 @@ func normalizeLockNames(h *history.History) *history.History {
 }
 
 // reentrant checks locks that their owner may acquire again. The argument of each operation is the
-// client.
+// client, in quotes if the client may have vanished.
 type reentrant struct{ check.Checker }
 
 // newReentrant returns the model. A state is "" if the lock is free, or else its owner and how
@@ -53,7 +51,7 @@ type reentrant struct{ check.Checker }
 func newReentrant() *linearizability.Model {
 	return &linearizability.Model{
 		Name: "reentrant-mutex", PerKey: true,
-		Functions: map[string]bool{"acquire": false, "release": false, "vanish": false},
+		Functions: map[string]bool{"acquire": false, "release": false},
 		Step:      stepReentrant,
 	}
 }
@@ -62,10 +60,15 @@ func stepReentrant(state string, op *linearizability.Operation) []string {
 	owner, times, held := strings.Cut(state, " ")
 	depth, _ := strconv.Atoi(times)
 	next := func(by int) []string { return []string{op.Arg + " " + strconv.Itoa(depth+by)} }
-	switch {
+	client := strings.Trim(op.Arg, `"`)
+	switch vanished := client != op.Arg; {
+	case vanished && owner == client:
+		return []string{""}
+	case vanished:
+		return nil
 	case !held && op.F == "acquire", owner == op.Arg && op.F == "acquire":
 		return next(1)
-	case !held, op.F == "acquire", owner != op.Arg && op.F == "vanish":
+	case !held, op.F == "acquire":
 		return nil
 	case owner == op.Arg && op.F == "release" && depth > 1:
 		return next(-1)
@@ -73,8 +76,8 @@ func stepReentrant(state string, op *linearizability.Operation) []string {
 	return []string{""}
 }
 
-// Check implements [check.Checker]. A client whose last operation has no answer may have lost its
-// session and all its locks, which the model calls "vanish". Any other unanswered operation has its
+// Check implements [check.Checker]. A client whose last operation has no response may have
+// vanished: it lost its session and all its locks. Any other operation without a response has its
 // usual effect or none.
 func (r reentrant) Check(ctx context.Context, in *check.Input) check.Result {
 	type owner struct {
@@ -98,27 +101,17 @@ func (r reentrant) Check(ctx context.Context, in *check.Input) check.Result {
 			vanished[c.Invoke], vanished[c.Done] = true, true
 		}
 	}
-	res := r.Checker.Check(ctx, &check.Input{Promises: in.Promises,
+	return r.Checker.Check(ctx, &check.Input{Promises: in.Promises,
 		History: editOps(h, func(i int32, op *history.Op) {
 			op.Value = strconv.AppendInt(nil, int64(op.Process), 10)
 			if vanished[i] {
-				op.F = "vanish"
+				op.Value = strconv.AppendQuote(nil, string(op.Value))
+				if op.F != "acquire" {
+					op.F = "release"
+				}
 			}
 		})})
-	for i := range res.Findings {
-		f := &res.Findings[i]
-		for _, index := range f.Ops {
-			if op := h.Ops.At(int(index)); vanished[int32(index)] {
-				f.Text = strings.ReplaceAll(f.Text, fmt.Sprintf("vanish of %d by", op.Process), op.F+" by")
-			}
-		}
-		f.Text = clientArgument.ReplaceAllString(f.Text, "$1 by")
-	}
-	return res
 }
-
-// clientArgument matches how findings describe an operation whose argument is the client.
-var clientArgument = regexp.MustCompile(`\b(acquire|release) of \d+ by`)
 
 // semaphore checks locks that admit several clients, if their number is known.
 type semaphore struct{ check.Checker }
@@ -177,10 +170,14 @@ func (s semaphore) Check(ctx context.Context, in *check.Input) check.Result {
 			"is not known; pass --initial 2 if it has two"}
 	}
 	// The findings are about h, which begins with the permits.
+	added := int64(h.Ops.Len() - in.History.Ops.Len())
 	for i := range res.Findings {
 		f := &res.Findings[i]
 		for k := range f.Ops {
-			f.Ops[k] -= int64(h.Ops.Len() - in.History.Ops.Len())
+			f.Ops[k] -= added
+		}
+		if f.Wrong != nil {
+			f.Wrong.Op -= added
 		}
 		f.Ops = slices.DeleteFunc(f.Ops, func(op int64) bool { return op < 0 })
 	}

@@ -56,8 +56,14 @@ func TestReentrantMutexAndSemaphore(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if res := checkModel(t, h, tc.model); res.Validity != tc.want {
+			res := checkModel(t, h, tc.model)
+			if res.Validity != tc.want {
 				t.Errorf("got %v (%s), want %v", res.Validity, res.Reason, tc.want)
+			}
+			for _, f := range res.Findings {
+				if last := int64(h.Ops.Len() - 2); f.Wrong == nil || f.Wrong.Op != last {
+					t.Errorf("got %+v as wrong, want the last acquire, %d", f.Wrong, last)
+				}
 			}
 		})
 	}

@@ -1,8 +1,6 @@
 package run
 
 import (
-	"fmt"
-	"regexp"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -25,38 +23,23 @@ func (r recording) results(judged *history.History, all []check.Result) []check.
 	for i := range all {
 		all[i].Findings = slices.Clone(all[i].Findings)
 		for k, f := range all[i].Findings {
-			all[i].Findings[k] = r.finding(judged, f)
+			all[i].Findings[k] = r.finding(f)
 		}
 	}
 	return all
 }
 
-// actor matches how a finding names the client of an operation, with or without its function.
-var actor = regexp.MustCompile(`(?:\w+ (?:of \S+ )?by )?[Pp]rocess \d+`)
-
-// finding returns f with the recorded functions and processes, such as the drain of a client in
-// place of dequeues by processes that never existed.
-func (r recording) finding(judged *history.History, f check.Finding) check.Finding {
-	recorded := map[string]string{}
+// finding returns f with the recorded operations, such as one drain in place of its dequeues.
+func (r recording) finding(f check.Finding) check.Finding {
 	var ops []int64
 	for _, index := range f.Ops {
-		op, as := judged.Ops.At(int(index)), r.history.Ops.At(int(r.position(index)))
-		if !slices.Contains(ops, as.Index) {
-			ops = append(ops, as.Index)
-		}
-		for _, form := range []string{"%[1]s by process %[2]v", "%[1]s of %[3]s by process %[2]v",
-			"process %[2]v", "Process %[2]v"} {
-			// A phrase stays if it also describes an operation that was not rewritten.
-			if phrase := fmt.Sprintf(form, op.F, op.Process, op.Value); recorded[phrase] != phrase {
-				recorded[phrase] = fmt.Sprintf(form, as.F, as.Process, as.Value)
-			}
+		if as := r.position(index); !slices.Contains(ops, as) {
+			ops = append(ops, as)
 		}
 	}
-	f.Ops, f.Text = ops, actor.ReplaceAllStringFunc(f.Text, func(phrase string) string {
-		if as, ok := recorded[phrase]; ok {
-			return as
-		}
-		return phrase
-	})
+	f.Ops = ops
+	if f.Wrong != nil {
+		f.Wrong = &check.WrongResult{Op: r.position(f.Wrong.Op), Expected: f.Wrong.Expected}
+	}
 	return f
 }

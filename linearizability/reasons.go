@@ -1,0 +1,40 @@
+package linearizability
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/phrase"
+)
+
+// Each function returns a reason for an Unknown, and its code, which must never change; see
+// [check.Result.Code].
+
+func nothingToCheck() (text, code string) {
+	return "no operation succeeded, so there is nothing to check; see the errors of the clients",
+		"there are no operations to judge"
+}
+
+// unfinished is the reason if some subjects are undecided; what is the plural noun for them.
+func unfinished(ctx context.Context, d *details, what string) (text, code string) {
+	u := d.Undecided[0]
+	upto := time.Duration(u.Upto)
+	text = fmt.Sprintf("no violation was found, but the check%s (%s, correct up to %s) did not "+
+		"finish: %s", ofKey(u.Key), phrase.Count(u.Operations, "operation"),
+		phrase.Time(upto), u.Reason)
+	if d.Keys > 1 {
+		text += fmt.Sprintf("; %d of %d %s passed", d.Keys-len(d.Undecided), d.Keys, what)
+	}
+	switch {
+	case errors.Is(context.Cause(ctx), context.DeadlineExceeded):
+		text += "; raise --check-limit"
+	case ctx.Err() == nil:
+		text += "; try fewer concurrent clients"
+	}
+	return text,
+		fmt.Sprintf("%d of %d %s are proven, no violation was found; key %s: %s with %d operations, "+
+			"those up to %s are right", d.Keys-len(d.Undecided), d.Keys, what, keyName(u.Key), u.Reason,
+			u.Operations, at(upto))
+}
