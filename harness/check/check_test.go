@@ -2,6 +2,7 @@ package check
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -71,7 +72,7 @@ func TestJudge(t *testing.T) {
 		want := []string{"because", "the checker panicked: oh", "it ran out of time",
 			"it did not end within its time", "the checker gave no reason"}
 		for i, res := range v.Results {
-			if res.Checker != checkers[i].Name() || res.Reason != want[i] {
+			if res.Checker != checkers[i].Name() || cmp.Or(res.Code, res.Reason) != want[i] {
 				t.Errorf("%s: got reason %q, want %q", res.Checker, res.Reason, want[i])
 			}
 		}
@@ -211,7 +212,8 @@ func readWhileInjected(fault string, more, stays int) func(*run) {
 	}
 }
 
-func TestCoverage(t *testing.T) {
+// coverageCases returns runs with and without gaps.
+func coverageCases() []checkCase {
 	good := func(r *run) {
 		r.ask(0, "n1", "read", "k", history.Ok)
 		r.fault("kill", 1, "inject", "installed", true)
@@ -223,7 +225,7 @@ func TestCoverage(t *testing.T) {
 	all := Promises{Functions: []string{"read", "write"}, Faults: []string{"kill"}, MinOps: 2,
 		Nodes: []string{"n1"}, Restart: true, LeaderChange: true}
 	logs := fstest.MapFS{"nodes/n1.log": {}}
-	testChecker(t, Coverage{}, []checkCase{
+	return []checkCase{
 		{name: "all that was promised was tested", run: good, promises: all, files: logs,
 			want: Valid},
 		{name: "nothing was promised and nothing happened", want: Unknown,
@@ -260,43 +262,43 @@ func TestCoverage(t *testing.T) {
 			says: "at least 3"},
 		{name: "a fault that was only skipped", promises: all, want: Unknown,
 			run:  func(r *run) { r.fault("kill", 1, "inject", "skipped", true) },
-			says: "No kill was ever seen"},
+			says: "No kill fault was seen"},
 		{name: "a fault that may have been installed", promises: all, want: Unknown,
 			run:  func(r *run) { r.fault("kill", 1, "inject", "indeterminate", true) },
-			says: "No kill was ever seen"},
+			says: "No kill fault was seen"},
 		{name: "a fault while no client was active", promises: all, want: Unknown,
 			run: func(r *run) {
 				r.ask(0, "n1", "read", "k", history.Ok).wait(5)
 				r.fault("kill", 1, "inject", "installed", true).wait(5)
 				r.fault("kill", 1, "heal", "healed", true).wait(5)
 				r.ask(0, "n1", "read", "k", history.Ok)
-			}, says: "No operation ran while a kill"},
+			}, says: "No operation ran while the kill fault"},
 		{name: "a momentary fault counts from its request", want: Valid, files: logs,
 			promises: Promises{Faults: []string{"reset"}}, run: readWhileInjected("reset", 5, 0)},
 		{name: "so does one that takes long to inject", want: Valid, files: logs,
 			promises: Promises{Faults: []string{"rolling-restart"}},
 			run:      readWhileInjected("rolling-restart", 9000, 50)},
 		{name: "no time for a fault", promises: Promises{Faults: []string{"kill", "pause"}}, run: good,
-			want: Unknown, says: "There was no time for a pause"},
+			want: Unknown, says: "ended before any pause"},
 		{name: "no time for a fault of a group", files: logs, run: good, want: Valid,
 			promises: Promises{Faults: []string{"kill", "pause"}, Drawn: []string{"kill", "pause"}}},
 		{name: "no time for any fault of a group", want: Unknown,
 			promises: Promises{Faults: []string{"kill"}, Drawn: []string{"kill"}},
 			run:      func(r *run) { r.ask(0, "n1", "read", "k", history.Ok) },
-			says:     "There was no time for a kill"},
+			says:     "ended before any kill"},
 		{name: "a fault of a group that failed", want: Unknown,
 			promises: Promises{Faults: []string{"kill", "pause"}, Drawn: []string{"kill", "pause"}},
 			run: func(r *run) {
 				good(r)
 				r.fault("pause", 2, "inject", "indeterminate", true)
-			}, says: "No pause was ever seen"},
+			}, says: "No pause fault was seen"},
 		{name: "an optional fault that failed", want: Valid, files: logs,
 			promises: Promises{Faults: []string{"kill", "pause"}, Optional: []string{"pause"}},
 			run: func(r *run) {
 				good(r)
 				r.fault("pause", 2, "inject", "skipped", true)
 			}},
-		{name: "every optional fault failed", want: Unknown, says: "No pause was ever seen",
+		{name: "every optional fault failed", want: Unknown, says: "No pause fault was seen",
 			promises: Promises{Faults: []string{"pause"}, Optional: []string{"pause"}},
 			run: func(r *run) {
 				r.fault("pause", 2, "inject", "skipped", true)
@@ -309,13 +311,13 @@ func TestCoverage(t *testing.T) {
 				r.fault("clock-boot", 2, "heal", "indeterminate", true)
 				r.fault("heal", 0, "heal", "indeterminate", true)
 			}, says: "could not be healed"},
-		{name: "no restart", promises: all, want: Unknown, says: "No node was seen to come back"},
+		{name: "no restart", promises: all, want: Unknown, says: "seen to exit and come back"},
 		{name: "one leader all the time", promises: all, want: Unknown,
 			run: func(r *run) {
 				r.status("status", "n1", "leader", 1, 0, "").status("status", "n1", "leader", 2, 0, "")
-			}, says: "The leader was never seen to change"},
+			}, says: "a leader change, but none was seen"},
 		{name: "no log", run: good, promises: all, files: fstest.MapFS{}, want: Unknown,
-			says: "There is no log of n1"},
+			says: "The log of n1 is missing"},
 		{name: "cut short", promises: Promises{}, want: Unknown,
 			run: func(r *run) { good(r); r.h.Complete = false }, says: "ends before the run did"},
 		{name: "a malformed history", want: Unknown,
@@ -323,11 +325,16 @@ func TestCoverage(t *testing.T) {
 				good(r)
 				r.change(func(ops []history.Op) { ops[0].Type = history.Ok })
 			}, says: "line 2"},
-	})
+	}
 }
 
-func TestOneLeader(t *testing.T) {
-	testChecker(t, OneLeader{}, []checkCase{
+func TestCoverage(t *testing.T) {
+	testChecker(t, Coverage{}, coverageCases())
+}
+
+// leaderCases returns runs in which nodes report their roles.
+func leaderCases() []checkCase {
+	return []checkCase{
 		{name: "no status reports", want: NotObservable},
 		{name: "followers do not count", want: NotObservable,
 			run: func(r *run) { r.status("status", "n1", "follower", 1, 0, "") }},
@@ -349,12 +356,17 @@ func TestOneLeader(t *testing.T) {
 			r.status("status", "n1", "leader", 2, 0, "").status("status", "n2", "follower", 3, 0, "")
 			r.status("status", "n2", "follower", 2, 0, "")
 		}},
-	})
+	}
 }
 
-func TestReplicasAgree(t *testing.T) {
+func TestOneLeader(t *testing.T) {
+	testChecker(t, OneLeader{}, leaderCases())
+}
+
+// replicaCases returns runs in which nodes report digests.
+func replicaCases() []checkCase {
 	two := Promises{Nodes: []string{"n1", "n2"}}
-	testChecker(t, ReplicasAgree{}, []checkCase{
+	return []checkCase{
 		{name: "no digests", want: NotObservable, promises: two,
 			run: func(r *run) { r.status("final_status", "n1", "leader", 1, 5, "") }},
 		{name: "equal", want: Valid, promises: two, run: func(r *run) {
@@ -373,7 +385,7 @@ func TestReplicasAgree(t *testing.T) {
 			}},
 		{name: "the first node deviates", want: Invalid,
 			promises: Promises{Nodes: []string{"n1", "n2", "n3"}},
-			says:     "n3 and n1 had both applied 5 entries, but their states differ: n3 had digest",
+			says:     "n3 and n1 had different states, although they had both applied 5 entries",
 			run: func(r *run) {
 				r.status("final_status", "n1", "", 1, 5, "a")
 				r.status("final_status", "n3", "", 1, 5, "b")
@@ -407,7 +419,11 @@ func TestReplicasAgree(t *testing.T) {
 				r.status("status", "n1", "", 1, 512, "aa at revision 9")
 				r.status("status", "n2", "", 1, 514, "bb at revision 9")
 			}},
-	})
+	}
+}
+
+func TestReplicasAgree(t *testing.T) {
+	testChecker(t, ReplicasAgree{}, replicaCases())
 }
 
 func TestNodeHealth(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
@@ -55,32 +54,30 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 		switch {
 		case ok[f] > 0:
 		case attempts[f] < fewAttempts:
-			missing.add("", class.FunctionNotTested, "No %s ever succeeded; %s.", f, moreAttempts)
+			missing.add("", class.FunctionNotTested,
+				"No %s ever succeeded under load, and few were attempted; %s.", f, moreAttempts)
 		default:
-			missing.add("", class.FunctionNotTested, "No %s ever succeeded.", f)
+			missing.add("", class.FunctionNotTested,
+				"No %s ever succeeded under load; see the errors of these operations in the history.", f)
 		}
 	}
 	if total < max(in.Promises.MinOps, 1) {
-		missing.add("", class.TooFewOperations, "%s succeeded; there should have been at least %d.",
-			phrase.Count(total, "operation"), max(in.Promises.MinOps, 1))
+		missing.add("", class.TooFewOperations,
+			"%s succeeded, but a verdict needs at least %d. Check the clients' errors, or %s.",
+			phrase.Count(total, "operation"), max(in.Promises.MinOps, 1), moreAttempts)
 	}
 	// A workload may have no final reads. They are also left out if too many nodes have crashed.
 	if !answered && (atEnd > 0 || over != history.Never && c.lostTooMany(in)) {
-		missing.add("", class.LastStateNotRead, "No operation succeeded at the end, so it is not known "+
-			"what the store had kept.")
+		missing.add("", class.LastStateNotRead,
+			"No operation succeeded at the end of the run, so lost writes could go unnoticed. Check the "+
+				"node logs for why the cluster was not serving.")
 	}
 	if whole := c.faults(in, calls, &missing); whole {
 		c.changes(in, &missing)
 	}
 	c.logs(in, &missing)
 	c.answers(in, calls, &missing)
-	for _, cut := range timeline.Observed(in.History, timeline.Deadline) {
-		missing.add("", class.HistoryCutShort, "The run was cut at its deadline, at %s; lower --rate or "+
-			"the keys of --load, so that fewer final reads are needed.", phrase.Time(cut.Op.Time))
-	}
-	if !in.History.Complete {
-		missing.add("", class.HistoryCutShort, "The history ends before the run did.")
-	}
+	c.ending(in, &missing)
 	res := Result{
 		Property: property, Validity: Valid, Findings: missing,
 		Summary: fmt.Sprintf("%s succeeded, %s injected", phrase.Count(total, "operation"),
@@ -88,7 +85,7 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	}
 	if len(missing) > 0 {
 		res.Validity = Unknown
-		res.Reason = missing[0].Text
+		res.Reason = missing[0].Summary()
 		if n := len(missing) - 1; n > 0 {
 			res.Reason += fmt.Sprintf(" The report lists %s.", phrase.Count(n, "more gap"))
 		}
@@ -146,15 +143,16 @@ func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whol
 				whole = false
 				continue
 			}
-			missing.add("", class.FaultNotTested, "There was no time for a %s; raise --time-limit.", name)
+			missing.add("", class.FaultNotTested,
+				"The run ended before any %s fault was injected; raise --time-limit.", name)
 		case !installed:
-			missing.add("", class.FaultNotTested, "No %s was ever seen to take effect%s.", name,
-				whyNotInstalled(in.History, name))
+			missing.add("", class.FaultNotTested,
+				"No %s fault was seen to take effect%s.", name, whyNotInstalled(in.History, name))
 		case missed != "":
 			missing.add("", class.FaultNotTested, "%s", missed)
 		case !met:
-			missing.add("", class.FaultNotTested, "No operation ran while a %s was in force; raise --rate "+
-				"or --fault-duration.", name)
+			missing.add("", class.FaultNotTested,
+				"No operation ran while the %s fault was active; raise --rate or --fault-duration.", name)
 		}
 	}
 	// After a fault that could not be healed, the cluster was broken.
@@ -163,8 +161,9 @@ func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whol
 	}
 	for _, f := range faults {
 		if f.To == history.Never {
-			missing.add("", class.FaultNotHealed, "A %s on %s could not be healed.", f.Name,
-				strings.Join(f.Nodes, ", "))
+			missing.add("", class.FaultNotHealed,
+				"The %s fault on %s could not be healed, so recovery from it was not tested. Run the test "+
+					"again.", f.Name, cmp.Or(phrase.List(f.Nodes), "the cluster"))
 		}
 	}
 	return whole
@@ -183,9 +182,10 @@ func (Coverage) answers(in *Input, calls []history.Call, missing *findings) {
 	}
 	if n > 0 {
 		missing.add(first.Node, class.UnreadableAnswer,
-			"%s could not be read, the first of them to the %s "+
-				"at %s: %s.", phrase.Count(n, "answer"), phrase.Operation(&first), phrase.Time(first.Time),
-			first.Error)
+			"%s could not be parsed. Check that the store and its client agree on the format.\n"+
+				"The first was the response to the %s at %s:\n"+
+				"  %s",
+			phrase.Count(n, "response"), phrase.Operation(&first), phrase.Time(first.Time), first.Error)
 	}
 }
 
@@ -193,11 +193,15 @@ func (Coverage) answers(in *Input, calls []history.Call, missing *findings) {
 func (Coverage) changes(in *Input, missing *findings) {
 	if in.Promises.Restart && !in.seesOnlyBalancer() && !slices.ContainsFunc(in.timeline().Exits,
 		func(x timeline.Exit) bool { return x.Back != history.Never }) {
-		missing.add("", class.NoRestart, "No node was seen to come back after its process had ended.")
+		missing.add("", class.NoRestart,
+			"The faults should have restarted a node, but no node was seen to exit and come back. Check "+
+				"the node logs, or raise --time-limit.")
 	}
 	if reigns := in.timeline().Reigns; in.Promises.LeaderChange && !slices.ContainsFunc(reigns,
 		func(r timeline.Reign) bool { return r.Node != reigns[0].Node }) {
-		missing.add("", class.NoLeaderChange, "The leader was never seen to change.")
+		missing.add("", class.NoLeaderChange,
+			"The faults should have forced a leader change, but none was seen. Check that "+
+				"--fault-duration exceeds the store's election timeout.")
 	}
 }
 
@@ -208,7 +212,24 @@ func (Coverage) logs(in *Input, missing *findings) {
 	}
 	for _, node := range in.nodesWithLogs() {
 		if _, err := fs.Stat(in.Dir, nodelog.Path(node)); err != nil {
-			missing.add(node, class.LogMissing, "There is no log of %s.", node)
+			missing.add(node, class.LogMissing,
+				"The log of %s is missing from the run directory, so it was not checked for crashes.",
+				node)
 		}
+	}
+}
+
+// ending checks that the run finished, and that its history is complete.
+func (Coverage) ending(in *Input, missing *findings) {
+	for _, cut := range timeline.Observed(in.History, timeline.Deadline) {
+		missing.add("", class.HistoryCutShort,
+			"The run reached its deadline before it finished. Lower --rate or the number of keys in "+
+				"--load, so that fewer final reads are needed.\n"+
+				"The deadline was at %s.", phrase.Time(cut.Op.Time))
+	}
+	if !in.History.Complete {
+		missing.add("", class.HistoryCutShort,
+			"The history ends before the run did, so only part of the run was checked. Run the test "+
+				"again.")
 	}
 }

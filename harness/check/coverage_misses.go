@@ -63,9 +63,11 @@ func missedLeader(in *Input, calls []history.Call, name string) (why string) {
 		if !silences(f, leader, in.Promises.Kinds.Voting(in.Promises.Nodes)) {
 			return ""
 		}
-		why = fmt.Sprintf("No %s hit the leader. The nodes named %s as their leader, but while %[2]s "+
-			"was unreachable, %s acknowledged a write at %s, and no other leader was elected. Correct "+
-			"status.leader, add status.role, or list compose.nodes in the order of the store's IDs.",
+		why = fmt.Sprintf(
+			"No %s hit the leader, because the status seems to name the wrong node. Correct "+
+				"status.leader, add status.role, or list compose.nodes in the order of the store's IDs.\n"+
+				"The nodes named %s as their leader, but while %[2]s was unreachable, %s acknowledged a "+
+				"write at %s, and no other leader was elected.",
 			name, leader, server, phrase.Time(write.To))
 	}
 	return why

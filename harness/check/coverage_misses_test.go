@@ -7,7 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-func TestAFaultWithoutEffectDoesNotCount(t *testing.T) {
+// missedFaultCases returns runs with faults that aim at the leader.
+func missedFaultCases() []checkCase {
 	const (
 		paused   = `"outcome":"installed","effects":{"n1":{"process":"paused"}}`
 		isolated = `"outcome":"installed","effects":{"n2":{"cut_from":["n1"]},"n3":{"cut_from":["n1"]}}`
@@ -37,7 +38,7 @@ func TestAFaultWithoutEffectDoesNotCount(t *testing.T) {
 	running := p
 	running.Attached, running.LeaderChange = &history.Attached{}, true
 	leaderWrites := func(r *run) { r.ask(0, "n1", "write", "k", history.Ok) }
-	testChecker(t, Coverage{}, []checkCase{
+	return []checkCase{
 		{name: "a command cuts no link, and another fault causes an election", promises: running,
 			want: Unknown, says: "attach.cut_link",
 			run: func(r *run) { strike(isolated, leaderWrites)(r); elects(r.wait(5000)) }},
@@ -56,7 +57,12 @@ func TestAFaultWithoutEffectDoesNotCount(t *testing.T) {
 			run: strike(paused, writes, func(r *run) { elects(r); writes(r) })},
 		{name: "a follower answers a read", promises: p, want: Valid,
 			run: strike(paused, func(r *run) { r.ask(0, "n2", "read", "k", history.Ok) })},
-		{name: "the reason of the nemesis is shown", promises: p, want: Unknown, says: "effect: no data.",
-			run: strike(`"outcome":"indeterminate","reason":"no data"`, writes)},
-	})
+		{name: "the reason of the nemesis is shown", promises: p, want: Unknown,
+			says: "effect: the node was not running.",
+			run:  strike(`"outcome":"indeterminate","reason":"the node was not running"`, writes)},
+	}
+}
+
+func TestAFaultWithoutEffectDoesNotCount(t *testing.T) {
+	testChecker(t, Coverage{}, missedFaultCases())
 }

@@ -5,13 +5,11 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
-
-// cutReason says why a run that a budget cut is not valid.
-const cutReason = "the budget cut the run before its end"
 
 // wasCut reports whether a budget cut the run.
 func (in *Input) wasCut() bool {
@@ -21,13 +19,16 @@ func (in *Input) wasCut() bool {
 // whyShortened says why the run did not carry out its whole plan. The reason is "" if it did.
 func (in *Input) whyShortened() (reason string, found findings) {
 	for _, o := range timeline.Observed(in.History, timeline.EndedEarly) {
-		reason = "the run ended early for a failure"
-		found.add("", class.HistoryCutShort, "The run ended early: at %s it had shown the failure %q, "+
-			"so the rest of its plan was skipped.", phrase.Time(o.Op.Time), o.Failure)
+		reason = "the run ended early because it had shown a failure"
+		found.add("", class.HistoryCutShort,
+			"The run ended early because it had shown a failure (%s), so the rest of its plan was "+
+				"skipped.\n"+
+				"The failure was detected at %s.", cause.DisplayName(o.Failure), phrase.Time(o.Op.Time))
 	}
 	if in.wasCut() {
-		reason = cutReason
-		found.add("", class.HistoryCutShort, "The budget cut the run before its end.")
+		reason = cutCode
+		found.add("", class.HistoryCutShort,
+			"The time budget ran out before the run finished; raise the budget.")
 	}
 	return reason, found
 }
@@ -51,7 +52,7 @@ func (r *Result) excuseCut(in *Input) {
 		return
 	}
 	if r.Findings = in.provedBeforeEarlyEnd(r); len(r.Findings) == 0 {
-		*r = Result{Checker: r.Checker, Property: r.Property, Reason: cutReason}
+		*r = Result{Checker: r.Checker, Property: r.Property, Reason: cutCode}
 	}
 }
 

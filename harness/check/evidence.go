@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -119,11 +120,14 @@ func (r *Result) require(needs Evidence, h *history.History) {
 		return
 	}
 	switch missing := needs(h); {
-	case missing == "", missing == r.Reason:
+	case missing == "", missing == cmp.Or(r.Code, r.Reason):
 	case r.Validity == Valid:
 		r.Validity, r.Reason = Unknown, missing
 	case len(r.Findings) == 0: // findings explain the result already
 		r.Reason += "; " + missing
+		if r.Code != "" {
+			r.Code += "; " + missing
+		}
 	}
 }
 

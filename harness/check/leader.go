@@ -41,9 +41,11 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 			continue
 		}
 		if f.Op.Node != s.Op.Node {
-			found.addPair(f, s, class.TwoLeaders, "%s said at %s that it was the leader of term %d, and %s "+
-				"said the same at %s.%s", f.Op.Node, phrase.Time(f.Op.Time), s.Term, s.Op.Node,
-				phrase.Time(s.Op.Time),
+			found.addPair(f, s, class.TwoLeaders,
+				"Both %s and %s reported being the leader of term %d. Raft allows at most one leader per "+
+					"term.\n"+
+					"%[1]s reported it at %[4]s, and %[2]s at %[5]s.%[6]s",
+				f.Op.Node, s.Op.Node, s.Term, phrase.Time(f.Op.Time), phrase.Time(s.Op.Time),
 				describeTermRegression(wentBack, f))
 		}
 	}
@@ -66,6 +68,6 @@ func describeTermRegression(wentBack []observation, after observation) string {
 		return ""
 	}
 	slices.Sort(nodes)
-	return fmt.Sprintf(" In between, the term of %s went back; a node has to keep its term when "+
+	return fmt.Sprintf("\nIn between, the term of %s went back; a node must keep its term when "+
 		"it restarts.", phrase.List(slices.Compact(nodes)))
 }

@@ -33,10 +33,10 @@ func (Changes) Check(_ context.Context, in *Input) Result {
 			want := slices.Sorted(slices.Values(before.Members))
 			have := slices.Sorted(slices.Values(s.Members))
 			if !slices.Equal(want, have) {
-				found.add(s.Op.Node, class.ChangeNotInForce, "Node %s reported at %s that the members are "+
-					"now %s; asked immediately, it answered %s.", s.Op.Node, phrase.Time(before.Op.Time),
-					phrase.List(want),
-					phrase.List(have)).Time = s.Op.Time
+				found.add(s.Op.Node, class.ChangeNotInForce,
+					"%s acknowledged a change of the members to %s, but listed %s right afterwards.\n"+
+						"It acknowledged the change at %s.",
+					s.Op.Node, nodeSet(want), nodeSet(have), phrase.Time(before.Op.Time)).Time = s.Op.Time
 			}
 		}
 		before = s
@@ -45,9 +45,11 @@ func (Changes) Check(_ context.Context, in *Input) Result {
 	boot := in.timeline().BootTime() // of a new member
 	if c := longestStalledChange(in); limit > 0 && c.Length() > limit+boot {
 		asked++
-		found.add("", class.ChangeNeverDone, "From %s to %s the members did not change to %s, although "+
-			"clients were served and nothing else was broken.", phrase.Time(c.From), phrase.Time(c.To),
-			phrase.List(c.want)).Time = c.From
+		found.add("", class.ChangeNeverDone,
+			"A change of the members to %s did not complete in %.0f s, although clients were served and "+
+				"no fault prevented it.\n"+
+				"The change was requested from %s to %s.",
+			nodeSet(c.want), c.Length().Seconds(), phrase.Time(c.From), phrase.Time(c.To)).Time = c.From
 	}
 	if asked+answered == 0 {
 		return notObservable(property, "no membership change was reported as complete")

@@ -2,11 +2,11 @@ package check
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // judgeFinalMembers checks the voters that the nodes name at the end of a run, and returns how many
@@ -25,15 +25,17 @@ func judgeFinalMembers(in *Input) (found findings, answered int) {
 		})
 		switch {
 		case len(certain) > 0:
-			f := found.add(s.Op.Node, class.WrongMembers, "At the end, when all faults were healed and all "+
-				"nodes had caught up, %s named %s as the voters. They should have been %s.", s.Op.Node,
-				votersOf(s), phrase.List(want))
+			f := found.add(s.Op.Node, class.WrongMembers,
+				"%s listed the voters %s at the end of the run. They should have been %s.\n"+
+					"All faults were healed, and all nodes had caught up.",
+				s.Op.Node, nodeSet(s.Members), nodeSet(want))
 			f.Time, f.Ops = s.Op.Time, []int64{s.Op.Index}
 		case len(found) == 0 && len(symmetricDifference(s.Members, first.Members)) > 0:
 			found.addPair(first, s, class.WrongMembers,
-				"At the end, when all faults were healed and all nodes "+
-					"had caught up, %s named %s as the voters, but %s named %s.", first.Op.Node,
-				votersOf(first), s.Op.Node, votersOf(s))
+				"The nodes disagreed about the voters at the end of the run: %s listed %s, but %s listed "+
+					"%s.\n"+
+					"All faults were healed, and all nodes had caught up.",
+				first.Op.Node, nodeSet(first.Members), s.Op.Node, nodeSet(s.Members))
 		}
 	}
 	return found, len(answers)
@@ -55,12 +57,8 @@ func undecidedVoters(in *Input) (nodes []string) {
 	return nodes
 }
 
-func votersOf(s observation) string {
-	if len(s.Members) == 0 {
-		return "no node"
-	}
-	return phrase.List(s.Members)
-}
+// nodeSet formats a configuration: "{n1, n2, n3}".
+func nodeSet(nodes []string) string { return "{" + strings.Join(nodes, ", ") + "}" }
 
 // symmetricDifference returns the nodes that are in a or in b, but not in both.
 func symmetricDifference(a, b []string) []string {

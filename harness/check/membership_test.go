@@ -8,7 +8,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-func TestChanges(t *testing.T) {
+// changeCases returns runs with a membership change.
+func changeCases() []checkCase {
 	see := func(lines ...string) func(*run) {
 		return func(r *run) {
 			for i := 0; i < len(lines); i += 2 {
@@ -16,22 +17,27 @@ func TestChanges(t *testing.T) {
 			}
 		}
 	}
-	const done = `{"op":"set-members","members":["n1","n2","n10"],"type":"ok"}`
-	const now = `{"op":"members","members":["n10","n2","n1"],"type":"ok"}`
-	const both = `{"op":"members","members":["n1","n2","n3","n10"],"type":"ok"}`
-	testChecker(t, Changes{}, []checkCase{
+	const done = `{"op":"set-members","members":["n1","n2","n4"],"type":"ok"}`
+	const now = `{"op":"members","members":["n4","n2","n1"],"type":"ok"}`
+	const both = `{"op":"members","members":["n1","n2","n3","n4"],"type":"ok"}`
+	return []checkCase{
 		{name: "no change", want: NotObservable},
 		{name: "in force", want: Valid, run: see("n1", done, "n1", now)},
 		{name: "still under way", want: Invalid, run: see("n1", done, "n1", both),
-			says: "the members are now n1, n10 and n2; asked immediately, it answered n1, n10, n2 and n3"},
+			says: "to {n1, n2, n4}, but listed {n1, n2, n3, n4}"},
 		{name: "no query follows the change", want: NotObservable, run: see("n1", done)},
 		{name: "another node was asked", want: NotObservable, run: see("n1", done, "n2", both)},
 		{name: "the change was not acknowledged", want: NotObservable, run: see("n1",
 			`{"op":"set-members","members":["n1"],"type":"info"}`, "n1", both)},
-	})
+	}
 }
 
-func TestMembersAtTheEnd(t *testing.T) {
+func TestChanges(t *testing.T) {
+	testChecker(t, Changes{}, changeCases())
+}
+
+// finalMemberCases returns runs in which nodes list the final voters.
+func finalMemberCases() []checkCase {
 	const all, two = `"n1","n2","n3"`, `"n1","n2"`
 	// named makes n1, n2 and so on report their voters, after a request with outcome typ.
 	named := func(typ, request string, voters ...string) func(*run) {
@@ -46,26 +52,29 @@ func TestMembersAtTheEnd(t *testing.T) {
 		}
 	}
 	three := Promises{Nodes: []string{"n1", "n2", "n3"}}
-	testChecker(t, Changes{}, []checkCase{
+	return []checkCase{
 		{name: "unchanged", promises: three, want: Valid, run: named("", "", all, all, all)},
 		{name: "a member is forgotten", promises: three, want: Invalid, run: named("", "", two, two),
-			says: "n1 named n1 and n2 as the voters. They should have been n1, n2 and n3."},
+			says: "{n1, n2} at the end of the run. They should have been {n1, n2, n3}."},
 		{name: "one node has a member too many", promises: three, want: Invalid,
-			run: named("", "", all, all+`,"n4"`), says: "n2 named n1, n2, n3 and n4"},
+			run: named("", "", all, all+`,"n4"`), says: "n2 listed the voters {n1, n2, n3, n4}"},
 		{name: "a refused request took effect", promises: three, want: Invalid,
 			run: named("fail", two, two, two)},
 		{name: "a request without an answer took effect late", promises: three, want: Valid,
 			run: named("info", two, two, two)},
 		{name: "but not on every node", promises: three, want: Invalid,
-			run: named("info", two, two, all), says: "but n2 named n1, n2 and n3"},
+			run: named("info", two, two, all), says: "but n2 listed {n1, n2, n3}"},
 		{name: "it excuses only its own change", promises: three, want: Invalid,
 			run: named("info", two, `"n1"`, `"n1"`)},
-	})
+	}
 }
 
-// TestStalledMembershipChange checks that a stalled change is a violation only if nothing else
-// explains it.
-func TestStalledMembershipChange(t *testing.T) {
+func TestMembersAtTheEnd(t *testing.T) {
+	testChecker(t, Changes{}, finalMemberCases())
+}
+
+// stalledChangeCases returns runs in which a membership change keeps failing.
+func stalledChangeCases() []checkCase {
 	// stalled requests a change for the given number of seconds without success, while clients are
 	// served. If during is not nil, it is called in each second.
 	stalled := func(seconds int, during func(*run, int)) func(*run) {
@@ -95,9 +104,9 @@ func TestStalledMembershipChange(t *testing.T) {
 		}
 	}
 	limit := Promises{AvailabilityLimit: time.Second}
-	testChecker(t, Changes{}, []checkCase{
+	return []checkCase{
 		{name: "never", want: Invalid, promises: limit, run: stalled(17, nil),
-			says: "the members did not change to n1 and n2"},
+			says: "to {n1, n2} did not complete"},
 		{name: "not asked for long enough", want: NotObservable, promises: limit, run: stalled(14, nil)},
 		{name: "a store with a high limit", want: NotObservable,
 			promises: Promises{AvailabilityLimit: 20 * time.Second}, run: stalled(17, nil)},
@@ -117,5 +126,11 @@ func TestStalledMembershipChange(t *testing.T) {
 			run: stalled(17, at(7, func(r *run) { r.fault("pause", 2, "inject", "installed", true) }))},
 		{name: "a node exits by itself", want: NotObservable, promises: limit,
 			run: stalled(17, at(7, func(r *run) { r.see("exit", "n2", `{"code":1}`) }))},
-	})
+	}
+}
+
+// TestStalledMembershipChange checks that a stalled change is a violation only if nothing else
+// explains it.
+func TestStalledMembershipChange(t *testing.T) {
+	testChecker(t, Changes{}, stalledChangeCases())
 }

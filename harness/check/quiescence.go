@@ -23,8 +23,11 @@ func (Rest) Name() string { return "rest" }
 func (Rest) Check(_ context.Context, in *Input) Result {
 	const property = "nodes stop working when clients do"
 	limit := in.Promises.RecoveryLimit
-	if in.Dir == nil || limit == 0 {
-		return notObservable(property, "resource usage was not measured, or there is no recovery limit")
+	if in.Dir == nil {
+		return notObservable(property, "resource usage was not measured")
+	}
+	if limit == 0 {
+		return notObservable(property, "nodes had no deadline to become idle; set --recovery-limit")
 	}
 	f, err := in.Dir.Open(usage.File)
 	if err != nil {
@@ -46,12 +49,14 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 	var found findings
 	for _, node := range in.finalMembers() {
 		for _, what := range usage.Restless(of[node], limit) {
-			found.add(node, class.NeverRests, "Node %s %s. Before the first fault, while clients worked, "+
-				"it did less than half of that.", node, what)
+			found.add(node, class.NeverRests,
+				"%s %s. It should have become idle.\n"+
+					"That is more than twice its load before the first fault, when clients were active.",
+				node, what)
 		}
 		for _, leak := range usage.Leaks(of[node], limit) {
-			found.add(node, leakClasses[leak.Of], "Node %s %s. It was still growing when the run ended.",
-				node, leak.Text)
+			found.add(node, leakClasses[leak.Of],
+				"%s %s. It was still growing when the run ended.", node, leak.Text)
 		}
 	}
 	if idle == 0 && len(found) == 0 {

@@ -43,7 +43,8 @@ func growing(seconds int) fstest.MapFS {
 	return fstest.MapFS{usage.File: {Data: data}}
 }
 
-func TestRest(t *testing.T) {
+// restCases returns runs with measurements of an idle node.
+func restCases() []checkCase {
 	p := Promises{Nodes: []string{"n1"}, RecoveryLimit: 3 * time.Second}
 	work, calm := [3]float64{0.3, 300, 60}, [3]float64{0.01, 5, 0}
 	always := func(used [3]float64, seconds int) (all [][3]float64) {
@@ -52,14 +53,14 @@ func TestRest(t *testing.T) {
 		}
 		return all
 	}
-	testChecker(t, Rest{}, []checkCase{
+	return []checkCase{
 		{name: "no measurements", want: NotObservable, promises: p, files: fstest.MapFS{}},
 		{name: "no limit", want: NotObservable, files: measured(work, calm)},
 		{name: "never idle", want: NotObservable, promises: p, files: measured(work)},
 		{name: "it goes idle", want: Valid, promises: p, files: measured(work, calm)},
 		{name: "it had something to finish", want: Valid, promises: p,
 			files: measured(work, append(always([3]float64{1, 5, 0}, 4), calm)...)},
-		{name: "it stays busy", want: Invalid, promises: p, says: "n1 went on using 1.0 processors",
+		{name: "it stays busy", want: Invalid, promises: p, says: "n1 kept using 1.0 CPUs",
 			files: measured(work, always([3]float64{1, 5, 0}, 4)...)},
 		{name: "not for long enough", want: Valid, promises: p,
 			files: measured(work, always([3]float64{1, 5, 0}, 2)...)},
@@ -73,5 +74,9 @@ func TestRest(t *testing.T) {
 			files: measured(work, always([3]float64{0.1, 5, 500}, 4)...)},
 		{name: "it uses no more than under load", want: Valid, promises: p,
 			files: measured([3]float64{1, 300, 60}, always([3]float64{1, 300, 60}, 4)...)},
-	})
+	}
+}
+
+func TestRest(t *testing.T) {
+	testChecker(t, Rest{}, restCases())
 }

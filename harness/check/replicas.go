@@ -80,11 +80,10 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 		if d.unsteady != nil {
 			a, b := d.unsteady[0], d.unsteady[1]
 			unsteady.addPair(a, b, class.DigestNotSteady,
-				"%s reported two digests of its state at %s: %s at "+
-					"%s, and %s at %s. That is not a difference between replicas; more likely the digest belongs "+
-					"to another state than assumed.", b.Op.Node, d.state, a.Digest, phrase.Time(a.Op.Time),
-				b.Digest,
-				phrase.Time(b.Op.Time))
+				"%s reported two digests for the same state (%s), so replicas could not be compared. Read "+
+					"the digest and its index atomically.\n"+
+					"It reported %s at %s, and %s at %s.",
+				b.Op.Node, d.state, a.Digest, phrase.Time(a.Op.Time), b.Digest, phrase.Time(b.Op.Time))
 			continue
 		}
 		compared += d.compared
@@ -94,15 +93,19 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 		phrase.Count(compared, "comparison"), phrase.Count(len(final), "node"))
 	switch {
 	case len(res.Findings) > 0:
-		res.Validity, res.Reason = Invalid, res.Findings[0].Text
+		res.Validity, res.Reason = Invalid, res.Findings[0].Summary()
 	case len(unsteady) > 0:
-		res.Findings, res.Reason = unsteady, unsteady[0].Text
+		res.Findings, res.Reason = unsteady, unsteady[0].Summary()
 	default:
 		if res.Reason = c.incomplete(in.finalVoters(), final); res.Reason == "" {
 			res.Validity = Valid
 		} else if in.Promises.Attached != nil {
 			res.Validity = NotObservable
 			res.Reason = "a running cluster need not become idle, and " + res.Reason
+		} else {
+			res.Code = res.Reason
+			res.Reason = "the replicas' final states could not be compared, because " + res.Code +
+				"; check the node logs, or raise --recovery-limit"
 		}
 	}
 	return res
@@ -133,17 +136,21 @@ func (in *Input) deviations(d *stateDigests) (all findings) {
 		if s.Digest == right.Digest {
 			continue
 		}
-		f := all.addPair(right, s, class.ReplicasDiffer, "%s and %s %s, but their states differ: %s had "+
-			"digest %s at %s, %s had %s at %s.", right.Op.Node, s.Op.Node, both, right.Op.Node, right.Digest,
-			phrase.Time(right.Op.Time), s.Op.Node, s.Digest, phrase.Time(s.Op.Time))
+		f := all.addPair(right, s, class.ReplicasDiffer,
+			"%s and %s had different states, although they %s.\n"+
+				"%s had digest %s at %s, and %s had digest %s at %s.",
+			right.Op.Node, s.Op.Node, both, right.Op.Node, right.Digest, phrase.Time(right.Op.Time),
+			s.Op.Node, s.Digest, phrase.Time(s.Op.Time))
 		if most != nil && len(most.Nodes) > 1 {
-			f.Text += fmt.Sprintf(" %s agree.%s", phrase.List(most.Nodes), in.lastDisturbance(&s))
+			f.Text += fmt.Sprintf("\n%s agreed with each other.%s", phrase.List(most.Nodes),
+				in.lastDisturbance(&s))
 		}
 	}
 	return all
 }
 
-// incomplete says why the digests at the end are not sufficient; it returns "" if they are.
+// incomplete says why the digests at the end are not sufficient; it returns "" if they are. Its
+// result is a [Result.Code], so the wording is fixed.
 func (ReplicasAgree) incomplete(nodes []string, final map[string]string) string {
 	if len(final) == 0 {
 		return "no node reported a digest of its state at the end"

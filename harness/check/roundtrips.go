@@ -72,8 +72,9 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 		}
 		return res
 	}
-	return notObservable(property, "needs a plan that delays every link by a known time "+
-		"(network-slow on all nodes, with a delay and no jitter), and enough writes at the leader")
+	return notObservable(property,
+		"round trips were not measured: that needs a plan with network-slow on all nodes (a delay, no "+
+			"jitter), and enough writes at the leader")
 }
 
 // knownDelays reads from the plan of a run by how much each step delays links, where that is known.

@@ -71,7 +71,7 @@ func Core(
 		return nil, errors.New("the finding cannot be reproduced from the client operations alone")
 	}
 	if p, ok := c.(Prover); ok && p.Proves(found) && z.resemblesWhole(z.findings(cited, cited)) {
-		return z.historyOf(cited, cited), nil
+		return z.historyOf(z.opsOf(cited, cited)), nil
 	}
 	known := all
 	if z.stillShows(all, cited, z.resemblesWhole) {
@@ -79,7 +79,7 @@ func Core(
 	}
 	known = Fewest(known,
 		func(few []history.Call) bool { return z.stillShows(all, few, z.resemblesWhole) })
-	return z.historyOf(z.withDependencies(all, known), known), nil
+	return z.historyOf(z.opsOf(z.withDependencies(all, known), known)), nil
 }
 
 // withDependencies returns the calls that prove a violation, with the calls that they depend on and
@@ -92,13 +92,15 @@ func (z *shrinker) withDependencies(all, known []history.Call) []history.Call {
 	}
 	rest := slices.DeleteFunc(slices.Clone(all), func(c history.Call) bool { return among[c.Invoke] })
 	// Forgetting outcomes cannot make up a finding, but removing an operation can: a value without
-	// its write. So each finding must be equal, word for word, to a finding that the known calls lead
-	// to.
+	// its write. So each finding must have the text and the operations of a finding that the known
+	// calls lead to.
 	genuine := slices.Concat(z.whole, z.findings(all, known))
 	shows := func(few []history.Call) bool {
 		return z.stillShows(slices.Concat(known, few), known, func(found []Finding) bool {
 			return z.resemblesWhole(found) && !slices.ContainsFunc(found, func(f Finding) bool {
-				return !slices.ContainsFunc(genuine, func(o Finding) bool { return o.Text == f.Text })
+				return !slices.ContainsFunc(genuine, func(o Finding) bool {
+					return o.Text == f.Text && slices.Equal(o.Ops, f.Ops)
+				})
 			})
 		})
 	}
@@ -148,13 +150,25 @@ func (z *shrinker) stillShows(left, known []history.Call, like func([]Finding) b
 	return like(z.findings(left, known))
 }
 
+// findings checks a part of the history. The findings cite operations by their indices in the whole
+// history, so that findings of different parts can be compared.
 func (z *shrinker) findings(left, known []history.Call) []Finding {
-	h := z.historyOf(left, known)
+	ops := z.opsOf(left, known)
+	h := z.historyOf(ops)
 	res := z.checker.Check(z.ctx, &Input{History: h, Promises: h.Header})
 	if res.Validity != Invalid {
 		return nil
 	}
-	return res.Findings
+	found := slices.Clone(res.Findings)
+	for i, f := range res.Findings {
+		found[i].Ops, found[i].Wrong = nil, nil
+		for _, at := range slices.Sorted(slices.Values(f.Ops)) {
+			if 0 <= at && at < int64(len(ops)) {
+				found[i].Ops = append(found[i].Ops, ops[at].Index)
+			}
+		}
+	}
+	return found
 }
 
 // forgottenOutcome is the error of an operation whose outcome a minimal counterexample omits.
@@ -163,16 +177,21 @@ const forgottenOutcome = "forgotten by shrink, since the proof does not depend o
 // faultLeadTime is the time before the first operation from which faults are kept.
 const faultLeadTime = 2 * time.Second
 
-// historyOf returns a history of the calls in left, of which only the calls in known keep their
-// outcomes.
-func (z *shrinker) historyOf(left, known []history.Call) *history.History {
-	out := &history.History{Header: z.original.Header, Complete: true}
+// historyOf returns a history of some operations of the original.
+func (z *shrinker) historyOf(ops []history.Op) *history.History {
+	out := &history.History{Header: z.original.Header, Ops: history.List(ops...), Complete: true}
 	out.Header.Functions, out.Header.Faults, out.Header.Config, out.Header.Plan = nil, nil, nil, nil
 	out.Header.Restart, out.Header.LeaderChange, out.Header.MinOps = false, false, 0
 	out.Header.RecoveryLimit, out.Header.AvailabilityLimit = 0, 0
 	out.Header.Checker = z.checker.Name()
+	return out
+}
+
+// opsOf returns the operations of the calls in left and of the faults around them. Only the calls
+// in known keep their outcomes.
+func (z *shrinker) opsOf(left, known []history.Call) []history.Op {
 	if len(left) == 0 {
-		return out
+		return nil
 	}
 	first, last := history.Never, time.Duration(0)
 	keep := map[int32]bool{} // by position, whether the outcome is kept
@@ -211,8 +230,7 @@ func (z *shrinker) historyOf(left, known []history.Call) *history.History {
 		ops = append(ops, op)
 	}
 	slices.SortFunc(ops, func(a, b history.Op) int { return int(a.Index - b.Index) })
-	out.Ops = history.List(ops...)
-	return out
+	return ops
 }
 
 // Fewest removes items as long as fails returns true for the rest, the largest parts first (delta

@@ -92,3 +92,38 @@ func TestCoreKeepsTheProofAndNearbyFaults(t *testing.T) {
 		t.Error("Core succeeded for a finding that is not in the history")
 	}
 }
+
+// citesLastWrite is a checker that rejects every read, always in the same words.
+type citesLastWrite struct{}
+
+func (citesLastWrite) Name() string { return "last-write" }
+
+func (citesLastWrite) Check(_ context.Context, in *check.Input) (res check.Result) {
+	var last []int64
+	for op := range in.History.Ops.All() {
+		if op.F == "write" && op.Type == history.Invoke {
+			last = []int64{op.Index}
+		} else if op.F == "read" && op.Type == history.Ok {
+			res.Validity = check.Invalid
+			res.Findings = []check.Finding{{Class: "missed", Text: "A read missed a write.", Ops: last}}
+		}
+	}
+	return res
+}
+
+func TestCoreDistinguishesFindingsWithTheSameText(t *testing.T) {
+	h := &history.History{}
+	for p, f := range []string{"write", "write", "read"} {
+		for _, typ := range []history.Type{history.Invoke, history.Ok} {
+			h.Ops.Append(history.Op{Process: history.Process(p), Type: typ, F: f,
+				Time: time.Duration(h.Ops.Len())})
+		}
+	}
+	got, err := check.Core(t.Context(), h, citesLastWrite{}, check.Finding{Class: "missed"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got.Ops.Len() != 4 || got.Ops.At(0).Process != 1 {
+		t.Errorf("got %v, want the second write and the read", slices.Collect(got.Ops.All()))
+	}
+}

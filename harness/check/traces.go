@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
+	"github.com/raftcheck/raftcheck/internal/reason"
 )
 
 // Traces returns the checkers of Raft's own promises, which no client can see. They read the events
@@ -55,13 +56,12 @@ func (c traceChecker) Check(_ context.Context, in *Input) Result {
 	shown, err := c.judge(in, traces)
 	switch {
 	case len(traces.Dropped) > 0 && len(shown.Findings) == 0:
-		res := unknown(c.property, "%s", traces.Dropped[0].Text)
-		res.Findings = fromTraces(traces.Dropped)
-		return res
+		dropped := fromTraces(traces.Dropped)
+		return Result{Property: c.property, Reason: dropped[0].Summary(), Findings: dropped}
 	case len(traces.Cut) > 0 && len(shown.Findings) == 0:
 		return unknown(c.property, "%s", logsWereCut(traces.Cut))
 	case err != nil:
-		return unknown(c.property, "%v", err)
+		return Result{Property: c.property, Reason: err.Error(), Code: reason.CodeOf(err)}
 	}
 	res := judged(c.property, shown.Summary, fromTraces(shown.Findings))
 	if shown.NotObservable != "" {
@@ -76,6 +76,9 @@ func fromTraces(shown []trace.Finding) (found []Finding) {
 		found = append(found,
 			Finding{Class: string(f.Class), Key: f.Key, Node: f.Node, Text: f.Text, Ops: f.Ops,
 				Time: f.Time})
+		if f.Expected != "" {
+			found[len(found)-1].Wrong = &WrongResult{Op: f.Ops[0], Expected: f.Expected}
+		}
 	}
 	return found
 }

@@ -76,12 +76,13 @@ func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 		if v.Results[i] = await(ctx, c, done[i], graceEnds); cut {
 			v.Results[i].excuseCut(in)
 		}
+		v.Results[i].explain()
 		if waives(in.Promises.Waived, c.Name()) && !in.reportsEarlyEnd(c) {
 			v.Results[i].waive()
 		}
 	}
 	if v.summarise(); cut && v.Validity != Invalid {
-		v.Validity, v.Reason = Unknown, cutReason
+		v.Validity, v.Reason = Unknown, explanations[cutCode]
 	}
 	return v
 }
@@ -101,7 +102,7 @@ func await(ctx context.Context, c Checker, done <-chan Result, graceEnds func() 
 		if len(done) > 0 { // the grace ended while Judge waited for another checker
 			return <-done
 		}
-		return Result{Checker: c.Name(), Reason: "it did not end within its time"}
+		return Result{Checker: c.Name(), Reason: abandonedCode}
 	}
 }
 
@@ -111,13 +112,15 @@ func judgeOne(ctx context.Context, in *Input, c Checker) (res Result) {
 			res = Result{
 				Reason: fmt.Sprintf("the checker panicked: %v", p),
 				Findings: []Finding{{
-					Class: string(class.CheckerPanicked), Text: panicLocation(string(debug.Stack())),
+					Class: string(class.CheckerPanicked),
+					Text: fmt.Sprintf("The checker %s panicked at %s. This is a bug in the checker, "+
+						"not in the store; please report it.", c.Name(), panicLocation(string(debug.Stack()))),
 				}},
 			}
 		}
 		res.Checker = c.Name()
 		if res.Validity == Unknown && timing.IsCut(ctx) {
-			res.Reason = "the budget left no time to decide; raftcheck check judges the run again"
+			res.Reason, res.Code = uncheckedCode, ""
 		}
 		if res.Validity == Unknown && res.Reason == "" {
 			res.Reason = "the checker gave no reason"
@@ -140,18 +143,18 @@ func panicLocation(stack string) string {
 	_, after, _ := strings.Cut(stack, "\npanic(")
 	lines := strings.SplitN(after, "\n", 5)
 	if len(lines) < 4 {
-		return "it panicked at an unknown place."
+		return "an unknown place"
 	}
 	file, _, _ := strings.Cut(strings.TrimSpace(lines[3]), " ")
-	return "it panicked at " + path.Base(file) + "."
+	return path.Base(file)
 }
 
 // OutOfTime returns the reason for an Unknown, given the error of a context that has ended.
 func OutOfTime(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return "it ran out of time"
+		return timeoutCode
 	}
-	return "it was interrupted"
+	return interruptCode
 }
 
 // summarise sets the overall verdict and its reason.

@@ -85,15 +85,15 @@ var loads = [...]struct {
 	least float64
 	text  string
 }{
-	{Processors, 0.25, "went on using %.1f processors"},
+	{Processors, 0.25, "kept using %.1f CPUs"},
 	{func(a, b Sample) float64 { return float64(b.Sent-a.Sent) / (1 << 10) / seconds(a, b) }, 256,
-		"went on sending %.0f KiB a second"},
+		"kept sending %.0f KiB a second"},
 	{func(a, b Sample) float64 {
 		if a.Syncs == nil || b.Syncs == nil {
 			return 0
 		}
 		return float64(*b.Syncs-*a.Syncs) / seconds(a, b)
-	}, 50, "went on syncing its disk %.0f times a second"},
+	}, 50, "kept syncing its disk %.0f times a second"},
 }
 
 func seconds(a, b Sample) float64 { return max((b.Time - a.Time).Seconds(), 1e-3) }
@@ -198,8 +198,9 @@ func Restless(all []Sample, least time.Duration) (what []string) {
 		}
 		a, b, lasts := finalIdlePeriod(all, func(a, b Sample) bool { return l.of(a, b) >= l.least })
 		if lasts && b.Time-a.Time >= least && l.of(a, b) > restlessFactor*begin {
-			what = append(what, fmt.Sprintf(l.text+" for %.0f s when all was healed and nobody worked",
-				l.of(a, b), (b.Time-a.Time).Seconds()))
+			what = append(what,
+				fmt.Sprintf(l.text+" for %.0f s with all faults healed and all clients idle",
+					l.of(a, b), (b.Time-a.Time).Seconds()))
 		}
 	}
 	return what

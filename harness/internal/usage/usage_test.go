@@ -29,7 +29,7 @@ func TestNotesReportOnlyUnexplainedUsage(t *testing.T) {
 	}{
 		{"no samples", nil, ""},
 		{"it is idle", idle(0.8, 0.02, 0, 0, 5), ""},
-		{"it burns a processor", idle(0.1, 0.98, 0, 0, 5), "1.0 processors for 5 s"},
+		{"it burns a processor", idle(0.1, 0.98, 0, 0, 5), "1.0 CPUs for 5 s"},
 		{"it had something to finish", idle(0.1, 0.98, 0, 0, 3), ""},
 		{"it polls, and always did", idle(1, 1, 0, 0, 5), ""},
 		{"it grows", idle(0.1, 0, 6<<20, 100, 5), "grew by 30 MiB of memory"},

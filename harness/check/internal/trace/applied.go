@@ -53,8 +53,9 @@ func (l *appliedLog) add(node string, at int, e *eventLine) {
 	}
 	if e.Index <= l.last {
 		l.findings.add(node, class.EntryAppliedTwice,
-			"Node %s applied index %d (event %d of its trace) after it had applied index %d.",
-			node, e.Index, at, l.last)
+			"%s applied index %d when it had already applied up to index %d. Entries must be applied "+
+				"once, in order.\n"+
+				"See event %d of its trace.", node, e.Index, l.last, at)
 		return
 	}
 	l.last = e.Index
@@ -84,16 +85,22 @@ func (l *appliedLog) differs(a *appliedEntry, b *eventLine, at int) bool {
 	if same && (a.Digest == "" || b.Digest == "" || a.Digest == b.Digest) {
 		return false
 	}
-	where := fmt.Sprintf("At index %d %s applied %s (event %d of its trace), and %s %s (event %d)",
-		b.Index, a.Node, a.describe(), a.at, b.Node, b.describe(), at)
+	where := fmt.Sprintf(
+		"%s applied %s (event %d of its trace).\n"+
+			"%s applied %s (event %d of its trace).",
+		a.Node, a.describe(), a.at, b.Node, b.describe(), at)
 	if !same {
-		l.findings.add(strings.Clone(b.Node), class.TwoEntriesApplied, "%s.", where)
+		l.findings.add(strings.Clone(b.Node), class.TwoEntriesApplied,
+			"%s and %s applied different entries at index %d. All nodes must apply the same entry.\n"+
+				"%s", a.Node, b.Node, b.Index, where)
 		return true
 	}
 	d := l.differ[b.Index]
 	if d == nil {
-		d = &disagreement{pair: fmt.Sprintf("%s, but their states differ after it: %s and %s.", where,
-			a.Digest, b.Digest)}
+		d = &disagreement{pair: fmt.Sprintf(
+			"%s and %s had different states after applying the same entry at index %d.\n"+
+				"%s\n"+
+				"Their state digests were %s and %s.", a.Node, b.Node, b.Index, where, a.Digest, b.Digest)}
 		if l.differ == nil {
 			l.differ = map[uint64]*disagreement{}
 		}
@@ -130,8 +137,9 @@ func (l *appliedLog) finish(traces []nodeTrace) {
 					restart = traces[at].lastRestart(index)
 				}
 				l.findings.add(node, class.ReplicasDiffer,
-					"After index %d %s had another state than %s: digest %s, "+
-						"not %s.%s", index, node, phrase.List(most.Nodes), c.Digest, most.Digest, restart)
+					"%s had a different state from %s after applying the same entry at index %d.\n"+
+						"Its state digest was %s; theirs was %s.%s",
+					node, phrase.List(most.Nodes), index, c.Digest, most.Digest, restart)
 			}
 		}
 	}
@@ -161,7 +169,7 @@ func (l *eventLine) sameEntry(o *eventLine) bool {
 
 // describe describes an entry.
 func (l *eventLine) describe() string {
-	s := fmt.Sprintf("%s of term %d", l.Op, l.Term)
+	s := fmt.Sprintf("%s from term %d", l.Op, l.Term)
 	if l.Key != "" {
 		s += fmt.Sprintf(", key %.200q value %.200q", l.Key, l.Value)
 	}

@@ -112,11 +112,12 @@ func hearsStaleLeader(heard ...int) (lines []string) {
 	return lines
 }
 
-func TestTracesShowDisruptiveNodes(t *testing.T) {
+// conductCases returns edits of the traces of [wellBehaved].
+func conductCases() []changedTrace {
 	refusals := slices.Repeat([]string{"recv detail append_resp+reject term 1 peer n3 index 1 t 431"},
 		trace.MaxRefusals)
 	equal := slices.Repeat([]int{310}, 14)
-	for _, c := range []changedTrace{
+	return []changedTrace{
 		{"a well-behaved cluster", "n1", "", nil, "", ""},
 
 		{"an unconfirmed read", "n1", "not recv detail heartbeat_resp term 1 peer n2 t 450 mid h2", nil,
@@ -241,7 +242,11 @@ func TestTracesShowDisruptiveNodes(t *testing.T) {
 		{"a snapshot discards the entries that follow it", "n3", "", []string{
 			"append term 1 first 2 index 5 t 480", "snapshot term 1 index 1 detail installed t 481"},
 			"entries behind a snapshot lost", "trace-snapshots"},
-	} {
+	}
+}
+
+func TestTracesShowDisruptiveNodes(t *testing.T) {
+	for _, c := range conductCases() {
 		t.Run(c.name, func(t *testing.T) {
 			in := c.in(t, wellBehaved())
 			for _, checker := range check.Traces() {

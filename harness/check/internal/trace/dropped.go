@@ -60,13 +60,18 @@ func (s *skippedLines) noteMalformed(n int, text []byte) {
 func (s *skippedLines) cause(t *nodeTrace, declared bool) string {
 	switch {
 	case t.lines == 0 && s.name != "":
-		return fmt.Sprintf("%s calls itself %.80q in its trace, so the trace cannot be used; give "+
-			"each node the ID that raftcheck has for it", t.node, s.name)
+		return fmt.Sprintf(
+			"%s calls itself %.80q in its trace, so raftcheck could not use the trace. Start the node "+
+				"with the ID %[1]s.", t.node, s.name)
 	case s.malformed != "":
-		return fmt.Sprintf("events of %s cannot be read: %s; see docs/TRACE.md", t.node, s.malformed)
+		return fmt.Sprintf(
+			"%s printed a malformed trace event: %s. See docs/TRACE.md for the format.",
+			t.node, s.malformed)
 	case t.lines == 0 && declared:
-		return fmt.Sprintf("the system declares a trace, but %s printed no event with the fields seq, "+
-			"node and ev; turn its trace on (docs/TRACE.md), or remove trace: true", t.node)
+		return fmt.Sprintf(
+			"%s printed no event, although the system declares a trace. Turn on tracing in the store, "+
+				"or remove trace: true.\n"+
+				"An event is a JSON line with the fields seq, node and ev; see docs/TRACE.md.", t.node)
 	}
 	return ""
 }

@@ -38,8 +38,9 @@ func (all *Set) Replay(h *history.History, effects Effects) (Result, error) {
 	res := Result{Findings: j.findings, Summary: fmt.Sprintf("%s against %s",
 		phrase.Count(j.judged, "operation"), phrase.Count(len(all.applied.entries), "applied entry"))}
 	if len(res.Findings) == 0 && (j.skipped > 0 || j.judged == 0) {
-		res.NotObservable = fmt.Sprintf("skipped %s whose type raftcheck cannot replay; checked %s",
-			phrase.Count(j.skipped, "operation"), res.Summary)
+		res.NotObservable = fmt.Sprintf(
+			"raftcheck compared %s, but skipped %s whose type it cannot replay",
+			res.Summary, phrase.Count(j.skipped, "operation"))
 	}
 	return res, nil
 }
@@ -186,26 +187,37 @@ func (j *comparison) judgeChanges(c history.Call, d *Effect, from uint64) (uint6
 	switch {
 	case times == 0:
 		if did && c.To < j.latest {
-			j.found(class.AcknowledgedButNotInLog, c, "%v was acknowledged, but is not in the log.", m)
+			f := j.found(class.AcknowledgedButNotInLog, c,
+				"The store acknowledged %v, but no applied log entry made that change.", m)
+			f.Expected = "an error, since the write was not applied"
 		}
 		return from, !did
 	case d.Outcome == history.Fail:
 		if times > s.made+s.maybe {
-			j.found(class.FailedButInLog, c, "%v was refused, but is in the log at index %d.", m, s.from)
+			f := j.found(class.FailedButInLog, c,
+				"The store reported that %v had failed, but applied it at log index %d.", m, s.from)
+			f.Expected = "success, or an unknown outcome"
 		}
 		return from, true
 	case times > s.made+s.maybe && s.failed == 0:
-		j.found(class.ExecutedTwice, c, "%v is in the log %d times, at index %d first.", m, times, s.from)
+		j.found(class.ExecutedTwice, c,
+			"Clients requested %v %s, but the store applied it %s.\n"+
+				"It was first applied at log index %d.",
+			m, howOften(s.made+s.maybe), howOften(times), s.from)
 		return from, false
 	case did && s.made > times:
-		j.found(class.AnsweredTwice, c, "%v was acknowledged to %d operations, but is in the log once, "+
-			"at index %d.", m, s.made, s.from)
+		j.found(class.AnsweredTwice, c,
+			"The store acknowledged %v to %d different operations, but the log has that change only "+
+				"%s.\n"+
+				"It was first applied at index %d.", m, s.made, howOften(times), s.from)
 		return from, false
 	case s.made+s.maybe > 1 || times > 1: // it is not known which entry belongs to which operation
 		return from, !did
 	case s.from <= from:
-		j.found(class.AgainstRealTime, c, "%v is in the log at index %d, although %s had already seen "+
-			"index %d.", m, s.from, j.describeWitness(from), from)
+		j.found(class.AgainstRealTime, c,
+			"The log contradicts real time: %v was requested after index %d had been applied, but it is "+
+				"at index %d.\n"+
+				"%s", m, from, s.from, j.describeWitness(from))
 		return from, false
 	case !did:
 		return from, true
@@ -219,14 +231,20 @@ func (j *comparison) judgeChanges(c history.Call, d *Effect, from uint64) (uint6
 func (j *comparison) compareRest(c history.Call, d *Effect, index uint64) {
 	for _, m := range d.Made[1:] {
 		if s, _ := j.change(m); s.from != index {
-			j.found(class.DoneInPart, c, "%v is in the log at index %d, and %v is not.", d.Made[0], index, m)
+			j.found(class.DoneInPart, c,
+				"A transaction was applied only in part: log index %d shows %v, but not %v.",
+				index, d.Made[0], m)
 			return
 		}
 	}
 	for _, t := range d.Saw {
 		if s, known := j.findState(t, index-1); !known || s.from >= index || s.ended(index-1) {
-			j.found(class.AnotherAnswerThanLog, c, "%v is in the log at index %d, but it also saw "+
-				"%v, which was not there then.", d.Made[0], index, t)
+			want := j.valueAt(t.Key, index-1)
+			f := j.found(class.AnotherAnswerThanLog, c,
+				"An operation saw %v, but according to the log, the key held %s when the operation was "+
+					"applied.\n"+
+					"The operation is at log index %d, with %v.", t, want, index, d.Made[0])
+			f.Expected = want
 			return
 		}
 	}
@@ -284,13 +302,22 @@ func (j *comparison) findSeen(c history.Call, t Text, from, place uint64) (*stat
 		return s, true
 	case late && !known && j.missing[t.Key], late && t.Text == "" && j.taken[t.Key]:
 	case !known:
-		j.found(class.PhantomValue, c, "it saw %v, which is never there by the log.", t)
+		f := j.found(class.PhantomValue, c,
+			"A read found %v, although no applied log entry gave the key that value.", t)
+		f.Expected = "a value from the log"
 	case s.ended(from):
-		j.found(class.StaleRead, c, "it saw %v, which was there from index %d to index %d, although %s "+
-			"had already seen index %d.", t, s.from, s.to-1, j.describeWitness(from), from)
+		want := j.valueAt(t.Key, from)
+		f := j.found(class.StaleRead, c,
+			"A read found %v, although a newer write, which left %s there, was committed before the "+
+				"read began.\n"+
+				"The result was out of date from log index %d on.\n"+
+				"%s", t, want, s.to, j.describeWitness(from))
+		f.Expected = want + " or newer"
 	default:
-		j.found(class.TornRead, c, "it saw %v, which was there up to index %d, together with the change "+
-			"at index %d.", t, s.to-1, place)
+		f := j.found(class.TornRead, c,
+			"A transaction read from two different states: it saw %v, which was overwritten at log "+
+				"index %d, together with the write at index %d.", t, s.to, place)
+		f.Expected = j.valueAt(t.Key, place) + " in " + describeKey(t.Key)
 	}
 	return s, false
 }
@@ -311,26 +338,11 @@ func (j *comparison) judgeCounts() {
 		if t.failed > 0 {
 			kind = class.FailedButInLog
 		}
-		j.findings.add("", kind, "Up to index %d the log has %s of key %s without an acknowledged "+
-			"operation, but only %d operations had an unknown outcome.", s.from,
-			phrase.Count(int(open[s.Key]), "change"), s.Key, t.maybe).Key = s.Key
+		j.findings.add("", kind,
+			"The log changed %s %s without an acknowledged operation. Operations with an unknown "+
+				"outcome explain at most %s.\n"+
+				"These changes are at or before log index %d.",
+			describeKey(s.Key), howOften(open[s.Key]), phrase.Count(int(t.maybe), "change"),
+			s.from).Key = s.Key
 	}
-}
-
-// found adds a finding about an operation.
-func (j *comparison) found(kind class.Class, c history.Call, format string, args ...any) {
-	op := j.h.Invocation(&c)
-	f := j.findings.add(op.Node, kind, "The %s that began at %s on node %s: %s",
-		phrase.Operation(&op),
-		phrase.Time(c.From), op.Node, fmt.Sprintf(format, args...))
-	f.Key, f.Time, f.Ops = op.Key, c.From, []int64{op.Index}
-}
-
-// describeWitness names the operation that had seen the log up to place.
-func (j *comparison) describeWitness(place uint64) string {
-	if place > j.floor {
-		return "it"
-	}
-	op := j.h.Invocation(&j.floorCall)
-	return fmt.Sprintf("the %s that ended at %s", phrase.Operation(&op), phrase.Time(j.floorCall.To))
 }

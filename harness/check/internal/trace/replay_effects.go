@@ -2,7 +2,6 @@ package trace
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 )
@@ -24,9 +23,9 @@ type Text struct{ Key, Text string }
 
 func (t Text) String() string {
 	if t.Text == "" {
-		return "no value in " + t.Key
+		return "no value in " + describeKey(t.Key)
 	}
-	return fmt.Sprintf("%s in %s", quoteText(t.Text), t.Key)
+	return fmt.Sprintf("%s in %s", quoteText(t.Text), describeKey(t.Key))
 }
 
 // Change is a change of a key. The operations of a run are made so that no two make the same
@@ -56,17 +55,14 @@ const (
 func (c Change) String() string {
 	switch c.How {
 	case Added:
-		return fmt.Sprintf("adding %s to %s", quoteText(c.Text.Text), c.Key)
+		return fmt.Sprintf("an append of %s to %s", quoteText(c.Text.Text), describeKey(c.Key))
 	case Removed:
-		return "removing " + c.Key
+		return "a deletion of " + describeKey(c.Key)
 	case Took:
-		return fmt.Sprintf("taking %s from %s", quoteText(c.Text.Text), c.Key)
+		return fmt.Sprintf("a removal of %s from %s", quoteText(c.Text.Text), describeKey(c.Key))
 	}
-	return fmt.Sprintf("writing %s to %s", quoteText(c.Text.Text), c.Key)
+	return fmt.Sprintf("a write of %s to %s", quoteText(c.Text.Text), describeKey(c.Key))
 }
-
-// quoteText quotes a text without the blanks that make a value large.
-func quoteText(text string) string { return fmt.Sprintf("%.60q", strings.TrimRight(text, " ")) }
 
 // Effects returns the effects of an operation with this outcome; end is nil if it has not ended. It
 // returns false for an operation that it does not know.

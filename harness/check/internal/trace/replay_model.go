@@ -88,11 +88,11 @@ func execute(all *appliedLog) (*replay, error) {
 		}
 		e := all.entries[index]
 		if reason := r.entry(e); reason != "" {
-			return nil, fmt.Errorf("index %d holds %s", index, reason)
+			return nil, fmt.Errorf("the log entry at index %d is %s", index, reason)
 		}
 		if s := r.sessions[e.Session]; len(r.sessions) > limit.Sessions.Value() ||
 			s != nil && len(s.done) > limit.Answers.Value() {
-			return nil, fmt.Errorf("at index %d there are %w", index, errBeyondModel)
+			return nil, beyondModel(index)
 		}
 	}
 	for i := range r.states[1:] {

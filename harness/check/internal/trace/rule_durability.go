@@ -34,9 +34,11 @@ func judgeQuorums(all *Set) (string, []Finding) {
 				has[node] = saved
 				half := n.members.lackingMajority(func(id string) bool { return has[id] >= e.Index })
 				if half != nil {
-					found.add(node, class.CommittedWithoutMajority, "Node %s, leader of term %d, committed "+
-						"index %d before a majority of %s had it on disk: %s.", node, n.leads, e.Index,
-						phrase.List(half), describeAcks(half, has))
+					found.add(node, class.CommittedWithoutMajority,
+						"%s, the leader of term %d, committed index %d before a majority of %s had "+
+							"acknowledged it.\n"+
+							"Last index known to be on disk: %s.",
+						node, n.leads, e.Index, phrase.List(half), describeAcks(half, has))
 				}
 			}
 		}
@@ -48,7 +50,7 @@ func judgeQuorums(all *Set) (string, []Finding) {
 func describeAcks(nodes []string, has map[string]uint64) string {
 	var far []string
 	for _, id := range nodes {
-		far = append(far, fmt.Sprintf("%s up to %d", id, has[id]))
+		far = append(far, fmt.Sprintf("%d on %s", has[id], id))
 	}
 	return phrase.List(far)
 }
@@ -141,8 +143,9 @@ func (p *durabilityState) checkTerm(e *event) {
 	if e.Term >= p.termAtStart {
 		return
 	}
-	p.found.add(p.node, class.TermForgotten, "Node %s was in term %d after a restart, although it "+
-		"had taken part in term %d before.", p.node, e.Term, p.termAtStart)
+	p.found.add(p.node, class.TermForgotten,
+		"%s was back in term %d after a restart, although it had voted or acknowledged entries in "+
+			"term %d. The current term must be persisted.", p.node, e.Term, p.termAtStart)
 	p.termAtStart = 0
 }
 
@@ -168,8 +171,9 @@ func (p *durabilityState) acks(e *event) {
 		return // it was on disk before the next term began
 	}
 	if p.known && e.Index > p.saved.index {
-		p.found.add(p.node, class.AcknowledgedBeforeItWasSaved, "Node %s acknowledged its log up to "+
-			"index %d when it was on disk only up to index %d.", p.node, e.Index, p.saved.index)
+		p.found.add(p.node, class.AcknowledgedBeforeItWasSaved,
+			"%s acknowledged entries up to index %d, although its log was on disk only up to index %d.",
+			p.node, e.Index, p.saved.index)
 		return
 	}
 	if e.Index >= p.acked.index {
@@ -184,8 +188,9 @@ func (p *durabilityState) checkLost() {
 	if p.lost.index == 0 {
 		return
 	}
-	p.found.add(p.node, class.AcknowledgedEntriesLost, "Node %s had acknowledged its log up to "+
-		"index %d, lost the end of it in a restart, and still took part.", p.node, p.lost.index)
+	p.found.add(p.node, class.AcknowledgedEntriesLost,
+		"%s acknowledged entries up to index %d, but restarted with a shorter log and rejoined the "+
+			"cluster. Acknowledged entries must survive a restart.", p.node, p.lost.index)
 	p.lost = entryID{}
 }
 
@@ -206,6 +211,6 @@ func (p *durabilityState) votes(e *event) {
 
 func (p *durabilityState) unsavedVote(v ballot) {
 	p.found.add(p.node, class.VotedBeforeItWasSaved,
-		"Node %s told others of its vote for %s in term %d before the vote was on disk.",
-		p.node, v.to, v.term)
+		"%s announced its vote for %s in term %d before the vote was on disk. After a crash, it could "+
+			"vote again in that term.", p.node, v.to, v.term)
 }

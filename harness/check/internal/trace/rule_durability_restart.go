@@ -41,9 +41,11 @@ func entriesLostAtRestart(node string, events []event) *Finding {
 		case "start":
 			n := len(saved) - 1 - lastWrites
 			if n >= 0 && e.Index < saved[n].index && e.Term <= saved[n].term {
-				return &Finding{Class: class.SavedEntriesLost, Node: node, Text: fmt.Sprintf("Node %s had its "+
-					"log on disk up to index %d. %d writes later it was restarted, with a log up to index %d.",
-					node, saved[n].index, lastWrites, e.Index)}
+				return &Finding{Class: class.SavedEntriesLost, Node: node, Text: fmt.Sprintf(
+					"%s restarted with a log that ended at index %d, although it had synced entries up to "+
+						"index %d to disk.\n"+
+						"%d more disk writes had followed that index, so a torn last write does not explain "+
+						"the loss.", node, e.Index, saved[n].index, lastWrites)}
 			}
 			saved = nil
 		}

@@ -30,7 +30,8 @@ func judgeElections(all *Set) (string, []Finding) {
 			case "become_leader":
 				if other, ok := leaders[e.Term]; ok && other != node {
 					found.add(node, class.TwoLeadersInTerm,
-						"In term %d both %s and %s became leader.", e.Term, other, node)
+						"Both %s and %s became leader of term %d. Raft allows at most one leader per term.",
+						other, node, e.Term)
 				}
 				leaders[e.Term] = node
 			case "vote_granted":
@@ -40,7 +41,8 @@ func judgeElections(all *Set) (string, []Finding) {
 				// unless another node heard of it.
 				if ok && v.to != e.Peer && (v.process == n.process || heard[ballot{node, e.Term, v.to}]) {
 					found.add(node, class.TwoVotesInTerm,
-						"In term %d node %s voted for %s and for %s.", e.Term, node, v.to, e.Peer)
+						"%s voted for both %s and %s in term %d. A node may vote for only one candidate per "+
+							"term.", node, v.to, e.Peer, e.Term)
 				}
 				voted[e.Term] = vote{e.Peer, n.process}
 			}
@@ -90,14 +92,18 @@ func judgeVotes(all *Set) (string, []Finding) {
 			case "vote_granted":
 				given[ballot{node, e.Term, e.Peer}] = true
 				if c, ok := logs[ballot{by: e.Peer, term: e.Term}]; ok && n.log.known && n.log.newer(c) {
-					found.add(node, class.VoteForShorterLog, "Node %s, whose log ended at index %d of term %d, "+
-						"voted in term %d for %s, whose log ended at index %d of term %d.", node, n.log.index,
-						n.log.entryID.term, e.Term, e.Peer, c.index, c.term)
+					found.add(node, class.VoteForShorterLog,
+						"%s voted for %s in term %d, although the candidate's log was less up to date than "+
+							"its own.\n"+
+							"%s", node, e.Peer, e.Term, describeLastEntries(n, e.Peer, c))
 				}
 			case "send vote_resp":
 				if !incomplete && e.Detail == "" && !given[ballot{node, e.Term, e.Peer}] {
-					found.add(node, class.VoteThatWasNotCast, "Node %s told %s that it voted for it in term "+
-						"%d, but had not.", node, e.Peer, e.Term)
+					found.add(node, class.VoteThatWasNotCast,
+						"%s told %s that it had voted for it in term %d, although it had not recorded that "+
+							"vote.\n"+
+							"Its trace has no vote_granted event for that candidate and term.",
+						node, e.Peer, e.Term)
 				}
 			case "recv vote_resp":
 				if e.Detail == "" {
@@ -113,14 +119,21 @@ func judgeVotes(all *Set) (string, []Finding) {
 					return given[ballot{id, e.Term, node}]
 				})
 				if campaigning && half != nil {
-					found.add(node, class.ElectedWithoutMajority, "Node %s became leader of term %d without a "+
-						"majority of %s.", node, e.Term, phrase.List(half))
+					found.add(node, class.ElectedWithoutMajority,
+						"%s became leader of term %d, although it had not received votes from a majority of "+
+							"%s.", node, e.Term, phrase.List(half))
 				}
 			}
 			first = false
 		}
 	})
 	return fmt.Sprintf("%d elections", elected), append(found, judgeRefusals(all, logs)...)
+}
+
+// describeLastEntries returns a sentence about the logs of a voter and a candidate.
+func describeLastEntries(n *nodeState, candidate string, last entryID) string {
+	return fmt.Sprintf("The log of %s ended at index %d (term %d), and the log of %s at index %d "+
+		"(term %d).", n.node, n.log.index, n.log.entryID.term, candidate, last.index, last.term)
 }
 
 // candidates returns the log that each candidate of a term had. A node that was killed before the

@@ -81,27 +81,31 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 		}
 		if r.overdue == maxOverdue {
 			r.overdue++ // report it once
-			found.add(n.node, class.TransferNeverGivenUp, "Node %s was still handing leadership to %s "+
-				"after %v, and accepted no writes. An election takes about %v.", n.node, r.transferee,
-				(e.Time - r.transferAt).Round(time.Millisecond), patience)
+			found.add(n.node, class.TransferNeverGivenUp,
+				"%s was still transferring leadership to %s after %v, which blocks writes. It should "+
+					"abort after an election timeout (%v).",
+				n.node, r.transferee, rounded(e.Time-r.transferAt), patience)
 			return true
 		}
 		half := r.silent(n, e.Time-2*patience)
 		if half == nil || e.Time-r.changed < 2*patience {
 			return false
 		}
-		found.add(n.node, class.LeadsWithoutMajority, "Node %s still led in term %d although no "+
-			"majority of %s had answered it for %v. It should step down after %v.", n.node, n.leads,
-			phrase.List(half), 2*patience, patience)
+		found.add(n.node, class.LeadsWithoutMajority,
+			"%s remained leader of term %d for over %v without responses from a majority of %s. It "+
+				"should step down after %v.", n.node, n.leads, 2*patience, phrase.List(half), patience)
 		r.since = e.Time // report it once
 	case "append":
 		switch {
 		case r.transferee != "":
-			found.add(n.node, class.WritesTakenDuringTransfer, "Node %s accepted entries up to index %d "+
-				"while it was handing leadership to %s.", n.node, e.Index, r.transferee)
+			found.add(n.node, class.WritesTakenDuringTransfer,
+				"%s appended entries up to index %d while transferring leadership to %s. It should stop "+
+					"accepting writes so that the target can catch up.", n.node, e.Index, r.transferee)
 		case n.isRemoved() && n.members.index > 0:
-			found.add(n.node, class.LeadsWithoutVote, "Node %s accepted entries up to index %d as leader "+
-				"of term %d, although it knew that the voters were %s.", n.node, e.Index, n.leads, &n.members)
+			found.add(n.node, class.LeadsWithoutVote,
+				"%s appended index %d as leader of term %d after its own removal from the voters was "+
+					"committed. It should have stepped down.\n"+
+					"The committed configuration was %s.", n.node, e.Index, n.leads, &n.members)
 		default:
 			return false
 		}
@@ -111,8 +115,8 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 			return false
 		}
 		found.add(n.node, class.WorkingLeaderSteppedDown,
-			"Node %s stopped leading in term %d although a "+
-				"majority answered it.", n.node, n.leads)
+			"%s stepped down as leader of term %d, although a majority was responding and its term had "+
+				"not changed.", n.node, n.leads)
 	default:
 		return false
 	}

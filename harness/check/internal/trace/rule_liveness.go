@@ -35,11 +35,10 @@ func judgeRefusals(all *Set, logs map[ballot]entryID) []Finding {
 				delete(asked, e.Peer)
 				if e.Detail != "" && term == e.Term && v.mustGrant(n, e) && !done {
 					c := logs[ballot{by: e.Peer, term: e.Term}]
-					found.add(node, class.VoteRefusedWithoutReason, "Node %s, whose log ended at index %d of "+
-						"term %d, refused to vote in term %d for %s, whose log ended at index %d of term %d. It "+
-						"had not voted for another node.", node, n.log.index, n.log.entryID.term, e.Term, e.Peer,
-						c.index,
-						c.term)
+					found.add(node, class.VoteRefusedWithoutReason,
+						"%s denied %s its vote in term %d, although it had not voted, had no active leader, "+
+							"and the candidate's log was up to date.\n"+
+							"%s", node, e.Peer, e.Term, describeLastEntries(n, e.Peer, c))
 					done = true // report it once
 				}
 			}
@@ -92,8 +91,9 @@ func judgeStaleLeaders(all *Set) []Finding {
 	for _, t := range all.traces {
 		n := staleLeaderNotice{}
 		if i := slices.IndexFunc(t.events, func(e event) bool { return n.update(&e) }); i >= 0 {
-			found.add(t.node, class.OldLeaderNotTold, "Node %s, in term %d, heard from %s, the leader of "+
-				"an earlier term, and did not tell it of the new one.", t.node, n.term, n.staleLeader)
+			found.add(t.node, class.OldLeaderNotTold,
+				"%s ignored heartbeats from %s, the leader of an earlier term. It should reply with its "+
+					"own term, %d, so that the stale leader steps down.", t.node, n.staleLeader, n.term)
 		}
 	}
 	return found

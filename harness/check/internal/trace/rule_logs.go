@@ -37,16 +37,19 @@ func (all *Set) judgeAppend(found *findings, n *nodeState, e *event) {
 	mine, theirs, shown := l.terms(old, entryID{e.Index, e.Term}, e.First-1)
 	switch {
 	case led && e.Index < b.first:
-		found.add(n.node, class.EntryThatNoLeaderMade, "Node %s appended an entry of term %d at "+
-			"index %d, but the first entry of that term's leader is at index %d.", n.node, e.Term, e.Index,
-			b.first)
+		found.add(n.node, class.EntryThatNoLeaderMade,
+			"%s appended an entry from term %d at index %d, although the leader of that term created "+
+				"entries only from index %d on.", n.node, e.Term, e.Index, b.first)
 	case known && e.First > n.log.index+1 && all.kinds["snapshot"]: // or a snapshot might explain it
-		found.add(n.node, class.HoleInLog, "Node %s, whose log ended at index %d, appended entries "+
-			"from index %d on.", n.node, n.log.index, e.First)
+		found.add(n.node, class.HoleInLog,
+			"%s appended entries starting at index %d, although its log ended at index %d.",
+			n.node, e.First, n.log.index)
 	case known && shown && mine != theirs:
-		found.add(n.node, class.LogsDifferBeforeSameEntry, "Node %s appended the entry of term "+
-			"%d at index %d. At index %d its own log has an entry of term %d, and the leader's log "+
-			"has one of term %d.", n.node, e.Term, e.Index, e.First-1, mine, theirs)
+		found.add(n.node, class.LogsDifferBeforeSameEntry,
+			"%s accepted AppendEntries although the preceding entry did not match: index %d had term %d "+
+				"in its log, but term %d in the leader's.\n"+
+				"The accepted entries ended at index %d (term %d).",
+			n.node, e.First-1, mine, theirs, e.Index, e.Term)
 	}
 }
 
@@ -75,9 +78,10 @@ func judgeProgress(all *Set) []Finding {
 				r.times++
 			}
 			if refused[e.Peer] = r; r.times == maxRefusals {
-				found.add(node, class.NoProgress, "Node %s, leader of term %d, was told %d times in a row by "+
-					"%s that its log does not match at index %d, and sent the same again.", node, n.leads,
-					r.times, e.Peer, e.Index)
+				found.add(node, class.NoProgress,
+					"%s rejected AppendEntries from %s, the leader of term %d, %d times in a row at index "+
+						"%d. The leader should have retried with earlier entries.",
+					e.Peer, node, n.leads, r.times, e.Index)
 			}
 		}
 	})
@@ -109,8 +113,9 @@ func judgeCommits(all *Set) (string, []Finding) {
 				mine, its, shown := all.lineage.terms(before.log.entryID, ever, e.Index)
 				if e.Index <= before.committed ||
 					e.Index <= ever.index && before.log.known && shown && mine == its {
-					found.add(node, class.CommittedEntryDiscarded, "Node %s discarded its log from index %d on, "+
-						"after it had committed everything up to %d.", node, e.Index, ever.index)
+					found.add(node, class.CommittedEntryDiscarded,
+						"%s deleted its log entries from index %d on, although it had committed up to index "+
+							"%d.", node, e.Index, ever.index)
 				}
 			case "commit":
 				if e.Index > ever.index {
@@ -138,8 +143,8 @@ func judgeCommits(all *Set) (string, []Finding) {
 
 func (f *findings) twoCommitted(d committedEntry, other string, term uint64) {
 	f.add(other, class.TwoEntriesCommitted,
-		"At index %d node %s committed an entry of term %d, and %s "+
-			"committed one of term %d.", d.index, d.node, d.term, other, term)
+		"At index %d, %s committed an entry from term %d, but %s committed an entry from term %d. All "+
+			"nodes must commit the same entry.", d.index, d.node, d.term, other, term)
 }
 
 // judgeLeaders checks that a new leader has every entry that leaders of earlier terms committed
@@ -163,9 +168,10 @@ func judgeLeaders(all *Set) (string, []Finding) {
 					continue
 				}
 				found.add(node, class.CommittedEntryMissing,
-					"Node %s became leader of term %d with a log up to "+
-						"index %d, without the entry of term %d at index %d, which %s had committed as leader of "+
-						"term %d.", node, e.Term, e.Index, m.term, m.index, m.node, m.term)
+					"%s became leader of term %d without the entry at index %d that %s had committed in "+
+						"term %d. A leader must have every committed entry.\n"+
+						"The new leader's log ended at index %d.",
+					node, e.Term, m.index, m.node, m.term, e.Index)
 			}
 		}
 	})
@@ -207,17 +213,22 @@ func judgeAppends(all *Set) (string, []Finding) {
 			switch {
 			case e.Ev == "become_leader":
 				if e.Term < led {
-					found.add(node, class.TermWentBack, "Node %s became leader of term %d, after it had led in "+
-						"term %d.", node, e.Term, led)
+					found.add(node, class.TermWentBack,
+						"%s became leader of term %d after it had been leader of term %d. A node's term must "+
+							"never decrease.", node, e.Term, led)
 				}
 				leaders++
 				led = max(led, e.Term)
 			case e.Ev == "truncate" && n.leads > 0:
-				found.add(node, class.LeaderDiscardedEntries, "Node %s discarded its log from index %d on "+
-					"while it led in term %d.", node, e.Index, n.leads)
+				found.add(node, class.LeaderDiscardedEntries,
+					"%s deleted its log entries from index %d on while it was leader of term %d. A leader "+
+						"may only append to its log.", node, e.Index, n.leads)
 			case e.Ev == "commit" && n.leads > 0 && e.Term != n.leads:
-				found.add(node, class.OldTermCommitted, "Node %s, leader of term %d, advanced its commit "+
-					"index to %d, an entry of term %d.", node, n.leads, e.Index, e.Term)
+				found.add(node, class.OldTermCommitted,
+					"%s, the leader of term %d, advanced its commit index to %d, an entry from term %d. A "+
+						"leader may advance it only to an entry from its own term.\n"+
+						"A later leader can still overwrite such an entry (Raft paper, figure 8).",
+					node, n.leads, e.Index, e.Term)
 			}
 		}
 	})

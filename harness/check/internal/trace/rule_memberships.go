@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // parseMembers reads a membership as traces have it: "n1 n2 n3", during a change "n4 n5 (old n1 n2
@@ -59,8 +58,9 @@ func judgeMemberships(all *Set) (string, []Finding) {
 				}
 			case "append":
 				if stale > 0 {
-					found.add(node, class.DiscardedMembershipInForce, "Node %s discarded the membership at "+
-						"index %d and still used it.", node, stale)
+					found.add(node, class.DiscardedMembershipInForce,
+						"%s deleted the configuration entry at index %d from its log, but kept using it. It "+
+							"should revert to the previous configuration.", node, stale)
 				}
 				stale = 0
 			case "config":
@@ -71,20 +71,22 @@ func judgeMemberships(all *Set) (string, []Finding) {
 				changes++
 				for _, id := range was.learners {
 					if all.kinds["recv append_resp"] && now.votes(id) && !has[id] {
-						found.add(node, class.VoterThatHasNothing, "Node %s, leader of term %d, made %s a voter "+
-							"at index %d before that node had acknowledged any entry.", node, n.leads, id, e.Index)
+						found.add(node, class.VoterThatHasNothing,
+							"%s promoted the learner %s to voter before %[2]s had acknowledged any entry to it. "+
+								"A learner should catch up first.\n"+
+								"The promotion is at index %d (term %d).", node, id, e.Index, n.leads)
 					}
 				}
 				if was.index > n.committed {
-					found.add(node, class.ChangeBeforeLastWasCommitted, "Node %s, leader of term %d, "+
-						"changed the members at index %d before the change at index %d was committed.", node, n.leads,
-						e.Index, was.index)
+					found.add(node, class.ChangeBeforeLastWasCommitted,
+						"%s, the leader of term %d, appended a configuration at index %d before the previous "+
+							"configuration, at index %d, was committed.", node, n.leads, e.Index, was.index)
 				}
 				if !overlap(was, now) {
-					found.add(node, class.MajoritiesWithoutCommonNode, "Node %s, leader of term %d, replaced "+
-						"the members %s by %s at index %d: a majority of one need not overlap with a majority of "+
-						"the other.", node,
-						n.leads, was.String(), now.String(), e.Index)
+					found.add(node, class.MajoritiesWithoutCommonNode,
+						"%s changed the voters from %s to %s in one step. Their majorities need not overlap, "+
+							"so each could elect a leader.\n"+
+							"The change is at index %d (term %d).", node, was, now, e.Index, n.leads)
 				}
 			}
 		}
@@ -120,10 +122,11 @@ func judgeJointEnds(all *Set) []Finding {
 				commits++
 			}
 			if commits >= jointCommits && e.Time-since >= jointTime {
-				found.add(node, class.ChangeOfMembersNeverEnds, "Node %s, leader of term %d, committed "+
-					"entries for %v under the joint membership %s, and did not proceed to the new one.", node,
-					n.leads,
-					(e.Time - since).Round(time.Millisecond), n.members.String())
+				found.add(node, class.ChangeOfMembersNeverEnds,
+					"%s, the leader of term %d, stayed in joint consensus for %v after the joint "+
+						"configuration was committed. It should have appended the new configuration.\n"+
+						"It kept committing entries with the voters %s.",
+					node, n.leads, rounded(e.Time-since), &n.members)
 				n.members.old = nil // report it once
 				commits = 0
 			}
@@ -165,9 +168,17 @@ func overlap(a, b *members) bool {
 }
 
 func (m *members) String() string {
-	s := phrase.List(m.voters)
+	s := "{" + strings.Join(m.voters, ", ") + "}"
 	if len(m.old) > 0 {
-		s += " (with " + phrase.List(m.old) + ")"
+		s += " joint with {" + strings.Join(m.old, ", ") + "}"
 	}
 	return s
+}
+
+// describeIndex returns a line of evidence with the index of m, or "" if that is not known.
+func (m *members) describeIndex() string {
+	if m.index == 0 {
+		return ""
+	}
+	return fmt.Sprintf("\nThat configuration was appended at index %d.", m.index)
 }

@@ -21,8 +21,8 @@ func judgeRestoredMembers(all *Set) []Finding {
 			if e.Ev == "start" && i > 0 {
 				if want, differs := k.restarted(e); differs && k.complete(e) {
 					found.add(t.node, class.MembershipForgottenByRestart,
-						"Node %s used the members %s, from index %d of its log, but %s after a restart.", t.node,
-						want.String(), want.index, e.Detail)
+						"%s restarted with the voters %s, although its latest configuration was %s.%s",
+						t.node, new(parseMembers(e.Detail)), &want, want.describeIndex())
 				} else if differs {
 					complete = false
 				}
@@ -58,8 +58,9 @@ func judgeInstalled(all *Set, changes map[uint64]members) []Finding {
 			}
 			if want := changes[places[covered-1]]; !want.same(&n.members) {
 				found.add(node, class.MembershipNotTakenFromSnapshot,
-					"Node %s installed a snapshot up to index %d and used the members %s; since index %d they "+
-						"were %s.", node, e.Index, n.members.String(), want.index, want.String())
+					"%s used the voters %s after installing a snapshot up to index %d, although the "+
+						"configuration at that index was %s.%s",
+					node, &n.members, e.Index, &want, want.describeIndex())
 			}
 		}
 	})

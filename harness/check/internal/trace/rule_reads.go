@@ -99,9 +99,11 @@ func (j *readJudge) judge(i int, n *nodeState, e *event, q *pendingRead) {
 	}
 	j.reads++
 	if b, led := j.all.lineage[n.term]; led && e.Index < b.first {
-		j.findings.add(n.node, class.ReadBeforeEntryOfTerm, "Node %s answered a read in term "+
-			"%d from the state at index %d. The first entry of that term is at index %d; until it is "+
-			"committed, a leader does not know what is committed.", n.node, n.term, e.Index, b.first)
+		j.findings.add(n.node, class.ReadBeforeEntryOfTerm,
+			"%s served a read at index %d, before the first entry of term %d (index %d). Reads must "+
+				"wait until the new leader has committed that entry.\n"+
+				"Until then, the leader's commit index may be out of date.",
+			n.node, e.Index, n.term, b.first)
 		return
 	}
 	if n.guarantees.lease > 0 && !leads {
@@ -126,11 +128,13 @@ func (j *readJudge) judge(i int, n *nodeState, e *event, q *pendingRead) {
 	}
 	switch {
 	case !leads || n.guarantees.lease == 0:
-		j.findings.add(n.node, class.ReadWithoutMajority, "Node %s answered a read in term %d when no "+
-			"majority of %s had answered it since the read arrived.", n.node, n.term, phrase.List(half))
+		j.findings.add(n.node, class.ReadWithoutMajority,
+			"%s served a read in term %d, although no majority of %s had confirmed the leader since the "+
+				"read arrived. The result could be stale.", n.node, n.term, phrase.List(half))
 	case r.timeoutNowAt > 0 && r.timeoutNowAt < e.Time:
-		j.findings.add(n.node, class.LeaseKeptDuringTransfer, "Node %s, leader of term %d, answered a "+
-			"read by its lease after it had told another node to campaign.", n.node, n.term)
+		j.findings.add(n.node, class.LeaseKeptDuringTransfer,
+			"%s, the leader of term %d, served a read from its lease after sending TimeoutNow. Another "+
+				"node could already have been leader.", n.node, n.term)
 	default:
 		j.leased(i, n, r.times[q.at-1], sets)
 	}
@@ -150,9 +154,9 @@ func (j *readJudge) leased(i int, n *nodeState, arrived time.Duration, sets []me
 			return
 		}
 	}
-	j.findings.add(n.node, class.ReadAfterItsLease, "Node %s, leader of term %d, answered a read by "+
-		"its lease although no majority of %s had answered it for %v when the read arrived.", n.node,
-		n.term, phrase.List(half), n.guarantees.lease)
+	j.findings.add(n.node, class.ReadAfterItsLease,
+		"%s, the leader of term %d, served a read after its lease of %v had expired. No majority of "+
+			"%s had renewed the lease.", n.node, n.term, n.guarantees.lease, phrase.List(half))
 }
 
 // heard returns the last event of node i of which i knows that node id has heard of it; 0 for none.

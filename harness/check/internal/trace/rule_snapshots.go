@@ -31,19 +31,22 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 			}
 			snapshots++
 			if e.Detail == "" && e.Index > committed && !blind {
-				found.add(node, class.SnapshotOfUncommittedEntries, "Node %s made a snapshot up to index %d "+
-					"when it had committed only up to index %d.", node, e.Index, committed)
+				found.add(node, class.SnapshotOfUncommittedEntries,
+					"%s took a snapshot up to index %d, although it had committed only up to index %d.",
+					node, e.Index, committed)
 			}
 			log := &before.log
 			if term, known := all.lineage.term(log.entryID, e.Index); e.Detail == "installed" && log.known &&
 				known && term == e.Term && log.index > e.Index {
-				found.add(node, class.EntriesBehindSnapshotLost, "Node %s replaced its log up to index "+
-					"%d by a snapshot up to index %d, although both have the same entry there.", node,
-					log.index, e.Index)
+				found.add(node, class.EntriesBehindSnapshotLost,
+					"%s installed a snapshot up to index %d and discarded its log up to index %d. The "+
+						"snapshot matched its log, so it had to keep the later entries.",
+					node, e.Index, log.index)
 			}
 			if e.Index < last {
-				found.add(node, class.SnapshotWentBack, "Node %s replaced a snapshot up to index %d by "+
-					"one up to index %d.", node, last, e.Index)
+				found.add(node, class.SnapshotWentBack,
+					"%s replaced its snapshot up to index %d with an older snapshot up to index %d.",
+					node, last, e.Index)
 			}
 			last, committed = max(last, e.Index), max(committed, e.Index)
 			i, _ := slices.BinarySearchFunc(decided, entryID{index: e.Index}, byIndex)
@@ -52,8 +55,8 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 			}
 			if term, known := all.lineage.term(decided[i], e.Index); known && term != e.Term {
 				found.add(node, class.SnapshotOfAnotherLog,
-					"Node %s has a snapshot up to the entry of term %d "+
-						"at index %d, where an entry of term %d was committed.", node, e.Term, e.Index, term)
+					"A snapshot on %s ended at index %d with an entry from term %d, although the entry "+
+						"committed at that index was from term %d.", node, e.Index, e.Term, term)
 			}
 		}
 	})
@@ -97,8 +100,8 @@ func judgeSessions(all *Set) (string, []Finding) {
 		again++
 		if f.changed() && a.changed() {
 			found.add(a.Node, class.RequestCarriedOutTwice,
-				"Request %d of session %d is in the log at index %d and at index %d, and changed the "+
-					"state both times.", a.Request, a.Session, f.Index, a.Index)
+				"Request %d of client session %d changed the state twice, at log indices %d and %d. A "+
+					"retry should only return the first response.", a.Request, a.Session, f.Index, a.Index)
 		}
 	}
 	return fmt.Sprintf("%s in client sessions, %d of them retried",

@@ -1,6 +1,7 @@
 package trace
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/class"
@@ -82,9 +83,10 @@ func (f *follower) judgePreVote(n *nodeState, e *event) {
 		heard = f.before
 	}
 	if e.Detail == "" && e.Time-heard < n.guarantees.patience {
-		f.found.add(n.node, class.VoteAgainstLeaderThatIsHeard, "Node %s granted %s a pre-vote "+
-			"for term %d, %v after it had heard from a leader. It should wait %v.", n.node,
-			e.Peer, e.Term, e.Time-heard, n.guarantees.patience)
+		f.found.add(n.node, class.VoteAgainstLeaderThatIsHeard,
+			"%s granted %s a pre-vote for term %d only %v after hearing from a leader. It should deny "+
+				"pre-votes for an election timeout (%v).",
+			n.node, e.Peer, e.Term, rounded(e.Time-heard), n.guarantees.patience)
 	}
 }
 
@@ -93,11 +95,17 @@ func (f *follower) judgeCandidacy(n *nodeState, e *event) {
 	switch {
 	case n.guarantees.patience == 0 || f.hadGap || e.Detail == "transfer" && !f.tracesTimeoutNow:
 	case e.Detail == "transfer" && f.timeoutNowTerm+1 != e.Term:
-		f.found.add(n.node, class.OrderOfAnotherTermObeyed, "Node %s became a candidate in term %d "+
-			"because the leader of term %d had told it to campaign.", n.node, e.Term, f.timeoutNowTerm)
+		last := "it had received no TimeoutNow"
+		if f.timeoutNowTerm > 0 {
+			last = fmt.Sprintf("its last TimeoutNow was from term %d", f.timeoutNowTerm)
+		}
+		f.found.add(n.node, class.OrderOfAnotherTermObeyed,
+			"%s campaigned for term %d as the target of a leadership transfer. That needs a TimeoutNow "+
+				"from term %d, but %s.", n.node, e.Term, max(e.Term, 1)-1, last)
 	case e.Detail != "transfer" && n.role != "become_precandidate":
-		f.found.add(n.node, class.StoodWithoutAsking, "Node %s became a candidate in term %d without a "+
-			"pre-vote.", n.node, e.Term)
+		f.found.add(n.node, class.StoodWithoutAsking,
+			"%s became a candidate in term %d without a pre-vote round. Its higher term can depose a "+
+				"healthy leader.", n.node, e.Term)
 	}
 }
 

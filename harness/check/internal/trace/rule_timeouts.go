@@ -39,9 +39,9 @@ func judgeTimeouts(all *Set) (string, []Finding) {
 			}
 			if ran := e.Time - began; !reported && all.runLength > 0 && ran > all.runLength+leeway {
 				reported = true
-				findings.add(node, class.TimeoutsGoByWallClock, "Node %s counted %v since its start, in "+
-					"a run of %v in which wall clocks were set.", node,
-					ran.Round(time.Millisecond), all.runLength.Round(time.Millisecond))
+				findings.add(node, class.TimeoutsGoByWallClock,
+					"The timers of %s advanced by %v in a run of %v in which only wall clocks were changed. "+
+						"Timeouts should use a monotonic clock.", node, rounded(ran), rounded(all.runLength))
 			}
 		}
 	})
@@ -60,9 +60,12 @@ func judgeTimeouts(all *Set) (string, []Finding) {
 	if coincidenceBound(most, len(drawn)) > significance {
 		return summary, findings
 	}
-	findings.add("", class.EqualElectionTimeouts, "%d of %d election timeouts are between %v and %v. "+
-		"Random timeouts from a range of %v would do so once in 10^%.0f runs.", most, len(drawn), from,
-		from+patience/closeness, patience, -math.Log10(coincidenceBound(most, len(drawn))))
+	findings.add("", class.EqualElectionTimeouts,
+		"%d of %d election timeouts were between %v and %v. They should be spread randomly to avoid "+
+			"split votes.\n"+
+			"Random timeouts from a range of %v would be this close once in 10^%.0f runs.",
+		most, len(drawn), rounded(from), rounded(from+patience/closeness), patience,
+		-math.Log10(coincidenceBound(most, len(drawn))))
 	return summary, findings
 }
 

@@ -96,14 +96,25 @@ func (r Rule) Check(all *Set) Result {
 	i := slices.IndexFunc(r.needed, func(ev string) bool { return !all.kinds[ev] })
 	switch {
 	case i >= 0 && (len(found) == 0 || !r.certain):
-		res.Findings, res.NotObservable = nil, "no node prints the event "+r.needed[i]
-		if r.needed[i] == twoTraces {
-			res.NotObservable = "fewer than two nodes print a trace"
-		} else if all.upgraded {
-			res.NotObservable = "one of the two builds does not print the event " + r.needed[i]
-		}
+		res.Findings, res.NotObservable = nil, all.describeMissing(r.needed[i])
 	case summary == "" && len(found) == 0:
-		return Result{NotObservable: "the traces have no event that this promise applies to"}
+		return Result{NotObservable: "nothing in the traces exercised this rule"}
 	}
 	return res
+}
+
+// describeMissing says why a rule that needs an event cannot be checked.
+func (all *Set) describeMissing(event string) string {
+	who := "no node printed"
+	switch {
+	case event == twoTraces:
+		return "this rule compares nodes, but fewer than two nodes printed a trace"
+	case event == appliedByTwo:
+		return "this rule compares nodes, but no two nodes printed an apply event for the same entry"
+	case event == eachTerm:
+		return "this rule needs a become_follower event in each term, but the traces lack some"
+	case all.upgraded:
+		who = "one of the two builds did not print"
+	}
+	return fmt.Sprintf("this rule needs the trace event %q, which %s; see docs/TRACE.md", event, who)
 }

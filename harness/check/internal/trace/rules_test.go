@@ -195,8 +195,9 @@ func writes(then string) []string {
 	return append(lines, then)
 }
 
-func TestTracesShowRaftViolations(t *testing.T) {
-	for _, c := range []changedTrace{
+// safetyCases returns edits of the traces of [healthy].
+func safetyCases() []changedTrace {
+	return []changedTrace{
 		{"a healthy cluster", "n1", "", nil, "", ""},
 
 		{"two leaders in a term", "n3", "", []string{"become_leader term 2 index 2"},
@@ -415,7 +416,11 @@ func TestTracesShowRaftViolations(t *testing.T) {
 			"request carried out twice", "trace-sessions"},
 		{"a request is answered twice", "n1", "",
 			[]string{"apply term 2 index 2 op put key k value 1 session 9 request 1 version 1"}, "", ""},
-	} {
+	}
+}
+
+func TestTracesShowRaftViolations(t *testing.T) {
+	for _, c := range safetyCases() {
 		t.Run(c.name, func(t *testing.T) {
 			in := c.in(t, healthy())
 			for _, checker := range check.Traces() {
@@ -650,7 +655,7 @@ func TestUnchangedMembershipIsNotObservable(t *testing.T) {
 		r := checker.Check(t.Context(), in)
 		if checker.Name() == "trace-memberships" &&
 			(r.Validity != check.NotObservable ||
-				r.Reason != "the traces have no event that this promise applies to") {
+				r.Reason != "nothing in the traces exercised this rule") {
 			t.Errorf("got %s, %q", r.Validity, r.Reason)
 		}
 	}
@@ -717,7 +722,8 @@ func TestFindingNamesTheDeviatingNode(t *testing.T) {
 		"n2": {"start", "commit term 1 index 4", put + "b"},
 		"n3": {"start", "commit term 1 index 4", put + "b"},
 	})
-	const want = "After index 4 n1 had another state than n2 and n3: digest a, not b. " +
+	const want = "n1 had a different state from n2 and n3 after applying the same entry at " +
+		"index 4.\nIts state digest was a; theirs was b. " +
 		"Before that, n1 installed a snapshot up to index 3."
 	for _, checker := range check.Traces() {
 		r := checker.Check(t.Context(), in)

@@ -35,6 +35,9 @@ type Finding struct {
 	Key, Node, Text string
 	Ops             []int64
 	Time            time.Duration
+	// Expected is set if the response to the first of Ops contradicts the log. It says what a correct
+	// store would have returned.
+	Expected string
 }
 
 // findings collects findings about nodes.
@@ -44,4 +47,13 @@ type findings []Finding
 func (f *findings) add(node string, kind class.Class, format string, args ...any) *Finding {
 	*f = append(*f, Finding{Class: kind, Node: node, Text: fmt.Sprintf(format, args...)})
 	return &(*f)[len(*f)-1]
+}
+
+// rounded rounds a duration to three significant digits.
+func rounded(d time.Duration) time.Duration {
+	unit := time.Nanosecond
+	for d/unit >= 1000 {
+		unit *= 10
+	}
+	return d.Round(unit)
 }
