@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/suite"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
@@ -96,6 +97,7 @@ func runControls(cmd *cobra.Command, opts *testOptions, budget time.Duration, ar
 	ctx, env := cmd.Context(), envOf(cmd)
 	var all []report.Control
 	end := began.Add(cmp.Or(budget, controlsBudget*time.Duration(len(setups))))
+	terminal.ProgressOf(ctx).SetDeadline(end)
 	for i, setup := range setups {
 		share := max(time.Until(end), 0) / time.Duration(len(setups)-i)
 		fmt.Fprintf(env.Stderr, "running the controls of %s for at most %v\n",

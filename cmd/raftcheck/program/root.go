@@ -101,12 +101,20 @@ func (w With) execute(
 	root.SetIn(stdin)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
+	stopProgress := func() {}
 	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
 		if parsed = true; !cmd.Hidden { // helper processes set their own timers
 			process.RelaxAllTimers()
+			progress := terminal.NewProgress(stdout, stderr)
+			stderr = progress.Guard(stderr)
+			root.SetOut(progress.Guard(stdout))
+			root.SetErr(stderr)
+			ctx, stopProgress = progress.Start(ctx)
+			cmd.SetContext(ctx)
 		}
 	}
 	err = root.ExecuteContext(ctx)
+	stopProgress()
 	if _, coded := errors.AsType[exit.Error](err); err != nil && !coded {
 		if !parsed {
 			err = exit.With(exit.Usage, hint.Add(err, "raftcheck --help"))
@@ -144,8 +152,11 @@ func newRoot() *cobra.Command {
 		Long: "raftcheck starts real nodes, lets clients work while it partitions, pauses and kills\n" +
 			"the nodes, and checks what the clients observed with a linearizability checker.\n\n" +
 			exit.Help,
-		Example: "  raftcheck test    # try it on the built-in store\n  " + initSystemExample +
-			"\n  raftcheck doctor --system store.yaml\n  raftcheck explore --system store.yaml",
+		Example: `  raftcheck test                                # try it on the built-in store
+  ` + initSystemExample + `
+  raftcheck suite nightly.yaml                  # every night: search for bugs, and track them
+  raftcheck compare bin/old bin/new --search    # before a release: is the new build worse?
+  raftcheck replay latest                       # after a failure: reproduce it`,
 		Version:       version.String(),
 		SilenceErrors: true,
 		SilenceUsage:  true,

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 )
 
 // deadlineHelp returns the paragraph of a command's help about the flag that sets its budget.
@@ -20,7 +21,7 @@ func deadlineHelp(flag string) string {
 		campaign.CleanupTime.String() + " more."
 }
 
-// judgeWithin is [openAndJudge] with a deadline.
+// judgeWithin is [openAndJudge] with the deadline of the command.
 func judgeWithin(
 	cmd *cobra.Command, until time.Time, runsDir string, refs []string, how run.How,
 ) (*run.Judged, error) {
@@ -29,7 +30,8 @@ func judgeWithin(
 	ctx, cancel := campaign.WithBudget(whole, until)
 	defer cancel()
 	cmd.SetContext(ctx)
-	defer campaign.Waiting(cmd.ErrOrStderr(), "checking the history")()
+	terminal.ProgressOf(ctx).SetDeadline(until)
+	defer campaign.Waiting(ctx, "checking the history")()
 	j, err := openAndJudge(cmd, runsDir, refs, how)
 	if err != nil && ctx.Err() != nil && whole.Err() == nil {
 		err = exit.With(exit.Unknown, hint.Add(

@@ -140,6 +140,7 @@ func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
 	var fatal error // ends the search
 	c := b.Campaign(time.Time{})
 	c.Progress = b.env.Stderr
+	terminal.ProgressOf(ctx).ExpectRuns(b.limit)
 	err = c.Run(ctx, func() (*campaign.Job, error) {
 		_, _, p := b.search.Suspects()
 		if begun >= b.limit || fatal != nil || p >= confidence && b.anyFailed() {
@@ -206,7 +207,7 @@ func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err err
 			at = b.search.Next()
 		}
 		c := b.commits[at]
-		stop := campaign.Waiting(b.env.Stderr, fmt.Sprintf("building %.10s", c.Hash))
+		stop := campaign.Waiting(ctx, fmt.Sprintf("building %.10s", c.Hash))
 		program, err := b.builds.Build(ctx, c)
 		stop()
 		if notBuilt, ok := errors.AsType[*NotBuilt](err); ok {

@@ -29,8 +29,7 @@ type Campaign struct {
 	// Until is the deadline: no run starts after it, and runs in progress are cut. Zero is no limit.
 	// [Campaign.Fits] says whether a run is worth starting.
 	Until time.Time
-	// Progress receives a line on what the runs are doing when none has ended for a while. It may be
-	// nil.
+	// Progress receives a line when a run in progress shows a new failure. It may be nil.
 	Progress io.Writer
 	// Patience is the number of successive runs that may fail because of raftcheck itself before
 	// [Campaign.Run] returns the last failure; 0 means any number.
@@ -40,7 +39,7 @@ type Campaign struct {
 	InOrder bool
 
 	// do makes a run; nil is [run.Do].
-	do func(context.Context, run.Request) run.Result
+	do runFunc
 	// measure returns how many runs fit on the machine, given the current number of runs; nil is
 	// [loadGauge.capacity].
 	measure func(runs int) int
@@ -122,7 +121,7 @@ type ended struct {
 func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err error) {
 	ctx, cancel := WithBudget(ctx, c.Until)
 	defer cancel()
-	do, progress := c.do, newProgress(c.Progress)
+	do, failing := c.do, &failingRuns{}
 	if do == nil {
 		do = run.Do
 	}
@@ -142,14 +141,14 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			if job, err = next(); err != nil || job == nil {
 				break
 			}
-			n, q := begun, progress.watch(begun, job.Request)
-			gauge.pool = q.Machine
+			n, q := begun, job.Request
+			gauge.pool, q.Watch.Failing = q.Machine, failing.add
 			begun++
 			running++
 			if !job.Request.InMemory() {
 				processes++
 			}
-			go func() { results <- ended{n, job, gauge.watch(ctx, q, do)} }()
+			go func() { results <- ended{n, job, gauge.watch(ctx, q, withProgress(do))} }()
 		}
 		if running == 0 {
 			return err
@@ -161,11 +160,11 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			if processes > 0 {
 				capacity = measure(processes)
 			}
-			progress.tell()
+			failing.tell(c.Progress)
 			continue
 		}
 		running--
-		progress.ended(e.n)
+		failing.tell(c.Progress)
 		if !e.job.Request.InMemory() {
 			processes--
 		}

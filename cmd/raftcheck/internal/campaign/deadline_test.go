@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -16,36 +17,28 @@ func TestTheDeadlineCutsRunsThatHang(t *testing.T) {
 	for verdict, wantEnded := range map[check.Validity]int{check.Invalid: 2, check.Unknown: 0} {
 		synctest.Test(t, func(t *testing.T) {
 			var out strings.Builder
-			c := &Campaign{AtOnce: 2, Until: time.Now().Add(31 * time.Second), Progress: &out}
+			c := &Campaign{AtOnce: 2, Until: time.Now().Add(61 * time.Second)}
+			ctx, stop := terminal.NewProgress(&out, &out).Start(t.Context())
 			c.measure, c.do = always, func(ctx context.Context, q run.Request) run.Result {
 				q.Watch.Activity("waiting for n1 to serve")
 				<-ctx.Done()
 				return run.Result{Verdict: verdict, Cut: timing.IsCut(ctx)}
 			}
 			ended, dropped := 0, 0
-			runAll(t, c, func() (*Job, error) {
+			err := c.Run(ctx, func() (*Job, error) {
 				return &Job{Ended: func(run.Result) { ended++ },
 					Interrupted: func(run.Result) { dropped++ }}, nil
 			})
+			if stop(); err != nil {
+				t.Fatal(err)
+			}
 			if late := time.Since(c.Until); ended != wantEnded || ended+dropped != 2 || late != 0 {
 				t.Errorf("%v: %d runs ended and %d were dropped, %v late", verdict, ended, dropped, late)
 			}
-			want := "no run has ended for 20s: 2 runs are waiting for n1 to serve\n"
+			want := "1m00s elapsed, 0 runs, 0 invalid, waiting for n1 to serve\n"
 			if got := out.String(); got != want {
 				t.Errorf("got %q, want %q", got, want)
 			}
 		})
 	}
-}
-
-func TestLongWorkSaysWhatItIs(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var out strings.Builder
-		stop := Waiting(&out, "building")
-		time.Sleep(50 * time.Second)
-		stop()
-		if got, want := out.String(), "building (20s so far)\nbuilding (40s so far)\n"; got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	})
 }

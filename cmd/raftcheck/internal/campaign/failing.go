@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // failingRuns passes the failures of runs in progress to the goroutine of their campaign, which
@@ -26,7 +27,7 @@ func (f *failingRuns) add(name, dir string) {
 	if !f.seen[name] {
 		f.seen[name] = true
 		f.lines = append(f.lines, fmt.Sprintf("failing %s  %s (ending this run early)",
-			report.Printable(name), dir))
+			report.Printable(failure.DisplayNameOf(name)), dir))
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/coverage"
@@ -112,6 +113,9 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
+	if opts.Budget > 0 {
+		terminal.ProgressOf(ctx).SetDeadline(time.Now().Add(opts.Budget))
+	}
 	if opts.Search {
 		return runGate(ctx, env, sides, cfg.Store, opts)
 	}
@@ -124,6 +128,7 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 	}
 	fmt.Fprintf(env.Stderr, "up to %d pairs of runs%s, from seed %d on; clients work for %v in "+
 		"each run\n", opts.Pairs, within, cfg.Seed, cfg.TimeLimit)
+	terminal.ProgressOf(ctx).ExpectRuns(len(sides) * opts.Pairs)
 	if err := c.run(ctx); err != nil {
 		return err
 	}

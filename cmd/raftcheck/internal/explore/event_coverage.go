@@ -15,9 +15,6 @@ type pair struct{ event, fault string }
 // is ready for use.
 type EventCoverage struct{ hits map[pair]int }
 
-// Covered returns the number of pairs whose fault was injected at its event.
-func (e *EventCoverage) Covered() int { return len(e.hits) }
-
 // choose returns the events at which the faults of steps have begun least often, joined by "+", the
 // rarest first. It returns at least half of the events, since most events never occur in a given
 // run.

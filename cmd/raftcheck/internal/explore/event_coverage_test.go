@@ -22,7 +22,7 @@ func TestUncoveredPairsOfEventAndFaultComeFirst(t *testing.T) {
 			t.Errorf("after a kill at %q: chose %s, want %s", step.hit, got, step.want)
 		}
 	}
-	if a.Covered() != 4 {
-		t.Errorf("%d pairs are covered, want 4", a.Covered())
+	if len(a.hits) != 4 {
+		t.Errorf("%d pairs are covered, want 4", len(a.hits))
 	}
 }

@@ -17,14 +17,6 @@ type Points struct {
 	tried map[string]map[string]int // by fault and failpoint
 }
 
-// Covered returns the number of pairs of a fault and a failpoint that were tried.
-func (p *Points) Covered() (n int) {
-	for _, points := range p.tried {
-		n += len(points)
-	}
-	return n
-}
-
 // A step treats one tried failpoint in forgetOneIn as untried. Without that, a failpoint that comes
 // only at the start of a step's wait, such as during a node's recovery, would be tried only once.
 const forgetOneIn = 8

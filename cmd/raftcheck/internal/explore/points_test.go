@@ -12,9 +12,6 @@ func TestStepsLearnWhichPointsTheirFaultHasTried(t *testing.T) {
 	failed := report.Fault{Name: "disk-point-fail", Point: "sync log"}
 	p.add([]report.Fault{failed, {Name: "disk-point-hang", Point: "open db"}, {Name: "kill"}})
 	p.add([]report.Fault{failed, {Name: "disk-point-fail"}})
-	if got := p.Covered(); got != 2 {
-		t.Errorf("got %d covered points, want 2", got)
-	}
 	told := map[string]int{}
 	for seed := range uint64(100) {
 		steps := []nemesis.Step{{Fault: failed.Name, Seed: seed}, {Fault: "kill"}}

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
@@ -65,9 +64,6 @@ type Search struct {
 	Failures []*Find
 	// Outcomes counts the generated runs by outcome.
 	Outcomes map[report.Outcome]int
-	// Situations counts how often each situation occurred. A situation is a fault, its target, and the
-	// other faults that were active when the fault began.
-	Situations map[string]int
 	// Effects records which kinds of fault take effect.
 	Effects Effects
 	// EventCoverage counts the faults that began at an event.
@@ -299,7 +295,7 @@ func (s *Search) ended(f Find, r Run) {
 		return
 	}
 	if s.Outcomes == nil {
-		s.Outcomes, s.Situations = map[report.Outcome]int{}, map[string]int{}
+		s.Outcomes = map[report.Outcome]int{}
 	}
 	r.Row = report.SuiteRun{Search: true, System: s.System, Workload: f.Config.Workload,
 		Seed: f.Config.Seed}
@@ -307,7 +303,7 @@ func (s *Search) ended(f Find, r Run) {
 	s.Outcomes[r.Row.Outcome]++
 	s.noteEarlyEnd(&r)
 	r.Keep = s.IsExample(&r.Row, r.Evidence)
-	s.countSituations(res.Report)
+	s.countFaults(res.Report)
 	if cause, ok := s.causeOf(&r.Row); ok && (s.Only == nil || s.Only.ShowsIn(r.Evidence)) {
 		if r.Find = s.find(cause); r.Find == nil || s.Only != nil {
 			f.Problem, f.First, f.target = cause, res, failure.TargetOf(r.Evidence, cause.Failure())
@@ -361,26 +357,12 @@ func (s *Search) causeOf(row *report.SuiteRun) (cause report.Problem, ok bool) {
 	return causes[max(slices.IndexFunc(causes, isNew), 0)], true
 }
 
-// countSituations counts the situations of a run, and the events, failpoints and effects of its
-// faults.
-func (s *Search) countSituations(rep *report.Report) {
+// countFaults counts the events, failpoints and effects of a run's faults.
+func (s *Search) countFaults(rep *report.Report) {
 	if rep == nil {
 		return
 	}
 	s.EventCoverage.add(rep.Faults)
 	s.Points.add(rep.Faults)
 	s.Effects.add(rep.Faults)
-	for i, f := range rep.Faults {
-		if f.Outcome != report.Installed {
-			continue
-		}
-		var concurrent []string
-		for j, other := range rep.Faults {
-			if i != j && other.Outcome == report.Installed && other.From <= f.From && f.From < other.To {
-				concurrent = append(concurrent, other.Name)
-			}
-		}
-		slices.Sort(concurrent)
-		s.Situations[f.Name+" on "+f.Target+" during "+strings.Join(slices.Compact(concurrent), ", ")]++
-	}
 }

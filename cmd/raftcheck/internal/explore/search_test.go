@@ -25,7 +25,7 @@ func invalidRun(checker, class string) run.Result {
 
 func TestFailuresAreGroupedByCause(t *testing.T) {
 	var fresh []string
-	s := Search{Replays: 2, Outcomes: map[report.Outcome]int{}, Situations: map[string]int{},
+	s := Search{Replays: 2, Outcomes: map[report.Outcome]int{},
 		Ended: func(r Run) {
 			if r.New {
 				fresh = append(fresh, r.Find.Name())
@@ -54,7 +54,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 
 // TestACrashDoesNotHideAnotherFailure has nodes that crash in each run.
 func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
-	s := Search{Outcomes: map[report.Outcome]int{}, Situations: map[string]int{}, Ended: func(Run) {}}
+	s := Search{Outcomes: map[report.Outcome]int{}, Ended: func(Run) {}}
 	crash := invalidRun("node-health", "node panicked")
 	both := invalidRun("node-health", "node panicked")
 	both.Report.Properties = append(both.Report.Properties,
@@ -73,7 +73,7 @@ func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 
 func TestFailFastDrawsNothingAfterAFind(t *testing.T) {
 	s := Search{Space: testSpace(), Replays: 1, FailFast: true, Outcomes: map[report.Outcome]int{},
-		Situations: map[string]int{}, Ended: func(Run) {},
+		Ended: func(Run) {},
 		Request: func(cfg config.Config, _ *nemesis.Schedule) (run.Request, error) {
 			return run.Request{Spec: run.Spec{Config: cfg}}, nil
 		}}
@@ -110,23 +110,11 @@ func TestFailFastWithoutReplaysInterruptsTheOtherRuns(t *testing.T) {
 	} {
 		stopped := false
 		s := Search{Replays: c.replays, FailFast: true, Outcomes: map[report.Outcome]int{},
-			Situations: map[string]int{}, Ended: func(Run) {}, stop: func() { stopped = true }}
+			Ended: func(Run) {}, stop: func() { stopped = true }}
 		s.ended(Find{}, Run{Result: c.found})
 		if stopped != c.want {
 			t.Errorf("%s: stopped: got %v", c.why, stopped)
 		}
-	}
-}
-
-func TestSituationsListOverlappingFaults(t *testing.T) {
-	s := Search{Situations: map[string]int{}}
-	kill := report.Fault{Name: "kill", Target: "leader", Outcome: report.Installed, From: 2, To: 4}
-	cut := report.Fault{Name: "cut", Target: "all", Outcome: report.Installed, From: 1, To: 3}
-	late := report.Fault{Name: "pause", Target: "all", Outcome: "skipped", From: 2, To: 3}
-	s.countSituations(&report.Report{Faults: []report.Fault{kill, cut, late}})
-	want := map[string]int{"kill on leader during cut": 1, "cut on all during ": 1}
-	if diff := cmp.Diff(want, s.Situations); diff != "" {
-		t.Error(diff)
 	}
 }
 

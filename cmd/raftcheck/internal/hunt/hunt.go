@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/scratch"
@@ -89,11 +90,13 @@ func Run(ctx context.Context, env run.Env, names []string, opts Options) error {
 	}
 	out, missed := h.env.Stdout, 0
 	fmt.Fprint(out, "| mutant | the mistake | found | median | by |\n|---|---|---|--:|---|\n")
-	for _, m := range all {
+	for i, m := range all {
 		if strings.HasPrefix(m.Note, "equivalent") { // no test can detect it
 			fmt.Fprintf(out, "| %s | %s | – | | %s |\n", m.ID, m.Title, m.Note)
 			continue
 		}
+		searches := (len(all) - i) * h.Searches
+		terminal.ProgressOf(ctx).SetDeadline(time.Now().Add(time.Duration(searches) * h.Budget))
 		finished, err := h.hunt(ctx, m)
 		h.finished = append(h.finished, finished...)
 		if ctx.Err() != nil {
@@ -120,7 +123,7 @@ func Run(ctx context.Context, env run.Env, names []string, opts Options) error {
 // hunt returns the searches for a bug. It reuses saved searches, and makes and saves the others.
 func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (finished []searchResult, err error) {
 	name := Name(m)
-	stop := campaign.Waiting(h.env.Stderr, "building "+name)
+	stop := campaign.Waiting(ctx, "building "+name)
 	image, err := Build(ctx, name, h.Runtime)
 	stop()
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/node/mutants"
@@ -26,6 +27,7 @@ func Score(
 		return err
 	}
 	fmt.Fprint(env.Stdout, "| mutant | the mistake | found by |\n|---|---|---|\n")
+	terminal.ProgressOf(ctx).ExpectRuns(len(all))
 	left, missed := all, 0
 	err = new(campaign.Campaign).Run(ctx, func() (*campaign.Job, error) {
 		if len(left) == 0 {

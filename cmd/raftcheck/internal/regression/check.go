@@ -37,8 +37,14 @@ func Check(
 	})
 	request, outcomes := explore.Requests(env), failure.Tally{}
 	var lines, dirs []string
+	left := 0
 	for _, t := range tests {
 		t.Runs = cmp.Or(runs, t.Runs)
+		left += t.Runs
+	}
+	for _, t := range tests {
+		terminal.ProgressOf(ctx).ExpectRuns(left)
+		left -= t.Runs
 		fmt.Fprintf(env.Stdout, "%s: %s\n", shell.Quote(t.Path), terminal.Count(t.Runs, "run"))
 		plan := campaign.Plan{Config: t.Config, System: t.system, Trusted: trusted,
 			Options: campaign.Options{Trust: opts.Trust}}

@@ -39,7 +39,7 @@ func coreWithin(
 ) (*history.History, check.Result, error) {
 	ctx, cancel := timing.WithBudget(ctx, time.Now().Add(limit))
 	defer cancel()
-	stop := campaign.Waiting(progress, "shrinking the history")
+	stop := campaign.Waiting(ctx, "shrinking the history")
 	core, row, err := Core(ctx, j)
 	stop()
 	switch {

@@ -26,7 +26,9 @@ const foundPlanRuns = 10
 func (r *replay) search(ctx context.Context, budget time.Duration, notFound error) error {
 	out := r.env.Stdout
 	fmt.Fprintf(out, "\nlooking for another plan that reproduces the failure, for up to %v\n", budget)
-	s, err := r.searchPlans(ctx, time.Now().Add(budget), r.Target)
+	until := time.Now().Add(budget)
+	terminal.ProgressOf(ctx).SetDeadline(until)
+	s, err := r.searchPlans(ctx, until, r.Target)
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}

@@ -124,7 +124,7 @@ func openReplay(
 	return r, plan.Announce(ctx, env)
 }
 
-// Campaign is [campaign.Plan.Campaign] for a campaign that says what it is waiting for.
+// Campaign is [campaign.Plan.Campaign] for a campaign that prints failures at once.
 func (r *replay) Campaign(until time.Time) campaign.Campaign {
 	c := r.Plan.Campaign(until)
 	c.Progress = r.env.Stderr
@@ -211,6 +211,7 @@ func (r *replay) run(ctx context.Context, n int) (*replayed, error) {
 	}
 	c := r.Campaign(time.Time{})
 	c.InOrder = true
+	terminal.ProgressOf(ctx).ExpectRuns(n)
 	err := errors.Join(trial.RunAll(ctx, &c, t), t.Err)
 	interrupted := ctx.Err() != nil
 	if interrupted {

@@ -118,14 +118,6 @@ func countOf(strike report.Fault) Count {
 	return Count{Tried: 1, Hit: 1}
 }
 
-// Covered returns the number of cells that this search has tried, and how many of them it has hit.
-func (p *Progress) Covered() (tried, hit int) {
-	for _, c := range p.current {
-		hit += min(c.Hit, 1)
-	}
-	return len(p.current), hit
-}
-
 // Table returns all cells for the page of a search, and says which of them k does not allow.
 func (p *Progress) Table(k Cluster) (table []report.Scenario) {
 	for _, c := range Cells() {

@@ -144,9 +144,6 @@ func TestTableSaysWhatHappened(t *testing.T) {
 			t.Errorf("%s: got %+v, want %+v", name, got[name], want)
 		}
 	}
-	if tried, hit := p.Covered(); tried != 3 || hit != 1 {
-		t.Errorf("%d scenarios were tried and %d hit, want 3 and 1", tried, hit)
-	}
 }
 
 func TestTheNextSearchBeginsWithOtherScenarios(t *testing.T) {

@@ -117,7 +117,7 @@ func ControlSetups(
 // digestOf identifies everything that determines which misbehaviour a setup can detect. The build
 // is not included.
 func (s *suite) digestOf(ctx context.Context, c controlled) (string, error) {
-	defer campaign.Waiting(s.env.Stderr, "preparing the build of "+report.Printable(c.System))()
+	defer campaign.Waiting(ctx, "preparing the build of "+report.Printable(c.System))()
 	inputs, err := c.spec.Inputs(ctx)
 	if err != nil {
 		return "", err

@@ -26,6 +26,7 @@ func (s *suite) printNewFailures(row *report.SuiteRun) {
 		id := [2]string{row.System, p.Failure()}
 		if p.Outcome == report.RunInvalid && p.Known == "" && !slices.Contains(s.printed, id) {
 			s.printed = append(s.printed, id)
+			s.progress.SetFailures(len(s.printed))
 			fmt.Fprintf(s.env.Stderr, "found   %s  %s\n", report.Printable(p.Failure()), row.Dir)
 		}
 	}

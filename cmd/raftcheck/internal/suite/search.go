@@ -36,8 +36,7 @@ type search struct {
 	followedUp  []string
 	noShrinking bool
 
-	began, lastStatus time.Time
-	printedRuns       int // the number of runs in the last status
+	began, lastSave time.Time
 	// refused are the options of the system with which nodes did not start, and which were reported.
 	refused []string
 }
@@ -118,7 +117,7 @@ func (x *search) identify(ctx context.Context) error {
 	if x.inputs != nil {
 		return nil
 	}
-	defer campaign.Waiting(x.night.env.Stderr, "preparing the build of "+report.Printable(x.System))()
+	defer campaign.Waiting(ctx, "preparing the build of "+report.Printable(x.System))()
 	inputs, err := x.pending.spec.Inputs(ctx)
 	if err == nil {
 		x.inputs = append([]tested.Input{}, x.night.withGroups(x.pending, inputs)...)
@@ -162,7 +161,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		x.followUp(ctx, until)
 		return nil
 	}
-	x.began, x.lastStatus, x.Space.Base.Seed = time.Now(), time.Now(), x.seed()
+	x.began, x.lastSave, x.Space.Base.Seed = time.Now(), time.Now(), x.seed()
 	x.Space.Budget = s.opts.Budget / time.Duration(len(s.searches))
 	x.Space.RememberStarted(s.summary.Started[x.System])
 	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, Patience: patience,
@@ -175,7 +174,6 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		err = x.Run(ctx)
 		more = !campaign.DiskFull(err) && x.followUp(ctx, until) && err == nil && !s.failedFast()
 	}
-	x.printStatus()
 	for _, text := range x.Effects.Missing() {
 		s.note("in the search of %s, %s", x.System, text)
 	}
@@ -195,8 +193,8 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 	return errors.Join(err, x.Save())
 }
 
-// statusInterval is how often a search prints and saves its progress.
-const statusInterval = 30 * time.Second
+// saveInterval is how often a search saves its progress.
+const saveInterval = 30 * time.Second
 
 // ended records a run of the search.
 func (x *search) ended(r explore.Run) {
@@ -216,9 +214,9 @@ func (x *search) ended(r explore.Run) {
 	}
 	x.addRow(x.pending.Group, r.Row, r.Keep)
 	x.noteStarted()
-	due := time.Since(x.lastStatus) > statusInterval
+	due := time.Since(x.lastSave) > saveInterval
 	if due {
-		x.printStatus()
+		x.lastSave = time.Now()
 	}
 	if due || r.Keep {
 		x.setReserve()
@@ -264,37 +262,4 @@ func (x *search) addRow(group string, row report.SuiteRun, keep bool) {
 	}
 	x.night.summary.Runs = append(x.night.summary.Runs, row)
 	x.night.printNewFailures(&row)
-}
-
-// printStatus prints the progress of the search, if a run has ended since the last call.
-func (x *search) printStatus() {
-	x.lastStatus = time.Now()
-	runs := 0
-	for _, n := range x.Outcomes {
-		runs += n
-	}
-	for _, f := range x.Failures {
-		runs += f.Tried
-	}
-	if runs == x.printedRuns {
-		return
-	}
-	x.printedRuns = runs
-	status := fmt.Sprintf("%s, %.1f per minute; %s; the cluster reached %s",
-		terminal.Count(runs, "run"), float64(runs)/time.Since(x.began).Minutes(),
-		terminal.Count(len(x.Failures), "distinct failure"),
-		terminal.Count(len(x.Situations), "situation"))
-	if n := x.EventCoverage.Covered(); n > 0 {
-		status += ", " + terminal.Count(n, "pair") + " of event and fault"
-	}
-	if n := x.Points.Covered(); n > 0 {
-		status += ", " + terminal.Count(n, "pair") + " of failpoint and fault"
-	}
-	if tried, hit := x.Scenarios.Covered(); tried > 0 {
-		status += fmt.Sprintf("; %s, %d hit", terminal.Count(tried, "scenario"), hit)
-	}
-	if n := x.CrashStates.Recovered; n > 0 {
-		status += "; " + terminal.Count(n, "crash state") + " recovered"
-	}
-	fmt.Fprintln(x.night.env.Stderr, status)
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
@@ -52,6 +53,8 @@ type suite struct {
 	// summary has a row for each run, and the results of earlier nights.
 	summary  *report.Suite
 	coverage nightCoverage
+	// progress is nil until the runs begin.
+	progress *terminal.Progress
 }
 
 // Run runs the suite in the file at path, prints its results, and writes them to opts.Out. Its
@@ -179,6 +182,7 @@ func (s *suite) note(format string, args ...any) {
 // such as a full disk.
 func (s *suite) runAll(ctx context.Context) (err error) {
 	s.announce()
+	s.startProgress(ctx)
 	grid := slices.DeleteFunc(slices.Clone(s.todo), func(r *suiteRun) bool { return r.test != nil })
 	if len(s.searches) == 0 {
 		until := s.deadline()
@@ -219,6 +223,7 @@ func (s *suite) runBeforeSearch(ctx context.Context, grid []*suiteRun, until tim
 // [campaign.IsFatal].
 func (s *suite) runListed(ctx context.Context, left []*suiteRun, until time.Time) error {
 	c := campaign.Campaign{AtOnce: s.opts.Jobs, Until: until, Progress: s.env.Stderr}
+	terminal.ProgressOf(ctx).ExpectRuns(len(left))
 	fatal := c.Run(ctx, func() (*campaign.Job, error) {
 		for len(left) > 0 {
 			r := left[0]
@@ -245,6 +250,20 @@ func (s *suite) runListed(ctx context.Context, left []*suiteRun, until time.Time
 		}
 	}
 	return fatal
+}
+
+// startProgress tells the command's progress how long the night may take.
+func (s *suite) startProgress(ctx context.Context) {
+	runs := len(s.todo)
+	for _, r := range s.todo {
+		if r.test != nil {
+			runs += r.test.Runs - 1
+		}
+	}
+	s.progress = terminal.ProgressOf(ctx)
+	s.progress.SetDeadline(s.deadline())
+	s.progress.ExpectRuns(runs)
+	s.progress.SetFailures(0)
 }
 
 // announce prints the number of runs, and for the first runs the reason for their position.

@@ -1,4 +1,4 @@
-// Package terminal detects terminals, and makes untrusted text safe to print.
+// Package terminal detects terminals, shows progress, and makes untrusted text safe to print.
 package terminal
 
 import (
@@ -35,6 +35,9 @@ func Width(w io.Writer) int {
 
 // fileOf returns the file to which w writes, if there is one.
 func fileOf(w io.Writer) (*os.File, bool) {
+	if g, ok := w.(guarded); ok {
+		w = g.to
+	}
 	if s, ok := w.(secret.Stream); ok {
 		w = s.To
 	}
