@@ -180,7 +180,7 @@ func (c Config) args(command, store string) []string {
 // explain describes the broken promises, and where to find details.
 func (r *Report) explain(failed error) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s", strings.ToUpper(string(r.Verdict)), r.Why)
+	fmt.Fprintf(&b, "%s: %s", strings.ToUpper(string(r.Verdict)), cmp.Or(r.Headline, r.Why))
 	if r.Failure != "" {
 		fmt.Fprintf(&b, "\nraftcheck failed: %s", r.Failure)
 	}
@@ -194,16 +194,23 @@ func (r *Report) explain(failed error) string {
 		if p.Verdict != Invalid {
 			continue
 		}
-		fmt.Fprintf(&b, "\n\nbroken promise %q: %s", p.Property, p.Reason)
+		text := p.Reason
 		if len(p.Findings) > 0 {
-			fmt.Fprintf(&b, "\n  %s", strings.ReplaceAll(p.Findings[0].Text, ". ", ".\n  "))
+			text = p.Findings[0].Text
 		}
+		for _, f := range p.Findings {
+			if summary, _, _ := strings.Cut(f.Text, "\n"); strings.HasSuffix(r.Headline, ". "+summary) {
+				text = "see above" + strings.TrimPrefix(f.Text, summary)
+				break
+			}
+		}
+		fmt.Fprintf(&b, "\n\nbroken promise %q: %s", p.Property, strings.ReplaceAll(text, "\n", "\n  "))
 	}
-	rerun := r.Run.Repeat // which needs no saved run
-	if artifactsHint() == "" {
-		rerun = cmp.Or(r.Run.Replay, rerun)
+	command := "rerun: " + r.Run.Repeat // which needs no saved run
+	if artifactsHint() == "" && r.Run.Replay != "" {
+		command = "replay: " + r.Run.Replay
 	}
-	fmt.Fprintf(&b, "\n\npage:  %s\nrerun: %s", filepath.Join(r.Run.Dir, "report.html"), rerun)
+	fmt.Fprintf(&b, "\n\npage:  %s\n%s", filepath.Join(r.Run.Dir, "report.html"), command)
 	return b.String() + artifactsHint()
 }
 

@@ -1,6 +1,8 @@
 package raftchecktest
 
-import "time"
+import (
+	"time"
+)
 
 // Verdict is the result of checking a promise or a run.
 type Verdict string
@@ -26,6 +28,8 @@ type Report struct {
 	Failure     string  `json:"failure"`
 	Interrupted bool    `json:"interrupted"`
 	Run         RunInfo `json:"run"`
+	// Headline names the first failure of an invalid run, and says what was observed.
+	Headline string `json:"headline"`
 	// Properties has a row for each promise.
 	Properties []Property `json:"properties"`
 	// Missing lists what the run was meant to test but did not.

@@ -31,7 +31,7 @@ var flagSections = []section{
 		"system system-option image binary dockerfile upgrade-to expect-build trust nodes runtime keep " +
 			newContainersFlag},
 	{"Clients", "workload time-limit rate concurrency load op-timeout"},
-	{"Faults", "measure faults plan seed fault-interval fault-duration long-fault " +
+	{"Faults", "measure faults plan seed fault-interval fault-duration long-fault quiet-time " +
 		"max-concurrent-faults keep-majority on-events event crash-states crash-points budget " +
 		"markdown"},
 	{"Promises", "reads consistency waive known recovery-limit availability-limit"},

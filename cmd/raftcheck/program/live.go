@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/cause"
 )
 
 // live shows the progress of a run: on a terminal as one line that updates itself, otherwise as a
@@ -109,7 +110,7 @@ func (l *live) say(format string, args ...any) {
 
 // anomaly prints the first violation as soon as it is found.
 func (l *live) anomaly(f *check.Finding) {
-	l.say("first anomaly, %s: %s", f.Headline(), f.Text)
+	l.say("first anomaly: %s. %s", cause.Title(f.Class, f.Node), f.Summary())
 }
 
 // erase removes the progress from the terminal.

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -22,11 +23,16 @@ func PrintResult(out io.Writer, label string, res run.Result) {
 	if res.Outcome() == report.RunValid {
 		return
 	}
+	fmt.Fprintf(out, "             %s\n", Headline(res))
+}
+
+// Headline says in one printable line why a run is not valid.
+func Headline(res run.Result) string {
 	why := fmt.Sprint(res.Failure)
 	if res.Report != nil && res.Outcome() != report.RunFailed {
-		why = res.Report.Why
+		why = cmp.Or(res.Report.Headline, res.Report.Why)
 	}
-	fmt.Fprintf(out, "             %s\n", terminal.Clip(why, 90))
+	return terminal.FirstLine(why)
 }
 
 // RemoveRun deletes the directory of a run that is not worth keeping.

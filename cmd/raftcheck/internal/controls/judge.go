@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/document"
 )
 
@@ -50,7 +51,11 @@ func isBroken(row check.Result) bool {
 
 // outcomeOf returns what follows from f, a finding of row that concerns the injected bug.
 func (t *trial) outcomeOf(row check.Result, f check.Finding) outcome {
-	found := fmt.Sprintf("%s [%s]", f.Headline(), row.Checker)
+	found := cause.DisplayName(f.Class)
+	if f.Node != "" {
+		found += " on " + f.Node
+	}
+	found += " [" + row.Checker + "]"
 	if row.Waived != "" {
 		name := row.Checker
 		if !slices.Contains(t.user.Promises.Waive, name) {

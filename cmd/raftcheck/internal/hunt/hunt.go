@@ -22,6 +22,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/scratch"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/runsdir"
 	"github.com/raftcheck/raftcheck/node/mutants"
 )
@@ -147,7 +148,7 @@ func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (finished []search
 		finished = append(finished, s)
 		how := "not found"
 		if s.Found != "" {
-			how = "found by " + s.Found
+			how = "found by " + failure.DisplayNameOf(s.Found)
 		}
 		fmt.Fprintf(h.env.Stderr, "%s, search %d of %d: %s after %v\n", name, i+1, h.Searches,
 			how, s.Took.Round(time.Second))
@@ -178,7 +179,7 @@ func (h *hunter) summarize(finished []searchResult) (found int, median, foundBy 
 	for _, s := range finished {
 		if took = append(took, s.Took.Seconds()); s.Found != "" {
 			found++
-			failures = append(failures, s.Found)
+			failures = append(failures, failure.DisplayNameOf(s.Found))
 		}
 	}
 	median, foundBy = "–", "–"

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
@@ -17,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/trial"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/shell"
 )
@@ -137,12 +139,13 @@ func (r *result) conclusion() (report.Outcome, string) {
 	switch {
 	case r.failed != nil:
 		what := "a promise is broken"
-		switch name := r.Failure(); {
+		switch name := r.DisplayName(); {
 		case name == "":
 		case r.failed.Row.Observed == failure.Shown:
 			what = fmt.Sprintf("the failure %q is back", name)
 		default:
-			what += fmt.Sprintf(", but the failure is not named %q; it may still be the same bug", name)
+			what += fmt.Sprintf(", but the failure is not the saved %q; it may still be the same bug",
+				name)
 		}
 		return report.RunInvalid, fmt.Sprintf("%s%s\n         raftcheck show %s", what,
 			buildOf(r.failed.Result), shell.Quote(r.failed.Dir))
@@ -157,4 +160,13 @@ func (r *result) conclusion() (report.Outcome, string) {
 			"passes", r.Rate, needed)
 	}
 	return report.RunValid, text
+}
+
+// DisplayName is [Test.Failure] as people read it.
+func (t *Test) DisplayName() string {
+	var names []string
+	for _, name := range t.Target.Names {
+		names = collect.AppendUnique(names, failure.DisplayNameOf(name))
+	}
+	return strings.Join(names, ", ")
 }

@@ -93,7 +93,7 @@ func (r *replay) runSavedStates(ctx context.Context, saved *store.Run) (shown bo
 		terminal.Count(len(states), "crash state"))
 	switch {
 	case row.Validity == check.Invalid:
-		fmt.Fprintf(out, "%s\n  %s\n  %s\n", row.Summary, terminal.Clip(row.Reason, 200), res.Dir)
+		fmt.Fprintf(out, "%s\n  %s\n  %s\n", row.Summary, terminal.FirstLine(row.Reason), res.Dir)
 		if r.OtherBuild {
 			fmt.Fprintln(out, "This is not a failure if this build no longer writes such a state.")
 		}

@@ -199,6 +199,6 @@ func (s *planShrinker) writeRegression(m measured) error {
 	}
 	fmt.Fprintf(s.env.Stdout, "\n%s\n%q occurred in %v runs of %v each; the chance that %d runs "+
 		"all miss it is below 1 in 200:\n  %s\n",
-		s.describe(m.candidate), t.Failure(), t.Rate, cfg.TimeLimit, t.Runs, command)
+		s.describe(m.candidate), t.DisplayName(), t.Rate, cfg.TimeLimit, t.Runs, command)
 	return nil
 }

@@ -85,9 +85,9 @@ func (r *replay) searchPlans(
 		Ended: func(res explore.Run) {
 			switch {
 			case res.New:
-				fmt.Fprintf(out, "  found  %s\n         %s\n", res.Dir, terminal.Clip(res.Report.Why, 90))
+				fmt.Fprintf(out, "  found  %s\n         %s\n", res.Dir, campaign.Headline(res.Result))
 			case res.Failure != nil:
-				fmt.Fprintf(out, "  failed %s\n         %s\n", res.Dir, terminal.Clip(res.Failure.Error(), 90))
+				fmt.Fprintf(out, "  failed %s\n         %s\n", res.Dir, terminal.FirstLine(res.Failure.Error()))
 			default:
 				campaign.RemoveRun(res.Result)
 			}

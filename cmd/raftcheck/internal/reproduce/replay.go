@@ -262,7 +262,7 @@ func (r *replay) printRate(out io.Writer, p *replayed) {
 	fmt.Fprintln(out)
 	if n := p.outcomes.Made() - rate.Runs; n > 0 {
 		fmt.Fprintf(out, "not counted: %s that could not have shown the failure (%s)\n",
-			terminal.Count(n, "run"), terminal.Clip(p.proof.Why, 200))
+			terminal.Count(n, "run"), terminal.FirstLine(p.proof.Why))
 	}
 	if rate.Runs == 0 || r.Config.Control != "" {
 		return

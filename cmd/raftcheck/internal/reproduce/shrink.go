@@ -21,6 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/runsdir"
 )
 
@@ -138,8 +139,9 @@ func writeCore(
 		fmt.Fprintf(out, "client operations alone do not prove the run's first finding (%s); showing "+
 			"the next finding\n\n", first.Checker)
 	}
-	text := strings.ReplaceAll(row.Findings[0].Text, ". ", ".\n  ") // a line for each sentence
-	fmt.Fprintf(out, "%s: %s\n\n", row.Checker, text)
+	f := row.Findings[0]
+	text := cause.Title(f.Class, f.Node) + ". " + strings.ReplaceAll(f.Text, "\n", "\n  ")
+	fmt.Fprintf(out, "%s\n\n", terminal.Sanitize(text))
 	fmt.Fprintf(out, "%d of %d operations prove it: raftcheck check %s\n", countOperations(core),
 		countOperations(j.History), path)
 	return nil

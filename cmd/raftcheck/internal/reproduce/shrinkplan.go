@@ -72,7 +72,7 @@ func shrinkPlan(
 	}
 	fmt.Fprintf(out, "\nshrinking the plan for up to %v, with up to %d clusters at once; a plan "+
 		"fails\nif a run shows %q again\n\nrun  faults  rounds\n", s.budget.Round(time.Second),
-		s.campaign.AtOnce, s.target.Names[0])
+		s.campaign.AtOnce, failure.DisplayNameOf(s.target.Names[0]))
 	best := s.race(ctx, s.budget/2)
 	if best == nil && s.findOtherPlan(ctx) {
 		// That plan has just failed, so it is worth measuring even if no time is left for a race.
@@ -256,7 +256,7 @@ func (s *planShrinker) runAll(
 			case res.Failure != nil:
 				word = "error"
 			case res.Outcome() == report.RunInvalid:
-				word, where = "other", res.Dir+"  "+terminal.Clip(report.Printable(res.Report.Why), 60)
+				word, where = "other", res.Dir+"  "+campaign.Headline(res)
 			default:
 				campaign.RemoveRun(res)
 			}

@@ -38,11 +38,12 @@ func ShareLimits(builds [2]*config.Config, elections [2]time.Duration) {
 }
 
 func addLimitFlags(f *pflag.FlagSet, cfg *config.Config) {
-	f.Var(recoveryFlag(cfg), "recovery-limit", "how soon after the last fault heals every node and "+
-		"key must be available;\nauto is 8 election timeouts plus 1s, "+
-		"capped at the larger of 15s and 4 timeouts")
-	f.Var(availabilityFlag(cfg), "availability-limit", "longest allowed outage with a quorum; "+
-		"0 for no limit;\nauto is as for --recovery-limit, with 10s in place of 15s")
+	const auto = "auto allows 8 election timeouts plus 1s, but at most %s or 4 election timeouts, " +
+		"whichever is longer"
+	f.Var(recoveryFlag(cfg), "recovery-limit", "fail if a node or key is still unavailable this long "+
+		"after the last fault has healed.\n"+fmt.Sprintf(auto, "15s"))
+	f.Var(availabilityFlag(cfg), "availability-limit", "fail if the cluster has a quorum but does "+
+		"not serve clients for this long.\n0 turns the check off. "+fmt.Sprintf(auto, "10s"))
 }
 
 // autoLimit is the argument of a limitFlag for a limit that follows the election timeout.

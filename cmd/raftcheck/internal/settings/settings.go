@@ -19,8 +19,7 @@ import (
 var Example string
 
 // Flags returns a flag for each setting, which writes to cfg. Fields of cfg without a flag keep
-// their value. In a file, a setting has the name of its flag with underscores for dashes. --help
-// omits the flags that are rarely needed.
+// their value. In a file, a setting has the name of its flag with underscores for dashes.
 func Flags(cfg *config.Config) *pflag.FlagSet {
 	f := pflag.NewFlagSet("settings", pflag.ContinueOnError)
 	f.SortFlags = false
@@ -31,8 +30,8 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 		"faults and families from raftcheck list, or default, all or none")
 	f.StringVar(&cfg.Plan, "plan", cfg.Plan, "a YAML file with the faults and their times")
 	f.DurationVar(&cfg.TimeLimit, "time-limit", cfg.TimeLimit,
-		"how long clients work; extended by up to 5m if a busy machine delays the faults.\n"+
-			"Without this flag or fault times, a cluster that boots or elects slowly gets more time")
+		"how long clients work. A busy machine that delays the faults adds up to 5m.\n"+
+			"A slow cluster also gets more time, unless you set this flag or the times of faults")
 	f.Float64Var(&cfg.Rate, "rate", cfg.Rate, "total operations per second of all clients")
 	f.Var(loadFlag{&cfg.Load}, "load", "shape of the load, as comma-separated name=value pairs: "+
 		strings.Join(config.LoadNames(), ", "))
@@ -87,8 +86,7 @@ func Flags(cfg *config.Config) *pflag.FlagSet {
 	f.DurationVar(&cfg.CheckLimit, "check-limit", cfg.CheckLimit,
 		"time limit for checking the history")
 	f.IntVar(&cfg.NodeLogLimit, "node-log-limit", cfg.NodeLogLimit,
-		"size limit for each node's log, in MiB; the middle of a longer log is dropped; 0 for no limit")
-	_ = f.MarkHidden("quiet-time") // the flag exists
+		"size limit for each node's log in MiB, or 0 for no limit. A longer log loses its middle")
 	return f
 }
 

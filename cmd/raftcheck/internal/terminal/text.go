@@ -3,6 +3,7 @@ package terminal
 import (
 	"fmt"
 	"io"
+	"strings"
 )
 
 // Clip shortens s to n characters, with an ellipsis if it was longer.
@@ -26,4 +27,10 @@ func Count(n int, noun string) string {
 		noun += "s"
 	}
 	return fmt.Sprintf("%d %s", n, noun)
+}
+
+// FirstLine returns the sanitized first line of a finding, a reason or an error: its summary.
+func FirstLine(text string) string {
+	first, _, _ := strings.Cut(text, "\n")
+	return Sanitize(first)
 }

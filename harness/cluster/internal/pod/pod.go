@@ -213,7 +213,7 @@ func (p *Pod) isFrozen() bool {
 
 // Limit implements [cluster.Limiter].
 func (p *Pod) Limit(ctx context.Context, l cluster.Limits) error {
-	return p.change(fmt.Sprintf("set limits of %+v on", l), func() error {
+	return p.change("set the CPU and memory limits of", func() error {
 		if l.CPU < 0 || l.Memory < 0 || math.IsNaN(l.CPU) {
 			return errors.New("limits cannot be negative")
 		}

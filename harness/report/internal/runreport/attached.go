@@ -24,9 +24,9 @@ func attachedFacts(r *Report) []render.Fact {
 	for _, row := range r.Properties {
 		switch {
 		case strings.HasPrefix(row.Checker, "trace-") || row.Checker == "re-execution":
-			hidden = collect.AppendUnique(hidden, "traces")
+			hidden = collect.AppendUnique(hidden, "Raft's internal rules")
 		case row.Validity == check.NotObservable && row.Waived == "":
-			hidden = append(hidden, row.Checker)
+			hidden = collect.AppendUnique(hidden, name(row))
 		case row.Checker == check.NodeHealth{}.Name():
 			hidden = append(hidden, "exits of nodes")
 		}

@@ -40,7 +40,7 @@ func TestTheSimplestFindingComesFirstAndAdviceLast(t *testing.T) {
 		t.Fatal(err)
 	}
 	rest := out.String()
-	for _, part := range []string{"A read returned older data", "Short.", "Long.", "Longer.",
+	for _, part := range []string{"Stale read. Short.", "Long.", "Longer.",
 		"verdict", "--reads"} {
 		var found bool
 		if _, rest, found = strings.Cut(rest, part); !found {

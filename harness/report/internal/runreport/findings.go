@@ -8,6 +8,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
@@ -15,11 +16,12 @@ import (
 type finding struct {
 	check.Finding
 	// Title begins the headline, as in "Stale read on n1". The summary follows it.
-	Title   string
-	checker string
-	broken  bool // the promise is broken, not undecided
-	index   int
-	nth     int // its position among the findings of its class
+	Title    string
+	checker  string
+	property string
+	broken   bool // the promise is broken, not undecided
+	index    int
+	nth      int // its position among the findings of its class
 }
 
 // findings returns the findings in the order of the report. Findings of broken promises come before
@@ -40,7 +42,7 @@ func (r *Report) findings() (all []finding) {
 			first := len(all)
 			for i, f := range row.Findings {
 				all = append(all, finding{Finding: f, checker: row.Checker, broken: v == check.Invalid,
-					index: i})
+					property: row.Property, index: i})
 			}
 			slices.SortStableFunc(all[first:], compareFindings)
 			seen := map[string]int{}
@@ -115,6 +117,23 @@ func (f finding) Sentences() []string {
 		}
 	}
 	return lines
+}
+
+// titledSummary returns the headline that people read.
+func (f finding) titledSummary() string {
+	return strings.TrimSpace(f.Title + ". " + f.Sentences()[0])
+}
+
+// leadingFindings returns the first finding of each kind of failure that broke a promise.
+func (r *Report) leadingFindings() (leading []finding) {
+	for _, f := range r.findings() {
+		if f.broken {
+			collect.FindOrAdd(&leading, f, func(o finding) bool {
+				return failure.NameOf(o.Class) == failure.NameOf(f.Class) || o.Title == f.Title
+			})
+		}
+	}
+	return leading
 }
 
 // byCause returns the rows sorted by the distance of their nearest finding from the root cause.

@@ -37,26 +37,41 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 	if r.Unhealed != "" {
 		s.Add(render.NewCase(s.Name, "heal", failure.Failed, "harness", r.Failure, r.Unhealed))
 	}
+	findings := r.findings()
 	for _, res := range r.Properties {
 		outcome, kind := failure.Outcome(res.Validity.String()), res.Validity.String()
 		if res.Validity == check.NotObservable {
 			outcome = failure.Known
 		}
-		found := "\n"
-		for _, f := range res.Findings {
-			found += f.Headline() + ": " + f.Text + "\n"
-		}
+		message, found := junitTexts(res, findings)
 		c := render.NewCase(s.Name, cmp.Or(res.Property, res.Checker), outcome, kind,
-			notice+res.Reason, found)
+			notice+message, found)
 		c.Out = res.Summary
 		s.Add(c)
 	}
 	o := OutcomeOf(r)
-	c := render.NewCase(s.Name, "verdict", o, string(o), notice+r.Why, "")
+	c := render.NewCase(s.Name, "verdict", o, string(o), notice+cmp.Or(r.Headline, r.Why), "")
 	if o == failure.Failed {
 		c = render.NewCase(s.Name, "verdict", o, "harness", r.Failure, "")
 	}
 	c.Out = cmp.Or(r.Run.Replay, r.Run.Repeat)
 	s.Add(c)
 	return render.WriteJUnit(w, s)
+}
+
+// junitTexts returns the message and the body of a row's case, given the findings of the run.
+func junitTexts(row check.Result, all []finding) (message, body string) {
+	texts := []string{""}
+	for _, f := range all {
+		if f.broken && f.checker == row.Checker && f.property == row.Property {
+			message = cmp.Or(message, f.titledSummary())
+			texts = append(texts, f.Title+". "+f.Text)
+		}
+	}
+	if message == "" {
+		for _, f := range row.Findings {
+			texts = append(texts, f.Text)
+		}
+	}
+	return cmp.Or(message, row.Reason), strings.Join(texts, "\n") + "\n"
 }

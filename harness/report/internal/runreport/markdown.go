@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
@@ -60,22 +59,29 @@ func (b *markdown) section(title, caption string, lines []string) {
 	b.WriteString(render.FencedLines(lines, "text", ""))
 }
 
-// markdownFinding writes the title, the first finding, and a line for each other class of finding.
+// markdownFinding writes the headline, the replay command, the evidence, and a line for each other
+// class of finding.
 func (r *Report) markdownFinding(b *markdown) {
 	fs := r.findings()
 	if len(fs) == 0 || !fs[0].broken {
 		fmt.Fprintf(b, "# %s: %s\n", VerdictWord(r), render.CodeSpan(r.about()))
 		b.section("Reason", "", first(VerdictReasons(r), markdownSentences))
+		r.markdownReplay(b)
 		return
 	}
 	f, e := fs[0], r.evidenceOf(fs[0])
 	fmt.Fprintf(b, "# %s: %s\n\nraftcheck found this in a run of %s.\n", VerdictWord(r),
-		render.CodeSpan(failure.Headline(f.Finding)), render.CodeSpan(r.about()))
-	b.section("Finding", "", first(f.Sentences(), markdownSentences))
-	if len(f.Source) > 0 {
-		e.Operations = first(f.Source, evidenceCalls)
+		render.CodeSpan(f.titledSummary()), render.CodeSpan(r.about()))
+	r.markdownReplay(b)
+	b.section("Finding", "", first(f.Sentences()[1:], markdownSentences))
+	var operations []string
+	for _, text := range r.markedOperations(f) {
+		operations = append(operations, strings.Split(text, "\n")...)
 	}
-	b.section("Evidence", "", e.Operations)
+	if len(f.Source) > 0 {
+		operations = first(f.Source, evidenceCalls)
+	}
+	b.section("Evidence", "", operations)
 	if _, known := r.timeOf(f); !known && r.merged != nil {
 		b.section("Faults", "The finding has no timestamp, so these are the faults around the log "+
 			"lines below.",
@@ -84,17 +90,15 @@ func (r *Report) markdownFinding(b *markdown) {
 	b.section("Faults", "", e.Faults)
 	var others []string
 	for _, o := range fs[1:] {
-		if text := sentences(o.Text); o.broken && o.nth == 0 {
-			others = append(others, phrase.Truncate(
-				failure.Headline(o.Finding)+": "+strings.Join(text, " "), maxLogLine))
+		if o.broken && o.nth == 0 {
+			others = append(others, o.titledSummary())
 		}
 	}
 	b.section("Other findings in this run", "They may be consequences of the first finding.",
 		first(others, markdownFindings))
 }
 
-// markdownRun writes the notes, the build and the settings, and the commands that reproduce the
-// run.
+// markdownRun writes the notes, the build and the settings, and the command with all flags.
 func (r *Report) markdownRun(b *markdown) {
 	notes := slices.Concat([]string{render.Prefixed("CONTROL: ", r.Planted)}, r.Timeouts, r.Notes,
 		[]string{r.advice()}, serviceNotes(r))
@@ -106,15 +110,20 @@ func (r *Report) markdownRun(b *markdown) {
 		}
 	}
 	b.section("Build and settings", "", facts)
-	var commands []string
-	if r.Run.Repeat != "" {
-		commands = append(commands, r.Run.Repeat)
+	if r.Run.Replay != "" && r.Run.Repeat != "" {
+		b.section("Rerun", "Without the saved run, this command generates the same plan.",
+			[]string{r.Run.Repeat})
 	}
+}
+
+// markdownReplay writes the shortest command that reproduces the run.
+func (r *Report) markdownReplay(b *markdown) {
 	if r.Run.Replay != "" {
-		commands = append(commands, "# or, with the saved run:", r.Run.Replay)
+		b.section("Replay", "", []string{r.Run.Replay})
+	} else if r.Run.Repeat != "" {
+		b.section("Rerun", "Timing differs between runs, so you may need several attempts.",
+			[]string{r.Run.Repeat})
 	}
-	b.section("To reproduce", "Timing differs between runs, so you may need several attempts.",
-		commands)
 }
 
 // first returns up to most lines. If it leaves lines out, its last line says so.

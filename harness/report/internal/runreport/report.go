@@ -110,6 +110,8 @@ type Report struct {
 	// Verdict is the overall verdict, and Why explains it.
 	Verdict check.Validity `json:"verdict"`
 	Why     string         `json:"why,omitempty"`
+	// Headline names the first failure and says what was observed; empty unless the run is invalid.
+	Headline string `json:"headline,omitempty"`
 	// KeptReads is the promise about reads that the run keeps, if only stale reads make it invalid.
 	KeptReads string `json:"kept_reads,omitempty"`
 	// Failure describes a failure of the harness itself.
@@ -218,6 +220,7 @@ func Build(in Input) *Report {
 	if r.Tested != nil {
 		r.Tested.Service = testedService(r)
 	}
+	r.Headline = invalidHeadline(r)
 	r.merged = r.mergeLogs(in.Dir, h)
 	return r
 }

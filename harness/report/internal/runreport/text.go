@@ -10,7 +10,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -104,7 +103,7 @@ func (t *textWriter) para(indent, s string) {
 		return
 	}
 	for _, l := range wrap(render.Plain(s), t.prose-len(indent)) {
-		t.line(indent + l)
+		t.line(indent + render.Inert(l))
 	}
 }
 
@@ -150,63 +149,6 @@ func (t *textWriter) table(rows []check.Result) {
 	}
 	for _, u := range unseen {
 		t.para("  ", "not observable, "+u.Why+": "+render.List(u.Names))
-	}
-}
-
-func (t *textWriter) findings(r *Report, opt Options) {
-	fs := r.findings()
-	shown := min(textFindings, len(fs))
-	if opt.All {
-		shown = len(fs)
-	}
-	for i, f := range fs[:shown] {
-		t.finding(f, r.evidenceOf(f))
-		if m := r.momentOf(f); m != nil && opt.Timeline {
-			t.moment(m, r, timelineRows)
-		}
-		if i == 0 {
-			t.mergedLog(r.merged, textLogLines)
-		}
-	}
-	if more := len(fs) - shown; more > 0 {
-		t.line("")
-		t.linef("  and %d more", more)
-	}
-}
-
-func (t *textWriter) finding(f finding, e evidence) {
-	t.line("")
-	t.line("  " + render.Plain(failure.Headline(f.Finding)))
-	for _, s := range f.Sentences() {
-		t.para("    ", s)
-	}
-	if len(f.Source) == 0 { // the file of another tool has its own lines
-		t.list("Evidence", e.Operations)
-	}
-	if len(f.Ops) > 0 && len(f.Source) == 0 {
-		var ops []string
-		for _, op := range f.Ops {
-			ops = append(ops, fmt.Sprint(op))
-		}
-		t.para("    ", "operations "+render.ListFirst(ops, 12))
-	}
-	for _, s := range f.Source {
-		t.line("    " + render.Plain(s)) // not wrapped, so that it can be searched for
-	}
-	t.list("Faults", e.Faults)
-}
-
-// list writes a titled list below a finding, unless it is empty.
-func (t *textWriter) list(title string, items []string) {
-	if len(items) > 0 {
-		t.line("    " + title + ":")
-	}
-	for _, item := range items {
-		indent := "    - "
-		for _, l := range wrap(render.Plain(item), t.prose-len(indent)) {
-			t.line(indent + l)
-			indent = "      "
-		}
 	}
 }
 
@@ -301,9 +243,9 @@ func (t *textWriter) faultReasons(fs []Fault) {
 // first.
 func (t *textWriter) end(r *Report) {
 	t.line("")
-	t.notes(r)
+	t.notes(serviceNotes(r))
 	t.fact("build", render.Plain(tested.Describe(r.Run.Builds)))
-	t.fact("rerun", render.Copyable(cmp.Or(r.Run.Replay, r.Run.Repeat)))
+	t.replay(r)
 	t.fact("recheck", render.Copyable(r.Run.Recheck))
 	if r.Run.Dir != "" {
 		t.fact("report", render.Copyable(filepath.Join(r.Run.Dir, "report.html")))
@@ -313,16 +255,29 @@ func (t *textWriter) end(r *Report) {
 	}
 	t.limits(r)
 	indent := "  " + t.paint(OutcomeOf(r), VerdictWord(r)) + "  "
-	for _, why := range VerdictReasons(r) {
+	reasons := VerdictReasons(r)
+	if fs := r.leadingFindings(); len(fs) > 0 { // the report began with the headline
+		reasons = []string{fs[0].Title + "; broken: " + brokenPromises(r)}
+	}
+	for _, why := range reasons {
 		for _, l := range wrap(render.Plain(why), t.prose-len(VerdictWord(r))-4) {
 			t.line(indent + l)
 			indent = strings.Repeat(" ", len(VerdictWord(r))+4)
 		}
 	}
-	if len(VerdictReasons(r)) == 0 {
+	if len(reasons) == 0 {
 		t.line(indent)
 	}
 	t.para("  ", r.advice())
+}
+
+// replay writes the command that replays the run, or else the command that makes it from flags.
+func (t *textWriter) replay(r *Report) {
+	if r.Run.Replay != "" {
+		t.fact("replay", render.Copyable(r.Run.Replay))
+	} else {
+		t.fact("rerun", render.Copyable(r.Run.Repeat))
+	}
 }
 
 // limits writes a warning if the verdict is based on an incomplete run, or a wait timed out.

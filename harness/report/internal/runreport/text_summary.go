@@ -12,39 +12,33 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/collect"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 // summaryReasons is the number of lines that say why a run is not valid, and summaryRows is the
 // number of operations or log lines shown around the first finding.
 const (
-	summaryReasons = 3
+	summaryReasons = 4
 	summaryRows    = 8
 )
 
 // summary writes the most important results in about a dozen lines. If the run is not valid, it
-// adds the reasons and the first finding.
+// adds the first finding or the reasons.
 func (t *textWriter) summary(r *Report, opt Options) {
 	t.line(t.paint(OutcomeOf(r), VerdictWord(r)) + "  " + render.Plain(r.about()))
-	if VerdictWord(r) != "VALID" {
+	if fs := r.leadingFindings(); r.Verdict == check.Invalid && len(fs) > 0 {
+		t.failures(r, fs)
+	} else {
 		t.reasons(r)
 	}
-	if fs := r.findings(); r.Verdict == check.Invalid && len(fs) > 0 {
-		t.finding(fs[0], r.evidenceOf(fs[0]))
-		if cause.IsOutage(fs[0].Class) { // failed operations say less than the logs
-			t.mergedLog(r.merged, summaryRows)
-		} else if m := r.momentOf(fs[0]); m != nil {
-			t.moment(m, r, summaryRows)
-		}
-	}
-	t.line("")
 	t.fact("promises", countPromises(r.Properties))
 	for _, row := range r.Properties {
 		switch {
 		case row.Waived != "":
-			t.fact("waived", render.Plain(phrase.Truncate(
-				name(row)+strings.TrimPrefix(row.Reason, "waived"), t.prose-factIndent)))
+			t.wrappedFact("waived", name(row)+strings.TrimPrefix(withoutQuote(row.Reason), "waived"))
+		case row.Checker == check.CrashStates{}.Name():
+			t.wrappedFact("disks", cmp.Or(row.Summary, "crash states were not checked: "+row.Reason))
 		case row.Checker == staleReads:
 			t.fact("reads", render.Plain(row.Summary))
 		}
@@ -67,10 +61,10 @@ func (t *textWriter) summary(r *Report, opt Options) {
 	}
 	t.fact("outage", r.outage())
 	t.fact("service", render.Plain(availabilityChecked(r)))
-	t.notes(r)
+	t.briefNotes(r)
 	if VerdictWord(r) != "VALID" {
 		t.fact("build", render.Plain(tested.Describe(r.Run.Builds)))
-		t.fact("rerun", render.Copyable(cmp.Or(r.Run.Replay, r.Run.Repeat)))
+		t.replay(r)
 	}
 	if r.Run.Dir != "" {
 		t.fact("report", render.Copyable(filepath.Join(r.Run.Dir, "report.html")))
@@ -128,13 +122,6 @@ func (t *textWriter) fact(label, s string) {
 	}
 }
 
-// notes writes the [serviceNotes] as wrapped facts.
-func (t *textWriter) notes(r *Report) {
-	for _, note := range serviceNotes(r) {
-		t.wrappedFact("note", note)
-	}
-}
-
 // wrappedFact writes a fact that may need several lines.
 func (t *textWriter) wrappedFact(label, text string) {
 	for _, line := range wrap(render.Plain(text), t.prose-factIndent) {
@@ -143,25 +130,35 @@ func (t *textWriter) wrappedFact(label, text string) {
 	}
 }
 
-// reasons says why a run is not valid. Each broken promise gets one line, since the first finding
-// follows.
+// failures writes the first finding with its evidence, and the titles of the other findings.
+func (t *textWriter) failures(r *Report, leading []finding) {
+	f := leading[0]
+	t.finding(r, f)
+	if cause.IsOutage(f.Class) { // failed operations say less than the logs
+		t.mergedLog(r.merged, summaryRows)
+	} else if m := r.momentOf(f); m != nil {
+		t.moment(m, f, r, summaryRows)
+	}
+	t.line("")
+	var others []string
+	for _, o := range leading[1:] {
+		others = append(others, o.Title)
+	}
+	t.wrappedFact("also", strings.Join(others, "; "))
+	t.wrappedFact("broken", brokenPromises(r))
+}
+
+// reasons says why a run is not valid, between empty lines.
 func (t *textWriter) reasons(r *Report) {
+	t.line("")
 	why := VerdictReasons(r)
-	if len(why) > 0 {
-		t.line("")
+	if OutcomeOf(r) == failure.Valid || len(why) == 0 {
+		return
 	}
-	for _, reason := range why[:min(summaryReasons, len(why))] {
-		lines := wrap(render.Plain(reason), t.prose-len("   ..."))
-		if r.Verdict == check.Invalid && len(lines) > 1 {
-			lines = []string{lines[0] + " ..."}
-		}
-		for _, l := range lines {
-			t.line("  " + l)
-		}
+	for _, reason := range first(why, summaryReasons) {
+		t.steps("  ", strings.Split(reason, "\n"))
 	}
-	if more := len(why) - summaryReasons; more > 0 {
-		t.linef("  and %d more", more)
-	}
+	t.line("")
 }
 
 // countPromises counts the promises by verdict, the worst first.

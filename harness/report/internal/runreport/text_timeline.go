@@ -2,11 +2,13 @@ package runreport
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 const (
@@ -19,7 +21,7 @@ const (
 
 // moment draws the timeline around a violation. Operations are bars, in the order in which they
 // started, and most limits their number. The leaders and the faults are drawn below them.
-func (t *textWriter) moment(m *Moment, r *Report, most int) {
+func (t *textWriter) moment(m *Moment, of finding, r *Report, most int) {
 	from, to := m.focus()
 	rows, others := m.rows(from, to, most)
 	a := &axis{from: from, to: max(to, from+1)}
@@ -35,12 +37,17 @@ func (t *textWriter) moment(m *Moment, r *Report, most int) {
 		what = "key " + render.Plain(m.Key)
 	}
 	t.linef("  Operations on %s, %s s to %s s", what, render.Seconds(from), render.Seconds(to))
-	t.line("  > evidence   | [==] ok   x [xx] fail: did not happen   " +
-		"[??? info: may have happened")
+	marks := "  > evidence"
+	if slices.ContainsFunc(rows, of.blames) {
+		marks += "   ! wrong"
+	}
+	t.line(marks + "   | [==] ok   x [xx] fail: did not happen   [??? info: may have happened")
 	t.line(names + a.ticks())
 	for _, c := range rows {
 		mark := " "
-		if c.Evidence {
+		if of.blames(c) {
+			mark = t.paint(failure.Invalid, "!")
+		} else if c.Evidence {
 			mark = ">"
 		}
 		text := render.Plain(c.Text)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
@@ -33,8 +34,9 @@ func VerdictWord(r *Report) string {
 	return strings.ToUpper(string(OutcomeOf(r)))
 }
 
-// VerdictReasons returns the reasons of the verdict: a line for each promise that decided it, the
-// nearest to the root cause first, or else the overall reason.
+// VerdictReasons returns the reasons of the verdict: the headline of each failure, the nearest to
+// the root cause first, and the reason of each other promise that decided it, or else the overall
+// reason.
 func VerdictReasons(r *Report) []string {
 	switch OutcomeOf(r) {
 	case failure.Failed:
@@ -48,8 +50,11 @@ func VerdictReasons(r *Report) []string {
 			"Every observable promise was tested and kept.")}
 	}
 	var all []string
+	for _, f := range r.leadingFindings() {
+		all = append(all, f.titledSummary())
+	}
 	for _, res := range byCause(r.Properties) {
-		if res.Validity == r.Verdict {
+		if res.Validity == r.Verdict && (r.Verdict != check.Invalid || len(res.Findings) == 0) {
 			// Prefer the term: the text of a promise would contradict the finding that follows it.
 			name := cmp.Or(res.Term, res.Checker, res.Property)
 			all = append(all, name+": "+cmp.Or(res.Reason, res.Summary))
@@ -59,6 +64,26 @@ func VerdictReasons(r *Report) []string {
 		all = append(all, r.Why)
 	}
 	return all
+}
+
+// invalidHeadline returns the first reason of an invalid run, or "".
+func invalidHeadline(r *Report) string {
+	if all := VerdictReasons(r); r.Verdict == check.Invalid && len(all) > 0 {
+		return all[0]
+	}
+	return ""
+}
+
+// brokenPromises names the broken promises, the nearest to the root cause first.
+func brokenPromises(r *Report) string {
+	var names []string
+	for _, row := range byCause(r.Properties) {
+		if row.Validity == check.Invalid {
+			// Prefer the term: the text of a promise would read as if it had been kept.
+			names = collect.AppendUnique(names, cmp.Or(row.Term, row.Checker, row.Property))
+		}
+	}
+	return render.List(names)
 }
 
 // about describes the run in one line.
