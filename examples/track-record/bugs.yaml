@@ -652,7 +652,7 @@
     The follower refuses a batch of a pipeline, and the leader sends it only heartbeats from then on.
     The logs match those of the report; the leader's goroutines were not examined.
   finds: never caught up
-  besides: '^duplicate: |Clients tried'
+  besides: '^duplicate: |Failed requests'
   test: >-
     raftcheck test --system examples/rqlite.yaml --binary bin/rqlite-VERSION
     --system-option data=/rqlite/file --rate 300 --concurrency 10n --time-limit 12s

@@ -53,46 +53,42 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 		res.Reason = fmt.Sprintf("no limit on outages was set: longest outage: %.3f s, at %s",
 			longest.Length().Seconds(), phrase.Time(longest.From))
 	case len(proved) > 0 && run.OwesFirstWrite() && proved[0].Access != service.Reads:
-		res.Validity, res.Reason = Invalid, "the store accepted no write"
 		res.Findings = []Finding{noWriteFinding(in, &proved[0])}
 	case len(proved) > 0:
-		res.Validity = Invalid
-		res.Reason = fmt.Sprintf("for %.3f s no %s succeeded although a majority could communicate; "+
-			"the limit is %.3f s", proved[0].Counted.Length().Seconds(), whatFailed(&proved[0]),
-			limit.Seconds())
 		threads := endedThreads(ctx, in, in.Promises.Nodes...)
 		for _, o := range proved {
 			res.Findings = append(res.Findings, unavailableFinding(in, &o, threads))
 		}
 	case len(unproved) > 0 && unproved[0].Verdict == outage.Undecided:
-		o := &unproved[0]
-		res.Validity = Unknown
-		res.Reason = fmt.Sprintf("for %.3f s from %s no %s succeeded although a majority could "+
-			"communicate; but %s", o.Counted.Length().Seconds(), phrase.Time(o.Counted.From),
-			whatFailed(o), o.Decisive().Reason)
+		why := outageUndecided(&unproved[0])
+		res.Validity, res.Reason, res.Code = Unknown, why.Text, why.Code
 	case len(run.Requests) == 0 || checked == 0 && worked > 0:
 		res.Validity, res.Reason = NotObservable, "no operation ran while a majority could communicate"
+	}
+	if len(res.Findings) > 0 {
+		res.Validity, res.Reason = Invalid, res.Findings[0].Summary()
 	}
 	return res
 }
 
-// unavailableFinding describes a proved outage of the cluster. threads is from [endedThreads].
-func unavailableFinding(in *Input, o *outage.Outage, threads string) Finding {
+// unavailableFinding describes a proved outage of the cluster.
+func unavailableFinding(in *Input, o *outage.Outage, threads []endedThread) Finding {
 	f := outageFinding(o)
 	f.Class = string(class.Unavailable)
-	f.Text = fmt.Sprintf("From %s to %s no %s succeeded, although clients kept trying, and %s.",
-		phrase.Time(f.Time), phrase.Time(f.Until), whatFailed(o), whyAvailabilityWasRequired(in)) +
-		silentNodes(in, f.Until) + describeAttempts(in, o.Requests, o.Counted) + threads +
-		missedFailover(in, o.Counted) + outlivedDiskErrors(in, f.Until-1)
+	f.Text = outageSummary(o, whyAvailabilityWasRequired(in)) + describeOutageTimes(o) +
+		silentNodes(in, f.Until)
+	f.addAttempts(in, o.Requests, o.Counted)
+	f.addThreads(threads)
+	f.Text += missedFailover(in, o.Counted) + outlivedDiskErrors(in, f.Until-1)
 	return f
 }
 
 // whyAvailabilityWasRequired returns a clause about the nodes that worked during an outage.
 func whyAvailabilityWasRequired(in *Input) string {
 	if len(in.Promises.Kinds) == 0 {
-		return "a majority of the nodes was up and could communicate"
+		return "a quorum was healthy"
 	}
-	return "a majority of the voters and the needed nodes of each kind were up and could communicate"
+	return "a quorum and enough nodes of each kind were healthy"
 }
 
 // missedFailover names the nodes that were out during an outage, and on which others may depend. It
@@ -109,7 +105,7 @@ func missedFailover(in *Input, during gap) string {
 	if len(out) == 0 {
 		return ""
 	}
-	return "\n  The other nodes did not take over from " + phrase.List(out) + "; if the store is " +
+	return "\nThe other nodes did not take over from " + phrase.List(out) + "; if the store is " +
 		`not meant to do so, raise "needed" of that kind in the system file.`
 }
 
@@ -118,7 +114,7 @@ func missedFailover(in *Input, during gap) string {
 func silentNodes(in *Input, end time.Duration) (text string) {
 	for _, node := range in.timeline().Nodes {
 		if s := in.timeline().At(node, end-1); s.State == timeline.Booting {
-			text += fmt.Sprintf(" %s had been started at %s, and had not answered since.", node,
+			text += fmt.Sprintf("\n%s had not responded since its start at %s.", node,
 				phrase.Time(s.From))
 		}
 	}
@@ -135,6 +131,6 @@ func outlivedDiskErrors(in *Input, at time.Duration) string {
 	if len(nodes) == 0 {
 		return ""
 	}
-	return "\n  " + phrase.List(nodes) + " kept running after a disk error, and had to work again. " +
-		`If the store's manual demands a restart then, set "restart_after_disk_error: true".`
+	return "\n" + phrase.List(nodes) + " kept running after a disk error and should have " +
+		`recovered. If the store's manual demands a restart then, set "restart_after_disk_error: true".`
 }

@@ -252,13 +252,13 @@ func TestNodeIsNotBlamedForHarnessFailures(t *testing.T) {
 				r.see("exit", "n1", `{"code":2}`).see(history.LastWords, "n1", `{"lines":["out of luck"]}`)
 			}},
 		{name: "the faults in force are named", want: Invalid, promises: one,
-			says: "In force were: pause on n2", run: func(r *run) {
+			says: "Active faults: pause on n2", run: func(r *run) {
 				r.add(history.Op{Process: history.Nemesis, Type: history.Info, F: "pause", Value: []byte(
 					`{"step":1,"action":"inject","outcome":"installed","nodes":["n2"]}`)})
 				r.see("exit", "n1", `{"code":2}`)
 			}},
 		{name: "the last fault on the node is named", want: Invalid, promises: one,
-			says: "No fault was in force. The last fault on it before, disk-power, was healed at",
+			says: "No fault was active.\nThe last fault on n1, disk-power, was healed at",
 			run: func(r *run) {
 				for _, name := range []string{"pause", "disk-power"} {
 					for _, end := range []string{`"inject","outcome":"installed"`, `"heal","outcome":"healed"`} {
@@ -301,7 +301,7 @@ func TestNodeIsNotBlamedForHarnessFailures(t *testing.T) {
 				healed(r).see(history.HelperLost, "", `{"helper":"client driver"}`)
 			}},
 		{name: "the errors follow the last fault", promises: limit,
-			says: "disk-full, was healed at 0.010 s. Clients tried:\n  1 x read on n2: no space left",
+			says: "disk-full, was healed at 0.010 s.\nFailed requests:\n  1 x read on n2: no space left",
 			run: func(r *run) {
 				r.ask(0, "n1", "read", "a", history.Ok)
 				for _, end := range []string{`"inject","outcome":"installed"`, `"heal","outcome":"healed"`} {

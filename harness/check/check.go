@@ -94,6 +94,8 @@ type Finding struct {
 	// of earlier releases lack both.
 	Exit *Exit     `json:"exit,omitempty"`
 	Log  *LogQuote `json:"log,omitempty"`
+	// ClientErrors are the most frequent errors of the failed requests, in that order.
+	ClientErrors []string `json:"client_errors,omitempty"`
 }
 
 // WrongResult names the operation that a report marks as wrong.
@@ -110,6 +112,10 @@ type Exit struct {
 	Code int `json:"code"`
 	// OOM reports that it ran out of memory.
 	OOM bool `json:"oom,omitempty"`
+	// Booting reports that it had not responded since its start in the cluster.
+	Booting bool `json:"booting,omitempty"`
+	// CrashState reports that it was started alone, on the files that a crash could have left.
+	CrashState bool `json:"crash_state,omitempty"`
 	// Lines are the last lines of its log.
 	Lines []string `json:"lines,omitempty"`
 }
@@ -120,6 +126,11 @@ type LogQuote struct {
 	Number int `json:"number,omitempty"`
 	// Line is the line, or the beginning of a long line.
 	Line string `json:"line"`
+	// Signal is set if the line reports that a child process died of it, such as "SIGSEGV". The line
+	// may then come from the kernel.
+	Signal string `json:"signal,omitempty"`
+	// Lines is set if no single line shows the failure. It is an excerpt that ends with Line.
+	Lines []string `json:"lines,omitempty"`
 }
 
 // Result is a checker's verdict on one promise: a row of the property table.

@@ -674,7 +674,7 @@ func TestRecovery(t *testing.T) {
 				r.ask(0, "n1", "write", "b", history.Ok)
 			}},
 		{name: "writes never come back on any node", want: Invalid, promises: p,
-			says: "No write succeeded after the heal", run: func(r *run) {
+			says: "No write succeeded in the", run: func(r *run) {
 				broken(r)
 				for range 12 {
 					r.ask(0, "n1", "read", "a", history.Ok).askAndFail("n1", "write", "a", 1)
@@ -695,7 +695,7 @@ func TestRecovery(t *testing.T) {
 				}
 				r.ask(0, "n1", "write", "b", history.Ok)
 			}},
-		{name: "too slow", want: Invalid, promises: p, says: "it should have worked within 1.000 s",
+		{name: "too slow", want: Invalid, promises: p, says: "the limit is 1 s",
 			run: func(r *run) {
 				broken(r).ask(0, "n1", "read", "a", history.Ok)
 				r.askAndFail("n2", "read", "b", 12).ask(0, "n2", "read", "b", history.Ok)
@@ -845,7 +845,7 @@ func TestAvailability(t *testing.T) {
 			run: func(r *run) { fail(served(r, "read"), 12) }},
 		{name: "a request that never succeeds", want: Unknown, promises: p, says: "check --load",
 			run: func(r *run) { fail(served(r, "write"), 12) }},
-		{name: "a store that must serve accepts no write", want: Invalid, says: "accepted no write",
+		{name: "a store that must serve accepts no write", want: Invalid, says: "No write ever",
 			promises: Promises{AvailabilityLimit: time.Second, MustServe: true}, run: func(r *run) {
 				for range 12 {
 					served(r, "read").askAndFail("n1", "write", "a", 1)

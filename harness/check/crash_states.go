@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/crashcheck"
 	"github.com/raftcheck/raftcheck/internal/crashstate"
@@ -64,6 +64,7 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 	if why := untestable(results); why != "" {
 		summary += "; " + why
 	}
+	summarizeExits(found, in.Promises.Nodes)
 	return judged(property, summary, found)
 }
 
@@ -75,48 +76,46 @@ func untestable(r crashcheck.Results) string {
 	return "crash states cannot be tested in isolation for " + r.Untestable
 }
 
-// crashStateFinding describes a failure. pattern is nil if there was no alarm.
+// crashStateFinding describes a failure. pattern is nil if there was no alarm. The summary of
+// an exit is left to [summarizeExits].
 func crashStateFinding(f crashcheck.Failure, pattern *alarm.Pattern) Finding {
-	story := "An earlier run saved that state. "
+	when := "in an earlier run"
 	if f.Time > 0 {
-		story = "The run passed through that state at " + phrase.Time(f.Time) + ", without this crash. "
+		when = "at " + phrase.Time(f.Time)
 	}
-	story += f.State.Describe(f.Node)
+	story := fmt.Sprintf("\nraftcheck started %s alone on a crash state: the files that the following "+
+		"crash %s would have left.\n%s", f.Node, when, f.State.Describe(f.Node))
 	for s := &f.State; s != nil; s = s.Earlier {
 		if s.SyncfsUnseen {
-			story += " On this machine raftcheck cannot see calls of sync and syncfs; if the store relies " +
-				"on them, it is not to blame."
+			story += "\nOn this machine raftcheck cannot see calls of sync and syncfs; if the store " +
+				"relies on them, it is not to blame."
 			break
 		}
 	}
 	if f.Upgraded {
-		story += " The node ran the new build when it failed."
+		story += "\nThe node ran the new build when it failed."
 	}
 	if f.Once {
-		story += " It did not fail when it started on the same files again."
+		story += "\nIt did not fail when it started on the same files again."
 	}
 	if f.Files != "" {
-		story += fmt.Sprintf(" The state is in nodes/%s, and the output in nodes/%s.", f.Files, f.Output)
+		story += fmt.Sprintf("\nThe state is in nodes/%s, and the output in nodes/%s.", f.Files, f.Output)
 	} else {
-		story += fmt.Sprintf(" The state was not saved, since %s.", f.Unsaved)
+		story += fmt.Sprintf("\nThe state was not saved, since %s.", f.Unsaved)
 	}
-	if len(f.Lines) > 0 {
-		story += " The last lines of its output:\n  " + strings.Join(f.Lines, "\n  ")
-	}
+	story += quoteLines("The last lines of its output", f.Lines...)
 	found := Finding{Class: string(class.NodeDied), Node: f.Node, Time: f.Time}
 	switch {
 	case pattern != nil:
-		found.Class = string(pattern.Class)
-		found.Text = fmt.Sprintf("%s printed at its start on a crash state: %s\n  %s",
-			f.Node, f.Line, story)
+		found.Class, found.Log = string(pattern.Class), &LogQuote{Line: f.Line}
+		found.Text = fmt.Sprintf(`%s failed with "%s" when it restarted after a simulated crash.`,
+			f.Node, cause.Readable(f.Line)) + quoteLines("The alarm", f.Line) + story
 	case f.Hung > 0:
-		found.Class = string(class.NodeHung)
-		found.Text = fmt.Sprintf("%s did not serve its status when it was started alone on a crash "+
-			"state, although it does on its intact data. raftcheck waited for %s. %s",
-			f.Node, phrase.Time(f.Hung), story)
+		found.Class, found.Log = string(class.NodeHung), logExcerpt(f.Lines)
+		found.Text = fmt.Sprintf("%s did not serve its status within %s of a restart after a simulated "+
+			"crash, although it did on intact data.", f.Node, roundSeconds(f.Hung)) + story
 	case f.Code != nil:
-		found.Text = fmt.Sprintf("The process of %s ended with exit code %d, when it was started alone "+
-			"on a crash state. %s", f.Node, *f.Code, story)
+		found.Text, found.Exit = story, &Exit{Code: *f.Code, CrashState: true, Lines: f.Lines}
 	}
 	return found
 }

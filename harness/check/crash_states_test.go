@@ -58,11 +58,7 @@ func TestABugHasOneNameAtARestartAndOnACrashState(t *testing.T) {
 		in := &Input{History: &r.h, Promises: Promises{Nodes: []string{"n1"}},
 			Dir: fstest.MapFS{"nodes/n1.log": {Data: []byte(log)}}}
 		messages := func(c Checker) []string {
-			var found []cause.Finding
-			for _, f := range c.Check(t.Context(), in).Findings {
-				found = append(found, cause.Finding{Class: f.Class, Node: f.Node, Text: f.Text})
-			}
-			return slices.Compact(cause.Messages(found, nil))
+			return slices.Compact(patternsOf(c.Check(t.Context(), in)))
 		}
 		if got, want := messages(CrashStates{}), messages(NodeHealth{}); len(got) != 1 ||
 			!slices.Equal(got, want) {
@@ -77,4 +73,16 @@ func TestSkippedCrashStatesAreInTheSummary(t *testing.T) {
 	if want := `2 skipped because the node changes data in "/wal"`; !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q in it", got, want)
 	}
+}
+
+// patternsOf returns the pattern of each finding's message.
+func patternsOf(res Result) (patterns []string) {
+	var found []cause.Finding
+	for _, f := range res.Findings {
+		found = append(found, f.forCause())
+	}
+	for _, m := range cause.Messages(found, nil) {
+		patterns = append(patterns, m.Pattern)
+	}
+	return patterns
 }

@@ -223,7 +223,21 @@ func (d *decline) describeChange(now service.Quality) string {
 }
 
 func (d *decline) finding(in *Input) Finding {
-	return Finding{Class: string(d.class), Node: d.scope.Node, Time: d.From,
-		Until: d.To - 1, // the next fault may begin at d.To
-		Text:  "The " + d.describe() + "." + describeErrors(in, d.requests)}
+	f := Finding{Class: string(d.class), Node: d.scope.Node, Time: d.From,
+		Until: d.To - 1} // the next fault may begin at d.To
+	now := d.requests.Quality()
+	change := fmt.Sprintf("Only %.0f %% of %s succeeded after the heal, down from %.0f %%",
+		100*now.SuccessRate, d.scope, 100*d.normal.SuccessRate)
+	if d.class == class.HighLatency {
+		measure, was, is := "median", d.normal.Latency, now.Latency
+		if now.MeanLatency.Seconds()*was.Seconds() > is.Seconds()*d.normal.MeanLatency.Seconds() {
+			measure, was, is = "mean", d.normal.MeanLatency, now.MeanLatency // it grew more
+		}
+		change = fmt.Sprintf("The %s latency of %s was %s after the heal, up from %s", measure, d.scope,
+			milliseconds(is), milliseconds(was))
+	}
+	f.Text = fmt.Sprintf("%s before the first fault. The node had not recovered after %s.\nThe %s.",
+		change, roundSeconds(d.Length()), d.describe())
+	f.addErrors(in, d.requests)
+	return f
 }

@@ -10,8 +10,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/reason"
 )
 
 // NodeHealth checks whether a node exited without having been killed, panicked, or printed another
@@ -49,7 +49,8 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 			res.Findings = append(res.Findings, deathFinding(in, x))
 		}
 	}
-	var doubts, cut []string
+	var doubts []reason.Error
+	var cut []string
 	read := 0
 	for _, node := range nodes {
 		log, err := scanLog(ctx, in.Dir, patterns, node)
@@ -62,26 +63,27 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 				res.Findings = append(res.Findings, f)
 			}
 		}
-		if doubt != "" {
+		if doubt.Text != "" {
 			doubts = append(doubts, doubt)
 		}
 		switch {
 		case err != nil:
-			doubts = append(doubts, err.Error())
+			doubts = append(doubts, reason.Error{Text: err.Error()})
 		case log.unreadable != "":
-			doubts = append(doubts, log.unreadable)
+			doubts = append(doubts, reason.Error{Text: log.unreadable})
 		case log.incomplete:
 			cut = append(cut, node)
 		default:
 			read++
 		}
 	}
+	summarizeExits(res.Findings, in.Promises.Nodes)
 	describeHealthCheck(&res, in, patterns, read)
 	switch {
 	case len(res.Findings) > 0:
-		res.Validity, res.Reason = Invalid, res.Findings[0].Text
+		res.Validity, res.Reason = Invalid, res.Findings[0].Summary()
 	case len(doubts) > 0:
-		res.Reason = doubts[0]
+		res.Reason, res.Code = doubts[0].Text, doubts[0].Code
 	case len(cut) > 0:
 		res.Reason = logsWereCut(cut)
 	case read == 0 && len(exits) == 0:
@@ -119,7 +121,7 @@ func describeHealthCheck(res *Result, in *Input, patterns *alarm.Set, logs int) 
 
 // unexcused returns the alarms of a node that no fault excuses. If it is not known whether some
 // alarm is excused, doubt says why.
-func unexcused(in *Input, node string, alarms []logAlarm) (found []Finding, doubt string) {
+func unexcused(in *Input, node string, alarms []logAlarm) (found []Finding, doubt reason.Error) {
 	var crashes []string
 	for _, a := range alarms {
 		if a.crash {
@@ -136,33 +138,10 @@ func unexcused(in *Input, node string, alarms []logAlarm) (found []Finding, doub
 		case timeline.NotExcused:
 			found = append(found, a.Finding)
 		case timeline.PerhapsExcused:
-			doubt = cmp.Or(doubt, a.Text+"; it is not known which of its processes did, and a broken "+
-				"disk would excuse only some of them")
+			doubt = cmp.Or(doubt, crashPerhapsExcused(node, a.Log))
 		}
 	}
 	return found, doubt
-}
-
-// deathFinding describes an exit that no fault explains: the exit code, the active faults, and
-// the last lines of the log.
-func deathFinding(in *Input, x timeline.Exit) Finding {
-	text := fmt.Sprintf("The process of %s ended at %s with exit code %d, and no injected fault "+
-		"explains it.", x.Op.Node, phrase.Time(x.Op.Time), x.Code)
-	if x.OOM {
-		text += " It had run out of memory."
-	}
-	if x.Booting {
-		text += " It had not answered since its start."
-	}
-	text += " " + describeActiveFaults(in, x.Op.Time) + describeLastFault(in, x.Op.Node, x.Op.Time,
-		x.Booting)
-	if len(x.Lines) > 0 {
-		text += " The last lines of its log then:\n  " + strings.Join(x.Lines, "\n  ")
-	}
-	return Finding{
-		Class: string(class.NodeDied),
-		Node:  x.Op.Node, Text: text, Ops: []int64{x.Op.Index}, Time: x.Op.Time,
-	}
 }
 
 // describeActiveFaults names the active faults at a time.
@@ -175,9 +154,9 @@ func describeActiveFaults(in *Input, t time.Duration) string {
 		names = append(names, fmt.Sprintf("%s on %s", f.Name, phrase.List(f.Nodes)))
 	}
 	if len(names) == 0 {
-		return "No fault was in force."
+		return "No fault was active."
 	}
-	return "In force were: " + strings.Join(names, "; ") + "."
+	return "Active faults: " + strings.Join(names, "; ") + "."
 }
 
 // describeLastFault names the earlier fault that may have caused a node's trouble.
@@ -186,16 +165,16 @@ func describeLastFault(in *Input, node string, t time.Duration, booting bool) st
 	if !ok {
 		return ""
 	}
-	what, lost := "on it before", ""
+	what, lost := "on "+node, ""
 	if f.OnDisk {
 		what = "that damaged its disk"
 	}
 	if f.FileSystem != "" {
-		lost = " It lost what " + f.FileSystem + " loses when the power fails."
+		lost = " It dropped unsynced data, as " + f.FileSystem + " does in a power failure."
 	}
 	when := "was healed at " + phrase.Time(f.To)
 	if f.To >= t {
-		when = "had been in force since " + phrase.Time(f.From)
+		when = "had been active since " + phrase.Time(f.From)
 	}
-	return fmt.Sprintf(" The last fault %s, %s, %s.", what, f.Name, when) + lost
+	return fmt.Sprintf("\nThe last fault %s, %s, %s.", what, f.Name, when) + lost
 }

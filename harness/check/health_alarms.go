@@ -6,7 +6,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/limit"
 	"github.com/raftcheck/raftcheck/internal/phrase"
 )
@@ -23,7 +22,7 @@ func (q *alarmQuota) admits(f Finding) bool {
 	if len(q.admitted) >= maxAlarms {
 		return false
 	}
-	name := f.Class + cause.Finding{Class: f.Class, Text: f.Text}.Message()
+	name := f.Class + f.forCause().Message().Pattern
 	if len(q.admitted) >= limit.LogAlarms.Value() && slices.Contains(q.admitted, name) {
 		return false
 	}
@@ -34,7 +33,7 @@ func (q *alarmQuota) admits(f Finding) bool {
 // timedAlarms returns the first alarms of a node in the history that no fault excuses. messages has
 // the lines that follow alarms in the node's log. Fatal signals are left to [childCrashes].
 func timedAlarms(
-	in *Input, patterns *alarm.Set, node string, messages map[string]string,
+	in *Input, patterns *alarm.Set, node string, messages map[string]alarmMessage,
 ) (found []Finding) {
 	var quota alarmQuota
 	for _, o := range timeline.Observed(in.History, alarm.Observation) {
@@ -45,13 +44,21 @@ func timedAlarms(
 		}
 		f := Finding{
 			Class: string(p.Class), Node: node, Ops: []int64{o.Op.Index}, Time: at,
-			Text: fmt.Sprintf("%s printed at %s: %s%s\n  No injected fault excuses this match of the "+
-				"pattern %s. %s", node, phrase.Time(at), o.Line, messages[o.Line], p.Name,
-				describeActiveFaults(in, at)),
+			Log: &LogQuote{Line: o.Line + messages[o.Line].text},
+		}
+		f.Text = alarmSummary(f) + timedEvidence(in, f, p)
+		if messages[o.Line].varies {
+			f.Text += "\nThe log has this message with various numbers; the first is shown."
 		}
 		if quota.admits(f) {
 			found = append(found, f)
 		}
 	}
 	return found
+}
+
+// timedEvidence returns the evidence of an alarm whose time is known.
+func timedEvidence(in *Input, f Finding, p *alarm.Pattern) string {
+	return quoteLines(fmt.Sprintf("At %s, this matched the alarm pattern %s", phrase.Time(f.Time),
+		p.Name), f.Log.Line) + "\n" + describeActiveFaults(in, f.Time)
 }

@@ -3,14 +3,12 @@ package check
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/childcrash"
 	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // sameCrashWithin is the longest time between two signs of one crash. A process may print a stack
@@ -36,16 +34,11 @@ func childCrashes(in *Input, patterns *alarm.Set, node string, others []Finding)
 			continue
 		}
 		quietUntil[signal] = at + sameCrashWithin
-		evidence := o.Line
-		if !strings.HasPrefix(evidence, childcrash.KernelPrefix) {
-			evidence = "its log says: " + evidence
-		}
-		found = append(found, Finding{
-			Class: string(p.Class), Node: node, Ops: []int64{o.Op.Index}, Time: at,
-			Text: fmt.Sprintf("A process of %s died of %s at %s; %s.\n  No injected fault excuses this "+
-				"match of the pattern %s. %s", node, signal, phrase.Time(at), evidence, p.Name,
-				describeActiveFaults(in, at)),
-		})
+		f := Finding{Class: string(p.Class), Node: node, Ops: []int64{o.Op.Index}, Time: at,
+			Log: &LogQuote{Line: o.Line, Signal: signal}}
+		f.Text = fmt.Sprintf("A process of %s died of %s, and no injected fault explains that.", node,
+			signal) + timedEvidence(in, f, p)
+		found = append(found, f)
 	}
 	return found
 }
@@ -65,7 +58,7 @@ func reportsCrash(f Finding, signal string, at time.Duration) bool {
 	if hasTime := len(f.Ops) > 0; hasTime && (f.Time-at).Abs() > sameCrashWithin {
 		return false
 	}
-	quoted, _ := childcrash.Find([]byte(f.Text))
+	quoted, _ := childcrash.Find([]byte(f.Log.Line))
 	return quoted == signal || signal == "SIGABRT" && f.Class != string(class.DataRace)
 }
 

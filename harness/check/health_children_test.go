@@ -55,11 +55,7 @@ func TestChildCrashes(t *testing.T) {
 			res := NodeHealth{}.Check(t.Context(), &Input{History: &r.h,
 				Promises: Promises{Nodes: []string{"n1"}, Alarms: []byte(c.alarms)},
 				Dir:      fstest.MapFS{"nodes/n1.log": {Data: []byte(c.log)}}})
-			var all []cause.Finding
-			for _, f := range res.Findings {
-				all = append(all, cause.Finding{Class: f.Class, Node: f.Node, Text: f.Text})
-			}
-			got := cause.Messages(all, nil)
+			got := patternsOf(res)
 			if !slices.Equal(got, c.want) || !strings.HasSuffix(res.Summary, c.summary) {
 				t.Errorf("got %q and the summary %q, want %q and %q", got, res.Summary, c.want, c.summary)
 			}

@@ -26,11 +26,17 @@ type logAlarm struct {
 type scannedLog struct {
 	alarms []logAlarm
 	// messages has the second line of timed alarms whose first line ends with a colon, by first line.
-	messages map[string]string
+	messages map[string]alarmMessage
 	// incomplete says that raftcheck cut a part out of the log, and may have lost alarms with it.
 	incomplete bool
 	// unreadable is the notice that the node's assertions could not be read, or "".
 	unreadable string
+}
+
+// alarmMessage is the second line of an alarm.
+type alarmMessage struct {
+	text   string // begins with a space
+	varies bool   // later alarms had other numbers in it
 }
 
 // maxMessages bounds the size of [scannedLog.messages].
@@ -44,7 +50,7 @@ func scanLog(
 	var unfinished string
 	var top alarm.TopFrame
 	var certain alarmQuota
-	log.messages = map[string]string{}
+	log.messages = map[string]alarmMessage{}
 	cutNotice := fmt.Appendf(nil, `{"seq":1,"node":%q,"ev":%q`, node, nodelog.CutEvent)
 	err = nodelog.Read(ctx, dir, node, func(n int, line []byte) bool {
 		text, found := alarm.WithoutTime(line), patterns.Find(line)
@@ -57,7 +63,7 @@ func scanLog(
 			unfinished = ""
 		}
 		if p != nil && p.Kind == alarm.Certain &&
-			!certain.admits(Finding{Class: string(p.Class), Text: quoteLogLine(node, n, line)}) {
+			!certain.admits(Finding{Class: string(p.Class), Log: quoteLogLine(n, line)}) {
 			return true // no fault excuses the earlier alarms
 		}
 		switch {
@@ -67,7 +73,7 @@ func scanLog(
 			}
 		case p != nil:
 			log.alarms = append(log.alarms, logAlarm{
-				Finding{Class: string(p.Class), Node: node, Text: quoteLogLine(node, n, line)},
+				Finding{Class: string(p.Class), Node: node, Log: quoteLogLine(n, line)},
 				fmt.Sprintf("%.200s", bytes.TrimSpace(text)), p.Kind == alarm.Crash})
 			top = alarm.TopFrameAfter(text)
 		case bytes.Contains(line, cutNotice):
@@ -77,11 +83,15 @@ func scanLog(
 			log.unreadable = node + ": " + alarm.Quote(line)
 		default:
 			if function := top.Next(text); function != "" {
-				log.alarms[len(log.alarms)-1].Text += function
+				log.alarms[len(log.alarms)-1].Log.Line += function
 			}
 		}
 		return true
 	})
+	for i := range log.alarms {
+		a := &log.alarms[i]
+		a.Text = alarmSummary(a.Finding) + a.Log.evidence(node)
+	}
 	if why := context.Cause(ctx); why != nil && errors.Is(err, why) {
 		err = errors.New(OutOfTime(why))
 	}
@@ -89,23 +99,23 @@ func scanLog(
 }
 
 // addMessage notes the line that followed an alarm. If the same alarm had different messages, it is
-// not known which message belongs to an alarm in the history, so only their common form is kept.
+// not known which message belongs to an alarm in the history, so the first is kept only if all
+// have the same pattern.
 func (l *scannedLog) addMessage(first, message string) {
 	switch earlier, known := l.messages[first]; {
-	case known && earlier != " "+message:
-		l.messages[first] = ""
-		if common := cause.Stable(message); common == cause.Stable(earlier) {
-			l.messages[first] = " " + common
+	case known && earlier.text != " "+message:
+		l.messages[first] = alarmMessage{}
+		if cause.Stable(message) == cause.Stable(earlier.text) {
+			l.messages[first] = alarmMessage{text: earlier.text, varies: true}
 		}
-	case len(l.messages) < maxMessages:
-		l.messages[first] = " " + message
+	case !known && len(l.messages) < maxMessages:
+		l.messages[first] = alarmMessage{text: " " + message}
 	}
 }
 
-// quoteLogLine returns a sentence that quotes line n of the log of a node.
-func quoteLogLine(node string, n int, line []byte) string {
-	return fmt.Sprintf("%s printed in line %d of its log: %s", node, n,
-		cause.Excerpt(tail.WithoutColour(string(bytes.TrimSpace(line)))))
+// quoteLogLine returns the quote of line n of a log.
+func quoteLogLine(n int, line []byte) *LogQuote {
+	return &LogQuote{Number: n, Line: cause.Excerpt(tail.WithoutColour(string(bytes.TrimSpace(line))))}
 }
 
 // logsWereCut returns the reason for an Unknown if raftcheck cut the middle out of some logs.

@@ -5,7 +5,6 @@ import (
 	"testing/fstest"
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
-	"github.com/raftcheck/raftcheck/internal/cause"
 )
 
 func TestAFindingHasTheMessageOfItsPanic(t *testing.T) {
@@ -24,20 +23,19 @@ func TestAFindingHasTheMessageOfItsPanic(t *testing.T) {
 		if err != nil || len(log.alarms) != 1 {
 			t.Fatalf("%q: got %+v, %v; want one alarm", text, log.alarms, err)
 		}
-		f := cause.Finding{Class: log.alarms[0].Class, Text: log.alarms[0].Text}
-		if got := f.Message(); got != want {
+		if got := log.alarms[0].forCause().Message().Pattern; got != want {
 			t.Errorf("%q: got the message %q, want %q", text, got, want)
 		}
 	}
 }
 
-func TestRepeatedPanicsOfRustKeepTheirCommonMessage(t *testing.T) {
+func TestRepeatedPanicsOfRustKeepTheirFirstMessage(t *testing.T) {
 	const first = "thread 'main' panicked at src/log.rs:12:5:"
-	log := scannedLog{messages: map[string]string{}}
+	log := scannedLog{messages: map[string]alarmMessage{}}
 	for _, message := range []string{"gap at 7", "gap at 81", "gap at 9"} {
 		log.addMessage(first, message)
 	}
-	if got, want := log.messages[first], " gap at #"; got != want {
-		t.Errorf("got %q, want %q", got, want)
+	if got, want := log.messages[first], (alarmMessage{" gap at 7", true}); got != want {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }

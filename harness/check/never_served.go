@@ -14,11 +14,12 @@ import (
 // bootFindings returns a finding if the history says that the cluster did not start.
 func bootFindings(in *Input) (found []Finding) {
 	for _, o := range timeline.Observed(in.History, timing.BootObservation) {
-		text := "The cluster did not start: " + o.Line + "."
-		if len(o.Lines) > 0 {
-			text += " From the log:\n  " + strings.Join(o.Lines, "\n  ")
+		text := strings.TrimSuffix(o.Line, ".") + "."
+		if strings.HasPrefix(text, "the ") || strings.HasPrefix(text, "no ") { // not a node's name
+			text = phrase.Capitalize(text)
 		}
-		found = append(found, Finding{Class: string(class.DoesNotStart), Node: o.Op.Node, Text: text})
+		found = append(found, Finding{Class: string(class.DoesNotStart), Node: o.Op.Node,
+			Log: logExcerpt(o.Lines), Text: text + quoteLines("From the log", o.Lines...)})
 	}
 	return found
 }
@@ -27,7 +28,8 @@ func bootFindings(in *Input) (found []Finding) {
 func noWriteFinding(in *Input, o *outage.Outage) Finding {
 	f := outageFinding(o)
 	f.Class = string(class.NoWriteAccepted)
-	f.Text = fmt.Sprintf("No write ever succeeded, not even from %s to %s, when a quorum was healthy.",
-		phrase.Time(f.Time), phrase.Time(f.Until)) + describeErrors(in, o.Requests)
+	f.Text = fmt.Sprintf("No write ever succeeded, although a quorum was healthy for %s.",
+		outageLength(o)) + describeOutageTimes(o)
+	f.addErrors(in, o.Requests)
 	return f
 }

@@ -25,6 +25,10 @@ type Outage struct {
 	// that are exempt.
 	From time.Duration `json:"from_ns"`
 	To   time.Duration `json:"to_ns"`
+	// Limit is the longest outage that was allowed, or 0 if the finding does not depend on it.
+	Limit time.Duration `json:"limit_ns,omitempty"`
+	// Status reports that the failed requests were those for a node's status.
+	Status bool `json:"status,omitempty"`
 }
 
 // gap is a time without a success.
@@ -39,7 +43,7 @@ func (in *Input) outages() *outage.Run {
 // outageFinding returns a finding with the place and the times of o, but without class and text.
 func outageFinding(o *outage.Outage) Finding {
 	fields := &Outage{Scope: cause.ClusterScope, Functions: failedFunctions(o), From: o.Gap.From,
-		To: o.Gap.To}
+		To: o.Gap.To, Limit: o.Limit, Status: o.F == outage.Status}
 	switch {
 	case o.Node != "":
 		fields.Scope = cause.NodeScope
@@ -64,9 +68,39 @@ func failedFunctions(o *outage.Outage) (names []string) {
 // whatFailed completes "no ... succeeded": "cas or write", or "operation on node n2".
 func whatFailed(o *outage.Outage) string {
 	if o.F == outage.Status {
-		return "request for the status of node " + o.Node
+		return "status request to node " + o.Node
 	}
-	return cmp.Or(strings.Join(failedFunctions(o), " or "), "operation") + o.Place()
+	place := phrase.Truncate(strings.Join(strings.Fields(o.Place()), " "), 60) // a key may be any text
+	what := cmp.Or(strings.Join(failedFunctions(o), " or "), "operation")
+	return strings.TrimSpace(what + " " + place)
+}
+
+// roundSeconds formats a duration for a summary: "12 s", "2.5 s", "0.04 s".
+func roundSeconds(d time.Duration) string {
+	if d >= 10*time.Second {
+		return fmt.Sprintf("%.0f s", d.Seconds())
+	}
+	return fmt.Sprintf("%.2g s", d.Round(time.Millisecond).Seconds())
+}
+
+// outageLength formats the part of an outage that counts, precisely enough to exceed the limit.
+func outageLength(o *outage.Outage) string {
+	if text := roundSeconds(o.Counted.Length()); text != roundSeconds(o.Limit) {
+		return text
+	}
+	return phrase.Time(o.Counted.Length())
+}
+
+// outageSummary returns the summary of a proved outage. although says why the store had to serve.
+func outageSummary(o *outage.Outage, although string) string {
+	return fmt.Sprintf("No %s succeeded for %s although %s; the limit is %s.", whatFailed(o),
+		outageLength(o), although, roundSeconds(o.Limit))
+}
+
+// describeOutageTimes returns a line of evidence with the part of an outage that counts.
+func describeOutageTimes(o *outage.Outage) string {
+	return fmt.Sprintf("\nClients kept trying from %s to %s.", phrase.Time(o.Counted.From),
+		phrase.Time(o.Counted.To))
 }
 
 // withVerdict returns the outages with one of the verdicts, the longest first.
@@ -97,7 +131,7 @@ func describeGroup(group []outage.Outage) string {
 	if len(group) == 1 {
 		return group[0].String()
 	}
-	return fmt.Sprintf("%s; likewise %s", &group[0], phrase.Count(len(group)-1, "other gap"))
+	return fmt.Sprintf("%s; the same applies to %s", &group[0], phrase.Count(len(group)-1, "other gap"))
 }
 
 // examplesOf returns the outages for [Result.Details]: the first few of each group of

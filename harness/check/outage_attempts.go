@@ -26,14 +26,15 @@ type errorGroup struct {
 
 var digits = regexp.MustCompile(`\d+`)
 
-// describeAttempts describes the requests during an outage: whether raftcheck held writes back, and
+// addAttempts describes the requests during an outage: whether raftcheck held writes back, and
 // their errors.
-func describeAttempts(in *Input, requests service.Requests, outage gap) string {
-	return describeHeldWrites(in, outage) + describeErrors(in, requests.PendingIn(outage))
+func (f *Finding) addAttempts(in *Input, requests service.Requests, outage gap) {
+	f.Text += describeHeldWrites(in, outage)
+	f.addErrors(in, requests.PendingIn(outage))
 }
 
-// describeErrors returns a line for each of the most frequent errors, with its functions and nodes.
-func describeErrors(in *Input, requests service.Requests) (text string) {
+// addErrors adds the most frequent errors, each with its functions and nodes.
+func (f *Finding) addErrors(in *Input, requests service.Requests) {
 	var groups []errorGroup
 	for _, op := range requests {
 		if op.Succeeded {
@@ -52,21 +53,21 @@ func describeErrors(in *Input, requests service.Requests) (text string) {
 		g.nodes = collect.AppendUnique(g.nodes, op.Node)
 	}
 	slices.SortStableFunc(groups, func(a, b errorGroup) int { return b.count - a.count })
-	if len(groups) > 0 {
-		text += " Clients tried:"
-	}
+	var lines []string
 	for _, g := range groups[:min(len(groups), shownErrors)] {
 		slices.Sort(g.nodes)
-		text += fmt.Sprintf("\n  %d x %s on %s: %s", g.count, strings.Join(g.functions, ", "),
-			phrase.List(g.nodes), cmp.Or(g.example, "no error is recorded"))
+		example := cmp.Or(g.example, "no error is recorded")
+		f.ClientErrors = append(f.ClientErrors, example)
+		lines = append(lines, fmt.Sprintf("%d x %s on %s: %s", g.count, strings.Join(g.functions, ", "),
+			phrase.List(g.nodes), example))
 	}
 	if more := len(groups) - shownErrors; more > 0 {
-		text += fmt.Sprintf("\n  and %s", phrase.Count(more, "rarer error"))
+		lines = append(lines, "and "+phrase.Count(more, "rarer error"))
 	}
-	return text
+	f.Text += quoteLines("Failed requests", lines...)
 }
 
-// maxErrorKinds bounds the groups of [describeErrors]; the last group takes all further errors.
+// maxErrorKinds bounds the groups of [Finding.addErrors]; the last group takes all further errors.
 const maxErrorKinds = 100
 
 // describeHeldWrites says so if no write was in progress for more than half of an outage. raftcheck
@@ -78,7 +79,7 @@ func describeHeldWrites(in *Input, outage gap) string {
 		if held.Length() <= outage.Length()/2 {
 			continue
 		}
-		text := fmt.Sprintf(" Writes were held back from %s to %s: raftcheck sent only reads.",
+		text := fmt.Sprintf("\nWrites were held back from %s to %s: raftcheck sent only reads.",
 			phrase.Time(held.From), phrase.Time(held.To))
 		if pause.To < in.History.Ops.End() && (outage.To-pause.To).Abs() < time.Second {
 			text += " The outage ended as soon as it sent writes again."

@@ -22,7 +22,7 @@ func TestAnOutageSaysWhatWasTried(t *testing.T) {
 	}
 	testChecker(t, Availability{}, []checkCase{
 		{name: "reads and writes", promises: limit, run: outage("read", "write"), want: Invalid,
-			says: "could communicate. Clients tried:\n  20 x read, write on n1: timeout at 0\n"},
+			says: " s.\nFailed requests:\n  20 x read, write on n1: timeout at 0\n"},
 		{name: "only reads", promises: limit, run: outage("read"), want: Invalid,
 			says: "Writes were held back from 0.020 s to 2.020 s: raftcheck sent only reads. The outage " +
 				"ended as soon as it sent writes again."},

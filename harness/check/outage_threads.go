@@ -2,6 +2,7 @@ package check
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"regexp"
 
@@ -15,11 +16,23 @@ import (
 var threadEnded = regexp.MustCompile(
 	`^(Exception in thread .+|thread '.*'( \(\d+\))? panicked at .+)$`)
 
-// endedThreads returns a line for each node whose log reports that a thread ended, with the first
-// message about that.
-func endedThreads(ctx context.Context, in *Input, nodes ...string) (text string) {
+// endedThread is the first message in a node's log that a thread ended.
+type endedThread struct {
+	node string
+	log  *LogQuote
+}
+
+// addThreads adds the ended threads to the evidence of an outage.
+func (f *Finding) addThreads(all []endedThread) {
+	for _, t := range all {
+		f.Text, f.Log = f.Text+t.log.evidence(t.node), cmp.Or(f.Log, t.log)
+	}
+}
+
+// endedThreads returns an element for each node whose log reports that a thread ended.
+func endedThreads(ctx context.Context, in *Input, nodes ...string) (all []endedThread) {
 	if in.Dir == nil {
-		return ""
+		return nil
 	}
 	for _, node := range nodes {
 		var first []byte
@@ -42,8 +55,8 @@ func endedThreads(ctx context.Context, in *Input, nodes ...string) (text string)
 			return false
 		})
 		if first != nil {
-			text += "\n  " + quoteLogLine(node, at, first)
+			all = append(all, endedThread{node, quoteLogLine(at, first)})
 		}
 	}
-	return text
+	return all
 }

@@ -17,20 +17,20 @@ func TestOutageQuotesDeadThreads(t *testing.T) {
 			"  File \"store.py\", line 7, in add\n" +
 			"    self.file[at:] = entry\n" +
 			"IndexError: wrong size\nbye\n",
-			"n1 printed in line 2 of its log: Exception in thread Thread-1 (tick): IndexError: wrong size"},
+			"Line 2 of n1's log:\n  Exception in thread Thread-1 (tick): IndexError: wrong size"},
 		{"Java: the message is in the line", "Exception in thread \"log\" java.io.IOException: closed\n" +
 			"\tat Log.write(Log.java:9)\nbye\n",
-			"n1 printed in line 1 of its log: Exception in thread \"log\" java.io.IOException: closed"},
+			"Line 1 of n1's log:\n  Exception in thread \"log\" java.io.IOException: closed"},
 		{"Rust", "thread 'raft' (12) panicked at src/log.rs:9:5:\nindex out of bounds\nnote: run with\n",
-			"n1 printed in line 1 of its log: thread 'raft' (12) panicked at src/log.rs:9:5: " +
+			"Line 1 of n1's log:\n  thread 'raft' (12) panicked at src/log.rs:9:5: " +
 				"index out of bounds"},
 		{"with time stamps of a container engine",
 			"2026-01-02T03:04:05.000000006Z Exception in thread T:\n" +
 				"2026-01-02T03:04:05.000000007Z Traceback (most recent call last):\n" +
 				"2026-01-02T03:04:05.000000008Z KeyError: 7\n",
-			"n1 printed in line 1 of its log: Exception in thread T: KeyError: 7"},
+			"Line 1 of n1's log:\n  Exception in thread T: KeyError: 7"},
 		{"the log ends in the stack", "Exception in thread T:\nTraceback (most recent call last):\n",
-			"n1 printed in line 1 of its log: Exception in thread T:"},
+			"Line 1 of n1's log:\n  Exception in thread T:"},
 		{"a program that only mentions one", "no Exception in thread T:\n", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -46,8 +46,9 @@ func checkUserLimit(
 	for _, o := range withVerdict(all, outage.Proved) {
 		f := outageFinding(&o)
 		f.Class = string(kind)
-		f.Text = fmt.Sprintf("From %s to %s no %s succeeded; %s is %v.", phrase.Time(f.Time),
-			phrase.Time(f.Until), whatFailed(&o), flag, limit) + describeErrors(in, o.Requests)
+		f.Text = fmt.Sprintf("No %s succeeded for %s; %s is %v.", whatFailed(&o), outageLength(&o),
+			flag, limit) + describeOutageTimes(&o)
+		f.addErrors(in, o.Requests)
 		found = append(found, f)
 	}
 	res := judged(property, fmt.Sprintf("checked with a limit of %.1f s", limit.Seconds()), found)

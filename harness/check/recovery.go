@@ -41,9 +41,10 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 	case len(stuck) > 0 && res.Validity == Invalid:
 		res.Findings = append(res.Findings, stuck...)
 	case len(stuck) > 0:
-		res.Validity, res.Reason, res.Findings = Invalid, stuck[0].Text, stuck
-	case doubt != "" && (res.Validity == Valid || res.Validity == NotObservable):
-		res.Validity, res.Reason = Unknown, doubt
+		res.Validity, res.Reason, res.Findings = Invalid, stuck[0].Summary(), stuck
+		res.Code = ""
+	case doubt.Text != "" && (res.Validity == Valid || res.Validity == NotObservable):
+		res.Validity, res.Reason, res.Code = Unknown, doubt.Text, doubt.Code
 	}
 	return res
 }
@@ -66,31 +67,32 @@ func judgeServices(ctx context.Context, in *Input) Result {
 			"from then on",
 			lost.Helper, phrase.Time(lost.Op.Time))
 	}
-	r := &recoveryCheck{in: in, healed: in.timeline().Healed(), threadErrors: map[string]string{}}
+	r := &recoveryCheck{in: in, healed: in.timeline().Healed(), threads: map[string][]endedThread{}}
 	if r.healed == history.Never {
-		return unknown(property, "the faults were never healed")
+		return neverHealed(property)
 	}
 	r.afterHeal = in.outages().Requests.StartedIn(gap{From: r.healed, To: history.Never})
 	r.answered = r.afterHeal.Where(service.Scope{}.Includes).FirstSuccess() != history.Never
 	comebacks := r.comebacks()
 	outages := r.outages(comebacks)
-	res := summarizeRecovery(comebacks, byExemption(withVerdict(outages, outage.Exempt)))
+	exempt := byExemption(withVerdict(outages, outage.Exempt))
+	res := summarizeRecovery(comebacks, exempt)
 	res.Property, res.Findings = property, r.findings(ctx, comebacks, outages)
 	isOwnFailure := func(req service.Request) bool {
 		return in.outages().Completion(req).IsOwnTrouble()
 	}
 	switch {
 	case len(res.Findings) == 0 && r.healed == 0:
-		res.Validity, res.Summary, res.Reason = NotObservable, "", "no fault was recorded"
+		res.Validity, res.Summary = NotObservable, ""
+		res.Reason = "no fault was recorded" + nameExemptions(exempt)
 		return res
 	case len(res.Findings)+len(comebacks) == 0:
-		return unknown(property, "no key and no node is known that would have to work again")
+		return nothingToRecover(property)
 	case len(res.Findings) == 0:
 		res.Validity = Valid
 		return res
 	case slices.ContainsFunc(r.afterHeal, isOwnFailure):
-		return unknown(property, "raftcheck itself failed after the heal at %s, so it is not known "+
-			"when everything answered again", phrase.Time(r.healed))
+		return failedAfterHeal(property, r.healed)
 	case r.answered && in.Promises.Serves != OnlyLeader && followersRefuse(in):
 		return unknown(property, noFollowerServed)
 	case slices.ContainsFunc(res.Findings, func(f Finding) bool {
@@ -109,11 +111,11 @@ func judgeServices(ctx context.Context, in *Input) Result {
 		return cmp.Or(cmp.Compare(b.Class, a.Class), cmp.Compare(a.Key, b.Key),
 			cmp.Compare(a.Node, b.Node))
 	})
-	res.Reason = res.Findings[0].Text
+	res.Reason = res.Findings[0].Summary()
 	return res
 }
 
-// summarizeRecovery returns a result with the figures of the recovery. Exempt gaps share one note,
+// summarizeRecovery returns a result with the figures of the recovery. Exempt gaps get no note,
 // since every run has some: a killed node does not serve, and many followers refuse writes.
 func summarizeRecovery(comebacks []comeback, exempt [][]outage.Outage) (res Result) {
 	keys, slowest := 0, time.Duration(0)
@@ -128,25 +130,29 @@ func summarizeRecovery(comebacks []comeback, exempt [][]outage.Outage) (res Resu
 	res.Summary = fmt.Sprintf("checked %s and %s after the heal; the slowest responded in %.3f s",
 		phrase.Count(keys, "key"), phrase.Count(len(comebacks)-keys, "node"), slowest.Seconds())
 	res.Details = details(map[string]any{"slowest_ns": slowest, "examples": examplesOf(exempt)})
-	var parts []string
-	for _, group := range exempt {
-		o := &group[0]
-		parts = append(parts, fmt.Sprintf("%d x [%s], up to %.0f s%s", len(group), o.Decisive().Name,
-			o.Gap.Length().Seconds(), o.Place()))
-	}
-	if len(parts) > 0 {
-		res.Notes = []string{"exempt gaps of single nodes or keys: " + strings.Join(parts, "; ")}
-	}
+	res.Summary += nameExemptions(exempt)
 	return res
+}
+
+// nameExemptions returns a clause that names the exemptions of groups of outages, or "".
+func nameExemptions(groups [][]outage.Outage) string {
+	if len(groups) == 0 {
+		return ""
+	}
+	var names []string
+	for _, group := range groups {
+		names = append(names, group[0].Decisive().Name)
+	}
+	return "; single nodes or keys had exempt outages (" + strings.Join(names, ", ") + ")"
 }
 
 // recoveryCheck holds the state of [Recovery] for one history.
 type recoveryCheck struct {
-	in           *Input
-	healed       time.Duration // 0 if there was no fault
-	afterHeal    service.Requests
-	answered     bool              // something succeeded after the heal
-	threadErrors map[string]string // by node, what its log says of threads that ended
+	in        *Input
+	healed    time.Duration // 0 if there was no fault
+	afterHeal service.Requests
+	answered  bool                     // something succeeded after the heal
+	threads   map[string][]endedThread // by node
 }
 
 // comeback says how long a node or a key took to respond after the last heal.

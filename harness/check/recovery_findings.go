@@ -33,10 +33,11 @@ func (r *recoveryCheck) findings(
 	}
 	for i := range found {
 		f := &found[i]
-		if _, known := r.threadErrors[f.Node]; !known && f.Node != "" {
-			r.threadErrors[f.Node] = endedThreads(ctx, r.in, f.Node)
+		if _, known := r.threads[f.Node]; !known && f.Node != "" {
+			r.threads[f.Node] = endedThreads(ctx, r.in, f.Node)
 		}
-		f.Text += r.threadErrors[f.Node] + outlivedDiskErrors(r.in, f.Time)
+		f.addThreads(r.threads[f.Node])
+		f.Text += outlivedDiskErrors(r.in, f.Time)
 	}
 	return found
 }
@@ -44,55 +45,76 @@ func (r *recoveryCheck) findings(
 // neverCameBack describes an outage that lasted from the heal to the end. Its class is stuck if it
 // is proved, unless [Availability] or [NodeHealth] report its cause.
 func (r *recoveryCheck) neverCameBack(o *outage.Outage) Finding {
-	t, what := r.in.timeline(), whatFailed(o)
+	t, rest := r.in.timeline(), gap{From: r.healed, To: r.in.History.Ops.End()}
 	f := outageFinding(o)
 	f.Class, f.Time, f.Until = string(class.Never), r.healed, 0
 	if o.Verdict == outage.Proved && r.answered && !t.EndedSince(o.Node, r.healed) {
 		f.Class = string(class.Stuck)
 	}
-	if o.F == outage.Status && r.restartedBy(o.Node) != history.Never {
-		what = "last " + what
+	f.Text = r.summarizeSilence(o, rest) +
+		fmt.Sprintf("\nThe last fault ended at %s, and the run at %s.",
+			phrase.Time(rest.From), phrase.Time(rest.To))
+	if o.Verdict == outage.Undecided && len(o.Exemptions) > 0 {
+		f.Text += "\nThe store may not be at fault: " + o.Decisive().Reason + "."
 	}
-	f.Text = fmt.Sprintf("No %s succeeded after the heal at %s.", what, phrase.Time(r.healed))
 	if o.Node != "" {
 		f.Text += describeLastFault(r.in, o.Node, r.healed+1,
 			t.At(o.Node, r.healed).State == timeline.Booting)
 	}
-	f.Text += r.tried(o, gap{From: r.healed, To: r.in.History.Ops.End()})
+	r.addAttempts(&f, o, rest)
 	return f
+}
+
+// summarizeSilence returns the summary for [recoveryCheck.neverCameBack]. It blames the store only
+// if the outage is proved: an interrupted run ends right after its heal.
+func (r *recoveryCheck) summarizeSilence(o *outage.Outage, rest gap) string {
+	what, length := whatFailed(o), roundSeconds(rest.Length())
+	switch {
+	case o.Verdict == outage.Proved:
+		return fmt.Sprintf("No %s succeeded in the %s between the last heal and the end of the run; "+
+			"the recovery limit is %s.", what, length, roundSeconds(o.Limit))
+	case o.F == outage.Status && r.restartedBy(o.Node) != history.Never:
+		return fmt.Sprintf("The run ended without a final status of %s, so its recovery could not be "+
+			"checked.", o.Node)
+	case o.F != outage.Status && len(o.Requests) == 0:
+		return fmt.Sprintf("The run ended before recovery could be checked: no %s was sent after the "+
+			"last heal.", what)
+	}
+	return fmt.Sprintf("The run ended %s after the last heal, before any %s had succeeded. That alone "+
+		"does not prove an outage.", length, what)
 }
 
 // tooSlow describes any other outage.
 func (r *recoveryCheck) tooSlow(o *outage.Outage) Finding {
-	although := "nothing was broken"
+	although := "no fault was active"
 	if len(o.Counted.Without(r.in.outages().Healthy(""))) > 0 {
 		although = "other keys were served"
 	}
 	f := outageFinding(o)
 	f.Class = string(class.Slow)
-	f.Text = fmt.Sprintf("From %s to %s no %s succeeded, although %s; it should have worked within "+
-		"%.3f s", phrase.Time(f.Time), phrase.Time(f.Until), whatFailed(o), although, o.Limit.Seconds())
+	f.Text = outageSummary(o, although)
 	if o.Verdict == outage.Undecided {
-		f.Class = string(class.BusyMachine)
-		f.Text += "; but " + o.Decisive().Reason
+		f.Class, f.Text = string(class.BusyMachine), phrase.Capitalize(outageUndecided(o).Text)+"."
 	}
-	f.Text += "." + r.tried(o, o.Counted)
+	f.Text += describeOutageTimes(o)
+	r.addAttempts(&f, o, o.Counted)
 	return f
 }
 
-// tried returns [describeAttempts] for a part of an outage.
-func (r *recoveryCheck) tried(o *outage.Outage, during gap) string {
+// addAttempts is [Finding.addAttempts] with the requests that suit the scope of an outage.
+func (r *recoveryCheck) addAttempts(f *Finding, o *outage.Outage, during gap) {
 	switch {
 	case o.F == outage.Status: // these requests are not in the history, but those of clients are
-		return describeErrors(r.in, r.afterHeal.Where(service.Scope{Node: o.Node}.Includes))
+		f.addErrors(r.in, r.afterHeal.Where(service.Scope{Node: o.Node}.Includes))
 	case o.Key != "": // a key gets few requests, so all of them are shown
-		return describeHeldWrites(r.in, o.Counted) + describeErrors(r.in, o.Requests)
+		f.Text += describeHeldWrites(r.in, o.Counted)
+		f.addErrors(r.in, o.Requests)
+	default:
+		requests := r.in.outages().Requests.Where(o.Includes) // also those that a node may refuse
+		f.addAttempts(r.in, requests, during)
+		if o.Node != "" && o.F == "" && r.answered && requests.FirstSuccess() == history.Never {
+			f.Text += "\nThis node never served a client; if only the leader does, the system file " +
+				`needs "serves: leader".`
+		}
 	}
-	requests := r.in.outages().Requests.Where(o.Includes) // also those that a node may refuse
-	text := describeAttempts(r.in, requests, during)
-	if o.Node != "" && o.F == "" && r.answered && requests.FirstSuccess() == history.Never {
-		text += "\n  This node never served a client; if only the leader does, the system file " +
-			`needs "serves: leader".`
-	}
-	return text
 }

@@ -49,11 +49,13 @@ func (stableLeader) Check(_ context.Context, in *Input) Result {
 			text += "; not a finding, since " + whyBusy(in, period)
 		case period.Length() < watched ||
 			min(len(t.Elections(early)), len(t.Elections(late))) < usualElections:
-			text += "; not a finding, since they were not seen to go on for long"
+			text += "; not a finding, since they did not go on for long enough"
 		default:
 			found = append(found, Finding{Class: string(class.RepeatedElections), Time: elections[0].From,
 				Until: elections[len(elections)-1].From,
-				Text:  text + ". A leader should stay until something disturbs it."})
+				Text: fmt.Sprintf("The cluster held %d elections in %s although no fault was active; "+
+					"it should have kept its leader.\nThat period lasted from %s to %s.", len(elections),
+					roundSeconds(period.Length()), phrase.Time(period.From), phrase.Time(period.To))})
 			continue
 		}
 		if len(elections) > most {

@@ -47,8 +47,7 @@ func errorField(line string) string {
 }
 
 // stableError returns what the error of a structured line adds to its message, or "".
-func stableError(line, message string, nodes []string) string {
-	text := errorField(line)
+func stableError(text, message string, nodes []string) string {
 	if text == "" || text == message {
 		return ""
 	}
@@ -60,9 +59,12 @@ func stableError(line, message string, nodes []string) string {
 	return strings.TrimSpace(errorSeparator + text)
 }
 
+// excerptLength is the number of characters of a line that a finding quotes.
+const excerptLength = 200
+
 // Excerpt returns the beginning of a line of a log, as a finding quotes it.
 func Excerpt(line string) string {
-	head := fmt.Sprintf("%.200s", line)
+	head := fmt.Sprintf("%.*s", excerptLength, line)
 	return head + CutError(line, head)
 }
 

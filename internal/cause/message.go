@@ -28,125 +28,143 @@ func hasMessage(name string) bool {
 		class.MemoryError, class.UndefinedBehaviour}, class.Class(name))
 }
 
-var (
-	// quote matches the text of a finding that quotes a line of a log.
-	quote = regexp.MustCompile(`^\S+ printed (?:in line \d+ of its log|at [^:]+): (.*)`)
-	// signalled matches the text of a finding about a fatal signal in a node that kept running.
-	signalled = regexp.MustCompile(`^A process of \S+ died of (SIG\w+) `)
-	// fatal matches the lines with which common libraries end a process.
-	fatal = regexp.MustCompile(`^(\S+Z )?(panic: |fatal error: |F\d{4,8} )|\b(FATAL|PANIC)\b|` +
-		`level"?[=:] ?"?(fatal|panic)\b|\b[Aa]ssertion\b.* failed|\bCheck failed: `)
-)
+// fatal matches the lines with which common libraries end a process.
+var fatal = regexp.MustCompile(`^(\S+Z )?(panic: |fatal error: |F\d{4,8} )|\b(FATAL|PANIC)\b|` +
+	`level"?[=:] ?"?(fatal|panic)\b|\b[Aa]ssertion\b.* failed|\bCheck failed: `)
 
-// Finding is a finding of a checker. Its message is read from its text, since that is all
-// that stored runs have.
+// Finding has the fields of a check.Finding that tell failures apart.
 type Finding struct {
-	Class, Node, Text string
-	// Scope and Functions describe an outage, as in check.Outage. Earlier releases stored neither.
+	Class, Node  string
+	Exit         *Exit
+	Log          *LogQuote
+	ClientErrors []string
+	// Scope and Functions describe an outage, as in check.Outage.
 	Scope     string
 	Functions []string
 }
 
-// Message returns the [Stable] message of the line that a finding quotes, or "".
-func (f Finding) Message(nodes ...string) string {
-	if m := quote.FindStringSubmatch(f.Text); m != nil && hasMessage(f.Class) {
-		return Stable(m[1], nodes...)
+// Exit mirrors check.Exit, which this package cannot import.
+type Exit struct {
+	Code                     int
+	OOM, Booting, CrashState bool
+	Lines                    []string
+}
+
+// LogQuote mirrors check.LogQuote.
+type LogQuote struct {
+	Number       int
+	Line, Signal string
+	Lines        []string
+}
+
+// Message is what tells a crash, an alarm or an exit from others of its class.
+type Message struct {
+	// Pattern is the same in every run, see [Stable]. Quote is its real form in this run.
+	Pattern, Quote string
+	// Logged is the part of Quote that the node printed.
+	Logged string
+}
+
+// messageIn returns the message in a line of a log.
+func messageIn(line string, nodes []string) Message {
+	text := Readable(line)
+	return Message{Stable(line, nodes...), text, text}
+}
+
+// Message returns the message of the line that a finding quotes, or the zero value.
+func (f Finding) Message(nodes ...string) Message {
+	switch {
+	case f.Log == nil || !hasMessage(f.Class):
+		return Message{}
+	case f.Log.Signal != "":
+		return Message{Pattern: SignalPrefix + f.Log.Signal, Quote: SignalPrefix + f.Log.Signal}
 	}
-	if m := signalled.FindStringSubmatch(f.Text); m != nil {
-		return SignalPrefix + m[1]
-	}
-	return ""
+	return messageIn(f.Log.Line, nodes)
 }
 
 // SignalPrefix and the name of a signal are the message of a crashed child process. The signal is
 // all that the kernel and every supervisor report alike.
 const SignalPrefix = "a process died of "
 
-// Messages returns the message of each finding of a checker, or "" if it has none. The exit of a
-// process has the message of the crash that caused it, or else one that begins with [ExitPrefix].
-func Messages(all []Finding, nodes []string) []string {
-	messages := make([]string, len(all))
-	crashes, exits := map[string][]string{}, map[string]int{}
+// Messages returns the message of each finding of a checker. The exit of a process has the message
+// of the crash that caused it, or else a message that begins with [ExitPrefix].
+func Messages(all []Finding, nodes []string) []Message {
+	messages := make([]Message, len(all))
+	crashes, exits := map[string][]Message{}, map[string]int{}
 	for i, f := range all {
 		messages[i] = f.Message(nodes...)
 		if f.Class == string(class.NodeDied) {
 			exits[f.Node]++
-		} else if name, _ := Of(f.Class); name == string(class.NodeCrashed) && messages[i] != "" &&
-			!signalled.MatchString(f.Text) {
+		} else if name, _ := Of(f.Class); name == string(class.NodeCrashed) &&
+			messages[i].Pattern != "" && f.Log.Signal == "" {
 			crashes[f.Node] = append(crashes[f.Node], messages[i])
 		}
 	}
 	for i, f := range all {
-		if f.Class == string(class.NodeDied) {
-			messages[i] = cmp.Or(crashMessage(f.Text, crashes[f.Node], exits[f.Node], nodes),
-				exitMessage(f.Text, nodes))
+		if f.Class != string(class.NodeDied) {
+			continue
+		}
+		messages[i] = cmp.Or(f.Exit, &Exit{}).crashMessage(crashes[f.Node], exits[f.Node], nodes)
+		if messages[i].Pattern == "" && f.Exit != nil {
+			messages[i] = f.Exit.message(nodes)
 		}
 	}
 	return messages
 }
 
-// crashMessage returns the message of the crash that caused an exit, or "". It takes the messages
-// of the node's crashes and the number of its exits. The text of an exit ends with the last lines
-// of the log.
-func crashMessage(text string, crashes []string, exits int, nodes []string) string {
-	lines := strings.Split(text, "\n")
-	if strings.Contains(lines[0], outOfMemory) {
-		return ""
+// crashMessage returns the message of the crash that caused an exit, or the zero value. It takes
+// the messages of the node's crashes and the number of its exits.
+func (x *Exit) crashMessage(crashes []Message, exits int, nodes []string) Message {
+	if x.OOM {
+		return Message{}
 	}
-	for _, line := range slices.Backward(lines[1:]) {
-		message, isFatal := Stable(line, nodes...), fatal.MatchString(strings.TrimSpace(line))
+	for _, line := range slices.Backward(x.Lines) {
+		message := messageIn(line, nodes)
 		// The finding of a crash may add a function or the next line, or lack the error.
-		plain := WithoutError(message)
-		if i := slices.IndexFunc(crashes, func(c string) bool {
-			return c == message || c == plain || strings.HasPrefix(c, plain+", in ") ||
-				strings.HasPrefix(c, plain+": ")
-		}); i >= 0 {
+		plain := WithoutError(message.Pattern)
+		i := slices.IndexFunc(crashes, func(c Message) bool {
+			return c.Pattern == message.Pattern || c.Pattern == plain ||
+				strings.HasPrefix(c.Pattern, plain+", in ") || strings.HasPrefix(c.Pattern, plain+": ")
+		})
+		switch {
+		case i >= 0 && crashes[i].Pattern != message.Pattern:
 			return crashes[i]
-		}
-		if isFatal && exits > len(crashes) {
+		case i >= 0, exits > len(crashes) && fatal.MatchString(strings.TrimSpace(line)):
 			return message
 		}
 	}
-	// A long stack trace pushes the message out of the last lines. Go exits with 2, Rust with 101.
-	if len(crashes) >= exits || len(crashes) > 0 && panicExit.MatchString(lines[0]) {
+	// A long stack trace pushes the message out of the last lines.
+	const goPanic, rustPanic = 2, 101
+	if len(crashes) >= exits || len(crashes) > 0 && (x.Code == goPanic || x.Code == rustPanic) {
 		return crashes[0]
 	}
-	return ""
+	return Message{}
 }
 
 // ExitPrefix begins the message of an exit that no crash explains.
 const ExitPrefix = "exit code "
 
-const outOfMemory = "out of memory"
-
-// exitMessage returns the message of an exit that no crash explains. A process that chose to exit
+// message returns the message of an exit that no crash explains. A process that chose to exit
 // usually says why in its last line. If a signal ended it, that line depends on chance.
-func exitMessage(text string, nodes []string) string {
-	lines := strings.Split(text, "\n")
-	m := exitCode.FindStringSubmatch(lines[0])
-	if m == nil {
-		return ""
-	}
-	code, _ := strconv.Atoi(m[1])
+func (x *Exit) message(nodes []string) Message {
 	const maxSignal = 64
-	bySignal := code < 0 || code > 128 && code <= 128+maxSignal
-	var why string
+	bySignal := x.Code < 0 || x.Code > 128 && x.Code <= 128+maxSignal
+	var why Message
 	switch {
-	case strings.Contains(lines[0], outOfMemory):
-		why = outOfMemory
-	case len(lines) > 1 && !bySignal:
-		why = Stable(halfOfDay.ReplaceAllString(lines[len(lines)-1], "$1"), nodes...)
+	case x.OOM:
+		why = Message{Pattern: "out of memory", Quote: "out of memory"}
+	case len(x.Lines) > 0 && !bySignal:
+		why = messageIn(halfOfDay.ReplaceAllString(x.Lines[len(x.Lines)-1], "$1"), nodes)
 	}
-	if why == "" {
-		return ExitPrefix + m[1]
+	code := ExitPrefix + strconv.Itoa(x.Code)
+	if why.Pattern == "" {
+		return Message{Pattern: code, Quote: code}
 	}
-	return ExitPrefix + m[1] + ": " + why
+	return Message{code + ": " + why.Pattern, code + ": " + why.Quote, why.Logged}
 }
 
 var (
-	exitCode  = regexp.MustCompile(`exit code (-?\d+),`)
 	halfOfDay = regexp.MustCompile(`(\d) [AP]M\b`)
-	panicExit = regexp.MustCompile(`exit code (2|101),`)
 	// structured matches the message of a line in JSON or logfmt.
 	structured = regexp.MustCompile(`(?:"(?:msg|message)": ?|\bmsg=)"((?:[^"\\]|\\.)+)`)
 	// unprintable matches colours, control characters and spaces.
@@ -171,7 +189,7 @@ var (
 func Stable(line string, nodes ...string) string {
 	var why string
 	if m := structured.FindStringSubmatch(line); m != nil {
-		line, why = m[1], stableError(line, m[1], nodes)
+		line, why = m[1], stableError(errorField(line), m[1], nodes)
 	}
 	line = framing.ReplaceAllString(mask(line, nodes), "")
 	where := function.FindString(line)
@@ -180,8 +198,7 @@ func Stable(line string, nodes ...string) string {
 
 // mask returns a line with # for the words that differ from run to run.
 func mask(line string, nodes []string) string {
-	line = strings.TrimSpace(unprintable.ReplaceAllString(string([]rune(line)), " "))
-	line = word.ReplaceAllStringFunc(line, func(w string) string {
+	line = word.ReplaceAllStringFunc(oneLine(line), func(w string) string {
 		if slices.Contains(nodes, w) {
 			return "#"
 		}

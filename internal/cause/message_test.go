@@ -1,7 +1,7 @@
 package cause
 
 import (
-	"slices"
+	"strings"
 	"testing"
 )
 
@@ -25,36 +25,20 @@ func TestStableMessages(t *testing.T) {
 	}
 }
 
-func TestAnExitHasTheMessageOfItsCrash(t *testing.T) {
-	got := Messages([]Finding{
-		finding("node panicked", "n1", "n1 printed in line 3 of its log: panic: gap"),
-		finding("node panicked", "n1", "n1 printed at 1.5 s: panic: nil map, in wal.Open\n  No fault"),
-		finding("node died", "n1", "exit code 2,\n  panic: gap\n  panic: nil map\n  wal.Open()"),
-		finding("node died", "n1", "exit code 2,\n  the end of a long stack trace"),
-		finding("node died", "n1", "exit code 139,\n  working"),
-		finding("node died", "n2", "exit code 134,\n  log.c:7: Assertion `n > 0' failed."),
-		finding("node died", "n3", "exit code 2,"),
-	}, nil)
-	want := []string{"gap", "nil map, in wal.Open", "nil map, in wal.Open", "gap", "exit code 139",
-		"log.c:#: Assertion `n > #' failed.", "exit code 2"}
-	if !slices.Equal(got, want) {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-func TestAnExitWithoutACrashHasItsCodeAndLastLine(t *testing.T) {
-	for text, want := range map[string]string{
-		"exit code 1,\n  up\n  Tue Dec 29 7:01 PM bad term 3": "exit code 1: bad term #",
-		"exit code 255,\n  no manifest":                       "exit code 255: no manifest",
-		"exit code -1,\n  working":                            "exit code -1",
-		"exit code 137, It had run out of memory.\n  working": "exit code 137: out of memory",
+func TestReadableMessages(t *testing.T) {
+	for line, want := range map[string]string{
+		"2026-01-02T03:04:05.000000006Z panic: no member 7 [recovered]": "no member 7",
+		"Wed Dec 30 00:18:15 2026 bad term 122":                         "bad term 122",
+		"[2027-01-01 00:00:01] \x1b[31mFATAL\x1b[0m gap":                "FATAL gap",
+		"thread 'main' (7) panicked at src/log.rs:12:5: gap":            "src/log.rs:12:5: gap",
+		`{"ts":1.5,"msg":"cannot start","error":"open /a/7: EOF"}`:      "cannot start; error: open /a/7: EOF",
+		Excerpt(strings.Repeat("snapshot ", 40)):                        strings.Repeat("snapshot ", 17) + "…",
 	} {
-		if got := Messages([]Finding{finding("node died", "n1", text)}, nil)[0]; got != want {
-			t.Errorf("%q: got %q, want %q", text, got, want)
+		if got := Readable(line); got != want || PatternOf(got) != Stable(line) {
+			t.Errorf("got %q with the pattern %q, want %q with %q", got, PatternOf(got), want, Stable(line))
 		}
 	}
-}
-
-func finding(class, node, text string) Finding {
-	return Finding{Class: class, Node: node, Text: text}
+	if got, want := Readable(`{"msg":"lost \"a\" and the snaps`), `lost "a" and the …`; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }

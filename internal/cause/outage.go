@@ -2,8 +2,6 @@ package cause
 
 import (
 	"cmp"
-	"regexp"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/internal/class"
 )
@@ -98,9 +96,6 @@ func (f Finding) outage() (where place, what functions) {
 	if !IsOutage(f.Class) {
 		return "", 0
 	}
-	if f.Scope == "" {
-		f.Scope, f.Functions = parseReleasedOutage(f.Text)
-	}
 	for _, name := range f.Functions {
 		if name == "read" || name == "list" || name == "watch" { // as in history.Op.OnlyReads
 			what |= reads
@@ -110,26 +105,4 @@ func (f Finding) outage() (where place, what functions) {
 	}
 	places := map[string]place{ClusterScope: inCluster, NodeScope: onNode, KeyScope: forKey}
 	return places[f.Scope], cmp.Or(what, everything)
-}
-
-// unserved matches what did not succeed, in the findings of releases up to 84ca2f6.
-var unserved = regexp.MustCompile(
-	`^(?:No|From .*? no) (.*?)( on key | on node | for the status of node | succeeded)`)
-
-// parseReleasedOutage reads the fields of an outage from the text that an earlier release stored.
-func parseReleasedOutage(text string) (scope string, names []string) {
-	m := unserved.FindStringSubmatch(text)
-	if m == nil {
-		return "", nil
-	}
-	if m[1] != "operation" && !strings.Contains(m[2], "status") {
-		names = strings.Split(m[1], " or ")
-	}
-	switch m[2] {
-	case " succeeded":
-		return ClusterScope, names
-	case " on key ":
-		return KeyScope, names
-	}
-	return NodeScope, names
 }

@@ -1,37 +1,27 @@
 package cause
 
-import (
-	"regexp"
-	"strings"
-)
+import "regexp"
 
-var (
-	// complaint matches a line of a log that reports trouble.
-	complaint = regexp.MustCompile(`(?i)\b(err|fatal|panic|failed|cannot)\b|(error|exception)\b`)
-	// clientError matches a line in the finding of an outage that quotes the error of some requests.
-	clientError = regexp.MustCompile(`(?m)^  \d+ x .*? on [^:\n]*: (.*)$`)
-)
-
-// ClientErrors returns the errors that the finding of an outage quotes, the most frequent first.
-func (f Finding) ClientErrors() (all []string) {
-	for _, m := range clientError.FindAllStringSubmatch(f.Text, -1) {
-		all = append(all, m[1])
-	}
-	return all
-}
+// complaint matches a line of a log that reports trouble.
+var complaint = regexp.MustCompile(`(?i)\b(err|fatal|panic|failed|cannot)\b|(error|exception)\b`)
 
 // Variant returns what the store said about a finding, without the words that differ from run to
 // run, or "": the whole line of an alarm, the last complaints in a log, or the most frequent error
 // in an outage. That varies too much to name a failure, but may be all that tells two bugs apart.
 func (f Finding) Variant(nodes ...string) string {
-	if m := quote.FindStringSubmatch(f.Text); m != nil {
-		return mask(m[1], nodes)
-	}
-	if errs := f.ClientErrors(); len(errs) > 0 {
-		return mask(errs[0], nodes)
+	var lines []string
+	switch {
+	case len(f.ClientErrors) > 0:
+		return mask(f.ClientErrors[0], nodes)
+	case f.Exit != nil:
+		lines = f.Exit.Lines
+	case f.Log != nil && len(f.Log.Lines) == 0:
+		return mask(f.Log.Line, nodes)
+	case f.Log != nil:
+		lines = f.Log.Lines
 	}
 	var previous, last string
-	for _, line := range strings.Split(f.Text, "\n")[1:] {
+	for _, line := range lines {
 		if complaint.MatchString(line) {
 			previous, last = last, line
 		}

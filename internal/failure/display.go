@@ -1,10 +1,13 @@
 package failure
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // The name of a failure identifies it in files and commands, and may be a pattern with # in it.
@@ -12,11 +15,14 @@ import (
 
 // Title returns the words that begin the headline of a finding of this run, such as "Stale read on
 // n1". The rest of the headline is [check.Finding.Summary].
-func (r *Run) Title(f check.Finding) string {
-	if p := r.ProblemOf(f); p.together != "" {
-		return cause.Title(p.together, f.Node)
+func (r *Run) Title(f check.Finding) string { return new(r.ProblemOf(f)).title(f) }
+
+// title is [Run.Title] for a finding of the problem.
+func (p *Problem) title(f check.Finding) string {
+	if p.Outcome == Unknown && f.Class == string(class.Never) { // no outage is proved
+		return cause.Title("recovery not confirmed", f.Node)
 	}
-	return cause.Title(f.Class, f.Node)
+	return cause.Title(cmp.Or(p.together, f.Class), f.Node)
 }
 
 // DisplayName returns the name of a problem's failure with a real example in place of a pattern:
@@ -40,4 +46,37 @@ func DisplayNameOf(name string) string {
 		message = ""
 	}
 	return cause.DisplayName(name) + message
+}
+
+// Resolve returns the stored form of a name that a user typed, if that is what reports show for the
+// named failure: its display name in any case, alone or with a real message. Otherwise it returns
+// typed.
+func Resolve(typed, name string, nodes ...string) string {
+	shown, quote, hasQuote := strings.Cut(typed, ": ")
+	switch kind := cause.Kind(name); {
+	case !strings.EqualFold(shown, cause.DisplayName(name)):
+	case !hasQuote:
+		return kind
+	case name == kind+": "+quote, name == kind+": "+cause.PatternOf(quote, nodes...):
+		return name
+	}
+	return typed
+}
+
+// Resolve is [Resolve] for all failures of the run, and for its reasons for having no verdict.
+func (r *Run) Resolve(typed string) string {
+	if typed == "" ||
+		slices.ContainsFunc(r.Problems, func(p Problem) bool { return IsNamed(&p, typed) }) {
+		return typed
+	}
+	for _, p := range r.Problems {
+		if name := Resolve(typed, p.Failure(), r.Nodes...); name != typed {
+			return name
+		}
+		if p.Quote != "" && strings.EqualFold(typed, DisplayName(&p)) || p.Outcome == Unknown &&
+			strings.EqualFold(withoutNumbers(typed), withoutNumbers(DisplayName(&p))) {
+			return p.Failure()
+		}
+	}
+	return typed
 }

@@ -95,20 +95,38 @@ func Headline(f check.Finding) string {
 // FindingsOf returns the findings behind a problem of this run. If the checker gave only a reason,
 // that is the class of the only finding.
 func (r *Run) FindingsOf(p Problem) (found []check.Finding) {
-	for _, row := range r.Results {
-		if row.Checker != p.Checker || row.Property != p.Property || row.Validity != r.verdict {
-			continue
-		}
+	for _, row := range r.rowsOf(&p) {
 		if len(row.Findings) == 0 {
 			found = append(found, check.Finding{Class: row.Reason})
 		}
 		for i, message := range r.messages(row) {
-			if f := row.Findings[i]; f.Class == p.Class && message == p.Message {
+			if f := row.Findings[i]; f.Class == p.Class && message.Pattern == p.Message {
 				found = append(found, f)
 			}
 		}
 	}
 	return found
+}
+
+// rowsOf returns the results behind a problem of this run.
+func (r *Run) rowsOf(p *Problem) (rows []check.Result) {
+	for _, row := range r.Results {
+		if row.Checker == p.Checker && row.Property == p.Property && row.Validity == r.verdict {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// ReleasedText returns [Problem.Text] as earlier releases worded it: the code of its reason, if
+// there is any.
+func (r *Run) ReleasedText(p *Problem) string {
+	for _, row := range r.rowsOf(p) {
+		if row.Code != "" {
+			return row.Code
+		}
+	}
+	return p.Text
 }
 
 // Variants returns the distinct values of [cause.Finding.Variant] for the named failure.
@@ -118,7 +136,7 @@ func (r *Run) Variants(name string) (all []string) {
 			continue
 		}
 		for _, f := range r.FindingsOf(p) {
-			if v := (cause.Finding{Text: f.Text}).Variant(r.Nodes...); v != "" {
+			if v := causeFinding(f).Variant(r.Nodes...); v != "" {
 				all = collect.AppendUnique(all, v)
 			}
 		}
@@ -126,8 +144,8 @@ func (r *Run) Variants(name string) (all []string) {
 	return all
 }
 
-// messages returns the [Problem.Message] of each finding of a promise.
-func (r *Run) messages(row check.Result) []string {
+// messages returns the message of each finding of a promise.
+func (r *Run) messages(row check.Result) []cause.Message {
 	found := causeFindings(row)
 	messages := cause.Messages(found, r.Nodes)
 	if row.Validity != check.Invalid ||
@@ -142,20 +160,26 @@ func (r *Run) messages(row check.Result) []string {
 	}
 	outages := cause.OutagesOf(all, r.Nodes)
 	for i, f := range found {
-		messages[i] = cmp.Or(messages[i], outages.Extent(f))
+		messages[i].Pattern = cmp.Or(messages[i].Pattern, outages.Extent(f))
 	}
 	return messages
 }
 
 func causeFindings(row check.Result) (all []cause.Finding) {
 	for _, f := range row.Findings {
-		found := cause.Finding{Class: f.Class, Node: f.Node, Text: f.Text}
-		if f.Outage != nil {
-			found.Scope, found.Functions = f.Outage.Scope, f.Outage.Functions
-		}
-		all = append(all, found)
+		all = append(all, causeFinding(f))
 	}
 	return all
+}
+
+func causeFinding(f check.Finding) cause.Finding {
+	f = WithFields(f)
+	found := cause.Finding{Class: f.Class, Node: f.Node, Exit: (*cause.Exit)(f.Exit),
+		Log: (*cause.LogQuote)(f.Log), ClientErrors: f.ClientErrors}
+	if f.Outage != nil {
+		found.Scope, found.Functions = f.Outage.Scope, f.Outage.Functions
+	}
+	return found
 }
 
 // rowProblems returns the problems of one promise: one for each class and message of findings.
@@ -163,13 +187,14 @@ func (r *Run) rowProblems(row check.Result, outcome Outcome) (all []Problem) {
 	for i, message := range r.messages(row) {
 		f := row.Findings[i]
 		if slices.ContainsFunc(all, func(p Problem) bool {
-			return p.Class == f.Class && p.Message == message
+			return p.Class == f.Class && p.Message == message.Pattern
 		}) {
 			continue
 		}
-		all = append(all, Problem{Checker: row.Checker, Property: row.Property, Class: f.Class,
-			Message: message, Outcome: outcome, Text: TextOf(f, message), Time: f.Time,
-			Evidence: len(f.Ops), Headline: cause.Title(f.Class, f.Node) + ". " + f.Summary()})
+		p := Problem{Checker: row.Checker, Property: row.Property, Class: f.Class,
+			Message: message.Pattern, Outcome: outcome}
+		p.setExample(f, message)
+		all = append(all, p)
 	}
 	if len(all) == 0 {
 		reason := cmp.Or(row.Reason, row.Summary)
@@ -179,14 +204,35 @@ func (r *Run) rowProblems(row check.Result, outcome Outcome) (all []Problem) {
 	return all
 }
 
-// TextOf returns the [Problem.Text] for a finding with this [Problem.Message].
-func TextOf(f check.Finding, message string) string {
+// SetExample makes a problem of this run describe f, which is among its findings.
+func (r *Run) SetExample(p *Problem, f check.Finding) {
+	for _, row := range r.rowsOf(p) {
+		if i := slices.IndexFunc(row.Findings, sameAs(f)); i >= 0 {
+			p.setExample(f, r.messages(row)[i])
+		}
+	}
+}
+
+func (p *Problem) setExample(f check.Finding, m cause.Message) {
+	p.Text, p.Time, p.Evidence, p.Quote = textOf(f, m.Pattern), f.Time, len(f.Ops), m.Quote
+	p.Headline = strings.TrimSpace(p.title(f) + ". " + summaryOf(f))
+}
+
+// sameAs returns a function that recognizes f among the findings of its run.
+func sameAs(f check.Finding) func(check.Finding) bool {
+	return func(o check.Finding) bool {
+		return o.Class == f.Class && o.Node == f.Node && o.Text == f.Text
+	}
+}
+
+// textOf returns the [Problem.Text] for a finding with this [Problem.Message].
+func textOf(f check.Finding, message string) string {
 	if class.Class(f.Class).NamesUntested() { // the headline would only repeat the class
 		return f.Text
 	}
-	at := strings.LastIndexByte(f.Text, '\n')
-	if at >= 0 && f.Class == string(class.NodeDied) && strings.HasPrefix(message, cause.ExitPrefix) {
-		return Headline(f) + "; its last line: " + strings.TrimSpace(f.Text[at:])
+	x := WithFields(f).Exit
+	if x != nil && len(x.Lines) > 0 && strings.HasPrefix(message, cause.ExitPrefix) {
+		return Headline(f) + "; its last line: " + strings.TrimSpace(x.Lines[len(x.Lines)-1])
 	}
 	return Headline(f)
 }
@@ -198,9 +244,7 @@ func (r *Run) ProblemOf(f check.Finding) Problem {
 		if p.Class != f.Class {
 			return p.Text == f.Class // a reason in place of findings
 		}
-		return slices.ContainsFunc(r.FindingsOf(p), func(o check.Finding) bool {
-			return o.Text == f.Text
-		})
+		return slices.ContainsFunc(r.FindingsOf(p), sameAs(f))
 	})
 	if i < 0 {
 		i = slices.IndexFunc(r.Problems, func(p Problem) bool { return p.Class == f.Class })
@@ -221,7 +265,8 @@ func (r *Run) SignOf(f check.Finding, failure string) bool {
 // without a message, such as "node crashed", stands for that failure with any message.
 func (r *Run) IsSymptom(p *Problem, failure string) bool {
 	failure, _ = cause.Of(failure)
-	if NameOf(p.Class) == failure || Covers(failure, p.Failure()) || p.Text == failure {
+	if NameOf(p.Class) == failure || Covers(failure, p.Failure()) || p.Text == failure ||
+		r.ReleasedText(p) == failure {
 		return true
 	}
 	all := r.Problems

@@ -91,7 +91,7 @@ func (p *Problem) shows(name string) bool {
 		return p.Failure() == name
 	}
 	ofClass, _ := cause.Of(p.Class)
-	name, _ = cause.Of(name)
+	name, _ = cause.Of(Resolve(name, p.Failure()))
 	// A lost write shows as a stale read, unless the run also proves that it never comes back.
 	lost := name == string(class.StaleRead) && ofClass == string(class.LostUpdate)
 	return Covers(name, p.Failure()) || name == ofClass || name == p.Checker || lost

@@ -59,13 +59,13 @@ func leaderOnly(c *candidate) Exemption {
 		return c.promises.Serves == topology.Leader || !c.everywhere[r.F] && !showsRecovery
 	})
 	return Exemption{Nodes: []string{c.scope.Node},
-		Reason: "not every node served such requests before the first fault"}
+		Reason: "followers of this store need not serve such requests"}
 }
 
 func noQuorum(c *candidate) Exemption {
 	span := c.remove(c.gap.Without(c.quorums))
 	nodes := c.timeline.Affected(span)
-	reason := "no healthy quorum was certain to exist"
+	reason := "there may have been no healthy quorum"
 	if len(nodes) > 0 {
 		reason = "faults or restarts of " + phrase.List(nodes) + " left no healthy quorum"
 	}
@@ -169,7 +169,7 @@ func fewRequests(c *candidate) Exemption {
 		c.requests = kept
 	}
 	c.split(c.whileAsked)
-	return Exemption{Reason: "clients did not keep asking the nodes that could serve"}
+	return Exemption{Reason: "clients sent too few requests to the nodes that could serve"}
 }
 
 func declined(c *candidate) Exemption {
@@ -252,16 +252,19 @@ func busyMachine(c *candidate) Exemption {
 		}
 		p.allowance += waited
 	}
-	return Exemption{Reason: DescribeBusyMachine(c.timeline, longest)}
+	return BusyMachine(c.timeline, longest)
 }
 
-// DescribeBusyMachine says how long nodes or clients waited for the machine. It continues a
-// sentence that names the seconds of the interval.
-func DescribeBusyMachine(t *timeline.Timeline, in service.Interval) string {
-	what := "a node or its clients had no processor, since the machine was busy"
+// BusyMachine returns an exemption that says how long nodes or clients waited for the machine.
+func BusyMachine(t *timeline.Timeline, in service.Interval) Exemption {
+	what, code := "a CPU", "a node or its clients had no processor, since the machine was busy"
 	if t.WaitedForDisk(in.From, in.To) {
-		what = "a node waited for a processor or for the file system with which raftcheck injects " +
+		what = "a CPU or for the file system that injects disk faults"
+		code = "a node waited for a processor or for the file system with which raftcheck injects " +
 			"disk faults"
 	}
-	return fmt.Sprintf("for %.3f s of them %s", t.WaitedMost(in.From, in.To).Seconds(), what)
+	waited := t.WaitedMost(in.From, in.To).Seconds()
+	return Exemption{Code: fmt.Sprintf("for %.3f s of them %s", waited, code),
+		Reason: fmt.Sprintf("the machine was busy, and a node or its clients waited %.1f s for %s; "+
+			"repeat the run with less load on the machine", waited, what)}
 }

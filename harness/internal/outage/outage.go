@@ -55,6 +55,8 @@ type Exemption struct {
 	Nodes []string `json:"nodes,omitempty"`
 	service.Interval
 	Reason string `json:"reason"`
+	// Code is the released wording of a Reason that may name a run, see package reason.
+	Code string `json:"-"`
 }
 
 // Decisive returns the exemption that decided an outage that is not proved.
@@ -62,13 +64,13 @@ func (o *Outage) Decisive() Exemption { return o.Exemptions[len(o.Exemptions)-1]
 
 // String describes an outage that is not proved, with its exemptions.
 func (o *Outage) String() string {
-	text := fmt.Sprintf("%s stopped for %.1f s from %.1f s (limit %.1f s); %s:", o.Scope,
+	text := fmt.Sprintf("%s stopped for %.1f s at %.1f s (limit %.1f s); %s because", o.Scope,
 		o.Gap.Length().Seconds(), o.Gap.From.Seconds(), o.Limit.Seconds(), o.Verdict)
 	var reasons []string
 	for _, e := range o.Exemptions {
 		reasons = append(reasons, fmt.Sprintf("%s [%s]", e.Reason, e.Name))
 	}
-	return text + " " + strings.Join(reasons, "; ")
+	return text + " " + strings.Join(reasons, ", and ")
 }
 
 // Run finds the outages of one history. Its methods may be called concurrently.

@@ -167,7 +167,7 @@ func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) 
 	var unmatched []check.Finding
 	about, outage := k.about(run, row, p), releasedOutageOf(run, p)
 	for _, f := range run.FindingsOf(*p) {
-		if i := about.matching(p, f, outage); i == nil {
+		if i := about.matching(run, p, f, outage); i == nil {
 			unmatched = append(unmatched, f)
 		} else {
 			by = append(by, i)
@@ -178,8 +178,7 @@ func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) 
 	case len(unmatched) == 0:
 		p.Known = by[0].Name
 	default:
-		p.Text, p.Time = failure.TextOf(unmatched[0], p.Message), unmatched[0].Time
-		p.Evidence = len(unmatched[0].Ops)
+		run.SetExample(p, unmatched[0])
 	}
 	return by
 }
@@ -188,29 +187,35 @@ func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) 
 // be compared with each finding.
 func (k Issues) about(run *failure.Run, row check.Result, p *failure.Problem) Issues {
 	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
-		return !i.isAbout(row) || i.Finding != "" && !failure.IsNamed(p, i.Finding) ||
-			i.Failure != "" && (!run.IsSymptom(p, i.Failure) || i.wouldHideLoss(p))
+		return !i.isAbout(row) || i.Finding != "" && !failure.IsNamed(p, run.Resolve(i.Finding)) ||
+			i.Failure != "" && (!run.IsSymptom(p, run.Resolve(i.Failure)) || i.wouldHideLoss(run, p))
 	})
 }
 
 // wouldHideLoss reports whether the issue names only stale reads, and p is a loss of data. A run
 // with both lists the loss as an effect, but accepting stale reads does not accept the loss.
-func (i *issue) wouldHideLoss(p *failure.Problem) bool {
-	return i.Finding+i.Evidence == "" && failure.NameOf(i.Failure) == string(class.StaleRead) &&
-		p.Failure() == string(class.LostUpdate)
+func (i *issue) wouldHideLoss(run *failure.Run, p *failure.Problem) bool {
+	return i.Finding+i.Evidence == "" && p.Failure() == string(class.LostUpdate) &&
+		failure.NameOf(run.Resolve(i.Failure)) == string(class.StaleRead)
 }
 
 // matching returns the first issue whose evidence matches f, a finding of p, or nil.
-func (k Issues) matching(p *failure.Problem, f check.Finding, outage releasedOutage) *issue {
+func (k Issues) matching(
+	run *failure.Run, p *failure.Problem, f check.Finding, outage releasedOutage,
+) *issue {
 	for _, i := range k {
 		// Entries of earlier releases may quote a former name of the finding. That name may belong to
 		// another failure today, so it never extends an issue from its failure to an effect.
 		headlines := f.Headlines()
-		if i.Failure != "" && !failure.IsNamed(p, failure.NameOf(i.Failure)) {
+		if i.Failure != "" && !failure.IsNamed(p, failure.NameOf(run.Resolve(i.Failure))) {
 			headlines = headlines[:1]
 		}
+		if f.Class == p.Text { // a reason in place of findings
+			headlines = append(headlines, run.ReleasedText(p))
+		}
 		if i.evidence == nil || slices.ContainsFunc(headlines, func(headline string) bool {
-			return i.evidence.MatchString(headline + ": " + f.Text)
+			return i.evidence.MatchString(headline+": "+f.Text) ||
+				i.evidence.MatchString(headline+": "+releasedText(f))
 		}) || slices.ContainsFunc(outage.forms(f), i.evidence.MatchString) {
 			return i
 		}
@@ -228,7 +233,7 @@ func (k Issues) Excusing(
 	}
 	run := judged(r)
 	p := run.ProblemOf(f)
-	if i := k.about(run, row, &p).matching(&p, f, releasedOutageOf(run, &p)); i != nil {
+	if i := k.about(run, row, &p).matching(run, &p, f, releasedOutageOf(run, &p)); i != nil {
 		return i.Name, i.In.Position()
 	}
 	return "", ""
@@ -255,18 +260,18 @@ func (k Issues) Apply(runRow *report.SuiteRun, rep *report.Report) {
 	case rep.Verdict == check.Invalid:
 		runRow.Outcome, runRow.Problems, runRow.Known = k.excuse(judged(rep))
 	case runRow.Outcome == failure.Unknown && len(runRow.Problems) > 0:
-		runRow.Known = k.explainUnknown(&runRow.Problems[0])
+		runRow.Known = k.explainUnknown(judged(rep), &runRow.Problems[0])
 	}
 }
 
 // explainUnknown marks p, the reason why a run has no verdict, if an issue has its name as failure.
 // It returns the name of that issue, or nil.
-func (k Issues) explainUnknown(p *failure.Problem) []string {
+func (k Issues) explainUnknown(run *failure.Run, p *failure.Problem) []string {
 	row := check.Result{Checker: p.Checker, Property: p.Property,
 		Term: failure.PromiseOf(p.Checker).Term}
 	for _, i := range k {
-		if i.Failure == p.Failure() && i.isAbout(row) &&
-			(i.evidence == nil || i.evidence.MatchString(p.Text)) {
+		if run.Resolve(i.Failure) == p.Failure() && i.isAbout(row) && (i.evidence == nil ||
+			i.evidence.MatchString(p.Text) || i.evidence.MatchString(run.ReleasedText(p))) {
 			p.Known = i.Name
 			i.tally.Seen++
 			return []string{i.Name}

@@ -44,7 +44,7 @@ func isLaterSymptom(f check.Finding) bool {
 // forms returns the headlines with texts that c25ebf3 had in place of a finding. For a later
 // symptom, those are the other findings of its outage.
 func (o releasedOutage) forms(f check.Finding) []string {
-	forms := []string{cause.WithoutCutErrors(f.Headline() + ": " + f.Text)}
+	forms := []string{cause.WithoutCutErrors(f.Headline() + ": " + releasedText(f))}
 	first, _, _ := strings.Cut(forms[0], "\n")
 	for _, other := range o {
 		switch {
@@ -53,7 +53,7 @@ func (o releasedOutage) forms(f check.Finding) []string {
 			forms = append(forms, o.forms(other)...)
 		case f.Class == string(class.Stuck) || f.Class == string(class.Never):
 			// The last error of the node could be that of any function.
-			for _, err := range (cause.Finding{Text: other.Text}).ClientErrors() {
+			for _, err := range failure.WithFields(other).ClientErrors {
 				forms = append(forms, first+" The last operation "+lastError+err+neverServed)
 			}
 		}

@@ -2,9 +2,11 @@ package known
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/report"
 )
 
 // formerly returns a finding about key k0 with former names.
@@ -52,6 +54,14 @@ func TestAnIssueMatchesWhatItNames(t *testing.T) {
 		{"finding: stale read, evidence: of k1", stale, "stale read"},
 		{"finding: unavailable", and(outage("add"), stuck("n1", "down")), ""},
 		{"failure: unavailable", and(outage("add"), stuck("n1", "down")), ""},
+		{"failure: Stale read", and(stale, lost), "lost update"},
+		{"failure: Write Applied Twice", formerly("duplicate"), ""},
+		{"finding: rejected write applied", aborted, ""},
+		{"failure: 'Node crashed: exit code 1: bad term 3'", died("bad term 41"), ""},
+		{"failure: 'Node crashed: exit code 2: bad term 3'", died("bad term 3"),
+			"node crashed: exit code 1: bad term #"},
+		{"evidence: first.*second", finding("stale read", "n1", "first\nsecond"), ""},
+		{"evidence: 'n1 printed in line 1 of its log: panic: gap$'", logged(t, "panic: gap\n"), ""},
 		{"failure: node crashed", died("bad term"), ""},
 	} {
 		k := paste(t, "  - {name: x, until: 2999-01-01, "+c.keys+"}", today)
@@ -63,5 +73,31 @@ func TestAnIssueMatchesWhatItNames(t *testing.T) {
 		if name, _ := k.Excusing("", r, r.Properties[1], last); (name != "") != (c.want == "") {
 			t.Errorf("%s: %s is excused by %q, but new is %q", c.keys, last.Class, name, c.want)
 		}
+	}
+}
+
+func TestARewordedReasonMatchesByItsCode(t *testing.T) {
+	for keys, verdict := range map[string]check.Validity{
+		"failure: 'c: old # words', evidence: old 7": check.Unknown,
+		"failure: New 9 words":                       check.Unknown,
+		"failure: old 7 words":                       check.Invalid,
+		"evidence: ^old 7":                           check.Invalid,
+	} {
+		r := &report.Report{Verdict: verdict, Properties: []check.Result{
+			{Checker: "c", Validity: verdict, Reason: "new 7 words", Code: "old 7 words"}}}
+		row := report.SuiteRun{Outcome: judged(r).Outcome, Problems: judged(r).Problems}
+		paste(t, "  - {name: x, until: 2999-01-01, "+keys+"}", today).Apply(&row, r)
+		if len(row.Known) != 1 {
+			t.Errorf("%s does not match %+v", keys, row.Problems)
+		}
+	}
+}
+
+func TestAProblemQuotesItsNewFinding(t *testing.T) {
+	var row report.SuiteRun
+	paste(t, "  - {name: x, evidence: gap at 7, until: 2999-01-01}", today).
+		Apply(&row, stored(t, logged(t, "panic: gap at 7\npanic: gap at 8\n")))
+	if p := row.Problems[0]; p.Quote != "gap at 8" || !strings.Contains(p.Headline, p.Quote) {
+		t.Errorf("got %+v, want the second panic", p)
 	}
 }

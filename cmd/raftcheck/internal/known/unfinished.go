@@ -2,6 +2,7 @@ package known
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/cause"
@@ -16,8 +17,8 @@ func (k Issues) Unexplained(system string, r *report.Report) []failure.Problem {
 	_, problems, _ := k.match(judged(r))
 	return slices.DeleteFunc(problems, func(p failure.Problem) bool {
 		return p.Known != "" || slices.ContainsFunc(k, func(i *issue) bool {
-			return cause.Confusable(p.Failure(), failure.NameOf(i.Failure)) ||
-				cause.Confusable(p.Failure(), failure.NameOf(i.Finding))
+			return cause.Confusable(p.Failure(), failure.NameOf(strings.ToLower(i.Failure))) ||
+				cause.Confusable(p.Failure(), failure.NameOf(strings.ToLower(i.Finding)))
 		})
 	})
 }

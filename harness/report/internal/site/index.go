@@ -81,7 +81,7 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 	}
 	// The list shows neither the plan nor the evidence, only the names of failures.
 	rep.Run.Plan = nil
-	named := map[string]bool{} // the checkers whose texts are a part of such names
+	named := map[string]bool{} // the checkers whose messages are a part of such names
 	for _, p := range runreport.ProblemsOf(rep) {
 		named[p.Checker] = named[p.Checker] || p.Message != ""
 	}
@@ -91,7 +91,8 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 		row.Findings, row.Details = nil, nil
 		for _, f := range all {
 			if named[row.Checker] {
-				row.Findings = append(row.Findings, check.Finding{Class: f.Class, Node: f.Node, Text: f.Text})
+				f.Ops, f.Source = nil, nil
+				row.Findings = append(row.Findings, f)
 			} else if !seen[f.Class] {
 				row.Findings = append(row.Findings, check.Finding{Class: f.Class})
 			}

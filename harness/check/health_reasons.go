@@ -1,0 +1,70 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/internal/outage"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/reason"
+)
+
+// This file has the reworded reasons why crashes, outages and recovery could not be judged. Their
+// codes must never change, see package reason.
+
+func crashPerhapsExcused(node string, q *LogQuote) reason.Error {
+	return reason.Error{
+		Code: fmt.Sprintf("%s printed in line %d of its log: %s; it is not known which of its "+
+			"processes did, and a broken disk would excuse only some of them", node, q.Number, q.Line),
+		Text: fmt.Sprintf(`%s crashed with "%s", but an injected disk fault may excuse that crash; `+
+			"read its log at line %d", node, cause.Readable(q.Line), q.Number)}
+}
+
+func outageUndecided(o *outage.Outage) reason.Error {
+	e := o.Decisive()
+	return reason.Error{
+		Code: fmt.Sprintf("for %.3f s from %s no %s succeeded although a majority could communicate; "+
+			"but %s", o.Counted.Length().Seconds(), phrase.Time(o.Counted.From), whatFailed(o),
+			cmp.Or(e.Code, e.Reason)),
+		Text: fmt.Sprintf("no %s succeeded for %s, but the store may not be at fault: %s",
+			whatFailed(o), outageLength(o), e.Reason)}
+}
+
+func stillCatchingUp(o observation) reason.Error {
+	return reason.Error{
+		Code: fmt.Sprintf("%s was still catching up when the run ended: it had applied index %d, "+
+			"and %s %d", o.Op.Node, o.Index, o.Ahead, o.AheadIndex),
+		Text: fmt.Sprintf("%s was still catching up when the run ended: it was at index %d, and %s at "+
+			"index %d; raise --recovery-limit to wait longer", o.Op.Node, o.Index, o.Ahead, o.AheadIndex)}
+}
+
+func stalledOnBusyMachine(t *timeline.Timeline, node string, during gap) reason.Error {
+	e := outage.BusyMachine(t, during)
+	return reason.Error{
+		Code: fmt.Sprintf("%s applied nothing from %s to %s, but %s", node, phrase.Time(during.From),
+			phrase.Time(during.To), e.Code),
+		Text: fmt.Sprintf("%s applied no entry for %s, but the store may not be at fault: %s", node,
+			roundSeconds(during.Length()), e.Reason)}
+}
+
+func neverHealed(property string) Result {
+	return Result{Property: property, Code: "the faults were never healed",
+		Reason: "the faults were never healed, so recovery could not be checked; let a run finish"}
+}
+
+func nothingToRecover(property string) Result {
+	return Result{Property: property,
+		Code:   "no key and no node is known that would have to work again",
+		Reason: "the history names no node and no key, so recovery could not be checked"}
+}
+
+func failedAfterHeal(property string, healed time.Duration) Result {
+	return Result{Property: property,
+		Code: "raftcheck itself failed after the heal at " + phrase.Time(healed) +
+			", so it is not known when everything answered again",
+		Reason: "raftcheck itself failed to send requests after the heal, so recovery could not be " +
+			"checked; repeat the run"}
+}
