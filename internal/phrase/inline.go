@@ -1,6 +1,7 @@
 package phrase
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -19,4 +20,25 @@ func Inline(s string) string {
 		return strconv.Quote(s)
 	}
 	return s
+}
+
+// InlineKey is [Inline] for a key, which is empty in a history of a single object.
+func InlineKey(key string) string { return cmp.Or(Inline(key), "the key") }
+
+// InlineValues is [Inline] for what a read returned: "no value", "5", "[5 6]". Of a long list it
+// shows the end.
+func InlineValues(values []string) string {
+	const most = 4
+	var shown []string
+	for _, v := range values[max(0, len(values)-most):] {
+		shown = append(shown, Inline(v))
+	}
+	switch list := strings.Join(shown, " "); {
+	case len(values) <= 1:
+		return cmp.Or(list, "no value")
+	case len(values) > most:
+		return "[… " + list + "] (" + Count(len(values), "element") + ")"
+	default:
+		return "[" + list + "]"
+	}
 }

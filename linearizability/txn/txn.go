@@ -79,6 +79,10 @@ type Anomaly struct {
 	Key string
 	// Text explains an anomaly that is not a cycle.
 	Text string
+	// Expected says what the transaction Txns[Wrong] should have returned. It is empty for a cycle,
+	// and if no single transaction is to blame.
+	Expected string
+	Wrong    int
 	// Txns are the indexes of the transactions that prove it, for a cycle in its order.
 	Txns []int
 	// Shown are other transactions that belong to the proof: the reads that show the order of list

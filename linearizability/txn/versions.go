@@ -1,9 +1,7 @@
 package txn
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/limit"
@@ -59,11 +57,6 @@ func (a *analysis) report(x Anomaly) {
 	}
 }
 
-// reportf records an anomaly that is not a cycle.
-func (a *analysis) reportf(kind class.Class, key string, txns []int, format string, args ...any) {
-	a.report(Anomaly{Name: string(kind), Key: key, Txns: txns, Text: fmt.Sprintf(format, args...)})
-}
-
 func (a *analysis) object(key string) *object {
 	o := a.objects[key]
 	if o == nil {
@@ -117,9 +110,7 @@ func (a *analysis) checkInternal() {
 				known[s.Key] = []string{s.Value}
 			case readBefore && (a.isolated() || slices.Equal(before, s.Values)):
 				if !slices.Equal(before, s.Values) {
-					at, found, want := difference(s.Values, before)
-					a.reportf(class.Internal, s.Key, []int{i}, "At place %d it found %s, and by what it had "+
-						"read and written itself it should have found %s.", at, found, want)
+					a.report(unrepeatableRead(i, s, before))
 				} else if o := a.object(s.Key); o.list && a.isolated() {
 					a.updateLongest(o, i, s.Values)
 				}
@@ -137,8 +128,7 @@ func (a *analysis) checkInternal() {
 func (a *analysis) firstRead(i int, s Step, own []string) {
 	n := len(s.Values) - len(own)
 	if n < 0 || !slices.Equal(s.Values[n:], own) {
-		a.reportf(class.Internal, s.Key, []int{i}, "It found %s, which does not end with what it had "+
-			"appended itself, %s.", show(s.Values), show(own))
+		a.report(ownAppendsMissed(i, s, own))
 		return
 	}
 	o := a.object(s.Key)
@@ -180,26 +170,23 @@ func (a *analysis) checkWritten(o *object, r read) bool {
 	for _, v := range r.values {
 		w, written := o.writers[v]
 		if times[v]++; times[v] == 2 {
-			twice := Anomaly{Name: string(class.Duplicate), Key: o.key, Txns: []int{r.txn},
-				Text: fmt.Sprintf("It found %s twice in %s.", v, show(r.values))}
+			twice := o.duplicate(r, v)
 			if written && w.txn != r.txn {
 				twice.Shown = []int{w.txn}
-				twice.Text += fmt.Sprintf(" Only one transaction appended %s, once.", v)
 			}
 			a.report(twice)
 			good = false
 		}
 		switch {
 		case !written:
-			a.reportf(class.Phantom, o.key, []int{r.txn}, "It found %s in %s, which nobody wrote.", v,
-				show(r.values))
+			a.report(o.forbiddenValue(class.Phantom, v, "no transaction wrote that value", r.txn))
 			good = false
 		case w.txn == r.txn:
-			a.reportf(class.FutureRead, o.key, []int{r.txn}, "It found %s before it wrote it itself.", v)
+			a.report(o.forbiddenValue(class.FutureRead, v, "it wrote that value only in a later step",
+				r.txn))
 			good = false
 		case a.txns[w.txn].Fate == Aborted:
-			a.reportf(class.G1a, o.key, []int{r.txn, w.txn}, "It found %s, which was written by a "+
-				"transaction that was refused.", v)
+			a.report(o.forbiddenValue(class.G1a, v, "the transaction that wrote it failed", r.txn, w.txn))
 			good = false
 		default:
 			a.seen[w.txn] = true
@@ -215,8 +202,8 @@ func (a *analysis) checkLast(o *object, r read) bool {
 	}
 	v := r.values[len(r.values)-1]
 	if w := o.writers[v]; !w.last {
-		a.reportf(class.G1b, o.key, []int{r.txn, w.txn}, "It found %s as the newest, which is not the "+
-			"last that its transaction wrote to the key.", v)
+		final, _ := a.wrote(w.txn, o.key)
+		a.report(o.intermediateRead(r.txn, w.txn, v, final))
 		return false
 	}
 	return true
@@ -230,9 +217,7 @@ func (a *analysis) checkLists() {
 		}
 		for _, r := range o.reads {
 			if n := len(r.values); !slices.Equal(r.values, o.longest.values[:n]) {
-				at, found, other := difference(r.values, o.longest.values)
-				a.reportf(class.IncompatibleOrder, o.key, []int{r.txn, o.longest.txn}, "At place %d of %s "+
-					"T1 found %s, and T2 %s: neither list grew out of the other.", at, o.key, found, other)
+				a.report(o.incompatibleOrder(r))
 				break
 			}
 		}
@@ -253,8 +238,7 @@ func (a *analysis) checkLostUpdates() {
 				v = "=" + r.values[n-1]
 			}
 			if first, twice := over[v]; twice && first != r.txn {
-				a.reportf(class.LostUpdate, o.key, []int{first, r.txn}, "Both found %s and wrote over it.",
-					show(r.values))
+				a.report(o.lostUpdate(first, r))
 				continue
 			}
 			over[v] = r.txn
@@ -267,30 +251,4 @@ func (a *analysis) writes(i int, key string) bool {
 	return slices.ContainsFunc(a.txns[i].Steps, func(s Step) bool {
 		return s.Kind != Read && s.Key == key
 	})
-}
-
-// difference returns the first place, counted from 1, at which two lists differ, and the elements
-// there.
-func difference(a, b []string) (place int, inA, inB string) {
-	i := 0
-	for i < len(a) && i < len(b) && a[i] == b[i] {
-		i++
-	}
-	at := func(values []string) string {
-		if i < len(values) {
-			return values[i]
-		}
-		return "nothing"
-	}
-	return i + 1, at(a), at(b)
-}
-
-// show returns a list for use in a sentence.
-func show(values []string) string {
-	const most = 12
-	if len(values) > most {
-		return fmt.Sprintf("[… %s] (%d elements)",
-			strings.Join(values[len(values)-most:], " "), len(values))
-	}
-	return "[" + strings.Join(values, " ") + "]"
 }

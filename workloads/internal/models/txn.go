@@ -4,10 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"math"
-	"slices"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -69,7 +66,7 @@ func (c Transactions) judge(ctx context.Context, j *judge.Judgement) (untested s
 	if !proveNothing {
 		untested = CheckDependencies(j, c.consistency, j.Calls, txns)
 	}
-	if proveNothing || why != "" && untested == "" && len(j.Result.Findings) == 0 {
+	if proveNothing || why != nil && untested == "" && len(j.Result.Findings) == 0 {
 		exact := c.tryOrders(ctx, j, txns, why)
 		if !proveNothing {
 			exact.Summary, exact.Details = j.Result.Summary, j.Result.Details
@@ -81,9 +78,10 @@ func (c Transactions) judge(ctx context.Context, j *judge.Judgement) (untested s
 		j.Result = exact
 	}
 	if len(impossible) > 0 {
-		j.Result.Reason = "transactions were committed that cannot be carried out"
+		j.Result.Reason = ""
 		x := txn.Anomaly{Name: string(class.ImpossibleCommit), Txns: impossible[:1],
-			Text: "A transaction was committed although one of its steps cannot be carried out."}
+			Text: "A transaction committed, although one of its steps was invalid and should have " +
+				"aborted it.", Expected: "an error"}
 		j.Result.Findings = append(j.Result.Findings, describeAnomaly(j, j.Calls, txns, x))
 	}
 	return untested, nil
@@ -118,10 +116,7 @@ func CheckDependencies(
 	j.Result.Details = payload.JSON(map[string]any{
 		"transactions": len(txns), "committed": committed, "reads": reads, "anomalies": classes,
 	})
-	switch {
-	case len(classes) > 0:
-		j.Result.Reason = "found " + strings.Join(slices.Sorted(maps.Keys(classes)), ", ")
-	case committed == 0:
+	if committed == 0 {
 		return "no transaction was committed"
 	}
 	return doubt
@@ -213,117 +208,4 @@ func ReadValues(raw json.RawMessage) ([]string, error) {
 		all = append(all, string(e))
 	}
 	return all, nil
-}
-
-// describeAnomaly returns the finding for an anomaly. Its time is that of the transaction that
-// ended last, since only its answer completes the contradiction.
-func describeAnomaly(
-	j *judge.Judgement, calls []history.Call, txns []txn.Txn, x txn.Anomaly,
-) check.Finding {
-	f := check.Finding{Class: x.Name, Key: x.Key}
-	switch class.Class(x.Name) {
-	case class.FutureRead:
-		f.Formerly = class.Names(class.Internal)
-	case class.G2Item:
-		f.Formerly = class.Names(class.G2)
-	case class.G2ItemRealtime:
-		f.Formerly = class.Names(class.G2Realtime)
-	}
-	keys := map[string]bool{x.Key: true}
-	for _, e := range x.Edges {
-		keys[e.Key] = true
-	}
-	if len(keys) > 1 {
-		delete(keys, "")
-	}
-	var text []string
-	last := -1
-	for n, i := range x.Txns {
-		c := &calls[i]
-		op := j.History.Invocation(c)
-		f.Ops = append(f.Ops, op.Index)
-		if last < 0 || j.History.Ended(c) >= j.History.Ended(&calls[last]) {
-			last, f.Time, f.Node = i, c.From, op.Node
-		}
-		who := fmt.Sprintf("by process %v%s (%s)", op.Process, judge.OnNode(op.Node), judge.Span(*c))
-		if op.Process == history.Initial {
-			who = "which stands for the initial state"
-		}
-		text = append(text, fmt.Sprintf("T%d, %s, %s.", n+1, who, describeSteps(&txns[i], keys)))
-	}
-	for _, i := range x.Shown {
-		f.Ops = append(f.Ops, int64(calls[i].Invoke))
-	}
-	for n, e := range x.Edges {
-		text = append(text, explainEdge(e, n+1, (n+1)%len(x.Txns)+1))
-	}
-	if len(x.Edges) > 0 {
-		f.Key = x.Edges[0].Key
-		text = append(text, "So each of them would have to come before itself.")
-	}
-	if x.Text != "" {
-		text = append(text, x.Text)
-	}
-	f.Text = strings.Join(text, " ")
-	return f
-}
-
-// describeSteps says in a few words what a transaction did to some keys; the empty key stands for
-// all.
-func describeSteps(t *txn.Txn, keys map[string]bool) string {
-	const most = 8
-	var did []string
-	for _, s := range t.Steps {
-		switch {
-		case !keys[s.Key] && !keys[""]:
-		case s.Kind == txn.Append:
-			did = append(did, fmt.Sprintf("appended %.60s to %s", s.Value, s.Key))
-		case s.Kind == txn.Write:
-			did = append(did, fmt.Sprintf("wrote %.60s to %s", s.Value, s.Key))
-		case t.Fate != txn.Committed:
-			did = append(did, "was to read "+s.Key)
-		default:
-			did = append(did, fmt.Sprintf("found %s in %s", shorten(s.Values), s.Key))
-		}
-	}
-	if n := len(did) - most; n > 0 {
-		did = append(did[:most], fmt.Sprintf("and took %d more steps", n))
-	}
-	how := ""
-	switch t.Fate {
-	case txn.Aborted:
-		how = " (it was told that it had failed)"
-	case txn.Open:
-		how = " (its outcome is unknown)"
-	}
-	return strings.Join(did, ", ") + how
-}
-
-// shorten formats values for a sentence. For a long list it gives only the length and the last
-// value.
-func shorten(values []string) string {
-	const most = 4
-	switch n := len(values); {
-	case n == 0:
-		return "nothing"
-	case n > most:
-		return fmt.Sprintf("%d elements, the last %.60s,", n, values[n-1])
-	}
-	return fmt.Sprintf("%.200s", strings.Join(values, " "))
-}
-
-// explainEdge says why one transaction comes before another.
-func explainEdge(e txn.Edge, a, b int) string {
-	switch e.Kind {
-	case txn.WW:
-		if e.Value == "" {
-			return fmt.Sprintf("T%d wrote %s before T%d did (ww).", a, e.Key, b)
-		}
-		return fmt.Sprintf("T%d wrote to %s before T%d wrote %s there (ww).", a, e.Key, b, e.Value)
-	case txn.WR:
-		return fmt.Sprintf("T%d wrote %s of %s, which T%d read (wr).", a, e.Value, e.Key, b)
-	case txn.RW:
-		return fmt.Sprintf("T%d read %s without %s, which T%d wrote (rw).", a, e.Key, e.Value, b)
-	}
-	return fmt.Sprintf("T%d ended before T%d began (rt).", a, b)
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/limit"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/stale"
@@ -42,9 +43,12 @@ func lostWrites(
 				"time to converge; %s", read.Key, advice)
 		case len(lost) < limit.FindingsOfClass.Value():
 			reported[read.Key] = true
+			value := phrase.Inline(w.value)
 			lost = append(lost, txn.Anomaly{Name: string(class.LostWrite), Key: read.Key,
-				Txns: []int{w.txn, i}, Text: fmt.Sprintf("T1 was acknowledged, but T2, a final read, "+
-					"shows %s as if %.60s had never been written.", read.Key, w.value)})
+				Txns: []int{w.txn, i}, Wrong: 1, Expected: "a state that reflects the write of " + value,
+				Text: fmt.Sprintf("The store acknowledged a write of %s to %s, but the write was missing "+
+					"from a final read, after the cluster had time to converge.", value,
+					phrase.InlineKey(read.Key))})
 		}
 	}
 	return lost, doubt

@@ -1,43 +1,42 @@
 package models
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/reason"
 	"github.com/raftcheck/raftcheck/linearizability"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
-// undetermined returns the reason why cycles of dependencies do not decide, or "" if they do. If a
+// undetermined returns the reason why cycles of dependencies do not decide, or nil if they do. If a
 // value is written twice, a read does not show which write it saw, and cycles prove nothing. If a
 // register is written without being read, the order of its versions is not fully known, and a
 // violation may show in no cycle.
 func (c Transactions) undetermined(
 	calls []history.Call, txns []txn.Txn,
-) (why string, proveNothing bool) {
+) (why *reason.Error, proveNothing bool) {
 	if key, value, by, twice := txn.Repeated(txns); twice {
-		return fmt.Sprintf("%.60s is written to %.60s twice, by operations %d and %d, so that a read "+
-			"does not say which write it saw", value, key, calls[by[0]].Invoke, calls[by[1]].Invoke), true
+		return repeatedWrite(key, value, calls[by[0]].Invoke, calls[by[1]].Invoke), true
 	}
 	if !c.registers || !c.consistency.DependsOnOrder() {
-		return "", false
+		return nil, false
 	}
 	if blind := blindWrites(txns); blind > 0 {
-		return fmt.Sprintf("no anomaly was found, but %d writes did not read what they replaced, so "+
-			"that not every order is known", blind), false
+		return unorderedWrites(blind), false
 	}
-	return "", false
+	return nil, false
 }
 
 // tryOrders searches for an order of all transactions within the budget: first for an order that
 // respects real time, then for any order if the consistency model ignores real time. If an order
 // exists, every guarantee holds; if no order exists, serializability is violated.
 func (c Transactions) tryOrders(
-	ctx context.Context, j *judge.Judgement, txns []txn.Txn, why string,
+	ctx context.Context, j *judge.Judgement, txns []txn.Txn, why *reason.Error,
 ) check.Result {
 	opts := linearizability.Options{Model: "multi-register"}
 	res := linearizability.NewChecker(opts).Check(ctx, j.Input)
@@ -49,7 +48,8 @@ func (c Transactions) tryOrders(
 		}
 	}
 	if res.Validity == check.Unknown {
-		res.Reason = why + "; " + res.Reason
+		res.Code = why.Code + "; " + cmp.Or(res.Code, res.Reason)
+		res.Reason = why.Text + "; " + res.Reason
 	}
 	return res
 }
@@ -60,15 +60,18 @@ func (c Transactions) withoutOrder(
 	j *judge.Judgement, txns []txn.Txn, res check.Result,
 ) check.Result {
 	if !c.consistency.IsSerializable() {
-		return check.Result{Reason: "they are not serializable, but the model does not require that"}
+		why := undecidedBySearch(c.consistency)
+		return check.Result{Reason: why.Text, Code: why.Code}
 	}
 	for i, f := range res.Findings {
-		x := txn.Anomaly{Name: string(class.NotSerializable), Text: "No order explains what they found."}
+		x := txn.Anomaly{Name: string(class.NotSerializable), Text: "No serial order of the " +
+			"transactions explains what they read, even if their timing is ignored."}
 		for _, op := range f.Ops {
 			x.Txns = append(x.Txns, int(op)) // invocations come first, so this is the index of the call
 		}
 		res.Findings[i] = describeAnomaly(j, j.Calls, txns, x)
 	}
+	res.Reason = res.Findings[0].Summary()
 	return res
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/importer"
+	"github.com/raftcheck/raftcheck/internal/reason"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -42,17 +43,13 @@ func doubtAssumptions(
 		}
 		switch {
 		case initial != "" && i == 0:
-			doubt(v, fmt.Sprintf("values were found before anybody wrote them: it is %s if they were "+
-				"there at first (--initial '%.200s'), and invalid if nothing was (--initial null)", then,
-				initial))
+			doubtFor(v, unknownInitialValues(then, initial))
 			return nil
 		case initial != "":
-			doubt(v, fmt.Sprintf("values were found before anybody wrote them: it is %s if they were "+
-				"there at first, and if %s (--model %s --initial '%.200s')", then, p.If, p.Model, initial))
+			doubtFor(v, unknownInitialValuesAndPromise(then, initial, p))
 			return nil
 		case weakest.Validity != check.Invalid:
-			doubt(v, fmt.Sprintf("what the store promises is not known: --model %s if %s; the history is "+
-				"invalid if not (--model %s)", p.Model, p.If, strict))
+			doubtFor(v, unknownPromise(p, strict))
 			return nil
 		}
 	}
@@ -73,8 +70,8 @@ func nameGuess(v *check.Verdict, h *history.History) {
 	for _, res := range v.Results {
 		for i := range res.Findings {
 			if f := &res.Findings[i]; slices.ContainsFunc(f.Ops, isInitial) {
-				f.Text += " The initial value is a guess, from what was read before anybody wrote it; " +
-					"--initial sets it."
+				f.Text += "\nThe initial value is a guess: it was read before any client wrote it. " +
+					"Set it with --initial."
 			}
 		}
 	}
@@ -143,11 +140,14 @@ func findInitialValues(
 }
 
 // doubt withdraws a verdict that depends on something unknown.
-func doubt(v *check.Verdict, why string) {
-	v.Validity, v.Reason = check.Unknown, why
+func doubt(v *check.Verdict, why string) { doubtFor(v, &reason.Error{Text: why}) }
+
+// doubtFor is [doubt] for a reason with a code.
+func doubtFor(v *check.Verdict, why *reason.Error) {
+	v.Validity, v.Reason = check.Unknown, why.Text
 	for i := range v.Results {
 		if r := &v.Results[i]; r.Validity != check.NotObservable {
-			r.Validity, r.Reason, r.Findings = check.Unknown, why, nil
+			r.Validity, r.Reason, r.Code, r.Findings = check.Unknown, why.Text, why.Code, nil
 		}
 	}
 }

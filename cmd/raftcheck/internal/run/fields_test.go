@@ -96,7 +96,7 @@ func TestEveryFieldIsJudgedOrNamed(t *testing.T) {
 			file: jepsen("write 1\nwrite 2\nwrite 3 -> 4\nread nil -> 3")},
 		{name: "a second key", file: twoKeys, want: unknown, says: "'key=[.key,.register]' if it is"},
 		{name: "both keys", file: twoKeys, rules: "key=[.key,.register]", want: unknown,
-			says: "before anybody wrote them"},
+			says: "before any client wrote them"},
 		{name: "only the first key", file: twoKeys, rules: "unused=.register", want: valid},
 		{name: "a delete that misses a value", file: deletes("y"), want: unknown,
 			says: "some deletes found nothing"},

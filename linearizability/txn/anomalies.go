@@ -1,0 +1,93 @@
+package txn
+
+import (
+	"fmt"
+
+	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+)
+
+// This file words the anomalies that are not cycles.
+
+// unrepeatableRead is a read s of transaction i that differs from want, the result of its earlier
+// steps.
+func unrepeatableRead(i int, s Step, want []string) Anomaly {
+	where := phrase.InlineKey(s.Key)
+	at, found, expected := difference(s.Values, want)
+	if len(s.Values) > 1 || len(want) > 1 {
+		where = fmt.Sprintf("position %d of %s", at, where)
+	}
+	return Anomaly{Name: string(class.Internal), Key: s.Key, Txns: []int{i},
+		Text: fmt.Sprintf("A transaction read %s from %s, although it had itself read or written %s "+
+			"there.", found, where, expected),
+		Expected: expected + " in " + where}
+}
+
+// ownAppendsMissed is a read s that does not end with the appends of its own transaction, i.
+func ownAppendsMissed(i int, s Step, own []string) Anomaly {
+	return Anomaly{Name: string(class.Internal), Key: s.Key, Txns: []int{i},
+		Text: fmt.Sprintf("A transaction appended %s to %s and then read %s, although the list should "+
+			"have ended with its own append.", phrase.InlineValues(own), phrase.InlineKey(s.Key),
+			phrase.InlineValues(s.Values)),
+		Expected: "a list that ends with " + phrase.InlineValues(own)}
+}
+
+// duplicate is a read that has an element twice.
+func (o *object) duplicate(r read, element string) Anomaly {
+	element = phrase.Inline(element)
+	return Anomaly{Name: string(class.Duplicate), Key: o.key, Txns: []int{r.txn},
+		Text: fmt.Sprintf("A read of %s returned the element %s twice, although clients append each "+
+			"element only once.", phrase.InlineKey(o.key), element),
+		Expected: element + " at most once"}
+}
+
+// forbiddenValue is a value that the first of txns must not have read, for the reason why.
+func (o *object) forbiddenValue(kind class.Class, value, why string, txns ...int) Anomaly {
+	key, value := phrase.InlineKey(o.key), phrase.Inline(value)
+	return Anomaly{Name: string(kind), Key: o.key, Txns: txns,
+		Text:     fmt.Sprintf("A transaction read %s from %s, although %s.", value, key, why),
+		Expected: key + " without " + value}
+}
+
+// intermediateRead is a read of a value whose writer went on to write the value final.
+func (o *object) intermediateRead(reader, writer int, value, final string) Anomaly {
+	return Anomaly{Name: string(class.G1b), Key: o.key, Txns: []int{reader, writer},
+		Text: fmt.Sprintf("A read of %s saw only part of a transaction (intermediate read): it saw %s, "+
+			"but not %s, which the same transaction wrote afterwards.", phrase.InlineKey(o.key),
+			phrase.Inline(value), phrase.Inline(final)),
+		Expected: "the state before or after the whole transaction"}
+}
+
+// incompatibleOrder is a read that is not a prefix of the longest read.
+func (o *object) incompatibleOrder(r read) Anomaly {
+	at, found, other := difference(r.values, o.longest.values)
+	return Anomaly{Name: string(class.IncompatibleOrder), Key: o.key,
+		Txns: []int{r.txn, o.longest.txn},
+		Text: fmt.Sprintf("One read of %s returned %s at position %d, and another returned %s there. "+
+			"The list is append-only, so an append was lost or reordered.", phrase.InlineKey(o.key),
+			found, at, other)}
+}
+
+// lostUpdate is a transaction that read r and wrote, as the transaction first did.
+func (o *object) lostUpdate(first int, r read) Anomaly {
+	return Anomaly{Name: string(class.LostUpdate), Key: o.key, Txns: []int{first, r.txn},
+		Text: fmt.Sprintf("Two transactions both read %s from %s, updated the key and committed. One of "+
+			"them should have seen the other's update.", phrase.InlineValues(r.values),
+			phrase.InlineKey(o.key))}
+}
+
+// difference returns the first place, counted from 1, at which two lists differ, and the elements
+// there.
+func difference(a, b []string) (place int, inA, inB string) {
+	i := 0
+	for i < len(a) && i < len(b) && a[i] == b[i] {
+		i++
+	}
+	at := func(values []string) string {
+		if i < len(values) {
+			return phrase.Inline(values[i])
+		}
+		return "no value"
+	}
+	return i + 1, at(a), at(b)
+}

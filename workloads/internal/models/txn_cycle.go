@@ -1,0 +1,159 @@
+package models
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/linearizability/txn"
+)
+
+// txnCycle puts a cycle of dependencies into words. Edge i leads from transaction i to the next.
+type txnCycle struct {
+	edges  []txn.Edge
+	txns   []*txn.Txn
+	begins []history.Op // with the nodes that served them
+}
+
+func (c txnCycle) next(i int) int     { return (i + 1) % len(c.edges) }
+func (c txnCycle) previous(i int) int { return (i + len(c.edges) - 1) % len(c.edges) }
+
+// summary returns what the cycle means for clients. If a single read is to blame, wrong is the
+// position of its transaction, and expected says what it should have returned.
+func (c txnCycle) summary() (text string, wrong int, expected string) {
+	at := map[txn.EdgeKind][]int{}
+	for i, e := range c.edges {
+		at[e.Kind] = append(at[e.Kind], i)
+	}
+	missed, seen, written, realTime := at[txn.RW], at[txn.WR], at[txn.WW], len(at[txn.RT]) > 0
+	switch {
+	case len(missed) == 1:
+		text, expected = c.missedWrite(missed[0])
+		return text, missed[0], expected
+	case len(missed) > 1 && len(c.edges) == 2:
+		return fmt.Sprintf("Two transactions each missed the other's write (write skew): %s and %s. "+
+			"Whichever ran second should have seen the first.", c.write(0), c.write(1)), 0, ""
+	case len(missed) > 1:
+		return fmt.Sprintf("One transaction missed %s, and another missed %s. No valid order of the "+
+			"%d transactions involved allows both.", c.write(missed[0]), c.write(missed[1]),
+			len(c.edges)), 0, ""
+	case len(seen) == 2 && len(c.edges) == 2:
+		return fmt.Sprintf("Two transactions each saw the other's write: %s and %s. Whichever ran "+
+			"first should not have seen the second.", c.write(0), c.write(1)), 0, ""
+	case len(seen) > 0:
+		return c.earlyWrite(seen[0], realTime), c.next(seen[0]), fmt.Sprintf("%s without %s",
+			phrase.InlineKey(c.edges[seen[0]].Key), phrase.Inline(c.edges[seen[0]].Value))
+	case realTime:
+		why := "it must have taken effect first"
+		if len(c.edges) == 2 {
+			why = "it had been acknowledged before that write began"
+		}
+		return fmt.Sprintf("The store ordered %s after another write, although %s.",
+			c.write(written[0]), why), 0, ""
+	}
+	keys := phrase.InlineKey(c.edges[0].Key)
+	if other := c.edges[c.next(0)].Key; other != c.edges[0].Key {
+		keys += " and " + phrase.InlineKey(other)
+	}
+	return fmt.Sprintf("The store interleaved the writes of %d transactions to %s (dirty write), "+
+		"although it should have applied one transaction after the other.", len(c.edges), keys), 0, ""
+}
+
+// missedWrite is [txnCycle.summary] if only transaction i missed a write. The rest of the cycle
+// shows that the write came first.
+func (c txnCycle) missedWrite(i int) (text, expected string) {
+	e, before, direct := c.edges[i], c.previous(i), len(c.edges) == 2
+	key, value := phrase.InlineKey(e.Key), phrase.Inline(e.Value)
+	expected = value + " or newer in " + key
+	if c.isAppend(i) {
+		expected = "a list with " + value + " in " + key
+	}
+	switch kind := c.edges[before].Kind; {
+	case kind == txn.RT:
+		return c.staleRead(i), expected
+	case kind == txn.WR && direct:
+		return fmt.Sprintf("A transaction saw only part of another transaction (read skew): it saw %s, "+
+			"but not %s.", c.write(before), c.write(i)), expected
+	case kind == txn.WR:
+		return fmt.Sprintf("A transaction saw %s, but not %s, which came earlier (read skew).",
+			c.write(before), c.write(i)), expected
+	}
+	return fmt.Sprintf("A transaction missed %s, although its own write to %s took effect later.",
+		c.write(i), phrase.InlineKey(c.edges[before].Key)), expected
+}
+
+// staleRead describes transaction i, which missed a write that took effect before it began.
+func (c txnCycle) staleRead(i int) string {
+	e, writer := c.edges[i], c.begins[c.next(i)]
+	read := c.txns[i].Steps[slices.IndexFunc(c.txns[i].Steps, func(s txn.Step) bool {
+		return s.Kind == txn.Read && s.Key == e.Key
+	})]
+	what := "the newer value "
+	if c.isAppend(i) {
+		what = "the append of "
+	} else if len(read.Values) == 0 {
+		what = "the value "
+	}
+	what += phrase.Inline(e.Value)
+	why := "other transactions show that " + what + " had taken effect before the read began"
+	if writer.Process == history.Initial {
+		why = "the initial state had " + phrase.Inline(e.Value)
+	} else if len(c.edges) == 2 {
+		why = fmt.Sprintf("%s had acknowledged %s before the read began",
+			cmp.Or(phrase.Inline(writer.Node), "the store"), what)
+	}
+	return fmt.Sprintf("A read of %s returned %s, although %s.", phrase.InlineKey(e.Key),
+		phrase.InlineValues(read.Values), why)
+}
+
+// earlyWrite describes a read of the write of transaction i, which must come after its reader.
+func (c txnCycle) earlyWrite(i int, realTime bool) string {
+	why := "the writer in turn depended on that transaction's writes, so neither can have run first"
+	if realTime && len(c.edges) == 2 {
+		why = "that write began only after the transaction had ended"
+	} else if realTime {
+		why = "other transactions show that this write took effect only later"
+	}
+	return fmt.Sprintf("A transaction saw %s, but %s.", c.write(i), why)
+}
+
+// evidence says for each transaction why it must come before the next.
+func (c txnCycle) evidence() (lines []string) {
+	for i, e := range c.edges {
+		a, b := i+1, c.next(i)+1
+		why := fmt.Sprintf("T%d ended before T%d began", a, b)
+		switch e.Kind {
+		case txn.WW:
+			why = fmt.Sprintf("%s by T%d followed T%d's write to that key", c.write(i), b, a)
+		case txn.WR:
+			why = fmt.Sprintf("T%d saw %s by T%d", b, c.write(i), a)
+		case txn.RW:
+			why = fmt.Sprintf("T%d missed %s by T%d", a, c.write(i), b)
+		default:
+		}
+		but := ""
+		if b == 1 {
+			but = "But "
+		}
+		lines = append(lines, fmt.Sprintf("%sT%d must come before T%d, because %s.", but, a, b, why))
+	}
+	return lines
+}
+
+// write names the write that edge i is about: "the append of 3 to x".
+func (c txnCycle) write(i int) string {
+	function := "write"
+	if c.isAppend(i) {
+		function = "append"
+	}
+	return fmt.Sprintf("the %s of %s to %s", function, phrase.Inline(c.edges[i].Value),
+		phrase.InlineKey(c.edges[i].Key))
+}
+
+// isAppend reports whether edge i is about a list.
+func (c txnCycle) isAppend(i int) bool {
+	return slices.ContainsFunc(slices.Concat(c.txns[i].Steps, c.txns[c.next(i)].Steps),
+		func(s txn.Step) bool { return s.Kind == txn.Append && s.Key == c.edges[i].Key })
+}

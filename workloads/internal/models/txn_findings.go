@@ -1,0 +1,111 @@
+package models
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/linearizability/txn"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+)
+
+// describeAnomaly returns the finding for an anomaly. Its time is that of the transaction that
+// ended last, since only its response completes the contradiction.
+func describeAnomaly(
+	j *judge.Judgement, calls []history.Call, txns []txn.Txn, x txn.Anomaly,
+) check.Finding {
+	f := check.Finding{Class: x.Name, Key: x.Key, Formerly: formerAnomalyNames(class.Class(x.Name))}
+	keys := map[string]bool{x.Key: true}
+	for _, e := range x.Edges {
+		keys[e.Key] = true
+	}
+	if len(keys) > 1 {
+		delete(keys, "")
+	}
+	var evidence []string
+	cycle, last := txnCycle{edges: x.Edges}, -1
+	for n, i := range x.Txns {
+		c := &calls[i]
+		op := j.History.Served(c)
+		f.Ops = append(f.Ops, op.Index)
+		if last < 0 || j.History.Ended(c) >= j.History.Ended(&calls[last]) {
+			last, f.Time, f.Node = i, c.From, j.History.Invocation(c).Node
+		}
+		where := fmt.Sprintf("%s (%s)", judge.OnNode(op.Node), judge.Span(*c))
+		if op.Process == history.Initial {
+			where = " (the initial state)"
+		}
+		evidence = append(evidence, fmt.Sprintf("T%d%s %s%s.", n+1, where, describeSteps(&txns[i], keys),
+			describeFate(&txns[i], c.Outcome)))
+		cycle.txns, cycle.begins = append(cycle.txns, &txns[i]), append(cycle.begins, op)
+	}
+	for _, i := range x.Shown {
+		f.Ops = append(f.Ops, int64(calls[i].Invoke))
+	}
+	if len(x.Edges) > 0 {
+		f.Key = x.Edges[0].Key
+		x.Text, x.Wrong, x.Expected = cycle.summary()
+		evidence = append(evidence, cycle.evidence()...)
+	}
+	if x.Expected != "" {
+		f.Wrong = &check.WrongResult{Op: f.Ops[x.Wrong], Expected: x.Expected}
+	}
+	if kind := class.Class(x.Name); len(x.Edges) > 0 || kind == class.G1a || kind == class.G1b {
+		evidence = append(evidence, "In the literature, this anomaly is called "+x.Name+".")
+	}
+	f.Text = x.Text + "\n" + strings.Join(evidence, "\n")
+	return f
+}
+
+// formerAnomalyNames returns the classes that earlier releases gave to an anomaly.
+func formerAnomalyNames(kind class.Class) []string {
+	switch kind {
+	case class.FutureRead:
+		return class.Names(class.Internal)
+	case class.G2Item:
+		return class.Names(class.G2)
+	case class.G2ItemRealtime:
+		return class.Names(class.G2Realtime)
+	}
+	return nil
+}
+
+// describeSteps says in a few words what a transaction did to some keys; the empty key stands for
+// all.
+func describeSteps(t *txn.Txn, keys map[string]bool) string {
+	const most = 8
+	var did []string
+	for _, s := range t.Steps {
+		switch key := phrase.InlineKey(s.Key); {
+		case !keys[s.Key] && !keys[""]:
+		case s.Kind == txn.Append:
+			did = append(did, fmt.Sprintf("appended %s to %s", phrase.Inline(s.Value), key))
+		case s.Kind == txn.Write:
+			did = append(did, fmt.Sprintf("wrote %s to %s", phrase.Inline(s.Value), key))
+		case t.Fate != txn.Committed:
+			did = append(did, "tried to read "+key)
+		default:
+			did = append(did, fmt.Sprintf("read %s from %s", phrase.InlineValues(s.Values), key))
+		}
+	}
+	if n := len(did) - most; n > 0 {
+		did = append(did[:most], "took "+phrase.Count(n, "more step"))
+	}
+	return phrase.List(did)
+}
+
+// describeFate returns a clause about a transaction unless it committed.
+func describeFate(t *txn.Txn, outcome history.Type) string {
+	switch {
+	case t.Fate == txn.Open:
+		return "; its outcome is unknown"
+	case t.Fate == txn.Committed:
+		return ""
+	case outcome == history.Fail:
+		return ", but was reported as failed"
+	}
+	return ", but had a step that could not succeed"
+}

@@ -1,0 +1,36 @@
+package models
+
+import (
+	"fmt"
+
+	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/reason"
+	"github.com/raftcheck/raftcheck/linearizability/txn"
+)
+
+// The reasons why a check of transactions has no verdict.
+
+func repeatedWrite(key, value string, first, second int32) *reason.Error {
+	return &reason.Error{
+		Code: fmt.Sprintf("%.60s is written to %.60s twice, by operations %d and %d, so that a read "+
+			"does not say which write it saw", value, key, first, second),
+		Text: fmt.Sprintf("operations %d and %d both wrote %s to %s, but the check needs unique values "+
+			"to tell which write a read saw", first, second, phrase.Inline(value), phrase.InlineKey(key)),
+	}
+}
+
+func unorderedWrites(blind int) *reason.Error {
+	return &reason.Error{
+		Code: fmt.Sprintf("no anomaly was found, but %d writes did not read what they replaced, so "+
+			"that not every order is known", blind),
+		Text: fmt.Sprintf("the order of %s is unknown, because transactions wrote keys without "+
+			"reading them first", phrase.Count(blind, "write")),
+	}
+}
+
+func undecidedBySearch(promised txn.Consistency) *reason.Error {
+	return &reason.Error{
+		Code: "they are not serializable, but the model does not require that",
+		Text: fmt.Sprintf("the transactions are not serializable, but %s may allow that", promised),
+	}
+}
