@@ -31,7 +31,7 @@ func TestBankSum(t *testing.T) {
 			ops: []testOp{balances(`"-1:1"`, `"201:1"`, 1, 2)}},
 		{name: "an account holds no number", want: check.Invalid, classes: []string{"garbage"},
 			ops: []testOp{balances(`"x"`, `"201:1"`, 1, 2)}},
-		{name: "no reads", want: check.Unknown, reason: "nobody read",
+		{name: "no reads", want: check.Unknown, reason: "no read of all",
 			ops: []testOp{transferOp("1", "null", "null", "90", "110", 1, 2)}},
 	})
 }

@@ -75,12 +75,13 @@ func judgeCounters(_ context.Context, j *judge.Judgement) (untested string, err 
 		return cmp.Compare(a.Time, b.Time)
 	})
 	f.Operations, f.Counters = len(j.Calls), len(counters.All)
-	j.Result.Summary = fmt.Sprintf("%d operations on %d counters; %d increments, %d retried, %d "+
-		"without a response (%d of those were seen to take effect)", f.Operations, f.Counters,
-		f.Increments, f.Retries, f.Indeterminate, f.Applied)
+	j.Result.Summary = fmt.Sprintf("%s on %s; %s, %d retried, %d without a response (%d of those "+
+		"were seen to take effect)", phrase.Count(f.Operations, "operation"),
+		phrase.Count(f.Counters, "counter"), phrase.Count(f.Increments, "increment"), f.Retries,
+		f.Indeterminate, f.Applied)
 	j.Result.Details = payload.JSON(f)
 	if f.Increments == 0 {
-		untested = "nothing was counted"
+		untested = j.Untested(errNoIncrement)
 	}
 	return untested, nil
 }
@@ -114,17 +115,19 @@ func (k *counter) add(j *judge.Judgement, c *judge.Operation, f *counterStats) e
 		f.Retries++
 	}
 	if json.Unmarshal(c.Answer, into) != nil {
-		j.Found(class.Garbage, c, nil, "The counter was not a number any more: %.60s.", c.Answer)
+		j.Wrong(class.Garbage, c, nil, "a number", "%s returned %s instead of a number.", s.subject(),
+			judge.Short(c.Answer))
 		return nil //nolint:nilerr // it is a finding
 	}
 	if answer.Again != nil {
-		j.Found(class.AppliedTwice, c, nil, "An increment returned %d, and a retry of the same "+
-			"request returned %d: it was executed twice.", answer.Value, *answer.Again)
+		j.Wrong(class.AppliedTwice, c, nil, fmt.Sprint(answer.Value, " both times"),
+			"%s returned %d, but a retry of the same request returned %d instead of %[2]d again.",
+			s.subject(), answer.Value, *answer.Again)
 	}
 	if answer.Garbage != "" {
-		j.Found(class.Garbage,
-			c, nil, "An increment answered %d, and the answer to the repeated request "+
-				"could not be parsed: %.100s.", answer.Value, answer.Garbage)
+		j.Wrong(class.Garbage, c, nil, fmt.Sprint(answer.Value, " both times"),
+			"%s returned %d, but a retry of the same request got an unreadable response.\n  %.100q",
+			s.subject(), answer.Value, answer.Garbage)
 	}
 	if s.isIncrement {
 		f.Increments++
@@ -141,9 +144,9 @@ func checkAgain(j *judge.Judgement, c *judge.Operation) error {
 		return err
 	}
 	if got := string(c.Answer); got != strconv.FormatInt(first.Value, 10) {
-		j.Found(class.AppliedTwice, c, nil, "An increment returned %d, and a much later retry of the "+
-			"same request through %s returned %.60s: it was executed twice.", first.Value,
-			c.Begin.Node, got)
+		j.Wrong(class.AppliedTwice, c, nil, fmt.Sprint(first.Value), "An increment%s returned %d, but "+
+			"a much later retry of the same request returned %s instead of %[2]d again.", c.Key("of"),
+			first.Value, judge.Short(got))
 	}
 	return nil
 }
@@ -160,20 +163,24 @@ func (k *counter) judge(j *judge.Judgement, f *counterStats) {
 	for i := range k.observed {
 		s := &k.observed[i]
 		if s.value < 0 || s.isIncrement && s.value < 1 {
-			j.Found(class.PhantomValue,
-				s.Operation, nil, "The counter was %d, which it never can be.", s.value)
+			j.Wrong(class.PhantomValue, s.Operation, nil, s.expectedAfter(0),
+				"%s returned %d, although the counter starts at 0 and each increment adds 1.", s.subject(),
+				s.value)
 			continue
 		}
 		if other := made[s.value]; s.isIncrement && other != nil {
-			j.Found(class.AppliedOver, s.Operation, []*judge.Operation{s.Operation, other},
-				"Two increments made %d: one of them was lost.", s.value)
+			j.Wrong(class.AppliedOver, s.Operation, []*judge.Operation{s.Operation, other},
+				fmt.Sprint("a value other than ", s.value),
+				"Two increments%s both returned %d, although each must raise the counter by 1.", s.Key("of"),
+				s.value)
 		} else if s.isIncrement {
 			made[s.value] = s.Operation
 		}
 		if latest != nil && s.To < latest.From {
-			j.Found(class.OutOfOrder, latest.Operation, []*judge.Operation{latest.Operation, s.Operation},
-				"%s %s before %s %s.", judge.Capitalized(describe(s)),
-				judge.Span(s.Call), describe(latest), judge.Span(latest.Call))
+			j.Wrong(class.OutOfOrder, latest.Operation, []*judge.Operation{latest.Operation, s.Operation},
+				latest.expectedAfter(s.value),
+				"%s returned %d, although %s had reported a count of %d before this request began.",
+				latest.subject(), latest.value, s.Server(), s.value)
 		}
 		if latest == nil || s.From > latest.From {
 			latest = s
@@ -190,13 +197,20 @@ func incrementsFirst(s observation) int {
 	return 1
 }
 
-// describe says in words what an operation returned.
-func describe(s *observation) string {
-	did := "read"
+// subject names the operation at the beginning of a sentence.
+func (s *observation) subject() string {
 	if s.isIncrement {
-		did = "incremented it to"
+		return "An increment" + s.Key("of")
 	}
-	return fmt.Sprintf("process %v on %s %s %d", s.Begin.Process, s.Begin.Node, did, s.value)
+	return "A read" + s.Key("of")
+}
+
+// expectedAfter says what the operation must return once the counter has reached count.
+func (s *observation) expectedAfter(count int64) string {
+	if s.isIncrement {
+		count++
+	}
+	return fmt.Sprint(count, " or more")
 }
 
 // assignGaps assigns the values that no answered increment returned to increments without a
@@ -260,17 +274,24 @@ func (k *counter) reportExcess(j *judge.Judgement, next int, unexplained int64, 
 		return cmp.Or(cmp.Compare(min(ended(b), since), min(ended(a), since)),
 			cmp.Compare(ended(b)-b.From, ended(a)-a.From))
 	})
-	text := fmt.Sprintf("The counter reached %d, which is %d more than the increments can explain: "+
-		"%s by %s, and no increment that was under way can have made %d.",
-		k.observed[next].value, k.observed[next].value-unexplained+1, describe(seen),
-		judge.Time(seen.To), unexplained)
+	text := fmt.Sprintf("%s returned %d, although no increment accounts for the step from %d to %d.\n"+
+		"The counter reached %d, which is %d more than the increments can explain.", seen.subject(),
+		seen.value, unexplained-1, unexplained, k.observed[next].value,
+		k.observed[next].value-unexplained+1)
 	if len(suspects) > 0 {
-		text += fmt.Sprintf(" Probably an increment was applied twice, or although it was refused. "+
-			"The evidence has the slowest of the %s in progress.", phrase.Count(len(suspects), "increment"))
+		text += fmt.Sprintf("\nProbably an increment was applied twice, or a rejected increment was "+
+			"applied. Suspects: %s in progress at the time.", phrase.Count(len(suspects), "increment"))
+	}
+	if len(suspects) > maxSuspects {
+		text += fmt.Sprintf(" The %d slowest are listed.", maxSuspects)
 	}
 	proof := suspects[:min(len(suspects), maxSuspects)]
 	if !slices.Contains(proof, seen.Operation) {
 		proof = append(proof, seen.Operation)
 	}
-	j.Found(class.AppliedTwiceOrFromNowhere, seen.Operation, proof, "%s", text)
+	expected := "" // unknown if other operations returned values in between
+	if seen.value == k.observed[next].value {
+		expected = fmt.Sprint("less than ", seen.value)
+	}
+	j.Wrong(class.AppliedTwiceOrFromNowhere, seen.Operation, proof, expected, "%s", text)
 }

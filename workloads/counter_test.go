@@ -131,7 +131,7 @@ func TestCounterChecker(t *testing.T) {
 			ops: []testOp{add("1", 1, 2), read(`"x"`, 3, 4)}},
 		{name: "it is negative", want: check.Invalid, classes: []string{"phantom value"},
 			ops: []testOp{add("1", 1, 2), read("-1", 1, 4)}},
-		{name: "nothing was counted", want: check.Unknown, reason: "nothing was counted",
+		{name: "nothing was counted", want: check.Unknown, reason: "no increment succeeded",
 			ops: []testOp{read("0", 1, 2)}},
 	})
 }

@@ -10,6 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/reason"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -60,11 +62,12 @@ func judgeLeases(_ context.Context, j *judge.Judgement) (untested string, err er
 		if end != nil && !beganBy(l.revokes, end.To) {
 			expired++
 		}
-		if untested == "" {
-			untested = l.overdue(faults, j.Promises.RecoveryLimit)
+		if why := l.overdue(faults, j.Promises.RecoveryLimit); why != nil && untested == "" {
+			untested = j.Untested(why)
 		}
 	}
-	j.Result.Summary = fmt.Sprintf("%d leases with %d renewals; %d expired", granted, renewed, expired)
+	j.Result.Summary = fmt.Sprintf("%s with %s; %d expired", phrase.Count(granted, "lease"),
+		phrase.Count(renewed, "renewal"), expired)
 	if j.Promises.Attached.IsPassive() && expired > 0 {
 		j.Result.Notes = append(j.Result.Notes,
 			"early expiry of leases was not checked, since something else may have shifted clocks")
@@ -73,7 +76,7 @@ func judgeLeases(_ context.Context, j *judge.Judgement) (untested string, err er
 		"expired":    expired,
 		"violations": j.Classes})
 	if granted == 0 {
-		untested = "no lease was granted"
+		untested = j.Untested(errNoLease)
 	}
 	return untested, nil
 }
@@ -137,11 +140,13 @@ func (l *leaseHistory) judge(j *judge.Judgement, end *judge.Operation) {
 	for _, c := range l.found {
 		switch {
 		case l.grant == nil || c.To < l.grant.From:
-			j.Found(class.Phantom, c, nil, "%s, although no lease had been granted for it.", leaseAnswer(c))
+			j.Wrong(class.Phantom, c, nil, "no lease",
+				"A client %s, although no lease had been granted for that key.", leaseResult(c))
 			return
 		case end != nil && c.From > end.To:
-			j.Found(class.LeaseCameBack, c, []*judge.Operation{end, c}, "%s. Later: %s.", leaseAnswer(end),
-				leaseAnswer(c))
+			j.Wrong(class.LeaseCameBack, c, []*judge.Operation{end, c}, "no lease",
+				"A client %s, although the lease had ended: earlier, a client%s %s.", leaseResult(c),
+				judge.OnNode(end.Begin.Node), leaseResult(end))
 			return
 		}
 	}
@@ -157,18 +162,23 @@ func (l *leaseHistory) judge(j *judge.Judgement, end *judge.Operation) {
 	}
 	// Stores count time in ticks, so a tenth may be missing.
 	if lasted := end.To - last.From; lasted < l.ttl*9/10 {
-		j.Found(class.LeaseEndedEarly, end, []*judge.Operation{last, end},
-			"%s, with a time to live of %v. %s: at "+
-				"most %.3f s later, and no client had revoked it.", leaseAnswer(last), l.ttl,
-			leaseAnswer(end), lasted.Seconds())
+		event := "granted"
+		if last != l.grant {
+			event = "renewed"
+		}
+		j.Wrong(class.LeaseEndedEarly, end, []*judge.Operation{last, end}, "an active lease",
+			"The lease%s was gone %g s after it was %s, although its time to live was %g s and no client "+
+				"had revoked it.\nA client %s at %s or later.\nBy %s, a client %s.", end.Key("of"),
+			lasted.Round(10*time.Millisecond).Seconds(), event, l.ttl.Seconds(), leaseResult(last),
+			judge.Time(last.From), judge.Time(end.To), leaseResult(end))
 	}
 }
 
 // overdue says how long the lease outlasted its last renewal and all faults, if that is more than
-// twice its time to live and the time that a recovery may take. Otherwise it returns "".
-func (l *leaseHistory) overdue(faults []history.Fault, recovery time.Duration) string {
+// twice its time to live and the time that a recovery may take. Otherwise it returns nil.
+func (l *leaseHistory) overdue(faults []history.Fault, recovery time.Duration) *reason.Error {
 	if l.ttl == 0 || recovery == 0 {
-		return ""
+		return nil
 	}
 	last, since := l.found[len(l.found)-1], l.grant.To
 	for _, c := range l.renewals {
@@ -182,10 +192,9 @@ func (l *leaseHistory) overdue(faults []history.Fault, recovery time.Duration) s
 		}
 	}
 	if last.From-since <= 2*l.ttl+recovery {
-		return ""
+		return nil
 	}
-	return fmt.Sprintf("the lease of %s, with a time to live of %v, had not expired after %.3f s "+
-		"without a renewal or a fault", last.Begin.Key, l.ttl, (last.From - since).Seconds())
+	return leaseOverdue(last.Begin.Key, l.ttl, last.From-since)
 }
 
 // beganBy reports whether one of the calls had begun at a time.
@@ -193,10 +202,10 @@ func beganBy(calls []*judge.Operation, t time.Duration) bool {
 	return slices.ContainsFunc(calls, func(c *judge.Operation) bool { return c.From <= t })
 }
 
-// leaseAnswer returns a sentence, without its full stop, about an operation that succeeded.
-func leaseAnswer(c *judge.Operation) string {
+// leaseResult says what a client did or learned in an operation that succeeded.
+func leaseResult(c *judge.Operation) string {
 	did := map[string]string{"grant": "got a lease for %s", "renew": "renewed the lease of %s",
-		"revoke": "revoked the lease of %s", "read": "found the key %s"}[c.Begin.F]
+		"revoke": "revoked the lease of %s", "read": "found the leased key %s"}[c.Begin.F]
 	switch {
 	case string(c.Answer) != "false":
 	case c.Begin.F == "read":
@@ -204,6 +213,5 @@ func leaseAnswer(c *judge.Operation) string {
 	default:
 		did = "was told that the lease of %s does not exist"
 	}
-	return fmt.Sprintf("Process %v on %s "+did+" (%s)", c.Begin.Process, c.Begin.Node, c.Begin.Key,
-		judge.Span(c.Call))
+	return fmt.Sprintf(did, judge.Short(c.Begin.Key))
 }

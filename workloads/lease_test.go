@@ -47,7 +47,7 @@ func TestLeaseChecker(t *testing.T) {
 		{name: "a slow renewal counts from its start", want: check.Valid,
 			ops: leaseOf(slow, onLease("read", "false", 1500))},
 		{name: "it ends before its time", want: check.Invalid, classes: early,
-			contains: "at most 0.410 s later", ops: leaseOf(onLease("read", "false", 500))},
+			contains: "gone 0.41 s after", ops: leaseOf(onLease("read", "false", 500))},
 		{name: "it ends although it was renewed", want: check.Invalid, classes: early,
 			contains: "renewed the lease of l0",
 			ops:      leaseOf(onLease("renew", "true", 900), onLease("read", "false", 1200))},
@@ -66,7 +66,7 @@ func TestLeaseChecker(t *testing.T) {
 			ops: []testOp{refused, onLease("read", "true", 200)}},
 		{name: "it expires late", want: check.Valid, promises: limit,
 			ops: leaseOf(onLease("read", "true", 7000))},
-		{name: "it does not expire", want: check.Unknown, reason: "had not expired after 7.890 s",
+		{name: "it does not expire", want: check.Unknown, reason: "had not expired after 7.9 s",
 			promises: limit, ops: leaseOf(onLease("read", "true", 8000))},
 		{name: "none is granted", want: check.Unknown, reason: "no lease", ops: []testOp{refused}},
 	})

@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/models"
@@ -45,18 +46,15 @@ func judgeLocks(_ context.Context, all *judge.Judgement) (untested string, err e
 		}
 	}
 	inferWrites(j.txns, j.byID)
-	broken := len(j.Result.Findings) > 0
 	untested = models.CheckDependencies(j.Judgement, txn.StrictSerializable, j.txnCalls, j.txns)
-	if broken {
-		j.Result.Reason = strings.TrimPrefix(j.Result.Findings[0].Class+"; "+j.Result.Reason, "; ")
-	}
-	j.Result.Summary = fmt.Sprintf("locks were held %d times, %d of them past the lease; fencing "+
-		"tokens blocked %d writes; on the unfenced key, %d writes overwrote a newer write", j.holds,
-		j.lapsed, j.refused, j.unprotected)
+	j.Result.Summary = fmt.Sprintf("locks were held %s, %d of them past the lease; fencing "+
+		"tokens blocked %s; on the unfenced key, %s overwrote a newer write",
+		phrase.Count(j.holds, "time"), j.lapsed, phrase.Count(j.refused, "write"),
+		phrase.Count(j.unprotected, "write"))
 	j.Result.Details = payload.JSON(map[string]int{"holds": j.holds, "lapsed": j.lapsed,
 		"refused_by_token": j.refused, "unprotected_overwrites": j.unprotected})
 	if j.holds == 0 && untested == "" {
-		untested = "no lock was ever taken"
+		untested = j.Untested(errNoLock)
 	}
 	return untested, nil
 }
@@ -125,20 +123,20 @@ func (j *lockJudge) hold(c *judge.Operation, a *holdResult) {
 	}
 	token := [2]string{c.Begin.Key, fmt.Sprint(a.Token)}
 	if other, twice := j.tokens[token]; twice {
-		j.Result.Findings = append(j.Result.Findings,
-			judge.FindingOf(class.OneTokenForTwo, c, []*judge.Operation{c, other}, "Process %v on "+
-				"%s took lock %s with token %d (%s), which another holder already had.", c.Begin.Process,
-				c.Begin.Node, c.Begin.Key, a.Token, judge.Span(c.Call)))
+		f := judge.FindingOf(class.OneTokenForTwo, c, []*judge.Operation{c, other},
+			"Two holders%s both got the fencing token %d, although each must get a new token.",
+			c.Key("of"), a.Token)
+		j.Result.Findings = append(j.Result.Findings, c.Marked(f, "a new token"))
 	}
 	j.tokens[token] = c
 	if a.Fenced != nil {
 		found, _ := lockParts(a.Fenced.Found)
 		switch {
 		case a.Fenced.Outcome == "written" && found > a.Token:
-			j.Result.Findings = append(j.Result.Findings,
-				judge.FindingOf(class.OldTokenAccepted, c, nil, "Process %v "+
-					"on %s wrote with token %d over %d (%s).", c.Begin.Process, c.Begin.Node, a.Token, found,
-					judge.Span(c.Call)))
+			f := judge.FindingOf(class.OldTokenAccepted, c, nil, "A holder%s with fencing token %d "+
+				"overwrote a write with the newer token %d, instead of being rejected.", c.Key("of"), a.Token,
+				found)
+			j.Result.Findings = append(j.Result.Findings, c.Marked(f, "a rejected write"))
 		case a.Fenced.Outcome == "refused" && found > a.Token:
 			j.refused++
 		}

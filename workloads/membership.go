@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -71,17 +72,17 @@ func measureChanges(_ context.Context, j *judge.Judgement) (untested string, err
 		}
 	}
 	if len(windows) == 0 {
-		untested = "no member was changed: it takes --faults membership"
+		untested = j.Untested(errNoMemberChange)
 	}
 	var all []changeCost
 	var words []string
 	for _, name := range slices.Sorted(maps.Keys(windows)) {
 		c := costOf(name, windows[name], j.Calls)
 		all = append(all, c)
-		words = append(words, fmt.Sprintf("%s %d times: longest outage %.3f s, p99 %.1f ms",
-			name, c.Times, c.Gap.Seconds(), float64(c.P99)/1e6))
+		words = append(words, fmt.Sprintf("%s %s: longest outage %.3f s, p99 %.1f ms",
+			name, phrase.Count(c.Times, "time"), c.Gap.Seconds(), float64(c.P99)/1e6))
 		if c.Ok == 0 {
-			untested = fmt.Sprintf("no operation succeeded around a %s", name)
+			untested = j.Untested(noSuccessDuring(name))
 		}
 	}
 	if rest := costOf("at other times", windowsWithoutChange(windows, j.Calls), j.Calls); rest.Ok > 0 {

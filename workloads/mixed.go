@@ -234,7 +234,7 @@ func (p partChecker) Check(ctx context.Context, in *check.Input) check.Result {
 	res := p.Checker.Check(ctx, &check.Input{History: part, Promises: in.Promises, Dir: in.Dir})
 	if calls, _ := part.Calls(); len(calls) == 0 {
 		res.Validity = check.NotObservable
-		res.Reason = "the run has no operations for this part of the workload"
+		res.Reason, res.Code = "the run has no operations for this part of the workload", ""
 	}
 	if res.Reason == allCompacted {
 		res.Validity = check.NotObservable

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/unique"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
@@ -83,14 +84,13 @@ func judgeQueues(_ context.Context, all *judge.Judgement) (untested string, err 
 	slices.SortStableFunc(j.Result.Findings, func(a, b check.Finding) int {
 		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Text, b.Text))
 	})
-	j.Result.Summary = fmt.Sprintf("%d enqueued, %d dequeued, %d times empty, on %d queues", j.in,
-		j.out,
-		j.empty, len(queues))
+	j.Result.Summary = fmt.Sprintf("%d enqueued, %d dequeued, %s empty, on %s", j.in, j.out,
+		phrase.Count(j.empty, "time"), phrase.Count(len(queues), "queue"))
 	j.Result.Details = payload.JSON(map[string]any{"enqueued": j.in, "dequeued": j.out,
 		"empty":      j.empty,
 		"violations": j.Classes})
 	if j.out == 0 {
-		untested = "nothing was dequeued"
+		untested = j.Untested(errNoDequeue)
 	}
 	return untested, nil
 }
@@ -172,15 +172,13 @@ func (j *queueJudge) dequeued(c *judge.Operation, value string) {
 	case it == nil && !sure:
 		return
 	case it == nil, it.enqueue.From > c.To, it.enqueue.Outcome == history.Fail && sure:
-		j.Found(class.Phantom, c, it.withEnqueue(c),
-			"Process %v got %s from %s (%s), which nobody had enqueued.",
-			c.Begin.Process, value, c.Begin.Node, judge.Span(c.Call))
+		j.Wrong(class.Phantom, c, it.withEnqueue(c), "an enqueued element",
+			"A dequeue%s returned %s, although %s.", c.Key("from"), judge.Short(value), it.whyAbsent())
 		return
 	case sure && it.dequeueAcked:
-		j.Found(class.DequeuedTwice, c, it.withEnqueue(it.dequeue, c),
-			"%s was dequeued %s and again, by process %v "+
-				"on %s, %s.", value, judge.Span(it.dequeue.Call), c.Begin.Process, c.Begin.Node,
-			judge.Span(c.Call))
+		j.Wrong(class.DequeuedTwice, c, it.withEnqueue(it.dequeue, c), "another element, or none",
+			"Two dequeues%s both returned %s, although it was enqueued only once.", c.Key("from"),
+			judge.Short(value))
 		return
 	case it.dequeueAcked, it.dequeue != nil && !sure && it.dequeue.From <= c.From:
 		return // keep the recorded dequeue: it was acknowledged, or began no later
@@ -191,4 +189,15 @@ func (j *queueJudge) dequeued(c *judge.Operation, value string) {
 // wasEnqueued reports whether the element is known to have been enqueued.
 func (it *queueElement) wasEnqueued() bool {
 	return it.enqueue.Outcome == history.Ok || it.enqueue.Outcome == history.Info && it.dequeueAcked
+}
+
+// whyAbsent says why a phantom element, which may be nil, cannot have been in the queue.
+func (it *queueElement) whyAbsent() string {
+	switch {
+	case it == nil:
+		return "no client ever enqueued it"
+	case it.enqueue.Outcome == history.Fail:
+		return "its enqueue was rejected"
+	}
+	return "no client had begun to enqueue it yet"
 }

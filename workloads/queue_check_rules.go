@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -32,9 +33,8 @@ func (j *queueJudge) judge() {
 	neverEmpty := unique.NeverEmpty(stays)
 	for _, e := range j.empties {
 		if neverEmpty(int64(e.From), int64(e.To)) {
-			j.Found(class.Empty, e, nil, "Process %v was told by %s that the queue was empty (%s). At each "+
-				"moment then an element was certainly in it.", e.Begin.Process, e.Begin.Node,
-				judge.Span(e.Call))
+			j.Wrong(class.Empty, e, nil, "an element", "A dequeue%s found the queue empty, although it "+
+				"held at least one element during the whole request.", e.Key("from"))
 		}
 	}
 }
@@ -59,21 +59,19 @@ func (j *queueJudge) assignUnnamedDequeues() {
 
 // overtaken reports that b was dequeued before a, which had certainly been enqueued earlier.
 func (j *queueJudge) overtaken(a, b *queueElement) {
-	fate := "is still there, or gone"
+	fate := "was never dequeued"
 	switch {
 	case a.dequeueAcked:
-		fate = "was dequeued " + judge.Span(a.dequeue.Call)
+		fate = "was dequeued later, " + judge.Span(a.dequeue.Call)
 	case a.dequeue != nil:
-		fate = "was never returned; no dequeue without an answer can have taken it before " +
+		fate = "was never returned; no dequeue without a response can have taken it before " +
 			judge.Time(a.dequeue.From)
 	}
 	f := judge.FindingOf(class.OutOfOrder, b.dequeue,
 		[]*judge.Operation{a.enqueue, b.enqueue, b.dequeue},
-		"%s was enqueued (%s) before %s was (%s). But %s was dequeued first (%s), and %s %s.",
-		a.value, judge.Span(a.enqueue.Call), b.value, judge.Span(b.enqueue.Call), b.value,
-		judge.Span(b.dequeue.Call),
-		a.value, fate)
-	j.addMissing(f, a, b.dequeue)
+		"A dequeue%s returned %s and skipped %s, which had been enqueued earlier.\nElement %[3]s %s.",
+		b.dequeue.Key("from"), judge.Short(b.value), judge.Short(a.value), fate)
+	j.addMissing(b.dequeue.Marked(f, judge.Short(a.value)+" before "+judge.Short(b.value)), a, b.dequeue)
 }
 
 // addMissing adds a finding about an element that c should have found. If the element never shows
@@ -88,6 +86,8 @@ func (j *queueJudge) addMissing(f check.Finding, it *queueElement, c *judge.Oper
 	f.Formerly = class.Names(class.LostElement)
 	if !showsUp && j.HadTimeToConverge(it.enqueue.To, latest) {
 		f.Class, f.Formerly = string(class.LostElement), nil
+		f.Text += fmt.Sprintf("\nIt was still missing at %s, after the cluster had time to converge.",
+			judge.Time(latest))
 	}
 	j.Add(f)
 }
@@ -108,16 +108,18 @@ func (j *queueJudge) list(r queueList) {
 		it := j.byValue[v]
 		switch {
 		case it == nil, it.enqueue.From > r.To, it.enqueue.Outcome == history.Fail:
-			j.Found(class.Phantom, r.Operation, it.withEnqueue(r.Operation),
-				"%s lists %s (%s), which nobody had enqueued.", r.Begin.Node, v, judge.Span(r.Call))
+			j.Wrong(class.Phantom, r.Operation, it.withEnqueue(r.Operation), "a list without "+judge.Short(v),
+				"A read%s listed %s, although %s.", r.Key("of queue"), judge.Short(v), it.whyAbsent())
 			continue
 		case at[v]:
-			j.Found(class.Duplicated, r.Operation, it.withEnqueue(r.Operation),
-				"%s lists %s twice (%s).", r.Begin.Node, v, judge.Span(r.Call))
+			j.Wrong(class.Duplicated, r.Operation, it.withEnqueue(r.Operation), judge.Short(v)+" only once",
+				"A read%s listed %s twice, although it was enqueued only once.", r.Key("of queue"),
+				judge.Short(v))
 		case it.dequeueAcked && it.dequeue.To < r.From:
-			j.Found(class.NotGone, r.Operation, it.withEnqueue(it.dequeue, r.Operation),
-				"%s lists %s (%s), which had been dequeued (%s).", r.Begin.Node, v, judge.Span(r.Call),
-				judge.Span(it.dequeue.Call))
+			j.Wrong(class.NotGone, r.Operation, it.withEnqueue(it.dequeue, r.Operation),
+				"a list without "+judge.Short(v),
+				"A read%s still listed %s, although %s had dequeued it before the read began.",
+				r.Key("of queue"), judge.Short(v), it.dequeue.Server())
 		}
 		at[v] = true
 		it.enqueue.To = min(it.enqueue.To, r.To)
@@ -126,11 +128,9 @@ func (j *queueJudge) list(r queueList) {
 		if it.enqueue.Outcome == history.Ok && it.enqueue.To < r.From && !at[it.value] &&
 			(it.dequeue == nil || it.dequeue.From > r.To) {
 			f := judge.FindingOf(class.StaleRead, r.Operation, []*judge.Operation{r.Operation, it.enqueue},
-				"%s was enqueued (%s) and nobody "+
-					"had dequeued it, but %s does not list it (%s).", it.value, judge.Span(it.enqueue.Call),
-				r.Begin.Node,
-				judge.Span(r.Call))
-			j.addMissing(f, it, r.Operation)
+				"A read%s did not list %s, although it had been enqueued before the read began and no "+
+					"client had dequeued it.", r.Key("of queue"), judge.Short(it.value))
+			j.addMissing(r.Marked(f, "a list with "+judge.Short(it.value)), it, r.Operation)
 		}
 	}
 	j.listOrder(r)
@@ -145,11 +145,11 @@ func (j *queueJudge) listOrder(r queueList) {
 			continue
 		}
 		if first != nil && first.enqueue.To < it.enqueue.From {
-			j.Found(class.OutOfOrder,
-				r.Operation, []*judge.Operation{r.Operation, it.enqueue, first.enqueue},
-				"%s lists %s before %s, "+
-					"which had been enqueued (%s) before it (%s).", r.Begin.Node, v, first.value,
-				judge.Span(first.enqueue.Call), judge.Span(it.enqueue.Call))
+			early, late := judge.Short(first.value), judge.Short(v)
+			j.Wrong(class.OutOfOrder, r.Operation,
+				[]*judge.Operation{r.Operation, it.enqueue, first.enqueue}, early+" before "+late,
+				"A read%s listed %s before %s, although they had been enqueued in the opposite order.",
+				r.Key("of queue"), late, early)
 			return
 		}
 		if first == nil || it.enqueue.To < first.enqueue.To {

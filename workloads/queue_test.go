@@ -72,7 +72,7 @@ func TestQueueChecker(t *testing.T) {
 		{name: "it began too late to have taken it", want: check.Invalid, classes: []string{"empty"},
 			ops: []testOp{in("1", 1, 2), out("null", 3, 4), open(out("", 5, 6)), in("2", 7, 8),
 				out("2", 9, 10)}},
-		{name: "nothing was dequeued", want: check.Unknown, reason: "nothing was",
+		{name: "nothing was dequeued", want: check.Unknown, reason: "no dequeue",
 			ops: []testOp{in("1", 1, 2)}},
 	})
 }

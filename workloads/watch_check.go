@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -22,9 +23,6 @@ import (
 var watchChecker = judge.Checker{ID: "watch", Evidence: check.FinalReads,
 	Property: "every watcher sees every change once, in order",
 	Judge:    judgeWatches}
-
-// allCompacted is the reason why the watches of a correct store may have delivered nothing.
-const allCompacted = "every change was compacted before a watcher asked for it; raise --rate"
 
 // watchResult is a watch, or a read, with the events it returned.
 type watchResult struct {
@@ -41,14 +39,6 @@ type keyWrite struct {
 
 func (w *keyWrite) deletes() bool { return w.Begin.F == "delete" }
 
-// String implements [fmt.Stringer].
-func (w *keyWrite) String() string {
-	if w.deletes() {
-		return "delete of " + w.Begin.Key
-	}
-	return fmt.Sprintf("write of %s to %s", w.Begin.Value, w.Begin.Key)
-}
-
 // watchJudge collects the operations and the violations.
 type watchJudge struct {
 	*judge.Judgement
@@ -59,12 +49,6 @@ type watchJudge struct {
 	ofKey     map[string][]*keyWrite // writes, by key
 	byVersion map[uint64]event       // the known changes by version
 	events    int
-}
-
-func (j *watchJudge) found(kind class.Class, s *watchResult, key, format string, args ...any) {
-	f := judge.FindingOf(kind, s.Operation, nil, format, args...)
-	f.Key = key
-	j.Add(f)
 }
 
 func judgeWatches(_ context.Context, all *judge.Judgement) (untested string, err error) {
@@ -102,17 +86,17 @@ func judgeWatches(_ context.Context, all *judge.Judgement) (untested string, err
 			undelivered++
 		}
 	}
-	j.Result.Summary = fmt.Sprintf("%d watchers received %d events for %d writes", len(j.streams),
-		j.events, len(j.writes))
+	j.Result.Summary = fmt.Sprintf("%s received %s for %s", phrase.Count(len(j.streams), "watcher"),
+		phrase.Count(j.events, "event"), phrase.Count(len(j.writes), "write"))
 	j.Result.Details = payload.JSON(map[string]any{"watchers": len(j.streams), "events": j.events,
 		"writes": len(j.writes), "never_told": undelivered, "violations": j.Classes})
 	switch {
 	case j.events == 0 && undelivered == 0 && len(versions) > 0:
 		untested = allCompacted
 	case j.events == 0:
-		untested = "no watcher received any event"
+		untested = j.Untested(errNoEvent)
 	case undelivered > 0:
-		untested = fmt.Sprintf("no watcher received the last %d writes", undelivered)
+		untested = j.Untested(undeliveredWrites(undelivered))
 	}
 	return untested, nil
 }
@@ -135,7 +119,7 @@ func (j *watchJudge) decode() error {
 				return c.Errorf("the answer of the write has no version")
 			}
 			w.version = answer.Version
-			j.byVersion[w.version] = event{c.Begin.Key, c.Begin.Value, w.version}
+			j.byVersion[w.version] = w.event()
 		case "delete":
 			if ok {
 				if err := json.Unmarshal(c.Answer, &answer); err != nil {
@@ -143,7 +127,7 @@ func (j *watchJudge) decode() error {
 				}
 			}
 			if w.version = answer.Version; w.version > 0 {
-				j.byVersion[w.version] = event{c.Begin.Key, json.RawMessage("null"), w.version}
+				j.byVersion[w.version] = w.event()
 			}
 			if w.version > 0 || c.Outcome == history.Info {
 				j.writes = append(j.writes, w)
@@ -186,14 +170,16 @@ func (j *watchJudge) checkEvents(s *watchResult) {
 	for _, e := range s.Events {
 		switch {
 		case e.version == last && last != s.After:
-			j.found(class.ToldTwice, s, e.key, "The watcher of process %v on %s received version %d "+
-				"twice.", s.Begin.Process, s.Begin.Node, e.version)
+			j.found(class.ToldTwice, s, e.key, "each event once",
+				"A watcher received the %s (version %d) twice instead of once.", e.change(), e.version)
 		case e.version <= s.After:
-			j.found(class.TooOld, s, e.key, "The watcher of process %v on %s asked for changes after "+
-				"version %d, and received version %d.", s.Begin.Process, s.Begin.Node, s.After, e.version)
+			j.found(class.TooOld, s, e.key, fmt.Sprint("versions above ", s.After),
+				"A watcher received the %s (version %d), although it had asked only for changes after "+
+					"version %d.", e.change(), e.version, s.After)
 		case e.version < last:
-			j.found(class.OutOfOrder, s, e.key, "The watcher of process %v on %s received version %d "+
-				"after %d.", s.Begin.Process, s.Begin.Node, e.version, last)
+			j.found(class.OutOfOrder, s, e.key, fmt.Sprintf("version %d before %d", e.version, last),
+				"A watcher received events out of order: version %d (the %s) arrived after version %d.",
+				e.version, e.change(), last)
 		}
 		last = max(last, e.version)
 		j.checkChange(s, e)
@@ -228,16 +214,19 @@ func (j *watchJudge) checkRead(s *watchResult) {
 	}
 	switch stale := newest != nil && newest.version > e.version; {
 	case s.At > 0 && e.version > s.At:
-		j.found(class.WrongOldVersion, s, e.key, "Process %v on %s read %s at version %d, and found "+
-			"version %d (%s).", s.Begin.Process, s.Begin.Node, e.key, s.At, e.version, judge.Span(s.Call))
+		j.found(class.WrongOldVersion, s, e.key, fmt.Sprintf("version %d or older", s.At),
+			"A read of %s as of version %d returned %s, which was not written until version %d.",
+			judge.Short(e.key), s.At, e.content(), e.version)
 	case s.At > 0 && stale:
-		j.found(class.WrongOldVersion, s, e.key, "Process %v on %s read %s at version %d, and found %s "+
-			"(%s), although the %v has version %d.", s.Begin.Process, s.Begin.Node, e.key, s.At, e.value,
-			judge.Span(s.Call), newest, newest.version)
+		j.found(class.WrongOldVersion, s, e.key, newest.event().content(),
+			"A read of %s as of version %d returned %s, although it should have seen the %s (version %d).",
+			judge.Short(e.key), s.At, e.content(), newest.event().change(), newest.version)
 	case stale:
-		j.found(class.StaleRead, s, e.key, "Process %v on %s read version %d (%s), and version %d had "+
-			"been acknowledged (%s).", s.Begin.Process, s.Begin.Node, e.version, judge.Span(s.Call),
-			newest.version, judge.Span(newest.Call))
+		j.found(class.StaleRead, s, e.key, fmt.Sprintf("version %d or newer", newest.version),
+			"A read of %s returned %s, although %s had acknowledged a newer %s before the read began.\n"+
+				"The read returned version %d. Version %d was acknowledged at %s.", judge.Short(e.key),
+			e.content(), newest.Server(), newest.event().change(), e.version, newest.version,
+			judge.Time(newest.To))
 	}
 }
 
@@ -266,25 +255,25 @@ func (j *watchJudge) checkChange(s *watchResult, e event) {
 	w := j.causeOf(e)
 	switch {
 	case w == nil || w.From > s.To:
-		j.found(class.Phantom, s, e.key, "The watcher of process %v on %s saw (%s) that %s became %s, "+
-			"which nobody had written.", s.Begin.Process, s.Begin.Node, judge.Span(s.Call), e.key, e.value)
+		j.found(class.Phantom, s, e.key, "no such change",
+			"%s saw a %s, although no client had made that change.", s.subject(), e.change())
 		return
 	case w.Outcome == history.Fail:
-		j.found(class.Phantom, s, e.key, "The watcher of process %v on %s saw that %s became %s, "+
-			"which was refused.", s.Begin.Process, s.Begin.Node, e.key, e.value)
+		j.found(class.Phantom, s, e.key, "no such change",
+			"%s saw the %s, although that write was rejected.", s.subject(), e.change())
 		return
 	case w.version == 0 && !w.deletes():
 		w.version = e.version // the write got no answer, but it took effect
 	case w.version != e.version && !w.deletes():
-		j.found(class.TwoVersions, s, e.key, "The write of %s to %s has version %d, and the watcher of "+
-			"process %v on %s received version %d.", e.value, e.key, w.version, s.Begin.Process,
-			s.Begin.Node, e.version)
+		j.found(class.TwoVersions, s, e.key, fmt.Sprint("version ", w.version),
+			"%s saw the %s as version %d, although the store also reported that write as version %d.",
+			s.subject(), e.change(), e.version, w.version)
 	}
 	old, known := j.byVersion[e.version]
 	if known && (old.key != e.key || string(old.value) != string(e.value)) {
-		j.found(class.TwoChanges, s, e.key, "In version %d, %s became %s, and the watcher of process "+
-			"%v on %s saw that %s became %s.", e.version, old.key, old.value, s.Begin.Process,
-			s.Begin.Node, e.key, e.value)
+		j.found(class.TwoChanges, s, e.key, "the "+old.change(),
+			"%s saw the %s as version %d, although that version belonged to the %s.", s.subject(),
+			e.change(), e.version, old.change())
 		return
 	}
 	j.byVersion[e.version] = e
@@ -309,9 +298,9 @@ func (j *watchJudge) checkGaps(s *watchResult, versions []uint64) {
 		}
 		if !received[v] {
 			e := j.byVersion[v]
-			j.found(class.Gap, s, e.key, "The watcher of process %v on %s received the changes after "+
-				"version %d, up to %d, but not version %d: that %s became %s.", s.Begin.Process, s.Begin.Node,
-				s.After, last, v, e.key, e.value)
+			j.found(class.Gap, s, e.key, fmt.Sprint("an event for version ", v),
+				"A watcher never received the %s (version %d), although it received the later version %d.\n"+
+					"It had asked for all changes after version %d.", e.change(), v, last, s.After)
 			return
 		}
 	}
@@ -328,8 +317,10 @@ func (j *watchJudge) checkVersionOrder() {
 	for _, w := range known {
 		if latest != nil && w.To < latest.From {
 			j.found(class.VersionsOutOfOrder, &watchResult{Operation: latest.Operation}, latest.Begin.Key,
-				"The %v (%s) has version %d, and the %v, which began after it had ended (%s), has version "+
-					"%d.", w, judge.Span(w.Call), w.version, latest, judge.Span(latest.Call), latest.version)
+				fmt.Sprint("a version above ", w.version),
+				"The %s was given version %d, although %s had acknowledged version %d before it began.\n"+
+					"Version %[4]d was the %s (%s).", latest.event().change(), latest.version, w.Server(),
+				w.version, w.event().change(), judge.Span(w.Call))
 		}
 		if latest == nil || w.From > latest.From {
 			latest = w

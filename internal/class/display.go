@@ -16,6 +16,14 @@ var displayNames = map[Class]string{
 	RefusedButDone:   "rejected write applied",
 	WrongAnswer:      "wrong response",
 
+	// Anomalies of IDs, leases, locks and revisions.
+	DuplicateID:              "duplicate ID",
+	LeaseCameBack:            "ended lease reappeared",
+	LeaseEndedEarly:          "lease expired early",
+	OldTokenAccepted:         "stale fencing token accepted",
+	OneRevisionForTwoChanges: "duplicate revision",
+	WrongEvent:               "wrong watch event",
+
 	// Raft's rules.
 	AcknowledgedBeforeItWasSaved: "entries acknowledged before fsync",
 	AnotherAnswerThanLog:         "response contradicts the log",

@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -41,22 +42,15 @@ func judgeSums(j *judge.Judgement, overdraft bool) (untested string, err error) 
 			return "", c.Errorf("%w", err)
 		}
 		reads++
-		if kind, text := held.judge(total, overdraft); kind != "" {
-			proof := []*judge.Operation{c}
-			if kind == class.WrongSum && total.read != nil {
-				proof = []*judge.Operation{total.read, c}
-			}
-			j.Found(kind, c, proof, "Process %v read all accounts%s (%s): %s",
-				c.Begin.Process, judge.OnNode(c.Begin.Node), judge.Span(c.Call), text)
-		}
+		held.judge(j, c, total, overdraft)
 	}
-	j.Result.Summary = fmt.Sprintf("%d reads of all accounts, checked individually", reads)
+	j.Result.Summary = phrase.Count(reads, "read") + " of all accounts, checked individually"
 	if total.guess != "" {
 		j.Result.Summary += fmt.Sprintf("; the correct sum is assumed to be %d (set it with --initial)",
 			total.sum)
 	}
 	if reads == 0 {
-		untested = "nobody read the accounts"
+		untested = j.Untested(errNoAccountRead)
 	}
 	return untested, nil
 }
@@ -92,7 +86,7 @@ func trueSum(j *judge.Judgement) (common expectedSum, err error) {
 		case c.Begin.Process == history.Initial:
 			return expectedSum{sum: held.sum, read: c}, nil
 		case busyUntil < c.From && (candidate.read == nil || c.To < candidate.read.To):
-			candidate = expectedSum{held.sum, c, "it is the first read that overlaps no transfer"}
+			candidate = expectedSum{held.sum, c, "it is from the first read that overlaps no transfer"}
 		}
 		if votes[held.sum]++; common.read == nil || votes[held.sum] > votes[common.sum] {
 			common = expectedSum{held.sum, c, "no other sum was read more often"}
@@ -124,7 +118,7 @@ func accountsOf(raw json.RawMessage) (l balances, err error) {
 		for _, s := range steps {
 			n, err := payload.Balance(s.Value)
 			if err != nil {
-				l.garbage = fmt.Sprintf("%s holds %.60s, which is not a balance.", s.Key, s.Value)
+				l.garbage = judge.Short(s.Value) + " for account " + judge.Short(s.Key)
 			}
 			l.held[s.Key] = int64(n)
 			l.initial += payload.InitialBalance
@@ -138,26 +132,34 @@ func accountsOf(raw json.RawMessage) (l balances, err error) {
 	return l, nil
 }
 
-// judge reports what is wrong with a read, given the expected total. kind is "" if the read is
-// correct.
-func (l *balances) judge(total expectedSum, overdraft bool) (kind class.Class, text string) {
+// judge reports what is wrong with the read c, which returned l.
+func (l *balances) judge(
+	j *judge.Judgement, c *judge.Operation, total expectedSum, overdraft bool,
+) {
 	if l.garbage != "" {
-		return class.Garbage, l.garbage
+		j.Wrong(class.Garbage, c, nil, "a balance", "A read returned %s instead of a balance.", l.garbage)
+		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.held)) {
 		if n := l.held[name]; n < 0 && !overdraft {
-			return class.Overdrawn, fmt.Sprintf("%s holds %d, and no transfer takes more than there is.",
-				name, n)
+			j.Wrong(class.Overdrawn, c, nil, "balances of 0 or more", "A read returned a balance of %d for "+
+				"account %s, although no transfer may overdraw an account.", n, judge.Short(name))
+			return
 		}
 	}
-	switch {
-	case l.sum == total.sum:
-		return "", ""
-	case total.guess == "":
-		return class.WrongSum, fmt.Sprintf("they hold %d together, and held %d before.", l.sum, total.sum)
+	if l.sum == total.sum {
+		return
 	}
-	return class.WrongSum,
-		fmt.Sprintf("they hold %d together, but %d in the read by process %v (%s). "+
-			"That read is taken to be right, since %s; --initial sets the true sum.", l.sum, total.sum,
-			total.read.Begin.Process, judge.Span(total.read.Call), total.guess)
+	proof := []*judge.Operation{c}
+	if total.read != nil {
+		proof = []*judge.Operation{total.read, c}
+	}
+	why := fmt.Sprintf("transfers must keep the total at %d.", total.sum)
+	if total.guess != "" {
+		why = fmt.Sprintf("another read returned %d and transfers must not change the total.\n"+
+			"The total of %[1]d is assumed to be right, since %s; --initial sets the true sum.", total.sum,
+			total.guess)
+	}
+	j.Wrong(class.WrongSum, c, proof, fmt.Sprint("a total of ", total.sum),
+		"A read of all accounts returned a total of %d, although %s", l.sum, why)
 }

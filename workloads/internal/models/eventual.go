@@ -37,8 +37,11 @@ func judgeFinalSets(_ context.Context, j *judge.Judgement) (untested string, err
 			}
 		}
 	}
-	j.Result.Summary, untested = describeFinals(finals)
-	return untested, nil
+	if len(finals) == 0 {
+		return j.Untested(errNoFinalRead), nil
+	}
+	j.Result.Summary = describeFinals(finals)
+	return "", nil
 }
 
 // checkFinalRead reports the elements that a final read lacks.
@@ -47,9 +50,9 @@ func (s *setHistory) checkFinalRead(r *setRead, t *setTally) {
 		if e.add.Outcome != history.Ok || r.elements[e.value] > 0 {
 			continue
 		}
-		t.j.Found(class.MissingElement, r.Operation, []*judge.Operation{e.add, r.Operation},
-			"%s, and the final read by "+
-				"process %v (%s) does not have it.", e.acknowledged(), r.Begin.Process, judge.Span(r.Call))
+		t.j.Wrong(class.MissingElement, r.Operation, []*judge.Operation{e.add, r.Operation},
+			"a set with "+judge.Short(e.value), "A final read%s did not return element %s, although %s.",
+			r.Key("of"), judge.Short(e.value), e.acknowledged())
 	}
 }
 
@@ -72,11 +75,14 @@ func (e eventualCounter) Check(ctx context.Context, in *check.Input) check.Resul
 		return res
 	}
 	finals := finalReads(in.History, calls)
-	if res.Summary, res.Reason = describeFinals(finals); res.Reason == "" {
-		res.Validity = check.Valid
+	if len(finals) == 0 {
+		res.Reason, res.Code = errNoFinalRead.Text, errNoFinalRead.Code
+	} else {
+		res.Validity, res.Summary = check.Valid, describeFinals(finals)
 	}
 	if f, found := impossibleCount(in.History, calls); found {
-		res.Validity, res.Reason, res.Findings = check.Invalid, f.Headline(), []check.Finding{f}
+		res.Validity, res.Findings = check.Invalid, []check.Finding{f}
+		res.Reason, res.Code = f.Summary(), ""
 		return res
 	}
 	for round := 0; ; round++ {
@@ -128,10 +134,11 @@ func impossibleCount(h *history.History, calls []history.Call) (f check.Finding,
 		n, err := strconv.ParseInt(string(op.Value), 10, 64)
 		switch {
 		case isRead(op.F) && op.Type == history.Ok && err == nil && (n < b.least || n > b.most):
-			return check.Finding{Class: string(class.ImpossibleCount),
-				Key: op.Key, Node: op.Node, Time: op.Time,
-				Ops: []int64{op.Index}, Text: fmt.Sprintf("Process %v read %d, but all adds that had begun "+
-					"make at least %d and at most %d.", op.Process, n, b.least, b.most)}, true
+			read := &judge.Operation{Begin: h.Ops.At(int(invocations(calls)[op.Index]))}
+			f = judge.FindingOf(class.ImpossibleCount, read, nil, "A read%s returned %d, although the "+
+				"adds that had begun allowed only a count from %d to %d.", read.Key("of"), n, b.least, b.most)
+			f.Key, f.Node, f.Time = op.Key, op.Node, op.Time
+			return read.Marked(f, fmt.Sprintf("%d to %d", b.least, b.most)), true
 		case isRead(op.F) || op.Type != history.Invoke || refused[int32(op.Index)]:
 			continue
 		}
@@ -139,6 +146,15 @@ func impossibleCount(h *history.History, calls []history.Call) (f check.Finding,
 		b.least, b.most = b.least+min(by, 0), b.most+max(by, 0)
 	}
 	return f, false
+}
+
+// invocations returns the index of each call's invocation by the index of its completion.
+func invocations(calls []history.Call) map[int64]int64 {
+	byDone := make(map[int64]int64, len(calls))
+	for _, c := range calls {
+		byDone[int64(c.Done)] = int64(c.Invoke)
+	}
+	return byDone
 }
 
 // counterDelta returns the amount by which an operation changes a counter. The default amount is 1.
@@ -195,16 +211,13 @@ func isMarkedFinal(h *history.History, read *history.Op) bool {
 	return h.Header.FinalReads || string(read.Extra["final"]) == "true"
 }
 
-// describeFinals counts the final reads. untested is the reason if there are none.
-func describeFinals(finals map[string][]int32) (summary, untested string) {
+// describeFinals counts the final reads.
+func describeFinals(finals map[string][]int32) string {
 	n := 0
 	for _, reads := range finals {
 		n += len(reads)
 	}
-	if n == 0 {
-		return "", "no final read succeeded after all had been added"
-	}
-	return fmt.Sprintf("final reads: %d, checked individually", n), ""
+	return fmt.Sprintf("final reads: %d, checked individually", n)
 }
 
 // editOps returns a copy of a history in which edit has changed the operations of clients.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -30,10 +31,9 @@ type keysRead struct {
 func (s *keysRead) describe() string {
 	var parts []string
 	for _, st := range s.steps {
-		parts = append(parts, fmt.Sprintf("%s=%s", st.Key, st.Value))
+		parts = append(parts, judge.Short(st.Key)+"="+judge.Short(st.Value))
 	}
-	return fmt.Sprintf("process %v read %s (%s)", s.Begin.Process, strings.Join(parts, ", "),
-		judge.Span(s.Call))
+	return strings.Join(parts, ", ")
 }
 
 func judgeForks(_ context.Context, j *judge.Judgement) (untested string, err error) {
@@ -72,17 +72,17 @@ func judgeForks(_ context.Context, j *judge.Judgement) (untested string, err err
 				continue
 			}
 			f := judge.FindingOf(class.LongFork, b.Operation, []*judge.Operation{a.Operation, b.Operation},
-				"%s, and %s. The first saw %s "+
-					"without %s, the second %s without %s.", judge.Capitalized(a.describe()), b.describe(), key,
-				other,
-				other, key)
+				"One read saw the write of %s but not of %s, and another read saw the reverse, although all "+
+					"reads must see writes in the same order.\nOne read returned %s.\nThe other returned %s.",
+				"key "+judge.Short(key), "key "+judge.Short(other), a.describe(), b.describe())
 			f.Key, f.Node = key, ""
 			j.Add(f)
 		}
 	}
-	j.Result.Summary = fmt.Sprintf("%d reads of %d groups of keys", reads, len(groups.All))
+	j.Result.Summary = fmt.Sprintf("%s of %s of keys", phrase.Count(reads, "read"),
+		phrase.Count(len(groups.All), "group"))
 	if reads == 0 {
-		untested = "nobody read several keys at once"
+		untested = j.Untested(errNoMultiKeyRead)
 	}
 	return untested, nil
 }

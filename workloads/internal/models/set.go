@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
@@ -57,7 +58,7 @@ type setHistory struct {
 
 func judgeSets(ctx context.Context, j *judge.Judgement, pages string) (untested string, err error) {
 	if len(j.Calls) == 0 {
-		return "", errors.New("there are no operations to judge")
+		return "", errNoOperations
 	}
 	sets, err := decodeSets(j)
 	if err != nil {
@@ -149,32 +150,38 @@ func (s *setHistory) judge(t *setTally) {
 func (s *setHistory) checkPresent(r *setRead, t *setTally) {
 	for _, value := range slices.Sorted(maps.Keys(r.elements)) {
 		e, times := s.byValue[value], r.elements[value]
-		where := fmt.Sprintf("process %v read it%s (%s)", r.Begin.Process, judge.OnNode(r.Begin.Node),
-			judge.Span(r.Call))
-		proof := []*judge.Operation{r.Operation}
-		if e != nil {
-			proof = append(proof, e.add)
-		}
 		switch {
 		case e == nil:
-			t.j.Found(class.Phantom, r.Operation, proof, "Nobody has ever added %s, but %s.", value, where)
+			r.reportExtra(t.j, class.Phantom, value, e, "no client ever added it")
 		case e.add.From > r.To:
-			t.j.Found(class.Phantom, r.Operation, proof,
-				"%s was read before anybody had begun to add it: %s, the "+
-					"add began at %s.", value, where, judge.Time(e.add.From))
+			r.reportExtra(t.j, class.Phantom, value, e, "no client had begun to add it yet")
 		case e.add.Outcome == history.Fail:
-			t.j.Found(class.RefusedButDone,
-				r.Operation, proof, "The add of %s was refused for certain at %s, "+
-					"but %s.", value, judge.Time(e.add.To), where)
+			r.reportExtra(t.j, class.RefusedButDone, value, e, "the request to add it was rejected")
 		default:
 			e.known, e.seen = min(e.known, r.To), true
 		}
 		if times > 1 {
-			t.j.Found(class.Duplicated,
-				r.Operation, proof, "%s was added once and is there %d times: %s.", value,
-				times, where)
+			t.j.Wrong(class.Duplicated, r.Operation, r.withAdd(e), judge.Short(value)+" only once",
+				"A read%s returned %d copies of element %s, although no client added it more than once.",
+				r.Key("of"), times, judge.Short(value))
 		}
 	}
+}
+
+// withAdd returns a proof that consists of r and the add of e, which may be nil.
+func (r *setRead) withAdd(e *element) []*judge.Operation {
+	if e == nil {
+		return []*judge.Operation{r.Operation}
+	}
+	return []*judge.Operation{r.Operation, e.add}
+}
+
+// reportExtra reports that r returned a value that cannot have been in the set. e may be nil.
+func (r *setRead) reportExtra(
+	j *judge.Judgement, kind class.Class, value string, e *element, why string,
+) {
+	j.Wrong(kind, r.Operation, r.withAdd(e), "a set without "+judge.Short(value),
+		"A read%s returned element %s, although %s.", r.Key("of"), judge.Short(value), why)
 }
 
 // checkLaterReads checks that e is in every read that began after e was known to be in the set.
@@ -196,8 +203,7 @@ func (s *setHistory) checkLaterReads(e *element, t *setTally) {
 	switch {
 	case len(after) == 0 && !e.seen:
 		t.NeverRead++
-		t.unread = fmt.Sprintf("%s of %s was acknowledged, and nobody read the set after that",
-			e.value, s.key)
+		t.unread = e
 	case len(missing) > 0:
 		t.j.Add(e.missingFinding(t.j.Input, missing, last))
 	default:
@@ -205,14 +211,12 @@ func (s *setHistory) checkLaterReads(e *element, t *setTally) {
 	}
 }
 
-// acknowledged says since when e has been in the set, in a clause.
+// acknowledged returns a clause that says why a read had to return e, whose add succeeded.
 func (e *element) acknowledged() string {
-	op := &e.add.Begin
-	if op.Process == history.Initial {
-		return e.value + " was in the set from the start"
+	if e.add.Begin.Process == history.Initial {
+		return "it was in the set from the start"
 	}
-	return fmt.Sprintf("The add of %s by process %v%s was acknowledged (%s)", e.value, op.Process,
-		judge.OnNode(op.Node), judge.Span(e.add.Call))
+	return e.add.Server() + " had acknowledged adding it before the read began"
 }
 
 // missingFinding describes the reads that began after e was in the set and did not return it. last
@@ -221,15 +225,12 @@ func (e *element) acknowledged() string {
 func (e *element) missingFinding(
 	in *check.Input, missing []*setRead, last map[string]*setRead,
 ) check.Finding {
-	text := e.acknowledged() + "."
-	if op := &e.add.Begin; e.add.Outcome != history.Ok || e.known < e.add.To {
-		text = fmt.Sprintf("The add of %s by process %v%s began at %s, and somebody had read it "+
-			"by %s.", e.value, op.Process, judge.OnNode(op.Node), judge.Time(e.add.From),
-			judge.Time(e.known))
+	first, why := missing[0], e.acknowledged()
+	if e.add.Outcome != history.Ok || e.add.To >= first.From {
+		why = "an earlier read had returned it.\nThat read ended at " + judge.Time(e.known)
 	}
-	first := missing[0]
-	text += fmt.Sprintf(" The read by process %v%s (%s) does not have it.", first.Begin.Process,
-		judge.OnNode(first.Begin.Node), judge.Span(first.Call))
+	text := fmt.Sprintf("A read%s did not return element %s, although %s.\n", first.Key("of"),
+		judge.Short(e.value), why)
 	var with, lost, behind []string
 	for _, node := range slices.Sorted(maps.Keys(last)) {
 		switch r := last[node]; {
@@ -245,19 +246,20 @@ func (e *element) missingFinding(
 	switch {
 	case len(lost) > 0 && len(with) == 0:
 		kind = class.LostElement
-		text += fmt.Sprintf(" It was still missing at %s, when the cluster had had time to converge.",
+		text += fmt.Sprintf(
+			"The element was still missing at %s, after the cluster had time to converge.",
 			judge.Time(last[lost[0]].From))
 	case len(lost) > 0:
 		kind = class.LostOnNode
-		text += fmt.Sprintf(" The last read has it on %s, and not on %s, which had had time to catch up.",
-			strings.Join(with, ", "), strings.Join(lost, ", "))
+		text += fmt.Sprintf("In the end the element was on %s, but still missing on %s after time to "+
+			"catch up.", phrase.List(with), phrase.List(lost))
 	case len(behind) > 0:
 		formerly = class.Names(class.LostElement, class.LostOnNode)
-		text += " Only a read after the cluster has had time to converge could show that it is lost."
+		text += "The last reads came too early to tell whether the element was lost for good."
 	default:
-		text += " It was seen again later."
+		text += "Later reads returned the element."
 	}
-	f := judge.FindingOf(kind, first.Operation, []*judge.Operation{first.Operation, e.add}, "%s", text)
+	f := judge.FindingOf(kind, first.Operation, first.withAdd(e), "%s", text)
 	f.Formerly = formerly
-	return f
+	return first.Marked(f, "a set with "+judge.Short(e.value))
 }

@@ -27,10 +27,9 @@ func (s *setHistory) checkSnapshots(t *setTally) {
 			continue
 		}
 		t.j.Found(class.TornRead, many.Operation, []*judge.Operation{many.Operation, few.Operation},
-			"No moment explains both: process %v read %s without "+
-				"%s%s (%s), and process %v read %s without %s%s (%s).", many.Begin.Process, theirs, mine,
-			judge.OnNode(many.Begin.Node), judge.Span(many.Call), few.Begin.Process, mine, theirs,
-			judge.OnNode(few.Begin.Node), judge.Span(few.Call))
+			"One read%s returned element %s without %s, and another returned %[3]s without %[2]s. "+
+				"Elements are never removed, so the reads cannot both be snapshots.", many.Key("of"),
+			judge.Short(theirs), judge.Short(mine))
 	}
 }
 
@@ -48,11 +47,11 @@ func (s *setHistory) checkMissing(r *setRead, t *setTally) {
 	}
 	for _, e := range s.elements {
 		if e.known < last.add.From && r.elements[e.value] == 0 {
-			t.j.Found(class.TornRead, r.Operation, []*judge.Operation{r.Operation, e.add, last.add},
-				"Process %v read %s%s and not %s (%s). %s was there by %s, "+
-					"before the add of %s began at %s.", r.Begin.Process, last.value, judge.OnNode(r.Begin.Node),
-				e.value,
-				judge.Span(r.Call), e.value, judge.Time(e.known), last.value, judge.Time(last.add.From))
+			t.j.Wrong(class.TornRead, r.Operation, []*judge.Operation{r.Operation, e.add, last.add},
+				"a set with "+judge.Short(e.value),
+				"A read%s returned element %s but not the older element %s, so it was not a snapshot.\n"+
+					"Element %[3]s was there by %s, before the add of %[2]s began at %[5]s.", r.Key("of"),
+				judge.Short(last.value), judge.Short(e.value), judge.Time(e.known), judge.Time(last.add.From))
 			return
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -23,7 +24,7 @@ type setTally struct {
 	Indeterminate int            `json:"indeterminate"`
 	Classes       map[string]int `json:"violations,omitempty"`
 
-	unread string
+	unread *element // an example of NeverRead
 	j      *judge.Judgement
 }
 
@@ -34,8 +35,9 @@ var severity = class.Names(class.LostElement, class.LostOnNode, class.Phantom, c
 // result completes the result, and returns the reason if the reads do not show enough.
 func (t *setTally) result(sets int) (untested string) {
 	res := &t.j.Result
-	res.Summary = fmt.Sprintf("%d elements in %d sets, %d reads; %d stable, %d indeterminate and "+
-		"never seen", t.Elements, sets, t.Reads, t.Stable, t.Indeterminate)
+	res.Summary = fmt.Sprintf("%s in %s, %s; %d stable, %d indeterminate and never seen",
+		phrase.Count(t.Elements, "element"), phrase.Count(sets, "set"), phrase.Count(t.Reads, "read"),
+		t.Stable, t.Indeterminate)
 	slices.SortStableFunc(res.Findings, func(a, b check.Finding) int {
 		return cmp.Or(
 			cmp.Compare(slices.Index(severity, a.Class), slices.Index(severity, b.Class)),
@@ -44,9 +46,9 @@ func (t *setTally) result(sets int) (untested string) {
 	res.Details = payload.JSON(t)
 	switch {
 	case t.NeverRead > 0:
-		return fmt.Sprintf("%d elements cannot be judged: %s", t.NeverRead, t.unread)
+		return t.j.Untested(unreadElements(t.NeverRead, t.unread))
 	case t.Stable == 0:
-		return "no element was ever read"
+		return t.j.Untested(errNoElementRead)
 	}
 	return ""
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/stale"
 )
@@ -111,15 +112,16 @@ func judgeSequentialCounts(_ context.Context, j *judge.Judgement) (untested stri
 				return "", c.Errorf("%.60s is not a count", c.Answer)
 			}
 			if least := s.count + decrements[c.Done]; n < least && s.by != nil {
-				j.Found(class.NonMonotonicRead, c, append(s.by, c), "Process %v read %d (%s), but what it "+
-					"had read and added before makes at least %d.", at.process, n, judge.Span(c.Call), least)
+				j.Wrong(class.NonMonotonicRead, c, append(s.by, c), fmt.Sprint(least, " or more"),
+					"A read%s returned %d, although the same client's earlier reads and adds put the counter "+
+						"at %d or more.", c.Key("of"), n, least)
 			}
 			sessions[at] = seen{n, []*judge.Operation{c}}
 			reads++
 		}
 	}
-	if j.Result.Summary = fmt.Sprintf("%d reads, by client", reads); reads == 0 {
-		untested = "no read succeeded"
+	if j.Result.Summary = phrase.Count(reads, "read") + ", by client"; reads == 0 {
+		untested = j.Untested(stale.ErrNoRead)
 	}
 	return untested, nil
 }

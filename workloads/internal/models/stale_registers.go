@@ -2,12 +2,10 @@ package models
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
 // convergedRegisters checks the changes and the final reads of registers whose other reads may be
@@ -44,12 +42,10 @@ func (c convergedRegisters) Check(ctx context.Context, in *check.Input) (res che
 	}
 	with := c.checkWithReads(ctx, in, func(read *history.Op) bool { return late[read.Index] })
 	if with.Validity == check.Invalid {
-		return check.Result{Reason: fmt.Sprintf("the verdict depends on this: the last read of a "+
-			"register, at %s, still lacks a write, which is lost if that is a final read; --map "+
-			"'final=CONDITION' marks the final reads, and 'final=false' says that there are none",
-			judge.Time(with.Findings[0].Time))}
+		why := unmarkedLastRead(with.Findings[0].Time)
+		return check.Result{Reason: why.Text, Code: why.Code}
 	}
-	res.Validity, res.Reason = with.Validity, with.Reason
+	res.Validity, res.Reason, res.Code = with.Validity, with.Reason, with.Code
 	return res
 }
 

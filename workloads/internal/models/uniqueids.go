@@ -7,6 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
@@ -15,7 +16,7 @@ var uniqueIDChecker = judge.Checker{ID: "unique ids", Property: "no id is genera
 	Judge: judgeIDs}
 
 func judgeIDs(_ context.Context, j *judge.Judgement) (untested string, err error) {
-	first := map[string]int64{}
+	first, invoked := map[string]int64{}, invocations(j.Calls)
 	for op := range j.History.Ops.All() {
 		if !op.Process.IsClient() || op.Type != history.Ok {
 			continue
@@ -29,12 +30,12 @@ func judgeIDs(_ context.Context, j *judge.Judgement) (untested string, err error
 			first[id] = op.Index
 			continue
 		}
-		before := j.History.Ops.At(int(earlier))
 		j.Add(check.Finding{Class: string(class.DuplicateID), Key: op.Key,
-			Node: op.Node, Time: op.Time, Ops: []int64{earlier, op.Index},
-			Text: fmt.Sprintf("Process %v got the id %.200s at %s, and process %v got it again at %s.",
-				before.Process, op.Value, judge.Time(before.Time), op.Process, judge.Time(op.Time))})
+			Node: op.Node, Time: op.Time, Ops: []int64{invoked[earlier], invoked[op.Index]},
+			Wrong: &check.WrongResult{Op: invoked[op.Index], Expected: "a new ID"},
+			Text: fmt.Sprintf("Two requests both got the ID %s, although every ID must be unique.",
+				judge.Short(op.Value))})
 	}
-	j.Result.Summary = fmt.Sprintf("%d different ids", len(first))
+	j.Result.Summary = phrase.Count(len(first), "different id")
 	return "", nil
 }

@@ -43,8 +43,7 @@ func (c needsSuccess) Check(ctx context.Context, in *check.Input) check.Result {
 			return res
 		}
 	}
-	return check.Result{Property: res.Property,
-		Reason: "no operation succeeded: there are no answers to check"}
+	return check.Result{Property: res.Property, Reason: errNoSuccess.Text, Code: errNoSuccess.Code}
 }
 
 // withVersions also checks the store's version numbers, which may show what values do not.

@@ -4,12 +4,15 @@ import (
 	"fmt"
 
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
 // report records a problem, unless a problem at a higher revision is known.
-func (s *search) report(revision int64, kind class.Class, ops []int32, format string, args ...any) {
+func (s *search) report(
+	revision int64, kind class.Class, ops []int32, expected, format string, args ...any,
+) {
 	if revision > s.problem.revision {
-		s.problem = problem{revision, kind, fmt.Sprintf(format, args...), ops}
+		s.problem = problem{revision, kind, fmt.Sprintf(format, args...), ops, expected}
 	}
 }
 
@@ -21,72 +24,93 @@ func (s *search) creatorOf(revision int64) *op {
 	return nil
 }
 
-// reportMismatch reports that the answer of an operation is impossible.
+// name returns words such as "a put of k1".
+func (o *op) name() string {
+	steps := o.steps[0]
+	switch {
+	case o.revokes != 0:
+		return "a lease revocation"
+	case len(steps) > 1, len(o.conditions) > 0:
+		return "a transaction"
+	case len(steps) == 0:
+		return "a request"
+	case steps[0].kind == stepPut:
+		return "a put of " + judge.Short(steps[0].key)
+	case steps[0].kind == stepDelete:
+		return "a delete of " + judge.Short(steps[0].key)
+	case steps[0].end == steps[0].key+"\x00":
+		return "a read of " + judge.Short(steps[0].key)
+	}
+	return "a range read"
+}
+
+// reportImpossibleChange reports an operation whose response is right except for its revision.
+func (s *search) reportImpossibleChange(o *op, changed bool) {
+	switch by := s.creatorOf(o.revision); {
+	case !changed:
+		s.report(o.revision, class.WrongRevision, []int32{o.id}, "an existing revision",
+			"%s returned revision %d, although it changed nothing and no other request created that "+
+				"revision.", o.name(), o.revision)
+	case by == nil:
+		s.report(o.revision, class.WrongRevision, []int32{o.id}, "a new revision",
+			"%s returned the empty store's revision %d, although every change must raise the revision.",
+			o.name(), o.revision)
+	default:
+		s.report(o.revision, class.OneRevisionForTwoChanges, []int32{o.id, by.id}, "a new revision",
+			"%s and %s both created revision %d, although each change must get its own revision.",
+			by.name(), o.name(), o.revision)
+	}
+}
+
+// reportMismatch reports that the response to an operation is impossible.
 func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
-	if o.lost || max(o.revision, o.old) <= s.problem.revision {
+	revision := max(o.revision, o.old)
+	if o.lost || revision <= s.problem.revision {
 		return
 	}
-	ops := []int32{o.id}
-	if w.what == noDiff { // the answer matches, but the change is impossible
-		if !changed {
-			s.report(o.revision, class.WrongRevision, ops,
-				"%s was answered at revision %d, but changes nothing "+
-					"there, and no other request created this revision.", s.name(o), o.revision)
-			return
-		}
-		by := s.creatorOf(o.revision)
-		if by == nil {
-			s.report(o.revision, class.WrongRevision,
-				ops, "%s changed a new store, and was answered at its "+
-					"first revision.", s.name(o))
-			return
-		}
-		s.report(o.revision, class.OneRevisionForTwoChanges, append(ops, by.id),
-			"%s and %s both changed the store at revision %d.", s.name(by), s.name(o), o.revision)
+	if w.what == noDiff {
+		s.reportImpossibleChange(o, changed)
 		return
 	}
 	at := s.revision
 	if o.old == 0 && o.revision > at {
 		at = o.revision - 1 // it made this revision, and saw the one before
 	}
-	text := fmt.Sprintf("%s was answered at revision %d.", s.name(o), o.revision)
+	evidence := fmt.Sprintf("The response had revision %d.", o.revision)
 	if o.old != 0 {
-		text = fmt.Sprintf("%s asked for revision %d.", s.name(o), o.old)
+		evidence = fmt.Sprintf("The request asked for revision %d.", o.old)
 	}
-	kind := class.WrongAnswer
+	kind, ops := class.WrongAnswer, []int32{o.id}
 	if w.key == "" {
-		text += " The number of keys in the answer is not that in the store."
-	} else {
-		held := s.cells[w.key]
-		for _, c := range s.changes { // before o itself, if it changes the key
-			if c.key == w.key && c.now.revision == o.revision && o.old == 0 && w.what == branchDiff {
-				held = c.old
-			}
-		}
-		text += fmt.Sprintf(" At revision %d %s held %s", at, w.key, s.content(held))
-		if by := s.creatorOf(held.revision); by != nil && by != o {
-			text += ", by " + s.name(by)
-			ops = append(ops, by.id)
-		}
-		switch {
-		case w.what == branchDiff && o.failed:
-			text += "; so the conditions held, but the answer says that they did not"
-		case w.what == branchDiff:
-			text += "; so the conditions did not hold, but the answer says that they did"
-		case w.observed != nil:
-			text += "; the answer has " +
-				s.content(cell{w.observed.value, w.observed.revision, w.observed.version, 0})
-			if w.observed.revision < held.revision {
-				kind = class.StaleRead
-			}
-		case w.what == countDiff:
-			text += "; the answer says otherwise"
-		default:
-			text += "; the answer does not have it"
-		}
-		text += "."
+		s.report(revision, kind, ops, "another number of keys", "%s returned a number of keys that "+
+			"did not match the store at revision %d.\n%s", o.name(), at, evidence)
+		return
 	}
-	s.report(max(o.revision, o.old), kind, ops, "%s", text)
+	held := s.cells[w.key]
+	for _, c := range s.changes { // before o itself, if it changes the key
+		if c.key == w.key && c.now.revision == o.revision && o.old == 0 && w.what == branchDiff {
+			held = c.old
+		}
+	}
+	if by := s.creatorOf(held.revision); by != nil && by != o {
+		ops = append(ops, by.id)
+	}
+	did, expected := "did not return "+judge.Short(w.key), s.content(held)
+	switch {
+	case w.what == branchDiff && o.failed:
+		did, expected = "reported that its conditions failed", "conditions that hold"
+	case w.what == branchDiff:
+		did, expected = "reported that its conditions held", "conditions that fail"
+	case w.observed != nil:
+		did = "returned " + s.content(cell{w.observed.value, w.observed.revision, w.observed.version, 0})
+		if w.observed.revision < held.revision {
+			kind = class.StaleRead
+		}
+	case w.what == countDiff:
+		did, expected = "miscounted its keys", "another number of keys"
+	}
+	s.report(revision, kind, ops, expected, "%s %s, but at revision %d, %s held %s.\n%s", o.name(),
+		did, at, judge.Short(w.key), s.content(held), evidence)
 }
 
 func (s *search) content(c cell) string {
@@ -94,16 +118,20 @@ func (s *search) content(c cell) string {
 	case c.revision == 0:
 		return "nothing"
 	case c.version == 0:
-		return fmt.Sprintf("%s of revision %d", c.value, c.revision)
+		return fmt.Sprintf("%s (mod revision %d)", c.value, c.revision)
 	}
-	return fmt.Sprintf("%s of revision %d (version %d)", c.value, c.revision, c.version)
+	return fmt.Sprintf("%s (mod revision %d, version %d)", c.value, c.revision, c.version)
 }
 
 // reportOutdated reports an operation that began after another had seen a later revision.
 func (s *search) reportOutdated(early, o *op) {
-	s.report(o.revision, class.RevisionWentBack, []int32{early.id, o.id},
-		"%s was answered at revision %d. %s began after that, and was answered at revision %d.",
-		s.name(early), early.revision, s.name(o), o.revision)
+	expected := fmt.Sprintf("revision %d or newer", early.revision)
+	if o.revision >= early.revision { // o created a revision that early had seen
+		expected = fmt.Sprint("a revision above ", early.revision)
+	}
+	s.report(o.revision, class.RevisionWentBack, []int32{o.id, early.id}, expected,
+		"%s returned revision %d, although %s had returned revision %d before this request began.",
+		o.name(), o.revision, early.name(), early.revision)
 }
 
 // reportSkipped reports a revision that no operation can have created.
@@ -112,15 +140,15 @@ func (s *search) reportSkipped(revision int64) {
 		return
 	}
 	var ops []int32
-	text := fmt.Sprintf("No request can have created revision %d", revision)
+	text := fmt.Sprintf("no request can have created revision %d.", revision)
 	if at := s.from(revision); at < len(s.byRevision) {
 		o := &s.ops[s.byRevision[at]]
 		ops = append(ops, o.id)
-		text += fmt.Sprintf(", but %s was answered at revision %d", s.name(o), o.revision)
+		text = fmt.Sprintf("%s returned revision %d, although %s", o.name(), o.revision, text)
 	}
 	if by := s.creatorOf(revision - 1); by != nil {
 		ops = append(ops, by.id)
-		text += fmt.Sprintf(". Revision %d was made by %s", revision-1, s.name(by))
+		text += fmt.Sprintf("\nRevision %d was created by %s.", revision-1, by.name())
 	}
-	s.report(revision, class.SkippedRevision, ops, "%s.", text)
+	s.report(revision, class.SkippedRevision, ops, "", "%s", text)
 }

@@ -11,6 +11,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/reason"
 )
 
 // Function is the name of the only function. Its argument is a request in the format of etcd's
@@ -43,40 +45,31 @@ func (Checker) Check(ctx context.Context, in *check.Input) check.Result {
 		res.Reason = err.Error()
 		return res
 	}
-	s := newSearch(l, func(o *op) string {
-		c := &calls[o.id]
-		begin := in.History.Invocation(c)
-		return fmt.Sprintf("the request of process %v at %.6f s", begin.Process, c.From.Seconds())
-	})
+	s := newSearch(l)
 	ok, err := s.run(ctx)
 	if err != nil {
-		res.Reason = err.Error()
+		res.Reason, res.Code = err.Error(), reason.CodeOf(err)
 		return res
 	}
 	if ok {
 		ok = s.checkCompactions() && s.checkWatches()
 	}
-	res.Summary = fmt.Sprintf("%d requests and %d watches up to revision %d", len(l.ops),
-		len(l.watches), s.last)
+	res.Summary = fmt.Sprintf("%s and %s up to revision %d", phrase.Count(len(l.ops), "request"),
+		phrase.Count(len(l.watches), "watcher"), s.last)
 	if res.Validity = check.Valid; ok {
 		return res
 	}
 	p := &s.problem
-	res.Validity, res.Reason = check.Invalid, fmt.Sprintf("%s at revision %d", p.class, p.revision)
-	f := check.Finding{Class: string(p.class), Text: capitalize(p.text)}
+	f := check.Finding{Class: string(p.class), Text: phrase.Capitalize(p.text)}
 	for _, id := range p.ops {
 		f.Ops = append(f.Ops, int64(calls[id].Invoke))
 		f.Time = max(f.Time, calls[id].From)
 	}
-	res.Findings = []check.Finding{f}
-	return res
-}
-
-func capitalize(text string) string {
-	if text != "" && text[0] >= 'a' && text[0] <= 'z' {
-		return string(text[0]-'a'+'A') + text[1:]
+	if p.expected != "" {
+		f.Wrong = &check.WrongResult{Op: f.Ops[0], Expected: p.expected}
 	}
-	return text
+	res.Validity, res.Reason, res.Findings = check.Invalid, f.Summary(), []check.Finding{f}
+	return res
 }
 
 // checkWatches reports whether all watches are correct.
@@ -92,8 +85,8 @@ func (s *search) checkWatches() bool {
 			ops = append(ops, by.id)
 		}
 		s.problem = problem{revision, class.WrongEvent,
-			fmt.Sprintf("A watch of %s from revision %d on is wrong at revision %d: %s.", w.key, w.from,
-				revision, text), ops}
+			fmt.Sprintf("A watcher %s.\nIt watched %q from revision %d on, and first went wrong at "+
+				"revision %d.", text, w.key, w.from, revision), ops, "every change once, in order"}
 		return false
 	}
 	return true
@@ -112,9 +105,9 @@ type compaction struct {
 // previous compaction but not beyond the last revision, and compacted revisions must not be
 // readable.
 func (s *search) checkCompactions() bool {
-	wrong := func(c *compaction, other int32, format string, args ...any) bool {
-		s.problem = problem{c.revision, class.WrongCompaction, fmt.Sprintf(format, args...),
-			[]int32{c.id, other}}
+	wrong := func(id, other int32, expected, format string, args ...any) bool {
+		s.problem = problem{class: class.WrongCompaction, text: fmt.Sprintf(format, args...),
+			ops: []int32{id, other}, expected: expected}
 		return false
 	}
 	for i := range s.compactions {
@@ -126,11 +119,12 @@ func (s *search) checkCompactions() bool {
 		maker := s.creatorOf(c.revision)
 		switch {
 		case c.err == "" && maker != nil && maker.call > c.ret:
-			return wrong(c, maker.id, "Revision %d was compacted before %s made it.", c.revision,
-				s.name(maker))
+			return wrong(c.id, maker.id, "an error", "A compaction at revision %d succeeded, although "+
+				"that revision did not exist yet: %s created it later.", c.revision, maker.name())
 		case c.err != "" && isFuture(c.err) && s.endOf(first) < c.call:
-			return wrong(c, s.ops[first].id, "A compaction of revision %d was refused as if it were in the "+
-				"future, but %s had seen it.", c.revision, s.name(&s.ops[first]))
+			return wrong(c.id, s.ops[first].id, "no future-revision error",
+				"A compaction at revision %d was rejected as a future revision, although %s had already "+
+					"returned revision %d.", c.revision, s.ops[first].name(), s.ops[first].revision)
 		}
 		refused := c.err != "" && !isFuture(c.err)
 		for k := range s.compactions {
@@ -140,18 +134,18 @@ func (s *search) checkCompactions() bool {
 			}
 			before := o.ret < c.call && !o.lost && o.err == ""
 			if k != i && c.err == "" && before && o.revision >= c.revision {
-				return wrong(c, o.id, "Revision %d was compacted after revision %d had been.", c.revision,
-					o.revision)
+				return wrong(c.id, o.id, "an error", "A compaction at revision %d succeeded, although the "+
+					"store had already been compacted at revision %d.", c.revision, o.revision)
 			}
 		}
 		if refused {
-			return wrong(c, c.id, "A compaction of revision %d was refused as if it had been compacted, "+
-				"but no earlier compaction covers it.", c.revision)
+			return wrong(c.id, c.id, "success", "A compaction at revision %d was rejected as already "+
+				"compacted, although no earlier compaction covered that revision.", c.revision)
 		}
 		for _, n := range s.oldReads {
 			if o := &s.ops[n]; c.err == "" && o.old < c.revision && c.ret < o.call {
-				return wrong(c, o.id, "%s read revision %d after revision %d had been compacted.", s.name(o),
-					o.old, c.revision)
+				return wrong(o.id, c.id, "an error", "%s as of revision %d succeeded, although the store had "+
+					"already been compacted at revision %d.", o.name(), o.old, c.revision)
 			}
 		}
 	}

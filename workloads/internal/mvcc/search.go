@@ -31,7 +31,6 @@ type search struct {
 	deadEnds  map[[3]uint64]bool
 	steps     int64
 	problem   problem
-	name      func(*op) string // names an operation in a sentence
 }
 
 // level is the change that created a revision.
@@ -50,11 +49,13 @@ type problem struct {
 	class    class.Class
 	text     string
 	ops      []int32
+	// expected is what ops[0] should have returned. It is empty if no single operation is wrong.
+	expected string
 }
 
-func newSearch(l *log, name func(*op) string) *search {
+func newSearch(l *log) *search {
 	s := &search{store: newStore(l), placed: make([]bool, len(l.ops)),
-		deadEnds: map[[3]uint64]bool{}, writtenAt: writtenAt(l), name: name}
+		deadEnds: map[[3]uint64]bool{}, writtenAt: writtenAt(l)}
 	for i := range l.ops {
 		switch o := &l.ops[i]; {
 		case o.lost:
@@ -122,10 +123,6 @@ func (s *search) endOf(i int32) int64 {
 	return s.ops[i].ret
 }
 
-// errNotEmpty means that the store was not empty at the start.
-var errNotEmpty = errors.New("the store was not empty when the history began, or requests are " +
-	"missing: no request created the first revisions")
-
 // run reports whether there is an order. If not, s.problem says why.
 func (s *search) run(ctx context.Context) (bool, error) {
 	seen := s.last
@@ -138,8 +135,7 @@ func (s *search) run(ctx context.Context) (bool, error) {
 			return false, errors.New(check.OutOfTime(context.Cause(ctx)))
 		}
 		if s.steps++; s.steps > int64(limit.RevisionSteps.Value()) {
-			return false, errors.New("there are too many orders in which changes without an answer can " +
-				"have taken effect")
+			return false, errTooManyOrders
 		}
 		if ok && s.revision >= s.last {
 			return true, nil
@@ -352,8 +348,8 @@ func (s *search) observe() bool {
 		}
 		if o.old > s.revision {
 			s.report(s.revision, class.AnswerFromFuture, []int32{o.id},
-				"%s asked for revision %d, and was answered at revision %d.",
-				s.name(o), o.old, s.revision)
+				"an error", "%s as of revision %d succeeded, although the store was only at revision %d.",
+				o.name(), o.old, s.revision)
 			return false
 		}
 		if o.old != 0 {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
 // watchRequest is a watch on a key or on a prefix.
@@ -83,7 +85,7 @@ func (w *watch) wants(key string) bool {
 
 // judge compares what a watch received with the changes of the store. A watch must receive all
 // changes from its first revision on, once each and in order, with those of one revision together.
-// judge returns a description of the violation and its revision, or "".
+// judge returns what the watcher wrongly received and its revision, or "".
 func (w *watch) judge(s *search) (text string, revision int64) {
 	next := -1 // the change that is expected
 	start := func(revision int64) { next = s.changesFrom(revision) }
@@ -102,29 +104,29 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 				start(e.revision)
 			}
 			if skip(); next == len(s.changes) {
-				return fmt.Sprintf("it received a change of %s that no request made", e.key),
-					e.revision
+				return e.received() + ", although no further change had been made", e.revision
 			}
 			c, at := s.changes[next], s.revisionOf(next)
 			switch {
 			case e.revision <= promised:
-				return fmt.Sprintf("a progress notification had already covered revision %d", promised),
-					e.revision
+				return fmt.Sprintf("%s, although a progress notification had already covered revision %d",
+					e.received(), promised), e.revision
 			case e.key != c.key || e.revision != at:
-				return fmt.Sprintf("it received a change of %s at revision %d, and the next one is that of %s "+
-					"at revision %d", e.key, e.revision, c.key, at), min(at, e.revision)
+				return fmt.Sprintf("%s, although the next change was to %s at revision %d", e.received(),
+					judge.Short(c.key), at), min(at, e.revision)
 			case (e.value == deletedValue) != (c.now.revision == 0) ||
 				e.value != deletedValue && e.value != c.now.value:
-				return fmt.Sprintf("it received %s of %s, which holds %s then", valueOf(e.value),
-					e.key, s.content(c.now)), at
+				return fmt.Sprintf("%s with %s, although the key then held %s", e.received(),
+					valueOf(e.value), s.content(c.now)), at
 			case e.create != (c.old.revision == 0 && e.value != deletedValue):
-				return fmt.Sprintf("the event is wrong about whether %s was created", e.key), at
+				return fmt.Sprintf("%s with IsCreate %t instead of %t", e.received(), e.create, !e.create), at
 			case e.before >= 0 && !c.old.is(&s.seen[e.before], false):
-				return fmt.Sprintf("the event has the wrong previous value of %s", e.key), at
+				return e.received() + " with a previous value other than " + s.content(c.old), at
 			}
 			next++
 			if skip(); i == len(r.events)-1 && next < len(s.changes) && s.revisionOf(next) == at {
-				return "it received a part of the changes of one revision", at
+				return fmt.Sprintf("received only some of the events of revision %d in one response, "+
+					"although they must arrive together", at), at
 			}
 		}
 		if r.progress == 0 {
@@ -134,8 +136,8 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 			skip()
 		}
 		if next >= 0 && next < len(s.changes) && s.revisionOf(next) <= r.progress {
-			return fmt.Sprintf("it received a progress notification for revision %d, but not the "+
-				"change of %s", r.progress, s.changes[next].key), s.revisionOf(next)
+			return fmt.Sprintf("received a progress notification for revision %d, although an event "+
+				"for %s was still due", r.progress, judge.Short(s.changes[next].key)), s.revisionOf(next)
 		}
 		if next < 0 {
 			start(r.progress + 1)
@@ -145,9 +147,14 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 	return "", 0
 }
 
+// received returns the words with which a sentence about a wrong event goes on after its subject.
+func (e event) received() string {
+	return fmt.Sprintf("received an event for %s at revision %d", judge.Short(e.key), e.revision)
+}
+
 func valueOf(value string) string {
 	if value == deletedValue {
-		return "the deletion"
+		return "a deletion"
 	}
 	return value
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
@@ -127,7 +128,7 @@ func (o *object) view(read *judge.Operation) (v view, anomaly class.Class, why s
 		return o.unwritten(value)
 	}
 	if len(sources) == 0 && len(o.changes) > 0 && o.changes[0].Begin.Process == history.Initial {
-		return v, class.PhantomValue, "the register had a value from the start, and nobody had deleted it"
+		return v, class.PhantomValue, "the register had an initial value and no client had deleted it"
 	}
 	end := history.Never // by then, every operation that may have written the value had ended
 	if !slices.ContainsFunc(sources, func(c *change) bool { return c.Outcome != history.Ok }) {
@@ -162,18 +163,18 @@ func (o *object) unwritten(value string) (v view, anomaly class.Class, why strin
 	switch {
 	case len(o.writers[value]) > 0:
 		v.impossible = o.writers[value][0]
-		return v, class.PhantomValue, fmt.Sprintf("nobody had begun to write %.60s", value)
+		return v, class.PhantomValue, "no client had begun to write " + judge.Short(value) + " yet"
 	case o.refused[value] != nil:
 		v.impossible = o.refused[value]
-		return v, class.RefusedButDone, fmt.Sprintf("the write of %.60s was refused for certain", value)
+		return v, class.RefusedButDone, "the write of " + judge.Short(value) + " was rejected"
 	}
-	return v, class.PhantomValue, fmt.Sprintf("nobody has ever written %.60s", value)
+	return v, class.PhantomValue, "no client ever wrote " + judge.Short(value)
 }
 
 func (o *object) setView(read *judge.Operation) (v view, anomaly class.Class, why string) {
 	var elements []json.RawMessage
 	if json.Unmarshal(read.Answer, &elements) != nil {
-		return v, class.Garbage, "that is not a list"
+		return v, class.Garbage, "a read of a set must return a list"
 	}
 	has := make(map[string]bool, len(elements))
 	for _, raw := range elements {
@@ -183,7 +184,8 @@ func (o *object) setView(read *judge.Operation) (v view, anomaly class.Class, wh
 		case len(adds) == 0:
 			return o.unwritten(e)
 		case has[e]:
-			return view{impossible: adds[0]}, class.Duplicated, fmt.Sprintf("%.60s was added only once", e)
+			return view{impossible: adds[0]}, class.Duplicated,
+				"a set can hold " + judge.Short(e) + " only once"
 		case v.shows == nil || adds[0].From > v.shows.From:
 			v.shows = adds[0]
 		}
@@ -198,9 +200,9 @@ func (o *object) counterView(read *judge.Operation) (v view, anomaly class.Class
 	begun := len(begunBy(o.changes, read))
 	switch {
 	case err != nil || n < 0:
-		return v, class.Garbage, "a counter never has that value"
+		return v, class.Garbage, "a count must be an integer of 0 or more"
 	case n > begun:
-		return v, class.PhantomValue, fmt.Sprintf("only %d increments had begun", begun)
+		return v, class.PhantomValue, "only " + phrase.Count(begun, "increment") + " had begun"
 	}
 	if made := begunBy(o.writers[string(read.Answer)], read); len(made) > 0 {
 		v.shows = made[0]

@@ -59,8 +59,8 @@ func judgeReads(ctx context.Context, j *judge.Judgement, kindOf func(string) Kin
 			if v.impossible != nil {
 				proof = append(proof, v.impossible)
 			}
-			j.Found(class, op, proof, "Process %v%s read %.60s (%s), but %s.", op.Begin.Process,
-				judge.OnNode(op.Begin.Node), op.Answer, judge.Span(op.Call), why)
+			j.Wrong(class, op, proof, "", "A read%s returned %s, although %s.", op.Key("of"), resultOf(op),
+				why)
 			continue
 		}
 		missed := o.oldestMissed(v, op)
@@ -137,7 +137,7 @@ func summarize(j *judge.Judgement, ages []time.Duration) (untested string) {
 	}
 	j.Result.Details = payload.JSON(figures)
 	if reads == 0 {
-		return "no read succeeded"
+		return j.Untested(ErrNoRead)
 	}
 	return ""
 }

@@ -1,7 +1,6 @@
 package stale
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -83,32 +82,36 @@ func (s *session) check(j *judge.Judgement, read *judge.Operation, v view, misse
 	default:
 		return
 	}
-	earlier := ""
+	known := "that change"
 	if missed != seen.change {
-		earlier = " That state includes the earlier " + describe(missed) + "."
+		known = "the later " + describe(seen.change)
 	}
-	j.Found(class.NonMonotonicRead, read,
+	j.Wrong(class.NonMonotonicRead, read,
 		slices.Compact([]*judge.Operation{missed, seen.change, seen.by, read}),
-		"By %s, process %v%s had seen the %s.%s Then it read %.60s%s (%s), which lacks that "+
-			"change.", judge.Time(seen.by.To), read.Begin.Process, judge.OnNode(s.node),
-		describe(seen.change), earlier, read.Answer, withKey(" from ", read), judge.Span(read.Call))
+		"a result that reflects the "+describe(missed),
+		"A read%s returned %s and missed the %s, although the same client had already seen %s.\n"+
+			"The client had seen it by %s, on the same connection.", read.Key("of"), resultOf(read),
+		describe(missed), known, judge.Time(seen.by.To))
 }
 
+// describe returns words such as "write of 5 to k1".
 func describe(c *change) string {
-	value := ""
-	if len(c.Begin.Value) > 0 {
-		value = fmt.Sprintf(" %.40s", c.Begin.Value)
+	value := judge.Short(c.Begin.Value)
+	switch {
+	case c.Begin.Process == history.Initial:
+		return "initial value " + value + c.Key("of")
+	case c.Begin.F == "cas":
+		return "compare-and-set " + value + c.Key("on")
+	case value == "", value == absent:
+		return c.Begin.F + c.Key("on")
 	}
-	if c.Begin.Process == history.Initial {
-		return "initial value" + value + withKey(" of ", c)
-	}
-	return fmt.Sprintf("%s%s%s (%s)", c.Begin.F, value, withKey(" on ", c), judge.Span(c.Call))
+	return c.Begin.F + " of " + value + c.Key("to")
 }
 
-// withKey returns a preposition and the key of op, or "" if op has no key.
-func withKey(preposition string, op *judge.Operation) string {
-	if op.Begin.Key == "" {
-		return ""
+// resultOf returns what a read returned, for use in a sentence.
+func resultOf(read *judge.Operation) string {
+	if len(read.Answer) == 0 || string(read.Answer) == absent {
+		return "no value"
 	}
-	return preposition + op.Begin.Key
+	return judge.Short(read.Answer)
 }

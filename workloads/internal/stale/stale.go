@@ -10,7 +10,6 @@ package stale
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -58,8 +57,7 @@ func (w without) Check(ctx context.Context, in *check.Input) check.Result {
 	if res.Validity == check.Invalid && EndedEarly(in) {
 		// The run ended before its last round, so the final reads may only be stale.
 		if res = w.checkWithReadsFrom(ctx, in, history.Never); res.Validity != check.Invalid {
-			res.Validity, res.Reason = check.Unknown, "the run ended before the nodes had converged, "+
-				"and before their time to converge was over"
+			res.Validity, res.Reason, res.Code = check.Unknown, errEndedEarly.Text, errEndedEarly.Code
 			if in.Promises.Attached.IsPassive() {
 				res.Reason += "; --recovery-limit sets that time"
 			}
@@ -73,7 +71,8 @@ func (w without) Check(ctx context.Context, in *check.Input) check.Result {
 		// No read that is left may be stale, so a write was missing where it had to be.
 		if f.Like(check.Finding{Class: string(class.StaleRead)}) {
 			res.Findings[i].Class = string(class.LostWrite)
-			res.Reason = strings.Replace(res.Reason, f.Class, string(class.LostWrite), 1)
+			res.Findings[i].Text += "\nThis store may serve stale reads, but its writes and the final " +
+				"reads must see every acknowledged write."
 		}
 	}
 	return res

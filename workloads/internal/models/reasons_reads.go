@@ -1,0 +1,51 @@
+package models
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/reason"
+	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+)
+
+// Reasons why a history lacks the responses that a model needs.
+var (
+	errNoOperations = &reason.Error{Code: "there are no operations to judge",
+		Text: "the history has no operations to check"}
+	errNoSuccess = &reason.Error{Code: "no operation succeeded: there are no answers to check",
+		Text: "no operation succeeded, so there is no response to check; look at the clients' errors"}
+	errNoAccountRead = &reason.Error{Code: "nobody read the accounts",
+		Text: "no read of all accounts succeeded, so their sum was not checked; look at the clients' " +
+			"errors, or run the test for longer"}
+	errNoMultiKeyRead = &reason.Error{Code: "nobody read several keys at once",
+		Text: "no read of several keys succeeded, and only such reads can show a long fork; add them " +
+			"to the test"}
+	errNoElementRead = &reason.Error{Code: "no element was ever read",
+		Text: "no read returned an element, so the sets were not tested; look at the clients' errors, " +
+			"or run the test for longer"}
+	errNoFinalRead = &reason.Error{Code: "no final read succeeded after all had been added",
+		Text: "no final read succeeded after the last add, so a lost add would not show; end the test " +
+			"with final reads"}
+)
+
+// unreadElements is the reason if n elements, such as e, were added after the last read.
+func unreadElements(n int, e *element) *reason.Error {
+	return &reason.Error{
+		Code: fmt.Sprintf("%d elements cannot be judged: %s of %s was acknowledged, and nobody read "+
+			"the set after that", n, e.value, e.add.Begin.Key),
+		Text: fmt.Sprintf("no read followed %s (such as %s%s), so a lost element would not show; "+
+			"each set needs a successful final read", phrase.Count(n, "acknowledged add"),
+			judge.Short(e.value), e.add.Key("to"))}
+}
+
+// unmarkedLastRead is the reason if a read lacks a write, and may or may not be a final read.
+func unmarkedLastRead(at time.Duration) *reason.Error {
+	const advice = "--map 'final=CONDITION' marks the final reads, and 'final=false' says that " +
+		"there are none"
+	return &reason.Error{
+		Code: "the verdict depends on this: the last read of a register, at " + judge.Time(at) +
+			", still lacks a write, which is lost if that is a final read; " + advice,
+		Text: "the last read of a register, at " + phrase.Time(at) + ", missed a write, which is a " +
+			"violation only if it was a final read; " + advice}
+}
