@@ -171,7 +171,8 @@ func (k *counter) judge(j *judge.Judgement, f *counterStats) {
 		if other := made[s.value]; s.isIncrement && other != nil {
 			j.Wrong(class.AppliedOver, s.Operation, []*judge.Operation{s.Operation, other},
 				fmt.Sprint("a value other than ", s.value),
-				"Two increments%s both returned %d, although each must raise the counter by 1.", s.Key("of"),
+				"Two increments%s both returned %d, although each must raise the counter by 1.",
+				s.Key("of"),
 				s.value)
 		} else if s.isIncrement {
 			made[s.value] = s.Operation
@@ -274,8 +275,9 @@ func (k *counter) reportExcess(j *judge.Judgement, next int, unexplained int64, 
 		return cmp.Or(cmp.Compare(min(ended(b), since), min(ended(a), since)),
 			cmp.Compare(ended(b)-b.From, ended(a)-a.From))
 	})
-	text := fmt.Sprintf("%s returned %d, although no increment accounts for the step from %d to %d.\n"+
-		"The counter reached %d, which is %d more than the increments can explain.", seen.subject(),
+	text := fmt.Sprintf("%s returned %d, although no increment accounts for the step from %d to "+
+		"%d.\nThe counter reached %d, which is %d more than the increments can explain.",
+		seen.subject(),
 		seen.value, unexplained-1, unexplained, k.observed[next].value,
 		k.observed[next].value-unexplained+1)
 	if len(suspects) > 0 {

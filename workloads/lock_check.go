@@ -134,7 +134,8 @@ func (j *lockJudge) hold(c *judge.Operation, a *holdResult) {
 		switch {
 		case a.Fenced.Outcome == "written" && found > a.Token:
 			f := judge.FindingOf(class.OldTokenAccepted, c, nil, "A holder%s with fencing token %d "+
-				"overwrote a write with the newer token %d, instead of being rejected.", c.Key("of"), a.Token,
+				"overwrote a write with the newer token %d, instead of being rejected.", c.Key("of"),
+				a.Token,
 				found)
 			j.Result.Findings = append(j.Result.Findings, c.Marked(f, "a rejected write"))
 		case a.Fenced.Outcome == "refused" && found > a.Token:

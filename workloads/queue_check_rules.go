@@ -71,7 +71,8 @@ func (j *queueJudge) overtaken(a, b *queueElement) {
 		[]*judge.Operation{a.enqueue, b.enqueue, b.dequeue},
 		"A dequeue%s returned %s and skipped %s, which had been enqueued earlier.\nElement %[3]s %s.",
 		b.dequeue.Key("from"), judge.Short(b.value), judge.Short(a.value), fate)
-	j.addMissing(b.dequeue.Marked(f, judge.Short(a.value)+" before "+judge.Short(b.value)), a, b.dequeue)
+	j.addMissing(b.dequeue.Marked(f, judge.Short(a.value)+" before "+judge.Short(b.value)),
+		a, b.dequeue)
 }
 
 // addMissing adds a finding about an element that c should have found. If the element never shows
@@ -108,11 +109,13 @@ func (j *queueJudge) list(r queueList) {
 		it := j.byValue[v]
 		switch {
 		case it == nil, it.enqueue.From > r.To, it.enqueue.Outcome == history.Fail:
-			j.Wrong(class.Phantom, r.Operation, it.withEnqueue(r.Operation), "a list without "+judge.Short(v),
+			j.Wrong(class.Phantom, r.Operation, it.withEnqueue(r.Operation),
+				"a list without "+judge.Short(v),
 				"A read%s listed %s, although %s.", r.Key("of queue"), judge.Short(v), it.whyAbsent())
 			continue
 		case at[v]:
-			j.Wrong(class.Duplicated, r.Operation, it.withEnqueue(r.Operation), judge.Short(v)+" only once",
+			j.Wrong(class.Duplicated, r.Operation, it.withEnqueue(r.Operation),
+				judge.Short(v)+" only once",
 				"A read%s listed %s twice, although it was enqueued only once.", r.Key("of queue"),
 				judge.Short(v))
 		case it.dequeueAcked && it.dequeue.To < r.From:

@@ -90,6 +90,10 @@ func runCheckerTests(t *testing.T, c check.Checker, all []checkerTest) {
 			var classes []string
 			for _, f := range res.Findings {
 				classes = append(classes, f.Class)
+				if w := f.Wrong; w != nil && (!slices.Contains(f.Ops, w.Op) ||
+					in.History.Ops.At(int(w.Op)).Type != history.Invoke) {
+					t.Errorf("the wrong operation %d is no invocation among %v", w.Op, f.Ops)
+				}
 			}
 			slices.Sort(classes)
 			want := slices.Sorted(slices.Values(j.classes))

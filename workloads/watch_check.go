@@ -219,7 +219,8 @@ func (j *watchJudge) checkRead(s *watchResult) {
 			judge.Short(e.key), s.At, e.content(), e.version)
 	case s.At > 0 && stale:
 		j.found(class.WrongOldVersion, s, e.key, newest.event().content(),
-			"A read of %s as of version %d returned %s, although it should have seen the %s (version %d).",
+			"A read of %s as of version %d returned %s, although it should have seen the %s "+
+				"(version %d).",
 			judge.Short(e.key), s.At, e.content(), newest.event().change(), newest.version)
 	case stale:
 		j.found(class.StaleRead, s, e.key, fmt.Sprintf("version %d or newer", newest.version),
@@ -299,8 +300,8 @@ func (j *watchJudge) checkGaps(s *watchResult, versions []uint64) {
 		if !received[v] {
 			e := j.byVersion[v]
 			j.found(class.Gap, s, e.key, fmt.Sprint("an event for version ", v),
-				"A watcher never received the %s (version %d), although it received the later version %d.\n"+
-					"It had asked for all changes after version %d.", e.change(), v, last, s.After)
+				"A watcher never received the %s (version %d), although it received the later version "+
+					"%d.\nIt had asked for all changes after version %d.", e.change(), v, last, s.After)
 			return
 		}
 	}

@@ -137,13 +137,14 @@ func (l *balances) judge(
 	j *judge.Judgement, c *judge.Operation, total expectedSum, overdraft bool,
 ) {
 	if l.garbage != "" {
-		j.Wrong(class.Garbage, c, nil, "a balance", "A read returned %s instead of a balance.", l.garbage)
+		j.Wrong(class.Garbage, c, nil, "a balance", "A read returned %s instead of a balance.",
+			l.garbage)
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.held)) {
 		if n := l.held[name]; n < 0 && !overdraft {
-			j.Wrong(class.Overdrawn, c, nil, "balances of 0 or more", "A read returned a balance of %d for "+
-				"account %s, although no transfer may overdraw an account.", n, judge.Short(name))
+			j.Wrong(class.Overdrawn, c, nil, "balances of 0 or more", "A read returned a balance of %d "+
+				"for account %s, although no transfer may overdraw an account.", n, judge.Short(name))
 			return
 		}
 	}
@@ -157,7 +158,8 @@ func (l *balances) judge(
 	why := fmt.Sprintf("transfers must keep the total at %d.", total.sum)
 	if total.guess != "" {
 		why = fmt.Sprintf("another read returned %d and transfers must not change the total.\n"+
-			"The total of %[1]d is assumed to be right, since %s; --initial sets the true sum.", total.sum,
+			"The total of %[1]d is assumed to be right, since %s; --initial sets the true sum.",
+			total.sum,
 			total.guess)
 	}
 	j.Wrong(class.WrongSum, c, proof, fmt.Sprint("a total of ", total.sum),

@@ -136,7 +136,8 @@ func impossibleCount(h *history.History, calls []history.Call) (f check.Finding,
 		case isRead(op.F) && op.Type == history.Ok && err == nil && (n < b.least || n > b.most):
 			read := &judge.Operation{Begin: h.Ops.At(int(invocations(calls)[op.Index]))}
 			f = judge.FindingOf(class.ImpossibleCount, read, nil, "A read%s returned %d, although the "+
-				"adds that had begun allowed only a count from %d to %d.", read.Key("of"), n, b.least, b.most)
+				"adds that had begun allowed only a count from %d to %d.", read.Key("of"), n, b.least,
+				b.most)
 			f.Key, f.Node, f.Time = op.Key, op.Node, op.Time
 			return read.Marked(f, fmt.Sprintf("%d to %d", b.least, b.most)), true
 		case isRead(op.F) || op.Type != history.Invoke || refused[int32(op.Index)]:

@@ -72,8 +72,9 @@ func judgeForks(_ context.Context, j *judge.Judgement) (untested string, err err
 				continue
 			}
 			f := judge.FindingOf(class.LongFork, b.Operation, []*judge.Operation{a.Operation, b.Operation},
-				"One read saw the write of %s but not of %s, and another read saw the reverse, although all "+
-					"reads must see writes in the same order.\nOne read returned %s.\nThe other returned %s.",
+				"One read saw the write of %s but not of %s, and another read saw the reverse, although "+
+					"all reads must see writes in the same order.\nOne read returned %s.\nThe other "+
+					"returned %s.",
 				"key "+judge.Short(key), "key "+judge.Short(other), a.describe(), b.describe())
 			f.Key, f.Node = key, ""
 			j.Add(f)

@@ -22,11 +22,11 @@ var (
 		Text: "no read of several keys succeeded, and only such reads can show a long fork; add them " +
 			"to the test"}
 	errNoElementRead = &reason.Error{Code: "no element was ever read",
-		Text: "no read returned an element, so the sets were not tested; look at the clients' errors, " +
-			"or run the test for longer"}
+		Text: "no read returned an element, so the sets were not tested; look at the clients' " +
+			"errors, or run the test for longer"}
 	errNoFinalRead = &reason.Error{Code: "no final read succeeded after all had been added",
-		Text: "no final read succeeded after the last add, so a lost add would not show; end the test " +
-			"with final reads"}
+		Text: "no final read succeeded after the last add, so a lost add would not show; end the " +
+			"test with final reads"}
 )
 
 // unreadElements is the reason if n elements, such as e, were added after the last read.
@@ -34,7 +34,7 @@ func unreadElements(n int, e *element) *reason.Error {
 	return &reason.Error{
 		Code: fmt.Sprintf("%d elements cannot be judged: %s of %s was acknowledged, and nobody read "+
 			"the set after that", n, e.value, e.add.Begin.Key),
-		Text: fmt.Sprintf("no read followed %s (such as %s%s), so a lost element would not show; "+
+		Text: fmt.Sprintf("%s (such as %s%s) had no later read, so a loss would not show; "+
 			"each set needs a successful final read", phrase.Count(n, "acknowledged add"),
 			judge.Short(e.value), e.add.Key("to"))}
 }

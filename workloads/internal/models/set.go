@@ -225,11 +225,12 @@ func (e *element) acknowledged() string {
 func (e *element) missingFinding(
 	in *check.Input, missing []*setRead, last map[string]*setRead,
 ) check.Finding {
-	first, why := missing[0], e.acknowledged()
+	first, why, evidence := missing[0], e.acknowledged(), ""
 	if e.add.Outcome != history.Ok || e.add.To >= first.From {
-		why = "an earlier read had returned it.\nThat read ended at " + judge.Time(e.known)
+		why = "an earlier read had returned it"
+		evidence = "\nA read had first returned it by " + judge.Time(e.known) + "."
 	}
-	text := fmt.Sprintf("A read%s did not return element %s, although %s.\n", first.Key("of"),
+	text := fmt.Sprintf("A read%s did not return element %s, although %s.", first.Key("of"),
 		judge.Short(e.value), why)
 	var with, lost, behind []string
 	for _, node := range slices.Sorted(maps.Keys(last)) {
@@ -246,20 +247,20 @@ func (e *element) missingFinding(
 	switch {
 	case len(lost) > 0 && len(with) == 0:
 		kind = class.LostElement
-		text += fmt.Sprintf(
-			"The element was still missing at %s, after the cluster had time to converge.",
+		text += fmt.Sprintf(" It was still missing at the end.\nThe cluster had time to converge "+
+			"before the last read, at %s.",
 			judge.Time(last[lost[0]].From))
 	case len(lost) > 0:
 		kind = class.LostOnNode
-		text += fmt.Sprintf("In the end the element was on %s, but still missing on %s after time to "+
-			"catch up.", phrase.List(with), phrase.List(lost))
+		text += fmt.Sprintf(" It stayed missing on %s.\nThe last read on %s had it, and %[1]s had "+
+			"time to catch up.", phrase.List(lost), phrase.List(with))
 	case len(behind) > 0:
 		formerly = class.Names(class.LostElement, class.LostOnNode)
-		text += "The last reads came too early to tell whether the element was lost for good."
+		text += "\nThe last reads came too early to tell whether the element was lost for good."
 	default:
-		text += "Later reads returned the element."
+		text += "\nLater reads returned the element."
 	}
-	f := judge.FindingOf(kind, first.Operation, first.withAdd(e), "%s", text)
+	f := judge.FindingOf(kind, first.Operation, first.withAdd(e), "%s", text+evidence)
 	f.Formerly = formerly
 	return first.Marked(f, "a set with "+judge.Short(e.value))
 }

@@ -113,8 +113,8 @@ func judgeSequentialCounts(_ context.Context, j *judge.Judgement) (untested stri
 			}
 			if least := s.count + decrements[c.Done]; n < least && s.by != nil {
 				j.Wrong(class.NonMonotonicRead, c, append(s.by, c), fmt.Sprint(least, " or more"),
-					"A read%s returned %d, although the same client's earlier reads and adds put the counter "+
-						"at %d or more.", c.Key("of"), n, least)
+					"A read%s returned %d, although the same client's earlier reads and adds put the "+
+						"counter at %d or more.", c.Key("of"), n, least)
 			}
 			sessions[at] = seen{n, []*judge.Operation{c}}
 			reads++

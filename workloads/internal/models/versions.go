@@ -52,7 +52,8 @@ func (s *versionSeen) verb() string {
 
 // describe returns a clause such as "n2 acknowledged 65 as version 181".
 func (s *versionSeen) describe() string {
-	return fmt.Sprintf("%s %s %s as version %d", s.Server(), s.verb(), judge.Short(s.value), s.version)
+	return fmt.Sprintf("%s %s %s as version %d", s.Server(), s.verb(), judge.Short(s.value),
+		s.version)
 }
 
 func judgeVersions(_ context.Context, all *judge.Judgement) (untested string, err error) {
@@ -199,8 +200,8 @@ func (j *versionsJudge) checkTime(seen []*versionSeen) {
 func (j *versionsJudge) checkCAS(before []*versionSeen, old, s *versionSeen) {
 	if old.version > s.version {
 		j.found(class.SwappedBeforeItWasWritten, old, s, fmt.Sprint("a version above ", old.version),
-			"A compare-and-set%s replaced the value %s in version %d, although that value was not "+
-				"written until version %d.", s.Key("of"), judge.Short(s.old), s.version, old.version)
+			"A compare-and-set%s replaced %s and was given version %d, although %[2]s was not "+
+				"written until version %[4]d.", s.Key("of"), judge.Short(s.old), s.version, old.version)
 		return
 	}
 	for i := len(before) - 1; i >= 0 && before[i].version > old.version; i-- {

@@ -95,22 +95,24 @@ func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
 	if by := s.creatorOf(held.revision); by != nil && by != o {
 		ops = append(ops, by.id)
 	}
-	did, expected := "did not return "+judge.Short(w.key), s.content(held)
+	did, expected := "missed a key", s.content(held)
 	switch {
 	case w.what == branchDiff && o.failed:
 		did, expected = "reported that its conditions failed", "conditions that hold"
 	case w.what == branchDiff:
 		did, expected = "reported that its conditions held", "conditions that fail"
 	case w.observed != nil:
-		did = "returned " + s.content(cell{w.observed.value, w.observed.revision, w.observed.version, 0})
+		did = "returned " + s.content(cell{w.observed.value, w.observed.revision,
+			w.observed.version, 0})
 		if w.observed.revision < held.revision {
 			kind = class.StaleRead
 		}
 	case w.what == countDiff:
 		did, expected = "miscounted its keys", "another number of keys"
 	}
-	s.report(revision, kind, ops, expected, "%s %s, but at revision %d, %s held %s.\n%s", o.name(),
-		did, at, judge.Short(w.key), s.content(held), evidence)
+	s.report(revision, kind, ops, expected, "%s %s, although %s held %s at revision %d.\n%s",
+		o.name(),
+		did, judge.Short(w.key), s.content(held), at, evidence)
 }
 
 func (s *search) content(c cell) string {
@@ -126,9 +128,6 @@ func (s *search) content(c cell) string {
 // reportOutdated reports an operation that began after another had seen a later revision.
 func (s *search) reportOutdated(early, o *op) {
 	expected := fmt.Sprintf("revision %d or newer", early.revision)
-	if o.revision >= early.revision { // o created a revision that early had seen
-		expected = fmt.Sprint("a revision above ", early.revision)
-	}
 	s.report(o.revision, class.RevisionWentBack, []int32{o.id, early.id}, expected,
 		"%s returned revision %d, although %s had returned revision %d before this request began.",
 		o.name(), o.revision, early.name(), early.revision)

@@ -144,8 +144,8 @@ func (s *search) checkCompactions() bool {
 		}
 		for _, n := range s.oldReads {
 			if o := &s.ops[n]; c.err == "" && o.old < c.revision && c.ret < o.call {
-				return wrong(o.id, c.id, "an error", "%s as of revision %d succeeded, although the store had "+
-					"already been compacted at revision %d.", o.name(), o.old, c.revision)
+				return wrong(o.id, c.id, "an error", "%s as of revision %d succeeded, although the store "+
+					"had already been compacted at revision %d.", o.name(), o.old, c.revision)
 			}
 		}
 	}

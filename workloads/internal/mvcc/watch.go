@@ -119,7 +119,8 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 				return fmt.Sprintf("%s with %s, although the key then held %s", e.received(),
 					valueOf(e.value), s.content(c.now)), at
 			case e.create != (c.old.revision == 0 && e.value != deletedValue):
-				return fmt.Sprintf("%s with IsCreate %t instead of %t", e.received(), e.create, !e.create), at
+				return fmt.Sprintf("%s with IsCreate %t instead of %t", e.received(), e.create,
+					!e.create), at
 			case e.before >= 0 && !c.old.is(&s.seen[e.before], false):
 				return e.received() + " with a previous value other than " + s.content(c.old), at
 			}

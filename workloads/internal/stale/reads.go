@@ -59,7 +59,8 @@ func judgeReads(ctx context.Context, j *judge.Judgement, kindOf func(string) Kin
 			if v.impossible != nil {
 				proof = append(proof, v.impossible)
 			}
-			j.Wrong(class, op, proof, "", "A read%s returned %s, although %s.", op.Key("of"), resultOf(op),
+			j.Wrong(class, op, proof, "", "A read%s returned %s, although %s.", op.Key("of"),
+				resultOf(op),
 				why)
 			continue
 		}

@@ -90,8 +90,9 @@ func (s *session) check(j *judge.Judgement, read *judge.Operation, v view, misse
 		slices.Compact([]*judge.Operation{missed, seen.change, seen.by, read}),
 		"a result that reflects the "+describe(missed),
 		"A read%s returned %s and missed the %s, although the same client had already seen %s.\n"+
-			"The client had seen it by %s, on the same connection.", read.Key("of"), resultOf(read),
-		describe(missed), known, judge.Time(seen.by.To))
+			"The client had kept the same connection, so its reads must not go back.",
+		read.Key("of"), resultOf(read),
+		describe(missed), known)
 }
 
 // describe returns words such as "write of 5 to k1".
