@@ -3,29 +3,14 @@ package judge
 import (
 	"cmp"
 	"fmt"
-	"strconv"
-	"strings"
 	"time"
-	"unicode"
 
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
-// shortLength is how many characters of a key or a value a sentence shows.
-const shortLength = 48
-
-// Short returns a key, a value or a name for use in a sentence: on one line, and without its middle
-// if it is long.
-func Short[T ~string | ~[]byte](text T) string {
-	s := string(text)
-	if runes := []rune(s); len(runes) > shortLength {
-		s = string(runes[:shortLength/2]) + "…" + string(runes[len(runes)-shortLength/2+1:])
-	}
-	if strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsGraphic(r) }) {
-		return strconv.Quote(s)
-	}
-	return s
-}
+// Short is [phrase.Inline] for strings and raw JSON.
+func Short[T ~string | ~[]byte](text T) string { return phrase.Inline(string(text)) }
 
 // Key returns the key of c after a preposition, such as " of k8", or "" if c has no key.
 func (c *Operation) Key(preposition string) string {
@@ -56,6 +41,3 @@ func OnNode(node string) string {
 	}
 	return " on " + Short(node)
 }
-
-// Capitalized returns s, which must begin with a lower-case ASCII letter, with a capital.
-func Capitalized(s string) string { return string(s[0]-'a'+'A') + s[1:] }

@@ -77,10 +77,10 @@ func TestGuessesAreNamed(t *testing.T) {
 		{"the first read overlaps a transfer",
 			"{:process 5 :type :invoke :f :read}\n" + jepsen(transfer) +
 				"{:process 5 :type :ok :f :read :value [3 5]}\n" + jepsen("read nil -> [3 7]"), How{},
-			invalid, "hold 8 together, but 10 in the read by process 0"},
+			invalid, "total of 8, although another read returned 10"},
 		{"all reads overlap a transfer", unanswered(jepsen("1:" + transfer +
 			" !\nread nil -> [3 5]\nread nil -> [3 7]\nread nil -> [3 7]")), How{},
-			invalid, "hold 8 together, but 10"},
+			invalid, "total of 8, although another read returned 10"},
 		{"money stays lost",
 			jepsen("read nil -> [5 5]\n" + transfer + "\nread nil -> [3 5]\nread nil -> [3 5]"), How{},
 			invalid, "(2 findings)"},
@@ -120,11 +120,11 @@ func TestStaleReadsOfOtherTools(t *testing.T) {
 	expectReports(t, []reportCase{
 		{"the flag is suggested", behind, How{}, invalid, "pass --reads sequential."},
 		{"another client is behind", behind, sequential, valid, "1 of 1 reads were stale"},
-		{"a client goes back", back, sequential, invalid, "had seen the write 6 (from"},
-		{"the value is written again later", back + jepsen("write 6"), sequential, invalid, "monotonic"},
+		{"a client goes back", back, sequential, invalid, "missed the write of 6"},
+		{"the value is written again later", back + jepsen("write 6"), sequential, invalid, "go back"},
 		{"it may go back", back, eventual, valid, "no read is marked as final"},
 		{"a failed cas keeps the connection", jepsen(writes + "cas [1 2] !\nread nil -> 5"), sequential,
-			invalid, "non-monotonic read"},
+			invalid, "go back"},
 		{"a cas is never stale", jepsen(writes + "1:cas [5 7]"), eventual, invalid, "cas from 5 to 7"},
 		{"nobody wrote the value", jepsen(writes + "1:read nil -> nil\n1:read nil -> 9"), eventual,
 			invalid, "no client ever wrote 9"},
@@ -132,7 +132,7 @@ func TestStaleReadsOfOtherTools(t *testing.T) {
 			unknown, "--initial '0'"},
 		{"no write is ever seen", jepsen(writes + "1:read nil -> nil"), eventual, unknown, "may be lost"},
 		{"a final read is stale", behind + finalRead("5"), eventual, invalid, "Process 7 read 5"},
-		{"final reads hide no others", back + finalRead("6"), sequential, invalid, "non-monotonic"},
+		{"final reads hide no others", back + finalRead("6"), sequential, invalid, "go back"},
 		{"a late read may be final", late, eventual, unknown, "final=false"},
 		{"it is final", late, How{Reads: sut.Eventual, Map: "final=.client==2"}, invalid, "2 read 5"},
 		{"it is not", late, How{Reads: sut.Eventual, Map: "final=false"}, valid, "were stale"},
@@ -141,13 +141,13 @@ func TestStaleReadsOfOtherTools(t *testing.T) {
 		{"a set is behind", jepsen("add 1\n1:read nil -> #{}\n1:read nil -> #{1}"), sequential,
 			valid, "1 of 2 reads were stale"},
 		{"a set goes back", jepsen("add 1\nread nil -> #{}\nread nil -> #{1}"), sequential,
-			invalid, "non-monotonic"},
+			invalid, "go back"},
 		{"a set loses an element", jepsen("add 1\nadd 2") + finalRead("#{2}") + finalRead("#{1 2}"),
-			eventual, invalid, "missing element"},
+			eventual, invalid, "did not return element 1"},
 		{"a counter is behind", jepsen("add 3\nadd -1\n1:read nil -> 3\n1:read nil -> 2"), sequential,
 			valid, "2 reads"},
 		{"a counter goes back", jepsen("add 3\nread nil -> 0\nread nil -> 3"), sequential,
-			invalid, "at least 3"},
+			invalid, "at 3 or more"},
 	})
 }
 
