@@ -182,6 +182,7 @@ var layout = []rule{
 	{"harness/report/internal/runreport", []string{"=harness/history", "=harness/check",
 		"=harness/internal/alarm", "=harness/internal/logtimes", "=harness/internal/service",
 		"=internal/cause", "=harness/internal/timeline", "=harness/internal/usage",
+		"=harness/internal/outage",
 		"=harness/report/internal/render", "=harness/stats", "=internal/logevent", "=internal/tail",
 		"=internal/timing", "=internal/class", "=internal/tested"}, nil},
 	{"harness/report/internal/suite", []string{"=harness/history", "=harness/check",

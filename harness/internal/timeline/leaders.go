@@ -64,6 +64,9 @@ func (t *Timeline) Leader(at time.Duration) string { return t.reign(at).Node }
 // reign returns the last reign that had begun by a time. It may be over.
 func (t *Timeline) reign(at time.Duration) Reign { return lastReign(t.Reigns, at) }
 
+// Primaries returns the periods in which a node that does not vote was the only node to serve.
+func (t *Timeline) Primaries() []Reign { return t.primaries }
+
 // servingReigns returns the reigns of the primaries if there are any, and otherwise of the leaders.
 func (t *Timeline) servingReigns() []Reign {
 	if len(t.primaries) > 0 {

@@ -1,6 +1,7 @@
 package runreport
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -119,15 +120,20 @@ func faultBar(f Fault) bar {
 	return b
 }
 
-// pack distributes bars over as few rows as possible, without overlaps.
+// pack distributes bars over rows without overlaps. Each bar takes the first row with room.
 func pack(bars []bar) (rows [][]bar) {
 	for _, b := range bars {
-		i := slices.IndexFunc(rows, func(row []bar) bool { return row[len(row)-1].to <= b.from })
+		i := slices.IndexFunc(rows, func(row []bar) bool {
+			return !slices.ContainsFunc(row, func(o bar) bool { return o.from < b.to && b.from < o.to })
+		})
 		if i < 0 {
 			i = len(rows)
 			rows = append(rows, nil)
 		}
 		rows[i] = append(rows[i], b)
+	}
+	for _, row := range rows { // a bar covers the label of the bar before it
+		slices.SortStableFunc(row, func(a, b bar) int { return cmp.Compare(a.A, b.A) })
 	}
 	return rows
 }
@@ -147,7 +153,12 @@ func nodeLanes(r *Report, t *timeline.Timeline) (lanes []nodeLane) {
 		l := nodeLane{Node: n}
 		for _, x := range r.Leaders {
 			if x.Node == n {
-				l.Leads = append(l.Leads, leaderBar(x, fmt.Sprint("t", x.Term)))
+				l.Leads = append(l.Leads, leaderBar(x, termLabel(x.Term)))
+			}
+		}
+		for _, x := range r.primaries {
+			if x.Node == n {
+				l.Leads = append(l.Leads, primaryBar(x, "primary"))
 			}
 		}
 		for _, s := range t.States(n) {
@@ -162,6 +173,18 @@ func nodeLanes(r *Report, t *timeline.Timeline) (lanes []nodeLane) {
 
 func leaderBar(l Leader, text string) bar {
 	return newBar("leads", text, l.Node+" leads"+InTerm(l.Term)+",", l.From, l.To)
+}
+
+func primaryBar(l Leader, text string) bar {
+	return newBar("leads", text, l.Node+" is the primary,", l.From, l.To)
+}
+
+// termLabel returns "t3", or "leader" for a store that does not report its term.
+func termLabel(term uint64) string {
+	if term == 0 {
+		return "leader"
+	}
+	return fmt.Sprint("t", term)
 }
 
 // InTerm returns " in term 3", or "" for a store that does not report its term.

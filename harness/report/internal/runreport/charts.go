@@ -3,10 +3,11 @@ package runreport
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 )
 
 // Size of a chart's drawing. It is stretched to the width of the page, so only the ratio of the
@@ -18,14 +19,24 @@ const (
 
 // charts shows latency, throughput and errors over the time of the run.
 type charts struct {
-	// P50 to Max, and Ok to Info, are SVG paths.
-	P50, P95, P99, Max string
-	Ok, Fail, Info     string
-	Latency, Rate      []yTick
+	// ByAccess has the reads and the writes. OfOutage shows the first finding, if that is an outage.
+	ByAccess, OfOutage []seriesChart
 	Bands              []band
 	Use                []usageChart // the resource usage of the nodes
 	// Data contains the values that are shown for the position of the pointer.
 	Data chartData
+}
+
+// seriesChart is the throughput and the latency of a series.
+type seriesChart struct {
+	Name, Functions string
+	Index           int // its position in [chartData.Series]
+	// P50 to Max, and Ok to Info, are SVG paths.
+	P50, P95, P99, Max string
+	Ok, Fail, Info     string
+	Latency, Rate      []yTick
+	// Peak is the highest rate if it is above the top of the axis, and otherwise 0.
+	Peak int
 }
 
 // yTick is a mark on a vertical axis; At is its distance from the top, in percent.
@@ -34,7 +45,7 @@ type yTick struct {
 	Label string
 }
 
-// band is a fault in the background of a chart.
+// band is a fault or an outage in the background of a chart.
 type band struct {
 	bar
 	X, Wide float64
@@ -44,30 +55,36 @@ type band struct {
 // microseconds, and for each bucket ok, fail, info, p50, p95, p99 and max, the last four in
 // microseconds.
 type chartData struct {
-	Width   int64      `json:"width"`
-	Buckets [][7]int64 `json:"buckets"`
-	Use     *usageData `json:"use,omitempty"`
+	Width  int64        `json:"width"`
+	Series [][][7]int64 `json:"series"`
+	Use    *usageData   `json:"use,omitempty"`
 }
 
-// newCharts draws the charts. It returns nil if there is no data.
-func newCharts(r *Report) *charts {
-	s, end := r.series, r.Figures.Duration
-	if len(s.buckets) == 0 || r.Figures.Total.All() == 0 {
+// newCharts draws the charts, with bars as their background. It returns nil if there is no data.
+func newCharts(r *Report, bars []bar) *charts {
+	end := r.Figures.Duration
+	if end <= 0 || r.Figures.Times != "" || r.Figures.Total.All() == 0 {
 		return nil
 	}
-	c := &charts{Data: chartData{Width: micros(s.width), Buckets: [][7]int64{}}}
-	for _, b := range s.buckets {
-		c.Data.Buckets = append(c.Data.Buckets, [7]int64{int64(b.Ok), int64(b.Fail), int64(b.Info),
-			micros(b.P50), micros(b.P95), micros(b.P99), micros(b.Max)})
-	}
+	c := &charts{Data: chartData{Width: micros(bucketWidth(end))}}
 	x := func(d time.Duration) float64 { return chartWide * float64(d) / float64(end) }
-	for _, f := range r.Faults[:min(len(r.Faults), pageFaults)] {
-		if f.Outcome != Skipped {
-			c.Bands = append(c.Bands, band{faultBar(f), x(f.From), max(x(f.To)-x(f.From), 1)})
-		}
+	for _, b := range bars {
+		from, to := x(time.Duration(b.A)*time.Microsecond), x(time.Duration(b.B)*time.Microsecond)
+		c.Bands = append(c.Bands, band{b, math.Round(from*10) / 10, max(math.Round((to-from)*10)/10, 1)})
 	}
-	c.latency(s, x)
-	c.rate(s, x, end)
+	var all []seriesChart
+	for i, s := range slices.Concat(r.series, r.outageSeries) {
+		chart := seriesChart{Name: s.name, Functions: render.List(s.functions), Index: i}
+		chart.latency(s, x)
+		chart.rate(s, x, end)
+		var values [][7]int64
+		for _, b := range s.buckets {
+			values = append(values, [7]int64{int64(b.Ok), int64(b.Fail), int64(b.Info),
+				micros(b.P50), micros(b.P95), micros(b.P99), micros(b.Max)})
+		}
+		all, c.Data.Series = append(all, chart), append(c.Data.Series, values)
+	}
+	c.ByAccess, c.OfOutage = all[:len(r.series)], all[len(r.series):]
 	if len(r.Usage) > 0 {
 		var use usageData
 		c.Use, use = newUsageCharts(r.Usage, end, x)
@@ -77,7 +94,7 @@ func newCharts(r *Report) *charts {
 }
 
 // latency draws the quantiles on a logarithmic axis, since a fault can multiply them by a thousand.
-func (c *charts) latency(s series, x func(time.Duration) float64) {
+func (c *seriesChart) latency(s series, x func(time.Duration) float64) {
 	lo, hi := time.Duration(math.MaxInt64), time.Duration(0)
 	for _, b := range s.buckets {
 		if b.Max > 0 {
@@ -134,16 +151,16 @@ func powerOfTenLabel(d time.Duration) string {
 }
 
 // rate draws how many operations per second ended, with ok, fail and info stacked.
-func (c *charts) rate(s series, x func(time.Duration) float64, end time.Duration) {
-	most := 0
-	for _, b := range s.buckets {
-		most = max(most, b.All())
-	}
+func (c *seriesChart) rate(s series, x func(time.Duration) float64, end time.Duration) {
+	usual, highest := s.peaks()
 	perSecond := func(n int) float64 { return float64(n) / s.width.Seconds() }
-	top := niceTop(perSecond(most))
-	y := func(n int) float64 { return chartHigh * (1 - perSecond(n)/top) }
-	for i := range 5 {
-		v := top * float64(i) / 4
+	top := niceTop(perSecond(usual))
+	if perSecond(highest) > top {
+		c.Peak = int(math.Ceil(perSecond(highest)))
+	}
+	y := func(n int) float64 { return chartHigh * max(1-perSecond(n)/top, 0) }
+	for i := range 3 {
+		v := top * float64(i) / 2
 		c.Rate = append(c.Rate, yTick{percent(chartHigh * (1 - v/top)), fmt.Sprintf("%.0f/s", v)})
 	}
 	var ok, fail, info strings.Builder
@@ -177,38 +194,3 @@ func niceTop(v float64) float64 {
 }
 
 func percent(y float64) float64 { return math.Round(y/chartHigh*1000) / 10 }
-
-// maxBuckets is the maximum number of buckets in a chart. It bounds the size of the page for runs
-// of any length.
-const maxBuckets = 160
-
-// series counts the operations of a run in buckets of equal width, by the time at which they ended.
-type series struct {
-	width   time.Duration
-	buckets []Count
-}
-
-// newSeries covers the time from 0 to the end of the history.
-func newSeries(h *history.History, calls []history.Call) series {
-	end := h.Ops.End()
-	s := series{width: bucketWidth(end)}
-	if end == 0 {
-		return s
-	}
-	ended := make([]tally, int((end-1)/s.width)+1)
-	for _, c := range calls {
-		if c.Done >= 0 {
-			ended[min(int(max(h.Ended(&c), 0)/s.width), len(ended)-1)].add(&c)
-		}
-	}
-	for i := range ended {
-		s.buckets = append(s.buckets, ended[i].count(""))
-	}
-	return s
-}
-
-// bucketWidth returns the smallest round width with which the time up to end fits into the buckets
-// of a chart.
-func bucketWidth(end time.Duration) time.Duration {
-	return roundUp(max(end/maxBuckets+1, 10*time.Millisecond))
-}

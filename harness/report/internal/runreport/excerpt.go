@@ -136,6 +136,8 @@ func moment(h *history.History, calls []history.Call, f finding) Moment {
 	middle := (m.From + m.To) / 2
 	shown := closest(near, momentCalls, func(c history.Call) (rank int, far time.Duration) {
 		switch far = max(c.From-middle, middle-c.From); {
+		case f.Wrong != nil && f.Wrong.Op == int64(c.Invoke):
+			return -1, far
 		case isEvidence(c):
 			return 0, far
 		case h.Invocation(&c).Key == f.Key:

@@ -40,6 +40,8 @@ type pageGroup struct {
 	Name group
 	// Validity is the worst verdict of the promises. It is NotObservable only if all are.
 	Validity check.Validity
+	// Partial reports that no promise is broken or undecided, but only some were checked and kept.
+	Partial  bool
 	Count    string    // its promises by verdict, in one line
 	Problems []pageRow // broken promises, then undecided promises
 	Waived   []pageRow // promises that were not kept, but do not affect the verdict
@@ -52,6 +54,8 @@ type pageGroup struct {
 type pageRow struct {
 	check.Result
 	Proof string // the ID of its first finding on the page, or ""
+	// Alike has the other promises that are undecided for the same reason.
+	Alike []check.Result
 }
 
 // groups returns the groups that have promises. It needs the findings of the page.
@@ -65,8 +69,9 @@ func (p *page) groups() (all []pageGroup) {
 		}
 		g := pageGroup{
 			Name: name, Validity: check.NotObservable, Count: countPromises(rows),
-			Problems: slices.Concat(p.rows(byCause(rows), check.Invalid), p.rows(rows, check.Unknown)),
-			Kept:     p.rows(rows, check.Valid),
+			Problems: slices.Concat(p.rows(byCause(rows), check.Invalid),
+				mergeAlike(p.rows(rows, check.Unknown))),
+			Kept: p.rows(rows, check.Valid),
 		}
 		for _, row := range p.rows(rows, check.NotObservable) {
 			if row.Waived != "" {
@@ -77,6 +82,7 @@ func (p *page) groups() (all []pageGroup) {
 		if judged := slices.Concat(g.Problems, g.Kept); len(judged) > 0 {
 			g.Validity = judged[0].Validity
 		}
+		g.Partial = g.Validity == check.Valid && len(g.Kept) < len(rows)
 		others := slices.DeleteFunc(rows, func(row check.Result) bool {
 			return row.Validity == check.Invalid || row.Validity == check.Unknown
 		})
@@ -102,4 +108,19 @@ func (p *page) rows(results []check.Result, v check.Validity) (rows []pageRow) {
 		rows = append(rows, row)
 	}
 	return rows
+}
+
+// mergeAlike makes one row of the rows that have the same reason and no findings.
+func mergeAlike(rows []pageRow) (merged []pageRow) {
+	for _, row := range rows {
+		i := slices.IndexFunc(merged, func(o pageRow) bool {
+			return o.Proof == "" && row.Proof == "" && details(o.Result) == details(row.Result)
+		})
+		if i < 0 {
+			merged = append(merged, row)
+		} else {
+			merged[i].Alike = append(merged[i].Alike, row.Result)
+		}
+	}
+	return merged
 }

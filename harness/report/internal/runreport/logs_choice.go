@@ -11,6 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/collect"
 )
 
 // logRank says how likely a line is to lead to the cause, the most likely first.
@@ -63,11 +64,24 @@ type lineKind struct {
 	number int // the result of [lineChooser.numberIn]
 }
 
-// numbersIn returns the first few whole numbers in a text.
-func numbersIn(text string) (numbers []string) {
+// numbersOf returns the first few whole numbers in the evidence of a finding: its log line, or its
+// operations. Other findings, such as those about traces, have their indexes only in the text.
+func (r *Report) numbersOf(f finding) (numbers []string) {
 	const most = 6
-	for _, m := range wholeNumber.FindAllStringSubmatch(text, most) {
-		numbers = append(numbers, m[1])
+	text := quoteOf(f).Line
+	if f.Exit != nil && text == "" && len(f.Exit.Lines) > 0 {
+		text = f.Exit.Lines[len(f.Exit.Lines)-1]
+	}
+	for _, c := range slices.Backward(r.proofOf(f)) {
+		text += "; " + c.Text
+	}
+	if text == "" && f.Exit == nil && f.Outage == nil {
+		text = f.Text
+	}
+	for _, m := range wholeNumber.FindAllStringSubmatch(text, -1) {
+		if len(numbers) < most {
+			numbers = collect.AppendUnique(numbers, m[1])
+		}
 	}
 	return numbers
 }

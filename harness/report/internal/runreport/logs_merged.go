@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
@@ -72,7 +73,7 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 		nodes = r.Run.Nodes
 	}
 	c := &lineChooser{period: m.Stretch, usualUntil: m.From, patterns: patterns,
-		numbers: numbersIn(r.findings()[0].Text), usual: map[uint64]bool{}}
+		numbers: r.numbersOf(r.findings()[0]), usual: map[uint64]bool{}}
 	if faults := r.faultsBefore(at.To); len(faults) > 0 {
 		c.usualUntil = max(m.From, faults[0].From)
 	} else if work := timeline.Phase(h, "work"); work < at.To {
@@ -95,11 +96,20 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 // Lines returns up to most lines and events, in the order of their times. Events take up to a
 // third of the room.
 func (m *mergedLog) Lines(most int) []logLine {
+	shown := m.wholeLines(most)
+	for i := range shown {
+		shown[i].Text = phrase.Truncate(shown[i].Text, maxLogLine)
+	}
+	return shown
+}
+
+// wholeLines is like [mergedLog.Lines], but does not shorten the lines to [maxLogLine].
+func (m *mergedLog) wholeLines(most int) []logLine {
 	shown := slices.Clone(m.events[:min(len(m.events), most/3)])
 	shown = append(shown, m.lines[:min(len(m.lines), most-len(shown))]...)
 	for i := range shown {
 		l := &shown[i]
-		l.Text = phrase.Truncate(strings.ToValidUTF8(tail.WithoutColour(l.Text), "?"), maxLogLine)
+		l.Text = strings.ToValidUTF8(tail.WithoutColour(l.Text), "?")
 	}
 	slices.SortStableFunc(shown, func(a, b logLine) int {
 		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.position, b.position))
@@ -130,8 +140,20 @@ func (l logLine) String() string {
 	return text
 }
 
-// lineNumber matches the text of a finding that quotes a line of a log.
-var lineNumber = regexp.MustCompile(`^\S+ printed in line (\d+) of its log`)
+// oldQuote matches the text with which earlier releases quoted a line of a log.
+var oldQuote = regexp.MustCompile(`^\S+ printed in line (\d+) of its log: (.*)`)
+
+// quoteOf returns the line of a log that a finding is about, or the zero value.
+func quoteOf(f finding) (quote check.LogQuote) {
+	if f.Log != nil {
+		return *f.Log
+	}
+	if m := oldQuote.FindStringSubmatch(f.Text); m != nil {
+		quote.Number, _ = strconv.Atoi(m[1])
+		quote.Line = m[2]
+	}
+	return quote
+}
 
 // timeOfFailure returns the time of the first finding that has a time, or the whole run if no
 // finding has. It returns false if no promise is broken.
@@ -144,8 +166,7 @@ func (r *Report) timeOfFailure(dir fs.FS) (at timeline.Stretch, broken bool) {
 			return at, true
 		}
 		broken = true
-		if m := lineNumber.FindStringSubmatch(f.Text); m != nil {
-			left, _ := strconv.Atoi(m[1])
+		if left := quoteOf(f).Number; left > 0 {
 			for at := range r.timedLines(dir, f.Node) {
 				if left--; left == 0 {
 					return timeline.Stretch{From: at, To: at}, true

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -29,22 +30,24 @@ const (
 // calculate with them.
 type page struct {
 	*Report
-	Because []string
+	Lead pageLead
 
 	// Violated lists the broken promises, the nearest to the root cause first, each name once.
-	Violated []pageRow
-	Groups   []pageGroup
-	Findings []pageFinding
-	More     int // number of findings that are left out
-	Charts   *charts
-	Nodes    []nodeLane
-	Broken   [][]bar // all faults of the run
-	Marks    []int64 // times of the violations
-	Span     int64   // length of the run in microseconds
-	Ticks    []tick
-	FaultCut int
-	Logs     []nodeLog
-	Pictures []picture
+	Violated  []pageRow
+	Groups    []pageGroup
+	Findings  []pageFinding
+	More      int // number of findings that are left out
+	Charts    *charts
+	Nodes     []nodeLane
+	Broken    [][]bar // all faults of the run
+	Outages   [][]bar
+	OutageCut int     // number of outages that are left out
+	Marks     []int64 // times of the violations
+	Span      int64   // length of the run in microseconds
+	Ticks     []tick
+	FaultCut  int
+	Logs      []nodeLog
+	Pictures  []picture
 }
 
 type pageFinding struct {
@@ -54,9 +57,13 @@ type pageFinding struct {
 	MoreRefs int
 	Moment   *pageMoment
 	Evidence evidence
-	// Log is the merged log, and LogCaption describes it; only the first finding has them.
-	Log        []logLine
-	LogCaption string
+	// Leads reports that the top of the page has the headline of this finding.
+	Leads bool
+	// Charted reports that a chart shows the finding, and Proved that operations of clients do.
+	Charted, Proved bool
+	Active          string      // the faults at its time
+	Paragraphs      []paragraph // its text after the summary
+	Log             *pageLog    // only the first finding has it
 }
 
 // ref is a link to an operation; Href is empty if the page does not show it.
@@ -67,18 +74,13 @@ type ref struct {
 
 func newPage(r *Report) *page {
 	p := &page{
-		Report: r, Because: VerdictReasons(r), Span: max(micros(r.Figures.Duration), 1),
-		Ticks: ticks(0, r.Figures.Duration), Charts: newCharts(r), Nodes: r.nodes, Logs: r.logs,
+		Report: r, Span: max(micros(r.Figures.Duration), 1),
+		Ticks: ticks(0, r.Figures.Duration), Nodes: r.nodes, Logs: r.logs,
 		Pictures: r.pictures, FaultCut: max(len(r.Faults)-pageFaults, 0),
 	}
 	p.addFindings(r)
-	p.Groups = p.groups()
+	p.Lead, p.Groups = p.lead(), p.groups()
 	if OutcomeOf(r) == failure.Invalid {
-		p.Because = p.Because[:min(len(p.Because), 1)] // the groups show the other reasons
-		if len(p.Findings) > 0 && p.Findings[0].broken {
-			f := p.Findings[0]
-			p.Because = append(f.Sentences(), f.Headline())[:1] // a finding may have no text
-		}
 		for _, row := range p.rows(byCause(r.Properties), check.Invalid) {
 			collect.FindOrAdd(&p.Violated, row, func(o pageRow) bool {
 				return name(o.Result) == name(row.Result)
@@ -96,7 +98,14 @@ func newPage(r *Report) *page {
 		}
 	}
 	p.Broken = pack(bars)
+	p.Outages, p.OutageCut = r.outageRows()
+	p.Charts = newCharts(r, append(bars, slices.Concat(p.Outages...)...))
 	return p
+}
+
+// AllNotes returns what the run saw that needs no action, including the exemptions.
+func (p *page) AllNotes() []string {
+	return slices.Concat(serviceNotes(p.Report), p.Timeouts, p.Notes)
 }
 
 // ShownFaults returns the faults that the page lists.
@@ -107,20 +116,33 @@ func (p *page) addFindings(r *Report) {
 	p.More = max(len(fs)-pageFindings, 0)
 	for i, f := range fs[:min(len(fs), pageFindings)] {
 		pf := pageFinding{finding: f, MoreRefs: max(len(f.Ops)-pageRefs, 0), Evidence: r.evidenceOf(f)}
-		if m := r.merged; i == 0 && m != nil && m.total > 0 {
-			pf.Log, pf.LogCaption = m.Lines(pageLogLines), m.Caption(pageLogLines)
+		pf.Proved, pf.Active, pf.Paragraphs = len(r.proofOf(f)) > 0, r.faultsAt(f), paragraphsOf(f)
+		if i == 0 {
+			pf.Leads = f.broken && OutcomeOf(r) == failure.Invalid
+			pf.Charted, pf.Log = f.isOutage() && len(r.series) > 0, newPageLog(r.merged, f)
 		}
 		if f.nth == 0 {
 			pf.ID = failure.Anchor(f.checker, f.Class)
 		}
 		if m := r.momentOf(f); m != nil {
-			pf.Moment = newPageMoment(r, m, fmt.Sprintf("m%d", i))
+			pf.Moment = newPageMoment(r, m, f, fmt.Sprintf("m%d", i))
 		}
 		for _, op := range f.Ops[:min(len(f.Ops), pageRefs)] {
 			pf.Refs = append(pf.Refs, ref{op, pf.Moment.href(op)})
 		}
 		p.Findings = append(p.Findings, pf)
 	}
+}
+
+// paragraphsOf returns the text of a finding after its summary. If the text quotes nothing, the last
+// lines of a process that exited follow.
+func paragraphsOf(f finding) []paragraph {
+	all := paragraphs(strings.TrimPrefix(f.Text, f.Summary()))
+	quotes := slices.ContainsFunc(all, func(p paragraph) bool { return p.Quoted })
+	if !quotes && f.Exit != nil && len(f.Exit.Lines) > 0 {
+		all = append(all, paragraph{strings.Join(f.Exit.Lines, "\n"), true})
+	}
+	return all
 }
 
 // href returns the link to the bar of the operation that starts or ends at index, or "".

@@ -150,40 +150,63 @@
     });
     const unit = (us) => us >= 1e6 ? (us / 1e6).toFixed(2) + " s"
       : us >= 1e3 ? (us / 1e3).toFixed(1) + " ms" : us + " us";
-    const used = (chart, at) => {
-      const text = chart && data.use.texts[chart][Math.floor(at / data.use.width)];
-      return text ? "; " + text : "";
+    const values = ({ use, series }, at) => {
+      if (use) return data.use.texts[use][Math.floor(at / data.use.width)] || "not measured";
+      const buckets = data.series[series];
+      const [ok, fail, info, p50, p95, p99, max] =
+        buckets[Math.min(Math.floor(at / data.width), buckets.length - 1)];
+      const per = (n) => (n * 1e6 / data.width).toFixed(0);
+      return `${per(ok)} ok/s, ${per(fail)} failed/s, ${per(info)} unknown/s; ` + (ok
+        ? `p50 ${unit(p50)}, p95 ${unit(p95)}, p99 ${unit(p99)}, max ${unit(max)}`
+        : "nothing succeeded");
     };
-    const bands = [...plots[0].querySelectorAll(".band")];
     const read = (e) => {
       const box = e.currentTarget.getBoundingClientRect();
       const share = Math.min(Math.max((e.clientX - box.left) / box.width, 0), 1);
-      const at = Math.min(Math.floor((share * span) / data.width), data.buckets.length - 1);
-      const [ok, fail, info, p50, p95, p99, max] = data.buckets[at];
       for (const c of cursors) {
         c.hidden = false;
         c.style.left = share * 100 + "%";
       }
       const x = share * 1000;
-      const broken = new Set();
-      for (const b of bands) {
-        const from = +b.getAttribute("x");
-        if (x >= from && x <= from + +b.getAttribute("width")) {
-          broken.add(b.textContent.split(", from ")[0]);
-        }
-      }
-      const per = (n) => (n * 1e6 / data.width).toFixed(0);
-      const readout = e.currentTarget.closest("section").querySelector(".hint");
-      readout.textContent = secs(share * span, 2) + " s: " + per(ok) + " ok/s, " +
-        per(fail) + " fail/s, " + per(info) + " info/s" +
-        (ok ? "; p50 " + unit(p50) + ", p95 " + unit(p95) + ", p99 " + unit(p99) + ", max " +
-          unit(max) : "; nothing succeeded") +
-        used(e.currentTarget.dataset.use, share * span) + (broken.size ? "; active faults: " + [...broken].join(", ") : "");
+      const plot = e.currentTarget;
+      const under = (selector) => [...new Set([...plot.querySelectorAll(selector)]
+        .filter((b) => x >= b.x.baseVal.value && x <= b.x.baseVal.value + b.width.baseVal.value)
+        .map((b) => b.textContent.split(", from ")[0]))].join(", ");
+      const faults = under(".fault");
+      plot.closest("section").querySelector(".readout").textContent = [
+        secs(share * span, 2) + " s: " + values(plot.dataset, share * span),
+        faults && "active faults: " + faults, under(".outage, .exempt"),
+      ].filter(Boolean).join("; ");
     };
     for (const plot of plots) {
       plot.addEventListener("pointermove", read);
       plot.addEventListener("pointerdown", read);
     }
+  };
+
+  // The filters of a log. Faults and other events have no node or level, and stay as context.
+  const logs = (box) => {
+    const tools = box.querySelector(".tools");
+    const [node, level, text] = tools.querySelectorAll("[name]");
+    const rank = (name) => ["debug", "info", "warn", "error", "fatal"].indexOf(name);
+    const count = (selector) => box.querySelectorAll("tr:not(.event)" + selector).length;
+    tools.addEventListener("input", () => {
+      for (const row of box.querySelectorAll("tr")) {
+        const [, ofNode, ofLevel, line] = [...row.cells].map((cell) => cell.textContent);
+        const selected = (!node.value || ofNode === node.value) &&
+          rank(ofLevel || "info") >= rank(level.value);
+        row.hidden = !(selected || !ofNode) || !line.toLowerCase().includes(text.value.toLowerCase());
+      }
+      const filtered = Boolean(node.value || level.value || text.value);
+      for (const log of box.querySelectorAll("details")) {
+        log.open = filtered;
+        log.hidden = filtered && !log.querySelector("tr:not([hidden])");
+      }
+      tools.querySelector("output").textContent = `${count(":not([hidden])")} of ${count("")} lines`;
+    });
+    tools.hidden = false;
+    const quoted = box.querySelector(".quoted");
+    if (quoted) quoted.closest(".log").scrollTop = quoted.offsetTop - 70;
   };
 
   // A link to a finding opens the sections that it is in.
@@ -196,6 +219,7 @@
   };
 
   for (const moment of document.querySelectorAll(".moment")) timeline(moment);
+  for (const box of document.querySelectorAll(".logs")) logs(box);
   if ($("data")) charts();
   addEventListener("hashchange", open);
   open();

@@ -3,8 +3,10 @@ package runreport
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/collect"
@@ -27,6 +29,8 @@ type pageMoment struct {
 	Window string
 	// Folded is the number of lanes without evidence, which are hidden at first.
 	Folded int
+	// HasWrong reports that an operation is marked as wrong.
+	HasWrong bool
 }
 
 // processLane has the operations of one process.
@@ -49,9 +53,12 @@ type opBar struct {
 	Other  bool
 	Symbol string
 	At     string // the node, unless the lane names it
+	// Captioned reports that the label has a line of its own, on which nothing shortens it.
+	Captioned bool
+	Wrong     *check.WrongResult // nil unless the result of this operation shows the violation
 }
 
-func newPageMoment(r *Report, m *Moment, id string) *pageMoment {
+func newPageMoment(r *Report, m *Moment, found finding, id string) *pageMoment {
 	from, to := m.focus()
 	p := &pageMoment{
 		Moment: m, ID: id,
@@ -70,12 +77,19 @@ func newPageMoment(r *Report, m *Moment, id string) *pageMoment {
 			leads = append(leads, leaderBar(l, l.Node+" leads"+InTerm(l.Term)))
 		}
 	}
+	for _, l := range r.primaries {
+		if l.From <= m.To && l.To >= m.From {
+			leads = append(leads, primaryBar(l, l.Node+" is the primary"))
+		}
+	}
 	p.Faults, p.Leads = pack(bars), pack(leads)
-	p.addLanes(m)
+	p.addLanes(m, r.proofOf(found), found.Wrong)
+	p.sortLanes()
 	return p
 }
 
-func (p *pageMoment) addLanes(m *Moment) {
+// addLanes adds the operations, with captions for the listed operations and the wrong operation.
+func (p *pageMoment) addLanes(m *Moment, listed []Call, wrong *check.WrongResult) {
 	at, hasProof := map[history.Process]int{}, len(m.proof()) > 0
 	for _, c := range m.Calls {
 		i, ok := at[c.Process]
@@ -85,6 +99,10 @@ func (p *pageMoment) addLanes(m *Moment) {
 			p.Lanes = append(p.Lanes, processLane{Process: c.Process.String(), Other: true})
 		}
 		o := newOpBar(c, m.Key)
+		if wrong != nil && wrong.Op == c.Index {
+			o.Wrong, p.HasWrong = wrong, true
+		}
+		o.Captioned = o.Wrong != nil || slices.Contains(listed, c)
 		p.Lanes[i].Ops = append(p.Lanes[i].Ops, o)
 		p.Lanes[i].Other = p.Lanes[i].Other && o.Other
 		p.Lanes[i].Evidence = p.Lanes[i].Evidence || c.Evidence || !hasProof
@@ -97,15 +115,29 @@ func (p *pageMoment) addLanes(m *Moment) {
 			p.Folded++
 		}
 	}
-	slices.SortStableFunc(p.Lanes, func(a, b processLane) int {
-		switch {
-		case a.Evidence && !b.Evidence:
-			return -1
-		case b.Evidence && !a.Evidence:
-			return 1
+}
+
+// firstScreenLanes is the number of lanes that are visible without scrolling.
+const firstScreenLanes = 4
+
+// sortLanes puts the lanes with evidence first, in the order of their evidence. The lane of the
+// wrong operation is always on the first screen.
+func (p *pageMoment) sortLanes() {
+	start := func(l processLane) int64 {
+		if i := slices.IndexFunc(l.Ops, func(o opBar) bool { return o.Evidence }); i >= 0 {
+			return l.Ops[i].A
 		}
-		return cmp.Compare(a.Ops[0].Process, b.Ops[0].Process)
+		return math.MaxInt64
+	}
+	slices.SortStableFunc(p.Lanes, func(a, b processLane) int {
+		return cmp.Or(cmp.Compare(start(a), start(b)), cmp.Compare(a.Ops[0].Process, b.Ops[0].Process))
 	})
+	i := slices.IndexFunc(p.Lanes, func(l processLane) bool {
+		return slices.ContainsFunc(l.Ops, func(o opBar) bool { return o.Wrong != nil })
+	})
+	if i >= firstScreenLanes {
+		p.Lanes = slices.Concat(p.Lanes[i:i+1], p.Lanes[:i], p.Lanes[i+1:])
+	}
 }
 
 // finish names the lane after its process and the node that it used, and sets how far the labels in

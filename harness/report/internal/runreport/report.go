@@ -146,10 +146,12 @@ type Report struct {
 	Moments []Moment `json:"moments,omitempty"`
 
 	nodes    []nodeLane
-	series   series
 	logs     []nodeLog
 	overtime time.Duration
 	crashes  ErrorCount // how often a client program exited
+
+	series, outageSeries []series
+	primaries            []Leader
 
 	pictures []picture
 	merged   *mergedLog // nil if no promise is broken, or there are no logs
@@ -192,7 +194,7 @@ func Build(in Input) *Report {
 	r.Faults = nonNil(Faults(h))
 	r.overtime = overtime(h, r.Faults, r.Run.TimeLimit)
 	nodes := timeline.New(h)
-	r.Leaders = nodes.Reigns
+	r.Leaders, r.primaries = nodes.Reigns, nodes.Primaries()
 	r.nodes = groupByKind(nodeLanes(r, nodes), r.Run.Kinds)
 	requests := service.Of(h)
 	setWriteOutages(r.Faults, requests)
@@ -209,9 +211,7 @@ func Build(in Input) *Report {
 			r.Moments = append(r.Moments, moment(h, calls, f))
 		}
 	}
-	if r.Figures.Times == "" {
-		r.series = newSeries(h, calls)
-	}
+	r.addSeries(h, calls)
 	if a := r.Run.Attached; a == nil || a.Logs {
 		r.logs = readLogs(in.Dir, r.Run.Nodes)
 	}

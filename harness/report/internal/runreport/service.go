@@ -3,16 +3,18 @@ package runreport
 import (
 	"encoding/json"
 	"slices"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
 // availabilityRow returns the result of the availability checker, or the zero value.
-func availabilityRow(r *Report) check.Result {
+func availabilityRow(r *Report) check.Result { return resultOf(r, check.Availability{}.Name()) }
+
+// resultOf returns the result of a checker, or the zero value.
+func resultOf(r *Report, checker string) check.Result {
 	for _, row := range r.Properties {
-		if row.Checker == (check.Availability{}).Name() {
+		if row.Checker == checker {
 			return row
 		}
 	}
@@ -43,14 +45,13 @@ func splitNotes(r *Report) (suspicions, outages []string) {
 			suspicions = append(suspicions, row.Notes...)
 		}
 	}
+	blamed := resultOf(r, check.Rest{}.Name()).Findings
 	for _, u := range r.Usage {
+		if slices.ContainsFunc(blamed, func(f check.Finding) bool { return f.Node == u.Node }) {
+			continue // a finding describes the usage of this node
+		}
 		for _, note := range u.Notes {
-			note = u.Node + " " + note
-			if !slices.ContainsFunc(r.findings(), func(f finding) bool {
-				return strings.Contains(f.Text, note)
-			}) {
-				suspicions = append(suspicions, note)
-			}
+			suspicions = append(suspicions, u.Node+" "+note)
 		}
 	}
 	return suspicions, outages

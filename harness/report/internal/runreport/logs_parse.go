@@ -1,0 +1,119 @@
+package runreport
+
+import (
+	"cmp"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// logRecord is a line of a log, split into its parts. A line that is neither JSON nor logfmt is all
+// Message.
+type logRecord struct {
+	Stamp string // the line's own timestamp
+	// Level is "debug", "info", "warn", "error" or "fatal", or empty if it is not known.
+	Level   string
+	Message string
+	Fields  []logField
+}
+
+type logField struct{ Name, Value string }
+
+var (
+	logfmtField = regexp.MustCompile(`^([\w.@/-]+)=("(?:[^"\\]|\\.)*"|[^\s"]*)(?:\s+|$)`)
+	// plainLevel matches a level that stands out from the text: a word in capitals, in brackets or
+	// at the start before a colon, or the letter that begins a line of glog.
+	plainLevel = regexp.MustCompile(`^([IWEF])\d{4,8} |\b([A-Z]{3,8})\b|\[(\w+)\]|^(\w+)(?: error)?:`)
+)
+
+// parseLogLine splits a line into its parts. Fields keep their order.
+func parseLogLine(line string) logRecord {
+	fields := jsonFields(line)
+	if fields == nil {
+		fields = logfmtFields(line)
+	}
+	if fields == nil {
+		return logRecord{Level: levelInText(line), Message: line}
+	}
+	var r logRecord
+	for _, f := range fields {
+		is := func(names ...string) bool { return slices.Contains(names, strings.ToLower(f.Name)) }
+		switch {
+		case r.Stamp == "" && is("time", "ts", "timestamp", "@timestamp"):
+			r.Stamp = f.Value
+		case r.Level == "" && is("level", "lvl", "severity", "@level") && levelOf(f.Value) != "":
+			r.Level = levelOf(f.Value)
+		case r.Message == "" && is("msg", "message", "@message", "ev"):
+			r.Message = f.Value
+		case strings.HasPrefix(line, tracePrefix) && is("t"): // counts from the start of the process
+		default:
+			r.Fields = append(r.Fields, logField{f.Name, cmp.Or(f.Value, `""`)})
+		}
+	}
+	return r
+}
+
+// jsonFields returns the members of a JSON object, or nil if the line is anything else.
+func jsonFields(line string) (fields []logField) {
+	dec := json.NewDecoder(strings.NewReader(line))
+	if first, _ := dec.Token(); first != json.Delim('{') || !json.Valid([]byte(line)) {
+		return nil
+	}
+	for dec.More() {
+		key, _ := dec.Token()
+		name, ok := key.(string)
+		var raw json.RawMessage
+		if !ok || dec.Decode(&raw) != nil {
+			return nil
+		}
+		value := string(raw)
+		_ = json.Unmarshal(raw, &value) // any value but a string stays as it was written
+		fields = append(fields, logField{name, value})
+	}
+	return fields
+}
+
+// logfmtFields returns the fields of a line that consists of name=value pairs, or else nil.
+func logfmtFields(line string) (fields []logField) {
+	for line != "" {
+		m := logfmtField.FindStringSubmatch(line)
+		if m == nil {
+			return nil
+		}
+		if text, err := strconv.Unquote(m[2]); err == nil && m[2][0] == '"' {
+			m[2] = text
+		}
+		fields, line = append(fields, logField{m[1], m[2]}), line[len(m[0]):]
+	}
+	return fields
+}
+
+// levelInText returns the first level that the beginning of a plain line names, or "".
+func levelInText(line string) string {
+	const prefix = 80
+	for _, m := range plainLevel.FindAllStringSubmatch(line[:min(len(line), prefix)], -1) {
+		if level := levelOf(cmp.Or(m[1:]...)); level != "" {
+			return level
+		}
+	}
+	return ""
+}
+
+// levelOf returns the [logRecord.Level] for a logger's name of a level, or "".
+func levelOf(name string) string {
+	switch strings.ToLower(name) {
+	case "trace", "debug", "dbg":
+		return "debug"
+	case "i", "info", "inf", "notice":
+		return "info"
+	case "w", "warn", "warning", "wrn":
+		return "warn"
+	case "e", "error", "err", "severe":
+		return "error"
+	case "f", "fatal", "panic", "dpanic", "crit", "critical":
+		return "fatal"
+	}
+	return ""
+}

@@ -1,0 +1,62 @@
+package runreport
+
+import (
+	"cmp"
+	"regexp"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
+)
+
+// logRow is a line of a log on the page, or an event if Node is empty.
+type logRow struct {
+	logRecord
+	Time, Node string
+	Similar    int  // see [logLine]
+	Quoted     bool // the finding is about this line
+}
+
+// pageLog is the merged log on the page.
+type pageLog struct {
+	Caption string
+	Nodes   []string
+	Rows    []logRow
+}
+
+// newPageLog returns the log around a finding, or nil if the nodes logged nothing.
+func newPageLog(m *mergedLog, f finding) *pageLog {
+	if m == nil || m.total == 0 {
+		return nil
+	}
+	p := &pageLog{Caption: m.Caption(pageLogLines)}
+	quote := strings.TrimSuffix(string(alarm.WithoutTime([]byte(quoteOf(f).Line))), "…")
+	for _, l := range m.wholeLines(pageLogLines) {
+		row := logRow{logRecord: logRecord{Message: l.Text}, Time: render.Seconds(l.Time),
+			Node: l.Node, Similar: l.Similar}
+		if l.Node != "" {
+			row.logRecord = parseLogLine(l.Text)
+			row.Quoted = quote != "" && l.Node == f.Node && strings.Contains(l.Text, quote)
+			p.Nodes = append(p.Nodes, l.Node)
+		}
+		p.Rows = append(p.Rows, row)
+	}
+	p.Nodes = collect.Distinct(p.Nodes)
+	return p
+}
+
+var timeOfDay = regexp.MustCompile(`\d\d:\d\d:\d\d(\.\d{1,3})?`)
+
+// Rows returns the lines, each with the time that it names itself.
+func (l nodeLog) Rows() (rows []logRow) {
+	for line := range strings.Lines(l.Text) {
+		line = strings.TrimRight(line, "\r\n")
+		text := string(alarm.WithoutTime([]byte(line)))
+		row := logRow{logRecord: parseLogLine(text), Node: l.Node}
+		stamp := cmp.Or(strings.TrimSuffix(line, text), row.Stamp)
+		row.Time = cmp.Or(timeOfDay.FindString(stamp), stamp)
+		rows = append(rows, row)
+	}
+	return rows
+}

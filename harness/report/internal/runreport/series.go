@@ -1,0 +1,124 @@
+package runreport
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/collect"
+)
+
+// maxBuckets is the maximum number of buckets in a chart. It bounds the size of the page for runs
+// of any length.
+const maxBuckets = 160
+
+// series counts some operations of a run in buckets of equal width, by the time at which they
+// ended.
+type series struct {
+	name      string
+	functions []string
+	width     time.Duration
+	buckets   []Count
+	working   int // the number of buckets before the final reads
+}
+
+// addSeries counts the operations for the charts, if their times were measured.
+func (r *Report) addSeries(h *history.History, calls []history.Call) {
+	if r.Figures.Times != "" {
+		return
+	}
+	r.series = seriesByAccess(h, calls)
+	if fs := r.findings(); len(fs) > 0 {
+		r.outageSeries = seriesOfOutage(h, calls, fs[0])
+	}
+}
+
+// seriesByAccess returns the reads and the writes. Watches are neither: they last as long as the
+// client listens.
+func seriesByAccess(h *history.History, calls []history.Call) []series {
+	return splitSeries(h, calls, []string{"Reads", "Writes"}, func(op history.Op) int {
+		switch {
+		case op.F == timeline.Watch:
+			return -1
+		case op.OnlyReads():
+			return 0
+		}
+		return 1
+	})
+}
+
+// seriesOfOutage returns the operations that an outage affected, and the other operations. It
+// returns nil if the finding is no outage, or affected all operations.
+func seriesOfOutage(h *history.History, calls []history.Call, f finding) []series {
+	if f.Outage == nil || f.Node+f.Key == "" && len(f.Outage.Functions) == 0 {
+		return nil
+	}
+	names := []string{"Affected operations" + render.Prefixed(" on ", cmp.Or(f.Node, f.Key)),
+		"Other operations"}
+	return splitSeries(h, calls, names, func(op history.Op) int {
+		if (f.Node == "" || op.Node == f.Node) && (f.Key == "" || op.Key == f.Key) &&
+			(len(f.Outage.Functions) == 0 && op.F != timeline.Watch ||
+				slices.Contains(f.Outage.Functions, op.F)) {
+			return 0
+		}
+		return 1
+	})
+}
+
+// splitSeries returns a series for each name that has operations. indexOf returns the position of
+// an invocation's name, or -1. The series cover the time from 0 to the end of the history.
+func splitSeries(
+	h *history.History, calls []history.Call, names []string, indexOf func(history.Op) int,
+) []series {
+	end := h.Ops.End()
+	if end <= 0 {
+		return nil
+	}
+	width := bucketWidth(end)
+	n := int((end-1)/width) + 1
+	all, ended := make([]series, len(names)), make([]tally, n*len(names))
+	for _, c := range calls {
+		op := h.Invocation(&c)
+		if i := indexOf(op); i >= 0 && c.Done >= 0 {
+			all[i].functions = collect.AppendUnique(all[i].functions, op.F)
+			ended[i*n+min(int(max(h.Ended(&c), 0)/width), n-1)].add(&c)
+		}
+	}
+	working := min(int(max(timeline.Phase(h, "final"), 0)/width), n)
+	for i := range all {
+		s := &all[i]
+		s.name, s.width, s.working = names[i], width, working
+		slices.Sort(s.functions)
+		for j := range n {
+			s.buckets = append(s.buckets, ended[i*n+j].count(""))
+		}
+	}
+	return slices.DeleteFunc(all, func(s series) bool { return len(s.functions) == 0 })
+}
+
+// bucketWidth returns the smallest round width with which the time up to end fits into the buckets
+// of a chart.
+func bucketWidth(end time.Duration) time.Duration {
+	return roundUp(max(end/maxBuckets+1, 10*time.Millisecond))
+}
+
+// peaks returns the most operations in a bucket, without and with bursts. The final reads are a
+// burst, and so is a bucket with more than twice the 90th percentile.
+func (s series) peaks() (usual, highest int) {
+	var served []int
+	for i, b := range s.buckets {
+		highest = max(highest, b.All())
+		if i < s.working && b.Ok > 0 {
+			served = append(served, b.All())
+		}
+	}
+	if len(served) == 0 {
+		return highest, highest
+	}
+	slices.Sort(served)
+	bursts, _ := slices.BinarySearch(served, 2*served[len(served)*9/10]+1)
+	return served[bursts-1], highest
+}
