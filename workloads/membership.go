@@ -63,16 +63,18 @@ type changeCost struct {
 	P99 time.Duration `json:"p99_ns"`
 }
 
+func isMembershipFault(name string) bool { return strings.HasPrefix(name, "membership-") }
+
 func measureChanges(_ context.Context, j *judge.Judgement) (untested string, err error) {
 	windows := map[string][]window{}
 	for _, f := range j.History.Faults() {
-		if strings.HasPrefix(f.Name, "membership-") && f.Installed {
+		if isMembershipFault(f.Name) && f.Installed {
 			windows[f.Name] = append(windows[f.Name],
 				window{f.Asked, max(f.From, f.Asked+time.Second)})
 		}
 	}
 	if len(windows) == 0 {
-		untested = j.Untested(errNoMemberChange)
+		untested = j.Untested(noMemberChange(j.History.Header.Faults))
 	}
 	var all []changeCost
 	var words []string

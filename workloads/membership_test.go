@@ -66,4 +66,9 @@ func TestNoMembershipChangeIsUnknown(t *testing.T) {
 	if res.Validity != check.Unknown || !strings.Contains(res.Reason, "--faults membership") {
 		t.Errorf("got %v: %s", res.Validity, res.Reason)
 	}
+	h.Header.Faults = []string{"membership-rotate"}
+	set := changeCostChecker.Check(t.Context(), &check.Input{History: h})
+	if strings.Contains(set.Reason, "--faults") || set.Code != res.Code {
+		t.Errorf("with membership faults: got %q with code %q", set.Reason, set.Code)
+	}
 }

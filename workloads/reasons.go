@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/phrase"
@@ -26,9 +27,6 @@ var (
 		Text: "no dequeue returned an element, so the queues were not tested" + seeErrors}
 	errNoEvent = &reason.Error{Code: "no watcher received any event",
 		Text: "no watcher received any event, so watches were not tested" + seeErrors}
-	errNoMemberChange = &reason.Error{Code: "no member was changed: it takes --faults membership",
-		Text: "the membership never changed, but this workload needs a change; run it with " +
-			"--faults membership"}
 )
 
 func undeliveredWrites(n int) *reason.Error {
@@ -50,4 +48,15 @@ func leaseOverdue(key string, ttl, lasted time.Duration) *reason.Error {
 		Text: fmt.Sprintf("the %g s lease of %s had not expired after %.1f s without a renewal or a "+
 			"fault; if the store may expire leases that late, raise --recovery-limit", ttl.Seconds(), key,
 			lasted.Seconds())}
+}
+
+// noMemberChange says why the membership never changed in a run that was to inject these faults.
+func noMemberChange(faults []string) *reason.Error {
+	advice := "run it with --faults membership"
+	if slices.ContainsFunc(faults, isMembershipFault) {
+		advice = "no membership fault took effect, so look for their errors in the history, or raise " +
+			"--time-limit"
+	}
+	return &reason.Error{Code: "no member was changed: it takes --faults membership",
+		Text: "the membership never changed, but this workload needs a change; " + advice}
 }
