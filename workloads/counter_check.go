@@ -171,7 +171,7 @@ func (k *counter) judge(j *judge.Judgement, f *counterStats) {
 		if other := made[s.value]; s.isIncrement && other != nil {
 			j.Wrong(class.AppliedOver, s.Operation, []*judge.Operation{s.Operation, other},
 				fmt.Sprint("a value other than ", s.value),
-				"Two increments%s both returned %d, although each must raise the counter by 1.",
+				"Two increments%s both returned %d instead of different counts, so an increment was lost.",
 				s.Key("of"),
 				s.value)
 		} else if s.isIncrement {

@@ -86,7 +86,7 @@ func TestGuessesAreNamed(t *testing.T) {
 			invalid, "(2 findings)"},
 		{"all reads agree", jepsen(transfer + "\nread nil -> [3 5]"), How{},
 			valid, "assumed to be 8 (set it with --initial"},
-		{"the true sum is no read", jepsen(transfer), How{Initial: "10"}, unknown, "nobody read"},
+		{"the true sum is no read", jepsen(transfer), How{Initial: "10"}, unknown, "no read of all"},
 		{"a time may be a start or an end", log, How{}, unknown, "--map 'end=.ts'"},
 		{"it is said to be a start", log, How{Map: "start=.ts"}, invalid, "with --map 'end=.ts'"},
 		{"it is said to be an end", log, How{Map: "end=.ts"}, valid, "changes with --map 'start=.ts'"},
@@ -107,7 +107,7 @@ func TestFinalMarksDoNotWeakenACheck(t *testing.T) {
 		{"the flag outweighs the model", set, How{Model: "eventual-set", Reads: sut.Linearizable},
 			invalid, "linearizab"},
 		{"an eventual model sees all reads", jepsen("add 1\n1:read nil -> 9") + finalRead("1"),
-			How{Initial: "0"}, invalid, "at most 1"},
+			How{Initial: "0"}, invalid, "from 0 to 1"},
 	})
 }
 
