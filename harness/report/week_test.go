@@ -61,9 +61,10 @@ func TestSuiteReportsNewFailures(t *testing.T) {
 	for day, want := range [][]string{
 		{"Failing; no earlier night", "lost update", "stale read"},
 		{"0 new since last night", "Still failing", "lost update", "stale read"},
-		{"1 new since last night", "New since last night (2026-12-15", "torn transaction", "4 of 4 runs",
-			"wrong sum", again, "Still failing", "lost update", "stale read"},
-		{"Still failing", "torn transaction", "since 2026-12-16", "lost update", "since 2026-12-14"},
+		{"1 new since last night", "New since last night (2026-12-15", "torn transaction", "wrong sum",
+			"4 of 4 runs", again, "Still failing", "lost update", "stale read"},
+		{"Still failing", "torn transaction", "first seen on 2026-12-16", "lost update",
+			"first seen on 2026-12-14"},
 		{"0 new since last night", "Still failing", "torn transaction", "lost update", "Fixed",
 			"stale read", "last seen on 2026-12-17", "6 valid, 6 invalid"},
 	} {

@@ -1,6 +1,7 @@
 package night
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -45,49 +46,57 @@ const (
 // ControlDoubt says why a control leaves the night unknown, and what to do. It returns "" if the
 // control does not. A control that is undecided has not shown that the setup notices anything.
 func ControlDoubt(c Control) string {
-	where := ""
-	if c.System != "" {
-		where = " on " + c.System
+	d := doubtAbout(c)
+	if d.Text != "" && c.Advice != "" {
+		d.Text += ". To do: " + d.ToDo
 	}
-	text := "control " + c.Name
-	switch {
-	case c.Accepted:
-		return ""
-	case c.Result == ControlMissed:
-		text += " was missed" + where
-	case c.Result == ControlUndecided:
-		text += " is undecided" + where
-	default:
-		return ""
+	if d.Accept != "" {
+		d.Text += ". " + d.Accept
 	}
-	if c.Text != "" {
-		text += ": " + strings.TrimSuffix(c.Text, ".")
-	}
-	if c.Advice != "" {
-		text += ". To do: " + strings.TrimSuffix(c.Advice, ".")
-	}
-	if c.Result == ControlUndecided {
-		return text
-	}
-	return text + ". To accept the miss, set controls: {accept: [" + c.Name + "]} in the suite file"
+	return d.Text
 }
 
-// ControlDoubts describes the controls that leave the night unknown. Undecided controls share a
+func doubtAbout(c Control) Doubt {
+	d := Doubt{Text: "control " + c.Name,
+		ToDo: cmp.Or(strings.TrimSuffix(c.Advice, "."), "find out why the control was missed")}
+	switch {
+	case c.Accepted:
+		return Doubt{}
+	case c.Result == ControlMissed:
+		d.Text += " was missed"
+		d.Accept = "To accept the miss, set controls: {accept: [" + c.Name + "]} in the suite file"
+	case c.Result == ControlUndecided:
+		d.Text += " is undecided"
+	default:
+		return Doubt{}
+	}
+	if c.System != "" {
+		d.Text += " on " + c.System
+	}
+	if c.Text != "" {
+		d.Text += ": " + strings.TrimSuffix(c.Text, ".")
+	}
+	return d
+}
+
+// controlDoubts describes the controls that leave the night unknown. Undecided controls share a
 // sentence.
-func (s *Results) ControlDoubts() (all []string) {
+func (s *Results) controlDoubts() (all []Doubt) {
 	var undecided []string
 	for _, c := range s.Controls {
-		switch doubt := ControlDoubt(c); {
-		case doubt == "":
+		switch d := doubtAbout(c); {
+		case d.Text == "":
 		case c.Result == ControlUndecided:
 			undecided = collect.AppendUnique(undecided, c.Name)
 		default:
-			all = append(all, doubt)
+			d.Text = "this setup did not detect a bug that raftcheck injected; " + d.Text
+			all = append(all, d)
 		}
 	}
 	if undecided != nil {
-		all = append(all, "controls without a result: "+strings.Join(undecided, ", ")+
-			"; the next night continues with them, and a larger --budget gives them more time")
+		all = append(all, Doubt{ToDo: RaiseBudget, Text: "some controls (injected bugs that the setup " +
+			"must detect) have no result yet: " + strings.Join(undecided, ", ") +
+			"; the next night continues with them"})
 	}
 	return all
 }

@@ -96,6 +96,9 @@ type Failure struct {
 // Details are the facts about a failure that are not fields of suite.json.
 type Details struct {
 	Nights []Count // tonight first
+	// Example is from the first of [Failure.Runs], or else from an earlier night.
+	Example  Example
+	Variants []Variant
 	// NewSymptoms are the symptoms that a failure of earlier nights showed for the first time.
 	NewSymptoms []NewSymptom
 	// GoodBuildFailed reports that [Failure.GoodBuild] had another failure.
@@ -172,6 +175,8 @@ func (s *Results) sum(plans []SavedPlan) []Failure {
 				f.Commit = c.Commit
 			}
 		}
+		f.chooseExample(nights)
+		f.findVariants()
 		all = append(all, *f)
 	}
 	searches := s.Searches()

@@ -57,13 +57,14 @@ func (n *Count) Grid() Share {
 
 // Describe says in how many runs the failure occurred.
 func (n *Count) Describe() string {
+	replays := fmt.Sprintf("%d of %s", n.Plans.Shown, phrase.Count(n.Plans.Ran, "replay"))
 	switch {
 	case n.Plans.Ran == 0:
 		return n.drawn().String()
 	case n.drawn().Ran == 0:
-		return n.Plans.String() + " of saved plans"
+		return replays
 	}
-	return fmt.Sprintf("%v and %v of saved plans", n.drawn(), n.Plans)
+	return fmt.Sprintf("%v (and in %s)", n.drawn(), replays)
 }
 
 // MayHaveOccurred reports whether the failure occurred, or may have occurred because every run was

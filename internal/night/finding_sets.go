@@ -15,6 +15,8 @@ type FindingSet struct {
 	// Findings holds names of failures.
 	Findings []string `json:"findings"`
 	Runs     int      `json:"runs"`
+	// Names holds the display names of the findings.
+	Names []string `json:"-"`
 	// Run is one of the runs, Dir its directory, and Page the link to its report.
 	Run  string `json:"run"`
 	Dir  string `json:"dir,omitempty"`
@@ -23,21 +25,23 @@ type FindingSet struct {
 
 // FailureSet returns a key made of the run's failures, and whether each is known. It is empty for a
 // run that is valid or unknown.
-func (r *Run) FailureSet() string { return setKey(findingsOf(r.problems())) }
+func (r *Run) FailureSet() string {
+	return setKey(findingsOf(r.problems(), (*failure.Problem).Failure))
+}
 
 func setKey(findings []string) string {
 	return strings.Join(slices.Sorted(slices.Values(findings)), "\n")
 }
 
 // findingsOf names the failures that the problems of a run are symptoms of.
-func findingsOf(problems []failure.Problem) (names []string) {
+func findingsOf(problems []failure.Problem, name func(*failure.Problem) string) (names []string) {
 	for _, p := range problems {
 		switch {
 		case p.Outcome == failure.Unknown:
 		case p.Known != "":
-			names = collect.AppendUnique(names, p.Failure()+" (known)")
+			names = collect.AppendUnique(names, name(&p)+" (known)")
 		default:
-			names = collect.AppendUnique(names, p.Failure())
+			names = collect.AppendUnique(names, name(&p))
 		}
 	}
 	return names
@@ -48,7 +52,7 @@ func findingsOf(problems []failure.Problem) (names []string) {
 func (f *Failure) countSets() {
 	index := map[string]int{}
 	for _, o := range f.occurrences {
-		findings := findingsOf(o.problems)
+		findings := findingsOf(o.problems, (*failure.Problem).Failure)
 		key := setKey(findings)
 		if _, ok := index[key]; !ok {
 			index[key] = len(f.details.Sets)
@@ -56,6 +60,7 @@ func (f *Failure) countSets() {
 		}
 		set := &f.details.Sets[index[key]]
 		if set.Runs++; set.Dir == "" {
+			set.Names = findingsOf(o.problems, func(p *failure.Problem) string { return ExampleOf(p).Name })
 			set.Run, set.Dir, set.Page = o.run.Name, o.run.Dir, failure.PageOf(o.run.Link)
 		}
 	}
@@ -67,5 +72,5 @@ func (f *Failure) countSets() {
 
 // String returns the count and the findings.
 func (s FindingSet) String() string {
-	return phrase.Count(s.Runs, "run") + ": " + strings.Join(s.Findings, " + ")
+	return phrase.Count(s.Runs, "run") + ": " + strings.Join(s.Names, " + ")
 }

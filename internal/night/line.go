@@ -20,8 +20,14 @@ type Line struct {
 	Kept     []*Run
 	Outcomes failure.Tally
 
-	// undecided counts the runs without a verdict, or without evidence, by reason.
+	// undecided counts the runs without a verdict, or without evidence, by reason. examples has the
+	// words of one run for each reason.
 	undecided map[string]int
+	examples  map[string]string
+	// doubts say why a search is too little evidence.
+	doubts []Doubt
+	// planName is the display name of the failure in PlanOf.
+	planName string
 	// missing says why runs were not made, or do not count, although there was time for them.
 	missing []string
 }
@@ -50,20 +56,51 @@ func (s *Results) fold(runs []*Run) *Line {
 	first := runs[0]
 	l := &Line{Outcomes: failure.Tally{}, undecided: map[string]int{}, Run: Run{Name: first.Group,
 		Group: first.Group, Number: 1, System: first.System, Search: first.Search, PlanOf: first.PlanOf}}
+	l.examples = map[string]string{}
+	for _, p := range s.Plans {
+		if p.isPlanOf(first) {
+			l.planName = p.Example.Name
+		}
+	}
 	for _, r := range runs {
 		l.add(r)
 	}
 	if l.Outcomes.Made() == 0 {
 		return l
 	}
-	var doubts []string
 	if l.Search && l.Outcomes[failure.Invalid] == 0 {
-		doubts = append(l.missing, s.searchDoubts(l.Outcomes, runs)...)
+		for _, why := range l.missing {
+			l.doubts = append(l.doubts, Doubt{Text: why, ToDo: s.adviceToFinish()})
+		}
+		l.doubts = append(l.doubts, s.searchDoubts(l, runs)...)
 	}
-	l.Dir, l.Outcome = "", outcomeOfLine(l.Outcomes, doubts != nil)
-	l.Why = append([]string{phrase.Count(l.Outcomes.Made(), "run") + ": " + l.Outcomes.String()},
-		doubts...)
+	l.Dir, l.Outcome = "", outcomeOfLine(l.Outcomes, l.doubts != nil)
+	l.Why = []string{phrase.Count(l.Outcomes.Made(), "run") + ": " + l.Outcomes.String()}
+	for _, d := range l.doubts {
+		l.Why = append(l.Why, d.Text)
+	}
 	return l
+}
+
+// DisplayName is the name of the line for people.
+func (l *Line) DisplayName() string {
+	if prefix, ok := strings.CutSuffix(l.Name, l.PlanOf); ok && l.PlanOf != "" {
+		return prefix + cmp.Or(l.planName, withoutPattern(l.PlanOf))
+	}
+	return l.Name
+}
+
+// ShownOutcome is the outcome for tables. Valid runs of a plan are no pass if none of them could
+// have shown its failure.
+func (l *Line) ShownOutcome() failure.Outcome {
+	evidence := l.Outcomes.Made()
+	for _, n := range l.undecided {
+		evidence -= n
+	}
+	if l.IsFolded() && l.Outcome == failure.Valid && evidence == 0 {
+		return failure.Unknown
+	}
+	return l.Outcome
 }
 
 // IsFolded reports whether the line is the sum of several runs.
@@ -86,28 +123,36 @@ func (l *Line) add(r *Run) {
 	l.Outcomes[r.Outcome]++
 	l.Ops, l.Faults, l.Took = l.Ops+r.Ops, l.Faults+r.Faults, l.Took+r.Took
 	if r.Outcome == failure.Unknown || r.Observed == failure.Inconclusive {
-		l.undecided[r.whyUndecided()]++
+		reason, example := r.whyUndecided()
+		l.undecided[reason]++
+		l.examples[reason] = example
 	}
 }
 
 // searchDoubts says why the runs of a search are too little evidence. A shard is responsible for
 // its share of the runs.
-func (s *Results) searchDoubts(outcomes failure.Tally, runs []*Run) (all []string) {
+func (s *Results) searchDoubts(l *Line, runs []*Run) (all []Doubt) {
 	needed := (failure.MinRuns + s.shards() - 1) / s.shards()
 	if s.File == ExploreFile { // explore approves no build, and scripts rely on short searches
 		needed = 1
 	}
-	if why := outcomes.Shortfall(needed, s.Took); why != "" {
+	const removeCause = "find out why runs end without a verdict"
+	if why := l.Outcomes.Shortfall(needed, s.Took); why != "" {
+		d := Doubt{Text: why, ToDo: RaiseBudget}
 		if issue := blockingIssue(runs); issue != "" {
-			why += fmt.Sprintf(" (no budget helps, since the known issue %q prevents the other checks: "+
-				"fix it, or leave out the faults or settings that cause it)", issue)
+			d.Text += fmt.Sprintf(" (no budget helps, since the known issue %q prevents the other checks)",
+				issue)
+			d.ToDo = "fix the known issue, or leave out the faults or settings that cause it"
+		} else if l.Outcomes.Shortfall(0, 0) != "" { // no number of such runs is enough
+			d.ToDo, d.Details = removeCause, l.Undecided()
 		}
-		return []string{why}
+		return []Doubt{d}
 	}
 	for _, reason := range recurringReasons(runs) {
 		if !reason.known {
-			all = append(all, fmt.Sprintf("%v runs had no verdict for the same reason (remove its cause, "+
-				"or list it as a known issue with failure: %q)", reason.rate, reason.name))
+			all = append(all, Doubt{ToDo: removeCause, Details: l.Undecided(),
+				Text:   fmt.Sprintf("%v runs had no verdict for the same reason", reason.rate),
+				Accept: fmt.Sprintf("To accept it, list it as a known issue with failure: %q", reason.name)})
 		}
 	}
 	return all
@@ -198,7 +243,7 @@ func (l *Line) Undecided() (all []string) {
 	}
 	for i, why := range reasons {
 		if i < most {
-			all = append(all, phrase.Count(l.undecided[why], "run")+lack+": "+why)
+			all = append(all, phrase.Count(l.undecided[why], "run")+lack+": "+l.examples[why])
 		} else {
 			others += l.undecided[why]
 		}
@@ -209,20 +254,23 @@ func (l *Line) Undecided() (all []string) {
 	return all
 }
 
-// whyUndecided returns why a run has no verdict, and names what was not tested.
-func (r *Run) whyUndecided() string {
-	if r.WhyInconclusive != "" {
-		return r.WhyInconclusive
+// whyUndecided returns why a run has no verdict: a reason that similar runs share, and its wording
+// in this run.
+func (r *Run) whyUndecided() (reason, example string) {
+	switch {
+	case r.WhyInconclusive != "":
+		reason = r.WhyInconclusive
+	case len(r.Problems) == 0:
+		reason = cmp.Or(strings.Join(r.Why, "; "), "no reason was recorded")
+	case r.Problems[0].Known != "":
+		reason = "the run showed a known issue, and other promises were undecided"
+	default:
+		p := &r.Problems[0]
+		text, _, _ := strings.Cut(p.Text, "\n")
+		if !class.Class(p.Class).NamesUntested() {
+			return p.Checker + ": " + p.Class, p.Checker + ": " + cmp.Or(p.Headline, text, p.Class)
+		}
+		reason = p.Checker + ": " + text
 	}
-	if len(r.Problems) == 0 {
-		return cmp.Or(strings.Join(r.Why, "; "), "no reason was recorded")
-	}
-	p := &r.Problems[0]
-	if p.Known != "" {
-		return "the run showed a known issue, and other promises were undecided"
-	}
-	if class.Class(p.Class).NamesUntested() {
-		return p.Checker + ": " + p.Text
-	}
-	return p.Checker + ": " + p.Class
+	return reason, reason
 }

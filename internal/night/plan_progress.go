@@ -31,7 +31,8 @@ func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 		case r.observed() == failure.Shown || f.find(r, r.problems()) >= 0:
 			p.Shown++
 		case r.observed() == failure.Inconclusive:
-			p.Inconclusive, p.Why = p.Inconclusive+1, r.whyUndecided()
+			p.Inconclusive++
+			_, p.Why = r.whyUndecided()
 		case failedOn.covers(r.identity()):
 			p.Unchanged++
 		default:

@@ -10,7 +10,6 @@ package night
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/failure"
@@ -92,7 +91,7 @@ func (s *Results) HandOn() (next Results) {
 
 // Verdict returns the outcome of the night: the worst outcome of its lines, ignoring known issues.
 // Runs that were not made leave the night unknown, or [failure.CutShort] if only the budget was the
-// reason. So does each of [Results.Doubts].
+// reason. So does each of [Results.Doubts], and each failure that is not shown to be fixed.
 func (s *Results) Verdict() failure.Outcome {
 	count, cut, lines := failure.Tally{}, 0, 0
 	for _, l := range s.Lines() {
@@ -109,36 +108,10 @@ func (s *Results) Verdict() failure.Outcome {
 	case worst == failure.Invalid, worst == failure.Failed:
 		return worst
 	case worst == failure.Unknown, count[failure.NotRun] > cut, len(s.Missing) > 0, cut == lines,
-		len(s.Doubts()) > 0:
+		len(s.Doubts()) > 0, s.hasUnresolved():
 		return failure.Unknown
 	case cut > 0:
 		return failure.CutShort
 	}
 	return failure.Valid
-}
-
-// Doubts returns the reasons for which the ledger, controls, searches and saved plans leave the
-// night unknown.
-func (s *Results) Doubts() (all []string) {
-	if s.Lost != "" {
-		all = append(all, s.Lost)
-	}
-	all = append(all, s.ControlDoubts()...)
-	for _, l := range s.Lines() {
-		switch why := strings.Join(l.Why, "; "); {
-		case l.Search && l.Outcome == failure.NotRun:
-			all = append(all, l.Name+" made no run: "+why)
-		case l.Search && l.Outcome == failure.Unknown:
-			all = append(all, l.Name+" is unknown after "+why)
-		}
-	}
-	if len(s.Plans) == 0 {
-		return all
-	}
-	for _, f := range s.Failures() {
-		if f.IsUnresolved() {
-			all = append(all, f.Name()+" did not occur, but is not shown to be fixed")
-		}
-	}
-	return all
 }

@@ -45,6 +45,8 @@ type Run struct {
 	Why      []string          `json:"why,omitempty"`
 	Known    []string          `json:"known,omitempty"`
 	Problems []failure.Problem `json:"problems,omitempty"`
+	// Variants has [failure.Run.Variants] by the name of the failure, for the kept runs of a search.
+	Variants map[string][]string `json:"variants,omitempty"`
 	// Builds identifies the builds that were tested.
 	Builds []history.Build `json:"builds,omitempty"`
 	// Inputs identify all that was tested. Earlier releases have none.

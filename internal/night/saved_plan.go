@@ -50,6 +50,8 @@ type SavedPlan struct {
 
 	// [Results.HandOn] sets the other fields. They describe the nights before tonight.
 
+	// Example is from the night on which the failure last showed.
+	Example Example `json:"example,omitzero"`
 	// Passed counts the passes since the failure last showed, with other inputs than FailedOn.
 	Passed int `json:"passed,omitempty"`
 	// FailedOn has the inputs with which the failure showed.
@@ -203,7 +205,7 @@ func (p *SavedPlan) recordRelapse(tonight Progress) {
 // the matrix showed the failure, since the runs of the plan will have them.
 func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	p.Passed, p.Known, p.Last, p.LastBuild = 0, f.Known, s.Began, f.Build
-	p.Evidence = cmp.Or(f.Link, p.Evidence)
+	p.Evidence, p.Example = cmp.Or(f.Link, p.Evidence), f.details.Example
 	if failure.Covers(p.Failure, f.Title) { // an earlier release knew no message
 		p.Failure = f.Title
 	}

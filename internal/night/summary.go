@@ -69,6 +69,8 @@ type NightProblem struct {
 	// Checkers are all checkers that reported the symptom. It is missing in suites of earlier
 	// versions, and a pointer for the same reason as Under.
 	Checkers *[]string `json:"checkers,omitempty"`
+	// Example is from one of these runs.
+	Example Example `json:"example,omitzero"`
 	// Link leads from the page of the suite to a run that had the symptom.
 	Link string `json:"link,omitempty"`
 }
@@ -194,7 +196,9 @@ func (g *NightGroup) addProblem(p *failure.Problem, nearest, link string) {
 		Class:    p.Class, Outcome: p.Outcome}, func(o NightProblem) bool {
 		return o.Failure == name && o.Outcome == p.Outcome
 	})
-	n.Runs++
+	if n.Runs++; n.Runs == 1 {
+		n.Example = ExampleOf(p)
+	}
 	if p.Known != "" {
 		n.Known++
 	}

@@ -2,7 +2,9 @@ package night
 
 import (
 	"slices"
+	"strings"
 
+	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
 )
@@ -12,6 +14,8 @@ import (
 type NewSymptom struct {
 	// Name is the name that the symptom would have as a failure.
 	Name string `json:"symptom"`
+	// Example is what reports show.
+	Example Example `json:"-"`
 	// Run is the first run with the symptom, Text its finding, Dir its directory, and Page the link to
 	// the finding.
 	Run  string `json:"run"`
@@ -41,7 +45,7 @@ func (f *Failure) describeSymptoms(earlier []Night, listed []Failure) {
 				(own || slices.Contains(f.names, failure.ExplainedBy(all, j))) {
 				before[name] = true
 				f.details.NewSymptoms = append(f.details.NewSymptoms,
-					NewSymptom{Name: name, Run: r.Name, Text: p.Text,
+					NewSymptom{Name: name, Example: ExampleOf(p), Run: r.Name, Text: p.Text,
 						Dir: r.Dir, Page: failure.PageOfProblem(p, r.Link)})
 			}
 		}
@@ -74,7 +78,10 @@ func (f *Failure) symptomsOn(nights []Night) map[string]bool {
 // description of the promise would state the opposite of what happened.
 func describeProblem(p *failure.Problem) string {
 	if p.Class == "" || p.Checker == "" {
-		return failure.Title(p)
+		return withoutPattern(failure.Title(p))
 	}
-	return p.Class + " (" + p.Checker + ")"
+	if p.Outcome != failure.Invalid || strings.Contains(p.Class, "#") {
+		return ExampleOf(p).Name + " (" + p.Checker + ")"
+	}
+	return class.Class(p.Class).DisplayName() + " (" + p.Checker + ")"
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/longtest"
 )
 
@@ -101,7 +102,7 @@ func testWeek(t *testing.T, work string, week []morning) {
 			got = append(got, fmt.Sprintf("%s %s, for %s, since %s, last good %s", f.State, f.Name(),
 				f.Owner, programOf(f.SinceBuild), programOf(f.GoodBuild)))
 			got[len(got)-1] = strings.ReplaceAll(got[len(got)-1], ", for ,", ",")
-			for _, want := range []string{f.Name(), f.Facts()} {
+			for _, want := range []string{f.System + ": " + failure.DisplayNameOf(f.Title), f.Facts()} {
 				if !strings.Contains(said, want) {
 					t.Errorf("morning %d: the log of the job does not say %q:\n%s", i+1, want, said)
 				}

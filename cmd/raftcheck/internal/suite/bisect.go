@@ -67,7 +67,7 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 			continue
 		}
 		fmt.Fprintf(env.Stderr, "searching for the commit that introduced %s\n",
-			report.Printable(f.Name()))
+			report.Printable(displayName(f)))
 		found, err := bisection.Run(ctx, env, f.Dir, opts)
 		_, err = exit.CodeOf(err)
 		var commits []string
@@ -94,6 +94,6 @@ func (s *suite) bisectNewFailures(ctx context.Context, all []report.Failure, unt
 			why += " continues the search"
 		}
 		s.summary.Notes = append(s.summary.Notes,
-			fmt.Sprintf("the commit that introduced %s was not found: %s", f.Name(), why))
+			fmt.Sprintf("the commit that introduced %s was not found: %s", displayName(f), why))
 	}
 }

@@ -51,7 +51,7 @@ func Close(stdout io.Writer, path, out, name, reason string) error {
 		return err
 	}
 	fmt.Fprintf(stdout, "closed %s; a night reopens it if it occurs again\n",
-		report.Printable(fullName(p)))
+		report.Printable(shownName(p)))
 	return nil
 }
 
@@ -64,8 +64,12 @@ func (s *suite) closeCommand(p night.SavedPlan) string {
 // fullName returns the name of a plan's failure with its system.
 func fullName(p night.SavedPlan) string { return p.System + ": " + p.Failure }
 
+// shownName is [fullName] as reports show it.
+func shownName(p night.SavedPlan) string { return p.System + ": " + night.DisplayNameOfPlan(p) }
+
 func isNamed(p night.SavedPlan, name string) bool {
-	return name == fullName(p) || name == p.Failure
+	return name == fullName(p) || name == p.Failure || name == shownName(p) ||
+		name == night.DisplayNameOfPlan(p)
 }
 
 // openFailure returns the only open failure with a name. The error carries the exit code.
@@ -73,6 +77,9 @@ func openFailure(l *night.Ledger, name string) (night.SavedPlan, error) {
 	var all []string
 	var named []night.SavedPlan
 	for _, p := range l.Open {
+		if name == fullName(p) { // another failure may be shown under this name
+			return p, nil
+		}
 		if all = append(all, shell.Quote(fullName(p))); isNamed(p, name) {
 			named = append(named, p)
 		}
@@ -81,7 +88,7 @@ func openFailure(l *night.Ledger, name string) (night.SavedPlan, error) {
 	case len(named) == 1:
 		return named[0], nil
 	case len(named) > 1:
-		return night.SavedPlan{}, exit.Usagef(advice, "%q is open in several systems", name)
+		return night.SavedPlan{}, exit.Usagef(advice, "%q names several open failures", name)
 	case all == nil:
 		return night.SavedPlan{}, exit.Usagef("", "%s has no open failure", l.Suite)
 	default:

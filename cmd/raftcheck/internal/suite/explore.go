@@ -52,8 +52,8 @@ func Explore(ctx context.Context, env run.Env, space explore.Space, opts Explore
 		if f.Rate.Runs > 0 {
 			repeated = fmt.Sprintf("its plan failed again in %v", f.Rate)
 		}
-		fmt.Fprintf(env.Stdout, "%s\n  %s\n  %s\n", report.Printable(f.Name()), repeated,
-			run.ReplayCommand(f.First.Dir))
+		fmt.Fprintf(env.Stdout, "%s\n  %s\n  %s\n", report.Printable(night.ExampleOf(&f.Problem).Name),
+			repeated, run.ReplayCommand(f.First.Dir))
 	}
 	return s.finish(ctx, err)
 }

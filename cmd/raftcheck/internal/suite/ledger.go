@@ -19,6 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/night"
 )
 
@@ -237,7 +238,7 @@ func (s *suite) noteOrphans(f ledgerFile) {
 	for _, l := range f.orphans() {
 		for _, p := range l.Open {
 			s.note("%s is open in %s, which no longer exists; restore that file, or run: %s",
-				fullName(p), l.Suite, s.closeCommand(p))
+				shownName(p), l.Suite, s.closeCommand(p))
 		}
 	}
 }
@@ -246,7 +247,7 @@ func (s *suite) noteOrphans(f ledgerFile) {
 func (s *suite) noteClosures(l *night.Ledger) {
 	for _, c := range l.Closed {
 		if nights := s.summary.Nights; len(nights) == 0 || c.At.After(nights[0].Began) {
-			s.note("%s: %s was closed by hand on %s: %s", c.System, c.Failure,
+			s.note("%s: %s was closed by hand on %s: %s", c.System, failure.DisplayNameOf(c.Failure),
 				c.At.UTC().Format(time.DateOnly), c.Reason)
 		}
 	}

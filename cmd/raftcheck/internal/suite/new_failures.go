@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/night"
 )
 
@@ -27,9 +28,24 @@ func (s *suite) printNewFailures(row *report.SuiteRun) {
 		if p.Outcome == report.RunInvalid && p.Known == "" && !slices.Contains(s.printed, id) {
 			s.printed = append(s.printed, id)
 			s.progress.SetFailures(len(s.printed))
-			fmt.Fprintf(s.env.Stderr, "found   %s  %s\n", report.Printable(p.Failure()), row.Dir)
+			fmt.Fprintf(s.env.Stderr, "found   %s  %s\n", report.Printable(night.ExampleOf(&p).Name),
+				row.Dir)
 		}
 	}
+}
+
+// displayName returns the name of a failure for people.
+func displayName(f report.Failure) string { return (*night.Failure)(&f).DisplayName() }
+
+// variantsOf returns the value of [night.Run.Variants].
+func variantsOf(r failure.Run) map[string][]string {
+	all := map[string][]string{}
+	for _, p := range r.Problems {
+		if variants := r.Variants(p.Failure()); len(variants) > 0 {
+			all[p.Failure()] = variants
+		}
+	}
+	return all
 }
 
 // openNewFailures saves the whole plan of each failure that has none, which takes no run. A night
@@ -135,7 +151,7 @@ func (x *search) improvePlan(ctx context.Context, f report.Failure, until time.T
 	}
 	if left := time.Until(until).Round(time.Second); left > 0 {
 		fmt.Fprintf(s.env.Stderr, "replaying and shrinking for up to %v: %s\n", left,
-			report.Printable(f.Name()))
+			report.Printable(displayName(f)))
 	}
 	if p.Last.IsZero() { // tonight's later runs may have shown its cause
 		p.Failure = f.Title
@@ -158,7 +174,7 @@ func (s *suite) savePlan(
 	}
 	if err != nil {
 		if ctx.Err() == nil {
-			s.note("could not save the plan of %s: %v", f.Name(), err)
+			s.note("could not save the plan of %s: %v", displayName(f), err)
 		}
 		return
 	}
@@ -228,8 +244,8 @@ func (s *suite) reportsOf(f report.Failure) (all []*report.Report) {
 
 // planPath returns the path for the regression file of a failure that the run in dir shows. The
 // name is unique, so that a copy of the file never replaces the file of an earlier bug.
-func (s *suite) planPath(system, failure, dir string) string {
-	sum := sha256.Sum256([]byte(system + failure + dir))
-	name := fmt.Sprintf("%s-%x.yaml", regression.NameFor(failure), sum[:3])
+func (s *suite) planPath(system, title, dir string) string {
+	sum := sha256.Sum256([]byte(system + title + dir))
+	name := fmt.Sprintf("%s-%x.yaml", regression.NameFor(title), sum[:3])
 	return s.freePlanPath(name, "")
 }

@@ -69,6 +69,7 @@ func (s *suite) planResume(
 	s.summary.Began, s.summary.Nights = last.Began, last.Nights
 	s.summary.Plans, s.summary.Commits = last.Plans, last.Commits
 	s.summary.Started, s.summary.Lost = last.Started, last.Lost
+	s.summary.Faults = last.Faults
 	current := currentInputs{}
 	for _, r := range all {
 		i := slices.IndexFunc(last.Runs, func(old report.SuiteRun) bool { return old.Name == r.Name })

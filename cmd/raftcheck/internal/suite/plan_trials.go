@@ -11,6 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/trial"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/night"
 )
 
 // plansFolder is the folder of the output directory that has the regression files of failures.
@@ -37,7 +38,7 @@ func (s *suite) planTrials(ctx context.Context) (all []*planTrial) {
 			x.cannotRun(*p, err)
 		case err == nil && !t.IsOver():
 			fmt.Fprintf(s.env.Stderr, "%s: running the saved plan of %s, to see whether it is fixed\n",
-				report.Printable(p.System), report.Printable(p.Failure))
+				report.Printable(p.System), report.Printable(night.DisplayNameOfPlan(*p)))
 			all = append(all, t)
 		}
 	}
@@ -68,8 +69,10 @@ func groupOfPlan(p report.SavedPlan) string { return p.System + " plan of " + p.
 
 func (t *planTrial) ended(r trial.Run) {
 	x, group := t.search, groupOfPlan(t.plan)
+	r.Row.Variants = variantsOf(r.Evidence)
 	x.addRow(group, r.Row, x.IsExample(&r.Row, r.Evidence))
-	fmt.Fprintf(x.night.env.Stderr, "%-8s %s\n", r.Row.Outcome, report.Printable(group))
+	fmt.Fprintf(x.night.env.Stderr, "%-8s %s\n", r.Row.Outcome,
+		report.Printable(t.plan.System+" plan of "+night.DisplayNameOfPlan(t.plan)))
 	if x.night.summary.RunsWanted(t.plan) == 0 { // another run may have shown the failure
 		t.Stop()
 	}

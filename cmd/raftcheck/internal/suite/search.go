@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/night"
 	"github.com/raftcheck/raftcheck/internal/tested"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -129,6 +130,7 @@ func (x *search) identify(ctx context.Context) error {
 // can begin. If it cannot, the pending row says why.
 func (x *search) prepare(ctx context.Context, until time.Time) bool {
 	s := x.night
+	defer x.recordFaults()
 	if ctx.Err() != nil || s.skip(x.pending, s.deadline()) {
 		return false
 	}
@@ -212,6 +214,9 @@ func (x *search) ended(r explore.Run) {
 	case r.Failure != nil:
 		fmt.Fprintf(stderr, "failed  %v\n", r.Failure)
 	}
+	if r.Keep {
+		r.Row.Variants = variantsOf(r.Result.Evidence())
+	}
 	x.addRow(x.pending.Group, r.Row, r.Keep)
 	x.noteStarted()
 	due := time.Since(x.lastSave) > saveInterval
@@ -253,7 +258,8 @@ func (x *search) interrupted(res run.Result) {
 func (x *search) addRow(group string, row report.SuiteRun, keep bool) {
 	x.rows++
 	row.Group, row.Inputs, row.Number = group, x.inputs, x.night.opts.Shard.number(x.rows)
-	row.Name = fmt.Sprintf("%s run %d", group, row.Number)
+	line := night.Line{Run: night.Run{Name: group, PlanOf: row.PlanOf}}
+	row.Name = fmt.Sprintf("%s run %d", line.DisplayName(), row.Number)
 	if !keep {
 		campaign.RemoveRun(run.Result{Dir: row.Dir})
 		row.Dir, row.Link, row.Replay, row.Repeat = "", "", "", ""

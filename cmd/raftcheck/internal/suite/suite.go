@@ -324,6 +324,7 @@ func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 	row := r.SuiteRun
 	row.First, row.Inputs = first, s.withGroups(r, res.Inputs)
 	results.FillRow(&row, res, s.opts.Out, s.known)
+	s.recordFaults(r, res)
 	if row.Outcome == report.NotRun { // partial results say nothing about the whole run
 		row.Why, row.Problems = []string{"it was interrupted, and must be repeated"}, nil
 		if res.Cut {

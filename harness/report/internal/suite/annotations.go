@@ -1,14 +1,13 @@
 package suite
 
 import (
-	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/failure"
-	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // WriteAnnotations writes annotations for a GitHub workflow: a line for each failure, the worst
@@ -17,8 +16,8 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 	var b strings.Builder
 	for _, f := range s.failing() {
 		if f.isUnresolved() {
-			annotate(&b, "warning", f.Label()+", not shown to be fixed: "+f.Name(),
-				f.Facts()+f.searchDetails())
+			annotate(&b, "warning", f.Label()+", not shown to be fixed: "+f.displayName(),
+				f.annotation())
 			continue
 		}
 		level := "error"
@@ -28,43 +27,29 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 		case f.Known != "", f.Outcome == failure.Unknown:
 			level = "warning"
 		}
-		lines := []string{fmt.Sprintf("%s: %s (%s)", f.Runs[0], f.Text, f.Facts()),
-			cmp.Or(f.Replay, f.Repeat)}
-		for _, n := range f.tracked().NewSymptoms {
-			lines = append(lines, "new symptom in "+n.Run+": "+n.Text)
-		}
-		annotate(&b, level, f.Label()+render.Prefixed(", ", f.news())+": "+f.Name(),
-			strings.Join(lines, "\n")+f.searchDetails())
+		annotate(&b, level, f.Label()+render.Prefixed(", ", f.news())+": "+f.displayName(),
+			f.annotation())
 	}
-	for _, miss := range s.Results().ControlDoubts() {
-		annotate(&b, "warning", "UNKNOWN: controls", miss)
-	}
-	if s.Lost != "" {
-		annotate(&b, "warning", "UNKNOWN: open failures are lost", s.Lost)
-	}
-	var leftOut []render.Reason
-	for _, l := range s.Results().Lines() {
-		switch {
-		case l.Outcome == failure.NotRun:
-			leftOut = render.ByReason(leftOut, strings.Join(l.Reasons(), "; "), l.Name)
-		case l.Search && l.Outcome == failure.Unknown:
-			annotate(&b, "warning", l.Outcome.String()+": "+l.Name,
-				brief(l)+"\n"+strings.Join(l.Undecided(), "\n"))
-		}
-	}
-	for _, r := range leftOut {
-		annotate(&b, "warning", fmt.Sprintf("NOT RUN: %d %s", len(r.Names),
-			render.Plural(len(r.Names), "run")),
-			r.Why+": "+phrase.Truncate(render.List(r.Names), 600))
-	}
-	for _, part := range s.Missing {
-		annotate(&b, "warning", "raftcheck suite", "shard "+part+" is missing")
+	for _, c := range s.changes() {
+		annotate(&b, "warning", "To do: "+c.ToDo, strings.Join(slices.Concat(c.Why, c.Accept), "\n"))
 	}
 	for _, note := range s.AllNotes() {
 		annotate(&b, "warning", "raftcheck suite", note)
 	}
 	_, err := io.WriteString(w, b.String())
 	return err
+}
+
+// annotation returns the text of the failure's annotation.
+func (f *Failure) annotation() string {
+	facts := []render.Fact{f.command()}
+	if len(f.Runs) > 0 {
+		facts = append(facts, render.Fact{"run", f.Runs[0]})
+	}
+	for _, n := range f.tracked().NewSymptoms {
+		facts = append(facts, render.Fact{"new symptom", describeExample(n.Run, n.Example)})
+	}
+	return f.tracked().Example.Headline + "\n" + f.Facts() + factLines(facts...) + f.searchDetails()
 }
 
 // annotate writes one workflow command. The texts are escaped, so that they cannot end the command

@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/night"
 	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // section is a section of the summary: failures with the same state.
@@ -64,6 +65,22 @@ func (f *Failure) ID() string {
 // Page returns the link to the finding in the run that is the easiest to understand.
 func (f *Failure) Page() string { return failure.PageOfProblem(&f.Problem, f.Link) }
 
+// command returns the command that reproduces the failure, with its label. Its value may be empty.
+func (f *Failure) command() render.Fact {
+	if p := f.tracked().Plan; f.isUnresolved() && p.File != "" && p.Blocked == "" {
+		return render.Fact{"replay", "raftcheck replay " + shell.Quote(p.File)}
+	}
+	return commandOf(f.Replay, f.Repeat)
+}
+
+// commandOf returns the command that replays a run, or else the command that makes a similar run.
+func commandOf(replay, rerun string) render.Fact {
+	if replay == "" {
+		return render.Fact{"rerun", rerun}
+	}
+	return render.Fact{"replay", replay}
+}
+
 // bugReport returns the path of the Markdown report of a new failure, given the path of the
 // directory of its example. Without earlier nights every failure is new. It returns "" for any
 // other failure.
@@ -101,10 +118,10 @@ func (s *Suite) NewsLine() string {
 func (f *Failure) Facts() string {
 	var fresh []string
 	for _, symptom := range f.tracked().NewSymptoms {
-		fresh = append(fresh, symptom.Name)
+		fresh = append(fresh, symptom.Example.Name)
 	}
 	return f.describeOccurrences() + render.Prefixed("; first bad commit ", f.Commit) +
-		render.Prefixed("; for ", f.Owner) +
+		render.Prefixed("; owner: ", f.Owner) +
 		render.Prefixed("; new "+render.Plural(len(fresh), "symptom")+": ", strings.Join(fresh, ", "))
 }
 
@@ -142,25 +159,23 @@ func (f *Failure) describeOccurrences() string {
 		return fmt.Sprintf("absent from %d %s, which happens by chance in %.0f %% of such nights; "+
 			"last seen on %s", f.Ran, render.Plural(f.Ran, "run"), 100*f.Chance, day(f.Last))
 	}
-	text := fmt.Sprintf("%d of %d %s", f.Shown, f.Ran, render.Plural(f.Ran, "run"))
+	text := fmt.Sprintf("%d of %s", f.Shown, phrase.Count(f.Ran, "run"))
 	if len(f.tracked().Nights) > 0 { // a failure that was read from a file has none
 		text = f.tracked().Nights[0].Describe()
 	}
-	var since []string
+	text = "seen in " + text
 	switch {
 	case f.State == night.New && !f.Last.IsZero():
-		text += ", back again: last seen on " + day(f.Last)
+		text += "; back again" + in(f.SinceBuild) + ", last seen on " + day(f.Last)
 	case f.State != night.New && !f.First.IsZero():
-		since = append(since, day(f.First))
+		text += "; first seen on " + day(f.First) + in(f.SinceBuild)
+	default:
+		text += render.Prefixed("; first seen", in(f.SinceBuild))
 	}
-	if f.SinceBuild != "" && f.GoodBuild != "" {
-		since = append(since, "build "+f.SinceBuild)
-	}
-	text += render.Prefixed(", since ", strings.Join(since, " and "))
 	if f.SameBuild {
-		text += "; build " + f.SinceBuild + " did not show it on an earlier night"
+		text += "; that build did not show it on an earlier night"
 	} else if f.SinceBuild != "" && f.GoodBuild == "" {
-		text += "; first seen in build " + f.SinceBuild + ", but it may be older"
+		text += "; older builds may have the bug too"
 	}
 	if f.tracked().GoodBuildFailed {
 		return text + "; last good build for this failure: " + f.GoodBuild

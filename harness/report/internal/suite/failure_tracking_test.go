@@ -60,17 +60,18 @@ func TestNightsTellOfEachFailureOnce(t *testing.T) {
 		want   []string
 	}{
 		{"other words for the same", "", []string{"stale_read ok", "version_went_back ok"},
-			[]string{"still failing stale read (1 of 2 runs, since 2026-12-01)"}},
+			[]string{"still failing stale read (seen in 1 of 2 runs; first seen on 2026-12-01)"}},
 		{"an effect without its cause, once",
 			"", []string{"committed_without_a_majority,stale_read committed_without_a_majority,stale_read " +
 				"committed_without_a_majority,stale_read committed_without_a_majority,stale_read",
 				"committed_without_a_majority stale_read"},
-			[]string{"still failing committed without a majority (2 of 2 runs, since 2026-12-01)"}},
+			[]string{"still failing committed without a majority (seen in 2 of 2 runs; " +
+				"first seen on 2026-12-01)"}},
 		{"an effect that another failure has, too", "",
 			[]string{strings.Repeat("lost_update,stale_read lost_update ", 8),
 				"lost_update,stale_read " + stale16},
-			[]string{"new stale read (17 of 17 runs)",
-				"still failing lost update (1 of 17 runs, since 2026-12-01)"}},
+			[]string{"new stale read (seen in 17 of 17 runs)",
+				"still failing lost update (seen in 1 of 17 runs; first seen on 2026-12-01)"}},
 		{"fixed, by the runs since it began", "v1 v1 v1 v2 v3",
 			[]string{ok16, ok16, ok16, stale16, "ok ok ok ok"},
 			[]string{"fixed stale read (absent from 4 runs in build v3; last seen on 2026-12-04 in " +
@@ -79,18 +80,20 @@ func TestNightsTellOfEachFailureOnce(t *testing.T) {
 			[]string{"not seen stale read (absent from 4 runs, though the build is the same; last " +
 				"seen on 2026-12-01)"}},
 		{"the builds", "v1 v2 v2", []string{ok16, stale16, stale16},
-			[]string{"still failing stale read (16 of 16 runs, since 2026-12-02 and build v2; last " +
-				"good build v1)"}},
+			[]string{"still failing stale read (seen in 16 of 16 runs; first seen on 2026-12-02 in " +
+				"build v2; last good build v1)"}},
 		{"too few runs to call a build good", "v1 v2", []string{"ok ok", "stale_read ok ok ok"},
-			[]string{"new stale read (1 of 4 runs; first seen in build v2, but it may be older)"}},
+			[]string{"new stale read (seen in 1 of 4 runs; first seen in build v2; older builds may " +
+				"have the bug too)"}},
 		{"new in an unchanged build", "v1 v1", []string{ok16, "stale_read ok"},
-			[]string{"new stale read (1 of 2 runs; build v1 did not show it on an earlier night)"}},
+			[]string{"new stale read (seen in 1 of 2 runs; first seen in build v1; that build " +
+				"did not show it on an earlier night)"}},
 		{"fixed, and back again", "v1 v2 v3", []string{stale16, ok16, stale16},
-			[]string{"new stale read (16 of 16 runs, back again: last seen on 2026-12-01, since build " +
-				"v3; last good build v2)"}},
+			[]string{"new stale read (seen in 16 of 16 runs; back again in build v3, last seen on " +
+				"2026-12-01; last good build v2)"}},
 		{"absent for a night from a build that has it", "v1 v2 v2 v2", []string{ok16, stale16, ok16,
-			stale16}, []string{"still failing stale read (16 of 16 runs, since 2026-12-02 and build v2; " +
-			"last good build v1)"}},
+			stale16}, []string{"still failing stale read (seen in 16 of 16 runs; first seen on " +
+			"2026-12-02 in build v2; last good build v1)"}},
 		{"fixed long ago", "v1 v2 v2", []string{stale16, ok16, ok16}, nil},
 	} {
 		var got []string
@@ -124,7 +127,7 @@ func TestNightsOfTheReleaseBeforeAreRemembered(t *testing.T) {
 		t.Fatal(err)
 	}
 	all := read.Sum()
-	if len(all) != 1 || all[0].Facts() != "1 of 2 runs, since 2026-11-29" ||
+	if len(all) != 1 || all[0].Facts() != "seen in 1 of 2 runs; first seen on 2026-11-29" ||
 		all[0].State != night.Still {
 		t.Errorf("got %+v, want one failure since the first night", all)
 	}
@@ -139,7 +142,7 @@ func TestEachNightLinksToARun(t *testing.T) {
 	for _, c := range NewNightTable(s).Failures[0].Cells {
 		got = append(got, c.Sign+" "+c.Link)
 	}
-	want := []string{"✓ ", "1/2 ../2-1/report.html#checker-of-stale-read-stale-read",
+	want := []string{"0/2 ", "1/2 ../2-1/report.html#checker-of-stale-read-stale-read",
 		"1/2 ../3-0/report.html#checker-of-version-went-back-version-went-back"}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("(-want +got)\n%s", d)

@@ -27,8 +27,11 @@ func (f *Failure) splitSets() (listed, rest []night.FindingSet) {
 	return listed, rest
 }
 
-// setFacts describes the sets of findings.
+// setFacts describes the variants and the sets of findings.
 func (f *Failure) setFacts() (all []render.Fact) {
+	for _, v := range f.tracked().Variants {
+		all = append(all, render.Fact{"variant", v.Headline + " (other errors; see " + v.Dir + ")"})
+	}
 	listed, rest := f.splitSets()
 	for _, set := range listed {
 		all = append(all, render.Fact{"findings", set.String() + "; see " + cmp.Or(set.Dir, set.Run)})

@@ -13,6 +13,9 @@ import (
 //go:embed suite.html
 var suiteHTML string
 
+//go:embed failure.html
+var failureHTML string
+
 //go:embed coverage.html
 var coverageHTML string
 
@@ -30,18 +33,19 @@ type suitePage struct {
 
 // WriteHTML writes a page about all runs of the suite, with links to their own pages.
 func (s *Suite) WriteHTML(w io.Writer) error {
+	page := &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst(), gridOf(s.Scenarios),
+		s.Judge(), s.NewsLine()}
 	return render.RenderPage(w, template.FuncMap{
-		"about": (*Suite).describe, "failing": (*Suite).failing, "brief": brief,
-		"pageOf": failure.PageOf, "bugReport": (*Failure).bugReport,
-		"cells": cellsOf, "news": (*Failure).news,
-		"doubts": func(s *Suite) []string { return s.Results().Doubts() }, "advice": (*Failure).advice,
-		"plan": (*Failure).openPlan, "closeCommand": (*Failure).closeCommand,
-		"worth": (*Suite).worth, "result": controlLabel, "cpuTable": cpuTableOf,
-		"listedSets":  func(f *Failure) []night.FindingSet { listed, _ := f.splitSets(); return listed },
-		"otherSets":   func(f *Failure) []night.FindingSet { _, rest := f.splitSets(); return rest },
-		"newSymptoms": func(f *Failure) []night.NewSymptom { return f.tracked().NewSymptoms },
-	}, &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst(), gridOf(s.Scenarios),
-		s.Judge(), s.NewsLine()}, NightsHTML, scenariosHTML, coverageHTML, cpuHTML, suiteHTML)
+		"about": (*Suite).describe, "headline": (*Suite).headline, "changes": (*Suite).changes,
+		"actionable": (*Suite).actionable, "accepted": (*Suite).accepted, "sentence": sentence,
+		"brief": brief, "headlineOf": headlineOf, "pageOf": failure.PageOf, "pageOfRun": page.PageOf,
+		"name": (*Failure).displayName, "tracked": (*Failure).tracked, "toDo": (*Failure).toDo,
+		"command": (*Failure).command, "bugReport": (*Failure).bugReport, "news": (*Failure).news,
+		"plan": (*Failure).openPlan, "closeCommand": (*Failure).closeCommand, "cells": cellsOf,
+		"worth": (*Suite).worth, "groups": groupWorth, "result": controlLabel, "cpuTable": cpuTableOf,
+		"listedSets": func(f *Failure) []night.FindingSet { listed, _ := f.splitSets(); return listed },
+		"otherSets":  func(f *Failure) []night.FindingSet { _, rest := f.splitSets(); return rest },
+	}, page, NightsHTML, scenariosHTML, coverageHTML, cpuHTML, failureHTML, suiteHTML)
 }
 
 // PageOf returns the link to the page of a run, by its name.

@@ -41,7 +41,7 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 		x.Add(f.junitCase(class + ".failures"))
 		for _, n := range f.tracked().NewSymptoms { // CI marks only cases with new names as new
 			x.Add(render.TextCase(class+".failures", f.Name()+", new symptom: "+n.Name, f.junitOutcome(),
-				f.Label(), n.Run+": "+n.Text+render.Prefixed("\ndirectory: ", n.Dir)))
+				f.Label(), describeExample(n.Run, n.Example)+render.Prefixed("\ndirectory: ", n.Dir)))
 		}
 	}
 	for _, c := range s.Controls {
@@ -95,8 +95,10 @@ func (f *Failure) junitOutcome() failure.Outcome {
 
 func (f *Failure) junitCase(class string) render.JUnitCase {
 	return render.TextCase(class, f.Name(), f.junitOutcome(), f.Label(),
-		f.Facts()+render.Prefixed("\n", f.Text)+render.Prefixed("\nknown: ", f.Known)+
-			render.Prefixed("\nrepeat: ", cmp.Or(f.Replay, f.Repeat))+f.searchDetails())
+		f.Facts()+render.Prefixed("\n", cmp.Or(f.Headline, f.Text, f.tracked().Example.Headline))+
+			factLines(render.Fact{"known", f.Known}, f.command())+f.searchDetails()+
+			render.Prefixed("\nclose: ", f.closeCommand())+
+			render.Prefixed("\n"+entryHeading+"\n", strings.Join(f.entry(), "\n")))
 }
 
 // foldedCase returns the case of a line that sums runs.
@@ -123,7 +125,7 @@ func (s *Suite) junitCase(class string, r *SuiteRun) render.JUnitCase {
 	c := render.NewCase(class, r.Title(), outcome, r.Outcome.String(),
 		strings.Join(r.run().Reasons(), "; "),
 		render.Prefixed("\nfirst anomaly: ", r.Anomaly)+
-			render.Prefixed("\nrepeat: ", cmp.Or(r.Replay, r.Repeat))+
+			factLines(commandOf(r.Replay, r.Repeat))+
 			render.Prefixed("\ndirectory: ", r.Dir))
 	c.Time = render.Seconds(r.Took)
 	if r.Seed != 0 {

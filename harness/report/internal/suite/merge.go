@@ -61,6 +61,7 @@ func (s *Suite) join(parts []*Suite) {
 		results = append(results, p.Results())
 		s.Lost = cmp.Or(s.Lost, p.Lost)
 		s.mergeStarted(p)
+		s.Faults.Merge(p.Faults)
 		s.Interrupted = s.Interrupted || p.Interrupted
 		s.BudgetOK = s.BudgetOK && p.BudgetOK
 		if p.Began.Before(s.Began) {

@@ -89,6 +89,8 @@ func (r *SuiteRun) FailureSet() string { return r.run().FailureSet() }
 // Name returns the system and the title.
 func (f *Failure) Name() string { return (*night.Failure)(f).Name() }
 
+func (f *Failure) displayName() string { return (*night.Failure)(f).DisplayName() }
+
 func (f *Failure) tracked() *night.Details { return (*night.Failure)(f).Details() }
 
 func (f *Failure) isUnresolved() bool { return (*night.Failure)(f).IsUnresolved() }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/night"
 )
 
@@ -29,8 +30,9 @@ type NightTable struct {
 // failureRow is a failure with a cell for each night.
 type failureRow struct {
 	Failure
-	Chip  string
-	Cells []nightCell
+	DisplayName string
+	Chip        string
+	Cells       []nightCell
 }
 
 // nightCell is the result of a failure, or of a combination of system, workload and faults, on one
@@ -66,7 +68,8 @@ func NewNightTable(s *Suite) *NightTable {
 		}
 	}
 	for _, f := range s.Sum() {
-		row := failureRow{Failure: f, Chip: cmp.Or(string(f.State), f.Label())}
+		row := failureRow{Failure: f, DisplayName: f.displayName(),
+			Chip: cmp.Or(string(f.State), f.Label())}
 		if f.Known != "" {
 			row.Chip = f.Label()
 		}
@@ -75,6 +78,12 @@ func NewNightTable(s *Suite) *NightTable {
 		}
 		for i, n := range nights {
 			row.Cells = append(row.Cells, f.cell(&f.tracked().Nights[len(nights)-1-i], n.Began))
+		}
+		switch tonight := &row.Cells[len(nights)-1]; {
+		case f.State == night.Fixed:
+			*tonight = nightCell{"valid", "✓", "fixed: " + f.Facts(), ""}
+		case f.isUnresolved():
+			*tonight = nightCell{"unknown", "?", "not shown to be fixed: " + f.Facts(), ""}
 		}
 		t.Failures = append(t.Failures, row)
 	}
@@ -100,18 +109,19 @@ func (f *Failure) cell(n *night.Count, began time.Time) nightCell {
 	case n.MayHaveOccurred():
 		return nightCell{"unknown", "?", day + ": its symptoms occurred only together with another " +
 			"failure", n.Link}
-	case n.Ran+n.Plans.Ran > 0:
-		return nightCell{"valid", "✓", fmt.Sprintf("%s: not seen in %d runs",
-			day, n.Ran+n.Plans.Ran), ""}
+	case n.Ran+n.Plans.Ran > 0: // no tick, since the runs may have missed it
+		ran := n.Ran + n.Plans.Ran
+		return nightCell{"none", fmt.Sprintf("0/%d", ran),
+			fmt.Sprintf("%s: not seen in %d %s", day, ran, render.Plural(ran, "run")), ""}
 	}
 	return nightCell{"none", "·", day + ": no run could show it", ""}
 }
 
-// cellsOf returns the worst outcome of a combination on each night.
-func cellsOf(nights []night.Night, group string) (all []nightCell) {
+// cellsOf returns the worst outcome of a line's combination on each night.
+func cellsOf(nights []night.Night, l *night.Line) (all []nightCell) {
 	for i := range nights {
 		day := nights[i].Began.UTC().Format(time.DateOnly)
-		g := night.GroupOf(&nights[i], group)
+		g := night.GroupOf(&nights[i], l.Group)
 		if g == nil {
 			all = append(all, nightCell{"none", "–", day + ": not part of the suite", ""})
 			continue
@@ -120,10 +130,17 @@ func cellsOf(nights []night.Night, group string) (all []nightCell) {
 		for _, n := range g.Runs {
 			runs += n
 		}
-		class, sign := render.Tone(night.OutcomeOf(g))
+		outcome := night.OutcomeOf(g)
+		isTonight := i == len(nights)-1
+		if isTonight && l.IsFolded() {
+			outcome = l.ShownOutcome()
+		}
+		class, sign := render.Tone(outcome)
+		if !isTonight && g.PlanOf != "" && !g.Fixed && outcome == failure.Valid {
+			class = "none" // the runs may not have tested the fix
+		}
 		all = append(all, nightCell{class, sign,
-			fmt.Sprintf("%s: %s, %d %s", day, night.OutcomeOf(g), runs,
-				render.Plural(runs, "run")), ""})
+			fmt.Sprintf("%s: %s, %d %s", day, outcome, runs, render.Plural(runs, "run")), ""})
 	}
 	return all
 }

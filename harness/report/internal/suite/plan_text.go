@@ -17,26 +17,27 @@ type planProgress night.Progress
 // describePasses says how many passes a failure that did not occur tonight has, and how many prove
 // a fix.
 func describePasses(p *night.Progress) string {
-	text := "its plan passed " + phrase.Count(p.Passes(), "time")
+	text := fmt.Sprintf("its saved plan has passed %d of the %s needed to prove a fix", p.Passes(),
+		phrase.Count(p.Needed, "replay"))
 	switch {
 	case p.Blocked != "":
-		return "its plan cannot show a fix: " + phrase.Truncate(p.Blocked, 300)
+		return "its saved plan cannot show a fix: " + p.Blocked
+	case p.Passes() >= p.Needed:
+		text = "its saved plan passed " + phrase.Count(p.Passes(), "replay") + ", which proves a fix"
 	case p.Unchanged > 0 && p.Changed == 0:
-		text = "its plan passed " + phrase.Count(p.Unchanged, "time") +
-			", but on a build and setup that are known to have the failure"
-	default:
-		text += fmt.Sprintf("; proving a fix needs %d", p.Needed)
+		text = "its saved plan passed " + phrase.Count(p.Unchanged, "replay") +
+			", but with the same build and setup that failed before"
 	}
 	switch {
 	case p.Shown > 0:
 		return text + "; tonight it showed the failure under another name"
 	case p.Inconclusive > 0:
-		return fmt.Sprintf("%s; %d of its runs could not have shown the failure (%s)", text,
-			p.Inconclusive, phrase.Truncate(p.Why, 200))
+		return fmt.Sprintf("%s; %s could not have shown the failure (%s)", text,
+			phrase.Count(p.Inconclusive, "replay"), firstLine(p.Why))
 	case p.Why != "":
-		return text + "; " + phrase.Truncate(p.Why, 200)
+		return text + "; " + firstLine(p.Why)
 	case p.Changed+p.Unchanged == 0:
-		return text + "; no run of it finished tonight"
+		return text + "; no replay finished tonight"
 	}
 	return text
 }
@@ -56,19 +57,21 @@ func (f *Failure) advice() string {
 	if !f.isUnresolved() {
 		return ""
 	}
-	const orElse = ", add the failure to the known issues, or close it"
-	const noBudget = "no budget can prove a fix; "
-	switch p := f.tracked().Plan; {
+	const noBudget = "; until then, no budget can prove a fix"
+	p := f.tracked().Plan
+	unblock := "remove what keeps its replays from testing the fix (" + firstLine(p.Why) + ")"
+	switch {
 	case p.Blocked != "":
-		return noBudget + "restore what its plan needs" + orElse
+		return "restore the setup in which it failed" + noBudget
 	case p.Unchanged > 0 && p.Changed == 0:
-		return noBudget + "test a build with a fix" + orElse
+		return "fix the bug, and test the new build" + noBudget
 	case failure.IsFutile(p.Inconclusive, p.Changed+p.Unchanged):
-		return noBudget + "correct what keeps its runs from showing the failure" + orElse
+		return unblock + noBudget
 	case p.Why != "" && p.Inconclusive >= p.Changed:
-		return "find out why its runs cannot show the failure and correct that" + orElse
+		return unblock
 	}
-	return "run the suite again (passes accumulate across nights), raise the budget" + orElse
+	return "run the night again, or raise the budget: " +
+		phrase.Count(p.Needed-p.Passes(), "more replay") + " must pass"
 }
 
 // closeCommand returns the command that closes a failure which leaves the night unknown, or "".
@@ -79,14 +82,14 @@ func (f *Failure) closeCommand() string {
 	return f.tracked().Plan.Close
 }
 
-// planFacts describes the plan of a failure that somebody must act on, and says what to do.
+// planFacts describes the plan of a failure that somebody must act on.
 func (f *Failure) planFacts() []render.Fact {
 	p := f.openPlan()
 	if p == nil {
 		return nil
 	}
-	return render.WithValues([]render.Fact{{"to do", f.advice()}, {"close", f.closeCommand()},
-		{"rate", p.Replayed()}, {"file", strings.TrimSpace(p.File + " (" + p.About() + ")")}})
+	return render.WithValues([]render.Fact{{"rate", p.Replayed()},
+		{"file", strings.TrimSpace(p.File + " (" + p.About() + ")")}})
 }
 
 // openPlan returns the plan of a failure that is neither known nor fixed, or nil.
@@ -102,7 +105,7 @@ func (p *planProgress) Replayed() string {
 	if p.Replays == 0 {
 		return "its plan was not replayed when it was saved"
 	}
-	text := fmt.Sprintf("its plan failed in %d of %s", p.ReplaysFailed,
+	text := fmt.Sprintf("when it was saved, its plan failed in %d of %s", p.ReplaysFailed,
 		phrase.Count(p.Replays, "replay"))
 	if p.Reuse != nil {
 		text += "; " + p.Reuse.Warning()
@@ -135,12 +138,17 @@ func (f *Failure) entry() (lines []string) {
 	return lines
 }
 
-// searchDetails returns the sets of findings, the plan and the entry of a failure as plain text.
-// Each line begins with a line break.
+// searchDetails returns the advice, the sets of findings and the plan of a failure as plain text.
 func (f *Failure) searchDetails() string {
+	return factLines(render.Fact{"to do", f.advice()}) + factLines(f.setFacts()...) +
+		factLines(f.planFacts()...)
+}
+
+// factLines returns a line for each fact that has a value. Each line begins with a line break.
+func factLines(facts ...render.Fact) string {
 	var b strings.Builder
-	for _, fact := range append(f.setFacts(), f.planFacts()...) {
-		b.WriteString("\n" + fact.Name + ": " + fact.Value)
+	for _, fact := range facts {
+		b.WriteString(render.Prefixed("\n"+fact.Name+": ", fact.Value))
 	}
-	return b.String() + render.Prefixed("\n"+entryHeading+"\n", strings.Join(f.entry(), "\n"))
+	return b.String()
 }

@@ -206,7 +206,7 @@ func TestAFailureStaysOpenWithoutItsSystemOrItsSearch(t *testing.T) {
 		}
 		for format, text := range formats(t, s) {
 			for _, want := range []string{"no budget", s.Plans[0].Blocked, s.Plans[0].Close} {
-				if !strings.Contains(text, want) {
+				if !strings.Contains(text, want) && (format != "annotations" || want != s.Plans[0].Close) {
 					t.Errorf("%s: the %s lacks %q", runs, format, want)
 				}
 			}
@@ -225,12 +225,12 @@ func TestALaterPartTakesOverOnlyThePlansOfEarlierNights(t *testing.T) {
 func TestEveryFormatTellsTheMorning(t *testing.T) {
 	for nights, wants := range map[string][]string{
 		"v1 181*ok 3*? 24*two_leaders two_leaders,lost_update save": {"25 of 206 runs", "run 207",
-			"failed in 7 of 10 replays", "out/a.yaml", "could not be shrunk", "\n    until: 2027-01-31",
+			"failed in 7 of 10 replays", "out/a.yaml", "could not be shrunk",
 			"1 run: two leaders in a term + lost update"},
-		foundOnce + "v2 ok plan 3*ok": {"its plan passed 3 times; proving a fix needs " +
-			"5", "raise the budget"},
+		foundOnce + "v2 ok plan 3*ok": {"passed 3 of the 5 replays needed to prove a fix",
+			"raise the budget: 2 more replays must pass"},
 		foundOnce + "v1 9*ok stale_read plan ok stale_read": {
-			"1 of 10 runs and 1 of 2 runs of saved plans"},
+			"1 of 10 runs (and in 1 of 2 replays)"},
 		"v1 ok 3*?": {"most runs had no verdict", "3 runs without a verdict: coverage: too few"},
 	} {
 		all := formats(t, searchNights(t, nights))
@@ -268,8 +268,8 @@ func TestPartsThatSearchAreMerged(t *testing.T) {
 		p := searchNights(t, foundOnce+"v2 5*ok garbage save plan 3*ok")
 		p.Shard, p.Plans[1].Shrunk = fmt.Sprintf("%d/2", i+1), i == 1
 		p.Scenarios = []Scenario{{Name: "a", Tried: i, Hit: i}, {Name: "b", Tried: 1 - i}}
-		if doubts := p.Results().Doubts(); len(doubts) != 1 {
-			t.Errorf("part %s has too few passes of its own, but says %q", p.Shard, doubts)
+		if steps := p.actionable(); len(steps) != 2 || !steps[1].isUnresolved() {
+			t.Errorf("part %s has too few passes of its own, but lists %q", p.Shard, listed(p))
 		}
 		parts = append(parts, p)
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/night"
-	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -56,6 +55,8 @@ type Suite struct {
 	// Started lists, by system, the random options and sizes with which a cluster has started on any
 	// night.
 	Started map[string][]string `json:"started,omitempty"`
+	// Faults says which faults the runs could have. Earlier releases did not store it.
+	Faults night.Faults `json:"faults,omitempty"`
 	// Totals counts the runs by outcome if Runs does not have a row for each. raftcheck itself
 	// leaves it empty.
 	Totals map[failure.Outcome]int `json:"-"`
@@ -147,14 +148,27 @@ func brief(r *night.Line) string {
 	case r.Outcome == failure.Known:
 		return "known: " + strings.Join(r.Known, ", ")
 	case r.Anomaly != "":
-		return "first anomaly: " + r.Anomaly
+		return headlineOf(&r.Run)
 	}
-	return phrase.Truncate(strings.Join(r.Reasons(), "; "), 200)
+	reasons := r.Reasons()
+	for i := range reasons {
+		reasons[i] = firstLine(reasons[i])
+	}
+	return strings.Join(reasons, "; ")
+}
+
+// headlineOf returns the headline of a run, or "" if it has no finding.
+func headlineOf(r *night.Run) string {
+	if causes := r.Causes(); len(causes) > 0 && causes[0].Headline != "" {
+		return causes[0].Headline
+	}
+	return render.Prefixed("first anomaly: ", r.Anomaly) // a run of an earlier release
 }
 
 // failureJSON is a failure in suite.json.
 type failureJSON struct {
 	Failure
+	Example         night.Example      `json:"example,omitzero"`
 	NewSymptoms     []night.NewSymptom `json:"new_symptoms,omitempty"`
 	GoodBuildFailed bool               `json:"good_build_failed,omitempty"`
 	FindingSets     []night.FindingSet `json:"finding_sets,omitempty"`
@@ -172,7 +186,7 @@ func (s *Suite) WriteJSON(w io.Writer) error {
 	}{Suite: *s}
 	whole.Verdict, whole.Notes = s.Judge(), s.AllNotes()
 	for _, f := range s.Sum() {
-		j := failureJSON{Failure: f, NewSymptoms: f.tracked().NewSymptoms,
+		j := failureJSON{Failure: f, Example: f.tracked().Example, NewSymptoms: f.tracked().NewSymptoms,
 			GoodBuildFailed: f.tracked().GoodBuildFailed,
 			FindingSets:     f.tracked().Sets, ToDo: f.advice()}
 		if f.tracked().Plan != nil {

@@ -141,7 +141,7 @@ func TestHarnessFailuresDoNotHideInvalidRuns(t *testing.T) {
 		Problems: []failure.Problem{
 			{Checker: "linearizability", Class: "stale read", Outcome: failure.Invalid}}})
 	first, _, _ := strings.Cut(written(t, s.WriteAnnotations), "\n")
-	if !strings.HasPrefix(first, "::error title=INVALID%3A stale read::the one") {
+	if !strings.HasPrefix(first, "::error title=INVALID%3A stale read::") {
 		t.Errorf("the first annotation is %q", first)
 	}
 }

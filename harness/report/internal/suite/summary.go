@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/night"
 	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
@@ -30,27 +30,29 @@ func (s *Suite) writeSummary(w io.Writer, b *summary) error {
 	b.markup("### ")
 	verdict := s.Judge()
 	b.line(s.describe() + ": " + verdict.String())
+	b.markup("\n")
+	b.line(s.headline(verdict))
 	if news := s.NewsLine(); news != "" {
 		b.markup("\n") // a paragraph, which a terminal shows on the next line
 		b.line(news)
 	}
-	for _, doubt := range s.Results().Doubts() {
-		b.markup("\n")
-		b.line(doubt)
-	}
 	b.line("")
+	b.nextSteps(s)
+	for _, c := range s.sections() {
+		b.heading(c.Title)
+		for i := range c.Failures {
+			b.failure(&c.Failures[i])
+		}
+	}
 	facts := s.worth(verdict)
 	for _, line := range s.Coverage.Lines(filepath.ToSlash(s.Dir)) {
 		facts = append(facts, render.Fact{"coverage", line})
 	}
-	b.worth(facts)
-	for _, c := range s.sections() {
-		b.markup("#### ")
-		b.line(c.Title)
-		b.markup("\n")
-		for i := range c.Failures {
-			b.failure(&c.Failures[i])
-		}
+	for _, g := range groupWorth(facts) {
+		b.worth(g)
+	}
+	for _, f := range s.failing() {
+		b.accept(&f)
 	}
 	b.runs(s)
 	b.undecided(s)
@@ -102,9 +104,45 @@ func (b *summary) markup(text string) {
 	}
 }
 
-// worth writes the lines of [Suite.worth] as a paragraph.
-func (b *summary) worth(facts []render.Fact) {
-	for _, f := range facts {
+func (b *summary) heading(text string) {
+	b.markup("#### ")
+	b.line(text)
+	b.markup("\n")
+}
+
+// nextSteps writes a numbered list of what to do, the most urgent step first.
+func (b *summary) nextSteps(s *Suite) {
+	var steps [][]string
+	for _, f := range s.actionable() {
+		name := f.displayName()
+		if f.isUnresolved() {
+			name += " (not seen tonight, but may not be fixed)"
+		}
+		steps = append(steps, []string{name, sentence(f.toDo())})
+	}
+	for _, c := range s.changes() {
+		steps = append(steps, slices.Concat([]string{sentence(c.ToDo)}, c.Why, c.Accept))
+	}
+	if len(steps) == 0 {
+		return
+	}
+	b.heading("What to do next")
+	for i, lines := range steps {
+		fmt.Fprintf(b, "%3d. ", i+1)
+		b.line(lines[0])
+		for _, text := range lines[1:] {
+			b.WriteString("     ")
+			b.markup("- ")
+			b.line(text)
+		}
+	}
+	b.line("")
+}
+
+// worth writes lines of [Suite.worth] under their heading.
+func (b *summary) worth(g factGroup) {
+	b.heading(g.Title)
+	for _, f := range g.Facts {
 		if b.markdown {
 			b.WriteString("- **" + f.Name + ":** ")
 		} else {
@@ -112,13 +150,10 @@ func (b *summary) worth(facts []render.Fact) {
 		}
 		b.line(f.Value)
 	}
-	if len(facts) > 0 {
-		b.line("")
-	}
+	b.line("")
 }
 
-// failure writes how often a failure occurred, the example that is the easiest to understand, and
-// what to do next.
+// failure writes how often a failure occurred, and the example that is the easiest to understand.
 func (b *summary) failure(f *Failure) {
 	indent := strings.Repeat(" ", render.RemarkIndent+2)
 	if b.markdown {
@@ -127,7 +162,11 @@ func (b *summary) failure(f *Failure) {
 	} else {
 		fmt.Fprintf(b, "  %-*s", render.RemarkIndent, f.Label())
 	}
-	b.line(f.Name())
+	b.line(f.displayName())
+	if headline := f.tracked().Example.Headline; headline != "" && len(f.Runs) > 0 {
+		b.WriteString(indent)
+		b.line(headline)
+	}
 	b.WriteString(indent)
 	b.line(f.Facts())
 	for _, l := range slices.Concat(f.details(), f.setFacts(), f.planFacts()) {
@@ -137,23 +176,44 @@ func (b *summary) failure(f *Failure) {
 			b.line(l.Value)
 		case l.Name == "known":
 			b.WriteString(indent + "known: " + render.MarkdownWithLinks(l.Value) + "\n")
-		case l.Name == "repeat", l.Name == "close":
-			b.WriteString("\n" + render.Fenced(l.Value, "    ") + "\n")
+		case l == f.command():
+			b.WriteString(indent + l.Name + ":\n\n" + render.Fenced(l.Value, "    ") + "\n")
 		default:
 			b.WriteString(indent)
 			b.line(l.Name + ": " + l.Value)
 		}
 	}
-	b.entry(f.entry(), indent)
 	b.WriteString("\n")
 }
 
+// accept writes how to accept a failure without a fix. Markdown folds it away.
+func (b *summary) accept(f *Failure) {
+	command, entry := f.closeCommand(), f.entry()
+	if command == "" && len(entry) == 0 {
+		return
+	}
+	b.markup("<details><summary>Accept a failure without a fix</summary>\n\n")
+	b.line("If you will not fix it now: " + f.displayName())
+	switch {
+	case command == "":
+	case b.markdown:
+		b.WriteString("\nTo close it:\n\n" + render.Fenced(command, ""))
+	default:
+		b.WriteString("  close  ")
+		b.line(command)
+	}
+	b.entry(entry)
+	b.markup("\n</details>\n")
+	b.line("")
+}
+
 // entry writes the entry of a known issue so that a copy of it has the right indentation.
-func (b *summary) entry(lines []string, indent string) {
+func (b *summary) entry(lines []string) {
 	if len(lines) == 0 {
 		return
 	}
-	b.WriteString(indent)
+	b.markup("\n")
+	b.WriteString("  ")
 	b.line(entryHeading)
 	if b.markdown {
 		b.WriteString("\n" + render.FencedLines(lines, "yaml", ""))
@@ -172,7 +232,7 @@ func (b *summary) undecided(s *Suite) {
 				b.line("")
 			}
 			b.markup("- ")
-			b.line(l.Name + ": " + text)
+			b.line(l.DisplayName() + ": " + text)
 		}
 	}
 }
@@ -180,20 +240,24 @@ func (b *summary) undecided(s *Suite) {
 // details describes an example of each new symptom, and an example of the failure.
 func (f *Failure) details() []render.Fact {
 	if len(f.Runs) == 0 {
-		return nil
+		return render.WithValues([]render.Fact{{"earlier", f.tracked().Example.Headline}, f.command()})
 	}
 	var fresh []render.Fact
 	for _, n := range f.tracked().NewSymptoms {
 		fresh = append(fresh,
-			render.Fact{"new", n.Run + render.Prefixed(": ", phrase.Truncate(n.Text, 200))},
+			render.Fact{"new", describeExample(n.Run, n.Example)},
 			render.Fact{"look", showCommand(n.Dir)})
 	}
 	return render.WithValues(append(fresh, []render.Fact{
-		{"known", f.Known}, {"example", f.Runs[0] + render.Prefixed(": ", phrase.Truncate(f.Text, 200))},
-		{"repeat", cmp.Or(f.Replay, f.Repeat)}, {"look", showCommand(f.Dir)},
+		{"known", f.Known}, {"example", f.Runs[0]}, f.command(), {"look", showCommand(f.Dir)},
 		{"report", f.bugReport(f.Dir)}, {"others", render.List(f.Examples())},
-		{"also", phrase.Truncate(strings.Join(f.Also, "; "), 400)},
+		{"also", render.ListFirst(f.Also, 8)},
 	}...))
+}
+
+// describeExample says what a run observed.
+func describeExample(run string, e night.Example) string {
+	return run + ": " + cmp.Or(e.Headline, e.Name)
 }
 
 // runs writes a row for each [line], the worst first.
@@ -203,17 +267,13 @@ func (b *summary) runs(s *Suite) {
 	nights := s.latestNights()
 	for _, r := range s.worstFirst() {
 		signs := ""
-		for _, c := range cellsOf(nights, r.Group) {
+		for _, c := range cellsOf(nights, r) {
 			signs += c.Sign
 		}
 		if len(nights) == 1 {
 			signs = "" // the verdict says the same
 		}
-		why := brief(r)
-		if b.markdown && r.Anomaly != "" { // there is room for all reasons
-			why += "; " + phrase.Truncate(strings.Join(r.Why, "; "), 300)
-		}
-		render.AddRow(&t, r.Outcome, r.Name, signs, r.Ops, r.Faults, r.Dir, why)
+		render.AddRow(&t, r.ShownOutcome(), r.DisplayName(), signs, r.Ops, r.Faults, r.Dir, brief(r))
 	}
 	if len(nights) > 1 {
 		b.line("Nights, tonight on the right: ✓ valid, ✗ invalid, ? unknown, ! failed, = known, " +

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/tested"
 )
 
@@ -25,8 +26,8 @@ const (
 )
 
 // worth returns the lines that say what the night has tested, and what it has not. Each system has
-// its own lines, since a snapshot in one system says nothing about another. A red night lists only
-// its controls, so that its failures stay at the top.
+// its own lines, since a snapshot in one system says nothing about another. A red night rules out
+// nothing.
 func (s *Suite) worth(verdict failure.Outcome) (facts []render.Fact) {
 	var systems []string
 	for i := range s.Runs {
@@ -37,10 +38,10 @@ func (s *Suite) worth(verdict failure.Outcome) (facts []render.Fact) {
 	}
 	byLabel := map[string][]render.Reason{}
 	for _, system := range systems {
-		own := s.controlFacts(system)
 		sum := s.sumTested(system)
+		own := slices.Concat(sum.facts(), sum.service.facts(), s.controlFacts(system))
 		if verdict != failure.Invalid && verdict != failure.Failed {
-			own = slices.Concat(s.ruledOutFacts(system), sum.facts(), sum.service.facts(), own)
+			own = append(own, s.ruledOutFacts(system)...)
 		}
 		for _, f := range render.WithValues(own) {
 			byLabel[f.Name] = render.ByReason(byLabel[f.Name], f.Value, system)
@@ -58,6 +59,25 @@ func (s *Suite) worth(verdict failure.Outcome) (facts []render.Fact) {
 	return facts
 }
 
+// factGroup is a list of facts with a heading.
+type factGroup struct {
+	Title string
+	Facts []render.Fact
+}
+
+// groupWorth divides the lines of [Suite.worth] into what was tested and what was not.
+func groupWorth(facts []render.Fact) []factGroup {
+	groups := []factGroup{{Title: "What this night tested"}, {Title: "What this night did not test"}}
+	for _, f := range facts {
+		g := &groups[0]
+		if f.Name == neverHappened || f.Name == notSeen || f.Name == notChecked {
+			g = &groups[1]
+		}
+		g.Facts = append(g.Facts, f)
+	}
+	return slices.DeleteFunc(groups, func(g factGroup) bool { return len(g.Facts) == 0 })
+}
+
 // ruledOutFacts says which bugs the search of a system would have found, if it is enough evidence.
 func (s *Suite) ruledOutFacts(system string) (facts []render.Fact) {
 	for _, l := range s.Results().Lines() {
@@ -70,13 +90,15 @@ func (s *Suite) ruledOutFacts(system string) (facts []render.Fact) {
 
 // testedSum is the sum of what the runs of one system tested.
 type testedSum struct {
-	startedNodes bool // some run was not on a running cluster
+	faults map[string]string // see [night.Faults]; nil if not known
 
 	made, counted int            // runs that were made, and those with a verdict and counts
 	events        map[string]int // by kind
 	watched       map[string]int // the runs that could show each kind
 	relaxed       map[string]int // the runs with each relaxed promise, by its description
-	searched      int            // the runs that a search generated
+	hasSearch     bool
+	searched      int // the runs that a search generated
+	unmeasured    int // the runs that do not say for how long availability was checked
 	service       serviceSum
 	traced        bool
 	sharded       bool
@@ -85,14 +107,15 @@ type testedSum struct {
 // sumTested sums the runs of a system. It ignores the events of runs without a verdict, which prove
 // nothing.
 func (s *Suite) sumTested(system string) *testedSum {
-	sum := &testedSum{events: map[string]int{}, watched: map[string]int{}, relaxed: map[string]int{}}
+	sum := &testedSum{events: map[string]int{}, watched: map[string]int{}, relaxed: map[string]int{},
+		faults: s.Faults[system]}
 	for i := range s.Runs {
 		r := &s.Runs[i]
+		sum.hasSearch = sum.hasSearch || r.System == system && r.Search
 		if r.System != system || r.Outcome == failure.NotRun {
 			continue
 		}
 		sum.made++
-		sum.startedNodes = sum.startedNodes || !r.Attached
 		if r.Search {
 			sum.searched++
 		}
@@ -105,7 +128,9 @@ func (s *Suite) sumTested(system string) *testedSum {
 
 func (t *testedSum) add(run *tested.Tested) {
 	t.counted++
-	t.service.add(run.Service)
+	if t.service.add(run.Service); run.Service.Worked == 0 {
+		t.unmeasured++
+	}
 	t.traced = t.traced || run.Traced
 	for kind, n := range run.Counts {
 		t.events[kind] += n
@@ -148,6 +173,10 @@ func (t *testedSum) facts() (facts []render.Fact) {
 				render.Fact{neverHappened, k.never + t.share(t.watched[k.key]) + "; " + k.advice})
 		}
 	}
+	if t.unmeasured > 0 {
+		facts = append(facts, render.Fact{notSeen, fmt.Sprintf("availability in %d of %s; a run that "+
+			"ends early does not measure it", t.unmeasured, phrase.Count(t.counted, "run"))})
+	}
 	for _, text := range collect.SortedKeys(t.relaxed) {
 		if n := t.relaxed[text]; n < t.counted {
 			text += fmt.Sprintf(" (in %d of %d runs)", n, t.counted)
@@ -173,34 +202,46 @@ type eventKind struct {
 	unseen        string // if they would not
 }
 
-// adviceFor returns advice on how to make a night inject a fault. key is what the fault needs in a
-// system file, or "". A search chooses its faults at random, so it may only need more time.
-func (t *testedSum) adviceFor(fault, key string) string {
-	if !t.startedNodes && key != "" { // disks and members
-		return "that needs nodes that raftcheck starts itself"
+// obstacle says why no run could have any of the faults, and what to do. It returns "" if one of
+// them was enabled.
+func (t *testedSum) obstacle(faults ...string) string {
+	if t.faults == nil {
+		return "that needs the fault " + faults[0]
 	}
-	advice := "add " + fault + " to the faults"
-	if t.searched > 0 {
-		advice = fmt.Sprintf("the search made %d %s: raise the budget, and do not leave out %s",
-			t.searched, render.Plural(t.searched, "run"), fault)
-	}
-	if key != "" {
-		advice += " (the system file must have " + key + ")"
+	advice := t.faults[faults[0]]
+	for _, fault := range slices.Backward(faults) {
+		if whyNot, ok := t.faults[fault]; !ok {
+			advice = "add " + fault + " to the faults"
+		} else if whyNot == "" {
+			return ""
+		}
 	}
 	return advice
 }
 
+// adviceFor says how to get an event that each of the faults can cause.
+func (t *testedSum) adviceFor(faults ...string) string {
+	if obstacle := t.obstacle(faults...); obstacle != "" {
+		return obstacle
+	}
+	if t.hasSearch {
+		return "a fault for it is enabled, but the search made " + phrase.Count(t.searched, "run") +
+			": raise the budget"
+	}
+	return "a fault for it is enabled: raise time_limit or fault_duration, or add seeds"
+}
+
 // kinds returns the kinds of event, with the advice that fits these runs.
 func (t *testedSum) kinds() []eventKind {
-	moreSnapshots := "configure the store to take snapshots and compact its log sooner; " +
-		t.adviceFor(faultname.Kill, "")
+	moreSnapshots := "configure the store to take snapshots and compact its log sooner" +
+		render.Prefixed("; ", t.obstacle(faultname.Kill))
 	power := eventKind{key: runreport.LossyPowerFailures, noun: "power failure",
 		rest: " that dropped unsynced bytes", never: "no power failure was injected",
-		advice: t.adviceFor(faultname.DiskPower, "node.data")}
+		advice: t.adviceFor(faultname.DiskPower, faultname.DiskTorn)}
 	if t.events[runreport.PowerFailures] > 0 {
 		power.never = "no power failure dropped unsynced bytes"
-		power.advice = "check that the store writes below node.data; " +
-			t.adviceFor(faultname.DiskTorn, "")
+		power.advice = "check that the store writes below node.data" +
+			render.Prefixed("; ", t.obstacle(faultname.DiskTorn))
 	}
 	snapshots := eventKind{key: runreport.Snapshots, noun: "snapshot", rest: " received",
 		never: "no node ever received a snapshot", advice: moreSnapshots,
@@ -218,14 +259,15 @@ func (t *testedSum) kinds() []eventKind {
 	return []eventKind{
 		{key: runreport.Successes, noun: "successful operation", rest: " checked"},
 		{key: runreport.Elections, noun: "election",
-			never: "no new leader was seen", advice: t.adviceFor(faultname.PartitionLeader, ""),
+			never: "no new leader was seen", advice: t.adviceFor(faultname.PartitionLeader),
 			unseen: elections},
 		{key: runreport.Restarts, noun: "restart",
-			never: "no node was seen to restart", advice: t.adviceFor(faultname.Kill, "")},
+			never: "no node was seen to restart", advice: t.adviceFor(faultname.Kill, faultname.KillAll)},
 		power, snapshots,
 		{key: runreport.MemberChanges, noun: "membership change",
-			never:  "no fault changed the membership",
-			advice: t.adviceFor("membership", "members")},
+			never: "no fault changed the membership",
+			advice: t.adviceFor(faultname.MembershipAdd, faultname.MembershipRemove,
+				faultname.MembershipSwap, faultname.MembershipRotate)},
 		{key: runreport.CrashStates, noun: "crash state", rest: " recovered"},
 	}
 }

@@ -27,9 +27,6 @@ func TestANightSaysWhatItIsWorth(t *testing.T) {
 	none, one, old := snapshots("a", valid, 0), snapshots("a", valid, 1), countedRow("a", valid, nil)
 	blind := countedRow("a", valid, map[string]int{"power_failures": 1, "lossy_power_failures": 0})
 	blind.Tested.Reads, blind.Tested.Waived = "eventual", []string{"conduct"}
-	drawn := countedRow("a", valid, map[string]int{"lossy_power_failures": 0})
-	listed := drawn
-	drawn.Search = true
 	for _, c := range []struct {
 		name      string
 		runs      []SuiteRun
@@ -38,8 +35,6 @@ func TestANightSaysWhatItIsWorth(t *testing.T) {
 		{"counts add up", []SuiteRun{none, one},
 			"10 successful operations checked, 1 snapshot received", "never happened"},
 		{"never", []SuiteRun{none}, "no node ever received a snapshot; conf", "whether a node"},
-		{"a search needs time", []SuiteRun{drawn}, "made 1 run: raise the budget", "to the faults"},
-		{"a list needs the fault", []SuiteRun{listed}, "disk-power to the faults", "the search"},
 		{"unseen is not never", []SuiteRun{blind}, "events.patterns.installing", "no node ever"},
 		{"harmless power failures", []SuiteRun{blind}, "writes below node.data", "was injected"},
 		{"old rows claim nothing", []SuiteRun{old}, "1 valid", "happened"},
@@ -67,6 +62,45 @@ func TestANightSaysWhatItIsWorth(t *testing.T) {
 	}
 }
 
+func TestAdviceFitsTheSettings(t *testing.T) {
+	const noDisk = "the system file lacks node.data"
+	for _, c := range []struct {
+		name      string
+		faults    map[string]string
+		search    bool
+		want, not string
+	}{
+		{"not enabled", map[string]string{"pause": ""}, true, "add disk-power to the faults", "budget"},
+		{"unsupported", map[string]string{"disk-power": noDisk, "disk-torn": noDisk}, true, noDisk,
+			"budget"},
+		{"too few runs", map[string]string{"disk-power": ""}, true, "1 run: raise the budget", "add disk"},
+		{"too short runs", map[string]string{"disk-torn": ""}, false, "raise time_limit", "budget"},
+		{"kill is there", map[string]string{"kill": ""}, false, "compact its log sooner", "add kill"},
+		{"an earlier release", nil, true, "needs the fault disk-power", "add "},
+	} {
+		r := countedRow("a", failure.Valid, map[string]int{"lossy_power_failures": 0, "snapshots": 0})
+		r.Search = c.search
+		s, err := Merge([]*Suite{{Shard: "1/2", Runs: []SuiteRun{r}},
+			{Shard: "2/2", Faults: night.Faults{"a": c.faults}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := factLines(s.worth(failure.Valid)...)
+		if !strings.Contains(got, c.want) || strings.Contains(got, c.not) {
+			t.Errorf("%s: got%s\nwant %q and not %q", c.name, got, c.want, c.not)
+		}
+	}
+}
+
+func TestARedNightSaysWhatItCheckedButRulesOutNothing(t *testing.T) {
+	s := searchNights(t, "v1 20*ok stale_read")
+	s.Runs[0].Tested = &tested.Tested{Service: tested.Service{Worked: 4, Checked: 1}}
+	got := written(t, s.WriteText)
+	if !strings.Contains(got, "checked for 25 % of the time") || strings.Contains(got, ruledOut) {
+		t.Errorf("got\n%s", got)
+	}
+}
+
 func TestAMissedOrUndecidedControlMakesANightUnknown(t *testing.T) {
 	began := time.Date(2026, 3, 2, 0, 0, 0, 0, time.UTC)
 	const passed, skipped = `errors="0" skipped="0"`, `errors="0" skipped="1"`
@@ -79,11 +113,11 @@ func TestAMissedOrUndecidedControlMakesANightUnknown(t *testing.T) {
 		{night.ControlNoticed, false, failure.Valid, "controls noticed   crash (2026-03-01)", passed},
 		{night.ControlAllowed, false, failure.Valid, "control crash is allowed: <why>", skipped},
 		{night.ControlNotPossible, false, failure.Valid, "crash (not possible: <why>", skipped},
-		{night.ControlUndecided, false, failure.Unknown, "controls without a result: crash", `errors="1"`},
+		{night.ControlUndecided, false, failure.Unknown, "no result yet: crash", `errors="1"`},
 		{night.ControlUndecided, true, failure.Valid, "be seen  control crash (undecided", skipped},
 		{night.ControlMissed, true, failure.Valid, "crash (missed and accepted: <why>", skipped},
 		{night.ControlMissed, false, failure.Unknown,
-			"<why>. To do: edit. To accept the miss, set controls: {accept: [crash]}", `errors="1"`},
+			"<why>\n     To accept the miss, set controls: {accept: [crash]}", `errors="1"`},
 	} {
 		runs := []SuiteRun{countedRow("a", failure.Valid, nil)}
 		s, err := Merge([]*Suite{{Shard: "2/2", Began: began, Runs: runs},
