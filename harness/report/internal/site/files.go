@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/webpage"
 )
 
-// siteFiles are the files of a run or a suite that the site serves, with their types. The browser
-// runs no scripts in them except in the pages of [sitePolicies].
+// siteFiles are the files of a run, a suite or a gate that the site serves, with their types. The
+// browser runs no scripts in them except in the pages of [sitePolicies].
 var siteFiles = map[string]string{
 	"report.html": "text/html; charset=utf-8",
 	"report.json": "application/json", "verdict.json": "application/json",
@@ -24,7 +24,7 @@ var siteFiles = map[string]string{
 	"raftcheck.log": "text/plain; charset=utf-8", "history.jsonl": "text/plain; charset=utf-8",
 	"violation.svg": "image/svg+xml", "porcupine.html": "text/html; charset=utf-8",
 	"index.html": "text/html; charset=utf-8", "summary.md": "text/plain; charset=utf-8",
-	suiteFile: "application/json",
+	suiteFile: "application/json", gateFile: "application/json",
 }
 
 // suiteFile is the file that marks the folder of a suite.
@@ -61,8 +61,10 @@ func (s Site) file(w http.ResponseWriter, req *http.Request) {
 	name := req.PathValue("file")
 	if name == "" {
 		name = "report.html"
-		if _, err := fs.Stat(s.Store, path.Join(req.PathValue("id"), suiteFile)); err == nil {
-			name = "index.html"
+		for _, marker := range []string{suiteFile, gateFile} {
+			if _, err := fs.Stat(s.Store, path.Join(req.PathValue("id"), marker)); err == nil {
+				name = "index.html"
+			}
 		}
 	}
 	kind, ok := siteFiles[name]

@@ -56,3 +56,19 @@ func TestANightMayRunOnlyTheCopyScript(t *testing.T) {
 		t.Errorf("got the policy %q, want %q in it", got, want)
 	}
 }
+
+func TestGatesAreListedAndServed(t *testing.T) {
+	store := fstest.MapFS{"compare/index.html": {Data: []byte("the page")},
+		"compare/compare.json": {
+			Data: []byte(`{"verdict":"worse","decision":"DO NOT SHIP","reason":"<b>"}`)},
+		"earlier/compare.json": {Data: []byte(`{"verdict":"no worse"}`)}}
+	for _, c := range []struct{ path, want string }{
+		{"/", `DO NOT SHIP</span> <a href="/compare/">`}, {"/", "&lt;b&gt;"},
+		{"/", `no worse</span> <a href="/earlier/summary.md">`},
+		{"/compare/", "the page"}, {"/compare/compare.json", `"worse"`},
+	} {
+		if got := get(t, store, c.path).Body.String(); !strings.Contains(got, c.want) {
+			t.Errorf("%s lacks %q", c.path, c.want)
+		}
+	}
+}

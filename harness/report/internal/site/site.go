@@ -105,6 +105,7 @@ type sitePage struct {
 	// of a suite.
 	Suites []siteSuite
 	Nights *suite.NightTable
+	Gates  []siteGate
 }
 
 // rateBar is the throughput of a run, in percent of the highest throughput.
@@ -154,7 +155,7 @@ func (s Site) list(w http.ResponseWriter, req *http.Request) {
 	if days := daysOf(runs); days != nil {
 		p.Nights = suite.NewNightTable(days)
 	}
-	p.Suites = s.suites()
+	p.Suites, p.Gates = s.suites(), s.gates()
 	p.Cut = max(len(runs)-siteRuns, 0)
 	p.Runs = runs[:len(runs)-p.Cut]
 	s.page(w, req, siteHTML, p)
