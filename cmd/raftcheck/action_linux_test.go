@@ -170,8 +170,8 @@ func TestActionUploadsOnlyTheReportsAndTheirRuns(t *testing.T) {
 	files := fstest.MapFS{"r/" + linked: {}, "r/controls/" + linked: {}, "r/" + old: {},
 		"r/scenarios.json": {}, "r/suite/plans/a.yaml": {}, "r/suite/suite.json": {Data: []byte(old)},
 		"r/suite/index.html":     {Data: []byte(`"../` + linked + `#a" "../controls/` + linked)},
-		"r/compare/compare.json": {Data: []byte(old)},
-		"my site/index.html":     {Data: []byte(linked)}, "my site/own.css": {},
+		"r/compare/compare.json": {Data: []byte(old)}, "r/compare/index.html": {},
+		"my site/index.html": {Data: []byte(linked)}, "my site/own.css": {},
 		"my site/coverage/own.out": {}, "r/compare/coverage/raftcheck-coverage.json": {}}
 	for _, c := range []struct {
 		inputs map[string]string
@@ -180,7 +180,7 @@ func TestActionUploadsOnlyTheReportsAndTheirRuns(t *testing.T) {
 		{map[string]string{"suite": "a"}, []string{linked, "controls/" + linked, "suite/index.html",
 			"suite/plans/a.yaml", "suite/suite.json"}},
 		{map[string]string{"old": "a", "new": "b"}, []string{old, "compare/compare.json",
-			"compare/coverage/raftcheck-coverage.json"}},
+			"compare/coverage/raftcheck-coverage.json", "compare/index.html"}},
 		{map[string]string{"suite": "a", "args": "--out\nmy site"},
 			[]string{"my site/index.html", "r/" + linked}},
 		{map[string]string{"suite": "a", "args": "--out=none"}, nil},

@@ -33,9 +33,14 @@ func BudgetAdvice(budget time.Duration, done, needed int) string {
 	if done == 0 || budget <= 0 {
 		return "use a larger --budget"
 	}
+	return fmt.Sprintf("--budget %.0fm should be enough", BudgetFor(budget, done, needed).Minutes())
+}
+
+// BudgetFor returns the budget that [BudgetAdvice] names, in whole minutes. done must be positive.
+func BudgetFor(budget time.Duration, done, needed int) time.Duration {
 	const margin = 1.25
 	minutes := math.Ceil(budget.Minutes() * margin * float64(max(needed, done)) / float64(done))
-	return fmt.Sprintf("--budget %.0fm should be enough", minutes)
+	return time.Duration(minutes) * time.Minute
 }
 
 // RuledOut says which failure rate is ruled out by a search whose runs showed no failure.

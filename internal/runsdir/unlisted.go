@@ -15,7 +15,7 @@ import (
 // exact, since the directory and its folders may have sources too.
 var usualPatterns = []string{
 	"hunt.json", "reports.json", "scenarios.json", "crash-states.json", BisectionPattern,
-	"compare/compare.json", "compare/junit.xml", "compare/summary.md",
+	"compare/compare.json", "compare/junit.xml", "compare/summary.md", "compare/index.html",
 	"controls/controls.json", "controls/junit.xml",
 	"replays/" + runGlob + ".json", "replays/history-*.json",
 }

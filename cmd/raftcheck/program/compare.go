@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,12 +29,13 @@ ship. Without --search, run the same plans on both builds.
 
 Each failure of NEW is replayed on both builds until a sequential test decides that the
 failure is new, more frequent, or present in both builds. If time runs out first, the
-failure is reported as too rare to tell.
+failure stays undecided, and NEW is not cleared.
 
 Then speed is compared; --search uses short runs without faults for this. NEW
 counts as slower if Wilcoxon's signed-rank test is significant at 5 %, over all metrics
 together. It counts as no slower only if the upper confidence bound of the slowdown is
-within the tolerance. Throughput cannot exceed --rate; to compare capacity, set a rate
+within the margin: 25 %, or --tolerance if that is set. While a build keeps up, its
+throughput is --rate plus the reads that raftcheck adds; to compare capacity, set a rate
 that neither build can reach.
 
 Failover is compared in further pairs, which kill and isolate the leader and restart a
@@ -43,7 +45,7 @@ shown to stop for less than twice as long as in OLD.
 Exit code 0 if NEW is no worse; 1 if a failure is new, is more frequent or has returned,
 or if NEW is slower by more than --tolerance; 2 if there were too few runs to tell; 130,
 254 and 255 as for other commands. The results are written to the directory compare in
---runs-dir: compare.json, junit.xml and summary.md.`
+--runs-dir: the page index.html, compare.json, junit.xml and summary.md.`
 
 func compareCmd() *cobra.Command {
 	cfg := config.Default()
@@ -59,6 +61,8 @@ func compareCmd() *cobra.Command {
 			"  raftcheck compare store:1.4 store:1.5 --pairs 20 --faults partition,kill --json",
 		Args: wantArgs(2, "raftcheck compare bin/old bin/new", "compare requires two builds"),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			opts.Arguments = settings.Given(cmd.Flags(), "budget", "pairs", "system-option")
+			opts.SystemOptions = maps.Clone(cfg.SystemOptions)
 			if opts.Search {
 				useSearchDefaults(&cfg, cmd.Flags())
 			}

@@ -24,8 +24,8 @@ func serveCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "serve",
 		Short: "Show all runs in a browser",
-		Long: "Serve a web page with all saved runs until interrupted. Only this machine can\n" +
-			"open it, unless --listen names an address that others can reach.",
+		Long: "Serve a web page with all saved runs, nights and comparisons until interrupted.\n" +
+			"Only this machine can open it, unless --listen names an address that others can reach.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			root, err := os.OpenRoot(runsDir)
 			if err != nil {

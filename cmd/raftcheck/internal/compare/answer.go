@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
@@ -29,6 +30,10 @@ type answer struct {
 
 	// parts has the result of each part of the comparison that was made, for JUnit.
 	parts []report.Case
+	// search and upgrade say whether these parts had enough runs.
+	search, upgrade report.Case
+	// stopped describes an interrupt or an error, or is "".
+	stopped string
 }
 
 // result evaluates the runs.
@@ -39,9 +44,15 @@ func (g *gate) result(interrupted bool) *answer {
 		Regressions: g.files, Notes: append(g.findings.notesOnOld(), g.notes...)}
 	speed, slower := a.Verdict, a.whatIsWorse()
 	if a.Worse = nil; interrupted {
-		a.Open = append(a.Open, "the comparison was interrupted")
+		a.stopped = "the comparison was interrupted"
+		a.object(interruption(g.opts))
 	} else if g.trouble != nil {
-		a.Open = append(a.Open, firstLine(g.trouble))
+		a.stopped = firstLine(g.trouble)
+		a.object(objection{reason: "An error kept raftcheck from completing its work: " + a.stopped,
+			advice: "Correct the error, then compare the builds again."})
+	}
+	if a.stopped != "" {
+		a.Open = append(a.Open, a.stopped)
 	}
 	for _, f := range g.findings.inNew() {
 		// A reason for no verdict may have seemed frequent only in the first runs.
@@ -49,14 +60,21 @@ func (g *gate) result(interrupted bool) *answer {
 			a.Failures = append(a.Failures, g.describe(f))
 		}
 	}
-	a.addFailures()
-	a.addRuns(searched, g.neededRuns(), g.opts.Budget)
 	failover := g.failover.result(g.opts)
+	if g.isWorse() || speed == worse || failover.Verdict == worse {
+		a.Verdict = worse // the parts below then advise no larger budget
+	}
+	a.addFailures(g.opts)
+	a.addRuns(searched, g.neededRuns(), g.opts)
+	advice, needs := g.speedAdvice(a.comparison)
+	a.objectToFigures(speed, needs, failover, g.opts)
 	switch {
 	case failover.Verdict == worse:
 		a.add("failover", report.RunInvalid, failover.text)
 	case failover.Verdict == noWorse:
 		a.add("failover", report.RunValid, failover.text)
+	case failover.Verdict == tooFew && len(a.Worse) == 0 && speed == worse:
+		a.add("failover", report.RunUnknown, "failover is undecided: "+failover.whyOpen)
 	case failover.Verdict == tooFew && len(a.Worse) == 0:
 		a.add("failover", report.RunUnknown, failover.text)
 	}
@@ -66,8 +84,7 @@ func (g *gate) result(interrupted bool) *answer {
 	case speed == noWorse:
 		a.add("speed", report.RunValid, "speed: "+a.speedText())
 	case len(a.Worse) == 0:
-		a.add("speed", report.RunUnknown, "speed is undecided: "+a.whySpeedIsOpen()+" ("+
-			g.speedAdvice(a.comparison)+")")
+		a.add("speed", report.RunUnknown, "speed is undecided: "+a.whySpeedIsOpen()+" ("+advice+")")
 	}
 	a.addFailover(failover)
 	for i, f := range a.Figures {
@@ -92,7 +109,9 @@ func (g *gate) describe(f *finding) failureChange {
 	c := failureChange{Name: f.name, OldShown: old.Failed, OldRuns: old.Runs, NewShown: inNew.Failed,
 		NewRuns: inNew.Runs, Worse: f.pairs.IsWorse(), Origin: f.origin(), Found: f.found,
 		Undecided: f.inconclusive, Run: p.example.Dir, Upgrade: p.cfg.UpgradeTo != "",
-		isReason: f.isReason, whyOpen: f.whyOpen()}
+		isReason: f.isReason, whyOpen: f.whyOpen(), status: f.status(), inUpgrade: f.inUpgrade,
+		DisplayName: f.displayName}
+	c.setExample(p.problem, c.Run)
 	if c.Page = failure.PageOf(c.Run); c.Run != "" && !f.isReason {
 		c.Keep = fmt.Sprintf("raftcheck shrink %s --keep-as %s", shell.Quote(c.Run),
 			shell.Quote(filepath.Join(g.regressionsDir(), regression.NameFor(f.name)+".yaml")))
@@ -123,40 +142,64 @@ func (a *answer) add(name string, outcome report.Outcome, text string) {
 }
 
 // addFailures adds a part for each failure and each regression file.
-func (a *answer) addFailures() {
+func (a *answer) addFailures(opts Options) {
 	outcomes := map[string]report.Outcome{
 		newInBuild: report.RunInvalid, moreFrequent: report.RunInvalid, fileFailed: report.RunInvalid,
 		inBoth: report.RunValid, filePassed: report.RunValid, fileKnown: report.RunValid,
 		tooRare: report.RunUnknown, fileUnfinished: report.RunUnknown}
 	for _, f := range a.Regressions {
 		a.add("regression file "+f.File, outcomes[f.Result], f.text())
+		if outcomes[f.Result] != report.RunValid {
+			a.object(f.objection(opts))
+		}
 	}
 	for _, f := range a.Failures {
 		outcome := outcomes[f.Origin]
 		if f.isReason && f.Worse { // runs without a verdict prove no bug
 			outcome = report.RunUnknown
 		}
-		a.add("failure: "+f.Name, outcome, f.text())
+		a.add("failure: "+f.Name, outcome, a.failureText(f))
+		if outcome != report.RunValid {
+			a.object(f.objection(opts))
+		}
 	}
 }
 
 // addRuns adds the parts that say whether the search and the upgrades had enough runs.
-func (a *answer) addRuns(searched failure.Tally, neededRuns int, budget time.Duration) {
-	add := func(name string, runs failure.Tally, needed int, enough string) {
-		if why := runs.Shortfall(needed, budget); why != "" {
-			a.add(name, report.RunUnknown, name+": "+why)
-		} else {
-			a.add(name, report.RunValid, name+": "+enough)
+func (a *answer) addRuns(searched failure.Tally, neededRuns int, opts Options) {
+	add := func(name, subject string, runs failure.Tally, needed int, enough string) report.Case {
+		c := report.Case{Outcome: report.RunValid, Text: enough}
+		advice := ""
+		if runs.Shortfall(needed, opts.Budget) != "" {
+			c = report.Case{Outcome: report.RunUnknown,
+				Text: runCount{runs.Made(), runs.Decided()}.text()}
+			o := objection{advice: "Find out why the runs had no verdict, for example with raftcheck " +
+				"explore and the same settings. Then compare the builds again."}
+			if 2*runs.Decided() >= runs.Made() {
+				c.Text = fmt.Sprintf("%d of %s had a verdict", runs.Decided(),
+					phrase.Count(needed, "required run"))
+				o.needs = opts.twiceTheBudget()
+				if runs.Decided() > 0 {
+					o.needs.budget = failure.BudgetFor(opts.Budget, runs.Decided(), needed)
+				}
+				if a.Verdict != worse {
+					advice = " (" + failure.BudgetAdvice(opts.Budget, runs.Decided(), needed) + ")"
+				}
+			}
+			o.reason = subject + " incomplete: " + c.Text
+			a.object(o)
 		}
+		a.add(name, c.Outcome, name+": "+c.Text+advice)
+		return c
 	}
 	text := runCount{searched.Made(), searched.Decided()}.text()
 	if searched.Decided() > 0 && searched[failure.Invalid] == 0 {
 		text = searched.RuledOut()
 	}
-	add("search", searched, neededRuns, text)
+	a.search = add("search", "The search for bugs in NEW is", searched, neededRuns, text)
 	if u := a.Upgrades; u.Skipped == "" {
-		add("upgrades", failure.Tally{failure.Valid: u.Decided, failure.Unknown: u.Runs - u.Decided}, 1,
-			u.text())
+		a.upgrade = add("upgrades", "The test of upgrades from OLD to NEW is",
+			failure.Tally{failure.Valid: u.Decided, failure.Unknown: u.Runs - u.Decided}, 1, u.text())
 	} else {
 		a.Notes = append(a.Notes, "Upgrades were not tested: "+u.Skipped)
 	}
@@ -165,21 +208,11 @@ func (a *answer) addRuns(searched failure.Tally, neededRuns int, budget time.Dur
 // conclude sets the verdict, the first line and the evidence.
 func (a *answer) conclude() {
 	a.comparison.conclude()
-	a.Evidence = a.evidence()
-	switch a.Verdict {
-	case worse:
-		a.Answer = headline("DO NOT SHIP: ", a.Worse)
-	case tooFew:
-		a.Answer = headline("NOT CLEARED to ship: ", a.Open)
-	default:
-		a.Answer = "MAY SHIP: NEW is no worse than OLD"
-		if len(a.Failures) > 0 {
-			var shared []string
-			for _, f := range a.Failures {
-				shared = append(shared, f.Name)
-			}
-			a.Answer = headline(a.Answer+". Failing in both builds: ", shared)
-		}
+	a.explain(map[string]string{worse: "DO NOT SHIP", tooFew: "NOT CLEARED to ship",
+		noWorse: "MAY SHIP"})
+	a.Answer, a.Evidence = a.Decision+": "+a.Reason, a.evidence()
+	if more := len(a.decisive()) - 1; more > 0 {
+		a.Answer += " (and " + phrase.Count(more, "more reason") + ")"
 	}
 }
 

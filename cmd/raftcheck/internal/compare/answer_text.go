@@ -9,7 +9,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/failure"
-	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // writeText writes the answer for a terminal.
@@ -18,10 +17,9 @@ func (a *answer) writeText(out io.Writer) {
 	line("%s", a.Answer)
 	line("")
 	line("Evidence: %s.", a.Evidence)
-	line("OLD is %s, NEW is %s; seed %d.", a.Old, a.New, a.Seed)
-	if len(a.Open) > 0 && !slices.ContainsFunc(a.parts,
-		func(c report.Case) bool { return c.Text == a.Open[0] }) { // an interrupt, or an error
-		line("%s", a.Open[0])
+	line("%s; seed %d.", a.buildsText(), a.Seed)
+	if a.stopped != "" {
+		line("%s", a.stopped)
 	}
 	for _, part := range a.parts {
 		if !strings.HasPrefix(part.Name, "failure: ") {
@@ -42,6 +40,9 @@ func (a *answer) writeText(out io.Writer) {
 	if len(a.Figures) > 0 {
 		t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}, Rows: a.figureRows()}
 		fmt.Fprintf(out, "\n%s", t.Text())
+		if a.Pairs > 0 {
+			line("Throughput and latency were measured in runs without faults.")
+		}
 	}
 }
 
@@ -62,11 +63,15 @@ func (a *answer) writeFailures(line func(format string, args ...any)) {
 		line("")
 		for _, f := range a.Failures {
 			if f.Run == first.Run {
-				line("%s", f.text())
+				line("%s", a.failureText(f))
+				if f.Headline != "" && !f.isReason {
+					line("  %s", f.Headline)
+				}
 			}
 		}
 		if first.Page != "" {
 			line("  report:          %s", first.Page)
+			line("  replay:          %s", first.Replay)
 		}
 		if first.Keep != "" {
 			line("  regression file: %s", first.Keep)
@@ -82,31 +87,42 @@ func (a *answer) writeFailures(line func(format string, args ...any)) {
 	}
 }
 
-// text says where a failure comes from, and what shows that.
-func (f failureChange) text() string {
-	name, evidence := f.Name, "no pair of runs was conclusive"
+// failureText says where a failure comes from, and what shows that.
+func (a *answer) failureText(f failureChange) string {
+	evidence := "no pair of runs was conclusive"
+	if f.NewRuns > 0 {
+		evidence = fmt.Sprintf("NEW in %d of %s, OLD in %d", f.NewShown,
+			terminal.Count(f.NewRuns, "pair"), f.OldShown)
+	}
+	if evidence += f.remark(); f.Origin == tooRare && f.whyOpen == "" && a.Verdict != worse {
+		evidence += "; a larger --budget allows more pairs"
+	}
+	return fmt.Sprintf("%s: %s (%s)", f.status, f.title(), evidence)
+}
+
+// title returns the name of the failure, with the circumstances of its example.
+func (f failureChange) title() string {
+	name := f.DisplayName
 	if f.isReason {
 		name = "no verdict, " + name
 	}
 	if f.Upgrade {
 		name += ", in an upgrade"
 	}
-	if f.NewRuns > 0 {
-		evidence = fmt.Sprintf("NEW in %d of %s, OLD in %d", f.NewShown,
-			terminal.Count(f.NewRuns, "pair"), f.OldShown)
-	}
-	if f.OldShown == 0 && f.Origin == moreFrequent {
-		evidence += "; another run of OLD showed it"
-	}
+	return name
+}
+
+// remark returns the end of a sentence about the counts of a failure, or "".
+func (f failureChange) remark() string {
 	switch {
-	case f.Origin == inBoth:
-		evidence += fmt.Sprintf("; NEW fails less than %d times as often as OLD", failure.RateTolerance)
-	case f.Origin == tooRare && f.whyOpen != "":
-		evidence += f.whyOpen
-	case f.Origin == tooRare:
-		evidence += "; a larger --budget allows more pairs"
+	case f.status == moreFrequent && f.OldShown == 0:
+		return "; another run of OLD showed it"
+	case f.status == inBoth:
+		return fmt.Sprintf("; NEW fails less than %d times as often as OLD", failure.RateTolerance)
+	case f.Worse:
+		return ""
 	}
-	return fmt.Sprintf("%s: %s (%s)", f.Origin, name, evidence)
+	return f.whyOpen
 }
 
 // text says how many runs had a verdict.
@@ -177,20 +193,6 @@ func (a *answer) writeJUnit(w io.Writer) error {
 // printLine prints one line that is safe for a terminal, whatever the arguments hold.
 func printLine(out io.Writer, format string, args ...any) {
 	fmt.Fprintln(out, terminal.Sanitize(strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", " ")))
-}
-
-// headline returns a prefix and the first of some reasons, in a line that fits a terminal.
-func headline(prefix string, reasons []string) string {
-	const width = 100
-	more := ""
-	if len(reasons) > 1 {
-		more = fmt.Sprintf("; and %d more", len(reasons)-1)
-	}
-	line := prefix + reasons[0]
-	if short, _, _ := strings.Cut(line, " ("); len(line+more) > width {
-		line = short // a later line has the details
-	}
-	return phrase.Truncate(line, width-len(more)) + more
 }
 
 // firstLine returns an error without the log that may follow it.

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"path/filepath"
 	"reflect"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
@@ -12,6 +14,8 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/shell"
 )
 
 // build is OLD or NEW, with the configuration of its runs.
@@ -20,6 +24,8 @@ type build struct {
 	cfg  config.Config
 	// from has the settings that the file of the build sets.
 	from settings.Places
+	// identity is what the first run of the build has recorded about its program.
+	identity history.Build
 }
 
 // readBuilds parses the arguments that name OLD and NEW. common has the settings that they share.
@@ -51,6 +57,44 @@ func readBuild(name string, common config.Config) (s build, err error) {
 
 // program returns the executable or the image of the build; "" if its settings name neither.
 func (b build) program() string { return cmp.Or(b.cfg.Binary, b.cfg.Image) }
+
+// identify records the program of a build from one of its runs.
+func (c *comparer) identify(side int, p plan, res run.Result) {
+	at := 0
+	if side == newSide && c.isUpgrade(p) {
+		at = 1
+	}
+	b := &c.sides[side].identity
+	if b.Digest == "" && res.Report != nil && at < len(res.Report.Run.Builds) {
+		*b = res.Report.Run.Builds[at]
+		b.Kept = "" // the copy may be removed with the run
+	}
+}
+
+// buildsText names both builds, with their versions and digests.
+func (r *comparison) buildsText() string {
+	describe := func(name string, b history.Build) string {
+		return name + " (" + cmp.Or(b.String(), "digest unknown") + ")"
+	}
+	return "OLD is " + describe(r.Old, r.OldBuild) + ", NEW is " + describe(r.New, r.NewBuild)
+}
+
+// setCommand sets [comparer.command]. It names the source of each secret option, not its value.
+func (c *comparer) setCommand(specs [2]run.Spec) {
+	words := append([]string{"raftcheck compare", shell.Quote(c.sides[oldSide].name),
+		shell.Quote(c.sides[newSide].name)}, c.opts.Arguments...)
+	for _, name := range slices.Sorted(maps.Keys(c.opts.SystemOptions)) {
+		option := map[string]string{name: c.opts.SystemOptions[name]}
+		for _, s := range specs {
+			source := s.Config.SystemOptions[name]
+			if _, isSecret := s.Config.Secrets[source]; isSecret {
+				option[name] = source
+			}
+		}
+		words = append(words, "--system-option", shell.Quote(settings.Options(option)))
+	}
+	c.command = strings.Join(words, " ")
+}
 
 // shareLimits keeps NEW from getting looser limits for outages by declaring slower elections.
 func (c *comparer) shareLimits(specs [2]run.Spec) {

@@ -41,6 +41,10 @@ type Options struct {
 	JSON bool
 	// Fake lists the bugs to enable in NEW, see [config.Config].
 	Fake string
+	// Arguments are the flags of the command line as words for a shell, except for --budget, --pairs
+	// and --system-option. SystemOptions has the values of --system-option, which may be secret.
+	Arguments     []string
+	SystemOptions map[string]string
 
 	// Search searches NEW for failures, which requires a Budget. The fields below belong to it.
 	Search bool
@@ -68,8 +72,8 @@ const resultsDir = "compare"
 // that raftcheck did not write has the name of a result.
 func Retract(storeDir string) error {
 	dir := filepath.Join(storeDir, resultsDir)
-	return cmp.Or(results.Retract(dir, results.ComparisonFile, results.JUnitFile, results.SummaryFile),
-		coverage.Remove(dir))
+	return cmp.Or(results.Retract(dir, results.ComparisonFile, results.JUnitFile, results.SummaryFile,
+		results.PageFile), coverage.Remove(dir))
 }
 
 // comparer runs pairs, and counts what they show. Random pairs measure speed, and replays decide
@@ -78,6 +82,8 @@ type comparer struct {
 	env   run.Env
 	opts  Options
 	sides [2]build
+	// command repeats the comparison, but lacks --budget and --pairs.
+	command string
 	// request returns a run. judge returns what a run has shown, with the known issues applied.
 	// pairEnded receives each pair after it was counted.
 	request   func(config.Config, *nemesis.Schedule) (run.Request, error)
@@ -132,7 +138,7 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 	if err := c.run(ctx); err != nil {
 		return err
 	}
-	r := c.result()
+	r := c.result(ctx.Err() != nil)
 	err = publish(env, r, cfg.Store, opts)
 	switch {
 	case ctx.Err() != nil:
@@ -159,6 +165,7 @@ type document interface {
 	writeText(io.Writer)
 	writeJUnit(io.Writer) error
 	writeMarkdown(io.Writer) error
+	page(Options) *page
 }
 
 // publish prints a result, and writes it to the runs directory.
@@ -169,10 +176,17 @@ func publish(env run.Env, r document, store string, opts Options) (err error) {
 		r.writeText(env.Stdout)
 	}
 	dir := filepath.Join(store, resultsDir)
-	return errors.Join(err, output.SaveState(filepath.Join(dir, results.ComparisonFile), r),
+	page := filepath.Join(dir, results.PageFile)
+	err = errors.Join(err, output.SaveState(filepath.Join(dir, results.ComparisonFile), r),
+		output.Write(page, func(w io.Writer) error { return r.page(opts).write(w, dir) }),
 		output.Write(filepath.Join(dir, results.JUnitFile), r.writeJUnit),
 		output.Write(filepath.Join(dir, results.SummaryFile), r.writeMarkdown),
 		results.AppendJobSummary(r.writeMarkdown))
+	if err == nil && !opts.JSON {
+		printLine(env.Stdout, "")
+		printLine(env.Stdout, "page: %s", page)
+	}
+	return err
 }
 
 // sideNames are the names of the two builds in texts.

@@ -33,7 +33,7 @@ func TestComparisonWithoutSearch(t *testing.T) {
 		{"quicker", always(taking(2), taking(1)), 0, 0, exit.Valid, 10, "NEW is no worse"},
 		{"slower, within the tolerance", always(taking(1), taking(1.05)), 0, 0, exit.Valid, 10,
 			"NEW is no worse"},
-		{"twice as slow", always(taking(1), taking(2)), 0, 0, exit.Invalid, 10, "latency, median from 1"},
+		{"twice as slow", always(taking(1), taking(2)), 0, 0, exit.Invalid, 10, "median latency from 1"},
 		{"two pairs are too few", always(taking(1), taking(2)), 2, 0, exit.Unknown, 2, "are needed"},
 		{"only NEW fails", always(valid, stale), 0, 0, exit.Invalid, 6, "in 6 of 6 runs (OLD: 0 of 6)"},
 		{"both fail", always(stale, stale), 0, 0, exit.Valid, 23, "NEW is no worse"},
@@ -69,7 +69,7 @@ func TestComparisonFiguresAreConsistent(t *testing.T) {
 	})
 	s.opts.Pairs, s.opts.AllPairs = len(pairs), true
 	text := textOf(s.plain(t))
-	line := regexp.MustCompile(`latency, median +835ms +(\S+) +(\S+) %`).FindStringSubmatch(text)
+	line := regexp.MustCompile(`median latency +835ms +(\S+) +(\S+) %`).FindStringSubmatch(text)
 	if line == nil {
 		t.Fatalf("no median in\n%s", text)
 	}

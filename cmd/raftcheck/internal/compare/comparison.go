@@ -4,6 +4,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // The verdicts of a comparison.
@@ -17,6 +20,12 @@ type comparison struct {
 	Schema int    `json:"schema"`
 	Old    string `json:"old"`
 	New    string `json:"new"`
+	// OldBuild and NewBuild identify the programs; each is zero if no run has recorded it.
+	OldBuild history.Build `json:"old_build,omitzero"`
+	NewBuild history.Build `json:"new_build,omitzero"`
+	// Decision is the verdict as people read it, and Reason the sentence that explains it.
+	Decision string `json:"decision"`
+	Reason   string `json:"reason"`
 	// Pairs counts the plans for which both runs had a verdict, and Undecided the other plans. Needed
 	// is the least number of pairs that can settle speed.
 	Pairs     int `json:"pairs"`
@@ -39,6 +48,10 @@ type comparison struct {
 	Promises []promiseChange `json:"promises"`
 	Figures  []figureChange  `json:"figures"`
 	Failover *failoverResult `json:"failover"`
+
+	objections  []objection
+	underFaults bool   // the pairs that measured speed had faults
+	command     string // see [comparer.command]
 }
 
 // failureChange says in how many runs of each build a failure occurred. One failure may break
@@ -53,6 +66,11 @@ type failureChange struct {
 	Worse bool `json:"worse"`
 	// Page is the report of a run that shows the failure, if possible a run of NEW.
 	Page string `json:"page,omitempty"`
+	// DisplayName is what people read instead of Name. Headline describes the failure in the run of
+	// Page, and Replay is the command that replays that run.
+	DisplayName string `json:"display_name"`
+	Headline    string `json:"headline,omitempty"`
+	Replay      string `json:"replay,omitempty"`
 
 	// The other fields are set after a search, where the counts above are those of replays. Found
 	// counts the other runs that showed the failure, and Undecided the replays that were no evidence.
@@ -66,8 +84,20 @@ type failureChange struct {
 	Keep  string `json:"keep,omitempty"`
 	Entry string `json:"known_entry,omitempty"`
 
-	isReason bool   // see [finding]
-	whyOpen  string // see [finding.whyOpen]
+	isReason, inUpgrade bool   // see [finding]
+	status              string // see [finding.status]
+	whyOpen             string // see [finding.whyOpen]
+}
+
+// setExample records the run in dir, in which p shows the failure. dir is empty if the run was not
+// kept.
+func (f *failureChange) setExample(p failure.Problem, dir string) {
+	if f.Headline = headlineOf(p); p.Failure() == f.Name {
+		f.DisplayName = failure.DisplayName(&p)
+	}
+	if dir != "" {
+		f.Replay = run.ReplayCommand(dir)
+	}
 }
 
 // promiseChange says in how many runs of each build a promise was broken, and in how many runs the

@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 const (
@@ -35,8 +36,10 @@ type failoverResult struct {
 	NotCompared []string `json:"not_compared,omitempty"`
 
 	figures []figureChange
-	text    string // the verdict with its reason
-	futile  bool   // most faults give no measurement, so more pairs would not help
+	skipped []string // NotCompared as people read it
+	whyOpen string   // why the verdict is "too few runs"
+	text    string   // the verdict with its reason
+	futile  bool     // most faults give no measurement, so more pairs would not help
 }
 
 // nextForFailover returns the first run of a pair that measures failover, or nil if none is needed
@@ -61,20 +64,23 @@ func (f *failoverPairs) owns(p plan) bool { return p.schedule != nil && p.schedu
 
 // result compares the outages after each disruption.
 func (f *failoverPairs) result(opts Options) *failoverResult {
-	r := &failoverResult{Verdict: notCompared, Pairs: len(f.ended), NotCompared: f.whatIsSkipped()}
+	r := &failoverResult{Verdict: notCompared, Pairs: len(f.ended)}
+	for _, d := range f.skipped {
+		r.skip(d, d.obstacle)
+	}
 	if f.schedule == nil {
 		return r
 	}
 	level := levelAtLook(significanceLevel/2/float64(len(f.disruptions)), minFailoverPairs, r.Pairs)
-	most, open := 0.0, ""
+	most := 0.0
 	for _, d := range f.disruptions {
 		samples, change := f.samples(d), figureChange{}
 		if len(samples) < minSamples && f.roundsLostToOld(d) >= minSamples {
-			r.NotCompared = append(r.NotCompared, d.figure+": OLD fails before it can be measured")
+			r.skip(d, "OLD fails before it can be measured")
 			continue
 		}
 		if len(samples) > 0 {
-			fig := figure{name: d.figure, format: formatOutage, bound: d.bound}
+			fig := figure{name: d.figure, label: d.label, format: formatOutage, bound: d.bound}
 			change = fig.compare(samples, opts.Tolerance, d.bound.margin(opts.Margin), level)
 			if len(samples) < minSamples {
 				change.Worse, change.Open = false, d.bound != unbounded
@@ -85,10 +91,11 @@ func (f *failoverPairs) result(opts Options) *failoverResult {
 		switch {
 		case d.bound == unbounded, change.Worse:
 		case len(samples) < minSamples:
-			open = fmt.Sprintf("%s: %d of %d samples", d.figure, len(samples), minSamples)
+			r.whyOpen = fmt.Sprintf("the %s was measured %s, but %d measurements are needed", d.label,
+				phrase.Count(len(samples), "time"), minSamples)
 			r.futile = r.futile || r.Pairs >= minFailoverPairs && 2*len(samples) < r.Pairs
 		case change.Open:
-			open = fmt.Sprintf("%s: may be %.0f %% longer", d.figure, 100**change.AtMost)
+			r.whyOpen = change.whyOpen()
 		default:
 			most = max(most, *change.AtMost)
 		}
@@ -96,8 +103,9 @@ func (f *failoverPairs) result(opts Options) *failoverResult {
 	switch longer := (&comparison{Figures: r.figures}).whatIsWorse(); {
 	case longer != "":
 		r.Verdict, r.text = worse, "slower failover: "+longer
-	case open != "":
-		r.Verdict, r.text = tooFew, fmt.Sprintf("failover is undecided: %s (%s)", open, r.remedy(opts))
+	case r.whyOpen != "":
+		r.Verdict, r.text = tooFew, fmt.Sprintf("failover is undecided: %s (%s)", r.whyOpen,
+			r.remedy(opts))
 	case len(r.figures) > 0:
 		r.Verdict, r.text = noWorse, "failover: "+boundText(most, r.Pairs)
 	}
@@ -116,12 +124,21 @@ func (r *failoverResult) remedy(opts Options) string {
 	return "use a larger --budget"
 }
 
-// whatIsSkipped returns [failoverResult.NotCompared].
-func (f *failoverPairs) whatIsSkipped() (all []string) {
-	for _, d := range f.skipped {
-		all = append(all, fmt.Sprintf("%s: %s", d.figure, d.obstacle))
+// needs is [failoverResult.remedy] as values of flags.
+func (r *failoverResult) needs(opts Options) effort {
+	switch {
+	case r.futile, r.Pairs >= MaxPairs:
+		return effort{}
+	case r.Pairs >= opts.Pairs:
+		return effort{pairs: min(max(2*r.Pairs, minFailoverPairs), MaxPairs)}
 	}
-	return all
+	return opts.twiceTheBudget()
+}
+
+// skip records why the outage after a disruption is not compared.
+func (r *failoverResult) skip(d disruption, why string) {
+	r.NotCompared = append(r.NotCompared, d.figure+": "+why)
+	r.skipped = append(r.skipped, d.label+": "+why)
 }
 
 // samples returns the outages of both builds in each round. If a build did not fail over until the
@@ -177,7 +194,7 @@ func formatOutage(seconds float64) string {
 
 // writeSkipped writes a line for each figure that was not compared.
 func (r *failoverResult) writeSkipped(out io.Writer) {
-	for _, text := range r.NotCompared {
+	for _, text := range r.skipped {
 		printLine(out, "Not compared: %s.", text)
 	}
 }

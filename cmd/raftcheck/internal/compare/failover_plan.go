@@ -30,7 +30,8 @@ const (
 
 // disruption is a fault after which the time until writes succeed again is compared.
 type disruption struct {
-	figure, fault string
+	// figure and label are the name and the label of its [figure].
+	figure, label, fault string
 	// targets are hit one after another, and the longest outage counts.
 	targets []nemesis.Target
 	// deposes says that the other nodes must take over while the fault lasts.
@@ -42,6 +43,7 @@ type disruption struct {
 
 // disruptionsOf returns the disruptions for a cluster.
 func disruptionsOf(s *run.Spec) []disruption {
+	const outageAfter = "write outage after "
 	leader := []nemesis.Target{nemesis.Leader}
 	kill := disruption{figure: "write outage, leader killed", fault: faultname.Kill,
 		targets: leader, deposes: true, bound: withinDouble}
@@ -49,6 +51,8 @@ func disruptionsOf(s *run.Spec) []disruption {
 		targets: leader, deposes: true, bound: withinDouble}
 	restart := disruption{figure: "write outage, node restarted", fault: faultname.Kill,
 		targets: []nemesis.Target{nemesis.Follower}}
+	kill.label, isolate.label = outageAfter+"killing the leader", outageAfter+"isolating the leader"
+	restart.label = outageAfter + "restarting a node"
 	switch {
 	case s.Capabilities.Sharded:
 		const why = "writes to other shards hide the failover of a shard"
@@ -56,6 +60,7 @@ func disruptionsOf(s *run.Spec) []disruption {
 	case s.Capabilities.HasPrimary(): // clients need not notice the loss of the voters' leader
 		primary := []nemesis.Target{nemesis.Primary}
 		kill.targets, isolate.targets, isolate.fault = primary, primary, faultname.PartitionHalves
+		kill.label, isolate.label = outageAfter+"killing the primary", outageAfter+"isolating the primary"
 		restart.obstacle = "no fault can target only the standbys of a primary"
 	case topology.Minority(s.Config.Nodes) == 0:
 		const why = "failover needs at least three nodes"
@@ -67,7 +72,8 @@ func disruptionsOf(s *run.Spec) []disruption {
 	case s.Capabilities.Leaderless:
 		const why = "the nodes do not report their leader"
 		isolate.obstacle, restart.obstacle = why, why
-		kill.targets = voters(s) // one of them is the leader
+		kill.targets = voters(s) // if there is a leader, it is one of them
+		kill.label = outageAfter + "killing each voter in turn"
 	}
 	return []disruption{kill, isolate, restart}
 }

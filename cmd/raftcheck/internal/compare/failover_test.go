@@ -39,9 +39,9 @@ func TestFailoverIsComparedWithAndWithoutSearch(t *testing.T) {
 	}{
 		{"the same", nil, taking(nemesis.Leader, s, s), exit.Valid, "failover: at most 0 % slower"},
 		{"three times as long", nil, taking(nemesis.Leader, s, 3*s), exit.Invalid,
-			"leader isolated from 1s to 3s"},
+			"isolating the leader from 1s to 3s"},
 		{"a restart disturbs NEW", nil, taking(nemesis.Follower, 0, s), exit.Invalid,
-			"node restarted from 50ms to 1s"},
+			"restarting a node from 50ms to 1s"},
 		{"ordinary gaps differ", nil, taking(nemesis.Follower, s/100, s/25), exit.Valid, "no worse"},
 		{"only NEW waits for the heal", nil, taking(nemesis.Leader, s, 30*s), exit.Invalid, "to 30s"},
 		{"both wait for the heal", nil, taking(nemesis.Leader, 30*s, 30*s), exit.Unknown,
@@ -51,15 +51,15 @@ func TestFailoverIsComparedWithAndWithoutSearch(t *testing.T) {
 		{"faults miss", nil, always(runtest.Run{FaultsMissed: true}, showing()), exit.Unknown,
 			"failover is undecided"},
 		{"the leader is unknown", func(c *run.Spec) { c.Capabilities.Leaderless = true },
-			taking("n2", s, 3*s), exit.Invalid, "leader killed from 1s to 3s"},
+			taking("n2", s, 3*s), exit.Invalid, "killing each voter in turn from 1s to 3s"},
 		{"a primary that does not vote", func(c *run.Spec) {
 			c.Capabilities.OnlyLeader = true
 			c.Capabilities.Kinds = topology.Kinds[sut.NodeID]{
 				{Name: "etcd", Nodes: []sut.NodeID{"n1", "n2", "n3"}, Votes: true},
 				{Name: "db", Nodes: []sut.NodeID{"n4", "n5"}, Serves: true}}
-		}, taking(nemesis.Primary, s, 3*s), exit.Invalid, "leader killed from 1s to 3s"},
+		}, taking(nemesis.Primary, s, 3*s), exit.Invalid, "killing the primary from 1s to 3s"},
 		{"one node", func(c *run.Spec) { c.Config.Nodes = 1 }, taking("n1", s, 3*s), exit.Invalid,
-			"Not compared: write outage, leader killed: failover needs at least three nodes."},
+			"Not compared: write outage after killing the leader: failover needs at least three nodes."},
 		{"shards", func(c *run.Spec) { c.Capabilities.Sharded = true }, taking(nemesis.Leader, s, 3*s),
 			exit.Valid, "other shards"},
 		{"no faults", func(c *run.Spec) { c.Faults = nil }, taking(nemesis.Leader, s, 3*s), exit.Valid,

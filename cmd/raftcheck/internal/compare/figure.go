@@ -11,11 +11,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/failure"
 )
 
 // figure is a measure of performance that each run has, such as throughput.
 type figure struct {
-	name           string
+	// name identifies the figure in JSON and JUnit. People see label.
+	name, label    string
 	higherIsBetter bool
 	measure        func(*report.Report) float64 // returns 0 if the run has no such figure
 	format         func(float64) string
@@ -40,8 +42,12 @@ func (b bound) margin(margin float64) float64 {
 	return [...]float64{unbounded: math.Inf(1), withinMargin: margin, withinDouble: max(margin, 1)}[b]
 }
 
-// figures returns the figures of speed.
-func figures() []figure {
+// figures returns the figures of speed, for runs with or without faults.
+func figures(underFaults bool) []figure {
+	gap := "longest stall in a run without faults"
+	if underFaults {
+		gap = "longest outage under random faults"
+	}
 	inSeconds := func(measure func(*report.Report) time.Duration) func(*report.Report) float64 {
 		return func(r *report.Report) float64 { return measure(r).Seconds() }
 	}
@@ -50,18 +56,19 @@ func figures() []figure {
 		return time.Duration(x * 1e9).Round(10 * time.Microsecond).String()
 	}
 	return []figure{
-		{"throughput", true, func(r *report.Report) float64 { return r.Figures.Rate }, perSecond,
-			withinMargin},
-		{"latency, median", false, inSeconds(func(r *report.Report) time.Duration {
+		{"throughput", "throughput", true, func(r *report.Report) float64 { return r.Figures.Rate },
+			perSecond, withinMargin},
+		{"latency, median", "median latency", false, inSeconds(func(r *report.Report) time.Duration {
 			return r.Figures.Total.P50
 		}), seconds, withinMargin},
-		{"latency, p99", false, inSeconds(func(r *report.Report) time.Duration {
+		{"latency, p99", "p99 latency", false, inSeconds(func(r *report.Report) time.Duration {
 			return r.Figures.Total.P99
 		}), seconds, withinDouble},
-		{"longest time without a success", false, inSeconds(func(r *report.Report) time.Duration {
-			return r.Figures.Unavailable.Length()
-		}), seconds, unbounded},
-		{"back to work after the last heal", false, inSeconds(recoveryTime), seconds, unbounded},
+		{"longest time without a success", gap, false,
+			inSeconds(func(r *report.Report) time.Duration { return r.Figures.Unavailable.Length() }),
+			seconds, unbounded},
+		{"back to work after the last heal", "recovery time after the last heal", false,
+			inSeconds(recoveryTime), seconds, unbounded},
 	}
 }
 
@@ -105,6 +112,19 @@ type figureChange struct {
 	Runs []string `json:"runs,omitempty"`
 
 	figure
+	measured []sample
+	margin   float64 // see [bound.margin]
+}
+
+func (f *figureChange) hasMargin() bool { return !math.IsInf(f.margin, 0) }
+
+// worstPair returns the reports of [figureChange.Runs].
+func (f *figureChange) worstPair() (links []link) {
+	for side, dir := range f.Runs {
+		links = append(links, link{"Run of " + sideNames[side] + " in the worst pair",
+			failure.PageOf(dir)})
+	}
+	return links
 }
 
 // sample is a measurement on both builds, with the directories of the two runs.
@@ -144,7 +164,7 @@ func (f figure) compare(samples []sample, tolerance, margin, levelPerFigure floa
 	}
 	shift, low, high := stats.Shift(changes, 0.95)
 	c := figureChange{Name: f.name, Old: median(olds), New: median(news), Change: math.Expm1(shift),
-		Chance: stats.SignedRank(slower), Runs: worst, figure: f}
+		Chance: stats.SignedRank(slower), Runs: worst, figure: f, measured: samples, margin: margin}
 	c.Paired = c.Old * (1 + c.Change)
 	if !math.IsInf(low, 0) {
 		c.Low, c.High = new(math.Expm1(low)), new(math.Expm1(high))
@@ -159,9 +179,8 @@ func (f figure) compare(samples []sample, tolerance, margin, levelPerFigure floa
 
 // marginFor returns the largest slowdown that NEW may have for the figure, or infinity if there is
 // no limit. In runs with random faults, tail latency depends on where a fault happens to hit.
-func (f figure) marginFor(pairs [][2]*report.Report, margin float64) float64 {
-	hasFaults := func(p [2]*report.Report) bool { return len(p[newSide].Faults) > 0 }
-	if f.bound == withinDouble && slices.ContainsFunc(pairs, hasFaults) {
+func (f figure) marginFor(underFaults bool, margin float64) float64 {
+	if f.bound == withinDouble && underFaults {
 		return math.Inf(1)
 	}
 	return f.bound.margin(margin)

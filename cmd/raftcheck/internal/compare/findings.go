@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -28,7 +29,8 @@ const (
 // finding is a failure that a build has shown and that is no known issue, or a reason for no
 // verdict that keeps recurring on NEW.
 type finding struct {
-	name string
+	// name identifies the finding, and may be a pattern. People see displayName.
+	name, displayName string
 	// isReason reports that the finding is a reason for no verdict.
 	isReason bool
 	pairs    failure.Pairs
@@ -73,6 +75,43 @@ func (f *finding) origin() string {
 	return tooRare
 }
 
+// status is [finding.origin] as people read it. A failure may be undecided although it is frequent.
+func (f *finding) status() string {
+	switch origin := f.origin(); {
+	case origin != tooRare:
+		return origin
+	case len(f.plans) == 0 && !f.inNewAlone:
+		return onlyInOld
+	case f.pairs.LooksWorse() && f.inOld == nil:
+		return "probably new"
+	case f.pairs.LooksWorse():
+		return "probably more frequent"
+	case f.pairs.Count() < failure.MinRuns || 4*f.pairs.New().Failed >= f.pairs.Count():
+		return "too few pairs to tell"
+	}
+	return tooRare
+}
+
+// problemOf returns the problem by which a run shows a finding, if possible not as a mere symptom.
+func problemOf(evidence failure.Run, target failure.Target) (found failure.Problem) {
+	for _, p := range evidence.Problems {
+		if slices.Contains(target.Names, p.Failure()) {
+			return p
+		}
+		alone := failure.Run{Outcome: evidence.Outcome, Problems: []failure.Problem{p}}
+		if found.Class == "" && target.ShowsIn(alone) {
+			found = p
+		}
+	}
+	return found
+}
+
+// headlineOf returns the headline of a problem, or the first line of its text if it has none.
+func headlineOf(p failure.Problem) string {
+	line, _, _ := strings.Cut(cmp.Or(p.Headline, p.Text), "\n")
+	return line
+}
+
 // plan has everything that is needed to repeat a run. schedule is nil if the settings generate it.
 type plan struct {
 	cfg      config.Config
@@ -86,6 +125,8 @@ type failingPlan struct {
 	target failure.Target
 	// example is a run of NEW that showed the finding. Its Dir is empty if it was not kept.
 	example run.Result
+	// problem is how example, or else the first run with the plan, showed the finding.
+	problem failure.Problem
 	// begun and inProgress count its replays on both builds. inOld and inNew count those in which each
 	// build showed the finding, and inconclusive those in which a run could not have shown it.
 	begun, inProgress, inOld, inNew, inconclusive int
@@ -113,7 +154,8 @@ func (f *finding) addPlan(p plan, res run.Result, evidence failure.Run) (keep bo
 	if untried >= maxUntriedPlans {
 		return false
 	}
-	failing := &failingPlan{plan: p, target: failure.TargetOf(evidence, f.name)}
+	failing := &failingPlan{plan: p, target: failure.TargetOf(evidence, f.name),
+		problem: problemOf(evidence, failure.Named(f.name))}
 	if keep = len(f.plans) < maxExamples; keep {
 		failing.example = res
 	}
@@ -175,9 +217,10 @@ func (f *finding) bestExample() *failingPlan {
 // findings are in the order in which they first showed, on either build.
 type findings []*finding
 
-// named returns the finding with this name, which it adds if needed.
-func (fs *findings) named(name string) *finding {
-	fresh := &finding{name: name, pairs: failure.Pairs{Number: len(*fs) + 1}}
+// named returns the finding with this name, which it adds if needed. evidence shows it.
+func (fs *findings) named(name string, evidence failure.Run) *finding {
+	fresh := &finding{name: name, pairs: failure.Pairs{Number: len(*fs) + 1},
+		displayName: failure.DisplayName(new(problemOf(evidence, failure.Named(name))))}
 	return *collect.FindOrAdd((*[]*finding)(fs), fresh,
 		func(f *finding) bool { return f.name == name })
 }

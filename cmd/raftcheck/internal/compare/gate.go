@@ -130,6 +130,7 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 		}
 	}
 	g.shareLimits(specs)
+	g.setCommand(specs)
 	if s.Space, err = explore.SpaceOf(g.env.Catalog, g.sides[newSide].cfg, g.isFixed); err != nil {
 		return err
 	}
@@ -183,6 +184,7 @@ func (g *gate) searchEnded(r explore.Run) {
 		g.pairOverhead = min(cmp.Or(g.pairOverhead, overhead), overhead)
 	}
 	p := plan{r.Config, r.Plan, r.Doubted}
+	g.identify(newSide, p, r.Result)
 	if !g.trackReason(p, r.Result, r.Evidence) {
 		g.ended(p, r.Result, r.Evidence)
 	}
@@ -199,7 +201,7 @@ func (g *gate) trackReason(p plan, res run.Result, evidence failure.Run) bool {
 	g.reasons[name]++
 	keep := false
 	if g.recurs(name) {
-		f := g.findings.named(name)
+		f := g.findings.named(name, evidence)
 		f.isReason = true
 		keep = g.found(f, p, res, evidence)
 	}
@@ -218,7 +220,7 @@ func (g *gate) recurs(reason string) bool {
 func (g *gate) ended(p plan, res run.Result, evidence failure.Run) {
 	keep := g.noteTrouble(res)
 	for _, name := range evidence.Failures() {
-		keep = g.found(g.findings.named(name), p, res, evidence) || keep
+		keep = g.found(g.findings.named(name, evidence), p, res, evidence) || keep
 	}
 	if !keep {
 		campaign.RemoveRun(res)

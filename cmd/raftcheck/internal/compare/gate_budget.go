@@ -161,11 +161,11 @@ func budgetForSpeed(budget time.Duration, pairs int, overhead time.Duration) tim
 	}
 }
 
-// speedAdvice says what would settle speed.
-func (g *gate) speedAdvice(r *comparison) string {
+// speedAdvice says what would settle speed, in words and as values of flags.
+func (g *gate) speedAdvice(r *comparison) (string, effort) {
 	pairs := r.pairsToSettle()
 	if !r.OutOfBudget || pairs > MaxPairs {
-		return r.remedy()
+		return r.remedy(), r.speedNeeds(0)
 	}
 	overhead := g.pairOverhead
 	if r.Pairs > 0 {
@@ -174,9 +174,10 @@ func (g *gate) speedAdvice(r *comparison) string {
 	if f := &g.failover; f.schedule != nil && len(f.ended) == 0 { // speedTook lacks these pairs
 		overhead += overhead + f.length
 	}
-	advice := fmt.Sprintf("--budget %.0fm", budgetForSpeed(g.opts.Budget, pairs, overhead).Minutes())
+	budget := budgetForSpeed(g.opts.Budget, pairs, overhead)
+	advice := fmt.Sprintf("--budget %.0fm", budget.Minutes())
 	if pairs > r.Planned {
 		advice += fmt.Sprintf(" --pairs %d", pairs)
 	}
-	return advice + " should be enough"
+	return advice + " should be enough", r.speedNeeds(budget)
 }

@@ -88,8 +88,8 @@ func TestGateFindsTheOriginOfAFailure(t *testing.T) {
 		if text := textOf(a); a.exitCode() != c.want || !strings.Contains(text, c.says) {
 			t.Errorf("%s: exit code %d, want %d and %q in\n%s", c.why, a.exitCode(), c.want, c.says, text)
 		}
-		if n := len([]rune(a.Answer)); n > 100 {
-			t.Errorf("%s: the first line has %d characters", c.why, n)
+		if strings.Contains(a.Answer, "…") || !strings.Contains(a.Answer, a.Reason) {
+			t.Errorf("%s: the first line is cut: %s", c.why, a.Answer)
 		}
 		for _, f := range a.Failures {
 			if f.Entry != "" && f.Worse || f.Entry == "" && f.Origin == inBoth {
@@ -115,7 +115,7 @@ func TestGateBlamesTheBuildThatFailed(t *testing.T) {
 		{"OLD fails before the upgrade, but not in replays", valid, dead, valid, exit.Valid, "",
 			"Upgrades were not tested: OLD failed before"},
 		{"OLD does not live until a failover", dead, dead, valid, exit.Valid, "",
-			"Not compared: write outage, leader killed: OLD fails"},
+			"Not compared: write outage after killing the leader: OLD fails"},
 	} {
 		a := simulationOf(func(side int, q run.Request) runtest.Run {
 			if q.Config.UpgradeTo != "" {

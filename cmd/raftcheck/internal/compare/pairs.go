@@ -110,6 +110,7 @@ func (c *comparer) requestOn(side int, p plan) (run.Request, error) {
 // runEnded records a run of a pair.
 func (c *comparer) runEnded(p *pair, side int, res run.Result) {
 	p.runs[side], p.evidence[side] = res, c.judge(res)
+	c.identify(side, p.plan, res)
 	if side == oldSide && p.cfg.UpgradeTo != "" {
 		countRestartsAsUpgrade(p.evidence[side])
 	}
@@ -138,14 +139,15 @@ func (c *comparer) countPairs() {
 		default:
 			c.drawn = append(c.drawn, p)
 		}
-		for _, name := range slices.Concat(p.evidence[newSide].Failures(),
-			p.evidence[oldSide].Failures()) {
-			c.findings.named(name)
+		for _, evidence := range slices.Backward(p.evidence[:]) { // NEW first
+			for _, name := range evidence.Failures() {
+				c.findings.named(name, evidence)
+			}
 		}
 		for _, f := range c.findings {
 			before := f.origin()
 			if c.count(p, f); f.origin() != before {
-				c.say("%s: %s", f.origin(), f.name)
+				c.say("%s: %s", f.status(), f.displayName)
 			}
 		}
 		c.pairEnded(p)
@@ -204,6 +206,7 @@ func (p *failingPlan) learn(replay *pair, inOld, inNew bool) {
 	const telling = 3 // replays in which only NEW failed
 	if inNew && p.inOld == 0 && p.inNew == telling && p.example.Dir == "" {
 		p.example, replay.keep = replay.runs[newSide], true
+		p.problem = problemOf(replay.evidence[newSide], failure.Named(replay.owner.name))
 	}
 }
 
@@ -213,7 +216,7 @@ func (c *comparer) found(f *finding, p plan, res run.Result, evidence failure.Ru
 		return false
 	}
 	if f.found++; f.found == 1 {
-		c.say("found  %s  %s", f.name, res.Dir)
+		c.say("found  %s  %s", f.displayName, res.Dir)
 	}
 	return f.addPlan(p, res, evidence)
 }

@@ -54,6 +54,7 @@ func (c *plain) prepare(ctx context.Context) (err error) {
 		}
 	}
 	c.shareLimits(specs)
+	c.setCommand(specs)
 	c.dropUnsupported(ctx, &specs[newSide])
 	c.planFailover(specs)
 	return nil
@@ -105,8 +106,11 @@ func (c *plain) failed() bool {
 }
 
 // result evaluates the runs.
-func (c *plain) result() *comparison {
+func (c *plain) result(interrupted bool) *comparison {
 	r := c.speed()
+	if interrupted {
+		r.object(interruption(c.opts))
+	}
 	r.Early = !r.OutOfBudget && c.drawnBegun < c.opts.Pairs &&
 		(r.Verdict != tooFew || c.findings.isWorse())
 	r.Promises = c.promises()
@@ -123,13 +127,19 @@ func (c *plain) result() *comparison {
 	for _, f := range c.findings {
 		change := c.describe(f)
 		if r.Failures = append(r.Failures, change); len(f.plans) > 0 && f.origin() == tooRare {
-			r.Open = append(r.Open, change.Name+" "+change.counts()+" may or may not be new"+f.whyOpen())
+			r.Open = append(r.Open,
+				change.DisplayName+" "+change.counts()+" may or may not be new"+f.whyOpen())
+			r.object(change.objection(c.opts))
+		} else if change.Worse {
+			r.object(change.objection(c.opts))
 		}
 	}
+	failover := c.failover.result(c.opts)
+	r.objectToFigures(r.Verdict, r.speedNeeds(c.budgetFor(r)), failover, c.opts)
 	if r.Verdict == tooFew {
 		r.Open = append(r.Open, r.whySpeedIsOpen()+"; "+r.remedy())
 	}
-	switch r.addFailover(c.failover.result(c.opts)); r.Failover.Verdict {
+	switch r.addFailover(failover); r.Failover.Verdict {
 	case worse:
 		r.Worse = append(r.Worse, r.Failover.text)
 	case tooFew:
@@ -137,13 +147,25 @@ func (c *plain) result() *comparison {
 	}
 	r.Worse = append(broken, r.Worse...)
 	r.conclude()
+	r.explain(map[string]string{worse: "NEW is WORSE", tooFew: "TOO FEW RUNS to tell",
+		noWorse: "NEW is no worse"})
 	return r
+}
+
+// budgetFor returns a budget that should have time for the pairs that settle speed.
+func (c *plain) budgetFor(r *comparison) time.Duration {
+	if r.Pairs == 0 { // estimate a pair from its plans
+		return failure.BudgetFor(max(r.Budget, 2*(c.drawnSettings.TimeLimit+c.failover.length)), 1,
+			r.pairsToSettle())
+	}
+	return failure.BudgetFor(r.Budget, r.Pairs, r.pairsToSettle())
 }
 
 // describe says in how many runs of each build a failure occurred.
 func (c *plain) describe(f *finding) failureChange {
 	target, shown, decided := failure.Named(f.name), [2]int{}, [2]int{}
-	change := failureChange{Name: f.name, Worse: f.pairs.IsWorse()}
+	change := failureChange{Name: f.name, DisplayName: f.displayName, Worse: f.pairs.IsWorse(),
+		status: f.status(), whyOpen: f.whyOpen()}
 	for side := range sideNames { // so that the page is of NEW, if possible
 		for _, p := range c.all {
 			evidence := p.evidence[side]
@@ -154,23 +176,15 @@ func (c *plain) describe(f *finding) failureChange {
 				continue
 			}
 			if shown[side]++; shown[side] == 1 {
-				change.Page = pageOf(p.runs[side].Dir, evidence, f.name)
+				problem, dir := problemOf(evidence, target), p.runs[side].Dir
+				change.setExample(problem, dir)
+				change.Page = failure.PageOfProblem(&problem, dir)
 			}
 		}
 	}
 	change.OldShown, change.NewShown = shown[oldSide], shown[newSide]
 	change.OldRuns, change.NewRuns = decided[oldSide], decided[newSide]
 	return change
-}
-
-// pageOf returns the link to a failure in the report of the run in dir.
-func pageOf(dir string, evidence failure.Run, name string) string {
-	for _, p := range evidence.Problems {
-		if p.Failure() == name {
-			return failure.PageOfProblem(&p, dir)
-		}
-	}
-	return failure.PageOf(dir)
 }
 
 // promises compares how often each promise was broken. A promise is worse if one of its failures

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
@@ -31,9 +30,14 @@ type regressionFile struct {
 	Needed int `json:"needed"`
 	// Run is the directory of a run in which the failure is back.
 	Run string `json:"run,omitempty"`
+	// Headline describes the failure in that run.
+	Headline string `json:"headline,omitempty"`
 
 	trial *trial.Trial
 }
+
+// page returns the report of the run in which the failure is back.
+func (f *regressionFile) page() string { return failure.PageOf(f.Run) }
 
 // readRegressions reads the regression files, and prepares them for NEW.
 func (g *gate) readRegressions() error {
@@ -94,6 +98,7 @@ func (g *gate) nextRegression() *campaign.Job {
 func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
 	f.Passed = f.trial.Passes()
 	p := plan{cfg: r.Request.Config, schedule: r.Request.Plan}
+	g.identify(newSide, p, r.Result)
 	switch shown := r.Row.Observed == failure.Shown; {
 	case shown && f.Result == fileFailed:
 		campaign.RemoveRun(r.Result)
@@ -101,8 +106,9 @@ func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
 	case shown && g.isUpgrade(p) && r.Evidence.FailedBeforeUpgrade():
 		g.note(f.File + " cannot test NEW, since the build that it begins with fails before the upgrade")
 	case shown && !f.trial.Target.IsKnownIn(r.Evidence):
-		f.Result, f.Run = fileFailed, r.Dir
-		g.say("found  %s  %s", cmp.Or(strings.Join(r.Evidence.Failures(), ", "), f.File), r.Dir)
+		problem := problemOf(r.Evidence, f.trial.Target)
+		f.Result, f.Run, f.Headline = fileFailed, r.Dir, headlineOf(problem)
+		g.say("found  %s  %s", cmp.Or(failure.DisplayName(&problem), f.File), r.Dir)
 		return
 	case shown:
 		f.Result = fileKnown

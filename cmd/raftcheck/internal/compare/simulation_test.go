@@ -127,7 +127,7 @@ func (s *simulation) plain(t *testing.T) (r *comparison) {
 		if err := c.run(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		r = c.result()
+		r = c.result(false)
 	})
 	return r
 }

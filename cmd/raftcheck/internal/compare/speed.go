@@ -78,9 +78,13 @@ func (c *comparer) speed() *comparison {
 	r := &comparison{Schema: 1, Old: c.sides[oldSide].name, New: c.sides[newSide].name,
 		Pairs: len(pairs), Undecided: len(c.drawn) - len(pairs), Tolerance: c.opts.Tolerance,
 		Margin: c.opts.Margin, Promises: []promiseChange{}, Figures: []figureChange{},
-		Planned: c.opts.Pairs, Budget: c.opts.Budget,
+		Planned: c.opts.Pairs, Budget: c.opts.Budget, command: c.command,
+		OldBuild: c.sides[oldSide].identity, NewBuild: c.sides[newSide].identity,
 		OutOfBudget: c.outOfBudget || !c.fits(0) && len(c.drawn) < c.opts.Pairs}
-	measured := slices.DeleteFunc(figures(), func(f figure) bool { return f.samples(pairs) == nil })
+	r.underFaults = slices.ContainsFunc(pairs,
+		func(p [2]*report.Report) bool { return len(p[newSide].Faults) > 0 })
+	measured := slices.DeleteFunc(figures(r.underFaults),
+		func(f figure) bool { return f.samples(pairs) == nil })
 	level := significanceLevel / float64(max(len(measured), 1))
 	r.Needed = max(stats.PairsFor(level), min(failure.MinRuns, c.opts.Pairs))
 	if !c.opts.AllPairs {
@@ -89,7 +93,7 @@ func (c *comparer) speed() *comparison {
 	}
 	open := r.Pairs < r.Needed || len(measured) == 0
 	for _, f := range measured {
-		change := f.compare(f.samples(pairs), r.Tolerance, f.marginFor(pairs, r.Margin), level)
+		change := f.compare(f.samples(pairs), r.Tolerance, f.marginFor(r.underFaults, r.Margin), level)
 		if r.Figures, open = append(r.Figures, change), open || change.Open; change.Worse {
 			r.Worse = append(r.Worse, fmt.Sprintf("%s is worse by more than %g %%", f.name, 100*r.Tolerance))
 		}
@@ -122,11 +126,17 @@ func (r *comparison) whySpeedIsOpen() string {
 	pairs := terminal.Count(r.Pairs, "pair")
 	for _, f := range r.Figures {
 		if f.Open && r.Pairs >= r.Needed && f.AtMost != nil {
-			return fmt.Sprintf("after %s, %s may be %.0f %% worse", pairs, f.Name, 100**f.AtMost)
+			return fmt.Sprintf("after %s of runs, %s", pairs, f.whyOpen())
 		}
 	}
 	return fmt.Sprintf("speed was measured in %s of runs, but at least %d pairs are needed",
 		pairs, r.Needed)
+}
+
+// whyOpen describes an upper bound that is too high.
+func (f *figureChange) whyOpen() string {
+	return fmt.Sprintf("the %s may still be up to %.0f %% worse in NEW, and only %.4g %% would pass",
+		f.label, math.Ceil(100**f.AtMost), 100*f.margin)
 }
 
 // speedText describes the speed of a NEW that is shown to be no slower.

@@ -12,10 +12,9 @@ import (
 
 // writeText writes the comparison for a terminal: the answer, its figures, and where to look.
 func (r *comparison) writeText(out io.Writer) {
-	t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"},
-		Rows: [][]string{{"build", r.Old, r.New, "", "", ""}}}
+	t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}}
 	for _, f := range r.Failures {
-		t.Rows = append(t.Rows, []string{f.Name, fmt.Sprintf("in %d of %d", f.OldShown, f.OldRuns),
+		t.Rows = append(t.Rows, []string{f.DisplayName, fmt.Sprintf("in %d of %d", f.OldShown, f.OldRuns),
 			fmt.Sprintf("in %d of %d", f.NewShown, f.NewRuns), "", worseMark(f.Worse), f.Page})
 	}
 	t.Rows = append(t.Rows, r.figureRows()...)
@@ -25,26 +24,38 @@ func (r *comparison) writeText(out io.Writer) {
 			kept++
 		}
 	}
-	fmt.Fprintf(out, "%s.\n\n%s", report.Printable(r.conclusion()), t.Text())
+	fmt.Fprintf(out, "%s.\n\n", report.Printable(r.conclusion()))
+	printLine(out, "%s.", r.buildsText())
+	if len(t.Rows) > 0 {
+		fmt.Fprintf(out, "\n%s", t.Text())
+	}
 	fmt.Fprintf(out, "\nBoth builds kept %s. Pairs of runs: %d; figures are medians.\n",
 		terminal.Count(kept, "promise"), r.Pairs)
 	if r.Failover.Verdict == noWorse {
 		printLine(out, "Time for %s.", r.Failover.text)
 	}
 	r.Failover.writeSkipped(out)
+	for _, text := range r.remarks() {
+		fmt.Fprintln(out, text)
+	}
+}
+
+// remarks returns sentences about the pairs that were not made, or not counted.
+func (r *comparison) remarks() (all []string) {
 	if r.Early && r.Verdict == worse { // which ends a comparison even with --pairs
-		fmt.Fprintln(out, "The other pairs were skipped, because the result was clear.")
+		all = append(all, "The other pairs were skipped, because the result was clear.")
 	} else if r.Early {
-		fmt.Fprintln(out, "The other pairs were skipped, because the result was clear; pass --pairs "+
+		all = append(all, "The other pairs were skipped, because the result was clear; pass --pairs "+
 			"to run all of them.")
 	}
 	if r.OutOfBudget {
-		fmt.Fprintln(out, r.budgetNote())
+		all = append(all, r.budgetNote())
 	}
 	if r.Undecided > 0 {
-		fmt.Fprintf(out, "Not counted: %s in which a run had no verdict.\n",
-			terminal.Count(r.Undecided, "pair"))
+		all = append(all, fmt.Sprintf("Not counted: %s in which a run had no verdict.",
+			terminal.Count(r.Undecided, "pair")))
 	}
+	return all
 }
 
 // figureRows returns a row of the table for each figure.
@@ -56,7 +67,7 @@ func (r *comparison) figureRows() (rows [][]string) {
 				runs += " " + filepath.Join(dir, "report.html")
 			}
 		}
-		rows = append(rows, []string{f.Name, f.format(f.Old), f.format(f.Paired),
+		rows = append(rows, []string{f.label, f.format(f.Old), f.format(f.Paired),
 			fmt.Sprintf("%+.1f %%", 100*f.Change), f.remark(r.Tolerance), runs})
 	}
 	return rows
@@ -102,11 +113,11 @@ func (f *figureChange) remark(tolerance float64) string {
 func (r *comparison) conclusion() string {
 	switch r.Verdict {
 	case worse:
-		return "NEW is WORSE: " + r.whatIsWorse()
+		return r.Decision + ": " + r.whatIsWorse()
 	case tooFew:
-		return "TOO FEW RUNS to tell: " + strings.Join(r.Open, "; ")
+		return r.Decision + ": " + strings.Join(r.Open, "; ")
 	}
-	return "NEW is no worse: no failure is more frequent than in OLD, and NEW is " + r.speedText()
+	return r.Decision + ": no failure is more frequent than in OLD, and NEW is " + r.speedText()
 }
 
 // counts says how often each build showed the failure.
@@ -121,12 +132,12 @@ func (r *comparison) whatIsWorse() string {
 	var all []string
 	for _, f := range r.Failures {
 		if f.Worse {
-			all = append(all, f.Name+" "+f.counts())
+			all = append(all, f.DisplayName+" "+f.counts())
 		}
 	}
 	for _, f := range r.Figures {
 		if f.Worse {
-			all = append(all, fmt.Sprintf("%s from %s to %s (%+.0f %%)", f.Name, f.format(f.Old),
+			all = append(all, fmt.Sprintf("%s from %s to %s (%+.0f %%)", f.label, f.format(f.Old),
 				f.format(f.Paired), 100*f.Change))
 		}
 	}

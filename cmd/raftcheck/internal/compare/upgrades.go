@@ -19,7 +19,8 @@ type upgrades struct {
 	// Skipped says why there are no such runs.
 	Skipped string `json:"skipped,omitempty"`
 
-	begun, drawn int
+	// passed counts the valid runs.
+	begun, drawn, passed int
 	// reached reports that some run got as far as its upgrade.
 	reached bool
 }
@@ -57,7 +58,8 @@ func (c *comparer) noteBuilds(f *finding, p plan) {
 func (fs findings) notesOnOld() (notes []string) {
 	for _, f := range fs {
 		if f.belongsToOld() {
-			notes = append(notes, "Upgrades showed a failure of OLD, which may hide others there: "+f.name)
+			notes = append(notes, "Upgrades showed a failure of OLD, which may hide others there: "+
+				f.displayName)
 		}
 	}
 	return notes
@@ -118,7 +120,12 @@ func (g *gate) nextUpgrade() *campaign.Job {
 				if u.add(res); !res.Outcome().HasVerdict() && hasOneBuild(res) {
 					u.Skipped = sameProgram
 				}
-				g.ended(plan{cfg: res.Aim(q.Config), schedule: q.Plan}, res, g.judge(res))
+				if res.Outcome() == failure.Valid {
+					u.passed++
+				}
+				p := plan{cfg: res.Aim(q.Config), schedule: q.Plan}
+				g.identify(oldSide, p, res)
+				g.ended(p, res, g.judge(res))
 			}}
 		}
 	}

@@ -42,7 +42,7 @@ var suiteSignature = regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"(verdict|file
 // signatures has a pattern for the beginning of each result file. The patterns match the files of
 // every release.
 var signatures = map[string]*regexp.Regexp{
-	PageFile:           regexp.MustCompile(`<title>[^<]*: raftcheck suite `),
+	PageFile:           regexp.MustCompile(`<title>[^<]*: raftcheck (suite|compare) `),
 	JUnitFile:          regexp.MustCompile(`<testsuite name="raftcheck (suite|compare|controls)"`),
 	SummaryFile:        regexp.MustCompile(`^### (suite |raftcheck (suite|compare))`),
 	ComparisonFile:     regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"old":`),

@@ -43,18 +43,38 @@ func Arguments(cfg config.Config, named ...string) string {
 		if f.Name == "seed" || f.Name == "faults" && cfg.Plan != "" {
 			return
 		}
-		for _, text := range texts {
-			switch {
-			case f.Value.Type() != "bool":
-				words = append(words, "--"+f.Name, shell.Quote(text))
-			case text == "true":
-				words = append(words, "--"+f.Name)
-			default:
-				words = append(words, "--"+f.Name+"="+text)
-			}
-		}
+		words = append(words, flagWords(f, texts)...)
 	})
 	return strings.Join(words, " ")
+}
+
+// Given returns the flags that have been set, except for some, as words for a shell.
+func Given(flags *pflag.FlagSet, except ...string) (words []string) {
+	flags.Visit(func(f *pflag.Flag) {
+		texts := textsOf(f.Value)
+		if list, ok := f.Value.(pflag.SliceValue); ok && f.Value.Type() == "stringArray" {
+			texts = list.GetSlice() // such a flag does not split at commas
+		}
+		if !slices.Contains(except, f.Name) {
+			words = append(words, flagWords(f, texts)...)
+		}
+	})
+	return words
+}
+
+// flagWords returns the words for a shell that pass each of texts to a flag.
+func flagWords(f *pflag.Flag, texts []string) (words []string) {
+	for _, text := range texts {
+		switch {
+		case f.Value.Type() != "bool":
+			words = append(words, "--"+f.Name, shell.Quote(text))
+		case text == "true":
+			words = append(words, "--"+f.Name)
+		default:
+			words = append(words, "--"+f.Name+"="+text)
+		}
+	}
+	return words
 }
 
 // File returns the lines of a settings file for a run with the same configuration. It has no faults
