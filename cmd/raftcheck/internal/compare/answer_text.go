@@ -17,7 +17,8 @@ func (a *answer) writeText(out io.Writer) {
 	line("%s", a.Answer)
 	line("")
 	line("Evidence: %s.", a.Evidence)
-	line("%s; seed %d.", a.buildsText(), a.Seed)
+	a.writeBuilds(out)
+	line("seed: %d", a.Seed)
 	if a.stopped != "" {
 		line("%s", a.stopped)
 	}

@@ -2,6 +2,7 @@ package compare
 
 import (
 	"cmp"
+	"io"
 	"maps"
 	"path/filepath"
 	"reflect"
@@ -71,12 +72,11 @@ func (c *comparer) identify(side int, p plan, res run.Result) {
 	}
 }
 
-// buildsText names both builds, with their versions and digests.
-func (r *comparison) buildsText() string {
-	describe := func(name string, b history.Build) string {
-		return name + " (" + cmp.Or(b.String(), "digest unknown") + ")"
-	}
-	return "OLD is " + describe(r.Old, r.OldBuild) + ", NEW is " + describe(r.New, r.NewBuild)
+// writeBuilds writes a line for each build, with its version and digest.
+func (r *comparison) writeBuilds(out io.Writer) {
+	const unknown = "no run recorded its digest"
+	printLine(out, "OLD: %s (%s)", r.Old, cmp.Or(r.OldBuild.String(), unknown))
+	printLine(out, "NEW: %s (%s)", r.New, cmp.Or(r.NewBuild.String(), unknown))
 }
 
 // setCommand sets [comparer.command]. It names the source of each secret option, not its value.

@@ -174,6 +174,12 @@ func (r *comparison) nextStep(opts Options) (advice, command string) {
 	if opts.AllPairs || most.pairs > opts.Pairs {
 		command += fmt.Sprintf(" --pairs %d", most.pairs)
 	}
-	return "NEW is not shown to be worse, but there is too little evidence to clear it. Rerun the " +
-		"comparison with room for more runs:", command
+	advice = "NEW is not shown to be worse, but there is too little evidence to clear it. " +
+		"Rerun the comparison"
+	if most.budget > opts.Budget {
+		advice += fmt.Sprintf(" with a larger budget than %v", opts.Budget)
+	} else if most.pairs > opts.Pairs {
+		advice += " with more pairs of runs"
+	}
+	return advice + ":", command
 }

@@ -90,10 +90,13 @@ func (f *failoverPairs) result(opts Options) *failoverResult {
 		}
 		switch {
 		case d.bound == unbounded, change.Worse:
+		case r.Pairs < minFailoverPairs:
+			r.whyOpen = fmt.Sprintf("it was measured in %s of runs, but at least %d pairs are needed",
+				phrase.Count(r.Pairs, "pair"), minFailoverPairs)
 		case len(samples) < minSamples:
 			r.whyOpen = fmt.Sprintf("the %s was measured %s, but %d measurements are needed", d.label,
 				phrase.Count(len(samples), "time"), minSamples)
-			r.futile = r.futile || r.Pairs >= minFailoverPairs && 2*len(samples) < r.Pairs
+			r.futile = r.futile || 2*len(samples) < r.Pairs
 		case change.Open:
 			r.whyOpen = change.whyOpen()
 		default:

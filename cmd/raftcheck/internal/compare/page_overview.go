@@ -53,6 +53,7 @@ func (r *comparison) failuresOverview(enoughRuns bool, runs string) overviewRow 
 		row.describeFailures(failures)
 	} else if !enoughRuns {
 		row.Badge = badge{amber, "too few runs"}
+		row.Text = "no new failure so far; " + runs
 	}
 	return row
 }
@@ -131,7 +132,7 @@ func (r *comparison) speedOverview(s figureSection) overviewRow {
 		return overviewRow{s.Title, badge{amber, "undecided"}, r.whySpeedIsOpen()}
 	}
 	return overviewRow{s.Title, badge{green, "within the margin"},
-		"NEW was " + r.speedText() + " of runs " + r.faultsText()}
+		"by throughput and median latency, NEW was " + r.speedText() + " of runs " + r.faultsText()}
 }
 
 func (r *comparison) failoverOverview(s figureSection) overviewRow {

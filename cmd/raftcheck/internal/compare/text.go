@@ -25,7 +25,7 @@ func (r *comparison) writeText(out io.Writer) {
 		}
 	}
 	fmt.Fprintf(out, "%s.\n\n", report.Printable(r.conclusion()))
-	printLine(out, "%s.", r.buildsText())
+	r.writeBuilds(out)
 	if len(t.Rows) > 0 {
 		fmt.Fprintf(out, "\n%s", t.Text())
 	}
