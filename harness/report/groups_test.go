@@ -40,7 +40,7 @@ func TestAGroupIsOpenOnlyIfAPromiseIsBrokenOrUndecided(t *testing.T) {
 			{Checker: "rest", Validity: check.NotObservable},
 			{Checker: "recovery", Validity: check.Valid},
 			{Checker: "linearizability", Validity: check.Valid},
-		}, []string{"valid Data 1 kept", "valid Service 1 kept, 1 not observable",
+		}, []string{"valid Data 1 kept", "partly checked Service 1 kept, 1 not observable",
 			"not observable Raft's rules 1 not observable"}},
 		{"a broken promise opens its own group", []check.Result{
 			{Checker: "set", Validity: check.Valid},
@@ -72,12 +72,13 @@ func TestOnlyCheckersOfWorkloadsAreAboutData(t *testing.T) {
 	}
 }
 
-func TestTheFindingComesFirstAndTheHeadlineLinksToTheProof(t *testing.T) {
+func TestTheFindingComesFirstAndPromisesLinkToTheProof(t *testing.T) {
 	rest := string(render(t, staleRun(t, 1), renderings["html"]))
 	const proof = "linearizability-stale-read"
 	for _, want := range []string{
-		"<h1>INVALID</h1>", `href="#` + proof + `"`, "</header>", `id="` + proof + `"`,
-		"<h4>Evidence</h4>", "<h4>Faults</h4>", `class="lane proc"`, `class="lane proc folded"`,
+		"<h1>INVALID</h1>", "<strong>Stale read on n1.</strong>", `class="command"`, "</header>",
+		`id="` + proof + `"`, `class="lane proc"`, "expected 77002", `class="lane proc folded"`,
+		"<h4>Evidence</h4>", "<h4>Faults</h4>", `href="#` + proof + `"`,
 		`id="charts"`, `id="nodes"`, `id="properties"`, `href="#` + proof + `"`, `id="faults"`,
 	} {
 		var found bool

@@ -130,9 +130,9 @@ func TestOnlyValidIsAPass(t *testing.T) {
 func TestTextOfTheRunIsEscaped(t *testing.T) {
 	in := hostileRun(t)
 	page := string(render(t, in, renderings["html"]))
-	// The script of the page and the data of the charts; the policy of the page forbids all others.
-	if n := strings.Count(page, "<script"); n != 2 {
-		t.Errorf("got %d script elements, want 2", n)
+	// The two scripts of the page and the data of the charts; its policy forbids all others.
+	if n := strings.Count(page, "<script"); n != 3 {
+		t.Errorf("got %d script elements, want 3", n)
 	}
 	for _, bad := range []string{"<script>alert", "<img", "ZgotmplZ", "</style><"} {
 		if strings.Contains(page, bad) {

@@ -28,6 +28,7 @@ import (
 func (j *Judged) describe() report.Run {
 	desc, cfg := report.Run{ID: cmp.Or(j.name, j.Run.ID()), Dir: j.Run.Dir()}, config.Config{}
 	if json.Unmarshal(j.History.Header.Config, &cfg) != nil {
+		desc.Recheck = j.recheck
 		return desc
 	}
 	n, _ := cfg.Clients()
@@ -46,6 +47,29 @@ func (j *Judged) describe() report.Run {
 	desc.Replay = replayCommandFor(path, cfg)
 	desc.Recheck = "raftcheck check " + shell.Quote(path)
 	return desc
+}
+
+// checkCommand returns the command that checks the history at path in this way.
+func (how *How) checkCommand(path string) string {
+	command, files := "raftcheck check", how.Files
+	if len(files) == 0 {
+		files = []string{path}
+	}
+	for _, file := range files {
+		command += " " + shell.Quote(file)
+	}
+	for _, flag := range []struct{ name, value string }{
+		{"model", how.Model}, {"consistency", how.Consistency}, {"reads", string(how.Reads)},
+		{"keyed", strings.TrimPrefix(how.Keyed, "auto")}, {"initial", how.Initial}, {"map", how.Map},
+	} {
+		if flag.value != "" {
+			command += " --" + flag.name + " " + shell.Quote(flag.value)
+		}
+	}
+	if how.Refused {
+		command += " --refused"
+	}
+	return command
 }
 
 // build returns the binary, image or Dockerfile that the user named, or "" if the system chose it.

@@ -30,6 +30,7 @@ type Judged struct {
 	Notes []string
 
 	name        string // of the run, or of the files
+	recheck     string // the command that checks the history of another tool again
 	catalog     catalog.Catalog
 	keptReads   sut.Reads // see [weakerReads]
 	recorded    recording
@@ -44,6 +45,7 @@ type Judged struct {
 func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 	limitMemory()
 	how.paced = true
+	recheck := how.checkCommand(run.HistoryPath()) // before the checks choose a model
 	r, err := ReadHistory(run.HistoryPath(), how)
 	if err != nil {
 		return nil, err
@@ -73,6 +75,7 @@ func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 		name: how.name(run.ID()), catalog: how.Catalog}
 	if r.History.Header.Imported {
 		v.Notes, j.keptReads = r.Notes, weakerReadsOfModel(ctx, original, v, how)
+		j.recheck = recheck
 	} else {
 		j.keptReads = weakerReads(ctx, r.History, v, run.FS(), how)
 	}

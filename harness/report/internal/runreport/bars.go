@@ -78,6 +78,8 @@ type bar struct {
 	Class      string
 
 	from, to int64 // the space that the bar and its text take; see withLabelSpace
+	// affects reports whether an outage includes a function. It is nil for other bars.
+	affects func(function string) bool
 }
 
 // newBar returns a bar whose hint says what happened in a period.

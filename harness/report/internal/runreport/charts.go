@@ -35,6 +35,7 @@ type seriesChart struct {
 	P50, P95, P99, Max string
 	Ok, Fail, Info     string
 	Latency, Rate      []yTick
+	Bands              []band // the faults, and the outages that affect the series
 	// Peak is the highest rate if it is above the top of the axis, and otherwise 0.
 	Peak int
 }
@@ -70,11 +71,16 @@ func newCharts(r *Report, bars []bar) *charts {
 	x := func(d time.Duration) float64 { return chartWide * float64(d) / float64(end) }
 	for _, b := range bars {
 		from, to := x(time.Duration(b.A)*time.Microsecond), x(time.Duration(b.B)*time.Microsecond)
-		c.Bands = append(c.Bands, band{b, math.Round(from*10) / 10, max(math.Round((to-from)*10)/10, 1)})
+		c.Bands = append(c.Bands,
+			band{b, math.Round(from*10) / 10, max(math.Round((to-from)*10)/10, 1)})
 	}
 	var all []seriesChart
 	for i, s := range slices.Concat(r.series, r.outageSeries) {
 		chart := seriesChart{Name: s.name, Functions: render.List(s.functions), Index: i}
+		unaffected := i > len(r.series) // the second series of an outage
+		chart.Bands = slices.DeleteFunc(slices.Clone(c.Bands), func(b band) bool {
+			return b.affects != nil && (unaffected || !slices.ContainsFunc(s.functions, b.affects))
+		})
 		chart.latency(s, x)
 		chart.rate(s, x, end)
 		var values [][7]int64

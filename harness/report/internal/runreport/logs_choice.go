@@ -51,7 +51,8 @@ type lineChooser struct {
 	// that is later, the first fault or else the end of the boot.
 	usualUntil time.Duration
 	patterns   *alarm.Set
-	numbers    []string // that the finding names
+	numbers    []string       // that the finding names
+	quoted     map[string]int // by node, the number of the line that the finding quotes
 
 	usual map[uint64]bool // by shape
 	lines []logLine
@@ -90,7 +91,9 @@ func (r *Report) numbersOf(f finding) (numbers []string) {
 func (c *lineChooser) add(node string, lines iter.Seq2[time.Duration, []byte]) {
 	type kept struct{ count, last int } // last is a position in c.lines
 	groups, alarms, inReport := map[lineKind]kept{}, c.patterns.Stream(), alarmLines
+	number := 0
 	for at, line := range lines {
+		number++
 		if at > c.period.To {
 			return
 		}
@@ -103,12 +106,13 @@ func (c *lineChooser) add(node string, lines iter.Seq2[time.Duration, []byte]) {
 		}
 		c.total++
 		key := lineKind{shape, c.numberIn(line)}
-		g := groups[key]
-		if inReport++; alarms.Next(line).Pattern != nil && g.count == 0 {
+		g, quoted := groups[key], number == c.quoted[node]
+		if inReport++; alarms.Next(line).Pattern != nil && g.count == 0 || quoted {
 			inReport = 0
 		}
 		l := logLine{Time: at, Node: node, lineKind: key, position: c.total, rank: routine,
-			Text: string(alarm.WithoutTime(line[:min(len(line), 8*maxLogLine)])), inReport: inReport}
+			Text: string(alarm.WithoutTime(line[:min(len(line), 8*maxLogLine)])), inReport: inReport,
+			quoted: quoted}
 		if inReport < alarmLines {
 			l.rank = inAlarm
 		} else if key.number >= 0 {

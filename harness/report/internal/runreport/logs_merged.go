@@ -32,9 +32,10 @@ type mergedLog struct {
 	timeline.Stretch
 	// Estimated says that the run did not record when the lines were received.
 	Estimated bool
-	lines     []logLine // the most relevant first
-	events    []logLine // the nearest to the finding first
-	total     int       // how many lines the nodes logged in this time
+	lines     []logLine     // the most relevant first
+	events    []logLine     // the nearest to the finding first
+	total     int           // how many lines the nodes logged in this time
+	quoted    time.Duration // when the line that the finding quotes was logged, or 0
 }
 
 // logLine is a line of a node's log, or an event if Node is empty.
@@ -44,8 +45,9 @@ type logLine struct {
 	// Similar is the number of lines like this one that were left out since the first such line.
 	Similar int
 
-	position int // orders the lines that were received at the same time
-	inReport int // the number of lines since the latest alarm of the node
+	quoted   bool // the finding is about this line
+	position int  // orders the lines that were received at the same time
+	inReport int  // the number of lines since the latest alarm of the node
 	lineKind
 	rank logRank
 }
@@ -72,8 +74,10 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 	if len(nodes) == 0 {
 		nodes = r.Run.Nodes
 	}
+	found := r.findings()[0]
 	c := &lineChooser{period: m.Stretch, usualUntil: m.From, patterns: patterns,
-		numbers: r.numbersOf(r.findings()[0]), usual: map[uint64]bool{}}
+		numbers: r.numbersOf(found), quoted: map[string]int{found.Node: quoteOf(found).Number},
+		usual: map[uint64]bool{}}
 	if faults := r.faultsBefore(at.To); len(faults) > 0 {
 		c.usualUntil = max(m.From, faults[0].From)
 	} else if work := timeline.Phase(h, "work"); work < at.To {
@@ -90,6 +94,9 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 	}
 	m.lines, m.total, m.events = c.chosen(nearer), c.total, r.events(h, m.From, m.To)
 	slices.SortStableFunc(m.events, nearer)
+	if i := slices.IndexFunc(m.lines, func(l logLine) bool { return l.quoted }); i >= 0 {
+		m.quoted = m.lines[i].Time
+	}
 	return m
 }
 

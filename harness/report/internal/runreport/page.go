@@ -33,21 +33,21 @@ type page struct {
 	Lead pageLead
 
 	// Violated lists the broken promises, the nearest to the root cause first, each name once.
-	Violated  []pageRow
-	Groups    []pageGroup
-	Findings  []pageFinding
-	More      int // number of findings that are left out
-	Charts    *charts
-	Nodes     []nodeLane
-	Broken    [][]bar // all faults of the run
-	Outages   [][]bar
-	OutageCut int     // number of outages that are left out
-	Marks     []int64 // times of the violations
-	Span      int64   // length of the run in microseconds
-	Ticks     []tick
-	FaultCut  int
-	Logs      []nodeLog
-	Pictures  []picture
+	Violated []pageRow
+	Groups   []pageGroup
+	Findings []pageFinding
+	More     int // number of findings that are left out
+	Charts   *charts
+	Nodes    []nodeLane
+	Broken   [][]bar     // all faults of the run
+	Outages  outageLanes // of the cluster, and of findings
+	Partial  outageLanes // exempt outages of nodes and keys
+	Marks    []int64     // times of the violations
+	Span     int64       // length of the run in microseconds
+	Ticks    []tick
+	FaultCut int
+	Logs     []nodeLog
+	Pictures []picture
 }
 
 type pageFinding struct {
@@ -61,7 +61,7 @@ type pageFinding struct {
 	Leads bool
 	// Charted reports that a chart shows the finding, and Proved that operations of clients do.
 	Charted, Proved bool
-	Active          string      // the faults at its time
+	Active          string      // the faults at the time of the first finding
 	Paragraphs      []paragraph // its text after the summary
 	Log             *pageLog    // only the first finding has it
 }
@@ -98,8 +98,12 @@ func newPage(r *Report) *page {
 		}
 	}
 	p.Broken = pack(bars)
-	p.Outages, p.OutageCut = r.outageRows()
-	p.Charts = newCharts(r, append(bars, slices.Concat(p.Outages...)...))
+	p.Outages = r.newOutageLanes("outages", slices.Concat(r.foundOutages(), r.exemptOutages()))
+	p.Partial = r.newOutageLanes("partial", r.exemptPartialOutages())
+	for _, row := range slices.Backward(p.Outages.Rows) { // the first row is drawn on top
+		bars = append(bars, row...)
+	}
+	p.Charts = newCharts(r, bars)
 	return p
 }
 
@@ -116,9 +120,9 @@ func (p *page) addFindings(r *Report) {
 	p.More = max(len(fs)-pageFindings, 0)
 	for i, f := range fs[:min(len(fs), pageFindings)] {
 		pf := pageFinding{finding: f, MoreRefs: max(len(f.Ops)-pageRefs, 0), Evidence: r.evidenceOf(f)}
-		pf.Proved, pf.Active, pf.Paragraphs = len(r.proofOf(f)) > 0, r.faultsAt(f), paragraphsOf(f)
+		pf.Proved, pf.Paragraphs = len(r.proofOf(f)) > 0, paragraphsOf(f)
 		if i == 0 {
-			pf.Leads = f.broken && OutcomeOf(r) == failure.Invalid
+			pf.Leads, pf.Active = f.broken && OutcomeOf(r) == failure.Invalid, r.faultsAt(f)
 			pf.Charted, pf.Log = f.isOutage() && len(r.series) > 0, newPageLog(r.merged, f)
 		}
 		if f.nth == 0 {

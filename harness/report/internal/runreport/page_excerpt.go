@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -143,7 +144,10 @@ func (p *pageMoment) sortLanes() {
 // finish names the lane after its process and the node that it used, and sets how far the labels in
 // the initial view may extend. An operation on another node is labelled with that node.
 func (l *processLane) finish(end int64) {
-	first := slices.IndexFunc(l.Ops, func(o opBar) bool { return !o.Other })
+	first := slices.IndexFunc(l.Ops, func(o opBar) bool { return o.Evidence })
+	if first < 0 {
+		first = slices.IndexFunc(l.Ops, func(o opBar) bool { return !o.Other })
+	}
 	node := l.Ops[max(first, 0)].Node
 	for i := len(l.Ops) - 1; i >= 0; i-- {
 		o := &l.Ops[i]
@@ -180,6 +184,9 @@ func newOpBar(c Call, key string) opBar {
 	}
 	if c.Error != "" {
 		o.Hint += ": " + c.Error
+	}
+	if _, result, ok := strings.Cut(c.Text, "]] = [["); ok && strings.HasPrefix(c.Text, "txn [[") {
+		o.Text = "txn [[" + result // the response repeats the steps of the request
 	}
 	return o
 }

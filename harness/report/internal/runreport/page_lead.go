@@ -101,10 +101,13 @@ func (p *page) nextStep() (step, command string) {
 	return "To reproduce the failure, " + verb, command
 }
 
-// faultsAt says in one line which faults were active at the time of a finding, or else which fault
-// came last. It returns "" if that is not known.
+// faultsAt says in one line which faults were active at the time of the first finding, or else
+// which fault came last. It returns "" if that is not known.
 func (r *Report) faultsAt(f finding) string {
 	at, known := r.timeOf(f)
+	if m := r.merged; !known && m != nil && !m.Estimated && m.quoted > 0 {
+		at, known = Span{From: m.quoted, To: m.quoted}, true
+	}
 	if !known || !f.broken || r.Imported {
 		return ""
 	}

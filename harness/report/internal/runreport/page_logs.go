@@ -37,7 +37,8 @@ func newPageLog(m *mergedLog, f finding) *pageLog {
 			Node: l.Node, Similar: l.Similar}
 		if l.Node != "" {
 			row.logRecord = parseLogLine(l.Text)
-			row.Quoted = quote != "" && l.Node == f.Node && strings.Contains(l.Text, quote)
+			row.Quoted = l.quoted ||
+				m.quoted == 0 && quote != "" && l.Node == f.Node && strings.Contains(l.Text, quote)
 			p.Nodes = append(p.Nodes, l.Node)
 		}
 		p.Rows = append(p.Rows, row)

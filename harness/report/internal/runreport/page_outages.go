@@ -8,66 +8,118 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/outage"
+	"github.com/raftcheck/raftcheck/harness/internal/service"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/collect"
 )
 
 // pageOutageRows bounds the rows of outages above the charts. Every key may have an outage.
 const pageOutageRows = 4
 
-// outageRows returns the outages that checkers reported, in rows without overlaps, and the number
-// of outages that did not fit. Outages that broke a promise get their places first.
-func (r *Report) outageRows() (rows [][]bar, omitted int) {
-	bars := slices.Concat(r.foundOutages(), r.exemptOutages())
+// outageLanes are outages in rows without overlaps.
+type outageLanes struct {
+	Name string
+	Rows [][]bar
+	Cut  int // the number of outages that did not fit
+}
+
+// newOutageLanes gives the first bars their places first.
+func (r *Report) newOutageLanes(name string, bars []bar) outageLanes {
 	for i := range bars {
 		bars[i] = bars[i].withLabelSpace(r.Figures.Duration)
 	}
-	rows = pack(bars)
+	rows := pack(bars[:min(len(bars), pageFaults)])
 	rows = rows[:min(len(rows), pageOutageRows)]
-	return rows, len(bars) - len(slices.Concat(rows...))
+	return outageLanes{name, rows, len(bars) - len(slices.Concat(rows...))}
 }
 
 // foundOutages returns a bar for each finding of an outage that broke a promise or was waived.
 func (r *Report) foundOutages() (bars []bar) {
 	for _, f := range r.findings() {
-		if !f.isOutage() || len(bars) == pageFaults {
+		if !f.isOutage() || !f.broken && resultOf(r, f.checker).Waived == "" {
 			continue
 		}
 		at, _ := r.timeOf(f)
-		text := "outage" + render.Prefixed(" of ", cmp.Or(f.Node, f.Key))
-		if f.broken {
-			bars = append(bars, newBar("outage", text, text+",", at.From, at.To))
-		} else if slices.ContainsFunc(r.Properties, func(row check.Result) bool {
-			return row.Checker == f.checker && row.Waived != ""
-		}) {
-			bars = append(bars, newBar("exempt", "waived "+text, "waived "+text+",", at.From, at.To))
+		class, text := "outage", "outage"+render.Prefixed(" of ", cmp.Or(f.Node, f.Key))
+		if !f.broken {
+			class, text = "exempt", "waived "+text
 		}
+		b := newBar(class, text, text+",", at.From, at.To)
+		b.affects = f.affects
+		bars = append(bars, b)
 	}
 	return bars
+}
+
+// affects reports whether the outage of the finding includes a function.
+func (f finding) affects(function string) bool {
+	if f.Outage == nil || len(f.Outage.Functions) == 0 {
+		return function != timeline.Watch
+	}
+	return slices.Contains(f.Outage.Functions, function)
 }
 
 // isOutage reports whether the finding is about a known period in which clients were not served.
 func (f finding) isOutage() bool { return f.Outage != nil || cause.IsOutage(f.Class) && f.Time > 0 }
 
-// exemptOutages returns a bar for each example of an outage that is exempt or undecided.
+// unprovedOutages returns the examples of exempt and undecided outages that a checker gives.
+func (r *Report) unprovedOutages(checker check.Checker) []outage.Outage {
+	var details struct {
+		Examples []outage.Outage `json:"examples"`
+	}
+	_ = json.Unmarshal(resultOf(r, checker.Name()).Details, &details) // a run that was cut has none
+	return slices.DeleteFunc(details.Examples, func(o outage.Outage) bool {
+		return len(o.Exemptions) == 0
+	})
+}
+
+// exemptOutages returns a bar for each outage of the cluster that is exempt or undecided.
 func (r *Report) exemptOutages() (bars []bar) {
-	for _, checker := range []string{check.Availability{}.Name(), check.Recovery{}.Name()} {
-		var details struct {
-			Examples []outage.Outage `json:"examples"`
+	for _, o := range r.unprovedOutages(check.Availability{}) {
+		var names, reasons []string
+		for _, e := range o.Exemptions {
+			names, reasons = collect.AppendUnique(names, e.Name), append(reasons, e.Reason)
 		}
-		_ = json.Unmarshal(resultOf(r, checker).Details, &details) // a run that was cut has none
-		for _, o := range details.Examples {
-			var names, reasons []string
-			for _, e := range o.Exemptions {
-				names, reasons = append(names, e.Name), append(reasons, e.Reason)
-			}
-			text := fmt.Sprintf("%s%s: %s", o.Verdict, o.Place(), render.List(names))
-			b := newBar("exempt", text, fmt.Sprintf("outage of %s (%s),", o.Scope, text), o.Gap.From,
-				min(o.Gap.To, r.Figures.Duration))
-			b.Hint += ": " + strings.Join(reasons, "; ")
-			bars = append(bars, b)
+		text := fmt.Sprintf("%s: %s", o.Verdict, render.List(names))
+		b := newBar("exempt", text, fmt.Sprintf("outage of %s (%s),", o.Scope, text), o.Gap.From,
+			o.Gap.To)
+		b.Hint += ": " + strings.Join(reasons, "; ")
+		b.affects = func(f string) bool {
+			return (o.F == "" || o.F == f) &&
+				(o.Access == "" || (o.Access == service.Reads) == (&history.Op{F: f}).OnlyReads())
 		}
+		bars = append(bars, b)
+	}
+	return bars
+}
+
+// exemptPartialOutages returns bars for the exempt outages of nodes and keys. Outages that overlap
+// and have the same exemption share a bar.
+func (r *Report) exemptPartialOutages() (bars []bar) {
+	type group struct {
+		Span
+		exemption string
+		places    []string
+	}
+	var groups []group
+	all := r.unprovedOutages(check.Recovery{})
+	slices.SortStableFunc(all, func(a, b outage.Outage) int {
+		return cmp.Compare(a.Gap.From, b.Gap.From)
+	})
+	for _, o := range all {
+		name := fmt.Sprintf("%s: %s", o.Verdict, o.Decisive().Name)
+		g := collect.FindOrAdd(&groups, group{Span: o.Gap, exemption: name}, func(g group) bool {
+			return g.exemption == name && o.Gap.From <= g.To
+		})
+		g.To, g.places = max(g.To, o.Gap.To), append(g.places, cmp.Or(o.Node, o.Key, "cluster"))
+	}
+	for _, g := range groups {
+		text := fmt.Sprintf("%s (%s)", g.exemption, render.List(collect.Distinct(g.places)))
+		bars = append(bars, newBar("exempt", text, text+",", g.From, g.To))
 	}
 	return bars
 }

@@ -59,9 +59,7 @@ func seriesOfOutage(h *history.History, calls []history.Call, f finding) []serie
 	names := []string{"Affected operations" + render.Prefixed(" on ", cmp.Or(f.Node, f.Key)),
 		"Other operations"}
 	return splitSeries(h, calls, names, func(op history.Op) int {
-		if (f.Node == "" || op.Node == f.Node) && (f.Key == "" || op.Key == f.Key) &&
-			(len(f.Outage.Functions) == 0 && op.F != timeline.Watch ||
-				slices.Contains(f.Outage.Functions, op.F)) {
+		if (f.Node == "" || op.Node == f.Node) && (f.Key == "" || op.Key == f.Key) && f.affects(op.F) {
 			return 0
 		}
 		return 1
