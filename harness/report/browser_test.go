@@ -3,205 +3,22 @@
 package report_test
 
 import (
-	"bufio"
 	"bytes"
-	"context"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
+
+	"github.com/go-rod/rod/lib/proto"
 
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/longtest"
 )
-
-// browser is a headless Chromium. It is controlled with the DevTools protocol over two pipes: JSON
-// messages that end in a zero byte.
-type browser struct {
-	t       *testing.T
-	in      io.Writer
-	out     *bufio.Reader
-	session string
-	id      int
-	// complaints are the errors on the page's console.
-	complaints []string
-}
-
-// startBrowser starts Chromium, or skips the test if it is not installed.
-func startBrowser(t *testing.T) *browser {
-	t.Helper()
-	path := ""
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome"} {
-		if p, err := exec.LookPath(name); err == nil {
-			path = p
-			break
-		}
-	}
-	if path == "" {
-		t.Skip("there is no Chromium here")
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), 8*time.Minute)
-	t.Cleanup(cancel)
-	// Do not use t.TempDir: a process of Chromium may still write to the directory while it is
-	// removed, which would fail the test.
-	profile, err := os.MkdirTemp("", "raftcheck-browser-") //nolint:usetesting // see above
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = os.RemoveAll(profile) })
-	args := []string{"--headless", "--disable-gpu", "--remote-debugging-pipe", "--no-first-run",
-		"--user-data-dir=" + profile, "--disable-dev-shm-usage"}
-	if os.Geteuid() == 0 {
-		args = append(args, "--no-sandbox")
-	}
-	cmd := exec.CommandContext(ctx, path, append(args, "about:blank")...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	theirIn, in, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	out, theirOut, err := os.Pipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd.ExtraFiles = []*os.File{theirIn, theirOut} // its descriptors 3 and 4
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	_, _ = theirIn.Close(), theirOut.Close()
-	t.Cleanup(func() {
-		cancel() // it has nothing to save
-		_ = cmd.Wait()
-		_, _ = in.Close(), out.Close()
-	})
-	b := &browser{t: t, in: in, out: bufio.NewReader(out)}
-	var target struct{ TargetID string }
-	b.call("Target.createTarget", map[string]any{"url": "about:blank"}, &target)
-	var session struct{ SessionID string }
-	b.call("Target.attachToTarget", map[string]any{"targetId": target.TargetID, "flatten": true},
-		&session)
-	b.session = session.SessionID
-	for _, domain := range []string{"Page", "Runtime", "Log"} {
-		b.call(domain+".enable", nil, nil)
-	}
-	return b
-}
-
-type message struct {
-	ID     int
-	Method string
-	Params json.RawMessage
-	Result json.RawMessage
-	Error  *struct{ Message string }
-}
-
-// call sends a command and waits for its answer. It handles other messages in the meantime.
-func (b *browser) call(method string, params, result any) {
-	b.t.Helper()
-	b.id++
-	msg := map[string]any{"id": b.id, "method": method, "params": params}
-	if params == nil {
-		msg["params"] = struct{}{}
-	}
-	if b.session != "" {
-		msg["sessionId"] = b.session
-	}
-	raw, err := json.Marshal(msg)
-	if err != nil {
-		b.t.Fatal(err)
-	}
-	if _, err := b.in.Write(append(raw, 0)); err != nil {
-		b.t.Fatalf("%s: %v", method, err)
-	}
-	b.await(func(m message) bool {
-		if m.ID != b.id {
-			return false
-		}
-		if m.Error != nil {
-			b.t.Fatalf("%s: %s", method, m.Error.Message)
-		}
-		if result != nil {
-			if err := json.Unmarshal(m.Result, result); err != nil {
-				b.t.Fatalf("%s: %v", method, err)
-			}
-		}
-		return true
-	})
-}
-
-// await reads messages until done returns true.
-func (b *browser) await(done func(message) bool) {
-	b.t.Helper()
-	for {
-		raw, err := b.out.ReadBytes(0)
-		if err != nil {
-			b.t.Fatalf("the browser is gone: %v", err)
-		}
-		var m message
-		if err := json.Unmarshal(raw[:len(raw)-1], &m); err != nil {
-			b.t.Fatal(err)
-		}
-		switch {
-		case m.Method == "Runtime.exceptionThrown":
-			b.complaints = append(b.complaints, string(m.Params))
-		case m.Method == "Log.entryAdded" && strings.Contains(string(m.Params), `"error"`):
-			b.complaints = append(b.complaints, string(m.Params))
-		}
-		if done(m) {
-			return
-		}
-	}
-}
-
-// open shows a page with this width, in dark or light mode, and waits until it has loaded.
-func (b *browser) open(url string, wide int, dark bool) {
-	b.t.Helper()
-	b.call("Emulation.setDeviceMetricsOverride", map[string]any{
-		"width": wide, "height": 900, "deviceScaleFactor": 1, "mobile": false}, nil)
-	scheme := map[bool]string{true: "dark", false: "light"}[dark]
-	b.call("Emulation.setEmulatedMedia", map[string]any{"features": []any{
-		map[string]any{"name": "prefers-color-scheme", "value": scheme}}}, nil)
-	b.call("Page.navigate", map[string]any{"url": url}, nil)
-	b.await(func(m message) bool { return m.Method == "Page.loadEventFired" })
-}
-
-// eval evaluates an expression in the page. The policy of the page does not apply to it.
-func (b *browser) eval(expression string, result any) {
-	b.t.Helper()
-	var answer struct {
-		Result           struct{ Value json.RawMessage }
-		ExceptionDetails json.RawMessage
-	}
-	b.call("Runtime.evaluate", map[string]any{
-		"expression": expression, "returnByValue": true}, &answer)
-	if answer.ExceptionDetails != nil {
-		b.t.Fatalf("%s: %s", expression, answer.ExceptionDetails)
-	}
-	if result == nil {
-		return
-	}
-	if err := json.Unmarshal(answer.Result.Value, result); err != nil {
-		b.t.Fatalf("%s: %v", expression, err)
-	}
-}
-
-func (b *browser) number(expression string) (n float64) {
-	b.t.Helper()
-	b.eval(expression, &n)
-	return n
-}
 
 // page writes the page of a run to a file and returns its URL.
 func page(t *testing.T, name string) string {
@@ -216,7 +33,9 @@ func page(t *testing.T, name string) string {
 // TestInABrowser opens the pages in a browser. All parts share one browser, since its start takes
 // longer than they do.
 func TestInABrowser(t *testing.T) {
-	longtest.Skip(t)
+	if os.Getenv("RAFTCHECK_REQUIRE_BROWSER") == "" {
+		longtest.Skip(t)
+	}
 	b := startBrowser(t)
 	for name, part := range map[string]func(*browser){
 		"every page opens without complaint": (*browser).pages,
@@ -224,12 +43,15 @@ func TestInABrowser(t *testing.T) {
 		"charts show values and faults":      (*browser).charts,
 		"the site lists and compares":        (*browser).site,
 		"the suite's page opens":             (*browser).suite,
+		"the first screen shows the failure": (*browser).firstScreen,
+		"logs have filters":                  (*browser).logFilters,
+		"buttons copy commands":              (*browser).copyButtons,
 		"a week of nights":                   (*browser).week,
 	} {
 		t.Run(name, func(t *testing.T) {
-			b.t, b.complaints = t, nil
+			b.t = t
 			part(b)
-			for _, c := range b.complaints {
+			for _, c := range b.takeComplaints() {
 				t.Error(c)
 			}
 		})
@@ -281,11 +103,9 @@ func (b *browser) week() {
 // keep adds a picture of the whole page to the artifacts of the test.
 func (b *browser) keep(name string) {
 	b.t.Helper()
-	var shot struct{ Data string }
-	b.call("Page.captureScreenshot", map[string]any{"format": "png", "captureBeyondViewport": true,
-		"clip": map[string]any{"x": 0, "y": 0, "scale": 1, "width": b.number("innerWidth"),
-			"height": min(b.number("document.documentElement.scrollHeight"), 2600)}}, &shot)
-	png, err := base64.StdEncoding.DecodeString(shot.Data)
+	png, err := b.tab.Screenshot(false, &proto.PageCaptureScreenshot{CaptureBeyondViewport: true,
+		Clip: &proto.PageViewport{Scale: 1, Width: b.number("innerWidth"),
+			Height: min(b.number("document.documentElement.scrollHeight"), 2600)}})
 	if err == nil {
 		name = strings.ReplaceAll(name, " ", "-") + ".png"
 		err = os.WriteFile(filepath.Join(b.t.ArtifactDir(), name), png, 0o644)
@@ -325,8 +145,7 @@ func (b *browser) site() {
 	server := httptest.NewServer(site(b.t, false))
 	defer server.Close()
 	follow := func(action string) {
-		b.eval(action, nil)
-		b.await(func(m message) bool { return m.Method == "Page.loadEventFired" })
+		b.load(func() { b.eval(action, nil) })
 	}
 	const rows = `document.querySelectorAll(".runs tbody tr").length`
 	b.look("the list", server.URL, 390, false)
@@ -350,9 +169,7 @@ func (b *browser) site() {
 // screenshot fails if the page has only one colour: a compressed picture without content is small.
 func (b *browser) screenshot(what string) {
 	b.t.Helper()
-	var shot struct{ Data string }
-	b.call("Page.captureScreenshot", map[string]any{"format": "png"}, &shot)
-	png, err := base64.StdEncoding.DecodeString(shot.Data)
+	png, err := b.tab.Screenshot(false, nil)
 	if err != nil || len(png) < 5000 {
 		b.t.Errorf("%s: the screenshot has %d bytes, %v", what, len(png), err)
 	}
@@ -381,7 +198,7 @@ func (b *browser) timeLine() {
 	}
 
 	before := b.number(span)
-	b.eval(`document.querySelector("[data-zoom='0.5']").click()`, nil)
+	b.click("[data-zoom='0.5']")
 	if after := b.number(span); after >= before {
 		t.Errorf("zooming in: from %g to %g microseconds", before, after)
 	}
@@ -401,10 +218,10 @@ func (b *browser) timeLine() {
 	}
 }
 
-// charts points at the middle of a chart in each section, where a fault is in force.
+// charts points at the middle of a chart in each section, where a fault is active.
 func (b *browser) charts() {
 	b.open(page(b.t, "valid"), 1280, false)
-	for section, want := range map[string]string{"#charts": "ok/s", "#usage": "; n1 0.0"} {
+	for section, want := range map[string]string{"#charts": "ok/s", "#usage": ": n1 0.0"} {
 		b.eval(`document.querySelector("`+section+` .plot:not(.time)").dispatchEvent(
 			new PointerEvent("pointermove", {clientX: 600}))`, nil)
 		var got string
