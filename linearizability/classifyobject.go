@@ -16,8 +16,8 @@ import (
 func (s *explainer) classifyObject(o *objectOps, x, b *generalOp) contradiction {
 	missing := func(element string) contradiction {
 		element = phrase.Inline(element)
-		return contradiction{class.MissingElement, fmt.Sprintf("A read%s did not return %s, although %s.",
-			ofKey(o.key), element, s.wasPresent(b, x)), "a set with " + element}
+		return contradiction{class.MissingElement, fmt.Sprintf("A read%s did not return %s, "+
+			"although %s.", ofKey(o.key), element, s.wasPresent(b, x)), "a set with " + element}
 	}
 	switch {
 	case x.F == "acquire" && b.F == "acquire":
@@ -25,8 +25,8 @@ func (s *explainer) classifyObject(o *objectOps, x, b *generalOp) contradiction 
 		if slices.ContainsFunc(o.ops, func(op generalOp) bool { return op.F == "permit" }) {
 			why = "all its permits were taken"
 		}
-		return contradiction{class.DoubleAcquire, fmt.Sprintf("A client acquired the lock%s, although %s.",
-			qualifier(" ", o.key), why), "a refusal"}
+		return contradiction{class.DoubleAcquire, fmt.Sprintf("A client acquired the lock%s, "+
+			"although %s.", qualifier(" ", o.key), why), "a refusal"}
 	case x.F == "dequeue":
 		return s.classifyDequeue(o, x, b)
 	case x.F == "read" && b.F == "add" && isList([]byte(x.Answer)):
@@ -46,7 +46,8 @@ func (s *explainer) classifyObject(o *objectOps, x, b *generalOp) contradiction 
 				sum = fmt.Sprintf("between %d and %d", least, most)
 			}
 			return contradiction{class.WrongCount, fmt.Sprintf("A read of the counter%s returned %s, "+
-				"although the updates so far should have made it %s.", qualifier(" ", o.key), x.Answer, sum), sum}
+				"although the updates so far should have made it %s.",
+				qualifier(" ", o.key), x.Answer, sum), sum}
 		}
 	}
 	return contradiction{}
@@ -68,11 +69,12 @@ func (s *explainer) classifyDequeue(o *objectOps, x, b *generalOp) contradiction
 	case !slices.ContainsFunc(o.ops, func(e generalOp) bool {
 		return e.F == "enqueue" && e.Arg == x.Answer && e.call <= x.ret
 	}):
-		return contradiction{class.PhantomElement, fmt.Sprintf("%s returned %s, although no enqueue of "+
-			"%[2]s could have succeeded by then.", dequeue, got), "an element that was enqueued"}
+		return contradiction{class.PhantomElement, fmt.Sprintf("%s returned %s, although no enqueue "+
+			"of %[2]s could have succeeded by then.", dequeue, got), "an element that was enqueued"}
 	case b.F == "dequeue" && b.Answer == x.Answer:
 		return contradiction{class.DuplicateDequeue, fmt.Sprintf("%s returned %s, although another "+
-			"dequeue%s had already removed it.", dequeue, got, onNode(s.begin(b).Node)), "anything but " + got}
+			"dequeue%s had already removed it.", dequeue, got, onNode(s.begin(b).Node)),
+			"anything but " + got}
 	case b.F == "dequeue" && enqueuedBefore(o.ops, x.Answer, b.Answer):
 		return overtaken(o.key, x.Answer, b.Answer)
 	case b.F == "enqueue" && enqueuedBefore(o.ops, b.Arg, x.Answer):

@@ -54,9 +54,9 @@ func TestExplanation(t *testing.T) {
 	if f.Class != "stale read" || f.Key != "x" || f.Node != "n2" || f.Time != 7*time.Millisecond {
 		t.Errorf("got %s of %s at %s, %v", f.Class, f.Key, f.Node, f.Time)
 	}
-	want := "A read of x returned 5, although n0 had acknowledged the newer value 6 before the read " +
-		"began.\nThe write of 6 ended at 0.004000 s, and the read that missed it began at 0.007000 s." +
-		"\nThe pause fault on n2 was active from 0.001 s to 0.009 s."
+	want := "A read of x returned 5, although n0 had acknowledged the newer value 6 before the " +
+		"read began.\nThe write of 6 ended at 0.004000 s, and the read that missed it began at " +
+		"0.007000 s.\nThe pause fault on n2 was active from 0.001 s to 0.009 s."
 	if f.Text != want {
 		t.Errorf("got %q, want %q", f.Text, want)
 	}

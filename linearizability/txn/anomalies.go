@@ -52,8 +52,8 @@ func (o *object) forbiddenValue(kind class.Class, value, why string, txns ...int
 // intermediateRead is a read of a value whose writer went on to write the value final.
 func (o *object) intermediateRead(reader, writer int, value, final string) Anomaly {
 	return Anomaly{Name: string(class.G1b), Key: o.key, Txns: []int{reader, writer},
-		Text: fmt.Sprintf("A read of %s saw only part of a transaction (intermediate read): it saw %s, "+
-			"but not %s, which the same transaction wrote afterwards.", phrase.InlineKey(o.key),
+		Text: fmt.Sprintf("A read of %s saw only part of a transaction (intermediate read): it saw "+
+			"%s, but not %s, which the same transaction wrote afterwards.", phrase.InlineKey(o.key),
 			phrase.Inline(value), phrase.Inline(final)),
 		Expected: "the state before or after the whole transaction"}
 }
@@ -71,8 +71,8 @@ func (o *object) incompatibleOrder(r read) Anomaly {
 // lostUpdate is a transaction that read r and wrote, as the transaction first did.
 func (o *object) lostUpdate(first int, r read) Anomaly {
 	return Anomaly{Name: string(class.LostUpdate), Key: o.key, Txns: []int{first, r.txn},
-		Text: fmt.Sprintf("Two transactions both read %s from %s, updated the key and committed. One of "+
-			"them should have seen the other's update.", phrase.InlineValues(r.values),
+		Text: fmt.Sprintf("Two transactions both read %s from %s, updated the key and committed. One "+
+			"of them should have seen the other's update.", phrase.InlineValues(r.values),
 			phrase.InlineKey(o.key))}
 }
 

@@ -74,8 +74,8 @@ func (c txnCycle) missedWrite(i int) (text, expected string) {
 	case kind == txn.RT:
 		return c.staleRead(i), expected
 	case kind == txn.WR && direct:
-		return fmt.Sprintf("A transaction saw only part of another transaction (read skew): it saw %s, "+
-			"but not %s.", c.write(before), c.write(i)), expected
+		return fmt.Sprintf("A transaction saw only part of another transaction (read skew): it saw "+
+			"%s, but not %s.", c.write(before), c.write(i)), expected
 	case kind == txn.WR:
 		return fmt.Sprintf("A transaction saw %s, but not %s, which came earlier (read skew).",
 			c.write(before), c.write(i)), expected

@@ -38,8 +38,8 @@ func describeAnomaly(
 		if op.Process == history.Initial {
 			where = " (the initial state)"
 		}
-		evidence = append(evidence, fmt.Sprintf("T%d%s %s%s.", n+1, where, describeSteps(&txns[i], keys),
-			describeFate(&txns[i], c.Outcome)))
+		evidence = append(evidence, fmt.Sprintf("T%d%s %s%s.", n+1, where,
+			describeSteps(&txns[i], keys), describeFate(&txns[i], c.Outcome)))
 		cycle.txns, cycle.begins = append(cycle.txns, &txns[i]), append(cycle.begins, op)
 	}
 	for _, i := range x.Shown {

@@ -42,7 +42,8 @@ func txnScript(script string) *history.History {
 				steps = append(steps, fmt.Sprintf("[%q,%q,%s]", s[0], s[1], s[2]))
 			}
 			process++
-			op := history.Op{Process: process, Type: history.Invoke, F: "txn", Node: "n" + process.String(),
+			op := history.Op{Process: process, Type: history.Invoke, F: "txn",
+				Node:  "n" + process.String(),
 				Value: json.RawMessage("[" + strings.Join(steps, ",") + "]")}
 			add(op)
 			if op.Type = history.Ok; failed {

@@ -14,8 +14,9 @@ func repeatedWrite(key, value string, first, second int32) *reason.Error {
 	return &reason.Error{
 		Code: fmt.Sprintf("%.60s is written to %.60s twice, by operations %d and %d, so that a read "+
 			"does not say which write it saw", value, key, first, second),
-		Text: fmt.Sprintf("operations %d and %d both wrote %s to %s, but the check needs unique values "+
-			"to tell which write a read saw", first, second, phrase.Inline(value), phrase.InlineKey(key)),
+		Text: fmt.Sprintf("operations %d and %d both wrote %s to %s, but the check needs unique "+
+			"values to tell which write a read saw",
+			first, second, phrase.Inline(value), phrase.InlineKey(key)),
 	}
 }
 

@@ -12,8 +12,9 @@ import (
 
 func unknownInitialValues(verdict, initial string) *reason.Error {
 	return &reason.Error{
-		Code: fmt.Sprintf("values were found before anybody wrote them: it is %s if they were there at "+
-			"first (--initial '%.200s'), and invalid if nothing was (--initial null)", verdict, initial),
+		Code: fmt.Sprintf("values were found before anybody wrote them: it is %s if they were there "+
+			"at first (--initial '%.200s'), and invalid if nothing was (--initial null)",
+			verdict, initial),
 		Text: fmt.Sprintf("values were read before any client wrote them: the history is %s if the "+
 			"store began with them (--initial '%.200s'), and invalid if it began empty (--initial null)",
 			verdict, initial),
@@ -22,8 +23,8 @@ func unknownInitialValues(verdict, initial string) *reason.Error {
 
 func unknownInitialValuesAndPromise(verdict, initial string, p workloads.Promise) *reason.Error {
 	return &reason.Error{
-		Code: fmt.Sprintf("values were found before anybody wrote them: it is %s if they were there at "+
-			"first, and if %s (--model %s --initial '%.200s')", verdict, p.If, p.Model, initial),
+		Code: fmt.Sprintf("values were found before anybody wrote them: it is %s if they were there "+
+			"at first, and if %s (--model %s --initial '%.200s')", verdict, p.If, p.Model, initial),
 		Text: fmt.Sprintf("values were read before any client wrote them: the history is %s if the "+
 			"store began with them, and if %s (--model %s --initial '%.200s')",
 			verdict, p.If, p.Model, initial),

@@ -70,10 +70,10 @@ func TestGuessesAreNamed(t *testing.T) {
 		{"a failed add hides the initial count", jepsen("add 90 !\nread nil -> 50"), How{},
 			unknown, "--initial '50'"},
 		{"the flag settles the initial value", jepsen("write 4 !\nread nil -> 4"), How{Initial: "null"},
-			invalid, "aborted read"},
+			invalid, "Rejected write applied"},
 		{"a proof assumes it", jepsen("write 1\nread nil -> 4"), How{}, invalid, "value is a guess"},
 		{"no initial value helps", jepsen("write 1\nwrite 4 !\nread nil -> 4"), How{},
-			invalid, "aborted read"},
+			invalid, "Rejected write applied"},
 		{"the first read overlaps a transfer",
 			"{:process 5 :type :invoke :f :read}\n" + jepsen(transfer) +
 				"{:process 5 :type :ok :f :read :value [3 5]}\n" + jepsen("read nil -> [3 7]"), How{},
@@ -100,7 +100,7 @@ func TestFinalMarksDoNotWeakenACheck(t *testing.T) {
 	set := jepsen("add 1\n1:read nil -> #{}") + finalRead("#{1}")
 	expectReports(t, []reportCase{
 		{"a register", register, How{}, invalid, "pass --reads sequential."},
-		{"a register with the flag", register, strict, invalid, "read 5"},
+		{"a register with the flag", register, strict, invalid, "returned 5"},
 		{"a set without flags", set, How{}, valid, "final reads"},
 		{"a set with a model", set, How{Model: "set"}, invalid, "linearizab"},
 		{"a set with the flag", set, strict, invalid, "linearizab"},
@@ -125,16 +125,16 @@ func TestStaleReadsOfOtherTools(t *testing.T) {
 		{"it may go back", back, eventual, valid, "no read is marked as final"},
 		{"a failed cas keeps the connection", jepsen(writes + "cas [1 2] !\nread nil -> 5"), sequential,
 			invalid, "go back"},
-		{"a cas is never stale", jepsen(writes + "1:cas [5 7]"), eventual, invalid, "cas from 5 to 7"},
+		{"a cas is never stale", jepsen(writes + "1:cas [5 7]"), eventual, invalid, "set from 5 to 7"},
 		{"nobody wrote the value", jepsen(writes + "1:read nil -> nil\n1:read nil -> 9"), eventual,
 			invalid, "no client ever wrote 9"},
 		{"a stale initial value", jepsen(writes + "1:read nil -> 0\n1:read nil -> 6"), sequential,
 			unknown, "--initial '0'"},
 		{"no write is ever seen", jepsen(writes + "1:read nil -> nil"), eventual, unknown, "may be lost"},
-		{"a final read is stale", behind + finalRead("5"), eventual, invalid, "Process 7 read 5"},
+		{"a final read is stale", behind + finalRead("5"), eventual, invalid, "! 7 read = 5"},
 		{"final reads hide no others", back + finalRead("6"), sequential, invalid, "go back"},
 		{"a late read may be final", late, eventual, unknown, "final=false"},
-		{"it is final", late, How{Reads: sut.Eventual, Map: "final=.client==2"}, invalid, "2 read 5"},
+		{"it is final", late, How{Reads: sut.Eventual, Map: "final=.client==2"}, invalid, "! 2 get"},
 		{"it is not", late, How{Reads: sut.Eventual, Map: "final=false"}, valid, "were stale"},
 		{"clients are not known", table("op,value", "put,5", "put,6", "get,5"), sequential,
 			unknown, "process=.NAME"},
@@ -159,11 +159,11 @@ func TestReportsShowWhatWasRecorded(t *testing.T) {
 	}
 	expectReports(t, []reportCase{
 		{"a drain in the table", drained, How{}, invalid, "drain 1 0 0"},
-		{"a drain in the finding", drained, How{}, invalid, "drain by process 1"},
+		{"a drain in the finding", drained, How{}, invalid, "! 1 drain = [1, 2, 2]"},
 		{"reads that are not final", jepsen("add 1\nread nil -> #{}") + finalRead("#{1}"), How{},
 			valid, "read 2 0 0"},
 		{"writes to a set", jepsen("write 1\nwrite 2\nread nil -> #{1}"), How{},
-			invalid, "The write of 2"},
+			invalid, "> 0 write 2"},
 		{"a refused cas", jepsen("write 1\ncas [2 3] !"), How{Refused: true}, valid, "cas 0 1 0"},
 		{"a duration beside a rounded time", "op,value,start,took_ms\nput,1,10:00:00,7\n", How{},
 			valid, "put 1 0 0 7"},
@@ -204,12 +204,12 @@ func TestNoVerdictRestsOnAFieldThatWasPassedOver(t *testing.T) {
 			write + "}\n{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read" + read + "}\n"
 	}
 	expectReports(t, []reportCase{
-		{"nothing is passed over", log("", "") + seen, How{}, invalid, "stale read"},
+		{"nothing is passed over", log("", "") + seen, How{}, invalid, "Stale read"},
 		{"the only write timed out", log(`,"saw":"request timed out"`, "") + seen, How{}, unknown, ".saw"},
 		{"a rollback", log(`,"tag":"ROLLBACK"`, "") + seen, How{}, unknown, ".tag"},
 		{"a nested failure", log(`,"reply":{"a":{"b":"aborted"}}`, "") + seen, How{}, unknown, ".reply"},
 		{"a field that the user dismisses", log(`,"saw":"timeout"`, "") + seen, How{Map: "unused=.saw"},
-			invalid, "stale read"},
+			invalid, "Stale read"},
 		{"a timeout that does not matter", strings.Replace(log("", ""), "null", "1", 1) +
 			`{"op":"write","key":"x","value":2,"start":7,"end":8,"client":1,"saw":"timeout"}`, How{}, valid, ""},
 		{"a nested answer", log("", `,"body":{"kv":{"val":1}}`), How{}, unknown, "answer=.body.kv.val"},
@@ -219,6 +219,6 @@ func TestNoVerdictRestsOnAFieldThatWasPassedOver(t *testing.T) {
 			`"got"`},
 		{"a transaction without its answer", txn(""), How{}, unknown, "has no steps with the"},
 		{"a field that all operations have", edn(" :zone 3", " :value nil :zone 3"), How{}, invalid,
-			"stale read"},
+			"Stale read"},
 	})
 }

@@ -31,7 +31,8 @@ func TestUndecidedIsNotCalledValid(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if v := j.Verdict; v.Validity != check.Unknown || !strings.Contains(v.Reason, "it is undecided") {
+	if v := j.Verdict; v.Validity != check.Unknown ||
+		!strings.Contains(v.Reason, "the history is undecided") {
 		t.Errorf("got %v: %s", v.Validity, v.Reason)
 	}
 }
