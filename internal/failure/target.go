@@ -200,7 +200,7 @@ func (t *Target) whyUnchecked(r, beside Run) string {
 		case row.Validity == check.Invalid:
 			for _, p := range r.Problems {
 				if p.Checker == name && t.mayBeHiddenBy(&p) && !new(Named(p.Failure())).ShowsIn(beside) {
-					return name + " found another failure, which may hide this one: " + p.Failure()
+					return name + " found another failure, which may hide this one: " + DisplayName(&p)
 				}
 			}
 		case row.Validity != check.Valid:
@@ -226,7 +226,7 @@ func (t *Target) mayBeHiddenBy(p *Problem) bool {
 // describe says how a problem keeps a run from being evidence against a failure.
 func describe(p *Problem) string {
 	if p.Outcome == Invalid {
-		return "another failure may hide this one: " + p.Failure()
+		return "another failure may hide this one: " + DisplayName(p)
 	}
 	return p.Checker + ": " + p.Text
 }

@@ -196,7 +196,7 @@ func (c command) planted(t *testing.T) {
 	if code != exit.Invalid {
 		t.Fatalf("exit code %d, want %d", code, exit.Invalid)
 	}
-	for _, want := range []string{"linearizability: ", "operations ", " of k"} {
+	for _, want := range []string{"linearizability", "operations ", "key k"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the report does not say %q", want)
 		}

@@ -25,7 +25,7 @@ func TestReportsDescribeARunningCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		for text, want := range map[string]bool{
-			"db1.example:2379": true, "node-health": true, "n1.log": false,
+			"db1.example:2379": true, "node health": true, "n1.log": false,
 		} {
 			if got := strings.Contains(b.String(), text); got != want {
 				t.Errorf("%s has %q: got %t, want %t", format, text, got, want)

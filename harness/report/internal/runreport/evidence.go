@@ -45,7 +45,7 @@ func (r *Report) evidenceOf(f finding) (e evidence) {
 	return e
 }
 
-// proofOf returns the first operations that prove a finding, and the last.
+// proofOf returns the first operations that prove a finding, the wrong operation, and the last.
 func (r *Report) proofOf(f finding) []Call {
 	m := r.momentOf(f)
 	if m == nil {
@@ -53,6 +53,9 @@ func (r *Report) proofOf(f finding) []Call {
 	}
 	proof := m.proof()
 	if len(proof) > evidenceCalls {
+		if i := slices.IndexFunc(proof[:len(proof)-1], f.blames); i >= evidenceCalls-1 {
+			proof[evidenceCalls-2] = proof[i]
+		}
 		return slices.Delete(proof, evidenceCalls-1, len(proof)-1)
 	}
 	return proof

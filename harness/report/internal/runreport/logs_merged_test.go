@@ -109,7 +109,7 @@ func TestABugReportIsShortAndKeepsTextInCodeBlocks(t *testing.T) {
 	for i := range 1000 {
 		lines = append(lines, logged{"n1", 9, "``` @all <img> " + strings.Repeat("x", i)})
 	}
-	r := reportOf(check.Finding{Class: "stale read", Key: "`@k", Time: 10 * time.Second,
+	r := reportOf(check.Finding{Class: "stale read", Node: "`@k", Time: 10 * time.Second,
 		Text: strings.Repeat("# Title\n", 100)}, logFiles(lines...))
 	var out strings.Builder
 	if err := r.WriteMarkdown(&out); err != nil {
@@ -118,7 +118,7 @@ func TestABugReportIsShortAndKeepsTextInCodeBlocks(t *testing.T) {
 	if n := strings.Count(out.String(), "\n"); n > markdownLines || n < markdownLines-3 {
 		t.Errorf("got %d lines, want about %d", n, markdownLines)
 	}
-	for _, want := range []string{"# INVALID: `stale read of '@k at 10.000 s`\n", "\n````text\n"} {
+	for _, want := range []string{"# INVALID: `Stale read on '@k. # Title`\n", "\n````text\n"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the report lacks %q:\n%.1000s", want, &out)
 		}

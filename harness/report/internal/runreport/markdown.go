@@ -118,11 +118,11 @@ func (r *Report) markdownRun(b *markdown) {
 
 // markdownReplay writes the shortest command that reproduces the run.
 func (r *Report) markdownReplay(b *markdown) {
+	const caption = "Timing differs between runs, so not every run may fail."
 	if r.Run.Replay != "" {
-		b.section("Replay", "", []string{r.Run.Replay})
+		b.section("Replay", caption, []string{r.Run.Replay})
 	} else if r.Run.Repeat != "" {
-		b.section("Rerun", "Timing differs between runs, so you may need several attempts.",
-			[]string{r.Run.Repeat})
+		b.section("Rerun", caption, []string{r.Run.Repeat})
 	}
 }
 

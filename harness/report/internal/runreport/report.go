@@ -220,7 +220,7 @@ func Build(in Input) *Report {
 	if r.Tested != nil {
 		r.Tested.Service = testedService(r)
 	}
-	r.Headline = invalidHeadline(r)
+	r.Headline = InvalidHeadline(r)
 	r.merged = r.mergeLogs(in.Dir, h)
 	return r
 }

@@ -66,8 +66,8 @@ func VerdictReasons(r *Report) []string {
 	return all
 }
 
-// invalidHeadline returns the first reason of an invalid run, or "".
-func invalidHeadline(r *Report) string {
+// InvalidHeadline returns the first reason of an invalid run, or "".
+func InvalidHeadline(r *Report) string {
 	if all := VerdictReasons(r); r.Verdict == check.Invalid && len(all) > 0 {
 		return all[0]
 	}

@@ -79,7 +79,8 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 		}
 		delete(needed, name)
 	}
-	// The list shows neither the plan nor the evidence, only the names of failures.
+	// The list shows neither the plan nor the evidence, only the headline and the names of failures.
+	rep.Headline = runreport.InvalidHeadline(rep) // earlier releases did not store it
 	rep.Run.Plan = nil
 	named := map[string]bool{} // the checkers whose messages are a part of such names
 	for _, p := range runreport.ProblemsOf(rep) {

@@ -277,7 +277,11 @@ func (s Site) read(id string) siteRun {
 		return r
 	}
 	why := runreport.VerdictReasons(rep)
-	r.Report, r.Headline, r.all = rep, runreport.VerdictWord(rep), strings.Join(why, "; ")
+	if rep.Headline != "" {
+		why[0] = rep.Headline // the index has dropped the texts of findings
+	}
+	r.Report, r.Headline = rep, runreport.VerdictWord(rep)
+	r.all = rep.Why + "; " + strings.Join(why, "; ")
 	if r.Because = strings.Join(why[:min(1, len(why))], ""); len(why) > 1 {
 		r.Because += fmt.Sprintf(" (and %d more)", len(why)-1)
 	}
