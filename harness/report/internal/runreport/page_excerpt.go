@@ -185,8 +185,9 @@ func newOpBar(c Call, key string) opBar {
 	if c.Error != "" {
 		o.Hint += ": " + c.Error
 	}
-	if _, result, ok := strings.Cut(c.Text, "]] = [["); ok && strings.HasPrefix(c.Text, "txn [[") {
-		o.Text = "txn [[" + result // the response repeats the steps of the request
+	if request, steps, ok := strings.Cut(c.Text, "]] = [["); ok {
+		function, _, _ := strings.Cut(request, " ")
+		o.Text = function + " [[" + steps // the response of a transaction repeats its steps
 	}
 	return o
 }

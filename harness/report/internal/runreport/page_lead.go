@@ -49,7 +49,7 @@ func (p *page) lead() (l pageLead) {
 	case len(p.Findings) > 0 && p.Findings[0].Leads:
 		l.Title, text = p.Findings[0].Title, p.Findings[0].Summary()
 	case outcome == failure.Failed:
-		l.Title, text = "raftcheck could not finish the run", p.Failure
+		l.Title, text = "raftcheck could not finish the run", "Error: "+p.Failure
 	case outcome == failure.Unknown:
 		l.Title, text = "No verdict", strings.Join(first(p.undecidedReasons(), leadReasons), "\n")
 	default:

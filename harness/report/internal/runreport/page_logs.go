@@ -23,6 +23,7 @@ type pageLog struct {
 	Caption string
 	Nodes   []string
 	Rows    []logRow
+	Quoted  bool // a row is the line that the finding is about
 }
 
 // newPageLog returns the log around a finding, or nil if the nodes logged nothing.
@@ -39,7 +40,7 @@ func newPageLog(m *mergedLog, f finding) *pageLog {
 			row.logRecord = parseLogLine(l.Text)
 			row.Quoted = l.quoted ||
 				m.quoted == 0 && quote != "" && l.Node == f.Node && strings.Contains(l.Text, quote)
-			p.Nodes = append(p.Nodes, l.Node)
+			p.Nodes, p.Quoted = append(p.Nodes, l.Node), p.Quoted || row.Quoted
 		}
 		p.Rows = append(p.Rows, row)
 	}

@@ -29,7 +29,7 @@ func TestThePageLeadsWithTheReasonAndTheNextStep(t *testing.T) {
 			Input{Results: []check.Result{{Checker: "a", Reason: "cut"}, {Checker: "b", Reason: "cut"}}},
 			pageLead{Title: "No verdict", Summary: "A, b: cut", Command: "test"}},
 		"a harness failure": {Input{Failure: "no engine\n  one\n  two"},
-			pageLead{Title: "raftcheck could not finish the run", Summary: "no engine",
+			pageLead{Title: "raftcheck could not finish the run", Summary: "Error: no engine",
 				Details: []paragraph{{"one\ntwo", true}}, Command: "test"}},
 	} {
 		c.in.Run = run
