@@ -31,8 +31,8 @@ type browser struct {
 	complaints []string
 }
 
-// pipes carry the DevTools protocol: JSON messages that end in a zero byte. Unlike a debugging port,
-// they are closed to other users, and Chromium exits if the test is killed.
+// pipes carry the DevTools protocol: JSON messages that end in a zero byte. Unlike a debugging
+// port, they are closed to other users, and Chromium exits if the test is killed.
 type pipes struct {
 	in  io.Writer
 	out *bufio.Reader

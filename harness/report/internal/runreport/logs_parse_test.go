@@ -9,7 +9,8 @@ import (
 func TestStructuredLogLinesAreSplit(t *testing.T) {
 	for line, want := range map[string]logRecord{
 		`{"ts":1.5,"level":"WARNING","msg":"a\"b","z":18446744073709551615,"a":{"b":1},"n":null}`: {
-			"1.5", "warn", `a"b`, []logField{{"z", "18446744073709551615"}, {"a", `{"b":1}`}, {"n", "null"}}},
+			"1.5", "warn", `a"b`,
+			[]logField{{"z", "18446744073709551615"}, {"a", `{"b":1}`}, {"n", "null"}}},
 		`time=noon level=error msg="no \"disk\"" ts=7 err=`: {
 			"noon", "error", `no "disk"`, []logField{{"ts", "7"}, {"err", `""`}}},
 		`msg=compacted level=3`: {Message: "compacted", Fields: []logField{{"level", "3"}}},

@@ -138,8 +138,8 @@ func (p *page) addFindings(r *Report) {
 	}
 }
 
-// paragraphsOf returns the text of a finding after its summary. If the text quotes nothing, the last
-// lines of a process that exited follow.
+// paragraphsOf returns the text of a finding after its summary. If the text quotes nothing, the
+// last lines of a process that exited follow.
 func paragraphsOf(f finding) []paragraph {
 	all := paragraphs(strings.TrimPrefix(f.Text, f.Summary()))
 	quotes := slices.ContainsFunc(all, func(p paragraph) bool { return p.Quoted })

@@ -49,8 +49,8 @@ func TestTheQuotedLineIsShownWhateverTheFindingSays(t *testing.T) {
 	for i := range 9 {
 		lines = append(lines, logged{"n1", 5 + float64(i)/100, "odd " + strings.Repeat("1", i+1)})
 	}
-	f := newPage(reportOf(check.Finding{Node: "n1", Log: &check.LogQuote{Number: 4, Line: "odd 1111"}},
-		logFiles(lines...))).Findings[0]
+	f := newPage(reportOf(check.Finding{Node: "n1",
+		Log: &check.LogQuote{Number: 4, Line: "odd 1111"}}, logFiles(lines...))).Findings[0]
 	var got []string
 	for _, row := range f.Log.Rows {
 		if row.Quoted {
