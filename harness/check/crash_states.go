@@ -83,8 +83,8 @@ func crashStateFinding(f crashcheck.Failure, pattern *alarm.Pattern) Finding {
 	if f.Time > 0 {
 		when = "at " + phrase.Time(f.Time)
 	}
-	story := fmt.Sprintf("\nraftcheck started %s alone on a crash state: the files that the following "+
-		"crash %s would have left.\n%s", f.Node, when, f.State.Describe(f.Node))
+	story := fmt.Sprintf("\nraftcheck started %s alone on the files that a crash %s would have "+
+		"left.\nThe simulated crash: %s", f.Node, when, f.State.Describe(f.Node))
 	for s := &f.State; s != nil; s = s.Earlier {
 		if s.SyncfsUnseen {
 			story += "\nOn this machine raftcheck cannot see calls of sync and syncfs; if the store " +
@@ -99,9 +99,9 @@ func crashStateFinding(f crashcheck.Failure, pattern *alarm.Pattern) Finding {
 		story += "\nIt did not fail when it started on the same files again."
 	}
 	if f.Files != "" {
-		story += fmt.Sprintf("\nThe state is in nodes/%s, and the output in nodes/%s.", f.Files, f.Output)
+		story += fmt.Sprintf("\nThe files are in nodes/%s, and the output in nodes/%s.", f.Files, f.Output)
 	} else {
-		story += fmt.Sprintf("\nThe state was not saved, since %s.", f.Unsaved)
+		story += fmt.Sprintf("\nThe files were not saved, since %s.", f.Unsaved)
 	}
 	story += quoteLines("The last lines of its output", f.Lines...)
 	found := Finding{Class: string(class.NodeDied), Node: f.Node, Time: f.Time}

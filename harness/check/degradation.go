@@ -230,14 +230,14 @@ func (d *decline) finding(in *Input) Finding {
 		100*now.SuccessRate, d.scope, 100*d.normal.SuccessRate)
 	if d.class == class.HighLatency {
 		measure, was, is := "median", d.normal.Latency, now.Latency
-		if now.MeanLatency.Seconds()*was.Seconds() > is.Seconds()*d.normal.MeanLatency.Seconds() {
-			measure, was, is = "mean", d.normal.MeanLatency, now.MeanLatency // it grew more
+		if now.MeanLatency.Seconds()*was.Seconds() > 2*is.Seconds()*d.normal.MeanLatency.Seconds() {
+			measure, was, is = "mean", d.normal.MeanLatency, now.MeanLatency // the median hides a few slow requests
 		}
 		change = fmt.Sprintf("The %s latency of %s was %s after the heal, up from %s", measure, d.scope,
 			milliseconds(is), milliseconds(was))
 	}
-	f.Text = fmt.Sprintf("%s before the first fault. The node had not recovered after %s.\nThe %s.",
-		change, roundSeconds(d.Length()), d.describe())
+	f.Text = fmt.Sprintf("%s before the first fault.\nThat lasted for %s, from %s to %s, with no "+
+		"fault active.", change, roundSeconds(d.Length()), phrase.Time(d.From), phrase.Time(d.To))
 	f.addErrors(in, d.requests)
 	return f
 }

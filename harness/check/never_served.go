@@ -14,10 +14,8 @@ import (
 // bootFindings returns a finding if the history says that the cluster did not start.
 func bootFindings(in *Input) (found []Finding) {
 	for _, o := range timeline.Observed(in.History, timing.BootObservation) {
-		text := strings.TrimSuffix(o.Line, ".") + "."
-		if strings.HasPrefix(text, "the ") || strings.HasPrefix(text, "no ") { // not a node's name
-			text = phrase.Capitalize(text)
-		}
+		summary, details, _ := strings.Cut(o.Line, "\n")
+		text := strings.TrimSpace(phrase.Capitalize(summary) + ".\n" + details)
 		found = append(found, Finding{Class: string(class.DoesNotStart), Node: o.Op.Node,
 			Log: logExcerpt(o.Lines), Text: text + quoteLines("From the log", o.Lines...)})
 	}

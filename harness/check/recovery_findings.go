@@ -76,7 +76,7 @@ func (r *recoveryCheck) summarizeSilence(o *outage.Outage, rest gap) string {
 	case o.F == outage.Status && r.restartedBy(o.Node) != history.Never:
 		return fmt.Sprintf("The run ended without a final status of %s, so its recovery could not be "+
 			"checked.", o.Node)
-	case o.F != outage.Status && len(o.Requests) == 0:
+	case o.F != outage.Status && len(o.Requests)+len(o.Exemptions) == 0:
 		return fmt.Sprintf("The run ended before recovery could be checked: no %s was sent after the "+
 			"last heal.", what)
 	}

@@ -16,6 +16,9 @@ func DisplayName(name string) string {
 // [DisplayName], and node may be empty.
 func Title(name, node string) string {
 	title := phrase.Capitalize(DisplayName(name))
+	if name == string(class.Never) { // such a finding alone proves no outage
+		title = "Recovery not confirmed"
+	}
 	if node == "" {
 		return title
 	}

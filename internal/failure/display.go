@@ -7,7 +7,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/cause"
-	"github.com/raftcheck/raftcheck/internal/class"
 )
 
 // The name of a failure identifies it in files and commands, and may be a pattern with # in it.
@@ -19,9 +18,6 @@ func (r *Run) Title(f check.Finding) string { return new(r.ProblemOf(f)).title(f
 
 // title is [Run.Title] for a finding of the problem.
 func (p *Problem) title(f check.Finding) string {
-	if p.Outcome == Unknown && f.Class == string(class.Never) { // no outage is proved
-		return cause.Title("recovery not confirmed", f.Node)
-	}
 	return cause.Title(cmp.Or(p.together, f.Class), f.Node)
 }
 

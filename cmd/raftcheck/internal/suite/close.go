@@ -13,6 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/night"
 	"github.com/raftcheck/raftcheck/internal/shell"
 )
@@ -68,8 +69,9 @@ func fullName(p night.SavedPlan) string { return p.System + ": " + p.Failure }
 func shownName(p night.SavedPlan) string { return p.System + ": " + night.DisplayNameOfPlan(p) }
 
 func isNamed(p night.SavedPlan, name string) bool {
-	return name == fullName(p) || name == p.Failure || name == shownName(p) ||
-		name == night.DisplayNameOfPlan(p)
+	short := strings.TrimPrefix(name, p.System+": ")
+	return name == p.Failure || failure.Resolve(short, p.Failure) == p.Failure ||
+		strings.EqualFold(short, night.DisplayNameOfPlan(p))
 }
 
 // openFailure returns the only open failure with a name. The error carries the exit code.
