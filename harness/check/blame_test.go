@@ -107,7 +107,7 @@ func TestAvailabilityBlamesOnlyTheCluster(t *testing.T) {
 			r.status("status", "n1", "follower", 2, 1, "")
 			failOnAll(r, 30)
 		}},
-		{name: "another node was paused again and again", want: Invalid, promises: p, says: "for 1.520 s",
+		{name: "another node was paused again and again", want: Invalid, promises: p, says: "0.010 s to 1.530 s",
 			run: func(r *run) {
 				three(r).status("status", "n1", "leader", 1, 1, "")
 				for step := range 4 {
@@ -199,7 +199,7 @@ func TestAvailabilityBlamesOnlyTheCluster(t *testing.T) {
 				}
 			}},
 		{name: "all nodes were asked in a part that is long enough", want: Invalid, promises: p,
-			says: "for 1.410 s", run: func(r *run) {
+			says: "1.530 s to 2.940 s", run: func(r *run) {
 				fail(three(r), "n2", 15)
 				failOnAll(r, 15)
 			}},
@@ -270,7 +270,7 @@ func TestNodeIsNotBlamedForHarnessFailures(t *testing.T) {
 				r.see("exit", "n1", `{"code":1}`)
 			}},
 		{name: "the file system that lost the data is named", want: Invalid, promises: one,
-			says: "It lost what xfs loses when the power fails.", run: func(r *run) {
+			says: "as xfs does in a power failure.", run: func(r *run) {
 				for _, end := range []string{`"inject","outcome":"installed","evidence":{"fsync":1,` +
 					`"power":{"file_system":"xfs"}}`, `"heal","outcome":"healed"`} {
 					r.add(history.Op{Process: history.Nemesis, Type: history.Info, F: "disk-fsync",
@@ -319,14 +319,14 @@ func TestNodeIsNotBlamedForHarnessFailures(t *testing.T) {
 				r.see("final_status", "n1", `{}`).see("final_status", "n2", `{}`)
 			}},
 		{name: "only the leader serves, and a follower never comes back", want: Invalid,
-			says:     "No request for the status of node n2 succeeded",
+			says:     "No status request to node n2 succeeded",
 			promises: Promises{Nodes: limit.Nodes, RecoveryLimit: time.Second, Serves: OnlyLeader},
 			run: func(r *run) {
 				r.see("exit", "n2", `{"code":137,"asked":true}`).wait(10)
 				healed(r).ask(0, "n1", "read", "a", history.Ok).wait(3000).see("final_status", "n1", `{}`)
 			}},
 		{name: "only the leader serves, and a follower does not answer at the end", want: Unknown,
-			says:     "No last request for the status of node n2 succeeded",
+			says:     "without a final status of n2",
 			promises: Promises{Nodes: limit.Nodes, RecoveryLimit: time.Second, Serves: OnlyLeader},
 			run: func(r *run) {
 				healed(r).ask(0, "n1", "read", "a", history.Ok).wait(3000).see("final_status", "n1", `{}`)

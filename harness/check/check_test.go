@@ -324,7 +324,7 @@ func coverageCases() []checkCase {
 			run: func(r *run) {
 				good(r)
 				r.change(func(ops []history.Op) { ops[0].Type = history.Ok })
-			}, says: "line 2"},
+			}, says: "Line 2"},
 	}
 }
 
@@ -444,14 +444,14 @@ func TestNodeHealth(t *testing.T) {
 		{name: "no log", want: Unknown, promises: one, files: fstest.MapFS{}, says: "n1"},
 		{name: "killed by a fault", want: Valid, promises: one,
 			run: func(r *run) { r.see("exit", "n1", `{"code":137,"asked":true}`) }},
-		{name: "died by itself", want: Invalid, promises: one, says: "exit code 2",
+		{name: "died by itself", want: Invalid, promises: one, says: "with code 2",
 			run: func(r *run) { r.see("exit", "n1", `{"code":2,"asked":false}`) }},
 		{name: "exited when it was removed", want: Valid, promises: one, files: log(""),
 			run: func(r *run) {
 				r.see("membership", "n2", `{"op":"set-members","members":["n2"],"type":"invoke"}`)
 				r.see("exit", "n1", `{"code":0,"asked":false}`)
 			}},
-		{name: "crashed when it was removed", want: Invalid, promises: one, says: "exit code 2",
+		{name: "crashed when it was removed", want: Invalid, promises: one, says: "with code 2",
 			run: func(r *run) {
 				r.see("membership", "n2", `{"op":"set-members","members":["n2"],"type":"invoke"}`)
 				r.see("exit", "n1", `{"code":2,"asked":false}`)
@@ -469,13 +469,13 @@ func TestNodeHealth(t *testing.T) {
 				r.see("exit", "n1", `{"code":1,"asked":false}`)
 			}},
 		{name: "a spare exited after it had answered as a member", want: Invalid, promises: one,
-			says: "exit code 1", run: func(r *run) {
+			says: "with code 1", run: func(r *run) {
 				r.h.Header.Nodes = []string{"n2"}
 				r.see("membership", "n2", `{"op":"set-members","members":["n1","n2"],"type":"invoke"}`)
 				r.see("status", "n1", `{"role":"follower"}`)
 				r.see("exit", "n1", `{"code":1,"asked":false}`)
 			}},
-		{name: "exited when it was a member again", want: Invalid, promises: one, says: "exit code 1",
+		{name: "exited when it was a member again", want: Invalid, promises: one, says: "with code 1",
 			run: func(r *run) {
 				r.see("membership", "n2", `{"op":"set-members","members":["n2"],"type":"invoke"}`)
 				r.see("membership", "n2", `{"op":"set-members","members":["n1","n2"],"type":"invoke"}`)
@@ -483,7 +483,7 @@ func TestNodeHealth(t *testing.T) {
 				r.see("exit", "n1", `{"code":1,"asked":false}`)
 			}},
 		{name: "exited long after it was added, and another change was refused", want: Invalid,
-			promises: one, says: "exit code 1", run: func(r *run) {
+			promises: one, says: "with code 1", run: func(r *run) {
 				r.see("membership", "n2", `{"op":"set-members","members":["n2"],"type":"invoke"}`)
 				r.see("membership", "n2", `{"op":"set-members","members":["n1","n2"],"type":"invoke"}`)
 				r.see("membership", "n2", `{"op":"set-members","members":["n1","n3"],"type":"invoke"}`)
@@ -499,11 +499,11 @@ func TestNodeHealth(t *testing.T) {
 			}},
 		{name: "out of memory", want: Invalid, promises: one, says: "out of memory",
 			run: func(r *run) { r.see("exit", "n1", `{"code":137,"asked":false,"oom":true}`) }},
-		{name: "panicked", want: Invalid, promises: one, says: "line 2 of its log: panic: oh",
+		{name: "panicked", want: Invalid, promises: one, says: "2 of n1's log:\n  panic: oh",
 			files: log("hello\npanic: oh\n\ngoroutine 1")},
 		{name: "panicked, with a time stamp, in a last line", want: Invalid, promises: one,
-			says: "line 1", files: log("2026-01-02T03:04:05.000000006Z panic: oh")},
-		{name: "panicked after a long line", want: Invalid, promises: one, says: "line 2",
+			says: "Line 1", files: log("2026-01-02T03:04:05.000000006Z panic: oh")},
+		{name: "panicked after a long line", want: Invalid, promises: one, says: "Line 2",
 			files: log(long + "\npanic: oh\n")},
 		{name: "a long line is not a panic", want: Valid, promises: one,
 			files: log(long[:1<<16] + "panic: oh\n")},
@@ -567,7 +567,7 @@ func TestNodeHealth(t *testing.T) {
 				r.see("exit", "n1", `{"code":2,"asked":true}`)
 			}},
 		{name: "either of two processes may have crashed, and one has an excuse", want: Unknown,
-			promises: one, says: "not known which", files: log("panic: oh\n"), run: func(r *run) {
+			promises: one, says: "may excuse", files: log("panic: oh\n"), run: func(r *run) {
 				r.see("exit", "n1", `{"code":1,"asked":true}`)
 				r.see("exit", "n1", `{"code":137,"asked":true}`)
 			}},
@@ -655,7 +655,7 @@ func TestRecovery(t *testing.T) {
 				r.see("exit", "n2", `{"code":2}`).askAndFail("n2", "read", "b", 12)
 			}},
 		{name: "a node no longer serves what it served before", want: Invalid, promises: p,
-			says: "no read on node n2 succeeded", run: func(r *run) {
+			says: "No read on node n2 succeeded", run: func(r *run) {
 				r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "a", history.Ok)
 				broken(r)
 				for range 12 {
@@ -706,14 +706,14 @@ func TestRecovery(t *testing.T) {
 				r.ask(0, "n2", "read", "b", history.Ok)
 			}},
 		{name: "unavailable again, long after the first fault was healed", want: Invalid, promises: p,
-			says: "no operation on node n2 succeeded", run: func(r *run) {
+			says: "No operation on node n2 succeeded", run: func(r *run) {
 				broken(r).ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "b", history.Ok)
 				r.askAndFail("n2", "read", "b", 12).ask(0, "n2", "read", "b", history.Ok)
 				r.fault("cut", 2, "inject", "installed", true).fault("heal", 0, "heal", "healed", true)
 				r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "b", history.Ok)
 			}},
 		{name: "slow on a busy machine", want: Unknown, promises: p,
-			says: "0.800 s of them a node or its clients had no", run: func(r *run) {
+			says: "a node or its clients waited 0.8 s", run: func(r *run) {
 				broken(r).ask(0, "n1", "read", "a", history.Ok)
 				r.askAndFail("n2", "read", "b", 12)
 				r.see("starved", "n1", `{"for_ns":1000000000,"waited_ns":800000000}`)
@@ -777,17 +777,17 @@ func TestAvailability(t *testing.T) {
 			r.ask(0, "n1", "read", "a", history.Ok).wait(5000)
 			r.ask(0, "n1", "read", "a", history.Ok)
 		}},
-		{name: "a long outage", want: Invalid, promises: p, says: "for 1.110 s",
+		{name: "a long outage", want: Invalid, promises: p, says: "for 1.1 s",
 			run: func(r *run) { fail(r, 11); r.ask(0, "n1", "read", "a", history.Ok) }},
 		{name: "one failure, and no retry until much later", want: Valid, promises: p,
 			run: func(r *run) {
 				fail(r, 1)
 				r.wait(950).ask(0, "n1", "read", "a", history.Ok)
 			}},
-		{name: "only one function fails", want: Invalid, promises: p, says: "no list succeeded",
+		{name: "only one function fails", want: Invalid, promises: p, says: "No list succeeded",
 			run: func(r *run) { refuse(r, "list") }},
 		{name: "an outage while the machine was busy", want: Unknown, promises: p,
-			says: "0.500 s of them",
+			says: "waited 0.5 s",
 			run: func(r *run) {
 				fail(r, 11)
 				r.see("starved", "n1", `{"for_ns":500000000,"waited_ns":2000000000}`)
@@ -800,7 +800,7 @@ func TestAvailability(t *testing.T) {
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
 		{name: "an outage while a working node often waited for a CPU", want: Unknown, promises: p,
-			says: "0.400 s of them", run: func(r *run) {
+			says: "waited 0.4 s", run: func(r *run) {
 				fail(served(r, "read"), 13)
 				served(r.see("busy", "n1", `{"for_ns":1000000000,"waited_ns":400000000}`), "read")
 			}},
@@ -809,14 +809,14 @@ func TestAvailability(t *testing.T) {
 				fail(served(r, "read"), 13)
 				served(r.see("busy", "n1", `{"for_ns":1000000000,"waited_ns":700000000}`), "read")
 			}},
-		{name: "an outage while raftcheck was starved", want: Unknown, promises: p, says: "0.500 s",
+		{name: "an outage while raftcheck was starved", want: Unknown, promises: p, says: "0.5 s",
 			run: func(r *run) {
 				fail(r, 11)
 				r.see("starved", "", `{"for_ns":500000000,"waited_ns":500000000}`)
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
 		{name: "an outage while one node after the other was starved", want: Unknown, promises: p,
-			says: "0.800 s of them", run: func(r *run) {
+			says: "waited 0.8 s", run: func(r *run) {
 				for _, node := range []string{"n1", "n2"} {
 					for range 4 {
 						r.askAndFail("n1", "read", "a", 1).ask(0, "n2", "read", "a", history.Fail)
@@ -834,7 +834,7 @@ func TestAvailability(t *testing.T) {
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
 		{name: "one outage on a busy machine, another on an idle one", want: Invalid, promises: p,
-			says: "for 1.110 s", run: func(r *run) {
+			says: "for 1.1 s", run: func(r *run) {
 				fail(r, 14)
 				r.see("starved", "n1", `{"for_ns":900000000,"waited_ns":2000000000}`)
 				r.ask(0, "n1", "read", "a", history.Ok)
@@ -864,10 +864,10 @@ func TestAvailability(t *testing.T) {
 				fail(r, 8)
 				r.ask(0, "n1", "read", "a", history.Ok)
 			}},
-		{name: "only reads succeed", want: Invalid, promises: p, says: "no write succeeded",
+		{name: "only reads succeed", want: Invalid, promises: p, says: "No write succeeded",
 			run: func(r *run) { refuse(r, "write") }},
 		{name: "one function fails on a busy machine, another on an idle one",
-			want: Invalid, promises: p, says: "no write succeeded", run: func(r *run) {
+			want: Invalid, promises: p, says: "No write succeeded", run: func(r *run) {
 				refuse(r, "list")
 				r.see("starved", "n1", `{"for_ns":500000000,"waited_ns":500000000}`)
 				refuse(r, "write")
@@ -875,7 +875,7 @@ func TestAvailability(t *testing.T) {
 		{name: "a cas may fail for long", want: Valid, promises: p,
 			run: func(r *run) { refuse(r, "cas") }},
 		{name: "a cas fails with the same error as a write", want: Invalid, promises: p,
-			says: "no cas succeeded", run: func(r *run) {
+			says: "No cas succeeded", run: func(r *run) {
 				refuse(r, "cas")
 				r.ask(0, "n1", "write", "a", history.Fail)
 				fails(r, "cas", "post cas: node 1 does not lead")
@@ -888,7 +888,7 @@ func TestAvailability(t *testing.T) {
 			fails(r, "write", "post write: node 2 does not lead")
 		}},
 		{name: "very many cas operations fail in a row", want: Invalid, promises: p,
-			says: "no cas succeeded", run: func(r *run) {
+			says: "No cas succeeded", run: func(r *run) {
 				served(r, "cas")
 				for range 60 {
 					r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n1", "cas", "a", history.Fail)

@@ -89,7 +89,7 @@ func TestAlarms(t *testing.T) {
 			files: log(memory), says: "heap-use-after-free",
 			run: under("fails_disk", func(r *run) { r.see("exit", "n1", `{"code":1,"bad_disk":true}`) })},
 		{name: "a pattern of the header", want: Invalid, files: log("ok\nbad sum 7\n"),
-			promises: with(`{"patterns":[{"name":"sum","match":"bad sum"}]}`), says: "line 2"},
+			promises: with(`{"patterns":[{"name":"sum","match":"bad sum"}]}`), says: "Line 2"},
 		{name: "a pattern that is off", want: Valid, files: log(strings.Repeat(memory, 9)),
 			promises: with(`{"off":["asan"]}`)},
 		{name: "a wrong header", want: Unknown, files: quiet, promises: with(`{"ignore":["("]}`),

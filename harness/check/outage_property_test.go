@@ -102,7 +102,7 @@ func (c outageCase) reported(t *testing.T, in *Input, out gap) (blamed bool, exe
 	}
 	for _, o := range listed.Examples {
 		if name := o.Decisive().Name; o.Scope == c.scope && service.Explains(o.Gap, out) &&
-			strings.Contains(strings.Join(res.Notes, "\n"), name) {
+			strings.Contains(strings.Join(res.Notes, "\n")+res.Summary, name) {
 			exemption = name
 		}
 	}
