@@ -34,8 +34,8 @@ func stuckMembers(ctx context.Context, in *Input) (found []Finding, doubt reason
 		default:
 			f := Finding{Class: string(class.NoProgress), Node: node, Time: o.Since, Until: to,
 				Outage: &Outage{Scope: cause.NodeScope, From: o.Since, To: to, Limit: limit}}
-			f.Text = fmt.Sprintf("%s never caught up: its applied index stayed at %d for %s with no fault "+
-				"active, while %s reached %d.\nIt applied nothing from %s to %s.", node, o.Index,
+			f.Text = fmt.Sprintf("%s never caught up: its applied index stayed at %d for %s with no "+
+				"fault active, while %s reached %d.\nIt applied nothing from %s to %s.", node, o.Index,
 				roundSeconds(to-from), o.Ahead, o.AheadIndex, phrase.Time(o.Since), phrase.Time(to)) +
 				describeLastFault(in, node, from+1, false) + outlivedDiskErrors(in, from)
 			f.addThreads(endedThreads(ctx, in, node))

@@ -99,7 +99,8 @@ func crashStateFinding(f crashcheck.Failure, pattern *alarm.Pattern) Finding {
 		story += "\nIt did not fail when it started on the same files again."
 	}
 	if f.Files != "" {
-		story += fmt.Sprintf("\nThe files are in nodes/%s, and the output in nodes/%s.", f.Files, f.Output)
+		story += fmt.Sprintf("\nThe files are in nodes/%s, and the output in nodes/%s.",
+			f.Files, f.Output)
 	} else {
 		story += fmt.Sprintf("\nThe files were not saved, since %s.", f.Unsaved)
 	}
@@ -112,8 +113,8 @@ func crashStateFinding(f crashcheck.Failure, pattern *alarm.Pattern) Finding {
 			f.Node, cause.Readable(f.Line)) + quoteLines("The alarm", f.Line) + story
 	case f.Hung > 0:
 		found.Class, found.Log = string(class.NodeHung), logExcerpt(f.Lines)
-		found.Text = fmt.Sprintf("%s did not serve its status within %s of a restart after a simulated "+
-			"crash, although it did on intact data.", f.Node, roundSeconds(f.Hung)) + story
+		found.Text = fmt.Sprintf("%s did not serve its status within %s of a restart after a "+
+			"simulated crash, although it did on intact data.", f.Node, roundSeconds(f.Hung)) + story
 	case f.Code != nil:
 		found.Text, found.Exit = story, &Exit{Code: *f.Code, CrashState: true, Lines: f.Lines}
 	}

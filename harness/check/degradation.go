@@ -230,8 +230,9 @@ func (d *decline) finding(in *Input) Finding {
 		100*now.SuccessRate, d.scope, 100*d.normal.SuccessRate)
 	if d.class == class.HighLatency {
 		measure, was, is := "median", d.normal.Latency, now.Latency
+		// The median hides a few very slow requests.
 		if now.MeanLatency.Seconds()*was.Seconds() > 2*is.Seconds()*d.normal.MeanLatency.Seconds() {
-			measure, was, is = "mean", d.normal.MeanLatency, now.MeanLatency // the median hides a few slow requests
+			measure, was, is = "mean", d.normal.MeanLatency, now.MeanLatency
 		}
 		change = fmt.Sprintf("The %s latency of %s was %s after the heal, up from %s", measure, d.scope,
 			milliseconds(is), milliseconds(was))

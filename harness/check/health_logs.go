@@ -115,7 +115,8 @@ func (l *scannedLog) addMessage(first, message string) {
 
 // quoteLogLine returns the quote of line n of a log.
 func quoteLogLine(n int, line []byte) *LogQuote {
-	return &LogQuote{Number: n, Line: cause.Excerpt(tail.WithoutColour(string(bytes.TrimSpace(line))))}
+	return &LogQuote{Number: n,
+		Line: cause.Excerpt(tail.WithoutColour(string(bytes.TrimSpace(line))))}
 }
 
 // logsWereCut returns the reason for an Unknown if raftcheck cut the middle out of some logs.

@@ -70,7 +70,7 @@ func whatFailed(o *outage.Outage) string {
 	if o.F == outage.Status {
 		return "status request to node " + o.Node
 	}
-	place := phrase.Truncate(strings.Join(strings.Fields(o.Place()), " "), 60) // a key may be any text
+	place := phrase.Truncate(strings.Join(strings.Fields(o.Place()), " "), 60) // keys are any text
 	what := cmp.Or(strings.Join(failedFunctions(o), " or "), "operation")
 	return strings.TrimSpace(what + " " + place)
 }
@@ -131,7 +131,8 @@ func describeGroup(group []outage.Outage) string {
 	if len(group) == 1 {
 		return group[0].String()
 	}
-	return fmt.Sprintf("%s; the same applies to %s", &group[0], phrase.Count(len(group)-1, "other gap"))
+	return fmt.Sprintf("%s; the same applies to %s", &group[0],
+		phrase.Count(len(group)-1, "other gap"))
 }
 
 // examplesOf returns the outages for [Result.Details]: the first few of each group of

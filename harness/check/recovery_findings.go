@@ -80,8 +80,8 @@ func (r *recoveryCheck) summarizeSilence(o *outage.Outage, rest gap) string {
 		return fmt.Sprintf("The run ended before recovery could be checked: no %s was sent after the "+
 			"last heal.", what)
 	}
-	return fmt.Sprintf("The run ended %s after the last heal, before any %s had succeeded. That alone "+
-		"does not prove an outage.", length, what)
+	return fmt.Sprintf("The run ended %s after the last heal, before any %s had succeeded. That "+
+		"alone does not prove an outage.", length, what)
 }
 
 // tooSlow describes any other outage.

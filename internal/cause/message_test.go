@@ -31,11 +31,13 @@ func TestReadableMessages(t *testing.T) {
 		"Wed Dec 30 00:18:15 2026 bad term 122":                         "bad term 122",
 		"[2027-01-01 00:00:01] \x1b[31mFATAL\x1b[0m gap":                "FATAL gap",
 		"thread 'main' (7) panicked at src/log.rs:12:5: gap":            "src/log.rs:12:5: gap",
-		`{"ts":1.5,"msg":"cannot start","error":"open /a/7: EOF"}`:      "cannot start; error: open /a/7: EOF",
-		Excerpt(strings.Repeat("snapshot ", 40)):                        strings.Repeat("snapshot ", 17) + "…",
+
+		`{"msg":"cannot start","error":"open /a/7: EOF"}`: "cannot start; error: open /a/7: EOF",
+
+		Excerpt(strings.Repeat("snapshot ", 40)): strings.Repeat("snapshot ", 17) + "…",
 	} {
 		if got := Readable(line); got != want || PatternOf(got) != Stable(line) {
-			t.Errorf("got %q with the pattern %q, want %q with %q", got, PatternOf(got), want, Stable(line))
+			t.Errorf("got %q with %q, want %q with %q", got, PatternOf(got), want, Stable(line))
 		}
 	}
 	if got, want := Readable(`{"msg":"lost \"a\" and the snaps`), `lost "a" and the …`; got != want {

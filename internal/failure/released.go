@@ -21,7 +21,8 @@ var (
 	releasedOutage = regexp.MustCompile(
 		`^(?:No|From .*? no) (.*?)( on key | on node | for the status of node | succeeded)`)
 	// releasedLabel matches the end of a first line that announces the following lines.
-	releasedLabel = regexp.MustCompile(` (Clients tried|From the log|The last lines of its [a-z ]+):$`)
+	releasedLabel = regexp.MustCompile(
+		` (Clients tried|From the log|The last lines of its [a-z ]+):$`)
 )
 
 // WithFields returns a finding of an earlier release with the fields that its text implies. It

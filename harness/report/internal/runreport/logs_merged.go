@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io/fs"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -14,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/tail"
 )
@@ -147,17 +146,10 @@ func (l logLine) String() string {
 	return text
 }
 
-// oldQuote matches the text with which earlier releases quoted a line of a log.
-var oldQuote = regexp.MustCompile(`^\S+ printed in line (\d+) of its log: (.*)`)
-
 // quoteOf returns the line of a log that a finding is about, or the zero value.
 func quoteOf(f finding) (quote check.LogQuote) {
-	if f.Log != nil {
-		return *f.Log
-	}
-	if m := oldQuote.FindStringSubmatch(f.Text); m != nil {
-		quote.Number, _ = strconv.Atoi(m[1])
-		quote.Line = m[2]
+	if log := failure.WithFields(f.Finding).Log; log != nil {
+		return *log
 	}
 	return quote
 }
