@@ -61,7 +61,7 @@ func TestFaultyStoreFailsTheTestWithProof(t *testing.T) {
 		t.Error(err)
 	}
 	for _, want := range []string{"INVALID: ", `broken promise "linearizable reads and writes": `,
-		" was acknowledged", "page:  " + page, "rerun: raftcheck test --seed 7 "} {
+		" had acknowledged", "page:  " + page, "rerun: raftcheck test --seed 7 "} {
 		if !strings.Contains(f.errors[0], want) {
 			t.Errorf("it does not say %q:\n%s", want, f.errors[0])
 		}

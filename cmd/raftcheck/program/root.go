@@ -154,6 +154,7 @@ func newRoot() *cobra.Command {
 			exit.Help,
 		Example: `  raftcheck test                                # try it on the built-in store
   ` + initSystemExample + `
+  raftcheck doctor --system store.yaml          # check that raftcheck can drive your store
   raftcheck suite nightly.yaml                  # every night: search for bugs, and track them
   raftcheck compare bin/old bin/new --search    # before a release: is the new build worse?
   raftcheck replay latest                       # after a failure: reproduce it`,

@@ -24,7 +24,7 @@ func TestIncidents(t *testing.T) {
 		result        report.ControlResult
 		text          string
 	}{
-		{"a crash is noticed", plant.Crash, defaults, report.ControlNoticed, "node died"},
+		{"a crash is noticed", plant.Crash, defaults, report.ControlNoticed, "node crashed"},
 		{"an outage is noticed", plant.Outage, defaults, report.ControlNoticed, "unavailable"},
 		{"fake nodes have no disks", plant.MissingFsync, defaults, report.ControlNotPossible, "disks"},
 		{"a waiver hides the crash", plant.Crash,

@@ -49,6 +49,8 @@ func (t *textWriter) finding(r *Report, f finding) {
 		t.line("    " + render.Plain(s)) // not wrapped, so that it can be searched for
 	}
 	t.list("Faults", r.evidenceOf(f).Faults)
+	// The title may be broader than the class, which a known issue can name.
+	t.para("    ", "Class: "+f.Class+" ["+f.checker+"]")
 }
 
 // steps writes each line as a paragraph. An indented line is a quote, which is not wrapped, so that
