@@ -219,7 +219,7 @@ func staleRun(t testing.TB, scale int) report.Input {
 	in.Results[0].Findings = []check.Finding{{
 		Class: "stale read", Key: "k3", Node: "n1", Time: ms(at), Ops: proof,
 		Wrong: &check.WrongResult{Op: proof[2], Expected: "77002"},
-		Text: "Process 103 read 77001 from n1, 12 ms after the write of 77002 had ended in ok.\n" +
+		Text: "A read of k3 returned 77001, although n2 had acknowledged the newer value 77002.\n" +
 			"A read that begins after a write has ended must see it, or a later one.",
 	}}
 	return in
