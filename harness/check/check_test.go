@@ -324,7 +324,7 @@ func coverageCases() []checkCase {
 			run: func(r *run) {
 				good(r)
 				r.change(func(ops []history.Op) { ops[0].Type = history.Ok })
-			}, says: "Line 2"},
+			}, says: "line 2"},
 	}
 }
 
