@@ -86,7 +86,10 @@ func (f failureChange) objection(opts Options) objection {
 	case f.Worse:
 		o.reason = fmt.Sprintf("A failure is more frequent in NEW: %s. %s", f.title(), counts)
 	default:
-		o.reason = "NEW has a failure, and too few runs tell whether it is new: " + f.title()
+		o.reason = "NEW has a failure that may be a regression: " + f.title()
+		if f.NewRuns > 0 {
+			o.reason += ". On the same plans, " + counts + "; that is too few to decide"
+		}
 		o.advice = "Find out whether this failure should stop the release. Replay the failing run with:"
 		if opts.Search && f.whyOpen == "" {
 			o.needs = opts.twiceTheBudget()
@@ -116,7 +119,7 @@ func (f *regressionFile) objection(opts Options) objection {
 // they are undecided. speed is the verdict on speed, and needs is what would settle it.
 func (r *comparison) objectToFigures(speed string, needs effort, f *failoverResult, opts Options) {
 	r.objectIfWorse("NEW is slower than OLD", r.Figures)
-	r.objectIfWorse("NEW fails over more slowly than OLD", f.figures)
+	r.objectIfWorse("Failover is slower in NEW", f.figures)
 	if speed == tooFew {
 		r.object(objection{reason: phrase.Capitalize(r.whySpeedIsOpen()), needs: needs,
 			advice: phrase.Capitalize(r.remedy()) + "."})
@@ -131,10 +134,10 @@ func (r *comparison) objectIfWorse(claim string, figures []figureChange) {
 	for _, f := range figures {
 		if f.Worse {
 			r.object(objection{proven: true, pages: f.worstPair(),
-				reason: fmt.Sprintf("%s: %s went from %s to %s (%+.0f %%), and the tolerance is %.4g %%",
+				reason: fmt.Sprintf("%s: the %s went from %s to %s (%+.0f %%; the tolerance is %.4g %%)",
 					claim, f.label, f.format(f.Old), f.format(f.Paired), 100*f.Change, 100*r.Tolerance),
 				advice: "Find the cause of the slowdown, or accept it with a larger --tolerance. Replay " +
-					"NEW's run of the worst pair with:",
+					"the run in which NEW was furthest behind with:",
 				command: run.ReplayCommand(f.Runs[newSide])})
 		}
 	}
@@ -174,8 +177,10 @@ func (r *comparison) nextStep(opts Options) (advice, command string) {
 	if opts.AllPairs || most.pairs > opts.Pairs {
 		command += fmt.Sprintf(" --pairs %d", most.pairs)
 	}
-	advice = "NEW is not shown to be worse, but there is too little evidence to clear it. " +
-		"Rerun the comparison"
+	advice = "There is too little evidence to clear or to reject NEW. Rerun the comparison"
+	if all[0].example != "" {
+		advice = "Read the report of the failing run. To get a decision, rerun the comparison"
+	}
 	if most.budget > opts.Budget {
 		advice += fmt.Sprintf(" with a larger budget than %v", opts.Budget)
 	} else if most.pairs > opts.Pairs {

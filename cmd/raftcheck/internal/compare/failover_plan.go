@@ -60,7 +60,8 @@ func disruptionsOf(s *run.Spec) []disruption {
 	case s.Capabilities.HasPrimary(): // clients need not notice the loss of the voters' leader
 		primary := []nemesis.Target{nemesis.Primary}
 		kill.targets, isolate.targets, isolate.fault = primary, primary, faultname.PartitionHalves
-		kill.label, isolate.label = outageAfter+"killing the primary", outageAfter+"isolating the primary"
+		kill.label = outageAfter + "killing the primary"
+		isolate.label = outageAfter + "isolating the primary"
 		restart.obstacle = "no fault can target only the standbys of a primary"
 	case topology.Minority(s.Config.Nodes) == 0:
 		const why = "failover needs at least three nodes"

@@ -121,8 +121,7 @@ func (f *figureChange) hasMargin() bool { return !math.IsInf(f.margin, 0) }
 // worstPair returns the reports of [figureChange.Runs].
 func (f *figureChange) worstPair() (links []link) {
 	for side, dir := range f.Runs {
-		links = append(links, link{"Run of " + sideNames[side] + " in the worst pair",
-			failure.PageOf(dir)})
+		links = append(links, link{"Open the run of " + sideNames[side], failure.PageOf(dir)})
 	}
 	return links
 }

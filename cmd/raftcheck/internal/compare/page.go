@@ -141,7 +141,9 @@ func (f failureChange) badge() badge {
 	switch {
 	case f.Worse && !f.isReason:
 		return badge{red, f.status}
-	case f.status == inBoth, f.status == onlyInOld:
+	case f.status == inBoth:
+		return badge{grey, "in both builds"}
+	case f.status == onlyInOld:
 		return badge{grey, f.status}
 	}
 	return badge{amber, f.status}

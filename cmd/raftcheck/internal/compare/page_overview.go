@@ -94,6 +94,7 @@ func (row *overviewRow) describeUpgrades(a *answer) {
 	switch {
 	case len(failures) > 0:
 		row.describeFailures(failures)
+		row.Text = "seen in runs with an upgrade from OLD to NEW: " + row.Text
 	case u.Skipped != "":
 		row.Text = u.Skipped
 	case u.Runs == 0:
@@ -131,7 +132,7 @@ func (r *comparison) speedOverview(s figureSection) overviewRow {
 	case s.with(amber) != nil || s.with(green) == nil:
 		return overviewRow{s.Title, badge{amber, "undecided"}, r.whySpeedIsOpen()}
 	}
-	return overviewRow{s.Title, badge{green, "within the margin"},
+	return overviewRow{s.Title, badge{green, "passed"},
 		"by throughput and median latency, NEW was " + r.speedText() + " of runs " + r.faultsText()}
 }
 
@@ -149,5 +150,5 @@ func (r *comparison) failoverOverview(s figureSection) overviewRow {
 		return overviewRow{s.Title, badge{grey, "partly compared"}, fmt.Sprintf("%s; %s not compared",
 			strings.Join(s.with(green), "; "), phrase.Count(len(s.Skipped), "other fault"))}
 	}
-	return overviewRow{s.Title, badge{green, "within the margin"}, strings.Join(s.with(green), "; ")}
+	return overviewRow{s.Title, badge{green, "passed"}, strings.Join(s.with(green), "; ")}
 }

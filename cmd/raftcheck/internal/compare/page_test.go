@@ -48,7 +48,7 @@ func TestPageIsGreenOnlyForWhatPassed(t *testing.T) {
 		{"slower", always(valid, runtest.Run{Latency: 2 * time.Millisecond}), nil, "✓–✓✗✓", "✓––✗✓",
 			"median latency went from 1ms to 2ms"},
 		{"slower failover", always(valid, stopping(nemesis.Leader, time.Second)), nil, "✓–✓✓✗", "✓––✓✗",
-			"NEW fails over more slowly"},
+			"Failover is slower in NEW"},
 		{"no time", always(valid, valid), func(s *simulation) { s.opts.Budget = time.Second / 2 },
 			"?––??", "?––??", `<pre class="command"> --budget `},
 		{"no failover", always(valid, valid), func(s *simulation) {
@@ -65,7 +65,8 @@ func TestPageIsGreenOnlyForWhatPassed(t *testing.T) {
 				got += row.Badge.Mark()
 			}
 			if html := htmlOf(t, p); got != want || !strings.Contains(html, c.says) {
-				t.Errorf("%s: got %s, want %s and %q; %s: %v", c.why, got, want, c.says, p.Reason, p.Overview)
+				t.Errorf("%s: got %s, want %s and %q; %s: %v", c.why, got, want, c.says,
+					p.Reason, p.Overview)
 			}
 		}
 	}

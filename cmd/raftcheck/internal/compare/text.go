@@ -14,7 +14,8 @@ import (
 func (r *comparison) writeText(out io.Writer) {
 	t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}}
 	for _, f := range r.Failures {
-		t.Rows = append(t.Rows, []string{f.DisplayName, fmt.Sprintf("in %d of %d", f.OldShown, f.OldRuns),
+		t.Rows = append(t.Rows, []string{f.DisplayName,
+			fmt.Sprintf("in %d of %d", f.OldShown, f.OldRuns),
 			fmt.Sprintf("in %d of %d", f.NewShown, f.NewRuns), "", worseMark(f.Worse), f.Page})
 	}
 	t.Rows = append(t.Rows, r.figureRows()...)

@@ -44,8 +44,8 @@ func TestOnlyLinkedRegressionFilesAreServed(t *testing.T) {
 func get(t *testing.T, store fstest.MapFS, path string) *httptest.ResponseRecorder {
 	t.Helper()
 	w := httptest.NewRecorder()
-	Site{Store: store}.Handler().ServeHTTP(w,
-		httptest.NewRequestWithContext(t.Context(), http.MethodGet, "http://localhost"+path, http.NoBody))
+	Site{Store: store}.Handler().ServeHTTP(w, httptest.NewRequestWithContext(t.Context(),
+		http.MethodGet, "http://localhost"+path, http.NoBody))
 	return w
 }
 
