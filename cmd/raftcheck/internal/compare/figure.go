@@ -46,13 +46,16 @@ func (b bound) margin(margin float64) float64 {
 func figures(underFaults bool) []figure {
 	gap := "longest stall in a run without faults"
 	if underFaults {
-		gap = "longest outage under random faults"
+		gap = "longest outage in a run with faults"
 	}
 	inSeconds := func(measure func(*report.Report) time.Duration) func(*report.Report) float64 {
 		return func(r *report.Report) float64 { return measure(r).Seconds() }
 	}
 	perSecond := func(x float64) string { return fmt.Sprintf("%.0f/s", x) }
 	seconds := func(x float64) string {
+		if x >= 1 {
+			return formatOutage(x)
+		}
 		return time.Duration(x * 1e9).Round(10 * time.Microsecond).String()
 	}
 	return []figure{

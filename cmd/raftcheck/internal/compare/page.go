@@ -201,10 +201,10 @@ func (f *figureChange) card(tolerance float64, enough bool) figureCard {
 	switch {
 	case f.Worse:
 		c.Badge, c.Links = badge{red, "worse"}, f.worstPair()
-	case !f.hasMargin():
-		c.Badge = badge{grey, "not shown to be worse"}
 	case !enough:
 		c.Badge = badge{amber, "too few pairs"}
+	case !f.hasMargin():
+		c.Badge = badge{grey, "not shown to be worse"}
 	case f.Open:
 		c.Badge = badge{amber, "undecided"}
 	default:
