@@ -11,9 +11,6 @@ import (
 	"github.com/raftcheck/raftcheck/internal/webpage"
 )
 
-// ScriptHash is [webpage.ScriptHash].
-func ScriptHash(script string) string { return webpage.ScriptHash(script) }
-
 // RenderPage is [webpage.Render] with further functions, which format times and verdicts.
 func RenderPage(w io.Writer, funcs template.FuncMap, data any, templates ...string) error {
 	all := template.FuncMap{

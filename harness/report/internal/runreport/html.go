@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/webpage"
 )
 
 // The parts of the page. Only they are inserted without escaping.
@@ -33,7 +34,7 @@ func (r *Report) WriteHTML(w io.Writer) error {
 		"availabilityChecked": availabilityChecked, "serviceNotes": serviceNotes,
 		"timesNote": (*Figures).timesNote, "overall": OverallFacts, "operations": OperationTable,
 		"used": usageTable, "injected": faultTable, "plan": planText,
-		"hash":     func() string { return render.ScriptHash(pageJS) },
+		"hash":     func() string { return webpage.ScriptHash(pageJS) },
 		"promises": countPromises, "rowWord": rowWord, "advice": (*Report).advice,
 		"js":   func() template.JS { return template.JS(pageJS) },
 		"pct":  func(at float64) float64 { return at * chartHigh / 100 },
