@@ -15,7 +15,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/failure"
@@ -42,7 +41,6 @@ type gate struct {
 	trouble    error
 	failedRuns int
 
-	lastStatus time.Time
 	// comparesSpeed reports that the comparison of speed has begun.
 	comparesSpeed bool
 	// speedTook is the time that comparing speed has taken. pairOverhead estimates from the search
@@ -90,7 +88,7 @@ func runGate(ctx context.Context, env run.Env, sides [2]build, store string, opt
 }
 
 func newGate(env run.Env, sides [2]build, opts Options) *gate {
-	g := &gate{reasons: map[string]int{}, lastStatus: time.Now(),
+	g := &gate{reasons: map[string]int{},
 		upgrades: upgrades{Skipped: whyNoUpgrade(sides[oldSide], sides[newSide])}}
 	g.coverage.newBuild, env.Coverage = sides[newSide].cfg, g.coverage.add
 	g.search = &explore.Search{Request: explore.Requests(env), Ended: g.searchEnded,
@@ -224,12 +222,6 @@ func (g *gate) ended(p plan, res run.Result, evidence failure.Run) {
 	}
 	if !keep {
 		campaign.RemoveRun(res)
-	}
-	if time.Since(g.lastStatus) > 30*time.Second {
-		g.lastStatus = time.Now()
-		g.say("%s of the search, %s, %s", terminal.Count(g.searched().Made(), "run"),
-			terminal.Count(g.upgrades.Runs, "upgrade"),
-			terminal.Count(len(g.findings.inNew()), "distinct finding"))
 	}
 }
 
