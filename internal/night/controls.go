@@ -94,8 +94,8 @@ func (s *Results) controlDoubts() (all []Doubt) {
 		}
 	}
 	if undecided != nil {
-		all = append(all, Doubt{ToDo: RaiseBudget, Text: "some controls (injected bugs that the setup " +
-			"must detect) have no result yet: " + strings.Join(undecided, ", ") +
+		all = append(all, Doubt{ToDo: RaiseBudget, Text: "some controls (injected bugs that the " +
+			"setup must detect) have no result yet: " + strings.Join(undecided, ", ") +
 			"; the next night continues with them"})
 	}
 	return all

@@ -18,12 +18,13 @@ type Example struct {
 
 // ExampleOf returns a problem as an example of its failure.
 func ExampleOf(p *failure.Problem) Example {
-	text, _, _ := strings.Cut(strings.TrimSpace(p.Text), "\n")
+	text, rest, _ := strings.Cut(strings.TrimSpace(p.Text), "\n")
 	e := Example{failure.DisplayName(p), cmp.Or(p.Headline, text)}
 	switch {
-	case p.Outcome == failure.Failed:
-		_, hint, _ := strings.Cut(p.Text, "\nhint: ")
-		return Example{"raftcheck failed: " + text, hint}
+	case p.Outcome == failure.Failed: // the last line has the hint, or else the cause
+		return Example{"raftcheck failed: " + text, rest[strings.LastIndexByte(rest, '\n')+1:]}
+	case p.Outcome == failure.Unknown && p.Headline != "" && !strings.HasSuffix(p.Headline, text):
+		e.Name, e.Headline, _ = strings.Cut(p.Headline, ". ") // the text has only a class and a time
 	case e.Name == "", strings.Contains(p.Class, "#"): // a reason in place of findings
 		e.Name = cmp.Or(text, withoutPattern(p.Failure()))
 	}

@@ -205,6 +205,7 @@ func (s *Results) owner(f *Failure) string {
 	for _, o := range s.Owners {
 		re, err := regexp.Compile(o.Pattern)
 		if err == nil && (re.MatchString(f.System) || re.MatchString(f.Title) ||
+			re.MatchString(failure.DisplayNameOf(f.Title)) ||
 			re.MatchString(cause.Kind(f.Title)) || re.MatchString(cause.WithoutError(f.Title))) {
 			return o.Name
 		}

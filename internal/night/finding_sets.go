@@ -60,7 +60,8 @@ func (f *Failure) countSets() {
 		}
 		set := &f.details.Sets[index[key]]
 		if set.Runs++; set.Dir == "" {
-			set.Names = findingsOf(o.problems, func(p *failure.Problem) string { return ExampleOf(p).Name })
+			set.Names = findingsOf(o.problems,
+				func(p *failure.Problem) string { return ExampleOf(p).Name })
 			set.Run, set.Dir, set.Page = o.run.Name, o.run.Dir, failure.PageOf(o.run.Link)
 		}
 	}

@@ -140,8 +140,8 @@ func (s *Results) searchDoubts(l *Line, runs []*Run) (all []Doubt) {
 	if why := l.Outcomes.Shortfall(needed, s.Took); why != "" {
 		d := Doubt{Text: why, ToDo: RaiseBudget}
 		if issue := blockingIssue(runs); issue != "" {
-			d.Text += fmt.Sprintf(" (no budget helps, since the known issue %q prevents the other checks)",
-				issue)
+			d.Text += fmt.Sprintf(" (no budget helps, since the known issue %q prevents the other "+
+				"checks)", issue)
 			d.ToDo = "fix the known issue, or leave out the faults or settings that cause it"
 		} else if l.Outcomes.Shortfall(0, 0) != "" { // no number of such runs is enough
 			d.ToDo, d.Details = removeCause, l.Undecided()
@@ -151,8 +151,9 @@ func (s *Results) searchDoubts(l *Line, runs []*Run) (all []Doubt) {
 	for _, reason := range recurringReasons(runs) {
 		if !reason.known {
 			all = append(all, Doubt{ToDo: removeCause, Details: l.Undecided(),
-				Text:   fmt.Sprintf("%v runs had no verdict for the same reason", reason.rate),
-				Accept: fmt.Sprintf("To accept it, list it as a known issue with failure: %q", reason.name)})
+				Text: fmt.Sprintf("%v runs had no verdict for the same reason", reason.rate),
+				Accept: fmt.Sprintf("To accept it, list it as a known issue with failure: %q",
+					reason.name)})
 		}
 	}
 	return all

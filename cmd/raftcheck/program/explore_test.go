@@ -15,7 +15,7 @@ func TestExploreLeavesOutFaultsThatCannotWork(t *testing.T) {
 	}
 	t.Parallel()
 	leftOut := regexp.MustCompile("(?m)^skipped faults.*clock-leap")
-	gaveUp := regexp.MustCompile("(?s)searching for .*INVALID +raftkv: does not start")
+	gaveUp := regexp.MustCompile("(?s)searching for .*INVALID +raftkv: cluster did not start")
 	for faults, want := range map[string]bool{"clock": true, "clock-leap": false} {
 		cmd := exec.CommandContext(t.Context(), testProgram(t, "raftcheck"), "explore", "--runtime",
 			"local", "--binary", "/bin/false", "--faults", faults, "--budget", "10m", "--fail-fast",

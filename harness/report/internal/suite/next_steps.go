@@ -128,8 +128,14 @@ func (s *Suite) missingRuns() (all []night.Doubt) {
 	return all
 }
 
-// sentence returns a text of raftcheck with a capital letter and a full stop.
-func sentence(text string) string { return phrase.Capitalize(strings.TrimSuffix(text, ".")) + "." }
+// sentence returns a text with a full stop, and with a capital letter unless it begins with the
+// name of a file or a setting.
+func sentence(text string) string {
+	if first, _, _ := strings.Cut(text, " "); !strings.ContainsAny(first, "./_:") {
+		text = phrase.Capitalize(text)
+	}
+	return strings.TrimSuffix(text, ".") + "."
+}
 
 // firstLine returns a text without the evidence that follows its first line.
 func firstLine(text string) string {

@@ -15,7 +15,7 @@ func TestANightBeginsWithWhatHappenedAndWhatToDo(t *testing.T) {
 		{"v1 4*ok", "No failure in 4 runs, but the test is incomplete.", "Raise the budget."},
 		{"v1 2*?", "No run had a verdict", "Find out why runs end without a verdict."},
 		{"v1 12*ok; v2 ok stale_read", "Found 1 new failure in 2 runs.", "store: stale read"},
-		{foundOnce + "v2 10*ok plan ok", "but 1 earlier failure may not be fixed.", "store: stale read"},
+		{foundOnce + "v2 10*ok plan ok", "1 earlier failure may not be fixed.", "store: stale read"},
 	} {
 		text := written(t, searchNights(t, c.nights).WriteText)
 		_, steps, _ := strings.Cut(text, "What to do next\n  1. ")
@@ -65,7 +65,8 @@ func TestTheWaysToSilenceAFailureAreFolded(t *testing.T) {
 }
 
 func TestOnlyAProvenFixGetsATick(t *testing.T) {
-	for runs, want := range map[string]string{"10*ok": "?", "ok plan 4*ok": "?", "ok plan 5*ok": "✓"} {
+	for runs, want := range map[string]string{"10*ok": "?", "ok plan 4*ok": "?",
+		"ok plan 5*ok": "✓"} {
 		table := NewNightTable(searchNights(t, foundOnce+"v2 "+runs))
 		if got := table.Failures[0].Cells[1].Sign; got != want {
 			t.Errorf("%s: got %s, want %s", runs, got, want)

@@ -187,7 +187,7 @@ func TestAFindingIsNotWordedAsItsPromise(t *testing.T) {
 		}
 	}
 	for format, want := range map[string]string{"text": "also     stale read (set)\n",
-		"junit.xml": "linearizability: 1 key; set: 3 stale reads"} {
+		"junit.xml": "Stale read"} {
 		if !strings.Contains(all[format], want) {
 			t.Errorf("%s: want %q in\n%s", format, want, all[format])
 		}
