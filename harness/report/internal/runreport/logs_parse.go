@@ -3,6 +3,7 @@ package runreport
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -48,6 +49,8 @@ func parseLogLine(line string) logRecord {
 		case r.Message == "" && is("msg", "message", "@message", "ev"):
 			r.Message = f.Value
 		case strings.HasPrefix(line, tracePrefix) && is("t"): // counts from the start of the process
+			ns, _ := strconv.ParseFloat(f.Value, 64)
+			r.Stamp = fmt.Sprintf("start+%.3f", ns/1e9)
 		default:
 			r.Fields = append(r.Fields, logField{f.Name, cmp.Or(f.Value, `""`)})
 		}

@@ -13,7 +13,8 @@ func TestStructuredLogLinesAreSplit(t *testing.T) {
 			[]logField{{"z", "18446744073709551615"}, {"a", `{"b":1}`}, {"n", "null"}}},
 		`time=noon level=error msg="no \"disk\"" ts=7 err=`: {
 			"noon", "error", `no "disk"`, []logField{{"ts", "7"}, {"err", `""`}}},
-		`msg=compacted level=3`: {Message: "compacted", Fields: []logField{{"level", "3"}}},
+		`msg=compacted level=3`:             {"", "", "compacted", []logField{{"level", "3"}}},
+		`{"seq":1,"t":5000000,"ev":"send"}`: {"start+0.005", "", "send", []logField{{"seq", "1"}}},
 	} {
 		if diff := cmp.Diff(parseLogLine(line), want); diff != "" {
 			t.Errorf("%s (-got +want):\n%s", line, diff)
