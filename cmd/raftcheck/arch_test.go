@@ -35,7 +35,7 @@ var layout = []rule{
 	// nothing but its main function, and the bugs that can be planted in it.
 	{"cmd/raftcheck", []string{"=cmd/raftcheck/program"}, nil},
 	{"cmd/raftcheck/program", []string{"cmd/raftcheck/internal", "=cmd/raftnode/program",
-		"=node/mutants", "=internal/handover", "=internal/process",
+		"=node/mutants", "=internal/handover", "=internal/process", "=internal/cause",
 		"harness", "=internal/suggest", "nemesis", "workloads", "linearizability"},
 		[]string{"github.com/spf13/", "golang.org/x/"}},
 	// Packages for commands neither parse flags nor exit.
