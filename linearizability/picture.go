@@ -56,7 +56,7 @@ func Picture(h *history.History, f *check.Finding, w io.Writer) error {
 	fmt.Fprintf(out, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" `+
 		`font-family="sans-serif" font-size="13" role="img">`+"\n<title>%s</title>\n"+
 		`<rect width="100%%" height="100%%" fill="#fff"/>`+"\n%s</svg>\n",
-		pictureWidth, p.y+30, html.EscapeString(cause.Title(f.Class, f.Node)), p.b.String())
+		pictureWidth, p.y+30, html.EscapeString(cause.Title(f.Class, f.Node, f.Summary())), p.b.String())
 	return out.Flush()
 }
 

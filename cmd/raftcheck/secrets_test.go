@@ -18,7 +18,7 @@ var directWriters = map[string]string{
 		harness/cluster/docker/services.go harness/crash_save.go`,
 	"it writes no text of a real store": `harness/cluster/docker/lock_unix.go harness/cluster/fake
 		harness/cluster/local harness/internal/logtimes harness/scratch internal/coverage/files.go
-		internal/document/text.go internal/owned internal/process internal/runsdir
+		internal/document/text.go internal/findingtest internal/owned internal/process internal/runsdir
 		internal/sqltest linearizability/simulate harness/cluster/attach/command.go`,
 	"it writes sources, builds and their logs, or unpacks a run": `cmd/raftcheck/internal/bisection
 		cmd/raftcheck/internal/provision/sources.go harness/store/pack.go`,

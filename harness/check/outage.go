@@ -72,6 +72,9 @@ func whatFailed(o *outage.Outage) string {
 	}
 	place := phrase.Truncate(strings.Join(strings.Fields(o.Place()), " "), 60) // keys are any text
 	what := cmp.Or(strings.Join(failedFunctions(o), " or "), "operation")
+	if len(failedFunctions(o)) > 2 { // the evidence lists them
+		what = strings.TrimSuffix(string(o.Access), "s")
+	}
 	return strings.TrimSpace(what + " " + place)
 }
 

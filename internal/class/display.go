@@ -9,12 +9,36 @@ func (c Class) DisplayName() string { return cmp.Or(displayNames[c], string(c)) 
 // displayNames has the classes whose stored names are not what an engineer would call the bug.
 var displayNames = map[Class]string{
 	// Anomalies that clients see.
-	AnswerFromFuture: "response from the future",
-	AppliedTwice:     "write applied twice",
-	OneTokenForTwo:   "duplicate fencing token",
-	Overdrawn:        "negative balance",
-	RefusedButDone:   "rejected write applied",
-	WrongAnswer:      "wrong response",
+	AnswerFromFuture:   "response from the future",
+	AppliedTwice:       "write applied twice",
+	SpuriousCASFailure: "spurious compare-and-set failure",
+	Overdrawn:          "negative balance",
+	RefusedButDone:     "rejected write applied",
+	WrongAnswer:        "wrong response",
+
+	// Symptoms for which the name of their failure would be untrue: a queue that is out of order often
+	// has the same cause as a stale read, but is not a stale read.
+	AgainstRealTime:           "real-time order violated",
+	AnsweredTwice:             "write acknowledged twice",
+	DequeuedTwice:             "element dequeued twice",
+	DuplicateDequeue:          "element dequeued twice",
+	G0:                        "dirty write",
+	G0Realtime:                "real-time order violated",
+	G1c:                       "circular information flow",
+	G1cRealtime:               "real-time order violated",
+	G2Item:                    "write skew",
+	Gap:                       "missed watch event",
+	LongFork:                  "inconsistent reads",
+	Never:                     "recovery not confirmed",
+	OneTokenForTwo:            "duplicate fencing token",
+	OutOfOrder:                "order violated",
+	SwappedBeforeItWasWritten: "inconsistent versions",
+	ToldTwice:                 "duplicate watch event",
+	TooOld:                    "outdated watch event",
+	TornRead:                  "inconsistent snapshot",
+	TwoVersions:               "inconsistent versions",
+	VersionsOutOfOrder:        "version decreased",
+	WrongOldVersion:           "wrong historical read",
 
 	// Anomalies of IDs, leases, locks and revisions.
 	DuplicateID:              "duplicate ID",

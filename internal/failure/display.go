@@ -14,11 +14,18 @@ import (
 
 // Title returns the words that begin the headline of a finding of this run, such as "Stale read on
 // n1". The rest of the headline is [check.Finding.Summary].
-func (r *Run) Title(f check.Finding) string { return new(r.ProblemOf(f)).title(f) }
+func (r *Run) Title(f check.Finding) string {
+	for _, p := range r.Problems {
+		if p.Class == f.Class {
+			return p.title(f)
+		}
+	}
+	return new(Problem).title(f)
+}
 
 // title is [Run.Title] for a finding of the problem.
 func (p *Problem) title(f check.Finding) string {
-	return cause.Title(cmp.Or(p.together, f.Class), f.Node)
+	return cause.Title(cmp.Or(p.together, f.Class), f.Node, f.Summary())
 }
 
 // DisplayName returns the name of a problem's failure with a real example in place of a pattern:
@@ -30,6 +37,8 @@ func DisplayName(p *Problem) string {
 		return first
 	case p.Quote != "":
 		return cause.DisplayName(p.Failure()) + ": " + p.Quote
+	case p.Message == "" && p.Class != "":
+		return cause.DisplayName(cmp.Or(p.together, p.Class))
 	}
 	return DisplayNameOf(p.Failure())
 }
@@ -68,6 +77,9 @@ func (r *Run) Resolve(typed string) string {
 	for _, p := range r.Problems {
 		if name := Resolve(typed, p.Failure(), r.Nodes...); name != typed {
 			return name
+		}
+		if p.Outcome == Invalid && strings.EqualFold(typed, cause.DisplayName(p.Class)) {
+			return p.Class
 		}
 		if p.Quote != "" && strings.EqualFold(typed, DisplayName(&p)) || p.Outcome == Unknown &&
 			strings.EqualFold(withoutNumbers(typed), withoutNumbers(DisplayName(&p))) {

@@ -111,8 +111,8 @@ func InOrder(all []Problem) []Problem {
 	for i := range all {
 		if slices.Contains(signs, all[i].Class) {
 			all[i].together = failure
-			if rest, ok := strings.CutPrefix(all[i].Headline, cause.Title(all[i].Class, "")); ok {
-				all[i].Headline = cause.Title(failure, "") + rest
+			if rest, ok := strings.CutPrefix(all[i].Headline, cause.Title(all[i].Class, "", "")); ok {
+				all[i].Headline = cause.Title(failure, "", "") + rest
 			}
 		}
 	}

@@ -48,7 +48,7 @@ func TestAProblemShowsItsRealExample(t *testing.T) {
 	}
 	f := finding(string(class.CommittedWithoutMajority), "n1", "Summary.\nIt failed.")
 	r = broken(f, finding(string(class.ReadWithoutMajority), "n2", ""))
-	want := cause.Title("majority counted wrongly", "n1") + ". Summary."
+	want := cause.Title("majority counted wrongly", "n1", "") + ". Summary."
 	if got := InOrder(r.Problems)[0].Headline; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -29,7 +29,8 @@ func (e Example) String() string {
 	if e.Class == "" {
 		fmt.Fprintf(&b, "- %s\n", summary)
 	} else {
-		fmt.Fprintf(&b, "<!-- %s -->\n- **%s.** %s\n", e.Class, cause.Title(e.Class, e.Node), summary)
+		fmt.Fprintf(&b, "<!-- %s -->\n- **%s.** %s\n", e.Class,
+			cause.Title(e.Class, e.Node, summary), summary)
 	}
 	if e.Expected != "" {
 		fmt.Fprintf(&b, "  - expected: %s\n", e.Expected)

@@ -110,7 +110,7 @@ func (l *live) say(format string, args ...any) {
 
 // anomaly prints the first violation as soon as it is found.
 func (l *live) anomaly(f *check.Finding) {
-	l.say("first anomaly: %s. %s", cause.Title(f.Class, f.Node), f.Summary())
+	l.say("first anomaly: %s. %s", cause.Title(f.Class, f.Node, f.Summary()), f.Summary())
 }
 
 // erase removes the progress from the terminal.

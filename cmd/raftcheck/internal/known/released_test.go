@@ -56,6 +56,8 @@ func TestAnIssueMatchesWhatItNames(t *testing.T) {
 		{"failure: unavailable", and(outage("add"), stuck("n1", "down")), ""},
 		{"failure: Stale read", and(stale, lost), "lost update"},
 		{"failure: Write Applied Twice", formerly("duplicate"), ""},
+		{"finding: write skew", formerly("G2-item"), ""},
+		{"finding: write skew", and(formerly("G2-item"), formerly("wrong sum")), "torn transaction"},
 		{"finding: rejected write applied", aborted, ""},
 		{"failure: 'Node crashed: exit code 1: bad term 3'", died("bad term 41"), ""},
 		{"failure: 'Node crashed: exit code 2: bad term 3'", died("bad term 3"),

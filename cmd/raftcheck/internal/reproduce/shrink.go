@@ -140,7 +140,7 @@ func writeCore(
 			"the next finding\n\n", first.Checker)
 	}
 	f := row.Findings[0]
-	text := cause.Title(f.Class, f.Node) + ". " + strings.ReplaceAll(f.Text, "\n", "\n  ")
+	text := cause.Title(f.Class, f.Node, f.Summary()) + ". " + strings.ReplaceAll(f.Text, "\n", "\n  ")
 	fmt.Fprintf(out, "%s\n\n", terminal.Sanitize(text))
 	fmt.Fprintf(out, "%d of %d operations prove it: raftcheck check %s\n", countOperations(core),
 		countOperations(j.History), path)

@@ -29,8 +29,8 @@ import (
 // Users have such files, so never regenerate them.
 type release struct {
 	commit string
-	// early reports that a later release changed the classes in JUnit files and the texts of
-	// findings. Only the names of the cases and the headlines of the findings must then match.
+	// early reports that a later release changed the classes in JUnit files. Only the names of the
+	// cases must then match.
 	early bool
 }
 
@@ -189,7 +189,8 @@ func TestDocumentedKnownIssuesStillMatch(t *testing.T) {
 }
 
 // TestQuotedFindingsStillMatch quotes each finding of a release, as a user does who copies a
-// pattern from a report.
+// pattern from a report: up to the colon, as the manual says. Package known tests the sentences
+// that releases quoted in the entries that they offered.
 func TestQuotedFindingsStillMatch(t *testing.T) {
 	finding := regexp.MustCompile(`(?m)^([^:;\n]+ on n\d+: )(.*)$`)
 	forEachRelease(t, func(t *testing.T, r release, rep *report.Report) {
@@ -199,10 +200,7 @@ func TestQuotedFindingsStillMatch(t *testing.T) {
 				if c.Name == "verdict" { // it repeats the reasons of the other cases
 					continue
 				}
-				text := m[0]
-				if r.early {
-					text = m[1]
-				}
+				text := m[1]
 				entry := fmt.Sprintf("known: [{name: x, property: %q, evidence: %q, until: 2999-01-01}]",
 					c.Name, "^"+regexp.QuoteMeta(text))
 				if err := os.WriteFile(path, []byte(entry), 0o600); err != nil {

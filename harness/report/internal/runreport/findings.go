@@ -57,33 +57,26 @@ func (r *Report) findings() (all []finding) {
 		})
 	}
 	judged := r.judged()
-	setTitles(all, judged)
+	for i := range all {
+		all[i].Title = judged.Title(all[i].Finding)
+	}
 	leadWithFirstFailure(all, judged)
 	return all
 }
 
 // compareFindings is [check.Finding.Compare], but at the same distance from the root cause it
-// prefers a finding that names a wrong operation.
+// prefers the finding that a timeline explains better.
 func compareFindings(a, b finding) int {
-	switch {
-	case (a.Wrong == nil) == (b.Wrong == nil), failure.Distance(a.Class) != failure.Distance(b.Class):
-		return a.Compare(b.Finding)
-	case a.Wrong != nil:
-		return -1
-	}
-	return 1
+	return cmp.Or(failure.Distance(a.Class)-failure.Distance(b.Class), b.clarity()-a.clarity(),
+		a.Compare(b.Finding))
 }
 
-// setTitles looks up a title once for each class and node, since a lookup reads all findings.
-func setTitles(all []finding, judged *failure.Run) {
-	titles := map[[2]string]string{}
-	for i, f := range all {
-		key := [2]string{f.Class, f.Node}
-		if titles[key] == "" {
-			titles[key] = judged.Title(f.Finding)
-		}
-		all[i].Title = titles[key]
+// clarity is highest if the finding has a wrong operation and an operation that contradicts it.
+func (f finding) clarity() int {
+	if f.Wrong == nil {
+		return 0
 	}
+	return min(len(f.Ops), 2)
 }
 
 // leadWithFirstFailure moves the best finding of the run's first failure to the front.
