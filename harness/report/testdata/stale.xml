@@ -10,7 +10,7 @@
       <property name="repeat" value="raftcheck test --seed 1234 --faults partition-leader,kill,pause"></property>
     </properties>
     <testcase classname="raftcheck.register.raftkv" name="linearizable reads and writes" time="0.000">
-      <failure message="stale read of k3" type="invalid">stale read of k3&#xA;stale read of k3 on n1: Process 103 read 77001 from n1, 12 ms after the write of 77002 had ended in ok.&#xA;A read that begins after a write has ended must see it, or a later one.&#xA;</failure>
+      <failure message="Stale read on n1. A read of k3 returned 77001, although n2 had acknowledged the newer value 77002." type="invalid">Stale read on n1. A read of k3 returned 77001, although n2 had acknowledged the newer value 77002.&#xA;Stale read on n1. A read of k3 returned 77001, although n2 had acknowledged the newer value 77002.&#xA;A read that begins after a write has ended must see it, or a later one.&#xA;</failure>
       <system-out>203 operations on 5 keys; porcupine</system-out>
     </testcase>
     <testcase classname="raftcheck.register.raftkv" name="back to work after heal" time="0.000">
@@ -23,7 +23,7 @@
       <skipped message="the system offers no trace" type="not observable">the system offers no trace&#xA;</skipped>
     </testcase>
     <testcase classname="raftcheck.register.raftkv" name="verdict" time="0.000">
-      <failure message="linearizable reads and writes: stale read of k3" type="invalid">linearizable reads and writes: stale read of k3</failure>
+      <failure message="Stale read on n1. A read of k3 returned 77001, although n2 had acknowledged the newer value 77002." type="invalid">Stale read on n1. A read of k3 returned 77001, although n2 had acknowledged the newer value 77002.</failure>
       <system-out>raftcheck test --seed 1234 --faults partition-leader,kill,pause</system-out>
     </testcase>
   </testsuite>

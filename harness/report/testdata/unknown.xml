@@ -16,7 +16,7 @@
       <system-out>0.21 s at the most, 10 s allowed</system-out>
     </testcase>
     <testcase classname="raftcheck.register.raftkv" name="the run tested what it set out to" time="0.000">
-      <error message="1 of 3 faults was never installed" type="unknown">1 of 3 faults was never installed&#xA;never installed: The fault pause was asked for and never installed: nobody led for 3s.&#xA;</error>
+      <error message="1 of 3 faults was never installed" type="unknown">1 of 3 faults was never installed&#xA;The fault pause was asked for and never installed: nobody led for 3s.&#xA;</error>
     </testcase>
     <testcase classname="raftcheck.register.raftkv" name="at most one leader per term" time="0.000">
       <skipped message="the system offers no trace" type="not observable">the system offers no trace&#xA;</skipped>
