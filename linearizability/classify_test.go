@@ -100,7 +100,7 @@ func TestOverlappingReadsThatDisagree(t *testing.T) {
 	} {
 		f := judge(t, script(t, ops...)).Findings[0]
 		if f.Class != "stale read" || !slices.Contains(f.Formerly, "not linearizable") ||
-			!strings.Contains(f.Text, "returned 3, although one of the two") {
+			!strings.Contains(f.Text, "returned 3. No concurrent write") {
 			t.Errorf("%q: got %+v", ops, f)
 		}
 	}

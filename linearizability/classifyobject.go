@@ -62,7 +62,7 @@ func (s *explainer) classifyDequeue(o *objectOps, x, b *generalOp) contradiction
 			if e := &o.ops[i]; e.F == "enqueue" && e.ret < x.call && !maybeDequeued(o.ops, e.Arg, x.ret) {
 				element := phrase.Inline(e.Arg)
 				return contradiction{s.lostOrMissing(o.ops, e), fmt.Sprintf("%s found the queue empty, "+
-					"although no client had dequeued %s and %s.", dequeue, element, s.wasPresent(e, x)),
+					"although %s should still have been there: %s.", dequeue, element, s.wasPresent(e, x)),
 					"an element such as " + element}
 			}
 		}

@@ -137,9 +137,9 @@ const unknownOutcome = " may or may not have taken effect"
 // during ends a sentence about c with its times.
 func during(c *history.Call) string {
 	if c.Outcome == history.Info {
-		return " (sent at " + at(c.From) + ")."
+		return " (sent at " + phrase.Time(c.From) + ")."
 	}
-	return fmt.Sprintf(" (%.6f to %s).", c.From.Seconds(), at(c.To))
+	return fmt.Sprintf(" (%s to %s).", phrase.TimeApart(c.From, c.To), phrase.TimeApart(c.To, c.From))
 }
 
 func at(d time.Duration) string { return fmt.Sprintf("%.6f s", d.Seconds()) }

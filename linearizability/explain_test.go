@@ -55,8 +55,8 @@ func TestExplanation(t *testing.T) {
 		t.Errorf("got %s of %s at %s, %v", f.Class, f.Key, f.Node, f.Time)
 	}
 	want := "A read of x returned 5, although n0 had acknowledged the newer value 6 before the " +
-		"read began.\nThe write of 6 ended at 0.004000 s, and the read that missed it began at " +
-		"0.007000 s.\nThe pause fault on n2 was active from 0.001 s to 0.009 s."
+		"read began.\nThe write of 6 ended at 0.004 s, and the read that missed it began at " +
+		"0.007 s.\nThe pause fault on n2 was active from 0.001 s to 0.009 s."
 	if f.Text != want {
 		t.Errorf("got %q, want %q", f.Text, want)
 	}

@@ -55,8 +55,9 @@ func (w registerWords) contradiction(x *register.Op, v classification) contradic
 			"and with %s%s. Only one of them should have succeeded.", ofKey(w.key), w.literal(x.A),
 			w.literal(by.B), where, w.literal(x.B), onNode(w.served(x).Node)), mismatch}
 	case by.Ret >= x.Call:
-		return contradiction{v.class, fmt.Sprintf("%s while another read%s returned %s, although one "+
-			"of the two values had already been overwritten.", observed, where, w.found(by.A)), ""}
+		return contradiction{v.class, fmt.Sprintf("%s, but a concurrent read%s returned %s. No "+
+			"concurrent write explains the difference, so the reads should have agreed.", observed,
+			where, w.found(by.A)), ""}
 	}
 	c := although(w.superseded(x, by))
 	if v.class == class.LostWrite {
@@ -108,8 +109,9 @@ func (w registerWords) evidence(x *register.Op, v classification) (lines []strin
 		if by.Mutates() {
 			first, second = w.change(by), w.function(x)+" that missed it"
 		}
+		ended, began := w.calls[by.ID].To, w.calls[x.ID].From
 		lines = append(lines, fmt.Sprintf("The %s ended at %s, and the %s began at %s.", first,
-			at(w.calls[by.ID].To), second, at(w.calls[x.ID].From)))
+			phrase.TimeApart(ended, began), second, phrase.TimeApart(began, ended)))
 	}
 	if v.witness >= 0 && w.ops[v.witness].Call > x.Call {
 		lines = append(lines, "Later: "+w.sentence(&w.ops[v.witness]))

@@ -21,9 +21,12 @@ func nothingToCheck() (text, code string) {
 func unfinished(ctx context.Context, d *details, what string) (text, code string) {
 	u := d.Undecided[0]
 	upto := time.Duration(u.Upto)
-	text = fmt.Sprintf("no violation was found, but the check%s (%s, correct up to %s) did not "+
-		"finish: %s", ofKey(u.Key), phrase.Count(u.Operations, "operation"),
-		phrase.Time(upto), u.Reason)
+	text = fmt.Sprintf("no violation was found, but the check%s did not finish: %s",
+		ofKey(u.Key), u.Reason)
+	if upto > 0 {
+		text += fmt.Sprintf("; of its %s, all up to %s were correct",
+			phrase.Count(u.Operations, "operation"), phrase.Time(upto))
+	}
 	if d.Keys > 1 {
 		text += fmt.Sprintf("; %d of %d %s passed", d.Keys-len(d.Undecided), d.Keys, what)
 	}
@@ -35,6 +38,7 @@ func unfinished(ctx context.Context, d *details, what string) (text, code string
 	}
 	return text,
 		fmt.Sprintf("%d of %d %s are proven, no violation was found; key %s: %s with %d operations, "+
-			"those up to %s are right", d.Keys-len(d.Undecided), d.Keys, what, keyName(u.Key), u.Reason,
-			u.Operations, at(upto))
+			"those up to %.6f s are right", d.Keys-len(d.Undecided), d.Keys, what, keyName(u.Key),
+			u.Reason,
+			u.Operations, upto.Seconds())
 }

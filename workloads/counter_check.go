@@ -282,7 +282,8 @@ func (k *counter) reportExcess(j *judge.Judgement, next int, unexplained int64, 
 		k.observed[next].value-unexplained+1)
 	if len(suspects) > 0 {
 		text += fmt.Sprintf("\nProbably an increment was applied twice, or a rejected increment was "+
-			"applied. Suspects: %s in progress at the time.", phrase.Count(len(suspects), "increment"))
+			"applied. The store was handling %s around that time.", phrase.Count(len(suspects),
+			"increment"))
 	}
 	if len(suspects) > maxSuspects {
 		text += fmt.Sprintf(" The %d slowest are listed.", maxSuspects)

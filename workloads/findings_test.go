@@ -188,7 +188,8 @@ func (e *examples) watches() {
 	e.finding(class.WrongOldVersion, first, second, opAt(30, "read", "w1", `{"at":6}`, five))
 	e.reason("no watcher received any event", first)
 	e.reason("no watcher received the last 1 writes", first, second, watch(4, five))
-	e.reason("", first, opAt(30, "watch", "", "", `{"after":5,"compacted":5}`))
+	e.reason("every change was compacted before a watcher asked for it; raise --rate",
+		first, opAt(30, "watch", "", "", `{"after":5,"compacted":5}`))
 }
 
 func TestReasonIsAShortSummaryWithACount(t *testing.T) {

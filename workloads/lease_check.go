@@ -168,9 +168,10 @@ func (l *leaseHistory) judge(j *judge.Judgement, end *judge.Operation) {
 		}
 		j.Wrong(class.LeaseEndedEarly, end, []*judge.Operation{last, end}, "an active lease",
 			"The lease%s was gone %g s after it was %s, although its time to live was %g s and no "+
-				"client had revoked it.\nA client %s at %s or later.\nBy %s, a client %s.", end.Key("of"),
+				"client had revoked it.\nA client %s in a request sent at %s.\nIn a request that ended "+
+				"at %s, a client %s.", end.Key("of"),
 			lasted.Round(10*time.Millisecond).Seconds(), event, l.ttl.Seconds(), leaseResult(last),
-			judge.Time(last.From), judge.Time(end.To), leaseResult(end))
+			phrase.Time(last.From), phrase.Time(end.To), leaseResult(end))
 	}
 }
 

@@ -236,7 +236,7 @@ func (p partChecker) Check(ctx context.Context, in *check.Input) check.Result {
 		res.Validity = check.NotObservable
 		res.Reason, res.Code = "the run has no operations for this part of the workload", ""
 	}
-	if res.Reason == allCompacted {
+	if res.Reason == errAllCompacted.Text {
 		res.Validity = check.NotObservable
 	}
 	return res

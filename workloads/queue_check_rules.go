@@ -8,6 +8,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/unique"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
@@ -33,8 +34,8 @@ func (j *queueJudge) judge() {
 	neverEmpty := unique.NeverEmpty(stays)
 	for _, e := range j.empties {
 		if neverEmpty(int64(e.From), int64(e.To)) {
-			j.Wrong(class.Empty, e, nil, "an element", "A dequeue%s found the queue empty, although it "+
-				"held at least one element during the whole request.", e.Key("from"))
+			j.Wrong(class.Empty, e, nil, "an element", "A dequeue%s found the queue empty, although "+
+				"the queue held at least one element during the whole request.", e.Key("from"))
 		}
 	}
 }
@@ -65,7 +66,7 @@ func (j *queueJudge) overtaken(a, b *queueElement) {
 		fate = "was dequeued later, " + judge.Span(a.dequeue.Call)
 	case a.dequeue != nil:
 		fate = "was never returned; no dequeue without a response can have taken it before " +
-			judge.Time(a.dequeue.From)
+			phrase.Time(a.dequeue.From)
 	}
 	f := judge.FindingOf(class.OutOfOrder, b.dequeue,
 		[]*judge.Operation{a.enqueue, b.enqueue, b.dequeue},
@@ -88,7 +89,7 @@ func (j *queueJudge) addMissing(f check.Finding, it *queueElement, c *judge.Oper
 	if !showsUp && j.HadTimeToConverge(it.enqueue.To, latest) {
 		f.Class, f.Formerly = string(class.LostElement), nil
 		f.Text += fmt.Sprintf("\nIt was still missing at %s, after the cluster had time to converge.",
-			judge.Time(latest))
+			phrase.Time(latest))
 	}
 	j.Add(f)
 }

@@ -9,8 +9,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/reason"
 )
 
-// allCompacted is the reason why the watches of a correct store may have delivered nothing.
-const allCompacted = "every change was compacted before a watcher asked for it; raise --rate"
+// errAllCompacted is the reason why the watches of a correct store may have delivered nothing.
+var errAllCompacted = &reason.Error{
+	Code: "every change was compacted before a watcher asked for it; raise --rate",
+	Text: "watches were not tested, because every change was compacted before a watcher asked " +
+		"for it; raise --rate so that watchers ask more often"}
 
 // seeErrors is the advice if an operation that a checker needs never succeeded.
 const seeErrors = "; look at the clients' errors, or raise --time-limit"

@@ -85,7 +85,7 @@ func TestSetReadsAreSnapshots(t *testing.T) {
 		read("1,2", 10, 11)}
 	runCheckerTests(t, models.Sets(""), []checkerTest{
 		{name: "it has the later one alone", want: check.Invalid, classes: []string{"torn read"},
-			contains: "1 was there by 0.003000 s", ops: missed, promises: atomic},
+			contains: "1 was there by 0.003 s", ops: missed, promises: atomic},
 		{name: "the adds overlap", want: check.Valid, promises: atomic,
 			ops: []testOp{add("1", 2, 5), add("2", 4, 5), read("2", 1, 6), read("1,2", 7, 8)}},
 		{name: "each of two reads has an element that the other lacks", want: check.Invalid,

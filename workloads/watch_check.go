@@ -92,7 +92,7 @@ func judgeWatches(_ context.Context, all *judge.Judgement) (untested string, err
 		"writes": len(j.writes), "never_told": undelivered, "violations": j.Classes})
 	switch {
 	case j.events == 0 && undelivered == 0 && len(versions) > 0:
-		untested = allCompacted
+		untested = j.Untested(errAllCompacted)
 	case j.events == 0:
 		untested = j.Untested(errNoEvent)
 	case undelivered > 0:
@@ -227,7 +227,7 @@ func (j *watchJudge) checkRead(s *watchResult) {
 			"A read of %s returned %s, although %s had acknowledged a newer %s before the read began.\n"+
 				"The read returned version %d. Version %d was acknowledged at %s.", judge.Short(e.key),
 			e.content(), newest.Server(), newest.event().change(), e.version, newest.version,
-			judge.Time(newest.To))
+			phrase.Time(newest.To))
 	}
 }
 
@@ -301,7 +301,8 @@ func (j *watchJudge) checkGaps(s *watchResult, versions []uint64) {
 			e := j.byVersion[v]
 			j.found(class.Gap, s, e.key, fmt.Sprint("an event for version ", v),
 				"A watcher never received the %s (version %d), although it received the later version "+
-					"%d.\nIt had asked for all changes after version %d.", e.change(), v, last, s.After)
+					"%d.\nThe watcher had asked for all changes after version %d.", e.change(), v, last,
+				s.After)
 			return
 		}
 	}
@@ -319,7 +320,8 @@ func (j *watchJudge) checkVersionOrder() {
 		if latest != nil && w.To < latest.From {
 			j.found(class.VersionsOutOfOrder, &watchResult{Operation: latest.Operation}, latest.Begin.Key,
 				fmt.Sprint("a version above ", w.version),
-				"The %s was given version %d, although %s had acknowledged version %d before it began.\n"+
+				"The %s was given version %d, although %s had acknowledged version %d before that "+
+					"change began.\n"+
 					"Version %[4]d was the %s (%s).", latest.event().change(), latest.version, w.Server(),
 				w.version, w.event().change(), judge.Span(w.Call))
 		}

@@ -258,7 +258,7 @@ func TestNodeIsNotBlamedForHarnessFailures(t *testing.T) {
 				r.see("exit", "n1", `{"code":2}`)
 			}},
 		{name: "the last fault on the node is named", want: Invalid, promises: one,
-			says: "No fault was active.\nThe last fault on n1, disk-power, was healed at",
+			says: "No fault was active.\nThe last fault on n1, disk-power, ended at",
 			run: func(r *run) {
 				for _, name := range []string{"pause", "disk-power"} {
 					for _, end := range []string{`"inject","outcome":"installed"`, `"heal","outcome":"healed"`} {
@@ -301,7 +301,7 @@ func TestNodeIsNotBlamedForHarnessFailures(t *testing.T) {
 				healed(r).see(history.HelperLost, "", `{"helper":"client driver"}`)
 			}},
 		{name: "the errors follow the last fault", promises: limit,
-			says: "disk-full, was healed at 0.010 s.\nFailed requests:\n  1 x read on n2: no space left",
+			says: "disk-full, ended at 0.010 s.\nFailed requests:\n  1 x read on n2: no space left",
 			run: func(r *run) {
 				r.ask(0, "n1", "read", "a", history.Ok)
 				for _, end := range []string{`"inject","outcome":"installed"`, `"heal","outcome":"healed"`} {

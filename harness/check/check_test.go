@@ -310,7 +310,7 @@ func coverageCases() []checkCase {
 				r.fault("clock-boot", 2, "inject", "installed", true)
 				r.fault("clock-boot", 2, "heal", "indeterminate", true)
 				r.fault("heal", 0, "heal", "indeterminate", true)
-			}, says: "could not be healed"},
+			}, says: "could not undo"},
 		{name: "no restart", promises: all, want: Unknown, says: "seen to exit and come back"},
 		{name: "one leader all the time", promises: all, want: Unknown,
 			run: func(r *run) {
@@ -346,9 +346,10 @@ func leaderCases() []checkCase {
 			r.status("status", "n1", "leader", 1, 0, "").status("status", "n2", "leader", 1, 0, "")
 		}},
 		{name: "a term that two nodes forgot", want: Invalid,
-			says: "the term of n2 and n3 went back", run: func(r *run) {
+			says: "n2 and n3 fell back to a lower term", run: func(r *run) {
 				r.status("status", "n1", "follower", 4, 0, "").status("status", "n1", "leader", 3, 0, "")
 				r.status("status", "n3", "follower", 5, 0, "").status("status", "n2", "follower", 5, 0, "")
+				r.wait(2400)
 				r.status("status", "n3", "follower", 0, 0, "").status("status", "n2", "follower", 0, 0, "")
 				r.status("status", "n3", "follower", 3, 0, "").status("status", "n2", "leader", 3, 0, "")
 			}},
@@ -379,7 +380,8 @@ func replicaCases() []checkCase {
 			}},
 		{name: "different during the run", want: Invalid, promises: two, says: "both applied 4",
 			run: func(r *run) {
-				r.status("status", "n1", "", 1, 4, "x").status("status", "n2", "", 1, 4, "y")
+				r.status("status", "n1", "", 1, 4, "9f3c").wait(250)
+				r.status("status", "n2", "", 1, 4, "41be")
 				r.status("final_status", "n1", "", 1, 5, "a")
 				r.status("final_status", "n2", "", 1, 5, "a")
 			}},
@@ -402,7 +404,8 @@ func replicaCases() []checkCase {
 			run: func(r *run) { r.status("status", "n1", "", 1, 5, "a") }},
 		{name: "a node with two digests", want: Unknown, promises: two,
 			says: "n2 reported two digests", run: func(r *run) {
-				r.status("status", "n2", "", 1, 4, "x").status("status", "n2", "", 1, 4, "y")
+				r.status("status", "n2", "", 1, 4, "9f3c").wait(250)
+				r.status("status", "n2", "", 1, 4, "41be")
 				r.status("final_status", "n1", "", 1, 5, "a")
 				r.status("final_status", "n2", "", 1, 5, "a")
 			}},
@@ -625,7 +628,7 @@ func TestRecovery(t *testing.T) {
 				}
 			}},
 		{name: "nothing was broken", want: NotObservable, promises: p},
-		{name: "never healed", want: Unknown, promises: p, says: "never healed",
+		{name: "never healed", want: Unknown, promises: p, says: "not seen to end",
 			run: func(r *run) { r.fault("cut", 1, "inject", "installed", true) }},
 		{name: "all came back", want: Valid, promises: p, run: func(r *run) {
 			broken(r).ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "b", history.Ok)
@@ -720,7 +723,7 @@ func TestRecovery(t *testing.T) {
 				r.ask(0, "n2", "read", "b", history.Ok)
 			}},
 		{name: "the last heal is indeterminate", want: Unknown, promises: p,
-			says: "never healed", run: func(r *run) {
+			says: "not seen to end", run: func(r *run) {
 				broken(r).fault("cut", 2, "inject", "installed", true).wait(2000)
 				r.fault("heal", 0, "heal", "indeterminate", true)
 				r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "b", history.Ok)

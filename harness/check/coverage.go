@@ -162,7 +162,8 @@ func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whol
 	for _, f := range faults {
 		if f.To == history.Never {
 			missing.add("", class.FaultNotHealed,
-				"The %s fault on %s could not be healed, so recovery from it was not tested. Run the test "+
+				"Recovery was not tested, because raftcheck could not undo the %q fault that it had "+
+					"injected into %s. Run the test "+
 					"again.", f.Name, cmp.Or(phrase.List(f.Nodes), "the cluster"))
 		}
 	}

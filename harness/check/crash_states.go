@@ -83,8 +83,9 @@ func crashStateFinding(f crashcheck.Failure, pattern *alarm.Pattern) Finding {
 	if f.Time > 0 {
 		when = "at " + phrase.Time(f.Time)
 	}
-	story := fmt.Sprintf("\nraftcheck started %s alone on the files that a crash %s would have "+
-		"left.\nThe simulated crash: %s", f.Node, when, f.State.Describe(f.Node))
+	story := fmt.Sprintf("\nraftcheck rebuilt the files as a crash %s would have left them, then "+
+		"restarted %s without its peers.\nThe simulated crash: %s", when, f.Node,
+		f.State.Describe(f.Node))
 	for s := &f.State; s != nil; s = s.Earlier {
 		if s.SyncfsUnseen {
 			story += "\nOn this machine raftcheck cannot see calls of sync and syncfs; if the store " +
@@ -110,7 +111,7 @@ func crashStateFinding(f crashcheck.Failure, pattern *alarm.Pattern) Finding {
 	case pattern != nil:
 		found.Class, found.Log = string(pattern.Class), &LogQuote{Line: f.Line}
 		found.Text = fmt.Sprintf(`%s failed with "%s" when it restarted after a simulated crash.`,
-			f.Node, cause.Readable(f.Line)) + quoteLines("The alarm", f.Line) + story
+			f.Node, cause.Readable(f.Line)) + quoteLines("From its output", f.Line) + story
 	case f.Hung > 0:
 		found.Class, found.Log = string(class.NodeHung), logExcerpt(f.Lines)
 		found.Text = fmt.Sprintf("%s did not serve its status within %s of a restart after a "+

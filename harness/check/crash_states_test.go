@@ -35,7 +35,7 @@ func TestCrashStates(t *testing.T) {
 		{name: "a node that needs its peers", run: summary(`{"untestable":"n1: it exits"}`),
 			want: NotObservable, says: "cannot be tested in isolation for n1: it exits"},
 		{name: "an exit names the call and the loss", run: func(r *run) { r.failsOnState(`"code":1`) },
-			want: Invalid, says: `its call "rename a.tmp". On xfs, that lost 12 unsynced bytes of a.`},
+			want: Invalid, says: `operation "rename a.tmp". On xfs, that lost 12 unsynced bytes of a.`},
 		{name: "a hang", run: func(r *run) { r.failsOnState(`"hung_ns":15000000000`) },
 			want: Invalid, says: "n1 did not serve its status"},
 		{name: "a node that was no member may give up", want: NotObservable,

@@ -21,7 +21,7 @@ func (in *Input) whyShortened() (reason string, found findings) {
 	for _, o := range timeline.Observed(in.History, timeline.EndedEarly) {
 		reason = "the run ended early because it had shown a failure"
 		found.add("", class.HistoryCutShort,
-			"The run ended early because it had shown a failure (%s), so the rest of its plan was "+
+			"The run ended early because it had shown a failure (%s), so its remaining steps were "+
 				"skipped.\n"+
 				"The failure was detected at %s.", cause.DisplayName(o.Failure), phrase.Time(o.Op.Time))
 	}

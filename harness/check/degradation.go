@@ -226,7 +226,7 @@ func (d *decline) finding(in *Input) Finding {
 	f := Finding{Class: string(d.class), Node: d.scope.Node, Time: d.From,
 		Until: d.To - 1} // the next fault may begin at d.To
 	now := d.requests.Quality()
-	change := fmt.Sprintf("Only %.0f %% of %s succeeded after the heal, down from %.0f %%",
+	change := fmt.Sprintf("Only %.0f %% of %s succeeded after the faults ended, down from %.0f %%",
 		100*now.SuccessRate, d.scope, 100*d.normal.SuccessRate)
 	if d.class == class.HighLatency {
 		measure, was, is := "median", d.normal.Latency, now.Latency
@@ -234,7 +234,8 @@ func (d *decline) finding(in *Input) Finding {
 		if now.MeanLatency.Seconds()*was.Seconds() > 2*is.Seconds()*d.normal.MeanLatency.Seconds() {
 			measure, was, is = "mean", d.normal.MeanLatency, now.MeanLatency
 		}
-		change = fmt.Sprintf("The %s latency of %s was %s after the heal, up from %s", measure, d.scope,
+		change = fmt.Sprintf("The %s latency of %s was %s after the faults ended, up from %s",
+			measure, d.scope,
 			milliseconds(is), milliseconds(was))
 	}
 	f.Text = fmt.Sprintf("%s before the first fault.\nThat lasted for %s, from %s to %s, with no "+

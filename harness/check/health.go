@@ -172,7 +172,7 @@ func describeLastFault(in *Input, node string, t time.Duration, booting bool) st
 	if f.FileSystem != "" {
 		lost = " It dropped unsynced data, as " + f.FileSystem + " does in a power failure."
 	}
-	when := "was healed at " + phrase.Time(f.To)
+	when := "ended at " + phrase.Time(f.To)
 	if f.To >= t {
 		when = "had been active since " + phrase.Time(f.From)
 	}

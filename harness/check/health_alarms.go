@@ -59,6 +59,7 @@ func timedAlarms(
 
 // timedEvidence returns the evidence of an alarm whose time is known.
 func timedEvidence(in *Input, f Finding, p *alarm.Pattern) string {
-	return quoteLines(fmt.Sprintf("At %s, this matched the alarm pattern %s", phrase.Time(f.Time),
+	return quoteLines(fmt.Sprintf("At %s, this line matched the failure pattern %q",
+		phrase.Time(f.Time),
 		p.Name), f.Log.Line) + "\n" + describeActiveFaults(in, f.Time)
 }

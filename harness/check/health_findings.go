@@ -65,7 +65,7 @@ func (x *Exit) summary(node, logged string) string {
 
 // alarmSummary returns the summary of a finding about a line of a node's log.
 func alarmSummary(f Finding) string {
-	format := `%s logged "%s", which the system file lists as an alarm.`
+	format := `%s logged "%s", which your system file treats as a failure.`
 	switch class.Class(f.Class) {
 	case class.NodePanicked:
 		format = `%s panicked with "%s".`

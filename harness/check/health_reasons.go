@@ -52,19 +52,22 @@ func stalledOnBusyMachine(t *timeline.Timeline, node string, during gap) reason.
 
 func neverHealed(property string) Result {
 	return Result{Property: property, Code: "the faults were never healed",
-		Reason: "the faults were never healed, so recovery could not be checked; let a run finish"}
+		Reason: "the faults were not seen to end, so recovery could not be checked; let a " +
+			"run finish"}
 }
 
 func nothingToRecover(property string) Result {
 	return Result{Property: property,
-		Code:   "no key and no node is known that would have to work again",
-		Reason: "the history names no node and no key, so recovery could not be checked"}
+		Code: "no key and no node is known that would have to work again",
+		Reason: "recovery is checked per node and per key, but the operations in this history name " +
+			"neither; record the node or key of each operation"}
 }
 
 func failedAfterHeal(property string, healed time.Duration) Result {
 	return Result{Property: property,
 		Code: "raftcheck itself failed after the heal at " + phrase.Time(healed) +
 			", so it is not known when everything answered again",
-		Reason: "raftcheck itself failed to send requests after the heal, so recovery could not be " +
+		Reason: "raftcheck itself failed to send requests after the faults ended, so recovery " +
+			"could not be " +
 			"checked; repeat the run"}
 }

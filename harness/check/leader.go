@@ -68,6 +68,6 @@ func describeTermRegression(wentBack []observation, after observation) string {
 		return ""
 	}
 	slices.Sort(nodes)
-	return fmt.Sprintf("\nIn between, the term of %s went back; a node must keep its term when "+
-		"it restarts.", phrase.List(slices.Compact(nodes)))
+	return fmt.Sprintf("\nIn between, %s fell back to a lower term. A term must never decrease, "+
+		"even after a restart.", phrase.List(slices.Compact(nodes)))
 }

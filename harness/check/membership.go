@@ -48,7 +48,7 @@ func (Changes) Check(_ context.Context, in *Input) Result {
 		found.add("", class.ChangeNeverDone,
 			"A change of the members to %s did not complete in %.0f s, although clients were served and "+
 				"no fault prevented it.\n"+
-				"The change was requested from %s to %s.",
+				"The change was first requested at %s, and was still incomplete at %s.",
 			nodeSet(c.want), c.Length().Seconds(), phrase.Time(c.From), phrase.Time(c.To)).Time = c.From
 	}
 	if asked+answered == 0 {

@@ -27,14 +27,14 @@ func judgeFinalMembers(in *Input) (found findings, answered int) {
 		case len(certain) > 0:
 			f := found.add(s.Op.Node, class.WrongMembers,
 				"%s listed the voters %s at the end of the run. They should have been %s.\n"+
-					"All faults were healed, and all nodes had caught up.",
+					"All faults had ended, and all nodes had caught up.",
 				s.Op.Node, nodeSet(s.Members), nodeSet(want))
 			f.Time, f.Ops = s.Op.Time, []int64{s.Op.Index}
 		case len(found) == 0 && len(symmetricDifference(s.Members, first.Members)) > 0:
 			found.addPair(first, s, class.WrongMembers,
 				"The nodes disagreed about the voters at the end of the run: %s listed %s, but %s listed "+
 					"%s.\n"+
-					"All faults were healed, and all nodes had caught up.",
+					"All faults had ended, and all nodes had caught up.",
 				first.Op.Node, nodeSet(first.Members), s.Op.Node, nodeSet(s.Members))
 		}
 	}

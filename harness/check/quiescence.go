@@ -27,7 +27,8 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 		return notObservable(property, "resource usage was not measured")
 	}
 	if limit == 0 {
-		return notObservable(property, "nodes had no deadline to become idle; set --recovery-limit")
+		return notObservable(property, "the load of idle nodes was not checked; set "+
+			"--recovery-limit to say how long nodes may stay busy after clients stop")
 	}
 	f, err := in.Dir.Open(usage.File)
 	if err != nil {
@@ -56,11 +57,11 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 		}
 		for _, leak := range usage.Leaks(of[node], limit) {
 			found.add(node, leakClasses[leak.Of],
-				"%s %s. It was still growing when the run ended.", node, leak.Text)
+				"%s %s. Usage was still growing when the run ended.", node, leak.Text)
 		}
 	}
 	if idle == 0 && len(found) == 0 {
-		return notObservable(property, "no node was measured while the clients were idle")
+		return notObservable(property, "resource usage was not measured while the clients were idle")
 	}
 	return judged(property, phrase.Count(idle, "measurement")+" of idle nodes", found)
 }

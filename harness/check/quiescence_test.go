@@ -65,7 +65,7 @@ func restCases() []checkCase {
 		{name: "not for long enough", want: Valid, promises: p,
 			files: measured(work, always([3]float64{1, 5, 0}, 2)...)},
 		{name: "its files keep growing", want: Invalid, promises: p, files: growing(16),
-			says: "n1 grew by 16 MiB of disk use in 16 s"},
+			says: "n1 increased its disk use from 0 KiB to 16 MiB in 16 s"},
 		{name: "its files grow briefly", want: Valid, promises: p, files: growing(10)},
 		{name: "it keeps sending", want: Invalid, promises: p, says: "sending 5000 KiB a second",
 			files: measured(work, always([3]float64{0.1, 5000, 0}, 4)...)},

@@ -71,16 +71,17 @@ func (r *recoveryCheck) summarizeSilence(o *outage.Outage, rest gap) string {
 	what, length := whatFailed(o), roundSeconds(rest.Length())
 	switch {
 	case o.Verdict == outage.Proved:
-		return fmt.Sprintf("No %s succeeded in the %s between the last heal and the end of the run; "+
+		return fmt.Sprintf("No %s succeeded in the %s from the end of the last fault to the end of "+
+			"the run; "+
 			"the recovery limit is %s.", what, length, roundSeconds(o.Limit))
 	case o.F == outage.Status && r.restartedBy(o.Node) != history.Never:
 		return fmt.Sprintf("The run ended without a final status of %s, so its recovery could not be "+
 			"checked.", o.Node)
 	case o.F != outage.Status && len(o.Requests)+len(o.Exemptions) == 0:
-		return fmt.Sprintf("The run ended before recovery could be checked: no %s was sent after the "+
-			"last heal.", what)
+		return fmt.Sprintf("The run ended before recovery could be checked: clients attempted no "+
+			"%s after the last fault.", what)
 	}
-	return fmt.Sprintf("The run ended %s after the last heal, before any %s had succeeded. That "+
+	return fmt.Sprintf("The run ended %s after the last fault, before any %s had succeeded. That "+
 		"alone does not prove an outage.", length, what)
 }
 

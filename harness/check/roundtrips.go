@@ -73,8 +73,8 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 		return res
 	}
 	return notObservable(property,
-		"round trips were not measured: that needs a plan with network-slow on all nodes (a delay, no "+
-			"jitter), and enough writes at the leader")
+		"the number of network round trips per write was not measured; that needs enough writes to "+
+			"the leader while a network-slow fault delays all nodes without jitter")
 }
 
 // knownDelays reads from the plan of a run by how much each step delays links, where that is known.

@@ -113,7 +113,7 @@ func judgeOne(ctx context.Context, in *Input, c Checker) (res Result) {
 				Reason: fmt.Sprintf("the checker panicked: %v", p),
 				Findings: []Finding{{
 					Class: string(class.CheckerPanicked),
-					Text: fmt.Sprintf("The checker %s panicked at %s. This is a bug in the checker, "+
+					Text: fmt.Sprintf("The %q checker panicked at %s. This is a bug in the checker, "+
 						"not in the store; please report it.", c.Name(), panicLocation(string(debug.Stack()))),
 				}},
 			}

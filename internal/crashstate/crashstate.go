@@ -90,11 +90,11 @@ func (s *State) Describe(node string) string {
 	case s.Call == "":
 		return text + fmt.Sprintf("When it had recovered, %s was killed.", node)
 	case s.Crash == Kill:
-		text += fmt.Sprintf("The process of %s was killed after its call %.200q", node, s.Call)
+		text += fmt.Sprintf("%s was killed after the file operation %.200q", node, s.Call)
 	case s.Crash == Torn:
-		text += fmt.Sprintf("The power of %s failed during its call %.200q", node, s.Call)
+		text += fmt.Sprintf("%s lost power during the file operation %.200q", node, s.Call)
 	default:
-		text += fmt.Sprintf("The power of %s failed after its call %.200q", node, s.Call)
+		text += fmt.Sprintf("%s lost power after the file operation %.200q", node, s.Call)
 	}
 	separator := ", which followed"
 	for _, point := range s.Before {

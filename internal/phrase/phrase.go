@@ -13,6 +13,14 @@ import (
 // Time formats a time of the run.
 func Time(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
 
+// TimeApart is [Time], but with microseconds if t would otherwise look the same as other.
+func TimeApart(t, other time.Duration) string {
+	if Time(t) == Time(other) {
+		return fmt.Sprintf("%.6f s", t.Seconds())
+	}
+	return Time(t)
+}
+
 // Count formats a number of things: "1 node", "3 nodes", "12345 entries". Digits are not
 // grouped, like those of the indices and values in the same sentences.
 func Count(n int, one string) string {

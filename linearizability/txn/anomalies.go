@@ -18,7 +18,7 @@ func unrepeatableRead(i int, s Step, want []string) Anomaly {
 		where = fmt.Sprintf("position %d of %s", at, where)
 	}
 	return Anomaly{Name: string(class.Internal), Key: s.Key, Txns: []int{i},
-		Text: fmt.Sprintf("A transaction read %s from %s, although it had itself read or written %s "+
+		Text: fmt.Sprintf("A transaction read %s from %s, although its own earlier steps showed %s "+
 			"there.", found, where, expected),
 		Expected: expected + " in " + where}
 }

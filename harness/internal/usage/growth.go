@@ -218,12 +218,12 @@ func (t trend) describe(s series) string {
 		}
 		return fmt.Sprintf("%.0f MiB", n/mib)
 	}
-	more := amount(s.growth())
-	if t.holdsData {
-		more += " of"
+	change := "from " + amount(s[0].amount)
+	if s.growth() < s[0].amount/10 { // rounding could hide the growth
+		change = "by " + amount(s.growth())
 	}
-	return fmt.Sprintf("grew by %s %s in %.0f s, to %s, with all faults healed and all clients idle",
-		more, t.name, s.seconds(), amount(s.last().amount))
+	return fmt.Sprintf("increased its %s %s to %s in %.0f s, with no faults or client load",
+		t.name, change, amount(s.last().amount), s.seconds())
 }
 
 // Leak is a resource that an idle node keeps taking.

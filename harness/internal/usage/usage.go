@@ -199,7 +199,7 @@ func Restless(all []Sample, least time.Duration) (what []string) {
 		a, b, lasts := finalIdlePeriod(all, func(a, b Sample) bool { return l.of(a, b) >= l.least })
 		if lasts && b.Time-a.Time >= least && l.of(a, b) > restlessFactor*begin {
 			what = append(what,
-				fmt.Sprintf(l.text+" for %.0f s with all faults healed and all clients idle",
+				fmt.Sprintf(l.text+" for %.0f s with no faults or client load",
 					l.of(a, b), (b.Time-a.Time).Seconds()))
 		}
 	}

@@ -32,7 +32,7 @@ func TestNotesReportOnlyUnexplainedUsage(t *testing.T) {
 		{"it burns a processor", idle(0.1, 0.98, 0, 0, 5), "1.0 CPUs for 5 s"},
 		{"it had something to finish", idle(0.1, 0.98, 0, 0, 3), ""},
 		{"it polls, and always did", idle(1, 1, 0, 0, 5), ""},
-		{"it grows", idle(0.1, 0, 6<<20, 100, 5), "grew by 30 MiB of memory"},
+		{"it grows", idle(0.1, 0, 6<<20, 100, 5), "memory from 50 MiB to 80 MiB"},
 		{"it makes a little garbage", idle(0.1, 0, 20<<10, 0, 5), ""},
 		{"it was busy and is idle in the end",
 			append(idle(0.1, 0.98, 0, 0, 5), idle(0.1, 0.98, 0, 0, 5)[6]), ""},

@@ -2,8 +2,6 @@ package judge
 
 import (
 	"cmp"
-	"fmt"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/phrase"
@@ -23,15 +21,12 @@ func (c *Operation) Key(preposition string) string {
 // Server returns the node that served c, or "the store" if the node is unknown.
 func (c *Operation) Server() string { return cmp.Or(Short(c.Begin.Node), "the store") }
 
-// Time formats a time of the run for use in a sentence.
-func Time(d time.Duration) string { return fmt.Sprintf("%.6f s", d.Seconds()) }
-
 // Span formats the interval of a call for use in a sentence.
 func Span(c history.Call) string {
 	if c.To == history.Never {
-		return "from " + Time(c.From) + " on"
+		return "from " + phrase.Time(c.From) + " on"
 	}
-	return fmt.Sprintf("from %.6f to %s", c.From.Seconds(), Time(c.To))
+	return "from " + phrase.TimeApart(c.From, c.To) + " to " + phrase.TimeApart(c.To, c.From)
 }
 
 // OnNode returns " on " and the node, or "" if the node is unknown.

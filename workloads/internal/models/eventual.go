@@ -135,8 +135,8 @@ func impossibleCount(h *history.History, calls []history.Call) (f check.Finding,
 		switch {
 		case isRead(op.F) && op.Type == history.Ok && err == nil && (n < b.least || n > b.most):
 			read := &judge.Operation{Begin: h.Ops.At(int(invocations(calls)[op.Index]))}
-			f = judge.FindingOf(class.ImpossibleCount, read, nil, "A read%s returned %d, although the "+
-				"adds that had begun allowed only a count from %d to %d.", read.Key("of"), n, b.least,
+			f = judge.FindingOf(class.ImpossibleCount, read, nil, "A read%s returned %d, although "+
+				"the adds sent so far could only total between %d and %d.", read.Key("of"), n, b.least,
 				b.most)
 			f.Key, f.Node, f.Time = op.Key, op.Node, op.Time
 			return read.Marked(f, fmt.Sprintf("%d to %d", b.least, b.most)), true

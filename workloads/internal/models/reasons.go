@@ -19,8 +19,8 @@ var (
 		Text: "no read of all accounts succeeded, so their sum was not checked; look at the clients' " +
 			"errors, or run the test for longer"}
 	errNoMultiKeyRead = &reason.Error{Code: "nobody read several keys at once",
-		Text: "no read of several keys succeeded, and only such reads can show a long fork; add them " +
-			"to the test"}
+		Text: "no read of several keys succeeded, so it was not checked whether clients see writes " +
+			"in the same order; add multi-key reads to the test"}
 	errNoElementRead = &reason.Error{Code: "no element was ever read",
 		Text: "no read returned an element, so the sets were not tested; look at the clients' " +
 			"errors, or run the test for longer"}
@@ -34,9 +34,9 @@ func unreadElements(n int, e *element) *reason.Error {
 	return &reason.Error{
 		Code: fmt.Sprintf("%d elements cannot be judged: %s of %s was acknowledged, and nobody read "+
 			"the set after that", n, e.value, e.add.Begin.Key),
-		Text: fmt.Sprintf("%s (such as %s%s) had no later read, so a loss would not show; "+
-			"each set needs a successful final read", phrase.Count(n, "acknowledged add"),
-			judge.Short(e.value), e.add.Key("to"))}
+		Text: fmt.Sprintf("%s had no later read, so the loss of element %s%s would go unnoticed; "+
+			"end the test with a read of each set", phrase.Count(n, "acknowledged add"),
+			judge.Short(e.value), e.add.Key("from"))}
 }
 
 // unmarkedLastRead is the reason if a read lacks a write, and may or may not be a final read.
@@ -44,7 +44,8 @@ func unmarkedLastRead(at time.Duration) *reason.Error {
 	const advice = "--map 'final=CONDITION' marks the final reads, and 'final=false' says that " +
 		"there are none"
 	return &reason.Error{
-		Code: "the verdict depends on this: the last read of a register, at " + judge.Time(at) +
+		Code: "the verdict depends on this: the last read of a register, at " +
+			fmt.Sprintf("%.6f s", at.Seconds()) +
 			", still lacks a write, which is lost if that is a final read; " + advice,
 		Text: "the last read of a register, at " + phrase.Time(at) + ", missed a write, which is a " +
 			"violation only if it was a final read; " + advice}

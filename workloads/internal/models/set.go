@@ -228,7 +228,7 @@ func (e *element) missingFinding(
 	first, why, evidence := missing[0], e.acknowledged(), ""
 	if e.add.Outcome != history.Ok || e.add.To >= first.From {
 		why = "an earlier read had returned it"
-		evidence = "\nA read had first returned it by " + judge.Time(e.known) + "."
+		evidence = "\nThe first read that returned the element ended at " + phrase.Time(e.known) + "."
 	}
 	text := fmt.Sprintf("A read%s did not return element %s, although %s.", first.Key("of"),
 		judge.Short(e.value), why)
@@ -249,7 +249,7 @@ func (e *element) missingFinding(
 		kind = class.LostElement
 		text += fmt.Sprintf(" It was still missing at the end.\nThe cluster had time to converge "+
 			"before the last read, at %s.",
-			judge.Time(last[lost[0]].From))
+			phrase.Time(last[lost[0]].From))
 	case len(lost) > 0:
 		kind = class.LostOnNode
 		text += fmt.Sprintf(" It stayed missing on %s.\nThe last read on %s had it, and %[1]s had "+

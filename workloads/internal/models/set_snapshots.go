@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 )
 
@@ -51,8 +52,8 @@ func (s *setHistory) checkMissing(r *setRead, t *setTally) {
 				"a set with "+judge.Short(e.value),
 				"A read%s returned element %s but not the older element %s, so it was not a snapshot.\n"+
 					"Element %[3]s was there by %s, before the add of %[2]s began at %[5]s.", r.Key("of"),
-				judge.Short(last.value), judge.Short(e.value), judge.Time(e.known),
-				judge.Time(last.add.From))
+				judge.Short(last.value), judge.Short(e.value), phrase.TimeApart(e.known, last.add.From),
+				phrase.TimeApart(last.add.From, e.known))
 			return
 		}
 	}

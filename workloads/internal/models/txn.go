@@ -80,8 +80,9 @@ func (c Transactions) judge(ctx context.Context, j *judge.Judgement) (untested s
 	if len(impossible) > 0 {
 		j.Result.Reason = ""
 		x := txn.Anomaly{Name: string(class.ImpossibleCommit), Txns: impossible[:1],
-			Text: "A transaction committed, although one of its steps was invalid and should have " +
-				"aborted it.", Expected: "an error"}
+			Text: "A transaction committed, although it tried to increment a list. That deliberately " +
+				"invalid step should have aborted the transaction.",
+			Expected: "an error"}
 		j.Result.Findings = append(j.Result.Findings, describeAnomaly(j, j.Calls, txns, x))
 	}
 	return untested, nil

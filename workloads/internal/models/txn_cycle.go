@@ -35,10 +35,13 @@ func (c txnCycle) summary() (text string, wrong int, expected string) {
 	case len(missed) > 1 && len(c.edges) == 2:
 		return fmt.Sprintf("Two transactions each missed the other's write (write skew): %s and %s. "+
 			"Whichever ran second should have seen the first.", c.write(0), c.write(1)), 0, ""
-	case len(missed) > 1:
-		return fmt.Sprintf("One transaction missed %s, and another missed %s. No valid order of the "+
-			"%d transactions involved allows both.", c.write(missed[0]), c.write(missed[1]),
-			len(c.edges)), 0, ""
+	case len(missed) > 2:
+		return fmt.Sprintf("%d transactions each missed a write, such as %s. In any valid order, "+
+			"at least one of these writes would have been seen.", len(missed), c.write(missed[0])), 0, ""
+	case len(missed) == 2:
+		return fmt.Sprintf("One transaction missed %s, and another missed %s. In any valid order, "+
+			"at least one of these writes would have been seen.", c.write(missed[0]),
+			c.write(missed[1])), 0, ""
 	case len(seen) == 2 && len(c.edges) == 2:
 		return fmt.Sprintf("Two transactions each saw the other's write: %s and %s. Whichever ran "+
 			"first should not have seen the second.", c.write(0), c.write(1)), 0, ""
@@ -46,11 +49,11 @@ func (c txnCycle) summary() (text string, wrong int, expected string) {
 		return c.earlyWrite(seen[0], realTime), c.next(seen[0]), fmt.Sprintf("%s without %s",
 			phrase.InlineKey(c.edges[seen[0]].Key), phrase.Inline(c.edges[seen[0]].Value))
 	case realTime:
-		why := "it must have taken effect first"
+		why := "the timing of the transactions required the opposite order"
 		if len(c.edges) == 2 {
-			why = "it had been acknowledged before that write began"
+			why = "the two writes did not overlap in time"
 		}
-		return fmt.Sprintf("The store ordered %s after another write, although %s.",
+		return fmt.Sprintf("The store applied %s after a later write, although %s.",
 			c.write(written[0]), why), 0, ""
 	}
 	keys := phrase.InlineKey(c.edges[0].Key)

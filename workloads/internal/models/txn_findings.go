@@ -107,5 +107,5 @@ func describeFate(t *txn.Txn, outcome history.Type) string {
 	case outcome == history.Fail:
 		return ", but was reported as failed"
 	}
-	return ", but had a step that could not succeed"
+	return ", but also had an invalid increment"
 }

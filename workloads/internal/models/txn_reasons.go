@@ -14,9 +14,8 @@ func repeatedWrite(key, value string, first, second int32) *reason.Error {
 	return &reason.Error{
 		Code: fmt.Sprintf("%.60s is written to %.60s twice, by operations %d and %d, so that a read "+
 			"does not say which write it saw", value, key, first, second),
-		Text: fmt.Sprintf("operations %d and %d both wrote %s to %s, but the check needs unique "+
-			"values to tell which write a read saw",
-			first, second, phrase.Inline(value), phrase.InlineKey(key)),
+		Text: fmt.Sprintf("the check could not decide, because %s was written to %s twice (make "+
+			"every written value unique)", phrase.Inline(value), phrase.InlineKey(key)),
 	}
 }
 
@@ -32,6 +31,7 @@ func unorderedWrites(blind int) *reason.Error {
 func undecidedBySearch(promised txn.Consistency) *reason.Error {
 	return &reason.Error{
 		Code: "they are not serializable, but the model does not require that",
-		Text: fmt.Sprintf("the transactions are not serializable, but %s may allow that", promised),
+		Text: fmt.Sprintf("the transactions are not serializable, but that alone does not violate "+
+			"%s", promised),
 	}
 }

@@ -90,7 +90,8 @@ func (j *versionsJudge) found(
 ) {
 	j.Wrong(kind, b.Operation, []*judge.Operation{a.Operation, b.Operation}, expected,
 		"%s\nAt %s, %s.\nIn a %s that began at %s, %s.", fmt.Sprintf(format, args...),
-		judge.Time(a.To), a.describe(), b.function(), judge.Time(b.From), b.describe())
+		phrase.TimeApart(a.To, b.From), a.describe(), b.function(), phrase.TimeApart(b.From,
+			a.To), b.describe())
 }
 
 // reportOld reports that the version of s is too low, given that newest had ended when s began.
@@ -99,7 +100,7 @@ func (j *versionsJudge) reportOld(kind class.Class, newest, s *versionSeen) {
 	did, expected := "returned", known+" or newer"
 	switch {
 	case s.wrote:
-		did, expected = "was given", fmt.Sprint("a version above ", newest.version)
+		did, expected = "returned the stale", fmt.Sprint("a version above ", newest.version)
 	case s.value != newest.value:
 		got, known = judge.Short(s.value), "the newer value "+judge.Short(newest.value)
 		expected = judge.Short(newest.value) + " or newer"
@@ -108,7 +109,7 @@ func (j *versionsJudge) reportOld(kind class.Class, newest, s *versionSeen) {
 		did = "found"
 	}
 	if s.version == newest.version {
-		known = "another value with that version"
+		did, known = "was given", "another value with that version"
 	}
 	j.found(kind, newest, s, expected, "A %s%s %s %s, although %s had %s %s before the %[1]s began.",
 		s.function(), s.Key("of"), did, got, newest.Server(), newest.verb(), known)
@@ -200,13 +201,13 @@ func (j *versionsJudge) checkTime(seen []*versionSeen) {
 func (j *versionsJudge) checkCAS(before []*versionSeen, old, s *versionSeen) {
 	if old.version > s.version {
 		j.found(class.SwappedBeforeItWasWritten, old, s, fmt.Sprint("a version above ", old.version),
-			"A compare-and-set%s replaced %s and was given version %d, although %[2]s was not "+
-				"written until version %[4]d.", s.Key("of"), judge.Short(s.old), s.version, old.version)
+			"A compare-and-set%s was given version %d, lower than version %d of the value that it "+
+				"replaced (%s).", s.Key("of"), s.version, old.version, judge.Short(s.old))
 		return
 	}
 	for i := len(before) - 1; i >= 0 && before[i].version > old.version; i-- {
 		if b := before[i]; b.version < s.version && b.value != s.old {
-			j.found(class.LostUpdate, b, s, "no swap", "A compare-and-set%s from %s to %s succeeded, "+
+			j.found(class.LostUpdate, b, s, "a mismatch", "A compare-and-set%s from %s to %s succeeded, "+
 				"although the value had already changed to %s.\nThe value %[2]s was version %[5]d.",
 				s.Key("of"), judge.Short(s.old), judge.Short(s.value), judge.Short(b.value), old.version)
 			return

@@ -95,7 +95,7 @@ func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
 	if by := s.creatorOf(held.revision); by != nil && by != o {
 		ops = append(ops, by.id)
 	}
-	did, expected := "missed a key", s.content(held)
+	did, expected := "returned nothing for "+judge.Short(w.key), s.content(held)
 	switch {
 	case w.what == branchDiff && o.failed:
 		did, expected = "reported that its conditions failed", "conditions that hold"

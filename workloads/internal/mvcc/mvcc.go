@@ -85,8 +85,9 @@ func (s *search) checkWatches() bool {
 			ops = append(ops, by.id)
 		}
 		s.problem = problem{revision, class.WrongEvent,
-			fmt.Sprintf("A watcher %s.\nIt watched %q from revision %d on, and first went wrong at "+
-				"revision %d.", text, w.key, w.from, revision), ops, "every change once, in order"}
+			fmt.Sprintf("A watcher %s.\nThe watch of %q started at revision %d. Its events were "+
+				"wrong from revision %d on.", text, w.key, w.from, revision), ops, "every change once, " +
+				"in order"}
 		return false
 	}
 	return true

@@ -111,9 +111,13 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 			case e.revision <= promised:
 				return fmt.Sprintf("%s, although a progress notification had already covered revision %d",
 					e.received(), promised), e.revision
+			case e.revision > at:
+				return fmt.Sprintf("%s without first receiving the event for %s at revision %d",
+					e.received(), judge.Short(c.key), at), at
 			case e.key != c.key || e.revision != at:
-				return fmt.Sprintf("%s, although the next change was to %s at revision %d", e.received(),
-					judge.Short(c.key), at), min(at, e.revision)
+				return fmt.Sprintf("%s, although the next event should have been for %s at revision "+
+					"%d", e.received(),
+					judge.Short(c.key), at), e.revision
 			case (e.value == deletedValue) != (c.now.revision == 0) ||
 				e.value != deletedValue && e.value != c.now.value:
 				return fmt.Sprintf("%s with %s, although the key then held %s", e.received(),

@@ -86,9 +86,9 @@ func (l *appliedLog) differs(a *appliedEntry, b *eventLine, at int) bool {
 		return false
 	}
 	where := fmt.Sprintf(
-		"%s applied %s (event %d of its trace).\n"+
-			"%s applied %s (event %d of its trace).",
-		a.Node, a.describe(), a.at, b.Node, b.describe(), at)
+		"%s applied: %s.\n%s applied: %s.\n"+
+			"See event %d in the trace of %[1]s, and event %[6]d in the trace of %[3]s.",
+		a.Node, a.describe(), b.Node, b.describe(), a.at, at)
 	if !same {
 		l.findings.add(strings.Clone(b.Node), class.TwoEntriesApplied,
 			"%s and %s applied different entries at index %d. All nodes must apply the same entry.\n"+
@@ -169,9 +169,9 @@ func (l *eventLine) sameEntry(o *eventLine) bool {
 
 // describe describes an entry.
 func (l *eventLine) describe() string {
-	s := fmt.Sprintf("%s from term %d", l.Op, l.Term)
+	s := l.Op
 	if l.Key != "" {
-		s += fmt.Sprintf(", key %.200q value %.200q", l.Key, l.Value)
+		s += fmt.Sprintf(" %.200q = %.200q", l.Key, l.Value)
 	}
 	if l.Delta != 0 {
 		s += fmt.Sprintf(" by %d", l.Delta)
@@ -182,10 +182,11 @@ func (l *eventLine) describe() string {
 	if l.Old != nil {
 		s += fmt.Sprintf(" old %.200q", *l.Old)
 	}
+	s += fmt.Sprintf(" (term %d", l.Term)
 	if l.Session > 0 {
-		s += fmt.Sprintf(", request %d of session %d", l.Request, l.Session)
+		s += fmt.Sprintf(", request %d of client session %d", l.Request, l.Session)
 	}
-	return s
+	return s + ")"
 }
 
 // judgeApplied checks that replicas apply the same entries, each once and in the same order, and

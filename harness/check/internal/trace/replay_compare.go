@@ -38,9 +38,11 @@ func (all *Set) Replay(h *history.History, effects Effects) (Result, error) {
 	res := Result{Findings: j.findings, Summary: fmt.Sprintf("%s against %s",
 		phrase.Count(j.judged, "operation"), phrase.Count(len(all.applied.entries), "applied entry"))}
 	if len(res.Findings) == 0 && (j.skipped > 0 || j.judged == 0) {
-		res.NotObservable = fmt.Sprintf(
-			"raftcheck compared %s, but skipped %s whose type it cannot replay",
-			res.Summary, phrase.Count(j.skipped, "operation"))
+		res.NotObservable = "the history has no operations to compare with the log"
+		if j.skipped > 0 {
+			res.NotObservable = fmt.Sprintf("%s could not be compared with the log, because this "+
+				"check does not support that type of operation", phrase.Count(j.skipped, "operation"))
+		}
 	}
 	return res, nil
 }
@@ -207,17 +209,16 @@ func (j *comparison) judgeChanges(c history.Call, d *Effect, from uint64) (uint6
 		return from, false
 	case did && s.made > times:
 		j.found(class.AnsweredTwice, c,
-			"The store acknowledged %v to %d different operations, but the log has that change only "+
-				"%s.\n"+
-				"It was first applied at index %d.", m, s.made, howOften(times), s.from)
+			"The store acknowledged %d separate requests for %v, but applied that change only %s.\n"+
+				"It was first applied at index %d.", s.made, m, howOften(times), s.from)
 		return from, false
 	case s.made+s.maybe > 1 || times > 1: // it is not known which entry belongs to which operation
 		return from, !did
 	case s.from <= from:
 		j.found(class.AgainstRealTime, c,
-			"The log contradicts real time: %v was requested after index %d had been applied, but it is "+
-				"at index %d.\n"+
-				"%s", m, from, s.from, j.describeWitness(from))
+			"The store put %v at log index %d, although index %d had already been applied before the "+
+				"request was sent.\n"+
+				"%s", m, s.from, from, j.describeWitness(from))
 		return from, false
 	case !did:
 		return from, true
@@ -241,9 +242,8 @@ func (j *comparison) compareRest(c history.Call, d *Effect, index uint64) {
 		if s, known := j.findState(t, index-1); !known || s.from >= index || s.ended(index-1) {
 			want := j.valueAt(t.Key, index-1)
 			f := j.found(class.AnotherAnswerThanLog, c,
-				"An operation saw %v, but according to the log, the key held %s when the operation was "+
-					"applied.\n"+
-					"The operation is at log index %d, with %v.", t, want, index, d.Made[0])
+				"The operation at log index %d reported finding %v, although the preceding entries had "+
+					"left %s there.\nThe same operation made %v.", index, t, want, d.Made[0])
 			f.Expected = want
 			return
 		}
@@ -308,16 +308,17 @@ func (j *comparison) findSeen(c history.Call, t Text, from, place uint64) (*stat
 	case s.ended(from):
 		want := j.valueAt(t.Key, from)
 		f := j.found(class.StaleRead, c,
-			"A read found %v, although a newer write, which left %s there, was committed before the "+
-				"read began.\n"+
+			"A read found %v, although a committed write had replaced that with %s before the read "+
+				"began.\n"+
 				"The result was out of date from log index %d on.\n"+
 				"%s", t, want, s.to, j.describeWitness(from))
 		f.Expected = want + " or newer"
 	default:
+		want := j.valueAt(t.Key, place)
 		f := j.found(class.TornRead, c,
-			"A transaction read from two different states: it saw %v, which was overwritten at log "+
-				"index %d, together with the write at index %d.", t, s.to, place)
-		f.Expected = j.valueAt(t.Key, place) + " in " + describeKey(t.Key)
+			"A transaction saw the write at log index %d, but also read %v, although that key held "+
+				"%s by then.\nThe result was out of date from log index %d on.", place, t, want, s.to)
+		f.Expected = want + " in " + describeKey(t.Key)
 	}
 	return s, false
 }

@@ -24,8 +24,8 @@ func (j *comparison) describeWitness(place uint64) string {
 		return fmt.Sprintf("An earlier step of the same operation had observed index %d.", place)
 	}
 	op := j.h.Invocation(&j.floorCall)
-	return fmt.Sprintf("The %s that ended at %s shows that index %d had been applied.",
-		phrase.Operation(&op), phrase.Time(j.floorCall.To), place)
+	return fmt.Sprintf("Index %d had been applied by %s, when an earlier %s completed.",
+		place, phrase.Time(j.floorCall.To), phrase.Operation(&op))
 }
 
 // valueAt describes the value of a key after the entry at index.

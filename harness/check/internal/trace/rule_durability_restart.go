@@ -44,8 +44,8 @@ func entriesLostAtRestart(node string, events []event) *Finding {
 				return &Finding{Class: class.SavedEntriesLost, Node: node, Text: fmt.Sprintf(
 					"%s restarted with a log that ended at index %d, although it had synced entries up to "+
 						"index %d to disk.\n"+
-						"%d more disk writes had followed that index, so a torn last write does not explain "+
-						"the loss.", node, e.Index, saved[n].index, lastWrites)}
+						"A torn final write cannot explain the loss: the node completed %d more disk "+
+						"writes after that sync.", node, e.Index, saved[n].index, lastWrites)}
 			}
 			saved = nil
 		}

@@ -100,9 +100,8 @@ func judgeVotes(all *Set) (string, []Finding) {
 			case "send vote_resp":
 				if !incomplete && e.Detail == "" && !given[ballot{node, e.Term, e.Peer}] {
 					found.add(node, class.VoteThatWasNotCast,
-						"%s told %s that it had voted for it in term %d, although it had not recorded that "+
-							"vote.\n"+
-							"Its trace has no vote_granted event for that candidate and term.",
+						"%s sent %s a vote for term %d, but never recorded that vote in its trace.\n"+
+							"A vote_granted event should precede the response that grants a vote.",
 						node, e.Peer, e.Term)
 				}
 			case "recv vote_resp":

@@ -79,9 +79,9 @@ func judgeProgress(all *Set) []Finding {
 			}
 			if refused[e.Peer] = r; r.times == maxRefusals {
 				found.add(node, class.NoProgress,
-					"%s rejected AppendEntries from %s, the leader of term %d, %d times in a row at index "+
-						"%d. The leader should have retried with earlier entries.",
-					e.Peer, node, n.leads, r.times, e.Index)
+					"%s, the leader of term %d, kept sending AppendEntries that %s rejected at index %d "+
+						"(%d times in a row). The leader should have retried with earlier entries.",
+					node, n.leads, e.Peer, e.Index, r.times)
 			}
 		}
 	})

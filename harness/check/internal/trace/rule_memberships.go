@@ -170,7 +170,7 @@ func overlap(a, b *members) bool {
 func (m *members) String() string {
 	s := "{" + strings.Join(m.voters, ", ") + "}"
 	if len(m.old) > 0 {
-		s += " joint with {" + strings.Join(m.old, ", ") + "}"
+		s = "{" + strings.Join(m.old, ", ") + "} (old) and " + s + " (new)"
 	}
 	return s
 }

@@ -40,7 +40,7 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 				known && term == e.Term && log.index > e.Index {
 				found.add(node, class.EntriesBehindSnapshotLost,
 					"%s installed a snapshot up to index %d and discarded its log up to index %d. The "+
-						"snapshot matched its log, so it had to keep the later entries.",
+						"snapshot matched its log, so it should have kept the later entries.",
 					node, e.Index, log.index)
 			}
 			if e.Index < last {

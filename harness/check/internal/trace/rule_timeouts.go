@@ -40,8 +40,9 @@ func judgeTimeouts(all *Set) (string, []Finding) {
 			if ran := e.Time - began; !reported && all.runLength > 0 && ran > all.runLength+leeway {
 				reported = true
 				findings.add(node, class.TimeoutsGoByWallClock,
-					"The timers of %s advanced by %v in a run of %v in which only wall clocks were changed. "+
-						"Timeouts should use a monotonic clock.", node, rounded(ran), rounded(all.runLength))
+					"The timers of %s advanced by %v during a run that lasted only %v. Timeouts should "+
+						"use a monotonic clock, which ignores jumps of the wall clock.", node,
+					rounded(ran), rounded(all.runLength))
 			}
 		}
 	})
