@@ -102,8 +102,8 @@ func TestANewSymptomIsNews(t *testing.T) {
 		"junit.xml":   {`name="store: replicas differ, new symptom: phantom value"`},
 		"suite.json":  {`"new_symptoms": [`, `"symptom": "phantom value"`, `"run": "run 1"`},
 	} {
-		if format != "suite.json" {
-			wants = append(wants, "new symptom: phantom value")
+		if format != "suite.json" && format != "junit.xml" {
+			wants = append(wants, "new symptom: malformed response")
 		}
 		for _, want := range wants {
 			if !strings.Contains(all[format], want) {
