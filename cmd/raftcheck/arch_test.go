@@ -76,6 +76,7 @@ var layout = []rule{
 	{"internal/attached", []string{"=harness/sut"}, nil},
 	{"internal/capability", []string{"=harness/sut"}, nil},
 	{"internal/cause", []string{"=internal/class"}, nil},
+	{"internal/browsertest", []string{"=internal/longtest"}, []string{"github.com/go-rod/rod"}},
 	{"internal/findingtest", []string{"=internal/cause"},
 		[]string{"github.com/gofrs/flock", "github.com/google/go-cmp/cmp"}},
 	{"internal/crashcheck", []string{"=harness/history"}, nil},

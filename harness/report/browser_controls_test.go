@@ -22,38 +22,38 @@ const markup = `</td></script><img src=x onerror=alert(1)>`
 // firstScreen checks what is visible without scrolling, also after the link from a night's page.
 func (b *browser) firstScreen() {
 	for wide, anchor := range map[int]string{1280: "#linearizability-stale-read", 400: ""} {
-		b.open(page(b.t, "stale")+anchor, wide, false)
+		b.Open(page(b.T, "stale")+anchor, wide, false)
 		for selector, want := range map[string]string{
 			".why strong": "Stale read on n1.", ".copyable button": "Copy",
 			".active":        "Active faults: partition-leader on n1.",
 			".caption.wrong": "k3: read = 77001 expected 77002",
 		} {
 			var got string
-			b.eval(`(e => { const r = e.getBoundingClientRect();
+			b.Eval(`(e => { const r = e.getBoundingClientRect();
 				return r.top > 0 && r.bottom <= innerHeight && r.right <= innerWidth ? e.textContent : "";
 			})(document.querySelector("`+selector+`"))`, &got)
 			if got != want {
-				b.t.Errorf("%s at %d: the first screen shows %q, want %q", selector, wide, got, want)
+				b.T.Errorf("%s at %d: the first screen shows %q, want %q", selector, wide, got, want)
 			}
 		}
 	}
-	b.click(".others")
-	if b.number(`document.querySelector(".folded:not([hidden])").offsetHeight`) == 0 {
-		b.t.Error("the other clients stay hidden")
+	b.Click(".others")
+	if b.Number(`document.querySelector(".folded:not([hidden])").offsetHeight`) == 0 {
+		b.T.Error("the other clients stay hidden")
 	}
 }
 
 // logFilters uses the filters of the merged log and of the nodes' logs.
 func (b *browser) logFilters() {
-	in := staleRun(b.t, 1)
+	in := staleRun(b.T, 1)
 	in.Run.Nodes = []string{"n1", "n2"}
 	in.Dir = fstest.MapFS{
 		"nodes/n1.log": {Data: []byte(`{"time":"noon","level":"INFO","msg":"elected","term":2}` + "\n" +
 			`{"level":"error","msg":"` + markup + `"}` + "\n")},
 		"nodes/n2.log": {Data: []byte("level=warn msg=\"slow disk\" ms=9\nplain text\n")},
 	}
-	dir := b.t.TempDir()
-	b.must(os.WriteFile(dir+"/report.html", render(b.t, in, renderings["html"]), 0o644))
+	dir := b.T.TempDir()
+	b.Must(os.WriteFile(dir+"/report.html", render(b.T, in, renderings["html"]), 0o644))
 	b.look("logs", "file://"+dir+"/report.html", 1280, false)
 	for _, section := range []string{"#findings", "#logs"} {
 		for _, step := range []struct {
@@ -66,16 +66,16 @@ func (b *browser) logFilters() {
 			{"level", "", []string{"slow disk ms=9", "plain text"}},
 			{"text", "PLAIN", []string{"plain text"}},
 		} {
-			if e := b.element(section + " [name=" + step.filter + "]"); step.filter == "text" {
-				b.must(e.Input(step.value))
+			if e := b.Element(section + " [name=" + step.filter + "]"); step.filter == "text" {
+				b.Must(e.Input(step.value))
 			} else {
-				b.must(e.Select([]string{`[value="` + step.value + `"]`}, true, rod.SelectorTypeCSSSector))
+				b.Must(e.Select([]string{`[value="` + step.value + `"]`}, true, rod.SelectorTypeCSSSector))
 			}
 			var got []string
-			b.eval(`[...document.querySelectorAll("`+section+` .log tr:not(.event)")]
+			b.Eval(`[...document.querySelectorAll("`+section+` .log tr:not(.event)")]
 				.filter(row => row.checkVisibility()).map(row => row.cells[3].textContent)`, &got)
 			if diff := cmp.Diff(got, step.want); diff != "" {
-				b.t.Errorf("%s, %s %q (-got +want):\n%s", section, step.filter, step.value, diff)
+				b.T.Errorf("%s, %s %q (-got +want):\n%s", section, step.filter, step.value, diff)
 			}
 		}
 	}
@@ -83,35 +83,33 @@ func (b *browser) logFilters() {
 
 // copyButtons copies a command from each kind of page, opened as a file and through the site.
 func (b *browser) copyButtons() {
-	in := staleRun(b.t, 1)
+	in := staleRun(b.T, 1)
 	in.Run.Replay = "raftcheck replay 'two  spaces & " + markup + "'"
-	nights := week(b.t)
+	nights := week(b.T)
 	night := nights[slices.IndexFunc(nights, func(s *report.Suite) bool {
-		return strings.Contains(written(b.t, s.WriteHTML), `<pre class="command">raftcheck `)
+		return strings.Contains(written(b.T, s.WriteHTML), `<pre class="command">raftcheck `)
 	})]
 	store := fstest.MapFS{
-		"one/report.html":  {Data: render(b.t, in, renderings["html"])},
-		"night/index.html": {Data: []byte(written(b.t, night.WriteHTML))},
-		"night/suite.json": {Data: []byte(written(b.t, night.WriteJSON))},
+		"one/report.html":  {Data: render(b.T, in, renderings["html"])},
+		"night/index.html": {Data: []byte(written(b.T, night.WriteHTML))},
+		"night/suite.json": {Data: []byte(written(b.T, night.WriteJSON))},
 	}
-	dir := b.t.TempDir()
-	b.must(os.CopyFS(dir, store))
+	dir := b.T.TempDir()
+	b.Must(os.CopyFS(dir, store))
 	server := httptest.NewServer(
 		report.Site{Store: store, Log: slog.New(slog.DiscardHandler)}.Handler())
 	defer server.Close()
 	for _, root := range []string{"file://" + dir, server.URL + "/run"} {
 		// The pages alternate, so that the clipboard never has the command already.
 		for _, name := range []string{"/one/report.html", "/night/index.html"} {
-			b.open(root+name, 1280, false)
+			b.Open(root+name, 1280, false)
 			want := in.Run.Replay
 			if name != "/one/report.html" {
-				b.eval(`document.querySelectorAll("details").forEach(d => d.open = true)`, nil)
-				b.eval(`document.querySelector(".command").textContent`, &want)
+				b.Eval(`document.querySelectorAll("details").forEach(d => d.open = true)`, nil)
+				b.Eval(`document.querySelector(".command").textContent`, &want)
 			}
-			b.click(".copyable button")
-			b.must(b.element(".copyable button").Wait(rod.Eval(`() => this.textContent !== "Copy"`)))
-			if got := b.paste(); got != want {
-				b.t.Errorf("%s: the clipboard has %q, want %q", root+name, got, want)
+			if got := b.CopyCommand(); got != want {
+				b.T.Errorf("%s: the clipboard has %q, want %q", root+name, got, want)
 			}
 		}
 	}

@@ -1,6 +1,6 @@
 //go:build unix
 
-package report_test
+package browsertest
 
 import (
 	"bufio"
@@ -19,12 +19,15 @@ import (
 	"github.com/go-rod/rod"
 	"github.com/go-rod/rod/lib/cdp"
 	"github.com/go-rod/rod/lib/proto"
+
+	"github.com/raftcheck/raftcheck/internal/longtest"
 )
 
-// browser is a tab of a headless Chromium.
-type browser struct {
-	t   *testing.T
-	tab *rod.Page
+// Browser is a tab of a headless Chromium.
+type Browser struct {
+	// T is the test that errors fail.
+	T   *testing.T
+	Tab *rod.Page
 
 	mu sync.Mutex // guards complaints
 	// complaints are the errors on the console, and the requests for anything but a page.
@@ -66,14 +69,14 @@ func browserPath(t *testing.T) string {
 }
 
 // launch starts the browser, which runs until the test ends.
-func (b *browser) launch() pipes {
-	t := b.t
+func (b *Browser) launch() pipes {
+	t := b.T
 	t.Helper()
 	path := browserPath(t)
 	// Do not use t.TempDir: a process of Chromium may still write to the directory while it is
 	// removed, which would fail the test.
 	profile, err := os.MkdirTemp("", "raftcheck-browser-") //nolint:usetesting // see above
-	b.must(err)
+	b.Must(err)
 	t.Cleanup(func() { _ = os.RemoveAll(profile) })
 	args := []string{"--headless", "--disable-gpu", "--remote-debugging-pipe", "--no-first-run",
 		"--user-data-dir=" + profile, "--disable-dev-shm-usage", "--disable-background-networking",
@@ -86,30 +89,34 @@ func (b *browser) launch() pipes {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
 	theirIn, in, err := os.Pipe()
-	b.must(err)
+	b.Must(err)
 	out, theirOut, err := os.Pipe()
-	b.must(err)
+	b.Must(err)
 	cmd.ExtraFiles = []*os.File{theirIn, theirOut} // its descriptors 3 and 4
-	b.must(cmd.Start())
+	b.Must(cmd.Start())
 	_, _ = theirIn.Close(), theirOut.Close()
 	t.Cleanup(func() { _, _, _ = cmd.Wait(), in.Close(), out.Close() })
 	return pipes{in, bufio.NewReader(out)}
 }
 
-// startBrowser starts the installed browser, and opens a tab.
-func startBrowser(t *testing.T) *browser {
+// Start starts the installed browser, and opens a tab. The test counts as long, unless
+// RAFTCHECK_REQUIRE_BROWSER is set.
+func Start(t *testing.T) *Browser {
 	t.Helper()
-	b := &browser{t: t}
+	if os.Getenv("RAFTCHECK_REQUIRE_BROWSER") == "" {
+		longtest.Skip(t)
+	}
+	b := &Browser{T: t}
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	t.Cleanup(cancel)
 	chromium := rod.New().Context(ctx).NoDefaultDevice().Client(cdp.New().Start(b.launch()))
-	b.must(chromium.Connect())
+	b.Must(chromium.Connect())
 	var err error
-	b.tab, err = chromium.Page(proto.TargetCreateTarget{})
-	b.must(err)
+	b.Tab, err = chromium.Page(proto.TargetCreateTarget{})
+	b.Must(err)
 	var listener sync.WaitGroup
 	t.Cleanup(listener.Wait)
-	listener.Go(b.tab.EachEvent(
+	listener.Go(b.Tab.EachEvent(
 		func(e *proto.RuntimeExceptionThrown) {
 			details, _ := json.Marshal(e.ExceptionDetails)
 			b.complain(string(details))
@@ -127,88 +134,93 @@ func startBrowser(t *testing.T) *browser {
 	return b
 }
 
-func (b *browser) complain(text string) {
+func (b *Browser) complain(text string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.complaints = append(b.complaints, text)
 }
 
-// takeComplaints returns the complaints since the last call.
-func (b *browser) takeComplaints() (all []string) {
+// TakeComplaints returns the complaints since the last call.
+func (b *Browser) TakeComplaints() (all []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	all, b.complaints = b.complaints, nil
 	return all
 }
 
-func (b *browser) must(err error) {
-	b.t.Helper()
+// Must ends the test if there is an error.
+func (b *Browser) Must(err error) {
+	b.T.Helper()
 	if err != nil {
-		b.t.Fatal(err)
+		b.T.Fatal(err)
 	}
 }
 
-// load waits for the page that navigate opens.
-func (b *browser) load(navigate func()) {
-	wait := b.tab.WaitEvent(&proto.PageLoadEventFired{})
+// Load waits for the page that navigate opens.
+func (b *Browser) Load(navigate func()) {
+	wait := b.Tab.WaitEvent(&proto.PageLoadEventFired{})
 	navigate()
 	wait()
 }
 
-// open shows a page with this width, in dark or light mode, and waits until it has loaded.
-func (b *browser) open(url string, wide int, dark bool) {
-	b.t.Helper()
-	b.must(b.tab.SetViewport(
+// Open shows a page with this width, in dark or light mode, and waits until it has loaded.
+func (b *Browser) Open(url string, wide int, dark bool) {
+	b.T.Helper()
+	b.Must(b.Tab.SetViewport(
 		&proto.EmulationSetDeviceMetricsOverride{Width: wide, Height: 800, DeviceScaleFactor: 1}))
-	b.must(proto.EmulationSetEmulatedMedia{Features: []*proto.EmulationMediaFeature{{
+	b.Must(proto.EmulationSetEmulatedMedia{Features: []*proto.EmulationMediaFeature{{
 		Name: "prefers-color-scheme", Value: map[bool]string{true: "dark", false: "light"}[dark],
-	}}}.Call(b.tab))
-	b.load(func() { b.must(b.tab.Navigate(url)) })
+	}}}.Call(b.Tab))
+	b.Load(func() { b.Must(b.Tab.Navigate(url)) })
 }
 
-// eval evaluates an expression in the page, and waits if it is a promise. The policy of the page
+// Eval evaluates an expression in the page, and waits if it is a promise. The policy of the page
 // does not apply to it.
-func (b *browser) eval(expression string, result any) {
-	b.t.Helper()
+func (b *Browser) Eval(expression string, result any) {
+	b.T.Helper()
 	response, err := proto.RuntimeEvaluate{
-		Expression: expression, ReturnByValue: true, AwaitPromise: true}.Call(b.tab)
-	b.must(err)
+		Expression: expression, ReturnByValue: true, AwaitPromise: true}.Call(b.Tab)
+	b.Must(err)
 	if response.ExceptionDetails != nil {
-		b.t.Fatalf("%s: %s", expression, response.Result.Description)
+		b.T.Fatalf("%s: %s", expression, response.Result.Description)
 	}
 	if result != nil {
-		b.must(response.Result.Value.Unmarshal(result))
+		b.Must(response.Result.Value.Unmarshal(result))
 	}
 }
 
-func (b *browser) number(expression string) (n float64) {
-	b.t.Helper()
-	b.eval(expression, &n)
+// Number evaluates a numeric expression in the page.
+func (b *Browser) Number(expression string) (n float64) {
+	b.T.Helper()
+	b.Eval(expression, &n)
 	return n
 }
 
-// element returns the first element that a selector matches.
-func (b *browser) element(selector string) *rod.Element {
-	b.t.Helper()
-	all, err := b.tab.Elements(selector)
+// Element returns the first element that a selector matches.
+func (b *Browser) Element(selector string) *rod.Element {
+	b.T.Helper()
+	all, err := b.Tab.Elements(selector)
 	if err != nil || all.Empty() {
-		b.t.Fatalf("the page has no %s: %v", selector, err)
+		b.T.Fatalf("the page has no %s: %v", selector, err)
 	}
 	return all.First()
 }
 
-// click clicks with the mouse. Unlike a click by a script, that lets a page write to the clipboard.
-func (b *browser) click(selector string) {
-	b.t.Helper()
-	b.must(b.element(selector).Click(proto.InputMouseButtonLeft, 1))
+// Click clicks with the mouse. Unlike a click by a script, that lets a page write to the clipboard.
+func (b *Browser) Click(selector string) {
+	b.T.Helper()
+	b.Must(b.Element(selector).Click(proto.InputMouseButtonLeft, 1))
 }
 
-// paste returns the text in the clipboard, by pasting it into a new text area.
-func (b *browser) paste() (text string) {
-	b.t.Helper()
-	b.eval(`document.body.appendChild(document.createElement("textarea")).focus()`, nil)
-	b.must(proto.InputDispatchKeyEvent{Type: proto.InputDispatchKeyEventTypeKeyDown,
-		Commands: []string{"paste"}}.Call(b.tab))
-	b.eval(`document.activeElement.value`, &text)
+// CopyCommand clicks the first copy button. It returns the text in the clipboard, by pasting it
+// into a new text area.
+func (b *Browser) CopyCommand() (text string) {
+	b.T.Helper()
+	b.Click(".copyable button")
+	b.Must(b.Element(".copyable button").Wait(rod.Eval(`() => this.textContent !== "Copy"`)))
+	b.Eval(`document.body.appendChild(document.createElement("textarea")).focus()`, nil)
+	b.Must(proto.InputDispatchKeyEvent{Type: proto.InputDispatchKeyEventTypeKeyDown,
+		Commands: []string{"paste"}}.Call(b.Tab))
+	b.Eval(`document.activeElement.value`, &text)
 	return text
 }
