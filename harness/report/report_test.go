@@ -439,7 +439,7 @@ func TestEveryFieldOfTheDocumentIsDocumented(t *testing.T) {
 	walk("", v)
 }
 
-func TestASummarySaysThatFaultsCameLate(t *testing.T) {
+func TestTheFullReportSaysThatFaultsCameLate(t *testing.T) {
 	const line = "time      13 s longer than planned, because faults started late"
 	for from, want := range map[int]bool{31_000: false, 33_000: true} {
 		s := newSampler(t)
@@ -451,7 +451,7 @@ func TestASummarySaysThatFaultsCameLate(t *testing.T) {
 		r := report.Build(report.Input{History: s.done(true),
 			Run: report.Run{TimeLimit: 30 * time.Second}})
 		var b strings.Builder
-		if err := r.WriteText(&b, report.Options{Brief: true}); err != nil {
+		if err := r.WriteText(&b, report.Options{}); err != nil {
 			t.Fatal(err)
 		}
 		if strings.Contains(b.String(), line) != want {

@@ -43,6 +43,9 @@ const (
 	ControlUndecided   ControlResult = "undecided"
 )
 
+// ControlNeedsTime is the [Control.Advice] of a control for which the budget was too short.
+const ControlNeedsTime = "raise --budget"
+
 // ControlDoubt says why a control leaves the night unknown, and what to do. It returns "" if the
 // control does not. A control that is undecided has not shown that the setup notices anything.
 func ControlDoubt(c Control) string {
@@ -67,6 +70,9 @@ func doubtAbout(c Control) Doubt {
 		d.Accept = "To accept the miss, set controls: {accept: [" + c.Name + "]} in the suite file"
 	case c.Result == ControlUndecided:
 		d.Text += " is undecided"
+		if c.Advice == "" {
+			d.ToDo = "find out why a control (an injected bug that the setup must detect) had no result"
+		}
 	default:
 		return Doubt{}
 	}
@@ -79,15 +85,17 @@ func doubtAbout(c Control) Doubt {
 	return d
 }
 
-// controlDoubts describes the controls that leave the night unknown. Undecided controls share a
-// sentence.
+// controlDoubts describes the controls that leave the night unknown. Controls that only lacked
+// time share a sentence.
 func (s *Results) controlDoubts() (all []Doubt) {
 	var undecided []string
 	for _, c := range s.Controls {
 		switch d := doubtAbout(c); {
 		case d.Text == "":
-		case c.Result == ControlUndecided:
+		case c.Result == ControlUndecided && (c.Ran.IsZero() || c.Advice == ControlNeedsTime):
 			undecided = collect.AppendUnique(undecided, c.Name)
+		case c.Result == ControlUndecided:
+			all = append(all, d)
 		default:
 			d.Text = "this setup did not detect a bug that raftcheck injected; " + d.Text
 			all = append(all, d)

@@ -25,7 +25,7 @@ func ExampleOf(p *failure.Problem) Example {
 		return Example{"raftcheck failed: " + text, rest[strings.LastIndexByte(rest, '\n')+1:]}
 	case p.Outcome == failure.Unknown && p.Headline != "" && !strings.HasSuffix(p.Headline, text):
 		e.Name, e.Headline, _ = strings.Cut(p.Headline, ". ") // the text has only a class and a time
-	case e.Name == "", strings.Contains(p.Class, "#"): // a reason in place of findings
+	case e.Name == "", isPattern(p.Class): // a reason in place of findings
 		e.Name = cmp.Or(text, withoutPattern(p.Failure()))
 	}
 	if e.Name == text && strings.HasSuffix(e.Headline, text) {
@@ -34,11 +34,30 @@ func ExampleOf(p *failure.Problem) Example {
 	return e
 }
 
-// withoutPattern returns the display name of a failure that has no example.
+// isPattern reports whether a stored name has placeholders for numbers or nodes.
+func isPattern(name string) bool { return strings.Contains(name, "#") }
+
+// withoutPattern returns the display name of a failure that has no example. It keeps the words of a
+// message, since they may be all that tells two crashes apart.
 func withoutPattern(name string) string {
-	name = failure.DisplayNameOf(name)
-	if strings.Contains(name, "#") {
-		name, _, _ = strings.Cut(name, ": ")
+	return failure.DisplayNameOf(strings.ReplaceAll(name, "#", "…"))
+}
+
+// DisplayNameOfRun is the name of a run for people.
+func DisplayNameOfRun(r *Run) string {
+	before, after, found := strings.Cut(r.Name, " "+r.PlanOf+" ")
+	if r.PlanOf == "" || !found {
+		return r.Name
+	}
+	return before + " " + withoutPattern(r.PlanOf) + " " + after
+}
+
+// DisplayNameOfRun is [DisplayNameOfRun] for the name of a run that showed the failure.
+func (f *Failure) DisplayNameOfRun(name string) string {
+	for _, o := range f.occurrences {
+		if o.run.Name == name {
+			return DisplayNameOfRun(o.run)
+		}
 	}
 	return name
 }

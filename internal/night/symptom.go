@@ -2,7 +2,6 @@ package night
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/internal/class"
 	"github.com/raftcheck/raftcheck/internal/collect"
@@ -80,7 +79,7 @@ func describeProblem(p *failure.Problem) string {
 	if p.Class == "" || p.Checker == "" {
 		return withoutPattern(failure.Title(p))
 	}
-	if p.Outcome != failure.Invalid || strings.Contains(p.Class, "#") {
+	if p.Outcome != failure.Invalid || isPattern(p.Class) {
 		return ExampleOf(p).Name + " (" + p.Checker + ")"
 	}
 	return class.Class(p.Class).DisplayName() + " (" + p.Checker + ")"

@@ -160,7 +160,7 @@ func completeCompare(opts *compare.Options, flags *pflag.FlagSet) error {
 type percent float64
 
 // String implements pflag.Value.
-func (p *percent) String() string { return fmt.Sprintf("%g%%", 100*float64(*p)) }
+func (p *percent) String() string { return fmt.Sprintf("%.12g%%", 100*float64(*p)) }
 
 // Type implements pflag.Value.
 func (p *percent) Type() string { return "percent" }

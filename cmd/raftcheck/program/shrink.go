@@ -31,7 +31,7 @@ func judgeWithin(
 	defer cancel()
 	cmd.SetContext(ctx)
 	terminal.ProgressOf(ctx).SetDeadline(until)
-	defer campaign.Waiting(ctx, "checking the history")()
+	defer terminal.ProgressOf(ctx).Doing("checking the history")()
 	j, err := openAndJudge(cmd, runsDir, refs, how)
 	if err != nil && ctx.Err() != nil && whole.Err() == nil {
 		err = exit.With(exit.Unknown, hint.Add(

@@ -207,7 +207,7 @@ func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err err
 			at = b.search.Next()
 		}
 		c := b.commits[at]
-		stop := campaign.Waiting(ctx, fmt.Sprintf("building %.10s", c.Hash))
+		stop := terminal.ProgressOf(ctx).Doing(fmt.Sprintf("building %.10s", c.Hash))
 		program, err := b.builds.Build(ctx, c)
 		stop()
 		if notBuilt, ok := errors.AsType[*NotBuilt](err); ok {

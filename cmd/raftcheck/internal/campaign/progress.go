@@ -7,12 +7,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 )
 
-// Waiting shows the activity in the command's progress until stop is called. It is for long work
-// outside of runs, such as a build.
-func Waiting(ctx context.Context, activity string) (stop func()) {
-	return terminal.ProgressOf(ctx).Doing(activity)
-}
-
 // runFunc makes a run, like [run.Do].
 type runFunc = func(context.Context, run.Request) run.Result
 

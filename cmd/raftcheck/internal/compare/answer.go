@@ -47,7 +47,7 @@ func (g *gate) result(interrupted bool) *answer {
 		a.stopped = "the comparison was interrupted"
 		a.object(interruption(g.opts))
 	} else if g.trouble != nil {
-		a.stopped = firstLine(g.trouble)
+		a.stopped = withoutLog(g.trouble)
 		a.object(objection{reason: "An error kept raftcheck from completing its work: " + a.stopped,
 			advice: "Correct the error, then compare the builds again."})
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // writeText writes the answer for a terminal.
@@ -196,8 +197,7 @@ func printLine(out io.Writer, format string, args ...any) {
 	fmt.Fprintln(out, terminal.Sanitize(strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", " ")))
 }
 
-// firstLine returns an error without the log that may follow it.
-func firstLine(err error) string {
-	line, _, _ := strings.Cut(err.Error(), "\n")
-	return strings.TrimSuffix(line, "; from its log:")
+// withoutLog returns an error without the log that may follow it.
+func withoutLog(err error) string {
+	return strings.TrimSuffix(phrase.FirstLine(err.Error()), "; from its log:")
 }

@@ -259,7 +259,7 @@ func (g *gate) noteTrouble(res run.Result) (keep bool) {
 	}
 	g.failedRuns++
 	g.trouble = cmp.Or(g.trouble, res.Failure)
-	g.say("failed %s", firstLine(res.Failure))
+	g.say("failed %s", withoutLog(res.Failure))
 	return g.failedRuns <= patience
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // Setup is how the user tests a system.
@@ -173,7 +174,7 @@ func (r *runner) fail(s *series, err error) {
 	if r.firstErr == nil {
 		r.firstErr = fmt.Errorf("control %s: %w", s.name, err)
 	}
-	r.finish(s, undecided("%s", firstLine(err.Error())))
+	r.finish(s, undecided("%s", phrase.FirstLine(err.Error())))
 }
 
 // finishLate finishes the controls for which the budget was too short.

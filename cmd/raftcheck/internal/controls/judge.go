@@ -100,8 +100,3 @@ func (t *trial) systemDocument() (file document.Value) {
 	}
 	return file
 }
-
-func firstLine(text string) string {
-	line, _, _ := strings.Cut(text, "\n")
-	return line
-}

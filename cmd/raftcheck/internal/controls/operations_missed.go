@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -109,7 +110,8 @@ func (r *opsRun) unnoticed(needed string) outcome {
 	switch broken := r.safetyRow(isBroken); {
 	case broken != nil:
 		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the run broke a promise for another "+
-			"reason, which may hide the injected bug: %s [%s]", firstLine(broken.Reason), broken.Checker)
+			"reason, which may hide the injected bug: %s [%s]",
+			phrase.FirstLine(broken.Reason), broken.Checker)
 	case few && reads+writes < plant.MaxOps*plant.Rarity:
 		o.text = fmt.Sprintf("too few operations for a rare bug: %d succeeded in %v, and the "+
 			"injected bug affected %d",
@@ -125,7 +127,7 @@ func (r *opsRun) unnoticed(needed string) outcome {
 		return r.impossible(fmt.Sprintf("the workload %s has no %s", r.workload.Name(), needed))
 	case unsure != nil:
 		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the checker %s did not decide: %s",
-			unsure.Checker, firstLine(unsure.Reason))
+			unsure.Checker, phrase.FirstLine(unsure.Reason))
 	default:
 		o.text = fmt.Sprintf("the workload %s left no evidence of the injected bug: in run %d, the "+
 			"bug affected %d operations, and later writes overwrote the keys of %d of them",

@@ -10,6 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/plant"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 var (
@@ -47,7 +48,7 @@ func (r *opsRun) refusedButDone(context.Context) evidence {
 		o.advice = rules.CatchAll + fix + ", and remove this rule"
 	case refusal >= 0:
 		o.text = "a refused write never counts as failed: every error response to a write is treated " +
-			"as \"unknown\", even " + firstLine(unknown[refusal])
+			"as \"unknown\", even " + phrase.FirstLine(unknown[refusal])
 		o.advice, o.again = r.placeOfRules()+fix, rules.CanFail
 		if r.systemDocument().At("program").IsMap() {
 			o.advice = r.placeInSystem("program") +

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/night"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -73,5 +74,5 @@ func undecided(format string, args ...any) outcome {
 
 func outOfTime() outcome {
 	return outcome{result: report.ControlUndecided, text: "the budget was too short for this control",
-		advice: "raise --budget"}
+		advice: night.ControlNeedsTime}
 }

@@ -124,7 +124,7 @@ func Run(ctx context.Context, env run.Env, names []string, opts Options) error {
 // hunt returns the searches for a bug. It reuses saved searches, and makes and saves the others.
 func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (finished []searchResult, err error) {
 	name := Name(m)
-	stop := campaign.Waiting(ctx, "building "+name)
+	stop := terminal.ProgressOf(ctx).Doing("building " + name)
 	image, err := Build(ctx, name, h.Runtime)
 	stop()
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/timing"
@@ -39,7 +39,7 @@ func coreWithin(
 ) (*history.History, check.Result, error) {
 	ctx, cancel := timing.WithBudget(ctx, time.Now().Add(limit))
 	defer cancel()
-	stop := campaign.Waiting(ctx, "shrinking the history")
+	stop := terminal.ProgressOf(ctx).Doing("shrinking the history")
 	core, row, err := Core(ctx, j)
 	stop()
 	switch {

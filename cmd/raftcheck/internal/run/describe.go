@@ -66,6 +66,9 @@ func (how *How) checkCommand(path string) string {
 			command += " --" + flag.name + " " + shell.Quote(flag.value)
 		}
 	}
+	if how.Limit != 0 && how.Limit != config.Default().CheckLimit {
+		command += " --check-limit " + how.Limit.String()
+	}
 	if how.Refused {
 		command += " --refused"
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -117,7 +118,7 @@ func ControlSetups(
 // digestOf identifies everything that determines which misbehaviour a setup can detect. The build
 // is not included.
 func (s *suite) digestOf(ctx context.Context, c controlled) (string, error) {
-	defer campaign.Waiting(ctx, "preparing the build of "+report.Printable(c.System))()
+	defer terminal.ProgressOf(ctx).Doing("preparing the build of " + report.Printable(c.System))()
 	inputs, err := c.spec.Inputs(ctx)
 	if err != nil {
 		return "", err

@@ -18,7 +18,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/night"
 	"github.com/raftcheck/raftcheck/internal/tested"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
@@ -118,7 +117,7 @@ func (x *search) identify(ctx context.Context) error {
 	if x.inputs != nil {
 		return nil
 	}
-	defer campaign.Waiting(ctx, "preparing the build of "+report.Printable(x.System))()
+	defer terminal.ProgressOf(ctx).Doing("preparing the build of " + report.Printable(x.System))()
 	inputs, err := x.pending.spec.Inputs(ctx)
 	if err == nil {
 		x.inputs = append([]tested.Input{}, x.night.withGroups(x.pending, inputs)...)
@@ -258,8 +257,7 @@ func (x *search) interrupted(res run.Result) {
 func (x *search) addRow(group string, row report.SuiteRun, keep bool) {
 	x.rows++
 	row.Group, row.Inputs, row.Number = group, x.inputs, x.night.opts.Shard.number(x.rows)
-	line := night.Line{Run: night.Run{Name: group, PlanOf: row.PlanOf}}
-	row.Name = fmt.Sprintf("%s run %d", line.DisplayName(), row.Number)
+	row.Name = fmt.Sprintf("%s run %d", group, row.Number)
 	if !keep {
 		campaign.RemoveRun(run.Result{Dir: row.Dir})
 		row.Dir, row.Link, row.Replay, row.Repeat = "", "", "", ""

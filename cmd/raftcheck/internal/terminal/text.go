@@ -3,7 +3,8 @@ package terminal
 import (
 	"fmt"
 	"io"
-	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // Clip shortens s to n characters, with an ellipsis if it was longer.
@@ -30,7 +31,4 @@ func Count(n int, noun string) string {
 }
 
 // FirstLine returns the sanitized first line of a finding, a reason or an error: its summary.
-func FirstLine(text string) string {
-	first, _, _ := strings.Cut(text, "\n")
-	return Sanitize(first)
-}
+func FirstLine(text string) string { return Sanitize(phrase.FirstLine(text)) }

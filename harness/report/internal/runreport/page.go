@@ -98,8 +98,9 @@ func newPage(r *Report) *page {
 		}
 	}
 	p.Broken = pack(bars)
-	p.Outages = r.newOutageLanes("outages", slices.Concat(r.foundOutages(), r.exemptOutages()))
+	p.Outages = r.clusterOutageLanes()
 	p.Partial = r.newOutageLanes("partial", r.exemptPartialOutages())
+	p.Partial.Note = "These partial outages are examples; there may be more."
 	for _, row := range slices.Backward(p.Outages.Rows) { // the first row is drawn on top
 		bars = append(bars, row...)
 	}

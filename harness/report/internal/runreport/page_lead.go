@@ -90,7 +90,7 @@ func (p *page) nextStep() (step, command string) {
 	}
 	switch outcome := OutcomeOf(p.Report); {
 	case outcome == failure.Failed:
-		return "This says nothing about the store. Correct the error above, then " + verb, command
+		return "The run has no verdict. Correct the error above, then " + verb, command
 	case outcome == failure.Unknown:
 		return "The run neither passed nor proved a bug. Remove the cause above, then " + verb, command
 	case outcome == failure.Valid || command == "":

@@ -24,7 +24,8 @@ const pageOutageRows = 4
 type outageLanes struct {
 	Name string
 	Rows [][]bar
-	Cut  int // the number of outages that did not fit
+	Cut  int // the number of outages that are not drawn
+	Note string
 }
 
 // newOutageLanes gives the first bars their places first.
@@ -34,7 +35,23 @@ func (r *Report) newOutageLanes(name string, bars []bar) outageLanes {
 	}
 	rows := pack(bars[:min(len(bars), pageFaults)])
 	rows = rows[:min(len(rows), pageOutageRows)]
-	return outageLanes{name, rows, len(bars) - len(slices.Concat(rows...))}
+	return outageLanes{Name: name, Rows: rows, Cut: len(bars) - len(slices.Concat(rows...))}
+}
+
+// clusterOutageLanes returns the outages of findings, and the exempt outages of the cluster.
+func (r *Report) clusterOutageLanes() outageLanes {
+	exempt := r.exemptOutages()
+	lanes := r.newOutageLanes("outages", slices.Concat(r.foundOutages(), exempt))
+	lanes.Cut += max(r.countUnprovedOutages()-len(exempt), 0)
+	return lanes
+}
+
+// countUnprovedOutages counts the cluster's exempt and undecided outages, not only the examples.
+func (r *Report) countUnprovedOutages() (total int) {
+	for _, n := range testedService(r).Exemptions {
+		total += n
+	}
+	return total
 }
 
 // foundOutages returns a bar for each finding of an outage that broke a promise or was waived.

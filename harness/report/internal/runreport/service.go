@@ -45,11 +45,7 @@ func splitNotes(r *Report) (suspicions, outages []string) {
 			suspicions = append(suspicions, row.Notes...)
 		}
 	}
-	blamed := resultOf(r, check.Rest{}.Name()).Findings
 	for _, u := range r.Usage {
-		if slices.ContainsFunc(blamed, func(f check.Finding) bool { return f.Node == u.Node }) {
-			continue // a finding describes the usage of this node
-		}
 		for _, note := range u.Notes {
 			suspicions = append(suspicions, u.Node+" "+note)
 		}

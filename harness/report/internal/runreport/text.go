@@ -7,6 +7,7 @@ import (
 	"io"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
@@ -244,6 +245,10 @@ func (t *textWriter) faultReasons(fs []Fault) {
 func (t *textWriter) end(r *Report) {
 	t.line("")
 	t.notes(serviceNotes(r))
+	if r.overtime >= time.Second {
+		t.fact("time", fmt.Sprintf("%d s longer than planned, because faults started late",
+			r.overtime/time.Second))
+	}
 	t.fact("build", render.Plain(tested.Describe(r.Run.Builds)))
 	t.replay(r)
 	t.fact("recheck", render.Copyable(r.Run.Recheck))

@@ -1,12 +1,14 @@
 package runreport
 
 import (
-	"encoding/json"
+	"fmt"
 	"slices"
+	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // notes writes notes as wrapped facts.
@@ -16,35 +18,33 @@ func (t *textWriter) notes(all []string) {
 	}
 }
 
-// briefNotes is for the summary. Exempt outages need no action, so it only names their exemptions.
-// The page and the full report have their notes.
+// briefNotes is for the summary. Exempt outages need no action, so they share a line. The page and
+// the full report have their notes.
 func (t *textWriter) briefNotes(r *Report) {
-	subjects := map[string]string{check.Availability{}.Name(): "outages of the cluster",
-		check.Recovery{}.Name(): "outages of single nodes or keys"}
-	notes := serviceNotes(r)
-	for _, row := range r.Properties {
-		subject := subjects[row.Checker]
-		if subject == "" || row.Validity != check.Valid || len(row.Notes) == 0 {
-			continue
-		}
-		if names := decisiveExemptions(row); names != nil {
-			t.wrappedFact("exempt", subject+" ["+render.List(names)+"]")
-			notes = slices.DeleteFunc(notes, func(n string) bool { return slices.Contains(row.Notes, n) })
-		}
+	notes, row := serviceNotes(r), availabilityRow(r)
+	if text := r.describeExempt(); text != "" && row.Validity == check.Valid && len(row.Notes) > 0 {
+		t.wrappedFact("exempt", text)
+		notes = slices.DeleteFunc(notes, func(n string) bool { return slices.Contains(row.Notes, n) })
 	}
 	t.notes(notes)
 }
 
-// decisiveExemptions names the exemptions that decided the outages of a row.
-func decisiveExemptions(row check.Result) (names []string) {
-	var details struct {
-		Examples []struct{ Exemptions []struct{ Name string } }
+// describeExempt returns the number, the greatest length and the exemptions of the cluster's exempt
+// outages, or "" if the verdict has no examples of them.
+func (r *Report) describeExempt() string {
+	var names []string
+	var longest time.Duration
+	examples, total := r.unprovedOutages(check.Availability{}), r.countUnprovedOutages()
+	for _, o := range examples {
+		names, longest = collect.AppendUnique(names, o.Decisive().Name), max(longest, o.Gap.Length())
 	}
-	_ = json.Unmarshal(row.Details, &details) // earlier releases have no examples
-	for _, o := range details.Examples {
-		if n := len(o.Exemptions); n > 0 {
-			names = collect.AppendUnique(names, o.Exemptions[n-1].Name)
-		}
+	if names == nil {
+		return ""
 	}
-	return names
+	length := fmt.Sprintf("%.1f s", longest.Seconds())
+	if total > len(examples) {
+		length = "at least " + length
+	}
+	return fmt.Sprintf("%s (longest: %s), not counted against the store [%s]",
+		phrase.Count(total, "outage"), length, render.List(names))
 }

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
@@ -47,10 +46,6 @@ func (t *textWriter) summary(r *Report, opt Options) {
 		t.wrappedFact(f.Name, f.Value)
 	}
 	t.fact("faults", t.countFaults(r.Figures.Faults)+untriedFaults(r))
-	if r.overtime >= time.Second {
-		t.fact("time", fmt.Sprintf("%d s longer than planned, because faults started late",
-			r.overtime/time.Second))
-	}
 	f := &r.Figures
 	t.fact("clients", fmt.Sprintf("%d %s, %.0f ok per second; p50 %s, p99 %s", f.Total.All(),
 		render.Plural(f.Total.All(), "operation"), f.Rate, render.Duration(f.Total.P50),

@@ -44,10 +44,10 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 func (f *Failure) annotation() string {
 	facts := []render.Fact{f.command()}
 	if len(f.Runs) > 0 {
-		facts = append(facts, render.Fact{"run", f.Runs[0]})
+		facts = append(facts, render.Fact{"run", f.runName(f.Runs[0])})
 	}
 	for _, n := range f.tracked().NewSymptoms {
-		facts = append(facts, render.Fact{"new symptom", describeExample(n.Run, n.Example)})
+		facts = append(facts, render.Fact{"new symptom", f.describeSymptom(n)})
 	}
 	return f.tracked().Example.Headline + "\n" + f.Facts() + factLines(facts...) + f.searchDetails()
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/collect"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/night"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // controlLabel returns the result for people.
@@ -25,7 +26,7 @@ func (s *Suite) controlFacts(system string) (facts []render.Fact) {
 	var noticed []string
 	var others []render.Reason
 	for _, c := range s.Controls {
-		why := controlLabel(c) + render.Prefixed(": ", firstLine(c.Text)) +
+		why := controlLabel(c) + render.Prefixed(": ", phrase.FirstLine(c.Text)) +
 			render.Prefixed("; ", c.Advice)
 		switch {
 		case c.System != system, c.Result == night.ControlMissed && !c.Accepted:

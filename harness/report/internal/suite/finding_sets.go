@@ -34,7 +34,8 @@ func (f *Failure) setFacts() (all []render.Fact) {
 	}
 	listed, rest := f.splitSets()
 	for _, set := range listed {
-		all = append(all, render.Fact{"findings", set.String() + "; see " + cmp.Or(set.Dir, set.Run)})
+		all = append(all, render.Fact{"findings",
+			set.String() + "; see " + cmp.Or(set.Dir, f.runName(set.Run))})
 	}
 	if len(rest) > 0 {
 		all = append(all, render.Fact{"findings",

@@ -43,6 +43,7 @@ func (s *Suite) WriteHTML(w io.Writer) error {
 		"command": (*Failure).command, "bugReport": (*Failure).bugReport, "news": (*Failure).news,
 		"plan": (*Failure).openPlan, "closeCommand": (*Failure).closeCommand, "cells": cellsOf,
 		"worth": (*Suite).worth, "groups": groupWorth, "result": controlLabel, "cpuTable": cpuTableOf,
+		"runName":    page.runName,
 		"listedSets": func(f *Failure) []night.FindingSet { listed, _ := f.splitSets(); return listed },
 		"otherSets":  func(f *Failure) []night.FindingSet { _, rest := f.splitSets(); return rest },
 	}, page, NightsHTML, scenariosHTML, coverageHTML, cpuHTML, failureHTML, suiteHTML)
@@ -56,6 +57,16 @@ func (p *suitePage) PageOf(run string) string {
 		}
 	}
 	return ""
+}
+
+// runName returns the display name of a run, by its name.
+func (p *suitePage) runName(name string) string {
+	for i := range p.Runs {
+		if p.Runs[i].Name == name {
+			return night.DisplayNameOfRun(p.Runs[i].run())
+		}
+	}
+	return name
 }
 
 // Tone returns the class of the failure in the style sheet.

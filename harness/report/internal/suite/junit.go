@@ -12,6 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/night"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // WriteJUnit writes one test case for each run of the matrix, each search, each saved plan, each
@@ -41,7 +42,8 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 		x.Add(f.junitCase(class + ".failures"))
 		for _, n := range f.tracked().NewSymptoms { // CI marks only cases with new names as new
 			x.Add(render.TextCase(class+".failures", f.Name()+", new symptom: "+n.Name, f.junitOutcome(),
-				f.Label(), describeExample(n.Run, n.Example)+render.Prefixed("\ndirectory: ", n.Dir)))
+				f.Label(), withEvidence(f.describeSymptom(n), n.Text)+
+					render.Prefixed("\ndirectory: ", n.Dir)))
 		}
 	}
 	for _, c := range s.Controls {
@@ -94,11 +96,20 @@ func (f *Failure) junitOutcome() failure.Outcome {
 }
 
 func (f *Failure) junitCase(class string) render.JUnitCase {
+	headline := cmp.Or(f.Headline, phrase.FirstLine(f.Text), f.tracked().Example.Headline)
 	return render.TextCase(class, f.Name(), f.junitOutcome(), f.Label(),
-		f.Facts()+render.Prefixed("\n", cmp.Or(f.Headline, f.Text, f.tracked().Example.Headline))+
+		f.Facts()+render.Prefixed("\n", withEvidence(headline, f.Text))+
 			factLines(render.Fact{"known", f.Known}, f.command())+f.searchDetails()+
 			render.Prefixed("\nclose: ", f.closeCommand())+
 			render.Prefixed("\n"+entryHeading+"\n", strings.Join(f.entry(), "\n")))
+}
+
+// withEvidence returns a headline, followed by the lines of a problem's text that it lacks.
+func withEvidence(headline, text string) string {
+	if first, rest, _ := strings.Cut(text, "\n"); strings.Contains(headline, first) {
+		text = rest
+	}
+	return headline + render.Prefixed("\n", text)
 }
 
 // foldedCase returns the case of a line that sums runs.

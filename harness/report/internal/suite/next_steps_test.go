@@ -91,3 +91,23 @@ func TestVariantsAreLabelled(t *testing.T) {
 		t.Error("the page lists no variant")
 	}
 }
+
+func TestAFailedRunOfAPlanInEveryFormat(t *testing.T) {
+	s := searchNights(t, "v1 stale_read")
+	r := &s.Runs[0]
+	r.Name, r.PlanOf = "store plan of node crashed: index # run 1", "node crashed: index #"
+	r.Replay = "raftcheck replay RUN"
+	r.Problems[0].Headline, r.Problems[0].Text = "Stale read. Summary.", "Summary.\nEvidence."
+	all := formats(t, s)
+	for _, format := range []string{"page", "text", "summary", "annotations"} {
+		if got := all[format]; strings.Contains(got, "# run") || !strings.Contains(got, "plan of") {
+			t.Errorf("the %s has the stored name of the run:\n%s", format, got)
+		}
+	}
+	for format, want := range map[string]string{"junit.xml": "Evidence.",
+		"text": "and fix it.\n     replay  " + r.Replay} {
+		if !strings.Contains(all[format], want) {
+			t.Errorf("the %s lacks %q:\n%s", format, want, all[format])
+		}
+	}
+}

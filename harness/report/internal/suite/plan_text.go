@@ -33,9 +33,9 @@ func describePasses(p *night.Progress) string {
 		return text + "; tonight it showed the failure under another name"
 	case p.Inconclusive > 0:
 		return fmt.Sprintf("%s; %s could not have shown the failure (%s)", text,
-			phrase.Count(p.Inconclusive, "replay"), firstLine(p.Why))
+			phrase.Count(p.Inconclusive, "replay"), phrase.FirstLine(p.Why))
 	case p.Why != "":
-		return text + "; " + firstLine(p.Why)
+		return text + "; " + phrase.FirstLine(p.Why)
 	case p.Changed+p.Unchanged == 0:
 		return text + "; no replay finished tonight"
 	}
@@ -59,7 +59,8 @@ func (f *Failure) advice() string {
 	}
 	const noBudget = "; until then, no budget can prove a fix"
 	p := f.tracked().Plan
-	unblock := "remove what keeps its replays from testing the fix (" + firstLine(p.Why) + ")"
+	unblock := "remove what keeps its replays from testing the fix (" +
+		phrase.FirstLine(p.Why) + ")"
 	switch {
 	case p.Blocked != "":
 		return "restore the setup in which it failed" + noBudget

@@ -37,10 +37,10 @@ func (s *serviceSum) facts() []render.Fact {
 	}
 	var exempt []string
 	for _, name := range collect.SortedKeys(s.Exemptions) {
-		exempt = append(exempt, fmt.Sprintf("%d x [%s]", s.Exemptions[name], name))
+		exempt = append(exempt, fmt.Sprintf("%d with the exemption %q", s.Exemptions[name], name))
 	}
 	share := fmt.Sprintf("checked for %d %% of the time", 100*s.Checked/s.Worked)
-	share += render.Prefixed("; exempt outages above the limit: ", render.List(exempt))
+	share += render.Prefixed("; long outages not counted against the store: ", render.List(exempt))
 	return []render.Fact{
 		{availability, share},
 		{suspicious, render.Prefixed("in "+phrase.Count(s.suspiciousRuns, "run")+", such as: ",

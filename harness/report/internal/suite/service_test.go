@@ -17,7 +17,8 @@ func TestANightSumsTheServiceOfItsRuns(t *testing.T) {
 	sum.add(tested.Service{Worked: 10, Checked: 10, Exemptions: map[string]int{"no quorum": 1},
 		Suspicion: "slow writes"})
 	want := []render.Fact{
-		{availability, "checked for 50 % of the time; exempt outages above the limit: 3 x [no quorum]"},
+		{availability, "checked for 50 % of the time; long outages not counted against the store: " +
+			`3 with the exemption "no quorum"`},
 		{suspicious, "in 1 run, such as: slow writes"},
 	}
 	if got := sum.facts(); !slices.Equal(got, want) {

@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/coverage"
 	"github.com/raftcheck/raftcheck/internal/failure"
 	"github.com/raftcheck/raftcheck/internal/night"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -152,7 +153,7 @@ func brief(r *night.Line) string {
 	}
 	reasons := r.Reasons()
 	for i := range reasons {
-		reasons[i] = firstLine(reasons[i])
+		reasons[i] = phrase.FirstLine(reasons[i])
 	}
 	return strings.Join(reasons, "; ")
 }

@@ -112,28 +112,35 @@ func (b *summary) heading(text string) {
 
 // nextSteps writes a numbered list of what to do, the most urgent step first.
 func (b *summary) nextSteps(s *Suite) {
-	var steps [][]string
+	type step struct {
+		lines   []string
+		command render.Fact
+	}
+	var steps []step
 	for _, f := range s.actionable() {
 		name := f.displayName()
 		if f.isUnresolved() {
 			name += " (not seen tonight, but may not be fixed)"
 		}
-		steps = append(steps, []string{name, sentence(f.toDo())})
+		steps = append(steps, step{[]string{name, sentence(f.toDo())}, f.command()})
 	}
 	for _, c := range s.changes() {
-		steps = append(steps, slices.Concat([]string{sentence(c.ToDo)}, c.Why, c.Accept))
+		steps = append(steps, step{lines: slices.Concat([]string{sentence(c.ToDo)}, c.Why, c.Accept)})
 	}
 	if len(steps) == 0 {
 		return
 	}
 	b.heading("What to do next")
-	for i, lines := range steps {
+	for i, step := range steps {
 		fmt.Fprintf(b, "%3d. ", i+1)
-		b.line(lines[0])
-		for _, text := range lines[1:] {
+		b.line(step.lines[0])
+		for _, text := range step.lines[1:] {
 			b.WriteString("     ")
 			b.markup("- ")
 			b.line(text)
+		}
+		if c := step.command; c.Value != "" && !b.markdown {
+			fmt.Fprintf(b, "     %s  %s\n", c.Name, render.Printable(c.Value))
 		}
 	}
 	b.line("")
@@ -245,19 +252,27 @@ func (f *Failure) details() []render.Fact {
 	var fresh []render.Fact
 	for _, n := range f.tracked().NewSymptoms {
 		fresh = append(fresh,
-			render.Fact{"new", describeExample(n.Run, n.Example)},
+			render.Fact{"new", f.describeSymptom(n)},
 			render.Fact{"look", showCommand(n.Dir)})
 	}
+	var others []string
+	for _, name := range f.Examples() {
+		others = append(others, f.runName(name))
+	}
 	return render.WithValues(append(fresh, []render.Fact{
-		{"known", f.Known}, {"example", f.Runs[0]}, f.command(), {"look", showCommand(f.Dir)},
-		{"report", f.bugReport(f.Dir)}, {"others", render.List(f.Examples())},
+		{"known", f.Known}, {"example", f.runName(f.Runs[0])}, f.command(),
+		{"look", showCommand(f.Dir)},
+		{"report", f.bugReport(f.Dir)}, {"others", render.List(others)},
 		{"also", render.ListFirst(f.Also, 8)},
 	}...))
 }
 
-// describeExample says what a run observed.
-func describeExample(run string, e night.Example) string {
-	return run + ": " + cmp.Or(e.Headline, e.Name)
+// runName returns the display name of a run that showed the failure.
+func (f *Failure) runName(name string) string { return (*night.Failure)(f).DisplayNameOfRun(name) }
+
+// describeSymptom says what the first run with a new symptom observed.
+func (f *Failure) describeSymptom(n night.NewSymptom) string {
+	return f.runName(n.Run) + ": " + cmp.Or(n.Example.Headline, n.Example.Name)
 }
 
 // runs writes a row for each [line], the worst first.

@@ -114,7 +114,7 @@ func TestAMissedOrUndecidedControlMakesANightUnknown(t *testing.T) {
 		{night.ControlNoticed, false, failure.Valid, "controls noticed   crash (2026-03-01)", passed},
 		{night.ControlAllowed, false, failure.Valid, "control crash is allowed: <why>", skipped},
 		{night.ControlNotPossible, false, failure.Valid, "crash (not possible: <why>", skipped},
-		{night.ControlUndecided, false, failure.Unknown, "no result yet: crash", `errors="1"`},
+		{night.ControlUndecided, false, failure.Unknown, "is undecided on a: <why>", `errors="1"`},
 		{night.ControlUndecided, true, failure.Valid, "be seen  control crash (undecided", skipped},
 		{night.ControlMissed, true, failure.Valid, "crash (missed and accepted: <why>", skipped},
 		{night.ControlMissed, false, failure.Unknown,
