@@ -53,6 +53,12 @@ func DisplayNameOf(name string) string {
 	return cause.DisplayName(name) + message
 }
 
+// isShownAs reports whether name is the display name of the problem's class. If that differs from
+// the name of its failure, it stands for no other symptom of the failure.
+func (p *Problem) isShownAs(name string) bool {
+	return p.Outcome == Invalid && strings.EqualFold(name, cause.DisplayName(p.Class))
+}
+
 // Resolve returns the stored form of a name that a user typed, if that is what reports show for the
 // named failure: its display name in any case, alone or with a real message. Otherwise it returns
 // typed.
@@ -71,15 +77,12 @@ func Resolve(typed, name string, nodes ...string) string {
 // Resolve is [Resolve] for all failures of the run, and for its reasons for having no verdict.
 func (r *Run) Resolve(typed string) string {
 	if typed == "" ||
-		slices.ContainsFunc(r.Problems, func(p Problem) bool { return IsNamed(&p, typed) }) {
+		slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.isStoredAs(typed) }) {
 		return typed
 	}
 	for _, p := range r.Problems {
 		if name := Resolve(typed, p.Failure(), r.Nodes...); name != typed {
 			return name
-		}
-		if p.Outcome == Invalid && strings.EqualFold(typed, cause.DisplayName(p.Class)) {
-			return p.Class
 		}
 		if p.Quote != "" && strings.EqualFold(typed, DisplayName(&p)) || p.Outcome == Unknown &&
 			strings.EqualFold(withoutNumbers(typed), withoutNumbers(DisplayName(&p))) {

@@ -68,7 +68,9 @@ func NameOf(class string) string {
 
 // IsNamed reports whether name is today's name of the problem's class or failure, with or without
 // its message.
-func IsNamed(p *Problem, name string) bool {
+func IsNamed(p *Problem, name string) bool { return p.isStoredAs(name) || p.isShownAs(name) }
+
+func (p *Problem) isStoredAs(name string) bool {
 	return name == p.Class || name == NameOf(p.Class) || Covers(name, p.Failure())
 }
 

@@ -221,7 +221,8 @@ func (p *Problem) setExample(f check.Finding, m cause.Message) {
 // sameAs returns a function that recognizes f among the findings of its run.
 func sameAs(f check.Finding) func(check.Finding) bool {
 	return func(o check.Finding) bool {
-		return o.Class == f.Class && o.Node == f.Node && o.Text == f.Text
+		return o.Class == f.Class && o.Node == f.Node && o.Key == f.Key && o.Time == f.Time &&
+			o.Text == f.Text
 	}
 }
 
@@ -265,7 +266,8 @@ func (r *Run) SignOf(f check.Finding, failure string) bool {
 // without a message, such as "node crashed", stands for that failure with any message.
 func (r *Run) IsSymptom(p *Problem, failure string) bool {
 	failure, _ = cause.Of(failure)
-	if NameOf(p.Class) == failure || Covers(failure, p.Failure()) || p.Text == failure ||
+	if NameOf(p.Class) == failure || Covers(failure, p.Failure()) || p.isShownAs(failure) ||
+		p.Text == failure ||
 		r.ReleasedText(p) == failure {
 		return true
 	}

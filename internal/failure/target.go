@@ -94,7 +94,8 @@ func (p *Problem) shows(name string) bool {
 	name, _ = cause.Of(Resolve(name, p.Failure()))
 	// A lost write shows as a stale read, unless the run also proves that it never comes back.
 	lost := name == string(class.StaleRead) && ofClass == string(class.LostUpdate)
-	return Covers(name, p.Failure()) || name == ofClass || name == p.Checker || lost
+	return Covers(name, p.Failure()) || name == ofClass || name == p.Checker || lost ||
+		p.isShownAs(name)
 }
 
 // Covers reports whether a name stands for the failure with another name. A name without a message,
