@@ -52,6 +52,7 @@ func describeAnomaly(
 	}
 	if x.Expected != "" {
 		f.Wrong = &check.WrongResult{Op: f.Ops[x.Wrong], Expected: x.Expected}
+		f.Node = j.History.Ops.At(int(f.Wrong.Op)).Node // the title names it
 	}
 	if kind := class.Class(x.Name); len(x.Edges) > 0 || kind == class.G1a || kind == class.G1b {
 		evidence = append(evidence, "In the literature, this anomaly is called "+x.Name+".")

@@ -104,7 +104,7 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 func (m *mergedLog) Lines(most int) []logLine {
 	shown := m.wholeLines(most)
 	for i := range shown {
-		shown[i].Text = phrase.Truncate(shown[i].Text, maxLogLine)
+		shown[i].Text = phrase.Truncate(readableLogLine(shown[i].Text), maxLogLine)
 	}
 	return shown
 }

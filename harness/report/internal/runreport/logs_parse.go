@@ -58,22 +58,42 @@ func parseLogLine(line string) logRecord {
 	return r
 }
 
-// jsonFields returns the members of a JSON object, or nil if the line is anything else.
+// readableLogLine returns a structured line as level, message and fields, and any other line as it
+// is.
+func readableLogLine(line string) string {
+	r := parseLogLine(line)
+	if r.Message == line || r.Level == "" {
+		return line
+	}
+	text := fmt.Sprintf("%-5s %s ", r.Level, r.Message)
+	for _, f := range r.Fields {
+		text += " " + f.Name + "=" + f.Value
+	}
+	return strings.TrimSpace(text)
+}
+
+// jsonFields returns the members of a JSON object, or nil if the line is anything else. Of a line
+// that raftcheck has shortened, it returns the members that are whole, and then the rest.
 func jsonFields(line string) (fields []logField) {
+	isWhole := json.Valid([]byte(line))
 	dec := json.NewDecoder(strings.NewReader(line))
-	if first, _ := dec.Token(); first != json.Delim('{') || !json.Valid([]byte(line)) {
+	if first, _ := dec.Token(); first != json.Delim('{') || !isWhole && !strings.Contains(line, "…") {
 		return nil
 	}
+	end := dec.InputOffset()
 	for dec.More() {
 		key, _ := dec.Token()
 		name, ok := key.(string)
 		var raw json.RawMessage
 		if !ok || dec.Decode(&raw) != nil {
-			return nil
+			break
 		}
 		value := string(raw)
 		_ = json.Unmarshal(raw, &value) // any value but a string stays as it was written
-		fields = append(fields, logField{name, value})
+		fields, end = append(fields, logField{name, value}), dec.InputOffset()
+	}
+	if !isWhole && fields != nil {
+		fields = append(fields, logField{"rest", strings.TrimLeft(line[end:], ", ")})
 	}
 	return fields
 }

@@ -13,6 +13,8 @@ func TestStructuredLogLinesAreSplit(t *testing.T) {
 			[]logField{{"z", "18446744073709551615"}, {"a", `{"b":1}`}, {"n", "null"}}},
 		`time=noon level=error msg="no \"disk\"" ts=7 err=`: {
 			"noon", "error", `no "disk"`, []logField{{"ts", "7"}, {"err", `""`}}},
+		`{"level":"fatal","msg":"no","stack":"a…`: {
+			"", "fatal", "no", []logField{{"rest", `"stack":"a…`}}},
 		`msg=compacted level=3`:             {"", "", "compacted", []logField{{"level", "3"}}},
 		`{"seq":1,"t":5000000,"ev":"send"}`: {"start+0.005", "", "send", []logField{{"seq", "1"}}},
 	} {
@@ -30,6 +32,17 @@ func TestOtherLogLinesStayAsTheyAre(t *testing.T) {
 	} {
 		if diff := cmp.Diff(parseLogLine(line), logRecord{Level: level, Message: line}); diff != "" {
 			t.Errorf("%s (-got +want):\n%s", line, diff)
+		}
+	}
+}
+
+func TestReadableLogLine(t *testing.T) {
+	for line, want := range map[string]string{
+		`{"ts":1,"level":"warn","msg":"slow","took":"2s"}`: "warn  slow  took=2s",
+		"panic: boom": "panic: boom",
+	} {
+		if got := readableLogLine(line); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

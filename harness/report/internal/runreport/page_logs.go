@@ -62,3 +62,6 @@ func (l nodeLog) Rows() (rows []logRow) {
 	}
 	return rows
 }
+
+// Rows returns the lines of a quote.
+func (p paragraph) Rows() []logRow { return nodeLog{Text: p.Text}.Rows() }

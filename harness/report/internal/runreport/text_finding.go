@@ -46,7 +46,7 @@ func (t *textWriter) finding(r *Report, f finding) {
 		t.para("    ", "operations "+render.ListFirst(ops, 12))
 	}
 	for _, s := range f.Source {
-		t.line("    " + render.Plain(s)) // not wrapped, so that it can be searched for
+		t.line("    " + render.Inert(render.Plain(s))) // not wrapped, so that it can be searched for
 	}
 	t.list("Faults", r.evidenceOf(f).Faults)
 	// The title may be broader than the class, which a known issue can name.
@@ -58,7 +58,7 @@ func (t *textWriter) finding(r *Report, f finding) {
 func (t *textWriter) steps(indent string, lines []string) {
 	for _, line := range lines {
 		if quote, ok := strings.CutPrefix(line, "  "); ok {
-			t.line(indent + "  " + render.Inert(render.Plain(quote)))
+			t.line(indent + "  " + render.Inert(render.Plain(readableLogLine(quote))))
 		} else {
 			t.para(indent, line)
 		}
@@ -92,11 +92,11 @@ func (t *textWriter) list(title string, items []string) {
 		indent := "    - "
 		item, expected, wrong := strings.Cut(item, "\n"+wrongMark)
 		for _, l := range wrap(render.Plain(item), t.prose-len(indent)) {
-			t.line(indent + l)
+			t.line(indent + render.Inert(l))
 			indent = "      "
 		}
 		if wrong {
-			t.line(indent + t.paint(failure.Invalid, wrongMark+render.Plain(expected)))
+			t.line(indent + t.paint(failure.Invalid, wrongMark+render.Inert(render.Plain(expected))))
 		}
 	}
 }
