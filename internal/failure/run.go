@@ -267,8 +267,7 @@ func (r *Run) SignOf(f check.Finding, failure string) bool {
 func (r *Run) IsSymptom(p *Problem, failure string) bool {
 	failure, _ = cause.Of(failure)
 	if NameOf(p.Class) == failure || Covers(failure, p.Failure()) || p.isShownAs(failure) ||
-		p.Text == failure ||
-		r.ReleasedText(p) == failure {
+		p.Text == failure || r.ReleasedText(p) == failure {
 		return true
 	}
 	all := r.Problems
