@@ -13,7 +13,7 @@ import (
 var errAllCompacted = &reason.Error{
 	Code: "every change was compacted before a watcher asked for it; raise --rate",
 	Text: "watches were not tested, because every change was compacted before a watcher asked " +
-		"for it; raise --rate so that watchers ask more often"}
+		"for it; raise --rate, which also starts watches more often"}
 
 // seeErrors is the advice if an operation that a checker needs never succeeded.
 const seeErrors = "; look at the clients' errors, or raise --time-limit"

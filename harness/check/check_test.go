@@ -628,7 +628,7 @@ func TestRecovery(t *testing.T) {
 				}
 			}},
 		{name: "nothing was broken", want: NotObservable, promises: p},
-		{name: "never healed", want: Unknown, promises: p, says: "not seen to end",
+		{name: "never healed", want: Unknown, promises: p, says: "may still have been active",
 			run: func(r *run) { r.fault("cut", 1, "inject", "installed", true) }},
 		{name: "all came back", want: Valid, promises: p, run: func(r *run) {
 			broken(r).ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "b", history.Ok)
@@ -723,7 +723,7 @@ func TestRecovery(t *testing.T) {
 				r.ask(0, "n2", "read", "b", history.Ok)
 			}},
 		{name: "the last heal is indeterminate", want: Unknown, promises: p,
-			says: "not seen to end", run: func(r *run) {
+			says: "may still have been active", run: func(r *run) {
 				broken(r).fault("cut", 2, "inject", "installed", true).wait(2000)
 				r.fault("heal", 0, "heal", "indeterminate", true)
 				r.ask(0, "n1", "read", "a", history.Ok).ask(0, "n2", "read", "b", history.Ok)

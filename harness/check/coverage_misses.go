@@ -66,8 +66,8 @@ func missedLeader(in *Input, calls []history.Call, name string) (why string) {
 		why = fmt.Sprintf(
 			"No %s hit the leader, because raftcheck seems to have taken the wrong node for the "+
 				"leader. Check the status section of the system file.\n"+
-				"The nodes named %s as their leader, but while %[2]s was unreachable, %s acknowledged a "+
-				"write at %s, and no other leader was elected.\nTo fix this, correct status.leader, "+
+				"raftcheck took %s for the leader. But while that node was unreachable, %s acknowledged "+
+				"a write at %s without any election.\nTo fix this, correct status.leader, "+
 				"add status.role, or list compose.nodes in the order of the store's IDs.",
 			name, leader, server, phrase.Time(write.To))
 	}

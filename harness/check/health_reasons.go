@@ -52,8 +52,8 @@ func stalledOnBusyMachine(t *timeline.Timeline, node string, during gap) reason.
 
 func neverHealed(property string) Result {
 	return Result{Property: property, Code: "the faults were never healed",
-		Reason: "the faults were not seen to end, so recovery could not be checked; let a " +
-			"run finish"}
+		Reason: "a fault may still have been active when the run stopped, so recovery could not be " +
+			"checked; run the test again, to its end"}
 }
 
 func nothingToRecover(property string) Result {

@@ -73,8 +73,8 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 		return res
 	}
 	return notObservable(property,
-		"the number of network round trips per write was not measured; that needs enough writes to "+
-			"the leader while a network-slow fault delays all nodes without jitter")
+		"the number of network round trips per write was not measured; to measure it, inject "+
+			"network-slow on all nodes without jitter, and let the leader receive more writes")
 }
 
 // knownDelays reads from the plan of a run by how much each step delays links, where that is known.

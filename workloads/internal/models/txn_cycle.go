@@ -53,7 +53,7 @@ func (c txnCycle) summary() (text string, wrong int, expected string) {
 		if len(c.edges) == 2 {
 			why = "the two writes did not overlap in time"
 		}
-		return fmt.Sprintf("The store applied %s after a later write, although %s.",
+		return fmt.Sprintf("The store swapped the order of %s and another write, although %s.",
 			c.write(written[0]), why), 0, ""
 	}
 	keys := phrase.InlineKey(c.edges[0].Key)

@@ -31,7 +31,7 @@ func unorderedWrites(blind int) *reason.Error {
 func undecidedBySearch(promised txn.Consistency) *reason.Error {
 	return &reason.Error{
 		Code: "they are not serializable, but the model does not require that",
-		Text: fmt.Sprintf("the transactions are not serializable, but that alone does not violate "+
-			"%s", promised),
+		Text: fmt.Sprintf("the transactions are not serializable, which need not be a bug "+
+			"under %s", promised),
 	}
 }

@@ -139,7 +139,7 @@ func (s *search) reportSkipped(revision int64) {
 		return
 	}
 	var ops []int32
-	text := fmt.Sprintf("no request can have created revision %d.", revision)
+	text := fmt.Sprintf("no recorded request accounts for revision %d.", revision)
 	if at := s.from(revision); at < len(s.byRevision) {
 		o := &s.ops[s.byRevision[at]]
 		ops = append(ops, o.id)

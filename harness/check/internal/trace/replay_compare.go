@@ -316,8 +316,8 @@ func (j *comparison) findSeen(c history.Call, t Text, from, place uint64) (*stat
 	default:
 		want := j.valueAt(t.Key, place)
 		f := j.found(class.TornRead, c,
-			"A transaction saw the write at log index %d, but also read %v, although that key held "+
-				"%s by then.\nThe result was out of date from log index %d on.", place, t, want, s.to)
+			"A transaction mixed two states: it saw the write at log index %d, but also %v, which was "+
+				"overwritten at index %d.\nAt index %[1]d, that key held %[4]s.", place, t, s.to, want)
 		f.Expected = want + " in " + describeKey(t.Key)
 	}
 	return s, false

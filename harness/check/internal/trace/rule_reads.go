@@ -100,8 +100,8 @@ func (j *readJudge) judge(i int, n *nodeState, e *event, q *pendingRead) {
 	j.reads++
 	if b, led := j.all.lineage[n.term]; led && e.Index < b.first {
 		j.findings.add(n.node, class.ReadBeforeEntryOfTerm,
-			"%s served a read at index %d, before the first entry of term %d (index %d). Reads must "+
-				"wait until the new leader has committed that entry.\n"+
+			"%s served a read at index %d instead of waiting until the leader of term %d had committed "+
+				"its first entry (index %d).\n"+
 				"Until then, the leader's commit index may be out of date.",
 			n.node, e.Index, n.term, b.first)
 		return

@@ -69,7 +69,7 @@ func readableLogLine(line string) string {
 	for _, f := range r.Fields {
 		text += " " + f.Name + "=" + f.Value
 	}
-	return strings.TrimSpace(text)
+	return strings.TrimSpace(strings.ReplaceAll(text, "\n", `\n`))
 }
 
 // jsonFields returns the members of a JSON object, or nil if the line is anything else. Of a line

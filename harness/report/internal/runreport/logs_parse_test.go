@@ -39,7 +39,8 @@ func TestOtherLogLinesStayAsTheyAre(t *testing.T) {
 func TestReadableLogLine(t *testing.T) {
 	for line, want := range map[string]string{
 		`{"ts":1,"level":"warn","msg":"slow","took":"2s"}`: "warn  slow  took=2s",
-		"panic: boom": "panic: boom",
+		"panic: boom":            "panic: boom",
+		`level=error msg="a\nb"`: `error a\nb`,
 	} {
 		if got := readableLogLine(line); got != want {
 			t.Errorf("got %q, want %q", got, want)

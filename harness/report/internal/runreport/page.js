@@ -29,6 +29,14 @@
         axis.append(i);
       }
     };
+    const hideEmptyLanes = () => {
+      const inView = (bar) => +bar.style.getPropertyValue("--b") > view.from &&
+        +bar.style.getPropertyValue("--a") < view.from + view.span;
+      for (const lane of line.querySelectorAll(":scope > .lane")) {
+        lane.hidden = ![...lane.querySelectorAll(".bar")].some(inView);
+      }
+    };
+    hideEmptyLanes();
     const show = (from, span) => {
       span = Math.min(Math.max(span, 200), whole.span);
       from = Math.min(Math.max(from, whole.from), whole.from + whole.span - span);
@@ -37,6 +45,7 @@
       line.style.setProperty("--span", span);
       moment.querySelector(".window").textContent = secs(from, 3) + " s to " + secs(from + span, 3) + " s";
       ticks();
+      hideEmptyLanes();
     };
     const zoom = (factor, at = 0.5) => {
       const span = Math.min(Math.max(view.span * factor, 200), whole.span);
