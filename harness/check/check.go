@@ -124,7 +124,7 @@ type Exit struct {
 type LogQuote struct {
 	// Number counts from 1. It is 0 if it is not known.
 	Number int `json:"number,omitempty"`
-	// Line is the line, or the beginning of a long line.
+	// Line is the line, or the beginning of a long line. An event of a trace has only a Number.
 	Line string `json:"line"`
 	// Signal is set if the line reports that a child process died of it, such as "SIGSEGV". The line
 	// may then come from the kernel.

@@ -76,6 +76,9 @@ func fromTraces(shown []trace.Finding) (found []Finding) {
 		found = append(found,
 			Finding{Class: string(f.Class), Key: f.Key, Node: f.Node, Text: f.Text, Ops: f.Ops,
 				Time: f.Time})
+		if f.Line > 0 {
+			found[len(found)-1].Log = &LogQuote{Number: f.Line}
+		}
 		if f.Expected != "" {
 			found[len(found)-1].Wrong = &WrongResult{Op: f.Ops[0], Expected: f.Expected}
 		}

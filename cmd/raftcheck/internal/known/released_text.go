@@ -34,7 +34,7 @@ func releasedText(f check.Finding) string {
 		return releasedExit(f, prose)
 	case f.Outage != nil:
 		return releasedGap(f) + prose + quoted
-	case f.Log != nil && len(f.Log.Lines) == 0:
+	case f.Log != nil && f.Log.Line != "" && len(f.Log.Lines) == 0:
 		return releasedQuote(f, prose)
 	}
 	return f.Summary() + prose + quoted

@@ -29,6 +29,8 @@ type event struct {
 	Time time.Duration
 	// Guarantees are the timing guarantees that a process declares when it starts.
 	Guarantees guarantees
+	// Line is the number of the event's line in the log.
+	Line int
 }
 
 // guarantees holds the timing guarantees that a node declares. The zero value declares none.
@@ -172,7 +174,7 @@ func (r *traceReader) read(dir fs.FS, id string, declared bool) error {
 	err := nodelog.Read(context.Background(), dir, id, func(n int, text []byte) bool {
 		switch l, ok := parseLine(text); {
 		case ok && l.Node == id:
-			seq = r.add(&t, &l, seq)
+			seq = r.add(&t, &l, n, seq)
 		case ok:
 			skipped.noteName(&l)
 		case declared:
@@ -199,8 +201,8 @@ func (r *traceReader) read(dir fs.FS, id string, declared bool) error {
 	return nil
 }
 
-// add adds a line to a trace and returns its number.
-func (r *traceReader) add(t *nodeTrace, l *eventLine, seq uint64) uint64 {
+// add adds line n of a log to a trace, and returns the sequence number of its event.
+func (r *traceReader) add(t *nodeTrace, l *eventLine, n int, seq uint64) uint64 {
 	if l.Ev == "upgraded" { // written by raftcheck
 		r.build, r.all.upgraded = 1, true
 		return seq
@@ -234,7 +236,7 @@ func (r *traceReader) add(t *nodeTrace, l *eventLine, seq uint64) uint64 {
 	e := event{
 		Ev: l.Ev, Peer: intern(l.Peer), Detail: l.Detail,
 		Term: l.Term, Index: l.Index, First: l.First,
-		ID: uint64(l.Mid), Time: time.Duration(l.T),
+		ID: uint64(l.Mid), Time: time.Duration(l.T), Line: n,
 	}
 	if l.Patience > 0 {
 		e.Guarantees = guarantees{time.Duration(l.Patience), time.Duration(l.Lease)}

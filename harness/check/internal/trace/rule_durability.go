@@ -34,7 +34,7 @@ func judgeQuorums(all *Set) (string, []Finding) {
 				has[node] = saved
 				half := n.members.lackingMajority(func(id string) bool { return has[id] >= e.Index })
 				if half != nil {
-					found.add(node, class.CommittedWithoutMajority,
+					found.addAt(e, node, class.CommittedWithoutMajority,
 						"%s, the leader of term %d, committed index %d before a majority of %s had "+
 							"acknowledged it.\n"+
 							"Last index known to be on disk: %s.",
@@ -143,7 +143,7 @@ func (p *durabilityState) checkTerm(e *event) {
 	if e.Term >= p.termAtStart {
 		return
 	}
-	p.found.add(p.node, class.TermForgotten,
+	p.found.addAt(e, p.node, class.TermForgotten,
 		"%s was back in term %d after a restart, although it had voted or acknowledged entries in "+
 			"term %d. The current term must be persisted.", p.node, e.Term, p.termAtStart)
 	p.termAtStart = 0
@@ -171,7 +171,7 @@ func (p *durabilityState) acks(e *event) {
 		return // it was on disk before the next term began
 	}
 	if p.known && e.Index > p.saved.index {
-		p.found.add(p.node, class.AcknowledgedBeforeItWasSaved,
+		p.found.addAt(e, p.node, class.AcknowledgedBeforeItWasSaved,
 			"%s acknowledged entries up to index %d, although its log was on disk only up to index %d.",
 			p.node, e.Index, p.saved.index)
 		return

@@ -29,7 +29,7 @@ func judgeElections(all *Set) (string, []Finding) {
 			switch e.Ev {
 			case "become_leader":
 				if other, ok := leaders[e.Term]; ok && other != node {
-					found.add(node, class.TwoLeadersInTerm,
+					found.addAt(e, node, class.TwoLeadersInTerm,
 						"Both %s and %s became leader of term %d. Raft allows at most one leader per term.",
 						other, node, e.Term)
 				}
@@ -40,7 +40,7 @@ func judgeElections(all *Set) (string, []Finding) {
 				// A vote in the trace may not have reached the disk before a crash. Then it does not count,
 				// unless another node heard of it.
 				if ok && v.to != e.Peer && (v.process == n.process || heard[ballot{node, e.Term, v.to}]) {
-					found.add(node, class.TwoVotesInTerm,
+					found.addAt(e, node, class.TwoVotesInTerm,
 						"%s voted for both %s and %s in term %d. A node may vote for only one candidate per "+
 							"term.", node, v.to, e.Peer, e.Term)
 				}
@@ -92,14 +92,14 @@ func judgeVotes(all *Set) (string, []Finding) {
 			case "vote_granted":
 				given[ballot{node, e.Term, e.Peer}] = true
 				if c, ok := logs[ballot{by: e.Peer, term: e.Term}]; ok && n.log.known && n.log.newer(c) {
-					found.add(node, class.VoteForShorterLog,
+					found.addAt(e, node, class.VoteForShorterLog,
 						"%s voted for %s in term %d, although the candidate's log was less up to date than "+
 							"its own.\n"+
 							"%s", node, e.Peer, e.Term, describeLastEntries(n, e.Peer, c))
 				}
 			case "send vote_resp":
 				if !incomplete && e.Detail == "" && !given[ballot{node, e.Term, e.Peer}] {
-					found.add(node, class.VoteThatWasNotCast,
+					found.addAt(e, node, class.VoteThatWasNotCast,
 						"%s sent %s a vote for term %d, but never recorded that vote in its trace.\n"+
 							"A vote_granted event should precede the response that grants a vote.",
 						node, e.Peer, e.Term)
@@ -118,7 +118,7 @@ func judgeVotes(all *Set) (string, []Finding) {
 					return given[ballot{id, e.Term, node}]
 				})
 				if campaigning && half != nil {
-					found.add(node, class.ElectedWithoutMajority,
+					found.addAt(e, node, class.ElectedWithoutMajority,
 						"%s became leader of term %d, although it had not received votes from a majority of "+
 							"%s.", node, e.Term, phrase.List(half))
 				}

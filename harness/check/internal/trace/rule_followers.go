@@ -24,12 +24,12 @@ func judgeFollowers(all *Set) (string, []Finding) {
 			commits++
 			leaders := entryID{math.MaxUint64, n.follows} // however long its log is
 			if theirs, known := all.lineage.term(leaders, e.Index); known && theirs != e.Term {
-				found.add(node, class.CommittedWhatItsLeaderDoesNotHave,
+				found.addAt(e, node, class.CommittedWhatItsLeaderDoesNotHave,
 					"%s committed an entry from term %d at index %d, although its leader's entry at that "+
 						"index was from term %d.\n"+
 						"It was following the leader of term %d.", node, e.Term, e.Index, theirs, n.follows)
 			} else if limit, known := limits[n.follows]; known && e.Index > limit {
-				found.add(node, class.CommittedBeforeItsLeader,
+				found.addAt(e, node, class.CommittedBeforeItsLeader,
 					"%s, a follower in term %d, committed index %d, although no leader had committed beyond "+
 						"index %d.", node, n.follows, e.Index, limit)
 			}

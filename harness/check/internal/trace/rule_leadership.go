@@ -81,7 +81,7 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 		}
 		if r.overdue == maxOverdue {
 			r.overdue++ // report it once
-			found.add(n.node, class.TransferNeverGivenUp,
+			found.addAt(e, n.node, class.TransferNeverGivenUp,
 				"%s was still transferring leadership to %s after %v, which blocks writes. It should "+
 					"abort after an election timeout (%v).",
 				n.node, r.transferee, rounded(e.Time-r.transferAt), patience)
@@ -91,18 +91,18 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 		if half == nil || e.Time-r.changed < 2*patience {
 			return false
 		}
-		found.add(n.node, class.LeadsWithoutMajority,
+		found.addAt(e, n.node, class.LeadsWithoutMajority,
 			"%s remained leader of term %d for over %v without responses from a majority of %s. It "+
 				"should step down after %v.", n.node, n.leads, 2*patience, phrase.List(half), patience)
 		r.since = e.Time // report it once
 	case "append":
 		switch {
 		case r.transferee != "":
-			found.add(n.node, class.WritesTakenDuringTransfer,
+			found.addAt(e, n.node, class.WritesTakenDuringTransfer,
 				"%s appended entries up to index %d while transferring leadership to %s. It should stop "+
 					"accepting writes so that the target can catch up.", n.node, e.Index, r.transferee)
 		case n.isRemoved() && n.members.index > 0:
-			found.add(n.node, class.LeadsWithoutVote,
+			found.addAt(e, n.node, class.LeadsWithoutVote,
 				"%s appended index %d as leader of term %d after its own removal from the voters was "+
 					"committed. It should have stepped down.\n"+
 					"The committed configuration was %s.", n.node, e.Index, n.leads, &n.members)
@@ -114,7 +114,7 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 			r.silent(n, e.Time-patience/2) != nil {
 			return false
 		}
-		found.add(n.node, class.WorkingLeaderSteppedDown,
+		found.addAt(e, n.node, class.WorkingLeaderSteppedDown,
 			"%s stepped down as leader of term %d, although a majority was responding and its term had "+
 				"not changed.", n.node, n.leads)
 	default:

@@ -35,7 +35,7 @@ func judgeRefusals(all *Set, logs map[ballot]entryID) []Finding {
 				delete(asked, e.Peer)
 				if e.Detail != "" && term == e.Term && v.mustGrant(n, e) && !done {
 					c := logs[ballot{by: e.Peer, term: e.Term}]
-					found.add(node, class.VoteRefusedWithoutReason,
+					found.addAt(e, node, class.VoteRefusedWithoutReason,
 						"%s denied %s its vote in term %d, although it had not voted, had no active leader, "+
 							"and the candidate's log was up to date.\n"+
 							"%s", node, e.Peer, e.Term, describeLastEntries(n, e.Peer, c))

@@ -37,15 +37,15 @@ func (all *Set) judgeAppend(found *findings, n *nodeState, e *event) {
 	mine, theirs, shown := l.terms(old, entryID{e.Index, e.Term}, e.First-1)
 	switch {
 	case led && e.Index < b.first:
-		found.add(n.node, class.EntryThatNoLeaderMade,
+		found.addAt(e, n.node, class.EntryThatNoLeaderMade,
 			"%s appended an entry from term %d at index %d, although the leader of that term created "+
 				"entries only from index %d on.", n.node, e.Term, e.Index, b.first)
 	case known && e.First > n.log.index+1 && all.kinds["snapshot"]: // or a snapshot might explain it
-		found.add(n.node, class.HoleInLog,
+		found.addAt(e, n.node, class.HoleInLog,
 			"%s appended entries starting at index %d, although its log ended at index %d.",
 			n.node, e.First, n.log.index)
 	case known && shown && mine != theirs:
-		found.add(n.node, class.LogsDifferBeforeSameEntry,
+		found.addAt(e, n.node, class.LogsDifferBeforeSameEntry,
 			"%s accepted AppendEntries although the preceding entry did not match: index %d had term %d "+
 				"in its log, but term %d in the leader's.\n"+
 				"The accepted entries ended at index %d (term %d).",
@@ -78,7 +78,7 @@ func judgeProgress(all *Set) []Finding {
 				r.times++
 			}
 			if refused[e.Peer] = r; r.times == maxRefusals {
-				found.add(node, class.NoProgress,
+				found.addAt(e, node, class.NoProgress,
 					"%s, the leader of term %d, kept sending AppendEntries that %s rejected at index %d "+
 						"(%d times in a row). The leader should have retried with earlier entries.",
 					node, n.leads, e.Peer, e.Index, r.times)
@@ -113,7 +113,7 @@ func judgeCommits(all *Set) (string, []Finding) {
 				mine, its, shown := all.lineage.terms(before.log.entryID, ever, e.Index)
 				if e.Index <= before.committed ||
 					e.Index <= ever.index && before.log.known && shown && mine == its {
-					found.add(node, class.CommittedEntryDiscarded,
+					found.addAt(e, node, class.CommittedEntryDiscarded,
 						"%s deleted its log entries from index %d on, although it had committed up to index "+
 							"%d.", node, e.Index, ever.index)
 				}
@@ -167,7 +167,7 @@ func judgeLeaders(all *Set) (string, []Finding) {
 				if e.Index >= m.index && (!n.log.known || !known || term == m.term) {
 					continue
 				}
-				found.add(node, class.CommittedEntryMissing,
+				found.addAt(e, node, class.CommittedEntryMissing,
 					"%s became leader of term %d without the entry at index %d that %s had committed in "+
 						"term %d. A leader must have every committed entry.\n"+
 						"The new leader's log ended at index %d.",
@@ -213,18 +213,18 @@ func judgeAppends(all *Set) (string, []Finding) {
 			switch {
 			case e.Ev == "become_leader":
 				if e.Term < led {
-					found.add(node, class.TermWentBack,
+					found.addAt(e, node, class.TermWentBack,
 						"%s became leader of term %d after it had been leader of term %d. A node's term must "+
 							"never decrease.", node, e.Term, led)
 				}
 				leaders++
 				led = max(led, e.Term)
 			case e.Ev == "truncate" && n.leads > 0:
-				found.add(node, class.LeaderDiscardedEntries,
+				found.addAt(e, node, class.LeaderDiscardedEntries,
 					"%s deleted its log entries from index %d on while it was leader of term %d. A leader "+
 						"may only append to its log.", node, e.Index, n.leads)
 			case e.Ev == "commit" && n.leads > 0 && e.Term != n.leads:
-				found.add(node, class.OldTermCommitted,
+				found.addAt(e, node, class.OldTermCommitted,
 					"%s, the leader of term %d, advanced its commit index to %d, an entry from term %d. A "+
 						"leader may advance it only to an entry from its own term.\n"+
 						"A later leader can still overwrite such an entry (Raft paper, figure 8).",

@@ -58,7 +58,7 @@ func judgeMemberships(all *Set) (string, []Finding) {
 				}
 			case "append":
 				if stale > 0 {
-					found.add(node, class.DiscardedMembershipInForce,
+					found.addAt(e, node, class.DiscardedMembershipInForce,
 						"%s deleted the configuration entry at index %d from its log, but kept using it. It "+
 							"should revert to the previous configuration.", node, stale)
 				}
@@ -71,19 +71,19 @@ func judgeMemberships(all *Set) (string, []Finding) {
 				changes++
 				for _, id := range was.learners {
 					if all.kinds["recv append_resp"] && now.votes(id) && !has[id] {
-						found.add(node, class.VoterThatHasNothing,
+						found.addAt(e, node, class.VoterThatHasNothing,
 							"%s promoted the learner %s to voter before %[2]s had acknowledged any entry to it. "+
 								"A learner should catch up first.\n"+
 								"The promotion is at index %d (term %d).", node, id, e.Index, n.leads)
 					}
 				}
 				if was.index > n.committed {
-					found.add(node, class.ChangeBeforeLastWasCommitted,
+					found.addAt(e, node, class.ChangeBeforeLastWasCommitted,
 						"%s, the leader of term %d, appended a configuration at index %d before the previous "+
 							"configuration, at index %d, was committed.", node, n.leads, e.Index, was.index)
 				}
 				if !overlap(was, now) {
-					found.add(node, class.MajoritiesWithoutCommonNode,
+					found.addAt(e, node, class.MajoritiesWithoutCommonNode,
 						"%s changed the voters from %s to %s in one step. Their majorities need not overlap, "+
 							"so each could elect a leader.\n"+
 							"The change is at index %d (term %d).", node, was, now, e.Index, n.leads)
@@ -122,7 +122,7 @@ func judgeJointEnds(all *Set) []Finding {
 				commits++
 			}
 			if commits >= jointCommits && e.Time-since >= jointTime {
-				found.add(node, class.ChangeOfMembersNeverEnds,
+				found.addAt(e, node, class.ChangeOfMembersNeverEnds,
 					"%s, the leader of term %d, stayed in joint consensus for %v after the joint "+
 						"configuration was committed. It should have appended the new configuration.\n"+
 						"It kept committing entries with the voters %s.",

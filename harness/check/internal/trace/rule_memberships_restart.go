@@ -57,7 +57,7 @@ func judgeInstalled(all *Set, changes map[uint64]members) []Finding {
 				return // they are the first members, which are not in the log
 			}
 			if want := changes[places[covered-1]]; !want.same(&n.members) {
-				found.add(node, class.MembershipNotTakenFromSnapshot,
+				found.addAt(e, node, class.MembershipNotTakenFromSnapshot,
 					"%s used the voters %s after installing a snapshot up to index %d, although the "+
 						"configuration at that index was %s.%s",
 					node, &n.members, e.Index, &want, want.describeIndex())

@@ -99,7 +99,7 @@ func (j *readJudge) judge(i int, n *nodeState, e *event, q *pendingRead) {
 	}
 	j.reads++
 	if b, led := j.all.lineage[n.term]; led && e.Index < b.first {
-		j.findings.add(n.node, class.ReadBeforeEntryOfTerm,
+		j.findings.addAt(e, n.node, class.ReadBeforeEntryOfTerm,
 			"%s served a read at index %d instead of waiting until the leader of term %d had committed "+
 				"its first entry (index %d).\n"+
 				"Until then, the leader's commit index may be out of date.",
@@ -128,11 +128,11 @@ func (j *readJudge) judge(i int, n *nodeState, e *event, q *pendingRead) {
 	}
 	switch {
 	case !leads || n.guarantees.lease == 0:
-		j.findings.add(n.node, class.ReadWithoutMajority,
+		j.findings.addAt(e, n.node, class.ReadWithoutMajority,
 			"%s served a read in term %d, although no majority of %s had confirmed the leader since the "+
 				"read arrived. The result could be stale.", n.node, n.term, phrase.List(half))
 	case r.timeoutNowAt > 0 && r.timeoutNowAt < e.Time:
-		j.findings.add(n.node, class.LeaseKeptDuringTransfer,
+		j.findings.addAt(e, n.node, class.LeaseKeptDuringTransfer,
 			"%s, the leader of term %d, served a read from its lease after sending TimeoutNow. Another "+
 				"node could already have been leader.", n.node, n.term)
 	default:

@@ -31,20 +31,20 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 			}
 			snapshots++
 			if e.Detail == "" && e.Index > committed && !blind {
-				found.add(node, class.SnapshotOfUncommittedEntries,
+				found.addAt(e, node, class.SnapshotOfUncommittedEntries,
 					"%s took a snapshot up to index %d, although it had committed only up to index %d.",
 					node, e.Index, committed)
 			}
 			log := &before.log
 			if term, known := all.lineage.term(log.entryID, e.Index); e.Detail == "installed" && log.known &&
 				known && term == e.Term && log.index > e.Index {
-				found.add(node, class.EntriesBehindSnapshotLost,
+				found.addAt(e, node, class.EntriesBehindSnapshotLost,
 					"%s installed a snapshot up to index %d and discarded its log up to index %d. The "+
 						"snapshot matched its log, so it should have kept the later entries.",
 					node, e.Index, log.index)
 			}
 			if e.Index < last {
-				found.add(node, class.SnapshotWentBack,
+				found.addAt(e, node, class.SnapshotWentBack,
 					"%s replaced its snapshot up to index %d with an older snapshot up to index %d.",
 					node, last, e.Index)
 			}
@@ -54,7 +54,7 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 				return
 			}
 			if term, known := all.lineage.term(decided[i], e.Index); known && term != e.Term {
-				found.add(node, class.SnapshotOfAnotherLog,
+				found.addAt(e, node, class.SnapshotOfAnotherLog,
 					"A snapshot on %s ended at index %d with an entry from term %d, although the entry "+
 						"committed at that index was from term %d.", node, e.Index, e.Term, term)
 			}

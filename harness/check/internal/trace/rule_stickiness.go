@@ -83,7 +83,7 @@ func (f *follower) judgePreVote(n *nodeState, e *event) {
 		heard = f.before
 	}
 	if e.Detail == "" && e.Time-heard < n.guarantees.patience {
-		f.found.add(n.node, class.VoteAgainstLeaderThatIsHeard,
+		f.found.addAt(e, n.node, class.VoteAgainstLeaderThatIsHeard,
 			"%s granted %s a pre-vote for term %d only %v after hearing from a leader. It should deny "+
 				"pre-votes for an election timeout (%v).",
 			n.node, e.Peer, e.Term, rounded(e.Time-heard), n.guarantees.patience)
@@ -99,11 +99,11 @@ func (f *follower) judgeCandidacy(n *nodeState, e *event) {
 		if f.timeoutNowTerm > 0 {
 			last = fmt.Sprintf("its last TimeoutNow was from term %d", f.timeoutNowTerm)
 		}
-		f.found.add(n.node, class.OrderOfAnotherTermObeyed,
+		f.found.addAt(e, n.node, class.OrderOfAnotherTermObeyed,
 			"%s campaigned for term %d as the target of a leadership transfer. That needs a TimeoutNow "+
 				"from term %d, but %s.", n.node, e.Term, max(e.Term, 1)-1, last)
 	case e.Detail != "transfer" && n.role != "become_precandidate":
-		f.found.add(n.node, class.StoodWithoutAsking,
+		f.found.addAt(e, n.node, class.StoodWithoutAsking,
 			"%s became a candidate in term %d without a pre-vote round. Its higher term can depose a "+
 				"healthy leader.", n.node, e.Term)
 	}

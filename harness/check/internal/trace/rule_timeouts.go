@@ -39,7 +39,7 @@ func judgeTimeouts(all *Set) (string, []Finding) {
 			}
 			if ran := e.Time - began; !reported && all.runLength > 0 && ran > all.runLength+leeway {
 				reported = true
-				findings.add(node, class.TimeoutsGoByWallClock,
+				findings.addAt(e, node, class.TimeoutsGoByWallClock,
 					"The timers of %s advanced by %v during a run that lasted only %v. Timeouts should "+
 						"use a monotonic clock, which ignores jumps of the wall clock.", node,
 					rounded(ran), rounded(all.runLength))

@@ -38,6 +38,8 @@ type Finding struct {
 	// Expected is set if the response to the first of Ops contradicts the log. It says what a correct
 	// store would have returned.
 	Expected string
+	// Line is the line in the log of Node that shows the violation, or 0.
+	Line int
 }
 
 // findings collects findings about nodes.
@@ -47,6 +49,11 @@ type findings []Finding
 func (f *findings) add(node string, kind class.Class, format string, args ...any) *Finding {
 	*f = append(*f, Finding{Class: kind, Node: node, Text: fmt.Sprintf(format, args...)})
 	return &(*f)[len(*f)-1]
+}
+
+// addAt adds a finding that an event of the node shows.
+func (f *findings) addAt(e *event, node string, kind class.Class, format string, args ...any) {
+	f.add(node, kind, format, args...).Line = e.Line
 }
 
 // rounded rounds a duration to three significant digits.
