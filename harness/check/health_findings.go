@@ -24,7 +24,7 @@ func deathFinding(in *Input, x timeline.Exit) Finding {
 	node, at := x.Op.Node, x.Op.Time
 	return Finding{Class: string(class.NodeDied), Node: node, Ops: []int64{x.Op.Index}, Time: at,
 		Exit: &Exit{Code: x.Code, OOM: x.OOM, Booting: x.Booting, Lines: x.Lines},
-		Text: "\nIt exited at " + phrase.Time(at) + ", which no injected fault should cause. " +
+		Text: "\nIt exited at " + phrase.Time(at) + ". " +
 			describeActiveFaults(in, at) + describeLastFault(in, node, at, x.Booting) +
 			quoteLines("The last lines of its log", x.Lines...)}
 }

@@ -32,6 +32,7 @@ var displayNames = map[Class]string{
 	GNonadjacent:              "inconsistent snapshot",
 	Garbage:                   "malformed response",
 	Gap:                       "missed watch event",
+	Internal:                  "transaction contradicts itself",
 	LongFork:                  "inconsistent reads",
 	Never:                     "recovery not confirmed",
 	NoProgress:                "replica stuck",

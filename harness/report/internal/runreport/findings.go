@@ -71,12 +71,15 @@ func compareFindings(a, b finding) int {
 		a.Compare(b.Finding))
 }
 
-// clarity is highest if the finding has a wrong operation and an operation that contradicts it.
+// clarity is highest if the finding has a wrong operation that the clients' operations alone prove.
 func (f finding) clarity() int {
-	if f.Wrong == nil {
+	switch {
+	case f.Wrong == nil:
 		return 0
+	case f.checker == "re-execution":
+		return 1
 	}
-	return min(len(f.Ops), 2)
+	return 2
 }
 
 // leadWithFirstFailure moves the best finding of the run's first failure to the front.

@@ -35,7 +35,7 @@ func (s *Suite) headline(verdict failure.Outcome) string {
 	case broken > 0 && fresh == broken:
 		return "Found " + phrase.Count(fresh, "new failure") + runs + "."
 	case verdict == failure.Invalid:
-		return "Found " + phrase.Count(max(broken, 1), "failure") + runs + "."
+		return "Found " + phrase.Count(max(broken, 1), "distinct failure") + runs + "."
 	case verdict == failure.Failed:
 		return "raftcheck itself failed in " + phrase.Count(s.Count(failure.Failed), "run") + "."
 	case verdict == failure.Valid:
