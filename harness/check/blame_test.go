@@ -107,7 +107,8 @@ func TestAvailabilityBlamesOnlyTheCluster(t *testing.T) {
 			r.status("status", "n1", "follower", 2, 1, "")
 			failOnAll(r, 30)
 		}},
-		{name: "another node was paused again and again", want: Invalid, promises: p, says: "0.010 s to 1.530 s",
+		{name: "another node was paused again and again", want: Invalid, promises: p,
+			says: "0.010 s to 1.530 s",
 			run: func(r *run) {
 				three(r).status("status", "n1", "leader", 1, 1, "")
 				for step := range 4 {

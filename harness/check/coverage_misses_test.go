@@ -45,7 +45,7 @@ func missedFaultCases() []checkCase {
 		{name: "a command cuts off the leader", promises: running, want: Valid,
 			run: strike(isolated, func(r *run) { elects(r); writes(r) })},
 		{name: "the cluster writes without its paused leader", promises: p, run: strike(paused, writes),
-			want: Unknown, says: "while n1 was unreachable, n2 acknowledged a write"},
+			want: Unknown, says: "that node was unreachable, n2 acknowledged a write"},
 		{name: "the cluster writes without its isolated leader", promises: p, want: Unknown,
 			run: strike(isolated, writes), says: "status.role"},
 		{name: "a node names the same leader late", promises: p, want: Unknown,

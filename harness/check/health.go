@@ -44,11 +44,7 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		}
 		res.Property, nodes = "no node died by itself", nil // only logs show panics and races
 	}
-	for _, x := range exits {
-		if x.Cause == timeline.Itself {
-			res.Findings = append(res.Findings, deathFinding(in, x))
-		}
-	}
+	res.Findings = append(res.Findings, deathFindings(in, exits)...)
 	var doubts []reason.Error
 	var cut []string
 	read := 0
@@ -96,6 +92,16 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		noteShutdownAlarm(&res, in)
 	}
 	return res
+}
+
+// deathFindings returns a finding for each exit that no fault explains.
+func deathFindings(in *Input, exits []timeline.Exit) (found []Finding) {
+	for _, x := range exits {
+		if x.Cause == timeline.Itself {
+			found = append(found, deathFinding(in, x))
+		}
+	}
+	return found
 }
 
 // visibleExits returns the exits of nodes, if raftcheck could see them. Of a cluster that was

@@ -120,7 +120,7 @@ func TestRoundTripsOfAWrite(t *testing.T) {
 		{"one", plan, 42 * ms, Valid, "1.00 round trips"},
 		{"two", plan, 82 * ms, NotObservable, "2.00 round trips"},
 		{"the delay is random", `{"steps":[{"step":1,"fault":"network-slow"}]}`, 42 * ms, NotObservable,
-			"while a network-slow fault"},
+			"without jitter"},
 	} {
 		in := runWith("network-slow", all, during(c.slow, 2*ms), steady)
 		in.Dir = fstest.MapFS{"schedule.json": {Data: []byte(c.plan)}}

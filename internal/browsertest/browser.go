@@ -75,7 +75,7 @@ func (b *Browser) launch() pipes {
 	path := browserPath(t)
 	// Do not use t.TempDir: a process of Chromium may still write to the directory while it is
 	// removed, which would fail the test.
-	profile, err := os.MkdirTemp("", "raftcheck-browser-") //nolint:usetesting // see above
+	profile, err := os.MkdirTemp("", "raftcheck-browser-")
 	b.Must(err)
 	t.Cleanup(func() { _ = os.RemoveAll(profile) })
 	args := []string{"--headless", "--disable-gpu", "--remote-debugging-pipe", "--no-first-run",

@@ -16,8 +16,8 @@ var displayNames = map[Class]string{
 	RefusedButDone:     "rejected write applied",
 	WrongAnswer:        "wrong response",
 
-	// Symptoms for which the name of their failure would be untrue: a queue that is out of order often
-	// has the same cause as a stale read, but is not a stale read.
+	// Symptoms for which the name of their failure would be untrue: a missed watch event often has the
+	// same cause as a lost update, but no update need be lost.
 	AgainstRealTime:           "real-time order violated",
 	AnsweredTwice:             "write acknowledged twice",
 	DequeuedTwice:             "element dequeued twice",
@@ -37,7 +37,6 @@ var displayNames = map[Class]string{
 	Never:                     "recovery not confirmed",
 	NoProgress:                "replica stuck",
 	OneTokenForTwo:            "duplicate fencing token",
-	OutOfOrder:                "order violated",
 	SwappedBeforeItWasWritten: "inconsistent versions",
 	ToldTwice:                 "duplicate watch event",
 	TooOld:                    "outdated watch event",

@@ -19,7 +19,7 @@ type Doubt struct {
 // Values of [Doubt.ToDo] that several doubts share.
 const (
 	RaiseBudget = "raise the budget"
-	Resume      = "finish the night: repeat the command with --resume and enough --budget"
+	Resume      = "finish the night: repeat the command with --resume"
 )
 
 // Doubts returns the reasons for which the ledger, controls and searches leave the night unknown.

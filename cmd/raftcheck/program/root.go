@@ -109,8 +109,9 @@ func (w With) execute(
 			stderr = progress.Guard(stderr)
 			root.SetOut(progress.Guard(stdout))
 			root.SetErr(stderr)
-			ctx, stopProgress = progress.Start(ctx)
-			cmd.SetContext(ctx)
+			withProgress, stop := progress.Start(ctx)
+			cmd.SetContext(withProgress)
+			stopProgress = stop
 		}
 	}
 	err = root.ExecuteContext(ctx)

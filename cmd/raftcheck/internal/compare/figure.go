@@ -191,9 +191,9 @@ func (f figure) marginFor(underFaults bool, margin float64) float64 {
 // setBound sets the upper bound of the figure. slower has the logarithms of how much slower NEW
 // was, less offset. The bound is for their mean, so a few runs that are far slower count in full,
 // which they would not in a test by ranks.
-func (c *figureChange) setBound(slower []float64, offset, margin float64) {
+func (f *figureChange) setBound(slower []float64, offset, margin float64) {
 	n := float64(len(slower))
-	if c.Open = !math.IsInf(margin, 0); n < 2 {
+	if f.Open = !math.IsInf(margin, 0); n < 2 {
 		return
 	}
 	mean, squares := offset, 0.0
@@ -204,10 +204,10 @@ func (c *figureChange) setBound(slower []float64, offset, margin float64) {
 		squares += (x + offset - mean) * (x + offset - mean)
 	}
 	spread := strictQuantile(n-1) * math.Sqrt(squares/(n-1))
-	c.AtMost = new(math.Expm1(min(mean+spread/math.Sqrt(n), math.Log(math.MaxFloat32))))
-	c.Open = *c.AtMost > margin
-	if room := math.Log1p(margin) - mean; c.Open && room > 0 {
-		c.ToTell = max(c.ToTell, int(min(math.Ceil(spread*spread/(room*room)), campaign.MaxRuns)))
+	f.AtMost = new(math.Expm1(min(mean+spread/math.Sqrt(n), math.Log(math.MaxFloat32))))
+	f.Open = *f.AtMost > margin
+	if room := math.Log1p(margin) - mean; f.Open && room > 0 {
+		f.ToTell = max(f.ToTell, int(min(math.Ceil(spread*spread/(room*room)), campaign.MaxRuns)))
 	}
 }
 

@@ -58,7 +58,8 @@ func TestAFailingRunEndsEarly(t *testing.T) {
 			if diff := cmp.Diff(got.Failures(), want.Failures()); diff != "" {
 				t.Errorf("the failures differ from those of the whole run:\n%s", diff)
 			}
-			if m := early.Report.Missing; len(m) != 1 || !strings.Contains(m[0], early.EndedBy) {
+			name, _, _ := strings.Cut(early.EndedBy, ":") // the rest may be a pattern
+			if m := early.Report.Missing; len(m) != 1 || !strings.Contains(m[0], name) {
 				t.Errorf("the report does not say why the run ended: %q", m)
 			}
 			if v := judgeAgain(t, early); v.Reason != early.Report.Why {

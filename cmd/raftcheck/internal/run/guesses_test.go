@@ -107,7 +107,7 @@ func TestFinalMarksDoNotWeakenACheck(t *testing.T) {
 		{"the flag outweighs the model", set, How{Model: "eventual-set", Reads: sut.Linearizable},
 			invalid, "linearizab"},
 		{"an eventual model sees all reads", jepsen("add 1\n1:read nil -> 9") + finalRead("1"),
-			How{Initial: "0"}, invalid, "from 0 to 1"},
+			How{Initial: "0"}, invalid, "could only total between 0"},
 	})
 }
 

@@ -41,7 +41,7 @@ func TestPeopleSeeAnExampleInPlaceOfAPattern(t *testing.T) {
 		for _, format := range []string{"page", "text", "summary", "annotations"} {
 			got, isListed := all[format], s != withoutPlan || format == "text"
 			if strings.Contains(got, "index #") ||
-				isListed && !(strings.Contains(got, p.Quote) && strings.Contains(got, headline)) {
+				isListed && (!strings.Contains(got, p.Quote) || !strings.Contains(got, headline)) {
 				t.Errorf("night %d: the %s has a pattern, or lacks the example:\n%s", i, format, got)
 			}
 		}
