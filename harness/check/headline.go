@@ -2,18 +2,15 @@ package check
 
 import (
 	"cmp"
-	"strings"
 
 	"github.com/raftcheck/raftcheck/internal/cause"
 	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // Summary returns the first line of the text, which says what was observed and what was expected.
 // Reports show it after the name of the failure.
-func (f Finding) Summary() string {
-	first, _, _ := strings.Cut(f.Text, "\n")
-	return first
-}
+func (f Finding) Summary() string { return phrase.FirstLine(f.Text) }
 
 // Headline names the finding in a few words: "stale read of k3 on n1", "k11 is not linearizable",
 // "k0 on n2: version went back", "node died on n2". Known issues quote it, so its wording is

@@ -7,6 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/phrase"
 )
 
 // The name of a failure identifies it in files and commands, and may be a pattern with # in it.
@@ -33,8 +34,7 @@ func (p *Problem) title(f check.Finding) string {
 func DisplayName(p *Problem) string {
 	switch {
 	case p.Outcome != Invalid:
-		first, _, _ := strings.Cut(p.Text, "\n")
-		return first
+		return phrase.FirstLine(p.Text)
 	case p.Quote != "":
 		return cause.DisplayName(p.Failure()) + ": " + p.Quote
 	case p.Message == "" && p.Class != "":

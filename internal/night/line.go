@@ -267,7 +267,7 @@ func (r *Run) whyUndecided() (reason, example string) {
 		reason = "the run showed a known issue, and other promises were undecided"
 	default:
 		p := &r.Problems[0]
-		text, _, _ := strings.Cut(p.Text, "\n")
+		text := phrase.FirstLine(p.Text)
 		if !class.Class(p.Class).NamesUntested() {
 			return p.Checker + ": " + p.Class, p.Checker + ": " + cmp.Or(p.Headline, text, p.Class)
 		}

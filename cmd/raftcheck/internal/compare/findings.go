@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -108,8 +107,7 @@ func problemOf(evidence failure.Run, target failure.Target) (found failure.Probl
 
 // headlineOf returns the headline of a problem, or the first line of its text if it has none.
 func headlineOf(p failure.Problem) string {
-	line, _, _ := strings.Cut(cmp.Or(p.Headline, p.Text), "\n")
-	return line
+	return phrase.FirstLine(cmp.Or(p.Headline, p.Text))
 }
 
 // plan has everything that is needed to repeat a run. schedule is nil if the settings generate it.

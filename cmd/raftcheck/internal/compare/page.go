@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/phrase"
@@ -226,11 +227,9 @@ func (p *page) write(w io.Writer, dir string) error {
 func relativeURL(dir, page string) string {
 	runDir, file := filepath.Split(page)
 	file, anchor, _ := strings.Cut(file, "#")
-	from, _ := filepath.Abs(dir) // after an error, Rel fails too
-	to, _ := filepath.Abs(filepath.Join(runDir, file))
-	path, err := filepath.Rel(from, to)
-	if page == "" || err != nil {
+	path := results.RelativeLink(dir, filepath.Join(runDir, file))
+	if page == "" || path == "" {
 		return ""
 	}
-	return (&url.URL{Path: filepath.ToSlash(path), Fragment: anchor}).String()
+	return (&url.URL{Path: path, Fragment: anchor}).String()
 }
