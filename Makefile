@@ -82,7 +82,7 @@ short: ## the tests with smaller samples
 .PHONY: regress
 regress: ## check saved runs again and show what differs; CORPUS=DIR OLD=bin/raftcheck RUN=NAME UPDATE=1
 	@RAFTCHECK_CORPUS="$(abspath $(CORPUS))" RAFTCHECK_OLD="$(abspath $(OLD))" \
-		$(GO) test -count=1 -timeout 0 ./cmd/raftcheck/internal/regress -run 'TestRegress/run/$(RUN)' \
+		$(GO) test -count=1 -timeout 0 ./cmd/raftcheck/internal/e2e/savedruns -run 'TestRegress/run/$(RUN)' \
 		$(if $(UPDATE),-update)
 
 .PHONY: bench
@@ -223,14 +223,14 @@ JOBS ?= 1
 .PHONY: track-record
 track-record: build ## RUNS runs of each version in examples/track-record/bugs.yaml; BUGS='20418|13766' FLAGS='--runtime local'
 	PATH="$(CURDIR)/bin:$$PATH" RAFTCHECK_RUNS=$(RUNS) RAFTCHECK_FLAGS="$(FLAGS)" \
-		$(GO) test -count=1 -v -timeout 0 -parallel $(JOBS) -run 'TestTrackRecord/bug/($(BUGS))' ./cmd/raftcheck/internal/trackrecord
+		$(GO) test -count=1 -v -timeout 0 -parallel $(JOBS) -run 'TestTrackRecord/bug/($(BUGS))' ./cmd/raftcheck/internal/e2e/trackrecord
 
 BUDGET ?= 10m
 
 .PHONY: track-record-search
 track-record-search: build ## search for the same bugs without a hint, for BUDGET each; BUGS and FLAGS likewise
 	PATH="$(CURDIR)/bin:$$PATH" RAFTCHECK_BUDGET=$(BUDGET) RAFTCHECK_FLAGS="$(FLAGS)" \
-		$(GO) test -count=1 -v -timeout 0 -run 'TestSearches/($(BUGS))' ./cmd/raftcheck/internal/trackrecord
+		$(GO) test -count=1 -v -timeout 0 -run 'TestSearches/($(BUGS))' ./cmd/raftcheck/internal/e2e/trackrecord
 
 SEED  ?= 1
 SIZE  ?= 0
@@ -239,18 +239,18 @@ UNTIL ?= 0
 .PHONY: sample
 sample: build ## search for a random sample of the mutants; SIZE=16 BUDGET=1m; see node/mutants/HUNT.md
 	PATH="$(CURDIR)/bin:$$PATH" RAFTCHECK_FLAGS="$(FLAGS)" \
-		$(GO) test -count=1 -v -timeout 0 -run TestSample ./cmd/raftcheck/internal/trackrecord \
+		$(GO) test -count=1 -v -timeout 0 -run TestSample ./cmd/raftcheck/internal/e2e/trackrecord \
 		-sample.commit $(VERSION) -sample.seed $(SEED) -sample.size $(SIZE) -sample.budget $(BUDGET) \
 		-sample.until $(UNTIL)
 
 .PHONY: findings
-findings: ## rewrite internal/findingtest/testdata/findings.md, the wording of every finding
+findings: ## rewrite internal/testkit/findingtest/testdata/findings.md, the wording of every finding
 	RAFTCHECK_UPDATE_FINDINGS=1 $(GO) test -count=1 -run TestFindingExamples \
 		./harness ./harness/check/... ./linearizability/... ./workloads/...
 
 .PHONY: results
 results: ## write the figures of docs/results and of the list of real bugs into the pages
-	$(GO) test -count=1 -run TestPagesHaveTheData ./cmd/raftcheck/internal/trackrecord -update
+	$(GO) test -count=1 -run TestPagesHaveTheData ./cmd/raftcheck/internal/e2e/trackrecord -update
 
 TRACE_FLAGS ?= --runtime local
 
@@ -267,7 +267,7 @@ week: ## two weeks of nights with mistakes that come and go: what each morning s
 .PHONY: lifecycle
 lifecycle: ## each kind of failure from found to fixed; needs root and Docker; KINDS='outage|alarm'
 	RAFTCHECK_LONG=1 $(GO) test -count=1 -v -timeout 2h -run 'TestLifeOfAFailure/($(KINDS))' \
-		./cmd/raftcheck/internal/lifecycle -lifecycle.rows 0
+		./cmd/raftcheck/internal/e2e/lifecycle -lifecycle.rows 0
 
 CORES ?= C06 B27 C16
 SEEDS ?= 34

@@ -18,7 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -26,7 +26,7 @@ import (
 // runningStore is a fake store that claims to be running already.
 type runningStore struct{ *fake.Store }
 
-func (runningStore) Attached() *attached.Cluster { return &attached.Cluster{} }
+func (runningStore) Attached() *attachspec.Cluster { return &attachspec.Cluster{} }
 
 // remoteClients adds the troubles of a running cluster to the responses of a fake store.
 type remoteClients struct {

@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"github.com/raftcheck/raftcheck/internal/cputime"
+	"github.com/raftcheck/raftcheck/internal/host/cputime"
 )
 
 // agentHost is a host with an agent.

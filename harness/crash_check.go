@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/crashcheck"
-	"github.com/raftcheck/raftcheck/internal/crashstate"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 )
 
 const (
@@ -38,8 +38,8 @@ type nodeCheck struct {
 	// isSilentWithoutData caches [nodeCheck.waitsForPeers].
 	isSilentWithoutData *bool
 
-	summary  crashcheck.Summary
-	failures []crashcheck.Failure
+	summary  crashresult.Summary
+	failures []crashresult.Failure
 }
 
 // untestableError says why the crash states of a node cannot be tested.
@@ -186,7 +186,7 @@ func (c *nodeCheck) confirm(ctx context.Context, state crashstate.State, s *lone
 func (c *nodeCheck) addFailure(
 	ctx context.Context, state crashstate.State, s *loneStart, once bool,
 ) error {
-	f := crashcheck.Failure{Launch: c.host.Launched(), State: state, Line: s.line,
+	f := crashresult.Failure{Launch: c.host.Launched(), State: state, Line: s.line,
 		Once: once, Hung: s.hung, Lines: lastLinesOf(linesOf(s.text))}
 	if !c.hasSavedStates { // a node may write before the clock of the run starts
 		f.Time = max(state.First().At.Sub(c.run.began), time.Millisecond)

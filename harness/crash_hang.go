@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/crashstate"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 )
 
 // hangFactor is how many times longer than on its baseline a node may always take to respond.

@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
-	"github.com/raftcheck/raftcheck/internal/cause"
-	"github.com/raftcheck/raftcheck/internal/childcrash"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
 )
 
 // processOutput is what one process of a node has written.

@@ -11,13 +11,13 @@ import (
 	"path/filepath"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/crashcheck"
-	"github.com/raftcheck/raftcheck/internal/crashstate"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 )
 
 // save writes the output of a failed start, the current state and the baseline beside the logs, and
 // sets their names in f.
-func (c *nodeCheck) save(ctx context.Context, f *crashcheck.Failure, output []byte) error {
+func (c *nodeCheck) save(ctx context.Context, f *crashresult.Failure, output []byte) error {
 	write := func(name string, data []byte) error {
 		return os.WriteFile(filepath.Join(c.run.Spec.LogDir, name), data, 0o644)
 	}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/crashcheck"
-	"github.com/raftcheck/raftcheck/internal/crashstate"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -70,9 +70,9 @@ func (r *run) checkCrashStates(ctx context.Context, in *interpreter) error {
 	for _, c := range checks {
 		node := string(c.id)
 		for _, f := range c.failures {
-			err = errors.Join(err, in.record(observation(ended, crashcheck.FailureObservation, node, f)))
+			err = errors.Join(err, in.record(observation(ended, crashresult.FailureObservation, node, f)))
 		}
-		summary := observation(ended, crashcheck.SummaryObservation, node, c.summary)
+		summary := observation(ended, crashresult.SummaryObservation, node, c.summary)
 		err = errors.Join(err, in.record(summary))
 	}
 	return err

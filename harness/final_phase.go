@@ -7,8 +7,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/timing"
-	"github.com/raftcheck/raftcheck/internal/wait"
 )
 
 // finalWaitLimit returns how long the end of a run waits for the cluster. That is limit, unless no

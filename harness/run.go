@@ -18,8 +18,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -99,7 +99,7 @@ func (r *run) now() time.Duration { return time.Since(r.began) }
 
 // wasRunning reports whether the cluster was already running. Other clients may use such a cluster,
 // and its load cannot be measured.
-func (t *Test) wasRunning() bool { return attached.Of(t.Spec.System) != nil }
+func (t *Test) wasRunning() bool { return attachspec.Of(t.Spec.System) != nil }
 
 // tearDown takes the cluster down in the background.
 func (r *run) tearDown(ctx context.Context) <-chan error {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
 // TestStaleReadOrLostWrite checks the difference between a read that missed a write and a lost

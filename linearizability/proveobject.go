@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/limit"
+	"github.com/raftcheck/raftcheck/internal/finding/limit"
 	"github.com/raftcheck/raftcheck/linearizability/certify"
 	"github.com/raftcheck/raftcheck/linearizability/internal/proof"
 	"github.com/raftcheck/raftcheck/linearizability/object"

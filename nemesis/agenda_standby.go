@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
 // updateStandby tells a.standby that p was injected or healed, with the result v.

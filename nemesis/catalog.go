@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/raftcheck/raftcheck/internal/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/suggest"
 )
 
 // Catalog finds faults by name. The zero value has the built-in faults. A Catalog is immutable.

@@ -7,15 +7,15 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // commandUse says how a fault works on a cluster that is already running. With the zero value the
 // fault is not available there, so a new fault never reaches a real cluster by accident.
 type commandUse struct {
 	// actions lists the commands that inject the fault.
-	actions []attached.Action
+	actions []attachspec.Action
 	// onlyNamed keeps the fault out of groups. It is set for three sorts of fault:
 	//   - requests to the store, since a compaction, for example, affects other users' data;
 	//   - repeated faults, which run commands without a break;
@@ -24,14 +24,14 @@ type commandUse struct {
 }
 
 // uses returns the [commandUse] of a fault that stays in its groups.
-func uses(actions ...attached.Action) commandUse { return commandUse{actions: actions} }
+func uses(actions ...attachspec.Action) commandUse { return commandUse{actions: actions} }
 
 // usesIfNamed returns the [commandUse] of a fault that the user must name.
-func usesIfNamed(actions ...attached.Action) commandUse { return commandUse{actions, true} }
+func usesIfNamed(actions ...attachspec.Action) commandUse { return commandUse{actions, true} }
 
 // checkCommands returns an error if s is a running cluster whose commands cannot inject f.
 func (f fault) checkCommands(s sut.System) error {
-	c := attached.Of(s)
+	c := attachspec.Of(s)
 	if c == nil {
 		return nil
 	}
@@ -45,7 +45,7 @@ func (f fault) checkCommands(s sut.System) error {
 	}
 	var keys []string
 	for _, action := range f.commands.actions {
-		for _, a := range []attached.Action{action, attached.BuiltInUndo()[action]} {
+		for _, a := range []attachspec.Action{action, attachspec.BuiltInUndo()[action]} {
 			if a != "" && !c.Can(a) {
 				keys = append(keys, a.Key())
 			}
@@ -60,11 +60,11 @@ func (f fault) checkCommands(s sut.System) error {
 
 // whyHidden returns why an event cannot be seen if s is a running cluster, and otherwise "".
 func whyHidden(s sut.System, event string) string {
-	switch c := attached.Of(s); {
+	switch c := attachspec.Of(s); {
 	case c == nil || slices.Contains(polledEvents(), event):
 	case slices.Contains(observedEvents(), event):
 		return "only raftcheck's agents see this event, and a running cluster has none"
-	case !c.Can(attached.Log):
+	case !c.Can(attachspec.Log):
 		return "this event is read from the nodes' logs, so the system file needs attach.log"
 	}
 	return ""
@@ -72,5 +72,5 @@ func whyHidden(s sut.System, event string) string {
 
 // stepLimit bounds the time to inject or heal a fault.
 func (e *Env) stepLimit() time.Duration {
-	return e.Pace.Extend(doLimit) + attached.Of(e.System).StepTime()
+	return e.Pace.Extend(doLimit) + attachspec.Of(e.System).StepTime()
 }

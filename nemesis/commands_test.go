@@ -11,17 +11,17 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/faultrecord"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultrecord"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // commandSystem describes a fake store as a running cluster.
 type commandSystem struct {
 	sut.System
-	described *attached.Cluster
+	described *attachspec.Cluster
 }
 
-func (s commandSystem) Attached() *attached.Cluster { return s.described }
+func (s commandSystem) Attached() *attachspec.Cluster { return s.described }
 
 // commandCluster is a fake cluster whose signals and starts take as long as slow commands.
 type commandCluster struct {
@@ -60,15 +60,15 @@ func (h commandHost) Start(ctx context.Context) error {
 func withCommands(t *testing.T, endpoint string, step Step) *Nemesis {
 	t.Helper()
 	env := up(t, 3)
-	c := &attached.Cluster{Timeout: time.Minute,
-		Commands: map[attached.Action]func(attached.Call) ([]string, error){}}
-	for _, a := range []attached.Action{attached.Kill, attached.Stop, attached.Pause,
-		attached.CutLink, attached.ShiftClock} {
-		c.Commands[a] = func(attached.Call) ([]string, error) { return nil, nil }
-		c.Commands[attached.BuiltInUndo()[a]] = c.Commands[a]
+	c := &attachspec.Cluster{Timeout: time.Minute,
+		Commands: map[attachspec.Action]func(attachspec.Call) ([]string, error){}}
+	for _, a := range []attachspec.Action{attachspec.Kill, attachspec.Stop, attachspec.Pause,
+		attachspec.CutLink, attachspec.ShiftClock} {
+		c.Commands[a] = func(attachspec.Call) ([]string, error) { return nil, nil }
+		c.Commands[attachspec.BuiltInUndo()[a]] = c.Commands[a]
 	}
 	for _, id := range env.ids() {
-		c.Nodes = append(c.Nodes, attached.Node{ID: id, Endpoint: endpoint})
+		c.Nodes = append(c.Nodes, attachspec.Node{ID: id, Endpoint: endpoint})
 	}
 	env.System, env.Cluster = commandSystem{env.System, c}, &commandCluster{Cluster: env.Cluster}
 	n, err := New(env, Schedule{Steps: []Step{step}}, 0, slog.New(slog.DiscardHandler))
@@ -169,7 +169,7 @@ func TestAPortThatStaysOpenLeavesAFaultUnverified(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := withCommands(t, "db:1", Step{ID: 1, Fault: name, Target: "n2"})
 			n.env.Admin = supervisedAdmin{Admin: n.env.Admin}
-			attached.Of(n.env.System).Nodes[1].OnlyPort = true
+			attachspec.Of(n.env.System).Nodes[1].OnlyPort = true
 			if v := act(t, n); v.Outcome != Installed || faultrecord.UnverifiedIn(v.Evidence) == "" {
 				t.Errorf("%s: got %+v, want an unverified fault", name, v)
 			}

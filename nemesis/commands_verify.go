@@ -10,9 +10,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/faultrecord"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultrecord"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 const (
@@ -32,7 +32,7 @@ func unverified(reason string) verifier {
 
 // watchSilence verifies that nodes of a running cluster stop responding. Their hosts know only what
 // the commands were told.
-func watchSilence(ctx context.Context, env *Env, c *attached.Cluster, h impacts) verifier {
+func watchSilence(ctx context.Context, env *Env, c *attachspec.Cluster, h impacts) verifier {
 	if c.HidesNodes() {
 		return unverified("the nodes have no endpoints of their own")
 	}
@@ -54,9 +54,9 @@ func watchSilence(ctx context.Context, env *Env, c *attached.Cluster, h impacts)
 
 // hasOnlyPort reports whether a node may seem to respond without running: the kernel accepts
 // connections for a paused process, and a proxy such as Docker's even for a killed process.
-func hasOnlyPort(c *attached.Cluster, id sut.NodeID) bool {
+func hasOnlyPort(c *attachspec.Cluster, id sut.NodeID) bool {
 	return slices.ContainsFunc(c.Nodes,
-		func(n attached.Node) bool { return n.ID == id && n.OnlyPort })
+		func(n attachspec.Node) bool { return n.ID == id && n.OnlyPort })
 }
 
 // watchExits reports an exit for each node of a running cluster that falls silent under a custom
@@ -69,7 +69,7 @@ func (e *Env) watchExits(
 	if !ok || !harms.Any(history.EndsProcess|history.RestartsProcess) {
 		return func([]sut.NodeID) {}
 	}
-	c := attached.Of(e.System)
+	c := attachspec.Of(e.System)
 	ctx, cancel := context.WithCancel(ctx)
 	report := func(id sut.NodeID, at time.Time) {
 		run.ReportExit(cluster.Exit{Node: id, At: at, Code: -1, Asked: true, Terminated: true})
@@ -100,17 +100,17 @@ func (e *Env) watchExits(
 // awaitSilence waits until a node has not responded for minSilence. If the node keeps responding,
 // the run ends as after a failed command: the command may have hit another node, and the checkers
 // would blame the store for that.
-func (e *Env) awaitSilence(ctx context.Context, c *attached.Cluster, id sut.NodeID) error {
+func (e *Env) awaitSilence(ctx context.Context, c *attachspec.Cluster, id sut.NodeID) error {
 	defer e.ledger.lock(change{id, processKind})() // another fault may resume it to kill it
-	action, limit := attached.Pause, min(silenceLimit, c.Timeout)
+	action, limit := attachspec.Pause, min(silenceLimit, c.Timeout)
 	if sig := e.ledger.of(id).process; sig == cluster.Kill {
-		action = attached.Kill
+		action = attachspec.Kill
 	} else if sig == cluster.Term {
-		action, limit = attached.Stop, c.Timeout
+		action, limit = attachspec.Stop, c.Timeout
 	}
 	for began := time.Now(); e.respondsWithin(ctx, id, minSilence); wait.Sleep(ctx, wait.Usual) {
 		isLate := time.Since(began) >= limit
-		if hasOnlyPort(c, id) && (isLate || action == attached.Pause) {
+		if hasOnlyPort(c, id) && (isLate || action == attachspec.Pause) {
 			break
 		}
 		if !isLate {

@@ -11,8 +11,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/topology"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // Env is the running cluster and everything else that faults need.

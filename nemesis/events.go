@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/logevent"
+	"github.com/raftcheck/raftcheck/internal/observe/logevent"
 )
 
 // Event is something that has just happened in a node, according to the node.

@@ -10,8 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -34,7 +34,7 @@ func clockFaults() []fault {
 	}
 	jumps := wrong("clock-jump", "the wall clock jumps forward or back by 0.1 s to an hour", "offset",
 		history.SetsWallClock, jump)
-	jumps.essential, jumps.commands = true, uses(attached.ShiftClock)
+	jumps.essential, jumps.commands = true, uses(attachspec.ShiftClock)
 	boot := wrong("clock-boot",
 		"the process is restarted, and its wall clock is wrong from the start",
 		"offset", history.SetsWallClock|history.RestartsProcess, jump)
@@ -167,7 +167,7 @@ func skewingClocks() kind {
 
 // watchClocks waits until the skews are visible to the processes.
 func watchClocks(_ context.Context, env *Env, h impacts) (verifier, error) {
-	if attached.Of(env.System) != nil {
+	if attachspec.Of(env.System) != nil {
 		return unverified("raftcheck cannot read the clocks of the nodes"), nil
 	}
 	return func(ctx context.Context) (map[string]any, error) {

@@ -11,9 +11,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/faultname"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -135,7 +135,7 @@ func cutOffWithSlowClocks(
 func staleFollower() fault {
 	return fault{name: "reactive-stale-follower", family: "reactive",
 		doc:   "a follower is cut off, and then reconnected when the leader is killed",
-		harms: reactionHarms, commands: usesIfNamed(attached.CutLink, attached.Kill),
+		harms: reactionHarms, commands: usesIfNamed(attachspec.CutLink, attachspec.Kill),
 		min:     3, // without the leader, and at first without the follower, a majority must be left
 		targets: []Target{Follower, Minority}, needs: []string{wire.CutLinks, wire.SignalProcesses},
 		standard: true, reacts: true, configure: fixed(reconnectAndKillLeader)}
@@ -172,7 +172,7 @@ func leaderReturns() fault {
 	return fault{name: "reactive-leader-returns", family: "reactive",
 		doc: "the leader is replaced and leads again, while a follower that was cut off keeps its " +
 			"old log",
-		harms: reactionHarms, commands: usesIfNamed(attached.CutLink),
+		harms: reactionHarms, commands: usesIfNamed(attachspec.CutLink),
 		min: 5, targets: []Target{Leader}, needs: []string{wire.CutLinks}, lacks: lacksTransfer,
 		reacts: true, configure: fixed(aimed(replaceLeaderForAWhile))}
 }
@@ -238,7 +238,7 @@ func leadAgain(ctx context.Context, env *Env, to sut.NodeID) (from sut.NodeID, e
 func transferToPausedFault() fault {
 	return fault{name: "reactive-lost-heir", family: "reactive",
 		doc:   "the leader is asked to transfer leadership to a suspended follower",
-		harms: reactionHarms, commands: usesIfNamed(attached.Pause),
+		harms: reactionHarms, commands: usesIfNamed(attachspec.Pause),
 		min: 3, targets: []Target{Follower}, needs: []string{wire.SignalProcesses},
 		lacks: lacksTransfer, reacts: true, configure: fixed(transferToPausedNode)}
 }

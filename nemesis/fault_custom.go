@@ -9,7 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // harmful is the method with which a custom fault declares its harms.
@@ -77,7 +77,7 @@ func adapt(custom Fault) fault {
 	if needy, ok := custom.(interface{ Needs() []string }); ok {
 		f.needs = needy.Needs()
 	}
-	if fileFault, ok := custom.(interface{ Commands() []attached.Action }); ok {
+	if fileFault, ok := custom.(interface{ Commands() []attachspec.Action }); ok {
 		f.commands = uses(fileFault.Commands()...)
 	}
 	if f.harms.Any(cutsClients) {

@@ -13,32 +13,32 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/diskpoint"
-	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // diskFailpoints returns the faults that hit one call to the disk, see package [diskpoint].
 func diskFailpoints() []fault {
-	at := func(name, doc string, action diskpoint.Action, harms history.Harms, more ...Target) fault {
+	at := func(name, doc string, action failpoint.Action, harms history.Harms, more ...Target) fault {
 		return fault{name: name, family: "disk", doc: doc, harms: harms,
 			targets: append([]Target{Leader, Follower}, more...), needs: []string{wire.BreakDisks},
 			requires: keepsData,
 			configure: func(s *settings) injector {
-				return atFailpoint(action, s.point(), action == diskpoint.Fail && s.restartsSurvivor())
+				return atFailpoint(action, s.point(), action == failpoint.Fail && s.restartsSurvivor())
 			}}
 	}
 	return []fault{
 		at(faultname.DiskPointCrash,
 			"the process is killed, or the power fails, at a rarely tested disk failpoint",
-			diskpoint.Halt, history.EndsProcess|history.LosesData, All),
+			failpoint.Halt, history.EndsProcess|history.LosesData, All),
 		// As on a full disk the node reads nothing wrong, so it may exit, but not with a runtime error.
 		at(faultname.DiskPointFail,
 			"the call at a rarely tested disk failpoint fails once, with EIO or ENOSPC",
-			diskpoint.Fail, history.FailsDisk|history.FillsDisk),
+			failpoint.Fail, history.FailsDisk|history.FillsDisk),
 		at(faultname.DiskPointHang,
 			"the call at a rarely tested disk failpoint hangs until the fault is healed",
-			diskpoint.Hang, history.SlowsDisk),
+			failpoint.Hang, history.SlowsDisk),
 	}
 }
 
@@ -46,7 +46,7 @@ func diskFailpoints() []fault {
 func (s *settings) point() string {
 	text, ok := s.text("point",
 		`the failpoint: a call and a path in the data directory, as in "sync wal/*.log"`)
-	point, err := diskpoint.Parse(text)
+	point, err := failpoint.Parse(text)
 	if ok && err != nil {
 		s.wrong("point", "%v", err)
 	}
@@ -55,7 +55,7 @@ func (s *settings) point() string {
 
 // diskTrapper is a host on whose disk traps can be set.
 type diskTrapper interface {
-	TrapDisk(ctx context.Context, t diskpoint.Trap) (diskpoint.Hit, error)
+	TrapDisk(ctx context.Context, t failpoint.Trap) (failpoint.Hit, error)
 }
 
 const (
@@ -64,7 +64,7 @@ const (
 	// One step in restartOneIn restarts its nodes to reach the failpoints in their recovery code.
 	// This applies to crashes and failures without a given failpoint, and never to hangs.
 	restartOneIn = 4
-	// hitChoice is the name of the choice that holds the [diskpoint.Hit] of an earlier run.
+	// hitChoice is the name of the choice that holds the [failpoint.Hit] of an earlier run.
 	hitChoice = "hit"
 )
 
@@ -76,13 +76,13 @@ type failpointInjection struct {
 	env   *Env
 	c     *chooser
 	nodes []sut.NodeID
-	trap  diskpoint.Trap
+	trap  failpoint.Trap
 	disk  badDisk // fails once a call has failed
 }
 
 // atFailpoint returns an injector that sets a trap on each node, and waits until one catches a
 // call. With an empty failpoint the traps choose.
-func atFailpoint(action diskpoint.Action, point string, restartSurvivor bool) injector {
+func atFailpoint(action failpoint.Action, point string, restartSurvivor bool) injector {
 	needsProcess := impact{process: cluster.Term} // the process must be able to make a call
 	return onDisks(needsProcess, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		_ diskCounts,
@@ -90,7 +90,7 @@ func atFailpoint(action diskpoint.Action, point string, restartSurvivor bool) in
 		wait := min(max(c.step.For/2, minPointWait), maxPointWait)
 		p := &failpointInjection{env: env, c: c, nodes: nodes, disk: badDisk{restart: restartSurvivor},
 			trap: drawTrap(c, action, point, env.Pace.Extend(wait))}
-		restart := action != diskpoint.Hang && choose(c, "restart", func(rng *rand.Rand) bool {
+		restart := action != failpoint.Hang && choose(c, "restart", func(rng *rand.Rand) bool {
 			return rng.IntN(restartOneIn) == 0 && point == ""
 		})
 		eff := Effect{Nodes: nodes, Undo: p.heal}
@@ -105,12 +105,12 @@ func atFailpoint(action diskpoint.Action, point string, restartSurvivor bool) in
 		if node == "" {
 			return eff, p.miss(ctx, limit, restart)
 		}
-		env.choices.add(c.step.ID, hitChoice, diskpoint.Hit{Point: hit.Point, Wait: hit.Wait})
+		env.choices.add(c.step.ID, hitChoice, failpoint.Hit{Point: hit.Point, Wait: hit.Wait})
 		evidence := map[string]any{"point": hit.Point, "reached_by": node}
 		if hit.Error != "" {
 			evidence["error"] = hit.Error
 		}
-		if action == diskpoint.Halt {
+		if action == failpoint.Halt {
 			err = p.crash(ctx, evidence)
 		} else {
 			p.trap.Point = hit.Point // for the other nodes
@@ -126,12 +126,12 @@ func atFailpoint(action diskpoint.Action, point string, restartSurvivor bool) in
 // drawTrap returns the trap of a step. It does not record the counts of tried failpoints as a
 // choice: the hit is all that a replay needs.
 func drawTrap(
-	c *chooser, action diskpoint.Action, point string, wait time.Duration,
-) diskpoint.Trap {
-	t := diskpoint.Trap{ID: fmt.Sprint(c.step.piece()), Action: action, Point: point}
-	t.NoSpace = action == diskpoint.Fail &&
+	c *chooser, action failpoint.Action, point string, wait time.Duration,
+) failpoint.Trap {
+	t := failpoint.Trap{ID: fmt.Sprint(c.step.piece()), Action: action, Point: point}
+	t.NoSpace = action == failpoint.Fail &&
 		choose(c, "no space", func(rng *rand.Rand) bool { return rng.IntN(2) == 0 })
-	var earlier diskpoint.Hit
+	var earlier failpoint.Hit
 	switch {
 	case point != "":
 	case json.Unmarshal(c.step.Chosen[hitChoice], &earlier) == nil:
@@ -139,7 +139,7 @@ func drawTrap(
 		c.log.add(c.step.ID, hitChoice, earlier) // a replay of this run needs it even after a miss
 	default:
 		t.Wait = wait
-		_ = json.Unmarshal(c.step.Chosen[diskpoint.TriedChoice], &t.Tried) // nothing was tried
+		_ = json.Unmarshal(c.step.Chosen[failpoint.TriedChoice], &t.Tried) // nothing was tried
 	}
 	return t
 }
@@ -162,9 +162,9 @@ func (p *failpointInjection) begin(ctx context.Context, restart bool) error {
 
 // set sends t to all nodes, and returns a node whose trap has caught a call; "" if none has.
 func (p *failpointInjection) set(
-	ctx context.Context, t diskpoint.Trap,
-) (sut.NodeID, diskpoint.Hit, error) {
-	hits, err := onHosts(p.env, p.nodes, func(_ sut.NodeID, h diskTrapper) (diskpoint.Hit, error) {
+	ctx context.Context, t failpoint.Trap,
+) (sut.NodeID, failpoint.Hit, error) {
+	hits, err := onHosts(p.env, p.nodes, func(_ sut.NodeID, h diskTrapper) (failpoint.Hit, error) {
 		return h.TrapDisk(ctx, t)
 	})
 	for _, id := range p.nodes {
@@ -173,17 +173,17 @@ func (p *failpointInjection) set(
 			return id, hits[id], err
 		}
 	}
-	return "", diskpoint.Hit{}, err
+	return "", failpoint.Hit{}, err
 }
 
-func (p *failpointInjection) remove(ctx context.Context) (sut.NodeID, diskpoint.Hit, error) {
-	return p.set(ctx, diskpoint.Trap{ID: p.trap.ID})
+func (p *failpointInjection) remove(ctx context.Context) (sut.NodeID, failpoint.Hit, error) {
+	return p.set(ctx, failpoint.Trap{ID: p.trap.ID})
 }
 
 // await waits until a trap has caught a call. node is empty if none did within limit.
 func (p *failpointInjection) await(
 	ctx context.Context, limit time.Duration,
-) (node sut.NodeID, hit diskpoint.Hit, err error) {
+) (node sut.NodeID, hit failpoint.Hit, err error) {
 	limited, cancel := p.env.within(ctx, limit)
 	defer cancel()
 	p.trap.Tried = nil // the agents have it

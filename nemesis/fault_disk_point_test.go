@@ -7,13 +7,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/diskpoint"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
 )
 
 // trapping is a cluster whose nodes call only "sync log". It records the traps of one node.
 type trapping struct {
 	counting
-	traps []diskpoint.Trap
+	traps []failpoint.Trap
 }
 
 type trappingHost struct {
@@ -35,7 +35,7 @@ func (c *trapping) Host(id sut.NodeID) cluster.Host {
 	return trappingHost{c.counting.Host(id).(countingHost), c}
 }
 
-func (h trappingHost) TrapDisk(_ context.Context, t diskpoint.Trap) (hit diskpoint.Hit, _ error) {
+func (h trappingHost) TrapDisk(_ context.Context, t failpoint.Trap) (hit failpoint.Hit, _ error) {
 	h.of.traps = append(h.of.traps, t)
 	if t.Action != "" && (t.Point == "" || t.Point == "sync log") {
 		hit.Point = "sync log"
@@ -81,7 +81,7 @@ func TestMissedPointIsSkippedUnlessTheNodeWasRestarted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for restart, skipped := range map[string]bool{"false": true, "true": false} {
 			env, _ := upTrapping(t)
-			_, err := atFailpoint(diskpoint.Halt, "open db", false)(t.Context(), env,
+			_, err := atFailpoint(failpoint.Halt, "open db", false)(t.Context(), env,
 				Step{ID: 1, Target: "n2", Chosen: Choices{"restart": []byte(restart)}})
 			if err == nil || Skipped(err) != skipped {
 				t.Errorf("restart %s: got %v", restart, err)

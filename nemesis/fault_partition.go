@@ -11,16 +11,16 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/faultname"
-	"github.com/raftcheck/raftcheck/internal/topology"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func partitions() []fault {
 	links := func(name, doc string, min int, inject injector, targets ...Target) fault {
 		return fault{name: name, family: "partition", doc: doc, min: min,
-			harms: history.CutsLinks, commands: uses(attached.CutLink),
+			harms: history.CutsLinks, commands: uses(attachspec.CutLink),
 			targets: targets, needs: []string{wire.CutLinks}, configure: fixed(inject)}
 	}
 	leader := links(faultname.PartitionLeader,
@@ -252,7 +252,7 @@ func cuttingData() kind {
 // watchDropped waits until packets are dropped on one link. That is enough evidence for all links,
 // which the same rule cuts.
 func watchDropped(ctx context.Context, env *Env, h impacts) (verifier, error) {
-	if attached.Of(env.System) != nil {
+	if attachspec.Of(env.System) != nil {
 		return unverified("raftcheck cannot see the packets between the nodes"), nil
 	}
 	return watchLinks(ctx, env, h, impact.cutLinks, "dropped_packets", cluster.Host.Dropped,

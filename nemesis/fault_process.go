@@ -9,24 +9,24 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func processes() []fault {
 	process := func(
-		name, doc string, harms history.Harms, inject injector, by attached.Action, targets ...Target,
+		name, doc string, harms history.Harms, inject injector, by attachspec.Action, targets ...Target,
 	) fault {
 		return fault{name: name, family: "process", doc: doc, harms: harms, targets: targets,
 			needs: []string{wire.SignalProcesses}, commands: uses(by), configure: fixed(inject)}
 	}
 	some := []Target{Leader, Leader, Follower, Minority}
 	paused := process(faultname.Pause, "the process is suspended without noticing it",
-		history.PausesProcess, pause, attached.Pause, some...)
+		history.PausesProcess, pause, attachspec.Pause, some...)
 	paused.standard, paused.essential, paused.deposes = true, true, true
 	killed := process(faultname.Kill, "the process is killed, and started again with its data",
-		history.EndsProcess, kill, attached.Kill, append(some, All)...)
+		history.EndsProcess, kill, attachspec.Kill, append(some, All)...)
 	killed.standard, killed.deposes = true, true
 	frozen := process("freeze", "the process is frozen, and SIGCONT cannot resume it",
 		history.PausesProcess, signal(freeze), "", some...)
@@ -34,10 +34,10 @@ func processes() []fault {
 	return []fault{
 		paused, killed,
 		process(faultname.KillAll, "all processes are killed at once", history.EndsProcess,
-			withLearners(kill), attached.Kill, All),
+			withLearners(kill), attachspec.Kill, All),
 		killLoop(),
 		process("stop", "the process is stopped with SIGTERM, and started again",
-			history.EndsProcess, terminate, attached.Stop, some...),
+			history.EndsProcess, terminate, attachspec.Stop, some...),
 		rollingRestart(), upgrade(), frozen, pauseSlowly(),
 	}
 }
@@ -68,7 +68,7 @@ func holdingProcesses() kind {
 	return kind{name: processKind, in: func(h impact) bool { return h.process != "" },
 		apply: holdProcess,
 		watch: func(ctx context.Context, env *Env, h impacts) (verifier, error) {
-			if c := attached.Of(env.System); c != nil {
+			if c := attachspec.Of(env.System); c != nil {
 				return watchSilence(ctx, env, c, h), nil
 			}
 			state := cluster.Stopped

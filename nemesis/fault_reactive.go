@@ -8,10 +8,10 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/capability"
-	"github.com/raftcheck/raftcheck/internal/faultname"
-	"github.com/raftcheck/raftcheck/internal/logevent"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/observe/logevent"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -21,7 +21,7 @@ const reactionHarms = history.EndsProcess | history.CutsLinks | history.PausesPr
 // reactions returns the faults that react to an event. Classic bugs of Raft show at such moments,
 // which random faults rarely hit.
 func reactions() []fault {
-	cutAndKill := usesIfNamed(attached.CutLink, attached.Kill)
+	cutAndKill := usesIfNamed(attachspec.CutLink, attachspec.Kill)
 	reaction := func(
 		name, doc string, provoke injector, on string, followUp injector, commands commandUse,
 	) fault {
@@ -52,10 +52,10 @@ func reactions() []fault {
 			kill, "become_leader", isolate, cutAndKill),
 		reaction("reactive-leader-pause",
 			"the leader is killed, and the next leader is suspended when it is elected",
-			kill, "become_leader", pause, uses(attached.Kill, attached.Pause)),
+			kill, "become_leader", pause, uses(attachspec.Kill, attachspec.Pause)),
 		reaction("reactive-voter-kill",
 			"the leader is killed, and then a voter is killed when it grants its vote",
-			kill, "vote_granted", kill, uses(attached.Kill)),
+			kill, "vote_granted", kill, uses(attachspec.Kill)),
 		reaction("reactive-commit-cut",
 			"the leader is killed, and the next leader is cut off at its first commit",
 			kill, "first_commit", isolate, cutAndKill),

@@ -10,8 +10,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/faultrecord"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultrecord"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -27,7 +27,7 @@ type rhythm struct {
 func flap() fault {
 	return fault{name: "network-flap", family: "network",
 		doc: "links are cut and restored, several times per second", min: 2,
-		harms: history.CutsLinks | history.DisturbsMessages, commands: usesIfNamed(attached.CutLink),
+		harms: history.CutsLinks | history.DisturbsMessages, commands: usesIfNamed(attachspec.CutLink),
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.CutLinks},
 		configure: repeated(isolate, rhythm{least: 50 * time.Millisecond})}
 }
@@ -35,7 +35,7 @@ func flap() fault {
 func killLoop() fault {
 	return fault{name: "kill-loop", family: "process",
 		doc:   "the process is repeatedly killed soon after it starts",
-		harms: history.EndsProcess, commands: usesIfNamed(attached.Kill),
+		harms: history.EndsProcess, commands: usesIfNamed(attachspec.Kill),
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.SignalProcesses},
 		configure: repeated(kill, rhythm{on: time.Millisecond, least: 20 * time.Millisecond})}
 }

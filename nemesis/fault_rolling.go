@@ -9,16 +9,16 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/faultname"
-	"github.com/raftcheck/raftcheck/internal/faultrecord"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultrecord"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func rollingRestart() fault {
 	return fault{name: faultname.RollingRestart, family: "process", usual: true, lengthy: true,
 		doc:   "the nodes are restarted one after the other, as in an upgrade",
-		harms: history.RestartsProcess, majority: always, commands: uses(attached.Stop),
+		harms: history.RestartsProcess, majority: always, commands: uses(attachspec.Stop),
 		targets: []Target{All}, needs: []string{wire.SignalProcesses},
 		configure: fixed(aimed(restartInTurn("restarted", nil)))}
 }

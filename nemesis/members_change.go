@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/capability"
-	"github.com/raftcheck/raftcheck/internal/topology"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // admit calls change for reserved newcomers, and releases them once they have certainly become

@@ -17,8 +17,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/generator"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -170,7 +170,7 @@ func (n *Nemesis) Update(done history.Op) {
 	retry := n.external == nil && t != nil && !t.impossible
 	if t != nil {
 		n.agenda.leader = t.leader
-		if v.Outcome == Installed && n.external == nil && attached.Of(n.env.System) != nil {
+		if v.Outcome == Installed && n.external == nil && attachspec.Of(n.env.System) != nil {
 			// The time that the commands took is not a part of the planned duration.
 			verifying := time.Since(cmp.Or(t.effect.InForce, time.Now()))
 			n.agenda.keepUntil(v.Step, done.Time-verifying+t.step.For)

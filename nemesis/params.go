@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/suggest"
 )
 
 // Params holds the parameters of a fault that are set, as text, for example "delay": "200ms". Other

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/logevent"
+	"github.com/raftcheck/raftcheck/internal/observe/logevent"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/capability"
-	"github.com/raftcheck/raftcheck/internal/topology"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // NonVoterTargets returns the targets with which random plans aim f at nodes that do not vote. With

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/files/document"
 )
 
 func TestSchemaHasAllKeysOfAPlan(t *testing.T) {
@@ -14,7 +14,7 @@ func TestSchemaHasAllKeysOfAPlan(t *testing.T) {
 	}
 	for field := range reflect.TypeFor[planFile]().Fields() {
 		if key := field.Tag.Get("json"); !schema.At("properties").At(key).IsMap() {
-			t.Errorf("the schema lacks %s; add it to planFile in cmd/raftcheck/internal/schema", key)
+			t.Errorf("the schema lacks %s; add it to planFile in cmd/raftcheck/internal/command/schema", key)
 		}
 	}
 }

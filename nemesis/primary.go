@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/capability"
-	"github.com/raftcheck/raftcheck/internal/topology"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // hasPrimary reports whether one node of the booted cluster serves in place of the leader.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
 // Needs returns the capabilities that a machine needs for f, by their names in package wire.
@@ -49,7 +49,7 @@ func Suits(f Fault, s sut.System) error {
 // that may do more than the user expects are tentative too.
 func IsTentative(f Fault, s sut.System) bool {
 	tentative := dataOf(f).tentative
-	return tentative != nil && tentative(s) || dataOf(f).commands.onlyNamed && attached.Of(s) != nil
+	return tentative != nil && tentative(s) || dataOf(f).commands.onlyNamed && attachspec.Of(s) != nil
 }
 
 // needsNoLeader reports whether a target can be resolved without knowing the leader.

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/capability"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
@@ -17,10 +17,10 @@ import (
 // names the transfer that wrote it, and each transfer reads what it overwrites, so the check is
 // exact. The completion of an unanswered transfer says what it would have written. If the run was
 // cut short and there is no completion, the writes are inferred from the reads that returned them.
-var bankOrder = judge.Checker{ID: "snapshots", Evidence: check.FinalReads,
+var bankOrder = opcheck.Checker{ID: "snapshots", Evidence: check.FinalReads,
 	Property: "transfers and snapshots of all accounts are linearizable", Judge: judgeTransfers}
 
-func judgeTransfers(_ context.Context, j *judge.Judgement) (untested string, err error) {
+func judgeTransfers(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
 	txns := make([]txn.Txn, 0, len(j.Calls))
 	byID := map[string]int{} // transfers whose writes are not in the history
 	for c := range j.All() {

@@ -11,9 +11,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
@@ -31,12 +31,12 @@ import (
 //
 // An increment without a response may take effect at any later moment, so there is no other
 // constraint on it. The check is exact; the tests compare it with trying every order.
-var counterChecker = judge.Checker{ID: "counter", Evidence: check.FinalReads,
+var counterChecker = opcheck.Checker{ID: "counter", Evidence: check.FinalReads,
 	Property: "every increment is applied once, and counters never lie", Judge: judgeCounters}
 
 // observation is an operation and the value that it returned.
 type observation struct {
-	*judge.Operation
+	*opcheck.Operation
 	value       int64
 	isIncrement bool // true for an increment, false for a read
 }
@@ -44,8 +44,8 @@ type observation struct {
 // counter holds the operations on one counter.
 type counter struct {
 	observed []observation
-	open     []*judge.Operation // increments without a response
-	refused  []*judge.Operation // increments that failed
+	open     []*opcheck.Operation // increments without a response
+	refused  []*opcheck.Operation // increments that failed
 }
 
 // counterStats are the details of the result.
@@ -60,9 +60,9 @@ type counterStats struct {
 	Classes       map[string]int `json:"violations,omitempty"`
 }
 
-func judgeCounters(_ context.Context, j *judge.Judgement) (untested string, err error) {
+func judgeCounters(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
 	f := counterStats{Classes: j.Classes}
-	var counters judge.ByKey[counter]
+	var counters opcheck.ByKey[counter]
 	for c := range j.All() {
 		if err := counters.Of(c.Begin.Key).add(j, c, &f); err != nil {
 			return "", c.Errorf("%w", err)
@@ -87,7 +87,7 @@ func judgeCounters(_ context.Context, j *judge.Judgement) (untested string, err 
 }
 
 // add adds an operation and checks its answer in isolation.
-func (k *counter) add(j *judge.Judgement, c *judge.Operation, f *counterStats) error {
+func (k *counter) add(j *opcheck.Judgement, c *opcheck.Operation, f *counterStats) error {
 	s := observation{Operation: c, isIncrement: c.Begin.F != "read"}
 	switch {
 	case c.Begin.F == "add-again":
@@ -116,7 +116,7 @@ func (k *counter) add(j *judge.Judgement, c *judge.Operation, f *counterStats) e
 	}
 	if json.Unmarshal(c.Answer, into) != nil {
 		j.Wrong(class.Garbage, c, nil, "a number", "%s returned %s instead of a number.", s.subject(),
-			judge.Short(c.Answer))
+			opcheck.Short(c.Answer))
 		return nil //nolint:nilerr // it is a finding
 	}
 	if answer.Again != nil {
@@ -138,7 +138,7 @@ func (k *counter) add(j *judge.Judgement, c *judge.Operation, f *counterStats) e
 }
 
 // checkAgain checks that an increment that was sent again much later got its first answer.
-func checkAgain(j *judge.Judgement, c *judge.Operation) error {
+func checkAgain(j *opcheck.Judgement, c *opcheck.Operation) error {
 	var first onceAnswer
 	if err := json.Unmarshal(c.Begin.Value, &first); err != nil {
 		return err
@@ -146,20 +146,20 @@ func checkAgain(j *judge.Judgement, c *judge.Operation) error {
 	if got := string(c.Answer); got != strconv.FormatInt(first.Value, 10) {
 		j.Wrong(class.AppliedTwice, c, nil, fmt.Sprint(first.Value), "An increment%s returned %d, but "+
 			"a much later retry of the same request returned %s instead of %[2]d again.", c.Key("of"),
-			first.Value, judge.Short(got))
+			first.Value, opcheck.Short(got))
 	}
 	return nil
 }
 
 // judge checks one counter, see [counterChecker].
-func (k *counter) judge(j *judge.Judgement, f *counterStats) {
+func (k *counter) judge(j *opcheck.Judgement, f *counterStats) {
 	// This is the only possible order; at equal values the increment comes first.
 	slices.SortStableFunc(k.observed, func(a, b observation) int {
 		return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(incrementsFirst(a), incrementsFirst(b)),
 			cmp.Compare(a.To, b.To))
 	})
-	made := map[int64]*judge.Operation{} // by value, the increment that returned it
-	var latest *observation              // of the previous observations, the last to begin
+	made := map[int64]*opcheck.Operation{} // by value, the increment that returned it
+	var latest *observation                // of the previous observations, the last to begin
 	for i := range k.observed {
 		s := &k.observed[i]
 		if s.value < 0 || s.isIncrement && s.value < 1 {
@@ -169,7 +169,7 @@ func (k *counter) judge(j *judge.Judgement, f *counterStats) {
 			continue
 		}
 		if other := made[s.value]; s.isIncrement && other != nil {
-			j.Wrong(class.AppliedOver, s.Operation, []*judge.Operation{s.Operation, other},
+			j.Wrong(class.AppliedOver, s.Operation, []*opcheck.Operation{s.Operation, other},
 				fmt.Sprint("a value other than ", s.value),
 				"Two increments%s both returned %d instead of different counts, so an increment was lost.",
 				s.Key("of"),
@@ -178,7 +178,7 @@ func (k *counter) judge(j *judge.Judgement, f *counterStats) {
 			made[s.value] = s.Operation
 		}
 		if latest != nil && s.To < latest.From {
-			j.Wrong(class.OutOfOrder, latest.Operation, []*judge.Operation{latest.Operation, s.Operation},
+			j.Wrong(class.OutOfOrder, latest.Operation, []*opcheck.Operation{latest.Operation, s.Operation},
 				latest.expectedAfter(s.value),
 				"%s returned %d, although %s had reported a count of %d before this request began.",
 				latest.subject(), latest.value, s.Server(), s.value)
@@ -216,8 +216,8 @@ func (s *observation) expectedAfter(count int64) string {
 
 // assignGaps assigns the values that no answered increment returned to increments without a
 // response: the smallest value, which must come first, to the increment that began first.
-func (k *counter) assignGaps(made map[int64]*judge.Operation, j *judge.Judgement, f *counterStats) {
-	slices.SortFunc(k.open, func(a, b *judge.Operation) int { return cmp.Compare(a.From, b.From) })
+func (k *counter) assignGaps(made map[int64]*opcheck.Operation, j *opcheck.Judgement, f *counterStats) {
+	slices.SortFunc(k.open, func(a, b *opcheck.Operation) int { return cmp.Compare(a.From, b.From) })
 	used := 0
 	// A sighting is the first moment at which a value or a larger value was seen, and the operation
 	// that saw it.
@@ -256,7 +256,7 @@ const maxSuspects = 3
 // observation seen was the first to reach. k.observed[:next] are the observations of lower values.
 // An increment that was in progress must have been applied twice, or although it was refused. The
 // finding cites the slowest of these increments, since a request that is sent again takes longer.
-func (k *counter) reportExcess(j *judge.Judgement, next int, unexplained int64, seen *observation) {
+func (k *counter) reportExcess(j *opcheck.Judgement, next int, unexplained int64, seen *observation) {
 	since := time.Duration(0) // the counter was lower until then, at least
 	for _, s := range k.observed[:next] {
 		since = max(since, s.From)
@@ -267,11 +267,11 @@ func (k *counter) reportExcess(j *judge.Judgement, next int, unexplained int64, 
 			suspects = append(suspects, s.Operation)
 		}
 	}
-	ended := func(c *judge.Operation) time.Duration { return j.History.Ended(&c.Call) }
-	suspects = slices.DeleteFunc(suspects, func(c *judge.Operation) bool {
+	ended := func(c *opcheck.Operation) time.Duration { return j.History.Ended(&c.Call) }
+	suspects = slices.DeleteFunc(suspects, func(c *opcheck.Operation) bool {
 		return c.From > seen.To || ended(c) < since && c.Outcome != history.Info
 	})
-	slices.SortStableFunc(suspects, func(a, b *judge.Operation) int {
+	slices.SortStableFunc(suspects, func(a, b *opcheck.Operation) int {
 		return cmp.Or(cmp.Compare(min(ended(b), since), min(ended(a), since)),
 			cmp.Compare(ended(b)-b.From, ended(a)-a.From))
 	})

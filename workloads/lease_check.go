@@ -9,10 +9,10 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/internal/reason"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/finding/reason"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
@@ -25,23 +25,23 @@ import (
 //
 // The check is sound. A store may let a lease last longer, and many do after an election, so a
 // lease that does not expire makes the result Unknown.
-var leaseChecker = judge.Checker{ID: "lease", Evidence: check.FinalReads,
+var leaseChecker = opcheck.Checker{ID: "lease", Evidence: check.FinalReads,
 	Property: "a lease lasts as long as promised, and ends for good",
 	Judge:    judgeLeases}
 
 // leaseHistory holds the operations on one lease.
 type leaseHistory struct {
-	grant *judge.Operation
+	grant *opcheck.Operation
 	ttl   time.Duration // 0 if the grant got no answer
 	// found are the operations that found the lease or its key. missed are the operations that did not
 	// find it, or that revoked it.
-	found, missed []*judge.Operation
+	found, missed []*opcheck.Operation
 	// renewals and revokes are the operations of these kinds that may have happened.
-	renewals, revokes []*judge.Operation
+	renewals, revokes []*opcheck.Operation
 }
 
-func judgeLeases(_ context.Context, j *judge.Judgement) (untested string, err error) {
-	var leases judge.ByKey[leaseHistory]
+func judgeLeases(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
+	var leases opcheck.ByKey[leaseHistory]
 	for c := range j.All() {
 		if c.Outcome == history.Fail {
 			continue
@@ -82,7 +82,7 @@ func judgeLeases(_ context.Context, j *judge.Judgement) (untested string, err er
 }
 
 // add adds an operation that may have happened.
-func (l *leaseHistory) add(c *judge.Operation) error {
+func (l *leaseHistory) add(c *opcheck.Operation) error {
 	switch c.Begin.F {
 	case "grant":
 		if l.grant != nil {
@@ -122,7 +122,7 @@ func (l *leaseHistory) add(c *judge.Operation) error {
 }
 
 // end returns the first operation to complete that proves that the lease had ended, or nil.
-func (l *leaseHistory) end() (first *judge.Operation) {
+func (l *leaseHistory) end() (first *opcheck.Operation) {
 	exists := history.Never
 	for _, c := range l.found {
 		exists = min(exists, c.To)
@@ -136,7 +136,7 @@ func (l *leaseHistory) end() (first *judge.Operation) {
 }
 
 // judge reports the violation of a lease, if there is one. end is the result of [leaseHistory.end].
-func (l *leaseHistory) judge(j *judge.Judgement, end *judge.Operation) {
+func (l *leaseHistory) judge(j *opcheck.Judgement, end *opcheck.Operation) {
 	for _, c := range l.found {
 		switch {
 		case l.grant == nil || c.To < l.grant.From:
@@ -144,9 +144,9 @@ func (l *leaseHistory) judge(j *judge.Judgement, end *judge.Operation) {
 				"A client %s, although no lease had been granted for that key.", leaseResult(c))
 			return
 		case end != nil && c.From > end.To:
-			j.Wrong(class.LeaseCameBack, c, []*judge.Operation{end, c}, "no lease",
+			j.Wrong(class.LeaseCameBack, c, []*opcheck.Operation{end, c}, "no lease",
 				"A client %s, although the lease had ended: earlier, a client%s %s.", leaseResult(c),
-				judge.OnNode(end.Begin.Node), leaseResult(end))
+				opcheck.OnNode(end.Begin.Node), leaseResult(end))
 			return
 		}
 	}
@@ -166,7 +166,7 @@ func (l *leaseHistory) judge(j *judge.Judgement, end *judge.Operation) {
 		if last != l.grant {
 			event = "renewed"
 		}
-		j.Wrong(class.LeaseEndedEarly, end, []*judge.Operation{last, end}, "an active lease",
+		j.Wrong(class.LeaseEndedEarly, end, []*opcheck.Operation{last, end}, "an active lease",
 			"The lease%s was gone %g s after it was %s, although its time to live was %g s and no "+
 				"client had revoked it.\nA client %s in a request sent at %s.\nIn a request that ended "+
 				"at %s, a client %s.", end.Key("of"),
@@ -199,12 +199,12 @@ func (l *leaseHistory) overdue(faults []history.Fault, recovery time.Duration) *
 }
 
 // beganBy reports whether one of the calls had begun at a time.
-func beganBy(calls []*judge.Operation, t time.Duration) bool {
-	return slices.ContainsFunc(calls, func(c *judge.Operation) bool { return c.From <= t })
+func beganBy(calls []*opcheck.Operation, t time.Duration) bool {
+	return slices.ContainsFunc(calls, func(c *opcheck.Operation) bool { return c.From <= t })
 }
 
 // leaseResult says what a client did or learned in an operation that succeeded.
-func leaseResult(c *judge.Operation) string {
+func leaseResult(c *opcheck.Operation) string {
 	did := map[string]string{"grant": "got a lease for %s", "renew": "renewed the lease of %s",
 		"revoke": "revoked the lease of %s", "read": "found the leased key %s"}[c.Begin.F]
 	switch {
@@ -214,5 +214,5 @@ func leaseResult(c *judge.Operation) string {
 	default:
 		did = "was told that the lease of %s does not exist"
 	}
-	return fmt.Sprintf(did, judge.Short(c.Begin.Key))
+	return fmt.Sprintf(did, opcheck.Short(c.Begin.Key))
 }

@@ -7,11 +7,11 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
 	"github.com/raftcheck/raftcheck/workloads/internal/models"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
@@ -23,23 +23,23 @@ import (
 //
 // The store promises nothing about the guarded key that does not check tokens. The result only
 // counts how often a holder whose lease had ended replaced a newer write there.
-var lockChecker = judge.Checker{ID: "lock", Evidence: check.FinalReads,
+var lockChecker = opcheck.Checker{ID: "lock", Evidence: check.FinalReads,
 	Property: "a token protects what a lock guards",
 	Judge:    judgeLocks}
 
 // lockJudge collects the transactions and the violations.
 type lockJudge struct {
-	*judge.Judgement
+	*opcheck.Judgement
 	txnCalls []history.Call // the call of the transaction at the same index
 	txns     []txn.Txn
-	byID     map[string]int                 // holds without a response, by holder
-	tokens   map[[2]string]*judge.Operation // the tokens given, by lock
+	byID     map[string]int                   // holds without a response, by holder
+	tokens   map[[2]string]*opcheck.Operation // the tokens given, by lock
 
 	holds, lapsed, refused, unprotected int
 }
 
-func judgeLocks(_ context.Context, all *judge.Judgement) (untested string, err error) {
-	j := &lockJudge{Judgement: all, byID: map[string]int{}, tokens: map[[2]string]*judge.Operation{}}
+func judgeLocks(_ context.Context, all *opcheck.Judgement) (untested string, err error) {
+	j := &lockJudge{Judgement: all, byID: map[string]int{}, tokens: map[[2]string]*opcheck.Operation{}}
 	for c := range j.All() {
 		if err := j.decode(c); err != nil {
 			return "", c.Errorf("%w", err)
@@ -60,7 +60,7 @@ func judgeLocks(_ context.Context, all *judge.Judgement) (untested string, err e
 }
 
 // decode converts an operation to transactions.
-func (j *lockJudge) decode(c *judge.Operation) error {
+func (j *lockJudge) decode(c *opcheck.Operation) error {
 	switch {
 	case c.Begin.F != "read" && c.Begin.F != "hold":
 		return fmt.Errorf("a lock has no function %q", c.Begin.F)
@@ -91,14 +91,14 @@ func (j *lockJudge) decode(c *judge.Operation) error {
 }
 
 // add adds a part of a call as a transaction with an outcome of its own.
-func (j *lockJudge) add(c *judge.Operation, how history.Type, steps ...txn.Step) {
+func (j *lockJudge) add(c *opcheck.Operation, how history.Type, steps ...txn.Step) {
 	part := c.Call
 	part.Outcome = how
 	j.txnCalls, j.txns = append(j.txnCalls, c.Call), append(j.txns, models.TxnDuring(&part, steps...))
 }
 
 // change adds a read of the old value and a write of the new one. Refused changes are ignored.
-func (j *lockJudge) change(c *judge.Operation, key string, ch *keyChange) {
+func (j *lockJudge) change(c *opcheck.Operation, key string, ch *keyChange) {
 	if ch == nil || ch.Outcome == "refused" {
 		return
 	}
@@ -114,7 +114,7 @@ func (j *lockJudge) change(c *judge.Operation, key string, ch *keyChange) {
 }
 
 // hold checks a lock that was taken.
-func (j *lockJudge) hold(c *judge.Operation, a *holdResult) {
+func (j *lockJudge) hold(c *opcheck.Operation, a *holdResult) {
 	j.holds++
 	j.change(c, lockKeys[1]+strings.TrimPrefix(c.Begin.Key, lockKeys[0]), a.Fenced)
 	j.change(c, c.Begin.Key, a.Released)
@@ -123,7 +123,7 @@ func (j *lockJudge) hold(c *judge.Operation, a *holdResult) {
 	}
 	token := [2]string{c.Begin.Key, fmt.Sprint(a.Token)}
 	if other, twice := j.tokens[token]; twice {
-		f := judge.FindingOf(class.OneTokenForTwo, c, []*judge.Operation{c, other},
+		f := opcheck.FindingOf(class.OneTokenForTwo, c, []*opcheck.Operation{c, other},
 			"Two holders%s both got the fencing token %d, although each must get a new token.",
 			c.Key("of"), a.Token)
 		j.Result.Findings = append(j.Result.Findings, c.Marked(f, "a new token"))
@@ -133,7 +133,7 @@ func (j *lockJudge) hold(c *judge.Operation, a *holdResult) {
 		found, _ := lockParts(a.Fenced.Found)
 		switch {
 		case a.Fenced.Outcome == "written" && found > a.Token:
-			f := judge.FindingOf(class.OldTokenAccepted, c, nil, "A holder%s with fencing token %d "+
+			f := opcheck.FindingOf(class.OldTokenAccepted, c, nil, "A holder%s with fencing token %d "+
 				"overwrote a write with the newer token %d, instead of being rejected.", c.Key("of"),
 				a.Token,
 				found)

@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/stats"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
@@ -46,7 +46,7 @@ func (m Membership) Checkers() []check.Checker {
 // changeCostChecker reports the cost of membership changes. It is Unknown if there was no change,
 // or if no operation succeeded around a change. It is never Invalid: the availability checker
 // decides which outage is too long.
-var changeCostChecker = judge.Checker{ID: "rotation", Evidence: check.AnyWrite,
+var changeCostChecker = opcheck.Checker{ID: "rotation", Evidence: check.AnyWrite,
 	Property: "work goes on while members change",
 	Judge:    measureChanges}
 
@@ -65,7 +65,7 @@ type changeCost struct {
 
 func isMembershipFault(name string) bool { return strings.HasPrefix(name, "membership-") }
 
-func measureChanges(_ context.Context, j *judge.Judgement) (untested string, err error) {
+func measureChanges(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
 	windows := map[string][]window{}
 	for _, f := range j.History.Faults() {
 		if isMembershipFault(f.Name) && f.Installed {

@@ -9,10 +9,10 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/unique"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
@@ -32,15 +32,15 @@ import (
 // A list of the remaining elements is checked for elements that must or must not be in it, and its
 // order is compared with the order of enqueues that did not overlap. This part is sound but not
 // complete.
-var queueChecker = judge.Checker{ID: "queue", Evidence: check.FinalReads,
+var queueChecker = opcheck.Checker{ID: "queue", Evidence: check.FinalReads,
 	Property: "nothing is lost in a queue, nothing comes twice or out of order", Judge: judgeQueues}
 
 // queueElement is an element with its enqueue and its dequeue.
 type queueElement struct {
 	value        string
-	enqueue      *judge.Operation
-	dequeue      *judge.Operation // nil if no operation can have dequeued it
-	dequeueAcked bool             // an answered dequeue returned it
+	enqueue      *opcheck.Operation
+	dequeue      *opcheck.Operation // nil if no operation can have dequeued it
+	dequeueAcked bool               // an answered dequeue returned it
 }
 
 // stay returns when the element was in the queue. A dequeue without a response may have taken it.
@@ -60,18 +60,18 @@ func (it *queueElement) stay() unique.Stay {
 type queueHistory struct {
 	items   []*queueElement
 	byValue map[string]*queueElement
-	empties []*judge.Operation
+	empties []*opcheck.Operation
 	lists   []queueList
-	unnamed []*judge.Operation // dequeues that may have removed an element, and do not say which
+	unnamed []*opcheck.Operation // dequeues that may have removed an element, and do not say which
 }
 
 // queueList is a list of the remaining elements.
 type queueList struct {
-	*judge.Operation
+	*opcheck.Operation
 	values []string
 }
 
-func judgeQueues(_ context.Context, all *judge.Judgement) (untested string, err error) {
+func judgeQueues(_ context.Context, all *opcheck.Judgement) (untested string, err error) {
 	j := &queueJudge{Judgement: all}
 	queues, err := j.decode()
 	if err != nil {
@@ -97,7 +97,7 @@ func judgeQueues(_ context.Context, all *judge.Judgement) (untested string, err 
 
 // queueJudge checks queues; queueHistory is the queue that is being checked.
 type queueJudge struct {
-	*judge.Judgement
+	*opcheck.Judgement
 	*queueHistory
 	in, out, empty int
 }
@@ -105,7 +105,7 @@ type queueJudge struct {
 // decode groups the operations by queue. Enqueues come first, because dequeues look up their
 // elements.
 func (j *queueJudge) decode() ([]*queueHistory, error) {
-	var queues judge.ByKey[queueHistory]
+	var queues opcheck.ByKey[queueHistory]
 	for _, adding := range []bool{true, false} {
 		for c := range j.All() {
 			j.queueHistory = queues.Of(c.Begin.Key)
@@ -120,7 +120,7 @@ func (j *queueJudge) decode() ([]*queueHistory, error) {
 	return queues.All, nil
 }
 
-func (j *queueJudge) take(c *judge.Operation) error {
+func (j *queueJudge) take(c *opcheck.Operation) error {
 	value := string(c.Begin.Value)
 	if c.Done >= 0 && c.Begin.F != "enqueue" {
 		value = string(c.Answer)
@@ -162,7 +162,7 @@ func (j *queueJudge) take(c *judge.Operation) error {
 }
 
 // dequeued records the operation that removed an element, or may have.
-func (j *queueJudge) dequeued(c *judge.Operation, value string) {
+func (j *queueJudge) dequeued(c *opcheck.Operation, value string) {
 	sure := c.Outcome == history.Ok
 	if sure {
 		j.out++
@@ -173,12 +173,12 @@ func (j *queueJudge) dequeued(c *judge.Operation, value string) {
 		return
 	case it == nil, it.enqueue.From > c.To, it.enqueue.Outcome == history.Fail && sure:
 		j.Wrong(class.Phantom, c, it.withEnqueue(c), "an enqueued element",
-			"A dequeue%s returned %s, although %s.", c.Key("from"), judge.Short(value), it.whyAbsent())
+			"A dequeue%s returned %s, although %s.", c.Key("from"), opcheck.Short(value), it.whyAbsent())
 		return
 	case sure && it.dequeueAcked:
 		j.Wrong(class.DequeuedTwice, c, it.withEnqueue(it.dequeue, c), "another element, or none",
 			"Two dequeues%s both returned %s, although it was enqueued only once.", c.Key("from"),
-			judge.Short(value))
+			opcheck.Short(value))
 		return
 	case it.dequeueAcked, it.dequeue != nil && !sure && it.dequeue.From <= c.From:
 		return // keep the recorded dequeue: it was acknowledged, or began no later

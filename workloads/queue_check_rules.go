@@ -7,10 +7,10 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/unique"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // judge checks one queue, see [queueChecker].
@@ -45,7 +45,7 @@ func (j *queueJudge) judge() {
 // earliest of these dequeues leaves no contradiction that another choice would avoid.
 func (j *queueJudge) assignUnnamedDequeues() {
 	slices.SortStableFunc(j.unnamed,
-		func(a, b *judge.Operation) int { return cmp.Compare(a.From, b.From) })
+		func(a, b *opcheck.Operation) int { return cmp.Compare(a.From, b.From) })
 	missing := slices.DeleteFunc(slices.Clone(j.items), func(it *queueElement) bool {
 		lists := func(r queueList) bool { return slices.Contains(r.values, it.value) }
 		return it.dequeue != nil || it.enqueue.Outcome != history.Ok ||
@@ -63,22 +63,22 @@ func (j *queueJudge) overtaken(a, b *queueElement) {
 	fate := "was never dequeued"
 	switch {
 	case a.dequeueAcked:
-		fate = "was dequeued later, " + judge.Span(a.dequeue.Call)
+		fate = "was dequeued later, " + opcheck.Span(a.dequeue.Call)
 	case a.dequeue != nil:
 		fate = "was never returned; no dequeue without a response can have taken it before " +
 			phrase.Time(a.dequeue.From)
 	}
-	f := judge.FindingOf(class.OutOfOrder, b.dequeue,
-		[]*judge.Operation{a.enqueue, b.enqueue, b.dequeue},
+	f := opcheck.FindingOf(class.OutOfOrder, b.dequeue,
+		[]*opcheck.Operation{a.enqueue, b.enqueue, b.dequeue},
 		"A dequeue%s returned %s and skipped %s, which had been enqueued earlier.\nElement %[3]s %s.",
-		b.dequeue.Key("from"), judge.Short(b.value), judge.Short(a.value), fate)
-	j.addMissing(b.dequeue.Marked(f, judge.Short(a.value)+" before "+judge.Short(b.value)),
+		b.dequeue.Key("from"), opcheck.Short(b.value), opcheck.Short(a.value), fate)
+	j.addMissing(b.dequeue.Marked(f, opcheck.Short(a.value)+" before "+opcheck.Short(b.value)),
 		a, b.dequeue)
 }
 
 // addMissing adds a finding about an element that c should have found. If the element never shows
 // up afterwards, not even when the cluster has had time to converge, the class is "lost element".
-func (j *queueJudge) addMissing(f check.Finding, it *queueElement, c *judge.Operation) {
+func (j *queueJudge) addMissing(f check.Finding, it *queueElement, c *opcheck.Operation) {
 	latest, showsUp := c.From, it.dequeueAcked
 	for _, r := range j.lists {
 		if r.To >= c.From {
@@ -96,11 +96,11 @@ func (j *queueJudge) addMissing(f check.Finding, it *queueElement, c *judge.Oper
 
 // withEnqueue returns a proof that consists of the enqueue of the element, which may be nil, and of
 // other operations.
-func (it *queueElement) withEnqueue(others ...*judge.Operation) []*judge.Operation {
+func (it *queueElement) withEnqueue(others ...*opcheck.Operation) []*opcheck.Operation {
 	if it == nil {
 		return others
 	}
-	return append([]*judge.Operation{it.enqueue}, others...)
+	return append([]*opcheck.Operation{it.enqueue}, others...)
 }
 
 // list checks the elements that a list operation returned.
@@ -111,19 +111,19 @@ func (j *queueJudge) list(r queueList) {
 		switch {
 		case it == nil, it.enqueue.From > r.To, it.enqueue.Outcome == history.Fail:
 			j.Wrong(class.Phantom, r.Operation, it.withEnqueue(r.Operation),
-				"a list without "+judge.Short(v),
-				"A read%s listed %s, although %s.", r.Key("of queue"), judge.Short(v), it.whyAbsent())
+				"a list without "+opcheck.Short(v),
+				"A read%s listed %s, although %s.", r.Key("of queue"), opcheck.Short(v), it.whyAbsent())
 			continue
 		case at[v]:
 			j.Wrong(class.Duplicated, r.Operation, it.withEnqueue(r.Operation),
-				judge.Short(v)+" only once",
+				opcheck.Short(v)+" only once",
 				"A read%s listed %s twice, although it was enqueued only once.", r.Key("of queue"),
-				judge.Short(v))
+				opcheck.Short(v))
 		case it.dequeueAcked && it.dequeue.To < r.From:
 			j.Wrong(class.NotGone, r.Operation, it.withEnqueue(it.dequeue, r.Operation),
-				"a list without "+judge.Short(v),
+				"a list without "+opcheck.Short(v),
 				"A read%s still listed %s, although %s had dequeued it before the read began.",
-				r.Key("of queue"), judge.Short(v), it.dequeue.Server())
+				r.Key("of queue"), opcheck.Short(v), it.dequeue.Server())
 		}
 		at[v] = true
 		it.enqueue.To = min(it.enqueue.To, r.To)
@@ -131,10 +131,10 @@ func (j *queueJudge) list(r queueList) {
 	for _, it := range j.items {
 		if it.enqueue.Outcome == history.Ok && it.enqueue.To < r.From && !at[it.value] &&
 			(it.dequeue == nil || it.dequeue.From > r.To) {
-			f := judge.FindingOf(class.StaleRead, r.Operation, []*judge.Operation{r.Operation, it.enqueue},
+			f := opcheck.FindingOf(class.StaleRead, r.Operation, []*opcheck.Operation{r.Operation, it.enqueue},
 				"A read%s did not list %s, although it had been enqueued before the read began and no "+
-					"client had dequeued it.", r.Key("of queue"), judge.Short(it.value))
-			j.addMissing(r.Marked(f, "a list with "+judge.Short(it.value)), it, r.Operation)
+					"client had dequeued it.", r.Key("of queue"), opcheck.Short(it.value))
+			j.addMissing(r.Marked(f, "a list with "+opcheck.Short(it.value)), it, r.Operation)
 		}
 	}
 	j.listOrder(r)
@@ -149,9 +149,9 @@ func (j *queueJudge) listOrder(r queueList) {
 			continue
 		}
 		if first != nil && first.enqueue.To < it.enqueue.From {
-			early, late := judge.Short(first.value), judge.Short(v)
+			early, late := opcheck.Short(first.value), opcheck.Short(v)
 			j.Wrong(class.OutOfOrder, r.Operation,
-				[]*judge.Operation{r.Operation, it.enqueue, first.enqueue}, early+" before "+late,
+				[]*opcheck.Operation{r.Operation, it.enqueue, first.enqueue}, early+" before "+late,
 				"A read%s listed %s before %s, although they had been enqueued in the opposite order.",
 				r.Key("of queue"), late, early)
 			return

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/internal/reason"
+	"github.com/raftcheck/raftcheck/internal/finding/reason"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // errAllCompacted is the reason why the watches of a correct store may have delivered nothing.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
@@ -20,7 +20,7 @@ import (
 // watcher must receive a contiguous part of that sequence that starts after the version it asked
 // for. Delivery time is not checked, but if the newest writes reached no watcher by the end, the
 // result is Unknown.
-var watchChecker = judge.Checker{ID: "watch", Evidence: check.FinalReads,
+var watchChecker = opcheck.Checker{ID: "watch", Evidence: check.FinalReads,
 	Property: "every watcher sees every change once, in order",
 	Judge:    judgeWatches}
 
@@ -28,12 +28,12 @@ var watchChecker = judge.Checker{ID: "watch", Evidence: check.FinalReads,
 type watchResult struct {
 	watchPayload
 	oldRead // zero for a read of the newest version
-	*judge.Operation
+	*opcheck.Operation
 }
 
 // keyWrite is a write or a delete, and the version it created.
 type keyWrite struct {
-	*judge.Operation
+	*opcheck.Operation
 	version uint64 // 0 if unknown
 }
 
@@ -41,7 +41,7 @@ func (w *keyWrite) deletes() bool { return w.Begin.F == "delete" }
 
 // watchJudge collects the operations and the violations.
 type watchJudge struct {
-	*judge.Judgement
+	*opcheck.Judgement
 	streams   []*watchResult
 	reads     []*watchResult         // each read has exactly one event
 	byValue   map[string]*keyWrite   // by key, a line feed and value
@@ -51,7 +51,7 @@ type watchJudge struct {
 	events    int
 }
 
-func judgeWatches(_ context.Context, all *judge.Judgement) (untested string, err error) {
+func judgeWatches(_ context.Context, all *opcheck.Judgement) (untested string, err error) {
 	j := &watchJudge{Judgement: all, byValue: map[string]*keyWrite{}, byVersion: map[uint64]event{}}
 	if err := j.decode(); err != nil {
 		return "", err
@@ -216,16 +216,16 @@ func (j *watchJudge) checkRead(s *watchResult) {
 	case s.At > 0 && e.version > s.At:
 		j.found(class.WrongOldVersion, s, e.key, fmt.Sprintf("version %d or older", s.At),
 			"A read of %s as of version %d returned %s, which was not written until version %d.",
-			judge.Short(e.key), s.At, e.content(), e.version)
+			opcheck.Short(e.key), s.At, e.content(), e.version)
 	case s.At > 0 && stale:
 		j.found(class.WrongOldVersion, s, e.key, newest.event().content(),
 			"A read of %s as of version %d returned %s, although it should have seen the %s "+
 				"(version %d).",
-			judge.Short(e.key), s.At, e.content(), newest.event().change(), newest.version)
+			opcheck.Short(e.key), s.At, e.content(), newest.event().change(), newest.version)
 	case stale:
 		j.found(class.StaleRead, s, e.key, fmt.Sprintf("version %d or newer", newest.version),
 			"A read of %s returned %s, although %s had acknowledged a newer %s before the read began.\n"+
-				"The read returned version %d. Version %d was acknowledged at %s.", judge.Short(e.key),
+				"The read returned version %d. Version %d was acknowledged at %s.", opcheck.Short(e.key),
 			e.content(), newest.Server(), newest.event().change(), e.version, newest.version,
 			phrase.Time(newest.To))
 	}
@@ -323,7 +323,7 @@ func (j *watchJudge) checkVersionOrder() {
 				"The %s was given version %d, although %s had acknowledged version %d before that "+
 					"change began.\n"+
 					"Version %[4]d was the %s (%s).", latest.event().change(), latest.version, w.Server(),
-				w.version, w.event().change(), judge.Span(w.Call))
+				w.version, w.event().change(), opcheck.Span(w.Call))
 		}
 		if latest == nil || w.From > latest.From {
 			latest = w

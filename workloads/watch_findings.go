@@ -3,15 +3,15 @@ package workloads
 import (
 	"encoding/json"
 
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // found reports that the result of s is wrong about a key.
 func (j *watchJudge) found(
 	kind class.Class, s *watchResult, key, expected, format string, args ...any,
 ) {
-	f := judge.FindingOf(kind, s.Operation, nil, format, args...)
+	f := opcheck.FindingOf(kind, s.Operation, nil, format, args...)
 	f.Key = key
 	j.Add(s.Marked(f, expected))
 }
@@ -35,9 +35,9 @@ func (w *keyWrite) event() event {
 // change returns words such as "write of 5 to w1" or "delete of w1".
 func (e event) change() string {
 	if string(e.value) == "null" {
-		return "delete of " + judge.Short(e.key)
+		return "delete of " + opcheck.Short(e.key)
 	}
-	return "write of " + judge.Short(e.value) + " to " + judge.Short(e.key)
+	return "write of " + opcheck.Short(e.value) + " to " + opcheck.Short(e.key)
 }
 
 // content returns the value for use in a sentence.
@@ -45,5 +45,5 @@ func (e event) content() string {
 	if string(e.value) == "null" {
 		return "no value"
 	}
-	return judge.Short(e.value)
+	return opcheck.Short(e.value)
 }

@@ -12,14 +12,14 @@ import (
 	"testing"
 )
 
-const classPackage = module + "internal/class"
+const classPackage = module + "internal/finding/class"
 
 // classFields are the released fields that hold classes as strings, by package and type.
 var classFields = [][3]string{
 	{"harness/check", "Finding", "Class"},
 	{"harness/check", "Finding", "Formerly"},
-	{"internal/failure", "Problem", "Class"},
-	{"internal/night", "NightProblem", "Class"},
+	{"internal/triage/failure", "Problem", "Class"},
+	{"internal/triage/night", "NightProblem", "Class"},
 	{"linearizability/online", "Violation", "Class"},
 	{"linearizability/txn", "Anomaly", "Name"},
 }
@@ -182,7 +182,7 @@ func TestClassesOfFindings(t *testing.T) {
 				continue
 			}
 			for _, place := range p.bareClasses(s) {
-				t.Errorf("%s: a class is a bare string; use a constant of internal/class", place)
+				t.Errorf("%s: a class is a bare string; use a constant of internal/finding/class", place)
 			}
 		}
 	})

@@ -18,17 +18,17 @@ var decisionRules = []struct {
 	instead string
 }{
 	{regexp.MustCompile(`^(report|runreport|suite|night)\.(Report|Night|NightGroup)\{`),
-		[]string{"harness/report", "internal/night", "cmd/raftcheck/internal/run/runtest"},
-		"ask internal/failure or internal/night, without making up a report"},
+		[]string{"harness/report", "internal/triage/night", "cmd/raftcheck/internal/run/runtest"},
+		"ask internal/triage/failure or internal/triage/night, without making up a report"},
 	{regexp.MustCompile(`^(stats\.Fisher|math\.Lgamma)\(`),
-		[]string{"internal/failure", "internal/night", "harness/stats"},
+		[]string{"internal/triage/failure", "internal/triage/night", "harness/stats"},
 		"use failure.Rate or failure.Pairs"},
-	{regexp.MustCompile(`^math\.(Log|Pow)\(1 - `), []string{"internal/failure"},
+	{regexp.MustCompile(`^math\.(Log|Pow)\(1 - `), []string{"internal/triage/failure"},
 		"use failure.Rate.PassesNeeded"},
 	{regexp.MustCompile(`^cause\.(Of|Explains|Together)\(`),
-		[]string{"internal/failure", "internal/night", "harness/check"}, "use failure.Target"},
+		[]string{"internal/triage/failure", "internal/triage/night", "harness/check"}, "use failure.Target"},
 	{regexp.MustCompile(`^\w+(\.\w+)*\.RunsWanted\(\)`),
-		[]string{"internal/failure", "internal/night", "cmd/raftcheck/internal/trial"},
+		[]string{"internal/triage/failure", "internal/triage/night", "cmd/raftcheck/internal/campaign/trial"},
 		"run the plan with package trial"},
 }
 
@@ -67,7 +67,7 @@ func TestTheRulesOfDecisionsCanFail(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := secondRule("cmd/raftcheck/internal/suite", e) != ""; got != want {
+		if got := secondRule("cmd/raftcheck/internal/command/suite", e) != ""; got != want {
 			t.Errorf("%s: got %v, want %v", text, got, want)
 		}
 	}

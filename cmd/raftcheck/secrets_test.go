@@ -11,18 +11,18 @@ import (
 // directWriters lists the files and directories whose code creates files or uses the standard
 // streams by itself, under the reason why no secret gets out that way.
 var directWriters = map[string]string{
-	"it applies the filter of all output": `cmd/raftcheck/internal/output
-		cmd/raftcheck/internal/results/github.go cmd/raftcheck/program/program.go harness/store/run.go`,
+	"it applies the filter of all output": `cmd/raftcheck/internal/cli/output
+		cmd/raftcheck/internal/campaign/resultfiles/github.go cmd/raftcheck/program/program.go harness/store/run.go`,
 	"it writes what the filter of the run has passed": `harness/history/recorder.go
 		harness/cluster/internal/pod/log.go harness/cluster/internal/pod/set.go
 		harness/cluster/docker/services.go harness/crash_save.go`,
 	"it writes no text of a real store": `harness/cluster/docker/lock_unix.go harness/cluster/fake
-		harness/cluster/local harness/internal/logtimes harness/scratch internal/coverage/files.go
-		internal/document/text.go internal/findingtest internal/owned internal/process internal/runsdir
-		internal/sqltest linearizability/simulate harness/cluster/attach/command.go`,
-	"it writes sources, builds and their logs, or unpacks a run": `cmd/raftcheck/internal/bisection
-		cmd/raftcheck/internal/provision/sources.go harness/store/pack.go`,
-	"it runs inside the cluster": `node nemesis/agent internal/handover internal/resident
+		harness/cluster/local harness/internal/logtimes harness/scratch internal/observe/coverage/files.go
+		internal/files/document/text.go internal/testkit/findingtest internal/files/owned internal/host/process internal/files/runsdir
+		internal/testkit/sqltest linearizability/simulate harness/cluster/attach/command.go`,
+	"it writes sources, builds and their logs, or unpacks a run": `cmd/raftcheck/internal/command/bisect
+		cmd/raftcheck/internal/setup/provision/sources.go harness/store/pack.go`,
+	"it runs inside the cluster": `node nemesis/agent internal/launcher/handover internal/launcher/resident
 		harness/sut/driver/process.go`,
 }
 

@@ -32,7 +32,7 @@ func derivesTopology(n ast.Node) bool {
 }
 
 func TestOnlyTopologyDerivesLeadersAndMajorities(t *testing.T) {
-	exempt := []string{"internal/topology", "node", "cmd/raftnode"}
+	exempt := []string{"internal/system/topology", "node", "cmd/raftnode"}
 	unrelated := []string{
 		"2 * len(nodes) > len(names)",       // most services of a Compose file
 		"cfg.Rate / 2 / float64(cfg.Nodes)", // half of the load
@@ -46,7 +46,7 @@ func TestOnlyTopologyDerivesLeadersAndMajorities(t *testing.T) {
 		if slices.ContainsFunc(unrelated, func(u string) bool { return strings.HasPrefix(u, text) }) {
 			return ""
 		}
-		return text + ": ask internal/topology instead"
+		return text + ": ask internal/system/topology instead"
 	})
 }
 

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/cause"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 )
 
 func TestMerge(t *testing.T) {

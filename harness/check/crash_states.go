@@ -6,11 +6,11 @@ import (
 	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
-	"github.com/raftcheck/raftcheck/internal/cause"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/crashcheck"
-	"github.com/raftcheck/raftcheck/internal/crashstate"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // CrashStates checks whether the nodes started on the data directories that crashes during the run
@@ -22,7 +22,7 @@ import (
 type CrashStates struct{}
 
 // Name implements [Checker].
-func (CrashStates) Name() string { return crashcheck.Checker }
+func (CrashStates) Name() string { return crashresult.Checker }
 
 // Needs returns the checker's [Evidence].
 func (CrashStates) Needs() Evidence { return AnyAnswer }
@@ -34,7 +34,7 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 	if err != nil {
 		return unknown(property, "the alarms in the header of the history are not valid: %v", err)
 	}
-	results := crashcheck.Read(in.History)
+	results := crashresult.Read(in.History)
 	var found findings
 	failed := 0
 	for _, f := range results.Failures {
@@ -69,7 +69,7 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 }
 
 // untestable says why a node could not be tested, or returns "".
-func untestable(r crashcheck.Results) string {
+func untestable(r crashresult.Results) string {
 	if r.Untestable == "" {
 		return ""
 	}
@@ -78,7 +78,7 @@ func untestable(r crashcheck.Results) string {
 
 // crashStateFinding describes a failure. pattern is nil if there was no alarm. The summary of
 // an exit is left to [summarizeExits].
-func crashStateFinding(f crashcheck.Failure, pattern *alarm.Pattern) Finding {
+func crashStateFinding(f crashresult.Failure, pattern *alarm.Pattern) Finding {
 	when := "in an earlier run"
 	if f.Time > 0 {
 		when = "at " + phrase.Time(f.Time)

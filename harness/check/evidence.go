@@ -9,7 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // Evidence is the minimum that a run must show for a promise to count as kept. It returns a

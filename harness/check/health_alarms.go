@@ -6,8 +6,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/limit"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // alarmQuota limits the findings about the alarms of one node. Beyond the limit it still admits the

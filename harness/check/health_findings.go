@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/cause"
-	"github.com/raftcheck/raftcheck/internal/childcrash"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // forCause returns the fields that give a crash, an alarm or an exit its message.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/crashcheck"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
 )
 
 // Kind says what is at stake if a promise is broken.
@@ -27,7 +27,7 @@ func KindOf(checker string) Kind {
 	case Coverage{}.Name():
 		return ""
 	case "availability", "recovery", "node-health", "membership-changes", "membership",
-		"degradation", "stable-leader", crashcheck.Checker:
+		"degradation", "stable-leader", crashresult.Checker:
 		return Liveness
 	case "rest", "slow-minority", "round-trips", "trace-stickiness", "trace-leadership",
 		"trace-timeouts":

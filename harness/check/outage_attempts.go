@@ -10,8 +10,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/service"
-	"github.com/raftcheck/raftcheck/internal/collect"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // shownErrors is the number of kinds of error that the finding of an outage quotes.

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // Rest checks quiescence: whether every node becomes idle and stops growing once all faults are

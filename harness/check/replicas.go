@@ -8,8 +8,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/digest"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // ReplicasAgree checks whether nodes that had applied the same entries had the same state, by

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
 // unknown returns a result without a decision.

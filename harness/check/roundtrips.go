@@ -10,7 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 )
 
 // RoundTrips measures how many round trips between nodes a write takes, if a plan delays every link

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
 )
 
 // simulated and first are for longer searches: go test ./harness/check -run Simulated -simulated

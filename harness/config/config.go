@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/diskpoint"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
 )
 
 // Config is the configuration of a run. [Default] returns the default values, [Config.Validate]
@@ -218,7 +218,7 @@ func (c Config) Validate() error {
 	wrong("crash_states", !slices.Contains([]string{"", "all", "kill", "none"}, c.CrashStates),
 		"crash states %q: want all, kill or none", c.CrashStates)
 	for _, text := range c.CrashPoints {
-		_, err := diskpoint.Parse(text)
+		_, err := failpoint.Parse(text)
 		wrong("crash_points", err != nil, "crash point %v", err)
 	}
 	wrong("op_timeout", c.OpTimeout <= 0,

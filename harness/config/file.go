@@ -1,6 +1,6 @@
 package config
 
-import "github.com/raftcheck/raftcheck/internal/document"
+import "github.com/raftcheck/raftcheck/internal/files/document"
 
 // Setting is a key of a YAML file with its value and position. It returns values as the text that a
 // flag of the same name takes; the caller interprets them.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/suggest"
 )
 
 // Load shapes the operations of the clients. Zero fields leave the choice to the workload.

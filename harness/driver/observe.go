@@ -5,7 +5,7 @@ import (
 	"errors"
 	"sync"
 
-	"github.com/raftcheck/raftcheck/internal/exchange"
+	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
 // observedExchange is an [exchange.Exchange] on its way from the driver to the harness.

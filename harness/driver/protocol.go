@@ -5,7 +5,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/cputime"
+	"github.com/raftcheck/raftcheck/internal/host/cputime"
 )
 
 // protocolVersion must be the same on both sides. They use the same binary, so a mismatch means a

@@ -10,7 +10,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/raftcheck/raftcheck/harness/internal/scan"
+	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
 )
 
 const (
@@ -182,7 +182,7 @@ func (d *decoder) keep(raw []byte) []byte {
 
 // number reads a JSON integer from 0 to the largest int64.
 func number(raw []byte) (int64, error) {
-	n, rest, ok := scan.Number(raw)
+	n, rest, ok := jsonscan.Number(raw)
 	if !ok || len(rest) > 0 || n > math.MaxInt64 {
 		return 0, fmt.Errorf("%.40s: want an integer from 0 to %d", raw, math.MaxInt64)
 	}

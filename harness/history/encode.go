@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/raftcheck/raftcheck/harness/internal/scan"
+	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
 )
 
 // appendOp appends op's line. It does not use encoding/json, since a run may record hundreds of
@@ -113,7 +113,7 @@ func appendExtra(
 
 // appendRaw appends a JSON value on one line.
 func appendRaw(b []byte, raw json.RawMessage) ([]byte, error) {
-	if scan.IsCommon(raw) {
+	if jsonscan.IsCommon(raw) {
 		return append(b, raw...), nil
 	}
 	if !json.Valid(raw) || !utf8.Valid(raw) {
@@ -135,7 +135,7 @@ const hex = "0123456789abcdef"
 // programs can read the file.
 func appendString(b []byte, s string) []byte {
 	b = append(b, '"')
-	if scan.IsPlain(s) {
+	if jsonscan.IsPlain(s) {
 		b = append(b, s...)
 		return append(b, '"')
 	}

@@ -4,7 +4,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/internal/scan"
+	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
 )
 
 // quick decodes a line whose fields are in the order in which [Recorder] writes them and have
@@ -26,7 +26,7 @@ func (d *decoder) quick(line []byte) (op Op, ok bool) {
 		return op, false
 	}
 	if l.has(`,"value":`) {
-		raw, rest, ok := scan.Value(l.b)
+		raw, rest, ok := jsonscan.Value(l.b)
 		if !ok {
 			return op, false
 		}
@@ -71,14 +71,14 @@ func (l *plainLine) want(text string) {
 
 // number reads a non-negative integer.
 func (l *plainLine) number() int64 {
-	n, rest, ok := scan.Number(l.b)
+	n, rest, ok := jsonscan.Number(l.b)
 	l.b, l.bad = rest, l.bad || !ok || n > math.MaxInt64
 	return int64(n)
 }
 
 // text reads a string that needs no decoding, and returns it without its quotes.
 func (l *plainLine) text() []byte {
-	text, rest, ok := scan.Text(l.b)
+	text, rest, ok := jsonscan.Text(l.b)
 	l.b, l.bad = rest, l.bad || !ok
 	return text
 }

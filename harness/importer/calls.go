@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // Some files have one record per operation, with its start and its end:
@@ -125,9 +125,9 @@ var eventKinds = byWord(map[string]string{
 // plainEvent renames the fields of a porcupine event to the usual names:
 //
 //	{"ClientId":0,"Kind":false,"Value":{"Op":"get","Key":"x"},"Id":7}
-func plainEvent(entries []forms.Entry) []forms.Entry {
+func plainEvent(entries []ednjson.Entry) []ednjson.Entry {
 	at := func(name string) int {
-		return slices.IndexFunc(entries, func(e forms.Entry) bool {
+		return slices.IndexFunc(entries, func(e ednjson.Entry) bool {
 			return strings.EqualFold(string(e.Key), name)
 		})
 	}
@@ -139,16 +139,16 @@ func plainEvent(entries []forms.Entry) []forms.Entry {
 	switch phase := eventKinds[plainWord(string(entries[kind].Value))]; phase {
 	case "call":
 		plain[at("value")].Key = []byte("input")
-		plain[kind].Value = forms.Quote([]byte(phase))
+		plain[kind].Value = ednjson.Quote([]byte(phase))
 	case "return":
 		plain[at("value")].Key = []byte("output")
-		plain[kind].Value = forms.Quote([]byte(phase))
+		plain[kind].Value = ednjson.Quote([]byte(phase))
 	}
 	return plain
 }
 
 // add adds one record.
-func (r *reader) add(entries []forms.Entry, at place) error {
+func (r *reader) add(entries []ednjson.Entry, at place) error {
 	if isWatch(entries) {
 		return r.watch(entries, at)
 	}
@@ -187,7 +187,7 @@ func (r *reader) add(entries []forms.Entry, at place) error {
 		case r.isJepsen() && slices.Contains([]string{"ok", "fail", "info"}, nameOf(f.value)):
 			f.part = partOutcome // this outcome is certain
 		case f.part != partOutcome:
-			f.part, f.value = partState, forms.Quote([]byte(phaseWord(f.value)))
+			f.part, f.value = partState, ednjson.Quote([]byte(phaseWord(f.value)))
 		}
 		f.isReply = true
 	}

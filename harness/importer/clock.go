@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // clock parses the times in a file. Integers are nanoseconds, unless their field names another unit
@@ -216,7 +216,7 @@ func (c *clock) unitFor(named time.Duration) int64 {
 
 // sum parses a time given in several units, such as {"seconds":17,"nanos":5}.
 func (c *clock) sum(object []byte) (total int64, err error) {
-	for name, value := range forms.Members(object) {
+	for name, value := range ednjson.Members(object) {
 		n, ok := integer([]byte(textOf(value)))
 		unit := units[plainWord(string(name))]
 		if !ok || unit == 0 {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // A Doubt is something in a file that was not understood and could change a verdict.
@@ -111,7 +111,7 @@ func (r *reader) unknownFunction(f *fact, line int) {
 	}
 	name, value := nameOf(f.value), f.value
 	if value[0] == '"' {
-		value = forms.Quote([]byte(name))
+		value = ednjson.Quote([]byte(name))
 	}
 	is := fmt.Sprintf("=%s==%.40s", where, value)
 	r.out.doubt(Doubt{

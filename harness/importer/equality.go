@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
 // This file is the one place that decides whether two values are equal. Programs write one value in
@@ -118,7 +118,7 @@ func (s *spelling) write(scalar []byte) []byte {
 	plain, isText := plainText(scalar), scalar[0] == '"'
 	switch {
 	case s.texts && !isText:
-		return forms.Quote(scalar)
+		return ednjson.Quote(scalar)
 	case s.texts, isText && !s.bare[plain] && (!s.numbers || !isPrinted(scalar)):
 		return scalar
 	}
@@ -152,7 +152,7 @@ func scalarsIn(value []byte) iter.Seq[[]byte] {
 			yield(value)
 			return
 		}
-		for _, inner := range forms.Members(value) {
+		for _, inner := range ednjson.Members(value) {
 			for scalar := range scalarsIn(inner) {
 				if !yield(scalar) {
 					return
@@ -171,7 +171,7 @@ func eachScalar(value []byte, how func([]byte) []byte) []byte {
 		return how(value)
 	}
 	out := []byte{value[0]}
-	for name, inner := range forms.Members(value) {
+	for name, inner := range ednjson.Members(value) {
 		if len(out) > 1 {
 			out = append(out, ',')
 		}

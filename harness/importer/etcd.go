@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // Requests to etcd are kept whole, because their meaning depends on the store's global revision.
@@ -36,7 +36,7 @@ func withoutEmptyMembers(b, value []byte) (out []byte, unknown string) {
 	}
 	b = append(b, value[0])
 	first := true
-	for name, member := range forms.Members(value) {
+	for name, member := range ednjson.Members(value) {
 		if name != nil && isEmpty(member) {
 			continue
 		}
@@ -88,13 +88,13 @@ func (r *reader) etcdRequest(c *call) error {
 }
 
 // isWatch reports whether entries describe a watch. etcd's tests save these with the operations.
-func isWatch(entries []forms.Entry) bool {
+func isWatch(entries []ednjson.Entry) bool {
 	return len(entries) > 0 && string(entries[0].Key) == "Request" &&
 		(len(entries) == 1 || len(entries) == 2 && string(entries[1].Key) == "Responses")
 }
 
 // watch adds a watch, which lasts from its first response to its last.
-func (r *reader) watch(entries []forms.Entry, at place) error {
+func (r *reader) watch(entries []ednjson.Entry, at place) error {
 	if len(entries) < 2 {
 		r.count.skip(skipNoEffect, at.line) // it received nothing
 		return nil
@@ -110,7 +110,7 @@ func (r *reader) watch(entries []forms.Entry, at place) error {
 	r.watches++
 	r.all = append(r.all, &call{place: at, from: times[0].Time, to: times[len(times)-1].Time,
 		facts: facts{
-			{part: partProcess, value: forms.Quote(fmt.Appendf(nil, "watch %d", r.watches))},
+			{part: partProcess, value: ednjson.Quote(fmt.Appendf(nil, "watch %d", r.watches))},
 			{part: partRequest, value: fmt.Appendf(nil, `{"Type":"watch","Watch":%s}`, entries[0].Value)},
 			{part: partReply, isReply: true, value: fmt.Appendf(nil, `{"Watch":%s}`, entries[1].Value)},
 		}})

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
 // In every file format, a record becomes a list of facts. This file is the one place that decides
@@ -125,7 +125,7 @@ func (f *field) member(name []byte) *field {
 // factsOf appends the facts of a record to all. It descends into objects with unrecognised names,
 // because some logging libraries nest all fields in one object and other libraries nest the times.
 // If the record is complete without these objects, their times, indexes and log levels are ignored.
-func (f *field) factsOf(all facts, entries []forms.Entry) facts {
+func (f *field) factsOf(all facts, entries []ednjson.Entry) facts {
 	for _, e := range plainEvent(entries) {
 		all = f.member(e.Key).open(all, e.Value, false)
 	}
@@ -213,12 +213,12 @@ func (f *field) openAll(all facts, value []byte, isReply bool) facts {
 	if isReply && !hasKnown(value) && len(value) > len("{}") {
 		return append(all, fact{f, partValue, true, value}) // one value, such as all balances
 	}
-	for name, inner := range forms.Members(value) {
+	for name, inner := range ednjson.Members(value) {
 		m := f.member(name)
 		alone := len(value) == len(`{"":}`)+len(name)+len(inner)
 		if alone && functions[plainWord(string(name))] != "" { // {"put":{…}}, as Rust writes it
 			m.functions++
-			return m.openAll(append(all, fact{m, partFunction, false, forms.Quote(name)}), inner, isReply)
+			return m.openAll(append(all, fact{m, partFunction, false, ednjson.Quote(name)}), inner, isReply)
 		}
 		all = m.open(all, inner, isReply)
 	}
@@ -261,7 +261,7 @@ func (f *field) flag(value []byte) (part, []byte) {
 		return partSuccess, value
 	}
 	if string(value) == "true" {
-		return partState, forms.Quote([]byte(name))
+		return partState, ednjson.Quote([]byte(name))
 	}
 	return irrelevant, value
 }
@@ -270,7 +270,7 @@ func isBool(value []byte) bool { return string(value) == "true" || string(value)
 
 // hasKnown reports whether an object has a field that is in the tables of vocabulary.go.
 func hasKnown(object []byte) bool {
-	for name := range forms.Members(object) {
+	for name := range ednjson.Members(object) {
 		if partOf(string(name)) != partUnknown || functions[plainWord(string(name))] != "" {
 			return true
 		}
@@ -280,7 +280,7 @@ func hasKnown(object []byte) bool {
 
 // hasKey reports whether an object has a field for the key.
 func hasKey(object []byte) bool {
-	for name := range forms.Members(object) {
+	for name := range ednjson.Members(object) {
 		if partOf(string(name)) == partKey {
 			return isObject(object)
 		}
@@ -297,7 +297,7 @@ func attributes(value []byte) (object []byte, listed bool) {
 	}
 	var names []string
 	var values [][]byte
-	for _, one := range forms.Members(value) {
+	for _, one := range ednjson.Members(value) {
 		name, inner := member(one, "key", "name"), member(one, "value")
 		if name == nil || name[0] != '"' || inner == nil || stepName(one) != "" {
 			return value, false
@@ -318,7 +318,7 @@ func withoutTypeWrapper(value []byte) []byte {
 	if !isObject(value) || !typed.Match(value) {
 		return stepsAsLists(value)
 	}
-	for name, inner := range forms.Members(value) {
+	for name, inner := range ednjson.Members(value) {
 		if len(value) == len(`{"":}`)+len(name)+len(inner) { // there is nothing else
 			return inner
 		}
@@ -363,10 +363,10 @@ func parseDescription(text string) (request, reply []byte) {
 	}
 	parts := description.FindStringSubmatch(text)
 	if parts == nil || functions[plainWord(parts[1])] == "" || functions[plainWord(text)] != "" ||
-		isOutcome(forms.Quote([]byte(parts[2]))) {
+		isOutcome(ednjson.Quote([]byte(parts[2]))) {
 		return nil, nil
 	}
-	names, values := []string{"Op"}, [][]byte{forms.Quote([]byte(parts[1]))}
+	names, values := []string{"Op"}, [][]byte{ednjson.Quote([]byte(parts[1]))}
 	if named := namedValue.FindAllStringSubmatch(parts[2], -1); named != nil {
 		for _, n := range named {
 			names = append(names, n[1])
@@ -408,7 +408,7 @@ func objectOf(names []string, values [][]byte) []byte {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = fmt.Appendf(b, "%s:%s", forms.Quote([]byte(names[i])), v)
+		b = fmt.Appendf(b, "%s:%s", ednjson.Quote([]byte(names[i])), v)
 	}
 	return append(b, '}')
 }

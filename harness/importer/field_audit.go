@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
 // Every field that varies either ends up in an operation or is named in a note. The stages do not
@@ -153,7 +153,7 @@ func (a *fieldAudit) isArgument(c *call, raw rawValues, f fact) bool {
 		return true
 	}
 	if role := roleOf(c.f); !f.isReply && (role == roleSwap || role == roleOther) {
-		for _, operand := range forms.Members(raw.arg) {
+		for _, operand := range ednjson.Members(raw.arg) {
 			if bytes.Equal(f.value, operand) {
 				return true
 			}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // listElements holds the elements of a compact JSON list, or none if the value is not a list.
@@ -20,7 +20,7 @@ func splitList(value []byte) (p listElements, isList bool) {
 	if len(value) < 2 || value[0] != '[' {
 		return p, false
 	}
-	for _, element := range forms.Members(value) {
+	for _, element := range ednjson.Members(value) {
 		if p.n < len(p.all) {
 			p.all[p.n] = element
 		}
@@ -43,7 +43,7 @@ func isInteger(value []byte) bool {
 
 // member returns the first member of a JSON object that has one of the names, or nil.
 func member(object []byte, names ...string) []byte {
-	for name, value := range forms.Members(object) {
+	for name, value := range ednjson.Members(object) {
 		if slices.Contains(names, string(name)) {
 			return value
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // withoutHost returns the path of a URL, which identifies the object rather than the server. It
@@ -20,7 +20,7 @@ func withoutHost(value []byte) []byte {
 		return value
 	}
 	path, _, _ := strings.Cut(text, "?")
-	return forms.Quote([]byte(path))
+	return ednjson.Quote([]byte(path))
 }
 
 // isPath reports whether the field's name suggests a URL path, which can identify the object.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/itchyny/gojq"
 
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
 // A map defines the meaning of a file's fields with jq expressions:
@@ -214,7 +214,7 @@ type mappedRecords struct {
 	line  int
 	// ignored holds the fields of the last record, in case the map ignores it. It is nil if the rule
 	// "fields" gave nothing for the record.
-	ignored []forms.Entry
+	ignored []ednjson.Entry
 }
 
 // repeats reports whether the last operation came from the same record of the file as the operation
@@ -228,7 +228,7 @@ func (m *mappedRecords) repeats() bool {
 }
 
 // Next implements [formats.Records]. It returns no entries for an ignored record.
-func (m *mappedRecords) Next() ([]forms.Entry, int, error) {
+func (m *mappedRecords) Next() ([]ednjson.Entry, int, error) {
 	m.ignored = nil
 	if m.again = len(m.rest) > 0; !m.again {
 		entries, line, err := m.Records.Next()
@@ -266,12 +266,12 @@ func (m *mappedRecords) Next() ([]forms.Entry, int, error) {
 
 // fromFields converts an operation produced by the rule "fields". Strings can become numbers, as in
 // the cells of a table.
-func (m *mappedRecords) fromFields(fields any) ([]forms.Entry, int, error) {
+func (m *mappedRecords) fromFields(fields any) ([]ednjson.Entry, int, error) {
 	object, isObject := fields.(map[string]any)
 	if !isObject {
 		return nil, m.line, nil
 	}
-	var entries []forms.Entry
+	var entries []ednjson.Entry
 	for _, name := range slices.Sorted(maps.Keys(object)) {
 		value, err := gojq.Marshal(object[name])
 		if text, isText := object[name].(string); isText {
@@ -283,13 +283,13 @@ func (m *mappedRecords) fromFields(fields any) ([]forms.Entry, int, error) {
 		if err != nil {
 			return nil, m.line, inLine(m.line, err)
 		}
-		entries = append(entries, forms.Entry{Key: []byte(name), Value: value})
+		entries = append(entries, ednjson.Entry{Key: []byte(name), Value: value})
 	}
 	return m.named(object, entries)
 }
 
 // named applies the map to the fields of an operation.
-func (m *mappedRecords) named(object map[string]any, entries []forms.Entry) ([]forms.Entry, int,
+func (m *mappedRecords) named(object map[string]any, entries []ednjson.Entry) ([]ednjson.Entry, int,
 	error) {
 	m.markSeen(object)
 	m.ignored = entries
@@ -304,20 +304,20 @@ func (m *mappedRecords) named(object map[string]any, entries []forms.Entry) ([]f
 
 // apply returns the fields that the map defines, followed by the record's own fields.
 func (m *mapping) apply(
-	object map[string]any, entries []forms.Entry,
-) (out []forms.Entry, err error) {
+	object map[string]any, entries []ednjson.Entry,
+) (out []ednjson.Entry, err error) {
 	if ignore, err := m.holds("ignore", object); err != nil || ignore {
 		return nil, err
 	}
 	give := func(name string, value []byte) {
-		out = append(out, forms.Entry{Key: []byte(fromMap + name), Value: value})
+		out = append(out, ednjson.Entry{Key: []byte(fromMap + name), Value: value})
 	}
 	function := false
 	for _, name := range m.functions {
 		if does, err := m.holds(name, object); err != nil {
 			return nil, err
 		} else if does {
-			give("f", forms.Quote([]byte(name)))
+			give("f", ednjson.Quote([]byte(name)))
 			function = true
 			break
 		}
@@ -337,7 +337,7 @@ func (m *mapping) apply(
 		return nil, err
 	}
 	if word != "" {
-		give("outcome", forms.Quote([]byte(word)))
+		give("outcome", ednjson.Quote([]byte(word)))
 	}
 	return append(out, entries...), nil
 }

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
 // The operations of a JSON file can be in one or more lists nested in an object:
@@ -16,11 +16,11 @@ import (
 // head, or nil if the top-level objects are the operations. It picks the first list in which any
 // object looks like an operation, or else the first top-level list with an unrecognised name.
 func pathTo(head []byte) []string {
-	file, rest := forms.Begin(head)
+	file, rest := ednjson.Begin(head)
 	if len(file) == 0 || file[0] != '{' {
 		return nil
 	}
-	entries := forms.EntriesOf(file)
+	entries := ednjson.EntriesOf(file)
 	top, alone := factsIn(entries), len(bytes.TrimSpace(rest)) == 0
 	if isWatch(entries) || top.isWhole() || top.phaseField() != nil || top.namesFunction() && !alone {
 		return nil
@@ -28,7 +28,7 @@ func pathTo(head []byte) []string {
 	if path := searchOperations([][]byte{file}, nil); path != nil || top.namesFunction() {
 		return path
 	}
-	for name, value := range forms.Members(file) {
+	for name, value := range ednjson.Members(file) {
 		p := partOf(string(name))
 		if (p == partUnknown || p == irrelevant) && bytes.HasPrefix(value, []byte("[{")) {
 			return []string{string(name)}
@@ -48,17 +48,17 @@ func hasColumns(head []byte) bool {
 	if !bytes.HasPrefix(formats.SkipComments(head), []byte{'{'}) {
 		return false
 	}
-	file, _ := forms.Begin(head)
+	file, _ := ednjson.Begin(head)
 	listed := 0
-	for _, column := range forms.Members(file) {
-		for name, first := range forms.Members(column) {
+	for _, column := range ednjson.Members(file) {
+		for name, first := range ednjson.Members(column) {
 			if (string(name) == "0" || column[0] == '[') && first[0] != '{' {
 				listed++
 			}
 			break
 		}
 	}
-	return listed > 2 && factsIn(forms.EntriesOf(file)).isWhole()
+	return listed > 2 && factsIn(ednjson.EntriesOf(file)).isWhole()
 }
 
 // searchOperations looks for a list of operations, first in the members of objects and then deeper.
@@ -66,11 +66,11 @@ func searchOperations(objects [][]byte, path []string) []string {
 	inner := map[string][][]byte{}
 	var names []string
 	for _, object := range objects {
-		for name, value := range forms.Members(object) {
+		for name, value := range ednjson.Members(object) {
 			elements := [][]byte{value}
 			if value[0] == '[' {
 				elements = nil
-				for _, element := range forms.Members(value) {
+				for _, element := range ednjson.Members(value) {
 					elements = append(elements, element)
 				}
 			}
@@ -92,16 +92,16 @@ func searchOperations(objects [][]byte, path []string) []string {
 }
 
 // looksLikeOperation reports whether an object looks like an operation.
-func looksLikeOperation(object []byte) bool { return isOperation(forms.EntriesOf(object)) }
+func looksLikeOperation(object []byte) bool { return isOperation(ednjson.EntriesOf(object)) }
 
 // isOperation reports whether entries look like an operation.
-func isOperation(entries []forms.Entry) bool {
+func isOperation(entries []ednjson.Entry) bool {
 	record := factsIn(entries)
 	return record.isWhole() || record.phaseField() != nil || record.namesFunction()
 }
 
 // factsIn returns the facts of a record from a file whose format is not yet known.
-func factsIn(entries []forms.Entry) facts { return new(field).factsOf(nil, entries) }
+func factsIn(entries []ednjson.Entry) facts { return new(field).factsOf(nil, entries) }
 
 // namesFunction reports whether a record names a known function.
 func (all facts) namesFunction() bool {

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // normalizer converts keys and values to the form that models expect.
@@ -61,7 +61,7 @@ func (n *normalizer) normalize(c *call) error {
 	}
 	if isNull(c.arg) && role == roleWrite && n.late {
 		// The operation may have written anything, so it gets a unique value that no read returned.
-		c.arg = forms.Quote([]byte("(not known: " + n.out.where(c.line) + ")"))
+		c.arg = ednjson.Quote([]byte("(not known: " + n.out.where(c.line) + ")"))
 		n.out.Unsure = fmt.Sprintf("the value that the %s of %s wrote is not known",
 			c.f, n.out.where(c.line))
 		n.out.doubt(Doubt{Line: c.line, Text: "the value that this operation wrote is not known",

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // Every record that is read either becomes part of an operation or is skipped for a reason that a
@@ -148,12 +148,12 @@ func (r *reader) doubtUnreadMember(name string, value []byte, line int) {
 // holdsOperations reports whether a JSON value has an operation in it, at any depth.
 func holdsOperations(value []byte) bool {
 	if isObject(value) {
-		record := factsIn(forms.EntriesOf(value))
+		record := factsIn(ednjson.EntriesOf(value))
 		if record.namesFunction() && (record.isWhole() || record.phaseField() != nil) {
 			return true
 		}
 	}
-	for _, inner := range forms.Members(value) {
+	for _, inner := range ednjson.Members(value) {
 		if holdsOperations(inner) {
 			return true
 		}

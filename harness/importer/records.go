@@ -4,8 +4,8 @@ import (
 	"errors"
 	"io"
 
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
 )
 
 // readRecords reads operations, or events of operations.
@@ -15,7 +15,7 @@ func (r *reader) readRecords(from formats.Records) error {
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
-		case errors.Is(err, forms.ErrCut):
+		case errors.Is(err, ednjson.ErrCut):
 			r.out.complete = false
 			return nil
 		case err != nil:

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // steps maps functions to the names that models use for the steps of a transaction.
@@ -49,13 +49,13 @@ func stepsAsLists(value []byte) []byte {
 		return value
 	}
 	var all [][]byte
-	for _, object := range forms.Members(value) {
+	for _, object := range ednjson.Members(value) {
 		f := stepName(object)
 		if f == "" {
 			return value
 		}
 		var key, given, answer []byte
-		for name, part := range forms.Members(object) {
+		for name, part := range ednjson.Members(object) {
 			switch p := partOf(string(name)); {
 			case isNull(part):
 			case p == partKey:
@@ -75,7 +75,7 @@ func stepsAsLists(value []byte) []byte {
 		if given == nil || f == "r" && answer != nil {
 			given = answer
 		}
-		all = append(all, fmt.Appendf(nil, "[%s,%s,%s]", forms.Quote([]byte(f)), key, orNull(given)))
+		all = append(all, fmt.Appendf(nil, "[%s,%s,%s]", ednjson.Quote([]byte(f)), key, orNull(given)))
 	}
 	return slices.Concat([]byte{'['}, bytes.Join(all, []byte{','}), []byte{']'})
 }
@@ -87,7 +87,7 @@ var typeName = regexp.MustCompile(`^(?:str(?:ing)?|bool(?:ean)?|u?int\d*|integer
 // stepName returns the function of a step that is an object: the models' name for it, or else its
 // own name. It returns "" if the object is not a step.
 func stepName(object []byte) string {
-	for name, value := range forms.Members(object) {
+	for name, value := range ednjson.Members(object) {
 		if partOf(string(name)) != partFunction || !isScalar(value) {
 			continue
 		}
@@ -116,7 +116,7 @@ func plainSteps(group string, value []byte) []byte {
 			s[0] = bytes.Replace(s[0], []byte(name), []byte(stepOf(name)), 1)
 		}
 		if group != "" && !strings.HasPrefix(textOf(s[1]), group+"/") {
-			s[1] = forms.Quote([]byte(group + "/" + textOf(s[1])))
+			s[1] = ednjson.Quote([]byte(group + "/" + textOf(s[1])))
 		}
 	}
 	out, err := json.Marshal(all)

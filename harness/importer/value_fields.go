@@ -3,7 +3,7 @@ package importer
 import (
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // findValues identifies the fields for written and read values when no recognised field has them.
@@ -111,7 +111,7 @@ func (f *field) valuesOf(c *call) (values []string) {
 		if _, isList := splitList(list); !isList {
 			return []string{plainText(item.value)}
 		}
-		for _, element := range forms.Members(list) {
+		for _, element := range ednjson.Members(list) {
 			values = append(values, plainText(element))
 		}
 		return values

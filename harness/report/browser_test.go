@@ -17,7 +17,7 @@ import (
 	"github.com/go-rod/rod/lib/proto"
 
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/browsertest"
+	"github.com/raftcheck/raftcheck/internal/testkit/browsertest"
 )
 
 // browser has the parts of [TestInABrowser] as methods.

@@ -1,6 +1,6 @@
 package report
 
-import "github.com/raftcheck/raftcheck/internal/night"
+import "github.com/raftcheck/raftcheck/internal/triage/night"
 
 // Control is the result of a positive control: a run in which raftcheck made the system appear to
 // misbehave, to show that the setup would notice.

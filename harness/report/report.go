@@ -15,11 +15,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
-	"github.com/raftcheck/raftcheck/harness/report/internal/site"
-	"github.com/raftcheck/raftcheck/harness/report/internal/suite"
-	"github.com/raftcheck/raftcheck/internal/failure"
-	"github.com/raftcheck/raftcheck/internal/night"
-	"github.com/raftcheck/raftcheck/internal/tested"
+	"github.com/raftcheck/raftcheck/harness/report/internal/suitereport"
+	"github.com/raftcheck/raftcheck/harness/report/internal/webserver"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
+	"github.com/raftcheck/raftcheck/internal/triage/tested"
 )
 
 // Schema is the version of report.json and suite.json.
@@ -84,19 +84,19 @@ type Tested = tested.Tested
 func Build(in Input) *Report { return runreport.Build(in) }
 
 // Suite is the result of a suite of runs. As JSON it is suite.json.
-type Suite = suite.Suite
+type Suite = suitereport.Suite
 
 // SuiteRun is one run of a suite.
-type SuiteRun = suite.SuiteRun
+type SuiteRun = suitereport.SuiteRun
 
 // Scenario is a cell of the table that a search goes through.
-type Scenario = suite.Scenario
+type Scenario = suitereport.Scenario
 
 // KnownIssue summarizes how often a known issue occurred in a suite.
 type KnownIssue = night.KnownIssue
 
 // Failure groups the runs of a system that failed for the same reason.
-type Failure = suite.Failure
+type Failure = suitereport.Failure
 
 // State compares a failure with earlier nights.
 type State = night.State
@@ -125,13 +125,13 @@ const (
 )
 
 // ReadSuite reads suite.json.
-func ReadSuite(r io.Reader) (*Suite, error) { return suite.ReadSuite(r) }
+func ReadSuite(r io.Reader) (*Suite, error) { return suitereport.ReadSuite(r) }
 
 // Merge combines the shards of a suite that ran on several machines, or in parallel.
-func Merge(parts []*Suite) (*Suite, error) { return suite.Merge(parts) }
+func Merge(parts []*Suite) (*Suite, error) { return suitereport.Merge(parts) }
 
 // Site shows all runs of a store in a browser.
-type Site = site.Site
+type Site = webserver.Site
 
 // Outcome is the result of a run of a suite, or of a whole suite.
 type Outcome = failure.Outcome

@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/raftcheck/raftcheck/internal/owned"
+	"github.com/raftcheck/raftcheck/internal/files/owned"
 )
 
 // lock keeps a file in dir open, since an open file cannot be removed on this platform.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/owned"
+	"github.com/raftcheck/raftcheck/internal/files/owned"
 )
 
 // prefix is the beginning of all names.

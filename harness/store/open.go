@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/runsdir"
+	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 )
 
 // Open opens a saved run. The reference is the path of a run directory, of an archive that

@@ -16,7 +16,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/raftcheck/raftcheck/harness/scratch"
-	"github.com/raftcheck/raftcheck/internal/runsdir"
+	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 )
 
 // Pack writes the run as an archive, which [Open] accepts. The same run always gives the same

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/runsdir"
-	"github.com/raftcheck/raftcheck/internal/secret"
+	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
 // Run is the directory of a run, or a single history file. Its methods may be called concurrently,

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/cputime"
+	"github.com/raftcheck/raftcheck/internal/host/cputime"
 )
 
 const (

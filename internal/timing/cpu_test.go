@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/internal/cputime"
+	"github.com/raftcheck/raftcheck/internal/host/cputime"
 )
 
 func TestCPUTimeOfPhases(t *testing.T) {

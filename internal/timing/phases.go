@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/cputime"
+	"github.com/raftcheck/raftcheck/internal/host/cputime"
 )
 
 // File is the file of a run's directory that holds a [Saved].

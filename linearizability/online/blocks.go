@@ -3,7 +3,7 @@ package online
 import (
 	"math"
 
-	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
 // see records that v was found by an operation with these times. follows marks a compare-and-set,

@@ -24,7 +24,7 @@ package online
 import (
 	"math"
 
-	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/linearizability/register"
 )
 

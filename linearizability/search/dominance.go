@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/limit"
+	"github.com/raftcheck/raftcheck/internal/finding/limit"
 )
 
 // antichains holds the states that were visited. Of states that differ only in the indeterminate

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/internal/limit"
+	"github.com/raftcheck/raftcheck/internal/finding/limit"
 )
 
 // TestWeakestExcludingModel checks for each anomaly which model is the weakest to exclude it.

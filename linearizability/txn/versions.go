@@ -3,8 +3,8 @@ package txn
 import (
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/limit"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/finding/limit"
 )
 
 // object is what is known of a key.

@@ -26,7 +26,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher/resident"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )

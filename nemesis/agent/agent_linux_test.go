@@ -20,7 +20,7 @@ import (
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -238,8 +238,8 @@ func TestOrphans(t *testing.T) {
 		t.Fatal(err)
 	}
 	until(t, "process 1 has no child, dead ones included", func() (bool, error) {
-		all, err := proc.List(os.Getpid())
-		return !slices.ContainsFunc(all, func(st proc.Stat) bool { return st.Parent == pid }), err
+		all, err := procfs.List(os.Getpid())
+		return !slices.ContainsFunc(all, func(st procfs.Stat) bool { return st.Parent == pid }), err
 	})
 }
 

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/cputime"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/internal/host/cputime"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 
 // cpuAccount measures the CPU time that a pod uses for a run.
@@ -17,15 +17,15 @@ import (
 // it ends. In a reused container the root is the gate, which stays alive. Elsewhere it is the
 // node's first process, which is read with each usage sample and before it is killed.
 type cpuAccount struct {
-	processes *proc.Table
+	processes *procfs.Table
 	before    cputime.Times // the reading when the run began
 
-	mu    sync.Mutex                 // guards roots
-	roots map[proc.Key]time.Duration // including those that have ended
+	mu    sync.Mutex                   // guards roots
+	roots map[procfs.Key]time.Duration // including those that have ended
 }
 
-func newCPUAccount(processes *proc.Table) *cpuAccount {
-	a := &cpuAccount{processes: processes, roots: map[proc.Key]time.Duration{}}
+func newCPUAccount(processes *procfs.Table) *cpuAccount {
+	a := &cpuAccount{processes: processes, roots: map[procfs.Key]time.Duration{}}
 	a.before, _ = a.read() // each measurement reports the error
 	return a
 }
@@ -35,7 +35,7 @@ func (a *cpuAccount) times(context.Context, json.RawMessage) (any, error) { retu
 
 func (a *cpuAccount) read() (cputime.Times, error) {
 	reaped := cputime.Reaped() // first, so that no orphan counts twice
-	all, err := proc.List(a.processes.Self)
+	all, err := procfs.List(a.processes.Self)
 	if err != nil {
 		return nil, err
 	}
@@ -54,11 +54,11 @@ func (a *cpuAccount) saveRoots() {
 }
 
 // sum returns the time of the processes, of those that they have reaped, and of earlier roots.
-func (a *cpuAccount) sum(all []proc.Stat) (sum time.Duration) {
+func (a *cpuAccount) sum(all []procfs.Stat) (sum time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, st := range all {
-		used := max(st.CPU, proc.ExactCPU([]proc.Stat{st})) + st.Reaped
+		used := max(st.CPU, procfs.ExactCPU([]procfs.Stat{st})) + st.Reaped
 		if st.Parent == 0 {
 			a.roots[st.Key()] = max(a.roots[st.Key()], used)
 		} else {

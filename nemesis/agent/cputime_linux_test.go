@@ -4,26 +4,26 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 func TestCPUAccountCountsEachProcessOnce(t *testing.T) {
 	const unusedPID = 1 << 23 // above the kernel's limit
-	p := func(id, parent int, own, reaped time.Duration) proc.Stat {
-		return proc.Stat{
+	p := func(id, parent int, own, reaped time.Duration) procfs.Stat {
+		return procfs.Stat{
 			Process: wire.Process{PID: unusedPID + id}, Parent: parent, CPU: own, Reaped: reaped}
 	}
-	a := cpuAccount{roots: map[proc.Key]time.Duration{}}
+	a := cpuAccount{roots: map[procfs.Key]time.Duration{}}
 	for _, step := range []struct {
 		name string
-		all  []proc.Stat
+		all  []procfs.Stat
 		want time.Duration
 	}{
-		{"a root has a child", []proc.Stat{p(0, 0, 10, 0), p(1, unusedPID, 5, 0)}, 15},
-		{"it has reaped that child and an unseen one", []proc.Stat{p(0, 0, 10, 8)}, 18},
+		{"a root has a child", []procfs.Stat{p(0, 0, 10, 0), p(1, unusedPID, 5, 0)}, 15},
+		{"it has reaped that child and an unseen one", []procfs.Stat{p(0, 0, 10, 8)}, 18},
 		{"it has ended", nil, 18},
-		{"the node has restarted", []proc.Stat{p(2, 0, 3, 0)}, 21},
+		{"the node has restarted", []procfs.Stat{p(2, 0, 3, 0)}, 21},
 	} {
 		if got := a.sum(step.all); got != step.want {
 			t.Errorf("%s: got %d, want %d", step.name, got, step.want)

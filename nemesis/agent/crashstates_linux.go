@@ -6,10 +6,10 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/crashstate"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/nemesis/agent/crashfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -123,11 +123,11 @@ func (d *disks) awaitIdle(ctx context.Context, limit time.Duration) (any, error)
 			return crashstate.Activity{Gone: true}, err
 		}
 		cpuBefore, callsBefore := a.CPU, calls
-		a.CPU, calls = proc.ExactCPU(living), r.Calls()
+		a.CPU, calls = procfs.ExactCPU(living), r.Calls()
 		a.UsedDisk = int64(calls) > d.callsAtLoad.Load()
 		a.Idle = calls == callsBefore && (a.CPU-cpuBefore).Abs() < idleWindow/idleShare &&
-			!proc.HasBusyThread(living)
-		if a.Idle || !proc.Sleep(ctx, idleWindow) {
+			!procfs.HasBusyThread(living)
+		if a.Idle || !procfs.Sleep(ctx, idleWindow) {
 			return a, nil
 		}
 	}

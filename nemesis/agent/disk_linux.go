@@ -16,12 +16,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/crashstate"
-	"github.com/raftcheck/raftcheck/internal/diskpoint"
-	"github.com/raftcheck/raftcheck/internal/handover"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
+	"github.com/raftcheck/raftcheck/internal/launcher/handover"
 	"github.com/raftcheck/raftcheck/nemesis/agent/crashfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/synccalls"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -60,7 +60,7 @@ func (d *disks) family() op.Family {
 			wire.OpDiskOpen: op.Takes(d.open), wire.OpDiskMount: op.Takes(d.mount),
 			wire.OpDiskSet: op.Takes(d.set), wire.OpDisk: d.look,
 			wire.OpDiskCrash: op.Takes(d.crash), wire.OpDiskDamage: op.Takes(d.damage),
-			wire.OpDiskRestore: d.restore, wire.OpDiskCopy: d.copy, diskpoint.Op: op.Takes(d.trap),
+			wire.OpDiskRestore: d.restore, wire.OpDiskCopy: d.copy, failpoint.Op: op.Takes(d.trap),
 		}}
 }
 
@@ -217,7 +217,7 @@ func (d *disks) set(_ context.Context, args wire.DiskFaults) (any, error) {
 	return result(disk), nil
 }
 
-func (d *disks) trap(_ context.Context, args diskpoint.Trap) (any, error) {
+func (d *disks) trap(_ context.Context, args failpoint.Trap) (any, error) {
 	disk, err := d.opened()
 	if err != nil {
 		return nil, err
@@ -258,10 +258,10 @@ func (d *disks) crash(ctx context.Context, args wire.CrashArgs) (any, error) {
 	syncfs := d.syncfs.Load()
 	if syncfs != nil && syncfs.Count() > 0 {
 		// A process writes its mapped pages when it is killed. They must not pass for those of a call.
-		_, _ = d.processes.send(unix.SIGSTOP, map[proc.Key]wire.Process{}) // the kill reports errors
+		_, _ = d.processes.send(unix.SIGSTOP, map[procfs.Key]wire.Process{}) // the kill reports errors
 		time.Sleep(synccalls.WritebackTime)
 	}
-	killed := map[proc.Key]wire.Process{}
+	killed := map[procfs.Key]wire.Process{}
 	_, err = d.processes.send(unix.SIGKILL, killed)
 	disk.Release() // killed processes can end only when their calls return
 	if err == nil {

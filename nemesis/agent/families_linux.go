@@ -7,22 +7,22 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/coverage"
-	"github.com/raftcheck/raftcheck/internal/cputime"
-	"github.com/raftcheck/raftcheck/internal/footprint"
+	"github.com/raftcheck/raftcheck/internal/host/cputime"
+	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+	"github.com/raftcheck/raftcheck/internal/observe/footprint"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/children"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/clock"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/cover"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/covreader"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // newFamilies returns every family of faults. None changes the system before its first op.
 func newFamilies() []op.Family { return familiesOf(&disks{processes: newProcesses()}) }
 
-func newProcesses() *processes { return &processes{Table: proc.Table{Self: os.Getpid()}} }
+func newProcesses() *processes { return &processes{Table: procfs.Table{Self: os.Getpid()}} }
 
 // familiesOf returns the families for the node with these disks.
 func familiesOf(d *disks) []op.Family {
@@ -32,7 +32,7 @@ func familiesOf(d *disks) []op.Family {
 	measuring := op.Family{
 		Ops: map[string]op.Handler{wire.OpUsage: m.usage, wire.OpObserve: op.Takes(m.observe),
 			footprint.Op: op.Takes(m.footprint), cputime.Op: m.cpu.times}}
-	covering := cover.New(coverage.Dir, p.Living)
+	covering := covreader.New(coverage.Dir, p.Living)
 	twin := &second{processes: p}
 	watcher := children.New(&p.Table, twin.wanted.Load)
 	p.beforeEnd = func() { covering.Sample(); m.cpu.saveRoots(); watcher.Dismiss() }

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/footprint"
+	"github.com/raftcheck/raftcheck/internal/observe/footprint"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/handover"
-	"github.com/raftcheck/raftcheck/internal/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher/resident"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/thread"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/internal/host/thread"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/synccalls"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -79,7 +79,7 @@ func (d *disks) replaceSyncfs(next *synccalls.Counter) {
 
 // atGate waits until the node connects to the gate, calls do, and lets the node continue.
 func (d *disks) atGate(ctx context.Context, do func(pid int) error) error {
-	ctx, cancel := context.WithTimeout(ctx, proc.StartLimit)
+	ctx, cancel := context.WithTimeout(ctx, procfs.StartLimit)
 	defer cancel()
 	if err := d.gate.SetDeadline(time.Time{}); err != nil {
 		return err
@@ -147,7 +147,7 @@ func (d *disks) unmount() error {
 		}
 		return unix.Unmount(at, unix.MNT_DETACH)
 	})
-	if err != nil && !proc.Gone(err) { // or else the mount has disappeared with the gate
+	if err != nil && !procfs.Gone(err) { // or else the mount has disappeared with the gate
 		return fmt.Errorf("unmount %s: %w", at, err)
 	}
 	return nil

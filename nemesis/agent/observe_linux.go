@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -35,7 +35,7 @@ func (m *meter) observe(ctx context.Context, args wire.ObserveArgs) (any, error)
 	defer cancel()
 	for {
 		seen, err := happened()
-		if err != nil || seen || !proc.Sleep(ctx, pause) {
+		if err != nil || seen || !procfs.Sleep(ctx, pause) {
 			return wire.ObserveResult{Seen: seen}, err
 		}
 	}

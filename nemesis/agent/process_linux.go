@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -18,7 +18,7 @@ import (
 // consist of several processes (a launcher and its children), and any process left running would
 // keep talking to its peers.
 type processes struct {
-	proc.Table
+	procfs.Table
 	// beforeEnd is called before the processes get a signal that ends them. It may be nil.
 	beforeEnd func()
 }
@@ -49,7 +49,7 @@ func (p *processes) look() (wire.Node, error) {
 	}
 	n := wire.Node{State: wire.Gone, Processes: toWire(all)}
 	for _, pr := range all {
-		stopped, err := proc.AllThreadsStopped(pr.PID)
+		stopped, err := procfs.AllThreadsStopped(pr.PID)
 		if err != nil {
 			return wire.Node{}, err
 		}
@@ -63,7 +63,7 @@ func (p *processes) look() (wire.Node, error) {
 }
 
 // toWire returns the processes in the form of the protocol.
-func toWire(all []proc.Stat) []wire.Process {
+func toWire(all []procfs.Stat) []wire.Process {
 	var list []wire.Process
 	for _, st := range all {
 		list = append(list, st.Process)
@@ -113,7 +113,7 @@ func (p *processes) terminate(ctx context.Context, patience time.Duration) (wire
 // If the node is gone there is nothing to stop or continue: that is a result, not an error. It then
 // returns the processes that got the signal.
 func (p *processes) until(ctx context.Context, sig unix.Signal, want string) (wire.Node, error) {
-	sent := map[proc.Key]wire.Process{}
+	sent := map[procfs.Key]wire.Process{}
 	var n wire.Node
 	for wait := 20 * time.Microsecond; ; wait = min(2*wait, 5*time.Millisecond) {
 		sending, err := p.send(sig, sent)
@@ -121,7 +121,7 @@ func (p *processes) until(ctx context.Context, sig unix.Signal, want string) (wi
 		if err != nil || n.State == want && !sending {
 			return n, err
 		}
-		if !proc.Sleep(ctx, wait) {
+		if !procfs.Sleep(ctx, wait) {
 			return n, wire.Errorf(wire.Unverified, "%s was sent, but the node is still not %s: %+v",
 				unix.SignalName(sig), want, n.Processes)
 		}
@@ -136,7 +136,7 @@ func (p *processes) until(ctx context.Context, sig unix.Signal, want string) (wi
 // any. It stops a process only after its parent has stopped: a parent that is waiting for a child's
 // exec cannot stop before that, and a stopped child would never exec.
 func (p *processes) send(
-	sig unix.Signal, sent map[proc.Key]wire.Process,
+	sig unix.Signal, sent map[procfs.Key]wire.Process,
 ) (some bool, err error) {
 	if len(sent) == 0 && (sig == unix.SIGKILL || sig == unix.SIGTERM) && p.beforeEnd != nil {
 		p.beforeEnd()
@@ -162,16 +162,16 @@ func (p *processes) send(
 			continue
 		}
 		some = true
-		if each == unix.SIGSTOP && slices.ContainsFunc(alive, func(other proc.Stat) bool {
+		if each == unix.SIGSTOP && slices.ContainsFunc(alive, func(other procfs.Stat) bool {
 			if other.PID != st.Parent {
 				return false
 			}
-			stopped, err := proc.AllThreadsStopped(other.PID)
+			stopped, err := procfs.AllThreadsStopped(other.PID)
 			return err == nil && !stopped
 		}) {
 			continue
 		}
-		if err := unix.Kill(st.PID, each); err != nil && !proc.Gone(err) {
+		if err := unix.Kill(st.PID, each); err != nil && !procfs.Gone(err) {
 			return some, wire.Errorf(wire.Unable, "send %s to process %d (%s): %v",
 				unix.SignalName(sig), st.PID, st.Name, err)
 		}

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 
 // reapOrphans reaps orphaned processes if the agent is process 1, until ctx ends: otherwise a node
@@ -33,7 +33,7 @@ func reapOrphans(ctx context.Context) {
 // child, so that it does not consume events of traced threads.
 func reapZombies() {
 	self := os.Getpid()
-	all, _ := proc.List(self) // the next call may succeed
+	all, _ := procfs.List(self) // the next call may succeed
 	for _, st := range all {
 		if st.Parent == self && st.Dead() {
 			_, _ = unix.Wait4(st.PID, nil, unix.WNOHANG, nil) // it may be gone already

@@ -13,12 +13,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/process"
-	"github.com/raftcheck/raftcheck/internal/resident"
+	"github.com/raftcheck/raftcheck/internal/host/process"
+	"github.com/raftcheck/raftcheck/internal/launcher/resident"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/baseline"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -109,7 +109,7 @@ func (p *reusedPod) adopt(d *disks, args resident.AdoptArgs) (err error) {
 func (p *reusedPod) kill(context.Context, json.RawMessage) (any, error) {
 	p.processes.Mu.Lock()
 	defer p.processes.Mu.Unlock()
-	_, err := p.processes.send(unix.SIGKILL, map[proc.Key]wire.Process{})
+	_, err := p.processes.send(unix.SIGKILL, map[procfs.Key]wire.Process{})
 	return nil, err
 }
 

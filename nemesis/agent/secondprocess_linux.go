@@ -14,10 +14,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/antithesis"
-	"github.com/raftcheck/raftcheck/internal/coverage"
-	"github.com/raftcheck/raftcheck/internal/tail"
-	"github.com/raftcheck/raftcheck/internal/thread"
+	"github.com/raftcheck/raftcheck/internal/host/thread"
+	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
+	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+	"github.com/raftcheck/raftcheck/internal/text/tail"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -28,11 +28,11 @@ type meter struct {
 	// received and sent are the bytes of earlier runs in this network namespace.
 	received, sent uint64
 
-	mu       sync.Mutex         // guards the fields below
-	seen     map[proc.Key]spent // usage at the last call, by process
-	gone     time.Duration      // CPU time of processes that have ended
-	waited   time.Duration      // see [wire.UsageResult]
-	nextWalk time.Time          // when the files may be measured again
+	mu       sync.Mutex           // guards the fields below
+	seen     map[procfs.Key]spent // usage at the last call, by process
+	gone     time.Duration        // CPU time of processes that have ended
+	waited   time.Duration        // see [wire.UsageResult]
+	nextWalk time.Time            // when the files may be measured again
 }
 
 // spent holds the resources that a process has used.
@@ -84,15 +84,15 @@ func (m *meter) usage(_ context.Context, raw json.RawMessage) (any, error) {
 }
 
 // look returns the current usage of each process.
-func (m *meter) look() (map[proc.Key]spent, error) {
+func (m *meter) look() (map[procfs.Key]spent, error) {
 	all, err := m.disks.processes.All()
 	if err != nil {
 		return nil, err
 	}
-	now := map[proc.Key]spent{}
+	now := map[procfs.Key]spent{}
 	for _, st := range all {
 		memory, allocated, err := memoryOf(fmt.Sprintf("/proc/%d/", st.PID))
-		if proc.Gone(err) {
+		if procfs.Gone(err) {
 			continue
 		}
 		if err != nil {
@@ -106,7 +106,7 @@ func (m *meter) look() (map[proc.Key]spent, error) {
 // longestWait returns the longest time that any one thread waited for a CPU between two
 // measurements. The threads' times are not added up: they wait at the same time, while the node
 // makes progress in the threads that run.
-func longestWait(before, now map[proc.Key]spent) (longest time.Duration) {
+func longestWait(before, now map[procfs.Key]spent) (longest time.Duration) {
 	for key, s := range now {
 		for thread, waited := range s.waited {
 			longest = max(longest, waited-before[key].waited[thread])
@@ -121,7 +121,7 @@ func waitedBy(pid int) map[string]time.Duration {
 	threads, _ := os.ReadDir(tasks) // the process may have ended
 	all := make(map[string]time.Duration, len(threads))
 	for _, t := range threads {
-		text, err := proc.ReadFile(tasks + t.Name() + "/schedstat")
+		text, err := procfs.ReadFile(tasks + t.Name() + "/schedstat")
 		if err != nil { // the thread has ended, or the kernel does not count waits
 			continue
 		}
@@ -135,7 +135,7 @@ func waitedBy(pid int) map[string]time.Duration {
 
 // memoryOf returns the bytes that a process uses and has allocated, without mapped files.
 func memoryOf(dir string) (used, allocated uint64, err error) {
-	text, err := proc.ReadFile(dir + "statm")
+	text, err := procfs.ReadFile(dir + "statm")
 	if err != nil {
 		return 0, 0, err
 	}
@@ -146,11 +146,11 @@ func memoryOf(dir string) (used, allocated uint64, err error) {
 }
 
 // countDescriptors returns the number of open file descriptors, or nil if it is not known.
-func countDescriptors(processes []proc.Stat) *uint64 {
+func countDescriptors(processes []procfs.Stat) *uint64 {
 	var sum uint64
 	for _, p := range processes {
 		n, err := descriptorsOf(p.PID)
-		if err != nil && !proc.Gone(err) {
+		if err != nil && !procfs.Gone(err) {
 			return nil
 		}
 		sum += uint64(n)

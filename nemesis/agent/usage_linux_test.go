@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -68,15 +68,15 @@ func TestUsageOutlivesNode(t *testing.T) {
 // TestLongestWait: on a busy machine many threads wait for a short time each; their waits must not
 // be added up.
 func TestLongestWait(t *testing.T) {
-	at := func(waited ...time.Duration) map[proc.Key]spent {
+	at := func(waited ...time.Duration) map[procfs.Key]spent {
 		threads := map[string]time.Duration{}
 		for i, d := range waited {
 			threads[strconv.Itoa(i)] = d * time.Millisecond
 		}
-		return map[proc.Key]spent{{PID: 1}: {waited: threads}, {PID: 2}: {waited: threads}}
+		return map[procfs.Key]spent{{PID: 1}: {waited: threads}, {PID: 2}: {waited: threads}}
 	}
 	for _, c := range []struct {
-		before, now map[proc.Key]spent
+		before, now map[procfs.Key]spent
 		want        time.Duration
 	}{
 		{nil, at(30, 20), 30},

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/raftcheck/raftcheck/internal/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
 // composeCluster is three raftnodes that Compose has started, each with a sidecar as in

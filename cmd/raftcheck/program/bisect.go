@@ -5,12 +5,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/bisection"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/bisect"
 )
 
 func bisectCmd() *cobra.Command {
-	var opts bisection.Options
+	var opts bisect.Options
 	cmd := &cobra.Command{
 		Use:   "bisect RUN|FILE|latest --good REV --build COMMAND",
 		Short: "Find the commit that introduced a failure",
@@ -39,7 +39,7 @@ func bisectCmd() *cobra.Command {
 	return cmd
 }
 
-func runBisect(cmd *cobra.Command, ref string, opts bisection.Options) error {
+func runBisect(cmd *cobra.Command, ref string, opts bisect.Options) error {
 	switch {
 	case opts.Good == "":
 		return exit.Usagef("--good v1.4", "bisect requires a revision without the failure")
@@ -49,7 +49,7 @@ func runBisect(cmd *cobra.Command, ref string, opts bisection.Options) error {
 		return exit.Usagef("raftcheck bisect --help", "-n %d, --jobs %d: want at least 1 run, and 0 or "+
 			"more jobs", opts.Runs, opts.Jobs)
 	}
-	found, err := bisection.Run(cmd.Context(), envOf(cmd), ref, opts)
+	found, err := bisect.Run(cmd.Context(), envOf(cmd), ref, opts)
 	if found.Text != "" {
 		fmt.Fprintf(cmd.OutOrStdout(), "\n%s\n", found.Text)
 	}

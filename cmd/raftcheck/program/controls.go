@@ -12,14 +12,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/controls"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/suite"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/controls"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/suite"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
@@ -91,7 +91,7 @@ func runControls(cmd *cobra.Command, opts *testOptions, budget time.Duration, ar
 		err = exit.Usagef("--budget 15m", "--budget %v: want a positive duration", budget)
 	}
 	out := filepath.Join(opts.cfg.Store, "controls")
-	if err := cmp.Or(err, results.Retract(out, results.ControlsFile, results.JUnitFile)); err != nil {
+	if err := cmp.Or(err, resultfiles.Retract(out, resultfiles.ControlsFile, resultfiles.JUnitFile)); err != nil {
 		return err
 	}
 	ctx, env := cmd.Context(), envOf(cmd)
@@ -109,7 +109,7 @@ func runControls(cmd *cobra.Command, opts *testOptions, budget time.Duration, ar
 	for i := range all {
 		all[i].Accepted = slices.Contains(accepted, all[i].Name)
 	}
-	outcome, notSaved := results.PublishControls(env.Stdout, out, all, opts.json)
+	outcome, notSaved := resultfiles.PublishControls(env.Stdout, out, all, opts.json)
 	if ctx.Err() != nil {
 		return exit.With(exit.Interrupted, nil)
 	}
@@ -137,7 +137,7 @@ func controlSetups(
 	if err != nil {
 		return nil, nil, err
 	}
-	issues, err := known.Read(opts.known, time.Now())
+	issues, err := knownissue.Read(opts.known, time.Now())
 	if err != nil {
 		return nil, nil, exit.Usagef("docs/CI.md shows such a file", "%w", err)
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 )
 
 // TestDoctorShowsTheRequestsOfASystem describes raftnode by a file that puts a secret into each

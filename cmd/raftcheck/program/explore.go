@@ -9,12 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/dirlock"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/suite"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/dirlock"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/suite"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
@@ -81,12 +81,12 @@ func runExplore(cmd *cobra.Command, flags *exploreFlags) error {
 	if _, err := os.Stat(flags.Out); usageErr != nil && err != nil {
 		return usageErr // there are no results to retract
 	}
-	lock, err := results.Lock(flags.Out, dirlock.Exclusive)
+	lock, err := resultfiles.Lock(flags.Out, dirlock.Exclusive)
 	if err != nil {
 		return cmp.Or(usageErr, err)
 	}
 	defer lock.Close()
-	if err := cmp.Or(usageErr, results.RetractSuite(flags.Out)); err != nil {
+	if err := cmp.Or(usageErr, resultfiles.RetractSuite(flags.Out)); err != nil {
 		return err
 	}
 	return suite.Explore(cmd.Context(), envOf(cmd), space, flags.ExploreOptions)

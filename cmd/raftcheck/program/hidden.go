@@ -14,8 +14,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/local"
 	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/handover"
-	"github.com/raftcheck/raftcheck/internal/process"
+	"github.com/raftcheck/raftcheck/internal/host/process"
+	"github.com/raftcheck/raftcheck/internal/launcher/handover"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 

@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/draft"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/suite"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/scaffold"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/suite"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
@@ -59,7 +59,7 @@ func initCmd() *cobra.Command {
 			case wantSettings:
 				return initSettings(cmd)
 			}
-			if err := draft.Write(cmd.Context(), cmd.OutOrStdout(), args[0]); err != nil {
+			if err := scaffold.Write(cmd.Context(), cmd.OutOrStdout(), args[0]); err != nil {
 				return exit.Usagef("raftcheck init --help", "%w", err)
 			}
 			return nil

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 )
 
 // TestJUnitNamesAreUniqueAndStable has a job of a build server make the same runs on two nights.

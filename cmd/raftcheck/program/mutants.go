@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/explore"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hunt"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/mutanthunt"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 )
@@ -32,13 +32,13 @@ func mutantsList() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "List the mutants", Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			_, all, err := hunt.FindMutants(cmd.Context())
+			_, all, err := mutanthunt.FindMutants(cmd.Context())
 			if err != nil {
 				return err
 			}
 			w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 			for _, m := range all {
-				fmt.Fprintf(w, "%s\t%s\n", hunt.Name(m), m.Title)
+				fmt.Fprintf(w, "%s\t%s\n", mutanthunt.Name(m), m.Title)
 			}
 			return w.Flush()
 		},
@@ -53,7 +53,7 @@ func mutantsBuild() *cobra.Command {
 			"its executable. Either can be passed to --image.",
 		Args: wantArgs(1, "raftcheck mutants list", "build requires one mutant"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			image, err := hunt.Build(cmd.Context(), args[0], where)
+			image, err := mutanthunt.Build(cmd.Context(), args[0], where)
 			if err == nil {
 				fmt.Fprintln(cmd.OutOrStdout(), image)
 			}
@@ -87,7 +87,7 @@ func mutantsScore() *cobra.Command {
 			if where != "" {
 				flags = append(flags, "--runtime", where)
 			}
-			return hunt.Score(cmd.Context(), envOf(cmd), names, where,
+			return mutanthunt.Score(cmd.Context(), envOf(cmd), names, where,
 				func(image string) (run.Request, error) { return mutantRequest(cmd, image, flags) })
 		},
 	}
@@ -107,7 +107,7 @@ func mutantRequest(cmd *cobra.Command, image string, args []string) (q run.Reque
 }
 
 func mutantsHunt() *cobra.Command {
-	var opts hunt.Options
+	var opts mutanthunt.Options
 	cmd := &cobra.Command{
 		Use:   "hunt [NAME...]",
 		Short: "Search for each mutant's bug, and print how long it took to find",
@@ -126,7 +126,7 @@ func mutantsHunt() *cobra.Command {
 					"--budget %v, --searches %d, --jobs %d: all must be positive",
 					opts.Budget, opts.Searches, opts.Jobs)
 			}
-			return hunt.Run(cmd.Context(), envOf(cmd), args, opts)
+			return mutanthunt.Run(cmd.Context(), envOf(cmd), args, opts)
 		},
 	}
 	f := cmd.Flags()

@@ -9,10 +9,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/regression"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/reproduce"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/reproduce"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 )
 
 func replayCmd() *cobra.Command {

@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 )
 
 func TestAFullStoreIsAFailureOfRaftcheck(t *testing.T) {
@@ -52,9 +52,9 @@ func TestAFullStoreIsAFailureOfRaftcheck(t *testing.T) {
 			t.Errorf("%q is missing in:\n%s", want, out)
 		}
 	}
-	for name, green := range map[string]string{results.SummaryFile: "night.yaml: valid",
-		results.JUnitFile: `errors="0"`, results.PageFile: "<title>valid",
-		results.SuiteFile: `"verdict": "valid"`} {
+	for name, green := range map[string]string{resultfiles.SummaryFile: "night.yaml: valid",
+		resultfiles.JUnitFile: `errors="0"`, resultfiles.PageFile: "<title>valid",
+		resultfiles.SuiteFile: `"verdict": "valid"`} {
 		if text, _ := os.ReadFile(filepath.Join(store, "suite", name)); strings.Contains(string(text),
 			green) {
 			t.Errorf("%s still has %q", name, green)

@@ -16,8 +16,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
-	"github.com/raftcheck/raftcheck/internal/longtest"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
+	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
 )
 
 func TestMain(m *testing.M) {

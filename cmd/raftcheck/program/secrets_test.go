@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/output"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
 )
@@ -39,7 +39,7 @@ func TestEveryOutputIsFiltered(t *testing.T) {
 	t.Setenv("GITHUB_ACTIONS", "true")
 	t.Setenv("GITHUB_STEP_SUMMARY", job)
 	if err := errors.Join(saved.Write("new.txt", write), output.Write(result, write),
-		results.AppendJobSummary(write)); err != nil {
+		resultfiles.AppendJobSummary(write)); err != nil {
 		t.Fatal(err)
 	}
 	for _, path := range []string{saved.Path("new.txt"), result, job} {

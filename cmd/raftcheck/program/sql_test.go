@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/internal/longtest"
-	"github.com/raftcheck/raftcheck/internal/sqltest"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/sqltest"
 )
 
 // onePostgres describes a PostgreSQL server. It runs in a user namespace, because it refuses to be

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 )
 
 func TestUntrustedTextIsEscaped(t *testing.T) {

@@ -12,15 +12,15 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/known"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/shell"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
 // testOptions are the options of `raftcheck test`.
@@ -167,7 +167,7 @@ func newSeed() uint64 {
 
 // runTest is `raftcheck test` with parsed arguments.
 func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
-	issues, err := known.Read(opts.known, time.Now())
+	issues, err := knownissue.Read(opts.known, time.Now())
 	if err != nil {
 		return exit.Usagef("docs/CI.md describes such a file", "%w", err)
 	}
@@ -187,7 +187,7 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 		return exit.With(exit.Usage, res.Failure)
 	}
 	if res.Outcome() == report.RunFailed {
-		results.RetractLatest(q.Config.Store, res.Dir)
+		resultfiles.RetractLatest(q.Config.Store, res.Dir)
 	}
 	if res.Report != nil {
 		how := report.Options{Brief: !opts.verbose, Timeline: true,

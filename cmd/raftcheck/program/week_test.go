@@ -14,11 +14,11 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/results"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/failure"
-	"github.com/raftcheck/raftcheck/internal/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // morning is one night of a suite, with the expected results.
@@ -93,7 +93,7 @@ func testWeek(t *testing.T, work string, week []morning) {
 		}
 		said := night(t, dir, append([]string{file, "--jobs", "4", "--fake", morning.mistakes, "--seed",
 			fmt.Sprint(i + 1)}, morning.args...))
-		s, err := results.ReadLastSuite(filepath.Join(dir, "store", "suite"))
+		s, err := resultfiles.ReadLastSuite(filepath.Join(dir, "store", "suite"))
 		if err != nil {
 			t.Fatal(err)
 		}

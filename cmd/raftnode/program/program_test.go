@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
 	"github.com/raftcheck/raftcheck/node/kv"
 	"github.com/raftcheck/raftcheck/node/server"
 	"github.com/raftcheck/raftcheck/node/snapshot"

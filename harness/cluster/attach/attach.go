@@ -16,14 +16,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // Runtime implements [cluster.Runtime].
 type Runtime struct{}
 
 // Name implements [cluster.Runtime].
-func (Runtime) Name() string { return attached.Runtime }
+func (Runtime) Name() string { return attachspec.Runtime }
 
 // Check returns an error if a run has ended without healing its faults. The cluster of that run
 // does not matter, since two system files may have different names for the same nodes.
@@ -35,7 +35,7 @@ func (Runtime) Check(ctx context.Context) error {
 
 // Up implements [cluster.Runtime]. It fails while another run tests the cluster.
 func (r Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
-	described := attached.Of(spec.System)
+	described := attachspec.Of(spec.System)
 	if described == nil {
 		return nil, fmt.Errorf("the system %s does not describe a running cluster", spec.System.Name())
 	}
@@ -60,7 +60,7 @@ func (r Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, er
 
 // running implements [cluster.Cluster].
 type running struct {
-	described *attached.Cluster
+	described *attachspec.Cluster
 	journal   *journal
 	hosts     map[sut.NodeID]*host
 	exits     *pod.Exits
@@ -104,9 +104,9 @@ func (c *running) Err() error { return context.Cause(c.failure) }
 // Fail ends the run because a command has succeeded without having its effect.
 func (c *running) Fail(err error) { c.fail(err) }
 
-// Maintain injects or heals a custom fault of the system file. task is an [attached.Action].
+// Maintain injects or heals a custom fault of the system file. task is an [attachspec.Action].
 func (c *running) Maintain(ctx context.Context, id sut.NodeID, task string) error {
-	h, call := c.hosts[id], attached.Call{Action: attached.Action(task)}
+	h, call := c.hosts[id], attachspec.Call{Action: attachspec.Action(task)}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if c.described.Undo[call.Action] != "" {
@@ -123,7 +123,7 @@ func (c *running) Collect(ctx context.Context, _ string) error {
 }
 
 // Down heals the faults that are left, and leaves the nodes running. If that fails, the error is an
-// [attached.UnhealedError].
+// [attachspec.UnhealedError].
 func (c *running) Down(context.Context) (err error) {
 	c.down.Do(func() {
 		c.fail(errors.New("the run has ended")) // no fault is injected from now on

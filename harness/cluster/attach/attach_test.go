@@ -15,19 +15,19 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // scripted is a system whose commands add their arguments to the file "calls", and then run the
 // script that is named after their action, if it exists.
 type scripted struct {
 	sut.System
-	*attached.Cluster
+	*attachspec.Cluster
 }
 
-func (scripted) Name() string                  { return "scripted" }
-func (s scripted) Attached() *attached.Cluster { return s.Cluster }
+func (scripted) Name() string                    { return "scripted" }
+func (s scripted) Attached() *attachspec.Cluster { return s.Cluster }
 
 func newScripted(t *testing.T) scripted {
 	t.Helper()
@@ -36,14 +36,14 @@ func newScripted(t *testing.T) scripted {
 }
 
 func scriptedIn(dir string) scripted {
-	c := &attached.Cluster{Dir: dir, Timeout: time.Minute,
-		Commands: map[attached.Action]func(attached.Call) ([]string, error){},
-		Undo: map[attached.Action]attached.Action{
-			attached.Kill: attached.Start, attached.Pause: attached.Resume,
-			attached.CutLink: attached.RestoreLink, attached.ShiftClock: attached.RestoreClock,
+	c := &attachspec.Cluster{Dir: dir, Timeout: time.Minute,
+		Commands: map[attachspec.Action]func(attachspec.Call) ([]string, error){},
+		Undo: map[attachspec.Action]attachspec.Action{
+			attachspec.Kill: attachspec.Start, attachspec.Pause: attachspec.Resume,
+			attachspec.CutLink: attachspec.RestoreLink, attachspec.ShiftClock: attachspec.RestoreClock,
 		}}
 	for _, id := range []sut.NodeID{"n1", "n2", "n3"} {
-		c.Nodes = append(c.Nodes, attached.Node{ID: id, Endpoint: string(id) + ".invalid:1"})
+		c.Nodes = append(c.Nodes, attachspec.Node{ID: id, Endpoint: string(id) + ".invalid:1"})
 	}
 	for inject, undo := range c.Undo {
 		c.Commands[inject], c.Commands[undo] = scriptCommand, scriptCommand
@@ -51,7 +51,7 @@ func scriptedIn(dir string) scripted {
 	return scripted{Cluster: c}
 }
 
-func scriptCommand(call attached.Call) ([]string, error) {
+func scriptCommand(call attachspec.Call) ([]string, error) {
 	argument := string(call.Peer)
 	if call.Offset != 0 {
 		argument = call.Offset.String()
@@ -150,7 +150,7 @@ func TestFailedCommandEndsTheRunAndIsUndone(t *testing.T) {
 
 func TestMissingProgramLeavesNothingToHeal(t *testing.T) {
 	s := newScripted(t)
-	s.Commands[attached.Kill] = func(attached.Call) ([]string, error) { return []string{"./no"}, nil }
+	s.Commands[attachspec.Kill] = func(attachspec.Call) ([]string, error) { return []string{"./no"}, nil }
 	c := s.up(t)
 	wantError(t, c.Host("n1").Signal(t.Context(), cluster.Kill), "could not start")
 	must(t, c.Down(t.Context()))
@@ -159,7 +159,7 @@ func TestMissingProgramLeavesNothingToHeal(t *testing.T) {
 
 func TestCommandThatTimesOutIsUndoneAgainByCleanup(t *testing.T) {
 	s, ctx := newScripted(t), t.Context()
-	s.Commands[attached.Kill] = func(attached.Call) ([]string, error) {
+	s.Commands[attachspec.Kill] = func(attachspec.Call) ([]string, error) {
 		return []string{"sleep", "60"}, nil
 	}
 	c := s.up(t)

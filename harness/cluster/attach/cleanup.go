@@ -9,8 +9,8 @@ import (
 
 	ps "github.com/shirou/gopsutil/v4/process"
 
-	"github.com/raftcheck/raftcheck/internal/detach"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/host/detach"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
 // leftByEarlierRun is the reason why a run refuses to start.

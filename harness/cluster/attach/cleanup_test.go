@@ -13,7 +13,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // leaveFault makes a run that cannot start n1 again, and then repairs that command. It returns the
@@ -23,7 +23,7 @@ func leaveFault(t *testing.T, s scripted) string {
 	s.write(t, "start", "exit 1")
 	c, ctx := s.up(t), t.Context()
 	must(t, c.Host("n1").Cut(ctx, []sut.NodeID{"n2"}), c.Host("n1").Signal(ctx, cluster.Kill))
-	e, ok := errors.AsType[*attached.UnhealedError](c.Down(ctx))
+	e, ok := errors.AsType[*attachspec.UnhealedError](c.Down(ctx))
 	if !ok || len(e.Commands) != 1 || !strings.Contains(e.Commands[0], "start n1") {
 		t.Fatalf("got %v, want only the command that starts n1", e)
 	}

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/detach"
-	"github.com/raftcheck/raftcheck/internal/shell"
+	"github.com/raftcheck/raftcheck/internal/host/detach"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
 // process is a command that may be running.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // host implements [cluster.Host] and [cluster.ClockSkewer] with commands. It cannot see its node:
@@ -29,14 +29,14 @@ func (h *host) Cut(ctx context.Context, from []sut.NodeID) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, peer := range from {
-		if err := h.inject(ctx, attached.Call{Action: attached.CutLink, Peer: peer}); err != nil {
+		if err := h.inject(ctx, attachspec.Call{Action: attachspec.CutLink, Peer: peer}); err != nil {
 			return err
 		}
 	}
 	var errs []error
 	for _, peer := range h.cluster.described.Nodes {
 		if !slices.Contains(from, peer.ID) {
-			errs = append(errs, h.heal(attached.RestoreLink, peer.ID))
+			errs = append(errs, h.heal(attachspec.RestoreLink, peer.ID))
 		}
 	}
 	return errors.Join(errs...)
@@ -53,17 +53,17 @@ func (h *host) Signal(ctx context.Context, sig cluster.Signal) error {
 		return nil
 	}
 	if sig == cluster.Stop {
-		return h.inject(ctx, attached.Call{Action: attached.Pause})
+		return h.inject(ctx, attachspec.Call{Action: attachspec.Pause})
 	}
 	// A paused node is resumed before it is killed, since the command may fail afterwards.
-	if err := h.heal(attached.Resume, ""); err != nil || sig == cluster.Cont {
+	if err := h.heal(attachspec.Resume, ""); err != nil || sig == cluster.Cont {
 		return err
 	}
-	action, isKill := attached.Stop, sig == cluster.Kill
+	action, isKill := attachspec.Stop, sig == cluster.Kill
 	if isKill {
-		action = attached.Kill
+		action = attachspec.Kill
 	}
-	if err := h.inject(ctx, attached.Call{Action: action}); err != nil {
+	if err := h.inject(ctx, attachspec.Call{Action: action}); err != nil {
 		return err
 	}
 	h.cluster.ReportExit(cluster.Exit{Node: h.id, At: time.Now(), Code: -1, Asked: true,
@@ -80,7 +80,7 @@ func (h *host) State(context.Context) (cluster.State, error) {
 func (h *host) Start(context.Context) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.heal(attached.Start, "")
+	return h.heal(attachspec.Start, "")
 }
 
 func (h *host) SkewClocks(ctx context.Context, wall, monotonic *cluster.Skew) error {
@@ -90,12 +90,12 @@ func (h *host) SkewClocks(ctx context.Context, wall, monotonic *cluster.Skew) er
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if wall == nil || wall.Offset != h.offset {
-		if err := h.heal(attached.RestoreClock, ""); err != nil || wall == nil {
+		if err := h.heal(attachspec.RestoreClock, ""); err != nil || wall == nil {
 			return err
 		}
 	}
 	h.offset = wall.Offset
-	return h.inject(ctx, attached.Call{Action: attached.ShiftClock, Offset: wall.Offset})
+	return h.inject(ctx, attachspec.Call{Action: attachspec.ShiftClock, Offset: wall.Offset})
 }
 
 func (*host) ReadClocks(context.Context) (wall, monotonic time.Duration, err error) {
@@ -104,16 +104,16 @@ func (*host) ReadClocks(context.Context) (wall, monotonic time.Duration, err err
 
 func (h *host) state() cluster.State {
 	switch j := h.cluster.journal; {
-	case j.find(undoKey{attached.Start, h.id, ""}) != nil:
+	case j.find(undoKey{attachspec.Start, h.id, ""}) != nil:
 		return cluster.Gone
-	case j.find(undoKey{attached.Resume, h.id, ""}) != nil:
+	case j.find(undoKey{attachspec.Resume, h.id, ""}) != nil:
 		return cluster.Stopped
 	}
 	return cluster.Running
 }
 
 // inject injects a fault into the node, unless the fault is active. The caller holds mu.
-func (h *host) inject(ctx context.Context, call attached.Call) error {
+func (h *host) inject(ctx context.Context, call attachspec.Call) error {
 	c := h.cluster
 	if !c.described.Can(call.Action) {
 		return cluster.Unable{Err: fmt.Errorf("the system file has no command %s", call.Action.Key())}
@@ -138,7 +138,7 @@ func (h *host) inject(ctx context.Context, call attached.Call) error {
 
 // heal runs an action that heals a fault of the node, if the fault may be active. The caller holds
 // mu.
-func (h *host) heal(action attached.Action, peer sut.NodeID) error {
+func (h *host) heal(action attachspec.Action, peer sut.NodeID) error {
 	if u := h.cluster.journal.find(undoKey{action, h.id, peer}); u != nil {
 		return h.failOn(action, h.cluster.journal.heal(*u))
 	}
@@ -146,7 +146,7 @@ func (h *host) heal(action attached.Action, peer sut.NodeID) error {
 }
 
 // failOn ends the run if the command of an action has failed.
-func (h *host) failOn(action attached.Action, err error) error {
+func (h *host) failOn(action attachspec.Action, err error) error {
 	if err != nil {
 		err = fmt.Errorf("%s of %s: %w", action, h.id, err)
 		h.cluster.fail(err)

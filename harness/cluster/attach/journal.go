@@ -10,8 +10,8 @@ import (
 	"github.com/gofrs/flock"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // journal lists what a run must undo in a cluster. Its file exists only while there is something to
@@ -22,7 +22,7 @@ type journal struct {
 
 	Version int    `json:"version"`
 	System  string `json:"system"`
-	// OwnData is [attached.Cluster.OwnData].
+	// OwnData is [attachspec.Cluster.OwnData].
 	OwnData string `json:"own_data"`
 	// Dir is the working directory of the commands, and Timeout is their time limit.
 	Dir     string        `json:"dir"`
@@ -43,9 +43,9 @@ type undo struct {
 
 // undoKey identifies an [undo] in its journal.
 type undoKey struct {
-	Action attached.Action `json:"action"`
-	Node   sut.NodeID      `json:"node"`
-	Peer   sut.NodeID      `json:"peer,omitempty"`
+	Action attachspec.Action `json:"action"`
+	Node   sut.NodeID        `json:"node"`
+	Peer   sut.NodeID        `json:"peer,omitempty"`
 }
 
 // find returns the undo with a key, or nil.
@@ -132,12 +132,12 @@ func (j *journal) healAll(healed func(undo)) error {
 	return failed
 }
 
-// unhealed returns an [attached.UnhealedError] with the undos, or nil if there is none.
+// unhealed returns an [attachspec.UnhealedError] with the undos, or nil if there is none.
 func (j *journal) unhealed(reason string) error {
 	if len(j.Undos) == 0 {
 		return nil
 	}
-	e := &attached.UnhealedError{System: j.System, Dir: j.Dir, Journal: j.path, Reason: reason,
+	e := &attachspec.UnhealedError{System: j.System, Dir: j.Dir, Journal: j.path, Reason: reason,
 		OwnData: j.OwnData}
 	for _, u := range slices.Backward(j.Undos) {
 		e.Commands = collect.AppendUnique(e.Commands, quote(u.Command))

@@ -16,8 +16,8 @@ import (
 	"github.com/gofrs/flock"
 	"github.com/moby/sys/atomicwriter"
 
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 const (
@@ -39,7 +39,7 @@ func journalDir() (string, error) {
 }
 
 // beginJournal returns an empty journal for a run on a cluster.
-func beginJournal(ctx context.Context, system string, c *attached.Cluster) (*journal, error) {
+func beginJournal(ctx context.Context, system string, c *attachspec.Cluster) (*journal, error) {
 	dir, err := journalDir()
 	if err == nil {
 		err = os.MkdirAll(dir, 0o700)

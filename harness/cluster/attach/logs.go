@@ -12,9 +12,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/tail"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
 const (
@@ -51,8 +51,8 @@ type logStream struct {
 // lines. The stream must be closed, even after an error.
 func (h *host) streamLog(ctx context.Context, spec cluster.Spec) error {
 	c := h.cluster
-	command, err := c.described.Commands[attached.Log](
-		attached.Call{Action: attached.Log, Node: h.id, Since: time.Now()})
+	command, err := c.described.Commands[attachspec.Log](
+		attachspec.Call{Action: attachspec.Log, Node: h.id, Since: time.Now()})
 	if err != nil {
 		return err
 	}
@@ -146,7 +146,7 @@ func (s *logStream) close() error {
 
 // forLogs calls do concurrently for each node that has a log command.
 func (c *running) forLogs(do func(*host) error) error {
-	if !c.described.Can(attached.Log) {
+	if !c.described.Can(attachspec.Log) {
 		return nil
 	}
 	errs := make([]error, len(c.described.Nodes))

@@ -11,7 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 func TestLogHasOnlyTheLinesOfTheRun(t *testing.T) {
@@ -32,7 +32,7 @@ func TestLogHasOnlyTheLinesOfTheRun(t *testing.T) {
 
 func TestLogCommandIsRestartedAndMustWorkAtTheEnd(t *testing.T) {
 	s := newScripted(t)
-	s.Commands[attached.Log] = scriptCommand
+	s.Commands[attachspec.Log] = scriptCommand
 	c := s.up(t)
 	s.write(t, "log", "echo line of $1")
 	s.await(t, "n2.log", "line of n2")

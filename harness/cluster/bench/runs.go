@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/cpucost"
+	"github.com/raftcheck/raftcheck/internal/testkit/cpucost"
 )
 
 // subject is raftcheck with one runtime. Its runs are stored below dir.

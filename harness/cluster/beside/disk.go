@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/diskpoint"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -93,11 +93,11 @@ func (h *Host) BreakDisk(
 
 // TrapDisk sets or removes a trap, and returns what it has caught. It serves raftcheck's own
 // faults.
-func (h *Host) TrapDisk(ctx context.Context, t diskpoint.Trap) (hit diskpoint.Hit, err error) {
-	if t.Action == diskpoint.Fail || t.Action == diskpoint.Hang {
+func (h *Host) TrapDisk(ctx context.Context, t failpoint.Trap) (hit failpoint.Hit, err error) {
+	if t.Action == failpoint.Fail || t.Action == failpoint.Hang {
 		h.disk.setTrap(t.ID, true, false)
 	}
-	err = h.Agent.Call(ctx, diskpoint.Op, t, &hit)
+	err = h.Agent.Call(ctx, failpoint.Op, t, &hit)
 	if err == nil && t.Action == "" {
 		h.disk.setTrap(t.ID, false, hit.Point != "")
 	}

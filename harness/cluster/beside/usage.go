@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/footprint"
+	"github.com/raftcheck/raftcheck/internal/observe/footprint"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/childcrash"
+	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
 )
 
 // testChildCrash checks that a crash that nothing logs is reported for its node, also after a

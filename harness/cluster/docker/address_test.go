@@ -14,8 +14,8 @@ import (
 	endpoint "github.com/docker/cli/cli/context/docker"
 	"github.com/docker/cli/cli/context/store"
 
-	"github.com/raftcheck/raftcheck/internal/longtest"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
 )
 
 // dockerDir creates a settings directory for the docker command, with a context "far".

@@ -16,8 +16,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
-	"github.com/raftcheck/raftcheck/internal/longtest"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 

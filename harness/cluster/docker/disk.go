@@ -11,9 +11,9 @@ import (
 	"github.com/docker/docker/api/types/volume"
 	"github.com/moby/moby/api/types/container"
 
-	"github.com/raftcheck/raftcheck/internal/deploy"
-	"github.com/raftcheck/raftcheck/internal/handover"
-	"github.com/raftcheck/raftcheck/internal/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher/resident"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 

@@ -15,8 +15,8 @@ import (
 	"github.com/docker/docker/pkg/jsonmessage"
 	goarchive "github.com/moby/go-archive"
 
-	"github.com/raftcheck/raftcheck/internal/deploy"
-	"github.com/raftcheck/raftcheck/internal/deploy/tree"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
+	"github.com/raftcheck/raftcheck/internal/system/deploy/filetree"
 )
 
 // BuildDockerfile builds an image from a Dockerfile. The context is its directory without the files
@@ -46,7 +46,7 @@ func (e *Engine) BuildContext(ctx context.Context, b deploy.Build) (string, erro
 	if _, err := os.Stat(path); err != nil {
 		return "", &Error{Problem: "read the Dockerfile", Err: err, Advice: "correct its path"}
 	}
-	ignored, err := tree.Excluded(dir, file)
+	ignored, err := filetree.Excluded(dir, file)
 	if err != nil {
 		return "", fmt.Errorf("build from %s: %w", path, err)
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/internal/deploy"
-	"github.com/raftcheck/raftcheck/internal/longtest"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
+	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
 )
 
 func TestBuildDockerfile(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
 // A guardian, which messages and the manual call the reaper, removes everything that a run has

@@ -16,7 +16,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
-	"github.com/raftcheck/raftcheck/internal/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
 )
 
 // TestImageIsMadeOnce checks that the name of an image depends on its content, and that the same

@@ -7,7 +7,7 @@ import (
 	"net"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
-	"github.com/raftcheck/raftcheck/internal/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher/resident"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 

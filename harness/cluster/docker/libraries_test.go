@@ -12,7 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
-	"github.com/raftcheck/raftcheck/internal/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
 )
 
 // TestDynamicProgramInImage builds images of this machine's shell, from scratch and from other

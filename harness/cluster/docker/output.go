@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/internal/tail"
+	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
 // output copies the output of a node's container to its log, across restarts: a [follower] from the

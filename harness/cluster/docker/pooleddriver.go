@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/internal/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher/resident"
 )
 
 // Driver implements [cluster.DriverHost].

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher/resident"
 )
 
 // reset removes everything of the run from the site.

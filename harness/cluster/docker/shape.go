@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
 // shapeOf returns what must be equal for two runs to share a site: the images, and what a Compose

@@ -18,7 +18,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/scratch"
-	"github.com/raftcheck/raftcheck/internal/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher/handover"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/cgroup"
+	"github.com/raftcheck/raftcheck/internal/host/cgroup"
 )
 
 // group is the control group of one node: a directory for each controller (version 1), or one

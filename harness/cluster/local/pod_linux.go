@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/coverage"
+	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 )
 
 // Pod prepares the current namespaces for a node, as described by the argument from the fabric: it

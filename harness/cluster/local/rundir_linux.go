@@ -18,7 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/owned"
+	"github.com/raftcheck/raftcheck/internal/files/owned"
 )
 
 // runDir is the directory of a run. It also records everything that does not disappear with the

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/process"
-	"github.com/raftcheck/raftcheck/internal/thread"
+	"github.com/raftcheck/raftcheck/internal/host/process"
+	"github.com/raftcheck/raftcheck/internal/host/thread"
 )
 
 // podNamespaces are the namespaces that each pod has.

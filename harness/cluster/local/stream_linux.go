@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/raftcheck/raftcheck/internal/tail"
+	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
 // streams holds our ends of the three standard streams of a process.

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"regexp"
 
-	"github.com/raftcheck/raftcheck/internal/antithesis"
-	"github.com/raftcheck/raftcheck/internal/childcrash"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/tail"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
+	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
+	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
 // Panic begins the first line of a panic of Go. The message follows.

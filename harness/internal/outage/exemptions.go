@@ -8,9 +8,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/internal/service"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/collect"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/internal/topology"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // exemptions is the table of all reasons not to blame a store for a gap. Each row takes time out of

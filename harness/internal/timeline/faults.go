@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/faultrecord"
-	"github.com/raftcheck/raftcheck/internal/topology"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultrecord"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // FaultRecord is the value of an operation of the nemesis.

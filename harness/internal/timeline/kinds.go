@@ -1,6 +1,6 @@
 package timeline
 
-import "github.com/raftcheck/raftcheck/internal/topology"
+import "github.com/raftcheck/raftcheck/internal/system/topology"
 
 // Topology returns the shape of the cluster while it consists of these nodes, of any kind.
 func (t *Timeline) Topology(nodes []string) *topology.Topology[string] {

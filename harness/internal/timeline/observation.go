@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/childcrash"
+	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
 )
 
 // Watch is the function that listens for changes. It lasts as long as the client likes, and may

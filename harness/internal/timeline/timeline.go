@@ -10,7 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
-	"github.com/raftcheck/raftcheck/internal/topology"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // State is the state of a node. If several states hold at once, the last state in this list takes

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // attachSpec describes a cluster that is already running.
@@ -54,13 +54,13 @@ type (
 )
 
 // commandData returns the template data of a call on the node of at.
-func commandData(call attached.Call, at place, peer node) any {
+func commandData(call attachspec.Call, at place, peer node) any {
 	switch call.Action {
-	case attached.CutLink, attached.RestoreLink:
+	case attachspec.CutLink, attachspec.RestoreLink:
 		return linkData{at, peer}
-	case attached.ShiftClock, attached.RestoreClock:
+	case attachspec.ShiftClock, attachspec.RestoreClock:
 		return clockData{at, fmt.Sprintf("%+.3f", call.Offset.Seconds())}
-	case attached.Log:
+	case attachspec.Log:
 		return logData{at, call.Since.UTC().Format(time.RFC3339Nano)}
 	}
 	return at
@@ -68,40 +68,40 @@ func commandData(call attached.Call, at place, peer node) any {
 
 // attachCommands returns the commands that the file gives, including those of its custom faults,
 // and the action that heals each of these faults.
-func (s *spec) attachCommands() (map[attached.Action][]text, map[attached.Action]attached.Action) {
+func (s *spec) attachCommands() (map[attachspec.Action][]text, map[attachspec.Action]attachspec.Action) {
 	a := s.Attach
-	commands := map[attached.Action][]text{
-		attached.Kill: a.Kill, attached.Stop: a.Stop, attached.Start: a.Start,
-		attached.Pause: a.Pause, attached.Resume: a.Resume,
-		attached.CutLink: a.CutLink, attached.RestoreLink: a.RestoreLink,
-		attached.ShiftClock: a.ShiftClock, attached.RestoreClock: a.RestoreClock, attached.Log: a.Log,
+	commands := map[attachspec.Action][]text{
+		attachspec.Kill: a.Kill, attachspec.Stop: a.Stop, attachspec.Start: a.Start,
+		attachspec.Pause: a.Pause, attachspec.Resume: a.Resume,
+		attachspec.CutLink: a.CutLink, attachspec.RestoreLink: a.RestoreLink,
+		attachspec.ShiftClock: a.ShiftClock, attachspec.RestoreClock: a.RestoreClock, attachspec.Log: a.Log,
 	}
-	undo := attached.BuiltInUndo()
+	undo := attachspec.BuiltInUndo()
 	for name, f := range s.Faults {
 		if f != nil && f.Inject != nil && f.Undo != nil {
-			inject, heal := attached.Action(taskOf(name, "inject")), attached.Action(taskOf(name, "undo"))
+			inject, heal := attachspec.Action(taskOf(name, "inject")), attachspec.Action(taskOf(name, "undo"))
 			commands[inject], commands[heal], undo[inject] = f.Inject.Command, f.Undo.Command, heal
 		}
 	}
-	maps.DeleteFunc(commands, func(_ attached.Action, command []text) bool { return command == nil })
-	maps.DeleteFunc(undo, func(inject, _ attached.Action) bool { return commands[inject] == nil })
+	maps.DeleteFunc(commands, func(_ attachspec.Action, command []text) bool { return command == nil })
+	maps.DeleteFunc(undo, func(inject, _ attachspec.Action) bool { return commands[inject] == nil })
 	return commands, undo
 }
 
 // Attached returns the running cluster that the file describes, or nil. It is for raftcheck's
 // runtimes, which must not change it.
-func (s *System) Attached() *attached.Cluster { return s.running }
+func (s *System) Attached() *attachspec.Cluster { return s.running }
 
 // describeRunning returns the cluster of a file with the key attach.
-func (s *System) describeRunning() *attached.Cluster {
+func (s *System) describeRunning() *attachspec.Cluster {
 	a := s.spec.Attach
 	commands, undo := s.spec.attachCommands()
-	c := &attached.Cluster{Undo: undo, Dir: s.dir, Timeout: cmp.Or(a.Timeout, defaultCommandTimeout),
+	c := &attachspec.Cluster{Undo: undo, Dir: s.dir, Timeout: cmp.Or(a.Timeout, defaultCommandTimeout),
 		Prefix: s.prefix, OwnData: s.ownData(), RemoveData: s.removeData, ForRun: s.forRun,
-		Commands: map[attached.Action]func(attached.Call) ([]string, error){}}
+		Commands: map[attachspec.Action]func(attachspec.Call) ([]string, error){}}
 	all := s.exampleNodes(0)
 	for i, n := range s.nodesOf(all, all) {
-		described := attached.Node{ID: all[i].ID, Name: n.Name, Endpoint: a.allEndpoints()[i],
+		described := attachspec.Node{ID: all[i].ID, Name: n.Name, Endpoint: a.allEndpoints()[i],
 			OnlyPort: s.spec.checksOnlyPort(s.spec.kindOf(n))}
 		if described.ID == a.balancer() {
 			c.Balancer = described
@@ -111,7 +111,7 @@ func (s *System) describeRunning() *attached.Cluster {
 		}
 	}
 	for action, command := range commands {
-		c.Commands[action] = func(call attached.Call) ([]string, error) {
+		c.Commands[action] = func(call attachspec.Call) ([]string, error) {
 			at, peer := s.commandPlace(sut.Node{ID: call.Node}), s.nodeOf(sut.Node{ID: call.Peer}, all)
 			argv, err := fillAll(command, commandData(call, at, peer))
 			if err == nil && len(argv) == 0 {

@@ -5,8 +5,8 @@ import (
 	"os/exec"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/detach"
+	"github.com/raftcheck/raftcheck/internal/host/detach"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // newCommand returns a client program or a command of a custom fault, which is killed when ctx
@@ -25,7 +25,7 @@ func (s *System) newCommand(ctx context.Context, argv []string) *exec.Cmd {
 // executable returns the first word of a command as this process can look it up.
 func (s *System) executable(name string) string {
 	if s.spec.Attach != nil {
-		return attached.Executable(s.dir, name)
+		return attachspec.Executable(s.dir, name)
 	}
 	return name
 }

@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // validateAttach checks the key attach. [System.checkAttachCommands] checks what the templates of
@@ -100,7 +100,7 @@ func (s *spec) validateAttachCommands(wrong *mistakes) {
 	commands, undo := s.attachCommands()
 	keys, _ := s.Attach.From.Map() // it has been decoded
 	for _, from := range keys {
-		action := attached.Action(from.Key)
+		action := attachspec.Action(from.Key)
 		if commands[action] == nil {
 			continue
 		}
@@ -109,9 +109,9 @@ func (s *spec) validateAttachCommands(wrong *mistakes) {
 		wrong.add(len(commands[action]) == 0, from, "%w", errNoCommand)
 		wrong.add(injects && commands[heal] == nil, from, "add the command %q, which heals this fault",
 			heal)
-		wrong.add(!injects && !heals && action != attached.Log, from,
+		wrong.add(!injects && !heals && action != attachspec.Log, from,
 			"add the command that injects the fault which this command heals, or remove this key")
-		s.validateTemplates(wrong, commandData(attached.Call{Action: action}, place{}, node{}),
+		s.validateTemplates(wrong, commandData(attachspec.Call{Action: action}, place{}, node{}),
 			commands[action]...)
 	}
 	for _, a := range s.actions() {
@@ -159,9 +159,9 @@ func (s *System) mayShowSecret(t text) bool {
 // checkCalls checks the commands of an action on each node or link. If distinct is set, they must
 // differ: otherwise a fault or its heal would hit another node than the history says.
 func checkCalls(
-	c *attached.Cluster, action attached.Action, from document.Value, distinct bool,
+	c *attachspec.Cluster, action attachspec.Action, from document.Value, distinct bool,
 ) error {
-	isLink := action == attached.CutLink || action == attached.RestoreLink
+	isLink := action == attachspec.CutLink || action == attachspec.RestoreLink
 	targets := map[string]string{} // by command
 	for _, n := range c.Nodes {
 		for _, peer := range c.Nodes {
@@ -173,7 +173,7 @@ func checkCalls(
 				target = fmt.Sprintf("the link from %s to %s", peer.ID, n.ID)
 				names += " and {{.Peer.Name}}"
 			}
-			argv, err := c.Commands[action](attached.Call{Action: action, Node: n.ID, Peer: peer.ID})
+			argv, err := c.Commands[action](attachspec.Call{Action: action, Node: n.ID, Peer: peer.ID})
 			command := fmt.Sprintf("%q", argv)
 			switch {
 			case err != nil:

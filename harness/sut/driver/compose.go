@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/deploy"
-	"github.com/raftcheck/raftcheck/internal/deploy/compose"
-	"github.com/raftcheck/raftcheck/internal/deploy/infer"
-	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
+	"github.com/raftcheck/raftcheck/internal/system/deploy/compose"
+	"github.com/raftcheck/raftcheck/internal/system/deploy/infer"
 )
 
 // composeSpec names a Compose file and the services in it that form the cluster.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	syntax "text/template/parse"
 
-	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/files/document"
 )
 
 // predicate is the template of a condition. As in the action "if" of Go's templates, false, 0, and

@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/files/document"
 )
 
 // kindKeys holds the keys of a file for clusters whose nodes are not all alike.

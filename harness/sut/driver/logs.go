@@ -6,7 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/logevent"
+	"github.com/raftcheck/raftcheck/internal/observe/logevent"
 )
 
 // logSpec says what the lines of the nodes' logs mean.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
 // joinSpec says how the command of a node that joins differs from the command of a founder.

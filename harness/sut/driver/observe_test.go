@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/raftcheck/raftcheck/internal/exchange"
+	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
 func TestObserverSeesEachExchange(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/files/document"
 )
 
 // optionSpec holds the options of a file, and the limit that depends on them.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
 func TestIsDrained(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
-	"github.com/raftcheck/raftcheck/internal/sqltest"
+	"github.com/raftcheck/raftcheck/internal/testkit/sqltest"
 )
 
 // sharedFile describes a [sharedStore]. Its argument is the list of endpoints.

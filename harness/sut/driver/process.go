@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/tail"
+	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
 // process is a running client program.

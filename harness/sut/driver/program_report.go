@@ -6,7 +6,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/exchange"
+	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
 // report passes a request to the program and its reply to the observer of ctx.

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
 // TestMain also runs the test binary as the client program.

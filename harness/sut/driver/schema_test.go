@@ -22,7 +22,7 @@ func TestSchemaHasAllOperations(t *testing.T) {
 	expect := func(parent object, key string, operations []operation) {
 		got := slices.Sorted(maps.Keys(parent.Properties[key].Properties))
 		if want := slices.Sorted(slices.Values(operationNames(operations))); !slices.Equal(got, want) {
-			t.Errorf("%s: got %v, want %v; edit cmd/raftcheck/internal/schema/descriptions.yaml",
+			t.Errorf("%s: got %v, want %v; edit cmd/raftcheck/internal/command/schema/descriptions.yaml",
 				key, got, want)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/exchange"
+	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
 // maxRedirects is the number of redirects that an operation follows.

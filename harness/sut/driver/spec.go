@@ -9,7 +9,7 @@ import (
 	"text/template"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/files/document"
 )
 
 // spec is the file of a system; docs/SYSTEM_FILES.md describes each field.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
-	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/internal/files/document"
 )
 
 // sqlKeys holds the keys of a file that select the built-in SQL client.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
-	"github.com/raftcheck/raftcheck/internal/exchange"
-	"github.com/raftcheck/raftcheck/internal/sqltest"
-	"github.com/raftcheck/raftcheck/internal/topology"
+	"github.com/raftcheck/raftcheck/internal/observe/exchange"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/internal/testkit/sqltest"
 )
 
 // sqlServer is a real server, with the key that selects its protocol.

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/document"
-	"github.com/raftcheck/raftcheck/internal/topology"
+	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // FindsStandbys reports whether [sut.Status.Access] in the booted cluster decides which nodes

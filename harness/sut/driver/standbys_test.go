@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/topology"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 const roleStatus = `{path: /, answers: [{status: [200], is: ok}], role: "{{.Body}}"}`

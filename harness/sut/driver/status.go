@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/topology"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // Status implements [sut.System]. If voters have no status, a node that serves is ready once it

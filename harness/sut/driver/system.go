@@ -22,9 +22,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/deploy"
-	"github.com/raftcheck/raftcheck/internal/suggest"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
+	"github.com/raftcheck/raftcheck/internal/text/suggest"
 )
 
 // System is a system described by a file. Use [New] to make one.
@@ -43,11 +43,11 @@ type System struct {
 	counts     []int           // the nodes of each kind; 0 if the settings choose the number
 	db         database        // used only by SQL clients
 
-	running *attached.Cluster // nil if raftcheck starts the nodes
-	ref     sut.Ref           // the argument of New
-	prefix  string            // of all keys in a running cluster; see [System.confine]
-	abort   func(error)       // ends the run; nil before [System.forRun]
-	created sync.Map          // its keys are what [System.removeData] removes
+	running *attachspec.Cluster // nil if raftcheck starts the nodes
+	ref     sut.Ref             // the argument of New
+	prefix  string              // of all keys in a running cluster; see [System.confine]
+	abort   func(error)         // ends the run; nil before [System.forRun]
+	created sync.Map            // its keys are what [System.removeData] removes
 
 	answered atomic.Bool // a client program has responded once
 

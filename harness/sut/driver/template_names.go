@@ -8,7 +8,7 @@ import (
 	"strings"
 	syntax "text/template/parse"
 
-	"github.com/raftcheck/raftcheck/internal/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/suggest"
 )
 
 // checkNames returns an error if the template names a value that data of this type never has, such

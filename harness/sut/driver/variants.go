@@ -4,8 +4,8 @@ import (
 	"maps"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/document"
-	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/files/document"
 )
 
 // variantSpec holds the keys of a file that say which other options a search should try, and what

@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/web"
-	"github.com/raftcheck/raftcheck/internal/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
 )
 
 // gateway is an etcd that answers each path with the value in the map, and records the requests.

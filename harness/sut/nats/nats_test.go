@@ -18,7 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
 )
 
 // server supports the part of NATS's protocol that requests need. It answers by the prefix of the

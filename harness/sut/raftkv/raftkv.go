@@ -18,7 +18,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/internal/httpclient"
-	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 )
 
 // clientPort is the port for clients, peerPort the port for other nodes.

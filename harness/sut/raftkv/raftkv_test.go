@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
 )
 
 // serve starts a node that answers every request with handler.

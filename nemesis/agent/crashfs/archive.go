@@ -14,7 +14,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/crashstate"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 
 // callerOf returns the thread that makes a call; 0 if the kernel makes it, as it does to write
@@ -38,7 +38,7 @@ func block(ctx context.Context, over <-chan struct{}, timeout <-chan time.Time) 
 		case <-timeout:
 			return 0
 		case <-tick.C:
-			if proc.Killed(callerOf(ctx)) {
+			if procfs.Killed(callerOf(ctx)) {
 				return syscall.EIO
 			}
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/thread"
+	"github.com/raftcheck/raftcheck/internal/host/thread"
 )
 
 // Device is the device file of FUSE.

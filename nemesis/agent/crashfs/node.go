@@ -13,7 +13,7 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/diskpoint"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
 )
 
 // node is a file or a directory. Calls that it does not implement go to the backing directory.
@@ -24,7 +24,7 @@ type node struct {
 	latest atomic.Pointer[patternOf]
 }
 
-// patternOf is a path and its [diskpoint.Pattern].
+// patternOf is a path and its [failpoint.Pattern].
 type patternOf struct{ path, pattern string }
 
 func (d *Disk) newRoot() (fs.InodeEmbedder, error) {
@@ -55,7 +55,7 @@ func (n *node) patternOf(name string) *patternOf {
 	path := filepath.Join(n.Path(n.Root()), name)
 	known := n.latest.Load()
 	if known == nil || known.path != path {
-		known = &patternOf{path, diskpoint.Pattern(path)}
+		known = &patternOf{path, failpoint.Pattern(path)}
 		n.latest.Store(known)
 	}
 	return known
@@ -108,7 +108,7 @@ func (n *node) make(ctx context.Context, name string, do func() (*fs.Inode, sysc
 	if n.ours(name) {
 		return nil, syscall.EPERM
 	}
-	e := n.at(ctx, diskpoint.Create, name, func() (e syscall.Errno) {
+	e := n.at(ctx, failpoint.Create, name, func() (e syscall.Errno) {
 		if e := n.room(); e != 0 {
 			return e
 		}
@@ -184,7 +184,7 @@ func (n *node) Write(ctx context.Context, f fs.FileHandle, data []byte, offset i
 		return 0, syscall.EBADF
 	}
 	var written uint32
-	e := n.at(ctx, diskpoint.Write, "", func() (e syscall.Errno) {
+	e := n.at(ctx, failpoint.Write, "", func() (e syscall.Errno) {
 		switch r := n.disk.states; {
 		case r == nil:
 		case callerOf(ctx) == 0:
@@ -204,7 +204,7 @@ func (n *node) Allocate(ctx context.Context, f fs.FileHandle, offset, size uint6
 	if !ok {
 		return syscall.EBADF
 	}
-	return n.at(ctx, diskpoint.Allocate, "", func() syscall.Errno {
+	return n.at(ctx, failpoint.Allocate, "", func() syscall.Errno {
 		return h.Allocate(ctx, offset, size, mode)
 	})
 }
@@ -215,7 +215,7 @@ func (n *node) Fsync(ctx context.Context, f fs.FileHandle, flags uint32) syscall
 	if !ok {
 		return syscall.EBADF
 	}
-	return n.at(ctx, diskpoint.Sync, "", func() syscall.Errno {
+	return n.at(ctx, failpoint.Sync, "", func() syscall.Errno {
 		e := h.Fsync(ctx, flags)
 		if e != 0 && n.disk.Ills().Reverts {
 			_ = n.NotifyContent(0, 0) // fails if nothing is cached
@@ -255,7 +255,7 @@ func (n *node) remove(ctx context.Context, name string, do func(dir, name string
 	if n.ours(name) {
 		return syscall.EPERM
 	}
-	return n.at(ctx, diskpoint.Remove, name, func() syscall.Errno {
+	return n.at(ctx, failpoint.Remove, name, func() syscall.Errno {
 		if e := n.disk.lock(); e != 0 {
 			return e
 		}
@@ -274,7 +274,7 @@ func (n *node) Rename(ctx context.Context, name string, parent fs.InodeEmbedder,
 	if flags&^unix.RENAME_NOREPLACE != 0 {
 		return syscall.EINVAL
 	}
-	return n.at(ctx, diskpoint.Rename, name, func() syscall.Errno {
+	return n.at(ctx, failpoint.Rename, name, func() syscall.Errno {
 		if e := n.room(); e != 0 {
 			return e
 		}
@@ -291,7 +291,7 @@ func (n *node) Rename(ctx context.Context, name string, parent fs.InodeEmbedder,
 }
 
 func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
-	if e := n.reach(ctx, diskpoint.Open, ""); e != 0 {
+	if e := n.reach(ctx, failpoint.Open, ""); e != 0 {
 		return nil, 0, e
 	}
 	mode := os.O_RDWR
@@ -309,7 +309,7 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 			return nil, 0, e
 		}
 		if r := n.disk.states; r != nil {
-			r.afterCall(diskpoint.Truncate, n.patternOf(""))
+			r.afterCall(failpoint.Truncate, n.patternOf(""))
 		}
 	}
 	return h, 0, 0
@@ -319,7 +319,7 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut,
 ) syscall.Errno {
 	if size, ok := in.GetSize(); ok {
-		e := n.at(ctx, diskpoint.Truncate, "", func() syscall.Errno { return n.truncate(f, int64(size)) })
+		e := n.at(ctx, failpoint.Truncate, "", func() syscall.Errno { return n.truncate(f, int64(size)) })
 		if e != 0 {
 			return e
 		}
@@ -380,7 +380,7 @@ func (d *directory) Readdirent(ctx context.Context) (*fuse.DirEntry, syscall.Err
 }
 
 func (d *directory) Fsyncdir(ctx context.Context, _ uint32) syscall.Errno {
-	return d.node.at(ctx, diskpoint.Sync, "", func() syscall.Errno {
+	return d.node.at(ctx, failpoint.Sync, "", func() syscall.Errno {
 		return d.node.disk.sync(ctx, inodeOf(d.node.path()), true, false)
 	})
 }

@@ -14,8 +14,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/crashstate"
-	"github.com/raftcheck/raftcheck/internal/diskpoint"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -161,7 +161,7 @@ func (r *Recorder) beforeWrite(file *patternOf, ino uint64, write part) {
 		defer func() { r.shape = "" }()
 	}
 	if left := r.tear(write.Offset, len(write.Data)); left > 0 && r.options.Power && r.mayCapture() {
-		m := newMoment(diskpoint.Write, file)
+		m := newMoment(failpoint.Write, file)
 		m.torn = &tornWrite{ino, part{write.Offset, write.Data[:left]}, len(write.Data)}
 		r.offer(m, wire.Ext4, string(crashstate.Torn), nil)
 	}
@@ -187,7 +187,7 @@ func (r *Recorder) afterCall(call string, file *patternOf) {
 // changesShape reports whether the call at a failpoint changes a name or sets the size of a file.
 func changesShape(point string) bool {
 	call, _, _ := strings.Cut(point, " ")
-	return call != diskpoint.Write && call != diskpoint.Sync
+	return call != failpoint.Write && call != failpoint.Sync
 }
 
 // offerAll offers the state of a kill, and the state of a power failure on each file system that
@@ -276,7 +276,7 @@ func (t tree) shape(root uint64) string {
 	const many = 3
 	counts := map[string]int{}
 	for _, n := range t {
-		name := diskpoint.Pattern(n.path[len(t[root].path):])
+		name := failpoint.Pattern(n.path[len(t[root].path):])
 		if n.Size == 0 {
 			name += " empty"
 		}

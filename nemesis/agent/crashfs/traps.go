@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/diskpoint"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
 )
 
 const (
@@ -31,21 +31,21 @@ type traps struct {
 	calls  map[string]int // by failpoint
 	most   int            // the largest number in calls
 	total  int            // the sum of calls
-	caught map[diskpoint.Action][]string
+	caught map[failpoint.Action][]string
 	set    []*trap
 }
 
 // trap is a trap that is set. Its Tried includes what earlier traps of the disk have caught.
 type trap struct {
-	diskpoint.Trap
+	failpoint.Trap
 	since   time.Time
 	levels  []int // 0 and the distinct numbers in Tried, in ascending order
-	hit     diskpoint.Hit
+	hit     failpoint.Hit
 	removed chan struct{}
 }
 
 // Trap sets or removes a trap, and returns what it has caught.
-func (d *Disk) Trap(want diskpoint.Trap) diskpoint.Hit {
+func (d *Disk) Trap(want failpoint.Trap) failpoint.Hit {
 	ts := &d.traps
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
@@ -54,7 +54,7 @@ func (d *Disk) Trap(want diskpoint.Trap) diskpoint.Hit {
 		if want.Action != "" {
 			ts.set = append(ts.set, newTrap(want, ts.caught[want.Action]))
 		}
-		return diskpoint.Hit{}
+		return failpoint.Hit{}
 	}
 	t := ts.set[at]
 	if t.Point = want.Point; want.Action == "" {
@@ -64,7 +64,7 @@ func (d *Disk) Trap(want diskpoint.Trap) diskpoint.Hit {
 	return t.hit
 }
 
-func newTrap(want diskpoint.Trap, caught []string) *trap {
+func newTrap(want failpoint.Trap, caught []string) *trap {
 	tried := map[string]int{}
 	maps.Copy(tried, want.Tried)
 	for _, point := range caught {
@@ -83,7 +83,7 @@ func (ts *traps) reach(ctx context.Context, call, pattern string) syscall.Errno 
 	switch t := ts.catch(call, pattern); {
 	case t == nil:
 		return 0
-	case t.Action == diskpoint.Fail:
+	case t.Action == failpoint.Fail:
 		return t.errno(call)
 	default:
 		return block(ctx, t.removed, nil)
@@ -95,7 +95,7 @@ func (ts *traps) catch(call, pattern string) *trap {
 	ts.mu.Lock()
 	defer ts.mu.Unlock()
 	if ts.calls == nil {
-		ts.calls, ts.caught = map[string]int{}, map[diskpoint.Action][]string{}
+		ts.calls, ts.caught = map[string]int{}, map[failpoint.Action][]string{}
 	}
 	exact := call + " " + pattern
 	point := exact
@@ -106,7 +106,7 @@ func (ts *traps) catch(call, pattern string) *trap {
 	ts.total++
 	ts.most = max(ts.most, ts.calls[point])
 	for _, t := range ts.set {
-		if t.Action == diskpoint.Halt && t.hit.Point != "" {
+		if t.Action == failpoint.Halt && t.hit.Point != "" {
 			return t
 		}
 	}
@@ -114,14 +114,14 @@ func (ts *traps) catch(call, pattern string) *trap {
 		if t.hit.Point != "" || t.Point != "" && t.Point != point && t.Point != exact {
 			continue
 		}
-		hit := diskpoint.Hit{Point: t.Point, Wait: t.Wait}
+		hit := failpoint.Hit{Point: t.Point, Wait: t.Wait}
 		if t.Point == "" {
-			hit = diskpoint.Hit{Point: point, Wait: ts.waitFor(t, point)}
+			hit = failpoint.Hit{Point: point, Wait: ts.waitFor(t, point)}
 		}
 		if time.Since(t.since) < hit.Wait {
 			continue
 		}
-		if t.Action == diskpoint.Fail {
+		if t.Action == failpoint.Fail {
 			hit.Error = unix.ErrnoName(t.errno(call))
 		}
 		t.hit, ts.caught[t.Action] = hit, append(ts.caught[t.Action], hit.Point)
@@ -144,7 +144,7 @@ func (ts *traps) waitFor(t *trap, point string) time.Duration {
 
 // errno returns the error with which t fails a call.
 func (t *trap) errno(call string) syscall.Errno {
-	needsSpace := []string{diskpoint.Create, diskpoint.Write, diskpoint.Allocate, diskpoint.Rename}
+	needsSpace := []string{failpoint.Create, failpoint.Write, failpoint.Allocate, failpoint.Rename}
 	if t.NoSpace && slices.Contains(needsSpace, call) {
 		return syscall.ENOSPC
 	}

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/diskpoint"
-	"github.com/raftcheck/raftcheck/internal/wait"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -38,9 +38,9 @@ func TestEachCallFailsOnceAtItsPoint(t *testing.T) {
 		{"sync .", syscall.EIO, func() error { return syncPath(dir) }},
 		{"remove snap/old", syscall.EIO, func() error { return syscall.Unlink(dir + "/snap/old") }},
 	} {
-		d.Trap(diskpoint.Trap{Action: diskpoint.Fail, NoSpace: true, Point: c.point})
+		d.Trap(failpoint.Trap{Action: failpoint.Fail, NoSpace: true, Point: c.point})
 		first, second := c.call(), c.call()
-		hit := d.Trap(diskpoint.Trap{})
+		hit := d.Trap(failpoint.Trap{})
 		if !errors.Is(first, c.want) || second != nil || hit.Point != c.point {
 			t.Errorf("%s: got %v, then %v, at %v; want %v once", c.point, first, second, hit, c.want)
 		}
@@ -55,7 +55,7 @@ func TestTrapsTakeRarePointsInTurnAndThenAFrequentOne(t *testing.T) {
 			d.traps.catch("write", "log")
 		}
 		for _, want := range []string{"sync snap", "rename snap", "write log", "write log"} {
-			d.Trap(diskpoint.Trap{Action: diskpoint.Fail, Wait: time.Second,
+			d.Trap(failpoint.Trap{Action: failpoint.Fail, Wait: time.Second,
 				Tried: map[string]int{"create snap": 1, "open vote": 7}})
 			for ms := range 1001 {
 				if d.traps.catch("write", "log"); ms == 200 {
@@ -65,7 +65,7 @@ func TestTrapsTakeRarePointsInTurnAndThenAFrequentOne(t *testing.T) {
 				}
 				time.Sleep(time.Millisecond)
 			}
-			if got := d.Trap(diskpoint.Trap{}); got.Point != want {
+			if got := d.Trap(failpoint.Trap{}); got.Point != want {
 				t.Errorf("got %v, want %s", got, want)
 			}
 		}
@@ -83,11 +83,11 @@ func TestPointsAreBounded(t *testing.T) {
 }
 
 func TestOnlyAHaltCatchesLaterCalls(t *testing.T) {
-	for _, action := range []diskpoint.Action{diskpoint.Halt, diskpoint.Hang} {
+	for _, action := range []failpoint.Action{failpoint.Halt, failpoint.Hang} {
 		d := At("/")
-		d.Trap(diskpoint.Trap{Action: action, Point: "sync log"})
+		d.Trap(failpoint.Trap{Action: action, Point: "sync log"})
 		d.traps.catch("sync", "log")
-		if caught := d.traps.catch("write", "db") != nil; caught != (action == diskpoint.Halt) {
+		if caught := d.traps.catch("write", "db") != nil; caught != (action == failpoint.Halt) {
 			t.Errorf("%s: a later call was caught: %v", action, caught)
 		}
 	}
@@ -96,7 +96,7 @@ func TestOnlyAHaltCatchesLaterCalls(t *testing.T) {
 func TestHangingCallEndsWithItsTrapOrItsProcess(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		d, dir := mounted(t)
-		trap := diskpoint.Trap{Action: diskpoint.Hang, Point: "create snap"}
+		trap := failpoint.Trap{Action: failpoint.Hang, Point: "create snap"}
 		d.Trap(trap)
 		cmd := exec.Command("mkdir", dir+"/snap")
 		do(t, cmd.Start())
@@ -104,7 +104,7 @@ func TestHangingCallEndsWithItsTrapOrItsProcess(t *testing.T) {
 		if killed {
 			do(t, cmd.Process.Kill())
 		} else {
-			d.Trap(diskpoint.Trap{})
+			d.Trap(failpoint.Trap{})
 		}
 		exit := cmd.Wait()
 		if _, err := os.Stat(d.dir + "/snap"); (exit != nil) != killed || (err != nil) != killed {

@@ -6,7 +6,7 @@
 // new programs should not use them.
 package thread
 
-import "github.com/raftcheck/raftcheck/internal/thread"
+import "github.com/raftcheck/raftcheck/internal/host/thread"
 
 // Discard calls do on a thread that ends afterwards, and returns the error of do. It never uses the
 // main thread. If do panics, Discard panics on the caller's goroutine.

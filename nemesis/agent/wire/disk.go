@@ -5,7 +5,7 @@ import (
 	"path"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher/handover"
 )
 
 // GateSocket is an abstract socket in the network namespace that a node shares with its agent. A

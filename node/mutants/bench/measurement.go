@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/cpucost"
+	"github.com/raftcheck/raftcheck/internal/testkit/cpucost"
 )
 
 // measurement is the result of one night.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/cpucost"
+	"github.com/raftcheck/raftcheck/internal/testkit/cpucost"
 )
 
 // The files in the directory of a measurement.

@@ -11,23 +11,23 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // ConstantSum checks each read of all accounts in isolation: the sum must always be the same, and
 // no balance may be negative unless overdraft is set. Balances alone do not show the order of
 // transfers.
-func ConstantSum(overdraft bool) judge.Checker {
-	return judge.Checker{ID: "bank", Property: "transfers keep the sum of all accounts",
-		Judge: func(_ context.Context, j *judge.Judgement) (untested string, err error) {
+func ConstantSum(overdraft bool) opcheck.Checker {
+	return opcheck.Checker{ID: "bank", Property: "transfers keep the sum of all accounts",
+		Judge: func(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
 			return judgeSums(j, overdraft)
 		}}
 }
 
-func judgeSums(j *judge.Judgement, overdraft bool) (untested string, err error) {
+func judgeSums(j *opcheck.Judgement, overdraft bool) (untested string, err error) {
 	total, err := trueSum(j)
 	if err != nil {
 		return "", err
@@ -58,13 +58,13 @@ func judgeSums(j *judge.Judgement, overdraft bool) (untested string, err error) 
 // expectedSum is the sum that every read must show.
 type expectedSum struct {
 	sum   int64
-	read  *judge.Operation // shows the sum; nil if the workload defines it
-	guess string           // why the read is trusted; empty if the sum is known
+	read  *opcheck.Operation // shows the sum; nil if the workload defines it
+	guess string             // why the read is trusted; empty if the sum is known
 }
 
 // trueSum returns the sum of the accounts. If the history does not state it, trueSum trusts the
 // first read that no transfer can have torn, or else the sum that most reads show.
-func trueSum(j *judge.Judgement) (common expectedSum, err error) {
+func trueSum(j *opcheck.Judgement) (common expectedSum, err error) {
 	var candidate expectedSum // the first read that no transfer has overlapped so far
 	votes, busyUntil := map[int64]int{}, time.Duration(-1)
 	for c := range j.All() {
@@ -118,7 +118,7 @@ func accountsOf(raw json.RawMessage) (l balances, err error) {
 		for _, s := range steps {
 			n, err := payload.Balance(s.Value)
 			if err != nil {
-				l.garbage = judge.Short(s.Value) + " for account " + judge.Short(s.Key)
+				l.garbage = opcheck.Short(s.Value) + " for account " + opcheck.Short(s.Key)
 			}
 			l.held[s.Key] = int64(n)
 			l.initial += payload.InitialBalance
@@ -134,7 +134,7 @@ func accountsOf(raw json.RawMessage) (l balances, err error) {
 
 // judge reports what is wrong with the read c, which returned l.
 func (l *balances) judge(
-	j *judge.Judgement, c *judge.Operation, total expectedSum, overdraft bool,
+	j *opcheck.Judgement, c *opcheck.Operation, total expectedSum, overdraft bool,
 ) {
 	if l.garbage != "" {
 		j.Wrong(class.Garbage, c, nil, "a balance", "A read returned %s instead of a balance.",
@@ -144,16 +144,16 @@ func (l *balances) judge(
 	for _, name := range slices.Sorted(maps.Keys(l.held)) {
 		if n := l.held[name]; n < 0 && !overdraft {
 			j.Wrong(class.Overdrawn, c, nil, "balances of 0 or more", "A read returned a balance of %d "+
-				"for account %s, although no transfer may overdraw an account.", n, judge.Short(name))
+				"for account %s, although no transfer may overdraw an account.", n, opcheck.Short(name))
 			return
 		}
 	}
 	if l.sum == total.sum {
 		return
 	}
-	proof := []*judge.Operation{c}
+	proof := []*opcheck.Operation{c}
 	if total.read != nil {
-		proof = []*judge.Operation{total.read, c}
+		proof = []*opcheck.Operation{total.read, c}
 	}
 	why := fmt.Sprintf("transfers must keep the total at %d.", total.sum)
 	if total.guess != "" {

@@ -10,19 +10,19 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // eventualSet checks each read of a set on its own. No read may return an element that was never
 // added, and final reads must return every element whose add was acknowledged.
-var eventualSet = judge.Checker{ID: "final reads", Property: acknowledgedIsFound,
+var eventualSet = opcheck.Checker{ID: "final reads", Property: acknowledgedIsFound,
 	Judge: judgeFinalSets}
 
 // acknowledgedIsFound is the promise of models in which only the final reads must be up to date.
 const acknowledgedIsFound = "final reads have all that was acknowledged"
 
-func judgeFinalSets(_ context.Context, j *judge.Judgement) (untested string, err error) {
+func judgeFinalSets(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
 	finals := finalReads(j.History, j.Calls)
 	sets, err := decodeSets(j)
 	if err != nil {
@@ -50,9 +50,9 @@ func (s *setHistory) checkFinalRead(r *setRead, t *setTally) {
 		if e.add.Outcome != history.Ok || r.elements[e.value] > 0 {
 			continue
 		}
-		t.j.Wrong(class.MissingElement, r.Operation, []*judge.Operation{e.add, r.Operation},
-			"a set with "+judge.Short(e.value), "A final read%s did not return element %s, although %s.",
-			r.Key("of"), judge.Short(e.value), e.acknowledged())
+		t.j.Wrong(class.MissingElement, r.Operation, []*opcheck.Operation{e.add, r.Operation},
+			"a set with "+opcheck.Short(e.value), "A final read%s did not return element %s, although %s.",
+			r.Key("of"), opcheck.Short(e.value), e.acknowledged())
 	}
 }
 
@@ -134,8 +134,8 @@ func impossibleCount(h *history.History, calls []history.Call) (f check.Finding,
 		n, err := strconv.ParseInt(string(op.Value), 10, 64)
 		switch {
 		case isRead(op.F) && op.Type == history.Ok && err == nil && (n < b.least || n > b.most):
-			read := &judge.Operation{Begin: h.Ops.At(int(invocations(calls)[op.Index]))}
-			f = judge.FindingOf(class.ImpossibleCount, read, nil, "A read%s returned %d, although "+
+			read := &opcheck.Operation{Begin: h.Ops.At(int(invocations(calls)[op.Index]))}
+			f = opcheck.FindingOf(class.ImpossibleCount, read, nil, "A read%s returned %d, although "+
 				"the adds sent so far could only total between %d and %d.", read.Key("of"), n, b.least,
 				b.most)
 			f.Key, f.Node, f.Time = op.Key, op.Node, op.Time

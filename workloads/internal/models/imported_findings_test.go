@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/findingtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
 )
 
 func TestFindingExamplesOfImportedHistories(t *testing.T) {

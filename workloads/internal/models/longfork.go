@@ -9,21 +9,21 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // longForkChecker checks reads of several keys, each of which is written once. Of two reads of the
 // same keys, one read must have seen all the writes that the other read saw. Otherwise the writes
 // became visible in two orders, which no snapshot allows.
-var longForkChecker = judge.Checker{ID: "long fork", Property: "everybody sees writes in one order",
+var longForkChecker = opcheck.Checker{ID: "long fork", Property: "everybody sees writes in one order",
 	Judge: judgeForks}
 
 // keysRead is a read of several keys.
 type keysRead struct {
-	*judge.Operation
+	*opcheck.Operation
 	steps []payload.Step // sorted by key
 	seen  int            // how many of the keys had been written
 }
@@ -31,13 +31,13 @@ type keysRead struct {
 func (s *keysRead) describe() string {
 	var parts []string
 	for _, st := range s.steps {
-		parts = append(parts, judge.Short(st.Key)+"="+judge.Short(st.Value))
+		parts = append(parts, opcheck.Short(st.Key)+"="+opcheck.Short(st.Value))
 	}
 	return strings.Join(parts, ", ")
 }
 
-func judgeForks(_ context.Context, j *judge.Judgement) (untested string, err error) {
-	var groups judge.ByKey[[]*keysRead] // by the keys that are read
+func judgeForks(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
+	var groups opcheck.ByKey[[]*keysRead] // by the keys that are read
 	reads := 0
 	for c := range j.All() {
 		if c.Outcome != history.Ok {
@@ -71,11 +71,11 @@ func judgeForks(_ context.Context, j *judge.Judgement) (untested string, err err
 			if key == "" {
 				continue
 			}
-			f := judge.FindingOf(class.LongFork, b.Operation, []*judge.Operation{a.Operation, b.Operation},
+			f := opcheck.FindingOf(class.LongFork, b.Operation, []*opcheck.Operation{a.Operation, b.Operation},
 				"One read saw the write of %s but not of %s, and another read saw the reverse, although "+
 					"all reads must see writes in the same order.\nOne read returned %s.\nThe other "+
 					"returned %s.",
-				"key "+judge.Short(key), "key "+judge.Short(other), a.describe(), b.describe())
+				"key "+opcheck.Short(key), "key "+opcheck.Short(other), a.describe(), b.describe())
 			f.Key, f.Node = key, ""
 			j.Add(f)
 		}

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/internal/reason"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/reason"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // Reasons why a history lacks the responses that a model needs.
@@ -36,7 +36,7 @@ func unreadElements(n int, e *element) *reason.Error {
 			"the set after that", n, e.value, e.add.Begin.Key),
 		Text: fmt.Sprintf("%s had no later read, so the loss of element %s%s would go unnoticed; "+
 			"end the test with a read of each set", phrase.Count(n, "acknowledged add"),
-			judge.Short(e.value), e.add.Key("from"))}
+			opcheck.Short(e.value), e.add.Key("from"))}
 }
 
 // unmarkedLastRead is the reason if a read lacks a write, and may or may not be a final read.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // Sets follows each element of each set through time. An element is known to be in the set
@@ -26,17 +26,17 @@ import (
 //
 // pages is the key prefix of the sets that are read in several requests, so that a read does not
 // see one moment; "" if there are none.
-func Sets(pages string) judge.Checker {
-	return judge.Checker{ID: "set", Evidence: check.FinalReads,
+func Sets(pages string) opcheck.Checker {
+	return opcheck.Checker{ID: "set", Evidence: check.FinalReads,
 		Property: "no acknowledged element is lost, none appears from nowhere",
-		Judge: func(ctx context.Context, j *judge.Judgement) (untested string, err error) {
+		Judge: func(ctx context.Context, j *opcheck.Judgement) (untested string, err error) {
 			return judgeSets(ctx, j, pages)
 		}}
 }
 
 // element is an add and what is known of its element.
 type element struct {
-	add   *judge.Operation
+	add   *opcheck.Operation
 	known time.Duration // every read after this time must return it; Never if unknown
 	value string
 	seen  bool // by any read
@@ -44,7 +44,7 @@ type element struct {
 
 // setRead is a read that succeeded.
 type setRead struct {
-	*judge.Operation
+	*opcheck.Operation
 	elements map[string]int // how often the read returned each element
 }
 
@@ -56,7 +56,7 @@ type setHistory struct {
 	reads    []*setRead // sorted by when they began
 }
 
-func judgeSets(ctx context.Context, j *judge.Judgement, pages string) (untested string, err error) {
+func judgeSets(ctx context.Context, j *opcheck.Judgement, pages string) (untested string, err error) {
 	if len(j.Calls) == 0 {
 		return "", errNoOperations
 	}
@@ -80,8 +80,8 @@ func judgeSets(ctx context.Context, j *judge.Judgement, pages string) (untested 
 }
 
 // decodeSets groups the operations by set.
-func decodeSets(j *judge.Judgement) ([]*setHistory, error) {
-	var sets judge.ByKey[setHistory]
+func decodeSets(j *opcheck.Judgement) ([]*setHistory, error) {
+	var sets opcheck.ByKey[setHistory]
 	for c := range j.All() {
 		if err := sets.Of(c.Begin.Key).add(c); err != nil {
 			return nil, c.Errorf("%w", err)
@@ -93,7 +93,7 @@ func decodeSets(j *judge.Judgement) ([]*setHistory, error) {
 	return sets.All, nil
 }
 
-func (s *setHistory) add(c *judge.Operation) error {
+func (s *setHistory) add(c *opcheck.Operation) error {
 	s.key = c.Begin.Key
 	switch c.Begin.F {
 	case "add":
@@ -161,27 +161,27 @@ func (s *setHistory) checkPresent(r *setRead, t *setTally) {
 			e.known, e.seen = min(e.known, r.To), true
 		}
 		if times > 1 {
-			t.j.Wrong(class.Duplicated, r.Operation, r.withAdd(e), judge.Short(value)+" only once",
+			t.j.Wrong(class.Duplicated, r.Operation, r.withAdd(e), opcheck.Short(value)+" only once",
 				"A read%s returned %d copies of element %s, although no client added it more than once.",
-				r.Key("of"), times, judge.Short(value))
+				r.Key("of"), times, opcheck.Short(value))
 		}
 	}
 }
 
 // withAdd returns a proof that consists of r and the add of e, which may be nil.
-func (r *setRead) withAdd(e *element) []*judge.Operation {
+func (r *setRead) withAdd(e *element) []*opcheck.Operation {
 	if e == nil {
-		return []*judge.Operation{r.Operation}
+		return []*opcheck.Operation{r.Operation}
 	}
-	return []*judge.Operation{r.Operation, e.add}
+	return []*opcheck.Operation{r.Operation, e.add}
 }
 
 // reportExtra reports that r returned a value that cannot have been in the set. e may be nil.
 func (r *setRead) reportExtra(
-	j *judge.Judgement, kind class.Class, value string, e *element, why string,
+	j *opcheck.Judgement, kind class.Class, value string, e *element, why string,
 ) {
-	j.Wrong(kind, r.Operation, r.withAdd(e), "a set without "+judge.Short(value),
-		"A read%s returned element %s, although %s.", r.Key("of"), judge.Short(value), why)
+	j.Wrong(kind, r.Operation, r.withAdd(e), "a set without "+opcheck.Short(value),
+		"A read%s returned element %s, although %s.", r.Key("of"), opcheck.Short(value), why)
 }
 
 // checkLaterReads checks that e is in every read that began after e was known to be in the set.
@@ -231,7 +231,7 @@ func (e *element) missingFinding(
 		evidence = "\nThe first read that returned the element ended at " + phrase.Time(e.known) + "."
 	}
 	text := fmt.Sprintf("A read%s did not return element %s, although %s.", first.Key("of"),
-		judge.Short(e.value), why)
+		opcheck.Short(e.value), why)
 	var with, lost, behind []string
 	for _, node := range slices.Sorted(maps.Keys(last)) {
 		switch r := last[node]; {
@@ -260,7 +260,7 @@ func (e *element) missingFinding(
 	default:
 		text += "\nLater reads returned the element."
 	}
-	f := judge.FindingOf(kind, first.Operation, first.withAdd(e), "%s", text+evidence)
+	f := opcheck.FindingOf(kind, first.Operation, first.withAdd(e), "%s", text+evidence)
 	f.Formerly = formerly
-	return first.Marked(f, "a set with "+judge.Short(e.value))
+	return first.Marked(f, "a set with "+opcheck.Short(e.value))
 }

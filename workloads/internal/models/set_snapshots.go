@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // checkSnapshots checks reads that each return the whole set at one moment. Elements are never
@@ -27,10 +27,10 @@ func (s *setHistory) checkSnapshots(t *setTally) {
 		if mine == "" || theirs == "" {
 			continue
 		}
-		t.j.Found(class.TornRead, many.Operation, []*judge.Operation{many.Operation, few.Operation},
+		t.j.Found(class.TornRead, many.Operation, []*opcheck.Operation{many.Operation, few.Operation},
 			"One read%s returned element %s without %s, and another returned %[3]s without %[2]s. "+
 				"Elements are never removed, so the reads cannot both be snapshots.", many.Key("of"),
-			judge.Short(theirs), judge.Short(mine))
+			opcheck.Short(theirs), opcheck.Short(mine))
 	}
 }
 
@@ -48,11 +48,11 @@ func (s *setHistory) checkMissing(r *setRead, t *setTally) {
 	}
 	for _, e := range s.elements {
 		if e.known < last.add.From && r.elements[e.value] == 0 {
-			t.j.Wrong(class.TornRead, r.Operation, []*judge.Operation{r.Operation, e.add, last.add},
-				"a set with "+judge.Short(e.value),
+			t.j.Wrong(class.TornRead, r.Operation, []*opcheck.Operation{r.Operation, e.add, last.add},
+				"a set with "+opcheck.Short(e.value),
 				"A read%s returned element %s but not the older element %s, so it was not a snapshot.\n"+
 					"Element %[3]s was there by %s, before the add of %[2]s began at %[5]s.", r.Key("of"),
-				judge.Short(last.value), judge.Short(e.value), phrase.TimeApart(e.known, last.add.From),
+				opcheck.Short(last.value), opcheck.Short(e.value), phrase.TimeApart(e.known, last.add.From),
 				phrase.TimeApart(last.add.From, e.known))
 			return
 		}

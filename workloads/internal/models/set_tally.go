@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
@@ -25,7 +25,7 @@ type setTally struct {
 	Classes       map[string]int `json:"violations,omitempty"`
 
 	unread *element // an example of NeverRead
-	j      *judge.Judgement
+	j      *opcheck.Judgement
 }
 
 // severity lists the classes of violations, permanent losses first.

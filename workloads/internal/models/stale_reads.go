@@ -10,9 +10,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/stale"
 )
 
@@ -85,17 +85,17 @@ func (s *staleReads) Check(ctx context.Context, in *check.Input) check.Result {
 // sequentialCounts checks that a read of a counter includes what its client has read and added
 // before. [stale.Checker] needs increments by one that return the new count, which other tools do
 // not record. The check is sound: it allows for every decrement that had begun.
-var sequentialCounts = judge.Checker{ID: "reads", Property: "no client sees a counter go back",
+var sequentialCounts = opcheck.Checker{ID: "reads", Property: "no client sees a counter go back",
 	Judge: judgeSequentialCounts}
 
-func judgeSequentialCounts(_ context.Context, j *judge.Judgement) (untested string, err error) {
+func judgeSequentialCounts(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
 	type session struct {
 		process   history.Process
 		node, key string
 	}
 	type seen struct {
 		count int64
-		by    []*judge.Operation
+		by    []*opcheck.Operation
 	}
 	sessions, decrements, reads := map[session]seen{}, decrementsByRead(j.History), 0
 	for c := range j.All() {
@@ -116,7 +116,7 @@ func judgeSequentialCounts(_ context.Context, j *judge.Judgement) (untested stri
 					"A read%s returned %d, although the same client's earlier reads and adds put the "+
 						"counter at %d or more.", c.Key("of"), n, least)
 			}
-			sessions[at] = seen{n, []*judge.Operation{c}}
+			sessions[at] = seen{n, []*opcheck.Operation{c}}
 			reads++
 		}
 	}

@@ -8,9 +8,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
@@ -42,14 +42,14 @@ func (c Transactions) Check(ctx context.Context, in *check.Input) check.Result {
 	if !c.consistency.IsStrict() {
 		property = "transactions are " + string(c.consistency)
 	}
-	res := judge.Checker{ID: c.Name(), Property: property, Judge: c.judge}.Check(ctx, in)
+	res := opcheck.Checker{ID: c.Name(), Property: property, Judge: c.judge}.Check(ctx, in)
 	if in.Promises.Consistency != "" {
 		res.Term = property // the term for the name of the checker is the strict promise
 	}
 	return res
 }
 
-func (c Transactions) judge(ctx context.Context, j *judge.Judgement) (untested string, err error) {
+func (c Transactions) judge(ctx context.Context, j *opcheck.Judgement) (untested string, err error) {
 	var txns []txn.Txn
 	var impossible []int
 	for at := range j.All() {
@@ -92,7 +92,7 @@ func (c Transactions) judge(ctx context.Context, j *judge.Judgement) (untested s
 // transaction belongs to the call at the same index. untested is set if none was committed, or if
 // the final reads came too early to decide.
 func CheckDependencies(
-	j *judge.Judgement, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
+	j *opcheck.Judgement, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
 ) (untested string) {
 	committed, reads := 0, 0
 	for i := range txns {
@@ -136,7 +136,7 @@ func TxnDuring(c *history.Call, steps ...txn.Step) txn.Txn {
 }
 
 // transaction converts a call to a transaction.
-func transaction(c *judge.Operation) (t txn.Txn, err error) {
+func transaction(c *opcheck.Operation) (t txn.Txn, err error) {
 	t = TxnDuring(&c.Call)
 	value := c.Begin.Value
 	if t.Fate == txn.Committed {

@@ -6,16 +6,16 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // describeAnomaly returns the finding for an anomaly. Its time is that of the transaction that
 // ended last, since only its response completes the contradiction.
 func describeAnomaly(
-	j *judge.Judgement, calls []history.Call, txns []txn.Txn, x txn.Anomaly,
+	j *opcheck.Judgement, calls []history.Call, txns []txn.Txn, x txn.Anomaly,
 ) check.Finding {
 	f := check.Finding{Class: x.Name, Key: x.Key, Formerly: formerAnomalyNames(class.Class(x.Name))}
 	keys := map[string]bool{x.Key: true}
@@ -34,7 +34,7 @@ func describeAnomaly(
 		if last < 0 || j.History.Ended(c) >= j.History.Ended(&calls[last]) {
 			last, f.Time, f.Node = i, c.From, j.History.Invocation(c).Node
 		}
-		where := fmt.Sprintf("%s (%s)", judge.OnNode(op.Node), judge.Span(*c))
+		where := fmt.Sprintf("%s (%s)", opcheck.OnNode(op.Node), opcheck.Span(*c))
 		if op.Process == history.Initial {
 			where = " (the initial state)"
 		}

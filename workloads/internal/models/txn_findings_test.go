@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/findingtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
 )
 
 // txnScript returns a history with one transaction on each of n1, n2 and so on. "|" separates

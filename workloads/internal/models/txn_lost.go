@@ -7,11 +7,11 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/limit"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/stale"
 )
 
@@ -19,7 +19,7 @@ import (
 // strict serializability no cycle shows that, since the write can be ordered after all reads. doubt
 // is set if a write is missing that may still have been on its way.
 func lostWrites(
-	j *judge.Judgement, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
+	j *opcheck.Judgement, promised txn.Consistency, calls []history.Call, txns []txn.Txn,
 ) (lost []txn.Anomaly, doubt string) {
 	if promised.IsStrict() || j.History.Header.Workload == "" {
 		return nil, ""

@@ -6,11 +6,11 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/reason"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/finding/reason"
 	"github.com/raftcheck/raftcheck/linearizability"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // undetermined returns the reason why cycles of dependencies do not decide, or nil if they do. If a
@@ -36,7 +36,7 @@ func (c Transactions) undetermined(
 // respects real time, then for any order if the consistency model ignores real time. If an order
 // exists, every guarantee holds; if no order exists, serializability is violated.
 func (c Transactions) tryOrders(
-	ctx context.Context, j *judge.Judgement, txns []txn.Txn, why *reason.Error,
+	ctx context.Context, j *opcheck.Judgement, txns []txn.Txn, why *reason.Error,
 ) check.Result {
 	opts := linearizability.Options{Model: "multi-register"}
 	res := linearizability.NewChecker(opts).Check(ctx, j.Input)
@@ -57,7 +57,7 @@ func (c Transactions) tryOrders(
 // withoutOrder returns the result for transactions that have no order, given the result res for the
 // history of [allConcurrent].
 func (c Transactions) withoutOrder(
-	j *judge.Judgement, txns []txn.Txn, res check.Result,
+	j *opcheck.Judgement, txns []txn.Txn, res check.Result,
 ) check.Result {
 	if !c.consistency.IsSerializable() {
 		why := undecidedBySearch(c.consistency)
@@ -77,7 +77,7 @@ func (c Transactions) withoutOrder(
 
 // allConcurrent returns a history in which all operations run at the same time. The invocations
 // come first, in the order of [history.History.Calls].
-func allConcurrent(j *judge.Judgement) *history.History {
+func allConcurrent(j *opcheck.Judgement) *history.History {
 	out := &history.History{Header: j.History.Header, Complete: j.History.Complete}
 	for i := range j.Calls {
 		op := j.History.Invocation(&j.Calls[i])

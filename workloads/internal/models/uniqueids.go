@@ -6,16 +6,16 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // uniqueIDChecker checks that no id is generated twice.
-var uniqueIDChecker = judge.Checker{ID: "unique ids", Property: "no id is generated twice",
+var uniqueIDChecker = opcheck.Checker{ID: "unique ids", Property: "no id is generated twice",
 	Judge: judgeIDs}
 
-func judgeIDs(_ context.Context, j *judge.Judgement) (untested string, err error) {
+func judgeIDs(_ context.Context, j *opcheck.Judgement) (untested string, err error) {
 	first, invoked := map[string]int64{}, invocations(j.Calls)
 	for op := range j.History.Ops.All() {
 		if !op.Process.IsClient() || op.Type != history.Ok {
@@ -34,7 +34,7 @@ func judgeIDs(_ context.Context, j *judge.Judgement) (untested string, err error
 			Node: op.Node, Time: op.Time, Ops: []int64{invoked[earlier], invoked[op.Index]},
 			Wrong: &check.WrongResult{Op: invoked[op.Index], Expected: "a new ID"},
 			Text: fmt.Sprintf("Two requests both got the ID %s, although every ID must be unique.",
-				judge.Short(op.Value))})
+				opcheck.Short(op.Value))})
 	}
 	j.Result.Summary = phrase.Count(len(first), "different id")
 	return "", nil

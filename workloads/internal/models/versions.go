@@ -9,9 +9,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
@@ -21,7 +21,7 @@ import (
 //
 // The check is sound: an operation without a response may have created any version, or none. It is
 // not complete, since not every version is seen.
-var Versions = judge.Checker{ID: "versions", Evidence: check.AnyWrite,
+var Versions = opcheck.Checker{ID: "versions", Evidence: check.AnyWrite,
 	Property: "versions count up with each write of a key",
 	Judge:    judgeVersions}
 
@@ -31,7 +31,7 @@ type versionSeen struct {
 	value   string
 	wrote   bool
 	old     string // the value that a cas replaced
-	*judge.Operation
+	*opcheck.Operation
 }
 
 // function returns what sentences call the operation.
@@ -52,11 +52,11 @@ func (s *versionSeen) verb() string {
 
 // describe returns a clause such as "n2 acknowledged 65 as version 181".
 func (s *versionSeen) describe() string {
-	return fmt.Sprintf("%s %s %s as version %d", s.Server(), s.verb(), judge.Short(s.value),
+	return fmt.Sprintf("%s %s %s as version %d", s.Server(), s.verb(), opcheck.Short(s.value),
 		s.version)
 }
 
-func judgeVersions(_ context.Context, all *judge.Judgement) (untested string, err error) {
+func judgeVersions(_ context.Context, all *opcheck.Judgement) (untested string, err error) {
 	keys, err := all.History.ByKey()
 	if err != nil {
 		return "", err
@@ -80,7 +80,7 @@ func judgeVersions(_ context.Context, all *judge.Judgement) (untested string, er
 }
 
 type versionsJudge struct {
-	*judge.Judgement
+	*opcheck.Judgement
 	count int
 }
 
@@ -88,7 +88,7 @@ type versionsJudge struct {
 func (j *versionsJudge) found(
 	kind class.Class, a, b *versionSeen, expected, format string, args ...any,
 ) {
-	j.Wrong(kind, b.Operation, []*judge.Operation{a.Operation, b.Operation}, expected,
+	j.Wrong(kind, b.Operation, []*opcheck.Operation{a.Operation, b.Operation}, expected,
 		"%s\nAt %s, %s.\nIn a %s that began at %s, %s.", fmt.Sprintf(format, args...),
 		phrase.TimeApart(a.To, b.From), a.describe(), b.function(), phrase.TimeApart(b.From,
 			a.To), b.describe())
@@ -102,8 +102,8 @@ func (j *versionsJudge) reportOld(kind class.Class, newest, s *versionSeen) {
 	case s.wrote:
 		did, expected = "returned the stale", fmt.Sprint("a version above ", newest.version)
 	case s.value != newest.value:
-		got, known = judge.Short(s.value), "the newer value "+judge.Short(newest.value)
-		expected = judge.Short(newest.value) + " or newer"
+		got, known = opcheck.Short(s.value), "the newer value "+opcheck.Short(newest.value)
+		expected = opcheck.Short(newest.value) + " or newer"
 	}
 	if !s.wrote && s.Begin.F == "cas" {
 		did = "found"
@@ -146,7 +146,7 @@ func (j *versionsJudge) judge(of []int32) error {
 		if i > 0 && seen[i-1].version == s.version && seen[i-1].value != s.value {
 			j.found(class.OneVersionForTwoValues, seen[i-1], s, "",
 				"Version %d%s had two values, %s and %s, although each write must get its own version.",
-				s.version, s.Key("of"), judge.Short(seen[i-1].value), judge.Short(s.value))
+				s.version, s.Key("of"), opcheck.Short(seen[i-1].value), opcheck.Short(s.value))
 		}
 		switch f := first[s.value]; {
 		case f == nil:
@@ -154,7 +154,7 @@ func (j *versionsJudge) judge(of []int32) error {
 		case f.version != s.version && written[s.value] < 2:
 			j.found(class.WrittenTwice, f, s, fmt.Sprint("version ", f.version),
 				"The value %s%s appeared as version %d and again as version %d, although no client "+
-					"wrote it a second time.", judge.Short(s.value), s.Key("of"), f.version, s.version)
+					"wrote it a second time.", opcheck.Short(s.value), s.Key("of"), f.version, s.version)
 			written[s.value]++ // report it only once
 		}
 	}
@@ -202,14 +202,14 @@ func (j *versionsJudge) checkCAS(before []*versionSeen, old, s *versionSeen) {
 	if old.version > s.version {
 		j.found(class.SwappedBeforeItWasWritten, old, s, fmt.Sprint("a version above ", old.version),
 			"A compare-and-set%s was given version %d, lower than version %d of the value that it "+
-				"replaced (%s).", s.Key("of"), s.version, old.version, judge.Short(s.old))
+				"replaced (%s).", s.Key("of"), s.version, old.version, opcheck.Short(s.old))
 		return
 	}
 	for i := len(before) - 1; i >= 0 && before[i].version > old.version; i-- {
 		if b := before[i]; b.version < s.version && b.value != s.old {
 			j.found(class.LostUpdate, b, s, "a mismatch", "A compare-and-set%s from %s to %s succeeded, "+
 				"although the value had already changed to %s.\nThe value %[2]s was version %[5]d.",
-				s.Key("of"), judge.Short(s.old), judge.Short(s.value), judge.Short(b.value), old.version)
+				s.Key("of"), opcheck.Short(s.old), opcheck.Short(s.value), opcheck.Short(b.value), old.version)
 			return
 		}
 	}
@@ -217,7 +217,7 @@ func (j *versionsJudge) checkCAS(before []*versionSeen, old, s *versionSeen) {
 
 // versionOf returns the version in the answer to a call, or a version of 0 if it has none. wrote is
 // the value that the call writes, even if it is unknown whether it did.
-func versionOf(c *judge.Operation, version uint64) (s versionSeen, wrote string, err error) {
+func versionOf(c *opcheck.Operation, version uint64) (s versionSeen, wrote string, err error) {
 	s.Operation = c
 	if c.Outcome == history.Ok {
 		s.version = version

@@ -3,8 +3,8 @@ package mvcc
 import (
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // report records a problem, unless a problem at a higher revision is known.
@@ -35,11 +35,11 @@ func (o *op) name() string {
 	case len(steps) == 0:
 		return "a request"
 	case steps[0].kind == stepPut:
-		return "a put of " + judge.Short(steps[0].key)
+		return "a put of " + opcheck.Short(steps[0].key)
 	case steps[0].kind == stepDelete:
-		return "a delete of " + judge.Short(steps[0].key)
+		return "a delete of " + opcheck.Short(steps[0].key)
 	case steps[0].end == steps[0].key+"\x00":
-		return "a read of " + judge.Short(steps[0].key)
+		return "a read of " + opcheck.Short(steps[0].key)
 	}
 	return "a range read"
 }
@@ -95,7 +95,7 @@ func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
 	if by := s.creatorOf(held.revision); by != nil && by != o {
 		ops = append(ops, by.id)
 	}
-	did, expected := "returned nothing for "+judge.Short(w.key), s.content(held)
+	did, expected := "returned nothing for "+opcheck.Short(w.key), s.content(held)
 	switch {
 	case w.what == branchDiff && o.failed:
 		did, expected = "reported that its conditions failed", "conditions that hold"
@@ -112,7 +112,7 @@ func (s *search) reportMismatch(o *op, w mismatch, changed bool) {
 	}
 	s.report(revision, kind, ops, expected, "%s %s, although %s held %s at revision %d.\n%s",
 		o.name(),
-		did, judge.Short(w.key), s.content(held), at, evidence)
+		did, opcheck.Short(w.key), s.content(held), at, evidence)
 }
 
 func (s *search) content(c cell) string {

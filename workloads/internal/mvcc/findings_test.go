@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/findingtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
 )
 
 func TestFindingExamples(t *testing.T) {

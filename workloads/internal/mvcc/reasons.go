@@ -1,6 +1,6 @@
 package mvcc
 
-import "github.com/raftcheck/raftcheck/internal/reason"
+import "github.com/raftcheck/raftcheck/internal/finding/reason"
 
 // Reasons why the search cannot decide.
 var (

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // watchRequest is a watch on a key or on a prefix.
@@ -113,11 +113,11 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 					e.received(), promised), e.revision
 			case e.revision > at:
 				return fmt.Sprintf("%s without first receiving the event for %s at revision %d",
-					e.received(), judge.Short(c.key), at), at
+					e.received(), opcheck.Short(c.key), at), at
 			case e.key != c.key || e.revision != at:
 				return fmt.Sprintf("%s, although the next event should have been for %s at revision "+
 					"%d", e.received(),
-					judge.Short(c.key), at), e.revision
+					opcheck.Short(c.key), at), e.revision
 			case (e.value == deletedValue) != (c.now.revision == 0) ||
 				e.value != deletedValue && e.value != c.now.value:
 				return fmt.Sprintf("%s with %s, although the key then held %s", e.received(),
@@ -142,7 +142,7 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 		}
 		if next >= 0 && next < len(s.changes) && s.revisionOf(next) <= r.progress {
 			return fmt.Sprintf("received a progress notification for revision %d, although an event "+
-				"for %s was still due", r.progress, judge.Short(s.changes[next].key)), s.revisionOf(next)
+				"for %s was still due", r.progress, opcheck.Short(s.changes[next].key)), s.revisionOf(next)
 		}
 		if next < 0 {
 			start(r.progress + 1)
@@ -154,7 +154,7 @@ func (w *watch) judge(s *search) (text string, revision int64) {
 
 // received returns the words with which a sentence about a wrong event goes on after its subject.
 func (e event) received() string {
-	return fmt.Sprintf("received an event for %s at revision %d", judge.Short(e.key), e.revision)
+	return fmt.Sprintf("received an event for %s at revision %d", opcheck.Short(e.key), e.revision)
 }
 
 func valueOf(value string) string {

@@ -8,9 +8,9 @@ import (
 	"strconv"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
@@ -26,7 +26,7 @@ const (
 )
 
 // change is an operation that may have changed an object.
-type change = judge.Operation
+type change = opcheck.Operation
 
 // object is a key with its changes. A value is the JSON text of a register's value, of a set's
 // element, or of the number that an increment returned.
@@ -61,7 +61,7 @@ type view struct {
 const absent = "null"
 
 // add adds an operation on the object. Operations must be added in the order of their beginnings.
-func (o *object) add(op *judge.Operation) error {
+func (o *object) add(op *opcheck.Operation) error {
 	value, happened, ok := string(op.Begin.Value), op.Outcome != history.Fail, op.Outcome == history.Ok
 	switch f := op.Begin.F; {
 	case f == "read", f == "add-again":
@@ -101,7 +101,7 @@ func (o *object) add(op *judge.Operation) error {
 
 // oldestMissed returns the change that was acknowledged first among the changes that a read lacks
 // although they were acknowledged before it began, or nil.
-func (o *object) oldestMissed(v view, read *judge.Operation) *change {
+func (o *object) oldestMissed(v view, read *opcheck.Operation) *change {
 	for _, c := range o.acknowledged {
 		if c.To >= read.From {
 			break
@@ -115,7 +115,7 @@ func (o *object) oldestMissed(v view, read *judge.Operation) *change {
 
 // view returns the state that a read found. If no state of the object explains the answer, anomaly
 // is the class of the finding, and why ends its sentence.
-func (o *object) view(read *judge.Operation) (v view, anomaly class.Class, why string) {
+func (o *object) view(read *opcheck.Operation) (v view, anomaly class.Class, why string) {
 	switch o.kind {
 	case Set:
 		return o.setView(read)
@@ -148,8 +148,8 @@ func (o *object) view(read *judge.Operation) (v view, anomaly class.Class, why s
 }
 
 // begunBy returns the changes that had begun when a read ended.
-func begunBy(changes []*change, read *judge.Operation) []*change {
-	n, _ := slices.BinarySearchFunc(changes, read, func(c *change, read *judge.Operation) int {
+func begunBy(changes []*change, read *opcheck.Operation) []*change {
+	n, _ := slices.BinarySearchFunc(changes, read, func(c *change, read *opcheck.Operation) int {
 		if c.From <= read.To {
 			return -1
 		}
@@ -163,15 +163,15 @@ func (o *object) unwritten(value string) (v view, anomaly class.Class, why strin
 	switch {
 	case len(o.writers[value]) > 0:
 		v.impossible = o.writers[value][0]
-		return v, class.PhantomValue, "no client had begun to write " + judge.Short(value) + " yet"
+		return v, class.PhantomValue, "no client had begun to write " + opcheck.Short(value) + " yet"
 	case o.refused[value] != nil:
 		v.impossible = o.refused[value]
-		return v, class.RefusedButDone, "the write of " + judge.Short(value) + " was rejected"
+		return v, class.RefusedButDone, "the write of " + opcheck.Short(value) + " was rejected"
 	}
-	return v, class.PhantomValue, "no client ever wrote " + judge.Short(value)
+	return v, class.PhantomValue, "no client ever wrote " + opcheck.Short(value)
 }
 
-func (o *object) setView(read *judge.Operation) (v view, anomaly class.Class, why string) {
+func (o *object) setView(read *opcheck.Operation) (v view, anomaly class.Class, why string) {
 	var elements []json.RawMessage
 	if json.Unmarshal(read.Answer, &elements) != nil {
 		return v, class.Garbage, "a read of a set must return a list"
@@ -185,7 +185,7 @@ func (o *object) setView(read *judge.Operation) (v view, anomaly class.Class, wh
 			return o.unwritten(e)
 		case has[e]:
 			return view{impossible: adds[0]}, class.Duplicated,
-				"a set can hold " + judge.Short(e) + " only once"
+				"a set can hold " + opcheck.Short(e) + " only once"
 		case v.shows == nil || adds[0].From > v.shows.From:
 			v.shows = adds[0]
 		}
@@ -195,7 +195,7 @@ func (o *object) setView(read *judge.Operation) (v view, anomaly class.Class, wh
 	return v, "", ""
 }
 
-func (o *object) counterView(read *judge.Operation) (v view, anomaly class.Class, why string) {
+func (o *object) counterView(read *opcheck.Operation) (v view, anomaly class.Class, why string) {
 	n, err := strconv.Atoi(string(read.Answer))
 	begun := len(begunBy(o.changes, read))
 	switch {

@@ -12,21 +12,21 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 	"github.com/raftcheck/raftcheck/workloads/internal/payload"
 )
 
 // Checker returns the checker of reads that may be stale. It also measures how stale they were.
 // kindOf says what is stored under a key.
 func Checker(kindOf func(key string) Kind) check.Checker {
-	return judge.Checker{ID: "reads", Evidence: check.AnyWrite,
+	return opcheck.Checker{ID: "reads", Evidence: check.AnyWrite,
 		Property: "reads return what was written",
-		Judge: func(ctx context.Context, j *judge.Judgement) (string, error) {
+		Judge: func(ctx context.Context, j *opcheck.Judgement) (string, error) {
 			return judgeReads(ctx, j, kindOf)
 		}}
 }
 
-func judgeReads(ctx context.Context, j *judge.Judgement, kindOf func(string) Kind) (string, error) {
+func judgeReads(ctx context.Context, j *opcheck.Judgement, kindOf func(string) Kind) (string, error) {
 	all := slices.Collect(j.All())
 	for _, op := range all {
 		if j.History.Completion(&op.Call).FromRead {
@@ -55,7 +55,7 @@ func judgeReads(ctx context.Context, j *judge.Judgement, kindOf func(string) Kin
 		}
 		v, class, why := o.view(op)
 		if class != "" {
-			proof := []*judge.Operation{op}
+			proof := []*opcheck.Operation{op}
 			if v.impossible != nil {
 				proof = append(proof, v.impossible)
 			}
@@ -77,7 +77,7 @@ func judgeReads(ctx context.Context, j *judge.Judgement, kindOf func(string) Kin
 }
 
 // checkedPromise returns the part of the promise about reads that the history can show.
-func checkedPromise(j *judge.Judgement) sut.Reads {
+func checkedPromise(j *opcheck.Judgement) sut.Reads {
 	if j.Promises.Attached.IsBalanced() {
 		return sut.Eventual
 	}
@@ -86,7 +86,7 @@ func checkedPromise(j *judge.Judgement) sut.Reads {
 
 // reduceToRead replaces an operation whose answer was derived from a read by that read, if the
 // answer shows what was read.
-func reduceToRead(op *judge.Operation) {
+func reduceToRead(op *opcheck.Operation) {
 	var cas struct{ Found json.RawMessage }
 	switch {
 	case op.Begin.F == "delete":
@@ -97,7 +97,7 @@ func reduceToRead(op *judge.Operation) {
 }
 
 // objectsOf returns the objects of all keys that have a kind.
-func objectsOf(all []*judge.Operation, kindOf func(string) Kind) (map[string]*object, error) {
+func objectsOf(all []*opcheck.Operation, kindOf func(string) Kind) (map[string]*object, error) {
 	objects := map[string]*object{}
 	for _, op := range all {
 		key := op.Begin.Key
@@ -119,7 +119,7 @@ func objectsOf(all []*judge.Operation, kindOf func(string) Kind) (map[string]*ob
 
 // summarize says how stale the reads were. The age of a stale read is the time from the
 // acknowledgement of the oldest change that it lacks until the read began.
-func summarize(j *judge.Judgement, ages []time.Duration) (untested string) {
+func summarize(j *opcheck.Judgement, ages []time.Duration) (untested string) {
 	reads := len(ages)
 	ages = slices.DeleteFunc(ages, func(age time.Duration) bool { return age == 0 })
 	slices.Sort(ages)

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/workloads/internal/judge"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/workloads/internal/opcheck"
 )
 
 // session is what a client has seen through one connection.
@@ -21,7 +21,7 @@ type session struct {
 // sighting is a change, and the operation by which a session learned of it.
 type sighting struct {
 	change *change
-	by     *judge.Operation
+	by     *opcheck.Operation
 }
 
 // sessions follows the connections of clients.
@@ -46,7 +46,7 @@ const exitDelay = time.Second
 // next returns the session of the next operation of a client. A session ends when the client may
 // have got another connection: it asks another node, another node serves it, an operation fails, or
 // the node exits.
-func (all sessions) next(op *judge.Operation, asked string) *session {
+func (all sessions) next(op *opcheck.Operation, asked string) *session {
 	s, node := all.of[op.Begin.Process], op.Begin.Node
 	if s == nil || s.asked != asked || s.node != node || op.Outcome != history.Ok ||
 		slices.ContainsFunc(all.exits[node], func(at time.Duration) bool {
@@ -60,7 +60,7 @@ func (all sessions) next(op *judge.Operation, asked string) *session {
 }
 
 // see notes that the session learned of a change, which may be nil.
-func (s *session) see(c *change, by *judge.Operation) {
+func (s *session) see(c *change, by *opcheck.Operation) {
 	if c == nil {
 		return
 	}
@@ -72,7 +72,7 @@ func (s *session) see(c *change, by *judge.Operation) {
 
 // check reports a read that returns an older state than the session has seen. Writes are
 // linearizable, so a state with a change has every change that ended before that change began.
-func (s *session) check(j *judge.Judgement, read *judge.Operation, v view, missed *change) {
+func (s *session) check(j *opcheck.Judgement, read *opcheck.Operation, v view, missed *change) {
 	seen := s.byKey[read.Begin.Key]
 	switch {
 	case seen.change != nil && v.lacks(seen.change):
@@ -87,7 +87,7 @@ func (s *session) check(j *judge.Judgement, read *judge.Operation, v view, misse
 		known = "the later " + describe(seen.change)
 	}
 	j.Wrong(class.NonMonotonicRead, read,
-		slices.Compact([]*judge.Operation{missed, seen.change, seen.by, read}),
+		slices.Compact([]*opcheck.Operation{missed, seen.change, seen.by, read}),
 		"a result that reflects the "+describe(missed),
 		"A read%s returned %s and missed the %s, although the same client had already seen %s.\n"+
 			"The client had kept the same connection, so its reads must not go back.",
@@ -97,7 +97,7 @@ func (s *session) check(j *judge.Judgement, read *judge.Operation, v view, misse
 
 // describe returns words such as "write of 5 to k1".
 func describe(c *change) string {
-	value := judge.Short(c.Begin.Value)
+	value := opcheck.Short(c.Begin.Value)
 	switch {
 	case c.Begin.Process == history.Initial:
 		return "initial value " + value + c.Key("of")
@@ -110,9 +110,9 @@ func describe(c *change) string {
 }
 
 // resultOf returns what a read returned, for use in a sentence.
-func resultOf(read *judge.Operation) string {
+func resultOf(read *opcheck.Operation) string {
 	if len(read.Answer) == 0 || string(read.Answer) == absent {
 		return "no value"
 	}
-	return judge.Short(read.Answer)
+	return opcheck.Short(read.Answer)
 }

@@ -14,7 +14,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
 // FinalRound returns when the last round of final reads began, or [history.Never].

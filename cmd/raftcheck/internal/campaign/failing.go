@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // failingRuns passes the failures of runs in progress to the goroutine of their campaign, which

@@ -11,10 +11,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/harness"
-	"github.com/raftcheck/raftcheck/internal/cgroup"
+	"github.com/raftcheck/raftcheck/internal/host/cgroup"
 )
 
 // measureInterval is the time between two measurements of the machine's load.

@@ -10,9 +10,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/collect"
-	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -55,7 +55,7 @@ func firstViolation(v check.Verdict) (until time.Duration) {
 }
 
 // Attaches reports whether the plan runs on a cluster that is already running.
-func (p *Plan) Attaches() bool { return p.Config.Runtime == attached.Runtime }
+func (p *Plan) Attaches() bool { return p.Config.Runtime == attachspec.Runtime }
 
 // Failed reports whether the saved run broke a promise.
 func (p *Plan) Failed() bool { return len(p.Target.Names) > 0 }

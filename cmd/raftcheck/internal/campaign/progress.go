@@ -3,8 +3,8 @@ package campaign
 import (
 	"context"
 
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
 )
 
 // runFunc makes a run, like [run.Do].

@@ -11,19 +11,19 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/capability"
-	"github.com/raftcheck/raftcheck/internal/crashcheck"
-	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -56,7 +56,7 @@ func (o Options) Apply(cfg *config.Config) {
 	if catalog.Attaches(o.System) { // the saved settings may be for nodes that raftcheck started
 		cfg.Runtime, cfg.Image, cfg.Binary, cfg.Dockerfile = "", "", "", ""
 		cfg.CrashStates, cfg.UpgradeTo = "", cmp.Or(o.UpgradeTo, cfg.UpgradeTo)
-	} else if o.System != "" && cfg.Runtime == attached.Runtime {
+	} else if o.System != "" && cfg.Runtime == attachspec.Runtime {
 		cfg.Runtime = ""
 	}
 	cfg.Store, cfg.Fake, cfg.Runtime = o.Store, o.Fake, cmp.Or(o.Runtime, cfg.Runtime)
@@ -109,7 +109,7 @@ func OpenPlan(
 		p.Config.Faults = slices.DeleteFunc(p.Config.Faults,
 			func(name string) bool { return name == run.ExternalFaults })
 	}
-	p.Config = run.Result{CrashStates: crashcheck.Read(h)}.Aim(p.Config)
+	p.Config = run.Result{CrashStates: crashresult.Read(h)}.Aim(p.Config)
 	p.Config.Plan, p.Config.Keep = "", false
 	if err = p.resolve(env, plan); err == nil && p.restoreDefaults(original) {
 		err = p.resolve(env, plan)

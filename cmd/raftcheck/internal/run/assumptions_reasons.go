@@ -3,7 +3,7 @@ package run
 import (
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/internal/reason"
+	"github.com/raftcheck/raftcheck/internal/finding/reason"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 

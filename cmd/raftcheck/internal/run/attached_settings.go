@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
-	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
 // Attaches reports whether the run tests a cluster that is already running.
-func (s *Spec) Attaches() bool { return s.Config.Runtime == attached.Runtime }
+func (s *Spec) Attaches() bool { return s.Config.Runtime == attachspec.Runtime }
 
 // checkAttaching refuses a running cluster that the user has not named, and settings that need
 // fresh nodes. runtime is the runtime that was asked for.
@@ -24,7 +24,7 @@ func (s *Spec) checkAttaching(c catalog.Catalog, runtime string) error {
 		return mistake("runtime", catalog.NeedsFreshNodes("--runtime fake", cfg.System))
 	case !s.Attaches():
 		return nil
-	case attached.Of(s.System) == nil:
+	case attachspec.Of(s.System) == nil:
 		return mistake("runtime", hint.Add(fmt.Errorf("the runtime attach needs a system file with "+
 			"the key attach, which %s lacks", cfg.System), "omit --runtime, or see docs/ATTACH.md"))
 	case cfg.Control != "":
@@ -34,7 +34,7 @@ func (s *Spec) checkAttaching(c catalog.Catalog, runtime string) error {
 		return mistake("system", err)
 	}
 	for _, flag := range []struct{ name, value, harmless string }{
-		{"runtime", runtime, attached.Runtime}, {"image", cfg.Image, ""}, {"binary", cfg.Binary, ""},
+		{"runtime", runtime, attachspec.Runtime}, {"image", cfg.Image, ""}, {"binary", cfg.Binary, ""},
 		{"dockerfile", cfg.Dockerfile, ""}, {"upgrade-to", cfg.UpgradeTo, ""},
 		{"crash-states", cfg.CrashStates, "none"},
 	} {

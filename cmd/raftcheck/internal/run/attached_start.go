@@ -7,20 +7,20 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // attachedHeader returns [history.Header.Attached].
 func (s *Spec) attachedHeader() *history.Attached {
-	c := attached.Of(s.System)
+	c := attachspec.Of(s.System)
 	if c == nil {
 		return nil
 	}
-	h := &history.Attached{Endpoints: map[string]string{}, Logs: c.Can(attached.Log)}
+	h := &history.Attached{Endpoints: map[string]string{}, Logs: c.Can(attachspec.Log)}
 	h.Passive, h.BootLimit = len(s.Plan.Steps) == 0 && !s.external(), s.Config.BootLimit
 	h.LoadBalancer, h.Prefix = string(c.Balancer.ID), c.Prefix
 	for _, n := range c.WithBalancer() {

@@ -2,7 +2,7 @@ package run
 
 import (
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/deploy"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
 // ComposeNotes says how the cluster of a run differs from the cluster that Compose would start.

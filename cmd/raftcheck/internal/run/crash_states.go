@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/internal/crashstate"
-	"github.com/raftcheck/raftcheck/internal/diskpoint"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
 )
 
 // TestsCrashStates reports whether a run with these settings starts its nodes on crash states.
@@ -37,7 +37,7 @@ func (r *running) crashStateOptions() *crashstate.Options {
 	o := &crashstate.Options{Power: r.Config.CrashStates == "all", Seed: r.Config.Seed,
 		Tried: r.TriedCrashStates, Saved: r.SavedCrashStates}
 	for _, text := range r.Config.CrashPoints {
-		point, _ := diskpoint.Parse(text) // the settings are valid
+		point, _ := failpoint.Parse(text) // the settings are valid
 		o.Points = append(o.Points, point)
 	}
 	return o

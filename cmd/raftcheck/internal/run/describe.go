@@ -14,14 +14,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/shell"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
 // describe says how a run was made, from what it saved.
@@ -165,7 +165,7 @@ func ReplayCommand(path string) string { return "raftcheck replay " + shell.Quot
 // refuse an option of the run.
 func replayCommandFor(path string, cfg config.Config) string {
 	switch {
-	case cfg.Runtime != attached.Runtime:
+	case cfg.Runtime != attachspec.Runtime:
 		return ReplayCommand(path)
 	case catalog.UnlistedOption(cfg) != "":
 		return ""

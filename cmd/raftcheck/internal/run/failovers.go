@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/internal/faultname"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/raftcheck/raftcheck/internal/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/tested"
 )
 
 // Inputs returns the [Result.Inputs] that a run would have now. It builds what the run would build,

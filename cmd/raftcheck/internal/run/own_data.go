@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/harness"
-	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
 // choosePrefix gives a run on a running cluster data of its own, even if earlier runs had the same
 // [Spec]. It tells the user, who has to remove that data if raftcheck is killed.
 func (r *running) choosePrefix(abort context.CancelCauseFunc) error {
-	c := attached.Of(r.System)
+	c := attachspec.Of(r.System)
 	if c == nil {
 		return nil
 	}
@@ -23,7 +23,7 @@ func (r *running) choosePrefix(abort context.CancelCauseFunc) error {
 		return err
 	}
 	r.System = fresh
-	r.sayAlways("this run uses only %s", attached.Of(fresh).OwnData)
+	r.sayAlways("this run uses only %s", attachspec.Of(fresh).OwnData)
 	return nil
 }
 
@@ -33,7 +33,7 @@ const removeDataTimeout = 2 * time.Minute
 // removeData removes the data of the run from a running cluster, even after an interrupt, or says
 // what remains. That never changes the verdict.
 func (r *running) removeData(ctx context.Context) {
-	c := attached.Of(r.System)
+	c := attachspec.Of(r.System)
 	if c == nil || r.unhealed != nil { // the user must learn of a failed heal at once
 		return
 	}

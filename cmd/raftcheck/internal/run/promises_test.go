@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 )
 
 func TestSQLReadsFollowTheConsistencyOfTheFlag(t *testing.T) {

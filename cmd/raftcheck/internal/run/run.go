@@ -17,9 +17,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/plant"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/plant"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -29,14 +29,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/coverage"
-	"github.com/raftcheck/raftcheck/internal/cputime"
-	"github.com/raftcheck/raftcheck/internal/crashcheck"
-	"github.com/raftcheck/raftcheck/internal/crashstate"
-	"github.com/raftcheck/raftcheck/internal/deploy"
-	"github.com/raftcheck/raftcheck/internal/runsdir"
-	"github.com/raftcheck/raftcheck/internal/tested"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+	"github.com/raftcheck/raftcheck/internal/host/cputime"
+	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/internal/triage/tested"
 )
 
 // Request asks for a run.
@@ -126,7 +126,7 @@ type Result struct {
 	// Boot says why the cluster did not start, or is nil.
 	Boot *harness.BootError
 	// CrashStates are the results of the starts on crash states, whether faults excuse them or not.
-	CrashStates crashcheck.Results
+	CrashStates crashresult.Results
 	// Coverage describes the coverage that was saved with the run, or is nil.
 	Coverage *coverage.Summary
 	// Inputs identify what the run tested, if the request asked for that.
@@ -406,7 +406,7 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 		return res
 	}
 	res.Cut = recordsCut(j.History) || timing.IsCut(ctx) && j.Verdict.Validity == check.Unknown
-	j.interrupted, res.CrashStates = res.Interrupted, crashcheck.Read(j.History)
+	j.interrupted, res.CrashStates = res.Interrupted, crashresult.Read(j.History)
 	if failed != nil {
 		j.failure, j.unhealed = failed.Error(), UnhealedNotice(failed)
 	}

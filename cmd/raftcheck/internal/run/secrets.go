@@ -7,9 +7,9 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/deploy"
-	"github.com/raftcheck/raftcheck/internal/exchange"
-	"github.com/raftcheck/raftcheck/internal/secret"
+	"github.com/raftcheck/raftcheck/internal/observe/exchange"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
 // filter takes secrets out of the store's text when a run receives it, and out of the files that

@@ -8,16 +8,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/catalog"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/hint"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/fake"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/attached"
-	"github.com/raftcheck/raftcheck/internal/capability"
-	"github.com/raftcheck/raftcheck/internal/suggest"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/text/suggest"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -91,7 +91,7 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 		}
 		both := fake.New(b)
 		s.System, s.runtime = both, both
-	case "", "docker", "local", attached.Runtime:
+	case "", "docker", "local", attachspec.Runtime:
 		if s.ref, s.System, err = c.ChooseSystem(&s.Config); err != nil {
 			return s, mistake("system", err)
 		}
@@ -221,7 +221,7 @@ func (s *Spec) faultNames() []string {
 		if ok && s.Config.TimeLimit >= roomForUsual {
 			names = append(names, "usual"+params)
 		}
-		if c := attached.Of(s.System); ok && c != nil && c.Can(attached.Stop) && !c.Can(attached.Kill) {
+		if c := attachspec.Of(s.System); ok && c != nil && c.Can(attachspec.Stop) && !c.Can(attachspec.Kill) {
 			names = append(names, "stop"+params) // in place of the kill
 		}
 	}

@@ -3,9 +3,9 @@ package run
 import (
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
@@ -17,7 +17,7 @@ const Working = timing.Working
 // them.
 func (r *running) setTiming(h history.Header, store timing.Store) (_ history.Header, err error) {
 	store.Election = r.Capabilities.ElectionTimeout
-	store.Commands = attached.Of(r.System).StepTime()
+	store.Commands = attachspec.Of(r.System).StepTime()
 	asked := timing.Settings{
 		Work: r.Config.TimeLimit, Nodes: r.AllNodes(), Planned: len(r.Plan.Steps) > 0,
 		Adjustable: r.Config.Paced, Fitted: r.slowElections, Search: r.InSearch,

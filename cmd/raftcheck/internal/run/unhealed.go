@@ -11,13 +11,13 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/attached"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// unhealedError stands for an [attached.UnhealedError] in [Result.Failure]. Its message is short,
+// unhealedError stands for an [attachspec.UnhealedError] in [Result.Failure]. Its message is short,
 // since summaries repeat and clip failures, while the notice must be printed once and in full.
 type unhealedError struct{ notice string }
 
@@ -42,7 +42,7 @@ func (r Result) PrintUnhealed(w io.Writer) {
 
 // noteUnhealed reports whether err is about faults that were not healed, and if so, saves it.
 func (r *running) noteUnhealed(err error) bool {
-	e, ok := errors.AsType[*attached.UnhealedError](err)
+	e, ok := errors.AsType[*attachspec.UnhealedError](err)
 	if ok {
 		r.unhealed = &unhealedError{r.secrets.Text(fmt.Sprintf("NOT HEALED: %v\n%s", err, e.Hint()))}
 		r.log.Debug(UnhealedNotice(r.unhealed)) // raftcheck may be killed before it reports

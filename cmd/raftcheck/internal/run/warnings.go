@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 )
 
 // handler returns the handler that writes to w.Log. A user who asked for the log gets its records;

@@ -4,7 +4,7 @@ package digest
 import (
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/topology"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
 // Group is a set of nodes that reported the same state digest.

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/check/internal/digest"
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/limit"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // appliedEntry is an entry, as printed by the first node that applied it.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/internal/scan"
+	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
 )
 
 // eventLine is an event as a node prints it.
@@ -132,7 +132,7 @@ func (l *eventLine) scan(b []byte) bool {
 		return false
 	}
 	for b[0] != '}' {
-		name, rest, ok := scan.Text(b[1:])
+		name, rest, ok := jsonscan.Text(b[1:])
 		if !ok || len(rest) < 2 || rest[0] != ':' {
 			return false
 		}
@@ -140,17 +140,17 @@ func (l *eventLine) scan(b []byte) bool {
 		switch b[0] {
 		case '"':
 			var value []byte
-			if value, b, ok = scan.Text(b); !ok || !l.setString(string(name), value) {
+			if value, b, ok = jsonscan.Text(b); !ok || !l.setString(string(name), value) {
 				return false
 			}
 		case '{':
-			n := scan.Extent(b)
+			n := jsonscan.Extent(b)
 			if l.Txn, b = b[:n], b[n:]; string(name) != "txn" {
 				return false
 			}
 		default:
 			var value uint64
-			if value, b, ok = scan.Number(b); !ok || !l.setNumber(string(name), value) {
+			if value, b, ok = jsonscan.Number(b); !ok || !l.setNumber(string(name), value) {
 				return false
 			}
 		}

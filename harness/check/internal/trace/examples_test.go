@@ -10,7 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/findingtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/findingtest"
 )
 
 func TestFindingExamples(t *testing.T) {

@@ -3,8 +3,8 @@ package trace
 import (
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/internal/limit"
-	"github.com/raftcheck/raftcheck/internal/reason"
+	"github.com/raftcheck/raftcheck/internal/finding/limit"
+	"github.com/raftcheck/raftcheck/internal/finding/reason"
 )
 
 // beyondModel returns the reason why the log cannot be replayed from index on.

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/limit"
+	"github.com/raftcheck/raftcheck/internal/finding/limit"
 )
 
 // state is the text that a key held from the entry at index from until the entry at index to

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
 // judgeFollowers checks that a follower commits only entries that its leader has, and only after a

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // judgeLeadership checks that a leader steps down if no majority answers it (thesis, §6.2).

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
 // parseMembers reads a membership as traces have it: "n1 n2 n3", during a change "n4 n5 (old n1 n2

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
 // judgeRestoredMembers checks that after a restart a node uses the last membership in its log, and

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // judgeReads checks that before it answers a read, a leader has heard from a majority since the

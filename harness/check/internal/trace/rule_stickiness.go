@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // judgeStickiness checks that nodes do not disturb a leader that they hear. A node that just heard

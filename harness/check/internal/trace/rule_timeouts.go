@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/class"
-	"github.com/raftcheck/raftcheck/internal/phrase"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // judgeTimeouts checks that election timeouts are random, or candidates would keep interrupting

@@ -14,7 +14,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/class"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
 // Result is what the traces show about one promise. The promise was kept if there are no findings

@@ -20,7 +20,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher/handover"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 

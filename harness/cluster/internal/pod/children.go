@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
-	"github.com/raftcheck/raftcheck/internal/childcrash"
+	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/coverage"
+	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 )
 
 // This file has the pod's part of package coverage. It ignores errors, since coverage must not

@@ -6,7 +6,7 @@ import (
 	"io"
 	"os/exec"
 
-	"github.com/raftcheck/raftcheck/internal/detach"
+	"github.com/raftcheck/raftcheck/internal/host/detach"
 )
 
 // Dismissal is the line that tells a guardian that the harness has removed the run itself.

@@ -13,15 +13,15 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
-	"github.com/raftcheck/raftcheck/harness/internal/scan"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
+	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
 )
 
 // Records yields the records of a file, each as the fields of an object.
 type Records interface {
 	// Next returns the next record, which is valid until the next call, and its line number. At the
-	// end it returns [io.EOF] or [forms.ErrCut].
-	Next() ([]forms.Entry, int, error)
+	// end it returns [io.EOF] or [ednjson.ErrCut].
+	Next() ([]ednjson.Entry, int, error)
 	// Text returns the source text of the last record.
 	Text() string
 }
@@ -35,7 +35,7 @@ type Options struct {
 	// IsFieldName reports whether a column name is a known field of operations.
 	IsFieldName func(name string) bool
 	// IsOperation reports whether a record looks like an operation.
-	IsOperation func([]forms.Entry) bool
+	IsOperation func([]ednjson.Entry) bool
 	// PathToOperations returns the members that lead to the operations in a JSON file that begins
 	// with head. HasColumns reports whether such a file is one object of columns.
 	PathToOperations func(head []byte) []string
@@ -99,11 +99,11 @@ func (f *File) open(text *bufio.Reader, head []byte, opts Options) (err error) {
 		if !opts.HasFieldsRule {
 			path = opts.PathToOperations(head)
 		}
-		objects := forms.NewJSONReader(text, path...)
+		objects := ednjson.NewJSONReader(text, path...)
 		objects.OnSkip = opts.SkipMember
 		f.Format, f.Records = "operations as JSON", objects
 	case maps:
-		f.Format, f.Records = "operations as EDN", forms.NewReader(text)
+		f.Format, f.Records = "operations as EDN", ednjson.NewReader(text)
 	case opts.WholeLines:
 		f.Format, f.Records = "lines of text", newLineReader(text, wholeLine)
 	case bytes.Contains(head, []byte("<title>Porcupine</title>")):
@@ -156,7 +156,7 @@ func hasMaps(file []byte) (maps, json bool) {
 	if len(first) == 0 || first[0] != '"' {
 		return true, len(first) > 0 && first[0] == '\''
 	}
-	after := bytes.TrimLeft(first[scan.Extent(first):], " \t\r\n")
+	after := bytes.TrimLeft(first[jsonscan.Extent(first):], " \t\r\n")
 	return true, len(after) > 0 && after[0] == ':'
 }
 

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // A line of Jepsen's text log has the process, type, function, value and error, separated by tabs,
@@ -48,7 +48,7 @@ type jepsenLogReader struct {
 // newJepsenLogReader returns a reader that calls skip for each line that is not an operation.
 func newJepsenLogReader(in io.Reader, skip func(line int)) *jepsenLogReader {
 	r := &jepsenLogReader{lines: bufio.NewScanner(in), skip: skip}
-	r.lines.Buffer(nil, forms.MaxForm)
+	r.lines.Buffer(nil, ednjson.MaxForm)
 	return r
 }
 
@@ -66,7 +66,7 @@ func (r *jepsenLogReader) scan() bool {
 }
 
 // Next implements [Records].
-func (r *jepsenLogReader) Next() ([]forms.Entry, int, error) {
+func (r *jepsenLogReader) Next() ([]ednjson.Entry, int, error) {
 	for r.scan() {
 		if op := matchOperation(r.lines.Bytes()); op != nil {
 			line := r.line
@@ -79,8 +79,8 @@ func (r *jepsenLogReader) Next() ([]forms.Entry, int, error) {
 		}
 	}
 	switch {
-	case errors.Is(r.lines.Err(), forms.ErrCut):
-		return nil, r.line, forms.ErrCut
+	case errors.Is(r.lines.Err(), ednjson.ErrCut):
+		return nil, r.line, ednjson.ErrCut
 	case r.lines.Err() != nil:
 		return nil, r.line, inLine(r.line, r.lines.Err())
 	case r.text == nil:
@@ -90,27 +90,27 @@ func (r *jepsenLogReader) Next() ([]forms.Entry, int, error) {
 }
 
 // parse returns the fields of an operation. In old logs an error replaces the value.
-func (r *jepsenLogReader) parse(op [][]byte) ([]forms.Entry, error) {
+func (r *jepsenLogReader) parse(op [][]byte) ([]ednjson.Entry, error) {
 	failed := string(op[2]) == ":fail" || string(op[2]) == ":info"
-	all := []forms.Entry{
-		{Key: []byte("process"), Value: forms.Quote(op[1])},
-		{Key: []byte("type"), Value: forms.Quote(op[2])},
-		{Key: []byte("f"), Value: forms.Quote(op[3])},
+	all := []ednjson.Entry{
+		{Key: []byte("process"), Value: ednjson.Quote(op[1])},
+		{Key: []byte("type"), Value: ednjson.Quote(op[2])},
+		{Key: []byte("f"), Value: ednjson.Quote(op[3])},
 	}
-	value, rest, err := forms.Value(bytes.TrimRight(op[4], " \t"))
-	if errors.Is(err, forms.ErrUnfinished) {
+	value, rest, err := ednjson.Value(bytes.TrimRight(op[4], " \t"))
+	if errors.Is(err, ednjson.ErrUnfinished) {
 		value, rest, err = r.continueValue(op[4])
 	}
 	if err != nil {
 		return nil, err
 	}
-	why := forms.Quote(bytes.TrimSpace(rest))
+	why := ednjson.Quote(bytes.TrimSpace(rest))
 	if failed && string(why) == `""` && len(value) > 1 && value[1] == ':' {
 		value, why = nil, value
 	}
-	all = append(all, forms.Entry{Key: []byte("error"), Value: why})
+	all = append(all, ednjson.Entry{Key: []byte("error"), Value: why})
 	if value != nil {
-		all = append(all, forms.Entry{Key: []byte("value"), Value: value})
+		all = append(all, ednjson.Entry{Key: []byte("value"), Value: value})
 	}
 	return all, nil
 }
@@ -119,13 +119,13 @@ func (r *jepsenLogReader) parse(op [][]byte) ([]forms.Entry, error) {
 // value must end before the next operation. rest is what follows it in its last line.
 func (r *jepsenLogReader) continueValue(begin []byte) (value, rest []byte, err error) {
 	text, line := slices.Clone(begin), r.line
-	for len(text) < forms.MaxForm && r.scan() {
+	for len(text) < ednjson.MaxForm && r.scan() {
 		if r.held = matchOperation(r.lines.Bytes()) != nil; r.held {
 			break
 		}
 		text = append(append(text, '\n'), r.lines.Bytes()...)
 	}
-	if value, rest, err = forms.Value(text); err != nil {
+	if value, rest, err = ednjson.Value(text); err != nil {
 		return nil, nil, err
 	}
 	rest, others, _ := bytes.Cut(rest, []byte{'\n'})

@@ -8,7 +8,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // jsonLogLine is a line of the log that Jepsen writes with --logging-json. Message is what the text
@@ -48,7 +48,7 @@ func scanMessages(data []byte, atEOF bool) (advance int, message []byte, err err
 	var line jsonLogLine
 	if err := json.Unmarshal(text, &line); err != nil {
 		if data[advance-1] != '\n' {
-			return 0, nil, forms.ErrCut
+			return 0, nil, ednjson.ErrCut
 		}
 		return 0, nil, fmt.Errorf("this is not a line of Jepsen's JSON log: %w", err)
 	}

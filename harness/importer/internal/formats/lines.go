@@ -5,7 +5,7 @@ import (
 	"bytes"
 	"io"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // LineReader reads a text line by line.
@@ -13,17 +13,17 @@ type LineReader struct {
 	*bufio.Scanner
 	line int
 	// parse returns the fields of a line.
-	parse func(line []byte) []forms.Entry
+	parse func(line []byte) []ednjson.Entry
 }
 
-func newLineReader(in io.Reader, parse func([]byte) []forms.Entry) *LineReader {
+func newLineReader(in io.Reader, parse func([]byte) []ednjson.Entry) *LineReader {
 	r := &LineReader{Scanner: bufio.NewScanner(in), parse: parse}
-	r.Buffer(nil, forms.MaxForm)
+	r.Buffer(nil, ednjson.MaxForm)
 	return r
 }
 
 // Next implements [Records].
-func (r *LineReader) Next() ([]forms.Entry, int, error) {
+func (r *LineReader) Next() ([]ednjson.Entry, int, error) {
 	for r.Scan() {
 		r.line++
 		if len(bytes.TrimSpace(r.Bytes())) > 0 {
@@ -37,6 +37,6 @@ func (r *LineReader) Next() ([]forms.Entry, int, error) {
 }
 
 // wholeLine returns the whole line as a field named "line".
-func wholeLine(line []byte) []forms.Entry {
-	return []forms.Entry{{Key: []byte("line"), Value: forms.Quote(line)}}
+func wholeLine(line []byte) []ednjson.Entry {
+	return []ednjson.Entry{{Key: []byte("line"), Value: ednjson.Quote(line)}}
 }

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strconv"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // Many programs log lines of name=value pairs (logfmt), mixed with other words:
@@ -13,12 +13,12 @@ import (
 //	time=2026-05-01T10:00:00Z level=info msg="request done" op=put key=x value=1 start=1.2 end=1.3
 
 // parsePairs returns the fields of such a line.
-func parsePairs(line []byte) []forms.Entry {
-	entries := append([]forms.Entry{}, entriesIn(line)...) // not nil: the line is a record
+func parsePairs(line []byte) []ednjson.Entry {
+	entries := append([]ednjson.Entry{}, entriesIn(line)...) // not nil: the line is a record
 	if date := lineDate.FindSubmatch(line); date != nil {
 		text := bytes.Join(bytes.Fields(date[1]), []byte(" "))
-		entries = append(entries, forms.Entry{Key: []byte("level"), Value: []byte(`"log"`)},
-			forms.Entry{Key: []byte("time"), Value: forms.Quote(text)})
+		entries = append(entries, ednjson.Entry{Key: []byte("level"), Value: []byte(`"log"`)},
+			ednjson.Entry{Key: []byte("time"), Value: ednjson.Quote(text)})
 	}
 	return entries
 }
@@ -29,7 +29,7 @@ var object = regexp.MustCompile(`\{\s*["']`)
 var pair = regexp.MustCompile(`(?:^|\s)([A-Za-z_][\w.\-]*)=("(?:[^"\\]|\\.)*"|\S*)`)
 
 // hasPairs reports whether head has a line whose pairs give a function or a duration.
-func hasPairs(head []byte, isOperation func([]forms.Entry) bool) bool {
+func hasPairs(head []byte, isOperation func([]ednjson.Entry) bool) bool {
 	for line := range bytes.Lines(head) {
 		if all := entriesIn(line); len(all) >= 3 && isOperation(all) {
 			return true
@@ -39,11 +39,11 @@ func hasPairs(head []byte, isOperation func([]forms.Entry) bool) bool {
 }
 
 // entriesIn returns the pairs of a line, or the fields of the object at its end.
-func entriesIn(line []byte) (all []forms.Entry) {
+func entriesIn(line []byte) (all []ednjson.Entry) {
 	if at := object.FindIndex(line); at != nil {
-		value, rest, err := forms.JSONValue(line[at[0]:])
+		value, rest, err := ednjson.JSONValue(line[at[0]:])
 		if err == nil && len(bytes.TrimSpace(rest)) == 0 {
-			return forms.EntriesOf(value)
+			return ednjson.EntriesOf(value)
 		}
 	}
 	for _, p := range pair.FindAllSubmatch(line, -1) {
@@ -51,7 +51,7 @@ func entriesIn(line []byte) (all []forms.Entry) {
 		if text, err := strconv.Unquote(value); err == nil && value[0] == '"' {
 			value = text
 		}
-		all = append(all, forms.Entry{Key: p[1], Value: CellValue(value)})
+		all = append(all, ednjson.Entry{Key: p[1], Value: CellValue(value)})
 	}
 	return all
 }

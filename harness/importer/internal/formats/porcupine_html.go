@@ -9,7 +9,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // newPorcupineReader reads porcupine's HTML visualization of a history. There, each operation has
@@ -23,7 +23,7 @@ func newPorcupineReader(in *bufio.Reader) (Records, error) {
 				return nil, fmt.Errorf("the data of the porcupine visualization: %w", err)
 			}
 			all = append(bytes.Repeat([]byte{'\n'}, lines), all...) // keep the line numbers
-			return forms.NewJSONReader(bytes.NewReader(all), "Partitions", "History"), nil
+			return ednjson.NewJSONReader(bytes.NewReader(all), "Partitions", "History"), nil
 		}
 		if err != nil {
 			return nil, errors.New("the porcupine visualization has no data")

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
 // delimiters lists the cell separators that programs use. Hand-written tables may instead align
@@ -69,7 +69,7 @@ type tableReader struct {
 	row     *rowText
 	above   int // lines above the names
 	names   []string
-	entries []forms.Entry
+	entries []ednjson.Entry
 	columns []extent // positions of the names in a space-aligned table
 	// ruled is set if a line is drawn below the names, as in database output and Markdown. Such a
 	// table can end with a row count.
@@ -122,8 +122,8 @@ func (r *rowText) Read(b []byte) (int, error) {
 			line = append(line, '\n')
 		}
 		r.rest = line
-		if len(r.text) > forms.MaxForm {
-			return 0, fmt.Errorf("a row is longer than %d MiB", forms.MaxForm>>20)
+		if len(r.text) > ednjson.MaxForm {
+			return 0, fmt.Errorf("a row is longer than %d MiB", ednjson.MaxForm>>20)
 		}
 	}
 	n := copy(b, r.rest)
@@ -135,7 +135,7 @@ func (r *rowText) Read(b []byte) (int, error) {
 var decimal = regexp.MustCompile(`^\s*-?\d+,\d+\s*$`)
 
 // Next implements [Records].
-func (r *tableReader) Next() ([]forms.Entry, int, error) {
+func (r *tableReader) Next() ([]ednjson.Entry, int, error) {
 	for {
 		r.row.text = r.row.text[:0]
 		cells, err := r.in.Read()
@@ -171,7 +171,7 @@ func (r *tableReader) Next() ([]forms.Entry, int, error) {
 				if name == "" {
 					name = NamelessColumn(i)
 				}
-				r.entries = append(r.entries, forms.Entry{Key: []byte(name), Value: value})
+				r.entries = append(r.entries, ednjson.Entry{Key: []byte(name), Value: value})
 			}
 			return r.entries, line, nil
 		}
@@ -192,7 +192,7 @@ func IsNullWord(text string) bool { return slices.Contains(nullWords, text) }
 func CellValue(cell string) []byte {
 	cell = strings.TrimSpace(cell)
 	if n := len(cell); n > 1 && cell[0] == '\'' && cell[n-1] == '\'' {
-		return forms.Quote([]byte(cell[1 : n-1]))
+		return ednjson.Quote([]byte(cell[1 : n-1]))
 	}
 	if IsNullWord(cell) {
 		return []byte("null")
@@ -204,5 +204,5 @@ func CellValue(cell string) []byte {
 	if json.Compact(&b, []byte(cell)) == nil {
 		return b.Bytes()
 	}
-	return forms.Quote([]byte(cell))
+	return ednjson.Quote([]byte(cell))
 }

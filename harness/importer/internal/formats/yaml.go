@@ -5,8 +5,8 @@ import (
 	"io"
 	"regexp"
 
-	"github.com/raftcheck/raftcheck/harness/importer/internal/forms"
-	"github.com/raftcheck/raftcheck/internal/document"
+	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
+	"github.com/raftcheck/raftcheck/internal/files/document"
 )
 
 // yamlList matches an object in a YAML list.
@@ -23,7 +23,7 @@ func isYAML(file []byte) bool {
 
 // fromYAML converts a YAML file to JSON, keeping each object on its original line.
 func fromYAML(in io.Reader) (io.Reader, error) {
-	const most = 16 * forms.MaxForm
+	const most = 16 * ednjson.MaxForm
 	text, err := io.ReadAll(io.LimitReader(in, most))
 	if err != nil {
 		return nil, err

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/failure"
-	"github.com/raftcheck/raftcheck/internal/webpage"
+	"github.com/raftcheck/raftcheck/internal/text/webpage"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // RenderPage is [webpage.Render] with further functions, which format times and verdicts.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // Elements of JUnit XML. There is no standard; these are the parts that all CI servers understand.

@@ -1,6 +1,6 @@
 package render
 
-import "github.com/raftcheck/raftcheck/internal/collect"
+import "github.com/raftcheck/raftcheck/internal/stdext/collect"
 
 // Reason is a reason, with the names of all the things that it applies to.
 type Reason struct {

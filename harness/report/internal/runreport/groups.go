@@ -6,7 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/crashcheck"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
 )
 
 // group is the heading of related promises on the page of a run.
@@ -24,7 +24,7 @@ func groupOf(checker string) group {
 	switch checker {
 	case "availability", "recovery", "node-health", "rest", "membership-changes", "slow-minority",
 		"degradation", "stable-leader",
-		"round-trips", "rotation", "membership", crashcheck.Checker, coverage:
+		"round-trips", "rotation", "membership", crashresult.Checker, coverage:
 		return serviceGroup
 	case "one-leader-per-term", "replicas-agree", "re-execution", "traces":
 		return raftGroup

@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/webpage"
+	"github.com/raftcheck/raftcheck/internal/text/webpage"
 )
 
 // The parts of the page. Only they are inserted without escaping.

@@ -7,7 +7,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/internal/tail"
+	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
 // LogTail is how much of the end of a log the page shows, in bytes.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // logRow is a line of a log on the page, or an event if Node is empty.

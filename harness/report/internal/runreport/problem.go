@@ -2,7 +2,7 @@ package runreport
 
 import (
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // judged returns what decisions about failures need of the run, without its faults.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/tested"
 )
 
 // availabilityRow returns the result of the availability checker, or the zero value.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
-	"github.com/raftcheck/raftcheck/internal/crashcheck"
-	"github.com/raftcheck/raftcheck/internal/tested"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
+	"github.com/raftcheck/raftcheck/internal/triage/tested"
 )
 
 // The keys of [tested.Tested.Counts].
@@ -43,7 +43,7 @@ func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS
 	if n, known := countSnapshots(dir, t.Nodes, h.Header.Installing); known {
 		counts[Snapshots] = n
 	}
-	if n := crashcheck.Read(h).Recovered; n > 0 {
+	if n := crashresult.Read(h).Recovered; n > 0 {
 		counts[CrashStates] = n
 	}
 	return &tested.Tested{Counts: counts, Traced: h.Header.Traced, Reads: h.Header.Reads,

@@ -10,7 +10,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/logevent"
+	"github.com/raftcheck/raftcheck/internal/observe/logevent"
 )
 
 // countSnapshots counts the snapshots that nodes received, according to their traces or their

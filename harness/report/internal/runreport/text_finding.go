@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 func (t *textWriter) findings(r *Report, opt Options) {

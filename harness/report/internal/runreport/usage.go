@@ -10,7 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/internal/usage"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/collect"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
 // NodeUsage is the resource usage of a node during the run, across restarts.

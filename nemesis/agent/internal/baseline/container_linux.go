@@ -11,7 +11,7 @@ import (
 	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/thread"
+	"github.com/raftcheck/raftcheck/internal/host/thread"
 )
 
 // Container is the recorded state of a container.

@@ -12,9 +12,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/childcrash"
+	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -28,7 +28,7 @@ const (
 // Watcher watches the processes of a pod while a [childcrash.Op] waits. Its methods may be called
 // concurrently.
 type Watcher struct {
-	table      *proc.Table
+	table      *procfs.Table
 	secondRuns func() bool
 	found      chan struct{} // wakes the op; holds one value
 	hungUp     chan struct{} // closed when no response is wanted any more
@@ -56,7 +56,7 @@ const (
 
 // New returns a watcher for the processes of a table. secondRuns reports whether the agent has
 // started a process of its own.
-func New(table *proc.Table, secondRuns func() bool) *Watcher {
+func New(table *procfs.Table, secondRuns func() bool) *Watcher {
 	return &Watcher{table: table, secondRuns: secondRuns, known: map[int]*process{},
 		found: make(chan struct{}, 1), hungUp: make(chan struct{})}
 }
@@ -119,7 +119,7 @@ func (w *Watcher) take() (crashes []childcrash.Crash, err error) {
 // scan adds new processes, and removes those that have ended. The caller holds mu.
 func (w *Watcher) scan() error {
 	w.scans++
-	pids, err := proc.IDs("/proc")
+	pids, err := procfs.IDs("/proc")
 	if err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func (w *Watcher) check(pid int, p *process, listed bool) {
 		status, ended := exitStatus(pid, p.pidfd)
 		if !ended {
 			if w.scans%renameEvery == 0 {
-				if st, err := proc.ReadProcess(dirOf(pid)); err == nil {
+				if st, err := procfs.ReadProcess(dirOf(pid)); err == nil {
 					p.name = st.Name
 				}
 			}
@@ -162,7 +162,7 @@ func (w *Watcher) add(pid int) error {
 	if pid == w.table.Self || w.known[pid] != nil {
 		return nil
 	}
-	st, err := proc.ReadProcess(dirOf(pid))
+	st, err := procfs.ReadProcess(dirOf(pid))
 	if err != nil {
 		return unlessGone(err)
 	}
@@ -179,7 +179,7 @@ func (w *Watcher) add(pid int) error {
 }
 
 // roleOf returns the role of a new process, or false if its parent is not known.
-func (w *Watcher) roleOf(st proc.Stat) (role, bool) {
+func (w *Watcher) roleOf(st procfs.Stat) (role, bool) {
 	gate, parent := w.table.Gate(), w.known[st.Parent]
 	switch {
 	case st.Parent == gate && (gate != 0 || !w.hasFirst()):

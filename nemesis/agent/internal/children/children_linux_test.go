@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 
 func TestCrashes(t *testing.T) {
@@ -32,7 +32,7 @@ func TestCrashes(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			w := New(&proc.Table{Self: os.Getpid()}, func() bool { return false })
+			w := New(&procfs.Table{Self: os.Getpid()}, func() bool { return false })
 			defer func() { must(w.close()) }()
 			cmd := exec.CommandContext(t.Context(), "sh", "-c", "ulimit -c 0; read line; "+c.script)
 			in, err := cmd.StdinPipe()
@@ -82,10 +82,10 @@ func TestRoles(t *testing.T) {
 		{name: "a child of a health check", known: running, parent: healthCheck, want: ignored},
 		{name: "the process of start-twice", known: running, parent: agent, second: true, want: ignored},
 	} {
-		w := New(&proc.Table{Self: agent}, func() bool { return c.second })
+		w := New(&procfs.Table{Self: agent}, func() bool { return c.second })
 		w.known = c.known
 		w.table.SetGate(c.gate)
-		if got, ok := w.roleOf(proc.Stat{Parent: c.parent}); got != c.want || !ok {
+		if got, ok := w.roleOf(procfs.Stat{Parent: c.parent}); got != c.want || !ok {
 			t.Errorf("%s: got the role %d, %t; want %d", c.name, got, ok, c.want)
 		}
 	}

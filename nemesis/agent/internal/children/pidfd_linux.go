@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 
 // checkKernel returns an error unless [exitStatus] works.
@@ -42,7 +42,7 @@ func exitStatus(pid, pidfd int) (unix.WaitStatus, bool) {
 	}
 	// Its parent has not reaped it, and may never do so.
 	const exitCode = 49 // field 52 of proc(5), counted from the end of the name
-	stat, _ := proc.ReadFile(dirOf(pid) + "/stat")
+	stat, _ := procfs.ReadFile(dirOf(pid) + "/stat")
 	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
 	if len(fields) <= exitCode {
 		return 0, false
@@ -56,7 +56,7 @@ func dirOf(pid int) string { return "/proc/" + strconv.Itoa(pid) }
 // unlessGone returns err, unless it means that a process has ended. Some kernels return EINVAL for
 // the pidfd of a process that is being reaped.
 func unlessGone(err error) error {
-	if proc.Gone(err) || errors.Is(err, unix.EINVAL) {
+	if procfs.Gone(err) || errors.Is(err, unix.EINVAL) {
 		return nil
 	}
 	return err

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -27,7 +27,7 @@ func BenchmarkFirstSkew(b *testing.B) {
 			all, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", cmd.Process.Pid))
 			return len(all) > 3, err
 		})
-		c := &clocks{processes: &proc.Table{Self: os.Getpid()}}
+		c := &clocks{processes: &procfs.Table{Self: os.Getpid()}}
 		pr := wire.Process{PID: cmd.Process.Pid}
 		b.StartTimer()
 		seen, err := c.applyTo(b.Context(), pr, wire.SkewArgs{Realtime: &wire.Skew{Offset: time.Hour}})

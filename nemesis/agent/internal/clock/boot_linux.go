@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -24,7 +24,7 @@ func (c *clocks) boot(ctx context.Context, args wire.BootArgs) (any, error) {
 	if err := checkSkew(args.SkewArgs); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, proc.StartLimit)
+	ctx, cancel := context.WithTimeout(ctx, procfs.StartLimit)
 	defer cancel()
 	c.replaceBoot(cancel)
 	pr, err := c.firstProcess(ctx, args.Held)
@@ -61,18 +61,18 @@ func (c *clocks) replaceBoot(cancel context.CancelFunc) {
 
 // firstProcess waits for the node's first process. If stopped is set, it also waits until the
 // process has stopped.
-func (c *clocks) firstProcess(ctx context.Context, stopped bool) (proc.Stat, error) {
+func (c *clocks) firstProcess(ctx context.Context, stopped bool) (procfs.Stat, error) {
 	for {
 		alive, err := c.processes.Living()
 		if err != nil {
-			return proc.Stat{}, err
+			return procfs.Stat{}, err
 		}
 		// State t, a stop by ptrace, does not count: its parent may still be tracing it.
 		if len(alive) > 0 && (!stopped || alive[0].State == "T") {
 			return alive[0], nil
 		}
-		if !proc.Sleep(ctx, 500*time.Microsecond) {
-			return proc.Stat{}, wire.Errorf(wire.Unverified, "no process was started: %v",
+		if !procfs.Sleep(ctx, 500*time.Microsecond) {
+			return procfs.Stat{}, wire.Errorf(wire.Unverified, "no process was started: %v",
 				context.Cause(ctx))
 		}
 	}
@@ -80,7 +80,7 @@ func (c *clocks) firstProcess(ctx context.Context, stopped bool) (proc.Stat, err
 
 // skewAtStart skews the clocks of a process that has not run any instruction of its program.
 func (c *clocks) skewAtStart(
-	h *held, pr proc.Stat, args wire.SkewArgs, seen *wire.Clocks,
+	h *held, pr procfs.Stat, args wire.SkewArgs, seen *wire.Clocks,
 ) error {
 	c.processes.Mu.Lock()
 	defer c.processes.Mu.Unlock()
@@ -108,7 +108,7 @@ func (h *held) untilProgram(ctx context.Context) error {
 			if err == nil {
 				err = unix.PtraceCont(tid, int(h.signals[tid]))
 			}
-			if err != nil && !proc.Gone(err) {
+			if err != nil && !procfs.Gone(err) {
 				return err
 			}
 			delete(h.signals, tid)
@@ -141,7 +141,7 @@ func (h *held) untilExec(ctx context.Context) error {
 		case err != nil && !errors.Is(err, unix.EINTR):
 			return err
 		case err != nil || tid == 0:
-			if !proc.Sleep(ctx, 50*time.Microsecond) {
+			if !procfs.Sleep(ctx, 50*time.Microsecond) {
 				return context.Cause(ctx)
 			}
 			continue
@@ -155,7 +155,7 @@ func (h *held) untilExec(ctx context.Context) error {
 		case 0:
 			signal = int(ws.StopSignal())
 		}
-		if err := unix.PtraceCont(tid, signal); err != nil && !proc.Gone(err) {
+		if err := unix.PtraceCont(tid, signal); err != nil && !procfs.Gone(err) {
 			return err
 		}
 	}

@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -30,11 +30,11 @@ import (
 // their monotonic clocks cannot be skewed, and with a skewed wall clock they may wake early or
 // late.
 type clocks struct {
-	processes *proc.Table // its mutex guards the fields below, and delays signals during a change
-	patches   map[proc.Key]*patch
+	processes *procfs.Table // its mutex guards the fields below, and delays signals during a change
+	patches   map[procfs.Key]*patch
 	// skipped maps each process whose clocks were not changed to the program that it ran then, or
 	// to "" if the process has called exec since its clocks were skewed.
-	skipped       map[proc.Key]string
+	skipped       map[procfs.Key]string
 	stopFollowing context.CancelFunc // stops follow; nil if it never started
 	follower      sync.WaitGroup
 
@@ -155,8 +155,8 @@ func endsSoon(ctx context.Context, pr wire.Process) bool {
 	ctx, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 	defer cancel()
 	for {
-		st, err := proc.ReadProcess(fmt.Sprintf("/proc/%d", pr.PID))
-		if proc.Gone(err) {
+		st, err := procfs.ReadProcess(fmt.Sprintf("/proc/%d", pr.PID))
+		if procfs.Gone(err) {
 			return true
 		}
 		if err != nil {
@@ -165,7 +165,7 @@ func endsSoon(ctx context.Context, pr wire.Process) bool {
 		if st.Started != pr.Started || st.Dead() {
 			return true
 		}
-		if !proc.Sleep(ctx, time.Millisecond) {
+		if !procfs.Sleep(ctx, time.Millisecond) {
 			return false
 		}
 	}
@@ -181,7 +181,7 @@ func (c *clocks) applyTo(ctx context.Context, pr wire.Process, args wire.SkewArg
 	if args.Monotonic != nil && !isGo(pr.PID) {
 		return seen, errMonotonic
 	}
-	key := proc.Key{PID: pr.PID, Started: pr.Started}
+	key := procfs.Key{PID: pr.PID, Started: pr.Started}
 	err := c.retryAfterExec(key, func() error { return c.set(ctx, key, args, &seen) })
 	if err != nil {
 		return seen, err
@@ -194,7 +194,7 @@ func (c *clocks) applyTo(ctx context.Context, pr wire.Process, args wire.SkewArg
 }
 
 // set changes the clocks of one process, in the least disruptive way.
-func (c *clocks) set(ctx context.Context, key proc.Key, args wire.SkewArgs, seen *wire.Clocks,
+func (c *clocks) set(ctx context.Context, key procfs.Key, args wire.SkewArgs, seen *wire.Clocks,
 ) error {
 	p := c.patches[key]
 	diverted := p != nil && p.diverted
@@ -227,7 +227,7 @@ func (c *clocks) set(ctx context.Context, key proc.Key, args wire.SkewArgs, seen
 }
 
 // install patches a process and makes it read its clocks, to verify the patch.
-func (c *clocks) install(ctx context.Context, key proc.Key, args wire.SkewArgs,
+func (c *clocks) install(ctx context.Context, key procfs.Key, args wire.SkewArgs,
 	seen *wire.Clocks) error {
 	if err := c.checkRunning(key.PID); err != nil {
 		return err
@@ -266,16 +266,16 @@ func (h *held) skew(p *patch, args wire.SkewArgs, seen *wire.Clocks) (*patch, er
 }
 
 // setPatch records the patch of a process. The caller holds the mutex of the processes.
-func (c *clocks) setPatch(key proc.Key, p *patch) {
+func (c *clocks) setPatch(key procfs.Key, p *patch) {
 	if c.patches == nil {
-		c.patches = map[proc.Key]*patch{}
+		c.patches = map[procfs.Key]*patch{}
 	}
 	c.patches[key] = p
 }
 
 // checkRunning returns an error if the process is stopped: a call made in it would never return.
 func (c *clocks) checkRunning(pid int) error {
-	stopped, err := proc.AllThreadsStopped(pid)
+	stopped, err := procfs.AllThreadsStopped(pid)
 	if err == nil && stopped {
 		err = wire.Errorf(wire.Refused, "it is stopped; its clocks can be changed only while it runs")
 	}
@@ -308,7 +308,7 @@ func verifyInProcess(h *held, p *patch, seen *wire.Clocks) error {
 }
 
 // write replaces the lines of a process without stopping it.
-func (c *clocks) write(key proc.Key, lines clockLines) error {
+func (c *clocks) write(key procfs.Key, lines clockLines) error {
 	mem, err := os.OpenFile(fmt.Sprintf("/proc/%d/mem", key.PID), os.O_RDWR, 0)
 	if err != nil {
 		return err
@@ -323,7 +323,7 @@ func waitForBend(ctx context.Context, l clockLine) error {
 	if err != nil || l.mult == 0 || l.base <= now {
 		return err
 	}
-	if !proc.Sleep(ctx, time.Duration(l.base-now)) {
+	if !procfs.Sleep(ctx, time.Duration(l.base-now)) {
 		return context.Cause(ctx)
 	}
 	return nil
@@ -341,11 +341,11 @@ func checkBend(l clockLine) error {
 
 // remove removes the skew and then the patch. A process that cannot be held keeps the patch, with
 // clocks that show true time.
-func (c *clocks) remove(ctx context.Context, key proc.Key, seen *wire.Clocks) error {
+func (c *clocks) remove(ctx context.Context, key procfs.Key, seen *wire.Clocks) error {
 	if err := c.write(key, clockLines{}); err != nil {
 		return err
 	}
-	stopped, err := proc.AllThreadsStopped(key.PID)
+	stopped, err := procfs.AllThreadsStopped(key.PID)
 	if err != nil || stopped {
 		return err
 	}
@@ -380,7 +380,7 @@ func (c *clocks) read(ctx context.Context, _ json.RawMessage) (any, error) {
 	return res, nil
 }
 
-func (c *clocks) readOne(ctx context.Context, key proc.Key, seen *wire.Clocks) error {
+func (c *clocks) readOne(ctx context.Context, key procfs.Key, seen *wire.Clocks) error {
 	p := c.patches[key]
 	if seen.Patched = p != nil && p.diverted; !seen.Patched {
 		return nil

@@ -8,12 +8,12 @@ import (
 	"runtime"
 
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // clocks reports that clocks cannot be skewed: there is no machine code for this CPU.
-type clocks struct{ processes *proc.Table }
+type clocks struct{ processes *procfs.Table }
 
 func (c *clocks) family() op.Family {
 	err := wire.Errorf(wire.Unable, "clocks can be skewed on amd64 and arm64 only, this is %s",

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -24,7 +24,7 @@ type victim struct {
 	in  io.Writer
 	out *bufio.Reader
 	c   *clocks
-	key proc.Key
+	key procfs.Key
 }
 
 func newVictim(t *testing.T) *victim {
@@ -57,8 +57,8 @@ func startVictim(t *testing.T, program, role string) *victim {
 		}
 	})
 	v.in, v.out = in, bufio.NewReader(out)
-	v.c = &clocks{processes: &proc.Table{Self: os.Getpid()}}
-	v.key = proc.Key{PID: v.cmd.Process.Pid}
+	v.c = &clocks{processes: &procfs.Table{Self: os.Getpid()}}
+	v.key = procfs.Key{PID: v.cmd.Process.Pid}
 	if err := tryPtrace(); err != nil {
 		t.Skip(err)
 	}

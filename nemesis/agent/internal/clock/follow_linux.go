@@ -12,7 +12,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -35,7 +35,7 @@ func (c *clocks) follow(args wire.SkewArgs) {
 	ctx, cancel := context.WithCancel(context.Background())
 	c.stopFollowing = cancel
 	c.follower.Go(func() {
-		for pause := time.Millisecond; proc.Sleep(ctx, pause); pause = min(2*pause, followPause) {
+		for pause := time.Millisecond; procfs.Sleep(ctx, pause); pause = min(2*pause, followPause) {
 			c.catchUp(ctx, args)
 		}
 	})
@@ -61,7 +61,7 @@ func (c *clocks) catchUp(ctx context.Context, args wire.SkewArgs) {
 			known && program == skipped {
 			continue
 		}
-		if stopped, err := proc.AllThreadsStopped(pr.PID); err != nil || stopped {
+		if stopped, err := procfs.AllThreadsStopped(pr.PID); err != nil || stopped {
 			continue
 		}
 		// On a busy machine the threads may need longer to stop: the next call tries again.
@@ -73,21 +73,21 @@ func (c *clocks) catchUp(ctx context.Context, args wire.SkewArgs) {
 }
 
 // skip records that the clocks of a program are left unchanged.
-func (c *clocks) skip(key proc.Key, program string) {
+func (c *clocks) skip(key procfs.Key, program string) {
 	if c.skipped == nil {
-		c.skipped = map[proc.Key]string{}
+		c.skipped = map[procfs.Key]string{}
 	}
 	c.skipped[key] = program
 }
 
 // programs returns the node's processes, parents after the processes without children, and updates
 // the records of their patches.
-func (c *clocks) programs() ([]proc.Stat, error) {
+func (c *clocks) programs() ([]procfs.Stat, error) {
 	alive, err := c.processes.Living()
 	if err != nil {
 		return nil, err
 	}
-	here := map[proc.Key]bool{}
+	here := map[procfs.Key]bool{}
 	for _, pr := range alive {
 		key := pr.Key()
 		here[key] = true
@@ -103,20 +103,20 @@ func (c *clocks) programs() ([]proc.Stat, error) {
 			delete(c.skipped, key)
 		}
 	}
-	last := func(pr proc.Stat) int {
+	last := func(pr procfs.Stat) int {
 		if hasChild(pr, alive) {
 			return 1
 		}
 		return 0
 	}
 	sorted := slices.Clone(alive)
-	slices.SortStableFunc(sorted, func(a, b proc.Stat) int { return last(a) - last(b) })
+	slices.SortStableFunc(sorted, func(a, b procfs.Stat) int { return last(a) - last(b) })
 	return sorted, nil
 }
 
 // hasChild reports whether a process has started another, like a shell that waits for the server.
-func hasChild(pr proc.Stat, alive []proc.Stat) bool {
-	return slices.ContainsFunc(alive, func(o proc.Stat) bool { return o.Parent == pr.PID })
+func hasChild(pr procfs.Stat, alive []procfs.Stat) bool {
+	return slices.ContainsFunc(alive, func(o procfs.Stat) bool { return o.Parent == pr.PID })
 }
 
 // programOf returns an identifier that changes when the process calls exec: its auxiliary vector,
@@ -131,14 +131,14 @@ func programOf(pid int) string {
 
 // retryAfterExec calls do, and calls it again if it failed because the process called exec
 // meanwhile.
-func (c *clocks) retryAfterExec(key proc.Key, do func() error) error {
+func (c *clocks) retryAfterExec(key procfs.Key, do func() error) error {
 	const attempts = 5
 	for n := 1; ; n++ {
 		program := programOf(key.PID)
 		c.refresh(key)
 		err := do()
 		// An exec ends the other threads before the program changes.
-		execed := proc.Gone(err) || errors.Is(err, errPatchLost) || program != programOf(key.PID)
+		execed := procfs.Gone(err) || errors.Is(err, errPatchLost) || program != programOf(key.PID)
 		if err == nil || !execed || n == attempts {
 			return err
 		}
@@ -161,7 +161,7 @@ func holdPatched(ctx context.Context, pid int, p *patch, onlyOne bool, do func(*
 
 // refresh updates the recorded patch of a process. A process that has called exec has lost its
 // patch; a new process has the patch that its parent had at the fork.
-func (c *clocks) refresh(key proc.Key) {
+func (c *clocks) refresh(key procfs.Key) {
 	p := c.patches[key]
 	if p == nil && len(c.patches) == 0 {
 		return

@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/thread"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/internal/host/thread"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 
 // held is a process whose threads are stopped by ptrace. It is traced by one thread of the agent;
@@ -113,12 +113,12 @@ func (h *held) stop(tids []int) error {
 		if err == nil {
 			err = unix.PtraceInterrupt(tid)
 		}
-		if err != nil && !proc.Gone(err) {
+		if err != nil && !procfs.Gone(err) {
 			return fmt.Errorf("hold thread %d: %w", tid, err)
 		}
 	}
 	for _, tid := range tids {
-		if err := h.await(tid); err != nil && !proc.Gone(err) {
+		if err := h.await(tid); err != nil && !procfs.Gone(err) {
 			return fmt.Errorf("hold thread %d: %w", tid, err)
 		}
 	}
@@ -137,7 +137,7 @@ func (h *held) await(tid int) error {
 			return nil
 		}
 		// A pending signal is reported first.
-		if err := unix.PtraceCont(tid, int(ws.StopSignal())); err != nil && !proc.Gone(err) {
+		if err := unix.PtraceCont(tid, int(ws.StopSignal())); err != nil && !procfs.Gone(err) {
 			return err
 		}
 	}
@@ -170,7 +170,7 @@ func (h *held) wait(tid int) (unix.WaitStatus, error) {
 			return 0, errNotStopping
 		}
 		if spin > 100 {
-			proc.SleepBriefly(20 * time.Microsecond)
+			procfs.SleepBriefly(20 * time.Microsecond)
 		}
 	}
 }

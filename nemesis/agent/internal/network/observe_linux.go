@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 
 // NewConnection returns a function that reports whether there is a TCP connection with a peer that
@@ -43,7 +43,7 @@ func NewConnection(peers []netip.Addr) func() (bool, error) {
 // connection. It is empty if that is unknown.
 func tcpOpens() string {
 	const activeOpens, passiveOpens = 4, 5 // in the order of RFC 1213
-	text, _ := proc.ReadFile("/proc/self/net/snmp")
+	text, _ := procfs.ReadFile("/proc/self/net/snmp")
 	_, names, _ := strings.Cut(text, "\nTcp: ")
 	_, values, _ := strings.Cut(names, "\nTcp: ")
 	if f := strings.SplitN(values, " ", passiveOpens+2); len(f) > passiveOpens+1 {
@@ -55,7 +55,7 @@ func tcpOpens() string {
 // Bytes returns the bytes that went over the devices of this network namespace, which is the
 // node's.
 func Bytes() (received, sent uint64, err error) {
-	text, err := proc.ReadFile("/proc/self/net/dev")
+	text, err := procfs.ReadFile("/proc/self/net/dev")
 	if err != nil {
 		return 0, 0, err
 	}

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -137,7 +137,7 @@ func breakAll(ctx context.Context, aborted []connection) error {
 			if !still {
 				break
 			}
-			if !proc.Sleep(ctx, 100*time.Microsecond) {
+			if !procfs.Sleep(ctx, 100*time.Microsecond) {
 				return wire.Errorf(wire.Unverified, "connection %v was aborted but still exists", c)
 			}
 		}

@@ -22,7 +22,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/nemesis/agent/internal/proc"
+	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 
 // WritebackTime is how long the pages of mapped files may take to reach a FUSE server after a call.
@@ -151,7 +151,7 @@ func eachThread(processes func() []int, open func(tid int) error) error {
 // threadsOf returns the IDs of the threads of some processes.
 func threadsOf(pids []int) (tids []int) {
 	for _, pid := range pids {
-		threads, _ := proc.IDs(fmt.Sprintf("/proc/%d/task", pid)) // the process may have ended
+		threads, _ := procfs.IDs(fmt.Sprintf("/proc/%d/task", pid)) // the process may have ended
 		tids = append(tids, threads...)
 	}
 	return tids

@@ -10,7 +10,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
-	"github.com/raftcheck/raftcheck/internal/exchange"
+	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 )
 

@@ -1,0 +1,296 @@
+// Package knownissue reads files of known issues, finds the issues in runs, and writes new entries.
+package knownissue
+
+import (
+	"cmp"
+	"errors"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// issue is a known failure, and how to recognize it.
+type issue struct {
+	Name string `json:"name"`
+	// Promise, Workload and System restrict the issue; an empty field matches everything. Promise
+	// matches the term, the description or the checker of a promise.
+	Promise  string `json:"promise"`
+	Property string `json:"property"` // the former name of Promise
+	Workload string `json:"workload"`
+	System   string `json:"system"`
+	// Failure is the name that a suite gives to a failure, and matches its findings and its effects.
+	// Finding is the name of a failure or a class, and matches only the findings with that name.
+	// Evidence is a regular expression for the text of findings. All that are set must match.
+	Failure  string         `json:"failure"`
+	Finding  string         `json:"finding"`
+	Evidence string         `json:"evidence"`
+	Until    string         `json:"until"` // the last day on which the issue excuses anything
+	In       config.Setting // the position of the issue in its file
+
+	evidence *regexp.Regexp
+	tally    report.KnownIssue // how often the issue occurred in this suite
+}
+
+// Issues are the issues of a file.
+type Issues []*issue
+
+// Read reads a file of known issues; an empty path means no issues:
+//
+//	known:
+//	  - name: "#123: a paused leader serves reads"
+//	    promise: linearizable reads and writes
+//	    workload: register
+//	    finding: stale read
+//	    evidence: 'of k\d+'
+//	    until: 2027-01-31
+//	  - {name: "#124", failure: node crashed, until: 2027-01-31}
+func Read(path string, now time.Time) (k Issues, err error) {
+	if path == "" {
+		return nil, nil
+	}
+	file, err := config.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range file {
+		if s.Key != "known" {
+			return nil, s.Wrong(errors.New("want known: with a list"))
+		}
+		if err := s.Decode(&k); err != nil {
+			return nil, err
+		}
+	}
+	for _, issue := range k {
+		if err := issue.parse(now); err != nil {
+			return nil, err
+		}
+	}
+	return k, nil
+}
+
+// parse checks the issue, and parses Evidence and Until.
+func (i *issue) parse(now time.Time) (err error) {
+	if i.Name == "" || i.Failure+i.Finding+i.Evidence == "" || i.Until == "" {
+		return i.In.Errorf("an issue needs the keys \"name\", \"until\" (a date), and at least one " +
+			"of \"finding\", \"failure\" and \"evidence\" (a pattern); without \"until\", the issue " +
+			"would hide later failures")
+	}
+	if i.Promise != "" && i.Property != "" {
+		return i.In.At("property").Errorf("\"property\" is the former name of the key \"promise\"; " +
+			"keep only \"promise\"")
+	}
+	i.Promise = cmp.Or(i.Promise, i.Property)
+	if i.evidence, err = compileEvidence(i.Evidence); err != nil {
+		return i.In.At("evidence").Wrong(err)
+	}
+	day, err := time.ParseInLocation(time.DateOnly, i.Until, time.Local)
+	if err != nil {
+		return i.In.At("until").Errorf("%q: want a date such as 2027-01-31", i.Until)
+	}
+	if i.tally.Name = i.Name; !now.Before(day.AddDate(0, 0, 1)) {
+		i.tally.Ended = day
+	}
+	return nil
+}
+
+// judged returns what a run has shown.
+func judged(r *report.Report) *failure.Run {
+	return new(failure.Judged(r.Verdict, r.Properties, r.Run.Nodes, r.Failure))
+}
+
+// active returns the issues that have not expired and could occur in a run. system and workload are
+// as in [issue.appliesTo].
+func (k Issues) active(r *report.Report, system, workload string) Issues {
+	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
+		return !i.tally.Ended.IsZero() || !i.appliesTo(r, system, workload)
+	})
+}
+
+// appliesTo reports whether the issue could occur in a run. system and workload are the names of
+// the run's entries in a suite file, which distinguish two builds of one system, or are empty.
+func (i *issue) appliesTo(r *report.Report, system, workload string) bool {
+	return (i.Workload == "" || i.Workload == r.Run.Workload || i.Workload == workload) &&
+		(i.System == "" || i.System == r.Run.System || i.System == system)
+}
+
+// excuse returns the outcome that an invalid run has without the issues, its problems with the
+// known ones marked, and the names of the issues that it showed. One new finding makes its problem
+// new, and its promise count as broken.
+func (k Issues) excuse(run *failure.Run) (failure.Outcome, []failure.Problem, []string) {
+	outcome, problems, used := k.match(run)
+	var names []string
+	for _, issue := range k {
+		if slices.Contains(used, issue) {
+			issue.tally.Seen++
+			names = append(names, issue.Name)
+		}
+	}
+	return outcome, problems, names
+}
+
+// match is [Issues.excuse] without counting the issues.
+func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Issues) {
+	var used Issues
+	var rest []check.Validity
+	problems := slices.Clone(run.Problems)
+	for _, row := range run.Results {
+		excused := row.Validity == check.Invalid && run.Outcome == failure.Invalid
+		for i := range problems {
+			p := &problems[i]
+			if row.Validity == check.Invalid && p.Checker == row.Checker && p.Property == row.Property {
+				used = append(used, k.explain(run, row, p)...)
+				excused = excused && p.Known != ""
+			}
+		}
+		if !excused {
+			rest = append(rest, row.Validity)
+		}
+	}
+	switch check.Merge(rest...) {
+	case check.Valid:
+		return failure.Known, problems, used
+	case check.Invalid:
+		return failure.Invalid, problems, used
+	}
+	return failure.Unknown, problems, used
+}
+
+// explain returns the issues that match findings of p, a problem of the promise in row. If all its
+// findings match, p becomes known. Otherwise p describes the first finding that does not.
+func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) (by Issues) {
+	var unmatched []check.Finding
+	about, outage := k.about(run, row, p), releasedOutageOf(run, p)
+	for _, f := range run.FindingsOf(*p) {
+		if i := about.matching(run, p, f, outage); i == nil {
+			unmatched = append(unmatched, f)
+		} else {
+			by = append(by, i)
+		}
+	}
+	switch {
+	case len(by) == 0:
+	case len(unmatched) == 0:
+		p.Known = by[0].Name
+	default:
+		run.SetExample(p, unmatched[0])
+	}
+	return by
+}
+
+// about returns the issues that name p, a problem of the promise in row. Their evidence is yet to
+// be compared with each finding.
+func (k Issues) about(run *failure.Run, row check.Result, p *failure.Problem) Issues {
+	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
+		return !i.isAbout(row) || i.Finding != "" && !failure.IsNamed(p, run.Resolve(i.Finding)) ||
+			i.Failure != "" && (!run.IsSymptom(p, run.Resolve(i.Failure)) || i.wouldHideLoss(run, p))
+	})
+}
+
+// wouldHideLoss reports whether the issue names only stale reads, and p is a loss of data. A run
+// with both lists the loss as an effect, but accepting stale reads does not accept the loss.
+func (i *issue) wouldHideLoss(run *failure.Run, p *failure.Problem) bool {
+	return i.Finding+i.Evidence == "" && p.Failure() == string(class.LostUpdate) &&
+		failure.NameOf(run.Resolve(i.Failure)) == string(class.StaleRead)
+}
+
+// matching returns the first issue whose evidence matches f, a finding of p, or nil.
+func (k Issues) matching(
+	run *failure.Run, p *failure.Problem, f check.Finding, outage releasedOutage,
+) *issue {
+	for _, i := range k {
+		// Entries of earlier releases may quote a former name of the finding. That name may belong to
+		// another failure today, so it never extends an issue from its failure to an effect.
+		headlines := f.Headlines()
+		if i.Failure != "" && !failure.IsNamed(p, failure.NameOf(run.Resolve(i.Failure))) {
+			headlines = headlines[:1]
+		}
+		if f.Class == p.Text { // a reason in place of findings
+			headlines = append(headlines, run.ReleasedText(p))
+		}
+		if i.evidence == nil || slices.ContainsFunc(headlines, func(headline string) bool {
+			return i.evidence.MatchString(headline+": "+f.Text) ||
+				i.evidence.MatchString(headline+": "+releasedText(f))
+		}) || slices.ContainsFunc(outage.forms(f), i.evidence.MatchString) {
+			return i
+		}
+	}
+	return nil
+}
+
+// Excusing returns the name and the "file:line" of the issue that excuses f, a finding of row, or
+// empty strings. system is the name of the system in its suite. The tallies do not change.
+func (k Issues) Excusing(
+	system string, r *report.Report, row check.Result, f check.Finding,
+) (name, position string) {
+	if k = k.active(r, system, ""); len(k) == 0 {
+		return "", ""
+	}
+	run := judged(r)
+	p := run.ProblemOf(f)
+	if i := k.about(run, row, &p).matching(run, &p, f, releasedOutageOf(run, &p)); i != nil {
+		return i.Name, i.In.Position()
+	}
+	return "", ""
+}
+
+// isAbout reports whether the issue is about the promise of a row. Promise may be any of the three
+// names of the promise.
+func (i *issue) isAbout(row check.Result) bool {
+	return i.Promise == "" ||
+		slices.Contains([]string{row.Property, row.Term, row.Checker}, i.Promise)
+}
+
+// Apply counts the run for each issue that could occur in it, and marks the failures of the run
+// that are known. A broken promise counts even if the run was interrupted. If the run has no
+// verdict, an issue may name the reason, but the outcome stays unknown.
+func (k Issues) Apply(runRow *report.SuiteRun, rep *report.Report) {
+	for _, issue := range k {
+		if issue.appliesTo(rep, runRow.System, runRow.Workload) {
+			issue.tally.Possible++
+		}
+	}
+	k = k.active(rep, runRow.System, runRow.Workload)
+	switch {
+	case rep.Verdict == check.Invalid:
+		runRow.Outcome, runRow.Problems, runRow.Known = k.excuse(judged(rep))
+	case runRow.Outcome == failure.Unknown && len(runRow.Problems) > 0:
+		runRow.Known = k.explainUnknown(judged(rep), &runRow.Problems[0])
+	}
+}
+
+// explainUnknown marks p, the reason why a run has no verdict, if an issue has its name as failure.
+// It returns the name of that issue, or nil.
+func (k Issues) explainUnknown(run *failure.Run, p *failure.Problem) []string {
+	row := check.Result{Checker: p.Checker, Property: p.Property,
+		Term: failure.PromiseOf(p.Checker).Term}
+	for _, i := range k {
+		if run.Resolve(i.Failure) == p.Failure() && i.isAbout(row) && (i.evidence == nil ||
+			i.evidence.MatchString(p.Text) || i.evidence.MatchString(run.ReleasedText(p))) {
+			p.Known = i.Name
+			i.tally.Seen++
+			return []string{i.Name}
+		}
+	}
+	return nil
+}
+
+// Tally returns how often each issue occurred in the runs that it was applied to.
+func (k Issues) Tally() (all []report.KnownIssue) {
+	for _, i := range k {
+		all = append(all, i.tally)
+	}
+	return all
+}
+
+// OutcomeOf returns the outcome of a single run without these issues, and the names of the issues
+// that the run showed.
+func (k Issues) OutcomeOf(r *report.Report) (report.Outcome, []string) {
+	outcome, _, names := k.active(r, "", "").excuse(judged(r))
+	return outcome, names
+}

@@ -1,0 +1,74 @@
+package knownissue
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// This file keeps the entries working that release c25ebf3 offered. Their evidence quotes the text
+// of findings; later releases offer only names.
+
+// lastError precedes the error that c25ebf3 quoted for a node that did not recover, and neverServed
+// could follow it.
+const (
+	lastError   = "ended with: "
+	neverServed = " This node never served a client; if only the leader does, the system file " +
+		`needs "serves: leader".`
+)
+
+// releasedOutage has the findings of one outage that c25ebf3 was certain to report too.
+type releasedOutage []check.Finding
+
+// releasedOutageOf returns the outage that a problem of the run belongs to, if any.
+func releasedOutageOf(run *failure.Run, p *failure.Problem) (o releasedOutage) {
+	for _, other := range run.Problems {
+		if cause.IsOutage(other.Class) && other.Failure() == p.Failure() {
+			o = append(o, slices.DeleteFunc(run.FindingsOf(other), isLaterSymptom)...)
+		}
+	}
+	return o
+}
+
+// isLaterSymptom reports whether c25ebf3 may have lacked this finding of an outage: it is about a
+// follower that lags, about a key, or about a function that the cluster lost for good.
+func isLaterSymptom(f check.Finding) bool {
+	return f.Class == string(class.NoProgress) || f.Node == "" && f.Class != string(class.Unavailable)
+}
+
+// forms returns the headlines with texts that c25ebf3 had in place of a finding. For a later
+// symptom, those are the other findings of its outage.
+func (o releasedOutage) forms(f check.Finding) []string {
+	forms := []string{cause.WithoutCutErrors(f.Headline() + ": " + releasedText(f))}
+	first, _, _ := strings.Cut(forms[0], "\n")
+	for _, other := range o {
+		switch {
+		case f.Node != "" && f.Node != other.Node:
+		case isLaterSymptom(f):
+			forms = append(forms, o.forms(other)...)
+		case f.Class == string(class.Stuck) || f.Class == string(class.Never):
+			// The last error of the node could be that of any function.
+			for _, err := range failure.WithFields(other).ClientErrors {
+				forms = append(forms, first+" The last operation "+lastError+err+neverServed)
+			}
+		}
+	}
+	return forms
+}
+
+var spaces = regexp.MustCompile(`[ \t\r]{2,}|[\t\r]`)
+
+// compileEvidence compiles the evidence of an issue. c25ebf3 quoted errors with all their white
+// space, which findings now shorten.
+func compileEvidence(pattern string) (*regexp.Regexp, error) {
+	expr, err := regexp.Compile(pattern)
+	if err != nil || !strings.Contains(pattern, lastError) {
+		return expr, err
+	}
+	return regexp.Compile(spaces.ReplaceAllString(pattern, `(?:\s*)`))
+}

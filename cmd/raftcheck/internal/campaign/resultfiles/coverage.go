@@ -1,0 +1,19 @@
+package resultfiles
+
+import (
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
+	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+)
+
+// SaveCoverage writes a set to dir, and returns its summary, which is nil for an empty set. An
+// error is only a problem in the summary, since coverage never changes an exit code.
+func SaveCoverage(dir string, set *coverage.Set) *coverage.Summary {
+	summary := set.Summary()
+	if summary == nil {
+		return nil
+	}
+	if err := set.Save(dir, output.Write); err != nil {
+		summary.Problems = append(summary.Problems, "the profiles could not be saved: "+err.Error())
+	}
+	return summary
+}

@@ -1,0 +1,18 @@
+package resultfiles
+
+import (
+	"path/filepath"
+
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+)
+
+// RetractLatest removes the link "latest" from the runs directory after raftcheck has failed in a
+// run, since the link would present an earlier run as the result. The link stays if it leads to
+// failed, which is the directory of the failed run, or empty.
+func RetractLatest(storeDir, failed string) {
+	link := filepath.Join(storeDir, store.Latest)
+	if runsdir.LatestRun(link) != filepath.Base(failed) {
+		_ = runsdir.RemoveLatest(link) // the failure of the run is reported in any case
+	}
+}

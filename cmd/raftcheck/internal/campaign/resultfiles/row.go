@@ -1,0 +1,52 @@
+package resultfiles
+
+import (
+	"errors"
+	"path/filepath"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// FillRow writes the result of a run into the row of that run, applies the known issues, and
+// returns what the run has shown. out is the directory of the page that shows the row. Call it once
+// for each run, since the known issues count their runs.
+func FillRow(row *report.SuiteRun, res run.Result, out string, issues knownissue.Issues) failure.Run {
+	row.Took, row.Dir, row.Outcome = res.Took, res.Dir, res.Outcome()
+	row.Cut = res.Cut
+	if res.Report != nil {
+		row.Tell(res.Report)
+		row.Link = RelativeLink(out, res.Dir)
+	}
+	// If the report could not be saved, only res has the failure.
+	if res.Failure != nil && (res.Report == nil || res.Report.Failure == "" &&
+		row.Outcome == report.RunFailed) {
+		row.Link = ""
+		why := []string{res.Failure.Error()}
+		if advice := hint.Of(res.Failure); advice != "" {
+			why = append(why, "hint: "+advice)
+		}
+		row.Fail(why...)
+	}
+	if res.Report != nil {
+		issues.Apply(row, res.Report)
+	}
+	evidence := res.Evidence()
+	evidence.Outcome, evidence.Problems = row.Outcome, failure.InOrder(slices.Clone(row.Problems))
+	return evidence
+}
+
+// RelativeLink returns the link to path from a page in dir, or "" if there is no relative path.
+func RelativeLink(dir, path string) string {
+	from, dirErr := filepath.Abs(dir)
+	to, pathErr := filepath.Abs(path)
+	link, err := filepath.Rel(from, to)
+	if errors.Join(dirErr, pathErr, err) != nil {
+		return "" // the page works without the link
+	}
+	return filepath.ToSlash(link)
+}

@@ -1,0 +1,130 @@
+package resultfiles
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/dirlock"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+)
+
+// Lock creates the directory of a suite or search, and locks it until the file is closed. It fails
+// if another process holds a lock that conflicts with mode.
+func Lock(dir string, mode dirlock.Mode) (*os.File, error) {
+	lock, err := dirlock.Lock(dir, mode|dirlock.NoWait)
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		err = fmt.Errorf("another suite is running in %s", dir)
+	}
+	if err != nil {
+		return nil, exit.Usagef("choose another directory with --out", "%w", err)
+	}
+	return lock, nil
+}
+
+// RetractSuite retracts the results of the last suite or search in dir. It fails if a file that
+// raftcheck did not write has the name of a result.
+func RetractSuite(dir string) error {
+	var err error
+	state := filepath.Join(dir, SuiteFile)
+	switch _, readErr := ReadSuite(state); {
+	case errors.Is(readErr, fs.ErrNotExist):
+	case readErr == nil:
+		if err = checkReplaceable(dir, retractedSuiteFile); err == nil {
+			err = os.Rename(state, filepath.Join(dir, retractedSuiteFile))
+		}
+	case isResult(dir, SuiteFile), isResult(dir, PageFile): // raftcheck wrote it, but it is damaged
+		err = os.Remove(state)
+	}
+	err = cmp.Or(err, Remove(dir, PageFile, JUnitFile, SummaryFile), coverage.Remove(dir),
+		checkReplaceable(dir, PageFile, JUnitFile, SummaryFile, SuiteFile))
+	if err == nil {
+		_ = runsdir.ClaimReports(dir) // writing the results reports a full disk
+	}
+	return err
+}
+
+// WriteSuite writes all result files of a suite into dir. A suite calls it before the first run and
+// after each run, so that the files show the progress. If a page or a summary cannot be written,
+// its old version is removed, since that version is out of date.
+func WriteSuite(dir string, s *report.Suite) error {
+	s.Dir = dir
+	if err := checkReplaceable(dir, SuiteFile, PageFile, JUnitFile, SummaryFile); err != nil {
+		return err
+	}
+	firstErr := output.Write(filepath.Join(dir, SuiteFile), s.WriteJSON)
+	if firstErr == nil {
+		firstErr = Remove(dir, retractedSuiteFile)
+	}
+	for _, f := range []struct {
+		name  string
+		write func(io.Writer) error
+	}{{JUnitFile, s.WriteJUnit}, {SummaryFile, s.WriteMarkdown}, {PageFile, s.WriteHTML}} {
+		if err := output.Write(filepath.Join(dir, f.name), f.write); err != nil {
+			firstErr = cmp.Or(firstErr, err, Remove(dir, f.name))
+		}
+	}
+	return firstErr
+}
+
+// Publish prints the results of a suite, and calls save to write its files into dir.
+func Publish(out io.Writer, dir string, s *report.Suite, save func() error) error {
+	s.Dir = dir
+	err := errors.Join(s.WriteText(out), save())
+	if os.Getenv("GITHUB_ACTIONS") == "true" {
+		err = errors.Join(err, s.WriteAnnotations(out), AppendJobSummary(s.WriteMarkdown))
+	}
+	if isResult(dir, PageFile) {
+		fmt.Fprintf(out, "page: %s\n", filepath.Join(dir, PageFile))
+	}
+	return err
+}
+
+// ReadLastSuite reads the last suite in dir, even if it has been retracted.
+func ReadLastSuite(dir string) (*report.Suite, error) {
+	s, err := ReadSuite(filepath.Join(dir, SuiteFile))
+	if errors.Is(err, fs.ErrNotExist) && isResult(dir, retractedSuiteFile) {
+		return ReadSuite(filepath.Join(dir, retractedSuiteFile))
+	}
+	return s, err
+}
+
+// ReadSuite reads a [SuiteFile].
+func ReadSuite(path string) (s *report.Suite, err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	if s, err = report.ReadSuite(f); err != nil {
+		err = fmt.Errorf("%s: %w", f.Name(), err)
+	}
+	return s, err
+}
+
+// ExitError returns the error with the exit code of a suite or search. failed is a failure of
+// raftcheck, such as an error from writing the files, or nil. A broken promise takes precedence
+// over that failure.
+func ExitError(s *report.Suite, failed error) error {
+	verdict := s.Judge()
+	switch {
+	case verdict == report.RunInvalid:
+		return exit.With(exit.Invalid, failed)
+	case failed != nil:
+		return failed
+	case verdict == report.CutShort && s.BudgetOK:
+		return exit.With(exit.Valid, nil)
+	case verdict == report.CutShort:
+		return exit.With(exit.Unknown, nil)
+	}
+	return exit.With(exit.CodeFor(verdict), nil)
+}

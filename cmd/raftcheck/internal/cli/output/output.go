@@ -1,0 +1,108 @@
+// Package output writes the output files of commands, and the state from which a command continues.
+package output
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+	"github.com/raftcheck/raftcheck/internal/text/secret"
+)
+
+// Write writes a file atomically. It replaces only a regular file: as root it would otherwise
+// replace /dev/null or the link /dev/stdout. In a directory of results, the file is claimed, so
+// that it never counts as a source of a build. In a run, it replaces no file that the user edited.
+func Write(path string, write func(io.Writer) error) error {
+	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
+		return exit.Usagef("name another file", "%s already exists, and is not a regular file", path)
+	}
+	if err := RefuseEdited(path); err != nil {
+		return err
+	}
+	_ = runsdir.ClaimFile(path) // if the list cannot be written, neither can the file
+	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-")
+	if err != nil {
+		return fmt.Errorf("write %s: %w", path, err)
+	}
+	err = errors.Join(secret.Output(tmp, write), tmp.Chmod(0o644), tmp.Close())
+	if err == nil {
+		err = os.Rename(tmp.Name(), path)
+	}
+	if err != nil {
+		if p, ok := errors.AsType[*fs.PathError](err); ok { // it names the temporary file
+			err = p.Err
+		}
+		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.Remove(tmp.Name()))
+	}
+	runsdir.Reseal(filepath.Dir(path), filepath.Base(path))
+	return nil
+}
+
+// RefuseEdited returns an error if path is a file of a run, and the user has edited it.
+func RefuseEdited(path string) error {
+	if runsdir.IsEdited(filepath.Dir(path), filepath.Base(path)) {
+		return exit.Usagef("rename or remove it; nothing is overwritten", "%s was edited", path)
+	}
+	return nil
+}
+
+// WriteJSON writes v as indented JSON.
+func WriteJSON(w io.Writer, v any) error {
+	enc := json.NewEncoder(w)
+	enc.SetEscapeHTML(false)
+	enc.SetIndent("", "  ")
+	return enc.Encode(v)
+}
+
+// SaveState writes what [ReadState] returns when the same command is called again. The
+// directory of the file becomes a directory of results.
+func SaveState(path string, state any) error {
+	if err := runsdir.Claim(filepath.Dir(path)); err != nil {
+		return err
+	}
+	return Write(path, func(w io.Writer) error { return WriteJSON(w, state) })
+}
+
+// ReadState reads what an earlier command has saved. Without a file, state does not change.
+func ReadState(path string, state any) error {
+	raw, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil {
+		err = json.Unmarshal(raw, state)
+	}
+	if err != nil {
+		return hint.Add(fmt.Errorf("read the earlier results: %s: %w", path, err),
+			"remove the file to start over")
+	}
+	return nil
+}
+
+// IsRegular reports whether path is a regular file, and not a link to one.
+func IsRegular(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && info.Mode().IsRegular()
+}
+
+// BeginsWith reports whether path is a regular file whose beginning matches sign.
+func BeginsWith(path string, sign *regexp.Regexp) bool {
+	if !IsRegular(path) {
+		return false
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	head, _ := io.ReadAll(io.LimitReader(f, 4<<10)) // what cannot be read does not match
+	return sign.Match(head)
+}

@@ -1,0 +1,174 @@
+package terminal
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// status is what a [Progress] shows.
+type status struct {
+	active          bool // there has been a deadline or a task
+	began, deadline time.Time
+	tasks           []*Task // in progress, the oldest first
+
+	runs, invalid, noVerdict int
+	failures                 *int // see [Progress.SetFailures]
+
+	expected        int           // runs that have yet to end
+	running, atOnce int           // runs in progress: now, and when the latest run began
+	runTime         time.Duration // of all runs that have ended
+	lastEnd         time.Time
+}
+
+// SetDeadline sets the end of the command's budget. The zero time means that there is no budget.
+func (p *Progress) SetDeadline(at time.Time) {
+	p.locked(func() { p.deadline, p.active = at, true })
+}
+
+// ExpectRuns says that up to n more runs will end. Without a deadline, the remaining time is
+// estimated from that number.
+func (p *Progress) ExpectRuns(n int) { p.locked(func() { p.expected = n }) }
+
+// SetFailures shows a number of distinct failures in place of the number of invalid runs, which
+// includes repetitions and known issues.
+func (p *Progress) SetFailures(n int) { p.locked(func() { p.failures = &n }) }
+
+// Task is a run or other long work in progress.
+type Task struct {
+	progress *Progress
+	isRun    bool
+	began    time.Time
+	activity string
+}
+
+// Doing shows long work outside of runs, such as a build, until done is called.
+func (p *Progress) Doing(activity string) (done func()) {
+	t := &Task{progress: p, activity: activity}
+	p.locked(t.add)
+	return func() { p.locked(t.remove) }
+}
+
+// BeginRun records the start of a run.
+func (p *Progress) BeginRun() *Task {
+	t := &Task{progress: p, isRun: true, began: time.Now(), activity: "starting"}
+	p.locked(func() {
+		t.add()
+		p.running++
+		p.atOnce = p.running
+	})
+	return t
+}
+
+// SetActivity says what the run is doing, which is shown if runs take long to end.
+func (t *Task) SetActivity(text string) { t.progress.locked(func() { t.activity = text }) }
+
+// End counts the run, unless its outcome is [failure.NotRun].
+func (t *Task) End(outcome failure.Outcome) {
+	p := t.progress
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	t.remove()
+	p.running--
+	switch {
+	case outcome == failure.NotRun:
+		return
+	case outcome == failure.Invalid:
+		p.invalid++
+	case !outcome.HasVerdict():
+		p.noVerdict++
+	}
+	p.runs++
+	p.expected--
+	p.runTime += time.Since(t.began)
+	p.lastEnd = time.Now()
+}
+
+func (t *Task) add() {
+	p := t.progress
+	p.tasks, p.active = append(p.tasks, t), true
+	p.midLine = false // the user's response has ended the line of a question
+}
+
+func (t *Task) remove() {
+	t.progress.tasks = slices.DeleteFunc(t.progress.tasks, func(o *Task) bool { return o == t })
+}
+
+// remaining returns the time that is left and its description, which is empty if it is not known.
+func (s *status) remaining() (left time.Duration, text string) {
+	if !s.deadline.IsZero() {
+		if left = time.Until(s.deadline); left <= 0 {
+			return 0, "finishing"
+		}
+		return left, shortDuration(left) + " left"
+	}
+	if s.expected <= 0 || s.runs == 0 {
+		return 0, ""
+	}
+	mean := s.runTime / time.Duration(s.runs)
+	rounds := time.Duration((s.expected + s.atOnce - 1) / s.atOnce)
+	if left = rounds*mean - min(time.Since(s.lastEnd), mean); left == 0 {
+		return 0, "" // the last runs take longer than usual
+	}
+	return left, "up to about " + shortDuration(left) + " left"
+}
+
+// parts returns the phrases of the status, the most important first.
+func (s *status) parts() []string {
+	_, left := s.remaining()
+	parts := []string{shortDuration(time.Since(s.began)) + " elapsed", left}
+	if s.failures != nil {
+		parts = append(parts, Count(s.runs, "run"), Count(*s.failures, "failure"))
+	} else if s.runs+s.running > 0 {
+		parts = append(parts, Count(s.runs, "run"), fmt.Sprint(s.invalid, " invalid"))
+	}
+	if s.noVerdict > 0 {
+		parts = append(parts, fmt.Sprint(s.noVerdict, " without a verdict"))
+	}
+	return slices.DeleteFunc(append(parts, s.activity()), func(s string) bool { return s == "" })
+}
+
+// activity says in ASCII what the command is waiting for. It returns "" while runs keep ending.
+func (s *status) activity() string {
+	const longWait = 45 * time.Second
+	for _, t := range s.tasks {
+		if !t.isRun || min(time.Since(t.began), time.Since(s.lastEnd)) >= longWait {
+			quoted := strconv.QuoteToASCII(t.activity)
+			return Sanitize(quoted[1 : len(quoted)-1])
+		}
+	}
+	return ""
+}
+
+func (s *status) line() string { return strings.Join(s.parts(), ", ") }
+
+// bar returns the status in at most width columns. It begins with a bar if the remaining time is
+// known, and leaves out the phrases that do not fit.
+func (s *status) bar(width int) string {
+	const textWidth, fewestCells, mostCells = 65, 5, 30
+	line, parts := "", s.parts()
+	if left, text := s.remaining(); text != "" && width-textWidth >= fewestCells {
+		cells, elapsed := min(width-textWidth, mostCells), time.Since(s.began)
+		done := int(time.Duration(cells) * elapsed / max(elapsed+left, 1))
+		line = "[" + strings.Repeat("#", done) + strings.Repeat("-", cells-done) + "] "
+	}
+	for len(line+strings.Join(parts, ", ")) > width {
+		parts = parts[:len(parts)-1]
+	}
+	return line + strings.Join(parts, ", ")
+}
+
+// shortDuration formats d in its two largest units: "45s", "2m05s", "1h30m".
+func shortDuration(d time.Duration) string {
+	switch d = d.Round(time.Second); {
+	case d >= time.Hour:
+		return fmt.Sprintf("%dh%02dm", d/time.Hour, d%time.Hour/time.Minute)
+	case d >= time.Minute:
+		return fmt.Sprintf("%dm%02ds", d/time.Minute, d%time.Minute/time.Second)
+	}
+	return d.String()
+}

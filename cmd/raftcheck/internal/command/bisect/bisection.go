@@ -1,0 +1,106 @@
+// Package bisect finds the commit that introduced a failure which only some runs show. A plain
+// binary search does not work then, since one clean run proves little. [Search] keeps a probability
+// for each commit instead, and says which revision to run next. [Run] builds and runs the
+// revisions.
+package bisect
+
+import (
+	"context"
+	"errors"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/store"
+)
+
+// Options are the options of [Run].
+type Options struct {
+	// Options.Binary is the executable that Build creates; by default the executable of the saved run.
+	campaign.Options
+	Good, Bad string // a revision without the failure, and a later revision with it
+	Build     string // the shell command that builds the store
+	Runs      int    // maximum number of runs
+	Out       string // directory of the builds; by default bisect/RUN in Store
+}
+
+// Result is the result of a search.
+type Result struct {
+	Text string // human-readable
+	// Commits has the first bad commit, preceded by the commits directly before it that cannot be
+	// tested. It is empty if the search was not decided.
+	Commits []Commit
+}
+
+// Run searches for the commit that introduced the failure of the saved run that ref names. It uses
+// the git repository of the current directory. The error carries the exit code.
+func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Result, err error) {
+	saved, err := store.Open(opts.Store, ref)
+	if err != nil {
+		return found, exit.With(exit.Usage, err)
+	}
+	defer saved.Close()
+	asSaved := opts.Options
+	asSaved.Binary = "" // the plan says which of its builds the revisions replace
+	plan, err := campaign.OpenPlan(ctx, env, saved, ref, asSaved)
+	if err != nil {
+		return found, exit.With(exit.Usage, err)
+	}
+	if err := campaign.RefuseControl(ref, plan.Notice()); err != nil {
+		return found, err
+	}
+	if !plan.Failed() {
+		return found, campaign.NotInvalid(saved)
+	}
+	b := &commitSearch{Plan: plan, env: env, limit: opts.Runs, testsUpgrade: testsUpgrade(plan)}
+	plan.Cut(plan.Until)
+	if err := b.open(ctx, opts, plan.Name(saved)); err != nil {
+		if ctx.Err() != nil { // git was ended, so its failure means nothing
+			return found, exit.With(exit.Interrupted, nil)
+		}
+		return found, exit.With(exit.Usage, err)
+	}
+	defer func() {
+		if down := b.close(); down != nil {
+			code, why := exit.CodeOf(err)
+			err = exit.With(code, errors.Join(why, down))
+		}
+	}()
+	if err := b.replaceBuild(ctx, opts.Binary); err != nil {
+		return found, exit.With(exit.Usage, err)
+	}
+	if err := plan.Announce(ctx, env); err != nil {
+		return found, err
+	}
+	return b.find(ctx)
+}
+
+// testsUpgrade reports whether the failure may come from the build that the nodes were upgraded to.
+func testsUpgrade(p *campaign.Plan) bool {
+	return p.Config.UpgradeTo != "" && !p.Evidence.FailedBeforeUpgrade()
+}
+
+// executable returns the setting that names the build which the revisions replace.
+func (b *commitSearch) executable(cfg *config.Config) *string {
+	if b.testsUpgrade {
+		return &cfg.UpgradeTo
+	}
+	return &cfg.Binary
+}
+
+// replaceBuild makes the plan run what the user's command builds, and finds the other build of an
+// upgrade. given is the value of --binary; without it, the saved run chose the file.
+func (b *commitSearch) replaceBuild(ctx context.Context, given string) error {
+	if b.testsUpgrade {
+		b.Config.UpgradeTo = "" // no revision has been built yet
+		err := b.FindBuild(ctx, b.env.Stderr)
+		b.Config.UpgradeTo, b.Options.UpgradeTo = b.builds.Binary, given
+		return err
+	}
+	b.Options.Binary = b.builds.Binary
+	b.Config.Image, b.Config.Binary, b.Config.Dockerfile = "", b.builds.Binary, ""
+	err := b.FindBuild(ctx, b.env.Stderr)
+	b.Options.Binary = given
+	return err
+}

@@ -1,0 +1,288 @@
+package bisect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/dirlock"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// commitSearch is a search for the commit that introduced the failure of a run.
+type commitSearch struct {
+	*campaign.Plan
+	env     run.Env
+	limit   int // maximum number of runs
+	builds  Builds
+	lock    *os.File // locks the directory of the builds
+	commits []Commit
+	search  Search // the results of each commit, in the same order
+	// results has the results of this search and of earlier searches, by commit hash. It is saved in a
+	// file, so that a search can be resumed.
+	results map[string]*Revision
+	// testsUpgrade reports that the nodes begin on the saved build, and are upgraded to each revision.
+	testsUpgrade bool
+}
+
+// open reads the commits and the results of an earlier search. If open succeeds, the caller must
+// call close.
+func (b *commitSearch) open(ctx context.Context, opts Options, id string) error {
+	dir, err := filepath.Abs(cmp.Or(opts.Out, filepath.Join(opts.Store, "bisect", id)))
+	if err != nil {
+		return err
+	}
+	b.builds = Builds{Command: opts.Build}
+	if b.builds.Repo, err = Find(ctx, "."); err != nil {
+		return err
+	}
+	b.builds.Binary, err = b.builds.Repo.BinaryPath(opts.Binary, *b.executable(&b.Config))
+	if err != nil {
+		return err
+	}
+	// Another build command may produce different programs, so each command has its own directory.
+	checksum := crc32.ChecksumIEEE([]byte(opts.Build + "\x00" + b.builds.Binary))
+	dir = filepath.Join(dir, fmt.Sprintf("%08x", checksum))
+	b.builds.Dir = dir
+	b.commits, err = b.builds.Repo.CommitsToSearch(ctx, b.env.Stderr, opts.Good, opts.Bad)
+	if err != nil {
+		return err
+	}
+	b.lock, err = dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		return hint.Add(fmt.Errorf("another search is running in %s", dir),
+			"choose another directory with --out")
+	}
+	if err != nil {
+		return err
+	}
+	_ = runsdir.Claim(dir, "*") // saving the results reports a full disk
+	b.results = map[string]*Revision{}
+	if err := output.ReadState(b.stateFile(), &b.results); err != nil {
+		return errors.Join(err, b.close())
+	}
+	for _, c := range b.commits {
+		if b.results[c.Hash] == nil {
+			b.results[c.Hash] = &Revision{}
+		}
+		b.search = append(b.search, b.results[c.Hash])
+	}
+	return nil
+}
+
+func (b *commitSearch) stateFile() string { return filepath.Join(b.builds.Dir, "runs.json") }
+
+// close removes the clone, and lets other searches use the directory.
+func (b *commitSearch) close() error { return errors.Join(b.builds.Close(), b.lock.Close()) }
+
+// CommitsToSearch returns the commits after good up to bad. It prints a note if their builds will
+// lack submodules.
+func (r *Repository) CommitsToSearch(
+	ctx context.Context, stderr io.Writer, good, bad string,
+) ([]Commit, error) {
+	commits, err := r.Between(ctx, good, bad)
+	if err != nil {
+		return nil, err
+	}
+	empty, err := r.EmptySubmodules(ctx, commits[len(commits)-1].Hash)
+	if len(empty) > 0 {
+		terminal.PrintNotes(stderr, []string{"these submodules are not initialized, and are empty " +
+			"in the builds: " + strings.Join(empty, ", ") +
+			"; if the build needs them, run git submodule update --init --recursive"})
+	}
+	return commits, err
+}
+
+// BinaryPath returns where the build command leaves the executable, as a path in the repository.
+// given is the value of the flag, if any; saved is the executable of the saved run.
+func (r *Repository) BinaryPath(given, saved string) (string, error) {
+	if filepath.IsLocal(given) {
+		return given, nil
+	}
+	if given != "" && !filepath.IsAbs(given) {
+		return "", fmt.Errorf("%s is outside of the repository: give the path of the executable that "+
+			"the build command creates, relative to the root of the repository", given)
+	}
+	path, err := filepath.Abs(cmp.Or(given, saved))
+	if err != nil {
+		return "", err
+	}
+	rel, err := filepath.Rel(r.Top, path)
+	if given+saved == "" || err != nil || !filepath.IsLocal(rel) {
+		return "", fmt.Errorf("%s is not in this repository: set --binary to the executable that the "+
+			"build command creates", cmp.Or(given, "the run's build"))
+	}
+	return rel, nil
+}
+
+// find runs the plan on revisions until a commit is almost certainly the first bad commit.
+func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
+	fmt.Fprintf(b.env.Stdout, "%d commits, from %s\n%*sto %s\n", len(b.commits), b.commits[0].Short(),
+		len(fmt.Sprint(len(b.commits)))+10, "", b.commits[len(b.commits)-1].Short())
+	begun := 0
+	var fatal error // ends the search
+	c := b.Campaign(time.Time{})
+	c.Progress = b.env.Stderr
+	terminal.ProgressOf(ctx).ExpectRuns(b.limit)
+	err = c.Run(ctx, func() (*campaign.Job, error) {
+		_, _, p := b.search.Suspects()
+		if begun >= b.limit || fatal != nil || p >= confidence && b.anyFailed() {
+			return nil, fatal
+		}
+		begun++
+		at, q, err := b.next(ctx)
+		return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
+			fatal = errors.Join(fatal, b.runEnded(at, res))
+		}}, err
+	})
+	switch {
+	case campaign.IsCut(ctx):
+		fmt.Fprintln(b.env.Stdout, "the budget ran out before the commit was found")
+		return found, exit.With(exit.Unknown, nil)
+	case ctx.Err() != nil:
+		fmt.Fprintln(b.env.Stdout, "interrupted; run the same command to continue")
+		return found, exit.With(exit.Interrupted, nil)
+	case err != nil:
+		return found, err
+	}
+	return b.result()
+}
+
+// runEnded records a run of the revision at a position. It removes runs that broke no promise,
+// since there may be hundreds of them.
+func (b *commitSearch) runEnded(at int, res run.Result) error {
+	if o := res.Outcome(); o == report.RunValid || o == report.RunUnknown {
+		if err := runsdir.Remove(res.Dir); err != nil {
+			return err
+		}
+	}
+	evidence := res.Evidence()
+	b.Target.Narrow(evidence)
+	observed, why := b.Target.Observe(evidence)
+	if observed != failure.Inconclusive {
+		return b.record(at, observed == failure.Shown)
+	}
+	r := b.search[at]
+	if r.inconclusive++; r.Skipped || !failure.IsFutile(r.inconclusive, r.Failed+r.Passed) {
+		return nil
+	}
+	text := fmt.Sprintf("%.10s cannot be tested for the failure: %s",
+		b.commits[at].Hash, report.Printable(why))
+	if at == len(b.commits)-1 {
+		return exit.With(exit.Unknown, errors.New("the bad revision "+text))
+	}
+	fmt.Fprintln(b.env.Stdout, text)
+	r.Skipped = true
+	return output.SaveState(b.stateFile(), b.results)
+}
+
+// anyFailed reports whether a run of any revision has failed. Until then even the last revision may
+// be good.
+func (b *commitSearch) anyFailed() bool {
+	return slices.ContainsFunc(b.search, func(r *Revision) bool { return r.Failed > 0 })
+}
+
+// next chooses and builds the next revision, and returns its position and the request for its run.
+func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err error) {
+	for {
+		at = len(b.commits) - 1 // first confirm that the bad revision fails
+		if b.anyFailed() {
+			at = b.search.Next()
+		}
+		c := b.commits[at]
+		stop := terminal.ProgressOf(ctx).Doing(fmt.Sprintf("building %.10s", c.Hash))
+		program, err := b.builds.Build(ctx, c)
+		stop()
+		if notBuilt, ok := errors.AsType[*NotBuilt](err); ok {
+			if at == len(b.commits)-1 {
+				return 0, q, exit.With(exit.Usage, fmt.Errorf("the bad revision does not build: %w", notBuilt))
+			}
+			fmt.Fprintf(b.env.Stdout, "%.10s does not build: %v\n", c.Hash, notBuilt)
+			b.search[at].Skipped = true
+			if err := output.SaveState(b.stateFile(), b.results); err != nil {
+				return 0, q, err
+			}
+			continue
+		}
+		if err != nil {
+			return 0, q, err
+		}
+		cfg := b.Config
+		cfg.Store = b.builds.Dir // keeps "latest" pointing to the run under investigation
+		*b.executable(&cfg) = program
+		if cfg.Runtime == "fake" { // its programs are lists of simulated bugs
+			bugs, err := os.ReadFile(program)
+			if err != nil {
+				return 0, q, err
+			}
+			cfg.Binary, cfg.Fake = "", strings.TrimSpace(string(bugs))
+		}
+		q, err = b.env.Request(cfg, &b.Schedule)
+		q.MustServe = true
+		return at, q, err
+	}
+}
+
+// record saves and prints the result of a run.
+func (b *commitSearch) record(at int, failed bool) error {
+	c := b.commits[at]
+	t := b.search[at]
+	word := "passed"
+	if failed {
+		t.Failed++
+		word = "failed"
+	} else {
+		t.Passed++
+	}
+	from, to, p := b.search.Suspects()
+	suspects := fmt.Sprintf("%.10s", b.commits[to].Hash)
+	if from < to {
+		suspects = fmt.Sprintf("%.10s to %s", b.commits[from].Hash, suspects)
+	}
+	fmt.Fprintf(b.env.Stdout,
+		"%.10s %s (%d of %d runs failed); with %.0f %% probability, the first bad commit is %s\n",
+		c.Hash, word, t.Failed, t.Failed+t.Passed, 100*p, suspects)
+	return output.SaveState(b.stateFile(), b.results)
+}
+
+// result returns the first bad commit, if the search was decided.
+func (b *commitSearch) result() (found Result, err error) {
+	from, to, p := b.search.Suspects()
+	suspects := b.commits[from : to+1]
+	switch {
+	case !b.anyFailed():
+		found.Text = fmt.Sprintf("%s did not break the promise in %d runs: there is nothing to bisect",
+			b.commits[len(b.commits)-1].Short(), b.search[len(b.search)-1].Passed)
+		return found, exit.With(exit.Unknown, nil)
+	case p < confidence:
+		found.Text = fmt.Sprintf("undecided after %d runs; run the same command to continue. Most "+
+			"likely (%.0f %% probability):", b.limit, 100*p)
+		err = exit.With(exit.Unknown, nil)
+	case from == to:
+		found = Result{fmt.Sprintf("the first bad commit (%.0f %% probability):", 100*p), suspects}
+	default:
+		found = Result{fmt.Sprintf("one of these is the first bad commit (%.0f %% probability); all "+
+			"but the last do not build or cannot be tested:", 100*p), suspects}
+	}
+	for _, c := range suspects {
+		found.Text += "\n  " + c.Short()
+	}
+	return found, err
+}

@@ -1,0 +1,57 @@
+//go:build unix
+
+package bisect
+
+import (
+	"context"
+	"io"
+	"os"
+	"os/exec"
+	"syscall"
+	"time"
+)
+
+// watchdogScript runs its argument beside a watchdog process. The watchdog kills the whole process
+// group when it reads EOF from descriptor 3, which happens when raftcheck is killed. The watchdog
+// also keeps the ID of the group from being reused.
+const watchdogScript = `( (trap '' INT TERM HUP; read _ <&3; kill -s KILL 0) 4>&- & )
+exec sh -c "$1" 3<&-`
+
+// gracePeriod is how long the processes of an interrupted build may take to exit by themselves.
+const gracePeriod = 5 * time.Second
+
+// runShell runs a shell command in a session of its own, and then kills its whole process group.
+// failed is a failure of the command, and err a failure of raftcheck.
+func runShell(
+	ctx context.Context, command, dir string, env []string, log *os.File,
+) (failed, err error) {
+	watch, alive, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	defer watch.Close()
+	defer alive.Close()
+	ended, running, err := os.Pipe() // all processes of the build inherit running
+	if err != nil {
+		return nil, err
+	}
+	defer ended.Close()
+	cmd := exec.CommandContext(ctx, "sh", "-c", watchdogScript, "sh", command)
+	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, env, log, log
+	cmd.ExtraFiles = []*os.File{watch, running}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	signal := func(s syscall.Signal) error { return syscall.Kill(-cmd.Process.Pid, s) }
+	cmd.Cancel = func() error { return signal(syscall.SIGTERM) }
+	cmd.WaitDelay = gracePeriod
+	err = cmd.Start()
+	running.Close()
+	if err != nil {
+		return nil, err
+	}
+	failed = cmd.Wait()
+	if ctx.Err() != nil && ended.SetReadDeadline(time.Now().Add(gracePeriod)) == nil {
+		_, _ = io.Copy(io.Discard, ended) // until all have ended, or the time is up
+	}
+	_ = signal(syscall.SIGKILL) // it fails if the group has ended
+	return failed, nil
+}

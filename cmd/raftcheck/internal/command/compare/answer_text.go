@@ -1,0 +1,203 @@
+package compare
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// writeText writes the answer for a terminal.
+func (a *answer) writeText(out io.Writer) {
+	line := func(format string, args ...any) { printLine(out, format, args...) }
+	line("%s", a.Answer)
+	line("")
+	line("Evidence: %s.", a.Evidence)
+	a.writeBuilds(out)
+	line("seed: %d", a.Seed)
+	if a.stopped != "" {
+		line("%s", a.stopped)
+	}
+	for _, part := range a.parts {
+		if !strings.HasPrefix(part.Name, "failure: ") {
+			line("%s", part.Text)
+		}
+	}
+	for _, name := range a.Known {
+		line("known issue: %s", name)
+	}
+	for _, text := range a.Notes {
+		line("%s.", text)
+	}
+	a.Failover.writeSkipped(out)
+	for _, text := range a.Coverage.lines() {
+		line("%s", text)
+	}
+	a.writeFailures(line)
+	if len(a.Figures) > 0 {
+		t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}, Rows: a.figureRows()}
+		fmt.Fprintf(out, "\n%s", t.Text())
+		if a.Pairs > 0 {
+			line("Throughput and latency were measured in runs without faults.")
+		}
+	}
+}
+
+// writeFailures writes the failures of each plan together, and the entries for known issues.
+func (a *answer) writeFailures(line func(format string, args ...any)) {
+	entries, written := "", map[string]bool{}
+	for _, first := range a.Failures {
+		for _, item := range strings.Split("\n"+first.Entry, "\n  - ")[1:] {
+			// The entries of two failures may share a symptom.
+			if item = "  - " + strings.TrimSuffix(item, "\n") + "\n"; !strings.Contains(entries, item) {
+				entries += item
+			}
+		}
+		if written[first.Run] {
+			continue
+		}
+		written[first.Run] = true
+		line("")
+		for _, f := range a.Failures {
+			if f.Run == first.Run {
+				line("%s", a.failureText(f))
+				if f.Headline != "" && !f.isReason {
+					line("  %s", f.Headline)
+				}
+			}
+		}
+		if first.Page != "" {
+			line("  report:          %s", first.Page)
+			line("  replay:          %s", first.Replay)
+		}
+		if first.Keep != "" {
+			line("  regression file: %s", first.Keep)
+		}
+	}
+	if entries != "" {
+		line("")
+		line("To accept the failures that both builds have, and skip their replays, add this to the " +
+			"--known file:")
+		for text := range strings.Lines("known:\n" + entries) {
+			line("%s", strings.TrimSuffix(text, "\n"))
+		}
+	}
+}
+
+// failureText says where a failure comes from, and what shows that.
+func (a *answer) failureText(f failureChange) string {
+	evidence := "no pair of runs was conclusive"
+	if f.NewRuns > 0 {
+		evidence = fmt.Sprintf("NEW in %d of %s, OLD in %d", f.NewShown,
+			terminal.Count(f.NewRuns, "pair"), f.OldShown)
+	}
+	if evidence += f.remark(); f.Origin == tooRare && f.whyOpen == "" && a.Verdict != worse {
+		evidence += "; a larger --budget allows more pairs"
+	}
+	return fmt.Sprintf("%s: %s (%s)", f.status, f.title(), evidence)
+}
+
+// title returns the name of the failure, with the circumstances of its example.
+func (f failureChange) title() string {
+	name := f.DisplayName
+	if f.isReason {
+		name = "no verdict, " + name
+	}
+	if f.Upgrade {
+		name += ", in an upgrade"
+	}
+	return name
+}
+
+// remark returns the end of a sentence about the counts of a failure, or "".
+func (f failureChange) remark() string {
+	switch {
+	case f.status == moreFrequent && f.OldShown == 0:
+		return "; another run of OLD showed it"
+	case f.status == inBoth:
+		return fmt.Sprintf("; NEW fails less than %d times as often as OLD", failure.RateTolerance)
+	case f.Worse:
+		return ""
+	}
+	return f.whyOpen
+}
+
+// text says how many runs had a verdict.
+func (c runCount) text() string {
+	return fmt.Sprintf("%d of %s had a verdict", c.Decided, terminal.Count(c.Runs, "run"))
+}
+
+// text says what the runs of a regression file have shown.
+func (f *regressionFile) text() string {
+	text := f.File + ": " + f.Result
+	switch f.Result {
+	case fileFailed:
+		return fmt.Sprintf("%s (%s)", text, f.Run)
+	case fileKnown:
+		return text
+	case fileUnfinished:
+		return fmt.Sprintf("%s (%s)", text, f.trial.Shortfall())
+	}
+	return fmt.Sprintf("%s (%d of %s)", text, f.Passed, terminal.Count(f.Needed, "run"))
+}
+
+// evidence lists the runs with a verdict on which the answer rests.
+func (a *answer) evidence() string {
+	all := []string{terminal.Count(a.Search.Decided, "run") + " of the search",
+		terminal.Count(a.Upgrades.Decided, "upgrade"), "speed in " + terminal.Count(a.Pairs, "pair")}
+	if a.Upgrades.Decided == 0 {
+		all[1] = "upgrades not tested"
+	}
+	if a.Pairs == 0 {
+		all[2] = "speed not compared"
+	}
+	if n := a.Failover.Pairs; n > 0 {
+		all = append(all, "failover in "+terminal.Count(n, "pair"))
+	} else {
+		all = append(all, "failover not compared")
+	}
+	if n := len(a.Regressions); n > 0 {
+		passed := slices.DeleteFunc(slices.Clone(a.Regressions), func(f *regressionFile) bool {
+			return f.Result != filePassed
+		})
+		all = append(all, fmt.Sprintf("%d of %s passed", len(passed),
+			terminal.Count(n, "regression file")))
+	}
+	if a.Known != nil {
+		all = append(all, terminal.Count(len(a.Known), "known issue")+" occurred")
+	}
+	return strings.Join(all, ", ")
+}
+
+// writeMarkdown writes the answer for the summary of a job.
+func (a *answer) writeMarkdown(w io.Writer) error {
+	var text strings.Builder
+	a.writeText(&text)
+	// As code, names from users cannot become markup.
+	first, rest, _ := strings.Cut(text.String(), "\n\n")
+	return writeSummary(w, "`"+strings.ReplaceAll(first, "`", "'")+"`", rest)
+}
+
+// writeJUnit writes a test case for each part, and one for the answer.
+func (a *answer) writeJUnit(w io.Writer) error {
+	outcomes := map[string]report.Outcome{noWorse: report.RunValid, worse: report.RunInvalid,
+		tooFew: report.RunUnknown}
+	return report.WriteCases(w, "raftcheck compare", append(slices.Clone(a.parts),
+		report.Case{Name: "NEW is no worse than OLD", Outcome: outcomes[a.Verdict],
+			Text: a.Answer + ". Evidence: " + a.Evidence + "."}))
+}
+
+// printLine prints one line that is safe for a terminal, whatever the arguments hold.
+func printLine(out io.Writer, format string, args ...any) {
+	fmt.Fprintln(out, terminal.Sanitize(strings.ReplaceAll(fmt.Sprintf(format, args...), "\n", " ")))
+}
+
+// withoutLog returns an error without the log that may follow it.
+func withoutLog(err error) string {
+	return strings.TrimSuffix(phrase.FirstLine(err.Error()), "; from its log:")
+}

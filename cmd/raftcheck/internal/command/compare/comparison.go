@@ -1,0 +1,144 @@
+package compare
+
+import (
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// The verdicts of a comparison.
+const noWorse, worse, tooFew = "no worse", "worse", "too few runs"
+
+// significanceLevel is the accepted probability of a false alarm, for all figures together.
+const significanceLevel = 0.05
+
+// comparison is the result of comparing two builds. docs/NIGHTS.md describes its JSON.
+type comparison struct {
+	Schema int    `json:"schema"`
+	Old    string `json:"old"`
+	New    string `json:"new"`
+	// OldBuild and NewBuild identify the programs; each is zero if no run has recorded it.
+	OldBuild history.Build `json:"old_build,omitzero"`
+	NewBuild history.Build `json:"new_build,omitzero"`
+	// Decision is the verdict as people read it, and Reason the sentence that explains it.
+	Decision string `json:"decision"`
+	Reason   string `json:"reason"`
+	// Pairs counts the plans for which both runs had a verdict, and Undecided the other plans. Needed
+	// is the least number of pairs that can settle speed.
+	Pairs     int `json:"pairs"`
+	Needed    int `json:"needed"`
+	Undecided int `json:"undecided"`
+	// Early reports that the answer was clear before all pairs ran.
+	Early     bool    `json:"early,omitempty"`
+	Tolerance float64 `json:"tolerance"`
+	Margin    float64 `json:"margin"`
+	// Planned is the maximum number of pairs. OutOfBudget reports that Budget left no time for a run.
+	Planned     int           `json:"planned"`
+	Budget      time.Duration `json:"budget_ns,omitempty"`
+	OutOfBudget bool          `json:"out_of_budget,omitempty"`
+	// Worse lists what NEW does worse, and Open why the evidence is not enough. Verdict is "no worse",
+	// "worse" or "too few runs".
+	Verdict  string          `json:"verdict"`
+	Worse    []string        `json:"worse"`
+	Open     []string        `json:"open,omitempty"`
+	Failures []failureChange `json:"failures,omitempty"`
+	Promises []promiseChange `json:"promises"`
+	Figures  []figureChange  `json:"figures"`
+	Failover *failoverResult `json:"failover"`
+
+	objections  []objection
+	underFaults bool   // the pairs that measured speed had faults
+	command     string // see [comparer.command]
+}
+
+// failureChange says in how many runs of each build a failure occurred. One failure may break
+// several promises.
+type failureChange struct {
+	Name     string `json:"failure"`
+	OldShown int    `json:"old_shown"`
+	OldRuns  int    `json:"old_runs"`
+	NewShown int    `json:"new_shown"`
+	NewRuns  int    `json:"new_runs"`
+	// Worse reports that NEW is shown to have the failure more often than OLD.
+	Worse bool `json:"worse"`
+	// Page is the report of a run that shows the failure, if possible a run of NEW.
+	Page string `json:"page,omitempty"`
+	// DisplayName is what people read instead of Name. Headline describes the failure in the run of
+	// Page, and Replay is the command that replays that run.
+	DisplayName string `json:"display_name"`
+	Headline    string `json:"headline,omitempty"`
+	Replay      string `json:"replay,omitempty"`
+
+	// The other fields are set after a search, where the counts above are those of replays. Found
+	// counts the other runs that showed the failure, and Undecided the replays that were no evidence.
+	Origin    string `json:"origin,omitempty"`
+	Found     int    `json:"found,omitempty"`
+	Undecided int    `json:"undecided,omitempty"`
+	// Run is the directory of Page, and Upgrade reports that the run has an upgrade.
+	Run     string `json:"run,omitempty"`
+	Upgrade bool   `json:"upgrade,omitempty"`
+	// Keep is the command that makes a regression file, and Entry the entry for the known issues.
+	Keep  string `json:"keep,omitempty"`
+	Entry string `json:"known_entry,omitempty"`
+
+	isReason, inUpgrade bool   // see [finding]
+	status              string // see [finding.status]
+	whyOpen             string // see [finding.whyOpen]
+}
+
+// setExample records the run in dir, in which p shows the failure. dir is empty if the run was not
+// kept.
+func (f *failureChange) setExample(p failure.Problem, dir string) {
+	if f.Headline = headlineOf(p); p.Failure() == f.Name {
+		f.DisplayName = failure.DisplayName(&p)
+	}
+	if dir != "" {
+		f.Replay = run.ReplayCommand(dir)
+	}
+}
+
+// promiseChange says in how many runs of each build a promise was broken, and in how many runs the
+// promise was checked. Chance is the p-value of Fisher's exact test.
+type promiseChange struct {
+	Property  string  `json:"property"`
+	OldBroken int     `json:"old_broken"`
+	OldJudged int     `json:"old_judged"`
+	NewBroken int     `json:"new_broken"`
+	NewJudged int     `json:"new_judged"`
+	Chance    float64 `json:"chance"`
+	Worse     bool    `json:"worse"`
+	// Runs has the directory of a run that broke the promise, if possible a run of NEW.
+	Runs []string `json:"runs,omitempty"`
+}
+
+// addFailover adds the comparison of failover to that of speed.
+func (r *comparison) addFailover(f *failoverResult) {
+	r.Failover, r.Figures = f, append(r.Figures, f.figures...)
+}
+
+// conclude sets the verdict from what is worse, and what is open.
+func (r *comparison) conclude() {
+	switch {
+	case len(r.Worse) > 0:
+		r.Verdict = worse
+	case len(r.Open) > 0:
+		r.Verdict = tooFew
+	default:
+		r.Verdict = noWorse
+	}
+	r.Worse = append([]string{}, r.Worse...) // a list in JSON
+}
+
+// exitCode returns the exit code for the verdict.
+func (r *comparison) exitCode() int {
+	switch r.Verdict {
+	case worse:
+		return exit.Invalid
+	case noWorse:
+		return exit.Valid
+	}
+	return exit.Unknown
+}

@@ -1,0 +1,100 @@
+package compare
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+)
+
+// gateCoverage adds up the coverage of the gate's runs. Its methods may be called concurrently.
+type gateCoverage struct {
+	newBuild config.Config
+
+	mu sync.Mutex // guards the fields below
+	// ofNew and ofOld have the runs of a single build, and upgrades the runs with both.
+	ofNew, ofOld, upgrades coverage.Set
+}
+
+// add implements [run.CoverageFunc].
+func (c *gateCoverage) add(cfg config.Config, set *coverage.Set) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch n := c.newBuild; {
+	case cfg.UpgradeTo != "":
+		c.upgrades.Append(set)
+	case cfg.System == n.System && cfg.Binary == n.Binary && cfg.Image == n.Image:
+		c.ofNew.Append(set)
+	default:
+		c.ofOld.Append(set)
+	}
+}
+
+// newCoverage is the coverage of NEW, for the answer of the gate.
+type newCoverage struct {
+	*coverage.Summary
+	// HasOld says that the functions of OLD are known. Untested then lists the functions that are new
+	// in NEW, and never ran.
+	HasOld   bool                       `json:"has_old"`
+	Untested []coverage.FunctionSummary `json:"untested,omitempty"`
+
+	dir string
+}
+
+// save writes the coverage of NEW to dir, and returns its description, or nil if there is none. It
+// is called once, after the last run.
+func (c *gateCoverage) save(dir string) *newCoverage {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	old := slices.Clone(c.ofOld.Programs)
+	for _, p := range c.upgrades.Programs {
+		if c.ofNew.Find(p.Meta.ID) == nil {
+			old = append(old, p)
+		} else {
+			c.ofNew.Join(&coverage.Set{Programs: []*coverage.Program{p}})
+		}
+	}
+	n := &newCoverage{Summary: resultfiles.SaveCoverage(dir, &c.ofNew), HasOld: len(old) > 0, dir: dir}
+	if n.Summary == nil {
+		return nil
+	}
+	for _, p := range c.ofNew.Programs {
+		if n.HasOld {
+			n.Untested = append(n.Untested, p.NeverRan(old...)...)
+		}
+	}
+	return n
+}
+
+// lines describes the coverage for a terminal. n may be nil.
+func (n *newCoverage) lines() (lines []string) {
+	if n == nil {
+		return nil
+	}
+	for _, text := range n.Lines(n.dir) {
+		lines = append(lines, "coverage of NEW: "+text)
+	}
+	const listed = 10
+	switch count := len(n.Untested); {
+	case len(n.Programs) == 0:
+	case !n.HasOld:
+		lines = append(lines, "OLD produced no coverage, so it is not known which functions are new")
+	case count == 0 && len(n.Problems) > 0:
+		lines = append(lines, "in the coverage that could be read, every new function was executed")
+	case count == 0:
+		lines = append(lines, "every function that NEW adds was executed")
+	default:
+		lines = append(lines, "added in NEW and never executed: "+terminal.Count(count, "function"))
+		for _, f := range n.Untested[:min(count, listed)] {
+			lines = append(lines, fmt.Sprintf("  %v, %s", f, terminal.Count(f.Statements, "statement")))
+		}
+		if count > listed {
+			lines = append(lines, "  "+resultfiles.ComparisonFile+" has the others")
+		}
+	}
+	return lines
+}

@@ -1,0 +1,226 @@
+package compare
+
+import (
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// figure is a measure of performance that each run has, such as throughput.
+type figure struct {
+	// name identifies the figure in JSON and JUnit. People see label.
+	name, label    string
+	higherIsBetter bool
+	measure        func(*report.Report) float64 // returns 0 if the run has no such figure
+	format         func(float64) string
+	bound          bound
+}
+
+// bound is the limit below which a figure of NEW must be shown to stay. Any figure can show that
+// NEW is worse.
+type bound int
+
+const (
+	// unbounded figures come from a single moment of a run, and vary too much for a bound.
+	unbounded bound = iota
+	// withinMargin is [Options.Margin].
+	withinMargin
+	// withinDouble is twice the value of OLD, or the margin if that is larger.
+	withinDouble
+)
+
+// margin returns the largest slowdown that NEW may have, given [Options.Margin].
+func (b bound) margin(margin float64) float64 {
+	return [...]float64{unbounded: math.Inf(1), withinMargin: margin, withinDouble: max(margin, 1)}[b]
+}
+
+// figures returns the figures of speed, for runs with or without faults.
+func figures(underFaults bool) []figure {
+	gap := "longest stall in a run without faults"
+	if underFaults {
+		gap = "longest outage in a run with faults"
+	}
+	inSeconds := func(measure func(*report.Report) time.Duration) func(*report.Report) float64 {
+		return func(r *report.Report) float64 { return measure(r).Seconds() }
+	}
+	perSecond := func(x float64) string { return fmt.Sprintf("%.0f/s", x) }
+	seconds := func(x float64) string {
+		if x >= 1 {
+			return formatOutage(x)
+		}
+		return time.Duration(x * 1e9).Round(10 * time.Microsecond).String()
+	}
+	return []figure{
+		{"throughput", "throughput", true, func(r *report.Report) float64 { return r.Figures.Rate },
+			perSecond, withinMargin},
+		{"latency, median", "median latency", false, inSeconds(func(r *report.Report) time.Duration {
+			return r.Figures.Total.P50
+		}), seconds, withinMargin},
+		{"latency, p99", "p99 latency", false, inSeconds(func(r *report.Report) time.Duration {
+			return r.Figures.Total.P99
+		}), seconds, withinDouble},
+		{"longest time without a success", gap, false,
+			inSeconds(func(r *report.Report) time.Duration { return r.Figures.Unavailable.Length() }),
+			seconds, unbounded},
+		{"back to work after the last heal", "recovery time after the last heal", false,
+			inSeconds(recoveryTime), seconds, unbounded},
+	}
+}
+
+// recoveryTime returns how long the slowest key or node took to work again after the last heal; 0
+// if there were no faults.
+func recoveryTime(r *report.Report) time.Duration {
+	for _, row := range r.Properties {
+		var details struct {
+			Slowest time.Duration `json:"slowest_ns"`
+		}
+		if row.Checker == (check.Recovery{}).Name() && json.Unmarshal(row.Details, &details) == nil {
+			return details.Slowest
+		}
+	}
+	return 0
+}
+
+// figureChange compares a figure over the pairs. Changes are relative: 0.1 is 10 % more.
+type figureChange struct {
+	Name   string  `json:"figure"`
+	Old    float64 `json:"old_median"`
+	New    float64 `json:"new_median"`
+	Change float64 `json:"change"`
+	// Paired is the median of OLD with the change of the pairs applied. The median of NEW may differ
+	// from Paired, since the two medians can come from different plans.
+	Paired float64 `json:"new_paired"`
+	// Low and High are the 95 % confidence interval of the change; nil if there are too few pairs.
+	Low  *float64 `json:"low,omitempty"`
+	High *float64 `json:"high,omitempty"`
+	// Chance is the p-value: the probability of such pairs if NEW is slower by no more than the
+	// tolerance.
+	Chance float64 `json:"chance"`
+	Worse  bool    `json:"worse"`
+	// AtMost is how much slower NEW is at most, with 95 % confidence; nil if there are too few pairs.
+	// Open reports that this bound is required, and not low enough.
+	AtMost *float64 `json:"slower_at_most,omitempty"`
+	Open   bool     `json:"open,omitempty"`
+	// ToTell estimates how many pairs would be conclusive, if the figure is open or seems too slow.
+	ToTell int `json:"pairs_to_tell,omitempty"`
+	// Runs are the directories of the pair in which NEW did worst, with the run of OLD first.
+	Runs []string `json:"runs,omitempty"`
+
+	figure
+	measured []sample
+	margin   float64 // see [bound.margin]
+}
+
+func (f *figureChange) hasMargin() bool { return !math.IsInf(f.margin, 0) }
+
+// worstPair returns the reports of [figureChange.Runs].
+func (f *figureChange) worstPair() (links []link) {
+	for side, dir := range f.Runs {
+		links = append(links, link{"Open the run of " + sideNames[side], failure.PageOf(dir)})
+	}
+	return links
+}
+
+// sample is a measurement on both builds, with the directories of the two runs.
+type sample struct {
+	onOld, onNew float64
+	runs         []string
+}
+
+// samples returns a sample for each pair in which both runs have the figure.
+func (f figure) samples(pairs [][2]*report.Report) (all []sample) {
+	for _, p := range pairs {
+		if a, b := f.measure(p[oldSide]), f.measure(p[newSide]); a > 0 && b > 0 {
+			all = append(all, sample{a, b, []string{p[oldSide].Run.Dir, p[newSide].Run.Dir}})
+		}
+	}
+	return all
+}
+
+// compare tests whether a figure got worse by more than the tolerance. It compares the ratios of
+// the pairs, so that slow and fast plans have equal weight. levelPerFigure is the significance
+// level of this test.
+func (f figure) compare(samples []sample, tolerance, margin, levelPerFigure float64) figureChange {
+	var olds, news, changes, slower []float64
+	var worst []string
+	for _, s := range samples {
+		a, b := s.onOld, s.onNew
+		olds, news = append(olds, a), append(news, b)
+		change := math.Log(b / a)
+		changes = append(changes, change)
+		if f.higherIsBetter {
+			change = -change
+		}
+		if len(slower) == 0 || change-math.Log1p(tolerance) > slices.Max(slower) {
+			worst = s.runs
+		}
+		slower = append(slower, change-math.Log1p(tolerance))
+	}
+	shift, low, high := stats.Shift(changes, 0.95)
+	c := figureChange{Name: f.name, Old: median(olds), New: median(news), Change: math.Expm1(shift),
+		Chance: stats.SignedRank(slower), Runs: worst, figure: f, measured: samples, margin: margin}
+	c.Paired = c.Old * (1 + c.Change)
+	if !math.IsInf(low, 0) {
+		c.Low, c.High = new(math.Expm1(low)), new(math.Expm1(high))
+	}
+	c.Worse = c.Chance < levelPerFigure
+	if !c.Worse {
+		c.ToTell = stats.PairsToTell(slower, levelPerFigure)
+		c.setBound(slower, math.Log1p(tolerance), margin)
+	}
+	return c
+}
+
+// marginFor returns the largest slowdown that NEW may have for the figure, or infinity if there is
+// no limit. In runs with random faults, tail latency depends on where a fault happens to hit.
+func (f figure) marginFor(underFaults bool, margin float64) float64 {
+	if f.bound == withinDouble && underFaults {
+		return math.Inf(1)
+	}
+	return f.bound.margin(margin)
+}
+
+// setBound sets the upper bound of the figure. slower has the logarithms of how much slower NEW
+// was, less offset. The bound is for their mean, so a few runs that are far slower count in full,
+// which they would not in a test by ranks.
+func (f *figureChange) setBound(slower []float64, offset, margin float64) {
+	n := float64(len(slower))
+	if f.Open = !math.IsInf(margin, 0); n < 2 {
+		return
+	}
+	mean, squares := offset, 0.0
+	for _, x := range slower {
+		mean += x / n
+	}
+	for _, x := range slower {
+		squares += (x + offset - mean) * (x + offset - mean)
+	}
+	spread := strictQuantile(n-1) * math.Sqrt(squares/(n-1))
+	f.AtMost = new(math.Expm1(min(mean+spread/math.Sqrt(n), math.Log(math.MaxFloat32))))
+	f.Open = *f.AtMost > margin
+	if room := math.Log1p(margin) - mean; f.Open && room > 0 {
+		f.ToTell = max(f.ToTell, int(min(math.Ceil(spread*spread/(room*room)), campaign.MaxRuns)))
+	}
+}
+
+// strictQuantile returns the 99.5th percentile of Student's t distribution, by the expansion of
+// Fisher and Cornish (Abramowitz and Stegun, 26.7.5). The bound is looked at after each pair, and
+// with that percentile it is too low at any look in about 5 % of comparisons.
+func strictQuantile(degrees float64) float64 {
+	const z = 2.5758
+	const g1, g2 = (z*z*z + z) / 4, (5*z*z*z*z*z + 16*z*z*z + 3*z) / 96
+	const g3 = (3*z*z*z*z*z*z*z + 19*z*z*z*z*z + 17*z*z*z - 15*z) / 384
+	return z + (g1+(g2+g3/degrees)/degrees)/degrees
+}
+func median(xs []float64) float64 {
+	xs = slices.Sorted(slices.Values(xs))
+	return (xs[len(xs)/2] + xs[(len(xs)-1)/2]) / 2
+}

@@ -1,0 +1,278 @@
+package compare
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// gate is a comparison with --search in progress. In the first half of its budget, it runs the
+// regression files and a search on NEW, and replays what fails on both builds. The second half goes
+// to the open question that matters most: failures, then speed and failover, then more of the
+// search.
+type gate struct {
+	comparer
+	search   *explore.Search
+	files    []*regressionFile
+	coverage gateCoverage
+
+	// searchBegun counts the runs of the search that have begun, and otherBegun the replays and the
+	// runs of regression files.
+	searchBegun, otherBegun int
+	upgrades                upgrades
+	reasons                 map[string]int // counts the runs without a verdict by their reasons
+
+	// trouble is the first error of a run or of raftcheck, and failedRuns counts the runs with one.
+	trouble    error
+	failedRuns int
+
+	// comparesSpeed reports that the comparison of speed has begun.
+	comparesSpeed bool
+	// speedTook is the time that comparing speed has taken. pairOverhead estimates from the search
+	// what a pair of runs takes in addition to the work of its clients.
+	speedTook, pairOverhead time.Duration
+}
+
+// runCount counts runs, and those of them that had a verdict.
+type runCount struct {
+	Runs    int `json:"runs"`
+	Decided int `json:"decided"`
+}
+
+func (c *runCount) add(res run.Result) {
+	if c.Runs++; res.Outcome().HasVerdict() {
+		c.Decided++
+	}
+}
+
+// runGate is [Run] with a search.
+func runGate(ctx context.Context, env run.Env, sides [2]build, store string, opts Options) error {
+	g := newGate(env, sides, opts)
+	if err := g.prepare(ctx); err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	err := g.run(ctx)
+	g.trouble = cmp.Or(g.trouble, err)
+	if g.searched().Decided() > 0 {
+		g.trouble = cmp.Or(g.trouble, g.search.Save())
+	}
+	if text := g.search.CrashStates.Untestable(); text != "" {
+		g.note("In the search, " + text)
+	}
+	r := g.result(ctx.Err() != nil)
+	r.Coverage = g.coverage.save(filepath.Join(store, resultsDir))
+	g.removeMeasuredRuns(r)
+	err = errors.Join(publish(env, r, store, opts), campaign.MarkLatest(store, r.keptRuns()...))
+	switch {
+	case ctx.Err() != nil:
+		return exit.With(exit.Interrupted, nil)
+	case err != nil || r.Verdict == tooFew && g.trouble != nil:
+		return exit.With(exit.Failure, errors.Join(g.trouble, err))
+	}
+	return exit.With(r.exitCode(), nil)
+}
+
+func newGate(env run.Env, sides [2]build, opts Options) *gate {
+	g := &gate{reasons: map[string]int{},
+		upgrades: upgrades{Skipped: whyNoUpgrade(sides[oldSide], sides[newSide])}}
+	g.coverage.newBuild, env.Coverage = sides[newSide].cfg, g.coverage.add
+	g.search = &explore.Search{Request: explore.Requests(env), Ended: g.searchEnded,
+		Interrupted: g.cut, Scenarios: explore.Scenarios{Share: explore.ScenarioShare},
+		Campaign: campaign.Campaign{AtOnce: campaign.Carried(explore.Nodes), Progress: env.Stderr,
+			Until: time.Now().Add(opts.Budget)}}
+	g.comparer = comparer{env: env, opts: opts, sides: sides, judge: g.evidenceOf,
+		pairEnded: g.endPair,
+		campaign:  &g.search.Campaign,
+		request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
+			return g.search.Request(cfg, plan)
+		}}
+	return g
+}
+
+// searched counts the runs of the search by outcome.
+func (g *gate) searched() failure.Tally { return g.search.Outcomes }
+
+// neededRuns returns how many runs of the search must have a verdict. Runs that ended early do not
+// count: NEW may ship with a failure that OLD has too, and the rest of their plans was not tested.
+func (g *gate) neededRuns() int { return failure.MinRuns + g.search.EndedEarly }
+
+// isFixed reports whether the user has set a flag, for both builds or in the file of one.
+func (g *gate) isFixed(flag string) bool {
+	_, inOld := g.sides[0].from[flag]
+	_, inNew := g.sides[1].from[flag]
+	return inOld || inNew || g.opts.Changed(flag)
+}
+
+// prepare reads the files, and finds what the search can vary. Every error is about the arguments.
+func (g *gate) prepare(ctx context.Context) (err error) {
+	s := g.search
+	var specs [2]run.Spec
+	for side, b := range g.sides {
+		if specs[side], err = g.resolve(b); err != nil {
+			return err
+		}
+	}
+	g.shareLimits(specs)
+	g.setCommand(specs)
+	if s.Space, err = explore.SpaceOf(g.env.Catalog, g.sides[newSide].cfg, g.isFixed); err != nil {
+		return err
+	}
+	s.System, s.Space.Budget = s.Space.Base.System, g.opts.Budget
+	s.Known, err = knownissue.Read(g.opts.Known, time.Now())
+	if err = errors.Join(err, g.readRegressions()); err != nil {
+		return err
+	}
+	g.say("searching NEW for %v, up to %d clusters at once, seed %d", g.opts.Budget,
+		s.Campaign.AtOnce, s.Space.Base.Seed)
+	ctx, cancel := campaign.WithBudget(ctx, s.Campaign.Until)
+	defer cancel()
+	if err := s.Space.DropUnsupported(ctx, g.env); err != nil && ctx.Err() == nil {
+		return err
+	}
+	specs[newSide].Faults = slices.DeleteFunc(specs[newSide].Faults,
+		func(f nemesis.Fault) bool { return s.Space.Lacks[f.Name()] != "" })
+	g.planFailover(specs)
+	return s.Load()
+}
+
+// resolve checks that a build can be searched, and returns the cluster on which it is measured.
+func (g *gate) resolve(b build) (run.Spec, error) {
+	if b.cfg.Plan != "" || b.cfg.UpgradeTo != "" || slices.Contains(b.cfg.Faults, run.ExternalFaults) {
+		return run.Spec{}, hint.Add(errors.New("--search generates its own plans and upgrades"),
+			"remove --plan, --upgrade-to and --faults external; --regressions runs saved plans")
+	}
+	space, err := explore.SpaceOf(g.env.Catalog, b.cfg, g.isFixed)
+	if err != nil {
+		return run.Spec{}, b.from.Locate(err)
+	}
+	spec, err := space.Spec()
+	spec.Config.Nodes = usualNodes(space)
+	return spec, err
+}
+
+// usualNodes returns the size of the cluster in the runs that do not choose one at random.
+func usualNodes(space explore.Space) int {
+	if space.Fixed("nodes") {
+		return space.Base.Nodes
+	}
+	return min(space.Base.Nodes, explore.Nodes)
+}
+
+// searchEnded records a random run.
+func (g *gate) searchEnded(r explore.Run) {
+	if r.Refused != "" { // a failure, unless OLD does not start with these settings either
+		g.note("NEW did not start with " + r.Refused)
+	}
+	if overhead := 2 * (r.Took - r.Config.TimeLimit); isComplete(r.Result) && overhead > 0 {
+		g.pairOverhead = min(cmp.Or(g.pairOverhead, overhead), overhead)
+	}
+	p := plan{r.Config, r.Plan, r.Doubted}
+	g.identify(newSide, p, r.Result)
+	if !g.trackReason(p, r.Result, r.Evidence) {
+		g.ended(p, r.Result, r.Evidence)
+	}
+}
+
+// trackReason counts a run that has no verdict, unless its reason is a known issue, and reports
+// whether it did. A reason that keeps recurring becomes a finding, so that its plan is replayed on
+// OLD.
+func (g *gate) trackReason(p plan, res run.Result, evidence failure.Run) bool {
+	name := failure.Reason(evidence.Problems)
+	if name == "" || evidence.Problems[0].Known != "" {
+		return false
+	}
+	g.reasons[name]++
+	keep := false
+	if g.recurs(name) {
+		f := g.findings.named(name, evidence)
+		f.isReason = true
+		keep = g.found(f, p, res, evidence)
+	}
+	if !keep {
+		campaign.RemoveRun(res)
+	}
+	return true
+}
+
+// recurs reports whether a reason for no verdict is too frequent in the search to be bad luck.
+func (g *gate) recurs(reason string) bool {
+	return failure.Rate{Failed: g.reasons[reason], Runs: g.searched().Made()}.Recurs()
+}
+
+// ended records a run of NEW that belongs to no pair, and removes the run unless it is needed.
+func (g *gate) ended(p plan, res run.Result, evidence failure.Run) {
+	keep := g.noteTrouble(res)
+	for _, name := range evidence.Failures() {
+		keep = g.found(g.findings.named(name, evidence), p, res, evidence) || keep
+	}
+	if !keep {
+		campaign.RemoveRun(res)
+	}
+}
+
+// endPair removes the runs of a replay that are not needed. Runs of [gate.measured] stay until the
+// figures are known.
+func (g *gate) endPair(p *pair) {
+	for side, res := range p.runs {
+		if p.keep && side == newSide || g.noteTrouble(res) {
+			p.runs[side].Dir = "" // so that nothing removes it
+		} else if !slices.Contains(g.measured(), p) {
+			campaign.RemoveRun(res)
+		}
+	}
+}
+
+// measured returns the pairs that have measured speed or failover.
+func (g *gate) measured() []*pair { return slices.Concat(g.drawn, g.failover.ended) }
+
+// removeMeasuredRuns removes the runs of [gate.measured], except for those that the answer names.
+func (g *gate) removeMeasuredRuns(a *answer) {
+	for _, p := range g.measured() {
+		for _, res := range p.runs {
+			if !slices.ContainsFunc(a.Figures,
+				func(f figureChange) bool { return slices.Contains(f.Runs, res.Dir) }) {
+				campaign.RemoveRun(res)
+			}
+		}
+	}
+}
+
+// noteTrouble records a run that raftcheck could not complete, and reports whether to keep the run.
+func (g *gate) noteTrouble(res run.Result) (keep bool) {
+	if res.Outcome() != failure.Failed {
+		return false
+	}
+	g.failedRuns++
+	g.trouble = cmp.Or(g.trouble, res.Failure)
+	g.say("failed %s", withoutLog(res.Failure))
+	return g.failedRuns <= patience
+}
+
+// cut removes a run that did not end in time. If no run has had a verdict, cut notes what this run
+// was waiting for.
+func (g *gate) cut(res run.Result) {
+	if res.CutWhile != "" && g.searched().Decided() == 0 {
+		g.note("The budget ran out while a run was " + res.CutWhile)
+	}
+	campaign.RemoveRun(res)
+}
+
+// evidenceOf returns what a run has shown, with the known issues applied.
+func (g *gate) evidenceOf(res run.Result) failure.Run {
+	return resultfiles.FillRow(&report.SuiteRun{System: g.search.System}, res, "", g.search.Known)
+}

@@ -1,0 +1,154 @@
+package compare
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+// overviewRow is the result of one part of the comparison, on the first screen of the page.
+type overviewRow struct {
+	Part  string
+	Badge badge
+	Text  string
+}
+
+// The rows of the overview that depend on whether there was a search.
+const failuresRow, filesRow, upgradesRow = 0, 1, 2
+
+// worst returns the badge that needs the most attention. There must be at least one badge.
+func worst(badges []badge) badge {
+	order := []string{red, amber, grey, green}
+	return slices.MinFunc(badges, func(a, b badge) int {
+		return slices.Index(order, a.Tone) - slices.Index(order, b.Tone)
+	})
+}
+
+// describeFailures names the failures that have the worst badge, and counts the other failures.
+func (row *overviewRow) describeFailures(failures []failureChange) {
+	var badges []badge
+	for _, f := range failures {
+		badges = append(badges, f.badge())
+	}
+	row.Badge = worst(badges)
+	var names []string
+	for _, f := range failures {
+		if f.badge() == row.Badge {
+			names = append(names, f.DisplayName)
+		}
+	}
+	if others := len(failures) - len(names); others > 0 {
+		names = append(names, "see below for "+phrase.Count(others, "other failure"))
+	}
+	row.Text = strings.Join(names, "; ")
+}
+
+// failuresOverview describes the failures of NEW, or else the runs that showed none.
+func (r *comparison) failuresOverview(enoughRuns bool, runs string) overviewRow {
+	row := overviewRow{"Failures", badge{green, "none in NEW"}, runs}
+	if failures := r.failuresOfNew(); len(failures) > 0 {
+		row.describeFailures(failures)
+	} else if !enoughRuns {
+		row.Badge = badge{amber, "too few runs"}
+		row.Text = "no new failure so far; " + runs
+	}
+	return row
+}
+
+func (a *answer) searchOverview() overviewRow {
+	row := a.failuresOverview(a.search.Outcome == report.RunValid, a.search.Text)
+	switch {
+	case row.Badge.Tone != green:
+	case len(a.Known) > 0:
+		row.Badge = badge{grey, "known issues"}
+	default:
+		row.Badge.Text = "none in the search" // a regression file may have failed
+	}
+	return row
+}
+
+func (row *overviewRow) describeFiles(files []fileRow) {
+	if len(files) == 0 {
+		row.Text = "no file was given with --regressions"
+		return
+	}
+	var badges []badge
+	passed := 0
+	for _, f := range files {
+		if badges = append(badges, f.Badge); f.Badge.Tone == green {
+			passed++
+		}
+	}
+	row.Badge = worst(badges)
+	row.Text = fmt.Sprintf("%d of %s passed", passed, phrase.Count(len(files), "file"))
+}
+
+func (row *overviewRow) describeUpgrades(a *answer) {
+	u := a.Upgrades
+	failures := slices.DeleteFunc(slices.Clone(a.Failures),
+		func(f failureChange) bool { return !f.inUpgrade })
+	runs := phrase.Count(u.Runs, "run") + " with an upgrade from OLD to NEW"
+	switch {
+	case len(failures) > 0:
+		row.describeFailures(failures)
+		row.Text = "seen in runs with an upgrade from OLD to NEW: " + row.Text
+	case u.Skipped != "":
+		row.Text = u.Skipped
+	case u.Runs == 0:
+		row.Text = "the comparison ended before an upgrade was finished"
+	case a.upgrade.Outcome != report.RunValid:
+		row.Badge, row.Text = badge{amber, "undecided"}, a.upgrade.Text
+	case u.passed < u.Decided:
+		row.Badge.Text = "no new failure"
+		row.Text = fmt.Sprintf("%d of %s showed a known issue or a failure of OLD, which may hide "+
+			"other failures", u.Decided-u.passed, runs)
+	default:
+		row.Badge, row.Text = badge{green, "passed"}, fmt.Sprintf("%d of %s passed", u.passed, runs)
+	}
+}
+
+// with returns the figures whose badges have a tone, with their values.
+func (s figureSection) with(tone string) (all []string) {
+	for _, f := range s.Figures {
+		if f.Badge.Tone == tone {
+			all = append(all, f.Title+": "+f.Summary)
+		}
+	}
+	return all
+}
+
+// notNeeded says why a comparison that rejects NEW lacks some figures.
+const notNeeded = "NEW was rejected before this was measured"
+
+func (r *comparison) speedOverview(s figureSection) overviewRow {
+	switch {
+	case s.with(red) != nil:
+		return overviewRow{s.Title, badge{red, "slower"}, strings.Join(s.with(red), "; ")}
+	case len(s.Figures) == 0 && r.Verdict == worse:
+		return overviewRow{s.Title, badge{grey, notCompared}, notNeeded}
+	case s.with(amber) != nil || s.with(green) == nil:
+		return overviewRow{s.Title, badge{amber, "undecided"}, r.whySpeedIsOpen()}
+	}
+	return overviewRow{s.Title, badge{green, "passed"},
+		"by throughput and median latency, NEW was " + r.speedText() + " of runs " + r.faultsText()}
+}
+
+func (r *comparison) failoverOverview(s figureSection) overviewRow {
+	switch f := r.Failover; {
+	case f.Verdict == worse:
+		return overviewRow{s.Title, badge{red, "slower"}, strings.Join(s.with(red), "; ")}
+	case f.Verdict == tooFew && f.Pairs == 0 && r.Verdict == worse:
+		return overviewRow{s.Title, badge{grey, notCompared}, notNeeded}
+	case f.Verdict == tooFew:
+		return overviewRow{s.Title, badge{amber, "undecided"}, f.whyOpen}
+	case s.with(green) == nil:
+		return overviewRow{s.Title, badge{grey, notCompared}, "see below for the reasons"}
+	case len(s.Skipped) > 0:
+		return overviewRow{s.Title, badge{grey, "partly compared"}, fmt.Sprintf("%s; %s not compared",
+			strings.Join(s.with(green), "; "), phrase.Count(len(s.Skipped), "other fault"))}
+	}
+	return overviewRow{s.Title, badge{green, "passed"}, strings.Join(s.with(green), "; ")}
+}

@@ -1,0 +1,233 @@
+package compare
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// plain is a comparison without a search. It keeps all runs.
+type plain struct {
+	comparer
+	all []*pair // the pairs that have ended
+}
+
+// maxReplays bounds the replays of a comparison without a search, which may have no budget.
+const maxReplays = 30
+
+func newPlain(env run.Env, sides [2]build, opts Options) *plain {
+	c, common := &plain{}, &provision.Common{}
+	c.comparer = comparer{env: env, opts: opts, sides: sides,
+		judge: run.Result.Evidence, pairEnded: c.ended,
+		campaign: &campaign.Campaign{AtOnce: maxAtOnce(), Progress: env.Stderr},
+		request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
+			q, err := env.Request(cfg, plan) // a new request: a fake runtime serves one run
+			q.Common, q.MustServe = common, true
+			return q, err
+		}}
+	if opts.Budget > 0 {
+		c.campaign.Until = time.Now().Add(opts.Budget)
+	}
+	return c
+}
+
+// prepare checks the settings of both builds, and plans the pairs that measure failover.
+func (c *plain) prepare(ctx context.Context) (err error) {
+	var specs [2]run.Spec
+	for side := range c.sides {
+		b := &c.sides[side]
+		b.cfg.Paced = false // a slow build must not get more time than the other build
+		if specs[side], err = run.Resolve(c.env.Catalog, b.cfg, nil); err != nil {
+			return b.from.Locate(err)
+		}
+	}
+	c.shareLimits(specs)
+	c.setCommand(specs)
+	c.dropUnsupported(ctx, &specs[newSide])
+	c.planFailover(specs)
+	return nil
+}
+
+// run makes pairs until the answer is clear, or there may be no more pairs.
+func (c *plain) run(ctx context.Context) error {
+	c.drawnSettings = c.sides[newSide].cfg
+	return cmp.Or(c.campaign.Run(ctx, c.next), c.startErr)
+}
+
+// next returns the next run, or nil if no run is needed now. A failure comes before speed.
+func (c *plain) next() (*campaign.Job, error) {
+	if job := c.secondRun(); job != nil || c.findings.isWorse() || !c.hasRoomForPair() {
+		return job, nil
+	}
+	if c.startErr != nil {
+		return nil, c.startErr
+	}
+	if c.replays < maxReplays {
+		if job := c.nextReplay(); job != nil {
+			return job, nil
+		}
+	}
+	return c.nextForFigures(), nil
+}
+
+func (c *plain) ended(p *pair) {
+	c.all = append(c.all, p)
+	label := fmt.Sprintf("%3d of %d", len(c.drawn), c.opts.Pairs)
+	if p.replayed != nil {
+		label = fmt.Sprintf("%*s", len(label), "replay")
+	} else if c.failover.owns(p.plan) {
+		label = fmt.Sprintf("%*s", len(label), "failover")
+	}
+	for side, res := range p.runs {
+		if c.startErr == nil && !res.Interrupted {
+			campaign.PrintResult(c.env.Stderr, label+"  "+sideNames[side], res)
+		}
+	}
+}
+
+// failed reports whether raftcheck itself failed in a run.
+func (c *plain) failed() bool {
+	return slices.ContainsFunc(c.all, func(p *pair) bool {
+		return p.evidence[oldSide].Outcome == failure.Failed ||
+			p.evidence[newSide].Outcome == failure.Failed
+	})
+}
+
+// result evaluates the runs.
+func (c *plain) result(interrupted bool) *comparison {
+	r := c.speed()
+	if interrupted {
+		r.object(interruption(c.opts))
+	}
+	r.Early = !r.OutOfBudget && c.drawnBegun < c.opts.Pairs &&
+		(r.Verdict != tooFew || c.findings.isWorse())
+	r.Promises = c.promises()
+	var broken []string
+	for _, p := range r.Promises {
+		switch {
+		case !p.Worse:
+		case p.OldBroken == 0:
+			broken = append(broken, "it breaks a promise that OLD keeps: "+p.Property)
+		default:
+			broken = append(broken, "it breaks a promise more often: "+p.Property)
+		}
+	}
+	for _, f := range c.findings {
+		change := c.describe(f)
+		if r.Failures = append(r.Failures, change); len(f.plans) > 0 && f.origin() == tooRare {
+			r.Open = append(r.Open,
+				change.DisplayName+" "+change.counts()+" may or may not be new"+f.whyOpen())
+			r.object(change.objection(c.opts))
+		} else if change.Worse {
+			r.object(change.objection(c.opts))
+		}
+	}
+	failover := c.failover.result(c.opts)
+	r.objectToFigures(r.Verdict, r.speedNeeds(c.budgetFor(r)), failover, c.opts)
+	if r.Verdict == tooFew {
+		r.Open = append(r.Open, r.whySpeedIsOpen()+"; "+r.remedy())
+	}
+	switch r.addFailover(failover); r.Failover.Verdict {
+	case worse:
+		r.Worse = append(r.Worse, r.Failover.text)
+	case tooFew:
+		r.Open = append(r.Open, r.Failover.text)
+	}
+	r.Worse = append(broken, r.Worse...)
+	r.conclude()
+	r.explain(map[string]string{worse: "NEW is WORSE", tooFew: "TOO FEW RUNS to tell",
+		noWorse: "NEW is no worse"})
+	return r
+}
+
+// budgetFor returns a budget that should have time for the pairs that settle speed.
+func (c *plain) budgetFor(r *comparison) time.Duration {
+	if r.Pairs == 0 { // estimate a pair from its plans
+		return failure.BudgetFor(max(r.Budget, 2*(c.drawnSettings.TimeLimit+c.failover.length)), 1,
+			r.pairsToSettle())
+	}
+	return failure.BudgetFor(r.Budget, r.Pairs, r.pairsToSettle())
+}
+
+// describe says in how many runs of each build a failure occurred.
+func (c *plain) describe(f *finding) failureChange {
+	target, shown, decided := failure.Named(f.name), [2]int{}, [2]int{}
+	change := failureChange{Name: f.name, DisplayName: f.displayName, Worse: f.pairs.IsWorse(),
+		status: f.status(), whyOpen: f.whyOpen()}
+	for side := range sideNames { // so that the page is of NEW, if possible
+		for _, p := range c.all {
+			evidence := p.evidence[side]
+			if evidence.Outcome.HasVerdict() {
+				decided[side]++
+			}
+			if !target.ShowsIn(evidence) {
+				continue
+			}
+			if shown[side]++; shown[side] == 1 {
+				problem, dir := problemOf(evidence, target), p.runs[side].Dir
+				change.setExample(problem, dir)
+				change.Page = failure.PageOfProblem(&problem, dir)
+			}
+		}
+	}
+	change.OldShown, change.NewShown = shown[oldSide], shown[newSide]
+	change.OldRuns, change.NewRuns = decided[oldSide], decided[newSide]
+	return change
+}
+
+// promises compares how often each promise was broken. A promise is worse if one of its failures
+// is.
+func (c *plain) promises() []promiseChange {
+	all := []promiseChange{}
+	for side := range sideNames {
+		for _, p := range c.all {
+			for _, row := range p.evidence[side].Results {
+				change := collect.FindOrAdd(&all, promiseChange{Property: row.Property},
+					func(o promiseChange) bool { return o.Property == row.Property })
+				change.add(side, row, p.runs[side])
+				change.Worse = change.Worse || side == newSide && c.showsWorse(p.evidence[side], row)
+			}
+		}
+	}
+	for i := range all {
+		p := &all[i]
+		p.Chance = stats.Fisher(p.OldBroken, p.OldJudged, p.NewBroken, p.NewJudged)
+	}
+	return all
+}
+
+// showsWorse reports whether the result of a checker has a failure that NEW shows more often.
+func (c *plain) showsWorse(evidence failure.Run, row check.Result) bool {
+	return row.Validity == check.Invalid && slices.ContainsFunc(c.findings, func(f *finding) bool {
+		return f.pairs.IsWorse() && slices.Contains(failure.TargetOf(evidence, f.name).Checkers,
+			row.Checker)
+	})
+}
+
+// add counts the result of a checker for a run of one build.
+func (p *promiseChange) add(side int, row check.Result, res run.Result) {
+	broken, judged := &p.OldBroken, &p.OldJudged
+	if side == newSide {
+		broken, judged = &p.NewBroken, &p.NewJudged
+	}
+	if row.Validity == check.Invalid {
+		if *broken++; *broken == 1 { // the runs of NEW come last
+			p.Runs = []string{res.Dir}
+		}
+	}
+	if row.Validity == check.Invalid || row.Validity == check.Valid && !res.Cut {
+		*judged++
+	}
+}

@@ -1,0 +1,119 @@
+package compare
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// The results of a regression file.
+const (
+	filePassed     = "passed"
+	fileFailed     = "the failure is back"
+	fileKnown      = "known issue"
+	fileUnfinished = "not finished"
+)
+
+// regressionFile is a regression file, and what its runs on NEW have shown.
+type regressionFile struct {
+	File   string `json:"file"`
+	Result string `json:"result"`
+	// Passed counts the runs that could have shown the failure and did not. The file requires Needed
+	// passes.
+	Passed int `json:"passed"`
+	Needed int `json:"needed"`
+	// Run is the directory of a run in which the failure is back.
+	Run string `json:"run,omitempty"`
+	// Headline describes the failure in that run.
+	Headline string `json:"headline,omitempty"`
+
+	trial *trial.Trial
+}
+
+// page returns the report of the run in which the failure is back.
+func (f *regressionFile) page() string { return failure.PageOf(f.Run) }
+
+// readRegressions reads the regression files, and prepares them for NEW.
+func (g *gate) readRegressions() error {
+	paths, err := regression.Find(g.opts.Regressions...)
+	if err != nil {
+		return fmt.Errorf("--regressions: %w", err)
+	}
+	var errs []error
+	for _, path := range paths {
+		errs = append(errs, g.readRegression(path))
+	}
+	return errors.Join(errs...)
+}
+
+func (g *gate) readRegression(path string) error {
+	cfg := g.sides[1].cfg
+	t, err := regression.Read(path)
+	if err != nil {
+		return err
+	}
+	if !t.IsFor(cfg.System) {
+		return fmt.Errorf("%s is for the system %s, but NEW is %s; pass --system, or choose other "+
+			"regression files", path,
+			t.Config.System, cfg.System)
+	}
+	t.Config.SystemOptions = changeOptions(t.Config.SystemOptions, g.sides[0].cfg.SystemOptions,
+		cfg.SystemOptions)
+	if err := t.Prepare(g.env.Catalog, campaign.OptionsFor(cfg)); err != nil {
+		return err
+	}
+	g.addRegression(filepath.ToSlash(filepath.Clean(path)), t.Trial(g.request))
+	return nil
+}
+
+// addRegression adds the trial of a regression file.
+func (g *gate) addRegression(file string, t *trial.Trial) {
+	f := &regressionFile{File: file, Result: fileUnfinished, Needed: t.Needed, trial: t}
+	t.Row.System, t.Known, t.Interrupted = g.search.System, g.search.Known, g.cut
+	t.Ended = func(r trial.Run) { g.regressionEnded(f, r) }
+	g.files = append(g.files, f)
+}
+
+// nextRegression returns a run of the regression file that has had the fewest, or nil.
+func (g *gate) nextRegression() *campaign.Job {
+	var all []*trial.Trial
+	for _, f := range g.files {
+		all = append(all, f.trial)
+	}
+	job := trial.Next(g.campaign, all...)
+	for _, t := range all {
+		g.trouble = cmp.Or(g.trouble, t.Err)
+	}
+	return job
+}
+
+// regressionEnded records a run of a regression file. Other failures than that of the file are
+// replayed like those of the search.
+func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
+	f.Passed = f.trial.Passes()
+	p := plan{cfg: r.Request.Config, schedule: r.Request.Plan}
+	g.identify(newSide, p, r.Result)
+	switch shown := r.Row.Observed == failure.Shown; {
+	case shown && f.Result == fileFailed:
+		campaign.RemoveRun(r.Result)
+		return
+	case shown && g.isUpgrade(p) && r.Evidence.FailedBeforeUpgrade():
+		g.note(f.File + " cannot test NEW, since the build that it begins with fails before the upgrade")
+	case shown && !f.trial.Target.IsKnownIn(r.Evidence):
+		problem := problemOf(r.Evidence, f.trial.Target)
+		f.Result, f.Run, f.Headline = fileFailed, r.Dir, headlineOf(problem)
+		g.say("found  %s  %s", cmp.Or(failure.DisplayName(&problem), f.File), r.Dir)
+		return
+	case shown:
+		f.Result = fileKnown
+	case f.trial.IsRuledOut():
+		f.Result = filePassed
+	}
+	g.ended(p, r.Result, r.Evidence)
+}

@@ -1,0 +1,197 @@
+package compare
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// writeText writes the comparison for a terminal: the answer, its figures, and where to look.
+func (r *comparison) writeText(out io.Writer) {
+	t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}}
+	for _, f := range r.Failures {
+		t.Rows = append(t.Rows, []string{f.DisplayName,
+			fmt.Sprintf("in %d of %d", f.OldShown, f.OldRuns),
+			fmt.Sprintf("in %d of %d", f.NewShown, f.NewRuns), "", worseMark(f.Worse), f.Page})
+	}
+	t.Rows = append(t.Rows, r.figureRows()...)
+	kept := 0
+	for _, p := range r.Promises {
+		if p.OldBroken+p.NewBroken == 0 && p.OldJudged > 0 && p.NewJudged > 0 {
+			kept++
+		}
+	}
+	fmt.Fprintf(out, "%s.\n\n", report.Printable(r.conclusion()))
+	r.writeBuilds(out)
+	if len(t.Rows) > 0 {
+		fmt.Fprintf(out, "\n%s", t.Text())
+	}
+	fmt.Fprintf(out, "\nBoth builds kept %s. Pairs of runs: %d; figures are medians.\n",
+		terminal.Count(kept, "promise"), r.Pairs)
+	if r.Failover.Verdict == noWorse {
+		printLine(out, "Time for %s.", r.Failover.text)
+	}
+	r.Failover.writeSkipped(out)
+	for _, text := range r.remarks() {
+		fmt.Fprintln(out, text)
+	}
+}
+
+// remarks returns sentences about the pairs that were not made, or not counted.
+func (r *comparison) remarks() (all []string) {
+	if r.Early && r.Verdict == worse { // which ends a comparison even with --pairs
+		all = append(all, "The other pairs were skipped, because the result was clear.")
+	} else if r.Early {
+		all = append(all, "The other pairs were skipped, because the result was clear; pass --pairs "+
+			"to run all of them.")
+	}
+	if r.OutOfBudget {
+		all = append(all, r.budgetNote())
+	}
+	if r.Undecided > 0 {
+		all = append(all, fmt.Sprintf("Not counted: %s in which a run had no verdict.",
+			terminal.Count(r.Undecided, "pair")))
+	}
+	return all
+}
+
+// figureRows returns a row of the table for each figure.
+func (r *comparison) figureRows() (rows [][]string) {
+	for _, f := range r.Figures {
+		runs := ""
+		for _, dir := range f.Runs {
+			if f.Worse && dir != "" {
+				runs += " " + filepath.Join(dir, "report.html")
+			}
+		}
+		rows = append(rows, []string{f.label, f.format(f.Old), f.format(f.Paired),
+			fmt.Sprintf("%+.1f %%", 100*f.Change), f.remark(r.Tolerance), runs})
+	}
+	return rows
+}
+
+// budgetNote says how many pairs were made before the budget ended the comparison.
+func (r *comparison) budgetNote() string {
+	return fmt.Sprintf("The budget of %v left time for %d of %d pairs.", r.Budget, r.Pairs+r.Undecided,
+		r.Planned)
+}
+
+// remedy returns the flags that give a comparison with too few runs enough of them.
+func (r *comparison) remedy() string {
+	switch pairs := r.pairsToSettle(); {
+	case r.Undecided > r.Pairs && !r.OutOfBudget:
+		return "find out why most pairs had no verdict"
+	case pairs > MaxPairs:
+		return "use a quieter machine, or a larger --tolerance"
+	case !r.OutOfBudget:
+		return fmt.Sprintf("use --pairs %d", pairs)
+	case r.Planned < pairs:
+		return fmt.Sprintf("use --pairs %d, and a larger --budget or a shorter --time-limit", pairs)
+	}
+	return "use a larger --budget or a shorter --time-limit"
+}
+
+// remark returns the note beside a change in the table; "" if the change is within the tolerance.
+func (f *figureChange) remark(tolerance float64) string {
+	slower := f.Change
+	if f.higherIsBetter {
+		slower = -slower
+	}
+	switch {
+	case f.Open && f.AtMost != nil:
+		return fmt.Sprintf("may be up to %.0f %% worse", 100**f.AtMost)
+	case !f.Worse && slower > tolerance:
+		return "may be chance"
+	}
+	return worseMark(f.Worse)
+}
+
+// conclusion returns the answer in one sentence.
+func (r *comparison) conclusion() string {
+	switch r.Verdict {
+	case worse:
+		return r.Decision + ": " + r.whatIsWorse()
+	case tooFew:
+		return r.Decision + ": " + strings.Join(r.Open, "; ")
+	}
+	return r.Decision + ": no failure is more frequent than in OLD, and NEW is " + r.speedText()
+}
+
+// counts says how often each build showed the failure.
+func (f failureChange) counts() string {
+	return fmt.Sprintf("in %d of %d runs (OLD: %d of %d)", f.NewShown, f.NewRuns, f.OldShown,
+		f.OldRuns)
+}
+
+// whatIsWorse names the failures that occur only or more often in NEW, and the figures that are
+// worse.
+func (r *comparison) whatIsWorse() string {
+	var all []string
+	for _, f := range r.Failures {
+		if f.Worse {
+			all = append(all, f.DisplayName+" "+f.counts())
+		}
+	}
+	for _, f := range r.Figures {
+		if f.Worse {
+			all = append(all, fmt.Sprintf("%s from %s to %s (%+.0f %%)", f.label, f.format(f.Old),
+				f.format(f.Paired), 100*f.Change))
+		}
+	}
+	return strings.Join(all, "; ")
+}
+
+// worseMark returns the word that marks a row of the table in which NEW is worse.
+func worseMark(isWorse bool) string {
+	if isWorse {
+		return "WORSE"
+	}
+	return ""
+}
+
+// writeMarkdown writes the comparison for the summary of a job.
+func (r *comparison) writeMarkdown(w io.Writer) error {
+	var text strings.Builder
+	r.writeText(&text)
+	return writeSummary(w, r.Verdict, text.String())
+}
+
+// writeSummary writes a heading and a block of text as Markdown.
+func writeSummary(w io.Writer, heading, text string) error {
+	// Names from users are escaped and cannot end the block.
+	_, err := fmt.Fprintf(w, "### raftcheck compare: %s\n\n````text\n%s````\n\n", heading,
+		strings.ReplaceAll(text, "````", "'''"))
+	return err
+}
+
+// writeJUnit writes a test case for each promise and figure, and one for the conclusion.
+func (r *comparison) writeJUnit(w io.Writer) error {
+	var all []report.Case
+	add := func(name string, isWorse bool, text string) {
+		c := report.Case{Name: name, Outcome: report.RunValid, Text: text}
+		if isWorse {
+			c.Outcome = report.RunInvalid
+		}
+		all = append(all, c)
+	}
+	for _, p := range r.Promises {
+		add(p.Property, p.Worse, fmt.Sprintf("broken by OLD in %d of %d runs, by NEW in %d of %d",
+			p.OldBroken, p.OldJudged, p.NewBroken, p.NewJudged))
+	}
+	for _, f := range r.Figures {
+		add(f.Name, f.Worse, fmt.Sprintf("%s, then %s: %+.1f %%", f.format(f.Old), f.format(f.Paired),
+			100*f.Change))
+	}
+	add("NEW is no worse than OLD", r.Verdict == worse, r.conclusion())
+	if r.OutOfBudget {
+		all[len(all)-1].Text += ". " + r.budgetNote()
+	}
+	if r.Verdict == tooFew {
+		all[len(all)-1].Outcome = report.RunUnknown
+	}
+	return report.WriteCases(w, "raftcheck compare", all)
+}

@@ -1,0 +1,178 @@
+package compare
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// upgrades are the runs in which the nodes are upgraded from OLD to NEW under faults.
+type upgrades struct {
+	runCount
+	// Skipped says why there are no such runs.
+	Skipped string `json:"skipped,omitempty"`
+
+	// passed counts the valid runs.
+	begun, drawn, passed int
+	// reached reports that some run got as far as its upgrade.
+	reached bool
+}
+
+// needsRetry reports whether the runs so far have ended with verdicts that are only about OLD, and
+// another run may get further.
+func (u *upgrades) needsRetry() bool {
+	return !u.reached && u.Decided > 0 && u.Runs == u.begun && u.Runs < patience
+}
+
+// result returns the upgrades as the answer reports them.
+func (u *upgrades) result() upgrades {
+	r := *u
+	if u.Decided > 0 && !u.reached {
+		if r.Decided = 0; u.Runs >= patience {
+			r.Skipped = "OLD failed before any node was upgraded"
+		}
+	}
+	return r
+}
+
+// isUpgrade reports whether a plan for NEW begins on an earlier build.
+func (c *comparer) isUpgrade(p plan) bool { return c.opts.Search && p.cfg.UpgradeTo != "" }
+
+// noteBuilds records which builds took part when a plan for NEW showed a finding.
+func (c *comparer) noteBuilds(f *finding, p plan) {
+	if c.isUpgrade(p) {
+		f.inUpgrade = true
+	} else {
+		f.inNewAlone = true
+	}
+}
+
+// notesOnOld returns a note for each failure in upgrades that does not count against NEW.
+func (fs findings) notesOnOld() (notes []string) {
+	for _, f := range fs {
+		if f.belongsToOld() {
+			notes = append(notes, "Upgrades showed a failure of OLD, which may hide others there: "+
+				f.displayName)
+		}
+	}
+	return notes
+}
+
+// sameProgram is a reason why there are no upgrades.
+const sameProgram = "OLD and NEW are the same program"
+
+// whyNoUpgrade returns why nodes cannot be upgraded from one build to another, or "".
+func whyNoUpgrade(from, to build) string {
+	switch {
+	case from.cfg.System != to.cfg.System ||
+		!maps.Equal(from.cfg.SystemOptions, to.cfg.SystemOptions):
+		return "an upgrade needs the same system and the same options for OLD and NEW"
+	case from.program() == "" || to.program() == "":
+		return "OLD and NEW must each name an executable or an image"
+	case from.program() == to.program():
+		return sameProgram
+	}
+	return ""
+}
+
+const (
+	// upgradePeriod is the number of runs of the search for each upgrade.
+	upgradePeriod = 10
+	// maxRedraws bounds how many random settings in a row may have no room for an upgrade.
+	maxRedraws = 100
+)
+
+// nextUpgrade returns a run with an upgrade if one is due, or else nil.
+func (g *gate) nextUpgrade() *campaign.Job {
+	u, space := &g.upgrades, g.search.Space
+	if !g.isFixed("time-limit") {
+		space.Base.TimeLimit *= 2 // for faults before, between and after the steps of an upgrade
+	}
+	isDue := g.searchBegun >= u.begun*upgradePeriod+2 ||
+		u.needsRetry() && g.searchBegun >= failure.MinRuns
+	if u.Skipped != "" || !isDue || !g.search.Campaign.Fits(space.Base.TimeLimit) {
+		return nil
+	}
+	space.Base.Seed = ^space.Base.Seed
+	space.Base.Binary, space.Base.Image = g.sides[0].cfg.Binary, g.sides[0].cfg.Image
+	space.Base.UpgradeTo = g.sides[1].program()
+	// OLD may not start with all options and sizes of NEW.
+	space.Options = explore.Options{}
+	space.Base.Nodes = usualNodes(space)
+	space.Fixed = func(setting string) bool {
+		return setting == "time-limit" || setting == "nodes" || g.search.Space.Fixed(setting)
+	}
+	var err error
+	for range maxRedraws {
+		u.drawn++
+		var q run.Request
+		if q, err = g.search.Request(space.Draw(u.drawn)); err == nil {
+			u.begun++
+			return &campaign.Job{Request: q, Interrupted: g.cut, Ended: func(res run.Result) {
+				u.reached = u.reached || reachedUpgrade(res)
+				if u.add(res); !res.Outcome().HasVerdict() && hasOneBuild(res) {
+					u.Skipped = sameProgram
+				}
+				if res.Outcome() == failure.Valid {
+					u.passed++
+				}
+				p := plan{cfg: res.Aim(q.Config), schedule: q.Plan}
+				g.identify(oldSide, p, res)
+				g.ended(p, res, g.judge(res))
+			}}
+		}
+	}
+	u.Skipped = err.Error()
+	return nil
+}
+
+// reachedUpgrade reports whether a run tried to restart a node with the new build.
+func reachedUpgrade(res run.Result) bool {
+	return res.Report != nil && slices.ContainsFunc(res.Report.Faults, func(f report.Fault) bool {
+		return f.Name == nemesis.UpgradeFault && f.Outcome != report.Skipped
+	})
+}
+
+// hasOneBuild reports whether the two builds of an upgrade turned out to be the same, as two tags
+// of an image are.
+func hasOneBuild(res run.Result) bool {
+	if res.Report == nil {
+		return false
+	}
+	b := res.Report.Run.Builds
+	return len(b) == 2 && b[0].Digest != "" && b[0].Digest == b[1].Digest
+}
+
+// restartFault takes the place of an upgrade in the runs of OLD.
+const restartFault = faultname.RollingRestart
+
+// countRestartsAsUpgrade lets a run of [comparer.withoutUpgrade] be evidence about a failure that
+// may need the upgrade. Its restart is skipped if the nodes are down, but they then restart anyway.
+func countRestartsAsUpgrade(r failure.Run) {
+	if len(r.Faults) > 0 {
+		r.Faults[nemesis.UpgradeFault] = r.Faults[restartFault]
+	}
+}
+
+// withoutUpgrade returns a plan that restarts nodes at the same times as an upgrade, but
+// with the build that they had.
+func (c *comparer) withoutUpgrade(p plan) plan {
+	schedule := *p.schedule
+	schedule.Steps = slices.Clone(schedule.Steps)
+	for i, step := range schedule.Steps {
+		if step.Fault == nemesis.UpgradeFault {
+			schedule.Steps[i].Fault = restartFault
+		}
+	}
+	p.cfg.UpgradeTo, p.cfg.Faults = "", nil
+	p.cfg.Binary, p.cfg.Image = c.sides[0].cfg.Binary, c.sides[0].cfg.Image
+	p.schedule = &schedule
+	return p
+}

@@ -1,0 +1,217 @@
+// Package controls shows whether a setup could find bugs. Each control makes the user's own store
+// appear to misbehave, and lets the user's workload, checkers, waivers and known issues check the
+// run. Package plant injects the misbehaviour.
+package controls
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+// Setup is how the user tests a system.
+type Setup struct {
+	// System is the name of the system in its suite.
+	System string
+	Config config.Config
+	// Given reports whether the user has set a flag, and may be nil. Places has the flags from files.
+	Given  func(flag string) bool
+	Places settings.Places
+	// Workloads and Faults name all workloads and kinds of fault of the user's night. They are nil if
+	// the settings are those of a single test.
+	Workloads, Faults []string
+	Known             knownissue.Issues
+}
+
+// Options say how the runs are made.
+type Options struct {
+	// Until is the end of the budget; zero is no limit.
+	Until time.Time
+	// Jobs is the number of clusters at once; 0 means as many as the machine can run.
+	Jobs int
+	// Out is the directory in which links start; without it there are no links.
+	Out string
+}
+
+// Names returns the names of all controls.
+func Names() (names []string) {
+	for _, c := range table() {
+		names = append(names, c.name)
+	}
+	return names
+}
+
+// Run returns a row for each of the named controls. It keeps their runs in the directory "controls"
+// of the store. An error means that raftcheck itself has failed; the affected controls are
+// undecided.
+func Run(
+	ctx context.Context, env run.Env, setup Setup, names []string, opts Options,
+) ([]report.Control, error) {
+	if setup.Given == nil {
+		setup.Given = func(string) bool { return false }
+	}
+	user, err := run.Resolve(env.Catalog, setup.Config, nil)
+	if err != nil {
+		return nil, setup.Places.Locate(err)
+	}
+	r := &runner{env: env, setup: setup, user: user, out: opts.Out, total: len(names),
+		store:    filepath.Join(setup.Config.Store, "controls"),
+		campaign: campaign.Options{Jobs: opts.Jobs}.Campaign(user.Config.Nodes, opts.Until)}
+	r.campaign.Progress, r.campaign.Patience, r.campaign.InOrder = env.Stderr, 0, false
+	rows := make([]report.Control, len(names))
+	for i, name := range names {
+		at := slices.Index(Names(), name)
+		if at < 0 {
+			return nil, fmt.Errorf("unknown control %q; the controls are %s", name,
+				strings.Join(Names(), ", "))
+		}
+		rows[i] = report.Control{System: setup.System, Name: name, Ran: time.Now(),
+			Result: report.ControlUndecided, Text: "the control was stopped before it finished"}
+		r.waiting = append(r.waiting, &series{control: table()[at], row: &rows[i]})
+	}
+	if r.campaign.AtOnce > 1 { // the last controls take longest, and mostly wait
+		slices.Reverse(r.waiting)
+	}
+	all := slices.Clone(r.waiting)
+	ctx, cancel := campaign.WithBudget(ctx, opts.Until)
+	defer cancel()
+	err = r.campaign.Run(ctx, func() (*campaign.Job, error) { return r.next(ctx), nil })
+	if err == nil && (ctx.Err() == nil || campaign.IsCut(ctx)) {
+		r.finishLate(all)
+	}
+	return rows, errors.Join(err, r.firstErr, prune(r.store))
+}
+
+// runner makes the runs of controls. Only the goroutine of the campaign uses it.
+type runner struct {
+	env             run.Env
+	setup           Setup
+	user            run.Spec
+	store, out      string
+	campaign        campaign.Campaign
+	common          provision.Common
+	waiting         []*series
+	finished, total int   // controls
+	firstErr        error // the first error
+}
+
+// series is the runs of one control.
+type series struct {
+	control
+	row        *report.Control
+	trials     []*trial
+	isFinished bool
+}
+
+// next returns the next run, or nil if no control is waiting for one.
+func (r *runner) next(ctx context.Context) *campaign.Job {
+	for len(r.waiting) > 0 {
+		s := r.waiting[0]
+		r.waiting = r.waiting[1:]
+		job, err := r.job(ctx, s)
+		if job != nil {
+			return job
+		}
+		if err != nil && ctx.Err() == nil {
+			r.fail(s, err)
+		}
+	}
+	return nil
+}
+
+// job returns the next run of a control, or nil if it needs none or has no time.
+func (r *runner) job(ctx context.Context, s *series) (*campaign.Job, error) {
+	t := &trial{env: r.env, setup: r.setup, user: r.user, earlier: s.trials, cfg: r.setup.Config}
+	t.cfg.Control, t.cfg.Store, t.cfg.Keep, t.cfg.UpgradeTo = s.name, r.store, false, ""
+	t.cfg.Seed += uint64(len(s.trials)*len(Names()) + slices.Index(Names(), s.name))
+	o, err := s.prepare(ctx, t)
+	switch {
+	case err != nil:
+		return nil, err
+	case o != outcome{}:
+		r.finish(s, o)
+		return nil, nil
+	case !r.campaign.Until.IsZero() && time.Until(r.campaign.Until) < t.cfg.TimeLimit:
+		// Campaign.Fits would expect each control to build the images or to recover from an outage.
+		return nil, nil
+	}
+	q, err := r.env.Request(t.cfg, t.plan)
+	if err != nil {
+		return nil, err
+	}
+	q.Common = &r.common
+	fmt.Fprintf(r.env.Stderr, "control %s: run %d, workload %s, %v\n",
+		s.name, len(s.trials)+1, q.Workload.Name(), t.cfg.TimeLimit)
+	return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
+		t.res, s.trials = res, append(s.trials, t)
+		o, err := s.outcomeOfRun(ctx, t)
+		switch t.checked = o; {
+		case err != nil:
+			r.fail(s, err)
+		case o.again && len(s.trials) < s.runs:
+			r.waiting = append(r.waiting, s)
+		default:
+			r.finish(s, o)
+		}
+	}}, nil
+}
+
+func (r *runner) fail(s *series, err error) {
+	if r.firstErr == nil {
+		r.firstErr = fmt.Errorf("control %s: %w", s.name, err)
+	}
+	r.finish(s, undecided("%s", phrase.FirstLine(err.Error())))
+}
+
+// finishLate finishes the controls for which the budget was too short.
+func (r *runner) finishLate(all []*series) {
+	for _, s := range all {
+		if s.isFinished {
+			continue
+		}
+		o := outOfTime()
+		if n := len(s.trials); n > 0 {
+			o.text += fmt.Sprintf(" (run %d: %s)", n, s.trials[n-1].checked.text)
+		}
+		r.finish(s, o)
+	}
+}
+
+// finish fills in the row of a control, and keeps only the run that decides it.
+func (r *runner) finish(s *series, o outcome) {
+	deciding := len(s.trials) - 1
+	for i, t := range slices.Backward(s.trials) {
+		// A run in which nothing could be injected does not excuse a miss.
+		if o.result == report.ControlNotPossible && t.checked.result == report.ControlMissed {
+			o, deciding = t.checked, i
+		}
+	}
+	s.row.Result, s.row.Text, s.row.Advice, s.row.Ran = o.result, o.text, o.advice, time.Now()
+	r.finished, s.isFinished = r.finished+1, true
+	status := fmt.Sprintf("control %s: %s (%d of %d)", s.name, o.result, r.finished, r.total)
+	if o.result != report.ControlNoticed {
+		status += ": " + strings.TrimSuffix(o.text+"; "+o.advice, "; ")
+	}
+	fmt.Fprintln(r.env.Stderr, report.Printable(status))
+	for i, t := range s.trials {
+		if i != deciding {
+			campaign.RemoveRun(t.res)
+		} else if s.row.Dir = t.res.Dir; t.res.Report != nil && r.out != "" {
+			s.row.Link = resultfiles.RelativeLink(r.out, t.res.Dir)
+		}
+	}
+}

@@ -1,0 +1,202 @@
+package controls
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/plant"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+const (
+	powerFault = faultname.DiskPower
+	// The power fails for powerOffFor in the middle of the run. The first run takes fsyncRun, and each
+	// further run twice as long.
+	powerOffFor = 500 * time.Millisecond
+	fsyncRun    = 6 * time.Second
+)
+
+// missingFsync is the control in which the disks ignore fsync, and then the power fails everywhere.
+func missingFsync() control {
+	return control{name: plant.MissingFsync, runs: 3, prepare: prepareFsync, examine: examineFsync}
+}
+
+func prepareFsync(ctx context.Context, t *trial) (outcome, error) {
+	if t.user.InMemory() {
+		return outcome{result: report.ControlNotPossible, text: "the fake runtime has no disks"}, nil
+	}
+	limit := fsyncRun << len(t.earlier)
+	// XFS keeps unsynced names as long as unsynced contents. So each disk returns to a state that it
+	// once had, from which a node can start.
+	t.setPlan(limit, powerFault, nemesis.Step{Fault: powerFault, Target: nemesis.All,
+		At: limit / 2, For: powerOffFor, Seed: t.cfg.Seed, Params: nemesis.Params{"fs": wire.XFS}})
+	if len(t.earlier) > 0 {
+		return outcome{}, nil
+	}
+	probe := t.cfg
+	probe.Faults, probe.TimeLimit = []string{"disk"}, time.Hour // only groups are probed
+	q, err := t.env.Request(probe, nil)
+	if err != nil {
+		return outcome{}, err
+	}
+	if why := run.Probe(ctx, q)[wire.BreakDisks]; why != "" {
+		return outcome{result: report.ControlNotPossible,
+			text: "this machine cannot inject disk faults: " + why}, nil
+	}
+	return t.whyNoPowerFailure(), nil
+}
+
+// whyNoPowerFailure returns the zero outcome if the user's own runs can make a majority of the
+// nodes lose unsynced data.
+func (t *trial) whyNoPowerFailure() outcome {
+	what, faults := "the night", t.userFaults()
+	if t.setup.Faults == nil {
+		what = "the test"
+	}
+	change := t.placeOf("faults") + ": add " + powerFault + ":target=all to the faults"
+	if plan := t.setup.Config.Plan; plan != "" {
+		change = plan + ": add a step with fault: " + powerFault + " and target: all"
+	}
+	o := outcome{result: report.ControlMissed}
+	switch has := slices.ContainsFunc(faults, cutsPower); {
+	case !has && slices.Contains(t.user.Capabilities.Without, powerFault):
+		o.result = report.ControlAllowed
+		o.text = "the store does not promise to survive a power failure (without: " + powerFault + ")"
+	case t.dataDir() == "":
+		o.text, o.advice = "no data directory is set, so a power failure loses nothing", t.dataAdvice()
+	case !has:
+		o.text, o.advice = what+" has no power failure", change
+	case t.setup.Config.KeepMajority:
+		o.text = what + " keeps a healthy quorum, so the power never fails on all nodes"
+		o.advice = t.placeOf("keep-majority") + ": remove the setting"
+	case t.setup.Faults == nil && !t.cutsPowerOfMajority():
+		o.text, o.advice = "the power never fails on a majority of the nodes", change
+	default:
+		return outcome{}
+	}
+	return o
+}
+
+func cutsPower(fault string) bool {
+	return fault == powerFault || fault == faultname.DiskTorn || fault == faultname.DiskFsync
+}
+
+// cutsPowerOfMajority reports whether a power failure of the user's test may hit a majority.
+func (t *trial) cutsPowerOfMajority() bool {
+	wide := func(target nemesis.Target) bool {
+		for _, k := range t.user.Capabilities.Kinds {
+			if string(target) == "all-"+k.Name {
+				return k.Votes && len(k.Nodes) >= topology.Majority(t.user.Config.Nodes)
+			}
+		}
+		return target == nemesis.All || target == nemesis.Majority ||
+			topology.Minority(t.user.Config.Nodes) == 0
+	}
+	if plan := t.user.Plan; plan != nil {
+		return slices.ContainsFunc(plan.Steps,
+			func(s nemesis.Step) bool { return cutsPower(s.Fault) && wide(s.Target) })
+	}
+	return slices.ContainsFunc(t.user.Faults, func(f nemesis.Fault) bool {
+		return cutsPower(f.Name()) && slices.ContainsFunc(f.Targets(), wide)
+	})
+}
+
+// dataDir names the directories that disk faults affect, or returns "" if there are none.
+func (t *trial) dataDir() string {
+	nodes := make([]sut.Node, t.user.AllNodes())
+	for i := range nodes {
+		nodes[i] = sut.Node{ID: sut.NodeID(fmt.Sprint("n", i+1)), Addr: netip.IPv4Unspecified()}
+	}
+	var dirs []string
+	for _, n := range nodes {
+		if dir := t.user.System.Command(n, nodes).DataDir; dir != "" && !slices.Contains(dirs, dir) {
+			dirs = append(dirs, dir)
+		}
+	}
+	return strings.Join(dirs, " or ")
+}
+
+func (t *trial) dataAdvice() string {
+	if len(t.user.Capabilities.Kinds) > 0 {
+		return t.placeInSystem("kinds") +
+			": set node.data of each kind to the directory in which it keeps its data"
+	}
+	return cmp.Or(t.systemDocument().At("node").At("data").Position(), t.placeInSystem("node")) +
+		": set node.data to the directory in which the store keeps its data"
+}
+
+func examineFsync(_ context.Context, t *trial) (evidence, error) {
+	var did plant.Incident
+	if err := t.readJSON(plant.IncidentFile, &did); err != nil || len(did.Nodes) == 0 {
+		return noIncident(), err
+	}
+	o := outcome{result: report.ControlMissed, advice: t.dataAdvice()}
+	if did.Writes == 0 && did.Syncs == 0 {
+		o.text = "no node wrote below " + t.dataDir() + " while clients worked"
+		return noEvidence(o), nil
+	}
+	h, err := history.ReadFile(filepath.Join(t.res.Dir, store.HistoryFile))
+	if err != nil {
+		return evidence{}, err
+	}
+	faults := h.Faults()
+	at := slices.IndexFunc(faults, func(f history.Fault) bool { return f.Installed })
+	switch {
+	case at < 0:
+		return noEvidence(tryAgain(undecided("the power failure did not take effect"))), nil
+	case t.res.Verdict == check.Invalid:
+		o = undecided("the run failed, but not because writes were lost")
+	case !wroteBefore(h, faults[at].From):
+		o = undecided("no write succeeded before the power failure, so there was nothing to lose")
+	case did.Syncs == 0:
+		o.text = "no node synced a file below " + t.dataDir() + ", and no checker found a lost write"
+	default:
+		o.text = fmt.Sprintf("all nodes lost their writes below %s from the last %v, but no checker "+
+			"found a lost write", t.dataDir(), (did.To - did.From).Round(time.Second))
+		o.advice += "; if the directory is correct, choose a workload that reads its writes (" +
+			t.placeOf("workload") + ")"
+	}
+	return evidence{otherwise: tryAgain(o), concerns: func(row check.Result, f check.Finding) bool {
+		return check.KindOf(row.Checker) == check.Safety && showsLoss(f, faults[at])
+	}}, nil
+}
+
+// wroteBefore reports whether a write had succeeded by a time.
+func wroteBefore(h *history.History, at time.Duration) bool {
+	calls, _ := h.Calls() // the run was checked
+	return slices.ContainsFunc(calls, func(c history.Call) bool {
+		op := h.Invocation(&c)
+		return c.Outcome == history.Ok && c.To < at && !op.OnlyReads()
+	})
+}
+
+// showsLoss reports whether a violation of safety shows that a power failure lost data: responses
+// after it contradict responses before it, or something is missing after it.
+func showsLoss(f check.Finding, power history.Fault) bool {
+	before := slices.ContainsFunc(f.Ops, func(op int64) bool { return op < power.Index })
+	after := f.Time > power.From ||
+		slices.ContainsFunc(f.Ops, func(op int64) bool { return op > power.Index })
+	switch class.Class(f.Class) {
+	case class.SavedEntriesLost, class.AcknowledgedEntriesLost:
+		return true // traces show these at a restart, and the run has no other restart
+	case class.LostWrite, class.LostElement:
+		return after && (before || len(f.Ops) < 2)
+	}
+	return before && after
+}

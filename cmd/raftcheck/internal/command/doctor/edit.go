@@ -1,0 +1,142 @@
+package doctor
+
+import (
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/goccy/go-yaml/ast"
+	"github.com/goccy/go-yaml/parser"
+
+	"github.com/raftcheck/raftcheck/internal/files/document"
+)
+
+// edit gives a key of the system file another value.
+type edit struct {
+	keys  []string // from the top of the file; an index stands for an element of a list
+	value string   // as YAML
+}
+
+var plainText = regexp.MustCompile(`^[\w/][\w./-]*$`)
+
+func yamlText(text string) string {
+	if plainText.MatchString(text) {
+		return text
+	}
+	quoted, _ := json.Marshal(text) // encoding a string never fails
+	return string(quoted)
+}
+
+func yamlList(texts []string) string {
+	var all []string
+	for _, text := range texts {
+		all = append(all, yamlText(text))
+	}
+	return "[" + strings.Join(all, ", ") + "]"
+}
+
+// keyAndValue matches a key with a text or a list of texts, and a TODO that the edit settles.
+var keyAndValue = regexp.MustCompile(`^["']?\w+["']?:(?:` +
+	`(?:(?:\s*#.*)*\s*\n *- +[^\s:]+(?m: *(?:#.*)?$))+|` +
+	`\s*(?:\[[^\]]*\]|"[^"]*"|'[^']*'|(?:\{\{.*?\}\}|[^\s,}])+))(?: *# TODO.*)?`)
+
+// apply returns text with the edit, and leaves the rest of text as it is. It returns false if that
+// cannot be done in one place, as with anchors.
+func (e edit) apply(text string) (string, bool) {
+	file, err := parser.ParseBytes([]byte(text), 0)
+	if err != nil || len(file.Docs) == 0 {
+		return text, false
+	}
+	m, keys := innermostMap(file.Docs[0].Body, e.keys)
+	if m == nil || len(m.Values) == 0 {
+		return text, false
+	}
+	entry := strings.Join(keys, ": {") + ": " + e.value + strings.Repeat("}", len(keys)-1)
+	i := indexOfKey(m, keys[0])
+	beside := i
+	if i < 0 {
+		beside = len(m.Values) - 1
+	}
+	key := m.Values[beside].Key.GetToken()
+	lines := strings.SplitAfter(text, "\n")
+	line := []rune(lines[key.Position.Line-1])
+	indent := min(key.Position.Column-1, len(line))
+	before := strings.Join(lines[:key.Position.Line-1], "") + string(line[:indent])
+	after := text[len(before):]
+	switch {
+	case i >= 0:
+		after = after[len(keyAndValue.FindString(after)):]
+	case m.IsFlowStyle:
+		entry += ", "
+	default:
+		entry += "\n" + strings.Repeat(" ", indent)
+	}
+	if _, err := document.Parse("", before+entry+after); err != nil {
+		return text, false
+	}
+	return before + entry + after, true
+}
+
+// innermostMap follows keys to the map that has the last key or lacks a key, and returns that map
+// with the remaining keys. It returns nil if an anchor, an alias or a merge is in the way.
+func innermostMap(at ast.Node, keys []string) (*ast.MappingNode, []string) {
+	switch n := at.(type) {
+	case *ast.SequenceNode:
+		if i, err := strconv.Atoi(keys[0]); err == nil && i < len(n.Values) {
+			return innermostMap(n.Values[i], keys[1:])
+		}
+	case *ast.MappingNode:
+		switch i := indexOfKey(n, keys[0]); {
+		case i >= 0 && len(keys) > 1:
+			return innermostMap(n.Values[i].Value, keys[1:])
+		case i >= 0 && n.Values[i].Value.Type() != ast.AnchorType &&
+			n.Values[i].Value.Type() != ast.NullType, i < 0 && indexOfKey(n, "<<") < 0:
+			return n, keys
+		}
+	}
+	return nil, nil
+}
+
+func indexOfKey(m *ast.MappingNode, key string) int {
+	return slices.IndexFunc(m.Values, func(v *ast.MappingValueNode) bool {
+		return v.Key.GetToken().Value == key
+	})
+}
+
+// replacement says that lines replace the lines from first to last, which count from 1.
+type replacement struct {
+	first, last int
+	lines       []string
+}
+
+// replacements returns the edits that turn old into corrected. They are in reverse order, so that
+// no replacement moves the lines of a later replacement.
+func replacements(old, corrected string) (all []replacement) {
+	a, b := strings.Split(old, "\n"), strings.Split(corrected, "\n")
+	for i, j := 0, 0; i < len(a) && j < len(b); {
+		if a[i] == b[j] && (i+1 < len(a)) == (j+1 < len(b)) {
+			i, j = i+1, j+1
+			continue
+		}
+		removed, added := nextCommonLine(a[i:], b[j:])
+		all = append(all, replacement{i + 1, i + removed, b[j : j+added]})
+		i, j = i+removed, j+added
+	}
+	slices.Reverse(all)
+	return all
+}
+
+// nextCommonLine returns the indexes of the nearest line that a and b have after their first lines,
+// or else their lengths.
+func nextCommonLine(a, b []string) (i, j int) {
+	for sum := 2; sum < len(a)+len(b); sum++ {
+		for i := max(1, sum-len(b)+1); i < min(sum, len(a)); i++ {
+			if a[i] == b[sum-i] {
+				return i, sum - i
+			}
+		}
+	}
+	return len(a), len(b)
+}

@@ -1,0 +1,121 @@
+package doctor
+
+import (
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
+	"github.com/raftcheck/raftcheck/internal/files/document"
+)
+
+// sampledRuns is the number of a search's runs over which an estimate averages.
+const sampledRuns = 40
+
+// estimate describes the average run of a search.
+type estimate struct {
+	// boot is the time until the cluster serves, plan the time with faults, and ending the time to
+	// recover and to check the run.
+	boot, plan, ending time.Duration
+	cpus               float64
+	memoryBytes        int64
+	// clusters is the number of runs at once, and scarce is the resource that limits it.
+	clusters int
+	scarce   string
+}
+
+// WriteEstimate says how many runs a search of space would make in an hour on this machine, and
+// what would raise that number. It writes nothing unless the nodes were measured.
+func (t *Trial) WriteEstimate(w io.Writer, space explore.Space) {
+	if _, cpu := t.costOf("work"); cpu == 0 || t.Report == nil || len(t.Report.Usage) == 0 {
+		return
+	}
+	e := t.estimate(space)
+	length := e.length()
+	writeLine(w, "")
+	writeLine(w, "a default night on this machine makes about %.0f runs per hour (a rough estimate)",
+		roundToOneDigit(float64(e.clusters)/length.Hours()))
+	writeLine(w, "  a run      %.0f s: %.0f s to start, %.0f s of faults, %.0f s to recover and check",
+		length.Seconds(), e.boot.Seconds(), e.plan.Seconds(), e.ending.Seconds())
+	writeLine(w, "  a cluster  %.1f CPUs and %d MiB, so the machine runs %d at once", e.cpus,
+		e.memoryBytes>>20, e.clusters)
+	for _, advice := range t.adviceForMoreRuns(e) {
+		writeLine(w, "  hint: %s", advice)
+	}
+}
+
+// estimate scales what the trial measured to the plans and the cluster sizes of space.
+func (t *Trial) estimate(space explore.Space) (e estimate) {
+	var size float64 // relative to the cluster of the trial
+	for n := range sampledRuns {
+		cfg, plan := space.Draw(n)
+		length := cfg.TimeLimit
+		for _, step := range plan.Steps {
+			length = max(length, step.At+step.For)
+		}
+		e.plan += length / sampledRuns
+		size += float64(cfg.Nodes) / float64(t.spec.Config.Nodes) / sampledRuns
+	}
+	boot, bootCPU := t.costOf("boot")
+	work, workCPU := t.costOf("work")
+	end, endCPU := t.costOf("final reads", "final status", "idle", "collect", "judge")
+	// Unlike the trial, a run has to recover from a restart or an election, while clients work.
+	recovery := max(boot, t.spec.Capabilities.ElectionTimeout)
+	e.boot, e.ending = boot, recovery+end
+	cpu := (bootCPU + endCPU).Seconds() + (e.plan+recovery).Seconds()*workCPU.Seconds()/work.Seconds()
+	e.cpus = size * cpu / e.length().Seconds()
+	for _, u := range t.Report.Usage {
+		e.memoryBytes += int64(size * float64(u.MostMemory))
+	}
+	byCPU := min(campaign.Clusters(e.cpus, 0), campaign.Carried(explore.Nodes))
+	e.clusters, e.scarce = min(campaign.Clusters(e.cpus, e.memoryBytes), byCPU), "CPUs"
+	if e.clusters < byCPU {
+		e.scarce = "memory"
+	}
+	return e
+}
+
+func (e estimate) length() time.Duration { return e.boot + e.plan + e.ending }
+
+// costOf returns the time and the CPU time of some phases of the trial.
+func (t *Trial) costOf(phases ...string) (took, cpu time.Duration) {
+	for _, p := range t.Phases {
+		if slices.Contains(phases, p.Name) {
+			took, cpu = took+p.Took, cpu+p.CPU.Total()
+		}
+	}
+	return took, cpu
+}
+
+// adviceForMoreRuns returns the changes that fit this system and this machine.
+func (t *Trial) adviceForMoreRuns(e estimate) (all []string) {
+	has, cfg := t.spec.Capabilities, t.spec.Config
+	if t.isFile {
+		file, _ := document.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
+		switch {
+		case len(file.At("election_timeout").List()) == 0:
+			all = append(all, fmt.Sprintf("set election_timeout, which determines the length of faults; "+
+				"raftcheck assumes %v", has.ElectionTimeout))
+		case has.ElectionTimeout > max(2*e.boot, time.Second):
+			all = append(all, fmt.Sprintf("election_timeout is %v, but the new cluster served after "+
+				"%.1f s; lower it if a failover is also faster", has.ElectionTimeout, e.boot.Seconds()))
+		}
+		if len(has.Quick) == 0 && has.ElectionTimeout >= time.Second {
+			all = append(all, `if the store's timeouts can be shorter, set those options under "quick"; `+
+				"runs with them have shorter faults")
+		}
+	}
+	if 2*e.boot > e.plan {
+		all = append(all, "starts take much of each run; move one-time setup into the image")
+	}
+	return append(all, "a machine with more "+e.scarce+" would run more clusters at once")
+}
+
+// roundToOneDigit rounds n to one significant digit, which is all that an estimate has.
+func roundToOneDigit(n float64) float64 {
+	unit := math.Pow(10, math.Floor(math.Log10(n)))
+	return math.Round(n/unit) * unit
+}

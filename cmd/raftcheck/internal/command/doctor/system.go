@@ -1,0 +1,166 @@
+package doctor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/observe/exchange"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// AdminFaults returns the faults that a system supports and that send it requests other than those
+// of clients. A trial includes them, so that these requests are shown too.
+func AdminFaults(s sut.System) (names []string) {
+	if attachspec.Of(s) != nil { // doctor does not disturb a running cluster
+		return nil
+	}
+	for _, name := range []string{faultname.Maintenance, faultname.MembershipTransfer,
+		faultname.MembershipAdd} {
+		if f, err := nemesis.Configure(name, nil); err == nil && nemesis.Suits(f, s) == nil {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Trial is a short run of a system, with samples of its requests.
+type Trial struct {
+	run.Result
+	isFile bool // the system is described by a file
+	spec   run.Spec
+	nodes  []node // at the end of the run, if isFile
+
+	mu sync.Mutex // guards the fields below
+	// statuses has, by node, the latest answer to status.
+	statuses map[string]string
+	samples  samples
+	// advice is the latest result of [adviceOn] that was not empty.
+	advice string
+}
+
+// Try makes a run, samples the requests that the system sends to its nodes, and looks at the nodes
+// of a system file. Unless patience is 0, it ends a boot in which the nodes idle for that long.
+func Try(ctx context.Context, q run.Request, patience time.Duration) *Trial {
+	t := &Trial{isFile: q.Config.SystemSpec != "", spec: q.Spec, statuses: map[string]string{}}
+	running, giveUp := context.WithCancelCause(ctx)
+	defer giveUp(nil)
+	booting, endBoot := context.WithCancel(ctx)
+	defer endBoot()
+	progress := q.Watch.Progress
+	q.Watch.Progress = func(p harness.Progress) {
+		if endBoot(); progress != nil {
+			progress(p)
+		}
+	}
+	if t.isFile && !q.Attaches() {
+		q.Inspect = func(c cluster.Cluster, runtime string) func() {
+			var watch sync.WaitGroup
+			watch.Go(func() {
+				if patience > 0 && awaitStall(booting, c, patience) {
+					giveUp(timing.ErrStalled)
+				}
+			})
+			return func() {
+				endBoot()
+				if watch.Wait(); ctx.Err() == nil {
+					t.nodes = inspect(ctx, c, q.System, runtime == "docker")
+				}
+			}
+		}
+	}
+	t.Result = run.Do(exchange.WithObserver(running, t.observe), q)
+	if timing.IsStalled(running) && t.Failure != nil {
+		t.Failure = hint.Add(t.Failure, strings.TrimSuffix(
+			"if the store only needs more time, pass --boot-limit 5m; "+hint.Of(t.Failure), "; "))
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	findStoreIDs(t.nodes, t.Dir, t.statuses)
+	return t
+}
+
+// NodesExited reports whether the boot failed after nodes had exited.
+func (t *Trial) NodesExited() bool {
+	var exits interface{ NodesExited() }
+	return errors.As(t.Failure, &exits)
+}
+
+func (t *Trial) observe(e exchange.Exchange) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if e.Operation == "status" && e.Meaning == "ok" {
+		t.statuses[e.Node] = withoutEchoedIDs(e.Request, e.Answer)
+	}
+	t.advice = cmp.Or(adviceOn(e), t.advice)
+	t.samples.add(e)
+}
+
+// WriteRequests shows samples of the requests, with their responses.
+func (t *Trial) WriteRequests(w io.Writer) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.samples.latest) == 0 && !t.isFile {
+		fmt.Fprintln(w, "no requests were recorded; doctor can show only the requests of a system file")
+	}
+	t.samples.write(w)
+}
+
+// WritePromises lists the promises that were checked, and those that cannot be checked with the
+// reason.
+func (t *Trial) WritePromises(w io.Writer) {
+	if t.Report == nil {
+		return
+	}
+	var reasons []string
+	unseen := map[string][]string{} // by reason, the checkers
+	fmt.Fprintln(w, "\npromises that were checked")
+	for _, row := range t.Report.Properties {
+		if row.Validity != check.NotObservable {
+			fmt.Fprintln(w, terminal.Sanitize(fmt.Sprintf("  %-8s %s", row.Validity, row.Property)))
+			continue
+		}
+		if unseen[row.Reason] = append(unseen[row.Reason], row.Checker); len(unseen[row.Reason]) == 1 {
+			reasons = append(reasons, row.Reason)
+		}
+	}
+	fmt.Fprintln(w, "\npromises that this short run could not check")
+	for _, reason := range reasons {
+		who := unseen[reason][0]
+		if more := len(unseen[reason]) - 1; more > 0 {
+			who += fmt.Sprintf(" and %d more", more)
+		}
+		fmt.Fprintln(w, terminal.Sanitize("  "+who+": "+reason))
+		for _, checker := range unseen[reason] {
+			if remedy := remedies[checker]; remedy != "" && t.isFile &&
+				(checker != "trace-elections" || !t.spec.Attaches()) {
+				fmt.Fprintln(w, "    "+remedy)
+			}
+		}
+	}
+}
+
+// remedies maps each checker to the addition to a system file that enables it.
+var remedies = map[string]string{
+	"one-leader-per-term": `status needs a role and a term, as in  role: "{{.JSON.role}}"  and  ` +
+		`term: "{{.JSON.term}}"`,
+	"replicas-agree": `status needs an index and a digest, as in  ` +
+		`applied: "{{.JSON.applied}}"  and  digest: "{{.JSON.digest}}"`,
+	"trace-elections": "make the nodes print the events that docs/TRACE.md describes, and add:  " +
+		"trace: true",
+}

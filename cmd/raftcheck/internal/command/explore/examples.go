@@ -1,0 +1,48 @@
+package explore
+
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+const (
+	// maxExamples is the number of runs that are kept for each set of failures.
+	maxExamples = 3
+	// maxVariants bounds the runs that are kept for the variants of one failure.
+	maxVariants = 10
+)
+
+// exampleRuns chooses the runs that are kept. The zero value has seen no run.
+type exampleRuns struct {
+	sets     map[string]int      // how many runs had each set of failures
+	variants map[string][]string // by failure, the variants of the kept runs
+	kept     map[string]int      // by failure, the runs that had a new variant
+}
+
+// IsExample counts a run, and reports whether it is among the first with its set of failures, or
+// the first with a variant of a failure. A finding that is nearer to the cause may explain the
+// others, but they may also be all that a rare bug ever shows.
+func (e *exampleRuns) IsExample(row *report.SuiteRun, evidence failure.Run) bool {
+	if e.sets == nil {
+		*e = exampleRuns{map[string]int{}, map[string][]string{}, map[string]int{}}
+	}
+	set := row.Outcome.String() + row.FailureSet() + failure.Reason(row.Problems)
+	e.sets[set]++
+	return e.addVariants(evidence) || row.Outcome != report.RunValid && e.sets[set] <= maxExamples
+}
+
+// addVariants reports whether a run has a new variant of a failure that is no effect of another.
+func (e *exampleRuns) addVariants(r failure.Run) (isNew bool) {
+	for _, p := range failure.Causes(r.Problems) {
+		name := p.Failure()
+		fresh := slices.DeleteFunc(r.Variants(name),
+			func(v string) bool { return slices.Contains(e.variants[name], v) })
+		if len(fresh) > 0 && e.kept[name] < maxVariants {
+			e.kept[name]++
+			e.variants[name], isNew = append(e.variants[name], fresh...), true
+		}
+	}
+	return isNew
+}

@@ -1,0 +1,54 @@
+package explore
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// maxIneffectiveRuns is the number of runs in which a kind of fault may fail by chance.
+const maxIneffectiveRuns = 3
+
+// Effects records which kinds of fault take effect in a search. A single run does not need all of
+// its faults, so only the search can tell that a kind never works. The zero value is ready to use.
+type Effects struct {
+	seen map[string]bool
+	// failures has, for each kind that was never seen to take effect, a reason from each run.
+	failures map[string][]string
+}
+
+// add records the faults of a run.
+func (e *Effects) add(faults []report.Fault) {
+	if e.seen == nil {
+		e.seen, e.failures = map[string]bool{}, map[string][]string{}
+	}
+	reasons := map[string]string{}
+	for _, f := range faults {
+		e.seen[f.Name] = e.seen[f.Name] || f.Outcome == report.Installed
+		reasons[f.Name] = f.Reason
+	}
+	for name, why := range reasons {
+		if e.failures[name] = append(e.failures[name], why); e.seen[name] {
+			delete(e.failures, name)
+		}
+	}
+}
+
+// doubted lists the kinds that have failed too often to be explained by chance.
+func (e *Effects) doubted() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(e.failures)),
+		func(name string) bool { return len(e.failures[name]) < maxIneffectiveRuns })
+}
+
+// Missing returns a sentence for each kind that was tried and never took effect.
+func (e *Effects) Missing() (all []string) {
+	for _, name := range slices.Sorted(maps.Keys(e.failures)) {
+		why := e.failures[name]
+		all = append(all, fmt.Sprintf("%s was tried in %s, and never took effect: %.400s", name,
+			terminal.Count(len(why), "run"), report.Printable(why[len(why)-1])))
+	}
+	return all
+}

@@ -1,0 +1,127 @@
+// Package scenario builds plans for combinations of faults that a random search rarely produces. A
+// scenario opens a window, a short state of one node (the subject) in which Raft bugs are likely.
+// It injects a fault (the strike) during the window, and then makes the cluster depend on the
+// subject. [End] adds a similar liveness phase to any plan.
+//
+// [Cells] lists all scenarios. [Progress] chooses the least tried cells, writes them as an ordinary
+// plan, and reads from the report of the run whether each strike came inside its window.
+package scenario
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// The roles that plans have for scenarios.
+const (
+	subject nemesis.Target = "subject"
+	third   nemesis.Target = "third"
+	others  nemesis.Target = "others"
+)
+
+// The faults that scenarios consist of.
+const (
+	kill        = faultname.Kill
+	killAll     = faultname.KillAll
+	pause       = faultname.Pause
+	cut         = faultname.PartitionHalves // cuts off its target
+	slowLinks   = faultname.NetworkSlow
+	powerLoss   = faultname.DiskPower
+	tornWrite   = faultname.DiskTorn
+	failingDisk = faultname.DiskEIO
+	slowDisk    = faultname.DiskSlow
+	add         = faultname.MembershipAdd
+	remove      = faultname.MembershipRemove
+	transfer    = faultname.MembershipTransfer
+	maintenance = faultname.Maintenance
+)
+
+// strike is the fault that comes during a window.
+type strike struct{ name, fault string }
+
+var strikes = []strike{
+	{"kill", kill}, {"power", powerLoss}, {"pause", pause}, {"cut", cut}, {"disk", failingDisk},
+	{"change", remove},
+}
+
+// aims are the nodes that a strike can hit.
+var aims = []nemesis.Target{subject, nemesis.Leader, third}
+
+// Cell is a scenario.
+type Cell struct {
+	window *window
+	strike strike
+	aim    nemesis.Target
+}
+
+// Cells returns all scenarios, including the scenarios that no store allows.
+func Cells() (all []Cell) {
+	for _, w := range windows {
+		for _, aim := range aims {
+			for _, s := range strikes {
+				all = append(all, Cell{w, s, aim})
+			}
+		}
+	}
+	return all
+}
+
+// Name returns the name that the cell has in plans, histories and the runs directory.
+func (c Cell) Name() string {
+	return strings.Join([]string{c.window.name, c.strike.name, string(c.aim)}, "/")
+}
+
+// Cluster says what the cluster of a run allows.
+type Cluster struct {
+	// Nodes is the number of voters.
+	Nodes int
+	// NonVoters returns the targets with which a fault hits nodes that do not vote; with keepService,
+	// only nodes that the cluster can lose. It may be nil.
+	NonVoters func(fault string, keepService bool) []nemesis.Target
+	// Lacks returns why the run cannot have a fault, or "" if it can.
+	Lacks func(fault string) string
+	// Leaderless says that the nodes do not report the leader.
+	Leaderless bool
+	// Snapshots says that the nodes report when a follower gets a snapshot.
+	Snapshots bool
+	// Quick says that the nodes have short timeouts.
+	Quick bool
+	// Election is the election timeout of the store. It is never 0.
+	Election time.Duration
+	// KeepMajority says that a majority must keep working.
+	KeepMajority bool
+	// ShortEnding says that the liveness phase changes the leader only once.
+	ShortEnding bool
+	// MaxScenarios bounds the scenarios of the run; 0 is no limit.
+	MaxScenarios int
+}
+
+func (k Cluster) has(fault string) bool { return k.Lacks(fault) == "" }
+
+// Obstacle returns why the scenario is not possible in a cluster, or "" if it is possible.
+func (c Cell) Obstacle(k Cluster) string {
+	if c.window.excludes != nil {
+		if why := c.window.excludes(c); why != "" {
+			return why
+		}
+	}
+	switch {
+	case k.Nodes < 3:
+		return "a scenario needs at least three nodes"
+	case k.Leaderless:
+		return "the nodes do not report the leader"
+	case c.window.needsSnapshots && !k.Snapshots:
+		return "the nodes do not report snapshots: the system has no log pattern for the event " +
+			"installing or snapshot_sent"
+	}
+	for _, fault := range slices.Concat(c.window.needs, []string{c.strike.fault}) {
+		if why := k.Lacks(fault); why != "" {
+			return why
+		}
+	}
+	return ""
+}

@@ -1,0 +1,368 @@
+package explore
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore/scenario"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// TimeLimit is the least time for which the clients of a run work. A run with long faults, or of a
+// store that elects slowly, takes longer.
+const TimeLimit = 5 * time.Second
+
+// Search makes runs until its time is up, and repeats each run that fails in a new way.
+type Search struct {
+	Space Space
+	// Draw returns the settings of the nth run and its plan. If Draw is nil, they are generated from
+	// Space.
+	Draw func(n int) (config.Config, *nemesis.Schedule)
+	// Scenarios gives a share of the runs that are generated from Space a plan of scenarios.
+	Scenarios Scenarios
+	// Only is the only failure that is looked for. If it is nil, every failure counts. Otherwise each
+	// plan that fails is repeated, and the search ends when a plan has failed again: a plan that fails
+	// once may never fail again, and then does not help to find the cause.
+	Only *failure.Target
+	// Campaign makes the runs, and has the time limit of the whole search.
+	Campaign campaign.Campaign
+	// Request returns the run for some settings and a plan or nil; the same arguments give the same
+	// run. After an error the search tries other settings, since random settings may conflict with the
+	// fixed settings, or need more time.
+	Request func(config.Config, *nemesis.Schedule) (run.Request, error)
+	// Known are the failures that are neither listed in Failures nor repeated.
+	Known knownissue.Issues
+	// System names the system in the rows of the runs. Their links start from the directory Out.
+	System, Out string
+	// Replays is how often the first run of each failure is repeated.
+	Replays int
+	// FailFast starts no new run after a failure. Without Replays it also interrupts the current
+	// runs.
+	FailFast bool
+	// Reserve is the time that is left unused at the end. Ended may change it.
+	Reserve time.Duration
+	// Ended is called with each run after it was counted.
+	Ended func(Run)
+	// Interrupted is called with each run that was interrupted; it may be nil.
+	Interrupted func(run.Result)
+
+	// Drawn counts the generated settings.
+	Drawn int
+	// Failures lists the failures in the order in which they were found.
+	Failures []*Find
+	// Outcomes counts the generated runs by outcome.
+	Outcomes map[report.Outcome]int
+	// Effects records which kinds of fault take effect.
+	Effects Effects
+	// EventCoverage counts the faults that began at an event.
+	EventCoverage EventCoverage
+	// Points counts the faults that hit a disk failpoint.
+	Points Points
+	// CrashStates counts the crash states that the generated runs have tested.
+	CrashStates CrashStates
+
+	exampleRuns
+	expenses expenses
+	earlyEnds
+	random      int      // how many settings of random runs were generated
+	toReplay    []*Find  // each failure as often as its first run is still to be repeated
+	seen        []string // the failures of all runs, known issues too
+	failedBoots int      // how many of the latest runs did not start
+	stop        func()   // interrupts all runs
+}
+
+// Find is a failure that the search has found.
+type Find struct {
+	// Problem is how the failure first showed.
+	Problem report.Problem
+	// First is the first run that showed the failure. Number is the position of that run among the
+	// generated runs, and Config and Plan are its settings and its plan.
+	First  run.Result
+	Number int
+	Config config.Config
+	Plan   *nemesis.Schedule
+	// Tried counts the repetitions of First. Rate leaves out those that could not have shown the
+	// failure.
+	Tried int
+	Rate  failure.Rate
+	// Reuse divides Rate by the kind of containers.
+	Reuse failure.ReuseCheck
+
+	target failure.Target
+}
+
+// Name returns the name of the failure. It does not depend on the checker that found it.
+func (f *Find) Name() string { return f.Problem.Failure() }
+
+// Run is a run that has ended.
+type Run struct {
+	run.Result
+	// Config and Plan are the arguments of [Search.Request] that repeat the run.
+	Config config.Config
+	Plan   *nemesis.Schedule
+	// Doubted is [run.Request.Doubted] of a generated run.
+	Doubted []string
+	// Row and Evidence describe a generated run, with the known issues applied.
+	Row      report.SuiteRun
+	Evidence failure.Run
+	// Keep reports that the run is worth keeping, see [exampleRuns.IsExample].
+	Keep bool
+	// Find is the failure that the run showed, or nil. New reports that the run was the first to show
+	// the failure. Replay reports that the run repeated Find.First, whatever the run showed.
+	Find        *Find
+	New, Replay bool
+	// Refused names the random options or the random size with which the cluster did not start. No
+	// cluster has ever started with them, so the build may not know them. Such a run does not count,
+	// and the search stops choosing settings that never start.
+	Refused string
+}
+
+// Load reads what earlier searches of the system have tried from the runs directory.
+func (s *Search) Load() error {
+	store, system := s.Space.Base.Store, s.Space.System.Name()
+	return errors.Join(s.Scenarios.Load(store, system), s.CrashStates.load(store, system))
+}
+
+// Save adds what this search has tried to the runs directory.
+func (s *Search) Save() error {
+	store, system := s.Space.Base.Store, s.Space.System.Name()
+	return errors.Join(s.Scenarios.Save(store, system), s.CrashStates.save(store, system))
+}
+
+// Run searches. It returns an error if the settings are invalid, or if the campaign gives up.
+// Another call continues the search.
+func (s *Search) Run(ctx context.Context) error {
+	ctx, s.stop = context.WithCancel(ctx)
+	defer s.stop()
+	return s.Campaign.Run(ctx, s.Next)
+}
+
+// Next returns the next run: a repetition of a failed run, or else a new run. It is for
+// callers that run the campaign themselves, to make other runs in between.
+func (s *Search) Next() (*campaign.Job, error) {
+	if len(s.toReplay) > 0 && s.Campaign.Fits(s.toReplay[0].Config.TimeLimit) {
+		f := s.toReplay[0]
+		s.toReplay = s.toReplay[1:]
+		q, err := s.Request(f.Config, f.Plan)
+		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
+		q.EndsEarlyFor = s.unexplained(func(name string) bool {
+			return slices.Contains(f.target.Names, name)
+		})
+		return &campaign.Job{Request: q, Interrupted: s.Interrupted,
+			Ended: func(res run.Result) { s.replayed(f, res) }}, err
+	}
+	if !s.hasTime() || s.failedBoots >= maxFailedBoots || s.FailFast && len(s.Failures) > 0 {
+		return nil, nil
+	}
+	q, scenarios, err := s.draw()
+	q.Doubted, q.TriedCrashStates = s.Effects.doubted(), s.CrashStates.all
+	q.EndsEarlyFor = s.endsEarlyFor(q.Config.Seed)
+	counted := s.Scenarios.began(scenarios, q.Config.TimeLimit)
+	paid := s.expenses.began(s.affordable().ingredientsOf(q.Config, q.Plan))
+	f := Find{Number: s.Drawn, Config: q.Config, Plan: q.Plan} // used if the run shows a new failure
+	return &campaign.Job{Request: q, Interrupted: s.Interrupted,
+		Ended: func(res run.Result) {
+			e := res.Evidence()
+			if e.IsUnfinishedLoss(s.seen) {
+				campaign.RemoveRun(res)
+				return
+			}
+			for _, name := range e.Failures() {
+				s.seen = collect.AppendUnique(s.seen, name)
+			}
+			counted(res)
+			paid(s.cost(res.Phases...))
+			s.CrashStates.add(res, s.cost)
+			f.Config = res.Aim(q.Config)
+			s.ended(f, Run{Result: res, Config: f.Config, Plan: q.Plan, Doubted: q.Doubted})
+		}}, err
+}
+
+// maxFailedBoots is the number of clusters in a row that do not start, after which a search ends.
+const maxFailedBoots = 10
+
+// hasTime reports whether there is time for another run. Without a reserve, runs start until the
+// deadline, since a run that is cut is still checked for safety.
+func (s *Search) hasTime() bool {
+	return s.Drawn == 0 || s.Reserve == 0 || s.Campaign.Fits(s.Space.Base.TimeLimit+s.Reserve)
+}
+
+// maxRedraws bounds how many random settings in a row may be unusable.
+const maxRedraws = 100
+
+// draw returns the request for a new run, and its scenarios, which are nil for a random run.
+func (s *Search) draw() (run.Request, *scenario.Run, error) {
+	if s.Scenarios.isDue() {
+		if cfg, r := s.Scenarios.draw(s.affordable()); r != nil {
+			if q, err := s.request(cfg, &r.Plan); err == nil {
+				s.Drawn++
+				return q, r, nil
+			}
+			s.Scenarios.End(*r, nil) // the random settings conflict with the fixed settings
+		}
+	}
+	q, err := s.drawRandom()
+	return q, nil, err
+}
+
+// drawRandom returns the request for a random run. It tries other settings if the settings are
+// unusable.
+func (s *Search) drawRandom() (q run.Request, err error) {
+	for try := range maxRedraws {
+		s.Drawn++
+		s.random++
+		cfg, plan := s.drawNth(s.random, try >= maxRedraws/2)
+		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Campaign.Fits(2*cfg.TimeLimit+s.Reserve) {
+			continue // the run waits for the cluster, too, and may end too late
+		}
+		if q, err = s.request(cfg, plan); err == nil {
+			break
+		}
+	}
+	return q, err
+}
+
+// drawNth returns the nth random run. A short run keeps the least time limit, however slow the
+// store.
+func (s *Search) drawNth(n int, short bool) (config.Config, *nemesis.Schedule) {
+	if s.Draw != nil {
+		return s.Draw(n)
+	}
+	space := s.affordable()
+	space.Fixed = func(setting string) bool {
+		return short && setting == "time-limit" || s.Space.fixed(setting)
+	}
+	cfg, plan := space.draw(n, &s.EventCoverage)
+	s.Points.aim(plan)
+	return cfg, plan
+}
+
+// request returns the request for a generated run.
+func (s *Search) request(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
+	if s.triesSize(cfg) && !s.Space.fixed("boot-limit") {
+		cfg.BootLimit = min(cfg.BootLimit, trialBootLimit)
+	}
+	if s.Space.Base.CrashStates == "" && !s.CrashStates.isDue() {
+		cfg.CrashStates = ""
+	}
+	return s.Request(cfg, plan)
+}
+
+// triesSize reports whether the store may not allow the random size of a cluster.
+func (s *Search) triesSize(cfg config.Config) bool {
+	return cfg.Nodes != s.Space.Base.Nodes && s.Space.sizes.isOnTrial(cfg.Nodes)
+}
+
+// learnFromStart records whether the cluster of a run has started. If a random setting may have
+// kept it from starting, learnFromStart describes that setting.
+func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused string) {
+	boot, failed := res.Boot, res.Boot != nil
+	switch {
+	case !failed && res.Failure == nil:
+		s.failedBoots = 0
+		s.Space.sizes[cfg.Nodes].started = true
+		s.Space.Options.started(cfg.SystemOptions)
+	case failed && s.triesSize(cfg):
+		s.Space.sizes[cfg.Nodes].failures++
+		return "--nodes " + strconv.Itoa(cfg.Nodes)
+	case failed && boot.Ended && s.Draw == nil && s.Space.Options.refuse(cfg.SystemOptions):
+		return "the options " + settings.Options(cfg.SystemOptions)
+	case failed:
+		s.failedBoots++
+	}
+	return ""
+}
+
+// ended records the result of a generated run. If the run shows a new failure, f is added to the
+// finds.
+func (s *Search) ended(f Find, r Run) {
+	res := r.Result
+	if r.Refused = s.learnFromStart(f.Config, res); r.Refused != "" {
+		r.Evidence = res.Evidence()
+		s.Ended(r)
+		return
+	}
+	if s.Outcomes == nil {
+		s.Outcomes = map[report.Outcome]int{}
+	}
+	r.Row = report.SuiteRun{Search: true, System: s.System, Workload: f.Config.Workload,
+		Seed: f.Config.Seed}
+	r.Evidence = resultfiles.FillRow(&r.Row, res, s.Out, s.Known)
+	s.Outcomes[r.Row.Outcome]++
+	s.noteEarlyEnd(&r)
+	r.Keep = s.IsExample(&r.Row, r.Evidence)
+	s.countFaults(res.Report)
+	if cause, ok := s.causeOf(&r.Row); ok && (s.Only == nil || s.Only.ShowsIn(r.Evidence)) {
+		if r.Find = s.find(cause); r.Find == nil || s.Only != nil {
+			f.Problem, f.First, f.target = cause, res, failure.TargetOf(r.Evidence, cause.Failure())
+			if s.Only != nil {
+				f.target = failure.TargetOf(r.Evidence, s.Only.Names...)
+			}
+			r.Find, r.New, r.Keep = &f, true, true
+			s.Failures = append(s.Failures, r.Find)
+			s.toReplay = append(s.toReplay, slices.Repeat([]*Find{r.Find}, s.Replays)...)
+			if s.FailFast && s.Replays == 0 {
+				s.stop()
+			}
+		}
+	}
+	s.Ended(r)
+}
+
+// replayed records the result of a repeated run.
+func (s *Search) replayed(f *Find, res run.Result) {
+	f.Tried++
+	evidence := res.Evidence()
+	observed, _ := f.target.Observe(evidence)
+	f.Rate.Add(observed)
+	f.Reuse.Add(evidence, observed)
+	s.Ended(Run{Result: res, Config: f.Config, Plan: f.Plan, Find: f, Replay: true})
+	if s.Only != nil && f.Rate.Failed > 0 && f.Tried == s.Replays {
+		s.stop()
+	}
+}
+
+// find returns the failure that the search has found for a problem, or nil.
+func (s *Search) find(p report.Problem) *Find {
+	for _, f := range s.Failures {
+		if f.Name() == p.Failure() {
+			return f
+		}
+	}
+	return nil
+}
+
+// causeOf returns the problem of a run that shows a new failure, or else the problem that is
+// nearest to the cause; ok is false if the run shows no failure but known issues.
+func (s *Search) causeOf(row *report.SuiteRun) (cause report.Problem, ok bool) {
+	causes := slices.DeleteFunc(row.Causes(), func(p report.Problem) bool {
+		return p.Outcome != report.RunInvalid || p.Known != ""
+	})
+	if len(causes) == 0 {
+		return cause, false
+	}
+	isNew := func(p report.Problem) bool { return s.find(p) == nil }
+	return causes[max(slices.IndexFunc(causes, isNew), 0)], true
+}
+
+// countFaults counts the events, failpoints and effects of a run's faults.
+func (s *Search) countFaults(rep *report.Report) {
+	if rep == nil {
+		return
+	}
+	s.EventCoverage.add(rep.Faults)
+	s.Points.add(rep.Faults)
+	s.Effects.add(rep.Faults)
+}

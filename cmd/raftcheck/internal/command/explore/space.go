@@ -1,0 +1,202 @@
+// Package explore searches for bugs with many short runs. [Space] randomly chooses the settings and
+// the plan of each run, and [Search] groups the failures that the runs find. Nights, the command
+// explore and the release gate all search with it.
+//
+// Some runs go through a table of [Scenarios]. The other runs are random: earlier runs decide only
+// which events and failpoints their faults wait for, see [EventCoverage] and [Points], and which
+// expensive ingredients they go without.
+package explore
+
+import (
+	"cmp"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+// DrawnSettings returns the names of the flags whose values a search randomly chooses unless they
+// are fixed.
+func DrawnSettings() []string {
+	return []string{"nodes", "workload", "time-limit", "rate", "concurrency", "load", "op-timeout",
+		"fault-interval", "fault-duration", "max-concurrent-faults", "on-events", "event"}
+}
+
+// Space is the set of settings from which runs are generated.
+type Space struct {
+	// Base holds the settings that all runs share. Fixed reports whether a setting, given by the name
+	// of its flag, keeps its value from Base. All other settings are chosen at random.
+	Base  config.Config
+	Fixed func(setting string) bool
+	// Faults, Workloads and Events list what the system supports with some of its Options. A workload
+	// that is listed twice is chosen twice as often.
+	Faults            []nemesis.Fault
+	Workloads, Events []string
+	Options           Options
+	// System is the system with the options of Base. Lacks says, by the name of a fault, why the
+	// system or the machine does not support the fault.
+	System sut.System
+	Lacks  map[string]string
+	// Catalog has the Workloads.
+	Catalog catalog.Catalog
+	// Budget is the time of the whole search, of which a run takes a small share; 0 is [NightBudget].
+	Budget time.Duration
+
+	sizes sizes
+	// omitted has the ingredients that the next run goes without, unless the user has asked for them.
+	omitted ingredientSet
+	// configure returns the system with other options. If it is nil, options do not affect the other
+	// random choices.
+	configure func(options map[string]string) (configured, error)
+}
+
+// configured is a system with certain options.
+type configured struct {
+	system sut.System
+	faults map[string]bool // the names of the faults that it supports
+}
+
+// Draw returns the settings and the plan of the nth random run. The same space always returns the
+// same run.
+func (s Space) Draw(n int) (config.Config, *nemesis.Schedule) { return s.draw(n, &EventCoverage{}) }
+
+// draw is [Space.Draw] for a search that has covered some events.
+func (s Space) draw(n int, covered *EventCoverage) (config.Config, *nemesis.Schedule) {
+	d := s.newDraft(rand.New(rand.NewPCG(s.Base.Seed, uint64(n))), s.Base.KeepMajority)
+	plan := d.drawPlan(n, covered)
+	return d.complete(&plan, d.cfg.TimeLimit), &plan
+}
+
+// draft is a run that is being generated. Its Space has only the system and the faults of this run.
+type draft struct {
+	Space
+	cfg config.Config
+	rng *rand.Rand
+	// quick says that the nodes have short timeouts.
+	quick bool
+	// prefersLeader says that faults aim at the leader if they can, so that they meet on one node.
+	prefersLeader bool
+}
+
+// newDraft randomly chooses the cluster of a run. With canLoseNode it is large enough to lose a
+// node.
+func (s Space) newDraft(rng *rand.Rand, canLoseNode bool) *draft {
+	d := &draft{Space: s, cfg: s.Base, rng: rng}
+	d.cfg.Seed = uint64(rng.Uint32()) // short enough to type
+	options := s.Options.draw(rng)
+	if !s.fixed("nodes") {
+		most := capability.Of(s.System).MaxNodes
+		if s.omitted[largeCluster] {
+			most = min(cmp.Or(most, Nodes), Nodes)
+		}
+		d.cfg.Nodes = cmp.Or(options.nodes, s.sizes.draw(most, rng))
+		if canLoseNode && options.nodes == 0 {
+			d.cfg.Nodes = max(d.cfg.Nodes, min(Nodes, s.Base.Nodes))
+		}
+	}
+	d.cfg.SystemOptions, d.quick = withOptions(s.Base.SystemOptions, options.values), options.quick
+	var with configured
+	if s.configure != nil {
+		with, _ = s.configure(d.cfg.SystemOptions) // the request for the run reports the error
+	}
+	if with.system != nil {
+		d.System = with.system
+	}
+	d.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
+		return with.system != nil && !with.faults[f.Name()] ||
+			s.omitted[faultyDisks] && run.BreaksDisks(f) && !s.fixed("faults")
+	})
+	if !slices.ContainsFunc(d.Faults, d.fits) { // the user has chosen faults for a larger cluster
+		d.cfg.Nodes = s.Base.Nodes
+	}
+	d.Faults = slices.DeleteFunc(d.Faults, func(f nemesis.Fault) bool { return !d.fits(f) })
+	return d
+}
+
+// fits reports whether the cluster is large enough for f, and for the nodes that its target names.
+func (d *draft) fits(f nemesis.Fault) bool {
+	if nemesis.Spec(f) == f.Name() {
+		return nemesis.Fits(f, d.cfg.Nodes)
+	}
+	w := nemesis.Wishes{Faults: []nemesis.Fault{f}, Nodes: d.cfg.Nodes, System: d.System,
+		TimeLimit: ampleTimeLimit}
+	return w.Check() == nil
+}
+
+// complete randomly chooses the clients for a plan that takes about the given time, and returns all
+// settings. It may postpone the steps of the plan.
+func (d *draft) complete(plan *nemesis.Schedule, takes time.Duration) config.Config {
+	faults := plan.Faults()
+	d.cfg.Faults, d.cfg.OnEvents, d.cfg.Event = nil, 0, "" // the plan has the events
+	for _, f := range faults {
+		d.cfg.Faults = append(d.cfg.Faults, f.Name())
+	}
+	if len(faults) == 0 {
+		d.cfg.Faults = []string{"none"} // an empty list means the default faults
+	}
+	if d.allowsBulkLoad() && !d.omitted[heavyLoad] && oneIn(d.rng, bulkOneIn) {
+		d.setBulkLoad(plan)
+	} else {
+		d.drawWorkload(slices.ContainsFunc(faults, changesMembers))
+		d.drawClients(max(takes, usualRunElections*d.election()))
+	}
+	// A slow boot may stretch only a plan that still fits afterwards.
+	d.cfg.Paced = d.cfg.Paced && timing.MaxStretch*d.cfg.TimeLimit <= d.planTime()
+	d.drawCrashStates()
+	return d.cfg
+}
+
+// election returns the election timeout of the nodes, which is the unit of all random times. A
+// system does not say how much its quick options shorten it; they are taken to halve it.
+func (d *draft) election() time.Duration {
+	timeout := cmp.Or(capability.Of(d.System).ElectionTimeout, time.Second)
+	if d.quick {
+		return timeout / 2
+	}
+	return timeout
+}
+
+// DropFaults removes the faults for which drop reports that the machine cannot inject them.
+func (s *Space) DropFaults(drop func(nemesis.Fault) bool) {
+	lacks := map[string]string{}
+	maps.Copy(lacks, s.Lacks)
+	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
+		dropped := drop(f)
+		if dropped {
+			lacks[f.Name()] = "this machine cannot inject " + f.Name() + " into these nodes"
+		}
+		return dropped
+	})
+	s.Lacks = lacks
+}
+
+// events returns the events that faults can wait for. Syncs can be seen only on disks that can be
+// broken.
+func (s Space) events() []string {
+	return slices.DeleteFunc(slices.Clone(s.Events), func(event string) bool {
+		return event == wire.DiskSync && !slices.ContainsFunc(s.Faults, run.BreaksDisks)
+	})
+}
+
+// fault returns the fault with a name and no parameters, or nil if the space lacks it.
+func (s Space) fault(name string) nemesis.Fault {
+	for _, f := range s.Faults {
+		if f.Name() == name && nemesis.Spec(f) == name {
+			return f
+		}
+	}
+	return nil
+}
+
+func (s Space) has(fault string) bool { return s.fault(fault) != nil }
+
+func (s Space) fixed(setting string) bool { return s.Fixed != nil && s.Fixed(setting) }

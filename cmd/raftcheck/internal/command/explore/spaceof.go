@@ -1,0 +1,141 @@
+package explore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
+	"github.com/raftcheck/raftcheck/nemesis"
+	"github.com/raftcheck/raftcheck/workloads"
+)
+
+// ampleTimeLimit is a time limit that is long enough for every kind of fault.
+const ampleTimeLimit = time.Hour
+
+// Defaults returns cfg with the defaults in which a search differs from a single run.
+func Defaults(cfg config.Config) config.Config {
+	cfg.TimeLimit, cfg.Faults = TimeLimit, []string{"all"}
+	cfg.OnEvents = OnEvents // so that an event can be set without it
+	return cfg
+}
+
+// SpaceOf returns what can be varied for the system in cfg. changed reports whether the user has
+// set a flag.
+func SpaceOf(
+	c catalog.Catalog, cfg config.Config, changed func(flag string) bool,
+) (Space, error) {
+	switch {
+	case cfg.Plan != "":
+		return Space{}, hint.Add(errors.New("--plan: a search generates its own plans"),
+			"raftcheck replay runs one plan many times")
+	case slices.Contains(cfg.Faults, run.ExternalFaults):
+		return Space{}, hint.Add(errors.New("--faults external: a search chooses its own faults"),
+			"raftcheck test --faults external")
+	}
+	cfg.Load.Parts = cmp.Or(cfg.Load.Parts, "all")
+	all := cfg
+	all.TimeLimit = ampleTimeLimit
+	spec, err := run.Resolve(c, all, nil)
+	if most := spec.Capabilities.MaxNodes; most > 0 && !changed("nodes") {
+		cfg.Nodes = min(cfg.Nodes, most)
+		all.Nodes = cfg.Nodes
+		spec, err = run.Resolve(c, all, nil)
+	}
+	if err == nil && changed("nodes") {
+		err = spec.CheckVoters(cfg.Nodes)
+	}
+	if err != nil {
+		return Space{}, err
+	}
+	options := OptionsOf(spec, cfg.SystemOptions)
+	cfg.SystemOptions, cfg.Secrets = spec.Config.SystemOptions, spec.Config.Secrets
+	if deploy.Of(spec.System) != nil || len(spec.Capabilities.Kinds) > 0 { // they fix the size
+		given := changed
+		changed = func(flag string) bool { return flag == "nodes" || given(flag) }
+		cfg.Nodes = spec.Config.Nodes
+	}
+	space := Space{Base: cfg, Fixed: changed, Options: options, Events: nemesis.EventsOf(spec.System),
+		Workloads: catalog.Names(workloadsOf(c, spec)), Catalog: c,
+		System: spec.System, Lacks: lacking(spec)}
+	all.Secrets = cfg.Secrets
+	resolve := func(options map[string]string) (run.Spec, error) {
+		with := all
+		with.SystemOptions = options
+		return run.Resolve(c, with, nil)
+	}
+	space.configure = func(options map[string]string) (configured, error) {
+		other, err := resolve(options)
+		if err != nil {
+			return configured{}, err
+		}
+		return configured{other.System, allowedFaults(spec, other)}, nil
+	}
+	listed := map[string]bool{}
+	for _, values := range options.each() {
+		other, err := resolve(values)
+		if err != nil && !changed("faults") { // these options may rule out a fault that the user names
+			return Space{}, err
+		}
+		for _, f := range other.Faults {
+			if !listed[nemesis.Spec(f)] {
+				space.Faults, listed[nemesis.Spec(f)] = append(space.Faults, f), true
+			}
+		}
+	}
+	return space, nil
+}
+
+// allowedFaults returns the names of the faults of a run with random options. A fault under which
+// these options promise less than the user's options is left out, even if the user has named it.
+func allowedFaults(given, drawn run.Spec) map[string]bool {
+	names := map[string]bool{}
+	for _, f := range drawn.Faults {
+		name := f.Name()
+		names[name] = !slices.Contains(drawn.Capabilities.Without, name) ||
+			slices.Contains(given.Capabilities.Without, name)
+	}
+	return names
+}
+
+// Spec resolves the settings that all runs share, with all faults that they may have.
+func (s *Space) Spec() (run.Spec, error) {
+	all := s.Base
+	all.TimeLimit = ampleTimeLimit
+	return run.Resolve(s.Catalog, all, nil)
+}
+
+// DropUnsupported removes the faults that this machine cannot inject into these nodes, and prints
+// them. Each run lists its faults by name, so a run would keep such a fault and end without a
+// verdict.
+func (s *Space) DropUnsupported(ctx context.Context, env run.Env) error {
+	spec, err := s.Spec()
+	if err != nil {
+		return err
+	}
+	q := env.RequestFor(spec)
+	missing, dropped := run.Probe(ctx, q), run.Dropped{}
+	s.DropFaults(func(f nemesis.Fault) bool { return q.Drops(f, missing, &dropped) })
+	for _, text := range append(spec.ComposeNotes(), dropped.Sentences()...) {
+		fmt.Fprintln(env.Stderr, text)
+	}
+	return nil
+}
+
+// workloadsOf returns the workloads of a search, each as often as it is to be chosen.
+func workloadsOf(c catalog.Catalog, spec run.Spec) (all []workloads.Workload) {
+	for _, w := range c.WorkloadsFor(spec.System) {
+		traits := workloads.TraitsOf(w)
+		if !traits.Control && workloads.CanJudge(w, spec.Promises) == nil {
+			all = append(all, slices.Repeat([]workloads.Workload{w}, traits.Weight)...)
+		}
+	}
+	return all
+}

@@ -1,0 +1,110 @@
+package walk
+
+import (
+	"maps"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// The names of faults.
+const (
+	change      = faultname.MembershipStep
+	add         = faultname.MembershipAdd
+	remove      = faultname.MembershipRemove
+	learner     = faultname.MembershipLearner
+	demote      = faultname.MembershipDemote
+	transfer    = faultname.MembershipTransfer
+	maintenance = faultname.Maintenance
+)
+
+// members is the model of a cluster. It has no names, since only the run knows which node leads.
+type members struct{ voters, learners int }
+
+// move is a kind of step.
+type move struct {
+	fault   string
+	params  nemesis.Params
+	targets []nemesis.Target
+	// like is the fault that a system must support for the move.
+	like string
+	// adds is how the move changes the numbers of members.
+	adds   members
+	weight float64
+}
+
+// moves returns the moves that k allows. Each walk has its own weights, so that some walks repeat a
+// few moves many times. The way through a learner weighs more, since it takes two steps.
+func (k Cluster) moves(rng *rand.Rand) (allowed []move) {
+	do := func(what string) nemesis.Params { return nemesis.Params{"do": what} }
+	all, one := []nemesis.Target{nemesis.All}, []nemesis.Target{nemesis.Leader, nemesis.Follower}
+	follower := []nemesis.Target{nemesis.Follower}
+	faults, has := nemesis.Faults(), capability.Of(k.System)
+	for _, m := range []move{
+		{change, do("add"), all, add, members{1, 0}, 2},
+		{change, do("add-learner"), all, learner, members{0, 1}, 5},
+		{change, do("promote"), all, learner, members{1, -1}, 10},
+		{change, do("demote"), one, demote, members{-1, 1}, 2},
+		{change, do("remove"), append(one, nemesis.Follower), remove, members{-1, 0}, 3},
+		{change, do("remove-learner"), all, learner, members{0, -1}, 1},
+		{transfer, nemesis.Params{}, follower, transfer, members{}, 1},
+		{transfer, nemesis.Params{"race": "yes"}, follower, transfer, members{}, 1},
+		{maintenance, nemesis.Params{"off": "1h"}, append(one, nemesis.All), maintenance, members{}, 1},
+	} {
+		if !k.allows(m, faults, has.Without) {
+			continue
+		}
+		if k.Nodes == 1 && m.fault == maintenance || has.Leaderless {
+			m.targets = all
+		}
+		m.weight *= 0.1 + rng.Float64()
+		allowed = append(allowed, m)
+	}
+	return allowed
+}
+
+// allows reports whether a plan for k may have m. without lists the faults that its system rejects.
+func (k Cluster) allows(m move, faults []nemesis.Fault, without []string) bool {
+	named := func(name string) nemesis.Fault {
+		return faults[slices.IndexFunc(faults, func(f nemesis.Fault) bool { return f.Name() == name })]
+	}
+	return nemesis.Fits(named(m.fault), k.Nodes) && nemesis.Suits(named(m.like), k.System) == nil &&
+		!slices.Contains(without, m.like) && !slices.Contains(without, m.fault) &&
+		(k.Has(m.fault) || m.fault == change && k.Has(add))
+}
+
+// step returns a step that makes the move, without its times and its seed.
+func (m move) step(rng *rand.Rand) nemesis.Step {
+	return nemesis.Step{Fault: m.fault, Target: m.targets[rng.IntN(len(m.targets))],
+		Params: maps.Clone(m.params)}
+}
+
+func (c members) after(m move) members {
+	return members{c.voters + m.adds.voters, c.learners + m.adds.learners}
+}
+
+// maxSpares bounds the growth of a cluster, since each spare node costs a container.
+const maxSpares = 2
+
+// next draws a move for a cluster that began with the given number of nodes. It returns false if no
+// move is possible.
+func (c members) next(moves []move, nodes int, rng *rand.Rand) (drawn move, ok bool) {
+	sum := 0.0
+	for _, m := range moves {
+		then, weight := c.after(m), m.weight
+		switch {
+		case then.learners < 0, then.voters+then.learners > nodes+maxSpares,
+			then.voters < 2 && m.adds.voters < 0:
+			continue
+		case m.adds.learners > 0 && c.learners > 0:
+			weight /= 10 // some stores refuse a second learner
+		}
+		if sum += weight; rng.Float64()*sum < weight {
+			drawn, ok = m, true
+		}
+	}
+	return drawn, ok
+}

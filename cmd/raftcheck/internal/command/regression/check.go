@@ -1,0 +1,172 @@
+package regression
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// Check runs the regression files that paths name, and prints the result of each. It reads all
+// files before the first run. runs replaces the number of runs in the files, unless it is 0. The
+// error carries the exit code.
+func Check(
+	ctx context.Context, env run.Env, paths []string, opts campaign.Options, runs int,
+) error {
+	tests, err := prepareAll(env, paths, opts)
+	if err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	// The user has asked for regression files, unless their directory has the name of a history.
+	trusted := !slices.ContainsFunc(paths, func(path string) bool {
+		return !isYAML(path) && campaign.NamesHistory(path)
+	})
+	request, outcomes := explore.Requests(env), failure.Tally{}
+	var lines, dirs []string
+	left := 0
+	for _, t := range tests {
+		t.Runs = cmp.Or(runs, t.Runs)
+		left += t.Runs
+	}
+	for _, t := range tests {
+		terminal.ProgressOf(ctx).ExpectRuns(left)
+		left -= t.Runs
+		fmt.Fprintf(env.Stdout, "%s: %s\n", shell.Quote(t.Path), terminal.Count(t.Runs, "run"))
+		plan := campaign.Plan{Config: t.Config, System: t.system, Trusted: trusted,
+			Options: campaign.Options{Trust: opts.Trust}}
+		if err := plan.Announce(ctx, env); err != nil {
+			return err
+		}
+		c := opts.Campaign(t.Config.Nodes, time.Time{})
+		c.Progress = env.Stderr
+		r := runTest(ctx, env.Stdout, &c, t, t.Trial(request))
+		if ctx.Err() != nil {
+			return exit.With(exit.Interrupted, errors.New("interrupted"))
+		}
+		outcome, text := r.conclusion()
+		outcomes[outcome]++
+		lines = append(lines, fmt.Sprintf("%-8s %s: %s", outcome, shell.Quote(t.Path), text))
+		if r.failed != nil {
+			dirs = append(dirs, r.failed.Dir)
+		}
+		if err = cmp.Or(err, r.err); campaign.IsFatal(r.err) {
+			break
+		}
+	}
+	fmt.Fprintln(env.Stdout)
+	for _, line := range lines {
+		fmt.Fprintln(env.Stdout, terminal.Sanitize(line))
+	}
+	return exit.With(exit.CodeFor(outcomes.Worst()),
+		errors.Join(err, campaign.MarkLatest(opts.Store, dirs...)))
+}
+
+// prepareAll reads and prepares the files that paths name. The error has the mistakes of all files.
+func prepareAll(env run.Env, paths []string, opts campaign.Options) (tests []*Test, err error) {
+	files, err := Find(paths...)
+	if err != nil {
+		return nil, err
+	}
+	var errs []error
+	for _, path := range files {
+		t, err := Read(path)
+		if err == nil {
+			err = t.Prepare(env.Catalog, opts)
+		}
+		tests, errs = append(tests, t), append(errs, err)
+	}
+	if err = errors.Join(errs...); err != nil && hint.Of(err) == "" {
+		err = hint.Add(err, "docs/REGRESSIONS.md describes a regression file")
+	}
+	return tests, err
+}
+
+// result is what the runs of a test have shown.
+type result struct {
+	*Test
+	proof  *failure.Proof
+	build  string     // of the runs that passed
+	failed *trial.Run // the first invalid run
+	err    error      // why raftcheck could not go on
+}
+
+// runTest makes the runs of a test's trial. Any broken promise ends it.
+func runTest(
+	ctx context.Context, out io.Writer, c *campaign.Campaign, t *Test, runs *trial.Trial,
+) *result {
+	r, ended := &result{Test: t, proof: &runs.Proof}, 0
+	runs.Ended = func(res trial.Run) {
+		ended++
+		res.Print(out, fmt.Sprintf("%5d", ended))
+		if res.Row.Outcome == failure.Invalid && r.failed == nil {
+			r.failed = &res
+			runs.Stop()
+		} else if res.Row.Observed == failure.Passed {
+			r.build = buildOf(res.Result)
+		}
+	}
+	r.err = errors.Join(trial.RunAll(ctx, c, runs), runs.Err)
+	return r
+}
+
+// buildOf describes the last build of a run, as the end of a sentence.
+func buildOf(res run.Result) string {
+	builds := res.Report.Run.Builds
+	if len(builds) == 0 {
+		return ""
+	}
+	return "; build " + builds[len(builds)-1].String()
+}
+
+// conclusion returns the outcome of the test, and a sentence about it.
+func (r *result) conclusion() (report.Outcome, string) {
+	switch {
+	case r.failed != nil:
+		what := "a promise is broken"
+		switch name := r.DisplayName(); {
+		case name == "":
+		case r.failed.Row.Observed == failure.Shown:
+			what = fmt.Sprintf("the failure %q is back", name)
+		default:
+			what += fmt.Sprintf(", but the failure is not the saved %q; it may still be the same bug",
+				name)
+		}
+		return report.RunInvalid, fmt.Sprintf("%s%s\n         raftcheck show %s", what,
+			buildOf(r.failed.Result), shell.Quote(r.failed.Dir))
+	case r.err != nil:
+		return report.RunFailed, "raftcheck could not complete its runs"
+	case !r.proof.IsRuledOut():
+		return report.RunUnknown, r.proof.Shortfall()
+	}
+	text := fmt.Sprintf("no failure in %s%s", terminal.Count(r.proof.Passes(), "run"), r.build)
+	if needed := r.Rate.PassesNeeded(); r.proof.Passes() < needed {
+		text += fmt.Sprintf("\n         ruling out a failure that occurs in %v runs needs %d "+
+			"passes", r.Rate, needed)
+	}
+	return report.RunValid, text
+}
+
+// DisplayName is [Test.Failure] as people read it.
+func (t *Test) DisplayName() string {
+	var names []string
+	for _, name := range t.Target.Names {
+		names = collect.AppendUnique(names, failure.DisplayNameOf(name))
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,310 @@
+// Package regression reads, writes and runs regression files. Such a file belongs in the repository
+// of a store: it has the settings and the fault plan with which a bug showed, and says how many
+// runs it takes to notice that the bug is back. docs/REGRESSIONS.md describes the format.
+package regression
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/timing"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// Test is the content of a regression file.
+type Test struct {
+	Path string
+	// Movable makes [Test.Write] give paths from the current directory, for a file that the user will
+	// copy to another directory.
+	Movable bool
+	// Target is the failure that the test guards against, with at most one name. [Test.Prepare] sets
+	// its faults.
+	Target failure.Target
+	// Rate is how often the build with the bug failed. Runs is the number of valid runs with which a
+	// build passes.
+	Rate failure.Rate
+	Runs int
+
+	Config config.Config
+	// Steps is played Repeat times; repetitions start Period apart. Without Steps the settings give
+	// the plan.
+	Steps  []nemesis.Step
+	Repeat int
+	Period time.Duration
+
+	system sut.System     // set by [Test.Prepare]
+	steps  config.Setting // has no key if the file has no steps
+	repeat config.Setting // has no key if the file repeats nothing
+	places settings.Places
+	// optional are the kinds of fault that the failure does not need; nil if the file does not say.
+	optional []string
+}
+
+// OwnKeys are the keys of a regression file that are not settings of a run.
+var OwnKeys = []string{"failure", "checkers", "promised", "alarms", "optional_faults",
+	"failure_rate", "runs", "steps", "repeat", "repeat_every"}
+
+const (
+	// defaultRuns is the number of runs for a file that has neither runs nor a failure rate.
+	defaultRuns = 5
+	// maxTime bounds the steps of a file without a time limit.
+	maxTime = 24 * time.Hour
+)
+
+// Read reads a regression file. Call [Test.Prepare] before the first run. Every error names the
+// line and the key.
+func Read(path string) (*Test, error) {
+	all, err := config.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	t := &Test{Path: path, Config: config.Default(), Repeat: 1, places: settings.Places{}}
+	flags := settings.Flags(&t.Config)
+	var errs []error
+	for _, s := range all {
+		switch flag := settings.Lookup(flags, s.Key); {
+		case slices.Contains(OwnKeys, s.Key):
+			errs = append(errs, t.readOwnKey(s))
+		case flag == nil:
+			errs = append(errs, settings.Unknown(s, flags, OwnKeys...))
+		default:
+			t.places[flag.Name] = s
+			errs = append(errs, settings.Set(flag, s))
+		}
+	}
+	for _, name := range []string{"faults", "plan"} {
+		if s, ok := t.places[name]; ok && t.steps.Key != "" {
+			errs = append(errs, s.Errorf("this key conflicts with \"steps\"; keep only one of the "+
+				"two keys"))
+		}
+	}
+	if t.repeat.Key != "" && t.steps.Key == "" {
+		errs = append(errs, t.repeat.Errorf("there are no steps to repeat"))
+	}
+	if len(all) == 0 {
+		errs = append(errs, fmt.Errorf("%s: it has no keys", path))
+	}
+	settings.Derive(&t.Config, flags)
+	t.Config.Paced = t.Config.Paced && t.steps.Key == "" // steps have their own times
+	t.resolvePaths()
+	t.Runs = cmp.Or(t.Runs, t.Rate.PassesNeeded(), defaultRuns)
+	return t, errors.Join(errs...)
+}
+
+func (t *Test) readOwnKey(s config.Setting) (err error) {
+	switch s.Key {
+	case "failure":
+		var name string
+		err = s.Decode(&name)
+		t.Target.Names = failure.Named(name).Names
+	case "checkers":
+		err = s.Decode(&t.Target.Checkers)
+	case "promised":
+		err = s.Decode(&t.Target.Promised)
+	case "alarms":
+		t.Target.Alarms = &sut.Alarms{}
+		err = s.Decode(t.Target.Alarms)
+	case "optional_faults":
+		err = s.Decode(&t.optional)
+		t.optional = append([]string{}, t.optional...)
+	case "failure_rate":
+		t.Rate, err = readRate(s)
+	case "runs":
+		err = readCount(s, &t.Runs)
+	case "repeat":
+		t.repeat, err = s, readCount(s, &t.Repeat)
+	case "repeat_every":
+		if t.repeat, err = s, s.Decode(&t.Period); err == nil && (t.Period <= 0 || t.Period > maxTime) {
+			err = s.Errorf("%v: want a positive duration of at most %v", t.Period, maxTime)
+		}
+	case "steps":
+		if t.steps = s; len(s.List()) == 0 {
+			err = s.Errorf("the list is empty; write faults: none for runs without faults")
+		}
+	}
+	return err
+}
+
+func readRate(s config.Setting) (failure.Rate, error) {
+	text, err := s.Text()
+	if err != nil {
+		return failure.Rate{}, err
+	}
+	rate, err := failure.ParseRate(text)
+	if err != nil {
+		err = s.Wrong(err)
+	}
+	return rate, err
+}
+
+func readCount(s config.Setting, n *int) error {
+	err := s.Decode(n)
+	if err == nil && (*n < 1 || *n > campaign.MaxRuns) {
+		err = s.Errorf("%d: want 1 to %d", *n, campaign.MaxRuns)
+	}
+	return err
+}
+
+// resolvePaths makes the paths in the settings relative to the directory of the file. A path that
+// exists only relative to the current directory keeps that meaning, see [Test.Movable].
+func (t *Test) resolvePaths() {
+	cfg, dir := &t.Config, filepath.Dir(t.Path)
+	paths := []*string{&cfg.Binary, &cfg.Dockerfile, &cfg.Plan}
+	if catalog.IsFile(cfg.System) {
+		paths = append(paths, &cfg.System)
+	}
+	if exists(filepath.Join(dir, cfg.UpgradeTo)) { // or else it is an image
+		paths = append(paths, &cfg.UpgradeTo)
+	}
+	for _, path := range paths {
+		beside := filepath.Join(dir, *path)
+		if *path != "" && !filepath.IsAbs(*path) && (exists(beside) || !exists(*path)) {
+			*path = beside
+		}
+	}
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// IsFor reports whether the test is for a system, given by its name or the path of its file. Two
+// files describe the same system if they give it the same name. A test that names no system is for
+// every system.
+func (t *Test) IsFor(system string) bool {
+	return !t.sets("system") || nameOf(t.Config.System) == nameOf(system)
+}
+
+// nameOf returns the name in the file of a system, or else system itself.
+func nameOf(system string) string {
+	if !catalog.IsFile(system) {
+		return system
+	}
+	all, _ := config.ReadFile(system) // a run reports what is wrong with the file
+	for _, s := range all {
+		if name, err := s.Text(); s.Key == "name" && err == nil {
+			return "file of " + name
+		}
+	}
+	return system
+}
+
+// sets reports whether the file has the setting with this flag name.
+func (t *Test) sets(flag string) bool {
+	_, ok := t.places[flag]
+	return ok
+}
+
+// Prepare applies the options, finds the system, and reads the steps. In a test of an upgrade, the
+// build in the options is the build that the nodes are upgraded to.
+func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
+	if t.Config.UpgradeTo != "" && opts.UpgradeTo == "" {
+		opts.UpgradeTo, opts.Binary, opts.Image = cmp.Or(opts.Binary, opts.Image), "", ""
+	}
+	opts.Apply(&t.Config)
+	if err := t.Config.Validate(); err != nil {
+		return t.locate(err)
+	}
+	var plan *nemesis.Schedule
+	if t.steps.Key != "" {
+		plan = &nemesis.Schedule{}
+	}
+	spec, err := run.Resolve(c, t.Config, plan)
+	if err == nil && t.sets("nodes") {
+		err = spec.CheckNodeCount(t.Config.Nodes)
+	}
+	if err != nil {
+		return t.locate(err)
+	}
+	if slices.Contains(spec.Config.Faults, run.ExternalFaults) {
+		return t.places["faults"].Errorf("a regression file cannot use external faults")
+	}
+	if t.Config, t.system = spec.Config, spec.System; plan != nil {
+		err = t.readSteps(spec)
+		spec.Plan.Steps = t.Steps
+	}
+	if spec.Plan != nil {
+		t.Target.Faults = t.neededFaults(spec.Plan.Steps)
+	}
+	return err
+}
+
+// neededFaults returns the kinds of fault that must take effect in a run that passes. Unless the
+// file says otherwise, these are all kinds but those of the ending, which a search adds to any
+// plan.
+func (t *Test) neededFaults(steps []nemesis.Step) []string {
+	return campaign.KindsOf(slices.DeleteFunc(slices.Clone(steps), func(s nemesis.Step) bool {
+		return slices.Contains(t.optional, s.Fault) || t.optional == nil && s.Scenario == timing.Ending
+	}))
+}
+
+// Failure returns the name of the failure that the test guards against, or "".
+func (t *Test) Failure() string { return strings.Join(t.Target.Names, ", ") }
+
+// Trial returns the trial of a prepared test, whose runs request makes.
+func (t *Test) Trial(
+	request func(config.Config, *nemesis.Schedule) (run.Request, error),
+) *trial.Trial {
+	return &trial.Trial{Proof: failure.Proof{Target: t.Target, Needed: t.Runs},
+		TimeLimit: t.Config.TimeLimit,
+		Request:   func(n int) (run.Request, error) { return request(t.Draw(n)) }}
+}
+
+// readSteps reads the steps for a run, and gives them enough time unless the file has a limit.
+func (t *Test) readSteps(spec run.Spec) error {
+	if !t.sets("time-limit") {
+		spec.Config.TimeLimit = maxTime
+	}
+	if err := spec.ReadSteps(t.steps); err != nil {
+		return err
+	}
+	t.Steps = spec.Plan.Steps
+	t.Period = cmp.Or(t.Period, campaign.End(t.Steps))
+	later := time.Duration(t.Repeat-1) * t.Period
+	for _, step := range t.Steps {
+		if end := later + step.At + step.For; end > spec.Config.TimeLimit {
+			return t.repeat.Errorf("the last fault ends at %v, after the time limit of %v", end,
+				spec.Config.TimeLimit)
+		}
+	}
+	if !t.sets("time-limit") {
+		t.Config.TimeLimit = later + campaign.End(t.Steps) + campaign.AfterFaults
+	}
+	return nil
+}
+
+// locate adds the line of the setting that an error is about, or else the name of the file.
+func (t *Test) locate(err error) error {
+	if located := t.places.Locate(err); located.Error() != err.Error() {
+		return located
+	}
+	return fmt.Errorf("%s: %w", t.Path, err)
+}
+
+// Draw returns the settings and the plan of the nth run of a prepared test. The plan is nil if the
+// settings give it. The seed is n, unless the file has a seed.
+func (t *Test) Draw(n int) (config.Config, *nemesis.Schedule) {
+	cfg := t.Config
+	if !t.sets("seed") {
+		cfg.Seed = uint64(n)
+	}
+	if t.Steps == nil {
+		return cfg, nil
+	}
+	return cfg, new(campaign.Repeated(t.Steps, t.Repeat, t.Period))
+}

@@ -1,0 +1,74 @@
+package regression
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
+)
+
+// Find returns the regression files that paths name: each file, and the YAML files in and below
+// each directory. A directory without such files is an error, since it would pass without a run.
+func Find(paths ...string) (files []string, err error) {
+	for _, path := range paths {
+		if info, err := os.Stat(path); err != nil {
+			return nil, err
+		} else if !info.IsDir() {
+			files = append(files, path)
+			continue
+		}
+		found, err := FilesBelow(path)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", path, err)
+		}
+		if found == nil {
+			return nil, hint.Add(fmt.Errorf("%s has no regression files (*.yaml)", path),
+				"raftcheck shrink RUN --keep-as "+shell.Quote(filepath.Join(path, "NAME.yaml")))
+		}
+		files = append(files, found...)
+	}
+	return files, nil
+}
+
+// FilesBelow returns the YAML files in and below dir, except hidden files and files of systems.
+func FilesBelow(dir string) (files []string, err error) {
+	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+		if err != nil || name == "." {
+			return err
+		}
+		switch hidden := strings.HasPrefix(e.Name(), "."); {
+		case e.IsDir() && (hidden || e.Name() == systemsDir):
+			return fs.SkipDir
+		case !e.IsDir() && !hidden && isYAML(name):
+			files = append(files, filepath.Join(dir, name))
+		}
+		return nil
+	})
+	return files, err
+}
+
+// isYAML reports whether a file has the extension of a regression file.
+func isYAML(path string) bool {
+	return slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(path)))
+}
+
+// Names reports whether path is meant to name regression files: it is a YAML file, or a directory
+// that is neither a run nor a store of runs.
+func Names(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.IsDir() {
+		return isYAML(path)
+	}
+	runs, _ := store.List(path) // if the directory cannot be read, Find says so
+	for _, pattern := range []string{store.HistoryFile + "*", store.ConfigFile, store.LogFile} {
+		if found, _ := fs.Glob(os.DirFS(path), pattern); found != nil { // the pattern is valid
+			return false
+		}
+	}
+	return runs == nil
+}

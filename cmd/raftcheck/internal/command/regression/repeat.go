@@ -1,0 +1,114 @@
+package regression
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// PrepareSaved is [Test.Prepare] for the saved plan of an open failure. Such a plan comes from a
+// cache, so it supplies only the experiment, and tonight supplies all other settings. The error
+// says why tonight's settings and faults do not allow that experiment.
+func (t *Test) PrepareSaved(c catalog.Catalog, tonight run.Spec) (err error) {
+	saved := t.Config
+	cfg := settings.Take(tonight.Config, saved, settings.Experiment)
+	cfg = settings.Take(cfg, config.Default(), settings.Planning)
+	cfg.Faults = []string{"none"} // the steps say it all
+	if saved.UpgradeTo == "" {
+		cfg.UpgradeTo = ""
+	} else if cfg.UpgradeTo == "" {
+		return errors.New("it needs an upgrade, but the suite has no upgrade_to")
+	}
+	if cfg.SystemOptions, err = allowedOptions(saved.SystemOptions, tonight); err != nil {
+		return err
+	}
+	if cfg.CrashStates, err = t.allowedCrashStates(tonight.Config.CrashStates); err != nil {
+		return err
+	}
+	// Release c25ebf3 did not record which promise was broken.
+	if len(t.Target.Checkers) == 0 && mayPromiseLess(cfg, saved) {
+		return errors.New("the suite has changed reads, consistency or waive since the plan was saved")
+	}
+	t.Config = cfg
+	if err := t.Prepare(c, campaign.OptionsFor(cfg)); err != nil {
+		return err
+	}
+	// Only plans of earlier releases have an automatic limit on which their failure depends.
+	election := capability.Of(t.system).ElectionTimeout
+	recovery, availability := settings.Limits(&saved)
+	t.Target.RequireLimits(failure.Limits{Boot: saved.BootLimit, Recovery: recovery.For(election),
+		Availability: availability.For(election)})
+	return t.keepOnly(tonight.Faults)
+}
+
+// allowedOptions returns the saved options with tonight's secrets. An option may name a program, so
+// each value must be one that tonight's files have.
+func allowedOptions(saved map[string]string, tonight run.Spec) (map[string]string, error) {
+	given := tonight.Config.SystemOptions
+	effective := catalog.EffectiveOptions(tonight.Config, tonight.System)
+	offered, all := explore.OptionsOf(tonight, given), map[string]string{}
+	for _, name := range slices.Sorted(maps.Keys(saved)) {
+		switch value, has := effective[name]; {
+		case catalog.IsSecret(tonight.System, name):
+		case has && value == saved[name] || offered.Offers(name, saved[name]):
+			all[name] = saved[name]
+		default:
+			return nil, fmt.Errorf("it needs the option %s=%s, which the suite or the system no longer "+
+				"allows", name, saved[name])
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		if catalog.IsSecret(tonight.System, name) {
+			all[name] = given[name]
+		} else if _, has := saved[name]; !has {
+			return nil, fmt.Errorf("it ran without the option %s, which the suite now sets", name)
+		}
+	}
+	return all, nil
+}
+
+// allowedCrashStates returns the crash states of the test, unless tonight's setting rules them out.
+// That is an error if they showed the failure.
+func (t *Test) allowedCrashStates(tonight string) (string, error) {
+	switch saved := t.Config.CrashStates; {
+	case !run.TestsCrashStates(t.Config) || slices.Contains([]string{"", "all", saved}, tonight):
+		return saved, nil
+	case slices.Contains(t.Target.Checkers, crashresult.Checker):
+		return "", fmt.Errorf("it needs crash_states: %s, but the suite has %s", saved, tonight)
+	}
+	return tonight, nil
+}
+
+// mayPromiseLess reports whether cfg may weaken or waive a promise that other makes.
+func mayPromiseLess(cfg, other config.Config) bool {
+	isNew := func(name string) bool { return !slices.Contains(other.Waive, name) }
+	return cfg.Reads != other.Reads || cfg.Consistency != other.Consistency ||
+		slices.ContainsFunc(cfg.Waive, isNew)
+}
+
+// keepOnly removes the steps with other faults than these from a prepared test. It fails if the
+// failure may need such a step.
+func (t *Test) keepOnly(faults []nemesis.Fault) error {
+	allowed := func(kind string) bool {
+		return slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Name() == kind })
+	}
+	for _, kind := range t.Target.Faults {
+		if !allowed(kind) {
+			return fmt.Errorf("it needs the fault %s, which the suite no longer has", kind)
+		}
+	}
+	t.Steps = slices.DeleteFunc(t.Steps, func(s nemesis.Step) bool { return !allowed(s.Fault) })
+	return nil
+}

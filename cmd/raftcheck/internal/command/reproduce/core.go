@@ -1,0 +1,99 @@
+package reproduce
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/internal/timing"
+)
+
+// BrokenByCause returns the invalid results, and the findings of each, in the order of a report:
+// the finding that is nearest to the cause comes first. Results without findings come last.
+func BrokenByCause(rows []check.Result) (broken []check.Result) {
+	for _, row := range rows {
+		if row.Validity == check.Invalid {
+			row.Findings = slices.SortedStableFunc(slices.Values(row.Findings), check.Finding.Compare)
+			broken = append(broken, row)
+		}
+	}
+	slices.SortStableFunc(broken, func(a, b check.Result) int {
+		if len(a.Findings) == 0 || len(b.Findings) == 0 {
+			return len(b.Findings) - len(a.Findings)
+		}
+		return a.Findings[0].Compare(b.Findings[0])
+	})
+	return broken
+}
+
+// coreWithin is [Core] with a time limit, after which it returns the smallest proof so far.
+func coreWithin(
+	ctx context.Context, progress io.Writer, j *run.Judged, limit time.Duration,
+) (*history.History, check.Result, error) {
+	ctx, cancel := timing.WithBudget(ctx, time.Now().Add(limit))
+	defer cancel()
+	stop := terminal.ProgressOf(ctx).Doing("shrinking the history")
+	core, row, err := Core(ctx, j)
+	stop()
+	switch {
+	case !timing.IsCut(ctx):
+	case err != nil:
+		err = errors.New("ran out of time while shrinking the history; use a larger --budget")
+	default:
+		fmt.Fprintln(progress, "ran out of time while shrinking the history; the counterexample may "+
+			"not be minimal")
+	}
+	return core, row, err
+}
+
+// Core reduces the history to a minimal counterexample: the operations that prove the headline
+// finding of the run. If the operations of clients alone do not prove that finding, Core tries the
+// first finding of the next checker. It also returns the checker's result for the counterexample,
+// with the headline finding first.
+func Core(ctx context.Context, j *run.Judged) (*history.History, check.Result, error) {
+	checkers, err := j.Checkers()
+	if err != nil {
+		return nil, check.Result{}, err
+	}
+	lastErr := errors.New("no finding refers to client operations, so the history cannot be shrunk")
+	for _, row := range BrokenByCause(j.Verdict.Results) {
+		if len(row.Findings) == 0 || len(row.Findings[0].Ops) == 0 {
+			continue
+		}
+		c := checkers[slices.IndexFunc(checkers, func(c check.Checker) bool {
+			return c.Name() == row.Checker
+		})]
+		core, err := check.Core(ctx, j.History, c, row.Findings[0])
+		if err != nil {
+			lastErr = err
+			continue
+		}
+		if j.Model != "" {
+			core.Header.Workload, core.Header.Model = "", j.Model
+		}
+		rechecked := recheck(ctx, c, core)
+		if rechecked.Validity != check.Invalid {
+			return nil, check.Result{}, fmt.Errorf("check the remaining operations: %s", rechecked.Reason)
+		}
+		rechecked.Checker = row.Checker
+		return core, BrokenByCause([]check.Result{rechecked})[0], nil
+	}
+	return nil, check.Result{}, lastErr
+}
+
+// recheck checks a minimal counterexample, even if the budget ran out during the search for it.
+func recheck(ctx context.Context, c check.Checker, core *history.History) check.Result {
+	if timing.IsCut(ctx) {
+		var cancel context.CancelFunc
+		ctx, cancel = timing.Linger(ctx, timing.JudgedBy)
+		defer cancel()
+	}
+	return c.Check(ctx, &check.Input{History: core, Promises: core.Header})
+}

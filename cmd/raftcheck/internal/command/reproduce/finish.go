@@ -1,0 +1,204 @@
+package reproduce
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"reflect"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// finish measures the failure rate of the reduced candidate, and writes its files. If the reduction
+// has made the failure much rarer, it measures the winner of the race, too, and keeps the better
+// plan. It writes the files even after an error, since the failure has been reproduced.
+func (s *planShrinker) finish(ctx context.Context, best *entrant, reduced candidate) error {
+	m := s.measure(ctx, s.unmeasured(reduced))
+	winner := s.unmeasured(best.candidate)
+	if reflect.DeepEqual(reduced, best.candidate) {
+		winner = m
+	} else if m.Runs > 0 && m.Share() < best.evidence()/2 {
+		fmt.Fprintln(s.env.Stdout, "the smallest plan fails rarely; measuring a larger plan")
+		if winner = s.measure(ctx, winner); winner.Share() > m.Share() {
+			m = winner
+		}
+	}
+	if m.Failed == 0 {
+		best.ended += winner.Runs
+		best.sample.AddAll(winner.sample)
+		m = s.lastRace.fallback()
+	}
+	if s.outOfTime {
+		fmt.Fprintln(s.env.Stdout, "The time ran out; a larger --budget may give a smaller plan.")
+	}
+	if m.biased {
+		fmt.Fprintln(s.env.Stdout, biasedRate)
+	}
+	if s.opts.KeepAs != "" {
+		if err := s.writeRegression(m); err != nil {
+			return err
+		}
+	}
+	if s.opts.OutPlan != "" {
+		if err := s.writePlan(m); err != nil {
+			return err
+		}
+	}
+	return s.err
+}
+
+// fallback returns the best entrant with its rate in the race, for a shrinker whose later runs have
+// not failed. At worst that is the whole plan.
+func (r *race) fallback() measured {
+	e := r.best()
+	m := measured{candidate: e.candidate, sample: e.sample, Rate: e.sample.Rate(), biased: true}
+	if m.Failed == 0 { // its only failure was in a run that the budget cut
+		m.Failed, m.Runs = 1, m.Runs+1
+	}
+	return m
+}
+
+// measured is a candidate with the results of runs that played no part in choosing it.
+type measured struct {
+	candidate
+	failure.Rate
+	sample failure.Sample // the runs of Rate, except for earlier replays
+	build  string         // describes the build and the runtime of the runs
+	biased bool           // no such run failed, so the rate includes the runs that chose the candidate
+}
+
+// biasedRate is the caveat for [measured.biased].
+const biasedRate = "The failure rate includes the runs that were used to select this plan, so it " +
+	"may be too high."
+
+// unmeasured returns a candidate without runs.
+func (s *planShrinker) unmeasured(c candidate) measured {
+	return measured{candidate: c, sample: s.newSample(c)}
+}
+
+const (
+	// planRuns is the number of runs that measure the failure rate of a plan file, if there is time.
+	planRuns = 5
+	// While there is time, a regression file gets minRuns runs, and then up to maxRuns runs, until
+	// wantedFailures of them have failed.
+	minRuns, maxRuns, wantedFailures = 10, 100, 6
+)
+
+// measure returns m with as many further runs as its file needs, and as the time allows.
+func (s *planShrinker) measure(ctx context.Context, m measured) measured {
+	s.sample(ctx, &m, func(begun int) bool {
+		if s.opts.KeepAs == "" {
+			return begun < planRuns
+		}
+		return begun < minRuns || begun < maxRuns && m.Failed < wantedFailures
+	})
+	return m
+}
+
+// sample adds runs to m while there is time and more returns true. Runs that could not have
+// shown the failure do not count, just as they do not count when a regression file is run.
+func (s *planShrinker) sample(ctx context.Context, m *measured, more func(begun int) bool) {
+	begun := m.Runs
+	cfg, _ := m.plan(s.replay.Config)
+	s.runAll(ctx, &s.reuse, func() (*candidate, func(run.Result)) {
+		if !more(begun) || !s.campaign.Fits(cfg.TimeLimit) {
+			return nil, nil
+		}
+		begun++
+		return &m.candidate, func(res run.Result) {
+			before := m.sample.Rate()
+			evidence := res.Evidence()
+			m.sample.Add(evidence)
+			observed, _ := m.sample.Target.Observe(evidence)
+			s.reuse.Add(evidence, observed)
+			after := m.sample.Rate()
+			m.Failed, m.Runs = m.Failed+after.Failed-before.Failed, m.Runs+after.Runs-before.Runs
+			if res.Report == nil {
+				return
+			}
+			m.build = "--runtime " + res.Report.Run.Runtime
+			for _, b := range res.Report.Run.Builds {
+				m.build += "; build " + report.Printable(b.String())
+			}
+		}
+	})
+}
+
+// describe says what is left of the plan.
+func (s *planShrinker) describe(c candidate) string {
+	text := fmt.Sprintf("%d of %d faults are left after %s", len(c.steps),
+		len(s.replay.Schedule.Steps), terminal.Count(s.runs, "run"))
+	switch n := s.roundsOf(c); {
+	case len(c.steps) == 0:
+		return "the failure occurs without faults; shrinking took " + terminal.Count(s.runs, "run")
+	case n > 1:
+		return fmt.Sprintf("%s; these faults repeat %d times in each run", text, n)
+	}
+	return text
+}
+
+// writePlan writes the plan to a file for raftcheck test --plan, and prints that command.
+func (s *planShrinker) writePlan(m measured) error {
+	cfg, plan := m.plan(s.replay.Config)
+	low, high := m.Interval()
+	rateText := fmt.Sprintf("it broke the promise in %v runs (rate between %.0f and %.0f %%)",
+		m.Rate, 100*low, 100*high)
+	if cfg.Plan = s.opts.OutPlan; len(plan.Steps) == 0 {
+		cfg.Plan, cfg.Faults = "", []string{"none"}
+	}
+	command := settings.Command(cfg)
+	if cfg.Plan != "" {
+		write := func(w io.Writer) error {
+			return plan.WritePlan(w, document.SchemaComment("plan"), command, rateText)
+		}
+		if err := output.Write(cfg.Plan, write); err != nil {
+			return err
+		}
+	}
+	fmt.Fprintf(s.env.Stdout, "\n%s; %s:\n  %s\n", s.describe(m.candidate), rateText, command)
+	return nil
+}
+
+// writeRegression writes the regression file, and prints how to use it.
+func (s *planShrinker) writeRegression(m measured) error {
+	cfg, _ := m.plan(s.replay.Config)
+	if named := s.replay.named; cfg.UpgradeTo != "" { // name the builds, and not their copies
+		cfg.Image, cfg.Binary, cfg.Dockerfile = named.Image, named.Binary, named.Dockerfile
+		cfg.UpgradeTo = named.UpgradeTo
+	}
+	cfg.SystemOptions = catalog.EffectiveOptions(cfg, s.replay.System) // defaults may change
+	t := regression.Test{Path: s.opts.KeepAs, Target: m.sample.Target, Rate: m.Rate,
+		Runs: m.PassesNeeded(), Config: cfg, Steps: m.firstRound(s.replay.Config), Movable: s.movable}
+	t.Repeat, t.Period = m.rounds(s.replay.Config)
+	command := run.ReplayCommand(t.Path) + " --binary FILE"
+	if s.replay.Attaches() {
+		command = run.ReplayCommand(t.Path) + " --system " + shell.Quote(cfg.System)
+	}
+	origin := "The failure rate was measured with " + cmp.Or(m.build, "the original build") + "."
+	if m.biased {
+		origin = biasedRate
+	}
+	restored, err := t.Write(command, origin)
+	if err != nil {
+		return err
+	}
+	if restored != "" {
+		terminal.PrintNotes(s.env.Stderr, []string{terminal.Sanitize(fmt.Sprintf("%s is missing or "+
+			"has changed, so the test uses the run's copy, which was restored to %s; check the paths in it",
+			cfg.System, restored))})
+	}
+	fmt.Fprintf(s.env.Stdout, "\n%s\n%q occurred in %v runs of %v each; the chance that %d runs "+
+		"all miss it is below 1 in 200:\n  %s\n",
+		s.describe(m.candidate), t.DisplayName(), t.Rate, cfg.TimeLimit, t.Runs, command)
+	return nil
+}

@@ -1,0 +1,133 @@
+package reproduce
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/scratch"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// KeepOptions are the options of [Keep].
+type KeepOptions struct {
+	campaign.Options
+	// Failure names a failure of the run. Path is the file to write.
+	Failure, Path string
+	// Replayed counts the replays that the plan of the run has had already, and Reuse divides them
+	// by the kind of containers.
+	Replayed failure.Rate
+	Reuse    failure.ReuseCheck
+	// OneIn says that one in so many runs of any plan showed the failure. A plan that never fails
+	// again is not taken to do better.
+	OneIn int
+	// Until is the deadline. If it has passed or is zero, no run is made.
+	Until time.Time
+}
+
+// Kept describes the regression file that [Keep] wrote.
+type Kept struct {
+	// Replayed counts the new runs of the written plan; there may be none. Rate is what the file
+	// says: the same, or an estimate if no new run failed.
+	Replayed, Rate failure.Rate
+	// Reuse counts the runs of the saved plan and of the written plan by the kind of containers.
+	Reuse failure.ReuseCheck
+	// Shrunk reports that the plan has fewer faults than the saved run.
+	Shrunk bool
+}
+
+// Keep writes a regression file for a failure of a run that this command has made. It first replays
+// the plan of the run, and then looks for a smaller plan while there is time. It writes the file
+// even if ctx has ended or no run can be made. It prints only to env.Stderr, and leaves no runs.
+func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Kept, error) {
+	saved, err := store.Open(opts.Store, runDir)
+	if err != nil {
+		return Kept{}, err
+	}
+	defer saved.Close()
+	plan, err := campaign.OpenPlan(ctx, env, saved, runDir, opts.Options)
+	if err != nil {
+		return Kept{}, err
+	}
+	if err := campaign.RefuseControl(runDir, plan.Notice()); err != nil {
+		return Kept{}, err
+	}
+	env.Stdout = io.Discard
+	s := newPlanShrinker(&replay{Plan: plan, env: env, named: plan.Config}, opts.Failure, opts.Until,
+		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
+	s.movable, s.reuse = true, opts.Reuse
+	m := s.unmeasured(candidate{steps: plan.Schedule.Steps, asSaved: true})
+	m.Rate = opts.Replayed
+	if time.Until(opts.Until) > plan.Config.TimeLimit {
+		s.saveCore(ctx, saved)
+		if m, err = s.improve(ctx, m); err != nil && ctx.Err() == nil {
+			terminal.PrintNotes(env.Stderr, []string{terminal.Sanitize(
+				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
+		}
+	}
+	if m.Runs > 0 {
+		if err := s.writePlan(m); err != nil {
+			return Kept{}, err
+		}
+	}
+	kept := Kept{Replayed: m.Rate, Reuse: s.reuse, Shrunk: !m.asSaved}
+	if m.Failed == 0 {
+		m.Rate, m.biased = failure.Rate{Failed: 1, Runs: max(m.Runs+1, min(opts.OneIn, maxRuns))}, true
+	}
+	kept.Rate = m.Rate
+	return kept, s.writeRegression(m)
+}
+
+// saveCore writes the minimal counterexample of the history into the run, as [Shrink] does, if that
+// is quick. Many failures have no counterexample, and the regression file needs none.
+func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run) {
+	ctx, cancel := context.WithTimeout(ctx, s.budget/10)
+	defer cancel()
+	j, err := run.Judge(ctx, saved, run.How{Catalog: s.env.Catalog, Limit: s.replay.Config.CheckLimit})
+	if err != nil {
+		return
+	}
+	if core, row, err := Core(ctx, j); err == nil {
+		_ = writeCore(io.Discard, j, core, row, saved.Path(coreFile))
+	}
+}
+
+// firstReplays is the number of runs that the saved plan gets before any smaller plan.
+const firstReplays = 3
+
+// improve returns the saved plan with its rate, or a smaller plan whose rate is not much lower. The
+// result is usable even with an error.
+func (s *planShrinker) improve(ctx context.Context, own measured) (measured, error) {
+	limited, cancel := campaign.WithBudget(ctx, s.campaign.Until)
+	defer cancel()
+	if err := s.replay.FindBuild(limited, io.Discard); err != nil {
+		return own, err
+	}
+	dir, remove, err := scratch.Dir("keep")
+	if err != nil {
+		return own, err
+	}
+	defer remove()
+	s.replay.Config.Store = dir
+	defer func() { s.replay.Config.Store = s.opts.Store }()
+	s.sample(ctx, &own, func(begun int) bool { return begun < firstReplays })
+	// A few runs are unlikely to shrink a rare failure, and are better spent on its rate.
+	limit := s.replay.Config.TimeLimit
+	if len(own.steps) > 0 && (own.Failed > 0 || s.campaign.Fits(minRuns*limit)) {
+		// The reserve must suffice for a run even if the last run of the race ends late.
+		s.reserve = max(s.reserve, 2*limit)
+		if best := s.raceParts(ctx); best != nil {
+			small := s.measure(ctx, s.unmeasured(s.reduce(ctx, best)))
+			if small.Failed > 0 && small.Share() >= own.Share()/2 {
+				return small, s.err
+			}
+		}
+	}
+	own = s.measure(ctx, own)
+	return own, s.err
+}

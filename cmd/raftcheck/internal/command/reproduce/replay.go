@@ -1,0 +1,291 @@
+// Package reproduce reproduces the failure of a saved run. [Replay] measures how often the plan of
+// the run fails, and [Shrink] reduces the failure to a few operations and faults.
+package reproduce
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// ReplayOptions are the options of [Replay].
+type ReplayOptions struct {
+	campaign.Options
+	// Runs is the maximum number of runs that are evidence. With UntilProved, another build gets as
+	// many runs as it takes to show a fix instead, if that number is known.
+	Runs        int
+	UntilProved bool
+	// Search is the time limit of the search for another plan, if the saved plan does not fail again.
+	// Zero means no search.
+	Search       time.Duration
+	ExactTargets bool // faults hit the same nodes as in the saved run
+	All          bool // do not end early
+}
+
+// Replay runs the plan of the saved run that ref names, and prints its failure rate. The error
+// carries the exit code.
+func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) error {
+	saved, err := store.Open(opts.Store, ref)
+	if err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	defer saved.Close()
+	r, err := openReplay(ctx, env, saved, ref, opts.Options)
+	if err != nil {
+		return err
+	}
+	campaign.PrintNotice(env.Stdout, r.Notice())
+	if opts.ExactTargets {
+		r.Schedule = r.Schedule.Exactly(r.History)
+	}
+	r.all = opts.All
+	if r.Config.Control != "" {
+		// There is no fix to prove and no plan to search for. The plan is not cut, since a shorter run
+		// may end before the misbehaviour is injected.
+		r.OtherBuild, r.Target = false, failure.Target{}
+		_, err := r.run(ctx, opts.Runs)
+		return err
+	}
+	baseline, err := r.readRate(saved)
+	if err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	if r.Attaches() || r.History.Header.Attached != nil {
+		baseline = r.baselineWithoutBuilds(baseline)
+	}
+	stateFails, err := r.runSavedStates(ctx, saved)
+	if err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	until := r.useBaseline(baseline)
+	if r.OtherBuild && opts.UntilProved && !opts.All {
+		opts.Runs = cmp.Or(r.baseline.PassesNeeded(), opts.Runs)
+	}
+	runs, err := r.run(ctx, opts.Runs)
+	measured := runs.sample.Rate()
+	if !r.OtherBuild && measured.Runs >= max(r.baseline.Runs, 1) { // keep the better rate
+		better := rateOf(measured)
+		better.Until, better.Optional = until, without(r.Target.Faults, runs.sample.Target.Faults)
+		better.Optional = append(better.Optional, baseline.Optional...)
+		if err := r.saveRate(saved, better); err != nil {
+			terminal.PrintNotes(env.Stderr, []string{"the rate was not saved: " + err.Error()})
+		}
+	}
+	switch {
+	case stateFails && ctx.Err() == nil:
+		return exit.With(exit.Invalid, nil)
+	case r.OtherBuild || runs.outcomes[failure.Invalid] > 0 || measured.Runs == 0 || !r.Failed() ||
+		ctx.Err() != nil || r.Attaches():
+		return err
+	case opts.Search == 0:
+		fmt.Fprintln(env.Stdout, "add --search-budget 5m to look for another plan that reproduces the "+
+			"failure")
+		return err
+	}
+	return r.search(ctx, opts.Search, err)
+}
+
+// replay is a saved run whose plan runs again.
+type replay struct {
+	*campaign.Plan
+	env      run.Env
+	named    config.Config // the settings before copies replaced the builds that they name
+	lastDir  string        // directory of the run that ended last
+	all      bool          // do not end early
+	baseline failure.Rate  // failure rate of the saved run's build, from its longest replay
+}
+
+// openReplay opens the plan of a saved run, finds its builds, and says what its runs start. The
+// error carries the exit code.
+func openReplay(
+	ctx context.Context, env run.Env, saved *store.Run, ref string, opts campaign.Options,
+) (*replay, error) {
+	plan, err := campaign.OpenPlan(ctx, env, saved, ref, opts)
+	if err != nil {
+		return nil, exit.With(exit.Usage, err)
+	}
+	r := &replay{Plan: plan, env: env, named: plan.Config}
+	if err := plan.FindBuild(ctx, env.Stderr); err != nil {
+		return nil, exit.With(exit.Usage, err)
+	}
+	return r, plan.Announce(ctx, env)
+}
+
+// Campaign is [campaign.Plan.Campaign] for a campaign that prints failures at once.
+func (r *replay) Campaign(until time.Time) campaign.Campaign {
+	c := r.Plan.Campaign(until)
+	c.Progress = r.env.Stderr
+	return c
+}
+
+// baselineWithoutBuilds returns the baseline if the saved run or the replay tests a running
+// cluster, which may be redeployed at any time. The first replay that shows the failure measures
+// its rate, and later replays test for a fix.
+func (r *replay) baselineWithoutBuilds(saved rate) rate {
+	terminal.PrintNotes(r.env.Stderr, []string{"raftcheck cannot tell which build a running cluster " +
+		"has, so it may differ from the build of the saved run"})
+	if r.OtherBuild || saved.Invalid == 0 { // a rate from another kind of cluster proves nothing
+		return rate{}
+	}
+	r.OtherBuild = true
+	return saved
+}
+
+// useBaseline takes over what the longest replay on the run's own build has measured, and cuts the
+// plan. It returns the time of the cut.
+func (r *replay) useBaseline(saved rate) (until time.Duration) {
+	r.baseline, until = saved.counts(), r.Until
+	r.Target.Faults = without(r.Target.Faults, saved.Optional)
+	if r.OtherBuild && r.baseline.Failed == 0 {
+		terminal.PrintNotes(r.env.Stderr, []string{"the failure rate of the original build is not " +
+			"known, so valid runs will not prove a fix"})
+	}
+	if r.OtherBuild && r.baseline.Runs > 0 { // the rate depends on the length of the plan
+		until = saved.Until
+	}
+	return r.Cut(until)
+}
+
+// without returns the names that are not among others.
+func without(names, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(names),
+		func(name string) bool { return slices.Contains(others, name) })
+}
+
+// replayed is what the runs of a replay have shown.
+type replayed struct {
+	sample   failure.Sample
+	outcomes failure.Tally
+	proof    *failure.Proof
+}
+
+// outcome returns the outcome of the replay. A run that is no evidence does not matter, unless too
+// few runs could take its place.
+func (p *replayed) outcome() failure.Outcome {
+	switch worst := p.outcomes.Worst(); {
+	case worst == failure.Invalid, worst == failure.Failed:
+		return worst
+	case p.proof.IsFutile():
+		return failure.Unknown
+	}
+	return failure.Valid
+}
+
+// run runs the plan until n runs were evidence, and prints the rate.
+func (r *replay) run(ctx context.Context, n int) (*replayed, error) {
+	out, stopReason := r.env.Stdout, ""
+	var reuse failure.ReuseCheck
+	t := &trial.Trial{Proof: failure.Proof{Target: r.Target, Needed: n}, Measure: true,
+		Request: func(int) (run.Request, error) {
+			q, err := r.env.Request(r.Config, &r.Schedule)
+			q.NewContainers = q.NewContainers || reuse.WantsNewContainers()
+			return q, err
+		}}
+	p := &replayed{sample: failure.Sample{Target: r.Target}, outcomes: failure.Tally{},
+		proof: &t.Proof}
+	t.Ended = func(res trial.Run) {
+		r.lastDir = cmp.Or(res.Dir, r.lastDir)
+		p.outcomes[res.Row.Outcome]++
+		p.sample.Add(res.Evidence)
+		reuse.Add(res.Evidence, res.Row.Observed)
+		t.Target = p.sample.Target
+		res.Print(out, fmt.Sprintf("%3d of %d", p.outcomes.Made(), n+t.Inconclusive))
+		if stopReason == "" && !r.all {
+			if stopReason = r.reasonToStop(t.Rate, p.outcomes); stopReason != "" {
+				t.Stop()
+			}
+		}
+	}
+	c := r.Campaign(time.Time{})
+	c.InOrder = true
+	terminal.ProgressOf(ctx).ExpectRuns(n)
+	err := errors.Join(trial.RunAll(ctx, &c, t), t.Err)
+	interrupted := ctx.Err() != nil
+	if interrupted {
+		fmt.Fprintf(out, "interrupted after %d of %d runs\n", t.Rate.Runs, n)
+	} else if stopReason != "" && t.Rate.Runs < n {
+		fmt.Fprintf(out, "ended early: %s; use --all to continue\n", stopReason)
+	}
+	r.printRate(out, p)
+	if warning := reuse.Warning(); warning != "" {
+		fmt.Fprintln(out, warning)
+	}
+	switch {
+	case interrupted:
+		return p, exit.With(exit.Interrupted, nil)
+	case len(p.outcomes) == 0:
+		return p, err
+	}
+	return p, exit.With(exit.CodeFor(p.outcome()), err)
+}
+
+// decisiveRuns is how many runs in a row must break a promise to conclude that more than half of
+// all runs fail: with a rate of one half, six failures in a row have a probability of 1 in 64. The
+// condition is tested only once, after exactly that many runs: testing after every run would raise
+// the probability of a false conclusion.
+const decisiveRuns = 6
+
+// reasonToStop returns why more runs would not change the conclusion, or "" if they might.
+func (r *replay) reasonToStop(rate failure.Rate, outcomes failure.Tally) string {
+	switch needed := r.baseline.PassesNeeded(); {
+	case r.OtherBuild && outcomes[failure.Invalid] > 0:
+		return "a run of this build broke a promise"
+	case r.OtherBuild && needed > 0 && rate.Runs >= needed:
+		return fmt.Sprintf("%d passing runs show that this build fails less often than the "+
+			"original build", rate.Runs)
+	case !r.OtherBuild && rate.Runs == decisiveRuns && rate.Failed == rate.Runs:
+		return "the plan breaks a promise in most runs"
+	}
+	return ""
+}
+
+// printRate prints the failure rate, and how many passes would show that the bug is fixed.
+func (r *replay) printRate(out io.Writer, p *replayed) {
+	rate, invalid := p.sample.Rate(), p.outcomes[failure.Invalid]
+	fmt.Fprintf(out, "\n%d of %d runs broke a promise", invalid, p.outcomes.Made())
+	if invalid > rate.Failed {
+		fmt.Fprintf(out, ", %d of them with the failure of the saved run", rate.Failed)
+	}
+	fmt.Fprintln(out)
+	if n := p.outcomes.Made() - rate.Runs; n > 0 {
+		fmt.Fprintf(out, "not counted: %s that could not have shown the failure (%s)\n",
+			terminal.Count(n, "run"), terminal.FirstLine(p.proof.Why))
+	}
+	if rate.Runs == 0 || r.Config.Control != "" {
+		return
+	}
+	low, high := rate.Interval()
+	fmt.Fprintf(out, "rate %.0f %%; with 95 %% confidence between %.1f and %.1f %%\n",
+		100*rate.Share(), 100*low, 100*high)
+	switch needed := r.baseline.PassesNeeded(); {
+	case !r.OtherBuild && rate.Failed > 0:
+		fmt.Fprintf(out, "proving a fix needs %d runs without a failure\n", rate.PassesNeeded())
+	case rate.Failed > 0:
+		fmt.Fprintln(out, "not fixed")
+	case needed == 0 && r.Failed() && (r.Attaches() || r.History.Header.Attached != nil):
+		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate on this cluster is unknown")
+	case !r.OtherBuild:
+	case needed == 0:
+		fmt.Fprintln(out, "cannot tell whether it is fixed: the failure rate of the original build is "+
+			"not\nknown; replay the run on that build first")
+	case rate.Runs < needed:
+		fmt.Fprintf(out, "not proven fixed yet: the original build failed in %v, so a fix needs %d "+
+			"passes,\n%d more\n", r.baseline, needed, needed-rate.Runs)
+	default:
+		fmt.Fprintf(out, "fixed: the original build failed in %v; the chance that it would pass this "+
+			"many runs\nis below 1 in 200\n", r.baseline)
+	}
+}

@@ -1,0 +1,56 @@
+package reproduce
+
+import (
+	"testing"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+func TestAReplayEndsWhenMoreRunsWouldNotChangeTheAnswer(t *testing.T) {
+	other := func(baseline failure.Rate) replay {
+		return replay{Plan: &campaign.Plan{OtherBuild: true}, baseline: baseline}
+	}
+	same := replay{Plan: &campaign.Plan{}}
+	always := failure.Rate{Failed: 6, Runs: 6} // four passes rule it out
+	for _, c := range []struct {
+		why          string
+		r            replay
+		failed, runs int
+		early        bool
+	}{
+		{"five in a row may be chance", same, 5, 5, false},
+		{"six in a row are not", same, 6, 6, true},
+		{"one was clean", same, 6, 7, false},
+		{"stopping after any run would favour failures", same, 7, 7, false},
+		{"another build fails too", other(always), 1, 1, true},
+		{"it may be luck", other(always), 0, 3, false},
+		{"it is fixed", other(always), 0, 4, true},
+		{"the previous rate is unknown", other(failure.Rate{}), 0, 99, false},
+	} {
+		got := c.r.reasonToStop(failure.Rate{Failed: c.failed, Runs: c.runs},
+			failure.Tally{failure.Invalid: c.failed})
+		if (got != "") != c.early {
+			t.Errorf("%s: got %q, want an early end: %v", c.why, got, c.early)
+		}
+	}
+}
+
+func TestTheOutcomeOfAReplay(t *testing.T) {
+	const valid, invalid, unknown, failed = failure.Valid, failure.Invalid, failure.Unknown,
+		failure.Failed
+	for _, c := range []struct {
+		runs failure.Tally
+		want failure.Outcome
+	}{
+		{failure.Tally{valid: 2}, valid}, {failure.Tally{valid: 1, unknown: 1}, valid},
+		{failure.Tally{valid: 1, unknown: 12}, unknown},
+		{failure.Tally{valid: 1, unknown: 1, failed: 1}, failed},
+		{failure.Tally{invalid: 1, unknown: 1, failed: 1}, invalid},
+	} {
+		proof := failure.Proof{Rate: failure.Rate{Runs: c.runs.Decided()}, Inconclusive: c.runs[unknown]}
+		if got := (&replayed{outcomes: c.runs, proof: &proof}).outcome(); got != c.want {
+			t.Errorf("%v: %v, want %v", c.runs, got, c.want)
+		}
+	}
+}

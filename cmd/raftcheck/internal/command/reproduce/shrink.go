@@ -1,0 +1,189 @@
+package reproduce
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/files/runsdir"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+)
+
+// ShrinkOptions are the options of [Shrink].
+type ShrinkOptions struct {
+	campaign.Options
+	// Out is the file for the operations, and OutPlan the file for the plan. By default both files
+	// are in the directory of the run.
+	Out, OutPlan string
+	Faults       bool   // also shrink the plan, and write it to OutPlan
+	KeepAs       string // also shrink the plan, and write it to this regression file
+	// Budget is the time limit for the history and the plan. It counts from Began, or from the call
+	// if Began is zero.
+	Budget time.Duration
+	Began  time.Time
+}
+
+// Shrink reduces the history of an invalid run to a minimal counterexample and, with opts.Faults or
+// opts.KeepAs, its plan to the faults that the failure needs. It writes both to files. The error
+// carries the exit code. ref is how the user named the run.
+func Shrink(
+	ctx context.Context, env run.Env, j *run.Judged, ref string, opts ShrinkOptions,
+) (err error) {
+	if notice := j.History.Header.Planted; notice != "" && (opts.Faults || opts.KeepAs != "") {
+		return campaign.RefuseControl(ref, notice)
+	}
+	campaign.PrintNotice(env.Stdout, j.History.Header.Planted)
+	terminal.PrintNotes(env.Stderr, j.Notes)
+	if j.Verdict.Validity != check.Invalid {
+		return campaign.NotInvalid(j.Run)
+	}
+	if err := opts.choosePaths(j.Run); err != nil {
+		return err
+	}
+	if opts.Began.IsZero() {
+		opts.Began = time.Now()
+	}
+	var r *replay
+	if opts.Faults || opts.KeepAs != "" {
+		limited, cancel := campaign.WithBudget(ctx, opts.Began.Add(opts.Budget))
+		defer cancel()
+		r, err = openReplay(limited, env, j.Run, ref, opts.Options)
+		if limited.Err() != nil && ctx.Err() == nil {
+			return noTimeForRun(opts.Budget)
+		} else if err != nil {
+			return err
+		}
+	}
+	broken := BrokenByCause(j.Verdict.Results)
+	left := time.Until(opts.Began.Add(opts.Budget))
+	if r != nil {
+		left /= 4 // runs need most of the time
+	}
+	core, row, err := coreWithin(ctx, env.Stderr, j, left)
+	switch {
+	case ctx.Err() != nil:
+		return exit.With(exit.Interrupted, nil)
+	case err != nil && r == nil:
+		return exit.With(exit.Unknown, err)
+	case err != nil:
+		fmt.Fprintf(env.Stdout, "could not shrink the history: %v\n", err)
+	default:
+		if err := writeCore(env.Stdout, j, core, row, opts.Out); err != nil || r == nil {
+			return err
+		}
+	}
+	// A plan file goes with the counterexample. A regression file is for the headline, which is the
+	// symptom that most runs show.
+	at := slices.IndexFunc(broken, func(b check.Result) bool { return b.Checker == row.Checker })
+	if at < 0 || opts.KeepAs != "" {
+		at = 0
+	}
+	return shrinkPlan(ctx, r, j.Run.Dir(), broken[at], opts)
+}
+
+// noTimeForRun returns the error for a budget in which no run ended. It carries the exit code.
+func noTimeForRun(budget time.Duration) error {
+	return exit.With(exit.Unknown, hint.Add(
+		fmt.Errorf("the budget of %v ran out before the first run "+
+			"finished", budget), "use a larger --budget"))
+}
+
+// The default names of the files with the shrunk history and the shrunk plan.
+const coreFile, corePlanFile = "core.jsonl", "core-plan.yaml"
+
+// choosePaths sets the paths of the files to write, and checks that no file of the user is
+// replaced. OutPlan is empty if no plan file is wanted.
+func (opts *ShrinkOptions) choosePaths(saved *store.Run) error {
+	opts.Out = derivedPath(saved, opts.Out, coreFile)
+	if err := checkReplaceable(opts.Out, coreSignature, "--out"); err != nil {
+		return err
+	}
+	if opts.KeepAs != "" {
+		if err := regression.CheckPath(opts.KeepAs); err != nil {
+			return err
+		}
+	}
+	if !opts.Faults {
+		opts.OutPlan = ""
+		return nil
+	}
+	opts.OutPlan = derivedPath(saved, opts.OutPlan, corePlanFile)
+	return checkReplaceable(opts.OutPlan, corePlanSignature, "--out-plan")
+}
+
+// writeCore writes the minimal counterexample of a history to path, and prints its finding.
+func writeCore(
+	out io.Writer, j *run.Judged, core *history.History, row check.Result, path string,
+) error {
+	err := output.Write(path, func(w io.Writer) error { return output.WriteHistory(w, core) })
+	if err != nil {
+		return err
+	}
+	if first := BrokenByCause(j.Verdict.Results)[0]; row.Checker != first.Checker {
+		fmt.Fprintf(out, "client operations alone do not prove the run's first finding (%s); showing "+
+			"the next finding\n\n", first.Checker)
+	}
+	f := row.Findings[0]
+	text := cause.Title(f.Class, f.Node, f.Summary()) + ". " + strings.ReplaceAll(f.Text, "\n", "\n  ")
+	fmt.Fprintf(out, "%s\n\n", terminal.Sanitize(text))
+	fmt.Fprintf(out, "%d of %d operations prove it: raftcheck check %s\n", countOperations(core),
+		countOperations(j.History), path)
+	return nil
+}
+
+// derivedPath returns the path of a file that is derived from a run: the given path, if any, or
+// else name in the directory of the run. For a single history file or an archive, name is in the
+// current directory.
+func derivedPath(saved *store.Run, given, name string) string {
+	switch {
+	case given != "":
+		return given
+	case saved.FS() == nil || saved.Packed():
+		return name
+	}
+	return saved.Path(name)
+}
+
+// coreSignature and corePlanSignature match the beginnings of the files that [Shrink] writes.
+var (
+	coreSignature     = regexp.MustCompile(`^\{"format":[^\n]*"checker":"`)
+	corePlanSignature = regexp.MustCompile(`^# raftcheck test [^\n]*\n# it broke the promise in `)
+)
+
+// checkReplaceable returns an error if path names a file that is not empty, and that [Shrink] did
+// not write. flag is the flag with which the user can choose another path.
+func checkReplaceable(path string, signature *regexp.Regexp, flag string) error {
+	info, err := os.Lstat(path)
+	if err != nil || info.Size() == 0 || output.BeginsWith(path, signature) ||
+		runsdir.IsUnchanged(filepath.Dir(path), corePlanFile) && filepath.Base(path) == corePlanFile {
+		return output.RefuseEdited(path) // writing the file reports what else is wrong with the path
+	}
+	return exit.Usagef("name another file with "+flag+"; nothing is overwritten",
+		"%s already exists, and is not a file that shrink wrote", path)
+}
+
+// countOperations returns the number of operations that clients invoked.
+func countOperations(h *history.History) (n int) {
+	for op := range h.Ops.All() {
+		if op.Type == history.Invoke && op.Process.IsClient() && op.Process != history.Initial {
+			n++
+		}
+	}
+	return n
+}

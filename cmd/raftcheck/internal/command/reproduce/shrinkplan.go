@@ -1,0 +1,286 @@
+package reproduce
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// planShrinker looks for a short plan that reproduces a failure often.
+type planShrinker struct {
+	env      run.Env
+	opts     ShrinkOptions
+	replay   *replay
+	campaign campaign.Campaign
+	request  func(config.Config, *nemesis.Schedule) (run.Request, error)
+	target   failure.Target // the failure to reproduce
+	budget   time.Duration  // the time that was left at the beginning
+	reserve  time.Duration  // the part of the budget that is kept for measuring the result
+	movable  bool           // see [regression.Test]
+
+	reuse failure.ReuseCheck // counts the runs that measure a rate
+
+	outOfTime   bool   // a smaller plan did not get its runs
+	tries       int    // maximum number of runs for a smaller plan
+	lastFailure string // directory of the latest run that showed the failure
+	runs        int    // number of runs so far
+	lastRace    *race  // the race that chose the plan
+	err         error  // the error that ends the search
+}
+
+func newPlanShrinker(r *replay, name string, until time.Time, opts ShrinkOptions) *planShrinker {
+	s := &planShrinker{env: r.env, opts: opts, replay: r, target: failure.TargetOf(r.Evidence, name),
+		request: explore.Requests(r.env), campaign: r.Campaign(until), budget: max(time.Until(until), 0)}
+	if s.reserve = s.budget / 5; opts.KeepAs != "" {
+		s.reserve = s.budget / 3
+	}
+	return s
+}
+
+// shrinkPlan reduces the plan of a run to the fewest and shortest faults that still cause the
+// failure in broken. It has three phases: a race finds a plan that fails often, that plan is
+// reduced, and new runs measure the failure rate of the result.
+func shrinkPlan(
+	ctx context.Context, r *replay, savedDir string, broken check.Result, opts ShrinkOptions,
+) error {
+	out, planned := r.env.Stdout, len(r.Schedule.Steps)
+	r.Cut(r.Until)
+	s := newPlanShrinker(r, failureOf(broken), opts.Began.Add(opts.Budget), opts)
+	defer func() {
+		// An error affects only the link "latest".
+		_ = campaign.MarkLatest(opts.Store, s.lastFailure, savedDir)
+	}()
+	if later := planned - len(r.Schedule.Steps); later > 0 {
+		fmt.Fprintf(out, "\n%d of the run's %d faults began after the failure, and are left out",
+			later, planned)
+	}
+	fmt.Fprintf(out, "\nshrinking the plan for up to %v, with up to %d clusters at once; a plan "+
+		"fails\nif a run shows %q again\n\nrun  faults  rounds\n", s.budget.Round(time.Second),
+		s.campaign.AtOnce, failure.DisplayNameOf(s.target.Names[0]))
+	best := s.race(ctx, s.budget/2)
+	if best == nil && s.findOtherPlan(ctx) {
+		// That plan has just failed, so it is worth measuring even if no time is left for a race.
+		found := &entrant{candidate: candidate{steps: s.replay.Schedule.Steps}, ended: 1, reproduced: 1}
+		found.sample = s.newSample(found.candidate)
+		found.sample.Add(s.replay.Evidence)
+		if best = s.race(ctx, s.budget/4); best == nil {
+			best, s.lastRace = found, &race{entrants: []*entrant{found}}
+		}
+	}
+	switch {
+	case best == nil && s.err != nil:
+		return s.err
+	case best == nil && s.runs == 0:
+		return noTimeForRun(opts.Budget)
+	case best == nil:
+		return exit.With(exit.Unknown, hint.Add(
+			fmt.Errorf("neither the whole plan nor any part of it failed again in %s",
+				terminal.Count(s.runs, "run")),
+			"the failure may be rare; use a larger --budget to make more runs"))
+	}
+	return s.finish(ctx, best, s.reduce(ctx, best))
+}
+
+// failureOf returns the name of the most frequent failure in a result. A rare failure may not occur
+// in the next run: a stale read looks like a lost write if only nodes that were behind were read.
+func failureOf(broken check.Result) string {
+	if len(broken.Findings) == 0 {
+		return broken.Checker
+	}
+	count := func(f check.Finding) (n int) {
+		for _, o := range broken.Findings {
+			if f.Like(o) {
+				n++
+			}
+		}
+		return n
+	}
+	most := slices.MaxFunc(broken.Findings, func(a, b check.Finding) int {
+		return count(a) - count(b)
+	})
+	return (&failure.Problem{Outcome: failure.Invalid, Class: most.Class}).Failure()
+}
+
+// findOtherPlan searches for another plan that reproduces the failure, and makes that the plan to
+// shrink. It reports whether it found such a plan.
+func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
+	if s.err != nil || !s.campaign.Fits(s.replay.Config.TimeLimit) {
+		return false
+	}
+	fmt.Fprintln(s.env.Stdout, "the plan did not fail again; looking for another plan that "+
+		"reproduces the failure")
+	search, err := s.replay.searchPlans(ctx, s.campaign.Until, s.target)
+	if s.err = err; ctx.Err() != nil {
+		s.err = exit.With(exit.Interrupted, nil)
+	}
+	if s.err != nil || len(search.Failures) == 0 {
+		return false
+	}
+	saved, err := store.Open(s.opts.Store, search.Failures[0].First.Dir)
+	if err != nil {
+		s.err = err
+		return false
+	}
+	defer saved.Close()
+	r, err := openReplay(ctx, s.env, saved, saved.Dir(), s.opts.Options)
+	if s.err = err; err != nil {
+		return false
+	}
+	r.named, s.replay = s.replay.named, r
+	fmt.Fprintf(s.env.Stdout, "shrinking that plan instead, which has %d faults\n",
+		len(r.Schedule.Steps))
+	return true
+}
+
+// reproduced reports whether a run showed the failure again.
+func (s *planShrinker) reproduced(res run.Result) bool { return s.target.ShowsIn(res.Evidence()) }
+
+// newSample returns an empty sample of a candidate. The failure may need all of its faults.
+func (s *planShrinker) newSample(c candidate) failure.Sample {
+	target := s.target
+	if target.Limit(campaign.KindsOf(c.steps)); !c.asSaved {
+		target.Faults = campaign.KindsOf(c.steps)
+	}
+	return failure.Sample{Target: target}
+}
+
+// roundsOf returns how often the plan of a candidate has its steps.
+func (s *planShrinker) roundsOf(c candidate) int {
+	n, _ := c.rounds(s.replay.Config)
+	return n
+}
+
+// reduce returns the winner of a race with short values, fewer faults, fewer rounds and shorter
+// faults.
+func (s *planShrinker) reduce(ctx context.Context, best *entrant) candidate {
+	const minDuration, minTries, maxTries = 500 * time.Millisecond, 3, 8
+	const twice = 2 // one failure may be luck
+	// A plan with the rate of the winner is likely to fail twice in that many runs.
+	s.tries = int(math.Round(2.5 * float64(best.ended) / float64(best.reproduced)))
+	s.tries = min(max(s.tries, minTries), maxTries)
+	c := best.candidate
+	if short := (candidate{steps: c.steps, fill: c.fill, shortValues: true}); !c.shortValues &&
+		s.replay.Config.Load.ValueBytes > 0 && s.stillFails(ctx, short, twice) {
+		c = short
+	}
+	c.steps = check.Fewest(c.steps, func(steps []nemesis.Step) bool {
+		return s.stillFails(ctx, c.with(steps), twice)
+	})
+	// Fewer rounds always make a failure rarer, so they are only for a plan that fails every time.
+	for _, fewer := range []candidate{c.filling(0), c.filling(c.fill / 2)} {
+		if s.roundsOf(fewer) < s.roundsOf(c) && s.stillFails(ctx, fewer, s.tries) {
+			c = fewer
+		}
+	}
+	for i := range c.steps {
+		for c.steps[i].For/2 >= minDuration {
+			shorter := slices.Clone(c.steps)
+			shorter[i].For = (shorter[i].For / 2).Round(10 * time.Millisecond)
+			if !s.stillFails(ctx, c.with(shorter), twice) {
+				break
+			}
+			c.steps = shorter
+		}
+	}
+	return c
+}
+
+// stillFails reports whether a candidate fails needed times in s.tries runs. It starts no run
+// once only the time for measuring the result is left.
+func (s *planShrinker) stillFails(ctx context.Context, c candidate, needed int) bool {
+	cfg, _ := c.plan(s.replay.Config)
+	ctx, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	begun, ended, failures := 0, 0, 0
+	s.runAll(ctx, nil, func() (*candidate, func(run.Result)) {
+		if begun == s.tries || !s.campaign.Fits(cfg.TimeLimit+s.reserve) {
+			s.outOfTime = s.outOfTime || begun < s.tries
+			return nil, nil
+		}
+		begun++
+		return &c, func(res run.Result) {
+			if ended++; s.reproduced(res) {
+				failures++
+			}
+			if failures >= needed || failures+s.tries-ended < needed {
+				stop(errDecided)
+			}
+		}
+	})
+	return failures >= needed
+}
+
+// runAll runs the candidates that next returns, and passes the result of each to the function that
+// came with it. It prints a line for each run, and removes the runs that showed no failure.
+// reuse chooses the runs that get new containers; nil for none.
+func (s *planShrinker) runAll(
+	ctx context.Context, reuse *failure.ReuseCheck, next func() (*candidate, func(run.Result)),
+) {
+	if s.err != nil {
+		return
+	}
+	err := s.campaign.Run(ctx, func() (*campaign.Job, error) {
+		c, ended := next()
+		if c == nil {
+			return nil, nil
+		}
+		cfg, plan := c.plan(s.replay.Config)
+		q, err := s.request(cfg, &plan)
+		q.NewContainers = q.NewContainers || reuse != nil && reuse.WantsNewContainers()
+		return &campaign.Job{Request: q, Interrupted: s.discard, Ended: func(res run.Result) {
+			if res.Cut && !s.reproduced(res) { // the failure might still have come
+				s.discard(res)
+				return
+			}
+			ended(res)
+			word, where := "passes", ""
+			switch {
+			case s.reproduced(res):
+				word, where, s.lastFailure = "fails", res.Dir, res.Dir
+			case res.Failure != nil:
+				word = "error"
+			case res.Outcome() == report.RunInvalid:
+				word, where = "other", res.Dir+"  "+campaign.Headline(res)
+			default:
+				campaign.RemoveRun(res)
+			}
+			s.runs++
+			fmt.Fprintf(s.env.Stdout, "%3d  %6d  %6d  %-6s  %-8s %s\n", s.runs, len(c.steps),
+				s.roundsOf(*c), word, res.Outcome(), where)
+		}}, err
+	})
+	switch {
+	case errors.Is(context.Cause(ctx), errDecided):
+	case ctx.Err() != nil:
+		s.err = exit.With(exit.Interrupted, nil)
+	case err != nil:
+		s.err = exit.With(exit.Usage, err)
+	}
+}
+
+// discard removes a run that ended early and says nothing about its plan.
+func (s *planShrinker) discard(res run.Result) {
+	if res.Cut {
+		fmt.Fprintf(s.env.Stdout, "the budget ran out while a run was %s\n", res.CutWhile)
+	}
+	campaign.RemoveRun(res)
+}
+
+// errDecided ends the runs of a candidate whose further results would change nothing.
+var errDecided = errors.New("the candidate plan needs no more runs")

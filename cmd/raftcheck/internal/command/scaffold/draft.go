@@ -1,0 +1,121 @@
+// Package scaffold writes the first version of a system file, from a Compose file, a Dockerfile, an
+// image or a binary.
+package scaffold
+
+import (
+	"bytes"
+	"context"
+	"debug/elf"
+	_ "embed" // for the template
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"text/template"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/system/deploy/compose"
+	"github.com/raftcheck/raftcheck/internal/system/deploy/infer"
+)
+
+//go:embed system.yaml.tmpl
+var layout string
+
+// draft is the data of the template.
+type draft struct {
+	Name string
+	// Key is the key of the file that takes Source: compose, dockerfile, image or binary.
+	Key, Source string
+	// Files are the Compose files.
+	Files []string
+	infer.Cluster
+}
+
+// Write writes a system file for source, which is a path or the name of an image. Paths in the
+// file are relative to the current directory. Every error but one of w is about source.
+func Write(ctx context.Context, w io.Writer, source string) error {
+	d, err := examine(ctx, source)
+	if err != nil {
+		return err
+	}
+	t, err := template.New("").Delims("<<", ">>").Funcs(template.FuncMap{
+		"quote": infer.Quote, "list": infer.List,
+		"literal": strings.NewReplacer("{{", `{{"{{"}}`).Replace,
+		"line": func(text string) string {
+			return terminal.Sanitize(strings.Join(strings.Fields(text), " "))
+		},
+	}).Parse(layout)
+	if err != nil {
+		return err
+	}
+	return t.Execute(w, d)
+}
+
+// imageName matches valid image names, and fileName matches arguments that look like paths.
+var (
+	imageName = regexp.MustCompile(`^[a-z0-9][\w.:/@-]*$`)
+	fileName  = regexp.MustCompile(`(?i)\.ya?ml$|(docker|container)file`)
+	fromLine  = regexp.MustCompile(`(?im)^\s*FROM\s`)
+)
+
+func examine(ctx context.Context, source string) (d draft, err error) {
+	d.Source = source
+	info, err := os.Stat(source)
+	switch {
+	case err != nil && imageName.MatchString(source) && !fileName.MatchString(source):
+		name, _, _ := strings.Cut(filepath.Base(source), ":")
+		d.Name, d.Key = infer.Name(name), "image"
+		return d, nil
+	case err != nil:
+		return d, err
+	case info.IsDir():
+		for _, name := range []string{"compose.yaml", "compose.yml", "docker-compose.yaml",
+			"docker-compose.yml", "Dockerfile"} {
+			if _, err := os.Stat(filepath.Join(source, name)); err == nil {
+				return examine(ctx, filepath.Join(source, name))
+			}
+		}
+		return d, fmt.Errorf("%s has neither a Compose file nor a Dockerfile", source)
+	case !info.Mode().IsRegular():
+		return d, fmt.Errorf("%s is not a regular file", source)
+	case isProgram(source):
+		d.Name, d.Key = infer.Name(filepath.Base(source)), "binary"
+		return d, nil
+	}
+	text, err := document.ReadText(source)
+	if err != nil {
+		return d, err
+	}
+	abs, err := filepath.Abs(source)
+	if err != nil {
+		return d, err
+	}
+	d.Name, d.Key = infer.Name(filepath.Base(filepath.Dir(abs))), "dockerfile"
+	if fromLine.MatchString(text) && !strings.Contains(filepath.Ext(source), "ml") {
+		return d, nil
+	}
+	d.Key, d.Files = "compose", compose.WithOverride(source)
+	outlines, err := compose.Survey(ctx, compose.Request{Files: d.Files})
+	if err == nil {
+		d.Cluster, err = infer.From(outlines)
+	}
+	if err != nil {
+		return d, fmt.Errorf("read %s as a Compose file: %w", source, err)
+	}
+	return d, nil
+}
+
+// isProgram reports whether a file is a Linux executable or a script.
+func isProgram(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	start := make([]byte, len(elf.ELFMAG))
+	_, _ = io.ReadFull(f, start) // a shorter file is no program
+	return string(start) == elf.ELFMAG || bytes.HasPrefix(start, []byte("#!"))
+}

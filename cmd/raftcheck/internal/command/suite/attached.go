@@ -1,0 +1,79 @@
+package suite
+
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// admitRunningClusters lets the night attach to the running clusters that its file names.
+func (s *suite) admitRunningClusters(file *suiteFile) (err error) {
+	picks, _ := file.order()
+	for _, pick := range picks {
+		system := file.axes[0][pick[0]]
+		cfg, _, _ := file.settingsOf(config.Default(), s.opts.Overrides, system,
+			file.axes[1][pick[1]], file.axes[2][pick[2]]) // [suite.resolve] reports errors
+		if !catalog.Attaches(cfg.System) {
+			continue
+		}
+		if s.opts.Bisect.Good != "" {
+			return catalog.NeedsFreshNodes("--bisect-from", cfg.System)
+		}
+		if file.search != nil && len(file.seeds)+file.newSeeds == 0 {
+			return hint.Add(catalog.NeedsFreshNodes("a search", cfg.System),
+				"list workloads and faults in "+file.path)
+		}
+		if s.opts.SearchJobs, err = campaign.JobsFor(cfg.System, s.opts.Jobs); err != nil {
+			return err
+		}
+		s.env.Catalog = s.env.Catalog.WithNamed(cfg.System, cfg.SystemOptions)
+	}
+	return nil
+}
+
+// attaches reports whether a system of the suite is a running cluster.
+func (s *suite) attaches(system string) bool {
+	return slices.ContainsFunc(s.whole,
+		func(r *suiteRun) bool { return r.System == system && r.Attached })
+}
+
+// tracksPlansOf reports whether the suite saves and repeats the plans of a system's failures.
+func (s *suite) tracksPlansOf(system string) bool {
+	return s.attaches(system) ||
+		slices.ContainsFunc(s.whole, func(r *suiteRun) bool { return r.System == system && r.Search })
+}
+
+// addReplayers sets s.replayers. last is the previous suite, or nil.
+func (s *suite) addReplayers(last *report.Suite) {
+	for _, r := range s.whole {
+		if !r.Attached || s.searchOf(r.System) != nil {
+			continue
+		}
+		x := &search{night: s, pending: r, Search: explore.Search{System: r.System,
+			Space:   explore.Space{System: r.spec.System, Faults: r.spec.Faults},
+			Request: explore.Requests(s.env)}}
+		for i := 0; s.opts.Resume && i < len(last.Runs); i++ {
+			if old := last.Runs[i]; old.System == r.System && old.PlanOf != "" &&
+				old.Outcome.HasVerdict() {
+				s.summary.Runs, x.rows = append(s.summary.Runs, old), s.opts.Shard.share(old.Number)
+			}
+		}
+		s.replayers = append(s.replayers, x)
+		s.note("%s is a running cluster, so the night runs no controls, search or shrinking for it, "+
+			"and cannot tell when its build changes", r.System)
+	}
+}
+
+// whyEnded says why a run was not made after a fatal error, see [campaign.IsFatal].
+func whyEnded(fatal error) string {
+	reason := "faults were not healed"
+	if campaign.DiskFull(fatal) {
+		reason = "a disk was full"
+	}
+	return "the suite ended before this run, because " + reason
+}

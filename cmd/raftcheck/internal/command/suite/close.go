@@ -1,0 +1,99 @@
+package suite
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/dirlock"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
+)
+
+// Close closes an open failure of the suite in the file at path, whose results are in out. name is
+// the failure as reports show it, with or without its system. The error carries the exit code.
+func Close(stdout io.Writer, path, out, name, reason string) error {
+	if strings.TrimSpace(reason) == "" {
+		return exit.Usagef(`--reason "the feature was removed"`, "close requires a reason")
+	}
+	if !exists(out) {
+		return exit.Usagef("pass the --runs-dir or --out of the night", "there is no suite in %s", out)
+	}
+	if _, err := os.Stat(path); err != nil {
+		return exit.Usagef("pass the same path of the suite file as the night does", "%w", err)
+	}
+	lock, err := resultfiles.Lock(out, dirlock.Exclusive)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	f := ledgerOf(out, path)
+	if _, err := readLedger(f.path()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return exit.Usagef("run the suite again; its output explains how to recover", "%w", err)
+	}
+	last, _ := resultfiles.ReadLastSuite(out) // the ledger works without it
+	l, _, err := f.open(last, func(p night.SavedPlan) bool { return isNamed(p, name) })
+	if err != nil {
+		return err
+	}
+	p, err := openFailure(l, name)
+	if err != nil {
+		return err
+	}
+	if _, err := f.update(func(l *night.Ledger) { l.Close(p, reason, time.Now()) }); err != nil {
+		return err
+	}
+	fmt.Fprintf(stdout, "closed %s; a night reopens it if it occurs again\n",
+		report.Printable(shownName(p)))
+	return nil
+}
+
+// closeCommand returns the command that closes an open failure, from the directory of the night.
+func (s *suite) closeCommand(p night.SavedPlan) string {
+	return fmt.Sprintf("raftcheck suite close --out %s --reason 'accepted without a proven fix' "+
+		"-- %s %s", shell.Quote(s.opts.Out), shell.Quote(s.summary.File), shell.Quote(fullName(p)))
+}
+
+// fullName returns the name of a plan's failure with its system.
+func fullName(p night.SavedPlan) string { return p.System + ": " + p.Failure }
+
+// shownName is [fullName] as reports show it.
+func shownName(p night.SavedPlan) string { return p.System + ": " + night.DisplayNameOfPlan(p) }
+
+func isNamed(p night.SavedPlan, name string) bool {
+	short := strings.TrimPrefix(name, p.System+": ")
+	return name == p.Failure || failure.Resolve(short, p.Failure) == p.Failure ||
+		strings.EqualFold(short, night.DisplayNameOfPlan(p))
+}
+
+// openFailure returns the only open failure with a name. The error carries the exit code.
+func openFailure(l *night.Ledger, name string) (night.SavedPlan, error) {
+	var all []string
+	var named []night.SavedPlan
+	for _, p := range l.Open {
+		if name == fullName(p) { // another failure may be shown under this name
+			return p, nil
+		}
+		if all = append(all, shell.Quote(fullName(p))); isNamed(p, name) {
+			named = append(named, p)
+		}
+	}
+	switch advice := "name one of " + strings.Join(all, ", "); {
+	case len(named) == 1:
+		return named[0], nil
+	case len(named) > 1:
+		return night.SavedPlan{}, exit.Usagef(advice, "%q names several open failures", name)
+	case all == nil:
+		return night.SavedPlan{}, exit.Usagef("", "%s has no open failure", l.Suite)
+	default:
+		return night.SavedPlan{}, exit.Usagef(advice, "%s has no open failure %q", l.Suite, name)
+	}
+}

@@ -1,0 +1,218 @@
+package suite
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/controls"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/triage/tested"
+)
+
+// readControls reads the key controls: true, false, or the controls that may be missed.
+func (s *suiteFile) readControls(setting config.Setting) error {
+	if !setting.IsMap() {
+		if setting.Decode(&s.controls) != nil {
+			return setting.Errorf("want true, false, or {accept: [NAME]}")
+		}
+		return nil
+	}
+	var value struct {
+		Accept []string `json:"accept"`
+	}
+	if err := setting.Decode(&value); err != nil {
+		return err
+	}
+	for _, name := range value.Accept {
+		if !slices.Contains(controls.Names(), name) {
+			return setting.At("accept").Unknown(fmt.Sprintf("there is no control %q", name), name,
+				controls.Names())
+		}
+	}
+	s.controls, s.accepted = true, value.Accept
+	return nil
+}
+
+// controlled is the setup with which a night tests a system.
+type controlled struct {
+	controls.Setup
+	spec run.Spec // of any run of the system
+}
+
+// setupsOf returns the setup of each system that has runs tonight. The settings are those of its
+// search, or else of its first combination.
+func (s *suite) setupsOf(file *suiteFile) (all []controlled, err error) {
+	for _, system := range file.axes[0] {
+		c := controlled{Setup: controls.Setup{System: system.name, Known: s.known, Faults: []string{}}}
+		entries := []entry{system}
+		for _, r := range s.whole {
+			if r.System != system.name {
+				continue
+			}
+			c.spec, c.Workloads = r.spec, append(c.Workloads, r.spec.Config.Workload)
+			for _, f := range r.spec.Faults {
+				c.Faults = append(c.Faults, f.Name())
+			}
+			if len(entries) == 1 && r.entries != nil {
+				entries = r.entries
+			}
+		}
+		for _, x := range s.searches {
+			if x.System != system.name {
+				continue
+			}
+			if entries = []entry{system, *file.search}; !x.Space.Fixed("workload") {
+				c.Workloads = append(c.Workloads, x.Space.Workloads...)
+			}
+		}
+		if c.Workloads == nil || c.spec.Attaches() {
+			continue
+		}
+		if c.Config, c.Places, err = file.settingsOf(config.Default(), s.opts.Overrides,
+			entries...); err != nil {
+			return nil, err
+		}
+		slices.Sort(c.Workloads)
+		slices.Sort(c.Faults)
+		c.Workloads, c.Faults = slices.Compact(c.Workloads), slices.Compact(c.Faults)
+		c.Config.Seed, c.Given = s.opts.Seed, s.given(c.Places)
+		c.Config.Nodes = min(c.Config.Nodes, c.spec.Config.Nodes) // a system may allow only fewer
+		all = append(all, c)
+	}
+	return all, nil
+}
+
+// ControlSetups returns the setups of the night in the file at path, and the names of the controls
+// that the file accepts as missed. The error carries the exit code.
+func ControlSetups(
+	env run.Env, path string, opts Options,
+) (setups []controls.Setup, accepted []string, err error) {
+	s := &suite{env: env, began: time.Now()}
+	opts.Jobs, opts.BudgetExhausted = 1, "unknown"
+	file, err := s.read(path, &opts)
+	if err != nil {
+		return nil, nil, err
+	}
+	s.opts, file.controls = opts, true
+	if _, _, err := s.resolve(file); err != nil {
+		return nil, nil, exit.With(exit.Usage, err)
+	}
+	for _, c := range s.controlled {
+		setups = append(setups, c.Setup)
+	}
+	return setups, file.accepted, nil
+}
+
+// digestOf identifies everything that determines which misbehaviour a setup can detect. The build
+// is not included.
+func (s *suite) digestOf(ctx context.Context, c controlled) (string, error) {
+	defer terminal.ProgressOf(ctx).Doing("preparing the build of " + report.Printable(c.System))()
+	inputs, err := c.spec.Inputs(ctx)
+	if err != nil {
+		return "", err
+	}
+	h, cfg := sha256.New(), c.Config
+	for _, in := range inputs {
+		if in.Kind == tested.SystemFile || in.Kind == tested.Client || in.Kind == tested.Setup {
+			fmt.Fprintln(h, in.Digest)
+		}
+	}
+	cfg.Seed, cfg.Store, cfg.Binary, cfg.Image, cfg.UpgradeTo = 0, "", "", "", ""
+	cfg.SystemOptions = nil                // the inputs have them, without secrets
+	issues, _ := os.ReadFile(s.opts.Known) // there may be no file
+	fmt.Fprintln(h, version.String(), settings.File(cfg), c.Workloads, c.Faults, string(issues))
+	return fmt.Sprintf("%x", h.Sum(nil)[:8]), nil
+}
+
+// dueControls returns the controls that a setup must run tonight, given their latest results: all
+// that have no result with this setup or make the night unknown, and the next in turn.
+func dueControls(latest []report.Control, setup string) (names []string) {
+	var next *report.Control
+	for i, c := range latest {
+		switch {
+		case c.Setup != setup, c.Result == report.ControlUndecided,
+			c.Result == report.ControlMissed && !c.Accepted:
+			names = append(names, c.Name)
+		case c.Result == report.ControlAllowed, c.Result == report.ControlNotPossible:
+		case next == nil || c.Ran.Before(next.Ran):
+			next = &latest[i]
+		}
+	}
+	if next != nil {
+		names = append(names, next.Name)
+	}
+	return names
+}
+
+// rememberControls gives the night a row for each control of each system, with its latest result.
+// last may be nil.
+func (s *suite) rememberControls(last *report.Suite, accepted []string) {
+	s.summary.Controls = nil
+	for _, setup := range s.controlled {
+		for _, name := range controls.Names() {
+			c := report.Control{System: setup.System, Name: name, Result: report.ControlUndecided,
+				Text: "it has not been run yet"}
+			for i := 0; last != nil && i < len(last.Controls); i++ {
+				if old := last.Controls[i]; old.System == c.System && old.Name == name {
+					c = old
+				}
+			}
+			c.Accepted = slices.Contains(accepted, name)
+			c.Link = rebaseLink(c.Link, s.opts.Out, s.opts.Out)
+			s.summary.Controls = append(s.summary.Controls, c)
+		}
+	}
+}
+
+// runControls runs the controls that are due, for at most a quarter of the budget. The next night
+// goes on with controls for which there was no time.
+func (s *suite) runControls(ctx context.Context) (err error) {
+	n, until := len(controls.Names()), slice(s.deadline(), 4)
+	for i, c := range s.controlled {
+		if ctx.Err() == nil && !s.failedFast() {
+			err = errors.Join(err, s.runControlsOf(ctx, c, s.summary.Controls[i*n:][:n],
+				slice(until, len(s.controlled)-i)))
+			s.saveProgress()
+		}
+	}
+	return err
+}
+
+// runControlsOf runs the due controls of a system, and updates its rows.
+func (s *suite) runControlsOf(
+	ctx context.Context, c controlled, rows []report.Control, until time.Time,
+) error {
+	building, cancel := campaign.WithBudget(ctx, s.deadline())
+	defer cancel()
+	digest, err := s.digestOf(building, c)
+	switch {
+	case campaign.IsCut(building):
+		return nil
+	case err != nil:
+		return fmt.Errorf("the controls of %s: %w", c.System, err)
+	}
+	done, err := controls.Run(ctx, s.env, c.Setup, dueControls(rows, digest),
+		controls.Options{Until: until, Jobs: s.opts.SearchJobs, Out: s.opts.Out})
+	for _, result := range done {
+		row := &rows[slices.Index(controls.Names(), result.Name)]
+		if result.Result == report.ControlUndecided && row.Result != report.ControlUndecided &&
+			(row.Result == report.ControlMissed || row.Setup == digest) {
+			continue // a lack of time does not cure a blind setup, nor undo what this setup has shown
+		}
+		result.Setup, result.Accepted, result.Ran = digest, row.Accepted, time.Now()
+		*row = result
+	}
+	return err
+}

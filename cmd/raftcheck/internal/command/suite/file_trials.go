@@ -1,0 +1,160 @@
+package suite
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// fileTrial runs a regression file on one system. Each run that counts fills one of its planned
+// rows.
+type fileTrial struct {
+	*trial.Trial
+	night *suite
+	// first is the first planned run, and left are the planned runs whose rows are still empty.
+	first *suiteRun
+	left  []*suiteRun
+}
+
+// fileTrials returns a trial for each regression file with runs to make, the file that has not run
+// for the longest time first.
+func (s *suite) fileTrials() (all []*fileTrial) {
+	for _, r := range s.todo {
+		if r.test == nil {
+			continue
+		}
+		f := *collect.FindOrAdd(&all, &fileTrial{night: s, first: r},
+			func(f *fileTrial) bool { return f.first.Group == r.Group })
+		f.left = append(f.left, r)
+	}
+	request := explore.Requests(s.env)
+	for _, f := range all {
+		f.begin(request)
+	}
+	slices.SortStableFunc(all, func(a, b *fileTrial) int {
+		_, lastOfA := s.summary.LastRun(a.first.Group)
+		_, lastOfB := s.summary.LastRun(b.first.Group)
+		return lastOfA.Compare(lastOfB)
+	})
+	return all
+}
+
+// begin sets up the trial. Runs that take the place of other runs get seeds that no shard has
+// planned.
+func (f *fileTrial) begin(request func(config.Config, *nemesis.Schedule) (run.Request, error)) {
+	test, planned := f.first.test, slices.Clone(f.left)
+	f.Trial = test.Trial(request)
+	f.Needed, f.Row, f.Ended = len(planned), f.first.SuiteRun, f.ended
+	f.Request = func(n int) (run.Request, error) {
+		number := test.Runs + f.night.opts.Shard.number(n)
+		if n <= len(planned) {
+			number = planned[n-1].Number
+		}
+		q, err := request(test.Draw(number))
+		q.Identify = true
+		return q, err
+	}
+}
+
+// ended records a run. A run that is no evidence, and shows nothing else, gets a row that does not
+// affect the verdict.
+func (f *fileTrial) ended(r trial.Run) {
+	s, row := f.night, r.Row
+	row.Inputs = s.withGroups(f.first, r.Inputs)
+	if !night.IsReplaced(row.Observed, row.Outcome) && len(f.left) > 0 {
+		row.Name, row.Number, f.left = f.left[0].Name, f.left[0].Number, f.left[1:]
+		if row.Observed == failure.Inconclusive { // it has taken a row, and makes the night red
+			f.Needed--
+		}
+		s.setRow(row)
+		return
+	}
+	row.Group, row.Number = row.Group+", replaced runs", s.opts.Shard.number(f.Inconclusive)
+	row.Name = fmt.Sprintf("%s run %d", row.Group, row.Number)
+	s.summary.Runs = append(s.summary.Runs, row)
+	fmt.Fprintf(s.env.Stderr, "an inconclusive run of %s does not count: %s\n",
+		report.Printable(f.first.Group), report.Printable(row.WhyInconclusive))
+}
+
+// conclude says in the empty rows why their runs were not made, or removes the rows if the file
+// does not need those runs.
+func (f *fileTrial) conclude(ctx context.Context, until time.Time) {
+	s := f.night
+	if len(f.left) == 0 {
+		return
+	}
+	switch row := s.rowOf(f.left[0].Name); {
+	case f.IsShown():
+		f.removeRows(0)
+	case f.Err != nil:
+		resultfiles.FillRow(row, run.Result{Failure: f.Err}, s.opts.Out, nil)
+		f.removeRows(1)
+	case f.IsFutile():
+		row.Outcome, row.Why = failure.Unknown, []string{f.Shortfall()}
+		row.Problems = []failure.Problem{{Outcome: failure.Unknown, Text: f.Shortfall(),
+			Property: f.first.FaultSet + ": too few runs could show its failure"}}
+		f.removeRows(1)
+	case ctx.Err() != nil:
+		f.explainRows("the suite was interrupted before this run", false)
+	case s.failedFast():
+		f.explainRows(whyFailedFast, false)
+	case !s.summary.Results().Searches():
+		f.explainRows(s.whyNoTime(until), true)
+	default:
+		f.addUpPasses()
+	}
+}
+
+// addUpPasses concludes a file that has used up its share of a night with a search. The passes of
+// the remembered nights count, too, so that a file for a rare failure does not spoil every night.
+func (f *fileTrial) addUpPasses() {
+	s, needed := f.night, f.first.test.Runs
+	earlier := s.summary.Results().PassesOf(f.first.Group)
+	tonight := 0
+	for _, r := range s.summary.Results().Runs {
+		if r.Group == f.first.Group && r.Observed == failure.Passed {
+			tonight++
+		}
+	}
+	if earlier >= needed || tonight >= s.opts.Shard.share(needed-earlier) {
+		f.removeRows(0)
+		if tonight == 0 {
+			s.note("%s was not run tonight, because the regression files run in rotation", f.first.Group)
+		}
+		return
+	}
+	f.removeRows(1)
+	f.explainRows(fmt.Sprintf("%d of %s have passed; passes accumulate across nights, and a larger "+
+		"--budget allows more runs", earlier+tonight, phrase.Count(needed, "required run")), true)
+}
+
+// removeRows removes the empty rows, except for the first keep rows.
+func (f *fileTrial) removeRows(keep int) {
+	surplus := map[string]bool{}
+	for _, r := range f.left[keep:] {
+		surplus[r.Name] = true
+	}
+	f.night.summary.Runs = slices.DeleteFunc(f.night.summary.Runs,
+		func(r report.SuiteRun) bool { return surplus[r.Name] })
+	f.left = f.left[:keep]
+}
+
+func (f *fileTrial) explainRows(why string, outOfBudget bool) {
+	for _, r := range f.left {
+		row := f.night.rowOf(r.Name)
+		row.Why, row.OutOfBudget = []string{why}, outOfBudget
+	}
+}

@@ -1,0 +1,254 @@
+package suite
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
+)
+
+// ledgersFolder is the folder of the output directory that has a ledger for each suite file.
+const ledgersFolder = "open"
+
+// ledgerFile is the file with the open failures of one suite. The caller of its methods holds the
+// lock of the output directory, or of its shards.
+type ledgerFile struct {
+	out   string
+	suite string // the path of the suite file, from the current directory if it is below that
+}
+
+func ledgerOf(out, suite string) ledgerFile {
+	if link := resultfiles.RelativeLink(".", suite); filepath.IsLocal(link) {
+		suite = link
+	}
+	return ledgerFile{out, filepath.ToSlash(filepath.Clean(suite))}
+}
+
+func (f ledgerFile) path() string {
+	name := regression.NameFor(strings.TrimSuffix(path.Base(f.suite), path.Ext(f.suite)))
+	sum := sha256.Sum256([]byte(f.suite))
+	return filepath.Join(f.out, ledgersFolder, fmt.Sprintf("%s-%x.json", name, sum[:3]))
+}
+
+// damagedPath is where a ledger that cannot be read is put.
+func (f ledgerFile) damagedPath() string { return f.path() + ".damaged" }
+
+// moveDamaged moves the ledger to [ledgerFile.damagedPath]. A file that is already there gets a
+// number, since it may have other failures.
+func (f ledgerFile) moveDamaged() error {
+	for n := 1; exists(f.damagedPath()); n++ {
+		if older := fmt.Sprintf("%s.%d.damaged", f.path(), n); !exists(older) {
+			if err := os.Rename(f.damagedPath(), older); err != nil {
+				return err
+			}
+		}
+	}
+	return os.Rename(f.path(), f.damagedPath())
+}
+
+// maxLedgerBytes bounds what is read of a ledger.
+const maxLedgerBytes = 64 << 20
+
+// readLedger reads the ledger at path. Its error is [fs.ErrNotExist] if there is none.
+func readLedger(path string) (*night.Ledger, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	var l night.Ledger
+	if err := json.NewDecoder(io.LimitReader(file, maxLedgerBytes)).Decode(&l); err != nil {
+		return nil, fmt.Errorf("%s is damaged (%w)", path, err)
+	}
+	if l.Schema != night.LedgerSchema {
+		return nil, fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
+			path, l.Schema, night.LedgerSchema)
+	}
+	return &l, nil
+}
+
+// update changes the ledger, and writes it. A ledger that cannot be read is moved away, so that
+// later nights work, and lost then says what happened and how to recover.
+func (f ledgerFile) update(change func(*night.Ledger)) (lost string, err error) {
+	l, err := readLedger(f.path())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		lost = fmt.Sprintf("open failures may be lost: %v, and was renamed to %s. To recover, restore "+
+			"it from an earlier night, or copy the files of open failures from %s to your regression "+
+			"files", err,
+			filepath.Base(f.damagedPath()), filepath.Join(f.out, plansFolder))
+		if err := f.moveDamaged(); err != nil {
+			return lost, err
+		}
+	}
+	if l == nil {
+		l = &night.Ledger{Schema: night.LedgerSchema, Open: []night.SavedPlan{}}
+	}
+	l.Suite = f.suite
+	change(l)
+	return lost, output.SaveState(f.path(), l)
+}
+
+// record writes the open failures of a night, which may be in progress, to the ledger of its suite.
+// If the ledger was damaged, that leaves the night unknown. Only a suite that has had a search
+// or a running cluster has a ledger.
+func record(out string, s *report.Suite) error {
+	tonight := s.Results()
+	if !tonight.TracksPlans() || s.File == exploreFile {
+		return nil
+	}
+	lost, err := ledgerOf(out, s.File).update(func(l *night.Ledger) { l.Record(tonight) })
+	s.Lost = cmp.Or(s.Lost, lost)
+	return err
+}
+
+// recordLast records the night of the last suite.json, which may be all that a new machine has. If
+// that night belongs to another suite whose ledger is damaged, a night of that suite reports it.
+func (f ledgerFile) recordLast(last *report.Suite) (lost string, err error) {
+	if last == nil {
+		return "", nil
+	}
+	other := ledgerOf(f.out, last.File)
+	if _, err := readLedger(other.path()); other != f && err != nil &&
+		!errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	last.Lost = "" // that was reported with the last night
+	err = record(f.out, last)
+	return last.Lost, err
+}
+
+// open returns the ledger for a new night, after it has recorded the last night. It takes over the
+// wanted open failures of suite files that no longer exist, which may have been renamed.
+func (f ledgerFile) open(
+	last *report.Suite, wanted func(night.SavedPlan) bool,
+) (l *night.Ledger, lost string, err error) {
+	if lost, err = f.recordLast(last); err != nil {
+		return nil, lost, err
+	}
+	orphans := f.orphans()
+	damaged, err := f.update(func(own *night.Ledger) {
+		l = own
+		for _, orphan := range orphans {
+			own.TakeOver(orphan, wanted)
+		}
+	})
+	for _, orphan := range orphans {
+		if err == nil { // otherwise the failures would be in neither ledger
+			err = output.SaveState(ledgerFile{f.out, orphan.Suite}.path(), orphan)
+		}
+	}
+	return l, cmp.Or(lost, damaged), err
+}
+
+// orphans returns the other ledgers that have open failures, but no suite file.
+func (f ledgerFile) orphans() []*night.Ledger {
+	return slices.DeleteFunc(ledgersIn(f.out), func(l *night.Ledger) bool {
+		return l.Suite == f.suite || len(l.Open) == 0 || exists(filepath.FromSlash(l.Suite))
+	})
+}
+
+// ledgersIn returns the ledgers of an output directory that can be read.
+func ledgersIn(out string) (all []*night.Ledger) {
+	entries, _ := os.ReadDir(filepath.Join(out, ledgersFolder)) // there may be no ledger yet
+	for _, e := range entries {
+		path := filepath.Join(out, ledgersFolder, e.Name())
+		if l, err := readLedger(path); err == nil && (ledgerFile{out, l.Suite}).path() == path {
+			all = append(all, l)
+		}
+	}
+	return all
+}
+
+// loadOpenFailures gives a night the plans of its open failures.
+func (s *suite) loadOpenFailures() error {
+	f := ledgerOf(s.opts.Out, s.summary.File)
+	unlock, err := s.dir.lockShards()
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	switch {
+	case s.opts.Resume:
+		if l, err := readLedger(f.path()); err == nil {
+			s.summary.Plans = slices.DeleteFunc(s.summary.Plans,
+				func(p night.SavedPlan) bool { return l.ClosedAfter(p, s.summary.Began) })
+		}
+		return nil
+	case s.dir.joined: // the first of tonight's shards has loaded them
+		return nil
+	case len(s.searches)+len(s.replayers) == 0 && !exists(f.path()):
+		s.summary.Plans = nil
+		if _, err := f.recordLast(s.dir.last); err != nil || !exists(f.path()) {
+			s.noteOrphans(f)
+			return err // the suite has never searched
+		}
+	}
+	if s.dir.lastErr != nil && !exists(f.path()) {
+		s.summary.Lost = fmt.Sprintf("open failures may be lost: %v. To recover, restore that file "+
+			"from an earlier night", s.dir.lastErr)
+	}
+	isNew := !exists(f.path()) // its systems may have been renamed together with the file
+	l, lost, err := f.open(s.dir.last,
+		func(p night.SavedPlan) bool { return isNew || s.searchOf(p.System) != nil })
+	if err != nil {
+		return err
+	}
+	s.summary.Lost, s.summary.Plans = cmp.Or(lost, s.summary.Lost), l.Open
+	s.noteClosures(l)
+	s.noteOrphans(f)
+	if s.summary.Lost == "" && exists(f.damagedPath()) {
+		s.note("an earlier night may have lost open failures; delete %s once you have checked for them",
+			f.damagedPath())
+	}
+	return nil
+}
+
+// reviewPlans gives each open failure the command that closes it, and blocks the plans of systems
+// that the suite no longer searches.
+func (s *suite) reviewPlans() {
+	for i := range s.summary.Plans {
+		p := &s.summary.Plans[i]
+		p.Close = s.closeCommand(*p)
+		if !s.tracksPlansOf(p.System) {
+			p.Blocked = "the suite no longer searches a system named " + p.System
+		} else if s.searchOf(p.System) != nil { // a resumed night tries the plan again
+			p.Blocked = ""
+		}
+	}
+}
+
+// noteOrphans adds a note for each open failure that no suite has taken over.
+func (s *suite) noteOrphans(f ledgerFile) {
+	for _, l := range f.orphans() {
+		for _, p := range l.Open {
+			s.note("%s is open in %s, which no longer exists; restore that file, or run: %s",
+				shownName(p), l.Suite, s.closeCommand(p))
+		}
+	}
+}
+
+// noteClosures adds a note for each failure that was closed since the last night.
+func (s *suite) noteClosures(l *night.Ledger) {
+	for _, c := range l.Closed {
+		if nights := s.summary.Nights; len(nights) == 0 || c.At.After(nights[0].Began) {
+			s.note("%s: %s was closed by hand on %s: %s", c.System, failure.DisplayNameOf(c.Failure),
+				c.At.UTC().Format(time.DateOnly), c.Reason)
+		}
+	}
+}

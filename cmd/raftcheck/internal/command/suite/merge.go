@@ -1,0 +1,108 @@
+package suite
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/dirlock"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// Merge combines the shards of a suite in dirs, prints the results, and writes them to the
+// directory out. Its error has the exit code.
+func Merge(stdout io.Writer, dirs []string, out string) error {
+	parts, readErr := findAllShards(dirs, out) // before retracting, since out may be among dirs
+	lock, err := resultfiles.Lock(out, dirlock.Exclusive)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	parts, notes := tonightsShards(parts)
+	covered := coverageOf(parts)
+	if err := cmp.Or(readErr, resultfiles.RetractSuite(out)); err != nil {
+		return err
+	}
+	whole, err := report.Merge(parts)
+	if err != nil {
+		return exit.Usagef("create shards with raftcheck suite --shard, such as --shard 1/4", "%w", err)
+	}
+	// report.Merge returns a single shard as it is.
+	if others := shardsBeside(whole.Shard); others != nil {
+		whole.Shard, whole.Missing = "", others
+	}
+	whole.Notes = append(whole.Notes, notes...)
+	whole.Coverage = resultfiles.SaveCoverage(out, covered)
+	err = record(out, whole)
+	save := func() error { return resultfiles.WriteSuite(out, whole) }
+	return resultfiles.ExitError(whole, errors.Join(err, resultfiles.Publish(stdout, out, whole, save)))
+}
+
+// tonightsShards leaves out the shards of earlier nights, and returns a note for each such shard.
+// An old shard remains in the runs directory of a machine that did not start tonight.
+func tonightsShards(all []*report.Suite) (parts []*report.Suite, notes []string) {
+	for _, p := range all {
+		if !slices.ContainsFunc(all, func(o *report.Suite) bool { return isFromEarlierNight(p, o) }) {
+			parts = append(parts, p)
+			continue
+		}
+		notes = append(notes, fmt.Sprintf("left out: shard %s of %s UTC, which is from an earlier night",
+			p.Shard, p.Began.UTC().Format(time.DateTime)))
+	}
+	return parts, notes
+}
+
+// isFromEarlierNight reports whether shard p belongs to a night that a later shard remembers. That
+// is certain if that night was merged after p began. Otherwise p must be nearer to that night than
+// to the later shard. The later shard may also be a retry.
+func isFromEarlierNight(p, later *report.Suite) bool {
+	if len(later.Nights) == 0 || !p.Began.Add(p.Took).Before(later.Began) {
+		return false
+	}
+	last, gap := later.Nights[0], later.Began.Sub(p.Began)
+	return p.Began.Before(last.Ended) ||
+		!isSameNight(p, later.Seed, later.Began) && p.Began.Sub(last.Began) < gap
+}
+
+// isSameNight reports whether a shard with this seed and start belongs to the night of p. Some
+// users give every night the same seed, so the time counts too.
+func isSameNight(p *report.Suite, seed uint64, began time.Time) bool {
+	const longestRetry = 12 * time.Hour
+	return seed == p.Seed && began.Sub(p.Began) <= longestRetry
+}
+
+// findAllShards reads the shards in several directories, see [findShards].
+func findAllShards(dirs []string, out string) (parts []*report.Suite, err error) {
+	for _, dir := range dirs {
+		found, err := findShards(dir, out)
+		if err != nil {
+			return nil, exit.Usagef("name the --out directory of the shard, or the runs directory",
+				"%w", err)
+		}
+		parts = append(parts, found...)
+	}
+	return parts, nil
+}
+
+// findShards reads the shards in dir, or in the subdirectory "suite" of dir. It makes the links of
+// the shards relative to out.
+func findShards(dir, out string) (all []*report.Suite, err error) {
+	for _, at := range []string{dir, filepath.Join(dir, "suite")} {
+		matches, _ := filepath.Glob(at) // for shells that do not expand patterns
+		for _, dirs := range [][]string{shardDirs(at), {at}, matches} {
+			if all, err = readShards(dirs); err != nil || len(all) > 0 {
+				for _, s := range all {
+					rebaseLinks(s, at, out)
+				}
+				return all, err
+			}
+		}
+	}
+	return nil, fmt.Errorf("there is no %s in %s", resultfiles.SuiteFile, dir)
+}

@@ -1,0 +1,251 @@
+package suite
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/reproduce"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
+)
+
+// printNewFailures prints the failures of a run that are neither known issues nor printed already.
+func (s *suite) printNewFailures(row *report.SuiteRun) {
+	for _, p := range row.Causes() {
+		id := [2]string{row.System, p.Failure()}
+		if p.Outcome == report.RunInvalid && p.Known == "" && !slices.Contains(s.printed, id) {
+			s.printed = append(s.printed, id)
+			s.progress.SetFailures(len(s.printed))
+			fmt.Fprintf(s.env.Stderr, "found   %s  %s\n", report.Printable(night.ExampleOf(&p).Name),
+				row.Dir)
+		}
+	}
+}
+
+// displayName returns the name of a failure for people.
+func displayName(f report.Failure) string { return (*night.Failure)(&f).DisplayName() }
+
+// variantsOf returns the value of [night.Run.Variants].
+func variantsOf(r failure.Run) map[string][]string {
+	all := map[string][]string{}
+	for _, p := range r.Problems {
+		if variants := r.Variants(p.Failure()); len(variants) > 0 {
+			all[p.Failure()] = variants
+		}
+	}
+	return all
+}
+
+// openNewFailures saves the whole plan of each failure that has none, which takes no run. A night
+// that is killed then forgets nothing.
+func (s *suite) openNewFailures() {
+	if !s.summary.Results().TracksPlans() {
+		return
+	}
+	for _, f := range s.summary.Sum() {
+		if s.summary.NeedsPlan(f) && s.tracksPlansOf(f.System) {
+			s.summary.Plans = append(s.summary.Plans,
+				report.SavedPlan{System: f.System, Failure: f.Title, Evidence: f.Link})
+			p := &s.summary.Plans[len(s.summary.Plans)-1]
+			s.savePlan(context.Background(), p, f, reproduce.KeepOptions{})
+		}
+	}
+}
+
+// hasMade reports whether this process has made the run in dir.
+func (s *suite) hasMade(dir string) bool { return dir != "" && slices.Contains(s.made, dir) }
+
+// newFailures returns the failures of the system that are still to be followed up.
+func (x *search) newFailures() []report.Failure {
+	x.night.openNewFailures()
+	return slices.DeleteFunc(x.night.summary.Sum(), func(f report.Failure) bool {
+		return f.System != x.System || !(*night.Failure)(&f).NeedsBetterPlan() ||
+			!x.night.hasMade(f.Dir) || slices.Contains(x.followedUp, f.Title)
+	})
+}
+
+// planOf returns the saved plan of a failure, or nil.
+func (s *suite) planOf(f report.Failure) *report.SavedPlan {
+	tracked := (*night.Failure)(&f).Details().Plan
+	for i := range s.summary.Plans {
+		if p := &s.summary.Plans[i]; tracked != nil && p.System == f.System &&
+			p.Failure == tracked.Failure {
+			return p
+		}
+	}
+	return nil
+}
+
+// dropSurplusPlans drops the new plans of failures that have turned out to be symptoms of another.
+func (s *suite) dropSurplusPlans() {
+	chosen := s.summary.Results().ChoosePlans()
+	s.summary.Plans = slices.DeleteFunc(s.summary.Plans, func(p report.SavedPlan) bool {
+		surplus := !slices.ContainsFunc(chosen, func(c report.SavedPlan) bool {
+			return c.System == p.System && c.Failure == p.Failure
+		})
+		if surplus {
+			s.removePlanFile(p.File)
+		}
+		return surplus
+	})
+}
+
+// setReserve keeps a third of the search's time for shrinking new failures, if there are any, and
+// another third for bisecting them.
+func (x *search) setReserve() {
+	if x.Reserve = 0; len(x.newFailures()) > 0 {
+		x.Reserve = x.Campaign.Until.Sub(x.began) / 3 * time.Duration(x.followUpSteps())
+	}
+}
+
+// followUpSteps returns 2 if new failures are shrunk and bisected, and 1 if they are only shrunk.
+func (x *search) followUpSteps() int {
+	if x.night.opts.Bisect.Good != "" {
+		return 2
+	}
+	return 1
+}
+
+// followUp replays and shrinks the plan of each new failure of the system, and looks for the
+// commits that introduced the failures. It reports whether there were any.
+func (x *search) followUp(ctx context.Context, until time.Time) bool {
+	s := x.night
+	s.dropSurplusPlans()
+	all := x.newFailures()
+	shrinkUntil := slice(until, x.followUpSteps())
+	if x.noShrinking {
+		shrinkUntil = time.Now()
+	}
+	for i, f := range all {
+		x.followedUp = append(x.followedUp, f.Title)
+		if x.improvePlan(ctx, f, slice(shrinkUntil, len(all)-i)); ctx.Err() != nil {
+			return false
+		}
+		s.saveProgress()
+	}
+	s.bisectNewFailures(ctx, all, until)
+	return len(all) > 0
+}
+
+// improvePlan replaces the plan of a failure by a plan that has been replayed, and shrunk if there
+// is time.
+func (x *search) improvePlan(ctx context.Context, f report.Failure, until time.Time) {
+	s, opts := x.night, reproduce.KeepOptions{Until: until}
+	p := s.planOf(f)
+	for _, found := range x.Failures {
+		if found.Name() == f.Failure() && found.Tried > 0 {
+			f.Dir, opts.Replayed, opts.Reuse = found.First.Dir, found.Rate, found.Reuse
+		}
+	}
+	if left := time.Until(until).Round(time.Second); left > 0 {
+		fmt.Fprintf(s.env.Stderr, "replaying and shrinking for up to %v: %s\n", left,
+			report.Printable(displayName(f)))
+	}
+	if p.Last.IsZero() { // tonight's later runs may have shown its cause
+		p.Failure = f.Title
+	}
+	s.savePlan(ctx, p, f, opts)
+}
+
+// savePlan writes the regression file of a failure, and makes it the plan p. After an error the
+// failure stays open with the plan that it had, if any.
+func (s *suite) savePlan(
+	ctx context.Context, p *report.SavedPlan, f report.Failure, opts reproduce.KeepOptions,
+) {
+	opts.Options = campaign.Options{Store: s.opts.Store, Jobs: s.opts.SearchJobs, Fake: s.opts.Fake}
+	opts.Failure, opts.Path = f.Failure(), s.planPath(f.System, f.Title, f.Dir)
+	opts.OneIn = f.Ran / max(f.Shown, 1)
+	kept, err := reproduce.Keep(ctx, s.env, f.Dir, opts)
+	var text []byte
+	if err == nil {
+		text, err = os.ReadFile(opts.Path)
+	}
+	if err != nil {
+		if ctx.Err() == nil {
+			s.note("could not save the plan of %s: %v", displayName(f), err)
+		}
+		return
+	}
+	s.recordPlanFile(opts.Path)
+	if filepath.Base(p.File) != filepath.Base(opts.Path) {
+		s.removePlanFile(p.File)
+	}
+	p.Text, p.File, p.Link = string(text), opts.Path, resultfiles.RelativeLink(s.opts.Out, opts.Path)
+	p.Group, p.Shrunk = s.groupOf(f.Dir, p.Group), kept.Shrunk
+	p.Rate, p.Blocked = kept.Rate, ""
+	p.Needed = night.PassesNeeded(p)
+	p.ReplaysFailed, p.Replays = kept.Replayed.Failed, kept.Replayed.Runs
+	if p.Reuse = nil; kept.Reuse.Warning() != "" {
+		p.Reuse = &kept.Reuse
+	}
+}
+
+// groupOf returns the combination whose settings the run in dir had, or else fallback.
+func (s *suite) groupOf(dir, fallback string) string {
+	for i := range s.summary.Runs {
+		if r := &s.summary.Runs[i]; r.Dir == dir && r.PlanOf == "" {
+			return r.Group
+		} else if r.Dir == dir {
+			for _, p := range s.summary.Plans {
+				if p.System == r.System && p.Failure == r.PlanOf {
+					return p.Group
+				}
+			}
+		}
+	}
+	return fallback
+}
+
+// updateEntries drafts the known issues of open failures from all of tonight's runs.
+func (x *search) updateEntries() {
+	for _, f := range x.night.summary.Sum() {
+		if p := x.night.planOf(f); p != nil && f.System == x.System && f.Known == "" {
+			p.Entry = cmp.Or(x.entryFor(f), p.Entry)
+		}
+	}
+}
+
+// entryFor returns the known issue for a failure. It uses the system's own name, which the release
+// gate knows too, unless only the names in the suite tell its systems apart.
+func (x *search) entryFor(f report.Failure) string {
+	s, name := x.night, x.Space.System.Name()
+	if slices.ContainsFunc(s.whole, func(r *suiteRun) bool {
+		return r.System != x.System && r.spec.System.Name() == name
+	}) {
+		name = x.System
+	}
+	return s.known.Entry(name, f.Title, s.reportsOf(f), s.began)
+}
+
+// reportsOf returns the reports of the kept runs that show a failure.
+func (s *suite) reportsOf(f report.Failure) (all []*report.Report) {
+	for i := range s.summary.Runs {
+		if r := &s.summary.Runs[i]; r.Link != "" && slices.Contains(f.Runs, r.Name) {
+			var rep report.Report
+			if output.ReadState(filepath.Join(r.Dir, store.ReportJSON), &rep) == nil && rep.Schema != 0 {
+				all = append(all, &rep)
+			}
+		}
+	}
+	return all
+}
+
+// planPath returns the path for the regression file of a failure that the run in dir shows. The
+// name is unique, so that a copy of the file never replaces the file of an earlier bug.
+func (s *suite) planPath(system, title, dir string) string {
+	sum := sha256.Sum256([]byte(system + title + dir))
+	name := fmt.Sprintf("%s-%x.yaml", regression.NameFor(title), sum[:3])
+	return s.freePlanPath(name, "")
+}

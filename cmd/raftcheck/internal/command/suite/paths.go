@@ -1,0 +1,35 @@
+package suite
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
+	"github.com/raftcheck/raftcheck/harness/config"
+)
+
+// resolvePaths makes the paths in cfg relative to the directory of the suite's file. A path that
+// exists relative to the current directory keeps that meaning, which released versions gave it.
+func (s *suiteFile) resolvePaths(cfg *config.Config) {
+	paths := []*string{&cfg.Binary, &cfg.Dockerfile, &cfg.Plan, &cfg.UpgradeTo}
+	if catalog.IsFile(cfg.System) {
+		paths = append(paths, &cfg.System)
+	}
+	for _, path := range paths {
+		*path = s.resolve(*path)
+	}
+}
+
+// resolve is [suiteFile.resolvePaths] for one path.
+func (s *suiteFile) resolve(path string) string {
+	beside := filepath.Join(filepath.Dir(s.path), path)
+	if path != "" && !filepath.IsAbs(path) && !exists(path) && exists(beside) {
+		return beside
+	}
+	return path
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}

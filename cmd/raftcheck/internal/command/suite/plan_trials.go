@@ -1,0 +1,130 @@
+package suite
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
+)
+
+// plansFolder is the folder of the output directory that has the regression files of failures.
+const plansFolder = "plans"
+
+// planTrial runs the saved plan of an open failure.
+type planTrial struct {
+	*trial.Trial
+	search *search // of its system
+	plan   report.SavedPlan
+}
+
+// planTrials returns a trial for each open failure whose plan can run tonight.
+func (s *suite) planTrials(ctx context.Context) (all []*planTrial) {
+	for i := range s.summary.Plans {
+		p := &s.summary.Plans[i]
+		x := s.searchOf(p.System)
+		if x == nil || ctx.Err() != nil {
+			continue
+		}
+		t, err := x.planTrial(ctx, p)
+		switch {
+		case err != nil && ctx.Err() == nil:
+			x.cannotRun(*p, err)
+		case err == nil && !t.IsOver():
+			fmt.Fprintf(s.env.Stderr, "%s: running the saved plan of %s, to see whether it is fixed\n",
+				report.Printable(p.System), report.Printable(night.DisplayNameOfPlan(*p)))
+			all = append(all, t)
+		}
+	}
+	return all
+}
+
+func (x *search) planTrial(ctx context.Context, p *report.SavedPlan) (*planTrial, error) {
+	s := x.night
+	test, err := x.restore(p)
+	if err != nil {
+		p.Blocked, _, _ = strings.Cut(err.Error(), "\n")
+		return nil, err
+	}
+	building, cancel := campaign.WithBudget(ctx, s.deadline())
+	defer cancel()
+	if err := x.identify(building); err != nil {
+		return nil, err
+	}
+	t := &planTrial{Trial: test.Trial(x.Request), search: x, plan: *p}
+	// A shard makes all the runs, since it may be the only shard that has the plan.
+	t.Needed, t.Ended = s.summary.RunsWanted(*p), t.ended
+	t.Row = report.SuiteRun{System: p.System, PlanOf: p.Failure, Attached: x.pending.Attached}
+	return t, nil
+}
+
+// groupOfPlan returns the group of the runs of a plan.
+func groupOfPlan(p report.SavedPlan) string { return p.System + " plan of " + p.Failure }
+
+func (t *planTrial) ended(r trial.Run) {
+	x, group := t.search, groupOfPlan(t.plan)
+	r.Row.Variants = variantsOf(r.Evidence)
+	x.addRow(group, r.Row, x.IsExample(&r.Row, r.Evidence))
+	fmt.Fprintf(x.night.env.Stderr, "%-8s %s\n", r.Row.Outcome,
+		report.Printable(t.plan.System+" plan of "+night.DisplayNameOfPlan(t.plan)))
+	if x.night.summary.RunsWanted(t.plan) == 0 { // another run may have shown the failure
+		t.Stop()
+	}
+	if why := t.Target.WhyWeaker(r.Evidence); why != "" {
+		t.block(why)
+	}
+	x.night.saveProgress()
+}
+
+// block ends a trial whose runs can never pass.
+func (t *planTrial) block(why string) {
+	t.Stop()
+	plans := t.search.night.summary.Plans
+	for i := range plans {
+		if groupOfPlan(plans[i]) == groupOfPlan(t.plan) {
+			plans[i].Blocked = why
+		}
+	}
+}
+
+// cannotRun records why a plan has no runs tonight.
+func (x *search) cannotRun(p report.SavedPlan, err error) {
+	why, _, _ := strings.Cut(err.Error(), "\n")
+	x.addRow(groupOfPlan(p), report.SuiteRun{System: p.System, PlanOf: p.Failure,
+		Why: []string{"its plan cannot run: " + why}}, false)
+}
+
+// restore writes the regression file of a saved plan, since a new machine may lack it, and prepares
+// it for tonight's settings.
+func (x *search) restore(p *report.SavedPlan) (*regression.Test, error) {
+	if p.Text == "" {
+		return nil, errors.New("it could not be saved")
+	}
+	if err := x.night.writePlanFile(p); err != nil {
+		return nil, err
+	}
+	t, err := regression.Read(p.File)
+	if err != nil {
+		return nil, err
+	}
+	return t, t.PrepareSaved(x.night.env.Catalog, x.specOf(p.Group))
+}
+
+// specOf returns tonight's settings and faults of the combination that showed a failure, or else
+// those of the search.
+func (x *search) specOf(group string) run.Spec {
+	for _, r := range x.night.whole {
+		if r.Group == group && r.System == x.System && !r.Search {
+			return r.spec
+		}
+	}
+	spec := x.pending.spec
+	spec.Faults = x.Space.Faults
+	return spec
+}

@@ -1,0 +1,118 @@
+package suite
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/spf13/pflag"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// readRegressions finds the regression files that a list of files and directories names.
+func (s *suiteFile) readRegressions(setting config.Setting) error {
+	var paths []string
+	if err := setting.Decode(&paths); err != nil {
+		return err
+	}
+	for i, path := range paths {
+		paths[i] = s.resolve(path)
+	}
+	var err error
+	if s.regressions, err = regression.Find(paths...); err != nil {
+		return setting.Wrong(err)
+	}
+	if s.regressions == nil {
+		return setting.Errorf("want a directory of regression files, or a list of such files")
+	}
+	return nil
+}
+
+// regressionsFolder is the usual name of a directory of regression files.
+const regressionsFolder = "regressions"
+
+// findDefaultRegressions finds the regression files beside a suite file that names none. A store
+// has no such directory before its first bug.
+func (s *suiteFile) findDefaultRegressions() (err error) {
+	dir := filepath.Join(filepath.Dir(s.path), regressionsFolder)
+	if s.regressions != nil || !exists(dir) {
+		return nil
+	}
+	if s.regressions, err = regression.FilesBelow(dir); err != nil {
+		return fmt.Errorf("%s: %w", dir, err)
+	}
+	return nil
+}
+
+// regressionRuns returns the runs of each regression file, on each system of the suite that the
+// file is for.
+func (s *suiteFile) regressionRuns(overrides *pflag.FlagSet) (all []*suiteRun, err error) {
+	var errs []error
+	for _, path := range s.regressions {
+		runs, err := s.runsOfRegression(path, overrides)
+		all, errs = append(all, runs...), append(errs, err)
+	}
+	return all, errors.Join(errs...)
+}
+
+// runsOfRegression is [suiteFile.regressionRuns] for one file.
+func (s *suiteFile) runsOfRegression(
+	path string, overrides *pflag.FlagSet,
+) (all []*suiteRun, err error) {
+	t, err := regression.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	for _, system := range s.axes[0] {
+		cfg, _, err := s.settingsOf(config.Default(), overrides, system)
+		if err != nil {
+			return nil, err
+		}
+		if !t.IsFor(cfg.System) {
+			continue
+		}
+		runs, err := s.runsOn(system.name, cfg, *t)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, runs...)
+	}
+	if all == nil {
+		return nil, fmt.Errorf("%s is for the system %s, which %s does not list in systems", path,
+			t.Config.System, s.path)
+	}
+	return all, nil
+}
+
+// runsOn returns the runs of a test on the named system of the suite. cfg says which build runs
+// where, and the test says all the rest.
+func (s *suiteFile) runsOn(
+	system string, cfg config.Config, t regression.Test,
+) (all []*suiteRun, err error) {
+	if err := t.Prepare(s.catalog, campaign.OptionsFor(cfg)); err != nil {
+		return nil, err
+	}
+	// The name is the same wherever the suite is started.
+	name := cmp.Or(resultfiles.RelativeLink(filepath.Dir(s.path), t.Path), t.Path)
+	group := system + " " + name
+	for n := 1; n <= t.Runs; n++ {
+		cfg, plan := t.Draw(n)
+		spec, err := run.Resolve(s.catalog, cfg, plan)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, &suiteRun{spec: spec, test: &t, SuiteRun: report.SuiteRun{
+			Name: fmt.Sprintf("%s run %d", group, n), Group: group, Number: n, Place: "a regression test",
+			System: system, Workload: spec.Config.Workload, FaultSet: name, Seed: spec.Config.Seed,
+			TimeLimit: spec.Config.TimeLimit, Attached: spec.Attaches(),
+		}})
+	}
+	return all, nil
+}

@@ -1,0 +1,401 @@
+// Package suite makes the runs of a night, in this order: the controls, the regression files and
+// the saved plans of open failures, the matrix, and a search, which gets at least half of the
+// budget. The matrix is every combination of the systems, workloads, faults and seeds in the suite
+// file. [Explore] is a night that only searches.
+//
+// A suite usually runs once a night. It reads the results of earlier nights to decide which runs
+// come first, and to tell new failures from old failures. A suite can be resumed, and can be split
+// into shards that run on one machine or on several; [Merge] combines the results of the shards.
+package suite
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
+	"github.com/raftcheck/raftcheck/harness/report"
+)
+
+// suite is a suite in progress.
+type suite struct {
+	env   run.Env
+	opts  Options
+	dir   *directory
+	known knownissue.Issues
+	began time.Time
+	// whole has the runs of all shards, and todo the runs to make, in order.
+	whole, todo []*suiteRun
+	// searches has the search of each system that is still to be made.
+	searches []*search
+	// replayers has a search for each running cluster. It never searches, but repeats saved plans.
+	replayers []*search
+	// controlled has the setups whose controls this shard runs.
+	controlled []controlled
+	// file has the retention. It is nil for [Explore].
+	file *suiteFile
+
+	// made has the directories of the runs of this process. Other runs may come from a cache, which is
+	// not trusted to name programs.
+	made []string
+	// printed has the system and the name of each failure that has been printed.
+	printed [][2]string
+	// summary has a row for each run, and the results of earlier nights.
+	summary  *report.Suite
+	coverage nightCoverage
+	// progress is nil until the runs begin.
+	progress *terminal.Progress
+}
+
+// Run runs the suite in the file at path, prints its results, and writes them to opts.Out. Its
+// error has the exit code.
+func Run(ctx context.Context, env run.Env, path string, opts Options) error {
+	s := &suite{env: env, began: time.Now()}
+	s.env.Coverage = s.coverage.add
+	file, usageErr := s.read(path, &opts)
+	if _, err := os.Stat(opts.Out); usageErr != nil && err != nil {
+		return usageErr // there are no results to retract
+	}
+	var err error
+	if s.dir, err = openDirectory(path, &opts); err != nil {
+		return cmp.Or(usageErr, err)
+	}
+	defer s.dir.close()
+	if err := cmp.Or(usageErr, opts.Bisect.check(ctx, env.Stderr)); err != nil {
+		return err
+	}
+	last := s.dir.last
+	if opts.Resume {
+		opts.Seed = last.Seed
+		s.resumeCoverage()
+	}
+	s.opts, s.file = opts, file
+	if err := s.admitRunningClusters(file); err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	all, skipped, err := s.resolve(file)
+	if err != nil {
+		return exit.With(exit.Usage, err)
+	}
+	all = opts.Shard.pick(all)
+	if len(all)+len(s.searches) == 0 {
+		return exit.Usagef("use fewer shards", "shard %v has no runs", opts.Shard.String())
+	}
+	planning, cancel := campaign.WithBudget(ctx, s.deadline()) // a resumed suite builds its systems
+	defer cancel()
+	if err := s.plan(planning, path, all, last); err != nil {
+		return err
+	}
+	s.addReplayers(last)
+	if err := s.loadOpenFailures(); err != nil {
+		return err
+	}
+	s.reviewPlans()
+	s.noteCompose(all)
+	s.rememberControls(last, file.accepted)
+	s.summary.Owners = file.owners
+	if s.dir.lastErr != nil {
+		s.summary.Notes = append(s.summary.Notes,
+			fmt.Sprintf("could not read the results of earlier nights: %v", s.dir.lastErr))
+	}
+	for _, text := range skipped {
+		s.summary.Notes = append(s.summary.Notes, "left out: "+text)
+	}
+	if err := s.dir.write(s.summary); err != nil {
+		return err
+	}
+	return s.finish(ctx, s.runAll(ctx))
+}
+
+// read reads the suite file and the known issues, and completes and checks the options.
+func (s *suite) read(path string, opts *Options) (*suiteFile, error) {
+	file, err := readSuiteFile(path)
+	if err != nil {
+		return nil, exit.Usagef("raftcheck init --suite prints a valid file", "%w", err)
+	}
+	opts.Budget = cmp.Or(opts.Budget, file.budget)
+	if err := opts.check(); err != nil {
+		return nil, err
+	}
+	return file, s.readKnown(opts.Known)
+}
+
+// resolve sets up the searches and controls of a file, and returns the results of [suiteFile.runs].
+func (s *suite) resolve(file *suiteFile) (all []*suiteRun, skipped []string, err error) {
+	file.catalog, file.fake = s.env.Catalog, s.opts.Fake
+	all, skipped, err = file.runs(drawSeeds(s.opts.Seed, file.newSeeds), s.opts.Overrides)
+	if s.whole = slices.Clone(all); err == nil {
+		err = s.addSearchesOf(file)
+	}
+	if err == nil && file.controls && s.opts.Shard.part <= 1 { // the first shard runs all controls
+		s.controlled, err = s.setupsOf(file)
+	}
+	return all, skipped, err
+}
+
+// readKnown reads the known issues. The error carries the exit code.
+func (s *suite) readKnown(path string) (err error) {
+	if s.known, err = knownissue.Read(path, s.began); err != nil {
+		return exit.Usagef("docs/CI.md shows such a file", "%w", err)
+	}
+	return nil
+}
+
+// deadline returns the end of the budget, or the zero time if there is no budget.
+func (s *suite) deadline() time.Time {
+	if s.opts.Budget == 0 {
+		return time.Time{}
+	}
+	return s.began.Add(s.opts.Budget)
+}
+
+// slice returns the end of the first of n equal slices of the time before until.
+// The zero time is no limit.
+func slice(until time.Time, n int) time.Time {
+	if until.IsZero() {
+		return until
+	}
+	return time.Now().Add(time.Until(until) / time.Duration(n))
+}
+
+// failedFast reports whether --fail-fast forbids further runs.
+func (s *suite) failedFast() bool {
+	return s.opts.FailFast && s.summary.Count(report.RunInvalid) > 0
+}
+
+// note adds a note to the reports.
+func (s *suite) note(format string, args ...any) {
+	s.summary.Notes = append(s.summary.Notes, fmt.Sprintf(format, args...))
+}
+
+// runAll makes the runs for which there is time. It returns the error that ended the night early,
+// such as a full disk.
+func (s *suite) runAll(ctx context.Context) (err error) {
+	s.announce()
+	s.startProgress(ctx)
+	grid := slices.DeleteFunc(slices.Clone(s.todo), func(r *suiteRun) bool { return r.test != nil })
+	if len(s.searches) == 0 {
+		until := s.deadline()
+		err = errors.Join(s.runControls(ctx), s.runTrials(ctx, s.opts.Jobs, until))
+		if !campaign.IsFatal(err) {
+			err = errors.Join(err, s.runListed(ctx, grid, until))
+		}
+		if !campaign.IsFatal(err) {
+			s.bisectNewFailures(ctx, s.summary.Sum(), until)
+		}
+		return err
+	}
+	err = s.runBeforeSearch(ctx, grid, s.began.Add(s.opts.Budget/2))
+	for i, x := range s.searches {
+		if !campaign.IsFatal(err) {
+			err = errors.Join(err, x.run(ctx, slice(s.deadline(), len(s.searches)-i)))
+		}
+	}
+	return err
+}
+
+// runBeforeSearch runs the controls, the trials and the matrix. Each leaves at least half of the
+// time that is left to those after it, if they need it.
+func (s *suite) runBeforeSearch(ctx context.Context, grid []*suiteRun, until time.Time) error {
+	controlsErr := s.runControls(ctx)
+	var forGrid time.Duration
+	for _, r := range grid {
+		forGrid += 2 * s.expectedDuration(r) / time.Duration(s.opts.Jobs) // estimates are rough
+	}
+	err := s.runTrials(ctx, s.opts.SearchJobs, until.Add(-min(forGrid, time.Until(until)/2)))
+	if err == nil {
+		err = s.runListed(ctx, grid, until)
+	}
+	return errors.Join(controlsErr, err)
+}
+
+// runListed makes the runs of the matrix that fit before until. It returns only fatal errors, see
+// [campaign.IsFatal].
+func (s *suite) runListed(ctx context.Context, left []*suiteRun, until time.Time) error {
+	c := campaign.Campaign{AtOnce: s.opts.Jobs, Until: until, Progress: s.env.Stderr}
+	terminal.ProgressOf(ctx).ExpectRuns(len(left))
+	fatal := c.Run(ctx, func() (*campaign.Job, error) {
+		for len(left) > 0 {
+			r := left[0]
+			left = left[1:]
+			if s.skip(r, until) {
+				continue
+			}
+			first := !slices.ContainsFunc(s.summary.Runs, func(o report.SuiteRun) bool {
+				return o.System == r.System && o.Outcome != report.NotRun
+			})
+			ended := func(res run.Result) { s.ended(r, res, first) }
+			q := s.env.RequestFor(r.spec)
+			q.Identify, q.MustServe = true, true
+			return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}, nil
+		}
+		return nil, nil
+	})
+	for _, r := range left {
+		switch {
+		case fatal != nil:
+			s.rowOf(r.Name).Why = []string{whyEnded(fatal)}
+		case ctx.Err() != nil || !s.skip(r, until):
+			s.rowOf(r.Name).Why = []string{"the suite was interrupted before this run"}
+		}
+	}
+	return fatal
+}
+
+// startProgress tells the command's progress how long the night may take.
+func (s *suite) startProgress(ctx context.Context) {
+	runs := len(s.todo)
+	for _, r := range s.todo {
+		if r.test != nil {
+			runs += r.test.Runs - 1
+		}
+	}
+	s.progress = terminal.ProgressOf(ctx)
+	s.progress.SetDeadline(s.deadline())
+	s.progress.ExpectRuns(runs)
+	s.progress.SetFailures(0)
+}
+
+// announce prints the number of runs, and for the first runs the reason for their position.
+func (s *suite) announce() {
+	if len(s.todo) == 0 {
+		return
+	}
+	work := time.Duration(0)
+	for _, r := range s.todo {
+		work += r.TimeLimit
+	}
+	out := s.env.Stderr
+	fmt.Fprintf(out, "%d runs, seed %d: expect %v with %d at once, plus the time to start and "+
+		"check each run\n", len(s.todo), s.opts.Seed,
+		(work / time.Duration(s.opts.Jobs)).Round(time.Second), s.opts.Jobs)
+	const maxListed = 10
+	for _, r := range s.todo[:min(len(s.todo), maxListed)] {
+		fmt.Fprintf(out, "  %s: %s\n", report.Printable(r.Name), report.Printable(r.Place))
+	}
+	if more := len(s.todo) - maxListed; more > 0 {
+		fmt.Fprintf(out, "  and %d more; suite.json explains the order of all runs\n", more)
+	}
+}
+
+// skip reports whether a run must be left out, and records the reason in its row. The run must end
+// before until, unless that is zero.
+func (s *suite) skip(r *suiteRun, until time.Time) bool {
+	row := s.rowOf(r.Name)
+	switch {
+	case s.failedFast():
+		row.Why = []string{whyFailedFast}
+	case !until.IsZero() && time.Until(until) < s.expectedDuration(r):
+		row.Why, row.OutOfBudget = []string{s.whyNoTime(until)}, true
+	}
+	return row.Why != nil
+}
+
+const whyFailedFast = "an earlier run was invalid, and --fail-fast was given"
+
+// whyNoTime says why a run that had to end before until was not made.
+func (s *suite) whyNoTime(until time.Time) string {
+	text := fmt.Sprintf("the budget of %v left no time for it", s.opts.Budget)
+	if until.Before(s.deadline()) {
+		text += ", because half of it is reserved for the search"
+	}
+	return text
+}
+
+// rowOf returns the row of the run with that name.
+func (s *suite) rowOf(name string) *report.SuiteRun {
+	i := slices.IndexFunc(s.summary.Runs, func(r report.SuiteRun) bool { return r.Name == name })
+	return &s.summary.Runs[i]
+}
+
+// ended saves the result of a run, so that even a killed suite can be resumed. first reports that
+// the run was the first of its system, and so had to wait until the system was built.
+func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
+	row := r.SuiteRun
+	row.First, row.Inputs = first, s.withGroups(r, res.Inputs)
+	resultfiles.FillRow(&row, res, s.opts.Out, s.known)
+	s.recordFaults(r, res)
+	if row.Outcome == report.NotRun { // partial results say nothing about the whole run
+		row.Why, row.Problems = []string{"it was interrupted, and must be repeated"}, nil
+		if res.Cut {
+			row.Why = []string{s.whyCut(res)}
+			// A run that has taken far longer than usual may hang, which the budget must not excuse.
+			row.OutOfBudget = res.Took < 2*s.expectedDuration(r)
+		}
+	}
+	s.setRow(row)
+}
+
+// setRow replaces the row of a listed run that has ended, and prints the progress.
+func (s *suite) setRow(row report.SuiteRun) {
+	*s.rowOf(row.Name), s.made = row, append(s.made, row.Dir)
+	done, total := 0, 0
+	for _, o := range s.summary.Results().Runs {
+		if !o.IsFolded() {
+			if total++; o.Outcome != report.NotRun {
+				done++
+			}
+		}
+	}
+	fmt.Fprintf(s.env.Stderr, "%3d of %d  %-8s %s  %v\n", done, total, row.Outcome,
+		report.Printable(row.Name), row.Took.Round(time.Second/10))
+	s.printNewFailures(&row)
+	s.saveProgress()
+}
+
+// whyCut says why a run that was cut has no verdict.
+func (s *suite) whyCut(res run.Result) string {
+	return fmt.Sprintf("the budget of %v ran out while the run was %s", s.opts.Budget, res.CutWhile)
+}
+
+// saveProgress writes the result files of the runs so far. A new failure is in the ledger before
+// any report shows it.
+func (s *suite) saveProgress() {
+	s.openNewFailures()
+	s.saveCoverage()
+	s.summary.Took = time.Since(s.summary.Began)
+	if err := s.dir.write(s.summary); err != nil {
+		fmt.Fprintf(s.env.Stderr, "could not save the progress of the suite: %v\n", err)
+	}
+}
+
+// finish prints and saves the results, and returns the error with the exit code. failed is the
+// error of runAll.
+func (s *suite) finish(ctx context.Context, failed error) error {
+	s.openNewFailures()
+	for _, x := range s.replayers {
+		x.updateEntries()
+	}
+	s.summary.Unhealed = run.UnhealedNotice(failed)
+	s.saveCoverage()
+	interrupted := ctx.Err() != nil
+	s.summary.Interrupted, s.summary.Took = interrupted, time.Since(s.summary.Began)
+	s.summary.Known = append(s.summary.Known, s.known.Tally()...)
+	s.applyRetention()
+	if len(s.searches) > 0 { // the run that ended last has usually been removed
+		failed = errors.Join(failed, campaign.MarkLatest(s.opts.Store))
+	}
+	failed = errors.Join(failed, resultfiles.Publish(s.env.Stdout, s.opts.Out, s.summary,
+		func() error { return s.dir.write(s.summary) }))
+	if s.opts.KeepLast > 0 && !interrupted {
+		failed = errors.Join(failed, compressValidRuns(s.opts.Store, s.opts.KeepLast))
+	}
+	switch {
+	case interrupted && s.summary.File == exploreFile:
+		return exit.With(exit.Interrupted, failed)
+	case interrupted:
+		return exit.With(exit.Interrupted, hint.Add(errors.Join(errors.New("interrupted"), failed),
+			"add --resume to the same command to continue"))
+	}
+	return resultfiles.ExitError(s.summary, failed)
+}

@@ -1,0 +1,152 @@
+package lifecycle
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/raftcheck/raftcheck/harness/cluster/docker"
+)
+
+// The correct builds of the store, from before and after the bug.
+const release, fix = "release", "fix"
+
+// compile returns a directory with raftcheck and every build of the store.
+func compile(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	build := func(name string, args ...string) {
+		cmd := exec.CommandContext(t.Context(), "go",
+			append([]string{"build", "-o", filepath.Join(dir, name)}, args...)...)
+		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("build %s: %v\n%s", name, err, out)
+		}
+	}
+	build("raftcheck", "../../..")
+	names := []string{release, fix}
+	for _, k := range kinds {
+		names = append(names, k.bug)
+	}
+	for _, name := range names {
+		build(name, "-ldflags", "-s -X main.build="+name, "./testdata/store")
+	}
+	return dir
+}
+
+// project is the checkout of a store's maintainer, with a system file and a suite.
+type project struct {
+	kind
+	dir, programs string
+	nights        int
+}
+
+// currentBuild is the build that nights test.
+const currentBuild = "image/store"
+
+// newProject returns a project whose current build has the bug.
+func newProject(t *testing.T, programs string, k kind) *project {
+	t.Helper()
+	p := &project{kind: k, dir: t.ArtifactDir(), programs: programs}
+	start, upgrade := "binary: "+currentBuild, ""
+	if k.setup == compose {
+		needDocker(t)
+		start = "compose: {file: compose.yaml, nodes: [n1]}"
+		p.write(t, "compose.yaml", "services: {n1: {build: image, volumes: [/data, /audit]}}\n")
+		p.write(t, "image/Dockerfile", "FROM scratch\nCOPY store /\nENTRYPOINT [\"/store\"]\n")
+	}
+	if k.needsUpgrade {
+		upgrade = fmt.Sprintf(", binary: %q, upgrade_to: %s", p.program(release), currentBuild)
+	}
+	p.write(t, "store.yaml", readFile(t, "testdata/store.yaml")+start+"\n")
+	suite := []string{"systems: [{name: store, system: store.yaml" + upgrade + "}]"}
+	if k.setup == retention {
+		suite = append(suite, "retention: {nights: 1}")
+	}
+	suite = append(suite, "search:")
+	for _, flag := range p.flags() {
+		name, value, _ := strings.Cut(strings.TrimPrefix(flag, "--"), "=")
+		suite = append(suite, "  "+strings.ReplaceAll(name, "-", "_")+": "+value)
+	}
+	p.write(t, "nightly.yaml", strings.Join(suite, "\n")+"\n")
+	p.install(t, k.bug)
+	return p
+}
+
+func needDocker(t *testing.T) {
+	t.Helper()
+	switch engine, err := docker.Connect(t.Context(), nil); {
+	case err == nil:
+		engine.Close()
+	case os.Getenv("RAFTCHECK_REQUIRE_DOCKER") == "1":
+		t.Fatalf("RAFTCHECK_REQUIRE_DOCKER=1, but %v", err)
+	default:
+		t.Skipf("needs a Docker engine: %v", err)
+	}
+}
+
+// flags returns the settings of the project's runs, which keep them short and cheap.
+func (p *project) flags() (flags []string) {
+	settings := map[string]string{"runtime": "local", "faults": "kill", "time-limit": "2s",
+		"workload": "register", "rate": "50", "concurrency": "3", "fault-interval": "1500ms",
+		"fault-duration": "200ms", "on-events": "0", "max-concurrent-faults": "1", "load": "keys=2"}
+	if p.setup == compose {
+		settings["runtime"] = "docker"
+	}
+	maps.Copy(settings, p.settings)
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		flags = append(flags, "--"+name+"="+settings[name])
+	}
+	return flags
+}
+
+func (p *project) program(name string) string { return filepath.Join(p.programs, name) }
+
+// path resolves a path that raftcheck has reported.
+func (p *project) path(name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(p.dir, name)
+}
+
+// install makes a build the current build.
+func (p *project) install(t *testing.T, build string) {
+	t.Helper()
+	p.write(t, currentBuild, readFile(t, p.program(build)))
+}
+
+func (p *project) write(t *testing.T, name, content string) {
+	t.Helper()
+	must(t, os.MkdirAll(filepath.Dir(p.path(name)), 0o755))
+	must(t, os.WriteFile(p.path(name), []byte(content), 0o755))
+}
+
+// run runs raftcheck in the project, logs its output, and returns its exit code.
+func (p *project) run(t *testing.T, args ...string) int {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), p.program("raftcheck"), args...)
+	cmd.Dir, cmd.Env = p.dir, append(os.Environ(), "XDG_STATE_HOME="+p.path("state"))
+	out, err := cmd.CombinedOutput()
+	t.Logf("raftcheck %s: %v\n%s", strings.Join(args, " "), err, out)
+	return cmd.ProcessState.ExitCode()
+}
+
+func readFile(t *testing.T, path string) string {
+	t.Helper()
+	content, err := os.ReadFile(path)
+	must(t, err)
+	return string(content)
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

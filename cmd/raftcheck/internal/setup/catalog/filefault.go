@@ -1,0 +1,241 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	custom "github.com/raftcheck/raftcheck/harness/sut/driver"
+	"github.com/raftcheck/raftcheck/internal/faultinfo/faultrecord"
+	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/nemesis"
+)
+
+// For returns c with the faults that the file of s defines. An error has its position in the file.
+func (c Catalog) For(s sut.System) (Catalog, error) {
+	file, ok := s.(*custom.System)
+	if !ok {
+		return c, nil
+	}
+	for _, spec := range file.Faults() {
+		harms, err := parseHarms(spec.Harms)
+		if err == nil {
+			c.custom = append(slices.Clip(c.custom), fileFault{spec, harms})
+			c.faults, err = nemesis.NewCatalog(c.custom...)
+		}
+		if err != nil {
+			return Catalog{}, spec.Wrong(err)
+		}
+	}
+	return c, nil
+}
+
+// parseHarms returns the harms with the names that they have in a history.
+func parseHarms(names []string) (harms history.Harms, err error) {
+	known := (history.HarmsNothing - 1) &^ history.ChangesMembers
+	if names == nil {
+		return 0, fmt.Errorf("the fault needs the key \"harms\": use [] if the store must work as "+
+			"usual during the fault, or list any of %v", known)
+	}
+	raw, err := json.Marshal(names)
+	if err == nil {
+		err = json.Unmarshal(raw, &harms)
+	}
+	if err == nil && harms > history.HarmsNothing {
+		err = fmt.Errorf("invalid harms %q: want any of %v", names, known)
+	}
+	return harms, err
+}
+
+// fileFault is a custom fault that a system file defines. The client driver carries out its
+// actions, since only the driver is in the network of the cluster.
+type fileFault struct {
+	spec  custom.Fault
+	harms history.Harms
+}
+
+// Name implements [nemesis.Fault].
+func (f fileFault) Name() string { return f.spec.Name }
+
+// Family implements [nemesis.Fault].
+func (fileFault) Family() string { return "custom" }
+
+// Doc implements [nemesis.Fault].
+func (f fileFault) Doc() string { return cmp.Or(f.spec.Doc, "a fault defined in the system file") }
+
+// Harms returns what the file declares.
+func (f fileFault) Harms() history.Harms { return f.harms }
+
+// Solitary keeps other faults from stopping a node that has to respond to an action.
+func (fileFault) Solitary() bool { return true }
+
+// Commands returns the actions that must be commands on a running cluster, whose journal can hold
+// nothing else.
+func (f fileFault) Commands() []attachspec.Action {
+	return []attachspec.Action{attachspec.Action(f.spec.Inject), attachspec.Action(f.spec.Undo)}
+}
+
+// Targets implements [nemesis.Fault].
+func (f fileFault) Targets() (all []nemesis.Target) {
+	for _, t := range f.spec.Targets {
+		all = append(all, nemesis.Target(t))
+	}
+	if all == nil {
+		return []nemesis.Target{nemesis.Leader, nemesis.Follower, nemesis.Minority}
+	}
+	return all
+}
+
+const (
+	// verifyLimit bounds the wait until a fault is seen to be in effect.
+	verifyLimit = 3 * time.Second
+	// undoLimit bounds the attempts to undo a fault on a node, which may have to start first.
+	undoLimit = 10 * time.Second
+	// actionPause is the first pause between two attempts of an action.
+	actionPause = 20 * time.Millisecond
+)
+
+// Inject implements [nemesis.Fault]. The fault is injected once into each node, and is undone on
+// every node that did not refuse it.
+func (f fileFault) Inject(
+	ctx context.Context, env *nemesis.Env, step nemesis.Step,
+) (eff nemesis.Effect, err error) {
+	admin, able := env.Admin.(nemesis.Maintainer)
+	if !able {
+		return eff, nemesis.Skip("this run cannot send requests to nodes")
+	}
+	target, err := env.Resolve(ctx, step)
+	if err != nil {
+		return eff, err
+	}
+	in := &injection{fileFault: f, env: env, admin: admin, injector: admin}
+	if journaled, ok := env.Cluster.(nemesis.Maintainer); ok {
+		in.injector = journaled
+	}
+	var refused, unknown error
+	for _, id := range target {
+		if in.hasEnded(ctx, id) { // not through this fault
+			refused = errors.Join(refused, fmt.Errorf("%s is not running", id))
+			continue
+		}
+		err := in.injector.Maintain(ctx, id, f.spec.Inject)
+		if sut.Definite(err) {
+			refused = errors.Join(refused, fmt.Errorf("inject into %s: %w", id, err))
+			continue
+		}
+		in.nodes = append(in.nodes, id)
+		if err == nil {
+			err = in.verify(ctx, id)
+		}
+		if err != nil {
+			unknown = errors.Join(unknown, fmt.Errorf("inject into %s: %w", id, err))
+		}
+	}
+	if len(in.nodes) == 0 {
+		return eff, nemesis.Skip("%v", refused)
+	}
+	eff = nemesis.Effect{Nodes: slices.Clone(in.nodes), Undo: in.undo}
+	if unknown == nil {
+		evidence := map[string]any{"succeeded": cmp.Or(f.spec.Verify, f.spec.Inject)}
+		if f.spec.Verify == "" && attachspec.Of(env.System) != nil {
+			evidence[faultrecord.UnverifiedKey] = "the system file does not say how to verify it"
+		}
+		eff.Evidence = evidence
+	}
+	return eff, unknown
+}
+
+// injection is a [fileFault] that may be in effect.
+type injection struct {
+	fileFault
+	env   *nemesis.Env
+	admin nemesis.Maintainer
+	// injector injects and undoes the fault: admin, or a running cluster, which saves each undo.
+	injector nemesis.Maintainer
+	nodes    []sut.NodeID // the nodes on which the fault has not been undone
+}
+
+// verify waits until the fault is seen to be in effect on a node, if the file says how.
+func (in *injection) verify(ctx context.Context, id sut.NodeID) error {
+	if in.spec.Verify == "" {
+		return nil
+	}
+	return in.repeat(ctx, verifyLimit, func(ctx context.Context) error {
+		if in.hasEnded(ctx, id) {
+			return nil
+		}
+		if err := in.admin.Maintain(ctx, id, in.spec.Verify); err != nil {
+			return fmt.Errorf("verify: %w", err)
+		}
+		return nil
+	})
+}
+
+// undo undoes the fault on all nodes. It first starts the processes that have exited, since the
+// fault may outlast a process.
+func (in *injection) undo(ctx context.Context) (any, error) {
+	var errs []error
+	var left []sut.NodeID
+	for _, id := range in.nodes {
+		err := in.repeat(ctx, undoLimit, func(ctx context.Context) error {
+			if err := in.startEnded(ctx); err != nil {
+				return err
+			}
+			return in.injector.Maintain(ctx, id, in.spec.Undo)
+		})
+		if err != nil {
+			left, errs = append(left, id), append(errs, fmt.Errorf("undo on %s: %w", id, err))
+		}
+	}
+	if in.nodes = left; len(left) > 0 {
+		return nil, errors.Join(errs...)
+	}
+	return map[string]any{"succeeded": in.spec.Undo}, nil
+}
+
+// startEnded starts all processes that have exited, since a node may not respond without the
+// others. The checkers report an exit that the harms do not explain.
+func (in *injection) startEnded(ctx context.Context) error {
+	for _, id := range in.nodes {
+		if in.hasEnded(ctx, id) {
+			if err := in.env.Cluster.Host(id).Start(ctx); err != nil {
+				return fmt.Errorf("start %s: %w", id, err)
+			}
+		}
+	}
+	return in.env.StartExited(ctx, in.nodes)
+}
+
+// hasEnded reports whether the process of a node is gone, and the fault may have caused that.
+func (in *injection) hasEnded(ctx context.Context, id sut.NodeID) bool {
+	if !in.harms.Any(history.EndsProcess | history.RestartsProcess | history.FailsDisk |
+		history.FillsDisk | history.ShortensFiles | history.LimitsMemory | history.Misconfigures) {
+		return false
+	}
+	state, err := in.env.Cluster.Host(id).State(ctx)
+	return err == nil && state == cluster.Gone
+}
+
+// repeat calls try until it succeeds or the limit has passed. It returns the last error that the
+// limit did not cause, if there is such an error.
+func (in *injection) repeat(
+	ctx context.Context, limit time.Duration, try func(context.Context) error,
+) (last error) {
+	ctx, cancel := context.WithTimeout(ctx, in.env.Pace.Extend(limit))
+	defer cancel()
+	_ = wait.Until(ctx, actionPause, func() bool { // last says why the limit was reached
+		if err := try(ctx); err == nil || last == nil || ctx.Err() == nil {
+			last = err
+		}
+		return last == nil
+	})
+	return last
+}

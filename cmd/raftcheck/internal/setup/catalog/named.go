@@ -1,0 +1,97 @@
+package catalog
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/files/document"
+)
+
+// namedSystem is a system file that the user has named, with the options that the user has given.
+type namedSystem struct {
+	path, text string
+	options    map[string]string
+}
+
+// WithNamed returns a catalog whose runs may attach to the running cluster of a system file, if the
+// file describes such a cluster. The arguments must come from the user, and never from a saved run
+// or plan; system is empty if the user has named none. Commands that need fresh nodes do not call
+// WithNamed.
+func (c Catalog) WithNamed(system string, options map[string]string) Catalog {
+	c.named = append(slices.Clip(c.named), namedSystem{system, textOf(system), maps.Clone(options)})
+	return c
+}
+
+// CheckNamed returns nil if a run may attach to the running cluster that cfg describes after
+// [Catalog.ChooseSystem]. It is the only place that decides this.
+func (c Catalog) CheckNamed(cfg config.Config) error {
+	if c.named == nil {
+		return NeedsFreshNodes("this command", cfg.System)
+	}
+	var given []map[string]string
+	for _, n := range c.named {
+		if n.path == cfg.System && n.text == cfg.SystemSpec {
+			given = append(given, n.options)
+		}
+	}
+	if given == nil {
+		return hint.Add(fmt.Errorf("%s describes a running cluster, and raftcheck takes endpoints and "+
+			"commands only from a system file that you name", cfg.System), "pass --system FILE")
+	}
+	if name := UnlistedOption(cfg, given...); name != "" {
+		return hint.Add(fmt.Errorf("%s does not list the saved option %s=%q, which could change the "+
+			"commands for the running cluster", cfg.System, name, cfg.SystemOptions[name]),
+			"if the value is safe, add it to options."+name+" in that file")
+	}
+	return nil
+}
+
+// UnlistedOption returns the name of an option in cfg whose value is neither in the system file nor
+// among the given options, or "".
+func UnlistedOption(cfg config.Config, given ...map[string]string) string {
+	file, _ := document.Parse(cfg.System, cfg.SystemSpec) // a damaged file lists nothing
+	var secrets []string
+	_ = file.At("secret").Decode(&secrets) // the key is optional
+	for _, name := range slices.Sorted(maps.Keys(cfg.SystemOptions)) {
+		var listed []string
+		if file.At("options").At(name).Decode(&listed) == nil && len(listed) == 0 {
+			listed = []string{""}
+		}
+		if slices.Contains(secrets, name) {
+			listed = append(listed, "env:"+variable(name))
+		}
+		for _, options := range given {
+			if value, ok := options[name]; ok {
+				listed = append(listed, value)
+			}
+		}
+		if !slices.Contains(listed, cfg.SystemOptions[name]) {
+			return name
+		}
+	}
+	return ""
+}
+
+// NeedsFreshNodes returns the error for a command or a setting that a running cluster rules out.
+func NeedsFreshNodes(what, system string) error {
+	return hint.Add(fmt.Errorf("%s needs nodes that raftcheck starts itself, but %s describes a "+
+		"cluster that is already running", what, system),
+		"on a running cluster, doctor, test, replay and a suite's matrix work, one run at a time")
+}
+
+// Attaches reports whether system is a file that describes a running cluster.
+func Attaches(system string) bool {
+	file, _ := document.Parse(system, textOf(system)) // ChooseSystem reports errors
+	return file.At("attach").IsMap()
+}
+
+// textOf returns the text of a system file, or "" if there is no such file.
+func textOf(system string) (text string) {
+	if IsFile(system) {
+		text, _ = config.ReadText(system) // ChooseSystem reports errors
+	}
+	return text
+}

@@ -1,0 +1,233 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	custom "github.com/raftcheck/raftcheck/harness/sut/driver"
+	"github.com/raftcheck/raftcheck/harness/sut/etcd"
+	"github.com/raftcheck/raftcheck/harness/sut/nats"
+	"github.com/raftcheck/raftcheck/harness/sut/raftkv"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/text/suggest"
+)
+
+// System is a system under test that has a name. Open creates it from the values of
+// --system-option.
+type System struct {
+	Name, Doc string
+	Open      func(options map[string]string) (sut.System, error)
+}
+
+// Systems returns the built-in systems, followed by those of the program.
+func (c Catalog) Systems() []System { return append(builtinSystems(), c.systems...) }
+
+func builtinSystems() []System {
+	return []System{
+		{raftkv.System{}.Name(), "raftnode, raftcheck's built-in store; option: " + raftkv.Options,
+			openRaftKV},
+		{etcd.Name, "etcd 3.4 and later, over its JSON gateway; options: " + etcd.Options, openEtcd},
+		{nats.Name, "NATS JetStream's key-value store; options: " + nats.Options, openNATS},
+		{"raftexample", "etcd's teaching example, which makes no guarantees and is expected to fail",
+			builtin("raftexample")},
+		{"hashicorp", "a small store on hashicorp/raft, examples/hashicorp; option: " +
+			"read=local|leader|verify|log", builtin("hashicorp")},
+	}
+}
+
+func openRaftKV(options map[string]string) (sut.System, error) { return raftkv.New(options) }
+
+func openEtcd(options map[string]string) (sut.System, error) { return etcd.New(options) }
+
+func openNATS(options map[string]string) (sut.System, error) { return nats.New(options) }
+
+// builtin returns a system whose file is part of raftcheck.
+func builtin(name string) func(map[string]string) (sut.System, error) {
+	return func(options map[string]string) (sut.System, error) { return custom.Builtin(name, options) }
+}
+
+// ChooseSystem finds the system that cfg names, and its reference for the client driver. It adds
+// the texts of the system's files to cfg, and removes the values of secret options. Kinds or a
+// Compose file set the number of nodes. Every error is about the arguments.
+func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
+	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec,
+		Nodes: cfg.Nodes}
+	composeAdvice := "docs/COMPOSE.md lists the Compose keys that raftcheck reads"
+	if ref.Spec != "" {
+		ref.Files = cfg.SystemFiles
+		composeAdvice = "runs do not save the Compose file, because it may hold passwords; pass the " +
+			"original system file with --system FILE"
+	}
+	if IsFile(cfg.System) {
+		path, err := filepath.Abs(cfg.System)
+		if err != nil {
+			return ref, nil, err
+		}
+		ref.Name = path
+		if ref.Spec == "" { // a replayed run has it
+			text, err := config.ReadText(path)
+			if errors.Is(err, fs.ErrNotExist) {
+				err = hint.Add(fmt.Errorf("the system file %s does not exist", cfg.System),
+					"raftcheck list shows the built-in systems; docs/SYSTEMS.md shows how to write a system file")
+			}
+			if err == nil && strings.TrimSpace(text) == "" {
+				err = hint.Add(fmt.Errorf("%s is empty", cfg.System),
+					"docs/SYSTEMS.md describes system files")
+			}
+			if err != nil {
+				return ref, nil, err
+			}
+			ref.Spec = text
+		}
+	}
+	cfg.SystemSpec = ref.Spec // the file may change
+	s, err := c.OpenSystem(ref)
+	if described, ok := s.(*custom.System); ok && err == nil {
+		ref.Files = described.Files()
+	}
+	cfg.SystemFiles = ref.Files
+	if hides, ok := s.(withSecrets); ok && err == nil {
+		if ref.Options, err = separateSecrets(cfg, hides); err == nil {
+			protect(cfg, nil)
+			s, err = c.OpenSystem(ref)
+		}
+	}
+	if described, ok := s.(*custom.System); ok && err == nil {
+		if err := described.ReadCompose(context.Background()); err != nil {
+			return ref, nil, hint.Add(err, composeAdvice)
+		}
+		if d := described.Deployment(); d != nil {
+			protect(cfg, d.Secrets())
+			cfg.Nodes, ref.Nodes = len(d.Nodes), len(d.Nodes)
+			ref.Aliases, ref.Hosts, ref.Counts = d.NodeAliases(), d.NodeNames(), d.Counts
+		}
+	}
+	if running := attachspec.Of(s); running != nil {
+		cfg.Runtime, cfg.Nodes, ref.Nodes = attachspec.Runtime, len(running.Nodes), len(running.Nodes)
+	}
+	if err == nil {
+		err = countKinds(cfg, &ref, s)
+	}
+	return ref, s, err
+}
+
+// countKinds checks the kinds of a system, if it has any. It sets cfg.Nodes to the number of
+// voters, and ref.Nodes to the number of all nodes.
+func countKinds(cfg *config.Config, ref *sut.Ref, s sut.System) error {
+	kinds := capability.KindsOf(s)
+	err := capability.CheckKinds(kinds, func(i int, _ string, err error) error {
+		return fmt.Errorf("the kind %q of the system %s: %w", kinds[i].Name, s.Name(), err)
+	})
+	if err != nil || len(kinds) == 0 {
+		return err
+	}
+	cfg.Nodes, ref.Nodes = 0, 0
+	for _, k := range kinds {
+		if ref.Nodes += k.Count; k.Votes {
+			cfg.Nodes += k.Count
+		}
+	}
+	if cfg.Nodes > config.MaxNodes {
+		return fmt.Errorf("the system %s has %d voting nodes: want at most %d", s.Name(), cfg.Nodes,
+			config.MaxNodes)
+	}
+	return nil
+}
+
+// IsFile distinguishes the path of a file from the name of a system.
+func IsFile(system string) bool {
+	return strings.Contains(filepath.ToSlash(system), "/") || strings.HasSuffix(system, ".yaml") ||
+		strings.HasSuffix(system, ".yml")
+}
+
+// OpenSystem creates the system that ref names.
+func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
+	if ref.Spec != "" {
+		s, err := custom.New(ref)
+		if err != nil {
+			return nil, hint.Add(err, "docs/SYSTEMS.md describes system files")
+		}
+		return s, nil
+	}
+	var names []string
+	for _, s := range c.Systems() {
+		if s.Name == ref.Name {
+			opened, err := s.Open(ref.Options)
+			if err != nil {
+				return nil, hint.Add(err, "raftcheck list")
+			}
+			if opened.Name() != s.Name {
+				return nil, fmt.Errorf("the system is registered as %q, but its Name method returns %q", s.Name,
+					opened.Name())
+			}
+			return opened, nil
+		}
+		names = append(names, s.Name)
+	}
+	return nil, hint.Add(fmt.Errorf("unknown system %q%s", ref.Name, suggest.Name(ref.Name, names)),
+		"raftcheck list shows all systems; for another store, write a system file (docs/SYSTEMS.md)")
+}
+
+// withSecrets is a system with secret options.
+type withSecrets interface {
+	// Secrets returns their values, by name.
+	Secrets() map[string]string
+}
+
+// separateSecrets returns the options of a system with the values of secret ones. cfg keeps only
+// their sources, "env:NAME" or "file:PATH". To repeat a run, a value from the command line must be
+// in an environment variable.
+func separateSecrets(cfg *config.Config, s withSecrets) (map[string]string, error) {
+	options, secrets := map[string]string{}, map[string]config.Secret{}
+	maps.Copy(options, cfg.SystemOptions)
+	maps.Copy(secrets, cfg.Secrets)
+	cfg.SystemOptions, cfg.Secrets = maps.Clone(cfg.SystemOptions), secrets
+	for name, place := range s.Secrets() {
+		kind, where, _ := strings.Cut(place, ":")
+		value, found := secrets[place]
+		switch _, given := options[name]; {
+		case found:
+		case kind == "env":
+			text, set := os.LookupEnv(where)
+			if !set {
+				return nil, hint.Add(fmt.Errorf("the option %s is secret and must be read from the "+
+					"environment variable %s, but that variable is not set", name, where),
+					"export "+where+"=…")
+			}
+			value = config.Secret(text)
+		case kind == "file":
+			text, err := config.ReadText(where)
+			if err != nil {
+				return nil, fmt.Errorf("read the secret option %s: %w", name, err)
+			}
+			value = config.Secret(strings.TrimRight(text, "\r\n"))
+		case !given || place == "": // values in the system file are not secret
+			continue
+		default:
+			value, place = config.Secret(place), "env:"+variable(name)
+			cfg.SystemOptions[name] = place
+		}
+		options[name], secrets[place] = string(value), value
+	}
+	return options, nil
+}
+
+// variable returns the environment variable for a secret option.
+func variable(option string) string {
+	return "RAFTCHECK_OPTION_" + strings.Map(func(r rune) rune {
+		if r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' {
+			return r
+		}
+		return '_'
+	}, strings.ToUpper(option))
+}

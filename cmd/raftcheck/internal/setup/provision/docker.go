@@ -1,0 +1,180 @@
+package provision
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
+	"github.com/raftcheck/raftcheck/harness/cluster/docker"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	custom "github.com/raftcheck/raftcheck/harness/sut/driver"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+// openDocker connects to the Docker engine, and prepares the images of tools, clients and nodes.
+func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
+	engine, err := q.Machine.connect(ctx, q.Log)
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			_ = engine.Close() // only connections
+		}
+	}()
+	_, _ = once(q.Machine.facts(), "dead runs", func() (bool, error) {
+		q.reapDead(ctx, engine)
+		return true, nil
+	})
+	r, cfg, abilities := &Ready{}, docker.Config{Log: q.Log}, []wire.Ability(nil)
+	g, making := errgroup.WithContext(ctx)
+	g.Go(func() (err error) {
+		cfg.ToolImage, err = once(q.Machine.facts(), "tool image", func() (string, error) {
+			return ToolImage(making, engine, "")
+		})
+		if err != nil {
+			return err
+		}
+		prober := docker.New(engine, cfg)
+		g.Go(func() (err error) {
+			cfg.ToolBinary, err = q.toolBinary(making, engine, cfg.ToolImage)
+			return err
+		})
+		abilities = q.probe(making, prober)
+		return nil
+	})
+	g.Go(func() (err error) {
+		if r, err = q.prepare(making, onDocker{engine}); err != nil {
+			return err
+		}
+		return q.prepareKinds(making, onDocker{engine}, r)
+	})
+	if err := g.Wait(); err != nil {
+		return nil, err
+	}
+	if cfg.DriverImage, err = q.driverImage(ctx, engine, cfg.ToolImage); err != nil {
+		return nil, err
+	}
+	r.Engine = fmt.Sprintf("Docker %s, API %s", engine.Version, engine.Speaks)
+	r.RemoteCPUs, err = once(q.Machine.facts(), "remote CPUs",
+		func() (int, error) { return engine.RemoteCPUs(ctx) })
+	if err != nil {
+		return nil, err
+	}
+	r.Abilities, r.engine = abilities, engine
+	if own, err := os.Executable(); err == nil { // otherwise there is no guardian
+		cfg.Guardian = []string{own, "guardian"}
+	}
+	if q.Machine != nil && !q.NewContainers {
+		cfg.Pool = q.Machine.pool
+	}
+	r.Runtime = docker.New(engine, cfg)
+	return r, nil
+}
+
+// reapDead removes what dead runs have left on the engine.
+func (q Request) reapDead(ctx context.Context, engine *docker.Engine) {
+	reaped, err := engine.ReapDead(ctx)
+	for _, r := range reaped {
+		q.Log.Info("removed the leftovers of a dead run", "run", r.ID, "items", len(r.Items))
+	}
+	if err != nil {
+		q.Log.Warn("could not remove all leftovers of dead runs", "error", err)
+	}
+}
+
+// toolBinary returns the path of this program if the engine's containers can use it to bypass the
+// engine, and otherwise "".
+func (q Request) toolBinary(ctx context.Context, e *docker.Engine, tools string) (string, error) {
+	const self = "/proc/self/exe" // still this program after its file was replaced
+	return once(q.Machine.facts(), "tool binary", func() (string, error) {
+		if err := e.CanShare(ctx, tools, self); err != nil {
+			q.Log.Info("logs and operations are sent through the Docker engine, which is slower than "+
+				"direct access", "reason", err)
+			return "", nil
+		}
+		return self, nil
+	})
+}
+
+// withClientProgram is a system with a client program of its own, which runs beside the client
+// driver.
+type withClientProgram interface {
+	// Program returns the client program: an image, an executable, or a file to run in an image.
+	Program() sut.Source
+}
+
+// driverImage returns the image of the client driver: the tool image plus the system's client
+// program.
+func (q Request) driverImage(ctx context.Context, e *docker.Engine, tools string) (string, error) {
+	p, ok := q.System.(withClientProgram)
+	if !ok {
+		return tools, nil
+	}
+	src := p.Program()
+	if src.Binary != "" {
+		if _, err := (onLocal{}).BuildOf(ctx, src.Binary); err != nil {
+			return "", fmt.Errorf("read program.binary: %w", err)
+		}
+		if err := e.CanRun(src.Binary); err != nil && src.Image == "" {
+			return "", hint.Add(err, "for a script, set program.image to an image with its interpreter")
+		}
+	}
+	var err error
+	if src.Image != "" {
+		tools, err = ToolImage(ctx, e, src.Image)
+	}
+	if err != nil || src.Binary == "" {
+		return tools, err
+	}
+	return e.BuildImage(ctx, docker.ImageSpec{
+		Name: "raftcheck-driver", Binary: src.Binary, Label: "driver", From: tools, KeepEntry: true,
+		Program: strings.TrimPrefix(custom.ProgramPath, "/"), Verbatim: src.Image != "",
+	})
+}
+
+// ToolImage returns an image with this program, which is also the agent beside each node and the
+// client driver, and with everything in the image from, unless that is "". It creates the image if
+// needed.
+func ToolImage(ctx context.Context, e *docker.Engine, from string) (string, error) {
+	return ownImage(ctx, e, "./cmd/raftcheck",
+		docker.ImageSpec{Name: "raftcheck-tools", Program: "raftcheck", Label: "tools", From: from})
+}
+
+// ownImage returns an image with this program. If the engine cannot run it, since it has another
+// system or CPU architecture, the main package is compiled.
+func ownImage(
+	ctx context.Context, e *docker.Engine, mainPackage string, spec docker.ImageSpec,
+) (string, error) {
+	own, err := os.Executable()
+	if err == nil {
+		err = e.CanRun(own)
+	}
+	switch {
+	case err == nil:
+		spec.Binary = own
+		return e.BuildImage(ctx, spec)
+	case version.IsExtended() && mainPackage != nodePackage: // raftcheck's sources lack the extensions
+		return "", hint.Add(fmt.Errorf("cannot use this executable to run the clients in a "+
+			"container: %w", err),
+			"build it for the CPU architecture of the Docker engine, and run it there")
+	}
+	return compileImage(ctx, e, docker.GoBuild{Package: mainPackage}, spec)
+}
+
+func compileImage(
+	ctx context.Context, e *docker.Engine, b docker.GoBuild, spec docker.ImageSpec,
+) (ref string, err error) {
+	if b.Checkout, err = Sources(ctx); err == nil {
+		ref, err = e.BuildGoImage(ctx, b, spec)
+	}
+	if err != nil {
+		return "", fmt.Errorf("make the image of %s: %w", b.Package, err)
+	}
+	return ref, nil
+}

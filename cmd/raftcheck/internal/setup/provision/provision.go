@@ -1,0 +1,205 @@
+// Package provision prepares the runtime of a run, and the program or image of its nodes, which it
+// builds unless one is named.
+package provision
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/cluster/attach"
+	"github.com/raftcheck/raftcheck/harness/cluster/docker"
+	"github.com/raftcheck/raftcheck/harness/cluster/local"
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/system/attachspec"
+	"github.com/raftcheck/raftcheck/internal/system/capability"
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
+	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
+)
+
+// Request describes what to run, and where.
+type Request struct {
+	// Runtime is "docker" or "local", see [ChooseRuntime].
+	Runtime string
+	System  sut.System
+	// Source says where nodes come from. If it is empty, the system provides the source, or they are
+	// built from the checkout.
+	Source sut.Source
+	// Next is the build that nodes can be upgraded to, see [Named]; empty for none.
+	Next string
+	// Common is shared with other runs of the same builds; nil for none.
+	Common *Common
+	// Machine is shared with all other runs of the command; nil for none. With NewContainers the run
+	// does not use its pool.
+	Machine       *Machine
+	NewContainers bool
+	// With Probe, [Open] finds out which faults work, see [Ready].
+	Probe bool
+	Log   *slog.Logger
+	// Say receives a sentence at the start of each step.
+	Say func(format string, args ...any)
+}
+
+// Ready is the prepared runtime. The caller closes it.
+type Ready struct {
+	Runtime cluster.Runtime
+	// Image is the image of the nodes, or the path of their program.
+	Image string
+	// Next is the same for the build to which nodes can be upgraded; empty for none.
+	Next string
+	// Images is the same for the nodes whose kind has its own source.
+	Images map[sut.NodeID]string
+	// Builds identify Image and Next.
+	Builds []history.Build
+	// Engine describes the engine.
+	Engine string
+	// RemoteCPUs is the number of CPUs of an engine on another machine, and otherwise 0.
+	RemoteCPUs int
+	// Abilities are the faults that work; nil without Probe, or if nothing answered.
+	Abilities []wire.Ability
+
+	kinds  []kindBuild    // the builds of Images
+	engine *docker.Engine // nil without Docker
+}
+
+// Close closes the connection to the engine.
+func (r *Ready) Close() {
+	if r.engine != nil {
+		_ = r.engine.Close() // only connections
+	}
+}
+
+// Open prepares the runtime and the programs of a run.
+func Open(ctx context.Context, q Request) (*Ready, error) { return q.open(ctx, runtime.GOOS) }
+
+// open is [Open] on the operating system goos.
+func (q Request) open(ctx context.Context, goos string) (*Ready, error) {
+	if q.Runtime == attachspec.Runtime {
+		return &Ready{Runtime: attach.Runtime{}}, nil
+	}
+	if err := CheckOS(goos); err != nil {
+		return nil, err
+	}
+	if q.Runtime != "local" {
+		return q.openDocker(ctx)
+	}
+	if deploy.Of(q.System) != nil {
+		return nil, hint.Add(errors.New("a Compose file needs Docker, but the runtime is local"),
+			"raftcheck doctor says whether a Docker engine responds")
+	}
+	return q.openLocal(ctx)
+}
+
+// prober is a runtime that can find out which faults work.
+type prober interface {
+	Probe(ctx context.Context) ([]wire.Ability, error)
+}
+
+// probe finds out which faults work, if the request wants that. Without a result, each fault finds
+// out by itself.
+func (q Request) probe(ctx context.Context, r prober) []wire.Ability {
+	if !q.Probe {
+		return nil
+	}
+	found, err := once(q.Machine.facts(), "abilities of "+q.Runtime, func() ([]wire.Ability, error) {
+		return r.Probe(ctx)
+	})
+	if err != nil {
+		q.Log.Warn("could not detect which faults are supported", "error", err)
+		return nil
+	}
+	return found
+}
+
+// ChooseRuntime chooses where nodes run, unless that is set: in containers, or in namespaces where
+// no Docker engine responds. In the latter case why says what is wrong with Docker. m may be nil.
+func ChooseRuntime(ctx context.Context, m *Machine, log *slog.Logger) (name string, why error) {
+	if runtime.GOOS != "linux" {
+		return "docker", nil // [Open] then says how to run raftcheck in a container
+	}
+	engine, err := m.connect(ctx, log)
+	if err == nil {
+		_ = engine.Close() // only connections
+		return "docker", nil
+	}
+	log.Debug("no Docker engine", "err", err)
+	return "local", err
+}
+
+// Named resolves the name of a build to an executable, or else to an image.
+func Named(build, runtime string) (sut.Source, error) {
+	info, err := os.Stat(build)
+	switch {
+	case err == nil && info.Mode().IsRegular():
+		return sut.Source{Binary: build}, nil
+	case err == nil:
+		return sut.Source{}, errors.New("want an executable or an image, not a directory")
+	case strings.HasPrefix(build, ".") || filepath.IsAbs(build) || runtime == "local":
+		return sut.Source{}, err // no image has such a name
+	}
+	return sut.Source{Image: build}, nil
+}
+
+// source returns where the nodes of the request come from, see [SourceOf].
+func (q Request) source() sut.Source { return SourceOf(q.Source, q.System) }
+
+// SourceOf returns where nodes come from: the named source, or else the system's source. It is
+// empty if the nodes are compiled from source code, or come from a Compose file.
+func SourceOf(named sut.Source, system sut.System) sut.Source {
+	if named == (sut.Source{}) {
+		return capability.Of(system).Source()
+	}
+	return named
+}
+
+// Brief returns the reason why Docker does not work, without the details of the failed request.
+func Brief(err error) string {
+	if own, ok := errors.AsType[*docker.Error](err); ok {
+		return own.Problem
+	}
+	return err.Error()
+}
+
+// openLocal prepares the local runtime and the node's program.
+func (q Request) openLocal(ctx context.Context) (*Ready, error) {
+	reaped, err := local.ReapDead("", q.Log)
+	for _, run := range reaped {
+		q.Log.Info("removed the leftovers of a dead run", "run", run)
+	}
+	if err != nil {
+		q.Log.Warn("could not remove all leftovers of dead runs", "error", err)
+	}
+	rt := local.New(LocalConfig(q.Log))
+	key := [2]buildKey{q.keyOf(q.source()), q.keyOf(sut.Source{Binary: q.Next})}
+	r, err := once(q.Common, key, func() (*Ready, error) {
+		if err := rt.Check(ctx); err != nil { // clusters cannot be created here
+			return nil, err
+		}
+		return q.prepare(ctx, onLocal{})
+	})
+	if err != nil {
+		return nil, err
+	}
+	r = &Ready{Runtime: rt, Image: r.Image, Next: r.Next, Builds: r.Builds,
+		Engine: "Linux namespaces", Abilities: q.probe(ctx, rt)}
+	if err := q.prepareKinds(ctx, onLocal{}, r); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// LocalConfig says how the runtime starts this program as agent, client driver and so on.
+func LocalConfig(log *slog.Logger) local.Config {
+	own := func(args ...string) []string { return append([]string{"raftcheck"}, args...) }
+	return local.Config{
+		Fabric: own("fabric"), Pod: own("pod"), Driver: own("driver"),
+		Guardian: own("guardian", "--local"), Log: log,
+	}
+}

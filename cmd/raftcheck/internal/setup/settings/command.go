@@ -1,0 +1,141 @@
+package settings
+
+import (
+	"encoding/csv"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/raftcheck/raftcheck/harness/config"
+	"github.com/raftcheck/raftcheck/internal/text/shell"
+)
+
+// seedSettings lists the settings that affect what the seed draws. [Command] names these settings
+// even if they have their default values, so that the command still draws the same operations and
+// faults after the defaults change.
+var seedSettings = []string{"nodes", "system", "workload", "faults", "time-limit", "rate", "load",
+	"concurrency"}
+
+// planSettings is like seedSettings, but these settings matter only if the seed draws a plan.
+var planSettings = []string{"fault-interval", "fault-duration", "max-concurrent-faults",
+	"on-events", "quiet-time"}
+
+// Command returns a shell command for a run with the same configuration.
+func Command(cfg config.Config) string {
+	named := seedSettings
+	if cfg.Plan == "" && !slices.Equal(cfg.Faults, []string{"none"}) &&
+		!slices.Equal(cfg.Faults, []string{"external"}) {
+		named = slices.Concat(seedSettings, planSettings)
+	}
+	return fmt.Sprintf("raftcheck test --seed %d %s", cfg.Seed, Arguments(cfg, named...))
+}
+
+// Arguments returns the flags, for a shell, of the settings that are named or differ from their
+// defaults, except the seed.
+func Arguments(cfg config.Config, named ...string) string {
+	var words []string
+	visitSettings(cfg, named, func(f *pflag.Flag, texts []string) {
+		if f.Name == "seed" || f.Name == "faults" && cfg.Plan != "" {
+			return
+		}
+		words = append(words, flagWords(f, texts)...)
+	})
+	return strings.Join(words, " ")
+}
+
+// Given returns the flags that have been set, except for some, as words for a shell.
+func Given(flags *pflag.FlagSet, except ...string) (words []string) {
+	flags.Visit(func(f *pflag.Flag) {
+		texts := textsOf(f.Value)
+		if list, ok := f.Value.(pflag.SliceValue); ok && f.Value.Type() == "stringArray" {
+			texts = list.GetSlice() // such a flag does not split at commas
+		}
+		if !slices.Contains(except, f.Name) {
+			words = append(words, flagWords(f, texts)...)
+		}
+	})
+	return words
+}
+
+// flagWords returns the words for a shell that pass each of texts to a flag.
+func flagWords(f *pflag.Flag, texts []string) (words []string) {
+	for _, text := range texts {
+		switch {
+		case f.Value.Type() != "bool":
+			words = append(words, "--"+f.Name, shell.Quote(text))
+		case text == "true":
+			words = append(words, "--"+f.Name)
+		default:
+			words = append(words, "--"+f.Name+"="+text)
+		}
+	}
+	return words
+}
+
+// File returns the lines of a settings file for a run with the same configuration. It has no faults
+// if cfg has none.
+func File(cfg config.Config) string {
+	var b strings.Builder
+	visitSettings(cfg, append([]string{"seed"}, seedSettings...), func(f *pflag.Flag, texts []string) {
+		switch {
+		case f.Name == "faults" && len(cfg.Faults) == 0:
+		case f.Name == "system-option":
+			b.WriteString("system_options:\n")
+			for _, name := range slices.Sorted(maps.Keys(cfg.SystemOptions)) {
+				fmt.Fprintf(&b, "  %s: %s\n", Scalar(name), Scalar(cfg.SystemOptions[name]))
+			}
+		default:
+			fmt.Fprintf(&b, "%s: %s\n", strings.ReplaceAll(f.Name, "-", "_"), Scalar(texts[0]))
+		}
+	})
+	return b.String()
+}
+
+// plainScalar matches text that needs no quotes in YAML.
+var plainScalar = regexp.MustCompile(`^[\w./][\w./=,+-]*( [\w./=,+-]+)*$`)
+
+// Scalar returns s as a value in a YAML file, on one line.
+func Scalar(s string) string {
+	if plainScalar.MatchString(s) && !strings.EqualFold(s, "null") {
+		return s
+	}
+	return strconv.Quote(s)
+}
+
+// visitSettings calls visit for each setting that is named or differs from its default, with the
+// arguments that set its flag.
+func visitSettings(cfg config.Config, named []string, visit func(f *pflag.Flag, texts []string)) {
+	defaults := Flags(new(config.Default()))
+	Flags(&cfg).VisitAll(func(f *pflag.Flag) {
+		texts := textsOf(f.Value)
+		if slices.Contains(named, f.Name) ||
+			!slices.Equal(texts, textsOf(defaults.Lookup(f.Name).Value)) {
+			visit(f, texts)
+		}
+	})
+}
+
+// textsOf returns the arguments that set a flag to this value.
+func textsOf(v pflag.Value) []string {
+	switch v := v.(type) {
+	case *optionsFlag:
+		return v.texts()
+	case pflag.SliceValue:
+		return []string{joinCSV(v.GetSlice())}
+	}
+	return []string{v.String()}
+}
+
+// joinCSV formats a list as the argument of a flag: a line of CSV.
+func joinCSV(all []string) string {
+	var b strings.Builder
+	w := csv.NewWriter(&b)
+	_ = w.Write(all) // writing to memory cannot fail
+	w.Flush()
+	return strings.TrimSuffix(b.String(), "\n")
+}

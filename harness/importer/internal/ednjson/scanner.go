@@ -1,0 +1,330 @@
+package ednjson
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+)
+
+// scanner converts forms to JSON. It works on the buffered part of the file; if a form continues
+// past the buffer, the form is scanned again from its start.
+type scanner struct {
+	b     []byte
+	i     int
+	last  bool // nothing follows b
+	begun bool // within a form
+	json  bool // see [NewJSONReader]
+	cut   bool // see [Begin]
+	from  int  // where the form begins
+	out   []byte
+	spans []span
+}
+
+// span locates a map entry in out: the key is out[from:colon] and the value is out[colon:to].
+type span struct{ from, colon, to int }
+
+func (s *scanner) reset(b []byte, at int, last bool) {
+	s.b, s.i, s.last, s.begun = b, at, last, false
+	s.out, s.spans = s.out[:0], s.spans[:0]
+}
+
+// scanError is a syntax error at an offset in b.
+type scanError struct {
+	at   int
+	text string
+}
+
+func (m scanError) Error() string { return m.text }
+
+func (s *scanner) fail(format string, args ...any) error {
+	return scanError{min(s.i, len(s.b)), fmt.Sprintf(format, args...)}
+}
+
+// end returns the error for reaching the end of the buffer.
+func (s *scanner) end() error {
+	if s.last {
+		return io.EOF
+	}
+	return errMore
+}
+
+// space skips white space, commas, comments and forms after #_. It returns the next byte without
+// consuming it.
+func (s *scanner) space() (byte, error) {
+	for s.i < len(s.b) {
+		switch c := s.b[s.i]; c {
+		case ' ', ',', '\n', '\t', '\r', '\f', '\v':
+			s.i++
+		case ':':
+			if !s.json {
+				return c, nil
+			}
+			s.i++
+		case ';':
+			if err := s.comment(); err != nil {
+				return 0, err
+			}
+		case '#':
+			if s.i+1 == len(s.b) {
+				return c, s.more()
+			}
+			switch s.b[s.i+1] {
+			case '_':
+				s.i += 2
+				if err := s.drop(1); err != nil {
+					return 0, err
+				}
+			case '!':
+				if err := s.comment(); err != nil {
+					return 0, err
+				}
+			default:
+				return c, nil
+			}
+		default:
+			return c, nil
+		}
+	}
+	return 0, s.end()
+}
+
+// more returns errMore unless the buffer holds the end of the input.
+func (s *scanner) more() error {
+	if s.last {
+		return nil
+	}
+	return errMore
+}
+
+func (s *scanner) comment() error {
+	n := bytes.IndexByte(s.b[s.i:], '\n')
+	if n < 0 {
+		s.i = len(s.b)
+		return s.end()
+	}
+	s.i += n + 1
+	return nil
+}
+
+// drop reads a form and discards it.
+func (s *scanner) drop(depth int) error {
+	n, begun := len(s.out), s.begun
+	s.begun = true
+	err := s.value(depth)
+	s.out = s.out[:n]
+	if err == nil {
+		s.begun = begun
+	}
+	return err
+}
+
+func closing(c byte) byte {
+	if c == '(' {
+		return ')'
+	}
+	return c + 2
+}
+
+// value appends the next form.
+func (s *scanner) value(depth int) error {
+	c, err := s.space()
+	if err != nil {
+		return err
+	}
+	if depth > MaxDepth {
+		return s.fail("forms are nested more than %d deep", MaxDepth)
+	}
+	switch c {
+	case '"':
+		return s.text()
+	case '[', '(':
+		s.i++
+		return s.list(closing(c), depth+1, false)
+	case '{':
+		s.i++
+		return s.object(depth + 1)
+	case '#':
+		return s.dispatch(depth)
+	case '\\':
+		return s.character()
+	case '^': // metadata
+		s.i++
+		if err := s.drop(depth + 1); err != nil {
+			return err
+		}
+		return s.value(depth + 1)
+	case '\'':
+		if s.json { // a Python string
+			return s.anyText()
+		}
+		s.i++
+		return s.value(depth + 1)
+	case '}', ']', ')':
+		return s.fail("unmatched %q", c)
+	}
+	return s.atom()
+}
+
+// list appends forms up to the end. The elements of a set are sorted.
+func (s *scanner) list(end byte, depth int, set bool) error {
+	s.out = append(s.out, '[')
+	begin := len(s.out)
+	var at []span
+	for {
+		c, err := s.space()
+		if err == nil && c == end {
+			s.i++
+			break
+		}
+		from := len(s.out)
+		if from > begin {
+			s.out = append(s.out, ',')
+			from++
+		}
+		if err == nil {
+			err = s.value(depth)
+		}
+		if s.endsHere(err, begin, from) {
+			break
+		}
+		if err != nil {
+			return err
+		}
+		if set {
+			at = append(at, span{from, len(s.out), len(s.out)})
+		}
+	}
+	s.sort(begin, at)
+	s.out = append(s.out, ']')
+	return nil
+}
+
+// object appends the entries of a map, sorted by key.
+func (s *scanner) object(depth int) error {
+	s.out = append(s.out, '{')
+	begin := len(s.out)
+	var at []span
+	for {
+		c, err := s.space()
+		if err == nil && c == '}' {
+			s.i++
+			break
+		}
+		from, colon := len(s.out), 0
+		if from > begin {
+			s.out = append(s.out, ',')
+			from++
+		}
+		if err == nil {
+			err = s.value(depth)
+		}
+		if err == nil {
+			s.asKey(from)
+			colon = len(s.out)
+			s.out = append(s.out, ':')
+			err = s.entry(depth)
+		}
+		if s.endsHere(err, begin, from) {
+			break
+		}
+		if err != nil {
+			return err
+		}
+		at = append(at, span{from, colon, len(s.out)})
+	}
+	s.sort(begin, at)
+	s.out = append(s.out, '}')
+	return nil
+}
+
+// endsHere reports whether a list or a map is truncated and truncation is allowed. If so, it drops
+// the incomplete element that starts at from.
+func (s *scanner) endsHere(err error, begin, from int) bool {
+	if !s.cut || !errors.Is(err, io.EOF) {
+		return false
+	}
+	s.out = s.out[:max(begin, from-1)]
+	return true
+}
+
+// entry appends the value that belongs to a key.
+func (s *scanner) entry(depth int) error {
+	c, err := s.space()
+	if err == nil && c == '}' {
+		err = s.fail("a map has a key without a value")
+	}
+	if err != nil {
+		return err
+	}
+	return s.value(depth)
+}
+
+// entriesOf appends the names and values of an operation's top-level map.
+func (s *scanner) entriesOf(end byte, depth int) error {
+	s.spans = append(s.spans[:0], span{})[:0] // not nil, even for an empty map
+	for {
+		c, err := s.space()
+		if err != nil {
+			return err
+		}
+		if c == end {
+			s.i++
+			return nil
+		}
+		from := len(s.out)
+		if c == ':' && !s.json {
+			name, err := s.token(1)
+			if err != nil {
+				return err
+			}
+			s.out = append(s.out, name[1:]...)
+		} else if err := s.value(depth); err != nil {
+			return err
+		} else {
+			s.asName(from)
+		}
+		colon := len(s.out)
+		if err := s.entry(depth); err != nil {
+			return err
+		}
+		s.spans = append(s.spans, span{from, colon, len(s.out)})
+	}
+}
+
+// asKey converts out[from:] to a member name: a string, without the colon of a keyword.
+func (s *scanner) asKey(from int) {
+	switch {
+	case s.out[from] != '"':
+		key := string(s.out[from:])
+		s.out = appendText(s.out[:from], []byte(key))
+	case len(s.out) > from+3 && s.out[from+1] == ':':
+		s.out = append(s.out[:from+1], s.out[from+2:]...)
+	}
+}
+
+// asName is like asKey but also removes the quotes.
+func (s *scanner) asName(from int) {
+	s.asKey(from)
+	s.out = append(s.out[:from], s.out[from+1:len(s.out)-1]...)
+}
+
+// sort sorts the parts of out[begin:] by their text.
+func (s *scanner) sort(begin int, parts []span) {
+	byText := func(a, b span) int {
+		return bytes.Compare(s.out[a.from:a.colon], s.out[b.from:b.colon])
+	}
+	if slices.IsSortedFunc(parts, byText) {
+		return
+	}
+	slices.SortStableFunc(parts, byText)
+	sorted := make([]byte, 0, len(s.out)-begin)
+	for i, p := range parts {
+		if i > 0 {
+			sorted = append(sorted, ',')
+		}
+		sorted = append(sorted, s.out[p.from:p.to]...)
+	}
+	s.out = append(s.out[:begin], sorted...)
+}

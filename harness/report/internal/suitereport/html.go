@@ -1,0 +1,84 @@
+package suitereport
+
+import (
+	_ "embed"
+	"html/template"
+	"io"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
+)
+
+//go:embed suite.html
+var suiteHTML string
+
+//go:embed failure.html
+var failureHTML string
+
+//go:embed coverage.html
+var coverageHTML string
+
+// suitePage is the data of the template of the suite's page.
+type suitePage struct {
+	*Suite
+	Table  *NightTable
+	Latest []night.Night
+	Lines  []*night.Line
+	Grid   *scenarioGrid
+	// Judge and NewsLine hold the results of the suite's methods, which go through all runs.
+	Judge    failure.Outcome
+	NewsLine string
+}
+
+// WriteHTML writes a page about all runs of the suite, with links to their own pages.
+func (s *Suite) WriteHTML(w io.Writer) error {
+	page := &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst(), gridOf(s.Scenarios),
+		s.Judge(), s.NewsLine()}
+	return render.RenderPage(w, template.FuncMap{
+		"about": (*Suite).describe, "headline": (*Suite).headline, "changes": (*Suite).changes,
+		"actionable": (*Suite).actionable, "accepted": (*Suite).accepted, "sentence": sentence,
+		"brief": brief, "headlineOf": headlineOf, "pageOf": failure.PageOf, "pageOfRun": page.PageOf,
+		"name": (*Failure).displayName, "tracked": (*Failure).tracked, "toDo": (*Failure).toDo,
+		"command": (*Failure).command, "bugReport": (*Failure).bugReport, "news": (*Failure).news,
+		"plan": (*Failure).openPlan, "closeCommand": (*Failure).closeCommand, "cells": cellsOf,
+		"worth": (*Suite).worth, "groups": groupWorth, "result": controlLabel, "cpuTable": cpuTableOf,
+		"runName":    page.runName,
+		"listedSets": func(f *Failure) []night.FindingSet { listed, _ := f.splitSets(); return listed },
+		"otherSets":  func(f *Failure) []night.FindingSet { _, rest := f.splitSets(); return rest },
+	}, page, NightsHTML, scenariosHTML, coverageHTML, cpuHTML, failureHTML, suiteHTML)
+}
+
+// PageOf returns the link to the page of a run, by its name.
+func (p *suitePage) PageOf(run string) string {
+	for _, r := range p.Runs {
+		if r.Name == run {
+			return failure.PageOf(r.Link)
+		}
+	}
+	return ""
+}
+
+// runName returns the display name of a run, by its name.
+func (p *suitePage) runName(name string) string {
+	for i := range p.Runs {
+		if p.Runs[i].Name == name {
+			return night.DisplayNameOfRun(p.Runs[i].run())
+		}
+	}
+	return name
+}
+
+// Tone returns the class of the failure in the style sheet.
+func (f *Failure) Tone() string {
+	switch {
+	case f.State == night.Fixed:
+		return "valid"
+	case f.isUnresolved():
+		return "unknown"
+	case f.State == night.Unseen, f.Known != "":
+		return "unseen"
+	}
+	class, _ := render.Tone(f.Outcome)
+	return class
+}

@@ -1,0 +1,149 @@
+package suitereport
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
+)
+
+// WriteJUnit writes one test case for each run of the matrix, each search, each saved plan, each
+// failure, each new symptom and each control.
+//
+// Outcomes other than valid and invalid are errors, never passes. These are skipped cases with a
+// message: a known failure, a failure without a plan that may be absent by chance, a saved plan
+// without a verdict, and, if BudgetOK is set, a run for which there was no time.
+//
+// A case has the same name each night, so that a CI server can see what is new: the seed is a
+// property. One job may run several suites, which have different classes.
+func (s *Suite) WriteJUnit(w io.Writer) error {
+	x := render.JUnitSuite{
+		Name: "raftcheck suite", Time: render.Seconds(s.Took),
+		Timestamp:  s.Began.UTC().Format("2006-01-02T15:04:05"),
+		Properties: []render.Fact{{"file", s.File}, {"seed", fmt.Sprint(s.Seed)}},
+	}
+	class := s.junitClass()
+	for _, l := range s.Results().Lines() {
+		if l.IsFolded() {
+			x.Add(foldedCase(class, l))
+		} else {
+			x.Add(s.junitCase(class, (*SuiteRun)(&l.Run)))
+		}
+	}
+	for _, f := range s.Sum() {
+		x.Add(f.junitCase(class + ".failures"))
+		for _, n := range f.tracked().NewSymptoms { // CI marks only cases with new names as new
+			x.Add(render.TextCase(class+".failures", f.Name()+", new symptom: "+n.Name, f.junitOutcome(),
+				f.Label(), withEvidence(f.describeSymptom(n), n.Text)+
+					render.Prefixed("\ndirectory: ", n.Dir)))
+		}
+	}
+	for _, c := range s.Controls {
+		x.Add(controlCase(class+".controls", c))
+	}
+	if s.Lost != "" {
+		x.Add(render.TextCase(class, "open failures", failure.Unknown, "UNKNOWN", s.Lost))
+	}
+	for _, part := range s.Missing {
+		// The name of the case says "part", as it did in earlier releases.
+		x.Add(render.NewCase(class, "part "+part, failure.NotRun, "MISSING", "shard "+part+
+			" of the suite is missing, so the results of its runs are not known", ""))
+	}
+	return render.WriteJUnit(w, x)
+}
+
+// junitClass returns the class of the cases. It names the file of the suite, and the directory of
+// its results unless the directory has its default name.
+func (s *Suite) junitClass() string {
+	file := strings.TrimSuffix(s.File, path.Ext(s.File))
+	names := append([]string{"raftcheck"}, cmp.Or(junitName(file), "suite"))
+	for name := range strings.SplitSeq(junitName(s.Dir), ".") {
+		if !slices.Contains([]string{"", "store", "suite", "explore"}, name) {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, ".")
+}
+
+// junitName returns a path as a part of a class. Of an absolute path only the last element counts:
+// the folder of a job may have another name each night.
+func junitName(file string) string {
+	file = filepath.ToSlash(filepath.Clean(file))
+	if path.IsAbs(file) {
+		file = path.Base(file)
+	}
+	return strings.ReplaceAll(strings.Trim(file, "./"), "/", ".")
+}
+
+func (f *Failure) junitOutcome() failure.Outcome {
+	switch {
+	case f.State == night.Fixed:
+		return failure.Valid
+	case f.isUnresolved():
+		return failure.Unknown
+	case f.State == night.Unseen, f.Known != "":
+		return failure.Known
+	}
+	return f.Outcome
+}
+
+func (f *Failure) junitCase(class string) render.JUnitCase {
+	headline := cmp.Or(f.Headline, phrase.FirstLine(f.Text), f.tracked().Example.Headline)
+	return render.TextCase(class, f.Name(), f.junitOutcome(), f.Label(),
+		f.Facts()+render.Prefixed("\n", withEvidence(headline, f.Text))+
+			factLines(render.Fact{"known", f.Known}, f.command())+f.searchDetails()+
+			render.Prefixed("\nclose: ", f.closeCommand())+
+			render.Prefixed("\n"+entryHeading+"\n", strings.Join(f.entry(), "\n")))
+}
+
+// withEvidence returns a headline, followed by the lines of a problem's text that it lacks.
+func withEvidence(headline, text string) string {
+	if first, rest, _ := strings.Cut(text, "\n"); strings.Contains(headline, first) {
+		text = rest
+	}
+	return headline + render.Prefixed("\n", text)
+}
+
+// foldedCase returns the case of a line that sums runs.
+func foldedCase(class string, l *night.Line) render.JUnitCase {
+	outcome := l.Outcome
+	if l.IsInconclusive() {
+		outcome = failure.Known
+	}
+	text := strings.Join(append([]string{brief(l)}, l.Undecided()...), "\n")
+	c := render.NewCase(class, l.Name, outcome, l.Outcome.String(), text, "")
+	out := []string{text}
+	for _, r := range l.Kept {
+		out = append(out, r.Dir)
+	}
+	c.Time, c.Out = render.Seconds(l.Took), strings.Join(out, "\n")
+	return c
+}
+
+func (s *Suite) junitCase(class string, r *SuiteRun) render.JUnitCase {
+	outcome := r.Outcome
+	if r.OutOfBudget && s.BudgetOK {
+		outcome = failure.Known
+	}
+	c := render.NewCase(class, r.Title(), outcome, r.Outcome.String(),
+		strings.Join(r.run().Reasons(), "; "),
+		render.Prefixed("\nfirst anomaly: ", r.Anomaly)+
+			factLines(commandOf(r.Replay, r.Repeat))+
+			render.Prefixed("\ndirectory: ", r.Dir))
+	c.Time = render.Seconds(r.Took)
+	if r.Seed != 0 {
+		c.Properties = &render.JUnitProperties{All: []render.Fact{{"seed", fmt.Sprint(r.Seed)}}}
+	}
+	if r.Dir != "" {
+		c.Out = r.Dir + "\n" + cmp.Or(r.Replay, r.Repeat)
+	}
+	return c
+}

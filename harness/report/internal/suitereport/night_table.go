@@ -1,0 +1,146 @@
+package suitereport
+
+import (
+	"cmp"
+	_ "embed"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
+)
+
+// NightsHTML is the template "nights" with its style sheet "nightsCSS", which the page of a suite
+// and the site share.
+//
+//go:embed night_table.html
+var NightsHTML string
+
+// NightTable shows what failed on which night, and how fast each system was. The earliest night is
+// on the left.
+type NightTable struct {
+	Days     []string
+	Failures []failureRow
+	Systems  []systemRow
+}
+
+// failureRow is a failure with a cell for each night.
+type failureRow struct {
+	Failure
+	DisplayName string
+	Chip        string
+	Cells       []nightCell
+}
+
+// nightCell is the result of a failure, or of a combination of system, workload and faults, on one
+// night. Link leads to a run.
+type nightCell struct{ Tone, Sign, Hint, Link string }
+
+// systemRow has the figures of a system on each night.
+type systemRow struct {
+	System string
+	Trends []trend
+}
+
+// nightsShown is the number of nights in tables, including tonight.
+const nightsShown = 8
+
+// latestNights returns the latest nights, tonight last.
+func (s *Suite) latestNights() []night.Night {
+	nights := append([]night.Night{s.Results().Tonight()}, s.Nights...)
+	nights = nights[:min(len(nights), nightsShown)]
+	slices.Reverse(nights)
+	return nights
+}
+
+// NewNightTable returns the table of the latest nights.
+func NewNightTable(s *Suite) *NightTable {
+	nights := s.latestNights()
+	t := &NightTable{}
+	var systems []string
+	for _, n := range nights {
+		t.Days = append(t.Days, n.Began.UTC().Format("Jan 2"))
+		for _, g := range n.Groups {
+			systems = append(systems, g.System)
+		}
+	}
+	for _, f := range s.Sum() {
+		row := failureRow{Failure: f, DisplayName: f.displayName(),
+			Chip: cmp.Or(string(f.State), f.Label())}
+		if f.Known != "" {
+			row.Chip = f.Label()
+		}
+		if len(f.tracked().NewSymptoms) > 0 {
+			row.Chip += ", " + f.news()
+		}
+		for i, n := range nights {
+			row.Cells = append(row.Cells, f.cell(&f.tracked().Nights[len(nights)-1-i], n.Began))
+		}
+		switch tonight := &row.Cells[len(nights)-1]; {
+		case f.State == night.Fixed:
+			*tonight = nightCell{"valid", "✓", "fixed: " + f.Facts(), ""}
+		case f.isUnresolved():
+			*tonight = nightCell{"unknown", "?", "not shown to be fixed: " + f.Facts(), ""}
+		}
+		t.Failures = append(t.Failures, row)
+	}
+	for _, system := range collect.Distinct(systems) {
+		if trends := trendsOf(system, nights); trends != nil {
+			t.Systems = append(t.Systems, systemRow{system, trends})
+		}
+	}
+	return t
+}
+
+func (f *Failure) cell(n *night.Count, began time.Time) nightCell {
+	day := began.UTC().Format(time.DateOnly)
+	switch {
+	case n.Shown > 0 && n.OnlyInPlans:
+		class, _ := render.Tone(f.Outcome)
+		return nightCell{class, fmt.Sprintf("plan %d/%d", n.Shown, n.Ran), day + ": in " + n.Describe(),
+			n.Link}
+	case n.Shown > 0:
+		class, _ := render.Tone(f.Outcome)
+		return nightCell{class, fmt.Sprintf("%d/%d", n.Shown, n.Ran),
+			fmt.Sprintf("%s: in %d of %d runs", day, n.Shown, n.Ran), n.Link}
+	case n.MayHaveOccurred():
+		return nightCell{"unknown", "?", day + ": its symptoms occurred only together with another " +
+			"failure", n.Link}
+	case n.Ran+n.Plans.Ran > 0: // no tick, since the runs may have missed it
+		ran := n.Ran + n.Plans.Ran
+		return nightCell{"none", fmt.Sprintf("0/%d", ran),
+			fmt.Sprintf("%s: not seen in %d %s", day, ran, render.Plural(ran, "run")), ""}
+	}
+	return nightCell{"none", "·", day + ": no run could show it", ""}
+}
+
+// cellsOf returns the worst outcome of a line's combination on each night.
+func cellsOf(nights []night.Night, l *night.Line) (all []nightCell) {
+	for i := range nights {
+		day := nights[i].Began.UTC().Format(time.DateOnly)
+		g := night.GroupOf(&nights[i], l.Group)
+		if g == nil {
+			all = append(all, nightCell{"none", "–", day + ": not part of the suite", ""})
+			continue
+		}
+		runs := 0
+		for _, n := range g.Runs {
+			runs += n
+		}
+		outcome := night.OutcomeOf(g)
+		isTonight := i == len(nights)-1
+		if isTonight && l.IsFolded() {
+			outcome = l.ShownOutcome()
+		}
+		class, sign := render.Tone(outcome)
+		if !isTonight && g.PlanOf != "" && !g.Fixed && outcome == failure.Valid {
+			class = "none" // the runs may not have tested the fix
+		}
+		all = append(all, nightCell{class, sign,
+			fmt.Sprintf("%s: %s, %d %s", day, outcome, runs, render.Plural(runs, "run")), ""})
+	}
+	return all
+}

@@ -1,0 +1,155 @@
+package suitereport
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/night"
+)
+
+// planProgress is a saved plan with tonight's runs of it, and with the texts about it.
+type planProgress night.Progress
+
+// describePasses says how many passes a failure that did not occur tonight has, and how many prove
+// a fix.
+func describePasses(p *night.Progress) string {
+	text := fmt.Sprintf("its saved plan has passed %d of the %s needed to prove a fix", p.Passes(),
+		phrase.Count(p.Needed, "replay"))
+	switch {
+	case p.Blocked != "":
+		return "its saved plan cannot show a fix: " + p.Blocked
+	case p.Passes() >= p.Needed:
+		text = "its saved plan passed " + phrase.Count(p.Passes(), "replay") + ", which proves a fix"
+	case p.Unchanged > 0 && p.Changed == 0:
+		text = "its saved plan passed " + phrase.Count(p.Unchanged, "replay") +
+			", but with the same build and setup that failed before"
+	}
+	switch {
+	case p.Shown > 0:
+		return text + "; tonight it showed the failure under another name"
+	case p.Inconclusive > 0:
+		return fmt.Sprintf("%s; %s could not have shown the failure (%s)", text,
+			phrase.Count(p.Inconclusive, "replay"), phrase.FirstLine(p.Why))
+	case p.Why != "":
+		return text + "; " + phrase.FirstLine(p.Why)
+	case p.Changed+p.Unchanged == 0:
+		return text + "; no replay finished tonight"
+	}
+	return text
+}
+
+// describeAbsence is [Failure.describeOccurrences] for a failure with a plan that did not show.
+func (f *Failure) describeAbsence() string {
+	text := describePasses(f.tracked().Plan)
+	if f.Last.IsZero() {
+		return text
+	}
+	return text + "; last seen on " + f.Last.UTC().Format(time.DateOnly) +
+		render.Prefixed(" in build ", f.LastBuild)
+}
+
+// advice says what to do about a failure that leaves the night unknown. It is empty for others.
+func (f *Failure) advice() string {
+	if !f.isUnresolved() {
+		return ""
+	}
+	const noBudget = "; until then, no budget can prove a fix"
+	p := f.tracked().Plan
+	unblock := "remove what keeps its replays from testing the fix (" +
+		phrase.FirstLine(p.Why) + ")"
+	switch {
+	case p.Blocked != "":
+		return "restore the setup in which it failed" + noBudget
+	case p.Unchanged > 0 && p.Changed == 0:
+		return "fix the bug, and test the new build" + noBudget
+	case failure.IsFutile(p.Inconclusive, p.Changed+p.Unchanged):
+		return unblock + noBudget
+	case p.Why != "" && p.Inconclusive >= p.Changed:
+		return unblock
+	}
+	return "run the night again, or raise the budget: " +
+		phrase.Count(p.Needed-p.Passes(), "more replay") + " must pass"
+}
+
+// closeCommand returns the command that closes a failure which leaves the night unknown, or "".
+func (f *Failure) closeCommand() string {
+	if !f.isUnresolved() {
+		return ""
+	}
+	return f.tracked().Plan.Close
+}
+
+// planFacts describes the plan of a failure that somebody must act on.
+func (f *Failure) planFacts() []render.Fact {
+	p := f.openPlan()
+	if p == nil {
+		return nil
+	}
+	return render.WithValues([]render.Fact{{"rate", p.Replayed()},
+		{"file", strings.TrimSpace(p.File + " (" + p.About() + ")")}})
+}
+
+// openPlan returns the plan of a failure that is neither known nor fixed, or nil.
+func (f *Failure) openPlan() *planProgress {
+	if f.Known != "" || f.State == night.Fixed {
+		return nil
+	}
+	return (*planProgress)(f.tracked().Plan)
+}
+
+// Replayed says how often the plan failed when it was saved.
+func (p *planProgress) Replayed() string {
+	if p.Replays == 0 {
+		return "its plan was not replayed when it was saved"
+	}
+	text := fmt.Sprintf("when it was saved, its plan failed in %d of %s", p.ReplaysFailed,
+		phrase.Count(p.Replays, "replay"))
+	if p.Reuse != nil {
+		text += "; " + p.Reuse.Warning()
+	}
+	return text
+}
+
+// About describes the regression file.
+func (p *planProgress) About() string {
+	if p.Shrunk {
+		return "a shrunk regression file, ready to commit"
+	}
+	if p.Replays > 0 {
+		return "a regression file with the whole plan; it could not be shrunk in the time left"
+	}
+	return "a regression file with the whole plan; the night did not shrink it"
+}
+
+// entryHeading introduces the lines of [Failure.entry].
+const entryHeading = `to accept these findings for now, ` +
+	`paste this under "known:" in the known-issues file:`
+
+// entry returns the lines that would make the failure known, with their indentation.
+func (f *Failure) entry() (lines []string) {
+	if p := f.openPlan(); p != nil {
+		for text := range strings.Lines(p.Entry) {
+			lines = append(lines, render.Visible(strings.TrimRight(text, "\r\n")))
+		}
+	}
+	return lines
+}
+
+// searchDetails returns the advice, the sets of findings and the plan of a failure as plain text.
+func (f *Failure) searchDetails() string {
+	return factLines(render.Fact{"to do", f.advice()}) + factLines(f.setFacts()...) +
+		factLines(f.planFacts()...)
+}
+
+// factLines returns a line for each fact that has a value. Each line begins with a line break.
+func factLines(facts ...render.Fact) string {
+	var b strings.Builder
+	for _, fact := range facts {
+		b.WriteString(render.Prefixed("\n"+fact.Name+": ", fact.Value))
+	}
+	return b.String()
+}

@@ -1,0 +1,133 @@
+package webserver
+
+import (
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"net/http"
+	"path"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/timeline"
+	"github.com/raftcheck/raftcheck/harness/report/internal/render"
+	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/system/topology"
+)
+
+//go:embed live.html
+var liveHTML string
+
+// States of a run without a report.
+const (
+	running   = "RUNNING"
+	judging   = "JUDGING"
+	killed    = "KILLED"
+	noVerdict = "NO VERDICT"
+)
+
+// liveRun is the state of a run in progress, read from the end of its history.
+type liveRun struct {
+	ID    string
+	State string
+	Ended bool // the run will not change any more
+
+	At              string
+	Lines           int64 // the number of lines in the history
+	runreport.Count       // the operations that ended in the last Window
+	Window          string
+	Leaders         []string
+	Broken          []string
+	Last            []string // latest lines of the harness's log
+}
+
+// liveTail is how much of the end of a growing history is read, in bytes.
+const liveTail = 512 << 10
+
+// state distinguishes a run in progress from a run whose history is being checked, and from a run
+// whose process is gone. complete reports that the history has ended.
+func (s Site) state(id string, complete bool) string {
+	switch {
+	case s.Running == nil:
+		return noVerdict
+	case !s.Running(id):
+		return killed
+	case complete:
+		return judging
+	}
+	return running
+}
+
+// live shows a run that has no report yet.
+func (s Site) live(w http.ResponseWriter, req *http.Request, id string) {
+	text, _, err := runreport.ReadTail(s.Store, path.Join(id, "history.jsonl"), liveTail)
+	if errors.Is(err, fs.ErrNotExist) {
+		http.NotFound(w, req)
+		return
+	}
+	if err != nil {
+		s.fail(w, req, err)
+		return
+	}
+	l := &liveRun{ID: id}
+	l.State = s.state(id, l.read(text))
+	l.Ended = l.State == killed || l.State == noVerdict
+	logFile := path.Join(id, "raftcheck.log")
+	if log, _, err := runreport.ReadTail(s.Store, logFile, runreport.LogTail); err == nil {
+		lines := strings.Split(strings.TrimSpace(log), "\n")
+		l.Last = lines[max(0, len(lines)-12):]
+	}
+	s.page(w, req, liveHTML, l)
+}
+
+// read updates l from the end of a history, and reports whether the history is complete.
+func (l *liveRun) read(text string) (complete bool) {
+	var ops []history.Op
+	for line := range strings.Lines(text) {
+		if strings.HasPrefix(line, `{"complete"`) {
+			complete = true
+			continue
+		}
+		var op history.Op
+		if strings.HasPrefix(line, `{"index"`) && json.Unmarshal([]byte(line), &op) == nil {
+			ops = append(ops, op)
+		}
+	}
+	if len(ops) == 0 {
+		return complete
+	}
+	last := ops[len(ops)-1]
+	l.Lines, l.At = last.Index+1, render.Seconds(last.Time)
+	const window = 2 * time.Second
+	since := max(last.Time-window, ops[0].Time)
+	l.Window = render.Duration(last.Time - since)
+	leads := map[string]string{}
+	for _, op := range ops {
+		switch {
+		case op.Process == history.Observer:
+			var st timeline.Observation
+			if op.Node != "" && json.Unmarshal(op.Value, &st) == nil {
+				delete(leads, op.Node)
+				if topology.Leads(st.Role) {
+					leads[op.Node] = op.Node + runreport.InTerm(st.Term)
+				}
+			}
+		case op.Process.IsClient() && op.Time >= since:
+			if op.Type != history.Invoke {
+				runreport.CountOutcome(&l.Count, op.Type)
+			}
+		}
+	}
+	for _, node := range collect.SortedKeys(leads) {
+		l.Leaders = append(l.Leaders, leads[node])
+	}
+	for _, f := range runreport.Faults(&history.History{Ops: history.List(ops...)}) {
+		if !f.Healed && f.Outcome != runreport.Skipped {
+			l.Broken = append(l.Broken, runreport.FaultText(f))
+		}
+	}
+	return complete
+}

@@ -1,0 +1,50 @@
+package runsdir
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/files/owned"
+)
+
+// This file recognizes what is derived from a run, but kept outside of it.
+
+// rateFile and bisectionFile match exactly the names of failure rates and of a bisection's files.
+var (
+	rateFile      = regexp.MustCompile(`^(` + runPattern + `|history-[0-9a-f]{16})\.json$`)
+	bisectionFile = regexp.MustCompile(`^(runs\.json|[0-9a-f]{40}([0-9a-f]{24})?(\.log|\.part)?)$`)
+)
+
+// owns reports whether a file is unchanged or, if it was never recorded, has one of the exact
+// names. It is for directories to which several releases may have written.
+func (s sums) owns(name string, exact *regexp.Regexp) bool {
+	if s.has(name) {
+		return s.matches(name)
+	}
+	return exact.MatchString(name) || isUnfinished(name, exact)
+}
+
+// IsOriginalRate reports whether a file has a failure rate as raftcheck saved it.
+func IsOriginalRate(file string) bool {
+	return readSums(filepath.Dir(file)).owns(filepath.Base(file), rateFile)
+}
+
+// IsOriginalBisection reports whether dir has only the unchanged builds and runs of a bisection.
+func IsOriginalBisection(dir string) bool {
+	recorded := readSums(dir)
+	isForeign := func(e fs.DirEntry) bool {
+		name, path := e.Name(), filepath.Join(dir, e.Name())
+		switch {
+		case name == SumsFile, name == ListFile, LatestRun(path) != "":
+			return false
+		case e.IsDir():
+			return !IsOriginal(path) && !owned.Is(path) // a killed bisection leaves its clone
+		}
+		return !recorded.owns(name, bisectionFile)
+	}
+	entries, err := os.ReadDir(dir)
+	return err == nil && isDir(dir) && !slices.ContainsFunc(entries, isForeign)
+}

@@ -1,0 +1,193 @@
+// Package cause groups findings that are symptoms of the same failure, regardless of checker,
+// workload or key, and ranks them by their distance from the root cause.
+//
+// A bug in a store has many symptoms: a leader that commits too early loses entries, then replicas
+// differ, and clients read old values. The first symptom names the failure, since it occurs in
+// every run, while the later symptoms depend on chance.
+package cause
+
+import (
+	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+)
+
+// symptomGroup is a failure with the classes of findings that are its symptoms. If failure is
+// empty, each class is a failure of its own.
+type symptomGroup struct {
+	failure string
+	classes []class.Class
+}
+
+// symptomGroups are ordered by their distance from the cause. A class that several failures share
+// comes after the classes that distinguish them.
+var symptomGroups = []symptomGroup{
+	// A node broke a rule of Raft.
+	{"", []class.Class{class.VotedBeforeItWasSaved, class.AcknowledgedBeforeItWasSaved,
+		class.TermForgotten, class.AcknowledgedEntriesLost, class.SavedEntriesLost,
+		class.EntriesBehindSnapshotLost, class.MembershipForgottenByRestart,
+		class.MembershipNotTakenFromSnapshot}},
+	{"", []class.Class{class.TwoVotesInTerm, class.VoteThatWasNotCast, class.VoteForShorterLog,
+		class.ChangeBeforeLastWasCommitted, class.DiscardedMembershipInForce,
+		class.MajoritiesWithoutCommonNode, class.VoterThatHasNothing, class.OldTermCommitted,
+		class.CommittedWithoutMajority, class.ElectedWithoutMajority, class.CommittedBeforeItsLeader,
+		class.CommittedWhatItsLeaderDoesNotHave, class.LeaderDiscardedEntries,
+		class.SnapshotOfUncommittedEntries, class.SnapshotWentBack}},
+	{"", []class.Class{class.LeaseKeptDuringTransfer, class.ReadBeforeEntryOfTerm}},
+	{string(class.ReadWithoutMajority), []class.Class{class.ReadWithoutMajority,
+		class.ReadAfterItsLease}},
+	{"", []class.Class{class.RequestCarriedOutTwice, class.EntryAppliedTwice,
+		class.WritesTakenDuringTransfer, class.TransferNeverGivenUp, class.LeadsWithoutMajority,
+		class.LeadsWithoutVote, class.WorkingLeaderSteppedDown, class.OrderOfAnotherTermObeyed,
+		class.StoodWithoutAsking, class.VoteAgainstLeaderThatIsHeard, class.OldLeaderNotTold,
+		class.EqualElectionTimeouts, class.TimeoutsGoByWallClock}},
+	// Logs or states differ.
+	{"", []class.Class{class.TwoLeadersInTerm, class.TermWentBack, class.EntryThatNoLeaderMade,
+		class.HoleInLog, class.LogsDifferBeforeSameEntry, class.CommittedEntryDiscarded,
+		class.CommittedEntryMissing, class.TwoEntriesCommitted, class.SnapshotOfAnotherLog}},
+	{string(class.TwoLeadersInTerm), []class.Class{class.TwoLeaders}},
+	{string(class.ReplicasDiffer), []class.Class{class.TwoEntriesApplied, class.ReplicasDiffer}},
+	// A process ended by itself.
+	{"", []class.Class{class.DataRace, class.MemoryError, class.UndefinedBehaviour,
+		class.AssertionFailed}},
+	{string(class.NodeCrashed), []class.Class{class.NodePanicked, class.NodeCrashed,
+		class.UncaughtException, class.NodeDied}},
+	{"", []class.Class{class.VoteRefusedWithoutReason}},
+	// Clients saw an anomaly.
+	{string(class.RefusedButDone), []class.Class{class.RefusedButDone, class.FailedButInLog}},
+	{string(class.AppliedTwice), []class.Class{class.AppliedTwice, class.AppliedTwiceOrFromNowhere,
+		class.ExecutedTwice, class.AnsweredTwice, class.WrittenTwice, class.DequeuedTwice,
+		class.DuplicateDequeue, class.Duplicated, class.Duplicate, class.ToldTwice}},
+	{tornTransaction, []class.Class{class.Internal, class.WrongSum, class.GSingle,
+		class.GNonadjacent, class.G2Item, class.G2, class.G1b, class.DoneInPart, class.LongFork}},
+	{string(class.LostUpdate), []class.Class{class.LostUpdate, class.ConflictingCAS,
+		class.IncompatibleOrder, class.OneVersionForTwoValues, class.OneTokenForTwo, class.TwoVersions,
+		class.TwoChanges, class.VersionDidNotGrow, class.SwappedBeforeItWasWritten, class.AppliedOver,
+		class.G0, class.G1c, class.AcknowledgedButNotInLog}},
+	{string(class.StaleRead), []class.Class{class.StaleRead, class.NonMonotonicRead,
+		class.VersionWentBack, class.AgainstRealTime, class.GSingleRealtime, class.G2ItemRealtime,
+		class.G2Realtime, class.G1cRealtime, class.G0Realtime, class.LostOnNode, class.NotGone,
+		class.TooOld, class.WrongOldVersion}},
+	{string(class.LostUpdate), []class.Class{class.LostWrite, class.LostElement,
+		class.MissingElement, class.Lost, class.Gap}},
+	{string(class.StaleRead), []class.Class{class.OutOfOrder, class.VersionsOutOfOrder, class.Empty,
+		class.WrongCount}},
+	{tornTransaction, []class.Class{class.TornRead}},
+	{string(class.RefusedButDone), []class.Class{class.AbortedRead, class.G1a}},
+	{string(class.PhantomValue), []class.Class{class.PhantomValue, class.Phantom,
+		class.PhantomElement, class.Garbage}},
+	{"", []class.Class{class.AnotherAnswerThanLog, class.NotLinearizable}},
+	// The store never works.
+	{"", []class.Class{class.DoesNotStart, class.NoWriteAccepted}},
+	// A node never finishes its recovery.
+	{"", []class.Class{class.NodeHung}},
+	// The store is correct but too slow. A follower that is stuck says more than the outage that it
+	// causes.
+	{string(class.Unavailable), []class.Class{class.NoProgress}},
+	{string(class.Unavailable), []class.Class{class.Never, class.Stuck, class.Unavailable,
+		class.Slow}},
+	{"", []class.Class{class.RepeatedElections, class.LowSuccessRate, class.HighLatency}},
+	// The store serves, but will run out of a resource. Open files hold disk space and memory.
+	{"", []class.Class{class.DescriptorLeak, class.DiskLeak, class.MemoryLeak}},
+}
+
+// unlisted is the rank of a class that is in no list: the same as for anomalies that clients see.
+var unlisted = slices.IndexFunc(symptomGroups,
+	func(s symptomGroup) bool { return s.failure == string(class.RefusedButDone) })
+
+// noService is the rank from which on failures are a lack of service, and not a wrong answer.
+var noService = slices.IndexFunc(symptomGroups,
+	func(s symptomGroup) bool { return s.classes[0] == class.DoesNotStart })
+
+// Explains reports whether one failure may cause another that is farther from the cause. A node
+// that crashes may make a cluster unavailable, but gives no wrong answers. A stale read
+// returns a value that was written, so it has nothing to do with a value that was not. Two
+// crashes with different messages are two bugs.
+func Explains(failure, effect string) bool {
+	if failure != effect && Kind(failure) == Kind(effect) {
+		return false
+	}
+	if isPair(failure, effect, class.StaleRead, class.PhantomValue) {
+		return false
+	}
+	_, far := Of(effect)
+	return Kind(failure) != string(class.NodeCrashed) || far < unlisted*perGroup ||
+		far >= noService*perGroup
+}
+
+// Confusable reports whether one bug may show as either of two failures, depending on the workload
+// and on chance. A write that is lost shows as a stale read, unless the run also proves that the
+// write never comes back.
+func Confusable(a, b string) bool { return isPair(a, b, class.StaleRead, class.LostUpdate) }
+
+// isPair reports whether a and b are x and y, in any order.
+func isPair(a, b string, x, y class.Class) bool {
+	return a == string(x) && b == string(y) || a == string(y) && b == string(x)
+}
+
+// tornTransaction is the failure of a store whose transactions are not atomic or not isolated.
+const tornTransaction = "torn transaction"
+
+// wrongMajority is the failure of a store that neither commits nor reads with a majority: it counts
+// majorities wrongly. Other failures concern only one of the two.
+const wrongMajority = "majority counted wrongly"
+
+var wrongMajoritySigns = []class.Class{class.CommittedWithoutMajority, class.ReadWithoutMajority,
+	class.ReadAfterItsLease, class.ElectedWithoutMajority}
+
+// Together returns the failure that findings of these classes show in combination, or "" if they
+// show nothing beyond their individual failures. symptoms are the classes that the failure
+// explains.
+func Together(classes []string) (failure string, symptoms []string) {
+	symptoms = class.Names(wrongMajoritySigns...)
+	if slices.Contains(classes, symptoms[0]) &&
+		(slices.Contains(classes, symptoms[1]) || slices.Contains(classes, symptoms[2])) {
+		return wrongMajority, symptoms
+	}
+	return "", nil
+}
+
+// Of returns the name of the failure that a class of findings shows, and its distance from the
+// cause: of two findings in a run, the finding with the smaller distance names the failure. The
+// class is given by its name, since it may come from a stored file or from a user's checker.
+func Of(name string) (failure string, distance int) {
+	if kind := Kind(name); kind != name {
+		_, distance = Of(kind)
+		return name, distance
+	}
+	for i, s := range symptomGroups {
+		if at := slices.Index(s.classes, class.Class(name)); at >= 0 {
+			if s.failure == "" {
+				return name, i*perGroup + at
+			}
+			return s.failure, i * perGroup
+		}
+	}
+	return name, unlisted * perGroup
+}
+
+// Classes returns the classes of all findings that show the named failure.
+func Classes(failure string) (all []string) {
+	if failure = Kind(failure); failure == wrongMajority {
+		return class.Names(wrongMajoritySigns...)
+	}
+	for _, s := range symptomGroups {
+		if s.failure == failure {
+			all = append(all, class.Names(s.classes...)...)
+		}
+	}
+	if failure != tornTransaction && !slices.Contains(all, failure) {
+		all = append(all, failure)
+	}
+	return all
+}
+
+// IsOutage reports whether the findings of the named class or failure show that the store was
+// unavailable.
+func IsOutage(name string) bool {
+	failure, _ := Of(name)
+	return Kind(failure) == string(class.Unavailable)
+}
+
+// perGroup is greater than the number of classes of any group.
+const perGroup = 100

@@ -1,0 +1,208 @@
+package cause
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+)
+
+// Kind returns the name of a failure without its message: "node crashed" for every crash, and
+// "unavailable" for every outage. Earlier releases knew only these names.
+func Kind(failure string) string {
+	if kind, _, _ := strings.Cut(failure, ": "); hasMessage(kind) ||
+		kind == string(class.Unavailable) {
+		return kind
+	}
+	return failure
+}
+
+// hasMessage reports whether the findings of a class quote a line that tells bugs apart.
+func hasMessage(name string) bool {
+	return strings.HasPrefix(name, string(class.Logged(""))) || slices.Contains([]class.Class{
+		class.NodePanicked, class.NodeCrashed, class.UncaughtException, class.AssertionFailed,
+		class.MemoryError, class.UndefinedBehaviour}, class.Class(name))
+}
+
+// fatal matches the lines with which common libraries end a process.
+var fatal = regexp.MustCompile(`^(\S+Z )?(panic: |fatal error: |F\d{4,8} )|\b(FATAL|PANIC)\b|` +
+	`level"?[=:] ?"?(fatal|panic)\b|\b[Aa]ssertion\b.* failed|\bCheck failed: `)
+
+// Finding has the fields of a check.Finding that tell failures apart.
+type Finding struct {
+	Class, Node  string
+	Exit         *Exit
+	Log          *LogQuote
+	ClientErrors []string
+	// Scope and Functions describe an outage, as in check.Outage.
+	Scope     string
+	Functions []string
+}
+
+// Exit mirrors check.Exit, which this package cannot import.
+type Exit struct {
+	Code                     int
+	OOM, Booting, CrashState bool
+	Lines                    []string
+}
+
+// LogQuote mirrors check.LogQuote.
+type LogQuote struct {
+	Number       int
+	Line, Signal string
+	Lines        []string
+}
+
+// Message is what tells a crash, an alarm or an exit from others of its class.
+type Message struct {
+	// Pattern is the same in every run, see [Stable]. Quote is its real form in this run.
+	Pattern, Quote string
+	// Logged is the part of Quote that the node printed.
+	Logged string
+}
+
+// messageIn returns the message in a line of a log.
+func messageIn(line string, nodes []string) Message {
+	text := Readable(line)
+	return Message{Stable(line, nodes...), text, text}
+}
+
+// Message returns the message of the line that a finding quotes, or the zero value.
+func (f Finding) Message(nodes ...string) Message {
+	switch {
+	case f.Log == nil || !hasMessage(f.Class):
+		return Message{}
+	case f.Log.Signal != "":
+		return Message{Pattern: SignalPrefix + f.Log.Signal, Quote: SignalPrefix + f.Log.Signal}
+	}
+	return messageIn(f.Log.Line, nodes)
+}
+
+// SignalPrefix and the name of a signal are the message of a crashed child process. The signal is
+// all that the kernel and every supervisor report alike.
+const SignalPrefix = "a process died of "
+
+// Messages returns the message of each finding of a checker. The exit of a process has the message
+// of the crash that caused it, or else a message that begins with [ExitPrefix].
+func Messages(all []Finding, nodes []string) []Message {
+	messages := make([]Message, len(all))
+	crashes, exits := map[string][]Message{}, map[string]int{}
+	for i, f := range all {
+		messages[i] = f.Message(nodes...)
+		if f.Class == string(class.NodeDied) {
+			exits[f.Node]++
+		} else if name, _ := Of(f.Class); name == string(class.NodeCrashed) &&
+			messages[i].Pattern != "" && f.Log.Signal == "" {
+			crashes[f.Node] = append(crashes[f.Node], messages[i])
+		}
+	}
+	for i, f := range all {
+		if f.Class != string(class.NodeDied) {
+			continue
+		}
+		messages[i] = cmp.Or(f.Exit, &Exit{}).crashMessage(crashes[f.Node], exits[f.Node], nodes)
+		if messages[i].Pattern == "" && f.Exit != nil {
+			messages[i] = f.Exit.message(nodes)
+		}
+	}
+	return messages
+}
+
+// crashMessage returns the message of the crash that caused an exit, or the zero value. It takes
+// the messages of the node's crashes and the number of its exits.
+func (x *Exit) crashMessage(crashes []Message, exits int, nodes []string) Message {
+	if x.OOM {
+		return Message{}
+	}
+	for _, line := range slices.Backward(x.Lines) {
+		message := messageIn(line, nodes)
+		// The finding of a crash may add a function or the next line, or lack the error.
+		plain := WithoutError(message.Pattern)
+		i := slices.IndexFunc(crashes, func(c Message) bool {
+			return c.Pattern == message.Pattern || c.Pattern == plain ||
+				strings.HasPrefix(c.Pattern, plain+", in ") || strings.HasPrefix(c.Pattern, plain+": ")
+		})
+		switch {
+		case i >= 0 && crashes[i].Pattern != message.Pattern:
+			return crashes[i]
+		case i >= 0, exits > len(crashes) && fatal.MatchString(strings.TrimSpace(line)):
+			return message
+		}
+	}
+	// A long stack trace pushes the message out of the last lines.
+	const goPanic, rustPanic = 2, 101
+	if len(crashes) >= exits || len(crashes) > 0 && (x.Code == goPanic || x.Code == rustPanic) {
+		return crashes[0]
+	}
+	return Message{}
+}
+
+// ExitPrefix begins the message of an exit that no crash explains.
+const ExitPrefix = "exit code "
+
+// message returns the message of an exit that no crash explains. A process that chose to exit
+// usually says why in its last line. If a signal ended it, that line depends on chance.
+func (x *Exit) message(nodes []string) Message {
+	const maxSignal = 64
+	bySignal := x.Code < 0 || x.Code > 128 && x.Code <= 128+maxSignal
+	var why Message
+	switch {
+	case x.OOM:
+		why = Message{Pattern: "out of memory", Quote: "out of memory"}
+	case len(x.Lines) > 0 && !bySignal:
+		why = messageIn(halfOfDay.ReplaceAllString(x.Lines[len(x.Lines)-1], "$1"), nodes)
+	}
+	code := ExitPrefix + strconv.Itoa(x.Code)
+	if why.Pattern == "" {
+		return Message{Pattern: code, Quote: code}
+	}
+	return Message{code + ": " + why.Pattern, code + ": " + why.Quote, why.Logged}
+}
+
+var (
+	halfOfDay = regexp.MustCompile(`(\d) [AP]M\b`)
+	// structured matches the message of a line in JSON or logfmt.
+	structured = regexp.MustCompile(`(?:"(?:msg|message)": ?|\bmsg=)"((?:[^"\\]|\\.)+)`)
+	// unprintable matches colours, control characters and spaces.
+	unprintable = regexp.MustCompile(`(\x1b\[[\d;]*m|[\pC\pZ])+`)
+	// varying matches indexes, addresses, IDs, and the words of a date.
+	varying = regexp.MustCompile(`-?[\wµ]*\d[\wµ]*|\b[a-f]{8,}\b|` +
+		`\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b`)
+	// series matches varying words in a row, as in a list, a time or a UUID.
+	series = regexp.MustCompile(`#((-[a-f]{4})*[ ,.:/+-]*#)+`)
+	// framing matches what surrounds a message: a time stamp, the name of a thread, and so on.
+	framing = regexp.MustCompile(`^(\[?#\]? )?(panic: |fatal error: |==#== ?|` +
+		`thread '.*?'( \(#\))? panicked at |Exception in thread ".*?" )?| \[recovered[^\]]*\]|:$`)
+	// function matches the function that a finding adds to an error of Go's runtime.
+	function = regexp.MustCompile(`, in \S+$`)
+	word     = regexp.MustCompile(`[\w-]+`)
+)
+
+// Stable returns the message in a line of a log, with # for the words that differ from run to run:
+// those with digits, and the names of nodes. It keeps only the beginning of a long message, since
+// findings cut a line at a place that depends on the length of these words. The message of a
+// structured line is followed by its error.
+func Stable(line string, nodes ...string) string {
+	var why string
+	if m := structured.FindStringSubmatch(line); m != nil {
+		line, why = m[1], stableError(errorField(line), m[1], nodes)
+	}
+	line = framing.ReplaceAllString(mask(line, nodes), "")
+	where := function.FindString(line)
+	return strings.TrimSpace(fmt.Sprintf("%.100s", strings.TrimSuffix(line, where))) + where + why
+}
+
+// mask returns a line with # for the words that differ from run to run.
+func mask(line string, nodes []string) string {
+	line = word.ReplaceAllStringFunc(oneLine(line), func(w string) string {
+		if slices.Contains(nodes, w) {
+			return "#"
+		}
+		return w
+	})
+	return series.ReplaceAllString(varying.ReplaceAllString(line, "#"), "#")
+}

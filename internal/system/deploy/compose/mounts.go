@@ -1,0 +1,246 @@
+package compose
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/compose-spec/compose-go/v2/types"
+
+	"github.com/raftcheck/raftcheck/internal/system/deploy"
+)
+
+// dataOf returns the path of a node's data: given, or else the path of its only volume.
+func dataOf(s types.ServiceConfig, given string, required bool) (string, error) {
+	if given != "" {
+		return path.Clean(given), nil
+	}
+	var paths []string
+	for _, v := range s.Volumes {
+		if beginsEmpty(v) && !v.ReadOnly {
+			paths = append(paths, v.Target)
+		}
+	}
+	if len(paths) == 0 && !required {
+		return "", nil
+	}
+	if len(paths) != 1 {
+		return "", fmt.Errorf("it has %d volumes; set node.data to the directory in which the store "+
+			"keeps its data", len(paths))
+	}
+	return path.Clean(paths[0]), nil
+}
+
+// beginsEmpty reports whether a mount is a volume, or a directory that Compose would create.
+func beginsEmpty(v types.ServiceVolumeConfig) bool {
+	if v.Type != types.VolumeTypeBind {
+		return v.Type == types.VolumeTypeVolume
+	}
+	_, err := os.Stat(v.Source)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+func isFile(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && !info.IsDir() && filepath.IsAbs(name)
+}
+
+// addAllMounts adds the volumes and files of all services. The user's volumes are replaced by empty
+// volumes, and files of the host by copies, so that a run changes neither.
+func (r *reader) addAllMounts() {
+	for i := range r.Nodes {
+		r.findData(&r.Nodes[i])
+	}
+	r.separateData()
+	for _, all := range [][]deploy.Service{r.Nodes, r.Others} {
+		for i := range all {
+			s, from := &all[i], r.project.Services[all[i].Origin]
+			r.check(s.Origin, errors.Join(r.addMounts(s, from), r.addConfigs(s, from)))
+		}
+	}
+	r.noteAll("each run starts with copies of the writable directories %s, which may hold data of "+
+		"an earlier cluster; empty them, or mount them with :ro", r.inherited)
+	r.noteAll("these directories are below node.data and begin empty: %s; mount them with :ro to "+
+		"have them copied", r.emptied)
+}
+
+// findData records where Compose would keep the data of a node.
+func (r *reader) findData(n *deploy.Service) {
+	for _, v := range r.project.Services[n.Origin].Volumes {
+		at := path.Clean(v.Target)
+		if at != n.Data && !deploy.IsBelow(n.Data, at) {
+			continue
+		}
+		n.DataHidesImage = n.DataHidesImage || hidesImage(v)
+		source := filepath.Join(v.Source, n.Data[len(at):])
+		if r.holdsProject(source) {
+			continue
+		}
+		if at == n.Data {
+			n.DataVolume = r.volumeName(v)
+		}
+		if v.Type == types.VolumeTypeBind {
+			r.oldData[source] = true
+		}
+	}
+}
+
+// separateData gives each node its own disk if several nodes mount the same data volume.
+func (r *reader) separateData() {
+	count := map[string]int{}
+	for _, n := range r.Nodes {
+		count[n.DataVolume]++
+	}
+	for i, n := range r.Nodes {
+		if n.DataVolume != "" && count[n.DataVolume] > 1 {
+			r.note("several nodes keep their data in %s; in a run, each node has its own disk there",
+				r.short(n.DataVolume))
+			r.Nodes[i].DataVolume = ""
+		}
+	}
+}
+
+func hidesImage(v types.ServiceVolumeConfig) bool {
+	return v.Type == types.VolumeTypeBind || v.Volume != nil && v.Volume.NoCopy
+}
+
+// holdsProject reports whether the Compose file is in or below a directory of the host.
+func (r *reader) holdsProject(dir string) bool {
+	return dir == r.project.WorkingDir || deploy.IsBelow(r.project.WorkingDir, dir)
+}
+
+// volumeName returns [deploy.Volume.Name], or "" for an anonymous volume.
+func (r *reader) volumeName(v types.ServiceVolumeConfig) string {
+	if v.Type == types.VolumeTypeBind {
+		return filepath.Clean(v.Source)
+	}
+	return r.project.Volumes[v.Source].Name
+}
+
+// addMounts adds the volumes of a service.
+func (r *reader) addMounts(s *deploy.Service, from types.ServiceConfig) (err error) {
+	s.Tmpfs = map[string]string{}
+	for _, t := range from.Tmpfs {
+		at, options, _ := strings.Cut(t, ":")
+		s.Tmpfs[path.Clean(at)] = options
+	}
+	for _, v := range from.Volumes {
+		at := path.Clean(v.Target)
+		to := deploy.Volume{Name: cmp.Or(r.volumeName(v), s.Name+":"+at), Path: at,
+			ReadOnly: v.ReadOnly, HidesImage: hidesImage(v)}
+		r.noteNested(s, v)
+		switch {
+		case at == s.Data:
+		case isFile(v.Source):
+			err = r.addCopy(s, v.Source, at)
+		case v.Type == types.VolumeTypeBind && !beginsEmpty(v) && !r.oldData[to.Name]:
+			err = r.addDirectory(s, to)
+		case deploy.IsBelow(at, s.Data) && !v.ReadOnly: // a part of the data, which is on one disk
+			if v.Source != "" && r.countMounts(to.Name) > 1 {
+				r.note("%s is below node.data, so nodes do not share it", r.short(v.Source))
+			}
+		case v.Type == types.VolumeTypeTmpfs:
+			s.Tmpfs[at] = tmpfsOptions(v)
+		default:
+			if deploy.IsBelow(at, s.Data) {
+				r.note("in a run with disk faults, the disk at node.data hides the volume at %s", at)
+			}
+			s.Volumes = append(s.Volumes, to)
+		}
+		if err != nil {
+			return fmt.Errorf("volumes: %s: %w", r.short(v.Source), err)
+		}
+	}
+	delete(s.Tmpfs, s.Data)
+	return nil
+}
+
+func tmpfsOptions(v types.ServiceVolumeConfig) string {
+	var options []string
+	if v.ReadOnly {
+		options = append(options, "ro")
+	}
+	if t := v.Tmpfs; t != nil && t.Size != 0 {
+		options = append(options, fmt.Sprintf("size=%d", t.Size))
+	}
+	if t := v.Tmpfs; t != nil && t.Mode != 0 {
+		options = append(options, fmt.Sprintf("mode=%o", t.Mode))
+	}
+	return strings.Join(options, ",")
+}
+
+// noteNested records that s mounts a part of a directory to which another service may write.
+func (r *reader) noteNested(s *deploy.Service, part types.ServiceVolumeConfig) {
+	for _, name := range r.project.ServiceNames() {
+		for _, v := range r.project.Services[name].Volumes {
+			if name != s.Origin && !v.ReadOnly && deploy.IsBelow(part.Source, v.Source) {
+				r.note("writes to %s are not visible to services that mount only a path inside that "+
+					"directory",
+					r.short(v.Source))
+			}
+		}
+	}
+}
+
+// countMounts returns how often the containers mount a volume.
+func (r *reader) countMounts(name string) (n int) {
+	for _, s := range r.project.Services {
+		for _, v := range s.Volumes {
+			if r.volumeName(v) == name {
+				n += s.GetScale()
+			}
+		}
+	}
+	return n
+}
+
+// addDirectory adds a directory that exists on the host. If it is writable, it may hold settings,
+// which the service needs, or the state of a former cluster, which a node must not begin with.
+func (r *reader) addDirectory(s *deploy.Service, v deploy.Volume) (err error) {
+	v.Files, err = r.copyOf(v.Name)
+	inData, private := deploy.IsBelow(v.Path, s.Data), r.countMounts(v.Name) == 1
+	isNode := slices.ContainsFunc(r.Nodes, func(n deploy.Service) bool { return n.Name == s.Name })
+	hasContent := slices.ContainsFunc(v.Files, func(f deploy.File) bool { return f.Content != "" })
+	hasState := slices.ContainsFunc(v.Files, isState)
+	switch {
+	case v.ReadOnly || err == nil && !hasContent:
+	case inData && (private || hasState || err != nil):
+		r.emptied = append(r.emptied, r.short(v.Name))
+		return nil //nolint:nilerr // old data is not copied, so it may be unreadable or too large
+	case isNode && private && !r.holdsProject(v.Name) && (hasState || r.lacksDataVolume(s)):
+		return fmt.Errorf("it seems to hold the data of a former cluster; set node.data to %s (a list "+
+			"gives each node its path), or mount a volume there; if the node only reads it, add :ro", v.Path)
+	default:
+		r.inherited = append(r.inherited, r.short(v.Name))
+	}
+	if inData {
+		return r.addCopy(s, v.Name, v.Path)
+	}
+	s.Volumes, s.Copies = append(s.Volumes, v), append(s.Copies, v.Name)
+	return err
+}
+
+// lacksDataVolume reports whether the path of a node's data is a volume only in other nodes.
+func (r *reader) lacksDataVolume(s *deploy.Service) bool {
+	mounts := func(n deploy.Service) bool {
+		return n.Data == s.Data && slices.ContainsFunc(r.project.Services[n.Origin].Volumes,
+			func(v types.ServiceVolumeConfig) bool { return path.Clean(v.Target) == s.Data })
+	}
+	return !mounts(*s) && slices.ContainsFunc(r.Nodes, mounts)
+}
+
+// stateName matches the paths that stores give to their logs, snapshots and tables.
+var stateName = regexp.MustCompile(
+	`(?i)/(wal|snap|snapshots?|log)[^a-z]|\.(wal|snap|db|sst|ldb|vlog|log|seg)$`)
+
+// isState reports whether a file looks as if a store had written it.
+func isState(f deploy.File) bool {
+	return stateName.MatchString(f.Path) && !strings.HasSuffix(f.Path, ".jar") && f.IsBinary()
+}

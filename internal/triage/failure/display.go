@@ -1,0 +1,93 @@
+package failure
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+// The name of a failure identifies it in files and commands, and may be a pattern with # in it.
+// This file has what runs, nights and the gate show in its place.
+
+// Title returns the words that begin the headline of a finding of this run, such as "Stale read on
+// n1". The rest of the headline is [check.Finding.Summary].
+func (r *Run) Title(f check.Finding) string {
+	for _, p := range r.Problems {
+		if p.Class == f.Class {
+			return p.title(f)
+		}
+	}
+	return new(Problem).title(f)
+}
+
+// title is [Run.Title] for a finding of the problem.
+func (p *Problem) title(f check.Finding) string {
+	return cause.Title(cmp.Or(p.together, f.Class), f.Node, f.Summary())
+}
+
+// DisplayName returns the name of a problem's failure with a real example in place of a pattern:
+// "stale read", "unavailable: no writes on a node", "node crashed: index 7 out of range".
+func DisplayName(p *Problem) string {
+	switch {
+	case p.Outcome != Invalid:
+		return phrase.FirstLine(p.Text)
+	case p.Quote != "":
+		return cause.DisplayName(p.Failure()) + ": " + p.Quote
+	case p.Message == "" && p.Class != "":
+		return cause.DisplayName(cmp.Or(p.together, p.Class))
+	}
+	return DisplayNameOf(p.Failure())
+}
+
+// DisplayNameOf is [DisplayName] for a failure of which only the name is known. It leaves out a
+// message that is a pattern.
+func DisplayNameOf(name string) string {
+	message := strings.TrimPrefix(name, cause.Kind(name))
+	if strings.Contains(message, "#") {
+		message = ""
+	}
+	return cause.DisplayName(name) + message
+}
+
+// isShownAs reports whether name is the display name of the problem's class. If that differs from
+// the name of its failure, it stands for no other symptom of the failure.
+func (p *Problem) isShownAs(name string) bool {
+	return p.Outcome == Invalid && strings.EqualFold(name, cause.DisplayName(p.Class))
+}
+
+// Resolve returns the stored form of a name that a user typed, if that is what reports show for the
+// named failure: its display name in any case, alone or with a real message. Otherwise it returns
+// typed.
+func Resolve(typed, name string, nodes ...string) string {
+	shown, quote, hasQuote := strings.Cut(typed, ": ")
+	switch kind := cause.Kind(name); {
+	case !strings.EqualFold(shown, cause.DisplayName(name)):
+	case !hasQuote:
+		return kind
+	case name == kind+": "+quote, name == kind+": "+cause.PatternOf(quote, nodes...):
+		return name
+	}
+	return typed
+}
+
+// Resolve is [Resolve] for all failures of the run, and for its reasons for having no verdict.
+func (r *Run) Resolve(typed string) string {
+	if typed == "" ||
+		slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.isStoredAs(typed) }) {
+		return typed
+	}
+	for _, p := range r.Problems {
+		if name := Resolve(typed, p.Failure(), r.Nodes...); name != typed {
+			return name
+		}
+		if p.Quote != "" && strings.EqualFold(typed, DisplayName(&p)) || p.Outcome == Unknown &&
+			strings.EqualFold(withoutNumbers(typed), withoutNumbers(DisplayName(&p))) {
+			return p.Failure()
+		}
+	}
+	return typed
+}

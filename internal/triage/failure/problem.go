@@ -1,0 +1,184 @@
+package failure
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+// Problem is one way in which a run failed. Two runs of a system have the same problem if checker,
+// class, message and outcome are equal.
+type Problem struct {
+	// Checker is the checker that reported the promise in Property. Both are empty if the harness
+	// failed.
+	Checker  string `json:"checker,omitempty"`
+	Property string `json:"property,omitempty"`
+	// Class is the class of the findings, or the reason without the parts that differ from run to
+	// run.
+	Class string `json:"class,omitempty"`
+	// Message is what a node printed when it crashed or raised an alarm, with # for the words that
+	// differ from run to run. For an exit without such a message, it is the exit code and the last
+	// line of the log. For an outage, it is the extent, such as "no writes on a node".
+	Message string `json:"message,omitempty"`
+	// Quote is the message of a crash, an alarm or an exit as it was in this run, without any #.
+	Quote string `json:"quote,omitempty"`
+	// Headline is the title and the summary of the first finding. Earlier releases did not store it.
+	Headline string `json:"headline,omitempty"`
+	// Outcome is invalid, unknown or failed.
+	Outcome Outcome `json:"outcome"`
+	// Text is the first finding or reason, Time the moment of the run to look at.
+	Text string        `json:"text,omitempty"`
+	Time time.Duration `json:"time_ns,omitempty"`
+	// Evidence is the number of operations that prove the problem.
+	Evidence int `json:"evidence,omitempty"`
+	// Known names the known issue that explains the problem.
+	Known string `json:"known,omitempty"`
+
+	// together names the failure that this problem indicates only in combination with other problems
+	// of the run, or is empty.
+	together string
+}
+
+// Failure returns the name of the failure that the problem is a symptom of. The name depends on
+// neither the checker nor the workload. It ends with the message, if there is one.
+func (p *Problem) Failure() string {
+	switch {
+	case p.together != "":
+		return p.together
+	case p.Outcome != Invalid || p.Class == "":
+		return Title(p)
+	}
+	name, _ := cause.Of(p.Class)
+	if p.Message == "" {
+		return name
+	}
+	return name + ": " + p.Message
+}
+
+// NameOf returns the name of the failure that a class of findings shows. Given the name of a
+// failure, it returns that name.
+func NameOf(class string) string {
+	name, _ := cause.Of(class)
+	return name
+}
+
+// IsNamed reports whether name is today's name of the problem's class or failure, with or without
+// its message.
+func IsNamed(p *Problem, name string) bool { return p.isStoredAs(name) || p.isShownAs(name) }
+
+func (p *Problem) isStoredAs(name string) bool {
+	return name == p.Class || name == NameOf(p.Class) || Covers(name, p.Failure())
+}
+
+// Classes returns the classes of findings that show the problem's failure, in any workload.
+func (p *Problem) Classes() []string { return cause.Classes(p.Failure()) }
+
+// CompareCauses compares two problems by their distance from the root cause. Only problems of
+// invalid runs have such a distance; all other problems compare as equal.
+func CompareCauses(a, b *Problem) int {
+	if a.Outcome != Invalid || b.Outcome != Invalid {
+		return 0
+	}
+	return cmp.Compare(Distance(a.Class), Distance(b.Class))
+}
+
+// Title returns a short name for the problem.
+func Title(p *Problem) string {
+	if p.Outcome == Failed {
+		return "raftcheck failed: " + p.Class
+	}
+	promise := cmp.Or(PromiseOf(p.Checker).Term, p.Property, p.Checker)
+	if p.Class == "" {
+		return promise
+	}
+	return promise + ": " + p.Class
+}
+
+// InOrder sorts the problems of a run: problems that no known issue explains come first, and then
+// the nearest to the root cause. If several problems indicate a failure only in combination, it
+// gives them the name of that failure.
+func InOrder(all []Problem) []Problem {
+	slices.SortStableFunc(all, func(a, b Problem) int {
+		return cmp.Or(min(len(a.Known), 1)-min(len(b.Known), 1), CompareCauses(&a, &b))
+	})
+	var classes []string
+	for _, p := range all {
+		classes = append(classes, p.Class)
+	}
+	failure, signs := cause.Together(classes)
+	for i := range all {
+		if slices.Contains(signs, all[i].Class) {
+			all[i].together = failure
+			if rest, ok := strings.CutPrefix(all[i].Headline, cause.Title(all[i].Class, "", "")); ok {
+				all[i].Headline = cause.Title(failure, "", "") + rest
+			}
+		}
+	}
+	return all
+}
+
+// ExplainedBy returns the name of the failure that explains problem i of a run. That is the first
+// earlier problem that can cause problem i, or else the failure of problem i itself. all must be
+// sorted by [InOrder], so that a known problem never explains a problem that is not known.
+func ExplainedBy(all []Problem, i int) string {
+	name := all[i].Failure()
+	for _, p := range all[:i] {
+		if CompareCauses(&p, &all[i]) <= 0 && cause.Explains(p.Failure(), name) {
+			return p.Failure()
+		}
+	}
+	return name
+}
+
+// FailedBy returns the problem of a run in which the harness failed.
+func FailedBy(text string) Problem {
+	return Problem{Class: withoutNumbers(text), Outcome: Failed, Text: text}
+}
+
+// withoutNumbers returns the first line of a text with # in place of each word that has digits,
+// since such words differ from run to run. The same failure then has the same text on the next
+// night.
+func withoutNumbers(text string) string {
+	text, _, _ = strings.Cut(strings.TrimSpace(text), "\n")
+	words := strings.Fields(text)
+	for i, w := range words {
+		if strings.ContainsAny(w, "0123456789") {
+			words[i] = "#"
+			if end := w[len(w)-1]; strings.IndexByte(":;,.", end) >= 0 {
+				words[i] += string(end)
+			}
+		}
+	}
+	return phrase.Truncate(strings.Join(words, " "), 120)
+}
+
+// CompareExamples compares two examples of a problem. Examples with fewer operations as proof, and
+// early in the run, are the easiest to understand.
+func CompareExamples(p *Problem, o *Problem) int {
+	const unproven = 1 << 30
+	return cmp.Or(cmp.Compare(cmp.Or(p.Evidence, unproven), cmp.Or(o.Evidence, unproven)),
+		cmp.Compare(p.Time, o.Time))
+}
+
+// Distance returns how far the findings of a class are from the root cause.
+func Distance(class string) int {
+	_, d := cause.Of(class)
+	return d
+}
+
+// Causes returns the problems that no other problem of the run explains, one for each failure. all
+// must be sorted by [InOrder].
+func Causes(all []Problem) (causes []Problem) {
+	for i, p := range all {
+		name := p.Failure()
+		if ExplainedBy(all, i) == name &&
+			!slices.ContainsFunc(causes, func(o Problem) bool { return o.Failure() == name }) {
+			causes = append(causes, p)
+		}
+	}
+	return causes
+}

@@ -1,0 +1,97 @@
+package failure
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+// Proof counts the runs of one plan until they decide whether a build has a failure: a run shows
+// it, or enough runs have passed.
+type Proof struct {
+	Target Target
+	// Needed is the number of passes that decide the proof, see [Rate.PassesNeeded].
+	Needed int
+	// Rate counts the runs that showed the failure or passed.
+	Rate Rate
+	// Inconclusive counts the other runs, and Why is the reason of the last such run.
+	Inconclusive int
+	Why          string
+}
+
+// Add counts a run, and returns what it says about the failure.
+func (p *Proof) Add(r Run) Observation {
+	o, why := p.Target.Observe(r)
+	if p.Rate.Add(o); o == Inconclusive {
+		p.Inconclusive, p.Why = p.Inconclusive+1, why
+	}
+	return o
+}
+
+// Passes returns the number of runs that passed.
+func (p *Proof) Passes() int { return p.Rate.Runs - p.Rate.Failed }
+
+// IsShown reports whether a run has shown the failure.
+func (p *Proof) IsShown() bool { return p.Rate.Failed > 0 }
+
+// IsRuledOut reports whether enough runs have passed, and none has shown the failure.
+func (p *Proof) IsRuledOut() bool { return !p.IsShown() && p.Passes() >= p.Needed }
+
+// IsFutile reports whether the proof has been given up, since too few of its runs are evidence.
+func (p *Proof) IsFutile() bool { return IsFutile(p.Inconclusive, p.Rate.Runs) }
+
+// RunsWanted returns how many more runs the proof takes if all of them pass.
+func (p *Proof) RunsWanted() int {
+	if p.IsShown() || p.IsFutile() {
+		return 0
+	}
+	return max(p.Needed-p.Passes(), 0)
+}
+
+// Shortfall says why an undecided proof has too few passes.
+func (p *Proof) Shortfall() string {
+	text := fmt.Sprintf("%d of %s passed", p.Passes(), phrase.Count(p.Needed, "required run"))
+	if p.Inconclusive > 0 {
+		text += fmt.Sprintf("; %s could not have shown the failure: %s",
+			phrase.Count(p.Inconclusive, "run"), p.Why)
+	}
+	return text
+}
+
+// IsFutile reports whether inconclusive runs are no longer replaced. That takes a few of them, and
+// four more for each run that was evidence, so a plan whose faults seldom take effect only takes
+// longer.
+func IsFutile(inconclusive, conclusive int) bool { return inconclusive >= 8+4*conclusive }
+
+// Sample measures how often a plan shows a failure, and learns which faults the failure needs.
+type Sample struct {
+	// Target is narrowed by each run that shows the failure.
+	Target Target
+	runs   []Run
+}
+
+// Add adds a run. A run that was cut is left out, since it could only count as a failure.
+func (s *Sample) Add(r Run) {
+	if !r.Cut {
+		s.Target.Narrow(r)
+		s.runs = append(slices.Clip(s.runs), r)
+	}
+}
+
+// AddAll adds the runs of another sample of the same plan.
+func (s *Sample) AddAll(other Sample) {
+	for _, r := range other.runs {
+		s.Add(r)
+	}
+}
+
+// Rate returns the rate of the failure. It evaluates all runs against the faults that the failure
+// is known to need, as it will evaluate later runs.
+func (s *Sample) Rate() (rate Rate) {
+	for _, r := range s.runs {
+		o, _ := s.Target.Observe(r)
+		rate.Add(o)
+	}
+	return rate
+}

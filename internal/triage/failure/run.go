@@ -1,0 +1,284 @@
+package failure
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+// Run is what a run has shown, as far as decisions about failures depend on it. The zero value is
+// a run that was not made.
+type Run struct {
+	Outcome Outcome
+	// Cut reports that a budget ended the run early.
+	Cut bool
+	// Results are those of the checkers, and Nodes the names of the nodes.
+	Results []check.Result
+	Nodes   []string
+	// Problems led to an outcome other than valid. They are sorted by [InOrder].
+	Problems []Problem
+	// Faults has the time at which each kind of fault first took effect.
+	Faults map[string]time.Duration
+	// Upgrade is nil if no upgrade began.
+	Upgrade *UpgradeStep
+	// Promised is what the store promised about reads and transactions, see [Promised].
+	Promised string
+	// Limits and Alarms are those with which the run was checked.
+	Limits Limits
+	Alarms sut.Alarms
+	// ReusedContainers reports that an earlier run had used the containers of its nodes.
+	ReusedContainers bool
+
+	verdict check.Validity
+}
+
+// Judged returns the run for the results of the checkers. harnessError is the error of raftcheck
+// itself, or "". A broken promise counts in spite of such an error.
+func Judged(
+	verdict check.Validity, results []check.Result, nodes []string, harnessError string,
+) Run {
+	r := Run{Outcome: Unknown, Results: results, Nodes: nodes, verdict: verdict}
+	switch {
+	case verdict == check.Invalid:
+		r.Outcome = Invalid
+	case harnessError != "":
+		r.Outcome, r.Problems = Failed, []Problem{FailedBy(harnessError)}
+		return r
+	case verdict == check.Valid:
+		r.Outcome = Valid
+		return r
+	}
+	for _, row := range results {
+		if row.Validity == verdict {
+			r.Problems = append(r.Problems, r.rowProblems(row, r.Outcome)...)
+		}
+	}
+	InOrder(r.Problems)
+	return r
+}
+
+// Failures returns the names of the failures that the run shows and that are no known issues, the
+// nearest to the root cause first.
+func (r *Run) Failures() (names []string) {
+	for _, p := range r.Problems {
+		if p.Outcome == Invalid && p.Known == "" {
+			names = collect.AppendUnique(names, p.Failure())
+		}
+	}
+	return names
+}
+
+// IsUnfinishedLoss reports whether a run was cut, shows only a stale read, and one of the earlier
+// failures is a lost update. Without final reads that loss looks the same, so the run is no
+// evidence of a second failure.
+func (r *Run) IsUnfinishedLoss(earlier []string) bool {
+	return r.Cut && slices.Equal(r.Failures(), class.Names(class.StaleRead)) &&
+		slices.Contains(earlier, string(class.LostUpdate))
+}
+
+// Headline returns the headline of a finding with its time, if it has one.
+func Headline(f check.Finding) string {
+	if f.Time == 0 {
+		return f.Headline()
+	}
+	return f.Headline() + " at " + phrase.Time(f.Time)
+}
+
+// FindingsOf returns the findings behind a problem of this run. If the checker gave only a reason,
+// that is the class of the only finding.
+func (r *Run) FindingsOf(p Problem) (found []check.Finding) {
+	for _, row := range r.rowsOf(&p) {
+		if len(row.Findings) == 0 {
+			found = append(found, check.Finding{Class: row.Reason})
+		}
+		for i, message := range r.messages(row) {
+			if f := row.Findings[i]; f.Class == p.Class && message.Pattern == p.Message {
+				found = append(found, f)
+			}
+		}
+	}
+	return found
+}
+
+// rowsOf returns the results behind a problem of this run.
+func (r *Run) rowsOf(p *Problem) (rows []check.Result) {
+	for _, row := range r.Results {
+		if row.Checker == p.Checker && row.Property == p.Property && row.Validity == r.verdict {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// ReleasedText returns [Problem.Text] as earlier releases worded it: the code of its reason, if
+// there is any.
+func (r *Run) ReleasedText(p *Problem) string {
+	for _, row := range r.rowsOf(p) {
+		if row.Code != "" {
+			return row.Code
+		}
+	}
+	return p.Text
+}
+
+// Variants returns the distinct values of [cause.Finding.Variant] for the named failure.
+func (r *Run) Variants(name string) (all []string) {
+	for _, p := range r.Problems {
+		if p.Outcome != Invalid || p.Failure() != name {
+			continue
+		}
+		for _, f := range r.FindingsOf(p) {
+			if v := causeFinding(f).Variant(r.Nodes...); v != "" {
+				all = collect.AppendUnique(all, v)
+			}
+		}
+	}
+	return all
+}
+
+// messages returns the message of each finding of a promise.
+func (r *Run) messages(row check.Result) []cause.Message {
+	found := causeFindings(row)
+	messages := cause.Messages(found, r.Nodes)
+	if row.Validity != check.Invalid ||
+		!slices.ContainsFunc(found, func(f cause.Finding) bool { return cause.IsOutage(f.Class) }) {
+		return messages
+	}
+	var all []cause.Finding
+	for _, other := range r.Results {
+		if other.Validity == check.Invalid {
+			all = append(all, causeFindings(other)...)
+		}
+	}
+	outages := cause.OutagesOf(all, r.Nodes)
+	for i, f := range found {
+		messages[i].Pattern = cmp.Or(messages[i].Pattern, outages.Extent(f))
+	}
+	return messages
+}
+
+func causeFindings(row check.Result) (all []cause.Finding) {
+	for _, f := range row.Findings {
+		all = append(all, causeFinding(f))
+	}
+	return all
+}
+
+func causeFinding(f check.Finding) cause.Finding {
+	f = WithFields(f)
+	found := cause.Finding{Class: f.Class, Node: f.Node, Exit: (*cause.Exit)(f.Exit),
+		Log: (*cause.LogQuote)(f.Log), ClientErrors: f.ClientErrors}
+	if f.Outage != nil {
+		found.Scope, found.Functions = f.Outage.Scope, f.Outage.Functions
+	}
+	return found
+}
+
+// rowProblems returns the problems of one promise: one for each class and message of findings.
+func (r *Run) rowProblems(row check.Result, outcome Outcome) (all []Problem) {
+	for i, message := range r.messages(row) {
+		f := row.Findings[i]
+		if slices.ContainsFunc(all, func(p Problem) bool {
+			return p.Class == f.Class && p.Message == message.Pattern
+		}) {
+			continue
+		}
+		p := Problem{Checker: row.Checker, Property: row.Property, Class: f.Class,
+			Message: message.Pattern, Outcome: outcome}
+		p.setExample(f, message)
+		all = append(all, p)
+	}
+	if len(all) == 0 {
+		reason := cmp.Or(row.Reason, row.Summary)
+		all = []Problem{{Checker: row.Checker, Property: row.Property,
+			Class: withoutNumbers(cmp.Or(row.Code, reason)), Outcome: outcome, Text: reason}}
+	}
+	return all
+}
+
+// SetExample makes a problem of this run describe f, which is among its findings.
+func (r *Run) SetExample(p *Problem, f check.Finding) {
+	for _, row := range r.rowsOf(p) {
+		if i := slices.IndexFunc(row.Findings, sameAs(f)); i >= 0 {
+			p.setExample(f, r.messages(row)[i])
+		}
+	}
+}
+
+func (p *Problem) setExample(f check.Finding, m cause.Message) {
+	p.Text, p.Time, p.Evidence, p.Quote = textOf(f, m.Pattern), f.Time, len(f.Ops), m.Quote
+	p.Headline = strings.TrimSpace(p.title(f) + ". " + summaryOf(f))
+}
+
+// sameAs returns a function that recognizes f among the findings of its run.
+func sameAs(f check.Finding) func(check.Finding) bool {
+	return func(o check.Finding) bool {
+		return o.Class == f.Class && o.Node == f.Node && o.Key == f.Key && o.Time == f.Time &&
+			o.Text == f.Text
+	}
+}
+
+// textOf returns the [Problem.Text] for a finding with this [Problem.Message].
+func textOf(f check.Finding, message string) string {
+	if class.Class(f.Class).NamesUntested() { // the headline would only repeat the class
+		return f.Text
+	}
+	x := WithFields(f).Exit
+	if x != nil && len(x.Lines) > 0 && strings.HasPrefix(message, cause.ExitPrefix) {
+		return Headline(f) + "; its last line: " + strings.TrimSpace(x.Lines[len(x.Lines)-1])
+	}
+	return Headline(f)
+}
+
+// ProblemOf returns the problem that a finding of this run belongs to. If there is none, the
+// finding is a problem of its own.
+func (r *Run) ProblemOf(f check.Finding) Problem {
+	i := slices.IndexFunc(r.Problems, func(p Problem) bool {
+		if p.Class != f.Class {
+			return p.Text == f.Class // a reason in place of findings
+		}
+		return slices.ContainsFunc(r.FindingsOf(p), sameAs(f))
+	})
+	if i < 0 {
+		i = slices.IndexFunc(r.Problems, func(p Problem) bool { return p.Class == f.Class })
+	}
+	if i < 0 {
+		return Problem{Class: f.Class, Outcome: Invalid}
+	}
+	return r.Problems[i]
+}
+
+// SignOf is [Run.IsSymptom] for the problem of a finding.
+func (r *Run) SignOf(f check.Finding, failure string) bool {
+	return r.IsSymptom(new(r.ProblemOf(f)), failure)
+}
+
+// IsSymptom reports whether a problem of this run is a symptom of the named failure, directly or as
+// a secondary effect. A class of findings may be given in place of the name of a failure. A name
+// without a message, such as "node crashed", stands for that failure with any message.
+func (r *Run) IsSymptom(p *Problem, failure string) bool {
+	failure, _ = cause.Of(failure)
+	if NameOf(p.Class) == failure || Covers(failure, p.Failure()) || p.isShownAs(failure) ||
+		p.Text == failure || r.ReleasedText(p) == failure {
+		return true
+	}
+	all := r.Problems
+	i := slices.Index(all, *p)
+	switch {
+	case i < 0:
+		return false
+	case cause.Kind(failure) == failure:
+		return cause.Kind(ExplainedBy(all, i)) == failure
+	}
+	// Any of several crashes may have caused an effect, not only the first.
+	return cause.Explains(failure, p.Failure()) &&
+		slices.ContainsFunc(all[:i], func(o Problem) bool { return Covers(failure, o.Failure()) })
+}

@@ -1,0 +1,82 @@
+package failure
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
+)
+
+// MinRuns is the number of runs with a verdict below which a search is no evidence.
+const MinRuns = 10
+
+// Shortfall says why the runs of a search are too few for a green result, or returns "". A green
+// result requires that at least needed runs, and at least half of all runs, have a verdict. If a
+// longer search would be enough, Shortfall names a budget, given the budget that made these runs.
+func (t Tally) Shortfall(needed int, budget time.Duration) string {
+	switch decided := t.Decided(); {
+	case t.Made() > 0 && decided == 0:
+		return "no run had a verdict"
+	case 2*decided < t.Made():
+		return "most runs had no verdict"
+	case decided < needed:
+		return fmt.Sprintf("%s had a verdict, but the search needs %d (%s)", phrase.Count(decided, "run"),
+			needed, BudgetAdvice(budget, decided, needed))
+	}
+	return ""
+}
+
+// BudgetAdvice names a budget in which needed runs should end, if done runs ended in budget.
+func BudgetAdvice(budget time.Duration, done, needed int) string {
+	if done == 0 || budget <= 0 {
+		return "use a larger --budget"
+	}
+	return fmt.Sprintf("--budget %.0fm should be enough", BudgetFor(budget, done, needed).Minutes())
+}
+
+// BudgetFor returns the budget that [BudgetAdvice] names, in whole minutes. done must be positive.
+func BudgetFor(budget time.Duration, done, needed int) time.Duration {
+	const margin = 1.25
+	minutes := math.Ceil(budget.Minutes() * margin * float64(max(needed, done)) / float64(done))
+	return time.Duration(minutes) * time.Minute
+}
+
+// RuledOut says which failure rate is ruled out by a search whose runs showed no failure.
+func (t Tally) RuledOut() string {
+	const chance = 0.05
+	percent := 100 * (1 - math.Pow(chance, 1/float64(t.Decided())))
+	what := "no failure"
+	if t[Known] > 0 {
+		what = "only known issues"
+	}
+	return fmt.Sprintf("%s in %s: a bug that occurs in more than %s %% of runs is ruled out (95 %% "+
+		"confidence)",
+		what, phrase.Count(t.Decided(), "run"), roundedUp(percent))
+}
+
+// roundedUp formats a percentage with few digits. A bound is never rounded down.
+func roundedUp(percent float64) string {
+	scale := 1.0
+	for percent*scale < 10 {
+		scale *= 10
+	}
+	return strconv.FormatFloat(math.Ceil(percent*scale)/scale, 'f', -1, 64)
+}
+
+// Recurs reports whether this rate of runs without a verdict, all for the same reason, is too high
+// to be chance. A correct store has a few runs without a verdict in a hundred.
+func (r Rate) Recurs() bool {
+	const usualShare, fewestRuns = 0.05, 3
+	return r.Failed >= fewestRuns && 1-binomialCDF(r.Failed-1, r.Runs, usualShare) < 0.025
+}
+
+// Reason returns the name under which the reason for no verdict is tracked, given the problems of a
+// run. It returns "" for other runs.
+func Reason(problems []Problem) string {
+	if len(problems) == 0 || problems[0].Outcome != Unknown {
+		return ""
+	}
+	return problems[0].Failure()
+}

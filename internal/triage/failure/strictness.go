@@ -1,0 +1,119 @@
+package failure
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+)
+
+// Limits are the effective time limits of a run. Zero means no limit.
+type Limits struct{ Boot, Recovery, Availability time.Duration }
+
+// timedCheckers are the checkers whose findings depend on the limits for outages.
+var timedCheckers = []string{"availability", "recovery", "degradation", "stable-leader", "rest",
+	"membership-changes", "lease"}
+
+// RequireLimits takes the limits of a run that showed the failure, and keeps those on which the
+// failure depends.
+func (t *Target) RequireLimits(of Limits) {
+	t.Limits = Limits{}
+	for _, name := range slices.Concat(t.Names, t.Checkers) {
+		switch {
+		case cause.Kind(name) == string(class.DoesNotStart):
+			t.Limits.Boot = of.Boot
+		case cause.IsOutage(name), name == string(class.NodeHung), slices.Contains(timedCheckers, name):
+			t.Limits.Recovery, t.Limits.Availability = of.Recovery, of.Availability
+		}
+	}
+}
+
+// requireAlarms sets t.Alarms if only the logs of a run show the failure.
+func (t *Target) requireAlarms(r Run) {
+	var classes []class.Class
+	for _, p := range r.Problems {
+		if t.matches(&p) && p.Checker == (check.NodeHealth{}).Name() {
+			classes = append(classes, class.Class(p.Class))
+		}
+	}
+	if classes == nil || slices.Contains(classes, class.NodeDied) ||
+		slices.Contains(classes, class.DoesNotStart) {
+		return
+	}
+	t.Alarms = &sut.Alarms{Off: r.Alarms.Off, Ignore: r.Alarms.Ignore}
+	for _, p := range r.Alarms.Patterns {
+		if slices.Contains(classes, class.Logged(p.Name)) {
+			t.Alarms.Patterns = append(t.Alarms.Patterns, p)
+		}
+	}
+}
+
+// WhyWeaker says how a complete run was checked less strictly than the run that showed the failure,
+// or returns "". No run with such settings can pass.
+func (t *Target) WhyWeaker(r Run) string {
+	if whyIncomplete(r) != "" {
+		return ""
+	}
+	if t.Promised != "" && !slices.Contains([]string{"", t.Promised, strongest}, r.Promised) {
+		return fmt.Sprintf("the failure broke the promise %q, but these settings promise %q", t.Promised,
+			r.Promised)
+	}
+	for _, name := range t.Checkers {
+		if row := r.resultOf(name); row == nil || row.Waived != "" {
+			return "these settings do not check " + name
+		}
+	}
+	return cmp.Or(whyWider("boot_limit", t.Limits.Boot, r.Limits.Boot),
+		whyWider("recovery_limit", t.Limits.Recovery, r.Limits.Recovery),
+		whyWider("availability_limit", t.Limits.Availability, r.Limits.Availability),
+		whyFewerAlarms(t.Alarms, r.Alarms))
+}
+
+// resultOf returns the first result of a checker, or nil.
+func (r *Run) resultOf(checker string) *check.Result {
+	for i := range r.Results {
+		if r.Results[i].Checker == checker {
+			return &r.Results[i]
+		}
+	}
+	return nil
+}
+
+func whyWider(setting string, then, now time.Duration) string {
+	switch {
+	case then > 0 && now == 0:
+		return fmt.Sprintf("the failure showed with %s %v, which is now off", setting, then)
+	case then > 0 && now > then:
+		return fmt.Sprintf("the failure showed with %s %v, which is now %v", setting, then, now)
+	}
+	return ""
+}
+
+// whyFewerAlarms names a change of the alarms that may hide a line of a log, or returns "".
+func whyFewerAlarms(then *sut.Alarms, now sut.Alarms) string {
+	if then == nil {
+		return ""
+	}
+	const changed = "the failure showed with other alarms: the system now %s %q"
+	for _, p := range then.Patterns {
+		if !slices.Contains(now.Patterns, p) {
+			return fmt.Sprintf(changed, "lacks or has changed the pattern", p.Name)
+		}
+	}
+	for _, name := range now.Off {
+		if len(then.Patterns) == 0 && !slices.Contains(then.Off, name) {
+			return fmt.Sprintf(changed, "turns off", name)
+		}
+	}
+	for _, expr := range now.Ignore {
+		if !slices.Contains(then.Ignore, expr) {
+			return fmt.Sprintf(changed, "ignores", expr)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,233 @@
+package failure
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/check"
+	"github.com/raftcheck/raftcheck/harness/sut"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+)
+
+// Target is a failure that runs are made to show or to rule out. The zero value is any broken
+// promise that is no known issue.
+type Target struct {
+	// Names has the name of the failure, or several names if one bug broke several promises. See
+	// [Problem.shows] for the forms of a name.
+	Names []string
+	// Checkers are the checkers that found the failure. Without any, it may be any checker.
+	Checkers []string
+	// Faults are the kinds of fault that the failure may need.
+	Faults []string
+	// Promised is [Run.Promised] of the run that showed the failure, if a weaker promise would allow
+	// the failure. It is empty otherwise, or if that is not known.
+	Promised string
+	// Limits and Alarms are also those of that run, as far as the failure depends on them. Alarms is
+	// nil if it does not, or if that is not known.
+	Limits Limits
+	Alarms *sut.Alarms
+}
+
+// Named returns the target with this name, of which nothing else is known. The empty name is any
+// broken promise.
+func Named(name string) Target {
+	if name == "" {
+		return Target{}
+	}
+	return Target{Names: []string{name}}
+}
+
+// TargetOf returns the named failures of a run as a target. It may need every kind of fault that
+// took effect before clients saw it.
+func TargetOf(r Run, names ...string) Target {
+	t := Target{Names: names, Faults: slices.Sorted(maps.Keys(r.Faults))}
+	for _, p := range r.Problems {
+		if t.matches(&p) && p.Checker != "" {
+			t.Checkers = collect.AppendUnique(t.Checkers, p.Checker)
+		}
+	}
+	if slices.Contains(names, string(class.StaleRead)) || slices.Contains(t.Checkers, "transactions") {
+		t.Promised = r.Promised
+	}
+	t.RequireLimits(r.Limits)
+	t.requireAlarms(r)
+	t.Narrow(r)
+	return t
+}
+
+// Narrow learns from a run that showed the failure: the failure does not need the faults that had
+// not taken effect by then. Other runs change nothing.
+func (t *Target) Narrow(r Run) {
+	if !t.ShowsIn(r) {
+		return
+	}
+	var seen time.Duration // findings without operations have no time, or the start of a period
+	for _, p := range r.Problems {
+		if t.matches(&p) && p.Evidence > 0 && p.Time > 0 {
+			seen = min(cmp.Or(seen, p.Time), p.Time)
+		}
+	}
+	t.Faults = slices.DeleteFunc(slices.Clone(t.Faults), func(kind string) bool {
+		from, tookEffect := r.Faults[kind]
+		return !tookEffect || seen > 0 && from > seen
+	})
+}
+
+// Limit learns that a plan with only these kinds of fault shows the failure.
+func (t *Target) Limit(kinds []string) {
+	t.Faults = slices.DeleteFunc(slices.Clone(t.Faults),
+		func(kind string) bool { return !slices.Contains(kinds, kind) })
+}
+
+// shows reports whether the problem shows the named failure. This is the only rule for "the same
+// failure". The name is that of a failure, of a class of findings or of a checker.
+func (p *Problem) shows(name string) bool {
+	if p.Outcome != Invalid {
+		return p.Failure() == name
+	}
+	ofClass, _ := cause.Of(p.Class)
+	name, _ = cause.Of(Resolve(name, p.Failure()))
+	// A lost write shows as a stale read, unless the run also proves that it never comes back.
+	lost := name == string(class.StaleRead) && ofClass == string(class.LostUpdate)
+	return Covers(name, p.Failure()) || name == ofClass || name == p.Checker || lost ||
+		p.isShownAs(name)
+}
+
+// Covers reports whether a name stands for the failure with another name. A name without a message,
+// such as "node crashed", stands for that failure with any message. Likewise, a message without an
+// error stands for that message with any error.
+func Covers(name, other string) bool {
+	return name == other || name == cause.Kind(other) || name == cause.WithoutError(other)
+}
+
+func (t *Target) matches(p *Problem) bool {
+	return len(t.Names) == 0 && p.Outcome == Invalid && p.Known == "" ||
+		slices.ContainsFunc(t.Names, p.shows)
+}
+
+// ShowsIn reports whether a run shows the failure.
+func (t *Target) ShowsIn(r Run) bool {
+	return r.Outcome != NotRun && slices.ContainsFunc(r.Problems, func(p Problem) bool {
+		return t.matches(&p)
+	})
+}
+
+// IsKnownIn reports whether a run shows the failure, but only as a known issue.
+func (t *Target) IsKnownIn(r Run) bool {
+	return t.ShowsIn(r) && !slices.ContainsFunc(r.Problems, func(p Problem) bool {
+		return t.matches(&p) && p.Known == ""
+	})
+}
+
+// Observation is what a run says about a [Target]. It is stored in suite.json.
+type Observation string
+
+const (
+	// Shown says that the run showed the failure.
+	Shown Observation = "shown"
+	// Passed says that the run could have shown the failure, and did not.
+	Passed Observation = "passed"
+	// Inconclusive says that the run could not have shown the failure.
+	Inconclusive Observation = "inconclusive"
+)
+
+// Observe returns what a run says about the failure, and the reason if that is [Inconclusive]. A
+// run passes only if it could have shown the failure: it ran to its end, the faults that the
+// failure may need took effect, and the checkers that found the failure were at least as strict and
+// found nothing that may hide it.
+func (t *Target) Observe(r Run) (o Observation, why string) { return t.ObserveBeside(r, Run{}) }
+
+// ObserveBeside is [Target.Observe] for a run of a pair. If the other run showed the failure in
+// spite of further failures, those cannot have hidden it in r.
+func (t *Target) ObserveBeside(r, other Run) (o Observation, why string) {
+	if t.ShowsIn(r) {
+		return Shown, ""
+	}
+	if !t.ShowsIn(other) {
+		other = Run{}
+	}
+	why = cmp.Or(whyIncomplete(r), t.WhyWeaker(r), t.whyUntested(r), t.whyUnchecked(r, other))
+	if why != "" {
+		return Inconclusive, why
+	}
+	return Passed, ""
+}
+
+func whyIncomplete(r Run) string {
+	switch {
+	case r.Cut:
+		return "the budget ended the run"
+	case r.Outcome == NotRun:
+		return "the run was interrupted"
+	case r.Outcome == Failed:
+		return "raftcheck could not complete the run"
+	case new(Named(string(class.DoesNotStart))).ShowsIn(r):
+		return "the cluster did not start"
+	}
+	return ""
+}
+
+// whyUntested says what the run lacked to provoke the failure, or returns "".
+func (t *Target) whyUntested(r Run) string {
+	for _, row := range r.Results {
+		if row.Checker == (check.Coverage{}).Name() && row.Validity == check.Unknown {
+			return row.Checker + ": " + row.Reason
+		}
+	}
+	for _, kind := range t.Faults {
+		if _, tookEffect := r.Faults[kind]; !tookEffect {
+			return "no " + kind + " took effect"
+		}
+	}
+	return ""
+}
+
+// whyUnchecked says which checker could not rule out the failure, or returns "".
+func (t *Target) whyUnchecked(r, beside Run) string {
+	if len(t.Checkers) == 0 && r.Outcome != Valid && r.Outcome != Known {
+		if len(r.Problems) == 0 {
+			return "the run has no verdict"
+		}
+		return describe(&r.Problems[0])
+	}
+	for _, name := range t.Checkers {
+		switch row := r.resultOf(name); {
+		case row == nil: // see [Target.WhyWeaker]
+		case row.Validity == check.Invalid:
+			for _, p := range r.Problems {
+				if p.Checker == name && t.mayBeHiddenBy(&p) && !new(Named(p.Failure())).ShowsIn(beside) {
+					return name + " found another failure, which may hide this one: " + DisplayName(&p)
+				}
+			}
+		case row.Validity != check.Valid:
+			return fmt.Sprintf("%s is %v: %s", name, row.Validity, row.Reason)
+		}
+	}
+	return ""
+}
+
+// mayBeHiddenBy reports whether another problem of the same checker may hide the failure. A new
+// problem may be the same bug under another name. A known issue hides only the failures whose place
+// it can take: a key has one first violation, a process exits once, and outages overlap.
+func (t *Target) mayBeHiddenBy(p *Problem) bool {
+	kind := cause.Kind(p.Failure())
+	exclusive := p.Class == string(class.NodeDied) || cause.IsOutage(kind)
+	return p.Known == "" || p.Checker == "linearizability" ||
+		slices.ContainsFunc(t.Names, func(name string) bool {
+			name, _ = cause.Of(name)
+			return cause.Confusable(name, kind) || exclusive && cause.Kind(name) == kind
+		})
+}
+
+// describe says how a problem keeps a run from being evidence against a failure.
+func describe(p *Problem) string {
+	if p.Outcome == Invalid {
+		return "another failure may hide this one: " + DisplayName(p)
+	}
+	return p.Checker + ": " + p.Text
+}

@@ -1,0 +1,110 @@
+package night
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+)
+
+// Control is the result of a positive control: a run in which raftcheck made the system appear to
+// misbehave, to show that the setup would notice. A control is never a finding.
+type Control struct {
+	// System is the name of the system in the suite. Name says what was injected, such as
+	// "lost-write".
+	System string        `json:"system,omitempty"`
+	Name   string        `json:"name"`
+	Result ControlResult `json:"result"`
+	// Text is the finding of a noticed control, the cause of a missed control, and otherwise the
+	// reason for the result. Advice names the line to change.
+	Text   string `json:"text,omitempty"`
+	Advice string `json:"advice,omitempty"`
+	// Dir is the run directory, Link the link to it from the page of the suite.
+	Dir  string `json:"dir,omitempty"`
+	Link string `json:"link,omitempty"`
+	// Accepted reports that the suite file accepts a miss of this control.
+	Accepted bool `json:"accepted,omitempty"`
+	// Ran is when the control was run, which may have been in an earlier night.
+	Ran time.Time `json:"ran,omitzero"`
+	// Setup is a digest of the setup for which the result holds.
+	Setup string `json:"setup,omitempty"`
+}
+
+// ControlResult says whether a setup noticed a [Control].
+type ControlResult string
+
+// The results of a control.
+const (
+	ControlNoticed     ControlResult = "noticed"
+	ControlAllowed     ControlResult = "allowed"
+	ControlNotPossible ControlResult = "not possible"
+	ControlMissed      ControlResult = "missed"
+	ControlUndecided   ControlResult = "undecided"
+)
+
+// ControlNeedsTime is the [Control.Advice] of a control for which the budget was too short.
+const ControlNeedsTime = "raise --budget"
+
+// ControlDoubt says why a control leaves the night unknown, and what to do. It returns "" if the
+// control does not. A control that is undecided has not shown that the setup notices anything.
+func ControlDoubt(c Control) string {
+	d := doubtAbout(c)
+	if d.Text != "" && c.Advice != "" {
+		d.Text += ". To do: " + d.ToDo
+	}
+	if d.Accept != "" {
+		d.Text += ". " + d.Accept
+	}
+	return d.Text
+}
+
+func doubtAbout(c Control) Doubt {
+	d := Doubt{Text: "control " + c.Name,
+		ToDo: cmp.Or(strings.TrimSuffix(c.Advice, "."), "find out why the control was missed")}
+	switch {
+	case c.Accepted:
+		return Doubt{}
+	case c.Result == ControlMissed:
+		d.Text += " was missed"
+		d.Accept = "To accept the miss, set controls: {accept: [" + c.Name + "]} in the suite file"
+	case c.Result == ControlUndecided:
+		d.Text += " is undecided"
+		if c.Advice == "" {
+			d.ToDo = "find out why a control (an injected bug that the setup must detect) had no result"
+		}
+	default:
+		return Doubt{}
+	}
+	if c.System != "" {
+		d.Text += " on " + c.System
+	}
+	if c.Text != "" {
+		d.Text += ": " + strings.TrimSuffix(c.Text, ".")
+	}
+	return d
+}
+
+// controlDoubts describes the controls that leave the night unknown. Controls that only lacked
+// time share a sentence.
+func (s *Results) controlDoubts() (all []Doubt) {
+	var undecided []string
+	for _, c := range s.Controls {
+		switch d := doubtAbout(c); {
+		case d.Text == "":
+		case c.Result == ControlUndecided && (c.Ran.IsZero() || c.Advice == ControlNeedsTime):
+			undecided = collect.AppendUnique(undecided, c.Name)
+		case c.Result == ControlUndecided:
+			all = append(all, d)
+		default:
+			d.Text = "this setup did not detect a bug that raftcheck injected; " + d.Text
+			all = append(all, d)
+		}
+	}
+	if undecided != nil {
+		all = append(all, Doubt{ToDo: RaiseBudget, Text: "some controls (injected bugs that the " +
+			"setup must detect) have no result yet: " + strings.Join(undecided, ", ") +
+			"; the next night continues with them"})
+	}
+	return all
+}

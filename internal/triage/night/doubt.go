@@ -1,0 +1,62 @@
+package night
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// Doubt is a reason why a night cannot pass, other than a failure.
+type Doubt struct {
+	// Text says what happened, and ToDo what to change. Accept says how to accept it instead, if that
+	// is possible.
+	Text, ToDo, Accept string
+	// Details are further lines of Text.
+	Details []string
+}
+
+// Values of [Doubt.ToDo] that several doubts share.
+const (
+	RaiseBudget = "raise the budget"
+	Resume      = "finish the night: repeat the command with --resume"
+)
+
+// Doubts returns the reasons for which the ledger, controls and searches leave the night unknown.
+func (s *Results) Doubts() (all []Doubt) {
+	if s.Lost != "" {
+		all = append(all, Doubt{Text: s.Lost, ToDo: "restore the list of open failures"})
+	}
+	all = append(all, s.controlDoubts()...)
+	for _, l := range s.Lines() {
+		switch {
+		case l.Search && l.Outcome == failure.NotRun:
+			d := Doubt{Text: "the " + l.Name + " made no run: " + strings.Join(l.Why, "; "),
+				ToDo: RaiseBudget}
+			if len(l.missing) > 0 {
+				d.ToDo = s.adviceToFinish()
+			}
+			all = append(all, d)
+		case l.Search && l.Outcome == failure.Unknown:
+			for _, d := range l.doubts {
+				d.Text = "the " + l.Name + " tested too little: " + d.Text
+				all = append(all, d)
+			}
+		}
+	}
+	return all
+}
+
+// adviceToFinish says what to do about a search that ended early.
+func (s *Results) adviceToFinish() string {
+	if s.File == ExploreFile { // it cannot be resumed
+		return "search again, with enough --budget"
+	}
+	return Resume
+}
+
+// hasUnresolved reports whether an open failure leaves the night unknown.
+func (s *Results) hasUnresolved() bool {
+	return len(s.Plans) > 0 &&
+		slices.ContainsFunc(s.Failures(), func(f Failure) bool { return f.IsUnresolved() })
+}

@@ -1,0 +1,130 @@
+package night
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// Example is what reports show in place of the name of a failure, which may be a pattern. Nights
+// hand it on, since the run that it comes from may be removed. Earlier releases stored none.
+type Example struct {
+	// Name is the display name. Headline says what one run observed; it is empty if Name says it all.
+	Name     string `json:"name"`
+	Headline string `json:"headline,omitempty"`
+}
+
+// ExampleOf returns a problem as an example of its failure.
+func ExampleOf(p *failure.Problem) Example {
+	text, rest, _ := strings.Cut(strings.TrimSpace(p.Text), "\n")
+	e := Example{failure.DisplayName(p), cmp.Or(p.Headline, text)}
+	switch {
+	case p.Outcome == failure.Failed: // the last line has the hint, or else the cause
+		return Example{"raftcheck failed: " + text, rest[strings.LastIndexByte(rest, '\n')+1:]}
+	case p.Outcome == failure.Unknown && p.Headline != "" && !strings.HasSuffix(p.Headline, text):
+		e.Name, e.Headline, _ = strings.Cut(p.Headline, ". ") // the text has only a class and a time
+	case e.Name == "", isPattern(p.Class): // a reason in place of findings
+		e.Name = cmp.Or(text, withoutPattern(p.Failure()))
+	}
+	if e.Name == text && strings.HasSuffix(e.Headline, text) {
+		e.Headline = ""
+	}
+	return e
+}
+
+// isPattern reports whether a stored name has placeholders for numbers or nodes.
+func isPattern(name string) bool { return strings.Contains(name, "#") }
+
+// withoutPattern returns the display name of a failure that has no example. It keeps the words of a
+// message, since they may be all that tells two crashes apart.
+func withoutPattern(name string) string {
+	return failure.DisplayNameOf(strings.ReplaceAll(name, "#", "…"))
+}
+
+// DisplayNameOfRun is the name of a run for people.
+func DisplayNameOfRun(r *Run) string {
+	before, after, found := strings.Cut(r.Name, " "+r.PlanOf+" ")
+	if r.PlanOf == "" || !found {
+		return r.Name
+	}
+	return before + " " + withoutPattern(r.PlanOf) + " " + after
+}
+
+// DisplayNameOfRun is [DisplayNameOfRun] for the name of a run that showed the failure.
+func (f *Failure) DisplayNameOfRun(name string) string {
+	for _, o := range f.occurrences {
+		if o.run.Name == name {
+			return DisplayNameOfRun(o.run)
+		}
+	}
+	return name
+}
+
+// DisplayNameOfPlan returns the display name of a plan's failure, without its system.
+func DisplayNameOfPlan(p SavedPlan) string {
+	return cmp.Or(p.Example.Name, withoutPattern(p.Failure))
+}
+
+// DisplayName is [Failure.Name] for people.
+func (f *Failure) DisplayName() string {
+	name := cmp.Or(f.details.Example.Name, withoutPattern(f.Title))
+	if f.System == "" {
+		return name
+	}
+	return f.System + ": " + name
+}
+
+// chooseExample sets the example of the failure from all nights, tonight first. If tonight's runs
+// show only a secondary symptom, they give the headline, and the failure keeps its name.
+func (f *Failure) chooseExample(nights []Night) {
+	e := f.latestExample(nights)
+	if len(f.Runs) > 0 {
+		tonight := ExampleOf(&f.Problem)
+		if e.Headline = tonight.Headline; f.Failure() == f.Title {
+			e.Name = tonight.Name
+		}
+	}
+	f.details.Example = e
+}
+
+func (f *Failure) latestExample(nights []Night) Example {
+	if p := f.details.Plan; p != nil && p.Example.Name != "" {
+		return p.Example
+	}
+	for i := range nights {
+		for _, g := range nights[i].Groups {
+			for _, p := range g.Problems {
+				if g.System == f.System && p.Failure == f.Title && p.Example.Name != "" {
+					return p.Example
+				}
+			}
+		}
+	}
+	return Example{Name: withoutPattern(f.Title)}
+}
+
+// Variant is a kept run of a failure in which the store reported other errors than in the example.
+// It may show a second bug.
+type Variant struct{ Run, Headline, Dir, Page string }
+
+// findVariants sets f.details.Variants.
+func (f *Failure) findVariants() {
+	var seen []string
+	for _, o := range f.occurrences {
+		if o.run.Name == f.Runs[0] {
+			seen = slices.Clone(o.run.Variants[f.Failure()])
+		}
+	}
+	for _, o := range f.occurrences {
+		p := &o.problems[o.at]
+		own := o.run.Variants[p.Failure()]
+		if o.run.Dir != "" &&
+			slices.ContainsFunc(own, func(v string) bool { return !slices.Contains(seen, v) }) {
+			seen = append(seen, own...)
+			f.details.Variants = append(f.details.Variants, Variant{o.run.Name, ExampleOf(p).Headline,
+				o.run.Dir, failure.PageOfProblem(p, o.run.Link)})
+		}
+	}
+}

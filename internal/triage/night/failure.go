@@ -1,0 +1,401 @@
+package night
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/stats"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/tested"
+)
+
+// State compares a failure with earlier nights. The zero value means that there are no earlier
+// nights, or that raftcheck itself failed.
+type State string
+
+const (
+	// New failures did not occur on any earlier night, or were fixed since.
+	New State = "new"
+	// Still is a failure that also occurred on an earlier night, though maybe not on every night.
+	Still State = "still failing"
+	// Fixed failures have been absent from so many runs of another build that chance is an unlikely
+	// explanation. If the failure has a saved plan, only the runs of that plan count.
+	Fixed State = "fixed"
+	// Unseen failures did not occur tonight, which may be chance.
+	Unseen State = "not seen"
+)
+
+// ChanceLimit is the significance level: a failure counts as fixed if the probability that it was
+// absent by chance is lower.
+const ChanceLimit = 0.05
+
+// Failure groups the runs of a system that failed for the same reason, as far as findings can tell:
+// in all of these runs, the finding nearest to the root cause is of the same kind.
+type Failure struct {
+	State   State           `json:"state,omitempty"`
+	Outcome failure.Outcome `json:"outcome"`
+	System  string          `json:"system,omitempty"`
+	// Title names the failure. Also lists the other problems of the same runs, unless they are
+	// listed as another failure.
+	Title string   `json:"title"`
+	Also  []string `json:"also,omitempty"`
+	// Owner is the person or team that is responsible for the failure.
+	Owner string `json:"owner,omitempty"`
+	// Known names the known issue that explains every run with the failure, or is empty.
+	Known string `json:"known,omitempty"`
+	// Shown counts tonight's runs in which the failure occurred. Ran counts tonight's runs in which it
+	// could have occurred. Both leave out runs of saved plans, unless only these showed the failure.
+	Shown int `json:"shown"`
+	Ran   int `json:"ran"`
+	// First is the night on which the failure began, and Last is the latest earlier night on which it
+	// occurred. Both are zero if it occurred on no earlier night.
+	First time.Time `json:"first,omitzero"`
+	Last  time.Time `json:"last,omitzero"`
+	// SinceBuild is the first build in which the failure occurred, LastBuild is the build of the night
+	// in Last, and Build is tonight's build. GoodBuild is the last build before SinceBuild, if the
+	// failure was absent from so many of its runs that chance is an unlikely explanation. A build that
+	// is not known is empty.
+	SinceBuild string `json:"since_build,omitempty"`
+	LastBuild  string `json:"last_build,omitempty"`
+	GoodBuild  string `json:"good_build,omitempty"`
+	Build      string `json:"build,omitempty"`
+	// Commit is the commit that introduced the failure, if a bisection found it.
+	Commit string `json:"commit,omitempty"`
+	// SameBuild reports that SinceBuild was also tested on the night before the failure began, without
+	// the failure.
+	SameBuild bool `json:"same_build,omitempty"`
+	// Chance is the probability that a failure which did not occur tonight has only been absent by
+	// chance.
+	Chance float64 `json:"chance,omitempty"`
+	// Runs names the runs in which the failure occurred, the easiest to understand first. Text
+	// describes the failure in that first run, Replay and Repeat are its commands, and
+	// Dir is its directory.
+	Runs   []string `json:"runs,omitempty"`
+	Text   string   `json:"text,omitempty"`
+	Replay string   `json:"replay,omitempty"`
+	Repeat string   `json:"repeat,omitempty"`
+	Dir    string   `json:"dir,omitempty"`
+	Link   string   `json:"link,omitempty"`
+
+	failure.Problem `json:"-"`
+	// names holds Title and the names of the failure's secondary symptoms, which sometimes are all
+	// that a run shows.
+	names  []string
+	groups map[string]bool // the combinations in which the failure ever occurred
+	// planned reports that tonight's suite has at least one of the groups.
+	planned bool
+	// occurrences are tonight's runs with the failure.
+	occurrences []occurrence
+	details     Details
+}
+
+// Details are the facts about a failure that are not fields of suite.json.
+type Details struct {
+	Nights []Count // tonight first
+	// Example is from the first of [Failure.Runs], or else from an earlier night.
+	Example  Example
+	Variants []Variant
+	// NewSymptoms are the symptoms that a failure of earlier nights showed for the first time.
+	NewSymptoms []NewSymptom
+	// GoodBuildFailed reports that [Failure.GoodBuild] had another failure.
+	GoodBuildFailed bool
+	// Removed counts the last of [Failure.Runs], which have no directory.
+	Removed int
+	// Sets is empty in a suite without a search, which lists each run.
+	Sets []FindingSet
+	// Plan is nil if the failure has no saved plan.
+	Plan *Progress
+}
+
+// Details returns the details of a failure of [Results.Failures].
+func (f *Failure) Details() *Details { return &f.details }
+
+// Name returns the system and the title.
+func (f *Failure) Name() string {
+	if f.System == "" {
+		return f.Title
+	}
+	return f.System + ": " + f.Title
+}
+
+// occurrence is a run with its problems. at is the index of the first symptom of a failure.
+type occurrence struct {
+	run      *Run
+	problems []failure.Problem
+	at       int
+}
+
+// Owner says who is responsible for the failures that match a pattern.
+type Owner struct {
+	Pattern string `json:"pattern"`
+	Name    string `json:"name"`
+}
+
+// Commit is the commit that introduced a failure of a system.
+type Commit struct {
+	System  string `json:"system,omitempty"`
+	Failure string `json:"failure"`
+	// Commit has the hash and the subject.
+	Commit string `json:"commit"`
+}
+
+// Failures returns the failures of tonight and of earlier nights, the worst first, and new failures
+// before older failures of the same severity.
+func (s *Results) Failures() []Failure {
+	if !s.TracksPlans() {
+		return s.sum(nil)
+	}
+	return s.sum(s.Plans)
+}
+
+// sum is [Results.Failures] for the given plans. Its result has a failure for each of them.
+func (s *Results) sum(plans []SavedPlan) []Failure {
+	nights, renamed := nameOldCrashes(append([]Night{s.Tonight()}, s.Nights...))
+	problems := make([][]failure.Problem, len(s.Runs))
+	for i := range s.Runs {
+		problems[i] = s.Runs[i].problems()
+	}
+	var all []Failure
+	for _, f := range distinctFailures(nights, plans, renamed) {
+		f.addRuns(s.Runs, problems)
+		f.trackPlans(s, plans)
+		if listed := f.setState(nights); !listed && f.details.Plan == nil {
+			continue
+		}
+		if f.details.Plan != nil && (!f.details.Plan.Last.IsZero() || len(f.Runs) == 0) {
+			f.setStateByPlan(s.Known)
+		}
+		f.Owner, f.details.GoodBuildFailed = s.owner(f), hadFailure(nights, f.System, f.GoodBuild)
+		for _, c := range s.Commits {
+			if c.System == f.System && slices.Contains(f.names, c.Failure) {
+				f.Commit = c.Commit
+			}
+		}
+		f.chooseExample(nights)
+		f.findVariants()
+		all = append(all, *f)
+	}
+	searches := s.Searches()
+	for i := range all {
+		all[i].describeSymptoms(nights[1:], all)
+		if searches {
+			all[i].countSets()
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Failure) int { return a.compareForReport(&b) })
+	return all
+}
+
+// hadFailure reports whether a build of a system broke a promise on any of the nights.
+func hadFailure(nights []Night, system, build string) bool {
+	return build != "" && slices.ContainsFunc(nights, func(n Night) bool {
+		return slices.ContainsFunc(n.Groups, func(g NightGroup) bool {
+			return g.System == system && tested.Describe(g.Builds) == build &&
+				g.Runs[failure.Invalid]+g.Runs[failure.Known] > 0
+		})
+	})
+}
+
+// owner returns the first owner whose pattern matches the system or the name of the failure.
+func (s *Results) owner(f *Failure) string {
+	for _, o := range s.Owners {
+		re, err := regexp.Compile(o.Pattern)
+		if err == nil && (re.MatchString(f.System) || re.MatchString(f.Title) ||
+			re.MatchString(failure.DisplayNameOf(f.Title)) ||
+			re.MatchString(cause.Kind(f.Title)) || re.MatchString(cause.WithoutError(f.Title))) {
+			return o.Name
+		}
+	}
+	return ""
+}
+
+// find returns the index of the first symptom of the failure among the problems of a run, or -1 if
+// the run does not count for the failure.
+func (f *Failure) find(r *Run, problems []failure.Problem) int {
+	if len(problems) == 0 || r.System != f.System || !f.groups[r.Group] ||
+		r.IsFolded() && r.Outcome == failure.NotRun {
+		return -1
+	}
+	return slices.IndexFunc(problems, func(p failure.Problem) bool {
+		return f.isSymptom(p.Outcome, p.Failure())
+	})
+}
+
+// addRuns adds the runs that have a symptom of the failure, the removed runs last. problems has the
+// problems of each run.
+func (f *Failure) addRuns(runs []*Run, problems [][]failure.Problem) {
+	var removed []occurrence
+	for i := range runs {
+		switch o := (occurrence{runs[i], problems[i], f.find(runs[i], problems[i])}); {
+		case o.at < 0:
+		case o.run.isRemoved():
+			removed = append(removed, o)
+		default:
+			f.occurrences = append(f.occurrences, o)
+		}
+	}
+	f.occurrences, f.details.Removed = append(f.occurrences, removed...), len(removed)
+	for _, o := range f.occurrences {
+		f.addRun(o.run, &o.problems[o.at])
+	}
+}
+
+// addRun adds a run with the symptom p to f.Runs.
+func (f *Failure) addRun(r *Run, p *failure.Problem) {
+	if len(f.Runs) == 0 || p.Known == "" {
+		f.Known = p.Known
+	}
+	// The best example is not known, and shows the symptom that is nearest to the root cause.
+	if len(f.Runs) > 0 && (r.isRemoved() || cmp.Or(min(len(f.Problem.Known), 1)-min(len(p.Known), 1),
+		failure.CompareCauses(&f.Problem, p), failure.CompareExamples(&f.Problem, p)) <= 0) {
+		f.Runs = append(f.Runs, r.Name)
+		return
+	}
+	f.Runs = slices.Insert(f.Runs, 0, r.Name)
+	f.Problem, f.Text = *p, p.Text
+	f.Replay, f.Repeat, f.Dir, f.Link = r.Replay, r.Repeat, r.Dir, r.Link
+}
+
+// setState sets the state of the failure from all nights, tonight first, and reports whether the
+// failure should be shown.
+func (f *Failure) setState(nights []Night) bool {
+	all := f.details.Nights
+	f.Shown, f.Ran, f.Build = all[0].Shown, all[0].Ran, tested.Describe(all[0].builds)
+	if f.Outcome == failure.Failed { // a failure of raftcheck is neither new nor fixed in a build
+		return f.Shown > 0
+	}
+	// Only the matrix counts here: a search may miss a failure for many nights.
+	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*Count).Grid) }
+	// without counts the runs from night a to night b that did not show the failure. Runs of a build
+	// that showed the failure on any night do not count: that build has the bug, and the runs only
+	// missed it.
+	without := func(a, b int) (ran int) {
+		for i := a; i <= b; i++ {
+			if !slices.ContainsFunc(all, func(n Count) bool {
+				return n.Shown > 0 && sameBuilds(n.builds, all[i].builds)
+			}) {
+				ran += all[i].Grid().Ran
+			}
+		}
+		return ran
+	}
+	last := 1
+	for last < len(all) && !all[last].MayHaveOccurred() {
+		last++
+	}
+	// first is the night on which the failure began: since then, chance explains every gap between its
+	// occurrences.
+	first := last
+	for i := last + 1; i < len(all) && !all[i].fixed; i++ {
+		if !all[i].MayHaveOccurred() {
+			continue
+		}
+		shown, ran := rate(last, first)
+		if stats.Fisher(0, without(first+1, i-1), shown, ran) < ChanceLimit {
+			break
+		}
+		first = i
+	}
+	// chance returns the probability that this number of runs all miss the failure although the bug is
+	// still there, given how often the failure occurred from its first night to its last.
+	chance := func(runs int) float64 {
+		shown, ran := rate(last, first)
+		return stats.Fisher(0, runs, shown, ran)
+	}
+	seen := last < len(all)
+	if seen {
+		f.First, f.Last = nights[first].Began, nights[last].Began
+		f.LastBuild = tested.Describe(all[last].builds)
+	}
+	wasFixed := seen && (chance(without(1, last-1)) < ChanceLimit ||
+		slices.ContainsFunc(all[:last], func(n Count) bool { return n.fixed }))
+	switch {
+	case len(nights) == 1:
+	case f.Shown > 0 && (!seen || wasFixed):
+		f.State, first = New, 0
+	case f.Shown > 0:
+		f.State = Still
+	case !seen || !f.planned || wasFixed:
+		return false // the failure could not occur, or was reported as fixed before
+	case sameBuilds(all[0].builds, all[last].builds):
+		f.State, f.Chance = Unseen, chance(all[0].Grid().Ran)
+	default:
+		f.State, f.Chance = Unseen, chance(without(0, last-1))
+		if f.Chance < ChanceLimit {
+			f.State = Fixed
+		}
+	}
+	if f.Known != "" && f.State == New {
+		f.State = Still // a known issue is not news
+	}
+	f.setFirstBuild(first)
+	return true
+}
+
+// setFirstBuild sets SinceBuild to the build of night first, on which the failure began, and sets
+// GoodBuild or SameBuild from the nights before.
+func (f *Failure) setFirstBuild(first int) {
+	all := f.details.Nights
+	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*Count).drawn) }
+	if first >= len(all) {
+		return
+	}
+	f.SinceBuild = tested.Describe(all[first].builds)
+	before := first + 1
+	for before < len(all) && (all[before].Ran == 0 || all[before].MayHaveOccurred()) {
+		before++
+	}
+	if before == len(all) || tested.Describe(all[before].builds) == "" {
+		return
+	}
+	if f.SameBuild = sameBuilds(all[before].builds, all[first].builds); f.SameBuild {
+		return
+	}
+	end := before // the earliest of the nights with the last good build
+	for end+1 < len(all) && !all[end+1].MayHaveOccurred() &&
+		sameBuilds(all[end+1].builds, all[before].builds) {
+		end++
+	}
+	_, without := rate(before, end)
+	from := 0
+	for from < first && all[from].Shown == 0 {
+		from++
+	}
+	if shown, ran := rate(from, first); stats.Fisher(0, without, shown, ran) < ChanceLimit {
+		f.GoodBuild = tested.Describe(all[before].builds)
+	}
+}
+
+// sumOf adds up a count of several nights.
+func sumOf(nights []Count, count func(*Count) Share) (shown, ran int) {
+	for i := range nights {
+		t := count(&nights[i])
+		shown, ran = shown+t.Shown, ran+t.Ran
+	}
+	return shown, ran
+}
+
+// sameBuilds reports whether two nights are known to have tested the same builds.
+func sameBuilds(a, b []history.Build) bool {
+	return tested.Describe(a) != "" && slices.EqualFunc(a, b, history.Build.Same)
+}
+
+// compareForReport compares two failures by their position in reports.
+func (f *Failure) compareForReport(o *Failure) int {
+	states := []State{New, "", Still, Fixed, Unseen}
+	gone := func(f *Failure) int { return slices.Index(states, f.State) / 3 }
+	worse := func(f *Failure) int {
+		if f.Known != "" {
+			return failure.Rank(failure.Known)
+		}
+		return failure.Rank(f.Outcome)
+	}
+	return cmp.Or(cmp.Compare(gone(f), gone(o)), cmp.Compare(worse(f), worse(o)),
+		cmp.Compare(slices.Index(states, f.State), slices.Index(states, o.State)),
+		cmp.Compare(len(o.details.NewSymptoms), len(f.details.NewSymptoms)),
+		cmp.Compare(o.Shown, f.Shown))
+}

@@ -1,0 +1,63 @@
+package night
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/raftcheck/raftcheck/internal/triage/tested"
+)
+
+// identity returns what the run has tested. A build without a digest is identified by its version.
+func (r *Run) identity() (all []tested.Input) {
+	if r.Attached { // the cluster may have been redeployed before any run
+		return nil
+	}
+	for _, in := range r.Inputs {
+		if in.Group = ""; in.Digest != "" {
+			all = append(all, in)
+		}
+	}
+	for i, kind := range []tested.Kind{tested.Build, tested.Upgrade}[:min(len(r.Builds), 2)] {
+		b := r.Builds[i]
+		if id := cmp.Or(b.Digest, b.Revision, b.Version); id != "" &&
+			!slices.ContainsFunc(all, func(in tested.Input) bool { return in.Kind == kind }) {
+			all = append(all, tested.Input{Kind: kind, Digest: id})
+		}
+	}
+	return all
+}
+
+// inputSet holds the digests of inputs, and of their sources, by kind.
+type inputSet map[tested.Kind]map[string]bool
+
+func newInputSet(all []tested.Input) inputSet {
+	set := inputSet{}
+	for _, in := range all {
+		set.add(in)
+	}
+	return set
+}
+
+// add adds an input, and reports whether it is new.
+func (set inputSet) add(in tested.Input) bool {
+	if set[in.Kind] == nil {
+		set[in.Kind] = map[string]bool{}
+	}
+	ids, sources := set[in.Kind], cmp.Or(in.Sources, in.Digest)
+	isNew := !ids[in.Digest] || !ids[sources]
+	ids[in.Digest], ids[sources] = true, true
+	return isNew
+}
+
+// covers reports whether a run is known to have tested the same as the runs in the set: they have
+// a kind of input in common, and no input of such a kind has changed.
+func (set inputSet) covers(inputs []tested.Input) (same bool) {
+	for _, in := range inputs {
+		if ids := set[in.Kind]; ids != nil {
+			if same = ids[in.Digest] || ids[in.Sources]; !same {
+				break
+			}
+		}
+	}
+	return same
+}

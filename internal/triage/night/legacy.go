@@ -1,0 +1,220 @@
+package night
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/tested"
+)
+
+// This file reads what earlier releases have stored.
+
+// hasMessage reports whether a failure is named after a message, such as that of a panic.
+func hasMessage(name string) bool { return cause.Kind(name) != name }
+
+// crashKind is a failure of a system without its message or error, as earlier releases named it.
+type crashKind struct{ system, name string }
+
+// namedCrash is a failure with a message on one night.
+type namedCrash struct {
+	name        string
+	night, runs int
+	// inPlan reports that the plan which was saved under the former name showed it.
+	inPlan bool
+}
+
+// isBetterThan reports whether c is more likely than o to be the failure that had the former name.
+func (c namedCrash) isBetterThan(o namedCrash) bool {
+	switch {
+	case c.night != o.night:
+		return c.night > o.night
+	case c.inPlan != o.inPlan:
+		return c.inPlan
+	}
+	return c.runs > o.runs
+}
+
+func (c namedCrash) isExitOrOutage() bool {
+	kind, message, _ := strings.Cut(c.name, ": ")
+	return cause.IsOutage(kind) || strings.HasPrefix(message, cause.ExitPrefix)
+}
+
+// nameOldCrashes returns the nights, tonight first, with today's names for the crashes and outages
+// that an earlier release recorded without an error or a message. renamed has the names that were
+// given.
+func nameOldCrashes(nights []Night) (named []Night, renamed map[crashKind]string) {
+	named, renamed = slices.Clone(nights), map[crashKind]string{}
+	extendNames(named, cause.WithoutError, renamed)
+	extendNames(named, cause.Kind, renamed)
+	return named, renamed
+}
+
+// extendNames gives failures with a former name the name from [firstNamedCrashes], unless the
+// former name went on. former returns the former name for one of today.
+func extendNames(named []Night, former func(string) string, renamed map[crashKind]string) {
+	for kind, first := range firstNamedCrashes(named, former) {
+		if slices.ContainsFunc(named[first.night].Groups, kind.occursIn) {
+			continue
+		}
+		if first.inPlan { // the nights with the former name may be forgotten
+			renamed[kind] = first.name
+		}
+		for i := first.night + 1; i < len(named); i++ {
+			groups := slices.Clone(named[i].Groups)
+			if slices.ContainsFunc(groups, func(g NightGroup) bool { return g.Search || g.PlanOf != "" }) &&
+				!first.isExitOrOutage() && !hasMessage(kind.name) {
+				continue // since nights have searched, only exits and outages have lacked a message
+			}
+			for j := range groups {
+				if kind.occursIn(groups[j]) {
+					groups[j].rename(kind.name, first.name)
+					renamed[kind] = first.name
+				}
+			}
+			named[i].Groups = groups
+		}
+	}
+}
+
+// occursIn reports whether a group has the crash without a message.
+func (k crashKind) occursIn(g NightGroup) bool {
+	return g.System == k.system &&
+		slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure == k.name })
+}
+
+// firstNamedCrashes returns a crash for each former name, from the earliest night with a longer
+// name: the crash that its saved plan showed, or else the most frequent.
+func firstNamedCrashes(nights []Night, former func(string) string) map[crashKind]namedCrash {
+	first := map[crashKind]namedCrash{}
+	for i := range nights {
+		for _, g := range nights[i].Groups {
+			for _, p := range g.Problems {
+				kind := crashKind{g.System, former(p.Failure)}
+				c := namedCrash{p.Failure, i, p.Runs, g.PlanOf == kind.name}
+				if kind.name != c.name && c.isBetterThan(first[kind]) {
+					first[kind] = c
+				}
+			}
+		}
+	}
+	return first
+}
+
+// rename renames a failure in a copy of the group's problems.
+func (g *NightGroup) rename(from, to string) {
+	newName := func(name string) string {
+		if name == from {
+			return to
+		}
+		return name
+	}
+	g.Problems = slices.Clone(g.Problems)
+	for i := range g.Problems {
+		p, under := &g.Problems[i], map[string]int{}
+		for by, runs := range p.under() {
+			under[newName(by)] = runs
+		}
+		p.Failure, p.Under = newName(p.Failure), &under
+	}
+}
+
+// upgrade converts the problems that an earlier release wrote, which counted each class of findings
+// separately, to named failures.
+func (g *NightGroup) upgrade() {
+	if slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure != "" }) {
+		return
+	}
+	old := g.Problems
+	slices.SortStableFunc(old, func(a, b NightProblem) int {
+		return failure.CompareCauses(a.problem(), b.problem())
+	})
+	g.Problems = nil
+	for _, p := range old {
+		if p.Class != "" {
+			p.Failure = p.problem().Failure()
+		}
+		i := slices.IndexFunc(g.Problems, func(o NightProblem) bool {
+			return o.Failure == p.Failure && o.Outcome == p.Outcome
+		})
+		if i >= 0 {
+			g.Problems[i].Runs = max(g.Problems[i].Runs, p.Runs)
+			continue
+		}
+		if len(g.Problems) > 0 && g.Problems[0].Outcome == p.Outcome && p.Failure != "" {
+			p.Under = &map[string]int{g.Problems[0].Failure: min(p.Runs, g.Problems[0].Runs)}
+		}
+		g.Problems = append(g.Problems, p)
+	}
+}
+
+func (n *NightProblem) problem() *failure.Problem {
+	return &failure.Problem{Checker: n.Checker, Property: n.Property, Class: n.Class,
+		Outcome: n.Outcome}
+}
+
+// problems returns the problems of the run, sorted by [failure.InOrder]. The first release
+// recorded no problems, so for its runs they are derived from the reasons.
+func (r *Run) problems() []failure.Problem {
+	all := slices.Clone(r.Problems)
+	if r.Problems != nil || r.Outcome == failure.Valid || r.Outcome == failure.NotRun {
+		return failure.InOrder(all)
+	}
+	if r.Outcome == failure.Failed {
+		return []failure.Problem{failure.FailedBy(strings.Join(r.Why, "\n"))}
+	}
+	outcome := r.Outcome
+	if outcome == failure.Known {
+		outcome = failure.Invalid
+	}
+	for _, why := range r.Why {
+		promise, text, _ := strings.Cut(why, ": ")
+		all = append(all, failure.Problem{Property: promise, Outcome: outcome, Text: text,
+			Known: strings.Join(r.Known, ", ")})
+	}
+	return all
+}
+
+// inputs returns what the run is known to have tested.
+func (r *Run) inputs() []tested.Input {
+	if r.Inputs == nil {
+		return tested.OfBuilds(r.Group, r.Builds)
+	}
+	return r.Inputs
+}
+
+// Upgrade converts what an earlier release has stored.
+func (s *Results) Upgrade() {
+	for i := range s.Nights {
+		for j := range s.Nights[i].Groups {
+			s.Nights[i].Groups[j].upgrade()
+		}
+	}
+	for i := range s.Plans {
+		s.Plans[i].upgrade()
+	}
+}
+
+// rateLine matches the failure rate in a regression file.
+var rateLine = regexp.MustCompile(`(?m)^failure_rate: (.*)$`)
+
+// upgrade sets the rate of a plan of c25ebf3, which only its text has.
+func (p *SavedPlan) upgrade() {
+	if m := rateLine.FindStringSubmatch(p.Text); m != nil && p.Rate == (failure.Rate{}) {
+		p.Rate, _ = failure.ParseRate(m[1]) // without a rate, Needed stays as it is
+	}
+}
+
+// observed returns what a run of a saved plan says about its failure. c25ebf3 did not record that,
+// so only its valid runs count as passes.
+func (r *Run) observed() failure.Observation {
+	switch {
+	case r.Observed != "":
+		return r.Observed
+	case r.Outcome == failure.Valid:
+		return failure.Passed
+	}
+	return failure.Inconclusive
+}

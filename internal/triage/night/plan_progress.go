@@ -1,0 +1,91 @@
+package night
+
+import (
+	"strings"
+
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// Progress is a saved plan with tonight's runs of it.
+type Progress struct {
+	SavedPlan
+	// Shown counts the runs that showed the failure. Of the runs that passed, Unchanged counts the
+	// runs with inputs that have shown the failure, and Changed the runs with other inputs.
+	Shown, Changed, Unchanged int
+	// Inconclusive counts the runs that could not have shown the failure, and Why is the reason of the
+	// last such run, or why the plan cannot run.
+	Inconclusive int
+	Why          string
+}
+
+// progressOf counts tonight's runs of a plan of the failure.
+func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
+	p := Progress{SavedPlan: plan}
+	p.Needed = max(p.Needed, 1)
+	failedOn := newInputSet(p.FailedOn)
+	for _, r := range s.Runs {
+		switch {
+		case !p.isPlanOf(r):
+		case r.Outcome == failure.NotRun:
+			p.Why = strings.Join(r.Why, "; ")
+		case r.observed() == failure.Shown || f.find(r, r.problems()) >= 0:
+			p.Shown++
+		case r.observed() == failure.Inconclusive:
+			p.Inconclusive++
+			_, p.Why = r.whyUndecided()
+		case failedOn.covers(r.identity()):
+			p.Unchanged++
+		default:
+			p.Changed++
+		}
+	}
+	return p
+}
+
+// Passes returns the passes of all nights that count towards a fix, or 0 if a run of the plan
+// showed the failure tonight.
+func (p *Progress) Passes() int {
+	if p.Shown > 0 {
+		return 0
+	}
+	return p.Passed + p.Changed
+}
+
+// trackPlans sets f.details.Plan. Failures that were merged may have a plan each; then the plan
+// that lacks the most passes decides.
+func (f *Failure) trackPlans(s *Results, plans []SavedPlan) {
+	for i := range plans {
+		if !f.owns(&plans[i]) {
+			continue
+		}
+		p := f.progressOf(s, plans[i])
+		if f.details.Plan == nil || p.Needed-p.Passes() > f.details.Plan.Needed-f.details.Plan.Passes() {
+			f.details.Plan = &p
+		}
+	}
+}
+
+// setStateByPlan sets the state of a failure whose plan is from an earlier night. Only that plan
+// can show a fix.
+func (f *Failure) setStateByPlan(issues []KnownIssue) {
+	p := f.details.Plan
+	f.State, f.Chance, f.Last, f.LastBuild = Still, 0, p.Last, p.LastBuild
+	if !f.First.Equal(p.First) { // the night on which it began may be forgotten
+		f.GoodBuild, f.SameBuild = "", false
+	}
+	f.First, f.SinceBuild = p.First, p.SinceBuild
+	switch {
+	case len(f.Runs) > 0:
+	case p.Passes() >= p.Needed:
+		f.State = Fixed
+	default:
+		f.State, f.Known = Unseen, p.knownAs(issues)
+	}
+}
+
+// IsUnresolved reports whether the failure leaves the night unknown: it did not show, but is
+// neither known nor shown to be fixed. A shard counts only its own passes, since the other shards
+// may not have the plan.
+func (f *Failure) IsUnresolved() bool {
+	return f.details.Plan != nil && f.State == Unseen && f.Known == ""
+}

@@ -1,0 +1,117 @@
+// Package night decides what the runs of a suite mean, and holds the state that one night hands to
+// the next. Runs and earlier nights go in; failures with their states, and a verdict, come out. It
+// does not depend on reports or commands.
+//
+// A night hands on a summary of its runs, see [Night], and a [SavedPlan] for each open failure.
+// Both are in suite.json. The plans are also in a [Ledger], which outlasts a suite.json that is
+// damaged or that another suite has replaced.
+package night
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+)
+
+// Results are the runs of one night, with what the night knows of earlier nights. The fields are
+// those of suite.json.
+type Results struct {
+	// File is the suite file, or [ExploreFile].
+	File  string
+	Began time.Time
+	Took  time.Duration
+	// Shard is the shard that ran, such as "1/3". Missing names the missing shards of a merged suite.
+	Shard   string
+	Missing []string
+	Runs    []*Run
+	// Lost says that the open failures of earlier nights could not be read, and how to recover.
+	Lost     string
+	Nights   []Night
+	Plans    []SavedPlan
+	Commits  []Commit
+	Owners   []Owner
+	Known    []KnownIssue
+	Controls []Control
+}
+
+// ExploreFile takes the place of the suite file in the results of raftcheck explore.
+const ExploreFile = "explore"
+
+// KnownIssue summarizes how often a known issue occurred in a suite.
+type KnownIssue struct {
+	Name string `json:"name"`
+	// Ended is the last day on which the issue excused failures. It is zero unless the issue has
+	// expired.
+	Ended time.Time `json:"ended,omitzero"`
+	// Possible counts the runs in which the issue could have occurred, and Seen counts the runs in
+	// which it did occur.
+	Possible int `json:"possible"`
+	Seen     int `json:"seen"`
+}
+
+// shards returns the number of shards of the suite; 1 for a whole suite.
+func (s *Results) shards() int {
+	n := 1
+	_, _ = fmt.Sscanf(s.Shard, "%d/%d", new(int), &n) // a whole suite has no Shard
+	return max(n, 1)
+}
+
+// Tally counts the runs by outcome.
+func (s *Results) Tally() failure.Tally {
+	t := failure.Tally{}
+	for _, r := range s.Runs {
+		t[r.Outcome]++
+	}
+	return t
+}
+
+// Searches reports whether the suite has a search or repeats saved plans.
+func (s *Results) Searches() bool {
+	return slices.ContainsFunc(s.Runs, func(r *Run) bool { return r.Search || r.PlanOf != "" })
+}
+
+// HandOn returns what the next night starts from: the summaries of tonight and of earlier nights,
+// and the commits and plans of the failures that are not fixed.
+func (s *Results) HandOn() (next Results) {
+	for _, f := range s.Failures() {
+		if f.Commit != "" && f.State != Fixed {
+			next.Commits = append(next.Commits, Commit{f.System, f.Title, f.Commit})
+		}
+	}
+	tonight := s.Tonight()
+	next.Nights, next.Plans = s.Nights, s.plansToCarry(&tonight)
+	if s.Tally().Made() > 0 {
+		next.Nights = slices.Concat([]Night{tonight}, s.Nights)
+	}
+	next.Nights = next.Nights[:min(len(next.Nights), NightsKept)]
+	return next
+}
+
+// Verdict returns the outcome of the night: the worst outcome of its lines, ignoring known issues.
+// Runs that were not made leave the night unknown, or [failure.CutShort] if only the budget was the
+// reason. So does each of [Results.Doubts], and each failure that is not shown to be fixed.
+func (s *Results) Verdict() failure.Outcome {
+	count, cut, lines := failure.Tally{}, 0, 0
+	for _, l := range s.Lines() {
+		if l.IsInconclusive() {
+			continue
+		}
+		lines++
+		count[l.Outcome]++
+		if l.Outcome == failure.NotRun && l.OutOfBudget {
+			cut++
+		}
+	}
+	switch worst := count.Worst(); {
+	case worst == failure.Invalid, worst == failure.Failed:
+		return worst
+	case worst == failure.Unknown, count[failure.NotRun] > cut, len(s.Missing) > 0, cut == lines,
+		len(s.Doubts()) > 0, s.hasUnresolved():
+		return failure.Unknown
+	case cut > 0:
+		return failure.CutShort
+	}
+	return failure.Valid
+}

@@ -1,0 +1,236 @@
+package night
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/internal/triage/failure"
+	"github.com/raftcheck/raftcheck/internal/triage/tested"
+)
+
+// SavedPlan is the plan of a failure, which later nights repeat until the failure is fixed.
+type SavedPlan struct {
+	// Failure is the title that the failure of System had when the plan was saved.
+	System  string `json:"system,omitempty"`
+	Failure string `json:"failure"`
+	// Group is the combination that showed the failure. Its settings, as they are tonight, give the
+	// build, the promises and the limits of the plan's runs.
+	Group string `json:"group,omitempty"`
+	// Evidence is the link from the page of the suite to the run that showed the failure.
+	Evidence string `json:"evidence,omitempty"`
+	// Text is the content of the regression file, File its path, and Link the link to it from the
+	// page of the suite.
+	Text string `json:"text"`
+	File string `json:"file,omitempty"`
+	Link string `json:"link,omitempty"`
+	// Shrunk is false if the plan is that of the run which showed the failure.
+	Shrunk bool `json:"shrunk"`
+	// The plan failed in ReplaysFailed of Replays new runs when it was saved.
+	ReplaysFailed int `json:"replays_failed"`
+	Replays       int `json:"replays"`
+	// Reuse counts the replays by the kind of their containers, if the failure has shown only in
+	// reused containers.
+	Reuse *failure.ReuseCheck `json:"only_in_reused_containers,omitempty"`
+	// Rate is how often the plan has failed on builds with the bug, on all nights. Relapsed reports
+	// that the failure has shown again after passes that counted towards a fix.
+	Rate     failure.Rate `json:"rate,omitzero"`
+	Relapsed bool         `json:"relapsed,omitempty"`
+	// Needed is the number of passes that show a fix, see [failure.Rate.PassesNeeded].
+	Needed int `json:"needed"`
+	// Entry is the text that makes the failure a known issue.
+	Entry string `json:"entry,omitempty"`
+
+	// Blocked says why no run with tonight's settings can show a fix, or is empty. Close is the
+	// command that closes the failure. Each night sets both anew.
+	Blocked string `json:"blocked,omitempty"`
+	Close   string `json:"close,omitempty"`
+
+	// [Results.HandOn] sets the other fields. They describe the nights before tonight.
+
+	// Example is from the night on which the failure last showed.
+	Example Example `json:"example,omitzero"`
+	// Passed counts the passes since the failure last showed, with other inputs than FailedOn.
+	Passed int `json:"passed,omitempty"`
+	// FailedOn has the inputs with which the failure showed.
+	FailedOn []tested.Input `json:"failed_on,omitempty"`
+	// First, Last, SinceBuild, LastBuild and Known are as in [Failure].
+	First      time.Time `json:"first,omitzero"`
+	Last       time.Time `json:"last,omitzero"`
+	SinceBuild string    `json:"since_build,omitempty"`
+	LastBuild  string    `json:"last_build,omitempty"`
+	Known      string    `json:"known,omitempty"`
+	// NameTaken reports that another issue or entry had the name in Entry when the failure last
+	// showed. An issue of that name then does not prove that Entry was pasted.
+	NameTaken bool `json:"name_taken,omitempty"`
+}
+
+// NeedsPlan reports whether a failure of [Results.Failures] broke a promise tonight, is not known,
+// and has no saved plan.
+func (s *Results) NeedsPlan(f Failure) bool {
+	return f.Outcome == failure.Invalid && len(f.Runs) > 0 && f.Known == "" &&
+		!slices.ContainsFunc(s.Plans, func(p SavedPlan) bool { return f.owns(&p) })
+}
+
+// RunsWanted returns how many more runs of a plan would be useful tonight. That is 0 once the
+// failure has shown, or the plan has passed often enough, even with a build that has the failure.
+func (s *Results) RunsWanted(plan SavedPlan) int {
+	f := ownerOf(&plan, s.sum([]SavedPlan{plan}))
+	if len(f.Runs) > 0 {
+		return 0
+	}
+	p := f.details.Plan
+	passes := p.Changed + p.Unchanged
+	proof := failure.Proof{Needed: p.Needed - p.Passed, Inconclusive: p.Inconclusive,
+		Rate: failure.Rate{Failed: p.Shown, Runs: p.Shown + passes}}
+	return proof.RunsWanted()
+}
+
+// NeedsBetterPlan reports whether a failure that showed tonight has a plan that may not show it:
+// the plan is blocked, no replay failed when it was saved, or it has just passed as often as it
+// would after a fix.
+func (f *Failure) NeedsBetterPlan() bool {
+	p := f.details.Plan
+	return p != nil && len(f.Runs) > 0 && f.Known == "" &&
+		(p.Blocked != "" || p.ReplaysFailed == 0 || p.Shown == 0 && p.Passes()+p.Unchanged >= p.Needed)
+}
+
+// owns reports whether the plan was saved for the failure, under any of its names.
+func (f *Failure) owns(p *SavedPlan) bool {
+	return f.System == p.System && f.isSymptom(failure.Invalid, p.Failure)
+}
+
+// ownerOf returns the failure of a plan. all must come from [Results.sum] with that plan.
+func ownerOf(p *SavedPlan, all []Failure) *Failure {
+	return &all[slices.IndexFunc(all, func(f Failure) bool { return f.owns(p) })]
+}
+
+// isPlanOf reports whether a run repeated the plan.
+func (p *SavedPlan) isPlanOf(r *Run) bool {
+	return r.System == p.System && r.PlanOf == p.Failure
+}
+
+// knownAs returns the name of the issue that excuses the failure although no run showed it, or "".
+// That is the issue which explained it last, or the issue of its entry, unless it has expired.
+func (p *SavedPlan) knownAs(issues []KnownIssue) string {
+	for _, k := range issues {
+		if k.Ended.IsZero() && (k.Name == p.Known || !p.NameTaken && p.isEntryOf(k)) {
+			return k.Name
+		}
+	}
+	return ""
+}
+
+// entryName returns the name of the first issue in the entry.
+func (p *SavedPlan) entryName() string {
+	first, _, _ := strings.Cut(p.Entry, "\n")
+	_, name, _ := strings.Cut(first, "name: ")
+	if inner, ok := strings.CutPrefix(name, "'"); ok {
+		return strings.ReplaceAll(strings.TrimSuffix(inner, "'"), "''", "'")
+	}
+	if inner, err := strconv.Unquote(name); err == nil {
+		return inner
+	}
+	return name
+}
+
+// isEntryOf reports whether an issue has the name of the entry, perhaps after a ticket's number.
+func (p *SavedPlan) isEntryOf(k KnownIssue) bool {
+	name := p.entryName()
+	return name != "" && (k.Name == name || strings.HasSuffix(k.Name, ": "+name))
+}
+
+// TracksPlans reports whether the night is responsible for open failures: it searches, it tests a
+// running cluster, or its suite has lost the search that found them.
+func (s *Results) TracksPlans() bool {
+	isBlocked := func(p SavedPlan) bool { return p.Blocked != "" }
+	return s.Searches() || slices.ContainsFunc(s.Plans, isBlocked) ||
+		slices.ContainsFunc(s.Runs, func(r *Run) bool { return r.Attached })
+}
+
+// plansToCarry returns the plans that the next night needs, updated with tonight's runs. It marks
+// the groups of the fixed plans in tonight, which is the summary of s.
+func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
+	failures := s.sum(s.Plans)
+	for _, p := range s.Plans {
+		p.Blocked, p.Close = "", ""
+		f := ownerOf(&p, failures)
+		switch progress := f.progressOf(s, p); {
+		case len(s.Runs) == 0 && p.Last.IsZero():
+			continue // another shard saved it tonight
+		case f.State == Fixed:
+			for i := range tonight.Groups {
+				g := &tonight.Groups[i]
+				g.Fixed = g.Fixed || g.System == p.System && g.PlanOf == p.Failure
+			}
+			continue
+		case len(f.Runs) > 0 || progress.Shown > 0:
+			p.recordRelapse(progress)
+			p.recordFailure(s, f)
+		default:
+			p.Passed += progress.Changed
+			p.addToRate(0, progress.Unchanged)
+		}
+		open = append(open, p)
+	}
+	return open
+}
+
+// addToRate counts runs of builds with the bug, and updates the number of passes that prove a fix.
+func (p *SavedPlan) addToRate(failed, passed int) {
+	if p.Rate.Failed > 0 {
+		p.Rate = failure.Rate{Failed: p.Rate.Failed + failed, Runs: p.Rate.Runs + failed + passed}
+		p.Needed = PassesNeeded(p)
+	}
+}
+
+// PassesNeeded returns the value of [SavedPlan.Needed] for the rate of a plan.
+func PassesNeeded(p *SavedPlan) int {
+	if p.Relapsed {
+		return p.Rate.PassesAfterRelapse()
+	}
+	return p.Rate.PassesNeeded()
+}
+
+// recordRelapse records that the failure showed again. The passes since it last showed were then
+// runs of builds with the bug, which tell how rare it is.
+func (p *SavedPlan) recordRelapse(tonight Progress) {
+	p.Relapsed = p.Relapsed || p.Passed+tonight.Changed > 0
+	p.addToRate(tonight.Shown, p.Passed+tonight.Changed+tonight.Unchanged)
+}
+
+// recordFailure records that f showed tonight. The inputs of the system's search count even if only
+// the matrix showed the failure, since the runs of the plan will have them.
+func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
+	p.Passed, p.Known, p.Last, p.LastBuild = 0, f.Known, s.Began, f.Build
+	p.Evidence, p.Example = cmp.Or(f.Link, p.Evidence), f.details.Example
+	if failure.Covers(p.Failure, f.Title) { // an earlier release knew no message
+		p.Failure = f.Title
+	}
+	p.First, p.SinceBuild = f.First, cmp.Or(f.SinceBuild, f.Build)
+	if f.State == New || f.First.IsZero() {
+		p.First = s.Began
+	}
+	p.NameTaken = slices.ContainsFunc(s.Known, func(k KnownIssue) bool {
+		return k.Ended.IsZero() && p.isEntryOf(k)
+	}) || slices.ContainsFunc(s.Plans, func(o SavedPlan) bool {
+		return o.System != p.System && o.entryName() == p.entryName()
+	})
+	p.FailedOn = slices.Clone(p.FailedOn)
+	failedOn := newInputSet(p.FailedOn)
+	for _, r := range s.Runs {
+		if r.System != p.System || !r.IsFolded() && f.find(r, r.problems()) < 0 {
+			continue
+		}
+		for _, in := range r.identity() {
+			if failedOn.add(in) {
+				p.FailedOn = append(p.FailedOn, in)
+			}
+		}
+	}
+}
+
+// IsPlanOfIssue reports whether a plan was saved for a failure that a known issue excuses.
+func IsPlanOfIssue(p SavedPlan, k KnownIssue) bool { return p.Known == k.Name || p.isEntryOf(k) }

@@ -1,3 +1,0 @@
-// Package cover is the agent's part of package coverage. It reads the counters of the node's Go
-// processes, and the files that instrumented programs write.
-package cover

@@ -1,2 +1,0 @@
-// Package proc reads the processes of a node from /proc. It is empty on other systems than Linux.
-package proc
