@@ -23,7 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -161,7 +161,7 @@ func TestWholeRunsGetTheRightVerdict(t *testing.T) {
 		{"a node that panics is seen", fake.Behaviour{Crash: 100}, check.Invalid,
 			check.NodeHealth{}.Name()},
 	} {
-		for seed := range uint64(longtest.Size(1, 2)) {
+		for seed := range uint64(testenv.SampleSize(1, 2)) {
 			t.Run(c.name, func(t *testing.T) {
 				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // Catalog finds faults by name. The zero value has the built-in faults. A Catalog is immutable.
@@ -102,7 +102,7 @@ func (c Catalog) unknown(name string) error {
 			groups = append(groups, f.Family())
 		}
 	}
-	return fmt.Errorf("unknown fault %q%s", name, suggest.Name(name, slices.Concat(faults, groups)))
+	return fmt.Errorf("unknown fault %q%s", name, phrase.Suggest(name, slices.Concat(faults, groups)))
 }
 
 // Bind returns s with the definitions of the custom faults of c, which JSON does not hold. Call it

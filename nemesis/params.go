@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // Params holds the parameters of a fault that are set, as text, for example "delay": "200ms". Other
@@ -58,7 +58,7 @@ func configure(f Fault, params Params) (Fault, error) {
 	for key := range params {
 		has := func(p Param) bool { return p.Key == key }
 		if !slices.ContainsFunc(s.known, has) {
-			s.wrong(key, "there is no such parameter%s", suggest.Name(key, keysOf(s.known)))
+			s.wrong(key, "there is no such parameter%s", phrase.Suggest(key, keysOf(s.known)))
 		}
 	}
 	slices.SortFunc(s.errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })

@@ -19,7 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // Workload is a way of using a store, with a promise that the store must keep. It is immutable and
@@ -142,5 +142,5 @@ func Named(name string) (Workload, error) {
 		names = append(names, w.Name())
 	}
 	sort.Strings(names)
-	return nil, fmt.Errorf("unknown workload %q%s", name, suggest.Name(name, names))
+	return nil, fmt.Errorf("unknown workload %q%s", name, phrase.Suggest(name, names))
 }

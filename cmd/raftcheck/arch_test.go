@@ -36,15 +36,15 @@ var layout = []rule{
 	{"cmd/raftcheck", []string{"=cmd/raftcheck/program"}, nil},
 	{"cmd/raftcheck/program", []string{"cmd/raftcheck/internal", "=cmd/raftnode/program",
 		"=node/mutants", "=internal/launcher/handover", "=internal/host/process", "=internal/finding/cause",
-		"harness", "=internal/text/suggest", "nemesis", "workloads", "linearizability"},
+		"harness", "=internal/text/phrase", "nemesis", "workloads", "linearizability"},
 		[]string{"github.com/spf13/", "golang.org/x/"}},
 	// Packages for commands neither parse flags nor exit.
-	{"cmd/raftcheck/internal", []string{"cmd/raftcheck/internal", "harness", "=internal/text/suggest",
+	{"cmd/raftcheck/internal", []string{"cmd/raftcheck/internal", "harness", "=internal/text/phrase",
 		"=internal/finding/cause", "=internal/finding/class",
 		"=internal/observe/exchange", "internal/system/deploy", "=internal/files/document", "=internal/triage/tested",
 		"nemesis", "workloads", "linearizability", "=internal/timing"}, []string{"golang.org/x/"}},
 	{"cmd/raftcheck/internal/setup/catalog", []string{"cmd/raftcheck/internal", "harness",
-		"=internal/files/document", "=internal/text/suggest", "=internal/stdext/wait", "nemesis", "workloads"}, nil},
+		"=internal/files/document", "=internal/text/phrase", "=internal/stdext/wait", "nemesis", "workloads"}, nil},
 	{"cmd/raftcheck/internal/command/bisect", []string{"cmd/raftcheck/internal", "=harness/report",
 		"=harness/config", "=harness/store", "=internal/files/owned"}, nil},
 	{"cmd/raftcheck/internal/run/plant", []string{"harness", "nemesis", "workloads", "=internal/stdext/wait",
@@ -61,7 +61,7 @@ var layout = []rule{
 		"=internal/timing"},
 		[]string{"github.com/spf13/pflag"}},
 	{"cmd/raftcheck/internal/command/schema", []string{"cmd/raftcheck/internal", "harness", "=nemesis",
-		"=internal/files/document", "=internal/text/suggest"},
+		"=internal/files/document", "=internal/text/phrase"},
 		[]string{"github.com/invopop/jsonschema", "github.com/spf13/pflag"}},
 	{"cmd/raftcheck/internal/command/suite", []string{"cmd/raftcheck/internal", "harness",
 		"=internal/system/deploy", "=internal/triage/tested", "=internal/timing", "=nemesis"},
@@ -69,14 +69,14 @@ var layout = []rule{
 	{"cmd/raftnode", []string{"cmd/raftnode", "node"}, nil},
 	{strings.TrimSuffix(module, "/"), nil, nil}, // the package at the top
 	{"internal", nil, nil},                      // what the agent and the harness share
-	{"internal/system/deploy/compose", []string{"internal/system/deploy", "=internal/text/suggest"},
+	{"internal/system/deploy/compose", []string{"internal/system/deploy", "=internal/text/phrase"},
 		[]string{"github.com/compose-spec/compose-go/v2/", "github.com/sirupsen/logrus"}},
 	{"internal/system/deploy/infer", []string{"=internal/system/deploy/compose"}, nil},
 	{"internal/system/deploy/filetree", nil, []string{"github.com/moby/patternmatcher"}},
 	{"internal/system/attachspec", []string{"=harness/sut"}, nil},
 	{"internal/system/capability", []string{"=harness/sut"}, nil},
 	{"internal/finding/cause", []string{"=internal/finding/class"}, nil},
-	{"internal/testkit/browsertest", []string{"=internal/testkit/longtest"}, []string{"github.com/go-rod/rod"}},
+	{"internal/testkit/browsertest", []string{"=internal/testkit/testenv"}, []string{"github.com/go-rod/rod"}},
 	{"internal/testkit/findingtest", []string{"=internal/finding/cause"},
 		[]string{"github.com/gofrs/flock", "github.com/google/go-cmp/cmp"}},
 	{"internal/faultinfo/crashresult", []string{"=harness/history"}, nil},
@@ -88,7 +88,7 @@ var layout = []rule{
 		"=internal/finding/class", "=internal/triage/failure", "=internal/triage/tested"}, nil},
 	{"internal/triage/tested", []string{"=harness/history"}, nil},
 	{"internal/files/runsdir", []string{"=internal/files/owned"}, nil},
-	{"internal/files/document", []string{"=internal/text/suggest"},
+	{"internal/files/document", []string{"=internal/text/phrase"},
 		[]string{"github.com/goccy/go-yaml", "golang.org/x/text/"}},
 
 	// The harness uses the interfaces of faults, workloads, systems and checkers, but none of them.
@@ -106,7 +106,7 @@ var layout = []rule{
 		"=harness/stats"}, nil},
 	{"harness/internal/outage", []string{"=harness/history", "=harness/internal/timeline",
 		"=harness/internal/service"}, nil},
-	{"harness/config", []string{"=internal/files/document", "=internal/text/suggest"}, nil},
+	{"harness/config", []string{"=internal/files/document", "=internal/text/phrase"}, nil},
 	// Tests of other projects import it, and should get as few dependencies as possible.
 	{"harness/raftchecktest", nil, nil},
 	{"harness/driver", []string{"=harness/history", "=harness/sut", "=internal/observe/exchange"}, nil},
@@ -122,19 +122,19 @@ var layout = []rule{
 	{"harness/sut/driver", []string{"=harness/sut", "=harness/config", "harness/sut/driver/internal",
 		"=harness/sut/internal/httpclient",
 		"=harness/internal/alarm", "=internal/files/document", "=internal/observe/exchange", "=internal/observe/logevent",
-		"internal/system/deploy", "=internal/host/detach", "=internal/text/suggest", "=internal/text/tail", "=internal/stdext/wait"},
+		"internal/system/deploy", "=internal/host/process", "=internal/text/phrase", "=internal/text/tail", "=internal/stdext/wait"},
 		[]string{"golang.org/x/sys"}},
 	{"harness/sut/driver/internal/sqlclient", []string{"=harness/sut", "harness/sut/internal",
 		"=harness/sut/driver/internal/transport", "=internal/observe/exchange", "=linearizability/txn"},
 		[]string{"github.com/jackc/pgx/v5/pgconn", "github.com/go-sql-driver/mysql"}},
 	{"harness/sut/driver/internal/transport",
-		[]string{"=harness/sut", "harness/sut/internal", "=internal/observe/exchange", "=internal/text/suggest"},
+		[]string{"=harness/sut", "harness/sut/internal", "=internal/observe/exchange", "=internal/text/phrase"},
 		[]string{"github.com/bufbuild/protocompile", "google.golang.org/protobuf/"}},
 	// The agents' protocol defines the parameters of faults.
 	{"harness/cluster", []string{"harness/cluster", "=harness/sut", "=internal/stdext/wait",
 		"=nemesis/agent/wire", "=internal/timing"}, nil},
 	{"harness/cluster/attach", []string{"=harness/cluster", "=harness/cluster/internal/pod",
-		"=harness/sut", "=internal/host/detach", "=internal/text/tail", "=internal/stdext/wait"},
+		"=harness/sut", "=internal/host/process", "=internal/text/tail", "=internal/stdext/wait"},
 		[]string{"github.com/gofrs/flock", "github.com/moby/sys/atomicwriter",
 			"github.com/shirou/gopsutil/v4/process"}},
 	{"harness/cluster/bench", []string{"=internal/testkit/cpucost"}, nil},
@@ -143,7 +143,7 @@ var layout = []rule{
 		"=nemesis/agent/wire"}, []string{"golang.org/x/"}},
 	{"harness/cluster/internal/pod", []string{"=harness/cluster", "=harness/cluster/beside",
 		"=harness/internal/alarm", "=harness/internal/logtimes", "=harness/sut", "=internal/system/deploy",
-		"=internal/host/detach", "=nemesis/agent/wire"},
+		"=internal/host/process", "=nemesis/agent/wire"},
 		[]string{"golang.org/x/"}},
 	{"harness/cluster/docker", []string{"=harness/cluster", "=harness/cluster/beside",
 		"=internal/launcher/resident",
@@ -195,9 +195,9 @@ var layout = []rule{
 
 	// Faults name their requirements as the agents do.
 	{"nemesis", []string{"=harness/history", "=harness/generator", "=harness/cluster",
-		"=harness/sut", "=internal/files/document", "=internal/text/suggest", "=internal/stdext/wait",
+		"=harness/sut", "=internal/files/document", "=internal/text/phrase", "=internal/stdext/wait",
 		"=internal/observe/logevent", "=nemesis/agent/wire", "=internal/timing"}, nil},
-	{"internal/testkit/sqltest", []string{"=internal/testkit/porttest", "=internal/stdext/wait"}, nil},
+	{"internal/testkit/sqltest", []string{"=internal/testkit/testenv", "=internal/stdext/wait"}, nil},
 	{"internal/host/thread", nil, []string{"golang.org/x/sys"}},
 	{"internal/host/process", nil, []string{"golang.org/x/sys"}},
 	{"internal/launcher/resident", []string{"=internal/launcher/handover", "=internal/host/process"}, nil},
@@ -207,11 +207,11 @@ var layout = []rule{
 			"github.com/moby/sys/mountinfo", "golang.org/x/"}},
 	{"workloads", []string{"=harness/check", "=harness/generator", "=harness/history",
 		"=internal/finding/class", "=harness/stats", "=internal/finding/limit",
-		"=harness/sut", "=internal/text/suggest", "=internal/stdext/wait", "=linearizability",
+		"=harness/sut", "=internal/text/phrase", "=internal/stdext/wait", "=linearizability",
 		"=linearizability/txn", "=linearizability/unique", "workloads/internal"}, nil},
 	{"workloads/internal", []string{"=harness/check", "=harness/history", "=internal/finding/limit",
 		"=internal/finding/class", "=harness/sut",
-		"=internal/text/suggest", "=linearizability", "=linearizability/txn", "workloads/internal"}, nil},
+		"=internal/text/phrase", "=linearizability", "=linearizability/txn", "workloads/internal"}, nil},
 	{"linearizability", []string{"=harness/check", "=harness/history", "=internal/finding/limit",
 		"=internal/finding/cause", "=internal/finding/class", "linearizability"},
 		[]string{"github.com/anishathalye/porcupine"}},
@@ -373,7 +373,7 @@ func TestNodeAndHarnessTestsDoNotImportEachOther(t *testing.T) {
 		isNode := within(p.path(), "node") || within(p.path(), "cmd/raftnode")
 		for _, imp := range slices.Concat(p.TestImports, p.XTestImports) {
 			inner, ours := strings.CutPrefix(imp, module)
-			if inner == "internal/testkit/porttest" {
+			if inner == "internal/testkit/testenv" {
 				continue // it is part of neither, and only tests import it
 			}
 			if ours && isNode != within(inner, "node") && isNode != within(inner, "cmd/raftnode") {

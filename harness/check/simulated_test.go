@@ -11,13 +11,13 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // simulated and first are for longer searches: go test ./harness/check -run Simulated -simulated
 // 5000.
 var (
-	simulated = flag.Int("simulated", longtest.Size(4, 60), "how many clusters the simulator runs")
+	simulated = flag.Int("simulated", testenv.SampleSize(4, 60), "how many clusters the simulator runs")
 	first     = flag.Int("first", 1, "the first seed")
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // Load shapes the operations of the clients. Zero fields leave the choice to the workload.
@@ -80,7 +80,7 @@ func (l *Load) Set(text string) error {
 		i := slices.IndexFunc(all, func(p property) bool { return p.name == name })
 		switch {
 		case i < 0:
-			return fmt.Errorf("unknown %q%s", name, suggest.Name(name, LoadNames()))
+			return fmt.Errorf("unknown %q%s", name, phrase.Suggest(name, LoadNames()))
 		case !found:
 			return fmt.Errorf("%q: want name=value", name)
 		}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
@@ -185,7 +185,7 @@ func sendUntil(t *testing.T, from, to *node, number uint64) {
 }
 
 func TestARestartedPeerIsReachedAgain(t *testing.T) {
-	la, lb := listen(t, "127.0.0.1:0"), listen(t, porttest.Reserve(t).String())
+	la, lb := listen(t, "127.0.0.1:0"), listen(t, testenv.ReservePort(t).String())
 	addrB := lb.Addr().String()
 	a := startNode(t, 1, la, func(o *Options) { o.Peers = map[raft.ID]string{2: addrB} })
 	b := startNode(t, 2, lb, nil)
@@ -202,7 +202,7 @@ func TestARestartedPeerIsReachedAgain(t *testing.T) {
 }
 
 func TestAPeerIsReachedAtItsNewAddress(t *testing.T) {
-	la, lb := listen(t, "127.0.0.1:0"), listen(t, porttest.Reserve(t).String())
+	la, lb := listen(t, "127.0.0.1:0"), listen(t, testenv.ReservePort(t).String())
 	a := startNode(t, 1, la, func(o *Options) {
 		o.Peers = map[raft.ID]string{2: lb.Addr().String()}
 	})

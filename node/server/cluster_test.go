@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/node/raft"
 )
 
@@ -59,7 +59,7 @@ func freePeers(t testing.TB, ids ...raft.ID) []Peer {
 	t.Helper()
 	peers := make([]Peer, len(ids))
 	for i, id := range ids {
-		raftAddr, clientAddr := porttest.Reserve(t), porttest.Reserve(t)
+		raftAddr, clientAddr := testenv.ReservePort(t), testenv.ReservePort(t)
 		peers[i] = Peer{ID: id, Host: raftAddr.Addr().String(), PeerPort: int(raftAddr.Port()),
 			ClientPort: int(clientAddr.Port())}
 	}

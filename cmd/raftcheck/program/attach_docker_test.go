@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -25,7 +25,7 @@ import (
 // examples/attach-docker.yaml. It is not parallel, since cleanup would remove what other tests
 // leave behind on purpose.
 func TestAttachWithDockerCommands(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Setenv("XDG_STATE_HOME", t.TempDir())
 	a := attachTest{raftcheck: command{path: testProgram(t, "raftcheck")},
 		cluster: startComposeCluster(t)}

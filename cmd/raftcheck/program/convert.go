@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -51,7 +50,7 @@ func convertCmd() *cobra.Command {
 			}
 			if how.Model != "" {
 				if _, err := workloads.ModelNamed(how.Model); err != nil {
-					return exit.With(exit.Usage, hint.Add(err, "raftcheck check --help"))
+					return exit.With(exit.Usage, exit.WithHint(err, "raftcheck check --help"))
 				}
 			}
 			saved, err := openHistory(runsDir, args[:1], &how)

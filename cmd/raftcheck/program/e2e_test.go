@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -60,7 +60,7 @@ func TestDocker(t *testing.T) {
 	t.Parallel()
 	c := command{path: testProgram(t, "raftcheck")}
 	t.Run("a clean node is valid and judged the same again", c.clean)
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Run("a planted bug is found and explained", c.planted)
 	t.Run("a crash state fails without any fault, and again in a replay", c.crashState)
 	t.Run("a store that a file describes is judged like any other", c.byFile)

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // userCommand is a line that a user types into a shell, and what it must do.
@@ -61,7 +61,7 @@ func firstDay() []userCommand {
 // TestFirstDay types the commands of a new user into a shell. It is not parallel, since they start
 // as many clusters as the machine can run.
 func TestFirstDay(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	needDocker(t)
 	dir, run := firstDayCheckout(t), ""
 	for _, step := range firstDay() {

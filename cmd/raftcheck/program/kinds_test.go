@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // behindGateways puts the nodes of examples/raftnode.yaml behind another program.
@@ -28,7 +28,7 @@ kinds:
 `
 
 func TestClientsReachAStoreThroughItsGateways(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
 		t.Skip("needs Linux and root, for the runtime local")
 	}

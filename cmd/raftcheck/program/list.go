@@ -16,7 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -155,7 +155,7 @@ func listItems(out io.Writer, c catalog.Catalog, args []string, asJSON bool) err
 	switch {
 	case len(all) == 0:
 		return exit.Usagef("raftcheck list", "unknown category or fault family %q%s", args[0],
-			suggest.Name(args[0], topicsOf(c)))
+			phrase.Suggest(args[0], topicsOf(c)))
 	case asJSON:
 		return output.WriteJSON(out, all)
 	case len(args) > 0:

@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/importer"
@@ -77,7 +76,7 @@ func openHistory(runsDir string, refs []string, how *run.How) (*store.Run, error
 	if len(refs) > 1 {
 		for _, path := range refs {
 			if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
-				return nil, hint.Add(fmt.Errorf("%s is not a file; if there are several arguments, all "+
+				return nil, exit.WithHint(fmt.Errorf("%s is not a file; if there are several arguments, all "+
 					"must be files of the same history", path), "name one run or directory at a time")
 			}
 		}

@@ -16,15 +16,14 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/host/process"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
 )
 
 // ended returns the error with which a run ends the program.
@@ -118,7 +117,7 @@ func (w With) execute(
 	stopProgress()
 	if _, coded := errors.AsType[exit.Error](err); err != nil && !coded {
 		if !parsed {
-			err = exit.With(exit.Usage, hint.Add(err, "raftcheck --help"))
+			err = exit.With(exit.Usage, exit.WithHint(err, "raftcheck --help"))
 		} else if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 			err = exit.With(exit.Interrupted, nil)
 		}
@@ -136,7 +135,7 @@ func printError(err error, stderr io.Writer) int {
 		return code
 	}
 	fmt.Fprintf(stderr, "raftcheck: %s\n", terminal.Sanitize(why.Error()))
-	advice := hint.Of(why)
+	advice := exit.HintOf(why)
 	if advice == "" && campaign.DiskFull(why) {
 		advice = "free some space; old runs can simply be deleted"
 	}
@@ -199,7 +198,7 @@ func suggestFlag(cmd *cobra.Command, err error) error {
 		}
 	})
 	return exit.Usagef(cmd.CommandPath()+" --help", "%w%s", err,
-		suggest.Name("--"+unknown.GetSpecifiedName(), names))
+		phrase.Suggest("--"+unknown.GetSpecifiedName(), names))
 }
 
 // noSuchCommand returns an error that suggests similar commands.

@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
 )
@@ -29,12 +28,12 @@ func serveCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			root, err := os.OpenRoot(runsDir)
 			if err != nil {
-				return exit.With(exit.Usage, hint.Add(err, "--runs-dir names the runs directory"))
+				return exit.With(exit.Usage, exit.WithHint(err, "--runs-dir names the runs directory"))
 			}
 			defer root.Close()
 			l, err := net.Listen("tcp", listen)
 			if err != nil {
-				return exit.With(exit.Usage, hint.Add(err, "--listen 127.0.0.1:0 takes any free port"))
+				return exit.With(exit.Usage, exit.WithHint(err, "--listen 127.0.0.1:0 takes any free port"))
 			}
 			addr, err := netip.ParseAddrPort(l.Addr().String())
 			site := report.Site{

@@ -8,7 +8,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/reproduce"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -34,7 +33,7 @@ func judgeWithin(
 	defer terminal.ProgressOf(ctx).Doing("checking the history")()
 	j, err := openAndJudge(cmd, runsDir, refs, how)
 	if err != nil && ctx.Err() != nil && whole.Err() == nil {
-		err = exit.With(exit.Unknown, hint.Add(
+		err = exit.With(exit.Unknown, exit.WithHint(
 			errors.New("the budget ran out while the history was being checked"), "use a larger --budget"))
 	}
 	return j, err

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
 	"github.com/raftcheck/raftcheck/internal/testkit/sqltest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // onePostgres describes a PostgreSQL server. It runs in a user namespace, because it refuses to be
@@ -32,7 +32,7 @@ election_timeout: 1s
 `
 
 func TestOnePostgresNodeKeepsThePromiseOfItsIsolationLevel(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
 		t.Skip("needs Linux and root, for the runtime local")
 	}

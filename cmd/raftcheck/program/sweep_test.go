@@ -14,12 +14,12 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // The flags of make sweep.
 var (
-	sweepRuns    = flag.Int("sweep.runs", longtest.Size(8, 40), "the number of runs of a sweep")
+	sweepRuns    = flag.Int("sweep.runs", testenv.SampleSize(8, 40), "the number of runs of a sweep")
 	sweepSeed    = flag.Uint64("sweep.seed", 1, "the seed of the first run of a sweep")
 	sweepRuntime = flag.String("sweep.runtime", "fake", "where the nodes of TestSweep run")
 )

@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -41,7 +41,7 @@ const (
 // would read each morning: `make week`. One bug is in the store from the third night to the sixth,
 // another one on the fifth night only. The program changes with each bug.
 func TestWeek(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	testWeek(t, "workloads: [register, counter]\nnew_seeds: 3\n", []morning{
 		{program: "first"},
@@ -60,7 +60,7 @@ func TestWeek(t *testing.T) {
 // first run. Then one bug is fixed, and the suite's file gets another name. On the fifth night the
 // program has another name, and does not show the other bug, which is still in it.
 func TestAnotherWeek(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	testWeek(t, "workloads: [counter]\nnew_seeds: 6\n", []morning{
 		{program: "first"},

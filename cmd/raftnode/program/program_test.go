@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/node/kv"
 	"github.com/raftcheck/raftcheck/node/server"
 	"github.com/raftcheck/raftcheck/node/snapshot"
@@ -63,7 +63,7 @@ func finish(t *testing.T, args ...string) (code int, stdout, stderr string) {
 func reservePorts(t *testing.T, n int) (host string, ports []int) {
 	t.Helper()
 	for range n {
-		addr := porttest.Reserve(t)
+		addr := testenv.ReservePort(t)
 		host, ports = addr.Addr().String(), append(ports, int(addr.Port()))
 	}
 	return host, ports

@@ -9,7 +9,7 @@ import (
 
 	ps "github.com/shirou/gopsutil/v4/process"
 
-	"github.com/raftcheck/raftcheck/internal/host/detach"
+	"github.com/raftcheck/raftcheck/internal/host/process"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
@@ -43,14 +43,14 @@ func (j *journal) endOrphans(ctx context.Context) error {
 			return err
 		}
 		if p.runs() {
-			_ = detach.Kill(p.PID) // it may have exited by now
+			_ = process.KillDetached(p.PID) // it may have exited by now
 		}
 	}
 	return j.update(func() { j.Processes = nil })
 }
 
 // runs reports whether the process exists, and is not a later process with the same PID.
-func (p *process) runs() bool {
+func (p *runningCommand) runs() bool {
 	const precision = 2 * time.Second // of the time at which the kernel says that it was created
 	if p.PID <= 1 {
 		return false

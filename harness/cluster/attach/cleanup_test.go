@@ -86,7 +86,7 @@ func TestCleanupWaitsForTheCommandOfAKilledRun(t *testing.T) {
 }
 
 func TestReusedPIDIsNotTakenForACommand(t *testing.T) {
-	if p := (&process{PID: os.Getpid(), Started: time.Now().Add(-24 * time.Hour)}); p.runs() {
+	if p := (&runningCommand{PID: os.Getpid(), Started: time.Now().Add(-24 * time.Hour)}); p.runs() {
 		t.Error("this process counts as a command that started a day ago")
 	}
 }

@@ -12,12 +12,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/host/detach"
+	"github.com/raftcheck/raftcheck/internal/host/process"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
-// process is a command that may be running.
-type process struct {
+// runningCommand is a command that may be running.
+type runningCommand struct {
 	PID     int       `json:"pid"`
 	Started time.Time `json:"started"`
 	// Limit is how long the command may take if it outlives raftcheck.
@@ -71,18 +71,18 @@ func (j *journal) execute(
 	ctx context.Context, command []string, limit time.Duration, output io.Writer,
 ) error {
 	cmd := exec.CommandContext(ctx, command[0], command[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = j.Dir, output, output, detach.Attributes()
+	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.SysProcAttr = j.Dir, output, output, process.Detached()
 	if _, err := os.Stat(j.Dir); err != nil { // as when a CI job's workspace is gone
 		cmd.Dir = filepath.Dir(j.path)
 	}
-	cmd.Cancel = func() error { return detach.Kill(cmd.Process.Pid) }
+	cmd.Cancel = func() error { return process.KillDetached(cmd.Process.Pid) }
 	cmd.WaitDelay = time.Second // its children may keep the output open
 
 	note := func(change func()) { _ = j.update(change) } // a full disk must not prevent a heal
-	p := &process{Started: time.Now(), Limit: limit}
+	p := &runningCommand{Started: time.Now(), Limit: limit}
 	note(func() { j.Processes = append(j.Processes, p) })
 	defer note(func() {
-		j.Processes = slices.DeleteFunc(j.Processes, func(other *process) bool { return other == p })
+		j.Processes = slices.DeleteFunc(j.Processes, func(other *runningCommand) bool { return other == p })
 	})
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("%w: %w", errNotStarted, err)

@@ -28,9 +28,9 @@ type journal struct {
 	Dir     string        `json:"dir"`
 	Timeout time.Duration `json:"timeout_ns"`
 
-	mu        sync.Mutex // guards the file and the fields below
-	Undos     []undo     `json:"undos"`
-	Processes []*process `json:"processes"`
+	mu        sync.Mutex        // guards the file and the fields below
+	Undos     []undo            `json:"undos"`
+	Processes []*runningCommand `json:"processes"`
 }
 
 // undo is the command that heals a fault that may be active.

@@ -15,7 +15,7 @@ import (
 	"github.com/docker/cli/cli/context/store"
 
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // dockerDir creates a settings directory for the docker command, with a context "far".
@@ -85,7 +85,7 @@ func dialStdio(socket string) error {
 // TestThroughSSH starts a cluster on an engine that can be reached only through a program named
 // ssh, and kills the harness. The guardian must use the same connection.
 func TestThroughSSH(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	e := testEngine(t)
 	socket, ok := strings.CutPrefix(e.Host, "unix://")
 	if !ok {

@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 
@@ -120,7 +120,7 @@ const itemsOfTwo = 9
 // is killed. Until then the run must look alive even from another machine; afterwards it must
 // disappear.
 func TestJobIsKilledWhole(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	e := testEngine(t)
 	tools, err := e.BuildImage(t.Context(), ImageSpec{Name: "raftcheck-test-tools", Binary: os.Args[0],
 		Program: "tools", Label: "test-tools"})
@@ -167,7 +167,7 @@ func seenFromElsewhere(t *testing.T, e *Engine, run string) Run {
 
 // TestGuardian checks that the guardian removes everything after the harness was killed.
 func TestGuardian(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	e := testEngine(t)
 	run := newRun(t)
 	t.Cleanup(func() { _, _ = e.Reap(context.Background(), run) })
@@ -201,7 +201,7 @@ func mustDisappear(t *testing.T, e *Engine, run string) {
 // TestReapDead kills a harness and its guardian. ReapDead must remove exactly that run, but no run
 // whose owner is alive or that must be kept.
 func TestReapDead(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	e := testEngine(t)
 	image := testImage(t, e)
 	dead, living, kept := newRun(t), newRun(t)+"-living", newRun(t)+"-kept"

@@ -14,7 +14,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -91,7 +91,7 @@ func TestRuntime(t *testing.T) {
 // testConformance runs the suite of all runtimes, except the tests in skip. open returns a runtime
 // and the nodes' image.
 func testConformance(t *testing.T, open func(*Engine) (*Runtime, string), skip ...string) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	e := testEngine(t)
 	rt, image := open(e)
 	clustertest.Run(t, clustertest.Config{
@@ -133,7 +133,7 @@ func asError(err error) (*Error, bool) { return errors.AsType[*Error](err) }
 // TestAgentDies kills an agent, which also ends the node. The exit must not be attributed to the
 // harness.
 func TestAgentDies(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	e := testEngine(t)
 	image := testImage(t, e)
 	c, err := testRuntime(t, e, image).Up(t.Context(), cluster.Spec{Run: newRun(t),

@@ -7,11 +7,11 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 func TestBuildDockerfile(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	e := testEngine(t)
 	dir := t.TempDir()
@@ -50,7 +50,7 @@ func TestBuildDockerfile(t *testing.T) {
 
 // TestBuildKitBuilds uses features that the classic builder lacks, and checks the output of a step.
 func TestBuildKitBuilds(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	e := testEngine(t)
 	if !e.hasBuildKit() {

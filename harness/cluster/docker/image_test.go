@@ -16,13 +16,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // TestImageIsMadeOnce checks that the name of an image depends on its content, and that the same
 // content is not built again.
 func TestImageIsMadeOnce(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	e := testEngine(t)
 	first := testImage(t, e)
 	info, err := e.cli.ImageInspect(t.Context(), first)

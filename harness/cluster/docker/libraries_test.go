@@ -12,13 +12,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // TestDynamicProgramInImage builds images of this machine's shell, from scratch and from other
 // images, and runs them.
 func TestDynamicProgramInImage(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	e := testEngine(t)
 	shell, err := exec.LookPath("sh")
@@ -52,7 +52,7 @@ func TestDynamicProgramInImage(t *testing.T) {
 // TestDynamicGate uses agents that are not static, and a node whose image contains only a static
 // program.
 func TestDynamicGate(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	e := testEngine(t)
 	tools := testImage(t, e)

@@ -23,7 +23,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/compose"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // composed is a system of which only the containers are known.
@@ -98,7 +98,7 @@ func seen(t *testing.T, starts int, log func() string) []string {
 }
 
 func TestContainersAreAsComposeStartsThem(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	e, ctx, dir, logs := testEngine(t), t.Context(), t.TempDir(), t.TempDir()
 	oracle, name := composeIn(t, dir), "oracle"+strings.ToLower(rand.Text()[:8])

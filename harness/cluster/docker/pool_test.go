@@ -20,7 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // pooledRuntime returns a runtime with a pool, and the image of testnode. The test fails if the
@@ -145,7 +145,7 @@ func breakEverything(t *testing.T, h *pod.Pod) {
 }
 
 func TestRunSeesNothingOfEarlierRun(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	rt, image := pooledRuntime(t, testEngine(t))
 	for _, user := range []string{"", "1234"} {
@@ -189,7 +189,7 @@ func mustBeReachable(t *testing.T, l *littered) {
 }
 
 func TestRestartKeepsWhatContainerRestartKeeps(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	e := testEngine(t)
 	rt, image := pooledRuntime(t, e)
@@ -217,7 +217,7 @@ func TestRestartKeepsWhatContainerRestartKeeps(t *testing.T) {
 }
 
 func TestChangedFilesAreReplacedAndThenRestored(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	rt, image := pooledRuntime(t, testEngine(t))
 	var surveys [][]string
@@ -235,7 +235,7 @@ func TestChangedFilesAreReplacedAndThenRestored(t *testing.T) {
 }
 
 func TestMemoryLimitIsNotLeftToNextRun(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	rt, image := pooledRuntime(t, testEngine(t))
 	first := upLitterer(t, rt, cluster.Spec{Image: image}, littering(""))
@@ -249,7 +249,7 @@ func TestMemoryLimitIsNotLeftToNextRun(t *testing.T) {
 }
 
 func TestClustersSideBySideShareNothing(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	rt, image := pooledRuntime(t, testEngine(t))
 	spec := cluster.Spec{Image: image}
@@ -271,7 +271,7 @@ func TestClustersSideBySideShareNothing(t *testing.T) {
 }
 
 func TestNodeRestartsAfterItsGateWasKilled(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	e := testEngine(t)
 	rt, image := pooledRuntime(t, e)
@@ -346,7 +346,7 @@ func (c besideJob) Deployment() *deploy.Cluster {
 }
 
 func TestServicesAndTheirVolumesAreNewInEachRun(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	rt, image := pooledRuntime(t, testEngine(t))
 	var told []string

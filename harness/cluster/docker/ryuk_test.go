@@ -14,7 +14,7 @@ import (
 	"github.com/docker/docker/api/types/image"
 	"github.com/testcontainers/testcontainers-go"
 
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // TestRyuk checks that testcontainers runs without Ryuk unless the user wants it.
@@ -32,7 +32,7 @@ func TestRyuk(t *testing.T) {
 // mirror, is running, and waits until Ryuk has finished. An additional container with the labels of
 // the session shows when that is.
 func TestKeptClusterSurvivesRyuk(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	e := testEngine(t)
 	checkout, err := FindCheckout(".")
 	must(t, err)

@@ -16,7 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/launcher/handover"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // sharingRuntime returns a runtime whose streams bypass the engine, and the image of testnode.
@@ -44,7 +44,7 @@ func TestSharingRuntime(t *testing.T) {
 }
 
 func TestOutputBypassesTheEngineUnlessKept(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	e := testEngine(t)
 	rt, image := sharingRuntime(t, e)

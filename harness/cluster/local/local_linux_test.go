@@ -21,7 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 
@@ -112,14 +112,14 @@ func TestRuntime(t *testing.T) {
 	clustertest.Run(t, clustertest.Config{
 		New: func(t *testing.T) cluster.Runtime {
 			// A quick suite makes its tests parallel by itself.
-			if _, called := parallel.LoadOrStore(t, true); !called && longtest.Enabled() {
+			if _, called := parallel.LoadOrStore(t, true); !called && testenv.Long() {
 				t.Parallel() // most of the time a test waits for its nodes
 			}
 			return rt
 		},
 		Image: node,
 		Next:  next,
-		Quick: !longtest.Enabled(),
+		Quick: !testenv.Long(),
 		Left:  func(_ context.Context, run string) ([]string, error) { return left(dir, run) },
 	})
 }
@@ -348,7 +348,7 @@ func TestKilledWithGuardian(t *testing.T) {
 
 // TestRootless runs these tests as an unprivileged user, in a user namespace.
 func TestRootless(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	if os.Geteuid() != 0 {
 		t.Skip("the tests already run without root")
 	}

@@ -5,7 +5,7 @@ import (
 	"os/exec"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/host/detach"
+	"github.com/raftcheck/raftcheck/internal/host/process"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
@@ -16,8 +16,8 @@ func (s *System) newCommand(ctx context.Context, argv []string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, s.executable(argv[0]), argv[1:]...)
 	cmd.WaitDelay = exitTimeout // its children may keep its streams open
 	if s.spec.Attach != nil {
-		cmd.Dir, cmd.SysProcAttr = s.dir, detach.Attributes()
-		cmd.Cancel = func() error { return detach.Kill(cmd.Process.Pid) }
+		cmd.Dir, cmd.SysProcAttr = s.dir, process.Detached()
+		cmd.Cancel = func() error { return process.KillDetached(cmd.Process.Pid) }
 	}
 	return cmd
 }
@@ -35,7 +35,7 @@ func (s *System) executable(name string) string {
 func (s *System) CloseIdle() {
 	s.mu.Lock()
 	clients, spares := s.statusClients, s.spares
-	s.statusClients, s.spares = map[sut.NodeID]*programConn{}, map[string][]*process{}
+	s.statusClients, s.spares = map[sut.NodeID]*programConn{}, map[string][]*clientProcess{}
 	s.mu.Unlock()
 	for _, c := range clients {
 		c.mu.Lock()

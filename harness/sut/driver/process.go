@@ -17,8 +17,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
-// process is a running client program.
-type process struct {
+// clientProcess is a running client program.
+type clientProcess struct {
 	cmd      *exec.Cmd
 	kill     func()      // acts only once, since the process ID may be reused later
 	in       *os.File    // its standard input
@@ -38,10 +38,10 @@ type process struct {
 }
 
 // isBusy reports whether the program may still reply to its latest request.
-func (p *process) isBusy() bool { return p.busy && time.Since(p.asked) < startTimeout }
+func (p *clientProcess) isBusy() bool { return p.busy && time.Since(p.asked) < startTimeout }
 
 // isBroken reports whether an idle program has exited, or has replied without a request.
-func (p *process) isBroken() bool {
+func (p *clientProcess) isBroken() bool {
 	select {
 	case <-p.results:
 		return true
@@ -64,8 +64,8 @@ const (
 	exitTimeout = 300 * time.Millisecond
 )
 
-func (s *System) startProcess(argv []string) (*process, error) {
-	p := &process{cmd: s.newCommand(context.Background(), argv), results: make(chan result),
+func (s *System) startProcess(argv []string) (*clientProcess, error) {
+	p := &clientProcess{cmd: s.newCommand(context.Background(), argv), results: make(chan result),
 		since: time.Now(), onlyRefused: true}
 	p.cmd.Stderr = &p.errs
 	if s.spec.Attach != nil { // our standard error is the user's terminal
@@ -90,7 +90,7 @@ func (s *System) startProcess(argv []string) (*process, error) {
 }
 
 // listen reads replies until a reply cannot be read, and then waits for the process to exit.
-func (p *process) listen(out *bufio.Reader) {
+func (p *clientProcess) listen(out *bufio.Reader) {
 	defer close(p.results)
 	for {
 		line, err := readLine(out)
@@ -130,7 +130,7 @@ type protocolError struct{ error }
 
 // ended waits for the process and returns how it ended; rest is its last output, without a line
 // feed.
-func (p *process) ended(rest []byte) error {
+func (p *clientProcess) ended(rest []byte) error {
 	timer := time.AfterFunc(exitTimeout, p.kill)
 	defer timer.Stop()
 	defer p.kill() // it may have left children
@@ -146,7 +146,7 @@ func (p *process) ended(rest []byte) error {
 }
 
 // end kills the process.
-func (p *process) end() {
+func (p *clientProcess) end() {
 	_ = p.in.Close()
 	p.kill()
 	for range p.results { // discard the remaining replies

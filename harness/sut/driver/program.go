@@ -30,7 +30,7 @@ type programConn struct {
 	private bool // it neither takes nor leaves a spare program
 
 	mu   sync.Mutex // guards proc, and is held during a request
-	proc *process
+	proc *clientProcess
 }
 
 func (s *System) program(n sut.Node) *programConn {
@@ -110,7 +110,7 @@ const replaceShare = 0.5
 // answered other programs since, the program itself is stuck. Otherwise replacements are
 // rate-limited: a program can take a second of CPU time to start, and dozens of starts would keep a
 // node that is down from coming back.
-func (s *System) mayReplace(node string, p *process) bool {
+func (s *System) mayReplace(node string, p *clientProcess) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.lastAnswer[node].After(p.asked) {
@@ -126,7 +126,7 @@ func (s *System) mayReplace(node string, p *process) bool {
 // sawAnswer records that a program answered, whether the node served the request, and how long a
 // new program took to start and to respond. The shortest such time counts, since the node may have
 // been slow.
-func (s *System) sawAnswer(node string, p *process, served bool) {
+func (s *System) sawAnswer(node string, p *clientProcess, served bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if served {

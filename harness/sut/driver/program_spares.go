@@ -46,13 +46,13 @@ func (c *programConn) takeSpare() {
 // isUselessSpare reports whether p was left by another client, and has exited or has been refused
 // for long. A program that never reconnects must not make its node look unavailable to one client
 // after the other.
-func (s *System) isUselessSpare(p *process) bool {
+func (s *System) isUselessSpare(p *clientProcess) bool {
 	return p.secondHand && !p.busy && p.onlyRefused &&
 		(time.Since(p.since) > s.ElectionTimeout() || p.isBroken())
 }
 
 // popSpare removes and returns the oldest spare program of a node, or nil.
-func (s *System) popSpare(node string) (p *process) {
+func (s *System) popSpare(node string) (p *clientProcess) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if all := s.spares[node]; len(all) > 0 {

@@ -8,7 +8,7 @@ import (
 )
 
 // programAfterReads reads keys through c, and returns the program that has responded.
-func programAfterReads(t *testing.T, c *programConn, keys ...string) *process {
+func programAfterReads(t *testing.T, c *programConn, keys ...string) *clientProcess {
 	t.Helper()
 	for _, key := range keys {
 		if _, err := c.system.programClient(c).Get(t.Context(), key); c.proc == nil {
@@ -21,7 +21,7 @@ func programAfterReads(t *testing.T, c *programConn, keys ...string) *process {
 
 // systemWithSpare returns a system whose only client has read keys on n1 and has closed, and the
 // program of that client.
-func systemWithSpare(t *testing.T, keys ...string) (*System, *process) {
+func systemWithSpare(t *testing.T, keys ...string) (*System, *clientProcess) {
 	t.Helper()
 	s, _ := programConnOf(t)
 	s.spec.ElectionTimeout = time.Hour

@@ -202,7 +202,7 @@ func TestAProgramThatBeginsSlowlyIsWaitedFor(t *testing.T) {
 	s, ready := slowProgram(t)
 	c := s.program(sut.Node{ID: "n1"})
 	t.Cleanup(func() { _ = c.Close() })
-	var started *process
+	var started *clientProcess
 	for i := range 5 {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		v, err := s.programClient(c).Get(ctx, "there")

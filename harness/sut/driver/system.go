@@ -24,7 +24,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // System is a system described by a file. Use [New] to make one.
@@ -57,7 +57,7 @@ type System struct {
 	reported      map[sut.NodeID]bool         // nodes whose status has been returned
 	statusClients map[sut.NodeID]*programConn // programs that report the status
 	// spares holds, by node, the programs that wait for their next client.
-	spares       map[string][]*process
+	spares       map[string][]*clientProcess
 	lastAnswer   map[string]time.Time // when each node last answered a client program
 	startTime    time.Duration        // how long a client program takes to start
 	nextReplaced time.Time            // when the next program may be replaced
@@ -78,7 +78,7 @@ func New(ref sut.Ref) (*System, error) {
 		spec: spec, dir: filepath.Dir(ref.Name), options: maps.Clone(spec.Options),
 		ready: map[sut.NodeID]bool{}, statusClients: map[sut.NodeID]*programConn{},
 		reported: map[sut.NodeID]bool{},
-		spares:   map[string][]*process{}, lastAnswer: map[string]time.Time{},
+		spares:   map[string][]*clientProcess{}, lastAnswer: map[string]time.Time{},
 	}
 	if err := spec.checkOptions(ref.Options); err != nil {
 		return nil, err
@@ -120,7 +120,7 @@ func (s *spec) checkOptions(options map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(options)) {
 		if _, known := s.Options[name]; !known {
 			return fmt.Errorf("the system %s has no option %q%s", s.Name, name,
-				suggest.Name(name, slices.Sorted(maps.Keys(s.Options))))
+				phrase.Suggest(name, slices.Sorted(maps.Keys(s.Options))))
 		}
 	}
 	return nil

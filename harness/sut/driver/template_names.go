@@ -8,7 +8,7 @@ import (
 	"strings"
 	syntax "text/template/parse"
 
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // checkNames returns an error if the template names a value that data of this type never has, such
@@ -101,7 +101,7 @@ func (n *nameChecker) checkPath(path []string) {
 		}
 		at = field.Type
 		if name == "Kinds" && i+1 < len(path) && !slices.Contains(n.kinds, path[i+1]) {
-			n.err = fmt.Errorf("there is no kind %q%s", path[i+1], suggest.Name(path[i+1], n.kinds))
+			n.err = fmt.Errorf("there is no kind %q%s", path[i+1], phrase.Suggest(path[i+1], n.kinds))
 		}
 	}
 }

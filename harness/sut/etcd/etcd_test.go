@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/web"
-	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // gateway is an etcd that answers each path with the value in the map, and records the requests.
@@ -133,7 +133,7 @@ func TestRefusedConnectionIsDefiniteButTimeoutIsNot(t *testing.T) {
 	}
 	close(release)
 	server.Close()
-	gone := &Conn{web: web.New(porttest.Reserve(t))}
+	gone := &Conn{web: web.New(testenv.ReservePort(t))}
 	defer gone.Close()
 	if err := gone.Put(t.Context(), "k", "1"); !sut.Definite(err) {
 		t.Errorf("a node that is gone: %v", err)

@@ -18,7 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // server supports the part of NATS's protocol that requests need. It answers by the prefix of the
@@ -151,7 +151,7 @@ func TestWhichErrorsOfNATSAreDefinite(t *testing.T) {
 			}
 		})
 	}
-	gone := &Conn{url: "nats://" + porttest.Reserve(t).String()}
+	gone := &Conn{url: "nats://" + testenv.ReservePort(t).String()}
 	defer gone.Close()
 	if err := gone.Put(t.Context(), "k", "1"); !sut.Definite(err) {
 		t.Errorf("a node that is gone: %v", err)

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // serve starts a node that answers every request with handler.
@@ -113,7 +113,7 @@ func TestSomeRequestsSayHowLongTheNodeMayTake(t *testing.T) {
 
 func TestARefusedConnectionIsDefinite(t *testing.T) {
 	c := System{}.conn(sut.Node{ID: "n1", Addr: netip.MustParseAddr("127.0.0.1")})
-	c.base = "http://" + porttest.Reserve(t).String()
+	c.base = "http://" + testenv.ReservePort(t).String()
 	if err := c.Put(t.Context(), "k", "1"); !sut.Definite(err) {
 		t.Errorf("got %v", err)
 	}

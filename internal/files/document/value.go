@@ -12,7 +12,7 @@ import (
 
 	"github.com/goccy/go-yaml/token"
 
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // Value is a value in a file: a text, a list or a map. Numbers are texts as they were written, so
@@ -65,7 +65,7 @@ func (v Value) Errorf(format string, args ...any) error {
 // Unknown returns an error for a name that is not among the valid names, with the name that was
 // probably meant.
 func (v Value) Unknown(what, name string, valid []string) error {
-	return v.Errorf("%s%s", what, suggest.Name(name, valid))
+	return v.Errorf("%s%s", what, phrase.Suggest(name, valid))
 }
 
 // IsMap reports whether the value is a map.

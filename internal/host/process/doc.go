@@ -1,3 +1,2 @@
-// Package process has what raftcheck's processes share: they start nodes, and avoid needless
-// wake-ups.
+// Package process starts, detaches and kills child processes, and avoids needless wake-ups.
 package process

@@ -20,7 +20,7 @@ import (
 	"github.com/go-rod/rod/lib/cdp"
 	"github.com/go-rod/rod/lib/proto"
 
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // Browser is a tab of a headless Chromium.
@@ -104,7 +104,7 @@ func (b *Browser) launch() pipes {
 func Start(t *testing.T) *Browser {
 	t.Helper()
 	if os.Getenv("RAFTCHECK_REQUIRE_BROWSER") == "" {
-		longtest.Skip(t)
+		testenv.SkipUnlessLong(t)
 	}
 	b := &Browser{T: t}
 	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // A Proxy forwards TCP connections to a server, and cuts one at a chosen request.
@@ -39,7 +39,7 @@ const (
 // NewProxy returns a proxy to server that runs until the test ends.
 func NewProxy(tb testing.TB, server netip.AddrPort) *Proxy {
 	tb.Helper()
-	p := &Proxy{Addr: porttest.Reserve(tb)}
+	p := &Proxy{Addr: testenv.ReservePort(tb)}
 	listener, err := net.Listen("tcp", p.Addr.String())
 	must(tb, err)
 	var wg sync.WaitGroup

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
-	"github.com/raftcheck/raftcheck/internal/testkit/porttest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 const (
@@ -42,7 +42,7 @@ func newServer(tb testing.TB, database string) *Server {
 	must(tb, err)
 	tb.Cleanup(func() { must(tb, os.RemoveAll(dir)) })
 	giveToServer(tb, dir)
-	s := &Server{Addr: porttest.Reserve(tb), User: "tester", Password: "open-sesame",
+	s := &Server{Addr: testenv.ReservePort(tb), User: "tester", Password: "open-sesame",
 		Database: database, dir: dir}
 	cert, key := selfSigned(tb, s.Addr.Addr())
 	s.CAFile = s.write(tb, "cert.pem", cert)

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/internal/triage/tested"
 )
@@ -94,7 +94,7 @@ func (s *story) closesWithin(nights int, share float64) bool {
 // TestSimulatedNights measures how often nights are wrong about a fix, and checks the table in the
 // manual.
 func TestSimulatedNights(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	manual, err := os.ReadFile("../../../docs/DECISIONS.md")
 	if err != nil {
 		t.Fatal(err)

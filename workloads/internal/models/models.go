@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/linearizability"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads/internal/mvcc"
@@ -78,7 +78,7 @@ func ModelNamed(name string) (Model, error) {
 		}
 		names = append(names, m.Name)
 	}
-	return Model{}, fmt.Errorf("unknown model %q%s", name, suggest.Name(name, names))
+	return Model{}, fmt.Errorf("unknown model %q%s", name, phrase.Suggest(name, names))
 }
 
 // withConsistency returns the model with another consistency.

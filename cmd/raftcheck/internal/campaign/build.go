@@ -7,7 +7,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -95,7 +95,7 @@ func (p *Plan) findCopy(
 		p.copied = append(p.copied, cmp.Or(named, src.Dockerfile))
 		return kept, nil
 	case findErr != nil && (src.Binary != "" || p.Config.Runtime == "local"):
-		return kept, hint.Add(fmt.Errorf("cannot find the run's original build, %s: %w",
+		return kept, exit.WithHint(fmt.Errorf("cannot find the run's original build, %s: %w",
 			which, findErr), flag+" FILE selects the build to use")
 	case findErr != nil:
 		notify(fmt.Sprintf("the run's original image, %s, is not on this machine; pulling %s; pass "+

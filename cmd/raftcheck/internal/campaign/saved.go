@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
@@ -79,7 +78,7 @@ func OpenPlan(
 ) (*Plan, error) {
 	read, err := run.ReadHistory(saved.HistoryPath(), run.How{})
 	if err != nil {
-		return nil, hint.Add(fmt.Errorf("read the history of %s: %w", saved.ID(), err),
+		return nil, exit.WithHint(fmt.Errorf("read the history of %s: %w", saved.ID(), err),
 			"name a run of raftcheck: its directory, its bundle or its history.jsonl")
 	}
 	h := read.History
@@ -92,9 +91,9 @@ func OpenPlan(
 	opts.Apply(&p.Config)
 	plan, err := p.savedPlan(saved)
 	if err != nil && p.Config.Control != "" {
-		return nil, hint.Add(err, "use raftcheck controls to run the control again")
+		return nil, exit.WithHint(err, "use raftcheck controls to run the control again")
 	} else if err != nil {
-		return nil, hint.Add(err, "this command generates the same plan "+
+		return nil, exit.WithHint(err, "this command generates the same plan "+
 			"again: "+settings.Command(p.Config))
 	}
 	if plan == nil || slices.Contains(p.Config.Faults, run.ExternalFaults) {
@@ -158,11 +157,11 @@ func (p *Plan) savedSettings(saved *store.Run) (config.Config, error) {
 	switch {
 	case !p.OnlyHistory:
 		if err := saved.ReadJSON(store.ConfigFile, &cfg); err != nil {
-			return cfg, hint.Add(err, "to replay the run, copy its history.jsonl to another directory "+
+			return cfg, exit.WithHint(err, "to replay the run, copy its history.jsonl to another directory "+
 				"and name the copy")
 		}
 	case h.Header.Config == nil:
-		return cfg, hint.Add(fmt.Errorf("%s contains no run settings: the history was shrunk, or "+
+		return cfg, exit.WithHint(fmt.Errorf("%s contains no run settings: the history was shrunk, or "+
 			"another tool recorded it", saved.ID()), "name the whole history of a run of raftcheck")
 	default:
 		if err := json.Unmarshal(h.Header.Config, &cfg); err != nil {

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/nemesis"
@@ -25,7 +25,7 @@ func (s *Spec) checkAttaching(c catalog.Catalog, runtime string) error {
 	case !s.Attaches():
 		return nil
 	case attachspec.Of(s.System) == nil:
-		return mistake("runtime", hint.Add(fmt.Errorf("the runtime attach needs a system file with "+
+		return mistake("runtime", exit.WithHint(fmt.Errorf("the runtime attach needs a system file with "+
 			"the key attach, which %s lacks", cfg.System), "omit --runtime, or see docs/ATTACH.md"))
 	case cfg.Control != "":
 		return catalog.NeedsFreshNodes("a control", cfg.System)
@@ -39,7 +39,7 @@ func (s *Spec) checkAttaching(c catalog.Catalog, runtime string) error {
 		{"crash-states", cfg.CrashStates, "none"},
 	} {
 		if flag.value != "" && flag.value != flag.harmless {
-			return mistake(strings.ReplaceAll(flag.name, "-", "_"), hint.Add(
+			return mistake(strings.ReplaceAll(flag.name, "-", "_"), exit.WithHint(
 				catalog.NeedsFreshNodes("--"+flag.name+" "+flag.value, cfg.System), "omit this setting"))
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -62,7 +62,7 @@ func explainUnhealthy(err error, a *history.Attached) error {
 	if endpoint := a.Endpoints[string(boot.Node)]; endpoint != "" {
 		where = fmt.Sprintf(" (%s is %s)", boot.Node, endpoint)
 	}
-	return hint.Add(fmt.Errorf("the cluster is not ready for a test%s: %s", where, boot.Error()),
+	return exit.WithHint(fmt.Errorf("the cluster is not ready for a test%s: %s", where, boot.Error()),
 		"no fault was injected; check that every node is healthy and reachable from this machine, and "+
 			`check the endpoints, the credentials and "serves" in the system file; --boot-limit sets `+
 			"how long raftcheck waits")

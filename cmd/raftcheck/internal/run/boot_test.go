@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -73,8 +73,8 @@ func TestAnInterruptedBootKeepsItsLogs(t *testing.T) {
 	}
 	logs := filepath.Join(res.Dir, "nodes")
 	said, err := os.ReadFile(filepath.Join(logs, "n1.log"))
-	if err != nil || len(said) == 0 || !strings.Contains(hint.Of(res.Failure), logs) {
-		t.Errorf("n1 said %q (%v); the hint is %q", said, err, hint.Of(res.Failure))
+	if err != nil || len(said) == 0 || !strings.Contains(exit.HintOf(res.Failure), logs) {
+		t.Errorf("n1 said %q (%v); the hint is %q", said, err, exit.HintOf(res.Failure))
 	}
 }
 

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -42,7 +42,7 @@ func (s *Spec) choosePromises() error {
 		if isBank && !txn.Consistency(p.Consistency).DependsOnOrder() {
 			advice += `; for a SQL database, raise "isolation" in the system file`
 		}
-		return mistake("workload", &UnfitError{hint.Add(err, advice)})
+		return mistake("workload", &UnfitError{exit.WithHint(err, advice)})
 	}
 	return s.validateWaived()
 }
@@ -64,8 +64,8 @@ func (s *Spec) validateWaived() error {
 	}
 	for _, name := range s.Promises.Waive {
 		if !slices.Contains(names, name) {
-			return mistake("waive", hint.Add(
-				fmt.Errorf("waive: there is no promise %q%s", name, suggest.Name(name, names)),
+			return mistake("waive", exit.WithHint(
+				fmt.Errorf("waive: there is no promise %q%s", name, phrase.Suggest(name, names)),
 				"name a category (safety, liveness, conduct), or a checker that reports show in brackets"))
 		}
 	}

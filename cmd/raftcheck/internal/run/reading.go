@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/importer"
@@ -177,7 +177,7 @@ func ReadHistory(path string, how How) (*importer.Reading, error) {
 	keyed, ok := map[string]importer.Choice{"": importer.Auto, "auto": importer.Auto,
 		"yes": importer.Yes, "no": importer.No}[how.Keyed]
 	if !ok {
-		return nil, hint.Add(fmt.Errorf("--keyed %s: want auto, yes or no", how.Keyed),
+		return nil, exit.WithHint(fmt.Errorf("--keyed %s: want auto, yes or no", how.Keyed),
 			"raftcheck check --help")
 	}
 	if err := how.Reads.Validate(); err != nil {
@@ -220,7 +220,7 @@ func addInitialValues(r *importer.Reading, how How) error {
 	}
 	with, err := workloads.WithInitial(r.History, how.modelOf(&r.History.Header), how.Initial)
 	if err != nil {
-		return hint.Add(err, `--initial 0, or --initial '{"x":0,"y":1}' for single keys`)
+		return exit.WithHint(err, `--initial 0, or --initial '{"x":0,"y":1}' for single keys`)
 	}
 	r.History = with
 	return nil

@@ -17,7 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/plant"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/harness"
@@ -441,10 +441,10 @@ func (r *running) notStarted(ctx context.Context, failed error) Result {
 	}
 	if logs := r.dir.Path(store.NodesDir); holdsText(logs) {
 		advice := "all logs are in " + logs
-		if first := hint.Of(failed); first != "" && ctx.Err() == nil {
+		if first := exit.HintOf(failed); first != "" && ctx.Err() == nil {
 			advice = first + "; " + advice
 		}
-		res.Failure = hint.Add(res.Failure, advice)
+		res.Failure = exit.WithHint(res.Failure, advice)
 		return res
 	}
 	if err := r.dir.Discard(); err != nil {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -59,7 +59,7 @@ func (s *Spec) CheckVoters(asked int) error {
 	if len(s.Capabilities.Kinds) == 0 || asked == s.Config.Nodes {
 		return nil
 	}
-	return mistake("nodes", hint.Add(fmt.Errorf("--nodes %d contradicts the system %s, whose kinds "+
+	return mistake("nodes", exit.WithHint(fmt.Errorf("--nodes %d contradicts the system %s, whose kinds "+
 		"of node add up to %d voters",
 		asked, s.System.Name(), s.Config.Nodes), "omit --nodes, or change the kinds of the system"))
 }
@@ -78,7 +78,7 @@ func (s *Spec) external() bool {
 func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Spec, err error) {
 	s = Spec{Config: cfg, Plan: plan, catalog: c}
 	if s.Workload, err = c.Workload(cfg.Workload); err != nil {
-		return s, mistake("workload", hint.Add(err, "raftcheck list"))
+		return s, mistake("workload", exit.WithHint(err, "raftcheck list"))
 	}
 	if _, err := cfg.Clients(); err != nil {
 		return s, err
@@ -100,7 +100,7 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 			return s, mistake("system", err)
 		}
 	default:
-		return s, mistake("runtime", hint.Add(fmt.Errorf(
+		return s, mistake("runtime", exit.WithHint(fmt.Errorf(
 			"unknown runtime %q: want docker, local or fake", cfg.Runtime), "raftcheck list"))
 	}
 	if err := s.checkAttaching(c, cfg.Runtime); err != nil {
@@ -108,11 +108,11 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 	}
 	s.Capabilities = capability.Of(s.System)
 	if most := s.Capabilities.MaxNodes; most > 0 && cfg.Nodes > most {
-		return s, mistake("nodes", hint.Add(fmt.Errorf("%d nodes: %s supports at most %d", cfg.Nodes,
+		return s, mistake("nodes", exit.WithHint(fmt.Errorf("%d nodes: %s supports at most %d", cfg.Nodes,
 			s.System.Name(), most), fmt.Sprintf("--nodes %d", most)))
 	}
 	if err := workloads.Fits(s.Workload, s.System); err != nil {
-		return s, mistake("workload", &UnfitError{hint.Add(err,
+		return s, mistake("workload", &UnfitError{exit.WithHint(err,
 			"it supports "+strings.Join(catalog.Names(c.WorkloadsFor(s.System)), ", "))})
 	}
 	if w, ok := s.Workload.(workloads.Fitted); ok {
@@ -124,7 +124,7 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 	for name := range strings.SplitSeq(cfg.Event, "+") {
 		if events := nemesis.EventsOf(s.System); cfg.Event != "" && !slices.Contains(events, name) {
 			return s, mistake("event", fmt.Errorf("%s reports no event %q%s", s.System.Name(), name,
-				suggest.Name(name, events)))
+				phrase.Suggest(name, events)))
 		}
 	}
 	if err := s.checkCrashStates(); err != nil {
@@ -179,13 +179,13 @@ func (s *Spec) chooseFaults() (err error) {
 		}
 	case s.external():
 		if len(cfg.Faults) > 1 {
-			return hint.Add(errors.New(`the fault "external" cannot be combined with other faults`),
+			return exit.WithHint(errors.New(`the fault "external" cannot be combined with other faults`),
 				"use \"external\" alone; the external program can then inject any fault")
 		}
 		return s.usePlan(nemesis.Schedule{})
 	default:
 		if s.Faults, err = faults.SelectFor(s.faultNames(), cfg.Nodes, s.Allows); err != nil {
-			return mistake("faults", hint.Add(err, "raftcheck list"))
+			return mistake("faults", exit.WithHint(err, "raftcheck list"))
 		}
 		if err := s.checkFamilies(); err != nil {
 			return mistake("faults", err)
@@ -233,7 +233,7 @@ func (s *Spec) readPlan() error {
 	cfg := s.Config
 	plan, err := s.catalog.Faults().ReadPlanFile(cfg.Plan, cfg.TimeLimit, cfg.Nodes, s.System)
 	if err != nil {
-		return hint.Add(err, "raftcheck list shows the faults")
+		return exit.WithHint(err, "raftcheck list shows the faults")
 	}
 	return s.useWrittenPlan(plan, cfg.Plan)
 }
@@ -244,7 +244,7 @@ func (s *Spec) ReadSteps(steps config.Setting) error {
 	plan, err := s.catalog.Faults().DecodeSteps(steps, cfg.KeepMajority, cfg.TimeLimit, cfg.Nodes,
 		s.System)
 	if err != nil {
-		return hint.Add(err, "raftcheck list shows the faults")
+		return exit.WithHint(err, "raftcheck list shows the faults")
 	}
 	s.Config.Plan = steps.Position() // the user has chosen these faults
 	if err := s.useWrittenPlan(plan, "the plan"); err != nil {
@@ -256,7 +256,7 @@ func (s *Spec) ReadSteps(steps config.Setting) error {
 // useWrittenPlan makes a plan from a file the plan of the run, if the run can have its faults.
 func (s *Spec) useWrittenPlan(plan nemesis.Schedule, name string) error {
 	if s.Config.UpgradeTo != "" && !plan.Uses(nemesis.UpgradeFault) {
-		return hint.Add(fmt.Errorf("%s upgrades no node", name),
+		return exit.WithHint(fmt.Errorf("%s upgrades no node", name),
 			"add a step with fault: upgrade, or omit --upgrade-to")
 	}
 	s.Plan, s.Faults = &plan, plan.Faults()
@@ -272,7 +272,7 @@ func (s *Spec) useWrittenPlan(plan nemesis.Schedule, name string) error {
 func (s *Spec) Allows(f nemesis.Fault) error {
 	cfg := s.Config
 	if f.Name() == nemesis.UpgradeFault && cfg.UpgradeTo == "" {
-		return hint.Add(errors.New("the upgrade fault needs a build to upgrade to"),
+		return exit.WithHint(errors.New("the upgrade fault needs a build to upgrade to"),
 			"--upgrade-to BUILD")
 	}
 	if cfg.KeepMajority {

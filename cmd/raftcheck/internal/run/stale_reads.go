@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/importer"
@@ -32,7 +32,7 @@ func (how How) modelOf(h *history.Header) string {
 func applyReads(h *history.Header, how *How) error {
 	switch {
 	case sut.Reads(how.Consistency).MayBeStale():
-		return hint.Add(fmt.Errorf("--consistency %s: the value is a consistency level for reads, "+
+		return exit.WithHint(fmt.Errorf("--consistency %s: the value is a consistency level for reads, "+
 			"not a transaction isolation level",
 			how.Consistency), "--reads "+how.Consistency)
 	case how.Reads == "":

@@ -6,7 +6,7 @@ import (
 	"io"
 	"os/exec"
 
-	"github.com/raftcheck/raftcheck/internal/host/detach"
+	"github.com/raftcheck/raftcheck/internal/host/process"
 )
 
 // Dismissal is the line that tells a guardian that the harness has removed the run itself.
@@ -26,7 +26,7 @@ type Guardian struct {
 // StartGuardian starts cmd as a guardian. It runs in its own session, so that Ctrl-C does not end
 // it.
 func StartGuardian(cmd *exec.Cmd) (*Guardian, error) {
-	cmd.SysProcAttr = detach.Attributes()
+	cmd.SysProcAttr = process.Detached()
 	pipe, err := cmd.StdinPipe()
 	if err == nil {
 		err = cmd.Start()

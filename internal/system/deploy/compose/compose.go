@@ -17,7 +17,7 @@ import (
 	"github.com/sirupsen/logrus"
 
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // Request says which services of which files form a cluster.
@@ -213,7 +213,7 @@ func (q Request) selectServices(p *types.Project) (*types.Project, error) {
 	names := slices.Concat(q.nodes(), q.Services)
 	for i, name := range names {
 		if _, known := p.Services[name]; !known {
-			return nil, fmt.Errorf("there is no service %q%s", name, suggest.Name(name, p.ServiceNames()))
+			return nil, fmt.Errorf("there is no service %q%s", name, phrase.Suggest(name, p.ServiceNames()))
 		}
 		if slices.Index(names, name) < i {
 			return nil, fmt.Errorf("the service %s is listed twice", name)

@@ -19,7 +19,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 
@@ -124,7 +124,7 @@ func linesOf(profile string) (lines []string) {
 // TestProfileIsThatOfGo kills one process and lets another process exit. Go's own tool reads what
 // the same commands leave behind when both processes exit.
 func TestProfileIsThatOfGo(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	for _, flags := range []string{"-covermode=set", "-covermode=atomic", "-ldflags=-s -w",
 		"-buildmode=pie"} {
 		t.Run(flags, func(t *testing.T) {

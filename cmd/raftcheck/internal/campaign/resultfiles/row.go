@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
@@ -27,7 +27,7 @@ func FillRow(row *report.SuiteRun, res run.Result, out string, issues knownissue
 		row.Outcome == report.RunFailed) {
 		row.Link = ""
 		why := []string{res.Failure.Error()}
-		if advice := hint.Of(res.Failure); advice != "" {
+		if advice := exit.HintOf(res.Failure); advice != "" {
 			why = append(why, "hint: "+advice)
 		}
 		row.Fail(why...)

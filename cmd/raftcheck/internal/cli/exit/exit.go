@@ -1,11 +1,10 @@
-// Package exit defines the exit codes of raftcheck, and errors that carry an exit code.
+// Package exit defines the exit codes of raftcheck, and errors that carry an exit code or a hint.
 package exit
 
 import (
 	"errors"
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
@@ -49,7 +48,7 @@ func With(code int, err error) error { return Error{code, err} }
 
 // Usagef returns an error about the arguments, with advice on how to correct them.
 func Usagef(advice, format string, args ...any) error {
-	return With(Usage, hint.Add(fmt.Errorf(format, args...), advice))
+	return With(Usage, WithHint(fmt.Errorf(format, args...), advice))
 }
 
 // CodeOf returns the exit code for an error, and the error to print, if any.

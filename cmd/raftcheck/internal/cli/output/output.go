@@ -12,7 +12,6 @@ import (
 	"regexp"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
@@ -81,7 +80,7 @@ func ReadState(path string, state any) error {
 		err = json.Unmarshal(raw, state)
 	}
 	if err != nil {
-		return hint.Add(fmt.Errorf("read the earlier results: %s: %w", path, err),
+		return exit.WithHint(fmt.Errorf("read the earlier results: %s: %w", path, err),
 			"remove the file to start over")
 	}
 	return nil

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/internal/files/owned"
 	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 )
@@ -177,7 +177,7 @@ func (b *Builds) Close() error {
 	var errs []error
 	for _, dir := range b.cloneDirs {
 		if err := owned.Remove(dir); err != nil {
-			errs = append(errs, hint.Add(err, "remove "+dir+" yourself; later searches do not need it"))
+			errs = append(errs, exit.WithHint(err, "remove "+dir+" yourself; later searches do not need it"))
 		}
 	}
 	b.clone, b.cloneDirs = nil, nil

@@ -14,8 +14,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 func must(t *testing.T, err error) {
@@ -159,7 +159,7 @@ const withSubmodule = `git clone -q . ../lib
 	`
 
 func TestKindsOfRepositories(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	for _, c := range []struct{ name, script, top, command, want string }{
 		{"tags", "", "repo", "git describe --tags --abbrev=0", "good good good"},
 		{"a work tree", "git worktree add -q ../w HEAD~1", "w", "cat version", "1 2"},
@@ -206,8 +206,8 @@ func TestMissingHistoryIsRefusedWithTheRemedy(t *testing.T) {
 			must(t, err)
 			_, err = repo.Between(t.Context(), "good", "HEAD")
 			if err == nil || !strings.Contains(err.Error(), c.want) ||
-				!strings.Contains(hint.Of(err), "git fetch --unshallow") {
-				t.Errorf("got %v (hint: %s), want %q with the remedy", err, hint.Of(err), c.want)
+				!strings.Contains(exit.HintOf(err), "git fetch --unshallow") {
+				t.Errorf("got %v (hint: %s), want %q with the remedy", err, exit.HintOf(err), c.want)
 			}
 		})
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -67,7 +66,7 @@ func (b *commitSearch) open(ctx context.Context, opts Options, id string) error 
 	}
 	b.lock, err = dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return hint.Add(fmt.Errorf("another search is running in %s", dir),
+		return exit.WithHint(fmt.Errorf("another search is running in %s", dir),
 			"choose another directory with --out")
 	}
 	if err != nil {

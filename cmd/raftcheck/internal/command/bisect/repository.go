@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 )
 
 // Commit is one revision of a repository.
@@ -33,7 +33,7 @@ func Find(ctx context.Context, dir string) (*Repository, error) {
 	cmd.Dir = dir
 	stdout, err := runGit(cmd, "rev-parse")
 	if err != nil {
-		return nil, hint.Add(err, "run raftcheck in the git repository of the store")
+		return nil, exit.WithHint(err, "run raftcheck in the git repository of the store")
 	}
 	lines := strings.Split(stdout, "\n")
 	// Hooks and scripts set variables such as GIT_DIR and GIT_INDEX_FILE. They would lead every git
@@ -117,7 +117,7 @@ func (r *Repository) explainShallow(ctx context.Context, err error) error {
 	if !r.isShallow(ctx) {
 		return err
 	}
-	return hint.Add(fmt.Errorf("%w; the clone is shallow", err), "run git fetch --unshallow --tags; "+
+	return exit.WithHint(fmt.Errorf("%w; the clone is shallow", err), "run git fetch --unshallow --tags; "+
 		"on GitHub set fetch-depth: 0 for actions/checkout, on GitLab GIT_DEPTH: 0")
 }
 

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 )
 
 // submodule is a submodule at one commit of its parent.
@@ -47,7 +47,7 @@ func (s submodule) missingCommitError(ctx context.Context, parent string) error 
 		advice = "run git fetch --unshallow in " + s.repo.Top +
 			"; on GitHub set fetch-depth: 0 for actions/checkout, on GitLab GIT_DEPTH: 0"
 	}
-	return hint.Add(fmt.Errorf("the submodule %s lacks the commit %.10s, which %.10s needs",
+	return exit.WithHint(fmt.Errorf("the submodule %s lacks the commit %.10s, which %.10s needs",
 		s.path, s.hash, parent), advice)
 }
 

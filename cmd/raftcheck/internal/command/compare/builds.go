@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
@@ -49,7 +49,7 @@ func readBuild(name string, common config.Config) (s build, err error) {
 	} else {
 		src, err := provision.Named(name, common.Runtime)
 		if err != nil {
-			return s, hint.Add(err, "a build can also be given as a settings file (YAML)")
+			return s, exit.WithHint(err, "a build can also be given as a settings file (YAML)")
 		}
 		s.cfg.Binary, s.cfg.Image = src.Binary, src.Image
 	}

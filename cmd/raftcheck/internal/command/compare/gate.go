@@ -12,7 +12,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -153,7 +152,7 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 // resolve checks that a build can be searched, and returns the cluster on which it is measured.
 func (g *gate) resolve(b build) (run.Spec, error) {
 	if b.cfg.Plan != "" || b.cfg.UpgradeTo != "" || slices.Contains(b.cfg.Faults, run.ExternalFaults) {
-		return run.Spec{}, hint.Add(errors.New("--search generates its own plans and upgrades"),
+		return run.Spec{}, exit.WithHint(errors.New("--search generates its own plans and upgrades"),
 			"remove --plan, --upgrade-to and --faults external; --regressions runs saved plans")
 	}
 	space, err := explore.SpaceOf(g.env.Catalog, b.cfg, g.isFixed)

@@ -20,7 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run/runtest"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -205,7 +205,7 @@ func knownStaleRead(t *testing.T) knownissue.Issues {
 // TestSimulatedComparisons measures the error rates of comparisons that have an hour, and checks
 // the table in the manual.
 func TestSimulatedComparisons(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	manual, err := os.ReadFile("../../../../../docs/DECISIONS.md")
 	if err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/provision"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/cluster/local"
@@ -44,7 +44,7 @@ func Examine(ctx context.Context, w io.Writer, log *slog.Logger) error {
 func dockerFindings(ctx context.Context, log *slog.Logger) []docker.Finding {
 	e, err := docker.Connect(ctx, log)
 	if err != nil {
-		return []docker.Finding{{Name: "Docker engine", Detail: err.Error(), Hint: hint.Of(err)}}
+		return []docker.Finding{{Name: "Docker engine", Detail: err.Error(), Hint: exit.HintOf(err)}}
 	}
 	defer e.Close()
 	return e.Examine(ctx, func(ctx context.Context) (string, error) {
@@ -61,7 +61,7 @@ func localFindings(ctx context.Context, log *slog.Logger) []docker.Finding {
 		f.Detail = "can be created, in a user namespace"
 	}
 	if err != nil {
-		f.Detail, f.Hint = err.Error(), hint.Of(err)
+		f.Detail, f.Hint = err.Error(), exit.HintOf(err)
 	}
 	all := []docker.Finding{f}
 	for _, a := range abilities {

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness"
@@ -86,8 +86,8 @@ func Try(ctx context.Context, q run.Request, patience time.Duration) *Trial {
 	}
 	t.Result = run.Do(exchange.WithObserver(running, t.observe), q)
 	if timing.IsStalled(running) && t.Failure != nil {
-		t.Failure = hint.Add(t.Failure, strings.TrimSuffix(
-			"if the store only needs more time, pass --boot-limit 5m; "+hint.Of(t.Failure), "; "))
+		t.Failure = exit.WithHint(t.Failure, strings.TrimSuffix(
+			"if the store only needs more time, pass --boot-limit 5m; "+exit.HintOf(t.Failure), "; "))
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
@@ -118,7 +118,7 @@ func readCrashStates(store string) (crashStateMemory, error) {
 	path, m := filepath.Join(store, crashStatesFile), crashStateMemory{Schema: crashStatesSchema}
 	err := output.ReadState(path, &m)
 	if err == nil && m.Schema != crashStatesSchema {
-		err = hint.Add(fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
+		err = exit.WithHint(fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
 			path, m.Schema, crashStatesSchema), "remove the file to start over")
 	}
 	return m, err

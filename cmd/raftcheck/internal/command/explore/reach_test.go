@@ -10,14 +10,14 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // TestKnownBugsAreWithinReach counts the runs that have the ingredients of each real bug that a
 // search hardly finds. It stops when it has seen enough of them, or after 100,000 draws. With
 // RAFTCHECK_LONG=1, RAFTCHECK_DRAWS=100000 and -v, it makes all draws and prints the shares.
 func TestKnownBugsAreWithinReach(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	const mostDraws = 100_000
 	leastDraws, err := strconv.Atoi(cmp.Or(os.Getenv("RAFTCHECK_DRAWS"), "1000"))
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -34,10 +34,10 @@ func SpaceOf(
 ) (Space, error) {
 	switch {
 	case cfg.Plan != "":
-		return Space{}, hint.Add(errors.New("--plan: a search generates its own plans"),
+		return Space{}, exit.WithHint(errors.New("--plan: a search generates its own plans"),
 			"raftcheck replay runs one plan many times")
 	case slices.Contains(cfg.Faults, run.ExternalFaults):
-		return Space{}, hint.Add(errors.New("--faults external: a search chooses its own faults"),
+		return Space{}, exit.WithHint(errors.New("--faults external: a search chooses its own faults"),
 			"raftcheck test --faults external")
 	}
 	cfg.Load.Parts = cmp.Or(cfg.Load.Parts, "all")

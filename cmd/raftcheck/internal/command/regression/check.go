@@ -13,7 +13,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/trial"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -91,8 +90,8 @@ func prepareAll(env run.Env, paths []string, opts campaign.Options) (tests []*Te
 		}
 		tests, errs = append(tests, t), append(errs, err)
 	}
-	if err = errors.Join(errs...); err != nil && hint.Of(err) == "" {
-		err = hint.Add(err, "docs/REGRESSIONS.md describes a regression file")
+	if err = errors.Join(errs...); err != nil && exit.HintOf(err) == "" {
+		err = exit.WithHint(err, "docs/REGRESSIONS.md describes a regression file")
 	}
 	return tests, err
 }

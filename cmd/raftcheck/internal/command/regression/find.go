@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
@@ -28,7 +28,7 @@ func Find(paths ...string) (files []string, err error) {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 		if found == nil {
-			return nil, hint.Add(fmt.Errorf("%s has no regression files (*.yaml)", path),
+			return nil, exit.WithHint(fmt.Errorf("%s has no regression files (*.yaml)", path),
 				"raftcheck shrink RUN --keep-as "+shell.Quote(filepath.Join(path, "NAME.yaml")))
 		}
 		files = append(files, found...)

@@ -13,7 +13,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/regression"
@@ -99,7 +98,7 @@ func Shrink(
 
 // noTimeForRun returns the error for a budget in which no run ended. It carries the exit code.
 func noTimeForRun(budget time.Duration) error {
-	return exit.With(exit.Unknown, hint.Add(
+	return exit.With(exit.Unknown, exit.WithHint(
 		fmt.Errorf("the budget of %v ran out before the first run "+
 			"finished", budget), "use a larger --budget"))
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
@@ -89,7 +88,7 @@ func shrinkPlan(
 	case best == nil && s.runs == 0:
 		return noTimeForRun(opts.Budget)
 	case best == nil:
-		return exit.With(exit.Unknown, hint.Add(
+		return exit.With(exit.Unknown, exit.WithHint(
 			fmt.Errorf("neither the whole plan nor any part of it failed again in %s",
 				terminal.Count(s.runs, "run")),
 			"the failure may be rare; use a larger --budget to make more runs"))

@@ -18,7 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/harness/sut/driver"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -52,7 +52,7 @@ func Kinds() (names []string) {
 func Generate(name string) ([]byte, error) {
 	i := slices.Index(Kinds(), name)
 	if i < 0 {
-		return nil, fmt.Errorf("unknown file format %q%s", name, suggest.Name(name, Kinds()))
+		return nil, fmt.Errorf("unknown file format %q%s", name, phrase.Suggest(name, Kinds()))
 	}
 	b, err := newBuilder()
 	if err != nil {

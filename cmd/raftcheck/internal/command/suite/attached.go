@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/config"
@@ -25,7 +25,7 @@ func (s *suite) admitRunningClusters(file *suiteFile) (err error) {
 			return catalog.NeedsFreshNodes("--bisect-from", cfg.System)
 		}
 		if file.search != nil && len(file.seeds)+file.newSeeds == 0 {
-			return hint.Add(catalog.NeedsFreshNodes("a search", cfg.System),
+			return exit.WithHint(catalog.NeedsFreshNodes("a search", cfg.System),
 				"list workloads and faults in "+file.path)
 		}
 		if s.opts.SearchJobs, err = campaign.JobsFor(cfg.System, s.opts.Jobs); err != nil {

@@ -21,7 +21,6 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/knownissue"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
@@ -394,7 +393,7 @@ func (s *suite) finish(ctx context.Context, failed error) error {
 	case interrupted && s.summary.File == exploreFile:
 		return exit.With(exit.Interrupted, failed)
 	case interrupted:
-		return exit.With(exit.Interrupted, hint.Add(errors.Join(errors.New("interrupted"), failed),
+		return exit.With(exit.Interrupted, exit.WithHint(errors.Join(errors.New("interrupted"), failed),
 			"add --resume to the same command to continue"))
 	}
 	return resultfiles.ExitError(s.summary, failed)

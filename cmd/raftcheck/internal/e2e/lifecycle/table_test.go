@@ -16,7 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/catalog"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/testkit/longtest"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
@@ -108,7 +108,7 @@ var laterStages = [][]stage{{
 }}
 
 func TestLifeOfAFailure(t *testing.T) {
-	longtest.Skip(t)
+	testenv.SkipUnlessLong(t)
 	if runtime.GOOS != "linux" || os.Geteuid() != 0 {
 		t.Skip("needs Linux and root, for namespaces and mounts")
 	}

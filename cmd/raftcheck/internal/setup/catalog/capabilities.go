@@ -9,7 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // Capability is an optional interface of package sut, which raftcheck finds by type assertion.
@@ -168,7 +168,7 @@ func nearMisses(t reflect.Type, interfaces []reflect.Type) (all []string) {
 // resembles reports whether a method of an interface has a name, or nearly that name.
 func resembles(name string, iface reflect.Type) bool {
 	for m := range iface.Methods() {
-		if m.Name == name || strings.HasPrefix(suggest.Name(name, []string{m.Name}), ": did you mean") {
+		if m.Name == name || strings.HasPrefix(phrase.Suggest(name, []string{m.Name}), ": did you mean") {
 			return true
 		}
 	}

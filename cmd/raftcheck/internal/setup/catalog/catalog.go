@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
 	"github.com/raftcheck/raftcheck/workloads"
 )
@@ -79,7 +79,7 @@ func (c Catalog) Workload(name string) (workloads.Workload, error) {
 		names = append(names, w.Name())
 	}
 	slices.Sort(names)
-	return nil, fmt.Errorf("unknown workload %q%s", name, suggest.Name(name, names))
+	return nil, fmt.Errorf("unknown workload %q%s", name, phrase.Suggest(name, names))
 }
 
 // WorkloadsFor returns the workloads that a system supports.

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/files/document"
 )
@@ -38,11 +38,11 @@ func (c Catalog) CheckNamed(cfg config.Config) error {
 		}
 	}
 	if given == nil {
-		return hint.Add(fmt.Errorf("%s describes a running cluster, and raftcheck takes endpoints and "+
+		return exit.WithHint(fmt.Errorf("%s describes a running cluster, and raftcheck takes endpoints and "+
 			"commands only from a system file that you name", cfg.System), "pass --system FILE")
 	}
 	if name := UnlistedOption(cfg, given...); name != "" {
-		return hint.Add(fmt.Errorf("%s does not list the saved option %s=%q, which could change the "+
+		return exit.WithHint(fmt.Errorf("%s does not list the saved option %s=%q, which could change the "+
 			"commands for the running cluster", cfg.System, name, cfg.SystemOptions[name]),
 			"if the value is safe, add it to options."+name+" in that file")
 	}
@@ -77,7 +77,7 @@ func UnlistedOption(cfg config.Config, given ...map[string]string) string {
 
 // NeedsFreshNodes returns the error for a command or a setting that a running cluster rules out.
 func NeedsFreshNodes(what, system string) error {
-	return hint.Add(fmt.Errorf("%s needs nodes that raftcheck starts itself, but %s describes a "+
+	return exit.WithHint(fmt.Errorf("%s needs nodes that raftcheck starts itself, but %s describes a "+
 		"cluster that is already running", what, system),
 		"on a running cluster, doctor, test, replay and a suite's matrix work, one run at a time")
 }

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	custom "github.com/raftcheck/raftcheck/harness/sut/driver"
@@ -19,7 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/raftkv"
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // System is a system under test that has a name. Open creates it from the values of
@@ -77,11 +77,11 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 		if ref.Spec == "" { // a replayed run has it
 			text, err := config.ReadText(path)
 			if errors.Is(err, fs.ErrNotExist) {
-				err = hint.Add(fmt.Errorf("the system file %s does not exist", cfg.System),
+				err = exit.WithHint(fmt.Errorf("the system file %s does not exist", cfg.System),
 					"raftcheck list shows the built-in systems; docs/SYSTEMS.md shows how to write a system file")
 			}
 			if err == nil && strings.TrimSpace(text) == "" {
-				err = hint.Add(fmt.Errorf("%s is empty", cfg.System),
+				err = exit.WithHint(fmt.Errorf("%s is empty", cfg.System),
 					"docs/SYSTEMS.md describes system files")
 			}
 			if err != nil {
@@ -104,7 +104,7 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	}
 	if described, ok := s.(*custom.System); ok && err == nil {
 		if err := described.ReadCompose(context.Background()); err != nil {
-			return ref, nil, hint.Add(err, composeAdvice)
+			return ref, nil, exit.WithHint(err, composeAdvice)
 		}
 		if d := described.Deployment(); d != nil {
 			protect(cfg, d.Secrets())
@@ -155,7 +155,7 @@ func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
 	if ref.Spec != "" {
 		s, err := custom.New(ref)
 		if err != nil {
-			return nil, hint.Add(err, "docs/SYSTEMS.md describes system files")
+			return nil, exit.WithHint(err, "docs/SYSTEMS.md describes system files")
 		}
 		return s, nil
 	}
@@ -164,7 +164,7 @@ func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
 		if s.Name == ref.Name {
 			opened, err := s.Open(ref.Options)
 			if err != nil {
-				return nil, hint.Add(err, "raftcheck list")
+				return nil, exit.WithHint(err, "raftcheck list")
 			}
 			if opened.Name() != s.Name {
 				return nil, fmt.Errorf("the system is registered as %q, but its Name method returns %q", s.Name,
@@ -174,7 +174,7 @@ func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
 		}
 		names = append(names, s.Name)
 	}
-	return nil, hint.Add(fmt.Errorf("unknown system %q%s", ref.Name, suggest.Name(ref.Name, names)),
+	return nil, exit.WithHint(fmt.Errorf("unknown system %q%s", ref.Name, phrase.Suggest(ref.Name, names)),
 		"raftcheck list shows all systems; for another store, write a system file (docs/SYSTEMS.md)")
 }
 
@@ -200,7 +200,7 @@ func separateSecrets(cfg *config.Config, s withSecrets) (map[string]string, erro
 		case kind == "env":
 			text, set := os.LookupEnv(where)
 			if !set {
-				return nil, hint.Add(fmt.Errorf("the option %s is secret and must be read from the "+
+				return nil, exit.WithHint(fmt.Errorf("the option %s is secret and must be read from the "+
 					"environment variable %s, but that variable is not set", name, where),
 					"export "+where+"=…")
 			}

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/sut"
@@ -122,7 +122,7 @@ func (q Request) driverImage(ctx context.Context, e *docker.Engine, tools string
 			return "", fmt.Errorf("read program.binary: %w", err)
 		}
 		if err := e.CanRun(src.Binary); err != nil && src.Image == "" {
-			return "", hint.Add(err, "for a script, set program.image to an image with its interpreter")
+			return "", exit.WithHint(err, "for a script, set program.image to an image with its interpreter")
 		}
 	}
 	var err error
@@ -160,7 +160,7 @@ func ownImage(
 		spec.Binary = own
 		return e.BuildImage(ctx, spec)
 	case version.IsExtended() && mainPackage != nodePackage: // raftcheck's sources lack the extensions
-		return "", hint.Add(fmt.Errorf("cannot use this executable to run the clients in a "+
+		return "", exit.WithHint(fmt.Errorf("cannot use this executable to run the clients in a "+
 			"container: %w", err),
 			"build it for the CPU architecture of the Docker engine, and run it there")
 	}

@@ -9,7 +9,7 @@ import (
 	"runtime"
 
 	"github.com/raftcheck/raftcheck"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/harness/cluster/local"
 	"github.com/raftcheck/raftcheck/harness/history"
@@ -90,7 +90,7 @@ func (q Request) node(ctx context.Context, m maker, src sut.Source) (string, err
 	}
 	builder := capability.Of(q.System).Builder
 	if builder == nil {
-		return "", hint.Add(fmt.Errorf("no executable or image is set for the system %s",
+		return "", exit.WithHint(fmt.Errorf("no executable or image is set for the system %s",
 			q.System.Name()),
 			"pass --binary FILE; with Docker, --image NAME and --dockerfile FILE also work; "+
 				"examples/build.sh builds some real systems")
@@ -143,7 +143,7 @@ func (l onLocal) BuildDockerfile(ctx context.Context, _ string) (string, error) 
 }
 
 func (onLocal) BuildContext(context.Context, deploy.Build) (string, error) {
-	return "", hint.Add(errors.New("a Dockerfile needs Docker, but the runtime is local"),
+	return "", exit.WithHint(errors.New("a Dockerfile needs Docker, but the runtime is local"),
 		"--binary FILE")
 }
 

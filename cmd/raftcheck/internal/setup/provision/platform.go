@@ -3,7 +3,7 @@ package provision
 import (
 	"fmt"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 )
 
 // composeCommand runs raftcheck in a container; see docker-compose.yml.
@@ -22,6 +22,6 @@ func CheckOS(goos string) error {
 	case "windows":
 		name = "Windows"
 	}
-	return hint.Add(fmt.Errorf("raftcheck starts nodes only on Linux, and this is %s", name),
+	return exit.WithHint(fmt.Errorf("raftcheck starts nodes only on Linux, and this is %s", name),
 		"run it in a container, from a clone of raftcheck: "+composeCommand)
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 )
 
 func TestOtherSystemsGetTheComposeCommand(t *testing.T) {
@@ -15,9 +15,9 @@ func TestOtherSystemsGetTheComposeCommand(t *testing.T) {
 		for _, runtime := range []string{"docker", "local"} {
 			_, err := Request{Runtime: runtime}.open(t.Context(), goos)
 			if err == nil || !strings.HasSuffix(err.Error(), name) ||
-				!strings.HasSuffix(hint.Of(err), composeCommand) {
+				!strings.HasSuffix(exit.HintOf(err), composeCommand) {
 				t.Errorf("%s on %s: got %v with the hint %q, want %s and %q", runtime, goos, err,
-					hint.Of(err), name, composeCommand)
+					exit.HintOf(err), name, composeCommand)
 			}
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/attach"
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
@@ -91,7 +91,7 @@ func (q Request) open(ctx context.Context, goos string) (*Ready, error) {
 		return q.openDocker(ctx)
 	}
 	if deploy.Of(q.System) != nil {
-		return nil, hint.Add(errors.New("a Compose file needs Docker, but the runtime is local"),
+		return nil, exit.WithHint(errors.New("a Compose file needs Docker, but the runtime is local"),
 			"raftcheck doctor says whether a Docker engine responds")
 	}
 	return q.openLocal(ctx)

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/protobuf/types/dynamicpb"
 
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/text/suggest"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // Schema describes gRPC methods. The zero Schema asks the nodes by reflection, and keeps what they
@@ -120,7 +120,7 @@ func (d *descriptors) method(name string) (method, error) {
 	m, ok := found.(protoreflect.MethodDescriptor)
 	switch {
 	case !ok:
-		return method{}, fmt.Errorf("there is no method %q%s", name, suggest.Name(name, d.methodNames()))
+		return method{}, fmt.Errorf("there is no method %q%s", name, phrase.Suggest(name, d.methodNames()))
 	case m.IsStreamingClient() || m.IsStreamingServer():
 		return method{}, fmt.Errorf("the method %s uses a stream, which needs a client program", name)
 	}

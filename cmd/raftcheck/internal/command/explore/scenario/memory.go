@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/hint"
+	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
 )
 
@@ -29,7 +29,7 @@ func readMemory(store string) (memory, error) {
 		return m, err
 	}
 	if m.Schema != memorySchema {
-		return m, hint.Add(fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
+		return m, exit.WithHint(fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
 			path, m.Schema, memorySchema), "remove the file to start over")
 	}
 	for _, counts := range m.Systems {

@@ -1,17 +1,16 @@
-// Package suggest helps people who misspelt a name.
-package suggest
+package phrase
 
 import (
 	"slices"
 	"strings"
 )
 
-// few is the largest number of names that a message lists.
-const few = 50
+// maxListedNames is the largest number of names that a message lists.
+const maxListedNames = 50
 
-// Name completes a message about an unknown name: ": did you mean X?" if a valid name is near,
+// Suggest completes a message about an unknown name: ": did you mean X?" if a valid name is near,
 // else ": there is A, B, C" if the valid names are few, else "".
-func Name(name string, valid []string) string {
+func Suggest(name string, valid []string) string {
 	near, least := "", 2 // one edit, or two in a longer name
 	if len(name) > 5 {
 		least = 3
@@ -27,7 +26,7 @@ func Name(name string, valid []string) string {
 	switch {
 	case near != "":
 		return ": did you mean " + near + "?"
-	case len(valid) > few || len(valid) == 0:
+	case len(valid) > maxListedNames || len(valid) == 0:
 		return ""
 	}
 	return ": there is " + strings.Join(valid, ", ")

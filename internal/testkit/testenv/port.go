@@ -1,5 +1,4 @@
-// Package porttest gives tests TCP addresses that nothing else can take.
-package porttest
+package testenv
 
 import (
 	"net"
@@ -8,13 +7,13 @@ import (
 	"testing"
 )
 
-// Reserve returns a loopback address that refuses connections, except while the test or one of its
+// ReservePort returns a loopback address that refuses connections, except while the test or one of its
 // processes listens on it.
 //
 // A port that is merely found to be free may be given to any other socket a moment later, or while
 // its server restarts. So Reserve holds the port on 127.0.0.1 until the test ends, and returns the
 // same port on 127.0.0.2. Only Linux has that address by default; other systems get a free port.
-func Reserve(tb testing.TB) netip.AddrPort {
+func ReservePort(tb testing.TB) netip.AddrPort {
 	tb.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

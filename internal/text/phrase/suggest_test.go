@@ -1,4 +1,4 @@
-package suggest
+package phrase
 
 import (
 	"slices"
@@ -24,7 +24,7 @@ func TestName(t *testing.T) {
 		{"there is none", "flood", nil, ""},
 		{"no name", "", known, ": there is nodes, seed, time_limit, max_concurrent_faults"},
 	} {
-		if got := Name(c.name, c.valid); got != c.want {
+		if got := Suggest(c.name, c.valid); got != c.want {
 			t.Errorf("%s: %q: got %q, want %q", c.why, c.name, got, c.want)
 		}
 	}

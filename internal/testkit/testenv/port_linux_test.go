@@ -1,4 +1,4 @@
-package porttest
+package testenv
 
 import (
 	"errors"
@@ -8,7 +8,7 @@ import (
 )
 
 func TestAReservedPortIsOnlyForTheTest(t *testing.T) {
-	addr := Reserve(t)
+	addr := ReservePort(t)
 	if _, err := net.Dial("tcp", addr.String()); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("dial without a listener: got %v, want it refused", err)
 	}
