@@ -88,7 +88,8 @@ func compareCmd() *cobra.Command {
 	f.DurationVar(&opts.Budget, "budget", 0,
 		"time limit for the whole comparison (default: 1h with --search, else no limit)")
 	f.Var((*percent)(&opts.Tolerance), "tolerance", "how much slower NEW may be")
-	f.BoolVar(&opts.JSON, "json", false, "print the comparison as JSON, on stdout; see docs/NIGHTS.md")
+	f.BoolVar(&opts.JSON, "json", false,
+		"print the comparison as JSON, on stdout; see docs/RELEASE_GATE.md")
 	f.StringVar(&configFile, "config", "",
 		"a settings file for both builds (YAML); flags take precedence")
 	settings.Flags(&cfg).VisitAll(func(flag *pflag.Flag) {

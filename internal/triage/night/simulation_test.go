@@ -95,7 +95,7 @@ func (s *story) closesWithin(nights int, share float64) bool {
 // manual.
 func TestSimulatedNights(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	manual, err := os.ReadFile("../../../docs/DECISIONS.md")
+	manual, err := os.ReadFile("../../../docs/CI.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func TestSimulatedNights(t *testing.T) {
 				t.Errorf("outside the limits: %s", row)
 			}
 			if !strings.Contains(string(manual), row) {
-				t.Errorf("docs/DECISIONS.md lacks the row\n%s", row)
+				t.Errorf("docs/CI.md lacks the row\n%s", row)
 			}
 		})
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// answer is the result of a comparison with a search. docs/NIGHTS.md describes its JSON.
+// answer is the result of a comparison with a search. docs/RELEASE_GATE.md describes its JSON.
 type answer struct {
 	*comparison
 	// Answer says in one line whether NEW may ship, and Evidence lists the runs on which that rests.

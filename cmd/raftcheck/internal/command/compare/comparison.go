@@ -15,7 +15,7 @@ const noWorse, worse, tooFew = "no worse", "worse", "too few runs"
 // significanceLevel is the accepted probability of a false alarm, for all figures together.
 const significanceLevel = 0.05
 
-// comparison is the result of comparing two builds. docs/NIGHTS.md describes its JSON.
+// comparison is the result of comparing two builds. docs/RELEASE_GATE.md describes its JSON.
 type comparison struct {
 	Schema int    `json:"schema"`
 	Old    string `json:"old"`

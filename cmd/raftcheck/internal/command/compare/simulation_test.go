@@ -206,7 +206,7 @@ func knownStaleRead(t *testing.T) knownissue.Issues {
 // the table in the manual.
 func TestSimulatedComparisons(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	manual, err := os.ReadFile("../../../../../docs/DECISIONS.md")
+	manual, err := os.ReadFile("../../../../../docs/RELEASE_GATE.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -253,7 +253,7 @@ func TestSimulatedComparisons(t *testing.T) {
 				t.Errorf("outside the limits: %s", row)
 			}
 			if !strings.Contains(string(manual), row) {
-				t.Errorf("docs/DECISIONS.md lacks the row\n%s", row)
+				t.Errorf("docs/RELEASE_GATE.md lacks the row\n%s", row)
 			}
 		})
 	}
