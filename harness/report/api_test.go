@@ -37,6 +37,6 @@ func TestTypesKeepTheirFieldsAndMethods(t *testing.T) {
 		}
 	}
 	ownPackage := regexp.MustCompile(`\b(report|render|runreport|suite|site|failure|night)\.`)
-	text := strings.ReplaceAll(b.String(), "tested.Tested", "Tested")
+	text := strings.ReplaceAll(b.String(), "runfacts.Tested", "Tested")
 	compareGolden(t, "api.txt", []byte(ownPackage.ReplaceAllString(text, "")))
 }

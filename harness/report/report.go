@@ -19,7 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/webserver"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/internal/triage/night"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // Schema is the version of report.json and suite.json.
@@ -78,7 +78,7 @@ const (
 )
 
 // Tested says what happened in a run, and which promises were relaxed.
-type Tested = tested.Tested
+type Tested = runfacts.Tested
 
 // Build makes a report from a run. It does not keep the history.
 func Build(in Input) *Report { return runreport.Build(in) }

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/stats"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // State compares a failure with earlier nights. The zero value means that there are no earlier
@@ -194,7 +194,7 @@ func (s *Results) sum(plans []SavedPlan) []Failure {
 func hadFailure(nights []Night, system, build string) bool {
 	return build != "" && slices.ContainsFunc(nights, func(n Night) bool {
 		return slices.ContainsFunc(n.Groups, func(g NightGroup) bool {
-			return g.System == system && tested.Describe(g.Builds) == build &&
+			return g.System == system && runfacts.Describe(g.Builds) == build &&
 				g.Runs[failure.Invalid]+g.Runs[failure.Known] > 0
 		})
 	})
@@ -264,7 +264,7 @@ func (f *Failure) addRun(r *Run, p *failure.Problem) {
 // failure should be shown.
 func (f *Failure) setState(nights []Night) bool {
 	all := f.details.Nights
-	f.Shown, f.Ran, f.Build = all[0].Shown, all[0].Ran, tested.Describe(all[0].builds)
+	f.Shown, f.Ran, f.Build = all[0].Shown, all[0].Ran, runfacts.Describe(all[0].builds)
 	if f.Outcome == failure.Failed { // a failure of raftcheck is neither new nor fixed in a build
 		return f.Shown > 0
 	}
@@ -309,7 +309,7 @@ func (f *Failure) setState(nights []Night) bool {
 	seen := last < len(all)
 	if seen {
 		f.First, f.Last = nights[first].Began, nights[last].Began
-		f.LastBuild = tested.Describe(all[last].builds)
+		f.LastBuild = runfacts.Describe(all[last].builds)
 	}
 	wasFixed := seen && (chance(without(1, last-1)) < ChanceLimit ||
 		slices.ContainsFunc(all[:last], func(n Count) bool { return n.fixed }))
@@ -344,12 +344,12 @@ func (f *Failure) setFirstBuild(first int) {
 	if first >= len(all) {
 		return
 	}
-	f.SinceBuild = tested.Describe(all[first].builds)
+	f.SinceBuild = runfacts.Describe(all[first].builds)
 	before := first + 1
 	for before < len(all) && (all[before].Ran == 0 || all[before].MayHaveOccurred()) {
 		before++
 	}
-	if before == len(all) || tested.Describe(all[before].builds) == "" {
+	if before == len(all) || runfacts.Describe(all[before].builds) == "" {
 		return
 	}
 	if f.SameBuild = sameBuilds(all[before].builds, all[first].builds); f.SameBuild {
@@ -366,7 +366,7 @@ func (f *Failure) setFirstBuild(first int) {
 		from++
 	}
 	if shown, ran := rate(from, first); stats.Fisher(0, without, shown, ran) < ChanceLimit {
-		f.GoodBuild = tested.Describe(all[before].builds)
+		f.GoodBuild = runfacts.Describe(all[before].builds)
 	}
 }
 
@@ -381,7 +381,7 @@ func sumOf(nights []Count, count func(*Count) Share) (shown, ran int) {
 
 // sameBuilds reports whether two nights are known to have tested the same builds.
 func sameBuilds(a, b []history.Build) bool {
-	return tested.Describe(a) != "" && slices.EqualFunc(a, b, history.Build.Same)
+	return runfacts.Describe(a) != "" && slices.EqualFunc(a, b, history.Build.Same)
 }
 
 // compareForReport compares two failures by their position in reports.

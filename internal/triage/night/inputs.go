@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // identity returns what the run has tested. A build without a digest is identified by its version.
-func (r *Run) identity() (all []tested.Input) {
+func (r *Run) identity() (all []runfacts.Input) {
 	if r.Attached { // the cluster may have been redeployed before any run
 		return nil
 	}
@@ -17,20 +17,20 @@ func (r *Run) identity() (all []tested.Input) {
 			all = append(all, in)
 		}
 	}
-	for i, kind := range []tested.Kind{tested.Build, tested.Upgrade}[:min(len(r.Builds), 2)] {
+	for i, kind := range []runfacts.Kind{runfacts.Build, runfacts.Upgrade}[:min(len(r.Builds), 2)] {
 		b := r.Builds[i]
 		if id := cmp.Or(b.Digest, b.Revision, b.Version); id != "" &&
-			!slices.ContainsFunc(all, func(in tested.Input) bool { return in.Kind == kind }) {
-			all = append(all, tested.Input{Kind: kind, Digest: id})
+			!slices.ContainsFunc(all, func(in runfacts.Input) bool { return in.Kind == kind }) {
+			all = append(all, runfacts.Input{Kind: kind, Digest: id})
 		}
 	}
 	return all
 }
 
 // inputSet holds the digests of inputs, and of their sources, by kind.
-type inputSet map[tested.Kind]map[string]bool
+type inputSet map[runfacts.Kind]map[string]bool
 
-func newInputSet(all []tested.Input) inputSet {
+func newInputSet(all []runfacts.Input) inputSet {
 	set := inputSet{}
 	for _, in := range all {
 		set.add(in)
@@ -39,7 +39,7 @@ func newInputSet(all []tested.Input) inputSet {
 }
 
 // add adds an input, and reports whether it is new.
-func (set inputSet) add(in tested.Input) bool {
+func (set inputSet) add(in runfacts.Input) bool {
 	if set[in.Kind] == nil {
 		set[in.Kind] = map[string]bool{}
 	}
@@ -51,7 +51,7 @@ func (set inputSet) add(in tested.Input) bool {
 
 // covers reports whether a run is known to have tested the same as the runs in the set: they have
 // a kind of input in common, and no input of such a kind has changed.
-func (set inputSet) covers(inputs []tested.Input) (same bool) {
+func (set inputSet) covers(inputs []runfacts.Input) (same bool) {
 	for _, in := range inputs {
 		if ids := set[in.Kind]; ids != nil {
 			if same = ids[in.Digest] || ids[in.Sources]; !same {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // This file reads what earlier releases have stored.
@@ -178,9 +178,9 @@ func (r *Run) problems() []failure.Problem {
 }
 
 // inputs returns what the run is known to have tested.
-func (r *Run) inputs() []tested.Input {
+func (r *Run) inputs() []runfacts.Input {
 	if r.Inputs == nil {
-		return tested.OfBuilds(r.Group, r.Builds)
+		return runfacts.OfBuilds(r.Group, r.Builds)
 	}
 	return r.Inputs
 }

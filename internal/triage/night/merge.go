@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // JoinRuns returns the runs of the shards of a suite, the most valuable first. A run that passed
@@ -52,13 +52,13 @@ func (s *Results) ChoosePlans() (chosen []SavedPlan) {
 
 // shardInput is an input with the shard that tested it.
 type shardInput struct {
-	tested.Input
+	runfacts.Input
 	part string
 }
 
 // inputKey identifies the inputs that must be the same.
 type inputKey struct {
-	kind  tested.Kind
+	kind  runfacts.Kind
 	group string
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // Run is one run of a suite.
@@ -50,12 +50,12 @@ type Run struct {
 	// Builds identifies the builds that were tested.
 	Builds []history.Build `json:"builds,omitempty"`
 	// Inputs identify all that was tested. Earlier releases have none.
-	Inputs []tested.Input `json:"inputs,omitempty"`
+	Inputs []runfacts.Input `json:"inputs,omitempty"`
 	// Ops is the number of operations, and Faults is the number of installed faults.
 	Ops    int `json:"ops,omitempty"`
 	Faults int `json:"faults,omitempty"`
 	// Tested says what happened in the run. It is nil in the rows of earlier releases.
-	Tested *tested.Tested `json:"tested,omitempty"`
+	Tested *runfacts.Tested `json:"tested,omitempty"`
 	// Rate is the number of successful operations per second, and P99 is the 99th percentile of their
 	// latency.
 	Rate float64       `json:"rate_hz,omitempty"`

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // SavedPlan is the plan of a failure, which later nights repeat until the failure is fixed.
@@ -55,7 +55,7 @@ type SavedPlan struct {
 	// Passed counts the passes since the failure last showed, with other inputs than FailedOn.
 	Passed int `json:"passed,omitempty"`
 	// FailedOn has the inputs with which the failure showed.
-	FailedOn []tested.Input `json:"failed_on,omitempty"`
+	FailedOn []runfacts.Input `json:"failed_on,omitempty"`
 	// First, Last, SinceBuild, LastBuild and Known are as in [Failure].
 	First      time.Time `json:"first,omitzero"`
 	Last       time.Time `json:"last,omitzero"`

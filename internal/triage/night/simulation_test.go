@@ -11,7 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 const (
@@ -34,7 +34,7 @@ type story struct {
 // runOf returns a run of tonight's build.
 func (s *story) runOf(group string, fails bool) *Run {
 	r := &Run{Group: group, System: "store", Outcome: failure.Valid, Observed: failure.Passed,
-		Inputs: []tested.Input{{Kind: tested.Build, Digest: fmt.Sprint("build ", s.number)}}}
+		Inputs: []runfacts.Input{{Kind: runfacts.Build, Digest: fmt.Sprint("build ", s.number)}}}
 	if fails {
 		r.Name, r.Dir, r.Outcome, r.Observed = group, group, failure.Invalid, failure.Shown
 		r.Problems = []failure.Problem{{Checker: "linearizability", Class: bug, Outcome: failure.Invalid}}

@@ -4,12 +4,12 @@ import (
 	"context"
 	"log/slog"
 
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // Inputs returns the [Result.Inputs] that a run would have now. It builds what the run would build,
 // but starts no node.
-func (s *Spec) Inputs(ctx context.Context) (_ []tested.Input, err error) {
+func (s *Spec) Inputs(ctx context.Context) (_ []runfacts.Input, err error) {
 	r := &running{Request: Request{Spec: *s}, log: slog.New(slog.DiscardHandler)}
 	r.Faults = nil // so that the machine is not probed
 	if r.nodes, err = r.provide(ctx); err != nil {
@@ -20,6 +20,6 @@ func (s *Spec) Inputs(ctx context.Context) (_ []tested.Input, err error) {
 }
 
 // identify returns the inputs of a run whose nodes have been provided.
-func (r *running) identify(ctx context.Context) ([]tested.Input, error) {
+func (r *running) identify(ctx context.Context) ([]runfacts.Input, error) {
 	return r.nodes.Inputs(ctx, r.Config, r.System, newFilter(r.secretOptions()...).Bytes)
 }

@@ -36,7 +36,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/timing"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // Request asks for a run.
@@ -130,7 +130,7 @@ type Result struct {
 	// Coverage describes the coverage that was saved with the run, or is nil.
 	Coverage *coverage.Summary
 	// Inputs identify what the run tested, if the request asked for that.
-	Inputs []tested.Input
+	Inputs []runfacts.Input
 	// Took is the time from the beginning of the run until its reports were written.
 	Took time.Duration
 	// Phases are the phases of the run with their CPU time; nil if the run was abandoned.
@@ -168,7 +168,7 @@ type running struct {
 	logFile  *os.File
 	usage    *os.File // what each node uses
 	nodes    *provision.Ready
-	inputs   []tested.Input
+	inputs   []runfacts.Input
 	boot     *harness.BootError // why the cluster did not start
 	isReused bool               // an earlier run has used its containers
 

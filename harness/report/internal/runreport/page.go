@@ -13,7 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // Limits of the page, so that it stays small for long runs. The page says what it leaves out, and
@@ -189,7 +189,7 @@ func Facts(r *Report) []render.Fact {
 	}
 	all := []render.Fact{
 		{"run", r.Run.ID}, {"started", started}, {"system", r.Run.System},
-		{"build", tested.Describe(r.Run.Builds)}, {"image", r.Run.Image}, {"runtime", runtime},
+		{"build", runfacts.Describe(r.Run.Builds)}, {"image", r.Run.Image}, {"runtime", runtime},
 		{"workload", r.Run.Workload},
 		{"faults", strings.Join(r.Run.Faults, ", ")},
 		{"nodes", cmp.Or(nodesByKind(r.Run.Kinds), render.List(r.Run.Nodes))},

@@ -19,7 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // Schema is the version of report.json. New fields do not change it; it changes when a field is
@@ -133,7 +133,7 @@ type Report struct {
 	Timeouts []string `json:"timeouts,omitempty"`
 	Figures  Figures  `json:"figures"`
 	// Tested says what happened in the run. It is nil if that is not known.
-	Tested *tested.Tested `json:"tested,omitempty"`
+	Tested *runfacts.Tested `json:"tested,omitempty"`
 	// Faults lists the faults of the run in order of time.
 	Faults []Fault `json:"faults"`
 	// Leaders lists the observed leader of each term.

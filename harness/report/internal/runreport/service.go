@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/harness/check"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // availabilityRow returns the result of the availability checker, or the zero value.
@@ -54,7 +54,7 @@ func splitNotes(r *Report) (suspicions, outages []string) {
 }
 
 // testedService returns what a night keeps about the service of the run.
-func testedService(r *Report) (s tested.Service) {
+func testedService(r *Report) (s runfacts.Service) {
 	_ = json.Unmarshal(availabilityRow(r).Details, &s) // a run that was cut has no details
 	if suspicions, _ := splitNotes(r); len(suspicions) > 0 {
 		s.Suspicion = suspicions[0]

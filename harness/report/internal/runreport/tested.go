@@ -9,10 +9,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
-// The keys of [tested.Tested.Counts].
+// The keys of [runfacts.Tested.Counts].
 const (
 	Successes          = "ok"
 	Elections          = "elections"
@@ -26,7 +26,7 @@ const (
 
 // testedBy counts the events of a run. It returns nil unless h is a run of raftcheck with
 // successful operations.
-func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS) *tested.Tested {
+func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS) *runfacts.Tested {
 	if successes == 0 || h.Header.Imported || h.Header.Checker != "" {
 		return nil
 	}
@@ -46,7 +46,7 @@ func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS
 	if n := crashresult.Read(h).Recovered; n > 0 {
 		counts[CrashStates] = n
 	}
-	return &tested.Tested{Counts: counts, Traced: h.Header.Traced, Reads: h.Header.Reads,
+	return &runfacts.Tested{Counts: counts, Traced: h.Header.Traced, Reads: h.Header.Reads,
 		Consistency: h.Header.Consistency, Waived: h.Header.Waived, Sharded: h.Header.Sharded,
 		NeedsStandby: h.Header.StandbyTime > 0}
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // Options control the text format.
@@ -249,7 +249,7 @@ func (t *textWriter) end(r *Report) {
 		t.fact("time", fmt.Sprintf("%d s longer than planned, because faults started late",
 			r.overtime/time.Second))
 	}
-	t.fact("build", render.Plain(tested.Describe(r.Run.Builds)))
+	t.fact("build", render.Plain(runfacts.Describe(r.Run.Builds)))
 	t.replay(r)
 	t.fact("recheck", render.Copyable(r.Run.Recheck))
 	if r.Run.Dir != "" {

@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // summaryReasons is the number of lines that say why a run is not valid, and summaryRows is the
@@ -58,7 +58,7 @@ func (t *textWriter) summary(r *Report, opt Options) {
 	t.fact("service", render.Plain(availabilityChecked(r)))
 	t.briefNotes(r)
 	if VerdictWord(r) != "VALID" {
-		t.fact("build", render.Plain(tested.Describe(r.Run.Builds)))
+		t.fact("build", render.Plain(runfacts.Describe(r.Run.Builds)))
 		t.replay(r)
 	}
 	if r.Run.Dir != "" {

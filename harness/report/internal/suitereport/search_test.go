@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/internal/triage/night"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // searchNight returns the night after last, which may be nil. The first word of text is the build,
@@ -50,7 +50,7 @@ func searchNight(t *testing.T, last *Suite, text string) *Suite {
 			r := rowOf(word)
 			r.Group, r.Search, r.Name = "store "+group, group == "search", fmt.Sprint("run ", len(s.Runs))
 			r.Builds = []history.Build{{Version: build}}
-			r.Inputs = []tested.Input{{Kind: tested.Setup, Digest: "setup " + setup}}
+			r.Inputs = []runfacts.Input{{Kind: runfacts.Setup, Digest: "setup " + setup}}
 			if group == "plan" {
 				r.PlanOf = s.Plans[0].Failure
 			}

@@ -7,16 +7,16 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // serviceSum is the sum of what the runs of one system saw of its service.
 type serviceSum struct {
-	tested.Service
+	runfacts.Service
 	suspiciousRuns int
 }
 
-func (s *serviceSum) add(run tested.Service) {
+func (s *serviceSum) add(run runfacts.Service) {
 	s.Worked, s.Checked = s.Worked+run.Worked, s.Checked+run.Checked
 	if s.Exemptions == nil {
 		s.Exemptions = map[string]int{}

@@ -5,16 +5,16 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 func TestANightSumsTheServiceOfItsRuns(t *testing.T) {
 	var sum serviceSum
-	if sum.add(tested.Service{}); sum.facts() != nil {
+	if sum.add(runfacts.Service{}); sum.facts() != nil {
 		t.Errorf("a run of an earlier release gave %v", sum.facts())
 	}
-	sum.add(tested.Service{Worked: 30, Checked: 10, Exemptions: map[string]int{"no quorum": 2}})
-	sum.add(tested.Service{Worked: 10, Checked: 10, Exemptions: map[string]int{"no quorum": 1},
+	sum.add(runfacts.Service{Worked: 30, Checked: 10, Exemptions: map[string]int{"no quorum": 2}})
+	sum.add(runfacts.Service{Worked: 10, Checked: 10, Exemptions: map[string]int{"no quorum": 1},
 		Suspicion: "slow writes"})
 	want := []render.Fact{
 		{availability, "checked for 50 % of the time; long outages not counted against the store: " +

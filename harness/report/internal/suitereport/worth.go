@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // The labels of the lines that say what a night has tested.
@@ -126,7 +126,7 @@ func (s *Suite) sumTested(system string) *testedSum {
 	return sum
 }
 
-func (t *testedSum) add(run *tested.Tested) {
+func (t *testedSum) add(run *runfacts.Tested) {
 	t.counted++
 	if t.service.add(run.Service); run.Service.Worked == 0 {
 		t.unmeasured++

@@ -8,13 +8,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/internal/triage/night"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 func countedRow(system string, outcome failure.Outcome, counts map[string]int) SuiteRun {
 	r := SuiteRun{Name: system, Group: system, System: system, Outcome: outcome}
 	if counts != nil {
-		r.Tested = &tested.Tested{Counts: counts}
+		r.Tested = &runfacts.Tested{Counts: counts}
 	}
 	return r
 }
@@ -95,7 +95,7 @@ func TestAdviceFitsTheSettings(t *testing.T) {
 
 func TestARedNightSaysWhatItCheckedButRulesOutNothing(t *testing.T) {
 	s := searchNights(t, "v1 20*ok stale_read")
-	s.Runs[0].Tested = &tested.Tested{Service: tested.Service{Worked: 4, Checked: 1}}
+	s.Runs[0].Tested = &runfacts.Tested{Service: runfacts.Service{Worked: 4, Checked: 1}}
 	got := written(t, s.WriteText)
 	if !strings.Contains(got, "checked for 25 % of the time") || strings.Contains(got, ruledOut) {
 		t.Errorf("got\n%s", got)

@@ -18,7 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/version"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // readControls reads the key controls: true, false, or the controls that may be missed.
@@ -125,7 +125,7 @@ func (s *suite) digestOf(ctx context.Context, c controlled) (string, error) {
 	}
 	h, cfg := sha256.New(), c.Config
 	for _, in := range inputs {
-		if in.Kind == tested.SystemFile || in.Kind == tested.Client || in.Kind == tested.Setup {
+		if in.Kind == runfacts.SystemFile || in.Kind == runfacts.Client || in.Kind == runfacts.Setup {
 			fmt.Fprintln(h, in.Digest)
 		}
 	}

@@ -9,30 +9,30 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // nameOf returns the settings of a run that choose an input. Runs with the same name must test the
 // same input.
-func (r *suiteRun) nameOf(kind tested.Kind) string {
+func (r *suiteRun) nameOf(kind runfacts.Kind) string {
 	cfg := r.spec.Config
 	src := provision.SourceOf(
 		sut.Source{Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile}, r.spec.System)
 	by := []any{cfg.System, cfg.SystemOptions}
 	switch {
-	case kind == tested.Upgrade:
+	case kind == runfacts.Upgrade:
 		by = []any{cfg.UpgradeTo}
-	case kind == tested.Build && src != (sut.Source{}):
+	case kind == runfacts.Build && src != (sut.Source{}):
 		by = []any{src}
-	case kind == tested.Build && deploy.Of(r.spec.System) == nil, kind == tested.SystemFile,
-		kind == tested.Client:
+	case kind == runfacts.Build && deploy.Of(r.spec.System) == nil, kind == runfacts.SystemFile,
+		kind == runfacts.Client:
 		by = []any{cfg.System}
 	}
 	return fmt.Sprintf("%q %q", cfg.Runtime, by)
 }
 
-// withGroups sets [tested.Input.Group] in the inputs of a run, and returns them.
-func (s *suite) withGroups(r *suiteRun, inputs []tested.Input) []tested.Input {
+// withGroups sets [runfacts.Input.Group] in the inputs of a run, and returns them.
+func (s *suite) withGroups(r *suiteRun, inputs []runfacts.Input) []runfacts.Input {
 	for i, in := range inputs {
 		group, name := r.Group, r.nameOf(in.Kind)
 		for _, other := range s.whole {
@@ -46,13 +46,13 @@ func (s *suite) withGroups(r *suiteRun, inputs []tested.Input) []tested.Input {
 }
 
 // currentInputs caches what runs would test now, by the settings that choose it.
-type currentInputs map[[3]string][]tested.Input
+type currentInputs map[[3]string][]runfacts.Input
 
 // changed returns an input of r that differs from what its earlier run tested, or "".
 func (c currentInputs) changed(
 	ctx context.Context, r *suiteRun, old *report.SuiteRun,
-) (_ tested.Kind, err error) {
-	key := [3]string{r.nameOf(tested.Build), r.nameOf(tested.Upgrade), r.nameOf(tested.Setup)}
+) (_ runfacts.Kind, err error) {
+	key := [3]string{r.nameOf(runfacts.Build), r.nameOf(runfacts.Upgrade), r.nameOf(runfacts.Setup)}
 	if c[key] == nil {
 		if c[key], err = r.spec.Inputs(ctx); err != nil {
 			return "", err
@@ -60,12 +60,12 @@ func (c currentInputs) changed(
 	}
 	now, before := c[key], old.Inputs
 	if before == nil && r.spec.Config.SystemSpec == "" { // an earlier release saved only the builds
-		before = tested.OfBuilds(old.Group, old.Builds)
+		before = runfacts.OfBuilds(old.Group, old.Builds)
 		now = slices.DeleteFunc(slices.Clone(now),
-			func(in tested.Input) bool { return in.Kind == tested.Setup })
+			func(in runfacts.Input) bool { return in.Kind == runfacts.Setup })
 	}
 	for _, in := range slices.Concat(now, before) {
-		same := func(o tested.Input) bool { return o.Kind == in.Kind && o.Digest == in.Digest }
+		same := func(o runfacts.Input) bool { return o.Kind == in.Kind && o.Digest == in.Digest }
 		if !slices.ContainsFunc(now, same) || !slices.ContainsFunc(before, same) {
 			return in.Kind, nil
 		}

@@ -19,7 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/timing"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // search is the search of one system in a night. Each random run gets a row, so that counts are
@@ -29,7 +29,7 @@ type search struct {
 	night *suite
 	// pending stands for the search until it has ended, so that a night that is killed is not green.
 	pending *suiteRun
-	inputs  []tested.Input // see [search.identify]
+	inputs  []runfacts.Input // see [search.identify]
 	// rows counts the rows of random runs and of saved plans, also from before a resumption.
 	rows int
 	// followedUp has the titles of the failures that [search.followUp] has dealt with.
@@ -120,7 +120,7 @@ func (x *search) identify(ctx context.Context) error {
 	defer terminal.ProgressOf(ctx).Doing("preparing the build of " + report.Printable(x.System))()
 	inputs, err := x.pending.spec.Inputs(ctx)
 	if err == nil {
-		x.inputs = append([]tested.Input{}, x.night.withGroups(x.pending, inputs)...)
+		x.inputs = append([]runfacts.Input{}, x.night.withGroups(x.pending, inputs)...)
 	}
 	return err
 }

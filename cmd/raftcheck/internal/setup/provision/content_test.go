@@ -5,11 +5,11 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 func TestAnImageWithAnotherIDIsTheSameInput(t *testing.T) {
-	input := func(id, content string) tested.Input {
+	input := func(id, content string) runfacts.Input {
 		ready := Ready{Builds: []history.Build{{Digest: id, Content: content}}}
 		all, err := ready.Inputs(t.Context(), config.Config{Image: "store"}, nil,
 			func(text []byte) []byte { return text })

@@ -20,7 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/system/deploy/filetree"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // Inputs identifies all that a run with these settings tests, beginning with r.Builds. It pulls and
@@ -28,29 +28,29 @@ import (
 // guess of a password.
 func (r *Ready) Inputs(
 	ctx context.Context, cfg config.Config, system sut.System, hide func([]byte) []byte,
-) (all []tested.Input, err error) {
-	add := func(kind tested.Kind, b history.Build, from *deploy.Build, failed error) {
+) (all []runfacts.Input, err error) {
+	add := func(kind runfacts.Kind, b history.Build, from *deploy.Build, failed error) {
 		sources, unread := sourcesOf(from)
 		if failed = errors.Join(failed, unread); failed != nil {
 			err = errors.Join(err, fmt.Errorf("identify the %s: %w", kind, failed))
 		}
 		all = append(all,
-			tested.Input{Kind: kind, Digest: b.Digest, Sources: cmp.Or(sources, b.Content)})
+			runfacts.Input{Kind: kind, Digest: b.Digest, Sources: cmp.Or(sources, b.Content)})
 	}
 	of := func(values ...any) history.Build { return history.Build{Digest: digestOf(values...)} }
 	if len(r.Builds) > 0 {
-		add(tested.Build, r.Builds[0], nodeBuild(cfg, system), nil)
+		add(runfacts.Build, r.Builds[0], nodeBuild(cfg, system), nil)
 	} else if cfg.Runtime == "fake" { // its builds differ in their planted bugs
-		add(tested.Build, of(cfg.Fake), nil, nil)
+		add(runfacts.Build, of(cfg.Fake), nil, nil)
 	}
 	if len(r.Builds) > 1 {
-		add(tested.Upgrade, r.Builds[1], nil, nil)
+		add(runfacts.Upgrade, r.Builds[1], nil, nil)
 	}
 	for _, b := range r.kinds {
-		add(tested.Kind("image of "+b.kind.Name), b.build, dockerBuild(b.kind.Source), nil)
+		add(runfacts.Kind("image of "+b.kind.Name), b.build, dockerBuild(b.kind.Source), nil)
 	}
 	if cfg.SystemSpec != "" {
-		add(tested.SystemFile, of(cfg.SystemSpec, cfg.SystemFiles), nil, nil)
+		add(runfacts.SystemFile, of(cfg.SystemSpec, cfg.SystemFiles), nil, nil)
 	}
 	if p, ok := system.(withClientProgram); ok {
 		if src := p.Program(); src.Binary != "" || src.Image != "" && r.engine != nil {
@@ -60,7 +60,7 @@ func (r *Ready) Inputs(
 				b, err = r.engine.BuildOf(ctx, src.Image)
 				b = of(file, cmp.Or(b.Content, b.Digest))
 			}
-			add(tested.Client, b, nil, err)
+			add(runfacts.Client, b, nil, err)
 		}
 	}
 	var services []deploy.Service
@@ -70,11 +70,11 @@ func (r *Ready) Inputs(
 	for _, s := range services {
 		if node := services[0]; s.Image != node.Image || !reflect.DeepEqual(s.Build, node.Build) {
 			b, err := r.serviceBuild(ctx, s)
-			add(tested.Kind("image of "+s.Name), b, s.Build, err)
+			add(runfacts.Kind("image of "+s.Name), b, s.Build, err)
 		}
 	}
 	setup, failed := setupOf(cfg, services)
-	add(tested.Setup, of(hide(setup)), nil, failed)
+	add(runfacts.Setup, of(hide(setup)), nil, failed)
 	return all, err
 }
 
@@ -106,7 +106,7 @@ func (r *Ready) serviceBuild(ctx context.Context, s deploy.Service) (history.Bui
 	return r.engine.BuildOf(ctx, image)
 }
 
-// sourcesOf returns [tested.Input.Sources] for a build, which may be nil.
+// sourcesOf returns [runfacts.Input.Sources] for a build, which may be nil.
 func sourcesOf(b *deploy.Build) (string, error) {
 	if b == nil {
 		return "", nil
@@ -128,7 +128,7 @@ func isNoSource(path string) bool {
 	return filepath.Base(path) == ".git" || runsdir.IsResults(path)
 }
 
-// setupOf describes [tested.Setup], without credentials and without the paths of this machine.
+// setupOf describes [runfacts.Setup], without credentials and without the paths of this machine.
 func setupOf(cfg config.Config, services []deploy.Service) ([]byte, error) {
 	parts, paths := []any{fmt.Sprint(cfg.SystemOptions)}, scriptsOf(cfg)
 	for _, s := range services {

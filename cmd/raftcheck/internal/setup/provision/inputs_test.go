@@ -12,12 +12,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	custom "github.com/raftcheck/raftcheck/harness/sut/driver"
-	"github.com/raftcheck/raftcheck/internal/triage/tested"
+	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
 // inputsOfCheckout returns the inputs of a new checkout, with text added to a file. Its image has
 // an ID of its own, as on another machine.
-func inputsOfCheckout(t *testing.T, file, text string) []tested.Input {
+func inputsOfCheckout(t *testing.T, file, text string) []runfacts.Input {
 	t.Helper()
 	dir, files := t.TempDir(), map[string]string{
 		"s.yaml": "name: s\ncompose: {file: c.yml, nodes: [a]}\nnode: {data: /data}\n" +
@@ -58,19 +58,19 @@ func TestInputsDifferOnlyIfWhatIsTestedDiffers(t *testing.T) {
 	first := inputsOfCheckout(t, "env", "")
 	for _, c := range []struct {
 		file, text string
-		want       tested.Kind
+		want       runfacts.Kind
 	}{
-		{"src/main.c", "x", tested.Build},
-		{"s.yaml", "max_nodes: 3", tested.SystemFile},
-		{"client", "x", tested.Client},
-		{"conf", "x", tested.Setup},
-		{"env", "SYNC=off", tested.Setup},
+		{"src/main.c", "x", runfacts.Build},
+		{"s.yaml", "max_nodes: 3", runfacts.SystemFile},
+		{"client", "x", runfacts.Client},
+		{"conf", "x", runfacts.Setup},
+		{"env", "SYNC=off", runfacts.Setup},
 		{"env", "DB_PASSWORD=of-this-job", ""},
 		{"src/tmp/ignored", "x", ""},
 		{"src/.git/index", "x", ""},
 		{"src/store/run/raftcheck.log", "x", ""},
 	} {
-		var got tested.Kind
+		var got runfacts.Kind
 		for _, in := range inputsOfCheckout(t, c.file, c.text) {
 			if slices.ContainsFunc(first, in.Contradicts) {
 				got += in.Kind

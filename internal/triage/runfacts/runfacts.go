@@ -1,6 +1,6 @@
-// Package tested identifies what a run has tested, so that its result never counts for another
+// Package runfacts identifies what a run has tested, so that its result never counts for another
 // build.
-package tested
+package runfacts
 
 import (
 	"strings"
