@@ -122,7 +122,7 @@ func Can(c Conn, a Ability) (ok bool) {
 // Doer carries out whole operations of a workload, in the way that suits the store: it may have
 // queues, for example, and no keys with values.
 type Doer interface {
-	// Do carries out function f of a workload on the object named key. docs/OPERATIONS.md lists the
+	// Do carries out function f of a workload on the object named key. docs/CLIENTS.md lists the
 	// functions with their values and results, which are JSON; nil for none.
 	Do(ctx context.Context, workload, f, key string, value json.RawMessage) (json.RawMessage, error)
 }

@@ -19,7 +19,7 @@ type sqlKeys struct {
 	MySQL    *sqlSpec `json:"mysql"`
 }
 
-// sqlSpec holds the settings of the SQL client; see docs/SQL.md.
+// sqlSpec holds the settings of the SQL client; see docs/CLIENTS.md.
 type sqlSpec struct {
 	From      document.Value
 	User      text      `json:"user"`

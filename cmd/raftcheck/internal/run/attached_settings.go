@@ -26,7 +26,7 @@ func (s *Spec) checkAttaching(c catalog.Catalog, runtime string) error {
 		return nil
 	case attachspec.Of(s.System) == nil:
 		return mistake("runtime", exit.WithHint(fmt.Errorf("the runtime attach needs a system file with "+
-			"the key attach, which %s lacks", cfg.System), "omit --runtime, or see docs/ATTACH.md"))
+			"the key attach, which %s lacks", cfg.System), "omit --runtime, or see docs/RUNTIMES.md"))
 	case cfg.Control != "":
 		return catalog.NeedsFreshNodes("a control", cfg.System)
 	}

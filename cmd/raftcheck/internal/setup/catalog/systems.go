@@ -78,11 +78,11 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 			text, err := config.ReadText(path)
 			if errors.Is(err, fs.ErrNotExist) {
 				err = exit.WithHint(fmt.Errorf("the system file %s does not exist", cfg.System),
-					"raftcheck list shows the built-in systems; docs/SYSTEMS.md shows how to write a system file")
+					"raftcheck list shows the built-in systems; docs/SYSTEM_FILES.md describes system files")
 			}
 			if err == nil && strings.TrimSpace(text) == "" {
 				err = exit.WithHint(fmt.Errorf("%s is empty", cfg.System),
-					"docs/SYSTEMS.md describes system files")
+					"docs/SYSTEM_FILES.md describes system files")
 			}
 			if err != nil {
 				return ref, nil, err
@@ -155,7 +155,7 @@ func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
 	if ref.Spec != "" {
 		s, err := custom.New(ref)
 		if err != nil {
-			return nil, exit.WithHint(err, "docs/SYSTEMS.md describes system files")
+			return nil, exit.WithHint(err, "docs/SYSTEM_FILES.md describes system files")
 		}
 		return s, nil
 	}
@@ -175,7 +175,8 @@ func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
 		names = append(names, s.Name)
 	}
 	return nil, exit.WithHint(fmt.Errorf("unknown system %q%s", ref.Name, phrase.Suggest(ref.Name, names)),
-		"raftcheck list shows all systems; for another store, write a system file (docs/SYSTEMS.md)")
+		"raftcheck list shows all systems; for another store, write a system file "+
+			"(docs/SYSTEM_FILES.md)")
 }
 
 // withSecrets is a system with secret options.

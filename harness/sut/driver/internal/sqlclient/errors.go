@@ -27,7 +27,7 @@ type Rule struct {
 }
 
 // commitRules returns the built-in rules. The first rule that matches applies. An error without a
-// rule is unknown; some such errors are listed because they look like aborts. docs/SQL.md gives the
+// rule is unknown; some such errors are listed because they look like aborts. docs/CLIENTS.md gives the
 // sources.
 func commitRules() []Rule {
 	return []Rule{
