@@ -23,7 +23,7 @@ func (in *Input) whyShortened() (reason string, found findings) {
 		found.add("", class.HistoryCutShort,
 			"The run ended early because it had shown a failure (%s), so its remaining steps were "+
 				"skipped.\n"+
-				"The failure was detected at %s.", cause.DisplayName(o.Failure), phrase.Time(o.Op.Time))
+				"The failure was detected at %s.", cause.KindDisplayName(o.Failure), phrase.Time(o.Op.Time))
 	}
 	if in.wasCut() {
 		reason = cutCode

@@ -103,7 +103,8 @@ func runControls(cmd *cobra.Command, opts *testOptions, budget time.Duration, ar
 		fmt.Fprintf(env.Stderr, "running the controls of %s for at most %v\n",
 			report.Printable(setup.System), share.Round(time.Second))
 		done, failed := controls.Run(ctx, env, setup, controls.Names(),
-			controls.Options{Jobs: campaign.Carried(explore.Nodes), Out: out, Until: time.Now().Add(share)})
+			controls.Options{Jobs: campaign.MaxClusters(explore.Nodes), Out: out,
+				Until: time.Now().Add(share)})
 		all, err = append(all, done...), errors.Join(err, failed)
 	}
 	for i := range all {

@@ -51,7 +51,7 @@ func exploreCmd() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.DurationVar(&flags.Budget, "budget", 10*time.Minute, "time limit for the whole search")
-	f.IntVar(&flags.Jobs, "jobs", campaign.Carried(explore.Nodes),
+	f.IntVar(&flags.Jobs, "jobs", campaign.MaxClusters(explore.Nodes),
 		"maximum number of clusters at once; fewer while the CPUs are busy")
 	f.Float64Var(&flags.Scenarios, "scenarios", explore.ScenarioShare,
 		"share of the time for scenarios, from 0 to 1; the other runs are random")

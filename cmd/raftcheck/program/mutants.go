@@ -132,7 +132,7 @@ func mutantsHunt() *cobra.Command {
 	f := cmd.Flags()
 	f.DurationVar(&opts.Budget, "budget", 5*time.Minute, "time limit for each search")
 	f.IntVar(&opts.Searches, "searches", 3, "number of searches for each mutant")
-	f.IntVar(&opts.Jobs, "jobs", campaign.Carried(explore.Nodes), "clusters at once")
+	f.IntVar(&opts.Jobs, "jobs", campaign.MaxClusters(explore.Nodes), "clusters at once")
 	f.Uint64Var(&opts.Seed, "seed", 1, "seed of the first search")
 	f.StringVar(&opts.System, "system", config.Default().System,
 		"a YAML file that describes the node, in place of its built-in adapter")

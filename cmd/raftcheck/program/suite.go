@@ -67,7 +67,7 @@ func suiteCmd() *cobra.Command {
 				opts.Seed = newSeed()
 			}
 			if !cmd.Flags().Changed("jobs") {
-				opts.Jobs, opts.SearchJobs = 1, campaign.Carried(explore.Nodes)
+				opts.Jobs, opts.SearchJobs = 1, campaign.MaxClusters(explore.Nodes)
 			}
 			return suite.Run(cmd.Context(), envOf(cmd), args[0], opts)
 		},

@@ -7,10 +7,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// DisplayName returns what reports call a failure, given its name or the class of a finding that
+// KindDisplayName returns what reports call a failure, given its name or the class of a finding that
 // shows it: "stale read", "node crashed". It leaves out the message. A class with a display name of
 // its own keeps that name.
-func DisplayName(name string) string {
+func KindDisplayName(name string) string {
 	name = Kind(name)
 	if own := class.Class(name).DisplayName(); own != name {
 		return own
@@ -20,9 +20,9 @@ func DisplayName(name string) string {
 }
 
 // Title returns the words before the summary in a headline, such as "Stale read on n1". name is as
-// for [DisplayName]. The node may be empty, and is left out if the summary is about it anyway.
+// for [KindDisplayName]. The node may be empty, and is left out if the summary is about it anyway.
 func Title(name, node, summary string) string {
-	title := phrase.Capitalize(DisplayName(name))
+	title := phrase.Capitalize(KindDisplayName(name))
 	subject, _, _ := strings.Cut(strings.TrimPrefix(summary, "Node "), " ")
 	if node == "" || strings.TrimSuffix(subject, ",") == node {
 		return title

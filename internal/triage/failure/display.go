@@ -36,9 +36,9 @@ func DisplayName(p *Problem) string {
 	case p.Outcome != Invalid:
 		return phrase.FirstLine(p.Text)
 	case p.Quote != "":
-		return cause.DisplayName(p.Failure()) + ": " + p.Quote
+		return cause.KindDisplayName(p.Failure()) + ": " + p.Quote
 	case p.Message == "" && p.Class != "":
-		return cause.DisplayName(cmp.Or(p.together, p.Class))
+		return cause.KindDisplayName(cmp.Or(p.together, p.Class))
 	}
 	return DisplayNameOf(p.Failure())
 }
@@ -50,13 +50,13 @@ func DisplayNameOf(name string) string {
 	if strings.Contains(message, "#") {
 		message = ""
 	}
-	return cause.DisplayName(name) + message
+	return cause.KindDisplayName(name) + message
 }
 
 // isShownAs reports whether name is the display name of the problem's class. If that differs from
 // the name of its failure, it stands for no other symptom of the failure.
 func (p *Problem) isShownAs(name string) bool {
-	return p.Outcome == Invalid && strings.EqualFold(name, cause.DisplayName(p.Class))
+	return p.Outcome == Invalid && strings.EqualFold(name, cause.KindDisplayName(p.Class))
 }
 
 // Resolve returns the stored form of a name that a user typed, if that is what reports show for the
@@ -65,7 +65,7 @@ func (p *Problem) isShownAs(name string) bool {
 func Resolve(typed, name string, nodes ...string) string {
 	shown, quote, hasQuote := strings.Cut(typed, ": ")
 	switch kind := cause.Kind(name); {
-	case !strings.EqualFold(shown, cause.DisplayName(name)):
+	case !strings.EqualFold(shown, cause.KindDisplayName(name)):
 	case !hasQuote:
 		return kind
 	case name == kind+": "+quote, name == kind+": "+cause.PatternOf(quote, nodes...):

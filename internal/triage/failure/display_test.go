@@ -15,7 +15,7 @@ func TestARunAndItsProblemHaveTheSameName(t *testing.T) {
 		{"term forgotten", "n12 saw it.", "Term lost after restart on n1", "term forgotten"},
 	} {
 		f := check.Finding{Class: c.class, Node: "n1", Text: c.text}
-		run := Judged(check.Invalid,
+		run := NewRun(check.Invalid,
 			[]check.Result{{Validity: check.Invalid, Findings: []check.Finding{f}}}, nil, "")
 		p := &run.Problems[0]
 		if got := run.Title(f); got != c.title || p.Failure() != c.stored ||

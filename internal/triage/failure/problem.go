@@ -50,7 +50,7 @@ func (p *Problem) Failure() string {
 	case p.together != "":
 		return p.together
 	case p.Outcome != Invalid || p.Class == "":
-		return Title(p)
+		return PromiseAndClass(p)
 	}
 	name, _ := cause.Of(p.Class)
 	if p.Message == "" {
@@ -66,12 +66,12 @@ func NameOf(class string) string {
 	return name
 }
 
-// IsNamed reports whether name is today's name of the problem's class or failure, with or without
+// HasName reports whether name is today's name of the problem's class or failure, with or without
 // its message.
-func IsNamed(p *Problem, name string) bool { return p.isStoredAs(name) || p.isShownAs(name) }
+func HasName(p *Problem, name string) bool { return p.isStoredAs(name) || p.isShownAs(name) }
 
 func (p *Problem) isStoredAs(name string) bool {
-	return name == p.Class || name == NameOf(p.Class) || Covers(name, p.Failure())
+	return name == p.Class || name == NameOf(p.Class) || NameCovers(name, p.Failure())
 }
 
 // Classes returns the classes of findings that show the problem's failure, in any workload.
@@ -86,8 +86,8 @@ func CompareCauses(a, b *Problem) int {
 	return cmp.Compare(Distance(a.Class), Distance(b.Class))
 }
 
-// Title returns a short name for the problem.
-func Title(p *Problem) string {
+// PromiseAndClass returns a short name for the problem.
+func PromiseAndClass(p *Problem) string {
 	if p.Outcome == Failed {
 		return "raftcheck failed: " + p.Class
 	}
@@ -98,10 +98,10 @@ func Title(p *Problem) string {
 	return promise + ": " + p.Class
 }
 
-// InOrder sorts the problems of a run: problems that no known issue explains come first, and then
+// SortProblems sorts the problems of a run: problems that no known issue explains come first, and then
 // the nearest to the root cause. If several problems indicate a failure only in combination, it
 // gives them the name of that failure.
-func InOrder(all []Problem) []Problem {
+func SortProblems(all []Problem) []Problem {
 	slices.SortStableFunc(all, func(a, b Problem) int {
 		return cmp.Or(min(len(a.Known), 1)-min(len(b.Known), 1), CompareCauses(&a, &b))
 	})
@@ -123,7 +123,7 @@ func InOrder(all []Problem) []Problem {
 
 // ExplainedBy returns the name of the failure that explains problem i of a run. That is the first
 // earlier problem that can cause problem i, or else the failure of problem i itself. all must be
-// sorted by [InOrder], so that a known problem never explains a problem that is not known.
+// sorted by [SortProblems], so that a known problem never explains a problem that is not known.
 func ExplainedBy(all []Problem, i int) string {
 	name := all[i].Failure()
 	for _, p := range all[:i] {
@@ -134,8 +134,8 @@ func ExplainedBy(all []Problem, i int) string {
 	return name
 }
 
-// FailedBy returns the problem of a run in which the harness failed.
-func FailedBy(text string) Problem {
+// HarnessProblem returns the problem of a run in which the harness failed.
+func HarnessProblem(text string) Problem {
 	return Problem{Class: withoutNumbers(text), Outcome: Failed, Text: text}
 }
 
@@ -171,7 +171,7 @@ func Distance(class string) int {
 }
 
 // Causes returns the problems that no other problem of the run explains, one for each failure. all
-// must be sorted by [InOrder].
+// must be sorted by [SortProblems].
 func Causes(all []Problem) (causes []Problem) {
 	for i, p := range all {
 		name := p.Failure()

@@ -49,7 +49,7 @@ func TestAProblemShowsItsRealExample(t *testing.T) {
 	f := finding(string(class.CommittedWithoutMajority), "n1", "Summary.\nIt failed.")
 	r = broken(f, finding(string(class.ReadWithoutMajority), "n2", ""))
 	want := cause.Title("majority counted wrongly", "n1", "") + ". Summary."
-	if got := InOrder(r.Problems)[0].Headline; got != want {
+	if got := SortProblems(r.Problems)[0].Headline; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := r.Variants(r.Failures()[0]); got != nil {
@@ -62,7 +62,7 @@ func finding(class, node, text string) check.Finding {
 }
 
 func broken(found ...check.Finding) Run {
-	return Judged(check.Invalid, []check.Result{{Validity: check.Invalid, Findings: found}}, nil, "")
+	return NewRun(check.Invalid, []check.Result{{Validity: check.Invalid, Findings: found}}, nil, "")
 }
 
 func patterns(found ...check.Finding) (all []string) {

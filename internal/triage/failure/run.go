@@ -23,7 +23,7 @@ type Run struct {
 	// Results are those of the checkers, and Nodes the names of the nodes.
 	Results []check.Result
 	Nodes   []string
-	// Problems led to an outcome other than valid. They are sorted by [InOrder].
+	// Problems led to an outcome other than valid. They are sorted by [SortProblems].
 	Problems []Problem
 	// Faults has the time at which each kind of fault first took effect.
 	Faults map[string]time.Duration
@@ -40,9 +40,9 @@ type Run struct {
 	verdict check.Validity
 }
 
-// Judged returns the run for the results of the checkers. harnessError is the error of raftcheck
+// NewRun returns the run for the results of the checkers. harnessError is the error of raftcheck
 // itself, or "". A broken promise counts in spite of such an error.
-func Judged(
+func NewRun(
 	verdict check.Validity, results []check.Result, nodes []string, harnessError string,
 ) Run {
 	r := Run{Outcome: Unknown, Results: results, Nodes: nodes, verdict: verdict}
@@ -50,7 +50,7 @@ func Judged(
 	case verdict == check.Invalid:
 		r.Outcome = Invalid
 	case harnessError != "":
-		r.Outcome, r.Problems = Failed, []Problem{FailedBy(harnessError)}
+		r.Outcome, r.Problems = Failed, []Problem{HarnessProblem(harnessError)}
 		return r
 	case verdict == check.Valid:
 		r.Outcome = Valid
@@ -61,7 +61,7 @@ func Judged(
 			r.Problems = append(r.Problems, r.rowProblems(row, r.Outcome)...)
 		}
 	}
-	InOrder(r.Problems)
+	SortProblems(r.Problems)
 	return r
 }
 
@@ -84,8 +84,8 @@ func (r *Run) IsUnfinishedLoss(earlier []string) bool {
 		slices.Contains(earlier, string(class.LostUpdate))
 }
 
-// Headline returns the headline of a finding with its time, if it has one.
-func Headline(f check.Finding) string {
+// BriefWithTime returns the headline of a finding with its time, if it has one.
+func BriefWithTime(f check.Finding) string {
 	if f.Time == 0 {
 		return f.Headline()
 	}
@@ -233,9 +233,9 @@ func textOf(f check.Finding, message string) string {
 	}
 	x := WithFields(f).Exit
 	if x != nil && len(x.Lines) > 0 && strings.HasPrefix(message, cause.ExitPrefix) {
-		return Headline(f) + "; its last line: " + strings.TrimSpace(x.Lines[len(x.Lines)-1])
+		return BriefWithTime(f) + "; its last line: " + strings.TrimSpace(x.Lines[len(x.Lines)-1])
 	}
-	return Headline(f)
+	return BriefWithTime(f)
 }
 
 // ProblemOf returns the problem that a finding of this run belongs to. If there is none, the
@@ -256,17 +256,17 @@ func (r *Run) ProblemOf(f check.Finding) Problem {
 	return r.Problems[i]
 }
 
-// SignOf is [Run.IsSymptom] for the problem of a finding.
+// SignOf is [Run.IsFailureOrEffect] for the problem of a finding.
 func (r *Run) SignOf(f check.Finding, failure string) bool {
-	return r.IsSymptom(new(r.ProblemOf(f)), failure)
+	return r.IsFailureOrEffect(new(r.ProblemOf(f)), failure)
 }
 
-// IsSymptom reports whether a problem of this run is a symptom of the named failure, directly or as
+// IsFailureOrEffect reports whether a problem of this run is a symptom of the named failure, directly or as
 // a secondary effect. A class of findings may be given in place of the name of a failure. A name
 // without a message, such as "node crashed", stands for that failure with any message.
-func (r *Run) IsSymptom(p *Problem, failure string) bool {
+func (r *Run) IsFailureOrEffect(p *Problem, failure string) bool {
 	failure, _ = cause.Of(failure)
-	if NameOf(p.Class) == failure || Covers(failure, p.Failure()) || p.isShownAs(failure) ||
+	if NameOf(p.Class) == failure || NameCovers(failure, p.Failure()) || p.isShownAs(failure) ||
 		p.Text == failure || r.ReleasedText(p) == failure {
 		return true
 	}
@@ -280,5 +280,5 @@ func (r *Run) IsSymptom(p *Problem, failure string) bool {
 	}
 	// Any of several crashes may have caused an effect, not only the first.
 	return cause.Explains(failure, p.Failure()) &&
-		slices.ContainsFunc(all[:i], func(o Problem) bool { return Covers(failure, o.Failure()) })
+		slices.ContainsFunc(all[:i], func(o Problem) bool { return NameCovers(failure, o.Failure()) })
 }

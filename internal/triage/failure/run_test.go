@@ -52,11 +52,11 @@ func TestAnOutageIsNamedByItsExtent(t *testing.T) {
 			}
 			row.Validity, row.Findings = check.Invalid, append(row.Findings, f)
 		}
-		r := Judged(check.Invalid, rows, []string{"n1", "n2", "n3"}, "")
+		r := NewRun(check.Invalid, rows, []string{"n1", "n2", "n3"}, "")
 		var got []string
 		for _, p := range Causes(r.Problems) {
 			got = append(got, strings.TrimPrefix(p.Failure(), "unavailable: "))
-			if !Covers("unavailable", p.Failure()) {
+			if !NameCovers("unavailable", p.Failure()) {
 				t.Errorf("%s: the name without an extent does not cover %q", name, p.Failure())
 			}
 		}

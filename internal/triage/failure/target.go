@@ -78,8 +78,8 @@ func (t *Target) Narrow(r Run) {
 	})
 }
 
-// Limit learns that a plan with only these kinds of fault shows the failure.
-func (t *Target) Limit(kinds []string) {
+// RestrictFaults learns that a plan with only these kinds of fault shows the failure.
+func (t *Target) RestrictFaults(kinds []string) {
 	t.Faults = slices.DeleteFunc(slices.Clone(t.Faults),
 		func(kind string) bool { return !slices.Contains(kinds, kind) })
 }
@@ -94,14 +94,14 @@ func (p *Problem) shows(name string) bool {
 	name, _ = cause.Of(Resolve(name, p.Failure()))
 	// A lost write shows as a stale read, unless the run also proves that it never comes back.
 	lost := name == string(class.StaleRead) && ofClass == string(class.LostUpdate)
-	return Covers(name, p.Failure()) || name == ofClass || name == p.Checker || lost ||
+	return NameCovers(name, p.Failure()) || name == ofClass || name == p.Checker || lost ||
 		p.isShownAs(name)
 }
 
-// Covers reports whether a name stands for the failure with another name. A name without a message,
+// NameCovers reports whether a name stands for the failure with another name. A name without a message,
 // such as "node crashed", stands for that failure with any message. Likewise, a message without an
 // error stands for that message with any error.
-func Covers(name, other string) bool {
+func NameCovers(name, other string) bool {
 	return name == other || name == cause.Kind(other) || name == cause.WithoutError(other)
 }
 

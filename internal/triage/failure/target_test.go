@@ -17,7 +17,7 @@ func judgedAs(validity check.Validity, classes ...string) Run {
 		row.Findings = append(row.Findings,
 			check.Finding{Class: class, Time: 2 * time.Second, Ops: []int64{1}})
 	}
-	r := Judged(validity, []check.Result{row}, nil, "")
+	r := NewRun(validity, []check.Result{row}, nil, "")
 	r.Faults = map[string]time.Duration{"kill": time.Second, "pause": 3 * time.Second}
 	return r
 }

@@ -28,7 +28,7 @@ func TestPrecedesUpgrade(t *testing.T) {
 		for i := range c.found {
 			c.found[i].Class = "odd"
 		}
-		r := Judged(check.Invalid, []check.Result{{Validity: check.Invalid, Findings: c.found}}, nil, "")
+		r := NewRun(check.Invalid, []check.Result{{Validity: check.Invalid, Findings: c.found}}, nil, "")
 		r.Upgrade = c.step
 		if got := r.PrecedesUpgrade("odd"); got != c.want {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)

@@ -46,9 +46,9 @@ const (
 // ControlNeedsTime is the [Control.Advice] of a control for which the budget was too short.
 const ControlNeedsTime = "raise --budget"
 
-// ControlDoubt says why a control leaves the night unknown, and what to do. It returns "" if the
+// ControlUncertainty says why a control leaves the night unknown, and what to do. It returns "" if the
 // control does not. A control that is undecided has not shown that the setup notices anything.
-func ControlDoubt(c Control) string {
+func ControlUncertainty(c Control) string {
 	d := doubtAbout(c)
 	if d.Text != "" && c.Advice != "" {
 		d.Text += ". To do: " + d.ToDo
@@ -59,12 +59,12 @@ func ControlDoubt(c Control) string {
 	return d.Text
 }
 
-func doubtAbout(c Control) Doubt {
-	d := Doubt{Text: "control " + c.Name,
+func doubtAbout(c Control) Uncertainty {
+	d := Uncertainty{Text: "control " + c.Name,
 		ToDo: cmp.Or(strings.TrimSuffix(c.Advice, "."), "find out why the control was missed")}
 	switch {
 	case c.Accepted:
-		return Doubt{}
+		return Uncertainty{}
 	case c.Result == ControlMissed:
 		d.Text += " was missed"
 		d.Accept = "To accept the miss, set controls: {accept: [" + c.Name + "]} in the suite file"
@@ -74,7 +74,7 @@ func doubtAbout(c Control) Doubt {
 			d.ToDo = "find out why a control (an injected bug that the setup must detect) had no result"
 		}
 	default:
-		return Doubt{}
+		return Uncertainty{}
 	}
 	if c.System != "" {
 		d.Text += " on " + c.System
@@ -87,7 +87,7 @@ func doubtAbout(c Control) Doubt {
 
 // controlDoubts describes the controls that leave the night unknown. Controls that only lacked
 // time share a sentence.
-func (s *Results) controlDoubts() (all []Doubt) {
+func (s *Results) controlDoubts() (all []Uncertainty) {
 	var undecided []string
 	for _, c := range s.Controls {
 		switch d := doubtAbout(c); {
@@ -102,7 +102,7 @@ func (s *Results) controlDoubts() (all []Doubt) {
 		}
 	}
 	if undecided != nil {
-		all = append(all, Doubt{ToDo: RaiseBudget, Text: "some controls (injected bugs that the " +
+		all = append(all, Uncertainty{ToDo: RaiseBudget, Text: "some controls (injected bugs that the " +
 			"setup must detect) have no result yet: " + strings.Join(undecided, ", ") +
 			"; the next night continues with them"})
 	}

@@ -160,10 +160,10 @@ func (n *NightProblem) problem() *failure.Problem {
 func (r *Run) problems() []failure.Problem {
 	all := slices.Clone(r.Problems)
 	if r.Problems != nil || r.Outcome == failure.Valid || r.Outcome == failure.NotRun {
-		return failure.InOrder(all)
+		return failure.SortProblems(all)
 	}
 	if r.Outcome == failure.Failed {
-		return []failure.Problem{failure.FailedBy(strings.Join(r.Why, "\n"))}
+		return []failure.Problem{failure.HarnessProblem(strings.Join(r.Why, "\n"))}
 	}
 	outcome := r.Outcome
 	if outcome == failure.Known {

@@ -25,7 +25,7 @@ type Line struct {
 	undecided map[string]int
 	examples  map[string]string
 	// doubts say why a search is too little evidence.
-	doubts []Doubt
+	doubts []Uncertainty
 	// planName is the display name of the failure in PlanOf.
 	planName string
 	// missing says why runs were not made, or do not count, although there was time for them.
@@ -70,7 +70,7 @@ func (s *Results) fold(runs []*Run) *Line {
 	}
 	if l.Search && l.Outcomes[failure.Invalid] == 0 {
 		for _, why := range l.missing {
-			l.doubts = append(l.doubts, Doubt{Text: why, ToDo: s.adviceToFinish()})
+			l.doubts = append(l.doubts, Uncertainty{Text: why, ToDo: s.adviceToFinish()})
 		}
 		l.doubts = append(l.doubts, s.searchDoubts(l, runs)...)
 	}
@@ -131,14 +131,14 @@ func (l *Line) add(r *Run) {
 
 // searchDoubts says why the runs of a search are too little evidence. A shard is responsible for
 // its share of the runs.
-func (s *Results) searchDoubts(l *Line, runs []*Run) (all []Doubt) {
+func (s *Results) searchDoubts(l *Line, runs []*Run) (all []Uncertainty) {
 	needed := (failure.MinRuns + s.shards() - 1) / s.shards()
 	if s.File == ExploreFile { // explore approves no build, and scripts rely on short searches
 		needed = 1
 	}
 	const removeCause = "find out why runs end without a verdict"
 	if why := l.Outcomes.Shortfall(needed, s.Took); why != "" {
-		d := Doubt{Text: why, ToDo: RaiseBudget}
+		d := Uncertainty{Text: why, ToDo: RaiseBudget}
 		if issue := blockingIssue(runs); issue != "" {
 			d.Text += fmt.Sprintf(" (no budget helps, since the known issue %q prevents the other "+
 				"checks)", issue)
@@ -146,11 +146,11 @@ func (s *Results) searchDoubts(l *Line, runs []*Run) (all []Doubt) {
 		} else if l.Outcomes.Shortfall(0, 0) != "" { // no number of such runs is enough
 			d.ToDo, d.Details = removeCause, l.Undecided()
 		}
-		return []Doubt{d}
+		return []Uncertainty{d}
 	}
 	for _, reason := range recurringReasons(runs) {
 		if !reason.known {
-			all = append(all, Doubt{ToDo: removeCause, Details: l.Undecided(),
+			all = append(all, Uncertainty{ToDo: removeCause, Details: l.Undecided(),
 				Text: fmt.Sprintf("%v runs had no verdict for the same reason", reason.rate),
 				Accept: fmt.Sprintf("To accept it, list it as a known issue with failure: %q",
 					reason.name)})

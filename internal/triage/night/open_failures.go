@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// LedgerSchema is the version of the format of a [Ledger].
-const LedgerSchema = 1
+// OpenFailuresSchema is the version of the format of a [OpenFailures].
+const OpenFailuresSchema = 1
 
-// Ledger lists the open failures of one suite. A failure leaves it only if its plan shows a fix, or
+// OpenFailures lists the open failures of one suite. A failure leaves it only if its plan shows a fix, or
 // if the user closes it.
-type Ledger struct {
+type OpenFailures struct {
 	Schema int `json:"schema"`
 	// Suite is the path of the suite file.
 	Suite  string      `json:"suite"`
@@ -31,7 +31,7 @@ const closuresKept = 100
 
 // Record brings the ledger up to date with a night of its suite, which may be in progress.
 // Recording a night twice changes nothing, and failures that the night does not know stay open.
-func (l *Ledger) Record(s *Results) {
+func (l *OpenFailures) Record(s *Results) {
 	ended := s.Began.Add(s.Took)
 	l.Open = slices.DeleteFunc(l.Open, func(p SavedPlan) bool {
 		// The night has dropped its own plan if the failure turned out to be a symptom of another.
@@ -44,21 +44,21 @@ func (l *Ledger) Record(s *Results) {
 }
 
 // Add opens the failure of a plan, unless it is open already, or was closed after it last showed.
-func (l *Ledger) Add(p SavedPlan) {
+func (l *OpenFailures) Add(p SavedPlan) {
 	if !l.ClosedAfter(p, p.Last) && !slices.ContainsFunc(l.Open, p.isFor) {
 		l.Open = append(l.Open, p)
 	}
 }
 
 // ClosedAfter reports whether the user has closed the failure of a plan after a time.
-func (l *Ledger) ClosedAfter(p SavedPlan, t time.Time) bool {
+func (l *OpenFailures) ClosedAfter(p SavedPlan, t time.Time) bool {
 	return slices.ContainsFunc(l.Closed, func(c Closure) bool {
 		return c.System == p.System && c.Failure == p.Failure && c.At.After(t)
 	})
 }
 
 // Close closes the open failure of a plan. If the failure shows again, it is opened again.
-func (l *Ledger) Close(p SavedPlan, reason string, now time.Time) {
+func (l *OpenFailures) Close(p SavedPlan, reason string, now time.Time) {
 	l.Open = slices.DeleteFunc(l.Open, p.isFor)
 	l.Closed = append(l.Closed, Closure{p.System, p.Failure, reason, now})
 	l.Closed = l.Closed[max(len(l.Closed)-closuresKept, 0):]
@@ -75,7 +75,7 @@ func (s *Results) tests(system string) bool {
 }
 
 // TakeOver moves some open failures from another ledger to this one.
-func (l *Ledger) TakeOver(other *Ledger, wanted func(SavedPlan) bool) {
+func (l *OpenFailures) TakeOver(other *OpenFailures, wanted func(SavedPlan) bool) {
 	other.Open = slices.DeleteFunc(other.Open, func(p SavedPlan) bool {
 		if wanted(p) {
 			l.Add(p)

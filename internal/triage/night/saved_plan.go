@@ -206,7 +206,7 @@ func (p *SavedPlan) recordRelapse(tonight Progress) {
 func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	p.Passed, p.Known, p.Last, p.LastBuild = 0, f.Known, s.Began, f.Build
 	p.Evidence, p.Example = cmp.Or(f.Link, p.Evidence), f.details.Example
-	if failure.Covers(p.Failure, f.Title) { // an earlier release knew no message
+	if failure.NameCovers(p.Failure, f.Title) { // an earlier release knew no message
 		p.Failure = f.Title
 	}
 	p.First, p.SinceBuild = f.First, cmp.Or(f.SinceBuild, f.Build)

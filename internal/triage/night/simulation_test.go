@@ -26,7 +26,7 @@ const (
 // its saved plan can keep it open.
 type story struct {
 	rng     *rand.Rand
-	ledger  Ledger
+	ledger  OpenFailures
 	earlier []Night
 	number  int
 }

@@ -77,7 +77,7 @@ func (f *Failure) symptomsOn(nights []Night) map[string]bool {
 // description of the promise would state the opposite of what happened.
 func describeProblem(p *failure.Problem) string {
 	if p.Class == "" || p.Checker == "" {
-		return withoutPattern(failure.Title(p))
+		return withoutPattern(failure.PromiseAndClass(p))
 	}
 	if p.Outcome != failure.Invalid || isPattern(p.Class) {
 		return ExampleOf(p).Name + " (" + p.Checker + ")"

@@ -7,8 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// Doubt is a reason why a night cannot pass, other than a failure.
-type Doubt struct {
+// Uncertainty is a reason why a night cannot pass, other than a failure.
+type Uncertainty struct {
 	// Text says what happened, and ToDo what to change. Accept says how to accept it instead, if that
 	// is possible.
 	Text, ToDo, Accept string
@@ -23,15 +23,15 @@ const (
 )
 
 // Doubts returns the reasons for which the ledger, controls and searches leave the night unknown.
-func (s *Results) Doubts() (all []Doubt) {
+func (s *Results) Doubts() (all []Uncertainty) {
 	if s.Lost != "" {
-		all = append(all, Doubt{Text: s.Lost, ToDo: "restore the list of open failures"})
+		all = append(all, Uncertainty{Text: s.Lost, ToDo: "restore the list of open failures"})
 	}
 	all = append(all, s.controlDoubts()...)
 	for _, l := range s.Lines() {
 		switch {
 		case l.Search && l.Outcome == failure.NotRun:
-			d := Doubt{Text: "the " + l.Name + " made no run: " + strings.Join(l.Why, "; "),
+			d := Uncertainty{Text: "the " + l.Name + " made no run: " + strings.Join(l.Why, "; "),
 				ToDo: RaiseBudget}
 			if len(l.missing) > 0 {
 				d.ToDo = s.adviceToFinish()

@@ -31,9 +31,9 @@ type Campaign struct {
 	Until time.Time
 	// Progress receives a line when a run in progress shows a new failure. It may be nil.
 	Progress io.Writer
-	// Patience is the number of successive runs that may fail because of raftcheck itself before
+	// MaxErrors is the number of successive runs that may fail because of raftcheck itself before
 	// [Campaign.Run] returns the last failure; 0 means any number.
-	Patience int
+	MaxErrors int
 	// InOrder delivers results in the order in which the runs began. Failing runs may take longer than
 	// passing runs, so in order of completion failures would be rare among the first results.
 	InOrder bool
@@ -66,9 +66,9 @@ const MaxRuns = failure.MaxRuns
 // nodesPerCPU bounds the nodes of clusters that are mostly idle, which may all become busy at once.
 const nodesPerCPU = 15
 
-// Carried returns the largest number of clusters with the given number of nodes that the machine
+// MaxClusters returns the largest number of clusters with the given number of nodes that the machine
 // runs at once, however little CPU time and memory they take.
-func Carried(nodes int) int { return max(int(nodesPerCPU*cgroup.CPUs())/max(nodes, 1), 1) }
+func MaxClusters(nodes int) int { return max(int(nodesPerCPU*cgroup.CPUs())/max(nodes, 1), 1) }
 
 // JobsFor returns the value of --jobs for a system, given the user's value. A running cluster takes
 // one run at a time.
@@ -85,7 +85,7 @@ func JobsFor(system string, jobs int) (int, error) {
 // Clusters estimates how many clusters a campaign runs at once on the idle machine, from what a
 // cluster takes; 0 means unknown. [Campaign.AtOnce] may allow fewer.
 func Clusters(cpusPerCluster float64, bytesPerCluster int64) int {
-	n := float64(Carried(1))
+	n := float64(MaxClusters(1))
 	if cpusPerCluster > 0 {
 		n = min(n, highLoad*cgroup.CPUs()/cpusPerCluster)
 	}
@@ -177,7 +177,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			err = cmp.Or(err, e.res.Failure)
 		} else if e.res.Outcome() != report.RunFailed {
 			failures = 0
-		} else if failures++; failures == c.Patience {
+		} else if failures++; failures == c.MaxErrors {
 			err = errors.Join(err, fmt.Errorf("%d runs failed in a row: %w", failures, e.res.Failure))
 		}
 		if !c.InOrder {

@@ -279,7 +279,7 @@ func TestResultsInTheOrderInWhichRunsBegan(t *testing.T) {
 
 func TestACampaignGivesUpWhenRunsFailInARow(t *testing.T) {
 	gone, runs := errors.New("the program is gone"), 0
-	c := Campaign{Patience: 3, do: func(context.Context, run.Request) run.Result {
+	c := Campaign{MaxErrors: 3, do: func(context.Context, run.Request) run.Result {
 		if runs == 2 {
 			return run.Result{Verdict: check.Valid}
 		}

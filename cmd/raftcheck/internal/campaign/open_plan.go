@@ -120,7 +120,7 @@ func OpenPlan(
 	p.Evidence, p.Until = run.EvidenceIn(h, v), firstViolation(v)
 	if names := p.Evidence.Failures(); names != nil {
 		p.Target = failure.TargetOf(p.Evidence, names...)
-		p.Target.Limit(KindsOf(p.Schedule.Steps))
+		p.Target.RestrictFaults(KindsOf(p.Schedule.Steps))
 	}
 	return p, err
 }

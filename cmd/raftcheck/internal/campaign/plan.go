@@ -104,7 +104,7 @@ func (p *Plan) Cut(until time.Duration) time.Duration {
 	p.Schedule.Steps = slices.DeleteFunc(slices.Clone(p.Schedule.Steps), func(s nemesis.Step) bool {
 		return s.At >= until
 	})
-	p.Target.Limit(KindsOf(p.Schedule.Steps))
+	p.Target.RestrictFaults(KindsOf(p.Schedule.Steps))
 	return until
 }
 
@@ -118,5 +118,5 @@ func (p *Plan) Campaign(until time.Time) Campaign {
 
 // Campaign is [Plan.Campaign] for any plan with that many nodes.
 func (o Options) Campaign(nodes int, until time.Time) Campaign {
-	return Campaign{AtOnce: cmp.Or(o.Jobs, Carried(nodes)), Until: until, Patience: patience}
+	return Campaign{AtOnce: cmp.Or(o.Jobs, MaxClusters(nodes)), Until: until, MaxErrors: patience}
 }

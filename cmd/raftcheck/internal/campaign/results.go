@@ -23,11 +23,11 @@ func PrintResult(out io.Writer, label string, res run.Result) {
 	if res.Outcome() == report.RunValid {
 		return
 	}
-	fmt.Fprintf(out, "             %s\n", Headline(res))
+	fmt.Fprintf(out, "             %s\n", WhyNotValid(res))
 }
 
-// Headline says in one printable line why a run is not valid.
-func Headline(res run.Result) string {
+// WhyNotValid says in one printable line why a run is not valid.
+func WhyNotValid(res run.Result) string {
 	why := fmt.Sprint(res.Failure)
 	if res.Report != nil && res.Outcome() != report.RunFailed {
 		why = cmp.Or(res.Report.Headline, res.Report.Why)

@@ -18,7 +18,7 @@ import (
 )
 
 func anyProblem(r *report.Report) []report.Problem {
-	return failure.Judged(r.Verdict, r.Properties, r.Run.Nodes, "").Problems
+	return failure.NewRun(r.Verdict, r.Properties, r.Run.Nodes, "").Problems
 }
 
 const longWork = 45 * time.Second

@@ -20,14 +20,14 @@ func (r Result) Evidence() failure.Run {
 		e = evidenceOf(r.Report, r.header)
 	}
 	if e.Outcome, e.Cut = r.Outcome(), r.Cut; e.Outcome == failure.Failed {
-		e.Problems = []failure.Problem{failure.FailedBy(r.Failure.Error())}
+		e.Problems = []failure.Problem{failure.HarnessProblem(r.Failure.Error())}
 	}
 	return e
 }
 
 // evidenceOf is [Result.Evidence] for a report and the header of its history.
 func evidenceOf(rep *report.Report, h history.Header) failure.Run {
-	e := failure.Judged(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure)
+	e := failure.NewRun(rep.Verdict, rep.Properties, rep.Run.Nodes, rep.Failure)
 	e.ReusedContainers = rep.Run.ReusedContainers
 	if t := rep.Tested; t != nil {
 		e.Promised = failure.Promised(t.Reads, t.Consistency)

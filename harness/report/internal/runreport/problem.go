@@ -7,7 +7,7 @@ import (
 
 // judged returns what decisions about failures need of the run, without its faults.
 func (r *Report) judged() *failure.Run {
-	return new(failure.Judged(r.Verdict, r.Properties, r.Run.Nodes, r.Failure))
+	return new(failure.NewRun(r.Verdict, r.Properties, r.Run.Nodes, r.Failure))
 }
 
 // ProblemsOf lists the problems that led to a verdict other than valid, the nearest to the root

@@ -52,8 +52,8 @@ func (s *Suite) controlFacts(system string) (facts []render.Fact) {
 func controlCase(class string, c night.Control) render.JUnitCase {
 	outcome, text := failure.Known, controlLabel(c)+render.Prefixed(": ", c.Text)
 	switch {
-	case night.ControlDoubt(c) != "":
-		outcome, text = failure.Unknown, night.ControlDoubt(c)
+	case night.ControlUncertainty(c) != "":
+		outcome, text = failure.Unknown, night.ControlUncertainty(c)
 	case c.Result == night.ControlNoticed:
 		outcome, text = failure.Valid, "injected by raftcheck, and "+text
 	}

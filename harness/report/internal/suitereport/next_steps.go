@@ -105,9 +105,9 @@ func (s *Suite) changes() (all []change) {
 }
 
 // missingRuns describes the shards and the listed runs that have no result.
-func (s *Suite) missingRuns() (all []night.Doubt) {
+func (s *Suite) missingRuns() (all []night.Uncertainty) {
 	for _, shard := range s.Missing {
-		all = append(all, night.Doubt{Text: "shard " + shard + " is missing",
+		all = append(all, night.Uncertainty{Text: "shard " + shard + " is missing",
 			ToDo: "run the missing shards, and merge again"})
 	}
 	var reasons []render.Reason
@@ -121,7 +121,7 @@ func (s *Suite) missingRuns() (all []night.Doubt) {
 		}
 	}
 	for _, r := range reasons {
-		all = append(all, night.Doubt{ToDo: cmp.Or(toDo[r.Why], night.Resume),
+		all = append(all, night.Uncertainty{ToDo: cmp.Or(toDo[r.Why], night.Resume),
 			Text: phrase.Count(len(r.Names), "run") + " not made (" + render.ListFirst(r.Names, 3) +
 				"): " + r.Why})
 	}

@@ -97,7 +97,7 @@ func (r *SuiteRun) Tell(rep *runreport.Report) {
 		}
 	}
 	if len(found) > 0 { // findings without a time come last
-		r.Anomaly = failure.Headline(slices.MinFunc(found, func(a, b check.Finding) int {
+		r.Anomaly = failure.BriefWithTime(slices.MinFunc(found, func(a, b check.Finding) int {
 			return cmp.Compare(cmp.Or(a.Time, history.Never), cmp.Or(b.Time, history.Never))
 		}))
 	}
@@ -105,7 +105,7 @@ func (r *SuiteRun) Tell(rep *runreport.Report) {
 
 // Fail marks the run as failed for these reasons.
 func (r *SuiteRun) Fail(why ...string) {
-	r.Why, r.Problems = why, []failure.Problem{failure.FailedBy(strings.Join(why, "\n"))}
+	r.Why, r.Problems = why, []failure.Problem{failure.HarnessProblem(strings.Join(why, "\n"))}
 }
 
 // Explain marks problems as known issues. by returns the name of the issue that explains the

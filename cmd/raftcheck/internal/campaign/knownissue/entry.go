@@ -97,13 +97,13 @@ func (e *entry) addRun(run *failure.Run, name string) bool {
 		}
 		it := item{p.Failure(), p.Failure()}
 		for _, c := range slices.Concat(all[at:at+1], all) {
-			if run.IsSymptom(&p, c.Failure()) {
+			if run.IsFailureOrEffect(&p, c.Failure()) {
 				it.failure = c.Failure()
 				break
 			}
 		}
 		const outage = string(class.Unavailable)
-		if it.failure != it.finding && failure.Covers(outage, it.finding) {
+		if it.failure != it.finding && failure.NameCovers(outage, it.finding) {
 			it.finding = outage // the extent depends on which nodes the cause hits
 		}
 		*e = collect.AppendUnique(*e, it)

@@ -42,7 +42,7 @@ func news(k Issues, r *report.Report) string {
 	var row report.SuiteRun
 	k.Apply(&row, r)
 	var names []string
-	for _, p := range failure.Causes(failure.InOrder(row.Problems)) {
+	for _, p := range failure.Causes(failure.SortProblems(row.Problems)) {
 		if p.Known == "" {
 			names = append(names, p.Failure())
 		}

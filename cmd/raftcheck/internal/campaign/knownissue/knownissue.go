@@ -101,7 +101,7 @@ func (i *issue) parse(now time.Time) (err error) {
 
 // judged returns what a run has shown.
 func judged(r *report.Report) *failure.Run {
-	return new(failure.Judged(r.Verdict, r.Properties, r.Run.Nodes, r.Failure))
+	return new(failure.NewRun(r.Verdict, r.Properties, r.Run.Nodes, r.Failure))
 }
 
 // active returns the issues that have not expired and could occur in a run. system and workload are
@@ -187,8 +187,8 @@ func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) 
 // be compared with each finding.
 func (k Issues) about(run *failure.Run, row check.Result, p *failure.Problem) Issues {
 	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
-		return !i.isAbout(row) || i.Finding != "" && !failure.IsNamed(p, run.Resolve(i.Finding)) ||
-			i.Failure != "" && (!run.IsSymptom(p, run.Resolve(i.Failure)) || i.wouldHideLoss(run, p))
+		return !i.isAbout(row) || i.Finding != "" && !failure.HasName(p, run.Resolve(i.Finding)) ||
+			i.Failure != "" && (!run.IsFailureOrEffect(p, run.Resolve(i.Failure)) || i.wouldHideLoss(run, p))
 	})
 }
 
@@ -207,7 +207,7 @@ func (k Issues) matching(
 		// Entries of earlier releases may quote a former name of the finding. That name may belong to
 		// another failure today, so it never extends an issue from its failure to an effect.
 		headlines := f.Headlines()
-		if i.Failure != "" && !failure.IsNamed(p, failure.NameOf(run.Resolve(i.Failure))) {
+		if i.Failure != "" && !failure.HasName(p, failure.NameOf(run.Resolve(i.Failure))) {
 			headlines = headlines[:1]
 		}
 		if f.Class == p.Text { // a reason in place of findings

@@ -36,7 +36,7 @@ func FillRow(row *report.SuiteRun, res run.Result, out string, issues knownissue
 		issues.Apply(row, res.Report)
 	}
 	evidence := res.Evidence()
-	evidence.Outcome, evidence.Problems = row.Outcome, failure.InOrder(slices.Clone(row.Problems))
+	evidence.Outcome, evidence.Problems = row.Outcome, failure.SortProblems(slices.Clone(row.Problems))
 	return evidence
 }
 

@@ -92,7 +92,7 @@ func newGate(env run.Env, sides [2]build, opts Options) *gate {
 	g.coverage.newBuild, env.Coverage = sides[newSide].cfg, g.coverage.add
 	g.search = &explore.Search{Request: explore.Requests(env), Ended: g.searchEnded,
 		Interrupted: g.cut, Scenarios: explore.Scenarios{Share: explore.ScenarioShare},
-		Campaign: campaign.Campaign{AtOnce: campaign.Carried(explore.Nodes), Progress: env.Stderr,
+		Campaign: campaign.Campaign{AtOnce: campaign.MaxClusters(explore.Nodes), Progress: env.Stderr,
 			Until: time.Now().Add(opts.Budget)}}
 	g.comparer = comparer{env: env, opts: opts, sides: sides, judge: g.evidenceOf,
 		pairEnded: g.endPair,

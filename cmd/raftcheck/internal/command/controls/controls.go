@@ -71,7 +71,7 @@ func Run(
 	r := &runner{env: env, setup: setup, user: user, out: opts.Out, total: len(names),
 		store:    filepath.Join(setup.Config.Store, "controls"),
 		campaign: campaign.Options{Jobs: opts.Jobs}.Campaign(user.Config.Nodes, opts.Until)}
-	r.campaign.Progress, r.campaign.Patience, r.campaign.InOrder = env.Stderr, 0, false
+	r.campaign.Progress, r.campaign.MaxErrors, r.campaign.InOrder = env.Stderr, 0, false
 	rows := make([]report.Control, len(names))
 	for i, name := range names {
 		at := slices.Index(Names(), name)

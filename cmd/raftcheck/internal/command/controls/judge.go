@@ -51,7 +51,7 @@ func isBroken(row check.Result) bool {
 
 // outcomeOf returns what follows from f, a finding of row that concerns the injected bug.
 func (t *trial) outcomeOf(row check.Result, f check.Finding) outcome {
-	found := cause.DisplayName(f.Class)
+	found := cause.KindDisplayName(f.Class)
 	if f.Node != "" {
 		found += " on " + f.Node
 	}

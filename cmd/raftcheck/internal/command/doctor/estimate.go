@@ -70,7 +70,7 @@ func (t *Trial) estimate(space explore.Space) (e estimate) {
 	for _, u := range t.Report.Usage {
 		e.memoryBytes += int64(size * float64(u.MostMemory))
 	}
-	byCPU := min(campaign.Clusters(e.cpus, 0), campaign.Carried(explore.Nodes))
+	byCPU := min(campaign.Clusters(e.cpus, 0), campaign.MaxClusters(explore.Nodes))
 	e.clusters, e.scarce = min(campaign.Clusters(e.cpus, e.memoryBytes), byCPU), "CPUs"
 	if e.clusters < byCPU {
 		e.scarce = "memory"

@@ -85,7 +85,7 @@ func (r *replay) searchPlans(
 		Ended: func(res explore.Run) {
 			switch {
 			case res.New:
-				fmt.Fprintf(out, "  found  %s\n         %s\n", res.Dir, campaign.Headline(res.Result))
+				fmt.Fprintf(out, "  found  %s\n         %s\n", res.Dir, campaign.WhyNotValid(res.Result))
 			case res.Failure != nil:
 				fmt.Fprintf(out, "  failed %s\n         %s\n", res.Dir, terminal.FirstLine(res.Failure.Error()))
 			default:

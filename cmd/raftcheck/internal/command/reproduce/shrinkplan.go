@@ -153,7 +153,7 @@ func (s *planShrinker) reproduced(res run.Result) bool { return s.target.ShowsIn
 // newSample returns an empty sample of a candidate. The failure may need all of its faults.
 func (s *planShrinker) newSample(c candidate) failure.Sample {
 	target := s.target
-	if target.Limit(campaign.KindsOf(c.steps)); !c.asSaved {
+	if target.RestrictFaults(campaign.KindsOf(c.steps)); !c.asSaved {
 		target.Faults = campaign.KindsOf(c.steps)
 	}
 	return failure.Sample{Target: target}
@@ -255,7 +255,7 @@ func (s *planShrinker) runAll(
 			case res.Failure != nil:
 				word = "error"
 			case res.Outcome() == report.RunInvalid:
-				word, where = "other", res.Dir+"  "+campaign.Headline(res)
+				word, where = "other", res.Dir+"  "+campaign.WhyNotValid(res)
 			default:
 				campaign.RemoveRun(res)
 			}

@@ -48,7 +48,7 @@ func Close(stdout io.Writer, path, out, name, reason string) error {
 	if err != nil {
 		return err
 	}
-	if _, err := f.update(func(l *night.Ledger) { l.Close(p, reason, time.Now()) }); err != nil {
+	if _, err := f.update(func(l *night.OpenFailures) { l.Close(p, reason, time.Now()) }); err != nil {
 		return err
 	}
 	fmt.Fprintf(stdout, "closed %s; a night reopens it if it occurs again\n",
@@ -75,7 +75,7 @@ func isNamed(p night.SavedPlan, name string) bool {
 }
 
 // openFailure returns the only open failure with a name. The error carries the exit code.
-func openFailure(l *night.Ledger, name string) (night.SavedPlan, error) {
+func openFailure(l *night.OpenFailures, name string) (night.SavedPlan, error) {
 	var all []string
 	var named []night.SavedPlan
 	for _, p := range l.Open {

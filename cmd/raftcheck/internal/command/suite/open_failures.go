@@ -66,26 +66,26 @@ func (f ledgerFile) moveDamaged() error {
 const maxLedgerBytes = 64 << 20
 
 // readLedger reads the ledger at path. Its error is [fs.ErrNotExist] if there is none.
-func readLedger(path string) (*night.Ledger, error) {
+func readLedger(path string) (*night.OpenFailures, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-	var l night.Ledger
+	var l night.OpenFailures
 	if err := json.NewDecoder(io.LimitReader(file, maxLedgerBytes)).Decode(&l); err != nil {
 		return nil, fmt.Errorf("%s is damaged (%w)", path, err)
 	}
-	if l.Schema != night.LedgerSchema {
+	if l.Schema != night.OpenFailuresSchema {
 		return nil, fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
-			path, l.Schema, night.LedgerSchema)
+			path, l.Schema, night.OpenFailuresSchema)
 	}
 	return &l, nil
 }
 
 // update changes the ledger, and writes it. A ledger that cannot be read is moved away, so that
 // later nights work, and lost then says what happened and how to recover.
-func (f ledgerFile) update(change func(*night.Ledger)) (lost string, err error) {
+func (f ledgerFile) update(change func(*night.OpenFailures)) (lost string, err error) {
 	l, err := readLedger(f.path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		lost = fmt.Sprintf("open failures may be lost: %v, and was renamed to %s. To recover, restore "+
@@ -97,7 +97,7 @@ func (f ledgerFile) update(change func(*night.Ledger)) (lost string, err error) 
 		}
 	}
 	if l == nil {
-		l = &night.Ledger{Schema: night.LedgerSchema, Open: []night.SavedPlan{}}
+		l = &night.OpenFailures{Schema: night.OpenFailuresSchema, Open: []night.SavedPlan{}}
 	}
 	l.Suite = f.suite
 	change(l)
@@ -112,7 +112,7 @@ func record(out string, s *report.Suite) error {
 	if !tonight.TracksPlans() || s.File == exploreFile {
 		return nil
 	}
-	lost, err := ledgerOf(out, s.File).update(func(l *night.Ledger) { l.Record(tonight) })
+	lost, err := ledgerOf(out, s.File).update(func(l *night.OpenFailures) { l.Record(tonight) })
 	s.Lost = cmp.Or(s.Lost, lost)
 	return err
 }
@@ -137,12 +137,12 @@ func (f ledgerFile) recordLast(last *report.Suite) (lost string, err error) {
 // wanted open failures of suite files that no longer exist, which may have been renamed.
 func (f ledgerFile) open(
 	last *report.Suite, wanted func(night.SavedPlan) bool,
-) (l *night.Ledger, lost string, err error) {
+) (l *night.OpenFailures, lost string, err error) {
 	if lost, err = f.recordLast(last); err != nil {
 		return nil, lost, err
 	}
 	orphans := f.orphans()
-	damaged, err := f.update(func(own *night.Ledger) {
+	damaged, err := f.update(func(own *night.OpenFailures) {
 		l = own
 		for _, orphan := range orphans {
 			own.TakeOver(orphan, wanted)
@@ -157,14 +157,14 @@ func (f ledgerFile) open(
 }
 
 // orphans returns the other ledgers that have open failures, but no suite file.
-func (f ledgerFile) orphans() []*night.Ledger {
-	return slices.DeleteFunc(ledgersIn(f.out), func(l *night.Ledger) bool {
+func (f ledgerFile) orphans() []*night.OpenFailures {
+	return slices.DeleteFunc(ledgersIn(f.out), func(l *night.OpenFailures) bool {
 		return l.Suite == f.suite || len(l.Open) == 0 || exists(filepath.FromSlash(l.Suite))
 	})
 }
 
 // ledgersIn returns the ledgers of an output directory that can be read.
-func ledgersIn(out string) (all []*night.Ledger) {
+func ledgersIn(out string) (all []*night.OpenFailures) {
 	entries, _ := os.ReadDir(filepath.Join(out, ledgersFolder)) // there may be no ledger yet
 	for _, e := range entries {
 		path := filepath.Join(out, ledgersFolder, e.Name())
@@ -244,7 +244,7 @@ func (s *suite) noteOrphans(f ledgerFile) {
 }
 
 // noteClosures adds a note for each failure that was closed since the last night.
-func (s *suite) noteClosures(l *night.Ledger) {
+func (s *suite) noteClosures(l *night.OpenFailures) {
 	for _, c := range l.Closed {
 		if nights := s.summary.Nights; len(nights) == 0 || c.At.After(nights[0].Began) {
 			s.note("%s: %s was closed by hand on %s: %s", c.System, failure.DisplayNameOf(c.Failure),

@@ -165,7 +165,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 	x.began, x.lastSave, x.Space.Base.Seed = time.Now(), time.Now(), x.seed()
 	x.Space.Budget = s.opts.Budget / time.Duration(len(s.searches))
 	x.Space.RememberStarted(s.summary.Started[x.System])
-	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, Patience: patience,
+	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, MaxErrors: patience,
 		Progress: s.env.Stderr}
 	fmt.Fprintf(s.env.Stderr, "%s: searching for %v, up to %s at once, seed %d\n",
 		report.Printable(x.System), time.Until(until).Round(time.Second),
