@@ -10,10 +10,10 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/files/dirlock"
 	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 )

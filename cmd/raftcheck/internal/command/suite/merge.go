@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/dirlock"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/files/dirlock"
 )
 
 // Merge combines the shards of a suite in dirs, prints the results, and writes them to the
