@@ -8,8 +8,11 @@ package scratch
 import (
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"time"
+
+	"github.com/gofrs/flock"
 
 	"github.com/raftcheck/raftcheck/internal/files/owned"
 )
@@ -34,14 +37,14 @@ func Dir(kind string) (dir string, remove func(), err error) {
 		_ = os.Remove(dir)
 		return "", nil, err
 	}
-	unlock, err := lock(dir)
-	if err != nil {
+	lock := lockOf(dir)
+	if err := lock.Lock(); err != nil {
 		_ = owned.Remove(dir)
 		return "", nil, err
 	}
 	return dir, func() {
+		_ = lock.Close()      // Windows cannot remove an open file
 		_ = owned.Remove(dir) // the next program removes what remains
-		unlock()
 	}, nil
 }
 
@@ -58,14 +61,22 @@ func Sweep() []string {
 		if info, err := e.Info(); err != nil || time.Since(info.ModTime()) < minAge {
 			continue
 		}
-		unlock, err := lock(dir)
-		if err != nil {
+		lock := lockOf(dir)
+		if free, _ := lock.TryLock(); !free {
 			continue // it is in use, or belongs to another user
 		}
+		_ = lock.Close() // no program starts to use an existing directory
 		if owned.Remove(dir) == nil {
 			removed = append(removed, dir)
 		}
-		unlock()
 	}
 	return removed
+}
+
+// lockOf returns the lock that a program holds while it uses dir.
+func lockOf(dir string) *flock.Flock {
+	if runtime.GOOS == "windows" { // Windows can lock only files
+		return flock.New(filepath.Join(dir, ".lock"))
+	}
+	return flock.New(dir, flock.SetFlag(os.O_RDONLY))
 }

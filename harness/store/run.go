@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gofrs/flock"
+
 	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
@@ -26,8 +28,8 @@ type Run struct {
 	// root is nil for a single history file.
 	root    *os.Root
 	history string
-	bundle  *bundle  // the archive that the run was opened from, or nil
-	held    *os.File // see Hold
+	bundle  *bundle      // the archive that the run was opened from, or nil
+	held    *flock.Flock // see Hold
 }
 
 // ID returns the name of the run. For a single history file it is the name of the file.
@@ -68,8 +70,8 @@ func (r *Run) Close() error {
 		return nil
 	}
 	if r.held != nil {
-		_ = r.root.Remove(runningFile) // if the file stays, it is at least no longer locked
 		_ = r.held.Close()
+		_ = r.root.Remove(runningFile) // if the file stays, it is at least no longer locked
 	}
 	err := r.root.Close()
 	if r.bundle != nil {
@@ -227,23 +229,23 @@ func (r *Run) Hold() error {
 	if r.root == nil {
 		return errSingleFile
 	}
-	f, err := r.root.OpenFile(runningFile, os.O_WRONLY|os.O_CREATE, 0o644)
+	lock := flock.New(r.Path(runningFile),
+		flock.SetFlag(os.O_WRONLY|os.O_CREATE), flock.SetPermissions(0o644))
+	locked, err := lock.TryLock()
 	if err != nil {
 		return storeWriteError(r.path, err)
 	}
-	if err := lock(f); err != nil {
-		return errors.Join(fmt.Errorf("lock %s: %w", r.Path(runningFile), err), f.Close())
+	if !locked {
+		return fmt.Errorf("lock %s: another process holds the lock", lock.Path())
 	}
-	r.held = f
+	r.held = lock
 	return nil
 }
 
 // Running reports whether a process on this machine is carrying out the run in dir.
 func Running(dir string) bool {
-	f, err := os.Open(filepath.Join(dir, runningFile))
-	if err != nil {
-		return false
-	}
-	defer f.Close()
-	return locked(f)
+	lock := flock.New(filepath.Join(dir, runningFile), flock.SetFlag(os.O_RDONLY))
+	defer lock.Close()
+	free, err := lock.TryRLock()
+	return err == nil && !free
 }

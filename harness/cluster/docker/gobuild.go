@@ -15,6 +15,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gofrs/flock"
+
 	"github.com/raftcheck/raftcheck/harness/scratch"
 )
 
@@ -126,8 +128,8 @@ func (b GoBuild) dir(arch string) (dir string, leave func(), err error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", nil, err
 	}
-	leave, err = lockDir(dir)
-	return dir, leave, err
+	lock := flock.New(filepath.Join(dir, "lock"))
+	return dir, func() { _ = lock.Close() }, lock.Lock()
 }
 
 // BuildGoImage compiles a main package of the checkout and builds an image for it. It sets

@@ -8,7 +8,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
+
+	"github.com/gofrs/flock"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
@@ -18,11 +19,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 )
 
-// Lock creates the directory of a suite or search, and locks it until the file is closed. It fails
+// Lock creates the directory of a suite or search, and locks it until the lock is closed. It fails
 // if another process holds a lock that conflicts with mode.
-func Lock(dir string, mode dirlock.Mode) (*os.File, error) {
-	lock, err := dirlock.Lock(dir, mode|dirlock.NoWait)
-	if errors.Is(err, syscall.EWOULDBLOCK) {
+func Lock(dir string, mode dirlock.Mode) (*flock.Flock, error) {
+	lock, err := dirlock.TryLock(dir, mode)
+	if errors.Is(err, dirlock.ErrLocked) {
 		err = fmt.Errorf("another suite is running in %s", dir)
 	}
 	if err != nil {

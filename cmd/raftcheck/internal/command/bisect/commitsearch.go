@@ -11,8 +11,9 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
+
+	"github.com/gofrs/flock"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
@@ -31,7 +32,7 @@ type commitSearch struct {
 	env     run.Env
 	limit   int // maximum number of runs
 	builds  Builds
-	lock    *os.File // locks the directory of the builds
+	lock    *flock.Flock // locks the directory of the builds
 	commits []Commit
 	search  Search // the results of each commit, in the same order
 	// results has the results of this search and of earlier searches, by commit hash. It is saved in a
@@ -64,8 +65,8 @@ func (b *commitSearch) open(ctx context.Context, opts Options, id string) error 
 	if err != nil {
 		return err
 	}
-	b.lock, err = dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
-	if errors.Is(err, syscall.EWOULDBLOCK) {
+	b.lock, err = dirlock.TryLock(dir, dirlock.Exclusive)
+	if errors.Is(err, dirlock.ErrLocked) {
 		return exit.WithHint(fmt.Errorf("another search is running in %s", dir),
 			"choose another directory with --out")
 	}

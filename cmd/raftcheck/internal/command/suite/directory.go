@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gofrs/flock"
+
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
@@ -32,7 +34,7 @@ type directory struct {
 	lastErr error
 	// joined reports that another shard has begun tonight's suite, and has given last.
 	joined bool
-	locks  []*os.File
+	locks  []*flock.Flock
 }
 
 // openDirectory creates and locks the output directory of a suite, and retracts the results of an
@@ -119,7 +121,7 @@ func (d *directory) lockShards() (unlock func(), err error) {
 	if d.part == "" {
 		return func() {}, nil
 	}
-	lock, err := dirlock.Lock(filepath.Join(d.out, shardsFolder), dirlock.Exclusive)
+	lock, err := dirlock.Lock(filepath.Join(d.out, shardsFolder))
 	return func() { _ = lock.Close() }, err // nothing was written to the file
 }
 
@@ -196,7 +198,7 @@ func (d *directory) removeEarlierShards(tonight []string) error {
 			continue
 		}
 		if dir != d.part {
-			lock, err := dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
+			lock, err := dirlock.TryLock(dir, dirlock.Exclusive)
 			if err != nil {
 				continue // the shard is running
 			}

@@ -141,7 +141,7 @@ func removeRun(dir string) error {
 }
 
 func removeBisection(dir string) error {
-	lock, err := dirlock.Lock(dir, dirlock.Exclusive|dirlock.NoWait)
+	lock, err := dirlock.TryLock(dir, dirlock.Exclusive)
 	if err != nil {
 		return errInUse
 	}

@@ -86,7 +86,7 @@ func TestOnlyUnusedRunsOfRaftcheckGo(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer running.Close()
-	lock, err := dirlock.Lock(filepath.Join(root, bisection), dirlock.Exclusive)
+	lock, err := dirlock.Lock(filepath.Join(root, bisection))
 	if err != nil || running.Hold() != nil || Register(root, filepath.Join(root, "a/b")) != nil {
 		t.Fatal("could not prepare the directory", err)
 	}
