@@ -21,7 +21,7 @@ import (
 func checkCmd() *cobra.Command {
 	var asJSON, explain bool
 	var runsDir string
-	var how run.How
+	var how run.CheckOptions
 	cmd := &cobra.Command{
 		Use:   "check RUN|FILE...|latest",
 		Short: "Check a saved history again, without a cluster",
@@ -61,7 +61,7 @@ func checkCmd() *cobra.Command {
 }
 
 // recheck prints today's verdict, and notes if it differs from the saved one.
-func recheck(cmd *cobra.Command, j *run.Judged, asJSON bool) error {
+func recheck(cmd *cobra.Command, j *run.CheckedRun, asJSON bool) error {
 	terminal.PrintNotes(cmd.ErrOrStderr(), j.Notes)
 	var doc bytes.Buffer
 	err := j.Verdict.WriteJSON(&doc)
@@ -118,7 +118,7 @@ func differences(then, today *check.Verdict) (all []string) {
 }
 
 // printDifferences compares today's verdict with the saved one, which is not changed.
-func printDifferences(w io.Writer, j *run.Judged) {
+func printDifferences(w io.Writer, j *run.CheckedRun) {
 	path := filepath.Join(j.Run.Dir(), store.VerdictFile)
 	var then check.Verdict
 	if err := j.Run.ReadJSON(store.VerdictFile, &then); err != nil {

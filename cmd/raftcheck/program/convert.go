@@ -24,7 +24,7 @@ import (
 
 func convertCmd() *cobra.Command {
 	var to, runsDir string
-	var how run.How
+	var how run.CheckOptions
 	cmd := &cobra.Command{
 		Use:   "convert RUN|FILE|latest OUT",
 		Short: "Convert a history to raftcheck's or Jepsen's format",

@@ -40,7 +40,7 @@ func TestCoresOfRuns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		j, err := run.Judge(t.Context(), saved, run.How{Limit: config.Default().CheckLimit})
+		j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: config.Default().CheckLimit})
 		if err != nil {
 			t.Errorf("%s: %v", e.ID, err)
 		} else if j.Verdict.Validity == check.Invalid {
@@ -76,7 +76,7 @@ func callsOf(t *testing.T, h *history.History) []history.Call {
 // addBack adds random parts of the other operations to a core. It returns how often porcupine could
 // check the result, which takes few operations.
 func addBack(
-	t *testing.T, id string, j *run.Judged, core *history.History, row check.Result,
+	t *testing.T, id string, j *run.CheckedRun, core *history.History, row check.Result,
 ) (n int) {
 	t.Helper()
 	checkers, err := j.Checkers()

@@ -21,7 +21,7 @@ var renamedFlags = map[string]map[string]string{
 // acceptFormerNames lets cmd and its subcommands accept the former names of their flags.
 func acceptFormerNames(cmd *cobra.Command) {
 	cmd.SetGlobalNormalizationFunc(func(f *pflag.FlagSet, name string) pflag.NormalizedName {
-		return settings.Renamed(f, cmp.Or(renamedFlags[cmd.Name()][name], name))
+		return settings.CurrentName(f, cmp.Or(renamedFlags[cmd.Name()][name], name))
 	})
 	for _, sub := range cmd.Commands() {
 		acceptFormerNames(sub)

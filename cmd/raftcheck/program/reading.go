@@ -23,7 +23,7 @@ import (
 )
 
 // readingFlags adds the flags of all commands that read histories.
-func readingFlags(cmd *cobra.Command, how *run.How) {
+func readingFlags(cmd *cobra.Command, how *run.CheckOptions) {
 	how.Limit = config.Default().CheckLimit
 	var levels []string
 	for _, c := range txn.Consistencies() {
@@ -45,7 +45,7 @@ func readingFlags(cmd *cobra.Command, how *run.How) {
 }
 
 // judgingFlags adds the flags of the commands that read histories and check them.
-func judgingFlags(cmd *cobra.Command, how *run.How) {
+func judgingFlags(cmd *cobra.Command, how *run.CheckOptions) {
 	readingFlags(cmd, how)
 	cmd.Flags().StringVar((*string)(&how.Reads), "reads", "",
 		"what the store promises about reads: linearizable, sequential or eventual")
@@ -71,7 +71,7 @@ func (m *mapFlag) Set(text string) error {
 
 // openHistory opens a saved run, or a history of another tool: a file, a directory, or several
 // files. It stores the selected files in the options.
-func openHistory(runsDir string, refs []string, how *run.How) (*store.Run, error) {
+func openHistory(runsDir string, refs []string, how *run.CheckOptions) (*store.Run, error) {
 	ref := refs[0]
 	if len(refs) > 1 {
 		for _, path := range refs {
@@ -94,7 +94,7 @@ func openHistory(runsDir string, refs []string, how *run.How) (*store.Run, error
 
 // findHistory finds the history files in dir and stores them in the options, unless the directory
 // is a run or a store of raftcheck.
-func findHistory(dir string, how *run.How) (err error) {
+func findHistory(dir string, how *run.CheckOptions) (err error) {
 	how.ChosenFile, err = importer.Find(dir)
 	if runs, _ := store.List(dir); err == nil || len(runs) > 0 {
 		return nil
@@ -118,8 +118,8 @@ func historyArgs(example, wants string) cobra.PositionalArgs {
 // openAndJudge opens a saved run or a single history file, and checks it. The caller closes the
 // run.
 func openAndJudge(
-	cmd *cobra.Command, runsDir string, refs []string, how run.How,
-) (*run.Judged, error) {
+	cmd *cobra.Command, runsDir string, refs []string, how run.CheckOptions,
+) (*run.CheckedRun, error) {
 	saved, err := openHistory(runsDir, refs, &how)
 	if err != nil {
 		return nil, exit.With(exit.Usage, err)
@@ -127,13 +127,13 @@ func openAndJudge(
 	printLaterRuns(cmd.ErrOrStderr(), runsDir, refs[0], saved)
 	ctx := cmd.Context()
 	how.Catalog = envOf(cmd).Catalog
-	j, err := untilInterrupted(ctx, func() (*run.Judged, error) {
+	j, err := untilInterrupted(ctx, func() (*run.CheckedRun, error) {
 		if how.Explain != nil {
 			if err := run.Explain(saved.HistoryPath(), how); err != nil {
 				return nil, err
 			}
 		}
-		return run.Judge(ctx, saved, how)
+		return run.Check(ctx, saved, how)
 	})
 	if err != nil {
 		_ = saved.Close() // it was only read

@@ -51,9 +51,9 @@ func openReleased(t *testing.T, name string) *store.Run {
 	return saved
 }
 
-func judgeReleased(t *testing.T, saved *store.Run) *run.Judged {
+func judgeReleased(t *testing.T, saved *store.Run) *run.CheckedRun {
 	t.Helper()
-	j, err := run.Judge(t.Context(), saved, run.How{Limit: time.Minute})
+	j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +97,7 @@ func TestAReleasedSeedDrawsItsPlan(t *testing.T) {
 		}
 		drawn, err := run.Resolve(catalog.Catalog{}, r.Config, nil)
 		if err == nil {
-			_, err = drawn.Draw(nil)
+			_, err = drawn.GeneratePlan(nil)
 		}
 		if err != nil {
 			t.Fatal(err)

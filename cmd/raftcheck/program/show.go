@@ -15,7 +15,7 @@ import (
 func showCmd() *cobra.Command {
 	var asJSON, all bool
 	as, runsDir := "text", ""
-	var how run.How
+	var how run.CheckOptions
 	cmd := &cobra.Command{
 		Use: "show RUN|FILE...|latest", Short: "Show the report of a run in the terminal",
 		Long: "Check a run again and show its report: the findings with their evidence, the logs\n" +

@@ -22,8 +22,8 @@ func deadlineHelp(flag string) string {
 
 // judgeWithin is [openAndJudge] with the deadline of the command.
 func judgeWithin(
-	cmd *cobra.Command, until time.Time, runsDir string, refs []string, how run.How,
-) (*run.Judged, error) {
+	cmd *cobra.Command, until time.Time, runsDir string, refs []string, how run.CheckOptions,
+) (*run.CheckedRun, error) {
 	whole := cmd.Context()
 	defer cmd.SetContext(whole)
 	ctx, cancel := campaign.WithBudget(whole, until)
@@ -41,7 +41,7 @@ func judgeWithin(
 
 func shrinkCmd() *cobra.Command {
 	var opts reproduce.ShrinkOptions
-	var how run.How
+	var how run.CheckOptions
 	cmd := &cobra.Command{
 		Use:   "shrink RUN|FILE|latest",
 		Short: "Reduce a failure to a few operations and faults",

@@ -30,8 +30,8 @@ type testOptions struct {
 	json, quiet, verbose bool
 	failFast             bool
 	digests              []string
-	places               settings.Places // set by [testOptions.request]
-	mayAttach            bool            // the command works on a running cluster
+	places               settings.Positions // set by [testOptions.request]
+	mayAttach            bool               // the command works on a running cluster
 }
 
 // flags returns the flags of `raftcheck test`.
@@ -39,7 +39,7 @@ func (o *testOptions) flags() *pflag.FlagSet {
 	o.cfg = config.Default()
 	o.cfg.Faults = []string{run.DefaultFaults}
 	f := pflag.NewFlagSet("test", pflag.ContinueOnError)
-	f.SetNormalizeFunc(settings.Renamed)
+	f.SetNormalizeFunc(settings.CurrentName)
 	f.AddFlagSet(settings.Flags(&o.cfg))
 	describeDefault(f, fmt.Sprint(o.cfg.Nodes, ", or what the system file says"), "nodes")
 	f.StringVar(&o.configFile, "config", "", "a settings file (YAML); flags take precedence")
@@ -100,7 +100,7 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	}
 	q = envOf(cmd).RequestFor(spec)
 	q.Digests = o.digests
-	q.FailFast, q.Commands, q.Answers = o.failFast, cmd.InOrStdin(), cmd.ErrOrStderr()
+	q.FailFast, q.Commands, q.Responses = o.failFast, cmd.InOrStdin(), cmd.ErrOrStderr()
 	return q, nil
 }
 
@@ -108,7 +108,7 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 // if none is set.
 func readSettings(
 	cfg *config.Config, file string, flags *pflag.FlagSet,
-) (from settings.Places, err error) {
+) (from settings.Positions, err error) {
 	from, err = settings.Read(file, flags)
 	if err == nil {
 		settings.Derive(cfg, flags)
@@ -183,7 +183,7 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 	if res.Report == nil || opts.json { // a report as text begins with the notice
 		res.PrintUnhealed(cmd.ErrOrStderr())
 	}
-	if _, other := errors.AsType[*run.OtherBuildError](res.Failure); other {
+	if _, other := errors.AsType[*run.BuildMismatchError](res.Failure); other {
 		return exit.With(exit.Usage, res.Failure)
 	}
 	if res.Outcome() == report.RunFailed {

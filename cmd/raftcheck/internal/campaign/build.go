@@ -44,7 +44,7 @@ func (p *Plan) FindBuild(ctx context.Context, notes io.Writer) error {
 	if cfg.UpgradeTo == "" || cfg.Runtime == "fake" {
 		return nil
 	}
-	next, err := provision.Named(cfg.UpgradeTo, cfg.Runtime)
+	next, err := provision.ResolveBuild(cfg.UpgradeTo, cfg.Runtime)
 	if p.Options.UpgradeTo != "" {
 		p.OtherBuild = p.OtherBuild || !p.isBuild(ctx, next, ran[1])
 		return err

@@ -76,7 +76,7 @@ func (o Options) Apply(cfg *config.Config) {
 func OpenPlan(
 	ctx context.Context, env run.Env, saved *store.Run, ref string, opts Options,
 ) (*Plan, error) {
-	read, err := run.ReadHistory(saved.HistoryPath(), run.How{})
+	read, err := run.ReadHistory(saved.HistoryPath(), run.CheckOptions{})
 	if err != nil {
 		return nil, exit.WithHint(fmt.Errorf("read the history of %s: %w", saved.ID(), err),
 			"name a run of raftcheck: its directory, its bundle or its history.jsonl")
@@ -108,7 +108,7 @@ func OpenPlan(
 		p.Config.Faults = slices.DeleteFunc(p.Config.Faults,
 			func(name string) bool { return name == run.ExternalFaults })
 	}
-	p.Config = run.Result{CrashStates: crashresult.Read(h)}.Aim(p.Config)
+	p.Config = run.Result{CrashStates: crashresult.Read(h)}.WithFailedCrashPoints(p.Config)
 	p.Config.Plan, p.Config.Keep = "", false
 	if err = p.resolve(env, plan); err == nil && p.restoreDefaults(original) {
 		err = p.resolve(env, plan)
@@ -193,7 +193,7 @@ func redraw(env run.Env, cfg config.Config) nemesis.Schedule {
 	}
 	spec, err := run.Resolve(env.Catalog, cfg, nil)
 	if err == nil {
-		_, err = spec.Draw(nil)
+		_, err = spec.GeneratePlan(nil)
 	}
 	if err != nil {
 		return nemesis.Schedule{}
@@ -234,7 +234,7 @@ func (p *Plan) savedVerdict(
 		}
 		return v, err
 	}
-	j, err := run.Judge(ctx, saved, run.How{Catalog: env.Catalog, Limit: config.Default().CheckLimit})
+	j, err := run.Check(ctx, saved, run.CheckOptions{Catalog: env.Catalog, Limit: config.Default().CheckLimit})
 	if err != nil {
 		return v, err
 	}

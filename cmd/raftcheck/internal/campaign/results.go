@@ -32,7 +32,7 @@ func WhyNotValid(res run.Result) string {
 	if res.Report != nil && res.Outcome() != report.RunFailed {
 		why = cmp.Or(res.Report.Headline, res.Report.Why)
 	}
-	return terminal.FirstLine(why)
+	return terminal.SanitizedFirstLine(why)
 }
 
 // RemoveRun deletes the directory of a run that is not worth keeping.

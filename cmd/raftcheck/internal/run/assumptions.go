@@ -17,7 +17,7 @@ import (
 // made. If even the weakest promise is broken, v becomes the verdict on that promise. --initial
 // removes the first doubt. --model removes the second, and so does --reads for stale reads.
 func doubtAssumptions(
-	ctx context.Context, v *check.Verdict, r *importer.Reading, how *How,
+	ctx context.Context, v *check.Verdict, r *importer.Reading, how *CheckOptions,
 ) (err error) {
 	header := &r.History.Header
 	strict := how.modelOf(header)
@@ -92,7 +92,7 @@ const evenIf = "it is invalid even if"
 // values that it tries, it returns "" and adds a note. last is then the history with the initial
 // values, if there was only one guess.
 func findInitialValues(
-	ctx context.Context, r *importer.Reading, model string, how *How,
+	ctx context.Context, r *importer.Reading, model string, how *CheckOptions,
 ) (initial, then string, last *withInitialValues, err error) {
 	ctx, cancel := context.WithTimeout(ctx, how.Limit)
 	defer cancel()

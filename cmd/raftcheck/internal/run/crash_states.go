@@ -52,10 +52,10 @@ func (q *Request) sparesForSavedStates() (spares int) {
 	return spares
 }
 
-// Aim returns settings with which a plan is more likely to reach the crash states that failed in
+// WithFailedCrashPoints returns settings with which a plan is more likely to reach the crash states that failed in
 // this run. Other runs of the plan capture their own states, since a fix may change what a node
 // writes.
-func (r Result) Aim(cfg config.Config) config.Config {
+func (r Result) WithFailedCrashPoints(cfg config.Config) config.Config {
 	if points := r.CrashStates.Points(); points != nil {
 		cfg.CrashPoints = points
 	}

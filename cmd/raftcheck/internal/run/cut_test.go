@@ -87,7 +87,7 @@ func judgeAgain(t *testing.T, res Result) *check.Verdict {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	j, err := Judge(t.Context(), saved, How{Limit: time.Hour})
+	j, err := Check(t.Context(), saved, CheckOptions{Limit: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -15,8 +15,8 @@ import (
 
 // drawGroup draws the plan of a group of faults for our own node in containers.
 func drawGroup(
-	t *testing.T, group string, limit time.Duration, seed uint64, missing Missing,
-) (Spec, Dropped) {
+	t *testing.T, group string, limit time.Duration, seed uint64, missing MissingCapabilities,
+) (Spec, DroppedFaults) {
 	t.Helper()
 	cfg := config.Default()
 	cfg.Runtime, cfg.Faults, cfg.TimeLimit, cfg.Seed = "docker", []string{group}, limit, seed
@@ -24,7 +24,7 @@ func drawGroup(
 	if err != nil {
 		t.Fatal(err)
 	}
-	dropped, err := s.Draw(missing)
+	dropped, err := s.GeneratePlan(missing)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -58,7 +58,7 @@ func TestDefaultRunsHaveLengthyFaultsFromAMinuteOn(t *testing.T) {
 
 func TestADefaultRunSaysInOneLineThatItSkewsNoClock(t *testing.T) {
 	s, dropped := drawGroup(t, DefaultFaults, 30*time.Second, 1,
-		Missing{wire.SkewClocks: "ptrace is forbidden"})
+		MissingCapabilities{wire.SkewClocks: "ptrace is forbidden"})
 	want := []string{
 		"skipped faults that this machine does not support: clock-jump " +
 			"(skew clocks: ptrace is forbidden)"}

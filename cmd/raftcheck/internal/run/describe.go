@@ -25,7 +25,7 @@ import (
 )
 
 // describe says how a run was made, from what it saved.
-func (j *Judged) describe() report.Run {
+func (j *CheckedRun) describe() report.Run {
 	desc, cfg := report.Run{ID: cmp.Or(j.name, j.Run.ID()), Dir: j.Run.Dir()}, config.Config{}
 	if json.Unmarshal(j.History.Header.Config, &cfg) != nil {
 		desc.Recheck = j.recheck
@@ -50,7 +50,7 @@ func (j *Judged) describe() report.Run {
 }
 
 // checkCommand returns the command that checks the history at path in this way.
-func (how *How) checkCommand(path string) string {
+func (how *CheckOptions) checkCommand(path string) string {
 	command, files := "raftcheck check", how.Files
 	if len(files) == 0 {
 		files = []string{path}
@@ -136,7 +136,7 @@ func jobTestOf(cfg config.Config, began time.Time) jobTest {
 
 // test returns a name for the run that is the same each night, and unique among the runs of a job
 // in a store: the second run with the same settings gets a number.
-func (j *Judged) test(cfg config.Config) string {
+func (j *CheckedRun) test(cfg config.Config) string {
 	var own jobTest
 	if err := j.Run.ReadJSON(jobFile, &own); err != nil || own.Job == "" {
 		return jobTestOf(cfg, own.Began).Test
@@ -195,23 +195,23 @@ func repeatCommand(cfg config.Config, h history.Header) string {
 	return command + " --" + DigestFlag + " " + shell.Quote(strings.Join(digests, ","))
 }
 
-// OtherBuildError says that a build does not have the digest that the request asks for.
-type OtherBuildError struct {
+// BuildMismatchError says that a build does not have the digest that the request asks for.
+type BuildMismatchError struct {
 	Want string
 	Got  history.Build
 }
 
-func (e *OtherBuildError) Error() string {
+func (e *BuildMismatchError) Error() string {
 	return fmt.Sprintf("the build is %s, not %s", cmp.Or(e.Got.String(), "unknown"), e.Want)
 }
 
 // Hint says how to get either build.
-func (e *OtherBuildError) Hint() string {
+func (e *BuildMismatchError) Hint() string {
 	return "raftcheck replay RUN uses a copy of the run's own build; omit --" + DigestFlag +
 		" to test this build"
 }
 
-// checkDigests returns an [OtherBuildError] if a build is not the build that the request asks for.
+// checkDigests returns an [BuildMismatchError] if a build is not the build that the request asks for.
 func (r *running) checkDigests() error {
 	for i, want := range r.Digests {
 		var got history.Build
@@ -219,7 +219,7 @@ func (r *running) checkDigests() error {
 			got = r.nodes.Builds[i]
 		}
 		if !strings.HasPrefix(got.Digest, "sha256:"+strings.TrimPrefix(want, "sha256:")) {
-			return &OtherBuildError{want, got}
+			return &BuildMismatchError{want, got}
 		}
 	}
 	return nil

@@ -19,12 +19,12 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Missing maps each capability that a machine lacks to the reason.
-type Missing map[string]string
+// MissingCapabilities maps each capability that a machine lacks to the reason.
+type MissingCapabilities map[string]string
 
 // lacks returns an ability that a fault needs and the machine does not have, and the reason; "" if
 // it has all.
-func (m Missing) lacks(f nemesis.Fault) string {
+func (m MissingCapabilities) lacks(f nemesis.Fault) string {
 	for _, need := range nemesis.Needs(f) {
 		if m[need] != "" {
 			return need + ": " + m[need]
@@ -33,41 +33,41 @@ func (m Missing) lacks(f nemesis.Fault) string {
 	return ""
 }
 
-// Dropped are kinds of fault that are in the named groups but not in the plan.
-type Dropped struct {
-	Lacking map[string][]string // by the ability that the machine lacks
-	NoTime  int                 // the number of kinds for which the run had no time
+// DroppedFaults are kinds of fault that are in the named groups but not in the plan.
+type DroppedFaults struct {
+	Unsupported map[string][]string // by the ability that the machine lacks
+	NoTime      int                 // the number of kinds for which the run had no time
 }
 
 // Sentences says which faults the machine does not support, and why.
-func (d *Dropped) Sentences() (all []string) {
-	for _, why := range slices.Sorted(maps.Keys(d.Lacking)) {
+func (d *DroppedFaults) Sentences() (all []string) {
+	for _, why := range slices.Sorted(maps.Keys(d.Unsupported)) {
 		all = append(all, fmt.Sprintf("skipped faults that this machine does not support: %s (%s)",
-			strings.Join(d.Lacking[why], ", "), why))
+			strings.Join(d.Unsupported[why], ", "), why))
 	}
 	return all
 }
 
 // Drops reports whether a fault is left out since the machine does not support it, and notes that
 // in d. A fault that the settings name always stays.
-func (s *Spec) Drops(f nemesis.Fault, missing Missing, d *Dropped) bool {
+func (s *Spec) Drops(f nemesis.Fault, missing MissingCapabilities, d *DroppedFaults) bool {
 	why := missing.lacks(f)
 	if why == "" || s.isNamed(f) {
 		return false
 	}
-	if d.Lacking == nil {
-		d.Lacking = map[string][]string{}
+	if d.Unsupported == nil {
+		d.Unsupported = map[string][]string{}
 	}
-	if !slices.Contains(d.Lacking[why], f.Name()) {
-		d.Lacking[why] = append(d.Lacking[why], f.Name())
+	if !slices.Contains(d.Unsupported[why], f.Name()) {
+		d.Unsupported[why] = append(d.Unsupported[why], f.Name())
 	}
 	return true
 }
 
-// Draw draws the plan, unless there is one. It contains all faults that the settings name. From
+// GeneratePlan draws the plan, unless there is one. It contains all faults that the settings name. From
 // groups, Draw drops the faults that the machine does not support, and if there is no time for all
 // others, the seed chooses as many as fit.
-func (s *Spec) Draw(missing Missing) (dropped Dropped, err error) {
+func (s *Spec) GeneratePlan(missing MissingCapabilities) (dropped DroppedFaults, err error) {
 	if s.Plan != nil {
 		return dropped, nil
 	}
@@ -181,7 +181,7 @@ func (r *running) provide(ctx context.Context) (*provision.Ready, error) {
 	if c.Runtime == "" {
 		var why error
 		if c.Runtime, why = provision.ChooseRuntime(ctx, r.Machine, r.log); why != nil {
-			r.say("%s: the nodes run in Linux namespaces (--runtime local)", provision.Brief(why))
+			r.say("%s: the nodes run in Linux namespaces (--runtime local)", provision.DockerProblem(why))
 		}
 	}
 	for _, note := range r.ComposeNotes() {
@@ -191,7 +191,7 @@ func (r *running) provide(ctx context.Context) (*provision.Ready, error) {
 	return provision.Open(ctx, provision.Request{
 		Runtime: c.Runtime, System: r.System, Log: r.log, Say: r.say,
 		Source: sut.Source{Image: c.Image, Binary: c.Binary, Dockerfile: c.Dockerfile},
-		Next:   c.UpgradeTo, Common: r.Common, Probe: r.dependsOnMachine() || r.Inspect != nil,
+		Next:   c.UpgradeTo, BuildCache: r.BuildCache, Probe: r.dependsOnMachine() || r.Inspect != nil,
 		Machine: r.Machine, NewContainers: r.NewContainers,
 	})
 }
@@ -207,7 +207,7 @@ func (r *running) dependsOnMachine() bool {
 
 // Probe returns the capabilities that the machine lacks, without making the run. It returns nil if
 // the nodes cannot be prepared; the run itself then says why.
-func Probe(ctx context.Context, q Request) Missing {
+func Probe(ctx context.Context, q Request) MissingCapabilities {
 	r := &running{Request: q, log: slog.New(slog.DiscardHandler)}
 	var err error
 	if r.nodes, err = r.provide(ctx); err != nil {
@@ -219,12 +219,12 @@ func Probe(ctx context.Context, q Request) Missing {
 
 // missing returns the capabilities that this machine lacks. It returns nil if the machine was not
 // probed, because no fault that may be dropped depends on it.
-func (r *running) missing() Missing {
-	if r.nodes.Abilities == nil {
+func (r *running) missing() MissingCapabilities {
+	if r.nodes.Capabilities == nil {
 		return nil
 	}
-	missing := Missing{}
-	for _, a := range r.nodes.Abilities {
+	missing := MissingCapabilities{}
+	for _, a := range r.nodes.Capabilities {
 		missing[a.Name] = a.Missing
 	}
 	node := r.Config.Binary
@@ -238,7 +238,7 @@ func (r *running) missing() Missing {
 }
 
 // tellDropped says which faults of the groups are not in the plan.
-func (r *running) tellDropped(d Dropped) {
+func (r *running) tellDropped(d DroppedFaults) {
 	for _, text := range d.Sentences() {
 		r.say("%s", text)
 	}

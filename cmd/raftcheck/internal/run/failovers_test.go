@@ -37,7 +37,7 @@ func electing(t *testing.T, election time.Duration, args string) Spec {
 
 func stepsOf(t *testing.T, s *Spec) []nemesis.Step {
 	t.Helper()
-	if _, err := s.Draw(nil); err != nil {
+	if _, err := s.GeneratePlan(nil); err != nil {
 		t.Fatal(err)
 	}
 	return s.Plan.Steps

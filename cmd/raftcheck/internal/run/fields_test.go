@@ -22,7 +22,7 @@ func table(names string, rows ...string) string {
 }
 
 // judgeText judges a file with this text.
-func judgeText(t *testing.T, text string, how How) *Judged {
+func judgeText(t *testing.T, text string, how CheckOptions) *CheckedRun {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "history")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -34,7 +34,7 @@ func judgeText(t *testing.T, text string, how How) *Judged {
 	}
 	defer saved.Close()
 	how.Limit = time.Minute
-	j, err := Judge(t.Context(), saved, how)
+	j, err := Check(t.Context(), saved, how)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +120,7 @@ func TestEveryFieldIsJudgedOrNamed(t *testing.T) {
 				":ok :debug {:term 4} :f :read")},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			j := judgeText(t, tc.file, How{Model: tc.model, Map: tc.rules})
+			j := judgeText(t, tc.file, CheckOptions{Model: tc.model, Map: tc.rules})
 			said := j.Verdict.Reason + "\n" + strings.Join(j.Notes, "\n")
 			if j.Verdict.Validity != tc.want || !strings.Contains(said, tc.says) {
 				t.Errorf("got %v, want %v with %q:\n%s", j.Verdict.Validity, tc.want, tc.says, said)

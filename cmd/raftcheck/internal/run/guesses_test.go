@@ -13,7 +13,7 @@ import (
 // reportCase is a history with its verdict, and a phrase that its notes or its report must have.
 type reportCase struct {
 	name, text string
-	how        How
+	how        CheckOptions
 	want       check.Validity
 	says       string
 }
@@ -53,72 +53,72 @@ func TestGuessesAreNamed(t *testing.T) {
 	const transfer = "transfer {:from 0 :to 1 :amount 2}"
 	const log = "client,op,value,ts,took_ms\n1,put,7,1.101,5\n1,put,8,2.101,5\n2,get,7,2.401,900\n"
 	expectReports(t, []reportCase{
-		{"a failed cas has the initial value", jepsen("cas [1 4] !\nread nil -> 4"), How{},
+		{"a failed cas has the initial value", jepsen("cas [1 4] !\nread nil -> 4"), CheckOptions{},
 			unknown, "--initial '4'"},
-		{"a refused cas has it", jepsen("cas [1 4] !\nread nil -> 4"), How{Refused: true},
+		{"a refused cas has it", jepsen("cas [1 4] !\nread nil -> 4"), CheckOptions{Refused: true},
 			unknown, "--initial '4'"},
-		{"a cas without an answer has it", unanswered(jepsen("cas [1 4] !\n1:read nil -> 4")), How{},
+		{"a cas without an answer has it", unanswered(jepsen("cas [1 4] !\n1:read nil -> 4")), CheckOptions{},
 			unknown, "--initial '4'"},
 		{"a failed write of one key has it",
-			jepsen("write [1 4] !\nread [1 nil] -> [1 4]\nwrite [2 5]\nread [2 nil] -> [2 5]"), How{},
+			jepsen("write [1 4] !\nread [1 nil] -> [1 4]\nwrite [2 5]\nread [2 nil] -> [2 5]"), CheckOptions{},
 			unknown, `--initial '{"1":4}'`},
 		{"a failed transaction has it", jepsen("txn [[:w 1 0]] !\ntxn [[:r 1 nil]] -> [[:r 1 0]]"),
-			How{}, unknown, "--initial '0'"},
+			CheckOptions{}, unknown, "--initial '0'"},
 		{"zero is also written",
-			unanswered(jepsen("1:write 0 !\nread nil -> 0\nwrite 1\nread nil -> 0")), How{},
+			unanswered(jepsen("1:write 0 !\nread nil -> 0\nwrite 1\nread nil -> 0")), CheckOptions{},
 			unknown, "--initial '0'"},
-		{"a failed add hides the initial count", jepsen("add 90 !\nread nil -> 50"), How{},
+		{"a failed add hides the initial count", jepsen("add 90 !\nread nil -> 50"), CheckOptions{},
 			unknown, "--initial '50'"},
-		{"the flag settles the initial value", jepsen("write 4 !\nread nil -> 4"), How{Initial: "null"},
+		{"the flag settles the initial value", jepsen("write 4 !\nread nil -> 4"), CheckOptions{Initial: "null"},
 			invalid, "Rejected write applied"},
-		{"a proof assumes it", jepsen("write 1\nread nil -> 4"), How{}, invalid, "value is a guess"},
-		{"no initial value helps", jepsen("write 1\nwrite 4 !\nread nil -> 4"), How{},
+		{"a proof assumes it", jepsen("write 1\nread nil -> 4"), CheckOptions{}, invalid, "value is a guess"},
+		{"no initial value helps", jepsen("write 1\nwrite 4 !\nread nil -> 4"), CheckOptions{},
 			invalid, "Rejected write applied"},
 		{"the first read overlaps a transfer",
 			"{:process 5 :type :invoke :f :read}\n" + jepsen(transfer) +
-				"{:process 5 :type :ok :f :read :value [3 5]}\n" + jepsen("read nil -> [3 7]"), How{},
+				"{:process 5 :type :ok :f :read :value [3 5]}\n" + jepsen("read nil -> [3 7]"), CheckOptions{},
 			invalid, "total of 8, although another read returned 10"},
 		{"all reads overlap a transfer", unanswered(jepsen("1:" + transfer +
-			" !\nread nil -> [3 5]\nread nil -> [3 7]\nread nil -> [3 7]")), How{},
+			" !\nread nil -> [3 5]\nread nil -> [3 7]\nread nil -> [3 7]")), CheckOptions{},
 			invalid, "total of 8, although another read returned 10"},
 		{"money stays lost",
-			jepsen("read nil -> [5 5]\n" + transfer + "\nread nil -> [3 5]\nread nil -> [3 5]"), How{},
+			jepsen("read nil -> [5 5]\n" + transfer + "\nread nil -> [3 5]\nread nil -> [3 5]"), CheckOptions{},
 			invalid, "(2 findings)"},
-		{"all reads agree", jepsen(transfer + "\nread nil -> [3 5]"), How{},
+		{"all reads agree", jepsen(transfer + "\nread nil -> [3 5]"), CheckOptions{},
 			valid, "assumed to be 8 (set it with --initial"},
-		{"the true sum is no read", jepsen(transfer), How{Initial: "10"}, unknown, "no read of all"},
-		{"a time may be a start or an end", log, How{}, unknown, "--map 'end=.ts'"},
-		{"it is said to be a start", log, How{Map: "start=.ts"}, invalid, "with --map 'end=.ts'"},
-		{"it is said to be an end", log, How{Map: "end=.ts"}, valid, "changes with --map 'start=.ts'"},
+		{"the true sum is no read", jepsen(transfer), CheckOptions{Initial: "10"}, unknown, "no read of all"},
+		{"a time may be a start or an end", log, CheckOptions{}, unknown, "--map 'end=.ts'"},
+		{"it is said to be a start", log, CheckOptions{Map: "start=.ts"}, invalid, "with --map 'end=.ts'"},
+		{"it is said to be an end", log, CheckOptions{Map: "end=.ts"}, valid, "changes with --map 'start=.ts'"},
 	})
 }
 
 func TestFinalMarksDoNotWeakenACheck(t *testing.T) {
 	const valid, invalid = check.Valid, check.Invalid
-	strict := How{Reads: sut.Linearizable}
+	strict := CheckOptions{Reads: sut.Linearizable}
 	register := jepsen("write 5\nwrite 6\n1:read nil -> 5") + finalRead("6")
 	set := jepsen("add 1\n1:read nil -> #{}") + finalRead("#{1}")
 	expectReports(t, []reportCase{
-		{"a register", register, How{}, invalid, "pass --reads sequential."},
+		{"a register", register, CheckOptions{}, invalid, "pass --reads sequential."},
 		{"a register with the flag", register, strict, invalid, "returned 5"},
-		{"a set without flags", set, How{}, valid, "final reads"},
-		{"a set with a model", set, How{Model: "set"}, invalid, "linearizab"},
+		{"a set without flags", set, CheckOptions{}, valid, "final reads"},
+		{"a set with a model", set, CheckOptions{Model: "set"}, invalid, "linearizab"},
 		{"a set with the flag", set, strict, invalid, "linearizab"},
-		{"the flag outweighs the model", set, How{Model: "eventual-set", Reads: sut.Linearizable},
+		{"the flag outweighs the model", set, CheckOptions{Model: "eventual-set", Reads: sut.Linearizable},
 			invalid, "linearizab"},
 		{"an eventual model sees all reads", jepsen("add 1\n1:read nil -> 9") + finalRead("1"),
-			How{Initial: "0"}, invalid, "could only total between 0"},
+			CheckOptions{Initial: "0"}, invalid, "could only total between 0"},
 	})
 }
 
 func TestStaleReadsOfOtherTools(t *testing.T) {
 	const valid, invalid, unknown = check.Valid, check.Invalid, check.Unknown
-	sequential, eventual := How{Reads: sut.Sequential}, How{Reads: sut.Eventual}
+	sequential, eventual := CheckOptions{Reads: sut.Sequential}, CheckOptions{Reads: sut.Eventual}
 	const writes = "write 5\nwrite 6\n"
 	const late = "client,op,value,start_ms,end_ms\n1,put,5,1,2\n1,put,6,3,4\n2,get,5,9000,9001\n"
 	behind, back := jepsen(writes+"1:read nil -> 5"), jepsen(writes+"1:read nil -> 6\n1:read nil -> 5")
 	expectReports(t, []reportCase{
-		{"the flag is suggested", behind, How{}, invalid, "pass --reads sequential."},
+		{"the flag is suggested", behind, CheckOptions{}, invalid, "pass --reads sequential."},
 		{"another client is behind", behind, sequential, valid, "1 of 1 reads were stale"},
 		{"a client goes back", back, sequential, invalid, "missed the write of 6"},
 		{"the value is written again later", back + jepsen("write 6"), sequential, invalid, "go back"},
@@ -134,8 +134,8 @@ func TestStaleReadsOfOtherTools(t *testing.T) {
 		{"a final read is stale", behind + finalRead("5"), eventual, invalid, "! 7 read = 5"},
 		{"final reads hide no others", back + finalRead("6"), sequential, invalid, "go back"},
 		{"a late read may be final", late, eventual, unknown, "final=false"},
-		{"it is final", late, How{Reads: sut.Eventual, Map: "final=.client==2"}, invalid, "! 2 get"},
-		{"it is not", late, How{Reads: sut.Eventual, Map: "final=false"}, valid, "were stale"},
+		{"it is final", late, CheckOptions{Reads: sut.Eventual, Map: "final=.client==2"}, invalid, "! 2 get"},
+		{"it is not", late, CheckOptions{Reads: sut.Eventual, Map: "final=false"}, valid, "were stale"},
 		{"clients are not known", table("op,value", "put,5", "put,6", "get,5"), sequential,
 			unknown, "process=.NAME"},
 		{"a set is behind", jepsen("add 1\n1:read nil -> #{}\n1:read nil -> #{1}"), sequential,
@@ -158,17 +158,17 @@ func TestReportsShowWhatWasRecorded(t *testing.T) {
 		return fmt.Sprintf("op,value,start_ms,end_ms\nput,1,%d,%d\n", from, from+2000)
 	}
 	expectReports(t, []reportCase{
-		{"a drain in the table", drained, How{}, invalid, "drain 1 0 0"},
-		{"a drain in the finding", drained, How{}, invalid, "! 1 drain = [1, 2, 2]"},
-		{"reads that are not final", jepsen("add 1\nread nil -> #{}") + finalRead("#{1}"), How{},
+		{"a drain in the table", drained, CheckOptions{}, invalid, "drain 1 0 0"},
+		{"a drain in the finding", drained, CheckOptions{}, invalid, "! 1 drain = [1, 2, 2]"},
+		{"reads that are not final", jepsen("add 1\nread nil -> #{}") + finalRead("#{1}"), CheckOptions{},
 			valid, "read 2 0 0"},
-		{"writes to a set", jepsen("write 1\nwrite 2\nread nil -> #{1}"), How{},
+		{"writes to a set", jepsen("write 1\nwrite 2\nread nil -> #{1}"), CheckOptions{},
 			invalid, "> 0 write 2"},
-		{"a refused cas", jepsen("write 1\ncas [2 3] !"), How{Refused: true}, valid, "cas 0 1 0"},
-		{"a duration beside a rounded time", "op,value,start,took_ms\nput,1,10:00:00,7\n", How{},
+		{"a refused cas", jepsen("write 1\ncas [2 3] !"), CheckOptions{Refused: true}, valid, "cas 0 1 0"},
+		{"a duration beside a rounded time", "op,value,start,took_ms\nput,1,10:00:00,7\n", CheckOptions{},
 			valid, "put 1 0 0 7"},
-		{"a clock that began a little earlier", timed(30_000), How{}, valid, "; 2.00 s in total"},
-		{"a clock that began at boot", timed(9_000_000), How{}, valid, "2.00 s, from 0.000 s"},
+		{"a clock that began a little earlier", timed(30_000), CheckOptions{}, valid, "; 2.00 s in total"},
+		{"a clock that began at boot", timed(9_000_000), CheckOptions{}, valid, "2.00 s, from 0.000 s"},
 	})
 }
 
@@ -179,10 +179,10 @@ func TestJepsenLogAsJSON(t *testing.T) {
 	write := line("3\t:invoke\t:write\t8") + line("3\t:ok\t:write\t8")
 	read := line("4\t:invoke\t:read\tnil") + line("4\t:ok\t:read\tnil")
 	expectReports(t, []reportCase{
-		{"a long setup", strings.Repeat(line("installing\nthe store"), 2000) + write + read, How{},
+		{"a long setup", strings.Repeat(line("installing\nthe store"), 2000) + write + read, CheckOptions{},
 			check.Invalid, "line 2004: 4 :ok :read nil"},
-		{"text first", "WARNING: an option is deprecated\n" + write, How{}, check.Valid, "write 1"},
-		{"a last line is cut short", write + read[:len(read)-6], How{}, check.Valid, "read 0 0 1"},
+		{"text first", "WARNING: an option is deprecated\n" + write, CheckOptions{}, check.Valid, "write 1"},
+		{"a last line is cut short", write + read[:len(read)-6], CheckOptions{}, check.Valid, "read 0 0 1"},
 	})
 }
 
@@ -204,21 +204,21 @@ func TestNoVerdictRestsOnAFieldThatWasPassedOver(t *testing.T) {
 			write + "}\n{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read" + read + "}\n"
 	}
 	expectReports(t, []reportCase{
-		{"nothing is passed over", log("", "") + seen, How{}, invalid, "Stale read"},
-		{"the only write timed out", log(`,"saw":"request timed out"`, "") + seen, How{}, unknown, ".saw"},
-		{"a rollback", log(`,"tag":"ROLLBACK"`, "") + seen, How{}, unknown, ".tag"},
-		{"a nested failure", log(`,"reply":{"a":{"b":"aborted"}}`, "") + seen, How{}, unknown, ".reply"},
-		{"a field that the user dismisses", log(`,"saw":"timeout"`, "") + seen, How{Map: "unused=.saw"},
+		{"nothing is passed over", log("", "") + seen, CheckOptions{}, invalid, "Stale read"},
+		{"the only write timed out", log(`,"saw":"request timed out"`, "") + seen, CheckOptions{}, unknown, ".saw"},
+		{"a rollback", log(`,"tag":"ROLLBACK"`, "") + seen, CheckOptions{}, unknown, ".tag"},
+		{"a nested failure", log(`,"reply":{"a":{"b":"aborted"}}`, "") + seen, CheckOptions{}, unknown, ".reply"},
+		{"a field that the user dismisses", log(`,"saw":"timeout"`, "") + seen, CheckOptions{Map: "unused=.saw"},
 			invalid, "Stale read"},
 		{"a timeout that does not matter", strings.Replace(log("", ""), "null", "1", 1) +
-			`{"op":"write","key":"x","value":2,"start":7,"end":8,"client":1,"saw":"timeout"}`, How{}, valid, ""},
-		{"a nested answer", log("", `,"body":{"kv":{"val":1}}`), How{}, unknown, "answer=.body.kv.val"},
-		{"Jepsen's ok with a timeout", edn(" :error :timeout", " :value nil"), How{}, unknown, ".error"},
-		{"an answer beside Jepsen's value", edn("", " :saw 5"), How{}, unknown, "answer=.saw"},
-		{"a step with an unknown field", txn(`,"txn":[{"f":"r","key":"x","got":[9]}]`), How{}, unknown,
+			`{"op":"write","key":"x","value":2,"start":7,"end":8,"client":1,"saw":"timeout"}`, CheckOptions{}, valid, ""},
+		{"a nested answer", log("", `,"body":{"kv":{"val":1}}`), CheckOptions{}, unknown, "answer=.body.kv.val"},
+		{"Jepsen's ok with a timeout", edn(" :error :timeout", " :value nil"), CheckOptions{}, unknown, ".error"},
+		{"an answer beside Jepsen's value", edn("", " :saw 5"), CheckOptions{}, unknown, "answer=.saw"},
+		{"a step with an unknown field", txn(`,"txn":[{"f":"r","key":"x","got":[9]}]`), CheckOptions{}, unknown,
 			`"got"`},
-		{"a transaction without its answer", txn(""), How{}, unknown, "has no steps with the"},
-		{"a field that all operations have", edn(" :zone 3", " :value nil :zone 3"), How{}, invalid,
+		{"a transaction without its answer", txn(""), CheckOptions{}, unknown, "has no steps with the"},
+		{"a field that all operations have", edn(" :zone 3", " :value nil :zone 3"), CheckOptions{}, invalid,
 			"Stale read"},
 	})
 }

@@ -121,7 +121,7 @@ func (r *running) optionalFaults() (names []string) {
 		return nil
 	}
 	for _, f := range r.Faults {
-		if name := f.Name(); name != nemesis.UpgradeFault && !slices.Contains(r.Doubted, name) {
+		if name := f.Name(); name != nemesis.UpgradeFault && !slices.Contains(r.RequiredFaults, name) {
 			names = append(names, name)
 		}
 	}
@@ -165,7 +165,7 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 		}
 		n.Follow(r.timing.Faults, at.Works, at.Recovered)
 		if r.external() {
-			n.Drive(r.Commands, r.Answers)
+			n.Drive(r.Commands, r.Responses)
 		}
 		return n, nil
 	}

@@ -144,11 +144,11 @@ func plainLines(ops string) string {
 // expectVerdict judges a file with this text, and returns it as it is converted to EDN.
 func expectVerdict(t *testing.T, text string, want check.Validity) (converted string) {
 	t.Helper()
-	j := judgeText(t, text, How{})
+	j := judgeText(t, text, CheckOptions{})
 	if v := j.Verdict; v.Validity != want {
 		t.Errorf("got %v (%s), want %v for\n%s%v", v.Validity, v.Reason, want, text, j.Notes)
 	}
-	r, err := ReadHistory(j.Run.HistoryPath(), How{})
+	r, err := ReadHistory(j.Run.HistoryPath(), CheckOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -55,7 +55,7 @@ func (r *running) failuresSoFar(ctx context.Context, size int64) (found []suspec
 	}
 	// A trace may show that the failure is a symptom of a known issue.
 	v.Results = append(v.Results, judgeSoFar(ctx, in, checkers, readsTraces).Results...)
-	j := &Judged{Run: r.dir, History: h, Verdict: v, catalog: r.catalog}
+	j := &CheckedRun{Run: r.dir, History: h, Verdict: v, catalog: r.catalog}
 	soFar := report.Build(report.Input{Run: j.describe(), History: h, Verdict: v.Validity,
 		Results: v.Results})
 	evidence := evidenceOf(soFar, h.Header)

@@ -19,8 +19,8 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// Judged is a run with its verdict.
-type Judged struct {
+// CheckedRun is a run with its verdict.
+type CheckedRun struct {
 	Run     *store.Run
 	History *history.History
 	Verdict *check.Verdict
@@ -40,9 +40,9 @@ type Judged struct {
 	versions    map[string]string // of the programs that took part, except raftcheck
 }
 
-// Judge reads a run back from disk and checks it. A history of another tool is checked once for
+// Check reads a run back from disk and checks it. A history of another tool is checked once for
 // each way in which it can be read.
-func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
+func Check(ctx context.Context, run *store.Run, how CheckOptions) (*CheckedRun, error) {
 	limitMemory()
 	how.paced = true
 	recheck := how.checkCommand(run.HistoryPath()) // before the checks choose a model
@@ -71,7 +71,7 @@ func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 		return nil, err
 	}
 	v.Planted = original.Header.Planted
-	j := &Judged{Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
+	j := &CheckedRun{Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
 		name: how.name(run.ID()), catalog: how.Catalog}
 	if r.History.Header.Imported {
 		v.Notes, j.keptReads = r.Notes, weakerReadsOfModel(ctx, original, v, how)
@@ -86,7 +86,7 @@ func Judge(ctx context.Context, run *store.Run, how How) (*Judged, error) {
 // judgeReading checks a history as it was read. If the history names no model, it chooses one by
 // the functions of the operations, and records the choice in how.
 func judgeReading(
-	ctx context.Context, r *importer.Reading, how *How, dir fs.FS,
+	ctx context.Context, r *importer.Reading, how *CheckOptions, dir fs.FS,
 ) (*check.Verdict, error) {
 	if header := &r.History.Header; header.Workload == "" && header.Model == "" {
 		switch suggested := how.strictEnough(workloads.Suggest(r.History)); {
@@ -132,7 +132,7 @@ func judgeReading(
 }
 
 // Report returns the report.
-func (j *Judged) Report() *report.Report {
+func (j *CheckedRun) Report() *report.Report {
 	return report.Build(report.Input{
 		Run: j.describe(), History: j.recorded.history,
 		Verdict: j.Verdict.Validity, Why: j.Verdict.Reason,
@@ -143,7 +143,7 @@ func (j *Judged) Report() *report.Report {
 }
 
 // Checkers returns the checkers that checked the run, in the order of their results.
-func (j *Judged) Checkers() ([]check.Checker, error) {
+func (j *CheckedRun) Checkers() ([]check.Checker, error) {
 	return checkersOf(j.catalog, j.History.Header, j.Model)
 }
 
@@ -180,7 +180,7 @@ func checkersOf(c catalog.Catalog, h history.Header, model string) ([]check.Chec
 // judge checks a history, by its own model unless another one is named. It uses only the history
 // and the run's directory with the nodes' logs, so the verdict does not change over time.
 func judge(
-	ctx context.Context, h *history.History, model string, dir fs.FS, how *How,
+	ctx context.Context, h *history.History, model string, dir fs.FS, how *CheckOptions,
 ) (*check.Verdict, error) {
 	checkers, err := checkersOf(how.Catalog, h.Header, model)
 	if err != nil {
@@ -193,7 +193,7 @@ func judge(
 }
 
 // save writes the verdict, and the report in all formats, to the run directory.
-func (j *Judged) save(rep *report.Report) error {
+func (j *CheckedRun) save(rep *report.Report) error {
 	text := func(w io.Writer) error {
 		return rep.WriteText(w, report.Options{All: true, Timeline: true})
 	}

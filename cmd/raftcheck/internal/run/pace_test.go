@@ -29,7 +29,7 @@ func TestStretchedPlanMatchesItsSettings(t *testing.T) {
 	plan := func(cfg config.Config) nemesis.Schedule {
 		s, err := Resolve(catalog.Catalog{}, cfg, nil)
 		if err == nil {
-			_, err = s.Draw(nil)
+			_, err = s.GeneratePlan(nil)
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -16,7 +16,7 @@ const pictureLimit = 5 * time.Second
 // writePictures draws the first violation of linearizability into the run directory: the operations
 // that prove it as violation.svg, and all operations on that key as porcupine shows them. A picture
 // that cannot be drawn is no reason to fail.
-func (j *Judged) writePictures(ctx context.Context, log *slog.Logger) {
+func (j *CheckedRun) writePictures(ctx context.Context, log *slog.Logger) {
 	ctx, cancel := context.WithTimeout(ctx, pictureLimit)
 	defer cancel()
 	for _, row := range j.Verdict.Results {

@@ -42,7 +42,7 @@ func (s *Spec) choosePromises() error {
 		if isBank && !txn.Consistency(p.Consistency).DependsOnOrder() {
 			advice += `; for a SQL database, raise "isolation" in the system file`
 		}
-		return mistake("workload", &UnfitError{exit.WithHint(err, advice)})
+		return mistake("workload", &UnsupportedWorkloadError{exit.WithHint(err, advice)})
 	}
 	return s.validateWaived()
 }
@@ -81,7 +81,7 @@ func (r *running) converged(ctx context.Context) bool {
 // weakerReads returns the strongest promise about reads that a history keeps, if nothing but stale
 // reads makes it invalid. Otherwise it returns "".
 func weakerReads(
-	ctx context.Context, h *history.History, v *check.Verdict, dir fs.FS, how How,
+	ctx context.Context, h *history.History, v *check.Verdict, dir fs.FS, how CheckOptions,
 ) sut.Reads {
 	w, err := how.Catalog.Workload(h.Header.Workload)
 	if err != nil || v.Validity != check.Invalid || how.Model != "" || h.Header.Checker != "" ||

@@ -22,7 +22,7 @@ import (
 // all the more lenient interpretations are combined. It returns the interpretation on which the
 // final verdict is based, and the ambiguities that affect the verdict.
 func judgeAlternatives(
-	ctx context.Context, v *check.Verdict, r *importer.Reading, how How, run *store.Run,
+	ctx context.Context, v *check.Verdict, r *importer.Reading, how CheckOptions, run *store.Run,
 	tried map[importer.Options]bool,
 ) (least *importer.Reading, open []string, err error) {
 	least = r
@@ -71,7 +71,7 @@ func canChange(q importer.Question, v *check.Verdict) bool {
 
 // noteRemarks adds a note for each decision about the file on which the verdict depends.
 func noteRemarks(
-	ctx context.Context, v *check.Verdict, r *importer.Reading, how How, run *store.Run,
+	ctx context.Context, v *check.Verdict, r *importer.Reading, how CheckOptions, run *store.Run,
 ) error {
 	for _, q := range r.Remarks {
 		if !canChange(q, v) {
@@ -109,7 +109,7 @@ func quote(v *check.Verdict, r *importer.Reading) error {
 
 // Explain writes to how.Explain how the first operations of a history are understood, one on each
 // line, and which parts of the file are not understood.
-func Explain(path string, how How) error {
+func Explain(path string, how CheckOptions) error {
 	const most = 20
 	w := how.Explain
 	r, err := ReadHistory(path, how)
@@ -137,9 +137,9 @@ func Explain(path string, how How) error {
 	return nil
 }
 
-// How controls how a history is read and checked. If only Catalog and Limit are set, the history
+// CheckOptions controls how a history is read and checked. If only Catalog and Limit are set, the history
 // gets the same checks as in its run.
-type How struct {
+type CheckOptions struct {
 	// Catalog has the workload whose checkers check the history.
 	Catalog catalog.Catalog
 	// Limit is the time for the checkers.
@@ -173,7 +173,7 @@ type How struct {
 }
 
 // ReadHistory reads a history, whatever tool wrote it.
-func ReadHistory(path string, how How) (*importer.Reading, error) {
+func ReadHistory(path string, how CheckOptions) (*importer.Reading, error) {
 	keyed, ok := map[string]importer.Choice{"": importer.Auto, "auto": importer.Auto,
 		"yes": importer.Yes, "no": importer.No}[how.Keyed]
 	if !ok {
@@ -198,7 +198,7 @@ func ReadHistory(path string, how How) (*importer.Reading, error) {
 }
 
 // read reads the files of the history, or the file at path if there is only one.
-func (how How) read(path string, opts importer.Options) (*importer.Reading, error) {
+func (how CheckOptions) read(path string, opts importer.Options) (*importer.Reading, error) {
 	if len(how.Files) > 0 {
 		return importer.ReadFiles(how.Files, opts)
 	}
@@ -206,7 +206,7 @@ func (how How) read(path string, opts importer.Options) (*importer.Reading, erro
 }
 
 // name returns a name for the history whose first file is first.
-func (how How) name(first string) string {
+func (how CheckOptions) name(first string) string {
 	if len(how.Files) > 1 {
 		return fmt.Sprintf("%s and %d more", first, len(how.Files)-1)
 	}
@@ -214,7 +214,7 @@ func (how How) name(first string) string {
 }
 
 // addInitialValues gives the objects of a history the initial values in how.
-func addInitialValues(r *importer.Reading, how How) error {
+func addInitialValues(r *importer.Reading, how CheckOptions) error {
 	if how.Initial == "" {
 		return nil
 	}

@@ -54,8 +54,8 @@ type Request struct {
 	// write. Commands that make many runs set it. A single run is often the first try of a system
 	// file.
 	MustServe bool
-	// Doubted lists the kinds of fault that must take effect even in a run of a search.
-	Doubted []string
+	// RequiredFaults lists the kinds of fault that must take effect even in a run of a search.
+	RequiredFaults []string
 	// TriedCrashStates and SavedCrashStates are as in [crashstate.Options].
 	TriedCrashStates crashstate.Tried
 	SavedCrashStates []crashstate.Saved
@@ -63,15 +63,15 @@ type Request struct {
 	Digests []string
 	// Identify asks for [Result.Inputs].
 	Identify bool
-	// Common is what the run shares with other runs of the same campaign, or nil.
-	Common *provision.Common
+	// BuildCache is what the run shares with other runs of the same campaign, or nil.
+	BuildCache *provision.Cache
 	// Machine is what it shares with all runs of the command, or nil. With NewContainers it does not
 	// use the containers of other runs, nor leave its own to them.
 	Machine       *provision.Machine
 	NewContainers bool
 	// Commands are the lines that drive external faults, and Answers gets an answer to each.
-	Commands io.Reader
-	Answers  io.Writer
+	Commands  io.Reader
+	Responses io.Writer
 	// Inspect is [harness.Test.Inspect], with the name of the runtime. If it is set, nodes get disks
 	// that count syncs, where the machine supports them.
 	Inspect func(c cluster.Cluster, runtime string) (last func())
@@ -247,7 +247,7 @@ func (r *running) work(ctx context.Context) (err error) {
 	}
 	r.nameGivenPlan()
 	r.tellNoFaults()
-	dropped, err := r.Draw(r.missing())
+	dropped, err := r.GeneratePlan(r.missing())
 	if err != nil {
 		return err
 	}
@@ -400,7 +400,7 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 	defer cancel()
 	r.stopwatch.Begin("judge")
 	r.say("checking %d lines of history", r.recorder.Len())
-	j, err := Judge(ctx, r.dir, How{Catalog: r.catalog, Limit: r.Config.CheckLimit})
+	j, err := Check(ctx, r.dir, CheckOptions{Catalog: r.catalog, Limit: r.Config.CheckLimit})
 	if err != nil {
 		res.Failure = errors.Join(failed, err)
 		return res

@@ -112,7 +112,7 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 			s.System.Name(), most), fmt.Sprintf("--nodes %d", most)))
 	}
 	if err := workloads.Fits(s.Workload, s.System); err != nil {
-		return s, mistake("workload", &UnfitError{exit.WithHint(err,
+		return s, mistake("workload", &UnsupportedWorkloadError{exit.WithHint(err,
 			"it supports "+strings.Join(catalog.Names(c.WorkloadsFor(s.System)), ", "))})
 	}
 	if w, ok := s.Workload.(workloads.Fitted); ok {
@@ -139,11 +139,11 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 // mistake adds the setting that an error is about.
 func mistake(setting string, err error) error { return &config.Mistake{Setting: setting, Err: err} }
 
-// UnfitError says that a workload needs more than a system supports.
-type UnfitError struct{ error }
+// UnsupportedWorkloadError says that a workload needs more than a system supports.
+type UnsupportedWorkloadError struct{ error }
 
 // Unwrap returns the reason.
-func (e *UnfitError) Unwrap() error { return e.error }
+func (e *UnsupportedWorkloadError) Unwrap() error { return e.error }
 
 // addUpgrade adds the upgrade to the faults if there is a build to upgrade to.
 func (s *Spec) addUpgrade() error {
@@ -152,7 +152,7 @@ func (s *Spec) addUpgrade() error {
 		return nil
 	}
 	if cfg.Runtime != "fake" { // which has no builds
-		if _, err := provision.Named(cfg.UpgradeTo, cfg.Runtime); err != nil {
+		if _, err := provision.ResolveBuild(cfg.UpgradeTo, cfg.Runtime); err != nil {
 			return err
 		}
 	}

@@ -19,7 +19,7 @@ import (
 func resolveAndDraw(cfg config.Config) (Spec, error) {
 	s, err := Resolve(catalog.Catalog{}.WithNamed(cfg.System, nil), cfg, nil)
 	if err == nil {
-		_, err = s.Draw(nil)
+		_, err = s.GeneratePlan(nil)
 	}
 	return s, err
 }
@@ -120,7 +120,7 @@ func TestGroupsAreTrimmedToFitTheTimeLimit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		dropped, err := p.Draw(nil)
+		dropped, err := p.GeneratePlan(nil)
 		if err != nil {
 			t.Fatal(err)
 		}

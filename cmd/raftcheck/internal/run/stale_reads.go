@@ -15,7 +15,7 @@ import (
 )
 
 // staleReads returns the promise about reads if it lets them be stale, or "".
-func (how How) staleReads() string {
+func (how CheckOptions) staleReads() string {
 	if how.Reads.MayBeStale() {
 		return string(how.Reads)
 	}
@@ -23,13 +23,13 @@ func (how How) staleReads() string {
 }
 
 // modelOf returns the name of the model for a history.
-func (how How) modelOf(h *history.Header) string {
+func (how CheckOptions) modelOf(h *history.Header) string {
 	return cmp.Or(how.Model, h.Model, workloads.Register{}.Model())
 }
 
 // applyReads selects the checkers for how.Reads. The promise becomes a part of the header if a
 // workload checks the history, and of the model's name otherwise.
-func applyReads(h *history.Header, how *How) error {
+func applyReads(h *history.Header, how *CheckOptions) error {
 	switch {
 	case sut.Reads(how.Consistency).MayBeStale():
 		return exit.WithHint(fmt.Errorf("--consistency %s: the value is a consistency level for reads, "+
@@ -57,7 +57,7 @@ func applyReads(h *history.Header, how *How) error {
 
 // strictEnough returns the linearizable form of an eventual model if how asks for linearizable
 // reads. Otherwise it returns model.
-func (how How) strictEnough(model string) string {
+func (how CheckOptions) strictEnough(model string) string {
 	if how.Reads == sut.Linearizable {
 		return strings.TrimPrefix(model, "eventual-")
 	}
@@ -66,7 +66,7 @@ func (how How) strictEnough(model string) string {
 
 // uncheckedReads returns why a history cannot show that all reads are as fresh as how asks, or "".
 // Earlier releases of convert kept only the results of final reads.
-func (how How) uncheckedReads(h *history.Header) string {
+func (how CheckOptions) uncheckedReads(h *history.Header) string {
 	eventual := how.Reads != sut.Sequential && strings.Contains(how.modelOf(h), "eventual")
 	if h.FinalReads && !eventual {
 		return "this converted file has only the results of final reads; check the original file, " +
@@ -77,7 +77,7 @@ func (how How) uncheckedReads(h *history.Header) string {
 
 // weakerReadsOfModel is like [weakerReads], for a history of another tool as it was read.
 func weakerReadsOfModel(
-	ctx context.Context, h *history.History, v *check.Verdict, how How,
+	ctx context.Context, h *history.History, v *check.Verdict, how CheckOptions,
 ) sut.Reads {
 	r := &importer.Reading{History: h}
 	if v.Validity != check.Invalid || addInitialValues(r, how) != nil {

@@ -69,7 +69,7 @@ func checked(t *testing.T, path string) *report.Report {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	judged, err := run.Judge(t.Context(), saved, run.How{Limit: time.Hour})
+	judged, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

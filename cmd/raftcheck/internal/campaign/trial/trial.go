@@ -143,6 +143,6 @@ func (t *Trial) interrupted(res run.Result) {
 func (r *Run) Print(out io.Writer, label string) {
 	campaign.PrintResult(out, label, r.Result)
 	if r.Row.Observed == failure.Inconclusive && r.Row.Outcome == failure.Valid {
-		fmt.Fprintf(out, "             not counted: %s\n", terminal.FirstLine(r.Row.WhyInconclusive))
+		fmt.Fprintf(out, "             not counted: %s\n", terminal.SanitizedFirstLine(r.Row.WhyInconclusive))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -122,9 +123,9 @@ func (s *status) parts() []string {
 	_, left := s.remaining()
 	parts := []string{shortDuration(time.Since(s.began)) + " elapsed", left}
 	if s.failures != nil {
-		parts = append(parts, Count(s.runs, "run"), Count(*s.failures, "failure"))
+		parts = append(parts, phrase.Count(s.runs, "run"), phrase.Count(*s.failures, "failure"))
 	} else if s.runs+s.running > 0 {
-		parts = append(parts, Count(s.runs, "run"), fmt.Sprint(s.invalid, " invalid"))
+		parts = append(parts, phrase.Count(s.runs, "run"), fmt.Sprint(s.invalid, " invalid"))
 	}
 	if s.noVerdict > 0 {
 		parts = append(parts, fmt.Sprint(s.noVerdict, " without a verdict"))

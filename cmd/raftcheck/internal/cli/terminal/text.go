@@ -22,13 +22,5 @@ func PrintNotes(w io.Writer, notes []string) {
 	}
 }
 
-// Count returns a number with its noun, such as "1 run" or "2 runs".
-func Count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
-}
-
-// FirstLine returns the sanitized first line of a finding, a reason or an error: its summary.
-func FirstLine(text string) string { return Sanitize(phrase.FirstLine(text)) }
+// SanitizedFirstLine returns the sanitized first line of a finding, a reason or an error: its summary.
+func SanitizedFirstLine(text string) string { return Sanitize(phrase.FirstLine(text)) }

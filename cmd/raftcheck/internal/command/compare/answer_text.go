@@ -94,7 +94,7 @@ func (a *answer) failureText(f failureChange) string {
 	evidence := "no pair of runs was conclusive"
 	if f.NewRuns > 0 {
 		evidence = fmt.Sprintf("NEW in %d of %s, OLD in %d", f.NewShown,
-			terminal.Count(f.NewRuns, "pair"), f.OldShown)
+			phrase.Count(f.NewRuns, "pair"), f.OldShown)
 	}
 	if evidence += f.remark(); f.Origin == tooRare && f.whyOpen == "" && a.Verdict != worse {
 		evidence += "; a larger --budget allows more pairs"
@@ -129,7 +129,7 @@ func (f failureChange) remark() string {
 
 // text says how many runs had a verdict.
 func (c runCount) text() string {
-	return fmt.Sprintf("%d of %s had a verdict", c.Decided, terminal.Count(c.Runs, "run"))
+	return fmt.Sprintf("%d of %s had a verdict", c.Decided, phrase.Count(c.Runs, "run"))
 }
 
 // text says what the runs of a regression file have shown.
@@ -143,13 +143,13 @@ func (f *regressionFile) text() string {
 	case fileUnfinished:
 		return fmt.Sprintf("%s (%s)", text, f.trial.Shortfall())
 	}
-	return fmt.Sprintf("%s (%d of %s)", text, f.Passed, terminal.Count(f.Needed, "run"))
+	return fmt.Sprintf("%s (%d of %s)", text, f.Passed, phrase.Count(f.Needed, "run"))
 }
 
 // evidence lists the runs with a verdict on which the answer rests.
 func (a *answer) evidence() string {
-	all := []string{terminal.Count(a.Search.Decided, "run") + " of the search",
-		terminal.Count(a.Upgrades.Decided, "upgrade"), "speed in " + terminal.Count(a.Pairs, "pair")}
+	all := []string{phrase.Count(a.Search.Decided, "run") + " of the search",
+		phrase.Count(a.Upgrades.Decided, "upgrade"), "speed in " + phrase.Count(a.Pairs, "pair")}
 	if a.Upgrades.Decided == 0 {
 		all[1] = "upgrades not tested"
 	}
@@ -157,7 +157,7 @@ func (a *answer) evidence() string {
 		all[2] = "speed not compared"
 	}
 	if n := a.Failover.Pairs; n > 0 {
-		all = append(all, "failover in "+terminal.Count(n, "pair"))
+		all = append(all, "failover in "+phrase.Count(n, "pair"))
 	} else {
 		all = append(all, "failover not compared")
 	}
@@ -166,10 +166,10 @@ func (a *answer) evidence() string {
 			return f.Result != filePassed
 		})
 		all = append(all, fmt.Sprintf("%d of %s passed", len(passed),
-			terminal.Count(n, "regression file")))
+			phrase.Count(n, "regression file")))
 	}
 	if a.Known != nil {
-		all = append(all, terminal.Count(len(a.Known), "known issue")+" occurred")
+		all = append(all, phrase.Count(len(a.Known), "known issue")+" occurred")
 	}
 	return strings.Join(all, ", ")
 }

@@ -24,7 +24,7 @@ type build struct {
 	name string
 	cfg  config.Config
 	// from has the settings that the file of the build sets.
-	from settings.Places
+	from settings.Positions
 	// identity is what the first run of the build has recorded about its program.
 	identity history.Build
 }
@@ -47,7 +47,7 @@ func readBuild(name string, common config.Config) (s build, err error) {
 			return s, err
 		}
 	} else {
-		src, err := provision.Named(name, common.Runtime)
+		src, err := provision.ResolveBuild(name, common.Runtime)
 		if err != nil {
 			return s, exit.WithHint(err, "a build can also be given as a settings file (YAML)")
 		}

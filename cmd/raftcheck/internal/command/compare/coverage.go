@@ -6,9 +6,9 @@ import (
 	"sync"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign/resultfiles"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // gateCoverage adds up the coverage of the gate's runs. Its methods may be called concurrently.
@@ -88,9 +88,9 @@ func (n *newCoverage) lines() (lines []string) {
 	case count == 0:
 		lines = append(lines, "every function that NEW adds was executed")
 	default:
-		lines = append(lines, "added in NEW and never executed: "+terminal.Count(count, "function"))
+		lines = append(lines, "added in NEW and never executed: "+phrase.Count(count, "function"))
 		for _, f := range n.Untested[:min(count, listed)] {
-			lines = append(lines, fmt.Sprintf("  %v, %s", f, terminal.Count(f.Statements, "statement")))
+			lines = append(lines, fmt.Sprintf("  %v, %s", f, phrase.Count(f.Statements, "statement")))
 		}
 		if count > listed {
 			lines = append(lines, "  "+resultfiles.ComparisonFile+" has the others")

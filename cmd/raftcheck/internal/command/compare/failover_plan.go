@@ -186,5 +186,5 @@ func (c *comparer) dropUnsupported(ctx context.Context, s *run.Spec) {
 	defer cancel()
 	missing := run.Probe(ctx, c.env.RequestFor(*s))
 	s.Faults = slices.DeleteFunc(s.Faults,
-		func(f nemesis.Fault) bool { return s.Drops(f, missing, &run.Dropped{}) })
+		func(f nemesis.Fault) bool { return s.Drops(f, missing, &run.DroppedFaults{}) })
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // run makes all runs. It ends at half of the budget if the answer is no by then.
@@ -128,7 +128,7 @@ func (g *gate) compareSpeed(ctx context.Context) error {
 	if !g.comparesSpeed {
 		g.comparesSpeed = true
 		g.say("comparing speed and failover, each in at most %s of runs",
-			terminal.Count(g.opts.Pairs, "pair"))
+			phrase.Count(g.opts.Pairs, "pair"))
 		cfg := g.search.Space.Base
 		cfg.Faults, cfg.OnEvents, cfg.Event, cfg.LongFault = []string{"none"}, 0, "", 0
 		cfg.TimeLimit, cfg.Paced = speedLimit(g.opts.Budget), false

@@ -103,7 +103,7 @@ func (c *comparer) requestOn(side int, p plan) (run.Request, error) {
 		}
 	}
 	q, err := c.request(p.cfg, p.schedule)
-	q.Doubted = p.doubted
+	q.RequiredFaults = p.doubted
 	return q, err
 }
 

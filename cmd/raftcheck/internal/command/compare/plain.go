@@ -28,13 +28,13 @@ type plain struct {
 const maxReplays = 30
 
 func newPlain(env run.Env, sides [2]build, opts Options) *plain {
-	c, common := &plain{}, &provision.Common{}
+	c, common := &plain{}, &provision.Cache{}
 	c.comparer = comparer{env: env, opts: opts, sides: sides,
 		judge: run.Result.Evidence, pairEnded: c.ended,
 		campaign: &campaign.Campaign{AtOnce: maxAtOnce(), Progress: env.Stderr},
 		request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
 			q, err := env.Request(cfg, plan) // a new request: a fake runtime serves one run
-			q.Common, q.MustServe = common, true
+			q.BuildCache, q.MustServe = common, true
 			return q, err
 		}}
 	if opts.Budget > 0 {

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/stats"
 	"github.com/raftcheck/raftcheck/internal/host/cgroup"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -123,7 +123,7 @@ func (r *comparison) pairsToSettle() int {
 
 // whySpeedIsOpen says why the pairs do not settle speed.
 func (r *comparison) whySpeedIsOpen() string {
-	pairs := terminal.Count(r.Pairs, "pair")
+	pairs := phrase.Count(r.Pairs, "pair")
 	for _, f := range r.Figures {
 		if f.Open && r.Pairs >= r.Needed && f.AtMost != nil {
 			return fmt.Sprintf("after %s of runs, %s", pairs, f.whyOpen())
@@ -153,5 +153,5 @@ func (r *comparison) speedText() string {
 // boundText describes the upper bound of a slowdown.
 func boundText(most float64, pairs int) string {
 	return fmt.Sprintf("at most %.0f %% slower (95 %% confidence) in %s",
-		math.Ceil(max(100*most-1e-9, 0)), terminal.Count(pairs, "pair"))
+		math.Ceil(max(100*most-1e-9, 0)), phrase.Count(pairs, "pair"))
 }

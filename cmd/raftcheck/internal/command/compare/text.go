@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // writeText writes the comparison for a terminal: the answer, its figures, and where to look.
@@ -31,7 +31,7 @@ func (r *comparison) writeText(out io.Writer) {
 		fmt.Fprintf(out, "\n%s", t.Text())
 	}
 	fmt.Fprintf(out, "\nBoth builds kept %s. Pairs of runs: %d; figures are medians.\n",
-		terminal.Count(kept, "promise"), r.Pairs)
+		phrase.Count(kept, "promise"), r.Pairs)
 	if r.Failover.Verdict == noWorse {
 		printLine(out, "Time for %s.", r.Failover.text)
 	}
@@ -54,7 +54,7 @@ func (r *comparison) remarks() (all []string) {
 	}
 	if r.Undecided > 0 {
 		all = append(all, fmt.Sprintf("Not counted: %s in which a run had no verdict.",
-			terminal.Count(r.Undecided, "pair")))
+			phrase.Count(r.Undecided, "pair")))
 	}
 	return all
 }

@@ -123,7 +123,7 @@ func (g *gate) nextUpgrade() *campaign.Job {
 				if res.Outcome() == failure.Valid {
 					u.passed++
 				}
-				p := plan{cfg: res.Aim(q.Config), schedule: q.Plan}
+				p := plan{cfg: res.WithFailedCrashPoints(q.Config), schedule: q.Plan}
 				g.identify(oldSide, p, res)
 				g.ended(p, res, g.judge(res))
 			}}

@@ -30,7 +30,7 @@ type Setup struct {
 	Config config.Config
 	// Given reports whether the user has set a flag, and may be nil. Places has the flags from files.
 	Given  func(flag string) bool
-	Places settings.Places
+	Places settings.Positions
 	// Workloads and Faults name all workloads and kinds of fault of the user's night. They are nil if
 	// the settings are those of a single test.
 	Workloads, Faults []string
@@ -103,7 +103,7 @@ type runner struct {
 	user            run.Spec
 	store, out      string
 	campaign        campaign.Campaign
-	common          provision.Common
+	common          provision.Cache
 	waiting         []*series
 	finished, total int   // controls
 	firstErr        error // the first error
@@ -153,7 +153,7 @@ func (r *runner) job(ctx context.Context, s *series) (*campaign.Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	q.Common = &r.common
+	q.BuildCache = &r.common
 	fmt.Fprintf(r.env.Stderr, "control %s: run %d, workload %s, %v\n",
 		s.name, len(s.trials)+1, q.Workload.Name(), t.cfg.TimeLimit)
 	return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {

@@ -48,7 +48,7 @@ func removeLeftovers(ctx context.Context, w io.Writer, all, healed bool, log *sl
 	}
 	e, err := docker.Connect(ctx, log)
 	if err != nil {
-		fmt.Fprintf(w, "%s, so nothing was removed from Docker\n", provision.Brief(err))
+		fmt.Fprintf(w, "%s, so nothing was removed from Docker\n", provision.DockerProblem(err))
 		return nil
 	}
 	defer e.Close()

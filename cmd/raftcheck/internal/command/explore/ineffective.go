@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
 // maxIneffectiveRuns is the number of runs in which a kind of fault may fail by chance.
@@ -48,7 +48,7 @@ func (e *Effects) Missing() (all []string) {
 	for _, name := range slices.Sorted(maps.Keys(e.failures)) {
 		why := e.failures[name]
 		all = append(all, fmt.Sprintf("%s was tried in %s, and never took effect: %.400s", name,
-			terminal.Count(len(why), "run"), report.Printable(why[len(why)-1])))
+			phrase.Count(len(why), "run"), report.Printable(why[len(why)-1])))
 	}
 	return all
 }

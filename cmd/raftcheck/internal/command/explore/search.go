@@ -167,7 +167,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 		return nil, nil
 	}
 	q, scenarios, err := s.draw()
-	q.Doubted, q.TriedCrashStates = s.Effects.doubted(), s.CrashStates.all
+	q.RequiredFaults, q.TriedCrashStates = s.Effects.doubted(), s.CrashStates.all
 	q.EndsEarlyFor = s.endsEarlyFor(q.Config.Seed)
 	counted := s.Scenarios.began(scenarios, q.Config.TimeLimit)
 	paid := s.expenses.began(s.affordable().ingredientsOf(q.Config, q.Plan))
@@ -185,8 +185,8 @@ func (s *Search) Next() (*campaign.Job, error) {
 			counted(res)
 			paid(s.cost(res.Phases...))
 			s.CrashStates.add(res, s.cost)
-			f.Config = res.Aim(q.Config)
-			s.ended(f, Run{Result: res, Config: f.Config, Plan: q.Plan, Doubted: q.Doubted})
+			f.Config = res.WithFailedCrashPoints(q.Config)
+			s.ended(f, Run{Result: res, Config: f.Config, Plan: q.Plan, Doubted: q.RequiredFaults})
 		}}, err
 }
 

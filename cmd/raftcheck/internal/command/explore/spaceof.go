@@ -121,7 +121,7 @@ func (s *Space) DropUnsupported(ctx context.Context, env run.Env) error {
 		return err
 	}
 	q := env.RequestFor(spec)
-	missing, dropped := run.Probe(ctx, q), run.Dropped{}
+	missing, dropped := run.Probe(ctx, q), run.DroppedFaults{}
 	s.DropFaults(func(f nemesis.Fault) bool { return q.Drops(f, missing, &dropped) })
 	for _, text := range append(spec.ComposeNotes(), dropped.Sentences()...) {
 		fmt.Fprintln(env.Stderr, text)

@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
@@ -46,7 +47,7 @@ func Check(
 	for _, t := range tests {
 		terminal.ProgressOf(ctx).ExpectRuns(left)
 		left -= t.Runs
-		fmt.Fprintf(env.Stdout, "%s: %s\n", shell.Quote(t.Path), terminal.Count(t.Runs, "run"))
+		fmt.Fprintf(env.Stdout, "%s: %s\n", shell.Quote(t.Path), phrase.Count(t.Runs, "run"))
 		plan := campaign.Plan{Config: t.Config, System: t.system, Trusted: trusted,
 			Options: campaign.Options{Trust: opts.Trust}}
 		if err := plan.Announce(ctx, env); err != nil {
@@ -153,7 +154,7 @@ func (r *result) conclusion() (report.Outcome, string) {
 	case !r.proof.IsRuledOut():
 		return report.RunUnknown, r.proof.Shortfall()
 	}
-	text := fmt.Sprintf("no failure in %s%s", terminal.Count(r.proof.Passes(), "run"), r.build)
+	text := fmt.Sprintf("no failure in %s%s", phrase.Count(r.proof.Passes(), "run"), r.build)
 	if needed := r.Rate.PassesNeeded(); r.proof.Passes() < needed {
 		text += fmt.Sprintf("\n         ruling out a failure that occurs in %v runs needs %d "+
 			"passes", r.Rate, needed)

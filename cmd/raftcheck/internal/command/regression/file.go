@@ -49,7 +49,7 @@ type Test struct {
 	system sut.System     // set by [Test.Prepare]
 	steps  config.Setting // has no key if the file has no steps
 	repeat config.Setting // has no key if the file repeats nothing
-	places settings.Places
+	places settings.Positions
 	// optional are the kinds of fault that the failure does not need; nil if the file does not say.
 	optional []string
 }
@@ -72,7 +72,7 @@ func Read(path string) (*Test, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Test{Path: path, Config: config.Default(), Repeat: 1, places: settings.Places{}}
+	t := &Test{Path: path, Config: config.Default(), Repeat: 1, places: settings.Positions{}}
 	flags := settings.Flags(&t.Config)
 	var errs []error
 	for _, s := range all {

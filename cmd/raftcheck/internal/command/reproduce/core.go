@@ -35,7 +35,7 @@ func BrokenByCause(rows []check.Result) (broken []check.Result) {
 
 // coreWithin is [Core] with a time limit, after which it returns the smallest proof so far.
 func coreWithin(
-	ctx context.Context, progress io.Writer, j *run.Judged, limit time.Duration,
+	ctx context.Context, progress io.Writer, j *run.CheckedRun, limit time.Duration,
 ) (*history.History, check.Result, error) {
 	ctx, cancel := timing.WithBudget(ctx, time.Now().Add(limit))
 	defer cancel()
@@ -57,7 +57,7 @@ func coreWithin(
 // finding of the run. If the operations of clients alone do not prove that finding, Core tries the
 // first finding of the next checker. It also returns the checker's result for the counterexample,
 // with the headline finding first.
-func Core(ctx context.Context, j *run.Judged) (*history.History, check.Result, error) {
+func Core(ctx context.Context, j *run.CheckedRun) (*history.History, check.Result, error) {
 	checkers, err := j.Checkers()
 	if err != nil {
 		return nil, check.Result{}, err

@@ -17,6 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
@@ -90,10 +91,10 @@ func (r *replay) runSavedStates(ctx context.Context, saved *store.Run) (shown bo
 	out, res := r.env.Stdout, run.Do(ctx, q)
 	row := crashStatesRow(res.Evidence().Results)
 	fmt.Fprintf(out, "restarted from %s of the saved run: ",
-		terminal.Count(len(states), "crash state"))
+		phrase.Count(len(states), "crash state"))
 	switch {
 	case row.Validity == check.Invalid:
-		fmt.Fprintf(out, "%s\n  %s\n  %s\n", row.Summary, terminal.FirstLine(row.Reason), res.Dir)
+		fmt.Fprintf(out, "%s\n  %s\n  %s\n", row.Summary, terminal.SanitizedFirstLine(row.Reason), res.Dir)
 		if r.OtherBuild {
 			fmt.Fprintln(out, "This is not a failure if this build no longer writes such a state.")
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/files/document"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
@@ -137,10 +138,10 @@ func (s *planShrinker) sample(ctx context.Context, m *measured, more func(begun 
 // describe says what is left of the plan.
 func (s *planShrinker) describe(c candidate) string {
 	text := fmt.Sprintf("%d of %d faults are left after %s", len(c.steps),
-		len(s.replay.Schedule.Steps), terminal.Count(s.runs, "run"))
+		len(s.replay.Schedule.Steps), phrase.Count(s.runs, "run"))
 	switch n := s.roundsOf(c); {
 	case len(c.steps) == 0:
-		return "the failure occurs without faults; shrinking took " + terminal.Count(s.runs, "run")
+		return "the failure occurs without faults; shrinking took " + phrase.Count(s.runs, "run")
 	case n > 1:
 		return fmt.Sprintf("%s; these faults repeat %d times in each run", text, n)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -262,7 +263,7 @@ func (r *replay) printRate(out io.Writer, p *replayed) {
 	fmt.Fprintln(out)
 	if n := p.outcomes.Made() - rate.Runs; n > 0 {
 		fmt.Fprintf(out, "not counted: %s that could not have shown the failure (%s)\n",
-			terminal.Count(n, "run"), terminal.FirstLine(p.proof.Why))
+			phrase.Count(n, "run"), terminal.SanitizedFirstLine(p.proof.Why))
 	}
 	if rate.Runs == 0 || r.Config.Control != "" {
 		return

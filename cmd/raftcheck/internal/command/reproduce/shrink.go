@@ -42,7 +42,7 @@ type ShrinkOptions struct {
 // opts.KeepAs, its plan to the faults that the failure needs. It writes both to files. The error
 // carries the exit code. ref is how the user named the run.
 func Shrink(
-	ctx context.Context, env run.Env, j *run.Judged, ref string, opts ShrinkOptions,
+	ctx context.Context, env run.Env, j *run.CheckedRun, ref string, opts ShrinkOptions,
 ) (err error) {
 	if notice := j.History.Header.Planted; notice != "" && (opts.Faults || opts.KeepAs != "") {
 		return campaign.RefuseControl(ref, notice)
@@ -128,7 +128,7 @@ func (opts *ShrinkOptions) choosePaths(saved *store.Run) error {
 
 // writeCore writes the minimal counterexample of a history to path, and prints its finding.
 func writeCore(
-	out io.Writer, j *run.Judged, core *history.History, row check.Result, path string,
+	out io.Writer, j *run.CheckedRun, core *history.History, row check.Result, path string,
 ) error {
 	err := output.Write(path, func(w io.Writer) error { return output.WriteHistory(w, core) })
 	if err != nil {

@@ -10,13 +10,13 @@ import (
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/campaign"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
-	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/terminal"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/command/explore"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/harness/store"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 	"github.com/raftcheck/raftcheck/nemesis"
 )
@@ -90,7 +90,7 @@ func shrinkPlan(
 	case best == nil:
 		return exit.With(exit.Unknown, exit.WithHint(
 			fmt.Errorf("neither the whole plan nor any part of it failed again in %s",
-				terminal.Count(s.runs, "run")),
+				phrase.Count(s.runs, "run")),
 			"the failure may be rare; use a larger --budget to make more runs"))
 	}
 	return s.finish(ctx, best, s.reduce(ctx, best))

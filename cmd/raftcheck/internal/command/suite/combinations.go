@@ -41,7 +41,7 @@ func (s *suiteFile) runs(
 				continue
 			}
 			reported[text] = true
-			if _, unfit := errors.AsType[*run.UnfitError](err); unfit {
+			if _, unfit := errors.AsType[*run.UnsupportedWorkloadError](err); unfit {
 				skipped = append(skipped, text)
 			} else {
 				errs = append(errs, err)
@@ -93,8 +93,8 @@ func (s *suiteFile) assemble(
 // give, and where each is set.
 func (s *suiteFile) settingsOf(
 	cfg config.Config, overrides *pflag.FlagSet, entries ...entry,
-) (config.Config, settings.Places, error) {
-	from := settings.Places{}
+) (config.Config, settings.Positions, error) {
+	from := settings.Positions{}
 	flags := settings.Flags(&cfg)
 	given := s.common
 	for _, e := range entries {

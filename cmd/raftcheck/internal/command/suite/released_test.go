@@ -61,7 +61,7 @@ func TestReleasedKnownIssuesAreFound(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	judged, err := run.Judge(t.Context(), saved, run.How{Limit: time.Minute})
+	judged, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/setup/settings"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
+	"github.com/raftcheck/raftcheck/internal/text/phrase"
 	"github.com/raftcheck/raftcheck/internal/timing"
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
@@ -79,7 +80,7 @@ func (s *suite) searchOf(system string) *search {
 }
 
 // given returns a function that reports whether the file or the command line sets a flag.
-func (s *suite) given(from settings.Places) func(flag string) bool {
+func (s *suite) given(from settings.Positions) func(flag string) bool {
 	return func(flag string) bool {
 		_, inFile := from[flag]
 		return inFile || s.opts.Overrides.Changed(flag)
@@ -169,7 +170,7 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 		Progress: s.env.Stderr}
 	fmt.Fprintf(s.env.Stderr, "%s: searching for %v, up to %s at once, seed %d\n",
 		report.Printable(x.System), time.Until(until).Round(time.Second),
-		terminal.Count(s.opts.SearchJobs, "cluster"), x.Space.Base.Seed)
+		phrase.Count(s.opts.SearchJobs, "cluster"), x.Space.Base.Seed)
 	for more := true; more; { // the search gets the time that following up leaves
 		x.setReserve()
 		err = x.Run(ctx)

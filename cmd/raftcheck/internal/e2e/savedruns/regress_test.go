@@ -70,7 +70,7 @@ func verdicts(t *testing.T, path string) (want, got string) {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	j, err := run.Judge(t.Context(), saved, run.How{Limit: judgeLimit})
+	j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: judgeLimit})
 	if err != nil {
 		t.Fatal(err)
 	}

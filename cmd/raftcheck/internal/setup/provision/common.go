@@ -8,9 +8,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
-// Common is the state that runs share, so that programs and images are prepared only once.
+// Cache is the state that runs share, so that programs and images are prepared only once.
 // The zero value is ready, and may be used concurrently.
-type Common struct {
+type Cache struct {
 	results sync.Map // of *result, by the keys of [once]
 }
 
@@ -22,7 +22,7 @@ type result struct {
 
 // once returns the result of the first successful call of find for a key. Concurrent callers wait
 // for the first caller. If c is nil, it always calls find.
-func once[K comparable, V any](c *Common, key K, find func() (V, error)) (V, error) {
+func once[K comparable, V any](c *Cache, key K, find func() (V, error)) (V, error) {
 	if c == nil {
 		return find()
 	}

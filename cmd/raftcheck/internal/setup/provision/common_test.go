@@ -9,7 +9,7 @@ import (
 )
 
 func TestCommonPreparesProgramsOnce(t *testing.T) {
-	var c Common
+	var c Cache
 	asked := 0
 	find := func() (*Ready, error) {
 		if asked++; asked == 1 {

@@ -66,7 +66,7 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 	if err != nil {
 		return nil, err
 	}
-	r.Abilities, r.engine = abilities, engine
+	r.Capabilities, r.engine = abilities, engine
 	if own, err := os.Executable(); err == nil { // otherwise there is no guardian
 		cfg.Guardian = []string{own, "guardian"}
 	}

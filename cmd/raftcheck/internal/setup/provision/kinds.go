@@ -25,7 +25,7 @@ func (q Request) prepareKinds(ctx context.Context, m maker, r *Ready) error {
 		if k.Source == (sut.Source{}) || k.Source == has.Source() {
 			continue
 		}
-		b, err := once(q.Common, key{q.keyOf(k.Source)}, func() (kindBuild, error) {
+		b, err := once(q.BuildCache, key{q.keyOf(k.Source)}, func() (kindBuild, error) {
 			image, err := q.node(ctx, m, k.Source)
 			if err != nil {
 				return kindBuild{}, err

@@ -12,7 +12,7 @@ import (
 // machine and its engine, and a pool of containers. It may be used concurrently, and must be
 // closed. With a nil Machine, each run examines the machine and has its own containers.
 type Machine struct {
-	known Common
+	known Cache
 	pool  *docker.Pool
 }
 
@@ -32,7 +32,7 @@ func (m *Machine) PoolSize() (clusters int, cost time.Duration) {
 }
 
 // facts returns where results of [once] about the machine are kept.
-func (m *Machine) facts() *Common {
+func (m *Machine) facts() *Cache {
 	if m == nil {
 		return nil
 	}

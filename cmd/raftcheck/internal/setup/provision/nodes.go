@@ -43,13 +43,13 @@ type maker interface {
 func (q Request) prepare(ctx context.Context, m maker) (r *Ready, err error) {
 	r = &Ready{}
 	node := func(src sut.Source) (string, error) {
-		return once(q.Common, q.keyOf(src), func() (string, error) { return q.node(ctx, m, src) })
+		return once(q.BuildCache, q.keyOf(src), func() (string, error) { return q.node(ctx, m, src) })
 	}
 	if r.Image, err = node(q.source()); err != nil {
 		return nil, err
 	}
 	if q.Next != "" {
-		src, err := Named(q.Next, q.Runtime)
+		src, err := ResolveBuild(q.Next, q.Runtime)
 		if err == nil {
 			r.Next, err = node(src)
 		}

@@ -32,10 +32,10 @@ type Request struct {
 	// Source says where nodes come from. If it is empty, the system provides the source, or they are
 	// built from the checkout.
 	Source sut.Source
-	// Next is the build that nodes can be upgraded to, see [Named]; empty for none.
+	// Next is the build that nodes can be upgraded to, see [ResolveBuild]; empty for none.
 	Next string
-	// Common is shared with other runs of the same builds; nil for none.
-	Common *Common
+	// BuildCache is shared with other runs of the same builds; nil for none.
+	BuildCache *Cache
 	// Machine is shared with all other runs of the command; nil for none. With NewContainers the run
 	// does not use its pool.
 	Machine       *Machine
@@ -62,8 +62,8 @@ type Ready struct {
 	Engine string
 	// RemoteCPUs is the number of CPUs of an engine on another machine, and otherwise 0.
 	RemoteCPUs int
-	// Abilities are the faults that work; nil without Probe, or if nothing answered.
-	Abilities []wire.Ability
+	// Capabilities are the faults that work; nil without Probe, or if nothing answered.
+	Capabilities []wire.Ability
 
 	kinds  []kindBuild    // the builds of Images
 	engine *docker.Engine // nil without Docker
@@ -133,8 +133,8 @@ func ChooseRuntime(ctx context.Context, m *Machine, log *slog.Logger) (name stri
 	return "local", err
 }
 
-// Named resolves the name of a build to an executable, or else to an image.
-func Named(build, runtime string) (sut.Source, error) {
+// ResolveBuild resolves the name of a build to an executable, or else to an image.
+func ResolveBuild(build, runtime string) (sut.Source, error) {
 	info, err := os.Stat(build)
 	switch {
 	case err == nil && info.Mode().IsRegular():
@@ -159,8 +159,8 @@ func SourceOf(named sut.Source, system sut.System) sut.Source {
 	return named
 }
 
-// Brief returns the reason why Docker does not work, without the details of the failed request.
-func Brief(err error) string {
+// DockerProblem returns the reason why Docker does not work, without the details of the failed request.
+func DockerProblem(err error) string {
 	if own, ok := errors.AsType[*docker.Error](err); ok {
 		return own.Problem
 	}
@@ -178,7 +178,7 @@ func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 	}
 	rt := local.New(LocalConfig(q.Log))
 	key := [2]buildKey{q.keyOf(q.source()), q.keyOf(sut.Source{Binary: q.Next})}
-	r, err := once(q.Common, key, func() (*Ready, error) {
+	r, err := once(q.BuildCache, key, func() (*Ready, error) {
 		if err := rt.Check(ctx); err != nil { // clusters cannot be created here
 			return nil, err
 		}
@@ -188,7 +188,7 @@ func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 		return nil, err
 	}
 	r = &Ready{Runtime: rt, Image: r.Image, Next: r.Next, Builds: r.Builds,
-		Engine: "Linux namespaces", Abilities: q.probe(ctx, rt)}
+		Engine: "Linux namespaces", Capabilities: q.probe(ctx, rt)}
 	if err := q.prepareKinds(ctx, onLocal{}, r); err != nil {
 		return nil, err
 	}

@@ -37,11 +37,11 @@ func Keys(flag *pflag.Flag) (keys []string) {
 	return keys
 }
 
-// Places maps the name of a flag to its setting in a file, which knows its line.
-type Places map[string]config.Setting
+// Positions maps the name of a flag to its setting in a file, which knows its line.
+type Positions map[string]config.Setting
 
 // Locate adds the file and the line to each error in err that is about a setting from the file.
-func (p Places) Locate(err error) error {
+func (p Positions) Locate(err error) error {
 	if joined, ok := err.(interface{ Unwrap() []error }); ok {
 		var errs []error
 		for _, e := range joined.Unwrap() {
@@ -50,7 +50,7 @@ func (p Places) Locate(err error) error {
 		return errors.Join(errs...)
 	}
 	if m, ok := errors.AsType[*config.Mistake](err); ok {
-		if s, ok := p[string(Renamed(nil, strings.ReplaceAll(m.Setting, "_", "-")))]; ok {
+		if s, ok := p[string(CurrentName(nil, strings.ReplaceAll(m.Setting, "_", "-")))]; ok {
 			return s.Wrong(err)
 		}
 	}
@@ -63,7 +63,7 @@ var alternatives = [][]string{{"plan", "faults"}, {"image", "binary", "dockerfil
 
 // Read reads a file of settings, or the config.json of a run, into flags. Flags on the command line
 // take precedence. An empty path means no file.
-func Read(path string, flags *pflag.FlagSet) (Places, error) {
+func Read(path string, flags *pflag.FlagSet) (Positions, error) {
 	if path == "" {
 		return nil, nil
 	}
@@ -85,7 +85,7 @@ func Read(path string, flags *pflag.FlagSet) (Places, error) {
 	if slices.ContainsFunc(all, func(s config.Setting) bool { return s.Key == "time_limit_ns" }) {
 		return nil, readSaved(path, flags, given)
 	}
-	from := Places{}
+	from := Positions{}
 	var errs []error
 	known := Flags(new(config.Default()))
 	for _, s := range all {

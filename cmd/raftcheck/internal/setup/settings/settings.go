@@ -23,7 +23,7 @@ var Example string
 func Flags(cfg *config.Config) *pflag.FlagSet {
 	f := pflag.NewFlagSet("settings", pflag.ContinueOnError)
 	f.SortFlags = false
-	f.SetNormalizeFunc(Renamed)
+	f.SetNormalizeFunc(CurrentName)
 	f.IntVar(&cfg.Nodes, "nodes", cfg.Nodes, "size of the cluster")
 	f.StringVar(&cfg.Workload, "workload", cfg.Workload, "what clients do; see raftcheck list")
 	f.StringSliceVar(&cfg.Faults, "faults", cfg.Faults,
@@ -112,9 +112,9 @@ func Derive(cfg *config.Config, flags *pflag.FlagSet) {
 	}
 }
 
-// Renamed returns the current name of a flag or setting. Former names still work, but --help does
+// CurrentName returns the current name of a flag or setting. Former names still work, but --help does
 // not list them.
-func Renamed(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+func CurrentName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	return pflag.NormalizedName(cmp.Or(currentNames[name], name))
 }
 
