@@ -19,254 +19,97 @@ import (
 
 const module = "github.com/raftcheck/raftcheck/"
 
-// A rule applies to a directory and everything below it, except for paths with a rule of their own.
-// Ours lists the packages of the project that it may import, others the packages outside of the
-// standard library; both are prefixes. Tests may import more, but not connect the node with the
-// harness.
-type rule struct {
-	path   string
-	ours   []string
-	others []string
+// layers lists the components of the project from top to bottom. A component is a list of
+// directories, and a package belongs to the closest directory above it. A package may import its
+// own component and lower layers, but no other component of its layer.
+var layers = [][]string{
+	{"cmd/raftcheck harness/cluster/clustertest/testnode"},
+	{"cmd/raftcheck/internal/command"},
+	{"cmd/raftcheck/internal/campaign"},
+	{"cmd/raftcheck/internal/run"},
+	{"cmd/raftcheck/internal/setup"},
+	{"cmd/raftcheck/internal/cli", "cmd/raftcheck/internal/version", ".", nodeComponent},
+	{ // The parts of a run, which only the layers above combine.
+		"workloads", "nemesis", "nemesis/agent", "harness/report",
+		"harness/sut/driver", "harness/sut/etcd", "harness/sut/nats", "harness/sut/raftkv",
+		"harness/cluster/docker", "harness/cluster/local", "harness/cluster/attach",
+		"harness/cluster/fake",
+	},
+	{"internal/triage", "linearizability"},
+	{"harness harness/internal/crashphase", "harness/check"},
+	{"harness/internal", "harness/generator", "nemesis/agent/wire"},
+	{"internal harness/history harness/sut harness/stats harness/internal/jsonscan"},
+	{"harness/raftchecktest"}, // tests of other projects import it, so it imports nothing
 }
 
-// layout has the import rules of all packages.
-var layout = []rule{
-	// The program raftcheck contains the program raftnode, so that it can be installed alone. It uses
-	// nothing but its main function, and the bugs that can be planted in it.
-	{"cmd/raftcheck", []string{"=cmd/raftcheck/program"}, nil},
-	{"cmd/raftcheck/program", []string{"cmd/raftcheck/internal", "=cmd/raftnode/program",
-		"=node/mutants", "=internal/launcher/handover", "=internal/host/process", "=internal/finding/cause",
-		"harness", "=internal/text/phrase", "nemesis", "workloads", "linearizability"},
-		[]string{"github.com/spf13/", "golang.org/x/"}},
-	// Packages for commands neither parse flags nor exit.
-	{"cmd/raftcheck/internal", []string{"cmd/raftcheck/internal", "harness", "=internal/text/phrase",
-		"=internal/finding/cause", "=internal/finding/class",
-		"=internal/observe/exchange", "internal/system/deploy", "=internal/files/document", "=internal/triage/runfacts",
-		"nemesis", "workloads", "linearizability", "=internal/timing"}, []string{"golang.org/x/"}},
-	{"cmd/raftcheck/internal/setup/catalog", []string{"cmd/raftcheck/internal", "harness",
-		"=internal/files/document", "=internal/text/phrase", "=internal/stdext/wait", "nemesis", "workloads"}, nil},
-	{"cmd/raftcheck/internal/command/bisect", []string{"cmd/raftcheck/internal", "=harness/report",
-		"=harness/config", "=harness/store", "=internal/files/owned"}, nil},
-	{"cmd/raftcheck/internal/run/plant", []string{"harness", "nemesis", "workloads", "=internal/stdext/wait",
-		"=internal/timing", "=internal/files/document"}, nil},
-	{"cmd/raftcheck/internal/command/doctor", []string{"cmd/raftcheck/internal", "harness", "nemesis",
-		"=internal/system/deploy", "=internal/files/document", "=internal/observe/exchange", "=internal/observe/footprint",
-		"=internal/timing", "=internal/stdext/wait"}, []string{"github.com/goccy/go-yaml/"}},
-	{"cmd/raftcheck/internal/command/mutanthunt", []string{"cmd/raftcheck/internal", "harness", "=node/mutants"},
-		nil},
-	{"cmd/raftcheck/internal/setup/provision", []string{"cmd/raftcheck/internal", "harness", "nemesis",
-		"=internal/system/deploy", "=internal/system/deploy/filetree", "=internal/files/document", "=internal/triage/runfacts"},
-		[]string{"github.com/raftcheck/raftcheck", "golang.org/x/"}},
-	{"cmd/raftcheck/internal/setup/settings", []string{"=harness/config",
-		"=internal/timing"},
-		[]string{"github.com/spf13/pflag"}},
-	{"cmd/raftcheck/internal/command/schema", []string{"cmd/raftcheck/internal", "harness", "=nemesis",
-		"=internal/files/document", "=internal/text/phrase"},
-		[]string{"github.com/invopop/jsonschema", "github.com/spf13/pflag"}},
-	{"cmd/raftcheck/internal/command/suite", []string{"cmd/raftcheck/internal", "harness",
-		"=internal/system/deploy", "=internal/triage/runfacts", "=internal/timing", "=nemesis"},
-		[]string{"github.com/spf13/pflag"}},
-	{"cmd/raftnode", []string{"cmd/raftnode", "node"}, nil},
-	{strings.TrimSuffix(module, "/"), nil, nil}, // the package at the top
-	{"internal", nil, nil},                      // what the agent and the harness share
-	{"internal/system/deploy/compose", []string{"internal/system/deploy", "=internal/text/phrase"},
-		[]string{"github.com/compose-spec/compose-go/v2/", "github.com/sirupsen/logrus"}},
-	{"internal/system/deploy/infer", []string{"=internal/system/deploy/compose"}, nil},
-	{"internal/system/deploy/filetree", nil, []string{"github.com/moby/patternmatcher"}},
-	{"internal/system/attachspec", []string{"=harness/sut"}, nil},
-	{"internal/system/capability", []string{"=harness/sut"}, nil},
-	{"internal/finding/cause", []string{"=internal/finding/class"}, nil},
-	{"internal/testkit/browsertest", []string{"=internal/testkit/testenv"}, []string{"github.com/go-rod/rod"}},
-	{"internal/testkit/findingtest", []string{"=internal/finding/cause"},
-		[]string{"github.com/gofrs/flock", "github.com/google/go-cmp/cmp"}},
-	{"internal/faultinfo/crashresult", []string{"=harness/history"}, nil},
-	{"internal/text/phrase", []string{"=harness/history"}, nil},
-	// Decisions about failures know no report and no command.
-	{"internal/triage/failure", []string{"=harness/check", "=harness/sut", "=internal/finding/cause",
-		"=internal/finding/class"}, nil},
-	{"internal/triage/night", []string{"=harness/history", "=harness/stats", "=internal/finding/cause",
-		"=internal/finding/class", "=internal/triage/failure", "=internal/triage/runfacts"}, nil},
-	{"internal/triage/runfacts", []string{"=harness/history"}, nil},
-	{"internal/files/runsdir", []string{"=internal/files/owned"}, nil},
-	{"internal/files/document", []string{"=internal/text/phrase"},
-		[]string{"github.com/goccy/go-yaml", "golang.org/x/text/"}},
+// nodeComponent is the built-in store. It is a black box: it imports no other component, and
+// raftcheck imports only nodeEntryPoints.
+const nodeComponent = "node cmd/raftnode"
 
-	// The harness uses the interfaces of faults, workloads, systems and checkers, but none of them.
-	{"harness", []string{"=harness/cluster", "=harness/config", "=harness/driver",
-		"=harness/generator", "=harness/history", "=harness/internal/timeline",
-		"=harness/internal/service", "=internal/finding/class",
-		"=harness/internal/alarm", "=harness/internal/usage", "=harness/sut", "=internal/stdext/wait",
-		"=internal/finding/cause", "=internal/system/deploy", "=internal/text/tail", "=internal/timing"}, nil},
-	{"harness/internal", nil, nil},
-	{"harness/internal/alarm", []string{"=harness/history", "=harness/sut", "=internal/finding/class",
-		"=internal/finding/cause", "=internal/text/tail"}, nil},
-	{"harness/internal/logtimes", nil, nil},
-	{"harness/internal/timeline", []string{"=harness/history", "=harness/internal/alarm"}, nil},
-	{"harness/internal/service", []string{"=harness/history", "=harness/internal/timeline",
-		"=harness/stats"}, nil},
-	{"harness/internal/outage", []string{"=harness/history", "=harness/internal/timeline",
-		"=harness/internal/service"}, nil},
-	{"harness/config", []string{"=internal/files/document", "=internal/text/phrase"}, nil},
-	// Tests of other projects import it, and should get as few dependencies as possible.
-	{"harness/raftchecktest", nil, nil},
-	{"harness/driver", []string{"=harness/history", "=harness/sut", "=internal/observe/exchange"}, nil},
-	{"harness/sut", []string{"=harness/sut"}, nil},
-	{"harness/sut/internal", []string{"=harness/sut", "harness/sut/internal"},
-		[]string{"github.com/klauspost/compress"}},
-	{"harness/sut/web", []string{"=harness/sut", "harness/sut/internal"}, nil},
-	// Adapters share the HTTP client, but do not import each other.
-	{"harness/sut/raftkv", []string{"=harness/sut", "harness/sut/internal"}, nil},
-	{"harness/sut/etcd", []string{"=harness/sut", "=harness/sut/web"}, nil},
-	{"harness/sut/nats", []string{"=harness/sut", "=internal/observe/exchange"},
-		[]string{"github.com/nats-io/nats.go"}},
-	{"harness/sut/driver", []string{"=harness/sut", "=harness/config", "harness/sut/driver/internal",
-		"=harness/sut/internal/httpclient",
-		"=harness/internal/alarm", "=internal/files/document", "=internal/observe/exchange", "=internal/observe/logevent",
-		"internal/system/deploy", "=internal/host/process", "=internal/text/phrase", "=internal/text/tail", "=internal/stdext/wait"},
-		[]string{"golang.org/x/sys"}},
-	{"harness/sut/driver/internal/sqlclient", []string{"=harness/sut", "harness/sut/internal",
-		"=harness/sut/driver/internal/transport", "=internal/observe/exchange", "=linearizability/txn"},
-		[]string{"github.com/jackc/pgx/v5/pgconn", "github.com/go-sql-driver/mysql"}},
-	{"harness/sut/driver/internal/transport",
-		[]string{"=harness/sut", "harness/sut/internal", "=internal/observe/exchange", "=internal/text/phrase"},
-		[]string{"github.com/bufbuild/protocompile", "google.golang.org/protobuf/"}},
-	// The agents' protocol defines the parameters of faults.
-	{"harness/cluster", []string{"harness/cluster", "=harness/sut", "=internal/stdext/wait",
-		"=nemesis/agent/wire", "=internal/timing"}, nil},
-	{"harness/cluster/attach", []string{"=harness/cluster", "=harness/cluster/internal/pod",
-		"=harness/sut", "=internal/host/process", "=internal/text/tail", "=internal/stdext/wait"},
-		[]string{"github.com/gofrs/flock", "github.com/moby/sys/atomicwriter",
-			"github.com/shirou/gopsutil/v4/process"}},
-	{"harness/cluster/bench", []string{"=internal/testkit/cpucost"}, nil},
-	// The runtimes start agents, so they use the agents' protocol, but nothing else of the nemesis.
-	{"harness/cluster/beside", []string{"=internal/observe/footprint", "=harness/cluster", "=harness/sut",
-		"=nemesis/agent/wire"}, []string{"golang.org/x/"}},
-	{"harness/cluster/internal/pod", []string{"=harness/cluster", "=harness/cluster/beside",
-		"=harness/internal/alarm", "=harness/internal/logtimes", "=harness/sut", "=internal/system/deploy",
-		"=internal/host/process", "=nemesis/agent/wire"},
-		[]string{"golang.org/x/"}},
-	{"harness/cluster/docker", []string{"=harness/cluster", "=harness/cluster/beside",
-		"=internal/launcher/resident",
-		"=harness/cluster/dynamic", "=harness/cluster/internal/pod", "=harness/scratch",
-		"=internal/system/deploy", "=internal/system/deploy/filetree", "=internal/launcher/handover",
-		"=harness/history", "=harness/sut", "=internal/text/tail", "=internal/stdext/wait", "=nemesis/agent/wire"},
-		[]string{"github.com/containerd/errdefs", "github.com/distribution/reference",
-			"github.com/docker/", "github.com/magiconair/properties",
-			"github.com/moby/go-archive", "github.com/moby/moby/api/", "github.com/moby/moby/client",
-			"github.com/testcontainers/testcontainers-go", "golang.org/x/",
-			"google.golang.org/protobuf/encoding/protowire"}},
-	{"harness/cluster/local", []string{"=harness/cluster", "=harness/cluster/beside",
-		"=harness/cluster/internal/pod", "=harness/sut", "=internal/files/owned", "=internal/text/tail",
-		"=internal/host/process", "=internal/host/thread", "=nemesis/agent/wire"},
-		[]string{"golang.org/x/", "github.com/vishvananda/"}},
-	// The node of the conformance suite is a program of its own, which also contains the agent.
-	{"harness/cluster/clustertest/testnode", []string{"nemesis/agent", "=internal/launcher/handover"},
-		[]string{"golang.org/x/"}},
-	{"harness/generator", []string{"=harness/history"}, nil},
-	{"harness/history", []string{"=harness/internal/jsonscan"}, []string{"github.com/klauspost/compress"}},
-	{"harness/importer", []string{"=harness/history", "=harness/internal/jsonscan", "harness/importer",
-		"=internal/files/document"},
-		[]string{"github.com/itchyny/gojq", "github.com/klauspost/compress", "golang.org/x/text"}},
-	{"harness/check", []string{"=harness/history", "=internal/finding/cause", "=harness/internal/jsonscan",
-		"=internal/timing",
-		"=harness/internal/alarm", "=harness/stats", "=internal/finding/limit", "harness/check/internal",
-		"=internal/text/tail", "=harness/internal/outage", "=harness/internal/service",
-		"=internal/finding/class", "=harness/internal/timeline", "=harness/internal/usage"}, nil},
-	{"harness/scratch", []string{"=internal/files/owned"}, []string{"golang.org/x/"}},
-	{"harness/store", []string{"=harness/config", "=harness/history", "=harness/check",
-		"=harness/scratch"},
-		[]string{"github.com/klauspost/compress", "golang.org/x/sys"}},
-	// The site builds on suites, and suites build on the report of one run.
-	{"harness/report", []string{"=harness/check", "=harness/internal/timeline",
-		"harness/report/internal", "=internal/triage/runfacts"}, nil},
-	{"harness/report/internal/render", []string{"=harness/check"}, nil},
-	{"harness/report/internal/runreport", []string{"=harness/history", "=harness/check",
-		"=harness/internal/alarm", "=harness/internal/logtimes", "=harness/internal/service",
-		"=internal/finding/cause", "=harness/internal/timeline", "=harness/internal/usage",
-		"=harness/internal/outage",
-		"=harness/report/internal/render", "=harness/stats", "=internal/observe/logevent", "=internal/text/tail",
-		"=internal/timing", "=internal/finding/class", "=internal/triage/runfacts"}, nil},
-	{"harness/report/internal/suitereport", []string{"=harness/history", "=harness/check",
-		"=internal/finding/cause", "=harness/report/internal/render",
-		"=harness/report/internal/runreport", "=harness/stats", "=internal/finding/class",
-		"=internal/triage/runfacts", "=internal/timing"}, nil},
-	{"harness/report/internal/webserver", []string{"=harness/history", "=harness/check",
-		"=harness/internal/timeline", "harness/report/internal"}, nil},
+var nodeEntryPoints = []string{"cmd/raftnode/program", "node/mutants"}
 
-	// Faults name their requirements as the agents do.
-	{"nemesis", []string{"=harness/history", "=harness/generator", "=harness/cluster",
-		"=harness/sut", "=internal/files/document", "=internal/text/phrase", "=internal/stdext/wait",
-		"=internal/observe/logevent", "=nemesis/agent/wire", "=internal/timing"}, nil},
-	{"internal/testkit/sqltest", []string{"=internal/testkit/testenv", "=internal/stdext/wait"}, nil},
-	{"internal/host/thread", nil, []string{"golang.org/x/sys"}},
-	{"internal/host/process", nil, []string{"golang.org/x/sys"}},
-	{"internal/launcher/resident", []string{"=internal/launcher/handover", "=internal/host/process"}, nil},
-	{"nemesis/agent", []string{"nemesis/agent", "=internal/launcher/handover", "=internal/text/tail",
-		"=internal/observe/footprint", "=internal/host/process", "=internal/launcher/resident", "=internal/host/thread"},
-		[]string{"github.com/google/nftables", "github.com/hanwen/go-fuse/v2", "github.com/vishvananda/",
-			"github.com/moby/sys/mountinfo", "golang.org/x/"}},
-	{"workloads", []string{"=harness/check", "=harness/generator", "=harness/history",
-		"=internal/finding/class", "=harness/stats", "=internal/finding/limit",
-		"=harness/sut", "=internal/text/phrase", "=internal/stdext/wait", "=linearizability",
-		"=linearizability/txn", "=linearizability/unique", "workloads/internal"}, nil},
-	{"workloads/internal", []string{"=harness/check", "=harness/history", "=internal/finding/limit",
-		"=internal/finding/class", "=harness/sut",
-		"=internal/text/phrase", "=linearizability", "=linearizability/txn", "workloads/internal"}, nil},
-	{"linearizability", []string{"=harness/check", "=harness/history", "=internal/finding/limit",
-		"=internal/finding/cause", "=internal/finding/class", "linearizability"},
-		[]string{"github.com/anishathalye/porcupine"}},
-	{"linearizability/edn", []string{"=harness/history", "=harness/importer"}, nil},
-	{"linearizability/bench", []string{"=harness/check", "=harness/history", "linearizability"},
-		[]string{"github.com/anishathalye/porcupine", "golang.org/x/"}},
-	{"node", []string{"node"}, []string{"golang.org/x/"}},
-	{"node/mutants/bench", []string{"node/mutants", "=internal/testkit/cpucost"}, nil},
-	{"node/mutants", []string{"node"}, []string{"github.com/bluekeyes/go-gitdiff"}},
+// libraryUsers lists, by import prefix, the only directory that may import a library.
+var libraryUsers = map[string]string{
+	"github.com/docker/":         "harness/cluster/docker",
+	"github.com/moby/moby/":      "harness/cluster/docker",
+	"github.com/moby/moby/v2/":   "", // the engine itself
+	"github.com/testcontainers/": "harness/cluster/docker",
+	"github.com/compose-spec/":   "internal/system/deploy/compose",
+	"github.com/anishathalye/":   "linearizability",
+	"github.com/spf13/cobra":     "cmd/raftcheck/program",
 }
 
-// ruleOf returns the most specific rule for a package.
-func ruleOf(path string) *rule {
-	var best *rule
-	for i := range layout {
-		if within(path, layout[i].path) && (best == nil || len(layout[i].path) > len(best.path)) {
-			best = &layout[i]
+// componentOf returns the component of a package and the index of its layer, or "" if it has none.
+func componentOf(pkgPath string) (component string, layer int) {
+	closest := ""
+	for i, components := range layers {
+		for _, c := range components {
+			for dir := range strings.FieldsSeq(c) {
+				if within(pkgPath, dir) && len(dir) > len(closest) {
+					closest, component, layer = dir, c, i
+				}
+			}
 		}
 	}
-	return best
+	return component, layer
 }
 
 func within(path, dir string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
 
-// allows reports whether the rule allows the import of path. A prefix with "=" in front allows only
-// that package, without the ones below it.
-func (r *rule) allows(path string) bool {
-	if inner, ok := strings.CutPrefix(path, module); ok {
-		if slices.Contains([]string{"internal/system/topology", "internal/text/shell", "internal/faultinfo/failpoint",
-			"internal/faultinfo/crashstate", "internal/faultinfo/crashresult", "internal/observe/coverage", "internal/observe/antithesis",
-			"internal/stdext/collect", "internal/text/phrase", "internal/files/runsdir", "internal/host/cgroup",
-			"internal/observe/childcrash", "internal/system/attachspec", "internal/finding/reason",
-			"internal/faultinfo/faultname", "internal/faultinfo/faultrecord", "internal/text/secret", "internal/host/cputime"},
-			inner) { // for all layers but the node
-			return !within(r.path, "node") && !within(r.path, "cmd/raftnode")
-		}
-		if inner == "internal/system/capability" { // the private part of package sut
-			inner = "harness/sut"
-		}
-		if (inner == "internal/triage/failure" || inner == "internal/triage/night" || inner == "internal/text/webpage") &&
-			(within(r.path, "cmd/raftcheck") || within(r.path, "harness/report")) {
-			return true // commands ask them, and reports show their answers
-		}
-		return slices.ContainsFunc(r.ours, func(p string) bool {
-			if exact, ok := strings.CutPrefix(p, "="); ok {
-				return inner == exact
-			}
-			return within(inner, p)
-		})
+// relativePath returns an import path relative to the module, and whether the module contains it.
+func relativePath(importPath string) (string, bool) {
+	rest, ok := strings.CutPrefix(importPath+"/", module)
+	return path.Clean(rest), ok
+}
+
+// mayImport reports whether the package in the directory from may import importPath.
+func mayImport(from, importPath string) bool {
+	to, isOurs := relativePath(importPath)
+	if !isOurs {
+		return mayImportLibrary(from, importPath)
 	}
-	first, _, _ := strings.Cut(path, "/")
-	if !strings.Contains(first, ".") {
-		return true // the standard library
+	fromComponent, fromLayer := componentOf(from)
+	toComponent, toLayer := componentOf(to)
+	switch {
+	case fromComponent == toComponent:
+		return true
+	case fromComponent == nodeComponent:
+		return within(to, "internal/testkit")
+	case toComponent == nodeComponent && !slices.Contains(nodeEntryPoints, to):
+		return false
 	}
-	return slices.ContainsFunc(r.others, func(p string) bool { return strings.HasPrefix(path, p) })
+	return fromLayer < toLayer
+}
+
+func mayImportLibrary(from, importPath string) bool {
+	for prefix, user := range libraryUsers {
+		if strings.HasPrefix(importPath, prefix) && !within(from, user) {
+			return false
+		}
+	}
+	host, _, _ := strings.Cut(importPath, "/")
+	isStandard := !strings.Contains(host, ".")
+	return isStandard || from != "harness/raftchecktest" && from != "harness/sut"
 }
 
 // pkg is a package in the output of `go list`.
@@ -276,7 +119,10 @@ type pkg struct {
 	GoFiles, Imports, TestImports, XTestImports []string
 }
 
-func (p pkg) path() string { return strings.TrimPrefix(p.ImportPath, module) }
+func (p pkg) path() string {
+	rel, _ := relativePath(p.ImportPath)
+	return rel
+}
 
 // root returns the top directory of the checkout.
 func root(t *testing.T) string {
@@ -330,16 +176,33 @@ func allPackages(t *testing.T) []pkg {
 
 func TestImportsFollowTheRules(t *testing.T) {
 	for _, p := range allPackages(t) {
-		r := ruleOf(p.path())
-		if r == nil {
-			t.Errorf("%s: there is no rule for it in the design", p.path())
-			continue
+		if component, _ := componentOf(p.path()); component == "" {
+			t.Errorf("%s belongs to no layer", p.path())
 		}
 		for _, imp := range p.Imports {
-			if !r.allows(imp) {
-				t.Errorf("%s imports %s, which %s may not", p.path(),
-					strings.TrimPrefix(imp, module), r.path)
+			if !mayImport(p.path(), imp) {
+				t.Errorf("%s must not import %s", p.path(), strings.TrimPrefix(imp, module))
 			}
+		}
+	}
+}
+
+func TestInternalDirectoriesAreEasyToBrowse(t *testing.T) {
+	const maxEntries = 12
+	entries := map[string]map[string]bool{}
+	for _, p := range allPackages(t) {
+		if parent, rest, ok := strings.Cut(p.path(), "internal/"); ok {
+			if entries[parent] == nil {
+				entries[parent] = map[string]bool{}
+			}
+			entry, _, _ := strings.Cut(rest, "/")
+			entries[parent][entry] = true
+		}
+	}
+	for parent, names := range entries {
+		if len(names) > maxEntries {
+			t.Errorf("%sinternal has %d entries, want at most %d; group them by subject",
+				parent, len(names), maxEntries)
 		}
 	}
 }
@@ -355,6 +218,13 @@ func TestTheRuleOfImportsCanFail(t *testing.T) {
 		{"the node may import its own", "node/server", module + "node/raft", true},
 		{"the harness knows no workload", "harness", module + "workloads", false},
 		{"the harness knows no specific system", "harness", module + "harness/sut/raftkv", false},
+		{"the harness knows no checker", "harness", module + "harness/check", false},
+		{"checkers need no cluster", "harness/check", module + "harness/cluster", false},
+		{"triage is above the harness", "harness", module + "internal/triage/night", false},
+		{"triage knows no report", "internal/triage/night", module + "harness/report", false},
+		{"helpers are below the harness", "internal/timing", module + "harness/cluster", false},
+		{"adapters are independent", "harness/sut/etcd", module + "harness/sut/nats", false},
+		{"commands see no part of the node", "cmd/raftcheck", module + "node/raft", false},
 		{"a leaf of the harness", "harness", module + "harness/sut", true},
 		{"a client, not the engine", "harness/cluster/docker", "github.com/moby/moby/v2/daemon", false},
 		{"testcontainers' client stays in one package", "harness", "github.com/moby/moby/client", false},
@@ -362,7 +232,7 @@ func TestTheRuleOfImportsCanFail(t *testing.T) {
 		{"the standard library", "harness/history", "encoding/json", true},
 		{"a name that only shares a prefix", "node", module + "nodelike", false},
 	} {
-		if got := ruleOf(c.from).allows(c.to); got != c.want {
+		if got := mayImport(c.from, c.to); got != c.want {
 			t.Errorf("%s: %s imports %s: got %v want %v", c.why, c.from, c.to, got, c.want)
 		}
 	}
