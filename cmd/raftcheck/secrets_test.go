@@ -22,7 +22,7 @@ var directWriters = map[string]string{
 		internal/testkit/sqltest linearizability/simulate harness/cluster/attach/command.go`,
 	"it writes sources, builds and their logs, or unpacks a run": `cmd/raftcheck/internal/command/bisect
 		cmd/raftcheck/internal/setup/provision/sources.go harness/store/pack.go`,
-	"it runs inside the cluster": `node nemesis/agent internal/launcher/handover internal/launcher/resident
+	"it runs inside the cluster": `node nemesis/agent internal/launcher
 		harness/sut/driver/process.go`,
 }
 

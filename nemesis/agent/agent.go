@@ -26,7 +26,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/launcher/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -56,7 +56,7 @@ func Run(ctx context.Context, in io.Reader, out io.Writer, opt Options) error {
 	defer background.Wait()
 	defer cancel()
 	background.Go(func() { reapOrphans(ctx) })
-	if _, err := os.Stat(resident.AgentSocket); err == nil {
+	if _, err := os.Stat(launcher.AgentSocket); err == nil {
 		return serveRuns(ctx, opt.Log)
 	}
 	s := newServer(out, opt.Log, newFamilies())

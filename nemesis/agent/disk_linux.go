@@ -18,7 +18,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/nemesis/agent/crashfs"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
@@ -196,8 +196,8 @@ func wipe(dir string) error {
 // copyGate copies this program into the node's data directory, with its loader and libraries if it
 // is not static; see [wire.DiskArgs].
 func copyGate(backing, libraries string) (err error) {
-	for name, source := range handover.GateFiles("/proc/self/exe", filepath.SplitList(libraries)) {
-		err = errors.Join(err, handover.CopyProgram(filepath.Join(backing, name), source))
+	for name, source := range launcher.GateFiles("/proc/self/exe", filepath.SplitList(libraries)) {
+		err = errors.Join(err, launcher.CopyProgram(filepath.Join(backing, name), source))
 	}
 	return err
 }

@@ -12,8 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
-	"github.com/raftcheck/raftcheck/internal/launcher/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -22,13 +21,13 @@ import (
 // program; on success it does not return. In a container that serves many runs it stays alive
 // instead, and starts the node's program whenever the harness asks for that.
 func Gate(args []string) error {
-	if slices.Equal(args, []string{resident.Flag}) {
-		return resident.Serve(resident.GateSocket)
+	if slices.Equal(args, []string{launcher.Flag}) {
+		return launcher.Serve(launcher.GateSocket)
 	}
-	if err := errors.Join(handover.Take(), handover.RestorePreload()); err != nil {
+	if err := errors.Join(launcher.Take(), launcher.RestorePreload()); err != nil {
 		return err
 	}
-	hasDisk := len(args) == 0 || args[0] != handover.NoDisk
+	hasDisk := len(args) == 0 || args[0] != launcher.NoDisk
 	if !hasDisk {
 		args = args[1:]
 	}

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/internal/host/process"
-	"github.com/raftcheck/raftcheck/internal/launcher/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/baseline"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/op"
@@ -38,7 +38,7 @@ func serveRuns(ctx context.Context, log *slog.Logger) error {
 	process.RelaxAllTimers()
 	p := &reusedPod{processes: newProcesses(), nameFiles: readNameFiles()}
 	for ctx.Err() == nil {
-		conn, err := net.Dial("unix", resident.AgentSocket)
+		conn, err := net.Dial("unix", launcher.AgentSocket)
 		if err != nil {
 			return fmt.Errorf("connect to the harness: %w", err)
 		}
@@ -81,28 +81,28 @@ func (r cancelAtEnd) Read(p []byte) (int, error) {
 
 func (p *reusedPod) family(d *disks) op.Family {
 	return op.Family{Ops: map[string]op.Handler{
-		resident.OpKill: p.kill, resident.OpResetNetwork: p.resetNetwork,
-		resident.OpAdopt: op.Takes(func(_ context.Context, args resident.AdoptArgs) (any, error) {
+		launcher.OpKill: p.kill, launcher.OpResetNetwork: p.resetNetwork,
+		launcher.OpAdopt: op.Takes(func(_ context.Context, args launcher.AdoptArgs) (any, error) {
 			return nil, p.adopt(d, args)
 		}),
-		resident.OpRestore: op.Takes(func(_ context.Context, args resident.RestoreArgs) (any, error) {
+		launcher.OpRestore: op.Takes(func(_ context.Context, args launcher.RestoreArgs) (any, error) {
 			return p.restore(d, args)
 		}),
-		resident.OpEmptyData: func(context.Context, json.RawMessage) (any, error) {
-			const dir = resident.DataVolume
+		launcher.OpEmptyData: func(context.Context, json.RawMessage) (any, error) {
+			const dir = launcher.DataVolume
 			return nil, errors.Join(d.remove(), wipe(dir), os.Chown(dir, 0, 0), os.Chmod(dir, 0o755))
 		},
 	}}
 }
 
-func (p *reusedPod) adopt(d *disks, args resident.AdoptArgs) (err error) {
+func (p *reusedPod) adopt(d *disks, args launcher.AdoptArgs) (err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if err := d.unmount(); err != nil { // from the container of the previous gate
 		return err
 	}
 	p.processes.SetGate(args.PID)
-	p.container, err = baseline.Record(args.PID, resident.DataVolume, args.Save)
+	p.container, err = baseline.Record(args.PID, launcher.DataVolume, args.Save)
 	return err
 }
 
@@ -113,7 +113,7 @@ func (p *reusedPod) kill(context.Context, json.RawMessage) (any, error) {
 	return nil, err
 }
 
-func (p *reusedPod) restore(d *disks, args resident.RestoreArgs) (any, error) {
+func (p *reusedPod) restore(d *disks, args launcher.RestoreArgs) (any, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.container == nil {
@@ -129,7 +129,7 @@ func (p *reusedPod) restore(d *disks, args resident.RestoreArgs) (any, error) {
 	reapZombies() // to a script that checks a PID file, a zombie looks alive
 	changed, err := p.container.Restore(args.All, args.Except)
 	const most = 100 // a message is bounded, and a container with more is hardly worth saving
-	return resident.RestoreResult{Changed: changed[:min(len(changed), most)]}, err
+	return launcher.RestoreResult{Changed: changed[:min(len(changed), most)]}, err
 }
 
 func (p *reusedPod) resetNetwork(context.Context, json.RawMessage) (any, error) {

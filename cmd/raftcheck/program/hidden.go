@@ -15,7 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/driver"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/host/process"
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 
@@ -78,7 +78,7 @@ func runAgent(cmd *cobra.Command, _ []string) error {
 
 // runDriver runs the client driver, in the network of the cluster.
 func runDriver(cmd *cobra.Command, _ []string) error {
-	if err := handover.Take(); err != nil {
+	if err := launcher.Take(); err != nil {
 		return fmt.Errorf("driver: %w", err)
 	}
 	debug.SetGCPercent(helperGCPercent)

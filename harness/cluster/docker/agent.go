@@ -9,7 +9,7 @@ import (
 	"github.com/moby/moby/api/types/network"
 	"github.com/testcontainers/testcontainers-go"
 
-	"github.com/raftcheck/raftcheck/internal/launcher/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -51,7 +51,7 @@ func (n *node) createAgent(ctx context.Context, mounts ...mount.Mount,
 			if n.c.mayHaveDisks() {
 				n.c.engine.diskPrivileges(h)
 				h.Mounts = []mount.Mount{{Type: mount.TypeVolume, Source: n.name(""),
-					Target: resident.DataVolume}}
+					Target: launcher.DataVolume}}
 			}
 			h.NetworkMode = container.NetworkMode(n.c.network)
 			h.Sysctls, h.ExtraHosts = n.c.engine.sysctls(), n.c.relocateAll(n.service.Hosts)

@@ -11,8 +11,7 @@ import (
 	"github.com/docker/docker/api/types/volume"
 	"github.com/moby/moby/api/types/container"
 
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
-	"github.com/raftcheck/raftcheck/internal/launcher/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -52,11 +51,11 @@ func (n *node) createVolume(ctx context.Context, name string) error {
 
 // preloadOf returns the libraries that a service preloads, given the environment of its image.
 func preloadOf(s deploy.Service, env []string) string {
-	if value, set := s.Env[handover.Preload]; set {
+	if value, set := s.Env[launcher.Preload]; set {
 		return value
 	}
 	for _, variable := range env {
-		if value, ok := strings.CutPrefix(variable, handover.Preload+"="); ok {
+		if value, ok := strings.CutPrefix(variable, launcher.Preload+"="); ok {
 			return value
 		}
 	}
@@ -76,12 +75,12 @@ func (n *node) addGate(ctx context.Context, s *deploy.Service, image string) (bo
 	if preload := preloadOf(*s, info.env); preload != "" {
 		env := map[string]string{}
 		maps.Copy(env, s.Env)
-		env[handover.Preload], env[handover.LaterPreload] = "", preload
+		env[launcher.Preload], env[launcher.LaterPreload] = "", preload
 		s.Env = env
 	}
 	args, dir := []string{"gate"}, s.Data
 	if !n.hasDisk() {
-		args = append(args, handover.NoDisk)
+		args = append(args, launcher.NoDisk)
 	}
 	if n.c.shared != nil {
 		dir = "/"
@@ -98,7 +97,7 @@ func (n *node) openDisk(ctx context.Context, wipe bool) error {
 	if !n.hasDisk() {
 		return nil
 	}
-	err := n.Agent.DiskOpen(ctx, wire.DiskArgs{Backing: resident.DataVolume, Wipe: wipe,
+	err := n.Agent.DiskOpen(ctx, wire.DiskArgs{Backing: launcher.DataVolume, Wipe: wipe,
 		Libraries: strings.Join(n.c.libraries, ":"), HasGate: n.c.shared != nil})
 	if err != nil {
 		return fmt.Errorf("prepare its disk for faults: %w", n.Explain(err))

@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 )
 
 // driver is the client driver: a container on the run's network, with its standard streams.
@@ -63,7 +63,7 @@ func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error)
 			h.LogConfig = container.LogConfig{Type: "none"}
 			h.Sysctls = c.engine.sysctls()
 			if c.shared != nil {
-				h.Mounts = append(h.Mounts, socket.mountAt(handover.Socket))
+				h.Mounts = append(h.Mounts, socket.mountAt(launcher.Socket))
 			}
 		},
 		EndpointSettingsModifier: c.endpoint(self.Addr, string(self.ID)),

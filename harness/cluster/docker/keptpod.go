@@ -7,7 +7,7 @@ import (
 	"net"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
-	"github.com/raftcheck/raftcheck/internal/launcher/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -23,7 +23,7 @@ type keptPod struct {
 
 	// The fields below are about the node's container.
 
-	gate        *resident.Gate // nil if it does not run
+	gate        *launcher.Gate // nil if it does not run
 	settings    string         // a digest of what it was created from
 	volumes     []string       // the volumes that only this node mounts, apart from its data
 	saved       []string       // the files that the agent was asked to save
@@ -64,7 +64,7 @@ func (p *keptPod) startGate(ctx context.Context, e *Engine, save []string) error
 	conn, err := p.gateSocket.accept(ended)
 	cancel()
 	if <-ended; err == nil {
-		p.gate, err = resident.Greet(conn)
+		p.gate, err = launcher.Greet(conn)
 	}
 	if err != nil {
 		words, _ := e.lastLines(ctx, id, 10) // the error is useful without them
@@ -72,7 +72,7 @@ func (p *keptPod) startGate(ctx context.Context, e *Engine, save []string) error
 			fmt.Errorf("wait for the node's launcher: %w", errors.Join(ctx.Err(), err)), words)
 	}
 	p.saved = save
-	return p.agent.Call(ctx, resident.OpAdopt, resident.AdoptArgs{PID: p.gate.PID, Save: save}, nil)
+	return p.agent.Call(ctx, launcher.OpAdopt, launcher.AdoptArgs{PID: p.gate.PID, Save: save}, nil)
 }
 
 // closeGate makes a gate without a process exit, and so ends the node's container.

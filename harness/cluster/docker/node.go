@@ -20,7 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -165,7 +165,7 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 	piped := gated && n.c.shared != nil
 	var mounts []mount.Mount
 	if piped {
-		mounts = append(mounts, n.c.shared.gateMount(), n.socket.mountAt(handover.Socket))
+		mounts = append(mounts, n.c.shared.gateMount(), n.socket.mountAt(launcher.Socket))
 	}
 	if err := n.createInPod(ctx, s, image, mounts); err != nil {
 		return err

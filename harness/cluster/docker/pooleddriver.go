@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/internal/launcher/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 )
 
 // Driver implements [cluster.DriverHost].
@@ -44,7 +44,7 @@ func (n *pooledNode) startAttached(ctx context.Context) (*attachment, error) {
 	a := &attachment{in: ours[0], out: ours[1], done: make(chan struct{}), detach: func() {
 		ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 		defer cancel()
-		_ = n.Agent.Call(ctx, resident.OpKill, nil, nil) // the end of the run kills it too
+		_ = n.Agent.Call(ctx, launcher.OpKill, nil, nil) // the end of the run kills it too
 		ours[2].Close()
 	}}
 	go func() {

@@ -16,8 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
-	"github.com/raftcheck/raftcheck/internal/launcher/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
@@ -29,7 +28,7 @@ type pooledNode struct {
 	cluster *pooledCluster
 	kept    *keptPod
 
-	program   resident.Program // what the gate starts next
+	program   launcher.Program // what the gate starts next
 	isLimited bool             // the container may have limits
 }
 
@@ -59,7 +58,7 @@ func (n *pooledNode) createPod(ctx context.Context) (err error) {
 	if p.gateSocket, err = n.c.shared.listen(string(n.ID()) + "-gate"); err != nil {
 		return err
 	}
-	agent, err := n.createAgent(ctx, p.agentSocket.mountAt(resident.AgentSocket))
+	agent, err := n.createAgent(ctx, p.agentSocket.mountAt(launcher.AgentSocket))
 	if err != nil {
 		return err
 	}
@@ -83,11 +82,11 @@ func (n *pooledNode) prepare(ctx context.Context, cmd sut.Command, image string)
 	s := n.c.relocate(withCommand(n.service, cmd))
 	n.image, n.command, n.data = "", cmd, s.Data
 	n.SetDirs(n.c.ownDirs(s))
-	n.program = resident.Program{Args: info.commandOf(s), Env: maps.Clone(s.Env)}
+	n.program = launcher.Program{Args: info.commandOf(s), Env: maps.Clone(s.Env)}
 	preload := preloadOf(s, info.env)
 	if s = withoutProgram(s); preload != "" { // the gate may not work with these libraries
-		s.Env = map[string]string{handover.Preload: ""}
-		n.program.Env[handover.Preload] = preload
+		s.Env = map[string]string{launcher.Preload: ""}
+		n.program.Env[launcher.Preload] = preload
 	}
 	settings := digestOf(info.id, s)
 	if settings != n.kept.settings {
@@ -114,11 +113,11 @@ func (n *pooledNode) replaceContainer(ctx context.Context, s deploy.Service, ima
 		return errors.Join(err, context.Cause(ctx))
 	}
 	p.sharedPaths, p.isUnclean, m.volumes = n.c.sharedPaths(s), true, p.volumes
-	s.Entrypoint, s.Command = wire.GateCommand("/", n.c.libraries), []string{"gate", resident.Flag}
+	s.Entrypoint, s.Command = wire.GateCommand("/", n.c.libraries), []string{"gate", launcher.Flag}
 	making, cancel := uninterruptible(ctx)
 	defer cancel()
 	err = n.createInPod(making, s, image,
-		[]mount.Mount{n.c.shared.gateMount(), p.gateSocket.mountAt(resident.GateSocket)})
+		[]mount.Mount{n.c.shared.gateMount(), p.gateSocket.mountAt(launcher.GateSocket)})
 	if p.volumes = m.volumes; err != nil {
 		return err
 	}
@@ -168,7 +167,7 @@ func (n *pooledNode) Start(ctx context.Context, s pod.Start) (runs bool, err err
 // or the gate has ended, it restarts the container.
 func (n *pooledNode) prepareRestart(ctx context.Context) error {
 	p := n.kept
-	err := n.restore(ctx, resident.RestoreArgs{})
+	err := n.restore(ctx, launcher.RestoreArgs{})
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
@@ -206,9 +205,9 @@ func (n *pooledNode) launch(s pod.Start, streams map[byte]*os.File) error {
 }
 
 // restore has the agent restore the node's container, and returns an error unless it has.
-func (n *pooledNode) restore(ctx context.Context, args resident.RestoreArgs) error {
-	var res resident.RestoreResult
-	if err := n.kept.agent.Call(ctx, resident.OpRestore, args, &res); err != nil {
+func (n *pooledNode) restore(ctx context.Context, args launcher.RestoreArgs) error {
+	var res launcher.RestoreResult
+	if err := n.kept.agent.Call(ctx, launcher.OpRestore, args, &res); err != nil {
 		return err
 	}
 	if len(res.Changed) == 0 {
@@ -225,7 +224,7 @@ func (e changedError) Error() string { return fmt.Sprintf("the file %q has chang
 // KillFrozen implements [pod.Runner]. The signal is pending until the thaw, and then ends the
 // processes before they run again.
 func (n *pooledNode) KillFrozen(ctx context.Context) error {
-	if err := n.Agent.Call(ctx, resident.OpKill, nil, nil); err != nil {
+	if err := n.Agent.Call(ctx, launcher.OpKill, nil, nil); err != nil {
 		return err
 	}
 	_, err := n.Freeze(ctx, false, true)
@@ -257,7 +256,7 @@ func (n *pooledNode) Wipe(ctx context.Context) error {
 	}
 	kept := slices.DeleteFunc(slices.Clone(p.sharedPaths),
 		func(at string) bool { return at == path.Clean(n.data) })
-	if !p.isUnclean && n.restore(ctx, resident.RestoreArgs{All: true, Except: kept}) == nil {
+	if !p.isUnclean && n.restore(ctx, launcher.RestoreArgs{All: true, Except: kept}) == nil {
 		p.isUsed = false
 		return n.openDisk(ctx, false)
 	}

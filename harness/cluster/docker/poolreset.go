@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
-	"github.com/raftcheck/raftcheck/internal/launcher/resident"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 )
 
 // reset removes everything of the run from the site.
@@ -73,7 +73,7 @@ func (c *pooledCluster) discard(ctx context.Context, p *keptPod) error {
 		return err
 	}
 	c.filled.Delete(p.name)
-	if err := p.agent.Call(ctx, resident.OpEmptyData, nil, nil); err != nil {
+	if err := p.agent.Call(ctx, launcher.OpEmptyData, nil, nil); err != nil {
 		return err
 	}
 	if err := c.removeVolumes(ctx, p.volumes); err != nil {
@@ -126,7 +126,7 @@ func (n *pooledNode) endRun(ctx context.Context) error {
 func (n *pooledNode) restoreAll(ctx context.Context) error {
 	p, pool := n.kept, n.cluster.pool
 	if p.gate != nil && !p.isUnclean {
-		err := n.restore(ctx, resident.RestoreArgs{All: true})
+		err := n.restore(ctx, launcher.RestoreArgs{All: true})
 		p.isUsed, p.isUnclean = err != nil, err != nil
 		changed, _ := errors.AsType[changedError](err)
 		isSaved := func(file string) bool { return slices.Contains(p.saved, file) }
@@ -140,5 +140,5 @@ func (n *pooledNode) restoreAll(ctx context.Context) error {
 				fmt.Errorf("%s: %w", n.ID(), err))
 		}
 	}
-	return p.agent.Call(ctx, resident.OpResetNetwork, nil, nil)
+	return p.agent.Call(ctx, launcher.OpResetNetwork, nil, nil)
 }

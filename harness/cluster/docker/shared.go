@@ -18,7 +18,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/scratch"
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
@@ -40,7 +40,7 @@ func newSharedDir(binary string, libraries []string) (*sharedDir, error) {
 	d := &sharedDir{dir, remove}
 	gateDir := d.gateMount().Source
 	err = errors.Join(os.Mkdir(gateDir, 0o755), os.Chmod(gateDir, 0o755)) // whatever the umask
-	for name, source := range handover.GateFiles(binary, libraries) {
+	for name, source := range launcher.GateFiles(binary, libraries) {
 		err = errors.Join(err, linkProgram(filepath.Join(dir, name), source))
 	}
 	if err != nil {
@@ -59,7 +59,7 @@ func linkProgram(to, source string) error {
 			return nil
 		}
 	}
-	return handover.CopyProgram(to, source)
+	return launcher.CopyProgram(to, source)
 }
 
 // gateMount returns the mount that puts the gate below the root directory of a container.
@@ -114,7 +114,7 @@ func (s streamSocket) accept(ended <-chan struct{}) (conn *net.UnixConn, err err
 	return nil, errEnded
 }
 
-// give waits for a process, and gives it files; see [handover.Give]. It returns errEnded if ended
+// give waits for a process, and gives it files; see [launcher.Give]. It returns errEnded if ended
 // is closed before. With untilExec it also waits until the process has executed another program.
 func (s streamSocket) give(files map[byte]*os.File, ended <-chan struct{}, untilExec bool) error {
 	for {
@@ -122,7 +122,7 @@ func (s streamSocket) give(files map[byte]*os.File, ended <-chan struct{}, until
 		if err != nil {
 			return err
 		}
-		if err = handover.Give(conn, files); err == nil && untilExec {
+		if err = launcher.Give(conn, files); err == nil && untilExec {
 			if err = conn.SetDeadline(time.Now().Add(callTimeout)); err == nil {
 				_, err = io.Copy(io.Discard, conn)
 			}
@@ -181,11 +181,11 @@ func (e *Engine) CanShare(ctx context.Context, toolImage, binary string) error {
 		return err
 	}
 	defer socket.Close()
-	h := &container.HostConfig{Mounts: []mount.Mount{dir.gateMount(), socket.mountAt(handover.Socket)}}
+	h := &container.HostConfig{Mounts: []mount.Mount{dir.gateMount(), socket.mountAt(launcher.Socket)}}
 	restrict(h)
 	gate := wire.GateCommand("/", libraries)
 	cfg := &container.Config{Image: toolImage, User: "65534", Entrypoint: gate,
-		Cmd: slices.Concat([]string{"gate", handover.NoDisk}, gate, []string{"agent"})}
+		Cmd: slices.Concat([]string{"gate", launcher.NoDisk}, gate, []string{"agent"})}
 	return e.withTrialAgent(ctx, cfg, h, func(stream *attachment) error {
 		if err := socket.bypass(stream); err != nil {
 			return err

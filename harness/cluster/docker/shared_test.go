@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/clustertest"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
@@ -27,7 +27,7 @@ func sharingRuntime(t testing.TB, e *Engine) (*Runtime, string) {
 	image, binary := testImage(t, e), filepath.Join(t.TempDir(), "testnode")
 	build := GoBuild{Checkout: checkout, Package: "./harness/cluster/clustertest/testnode"}
 	must(t, build.Run(t.Context(), e.Arch, func(built string) error {
-		return handover.CopyProgram(binary, built)
+		return launcher.CopyProgram(binary, built)
 	}))
 	if err := e.CanShare(t.Context(), image, binary); err != nil {
 		if dockerIsRequired() && e.isLocal() && !e.podman {

@@ -5,7 +5,7 @@ import (
 	"path"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 )
 
 // GateSocket is an abstract socket in the network namespace that a node shares with its agent. A
@@ -15,8 +15,8 @@ const GateSocket = "@raftcheck-gate"
 // GateFile is the path of the gate in the node's data directory, until the mounted disk hides it.
 // If the gate is not a static program, GateFile is its loader, and GateProgram is the gate.
 const (
-	GateFile    = handover.GateFile
-	GateProgram = handover.GateProgram
+	GateFile    = launcher.GateFile
+	GateProgram = launcher.GateProgram
 )
 
 // GateCommand returns the command with which a node's container starts the gate. libraries lists

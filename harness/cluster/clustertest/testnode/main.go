@@ -20,7 +20,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
+	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 
@@ -50,7 +50,7 @@ func run() error {
 		debug.SetTraceback("crash")
 		panic("abort")
 	case "driver":
-		if err := handover.Take(); err != nil {
+		if err := launcher.Take(); err != nil {
 			return err
 		}
 		return runDriver(ctx, os.Stdin, os.Stdout)

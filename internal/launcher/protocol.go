@@ -3,7 +3,7 @@
 // The node's container runs a gate that stays alive, and starts the node's program as its child on
 // request; see [Gate]. The agent serves each run on a new connection, and removes what the run has
 // left; see the ops below. Neither needs the container engine.
-package resident
+package launcher
 
 import "time"
 

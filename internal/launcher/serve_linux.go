@@ -1,4 +1,4 @@
-package resident
+package launcher
 
 import (
 	"encoding/json"
@@ -16,7 +16,6 @@ import (
 
 	"github.com/raftcheck/raftcheck/internal/host/cgroup"
 	"github.com/raftcheck/raftcheck/internal/host/process"
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
 )
 
 // cannotExecute is the exit code for a program that cannot be executed. A gate that does not stay
@@ -66,7 +65,7 @@ type server struct {
 
 // runNext waits for a request, and returns when its process has ended.
 func (s *server) runNext() error {
-	streams, err := handover.Receive(s.conn)
+	streams, err := Receive(s.conn)
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,7 @@
 // The harness mounts a socket into the container. The process connects and receives one message:
 // its control data holds the pipes, and each of its bytes is the file descriptor that a pipe
 // replaces.
-package handover
+package launcher
 
 // Socket is the path of the harness's socket in a container.
 const Socket = "/.raftcheck-streams"

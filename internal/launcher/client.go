@@ -1,4 +1,4 @@
-package resident
+package launcher
 
 import (
 	"encoding/json"
@@ -6,8 +6,6 @@ import (
 	"net"
 	"os"
 	"time"
-
-	"github.com/raftcheck/raftcheck/internal/launcher/handover"
 )
 
 // Gate is the harness's connection to a gate. A gate runs one process at a time, so each
@@ -39,7 +37,7 @@ func Greet(conn *net.UnixConn) (*Gate, error) {
 func (g *Gate) Start(p Program, streams map[byte]*os.File) error {
 	request, err := json.Marshal(p)
 	if err == nil {
-		err = handover.Give(g.conn, streams)
+		err = Give(g.conn, streams)
 	}
 	if err == nil {
 		_, err = g.conn.Write(request)
