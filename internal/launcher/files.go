@@ -8,26 +8,25 @@ import (
 	"path/filepath"
 )
 
-// The gate is the first program in a node's container. It takes the pipes, waits for the node's
-// disk, and executes the node's program. If the gate is not a static program, GateFile is its
-// loader, and GateProgram is the gate.
+// The relative paths of the launcher's files.
 const (
-	GateFile    = ".raftcheck/gate"
-	GateProgram = ".raftcheck/raftcheck"
+	// EntryFile is the file that a container executes: the launcher itself if it is linked
+	// statically, and otherwise its dynamic loader.
+	EntryFile = ".raftcheck/gate"
+	// ProgramFile is the launcher if it is linked dynamically.
+	ProgramFile = ".raftcheck/raftcheck"
 )
 
-// NoDisk is the first argument of a gate that waits for no disk.
-const NoDisk = "--no-disk"
-
-// GateFiles returns the sources of the gate's files, by their relative paths. libraries are the
-// loader and then the libraries of program; none if it is static.
-func GateFiles(program string, libraries []string) map[string]string {
+// Files returns the files that a container needs to run program as its launcher. It maps the
+// relative path of each file to the file to copy there. libraries lists the dynamic loader and then
+// the shared libraries of program, and is empty for a static program.
+func Files(program string, libraries []string) map[string]string {
 	if len(libraries) == 0 {
-		return map[string]string{GateFile: program}
+		return map[string]string{EntryFile: program}
 	}
-	files := map[string]string{GateProgram: program, GateFile: libraries[0]}
+	files := map[string]string{ProgramFile: program, EntryFile: libraries[0]}
 	for _, library := range libraries[1:] {
-		files[path.Join(path.Dir(GateFile), path.Base(library))] = library
+		files[path.Join(path.Dir(EntryFile), path.Base(library))] = library
 	}
 	return files
 }

@@ -6,18 +6,19 @@ import (
 )
 
 const (
-	// Preload is the variable that names the libraries that the loader adds to every program.
-	Preload = "LD_PRELOAD"
-	// LaterPreload has the value of [Preload] while the gate runs. The loader of a gate that is not
-	// static comes from another system than the libraries of the image, and may fail on them.
-	LaterPreload = "RAFTCHECK_LD_PRELOAD"
+	// PreloadEnv is the variable that names the libraries that the loader adds to every program.
+	PreloadEnv = "LD_PRELOAD"
+	// DeferredPreloadEnv holds the node's value of [PreloadEnv] while the launcher runs. A
+	// dynamically linked launcher brings its own loader, which may fail to load libraries of the
+	// node's image.
+	DeferredPreloadEnv = "RAFTCHECK_LD_PRELOAD"
 )
 
-// RestorePreload sets [Preload] for the program that the gate is about to execute.
+// RestorePreload sets [PreloadEnv] for the program that the launcher is about to execute.
 func RestorePreload() error {
-	libraries, set := os.LookupEnv(LaterPreload)
+	libraries, set := os.LookupEnv(DeferredPreloadEnv)
 	if !set {
 		return nil
 	}
-	return errors.Join(os.Setenv(Preload, libraries), os.Unsetenv(LaterPreload))
+	return errors.Join(os.Setenv(PreloadEnv, libraries), os.Unsetenv(DeferredPreloadEnv))
 }

@@ -1,29 +1,15 @@
-// Package resident defines how the harness controls a pod whose containers serve many runs.
-//
-// The node's container runs a gate that stays alive, and starts the node's program as its child on
-// request; see [Gate]. The agent serves each run on a new connection, and removes what the run has
-// left; see the ops below. Neither needs the container engine.
 package launcher
 
 import "time"
 
-// The sockets of the harness, as they are mounted in the containers of a pod.
-const (
-	AgentSocket = "/.raftcheck-agent"
-	GateSocket  = "/.raftcheck-gate"
-)
-
-// Flag is the only argument of a gate that stays alive.
-const Flag = "--stay"
-
 // DataVolume is where the volume with the node's data is mounted in the agent's container.
 const DataVolume = "/disk"
 
-// The ops that the agent of such a pod has in addition to those of the faults. Except for OpKill
-// they need a node without processes.
+// The additional ops of an agent whose pod has a resident launcher. All except OpKill require that
+// the node has no running process.
 const (
-	// OpAdopt tells the agent about a gate that has just started, with [AdoptArgs]. The agent leaves
-	// that process alone, and records the files of its container.
+	// OpAdopt tells the agent about a launcher that has just started, with [AdoptArgs]. The agent
+	// does not treat that process as part of the node, and records the files of its container.
 	OpAdopt = "adopt-gate"
 	// OpKill sends SIGKILL to the node's processes and does not wait, since they may be frozen.
 	OpKill = "send-kill"
@@ -39,6 +25,7 @@ const (
 
 // AdoptArgs are the arguments of OpAdopt.
 type AdoptArgs struct {
+	// PID is the launcher's process ID; see [Hello].
 	PID int `json:"pid"`
 	// Save lists files whose content the agent keeps, so that it can undo changes to them.
 	Save []string `json:"save,omitempty"`
@@ -59,7 +46,7 @@ type RestoreResult struct {
 	Changed []string `json:"changed,omitempty"`
 }
 
-// Program describes a process for a gate to start. It gets the user, the limits and the working
+// Program describes a process for a launcher to start. It gets the user, the limits and the working
 // directory of the container.
 type Program struct {
 	Args []string `json:"args"`
@@ -77,10 +64,10 @@ type Exit struct {
 	OOM  bool      `json:"oom,omitempty"`
 }
 
-// Hello is the first message of a gate.
+// Hello is the first message of a launcher.
 type Hello struct {
 	// PID is its process ID in the pod.
 	PID int `json:"pid"`
-	// MemoryBytes is the part of the container's memory that the gate itself uses.
+	// MemoryBytes is the part of the container's memory that the launcher itself uses.
 	MemoryBytes int64 `json:"memory_bytes"`
 }

@@ -18,18 +18,19 @@ import (
 	"github.com/raftcheck/raftcheck/internal/host/process"
 )
 
-// cannotExecute is the exit code for a program that cannot be executed. A gate that does not stay
-// alive exits with the same code.
-const cannotExecute = 255
+// exitCannotExecute is the exit code for a program that cannot be executed. A launcher that is not
+// resident exits with the same code.
+const exitCannotExecute = 255
 
-// Serve is the main function of a gate. It starts the processes that the harness asks for at the
-// socket, until the harness disconnects.
+// Serve is the main function of a resident launcher. It starts the processes that the harness asks
+// for at the socket, until the harness disconnects.
 func Serve(socket string) error {
 	wd, err := os.Getwd()
 	if err != nil {
 		return err
 	}
-	// A process enters its working directory anew, since a disk may be mounted over it meanwhile.
+	// Leave the working directory, and enter it again for each process: the agent may mount a disk
+	// over it in the meantime.
 	if err := os.Chdir("/"); err != nil {
 		return err
 	}
@@ -38,8 +39,8 @@ func Serve(socket string) error {
 		return err
 	}
 	defer conn.Close()
-	signal.Notify(make(chan os.Signal, 1)) // a script of the node may signal all processes
-	runtime.LockOSThread()                 // the thread that starts a held process must release it
+	signal.Notify(make(chan os.Signal, 1)) // survive a script that signals all processes
+	runtime.LockOSThread()                 // ptrace must detach on the thread that attached
 	if err := process.RelaxTimers(); err != nil {
 		return err
 	}
@@ -54,7 +55,7 @@ func Serve(socket string) error {
 	return err
 }
 
-// server is a gate.
+// server is the state of a resident launcher.
 type server struct {
 	conn    *net.UnixConn
 	replies *json.Encoder
@@ -65,7 +66,7 @@ type server struct {
 
 // runNext waits for a request, and returns when its process has ended.
 func (s *server) runNext() error {
-	streams, err := Receive(s.conn)
+	streams, err := receiveStreams(s.conn)
 	if err != nil {
 		return err
 	}
@@ -84,7 +85,7 @@ func (s *server) runNext() error {
 	if err := s.replies.Encode(struct{}{}); err != nil {
 		return err
 	}
-	code := cannotExecute
+	code := exitCannotExecute
 	if child != nil {
 		state, err := child.Wait()
 		if err != nil {
@@ -101,8 +102,8 @@ func (s *server) start(p Program, streams map[byte]*os.File) (*os.Process, error
 	if len(p.Args) == 0 {
 		return nil, errors.New("the gate was given no program to start")
 	}
-	// The program is looked up as the process itself would do it.
-	if err := s.enter(p.Env); err != nil {
+	// LookPath must use the PATH and the working directory of the new process.
+	if err := s.applyEnvironment(p.Env); err != nil {
 		return nil, err
 	}
 	defer func() { _ = os.Chdir("/") }()
@@ -127,15 +128,15 @@ func (s *server) start(p Program, streams map[byte]*os.File) (*os.Process, error
 	return child, nil
 }
 
-// enter gives this process the working directory and the environment of the container, with more
-// variables.
-func (s *server) enter(more map[string]string) error {
+// applyEnvironment gives this process the working directory and the environment of the container,
+// plus extraEnv.
+func (s *server) applyEnvironment(extraEnv map[string]string) error {
 	os.Clearenv()
 	for _, variable := range s.env {
 		name, value, _ := strings.Cut(variable, "=")
 		_ = os.Setenv(name, value) // a variable without a name is of no use
 	}
-	for name, value := range more {
+	for name, value := range extraEnv {
 		if err := os.Setenv(name, value); err != nil {
 			return fmt.Errorf("set the variable %q: %w", name, err)
 		}

@@ -10,8 +10,9 @@ import (
 	"syscall"
 )
 
-// Give sends files to the process at the other end of conn, by the descriptors that they replace.
-func Give(conn *net.UnixConn, files map[byte]*os.File) error {
+// SendStreams sends files to the process at the other end of conn. The key of each file is the
+// descriptor that it replaces in that process.
+func SendStreams(conn *net.UnixConn, files map[byte]*os.File) error {
 	var targets []byte
 	var fds []int
 	for target, f := range files {
@@ -25,27 +26,28 @@ func Give(conn *net.UnixConn, files map[byte]*os.File) error {
 	return err
 }
 
-// Take replaces the standard streams of this process, if [Socket] exists. The connection stays
-// open, so that the harness sees when this process exits or executes another program.
-func Take() error {
-	if _, err := os.Stat(Socket); errors.Is(err, fs.ErrNotExist) {
+// ReplaceStreams replaces the standard streams of this process, if [StreamsSocket] exists. The
+// connection stays open, so that the harness sees when this process exits or executes another
+// program.
+func ReplaceStreams() error {
+	if _, err := os.Stat(StreamsSocket); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err := take(); err != nil {
-		return fmt.Errorf("take the standard streams from %s: %w", Socket, err)
+	if err := replaceStreams(); err != nil {
+		return fmt.Errorf("take the standard streams from %s: %w", StreamsSocket, err)
 	}
 	return nil
 }
 
-func take() error {
+func replaceStreams() error {
 	conn, err := syscall.Socket(syscall.AF_UNIX, syscall.SOCK_STREAM|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return err
 	}
-	if err := syscall.Connect(conn, &syscall.SockaddrUnix{Name: Socket}); err != nil {
+	if err := syscall.Connect(conn, &syscall.SockaddrUnix{Name: StreamsSocket}); err != nil {
 		return err
 	}
-	files, err := receive(func(targets, control []byte) (n, size int, err error) {
+	files, err := readStreamsMessage(func(targets, control []byte) (n, size int, err error) {
 		n, size, _, _, err = syscall.Recvmsg(conn, targets, control, syscall.MSG_CMSG_CLOEXEC)
 		return n, size, err
 	})
@@ -55,15 +57,18 @@ func take() error {
 	return err
 }
 
-// Receive returns the files that [Give] has sent, or [io.EOF] if the other end was closed.
-func Receive(conn *net.UnixConn) (map[byte]*os.File, error) {
-	return receive(func(targets, control []byte) (n, size int, err error) {
+// receiveStreams returns the files that [SendStreams] has sent, or [io.EOF] if the other end was
+// closed.
+func receiveStreams(conn *net.UnixConn) (map[byte]*os.File, error) {
+	return readStreamsMessage(func(targets, control []byte) (n, size int, err error) {
 		n, size, _, _, err = conn.ReadMsgUnix(targets, control)
 		return n, size, err
 	})
 }
 
-func receive(read func(targets, control []byte) (n, size int, err error),
+// readStreamsMessage decodes the message of [SendStreams]. read must receive one message from the
+// socket, and return the lengths of its data and of its control data.
+func readStreamsMessage(read func(targets, control []byte) (n, size int, err error),
 ) (map[byte]*os.File, error) {
 	const streams, fdSize = 3, 4
 	targets, control := make([]byte, streams), make([]byte, syscall.CmsgSpace(streams*fdSize))

@@ -8,8 +8,8 @@ import (
 	"os"
 )
 
-// Give returns an error: containers run on another kernel.
-func Give(*net.UnixConn, map[byte]*os.File) error { return errors.ErrUnsupported }
+// SendStreams returns an error: containers run on another kernel.
+func SendStreams(*net.UnixConn, map[byte]*os.File) error { return errors.ErrUnsupported }
 
-// Take does nothing: this process is in no container.
-func Take() error { return nil }
+// ReplaceStreams does nothing: this process is in no container.
+func ReplaceStreams() error { return nil }

@@ -196,7 +196,7 @@ func wipe(dir string) error {
 // copyGate copies this program into the node's data directory, with its loader and libraries if it
 // is not static; see [wire.DiskArgs].
 func copyGate(backing, libraries string) (err error) {
-	for name, source := range launcher.GateFiles("/proc/self/exe", filepath.SplitList(libraries)) {
+	for name, source := range launcher.Files("/proc/self/exe", filepath.SplitList(libraries)) {
 		err = errors.Join(err, launcher.CopyProgram(filepath.Join(backing, name), source))
 	}
 	return err

@@ -21,13 +21,13 @@ import (
 // program; on success it does not return. In a container that serves many runs it stays alive
 // instead, and starts the node's program whenever the harness asks for that.
 func Gate(args []string) error {
-	if slices.Equal(args, []string{launcher.Flag}) {
-		return launcher.Serve(launcher.GateSocket)
+	if slices.Equal(args, []string{launcher.ResidentFlag}) {
+		return launcher.Serve(launcher.ControlSocket)
 	}
-	if err := errors.Join(launcher.Take(), launcher.RestorePreload()); err != nil {
+	if err := errors.Join(launcher.ReplaceStreams(), launcher.RestorePreload()); err != nil {
 		return err
 	}
-	hasDisk := len(args) == 0 || args[0] != launcher.NoDisk
+	hasDisk := len(args) == 0 || args[0] != launcher.NoDiskFlag
 	if !hasDisk {
 		args = args[1:]
 	}

@@ -78,7 +78,7 @@ func runAgent(cmd *cobra.Command, _ []string) error {
 
 // runDriver runs the client driver, in the network of the cluster.
 func runDriver(cmd *cobra.Command, _ []string) error {
-	if err := launcher.Take(); err != nil {
+	if err := launcher.ReplaceStreams(); err != nil {
 		return fmt.Errorf("driver: %w", err)
 	}
 	debug.SetGCPercent(helperGCPercent)

@@ -51,11 +51,11 @@ func (n *node) createVolume(ctx context.Context, name string) error {
 
 // preloadOf returns the libraries that a service preloads, given the environment of its image.
 func preloadOf(s deploy.Service, env []string) string {
-	if value, set := s.Env[launcher.Preload]; set {
+	if value, set := s.Env[launcher.PreloadEnv]; set {
 		return value
 	}
 	for _, variable := range env {
-		if value, ok := strings.CutPrefix(variable, launcher.Preload+"="); ok {
+		if value, ok := strings.CutPrefix(variable, launcher.PreloadEnv+"="); ok {
 			return value
 		}
 	}
@@ -75,12 +75,12 @@ func (n *node) addGate(ctx context.Context, s *deploy.Service, image string) (bo
 	if preload := preloadOf(*s, info.env); preload != "" {
 		env := map[string]string{}
 		maps.Copy(env, s.Env)
-		env[launcher.Preload], env[launcher.LaterPreload] = "", preload
+		env[launcher.PreloadEnv], env[launcher.DeferredPreloadEnv] = "", preload
 		s.Env = env
 	}
 	args, dir := []string{"gate"}, s.Data
 	if !n.hasDisk() {
-		args = append(args, launcher.NoDisk)
+		args = append(args, launcher.NoDiskFlag)
 	}
 	if n.c.shared != nil {
 		dir = "/"

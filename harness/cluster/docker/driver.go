@@ -63,7 +63,7 @@ func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error)
 			h.LogConfig = container.LogConfig{Type: "none"}
 			h.Sysctls = c.engine.sysctls()
 			if c.shared != nil {
-				h.Mounts = append(h.Mounts, socket.mountAt(launcher.Socket))
+				h.Mounts = append(h.Mounts, socket.mountAt(launcher.StreamsSocket))
 			}
 		},
 		EndpointSettingsModifier: c.endpoint(self.Addr, string(self.ID)),

@@ -23,11 +23,11 @@ type keptPod struct {
 
 	// The fields below are about the node's container.
 
-	gate        *launcher.Gate // nil if it does not run
-	settings    string         // a digest of what it was created from
-	volumes     []string       // the volumes that only this node mounts, apart from its data
-	saved       []string       // the files that the agent was asked to save
-	sharedPaths []string       // see [dockerCluster.sharedPaths]
+	gate        *launcher.Client // nil if it does not run
+	settings    string           // a digest of what it was created from
+	volumes     []string         // the volumes that only this node mounts, apart from its data
+	saved       []string         // the files that the agent was asked to save
+	sharedPaths []string         // see [dockerCluster.sharedPaths]
 	// isUsed says that a process has run since the container and its volumes were new or restored.
 	isUsed bool
 	// isUnclean says that the agent cannot restore them, so they must not serve another run.
@@ -64,7 +64,7 @@ func (p *keptPod) startGate(ctx context.Context, e *Engine, save []string) error
 	conn, err := p.gateSocket.accept(ended)
 	cancel()
 	if <-ended; err == nil {
-		p.gate, err = launcher.Greet(conn)
+		p.gate, err = launcher.NewClient(conn)
 	}
 	if err != nil {
 		words, _ := e.lastLines(ctx, id, 10) // the error is useful without them

@@ -165,7 +165,7 @@ func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) er
 	piped := gated && n.c.shared != nil
 	var mounts []mount.Mount
 	if piped {
-		mounts = append(mounts, n.c.shared.gateMount(), n.socket.mountAt(launcher.Socket))
+		mounts = append(mounts, n.c.shared.gateMount(), n.socket.mountAt(launcher.StreamsSocket))
 	}
 	if err := n.createInPod(ctx, s, image, mounts); err != nil {
 		return err

@@ -85,8 +85,8 @@ func (n *pooledNode) prepare(ctx context.Context, cmd sut.Command, image string)
 	n.program = launcher.Program{Args: info.commandOf(s), Env: maps.Clone(s.Env)}
 	preload := preloadOf(s, info.env)
 	if s = withoutProgram(s); preload != "" { // the gate may not work with these libraries
-		s.Env = map[string]string{launcher.Preload: ""}
-		n.program.Env[launcher.Preload] = preload
+		s.Env = map[string]string{launcher.PreloadEnv: ""}
+		n.program.Env[launcher.PreloadEnv] = preload
 	}
 	settings := digestOf(info.id, s)
 	if settings != n.kept.settings {
@@ -113,11 +113,11 @@ func (n *pooledNode) replaceContainer(ctx context.Context, s deploy.Service, ima
 		return errors.Join(err, context.Cause(ctx))
 	}
 	p.sharedPaths, p.isUnclean, m.volumes = n.c.sharedPaths(s), true, p.volumes
-	s.Entrypoint, s.Command = wire.GateCommand("/", n.c.libraries), []string{"gate", launcher.Flag}
+	s.Entrypoint, s.Command = wire.GateCommand("/", n.c.libraries), []string{"gate", launcher.ResidentFlag}
 	making, cancel := uninterruptible(ctx)
 	defer cancel()
 	err = n.createInPod(making, s, image,
-		[]mount.Mount{n.c.shared.gateMount(), p.gateSocket.mountAt(launcher.GateSocket)})
+		[]mount.Mount{n.c.shared.gateMount(), p.gateSocket.mountAt(launcher.ControlSocket)})
 	if p.volumes = m.volumes; err != nil {
 		return err
 	}

@@ -40,7 +40,7 @@ func newSharedDir(binary string, libraries []string) (*sharedDir, error) {
 	d := &sharedDir{dir, remove}
 	gateDir := d.gateMount().Source
 	err = errors.Join(os.Mkdir(gateDir, 0o755), os.Chmod(gateDir, 0o755)) // whatever the umask
-	for name, source := range launcher.GateFiles(binary, libraries) {
+	for name, source := range launcher.Files(binary, libraries) {
 		err = errors.Join(err, linkProgram(filepath.Join(dir, name), source))
 	}
 	if err != nil {
@@ -122,7 +122,7 @@ func (s streamSocket) give(files map[byte]*os.File, ended <-chan struct{}, until
 		if err != nil {
 			return err
 		}
-		if err = launcher.Give(conn, files); err == nil && untilExec {
+		if err = launcher.SendStreams(conn, files); err == nil && untilExec {
 			if err = conn.SetDeadline(time.Now().Add(callTimeout)); err == nil {
 				_, err = io.Copy(io.Discard, conn)
 			}
@@ -181,11 +181,11 @@ func (e *Engine) CanShare(ctx context.Context, toolImage, binary string) error {
 		return err
 	}
 	defer socket.Close()
-	h := &container.HostConfig{Mounts: []mount.Mount{dir.gateMount(), socket.mountAt(launcher.Socket)}}
+	h := &container.HostConfig{Mounts: []mount.Mount{dir.gateMount(), socket.mountAt(launcher.StreamsSocket)}}
 	restrict(h)
 	gate := wire.GateCommand("/", libraries)
 	cfg := &container.Config{Image: toolImage, User: "65534", Entrypoint: gate,
-		Cmd: slices.Concat([]string{"gate", launcher.NoDisk}, gate, []string{"agent"})}
+		Cmd: slices.Concat([]string{"gate", launcher.NoDiskFlag}, gate, []string{"agent"})}
 	return e.withTrialAgent(ctx, cfg, h, func(stream *attachment) error {
 		if err := socket.bypass(stream); err != nil {
 			return err

@@ -15,8 +15,8 @@ const GateSocket = "@raftcheck-gate"
 // GateFile is the path of the gate in the node's data directory, until the mounted disk hides it.
 // If the gate is not a static program, GateFile is its loader, and GateProgram is the gate.
 const (
-	GateFile    = launcher.GateFile
-	GateProgram = launcher.GateProgram
+	GateFile    = launcher.EntryFile
+	GateProgram = launcher.ProgramFile
 )
 
 // GateCommand returns the command with which a node's container starts the gate. libraries lists

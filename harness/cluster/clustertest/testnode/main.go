@@ -50,7 +50,7 @@ func run() error {
 		debug.SetTraceback("crash")
 		panic("abort")
 	case "driver":
-		if err := launcher.Take(); err != nil {
+		if err := launcher.ReplaceStreams(); err != nil {
 			return err
 		}
 		return runDriver(ctx, os.Stdin, os.Stdout)
