@@ -55,7 +55,7 @@ func (s *serviceTracker) add(op *history.Op, began time.Duration) {
 func (in *interpreter) awaitService(now time.Duration) {
 	in.service.noteFaultChange(now)
 	in.prober.await(anyFunction, now)
-	for _, f := range append(in.service.whole.Usual(), in.service.baseline.Usual()...) {
+	for _, f := range append(in.service.whole.UsualFunctions(), in.service.baseline.UsualFunctions()...) {
 		in.prober.await(f, now)
 	}
 }
@@ -93,7 +93,7 @@ func (in *interpreter) survivorsServe() bool {
 	seated := slices.DeleteFunc(in.survivors(in.serving), func(n string) bool {
 		return slices.Contains(unseated, n)
 	})
-	reads := in.readers.Rate > 0 && slices.Contains(before.Usual(), "read")
+	reads := in.readers.Rate > 0 && slices.Contains(before.UsualFunctions(), "read")
 	return since.Includes(before, seated) &&
 		(!reads || since.Includes(before.Reads(), in.survivors(in.serving)))
 }

@@ -120,7 +120,7 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	in.busy++
 	in.prober.invoked(&op)
 	if in.alarms != nil {
-		in.alarms.NoteWritten(&op)
+		in.alarms.RecordWritten(&op)
 	}
 	if err := in.record(op); err != nil {
 		in.release(i, false)

@@ -160,7 +160,7 @@ func (r *run) drive(ctx context.Context) error {
 	in.onFault("boot")
 	w.start(ctx, r.cluster.Exits(), r.began)
 	defer w.stop()
-	answers, cancel := timing.Linger(ctx, timing.AnswersBy)
+	answers, cancel := timing.Linger(ctx, timing.ResponsesBy)
 	defer cancel()
 	stop := in.start(answers)
 	defer stop()

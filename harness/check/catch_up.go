@@ -29,7 +29,7 @@ func stuckMembers(ctx context.Context, in *Input) (found []Finding, doubt reason
 		case slices.Contains(undecidedVoters(in), node): // it may not be a member
 		case to-from < limit:
 			doubt = stillCatchingUp(o)
-		case t.WaitedMost(from, to) > (to-from)/2:
+		case t.MachineWait(from, to) > (to-from)/2:
 			doubt = stalledOnBusyMachine(t, node, gap{From: from, To: to})
 		default:
 			f := Finding{Class: string(class.NoProgress), Node: node, Time: o.Since, Until: to,

@@ -225,7 +225,7 @@ func (in *Input) Calls() ([]history.Call, error) { return in.History.Calls() }
 
 // HadWrongClock reports whether a fault may have made the clock of a node wrong between two times.
 func (in *Input) HadWrongClock(from, to time.Duration) bool {
-	return in.timeline().HadWrongClock(timeline.Stretch{From: from, To: to})
+	return in.timeline().HadWrongClock(timeline.Interval{From: from, To: to})
 }
 
 // HadTimeToConverge reports whether every replica should have had a change that was acknowledged at

@@ -39,7 +39,7 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 	failed := 0
 	for _, f := range results.Failures {
 		pattern := patterns.Named(f.Pattern)
-		if f.Time > 0 && in.timeline().ExcusesCrashState(f.Node, f.Time, pattern, f.Code) {
+		if f.Time > 0 && in.timeline().ExemptsCrashState(f.Node, f.Time, pattern, f.Code) {
 			results.Undecided++
 			continue
 		}

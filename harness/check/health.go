@@ -30,7 +30,7 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		return res
 	}
 	for op := range in.History.Ops.All() {
-		patterns.NoteWritten(&op)
+		patterns.RecordWritten(&op)
 	}
 	exits, nodes := in.visibleExits(), in.nodesWithLogs()
 	res.Findings = bootFindings(in)
@@ -134,16 +134,16 @@ func unexcused(in *Input, node string, alarms []logAlarm) (found []Finding, doub
 			crashes = append(crashes, a.line)
 		}
 	}
-	excuses := in.timeline().ExcuseCrashes(node, crashes)
+	excuses := in.timeline().CrashExemptions(node, crashes)
 	for _, a := range alarms {
-		excuse := timeline.NotExcused
+		excuse := timeline.NotExempt
 		if a.crash {
 			excuse, excuses = excuses[0], excuses[1:]
 		}
 		switch excuse {
-		case timeline.NotExcused:
+		case timeline.NotExempt:
 			found = append(found, a.Finding)
-		case timeline.PerhapsExcused:
+		case timeline.PossiblyExempt:
 			doubt = cmp.Or(doubt, crashPerhapsExcused(node, a.Log))
 		}
 	}

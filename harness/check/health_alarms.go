@@ -39,7 +39,7 @@ func timedAlarms(
 	for _, o := range timeline.Observed(in.History, alarm.Observation) {
 		p, at := patterns.Named(o.Pattern), o.Op.Time
 		if o.Op.Node != node || p == nil || p.Name == alarm.FatalSignal ||
-			in.timeline().ExcusesAlarm(node, p.Kind, at) {
+			in.timeline().ExemptsAlarm(node, p.Kind, at) {
 			continue
 		}
 		f := Finding{

@@ -29,7 +29,7 @@ func childCrashes(in *Input, patterns *alarm.Set, node string, others []Finding)
 		}
 		at := o.Op.Time
 		signal, _ := childcrash.Find([]byte(o.Line))
-		if at < quietUntil[signal] || in.timeline().ExcusesSignal(node, at) || diedAbout(in, node, at) ||
+		if at < quietUntil[signal] || in.timeline().ExemptsSignal(node, at) || diedAbout(in, node, at) ||
 			slices.ContainsFunc(others, func(f Finding) bool { return reportsCrash(f, signal, at) }) {
 			continue
 		}

@@ -32,7 +32,7 @@ type Outage struct {
 }
 
 // gap is a time without a success.
-type gap = timeline.Stretch
+type gap = timeline.Interval
 
 // outages returns the requests of the run, and finds their outages. Checkers share it.
 func (in *Input) outages() *outage.Run {

@@ -49,7 +49,7 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 	}
 	var found findings
 	for _, node := range in.finalMembers() {
-		for _, what := range usage.Restless(of[node], limit) {
+		for _, what := range usage.IdleActivity(of[node], limit) {
 			found.add(node, class.NeverRests,
 				"%s %s. It should have become idle.\n"+
 					"That is more than twice its load before the first fault, when clients were active.",

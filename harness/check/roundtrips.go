@@ -52,7 +52,7 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 		}
 		writes := func(f string) bool { return f == "write" || f == "put" }
 		// Operations during the change of the links do not count.
-		then := []period{atLeader(period{Stretch: timeline.Stretch{From: f.From, To: f.To - 4*delay}})}
+		then := []period{atLeader(period{Interval: timeline.Interval{From: f.From, To: f.To - 4*delay}})}
 		slow := throughputOf(in.History, calls, then, writes)
 		usual := throughputOf(in.History, calls, quiet, writes)
 		if slow.ok < minWrites || usual.ok < minWrites {

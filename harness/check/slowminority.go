@@ -34,7 +34,7 @@ const (
 
 // period is an interval of a run, with the nodes that have no fault during that interval.
 type period struct {
-	timeline.Stretch
+	timeline.Interval
 	healthy []string
 }
 
@@ -143,7 +143,7 @@ func periodsToCompare(in *Input, calls []history.Call) (quiet, hit []period) {
 	}
 	for _, s := range t.Healthy("") {
 		// A cluster is slow right after its start, and after a heal.
-		s = timeline.Stretch{From: max(s.From, first) + settleTime, To: min(s.To, end)}
+		s = timeline.Interval{From: max(s.From, first) + settleTime, To: min(s.To, end)}
 		if s.Length() > 0 {
 			quiet = append(quiet, period{s, nodes})
 		}
@@ -152,7 +152,7 @@ func periodsToCompare(in *Input, calls []history.Call) (quiet, hit []period) {
 		others := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool {
 			return slices.Contains(f.Nodes, n)
 		})
-		hit = append(hit, period{timeline.Stretch{From: f.From, To: min(f.To, end)}, others})
+		hit = append(hit, period{timeline.Interval{From: f.From, To: min(f.To, end)}, others})
 	}
 	return quiet, hit
 }

@@ -53,7 +53,7 @@ type Fault = runreport.Fault
 type FaultCount = runreport.FaultCount
 
 // Span is a period of the run.
-type Span = timeline.Stretch
+type Span = timeline.Interval
 
 // Leader is a period in which a node was leader.
 type Leader = timeline.Reign

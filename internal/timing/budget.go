@@ -15,12 +15,12 @@ const CutObservation = "budget_cut"
 // The steps that follow a cut must end by these times after the budget; see [Linger]. A step that
 // ends early leaves its time to the next.
 const (
-	AnswersBy = 1 * time.Second  // pending operations get their responses
-	HealedBy  = 4 * time.Second  // faults are healed
-	LogsBy    = 7 * time.Second  // the logs are complete, and checking begins
-	JudgedBy  = 12 * time.Second // checkers and pictures are told to stop
-	RemovedBy = 17 * time.Second // the cluster is removed
-	EndedBy   = 18 * time.Second // the run has its result, or is abandoned
+	ResponsesBy = 1 * time.Second  // pending operations get their responses
+	HealedBy    = 4 * time.Second  // faults are healed
+	LogsBy      = 7 * time.Second  // the logs are complete, and checking begins
+	CheckedBy   = 12 * time.Second // checkers and pictures are told to stop
+	RemovedBy   = 17 * time.Second // the cluster is removed
+	EndedBy     = 18 * time.Second // the run has its result, or is abandoned
 )
 
 // budgetKey is the key of the time at which the budget of a context ends.

@@ -22,12 +22,12 @@ func (p Pace) Allow(limit time.Duration) time.Duration {
 	return min(p.Extend(limit), limit+time.Duration(p))
 }
 
-// MaxStretch is the largest result of [Pace.Stretch].
-const MaxStretch = 4
+// MaxTimeScale is the largest result of [Pace.Stretch].
+const MaxTimeScale = 4
 
 // Stretch returns by how much to multiply the times of a run, so that a slow cluster recovers
 // between two faults: at least 1 and at most 4. It is a multiple of 0.5, so that runs of the same
 // store take the same time although their boot times differ.
 func (p Pace) Stretch() float64 {
-	return float64(min(max(2*p/usualPace, 2), 2*MaxStretch)) / 2
+	return float64(min(max(2*p/usualPace, 2), 2*MaxTimeScale)) / 2
 }

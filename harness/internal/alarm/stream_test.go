@@ -90,7 +90,7 @@ func TestWhatAClientWroteIsNoAlarm(t *testing.T) {
 	if got := alarmsIn(s, log); len(got) != 5 {
 		t.Fatalf("before clients wrote them, got %q, want 5 alarms", got)
 	}
-	s.NoteWritten(&history.Op{Type: history.Invoke, Key: "WARNING: DATA RACE 1", Value: value})
+	s.RecordWritten(&history.Op{Type: history.Invoke, Key: "WARNING: DATA RACE 1", Value: value})
 	want := []string{"rust-panic: thread 'a' panicked at c.rs:1:2:"}
 	if diff := cmp.Diff(alarmsIn(s, log), want); diff != "" {
 		t.Errorf("alarms (-got +want):\n%s", diff)

@@ -8,9 +8,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// NoteWritten takes note of an operation. If a client sends a key or a value that looks like an
+// RecordWritten takes note of an operation. If a client sends a key or a value that looks like an
 // alarm, the store may log it, and that text is no alarm from then on.
-func (s *Set) NoteWritten(op *history.Op) {
+func (s *Set) RecordWritten(op *history.Op) {
 	if op.Type != history.Invoke || !op.Process.IsClient() {
 		return
 	}

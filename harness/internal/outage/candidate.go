@@ -163,7 +163,7 @@ func (c *candidate) unasked(p interval) (all []interval, worst string) {
 	var longest time.Duration
 	for _, node := range c.timeline.ServingNodes() {
 		own := c.requests.Where(func(r service.Request) bool { return r.Node == node })
-		for _, pause := range c.pauses(p, append(c.waits(own, p), c.timeline.CannotServe(node)...)) {
+		for _, pause := range c.pauses(p, append(c.waits(own, p), c.timeline.Downtimes(node)...)) {
 			if all = append(all, pause); pause.Length() > longest {
 				longest, worst = pause.Length(), node
 			}

@@ -78,7 +78,7 @@ func hinderedLeader(c *candidate) (e Exemption) {
 		if !h.Overlaps(c.gap.Interval) || c.isBounded(h, c.limit) || h.OnlyWrites && !c.onlyWrites(h) {
 			continue
 		}
-		if span := c.remove([]interval{h.Stretch}); span.Length() > 0 {
+		if span := c.remove([]interval{h.Interval}); span.Length() > 0 {
 			e.Nodes, e.Interval = collect.AppendUnique(e.Nodes, h.Node), join(e.Interval, span)
 			who := "a possible leader, "
 			if h.Leads {
@@ -93,7 +93,7 @@ func hinderedLeader(c *candidate) (e Exemption) {
 
 // onlyWrites reports whether no read failed during a hindrance.
 func (c *candidate) onlyWrites(h timeline.Hindrance) bool {
-	return !slices.ContainsFunc(c.requests.PendingIn(h.Stretch), func(r service.Request) bool {
+	return !slices.ContainsFunc(c.requests.PendingIn(h.Interval), func(r service.Request) bool {
 		return !r.Succeeded && r.Access != service.Writes
 	})
 }
@@ -159,7 +159,7 @@ func fewRequests(c *candidate) Exemption {
 		var kept service.Requests
 		for _, r := range c.requests {
 			if !r.Succeeded {
-				r.To = c.timeline.UpTo(r.Node, r.Interval)
+				r.To = c.timeline.UpUntil(r.Node, r.Interval)
 			}
 			served, isFinal := c.firstFinalRead[service.Scope{F: r.F, Key: r.Key}]
 			if r.Succeeded || r.From <= r.To && (!isFinal || r.To < served) {
@@ -246,7 +246,7 @@ func busyMachine(c *candidate) Exemption {
 	longest := c.longest().interval
 	for i := range c.parts {
 		p := &c.parts[i]
-		waited := c.timeline.WaitedMost(p.From, p.To)
+		waited := c.timeline.MachineWait(p.From, p.To)
 		if c.gap.Open && !c.scope.IsCluster() && c.lastSuccess > p.From {
 			waited = max(waited-c.limit*2/3, 0)
 		}
@@ -263,7 +263,7 @@ func BusyMachine(t *timeline.Timeline, in service.Interval) Exemption {
 		code = "a node waited for a processor or for the file system with which raftcheck injects " +
 			"disk faults"
 	}
-	waited := t.WaitedMost(in.From, in.To).Seconds()
+	waited := t.MachineWait(in.From, in.To).Seconds()
 	return Exemption{Code: fmt.Sprintf("for %.3f s of them %s", waited, code),
 		Reason: fmt.Sprintf("the machine was busy, and a node or its clients waited %.1f s for %s; "+
 			"repeat the run with less load on the machine", waited, what)}

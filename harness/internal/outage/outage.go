@@ -113,7 +113,7 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 	if json.Unmarshal(promises.Config, &config) == nil {
 		r.opTimeout = config.Timeout
 	}
-	r.everywhere = r.BeforeFaults().Work().Everywhere()
+	r.everywhere = r.BeforeFaults().Work().ServedEverywhere()
 	for _, node := range append([]string{""}, t.Nodes...) {
 		r.healthy[node] = sync.OnceValue(func() []interval { return t.Healthy(node) })
 	}
@@ -271,7 +271,7 @@ func (r *Run) Checked(limit time.Duration) (checked, worked time.Duration) {
 	exempt := slices.Concat(work.Without(r.quorums), r.noStandby, r.misrouted(work))
 	for _, h := range r.hindrances {
 		if !r.isBounded(h, limit) {
-			exempt = append(exempt, h.Stretch)
+			exempt = append(exempt, h.Interval)
 		}
 	}
 	for _, part := range work.Without(exempt) {

@@ -15,7 +15,7 @@ import (
 )
 
 // Interval is a period of a run.
-type Interval = timeline.Stretch
+type Interval = timeline.Interval
 
 // Request is an operation of a client. It is small, since there may be millions.
 type Request struct {

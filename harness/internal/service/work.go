@@ -49,9 +49,9 @@ func (w *Work) Add(f, node string, outcome history.Type) {
 // IsEmpty reports whether nothing succeeded.
 func (w *Work) IsEmpty() bool { return len(w.done) == 0 }
 
-// Everywhere returns the functions that do not need the leader: every node that served anything
+// ServedEverywhere returns the functions that do not need the leader: every node that served anything
 // served the function, there were several such nodes, and no node refuses it.
-func (w Work) Everywhere() map[string]bool {
+func (w Work) ServedEverywhere() map[string]bool {
 	nodes, all := map[string]bool{}, map[string]bool{}
 	for _, by := range w.done {
 		maps.Copy(nodes, by)
@@ -65,10 +65,10 @@ func (w Work) Everywhere() map[string]bool {
 	return all
 }
 
-// Usual returns the functions that show whether a cluster works: the functions that succeeded and
+// UsualFunctions returns the functions that show whether a cluster works: the functions that succeeded and
 // are not rare, and in any case a function that writes. That is the most frequent unconditional
 // write if there is any, since other functions may succeed without a change.
-func (w *Work) Usual() (usual []string) {
+func (w *Work) UsualFunctions() (usual []string) {
 	write, best := "", 0
 	for _, f := range slices.Sorted(maps.Keys(w.asked)) {
 		if len(w.done[f]) > 0 && rare*w.asked[f] >= w.all {
@@ -92,8 +92,8 @@ func (w *Work) Usual() (usual []string) {
 // function in the baseline, each of the members must serve that function in w; without members, any
 // node suffices.
 func (w *Work) Includes(before *Work, members []string) bool {
-	everywhere := before.Everywhere()
-	for _, f := range before.Usual() {
+	everywhere := before.ServedEverywhere()
+	for _, f := range before.UsualFunctions() {
 		if len(w.done[f]) == 0 || everywhere[f] && slices.ContainsFunc(members,
 			func(n string) bool { return !w.done[f][n] }) {
 			return false

@@ -16,9 +16,9 @@ const (
 	longestShutdown = 30 * time.Second
 )
 
-// ExcusesAlarm reports whether a fault, or a restart during the boot, excuses a timed alarm that
+// ExemptsAlarm reports whether a fault, or a restart during the boot, excuses a timed alarm that
 // was read from a node at a time.
-func (t *Timeline) ExcusesAlarm(node string, kind alarm.Kind, at time.Duration) bool {
+func (t *Timeline) ExemptsAlarm(node string, kind alarm.Kind, at time.Duration) bool {
 	if restart := t.lastBootRestart(node); restart != nil && at < restart.Op.Time {
 		return true
 	}
@@ -26,10 +26,10 @@ func (t *Timeline) ExcusesAlarm(node string, kind alarm.Kind, at time.Duration) 
 		kind == alarm.UnlessStopping && (t.attached.IsPassive() || t.stopping(node, at))
 }
 
-// ExcusesSignal reports whether a fault excuses an [alarm.FatalSignal]. Beyond the excuses of other
+// ExemptsSignal reports whether a fault excuses an [alarm.FatalSignal]. Beyond the excuses of other
 // alarms, a custom fault that ends processes may end only a child, and with any signal.
-func (t *Timeline) ExcusesSignal(node string, at time.Duration) bool {
-	return t.ExcusesAlarm(node, alarm.UnlessStopping, at) ||
+func (t *Timeline) ExemptsSignal(node string, at time.Duration) bool {
+	return t.ExemptsAlarm(node, alarm.UnlessStopping, at) ||
 		slices.ContainsFunc(t.Faults, func(f history.Fault) bool {
 			return f.Custom && f.Harms.Any(stopsProcess) && slices.Contains(f.Nodes, node) &&
 				f.Asked <= at && at-logSlack <= f.To
@@ -80,11 +80,11 @@ func (t *Timeline) stopping(node string, at time.Duration) bool {
 	})
 }
 
-// ExcusesCrashState reports whether a node may fail to start on the state that its disk had at a
+// ExemptsCrashState reports whether a node may fail to start on the state that its disk had at a
 // time. The excuses are those of a restart at that time: the node had wrong settings, or it was not
 // a member and only gave up. pattern is the alarm that it raised and code its exit code; either may
 // be nil.
-func (t *Timeline) ExcusesCrashState(
+func (t *Timeline) ExemptsCrashState(
 	node string, at time.Duration, pattern *alarm.Pattern, code *int,
 ) bool {
 	if pattern != nil && pattern.Kind == alarm.Certain {

@@ -15,7 +15,7 @@ func (t *Timeline) HadTimeToConverge(changed, read time.Duration) bool {
 	if read-Convergence < changed {
 		return false
 	}
-	for range t.During(Stretch{read - Convergence, read}) {
+	for range t.During(Interval{read - Convergence, read}) {
 		return read >= t.final
 	}
 	return true

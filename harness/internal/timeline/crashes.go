@@ -8,30 +8,30 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 )
 
-// Excuse says whether a fault excuses a crash.
-type Excuse uint8
+// CrashExemption says whether a fault excuses a crash.
+type CrashExemption uint8
 
 const (
-	// NotExcused: no process that may have crashed this way had an excuse.
-	NotExcused Excuse = iota
-	// PerhapsExcused: several processes may have crashed this way, and only some had an excuse.
-	PerhapsExcused
-	// Excused: the process had a broken disk, a custom fault made it crash, or it was allowed to exit
+	// NotExempt: no process that may have crashed this way had an excuse.
+	NotExempt CrashExemption = iota
+	// PossiblyExempt: several processes may have crashed this way, and only some had an excuse.
+	PossiblyExempt
+	// Exempt: the process had a broken disk, a custom fault made it crash, or it was allowed to exit
 	// during the boot.
-	Excused
+	Exempt
 )
 
 // crashCode is the exit code of a Go program after a panic or a fatal error.
 const crashCode = 2
 
-// ExcuseCrashes says for each crash of a node whether it is excused. crashes are the lines of the
+// CrashExemptions says for each crash of a node whether it is excused. crashes are the lines of the
 // node's log that report them, in order.
-func (t *Timeline) ExcuseCrashes(node string, crashes []string) []Excuse {
+func (t *Timeline) CrashExemptions(node string, crashes []string) []CrashExemption {
 	atBoot := 0
 	if restart := t.lastBootRestart(node); restart != nil {
 		atBoot = min(max(restart.Crashes, 0), len(crashes))
 	}
-	return append(slices.Repeat([]Excuse{Excused}, atBoot), t.excuseByExits(node, crashes[atBoot:])...)
+	return append(slices.Repeat([]CrashExemption{Exempt}, atBoot), t.excuseByExits(node, crashes[atBoot:])...)
 }
 
 // excuseByExits says for each crash whether the fault that was active at its time excuses it.
@@ -40,7 +40,7 @@ func (t *Timeline) ExcuseCrashes(node string, crashes []string) []Excuse {
 // crashes and exits are in the same order. Crashes are matched with exits by the strongest evidence
 // that leaves an exit for every crash: first by the last lines of the process, then also by its
 // exit code, and finally by their order alone.
-func (t *Timeline) excuseByExits(node string, crashes []string) []Excuse {
+func (t *Timeline) excuseByExits(node string, crashes []string) []CrashExemption {
 	exits := slices.DeleteFunc(slices.Clone(t.Exits), func(x Exit) bool { return x.Op.Node != node })
 	printed := func(x *Exit, crash string) bool {
 		return slices.ContainsFunc(x.Lines, func(line string) bool {
@@ -57,7 +57,7 @@ func (t *Timeline) excuseByExits(node string, crashes []string) []Excuse {
 			break
 		}
 	}
-	excuses := make([]Excuse, len(crashes))
+	excuses := make([]CrashExemption, len(crashes))
 	if owners == nil { // there are more crashes than exits, so the last crashes have no excuse
 		copy(excuses, t.excuseByExits(node, crashes[:len(exits)]))
 	}
@@ -65,9 +65,9 @@ func (t *Timeline) excuseByExits(node string, crashes []string) []Excuse {
 		excused := func(x *Exit) bool { return t.excuses(x, crashes[i]) }
 		switch {
 		case !slices.ContainsFunc(possible, func(x *Exit) bool { return !excused(x) }):
-			excuses[i] = Excused
+			excuses[i] = Exempt
 		case slices.ContainsFunc(possible, excused):
-			excuses[i] = PerhapsExcused
+			excuses[i] = PossiblyExempt
 		}
 	}
 	return excuses

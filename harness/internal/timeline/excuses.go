@@ -12,7 +12,7 @@ import (
 // Checkers query it, since they cannot see what a fault does.
 
 // mayHave reports whether a fault with any of the harms in h may have been active during s.
-func (t *Timeline) mayHave(h history.Harms, s Stretch) bool {
+func (t *Timeline) mayHave(h history.Harms, s Interval) bool {
 	for _, f := range t.During(s) {
 		if f.Harms.Any(h) {
 			return true
@@ -22,13 +22,13 @@ func (t *Timeline) mayHave(h history.Harms, s Stretch) bool {
 }
 
 // HadWrongClock reports whether the clock of a node may have been wrong at a moment of s.
-func (t *Timeline) HadWrongClock(s Stretch) bool {
+func (t *Timeline) HadWrongClock(s Interval) bool {
 	return t.attached.IsPassive() || t.mayHave(history.SetsWallClock|history.SetsMonotonicClock, s)
 }
 
 // MustChangeMembers reports whether nothing excuses a membership change that does not succeed
 // during s: the only fault, if any, is that change, and no process exited.
-func (t *Timeline) MustChangeMembers(s Stretch) bool {
+func (t *Timeline) MustChangeMembers(s Interval) bool {
 	faults := 0
 	for _, f := range t.During(s) {
 		if faults++; faults > 1 || !only(f.Harms, history.ChangesMembers) {
@@ -52,7 +52,7 @@ func (t *Timeline) EndedSince(node string, at time.Duration) bool {
 // given time before.
 func (t *Timeline) SlowMinorities(n int, before time.Duration) []history.Fault {
 	return slices.DeleteFunc(slices.Clone(t.Faults), func(f history.Fault) bool {
-		for _, other := range t.During(Stretch{f.From - before, f.To}) {
+		for _, other := range t.During(Interval{f.From - before, f.To}) {
 			if other.Index != f.Index {
 				return true
 			}

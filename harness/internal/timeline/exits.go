@@ -245,7 +245,7 @@ func (t *Timeline) explainByCustom(x *Exit, cause Cause) {
 // some; [Raftcheck] if there was none.
 func (t *Timeline) activeFault(node string, at time.Duration, some history.Harms) Cause {
 	last, likely := Raftcheck, Raftcheck
-	for cause, f := range t.During(Stretch{at, at}) {
+	for cause, f := range t.During(Interval{at, at}) {
 		if slices.Contains(f.Nodes, node) && f.Harms != 0 {
 			last = cause
 			if f.Harms.Any(some) {

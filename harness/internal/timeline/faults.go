@@ -13,7 +13,7 @@ import (
 type FaultRecord = faultrecord.Record[history.Harms, history.Effect]
 
 // During returns the faults that may have been active at some moment of s, as causes.
-func (t *Timeline) During(s Stretch) iter.Seq2[Cause, history.Fault] {
+func (t *Timeline) During(s Interval) iter.Seq2[Cause, history.Fault] {
 	return func(yield func(Cause, history.Fault) bool) {
 		for i, f := range t.Faults {
 			if f.Asked <= s.To && s.From < f.To && !yield(Cause(i), f) {

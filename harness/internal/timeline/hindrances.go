@@ -10,7 +10,7 @@ import (
 // Hindrance is a time in which a fault hindered a node that all requests may depend on, without
 // deposing it: followers that still hear from their leader elect no other leader.
 type Hindrance struct {
-	Stretch
+	Interval
 	Node  string
 	Fault *history.Fault
 	// Leads says that the node was seen to be the leader. Otherwise it may have been.
@@ -46,7 +46,7 @@ func (t *Timeline) Hindrances() (all []Hindrance) {
 				// Without a quorum that avoids it, a follower's delay is part of every write, too.
 				if (mayLead || t.hasShortDelay(f) && !t.sufficeUndelayed(now, at)) &&
 					(hidden || s.State == Slowed || s.State == BadDisk) {
-					all = append(all, Hindrance{Stretch{at, history.Never}, node, f, leader.Node == node,
+					all = append(all, Hindrance{Interval{at, history.Never}, node, f, leader.Node == node,
 						s.State == BadDisk, delayOf(f)})
 				}
 			}

@@ -103,13 +103,13 @@ func (t *Timeline) Follows(node string, at time.Duration) bool {
 // Elections returns the reigns that began with an election during s. The first leader does not
 // count. If the system reports no terms, only another node is a new leader. A new primary counts
 // like a new leader.
-func (t *Timeline) Elections(s Stretch) []Reign {
+func (t *Timeline) Elections(s Interval) []Reign {
 	all := append(elections(t.Reigns, s), elections(t.primaries, s)...)
 	slices.SortStableFunc(all, func(a, b Reign) int { return cmp.Compare(a.From, b.From) })
 	return all
 }
 
-func elections(reigns []Reign, s Stretch) (all []Reign) {
+func elections(reigns []Reign, s Interval) (all []Reign) {
 	var last Reign
 	for i, r := range reigns {
 		if r.Term > last.Term || r.Term == last.Term && r.Node != last.Node {

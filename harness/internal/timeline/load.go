@@ -5,17 +5,17 @@ import (
 	"time"
 )
 
-// WaitedForDisk reports whether a part of [Timeline.WaitedMost] was for raftcheck's disk.
+// WaitedForDisk reports whether a part of [Timeline.MachineWait] was for raftcheck's disk.
 func (t *Timeline) WaitedForDisk(from, to time.Duration) bool {
 	return slices.ContainsFunc(t.waits, func(s Observation) bool {
 		return s.Disk && from < s.Op.Time && s.Op.Time-s.For < to
 	})
 }
 
-// WaitedMost returns how long the cluster waited for the machine between from and to. Slowness
+// MachineWait returns how long the cluster waited for the machine between from and to. Slowness
 // during that time is not the store's fault. At each moment the node that waited most counts, since
 // a request passes through several.
-func (t *Timeline) WaitedMost(from, to time.Duration) (sum time.Duration) {
+func (t *Timeline) MachineWait(from, to time.Duration) (sum time.Duration) {
 	var cuts []time.Duration
 	for _, s := range t.waits {
 		cuts = append(cuts, min(max(s.Op.Time-s.For, from), to), min(max(s.Op.Time, from), to))
@@ -37,10 +37,10 @@ func (t *Timeline) WaitedMost(from, to time.Duration) (sum time.Duration) {
 }
 
 // BusyTime returns for how much of s some node was [Busy] or starved.
-func (t *Timeline) BusyTime(s Stretch) time.Duration {
-	var busy []Stretch
+func (t *Timeline) BusyTime(s Interval) time.Duration {
+	var busy []Interval
 	for _, o := range t.busy {
-		busy = append(busy, Stretch{o.Op.Time - o.For, o.Op.Time})
+		busy = append(busy, Interval{o.Op.Time - o.For, o.Op.Time})
 	}
 	sum := s.Length()
 	for _, idle := range s.Without(busy) {

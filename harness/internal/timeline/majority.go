@@ -13,20 +13,20 @@ import (
 // [history.Never]. With kinds of node, the majority includes the nodes that each kind needs.
 // A stretch also ends where the store may need an election: when a fault hits its leader, or when
 // other nodes come back in such quick succession that the store had no time for an election.
-func (t *Timeline) Majorities() []Stretch {
+func (t *Timeline) Majorities() []Interval {
 	return t.stretches(func(time.Duration, map[string][]Span) bool { return true })
 }
 
 // Healthy returns the stretches of [Timeline.Majorities] in which no fault was active, and
 // nothing is known that would keep the node from serving. A node that does not vote may depend on
 // any member.
-func (t *Timeline) Healthy(node string) []Stretch {
+func (t *Timeline) Healthy(node string) []Interval {
 	needs := []string{node}
 	if !t.kinds.Of(node).Votes {
 		needs = t.Nodes
 	}
 	return t.stretches(func(at time.Duration, now map[string][]Span) bool {
-		for range t.During(Stretch{at, at}) {
+		for range t.During(Interval{at, at}) {
 			return false
 		}
 		return !t.isUndecided(node, at) && !slices.ContainsFunc(needs, func(n string) bool {
@@ -43,7 +43,7 @@ type condition func(at time.Duration, now map[string][]Span) bool
 
 // moment is an interval in which nothing changed.
 type moment struct {
-	Stretch
+	Interval
 	members  []string
 	up       []string // the members not known to be unable to serve
 	spared   []string // the nodes of up that no fault is being injected into; nil if unknown
@@ -53,7 +53,7 @@ type moment struct {
 
 // stretches returns the longest times in which the same majority could serve, no election was
 // needed, and the condition held.
-func (t *Timeline) stretches(also condition) (all []Stretch) {
+func (t *Timeline) stretches(also condition) (all []Interval) {
 	moments := t.moments(also)
 	spared := map[string]int{} // by node, the moment since which it could serve
 	first := 0                 // the moment at which a stretch may begin at the earliest
@@ -75,7 +75,7 @@ func (t *Timeline) stretches(also condition) (all []Stretch) {
 			begin = min(max(first, t.sufficeSince(m.members, spared)), i)
 		}
 		if from := moments[begin].From; len(all) == 0 || all[len(all)-1].From != from {
-			all = append(all, Stretch{From: from})
+			all = append(all, Interval{From: from})
 		}
 		all[len(all)-1].To = m.To
 	}
@@ -116,7 +116,7 @@ func (t *Timeline) moments(also condition) (all []moment) {
 			next++
 		}
 		c := t.changes[next-1]
-		m := moment{Stretch: Stretch{at, history.Never}, members: c.members}
+		m := moment{Interval: Interval{at, history.Never}, members: c.members}
 		m.up = slices.DeleteFunc(slices.Clone(c.members), func(n string) bool {
 			return t.isDown(now[n], at)
 		})
@@ -158,7 +158,7 @@ func (t *Timeline) spared(c *change, up []string, at time.Duration) []string {
 	if c.unclear {
 		return nil
 	}
-	for _, f := range t.During(Stretch{at, at}) {
+	for _, f := range t.During(Interval{at, at}) {
 		if t.hasShortDelay(&f) {
 			continue
 		}
@@ -211,7 +211,7 @@ func (t *Timeline) isDown(now []Span, at time.Duration) bool {
 // nemesisIsTooStrict reports whether a fault was active for which the nemesis denies a majority
 // that may exist: a short delay, or clients that are cut off from some node.
 func (t *Timeline) nemesisIsTooStrict(at time.Duration) bool {
-	for _, f := range t.During(Stretch{at, at}) {
+	for _, f := range t.During(Interval{at, at}) {
 		hidden := func(node string) bool { return f.Effects[node].NoClients }
 		if t.hasShortDelay(&f) || slices.ContainsFunc(f.Nodes, hidden) {
 			return true

@@ -52,7 +52,7 @@ func (t *Timeline) addOutsiders(h *history.History) {
 
 func (t *Timeline) addOutside(node string, from, to time.Duration) {
 	s := Span{State: Outside, From: from, To: to, Cause: Raftcheck}
-	for cause, f := range t.During(Stretch{from, from}) {
+	for cause, f := range t.During(Interval{from, from}) {
 		if f.Harms.Any(history.ChangesMembers) {
 			s.Cause = cause
 		}
@@ -63,7 +63,7 @@ func (t *Timeline) addOutside(node string, from, to time.Duration) {
 // openRequest is a membership change with an unknown outcome. It may take effect at any time, until
 // a later change succeeds.
 type openRequest struct {
-	Stretch
+	Interval
 	members []string // with the nodes that do not vote
 }
 
@@ -72,7 +72,7 @@ func openRequests(h *history.History) (all []openRequest) {
 		switch {
 		case o.Change != "set-members":
 		case o.Type == "info":
-			all = append(all, openRequest{Stretch{o.Op.Time, history.Never},
+			all = append(all, openRequest{Interval{o.Op.Time, history.Never},
 				h.Header.Kinds.WithNonVoters(o.Members)})
 		case o.Type == "ok":
 			for i := range all {
@@ -92,11 +92,11 @@ func (t *Timeline) isUndecided(node string, at time.Duration) bool {
 }
 
 // undecidedTimes returns the times in which [Timeline.isUndecided] holds.
-func (t *Timeline) undecidedTimes(node string) (all []Stretch) {
+func (t *Timeline) undecidedTimes(node string) (all []Interval) {
 	for _, r := range t.openRequests {
 		until := history.Never
 		for _, c := range slices.Backward(t.changes) {
-			if s := r.Intersect(Stretch{c.at, until}); s.Length() > 0 && t.isUndecided(node, s.From) {
+			if s := r.Intersect(Interval{c.at, until}); s.Length() > 0 && t.isUndecided(node, s.From) {
 				all = append(all, s)
 			}
 			until = c.at

@@ -10,7 +10,7 @@ import (
 
 // WithoutStandby returns the times in which the store may have had neither its leader nor a standby
 // to promote; see [topology.Standby]. There are none if any majority can elect a leader.
-func (t *Timeline) WithoutStandby() (all []Stretch) {
+func (t *Timeline) WithoutStandby() (all []Interval) {
 	if t.standbyTime == 0 || t.attached.IsPassive() {
 		return nil
 	}
@@ -26,7 +26,7 @@ func (t *Timeline) WithoutStandby() (all []Stretch) {
 		}
 		standby.Update(m.From, out, leader.To <= m.From || hit)
 		if standby.MayBeMissing() && m.From >= t.boot {
-			all = append(all, m.Stretch)
+			all = append(all, m.Interval)
 		}
 		// A node that takes too long to boot counts for a majority, but is no standby yet.
 		isBooting := func(node string) bool { return t.At(node, m.From).State == Booting }

@@ -97,17 +97,17 @@ type Timeline struct {
 	changes      []change
 	openRequests []openRequest
 	busy         []Observation
-	downtimes    map[string][]Stretch // see [Timeline.CannotServe]
-	shortDelay   time.Duration        // see [Timeline.hasShortDelay]
-	electionTime time.Duration        // how long an election may take
-	standbyTime  time.Duration        // see [history.Header.StandbyTime]
-	unknown      time.Duration        // from when on the states of the nodes are not known
-	boot         time.Duration        // how long the cluster took to serve at the beginning
-	reboot       time.Duration        // how long a restarted node may boot
-	attached     *history.Attached    // nil if raftcheck started the nodes
-	recovery     time.Duration        // the recovery limit
-	final        time.Duration        // when the final reads began
-	end          time.Duration        // of the history
+	downtimes    map[string][]Interval // see [Timeline.Downtimes]
+	shortDelay   time.Duration         // see [Timeline.hasShortDelay]
+	electionTime time.Duration         // how long an election may take
+	standbyTime  time.Duration         // see [history.Header.StandbyTime]
+	unknown      time.Duration         // from when on the states of the nodes are not known
+	boot         time.Duration         // how long the cluster took to serve at the beginning
+	reboot       time.Duration         // how long a restarted node may boot
+	attached     *history.Attached     // nil if raftcheck started the nodes
+	recovery     time.Duration         // the recovery limit
+	final        time.Duration         // when the final reads began
+	end          time.Duration         // of the history
 }
 
 // New reads the timeline of a history.
@@ -139,7 +139,7 @@ func New(h *history.History) *Timeline {
 	for _, s := range Observed(h, history.Starved) {
 		t.add(s.Op.Node, Span{State: Starved, From: s.Op.Time - s.For, To: s.Op.Time, Cause: Raftcheck})
 	}
-	t.unknown, t.downtimes = t.unknownFrom(h), map[string][]Stretch{}
+	t.unknown, t.downtimes = t.unknownFrom(h), map[string][]Interval{}
 	for _, n := range t.Nodes {
 		t.add(n, Span{State: Booting, To: t.boot, Cause: Raftcheck})
 		t.add(n, Span{State: Unknown, From: t.unknown, To: history.Never, Cause: Raftcheck})
@@ -254,9 +254,9 @@ func worst(all []Span) Span {
 	return worst
 }
 
-// UpTo returns the time at which a node first went down or was booting during s, which may be
+// UpUntil returns the time at which a node first went down or was booting during s, which may be
 // before s begins; otherwise the end of s.
-func (t *Timeline) UpTo(node string, s Stretch) time.Duration {
+func (t *Timeline) UpUntil(node string, s Interval) time.Duration {
 	up := s.To
 	for _, down := range t.downtimes[node] {
 		if down.From <= s.To && s.From < down.To {
@@ -266,13 +266,13 @@ func (t *Timeline) UpTo(node string, s Stretch) time.Duration {
 	return up
 }
 
-// CannotServe returns the times in which a node's responses say nothing about the cluster. A node
+// Downtimes returns the times in which a node's responses say nothing about the cluster. A node
 // that may be a member can serve.
-func (t *Timeline) CannotServe(node string) []Stretch { return t.downtimes[node] }
+func (t *Timeline) Downtimes(node string) []Interval { return t.downtimes[node] }
 
-func (t *Timeline) findDowntimes(node string) (all []Stretch) {
+func (t *Timeline) findDowntimes(node string) (all []Interval) {
 	for _, s := range t.troubles[node] {
-		switch down := (Stretch{s.From, t.downUntil(&s)}); s.State {
+		switch down := (Interval{s.From, t.downUntil(&s)}); s.State {
 		case Cut, BadDisk, Paused, Stopped, Exited:
 			all = append(all, down)
 		case Outside, Booting: // the end of the boot is recorded only for members
@@ -283,10 +283,10 @@ func (t *Timeline) findDowntimes(node string) (all []Stretch) {
 }
 
 // Affected returns the nodes that had a fault, had exited or were booting at some time of s.
-func (t *Timeline) Affected(s Stretch) []string {
+func (t *Timeline) Affected(s Interval) []string {
 	return slices.DeleteFunc(slices.Clone(t.Nodes), func(node string) bool {
 		return !slices.ContainsFunc(t.troubles[node], func(span Span) bool {
-			return span.State != Starved && span.State < Outside && s.Overlaps(Stretch{span.From, span.To})
+			return span.State != Starved && span.State < Outside && s.Overlaps(Interval{span.From, span.To})
 		})
 	})
 }
@@ -295,7 +295,7 @@ func (t *Timeline) Affected(s Stretch) []string {
 func (t *Timeline) BootTime() time.Duration { return max(t.boot-t.electionTime, 0) }
 
 // Unobserved returns the time after raftcheck lost one of its own processes. It may be empty.
-func (t *Timeline) Unobserved() Stretch { return Stretch{t.unknown, history.Never} }
+func (t *Timeline) Unobserved() Interval { return Interval{t.unknown, history.Never} }
 
 // At returns the state of a node at a time.
 func (t *Timeline) At(node string, at time.Duration) Span {

@@ -220,8 +220,8 @@ func TestABootingNodeIsNotUp(t *testing.T) {
 		"4 heal kill n1", `9 status n1 {"role":"follower"}`)
 	// It may take as long to boot as the cluster did: two seconds.
 	for from, want := range map[time.Duration]bool{5 * time.Second: false, 7 * time.Second: true} {
-		s := timeline.Stretch{From: from, To: from + time.Second}
-		if up := nodes.UpTo("n1", s) == s.To; up != want {
+		s := timeline.Interval{From: from, To: from + time.Second}
+		if up := nodes.UpUntil("n1", s) == s.To; up != want {
 			t.Errorf("up at %v: %t, want %t", from, up, want)
 		}
 	}
@@ -340,8 +340,8 @@ func TestExitsUnderACustomFault(t *testing.T) {
 			t.Errorf("%s: the exit is excused: got %t, want %t", c.why, got, c.excused)
 		}
 		panics := slices.Repeat([]string{"panic: failpoint"}, len(tl.Exits))
-		excuses := tl.ExcuseCrashes(last.Op.Node, panics)
-		if got := excuses[len(panics)-1] == timeline.Excused; got != c.excused {
+		excuses := tl.CrashExemptions(last.Op.Node, panics)
+		if got := excuses[len(panics)-1] == timeline.Exempt; got != c.excused {
 			t.Errorf("%s: the panic is excused: got %t, want %t", c.why, got, c.excused)
 		}
 	}

@@ -85,7 +85,7 @@ var loads = [...]struct {
 	least float64
 	text  string
 }{
-	{Processors, 0.25, "kept using %.1f CPUs"},
+	{CPUsUsed, 0.25, "kept using %.1f CPUs"},
 	{func(a, b Sample) float64 { return float64(b.Sent-a.Sent) / (1 << 10) / seconds(a, b) }, 256,
 		"kept sending %.0f KiB a second"},
 	{func(a, b Sample) float64 {
@@ -117,7 +117,7 @@ func WaitBetween(a, b Sample) Wait {
 // samples, and did not keep the CPUs busy itself.
 func Starved(a, b Sample) bool {
 	w := WaitBetween(a, b)
-	return w.Waited >= w.For/2 && Processors(a, b) < 0.5
+	return w.Waited >= w.For/2 && CPUsUsed(a, b) < 0.5
 }
 
 // Occupied reports whether a node worked or waited for half of the time between two samples.
@@ -133,7 +133,7 @@ type Load map[string]float64
 // something other than the store: nodes that together use half of the machine, as in a livelock,
 // wait for each other.
 func (l Load) Starved(a, b Sample) bool {
-	l[b.Node] = Processors(a, b)
+	l[b.Node] = CPUsUsed(a, b)
 	total := 0.0
 	for _, used := range l {
 		total += used
@@ -154,7 +154,7 @@ func Busy(a, b Sample) bool {
 }
 
 // NeedsWatching reports whether samples of an idle node after the time now may lead to a result of
-// [Restless], [Leaks] or [Notes]. limit is the recovery limit.
+// [IdleActivity], [Leaks] or [Notes]. limit is the recovery limit.
 func NeedsWatching(all []Sample, now, limit time.Duration) bool {
 	return mayBeRestless(all, now, limit) || mayLeak(all, now, limit)
 }
@@ -179,18 +179,18 @@ func grows(a, b Sample) bool {
 		more > timesReceived*(b.Received-a.Received)
 }
 
-// Processors returns how many CPUs a node used on average between two samples.
-func Processors(a, b Sample) float64 {
+// CPUsUsed returns how many CPUs a node used on average between two samples.
+func CPUsUsed(a, b Sample) float64 {
 	if b.Time <= a.Time {
 		return 0
 	}
 	return float64(max(b.CPU-a.CPU, 0)) / float64(b.Time-a.Time)
 }
 
-// Restless describes what a node kept doing, for at least the given time, after all faults were
+// IdleActivity describes what a node kept doing, for at least the given time, after all faults were
 // healed and clients had stopped. A node that is always busy by design was busy from the beginning,
 // and is not restless.
-func Restless(all []Sample, least time.Duration) (what []string) {
+func IdleActivity(all []Sample, least time.Duration) (what []string) {
 	for _, l := range loads {
 		begin := 0.0
 		if len(all) > 1 {
@@ -209,7 +209,7 @@ func Restless(all []Sample, least time.Duration) (what []string) {
 // Notes returns what is unusual about a node: that it went on working, or grew steadily, while it
 // was idle. These are facts, not verdicts. Each of the clients may hold a connection to the node.
 func Notes(all []Sample, clients int) []string {
-	notes := Restless(all, noteAfter)
+	notes := IdleActivity(all, noteAfter)
 	for _, t := range trends(all) {
 		if s, ok := t.steady(); ok && s.growth() >= t.leastNote {
 			notes = append(notes, t.describe(s))

@@ -396,7 +396,7 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 		r.log.Info("the budget ran out during a step of the run", "error", failed)
 		res.Failure, failed = r.unhealed, r.unhealed
 	}
-	ctx, cancel := r.linger(ctx, timing.JudgedBy)
+	ctx, cancel := r.linger(ctx, timing.CheckedBy)
 	defer cancel()
 	r.stopwatch.Begin("judge")
 	r.say("checking %d lines of history", r.recorder.Len())

@@ -62,12 +62,12 @@ func (r *Report) proofOf(f finding) []Call {
 }
 
 // timeOf returns when a finding happened: the time of its evidence, or of its outage.
-func (r *Report) timeOf(f finding) (at timeline.Stretch, known bool) {
+func (r *Report) timeOf(f finding) (at timeline.Interval, known bool) {
 	if proof := r.proofOf(f); len(proof) > 0 {
 		at.From, at.To = spanOf(proof)
 		return at, true
 	}
-	at = timeline.Stretch{From: f.Time, To: max(f.Time, f.Until)}
+	at = timeline.Interval{From: f.Time, To: max(f.Time, f.Until)}
 	if f.Until == 0 && cause.IsOutage(f.Class) {
 		at.To = r.Figures.Duration
 	}
@@ -119,7 +119,7 @@ func (r *Report) faultsBefore(at time.Duration) []Fault {
 
 // describeFaults returns a line for each fault that was active during a time, and for the last
 // faults before it.
-func (r *Report) describeFaults(at timeline.Stretch) (lines []string) {
+func (r *Report) describeFaults(at timeline.Interval) (lines []string) {
 	all := r.faultsBefore(at.To)
 	if len(all) == 0 {
 		return []string{"none so far"}

@@ -61,7 +61,7 @@ type Count struct {
 func (c Count) All() int { return c.Ok + c.Fail + c.Info }
 
 // Span is a period of the run.
-type Span = timeline.Stretch
+type Span = timeline.Interval
 
 // Leader is a period in which a node was leader.
 type Leader = timeline.Reign

@@ -46,7 +46,7 @@ var (
 // lineChooser chooses among the lines of all nodes in a period. Of the lines of a node that differ
 // only in words with digits, it keeps the first and the last.
 type lineChooser struct {
-	period timeline.Stretch
+	period timeline.Interval
 	// usualUntil is the end of the time whose lines count as usual: the start of the period, or if
 	// that is later, the first fault or else the end of the boot.
 	usualUntil time.Duration

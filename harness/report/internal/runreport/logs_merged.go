@@ -28,7 +28,7 @@ const (
 // mergedLog is what all nodes logged around the first finding, and what raftcheck did and saw
 // meanwhile.
 type mergedLog struct {
-	timeline.Stretch
+	timeline.Interval
 	// Estimated says that the run did not record when the lines were received.
 	Estimated bool
 	lines     []logLine     // the most relevant first
@@ -60,7 +60,7 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 	if !broken {
 		return nil
 	}
-	m := &mergedLog{Stretch: timeline.Stretch{From: at.From - leastLead, To: at.To + logTrail}}
+	m := &mergedLog{Interval: timeline.Interval{From: at.From - leastLead, To: at.To + logTrail}}
 	if before := r.faultsBefore(at.From); len(before) > 0 {
 		m.From = max(min(m.From, before[len(before)-1].From), at.From-mostLead)
 	}
@@ -74,7 +74,7 @@ func (r *Report) mergeLogs(dir fs.FS, h *history.History) *mergedLog {
 		nodes = r.Run.Nodes
 	}
 	found := r.findings()[0]
-	c := &lineChooser{period: m.Stretch, usualUntil: m.From, patterns: patterns,
+	c := &lineChooser{period: m.Interval, usualUntil: m.From, patterns: patterns,
 		numbers: r.numbersOf(found), quoted: map[string]int{found.Node: quoteOf(found).Number},
 		usual: map[uint64]bool{}}
 	if faults := r.faultsBefore(at.To); len(faults) > 0 {
@@ -156,7 +156,7 @@ func quoteOf(f finding) (quote check.LogQuote) {
 
 // timeOfFailure returns the time of the first finding that has a time, or the whole run if no
 // finding has. It returns false if no promise is broken.
-func (r *Report) timeOfFailure(dir fs.FS) (at timeline.Stretch, broken bool) {
+func (r *Report) timeOfFailure(dir fs.FS) (at timeline.Interval, broken bool) {
 	for _, f := range r.findings() {
 		if !f.broken {
 			break
@@ -168,10 +168,10 @@ func (r *Report) timeOfFailure(dir fs.FS) (at timeline.Stretch, broken bool) {
 		if left := quoteOf(f).Number; left > 0 {
 			for at := range r.timedLines(dir, f.Node) {
 				if left--; left == 0 {
-					return timeline.Stretch{From: at, To: at}, true
+					return timeline.Interval{From: at, To: at}, true
 				}
 			}
 		}
 	}
-	return timeline.Stretch{To: r.Figures.Duration}, broken
+	return timeline.Interval{To: r.Figures.Duration}, broken
 }

@@ -85,7 +85,7 @@ func (r *Report) markdownFinding(b *markdown) {
 	if _, known := r.timeOf(f); !known && r.merged != nil {
 		b.section("Faults", "The finding has no timestamp, so these are the faults around the log "+
 			"lines below.",
-			r.describeFaults(r.merged.Stretch))
+			r.describeFaults(r.merged.Interval))
 	}
 	b.section("Faults", "", e.Faults)
 	var others []string

@@ -76,7 +76,7 @@ func sumUsage(node string, samples []usage.Sample, clients int) NodeUsage {
 	for i, s := range samples {
 		u.MostMemory = max(u.MostMemory, s.Memory)
 		if i > 0 && s.Time-samples[i-1].Time > time.Second/2 {
-			u.Processors = max(u.Processors, usage.Processors(samples[i-1], s))
+			u.Processors = max(u.Processors, usage.CPUsUsed(samples[i-1], s))
 		}
 	}
 	u.Processors = math.Round(u.Processors*100) / 100
@@ -118,7 +118,7 @@ func newUsageCharts(
 		show    func(float64) string
 		disk    bool // only measured where disk faults can be injected
 	}{
-		{"CPUs in use", 0.1, usage.Processors, func(v float64) string { return fmt.Sprintf("%.2g", v) },
+		{"CPUs in use", 0.1, usage.CPUsUsed, func(v float64) string { return fmt.Sprintf("%.2g", v) },
 			false},
 		{"Memory", 1e6, func(_, b usage.Sample) float64 { return float64(b.Memory) },
 			func(v float64) string { return render.Size(int64(v)) }, false},

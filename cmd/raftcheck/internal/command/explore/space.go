@@ -150,7 +150,7 @@ func (d *draft) complete(plan *nemesis.Schedule, takes time.Duration) config.Con
 		d.drawClients(max(takes, usualRunElections*d.election()))
 	}
 	// A slow boot may stretch only a plan that still fits afterwards.
-	d.cfg.Paced = d.cfg.Paced && timing.MaxStretch*d.cfg.TimeLimit <= d.planTime()
+	d.cfg.Paced = d.cfg.Paced && timing.MaxTimeScale*d.cfg.TimeLimit <= d.planTime()
 	d.drawCrashStates()
 	return d.cfg
 }

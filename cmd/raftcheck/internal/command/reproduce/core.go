@@ -92,7 +92,7 @@ func Core(ctx context.Context, j *run.CheckedRun) (*history.History, check.Resul
 func recheck(ctx context.Context, c check.Checker, core *history.History) check.Result {
 	if timing.IsCut(ctx) {
 		var cancel context.CancelFunc
-		ctx, cancel = timing.Linger(ctx, timing.JudgedBy)
+		ctx, cancel = timing.Linger(ctx, timing.CheckedBy)
 		defer cancel()
 	}
 	return c.Check(ctx, &check.Input{History: core, Promises: core.Header})
