@@ -27,8 +27,8 @@ type Rule struct {
 }
 
 // commitRules returns the built-in rules. The first rule that matches applies. An error without a
-// rule is unknown; some such errors are listed because they look like aborts. docs/CLIENTS.md gives the
-// sources.
+// rule is unknown; some such errors are listed because they look like aborts. docs/CLIENTS.md
+// gives the sources.
 func commitRules() []Rule {
 	return []Rule{
 		{Code: "40001", Message: "expired"}, // YugabyteDB has lost track of the transaction
