@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
+	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 )
@@ -187,7 +188,7 @@ func (c *nodeCheck) addFailure(
 	ctx context.Context, state crashstate.State, s *loneStart, once bool,
 ) error {
 	f := crashresult.Failure{Launch: c.host.Launched(), State: state, Line: s.line,
-		Once: once, Hung: s.hung, Lines: lastLinesOf(linesOf(s.text))}
+		Once: once, Hung: s.hung, Lines: logexcerpt.LastLines(s.text)}
 	if !c.hasSavedStates { // a node may write before the clock of the run starts
 		f.Time = max(state.First().At.Sub(c.run.began), time.Millisecond)
 	}

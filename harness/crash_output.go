@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
 )
@@ -35,8 +36,8 @@ func (r *outputReader) read(line []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	o := &r.output
-	if o.text = append(append(o.text, line...), '\n'); len(o.text) > 2*logEndBytes {
-		_, rest, _ := bytes.Cut(o.text[len(o.text)-logEndBytes:], []byte("\n"))
+	if o.text = append(append(o.text, line...), '\n'); len(o.text) > 2*logexcerpt.EndBytes {
+		_, rest, _ := bytes.Cut(o.text[len(o.text)-logexcerpt.EndBytes:], []byte("\n"))
 		o.text = bytes.Clone(rest)
 	}
 	if r.stream == nil {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
+	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
@@ -52,7 +53,7 @@ func (s *loneStart) failed() bool { return s.exit != nil || s.pattern != nil }
 
 // symptom describes a failure without the words that differ from start to start.
 func (s *loneStart) symptom() string {
-	switch lines := lastLinesOf(linesOf(s.text)); {
+	switch lines := logexcerpt.LastLines(s.text); {
 	case s.pattern != nil:
 		return cause.Stable(s.line)
 	case s.exit == nil:

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -147,7 +146,7 @@ func (g *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s u
 		Written: signed(u.Written), Syncs: signed(u.Syncs), DiskBusy: u.DiskBusy,
 		Received: int64(u.Received), Sent: int64(u.Sent),
 	}
-	if log, err := os.Stat(filepath.Join(g.run.Spec.LogDir, string(id)+".log")); err == nil {
+	if log, err := os.Stat(g.run.logPath(id)); err == nil {
 		s.Logged = log.Size()
 	}
 	g.mu.Lock()

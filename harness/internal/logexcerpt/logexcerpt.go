@@ -1,20 +1,17 @@
-package harness
+// Package logexcerpt selects the lines of a node's log that errors and findings quote, and makes
+// them safe to print on a terminal.
+package logexcerpt
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"io"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 	"unicode"
 
-	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
@@ -25,15 +22,18 @@ const (
 	firstLines, lastLines = 5, 10
 	// maxLineBytes is how much of each line is shown, in bytes.
 	maxLineBytes = 300
-	// logEndBytes is how much of each end of a log is read, in bytes.
-	logEndBytes = 1 << 16
+	// EndBytes is how much of each end of a log is read, in bytes.
+	EndBytes = 1 << 16
 )
 
-// lastLogLines returns the last lines of a node's log, as far as it has been written.
-func (r *run) lastLogLines(id sut.NodeID) []string {
-	_, last := r.logEnds(id)
+// ReadLastLines returns the last lines of a node's log, as far as it has been written.
+func ReadLastLines(path string) []string {
+	_, last := readEnds(path)
 	return lastLinesOf(last)
 }
+
+// LastLines is like [ReadLastLines], for output that is in memory.
+func LastLines(output []byte) []string { return lastLinesOf(linesOf(output)) }
 
 // firstFrames is how many lines of a stack trace are shown.
 const firstFrames = 2
@@ -60,9 +60,9 @@ func lastLinesOf(lines []string) (last []string) {
 	return last[max(0, len(last)-lastLines):]
 }
 
-// logExcerpt returns the beginning and the end of a node's log, for an error message.
-func (r *run) logExcerpt(id sut.NodeID) string {
-	first, lines := r.logEnds(id)
+// Read returns the beginning and the end of a node's log, for an error message.
+func Read(path string) string {
+	first, lines := readEnds(path)
 	if len(lines) > firstLines+lastLines {
 		lines = slices.Concat(first[:min(firstLines, len(first))], []string{"…"},
 			lastLinesOf(lines[firstLines:]))
@@ -73,18 +73,18 @@ func (r *run) logExcerpt(id sut.NodeID) string {
 	return "  " + strings.Join(lines, "\n  ")
 }
 
-// logEnds returns the first and the last lines of a node's log. In a short log they overlap.
-func (r *run) logEnds(id sut.NodeID) (first, last []string) {
-	f, err := os.Open(filepath.Join(r.Spec.LogDir, string(id)+".log"))
+// readEnds returns the first and the last lines of a node's log. In a short log they overlap.
+func readEnds(path string) (first, last []string) {
+	f, err := os.Open(path)
 	if err != nil {
 		return nil, nil
 	}
 	defer f.Close()
-	buf := make([]byte, logEndBytes)
+	buf := make([]byte, EndBytes)
 	n, _ := f.ReadAt(buf, 0) // an unreadable log is shown as empty
 	first = linesOf(buf[:n])
-	if info, err := f.Stat(); err == nil && info.Size() > logEndBytes {
-		n, err = f.ReadAt(buf, info.Size()-logEndBytes)
+	if info, err := f.Stat(); err == nil && info.Size() > EndBytes {
+		n, err = f.ReadAt(buf, info.Size()-EndBytes)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return first, first
 		}
@@ -94,6 +94,7 @@ func (r *run) logEnds(id sut.NodeID) (first, last []string) {
 	return first, first
 }
 
+// linesOf splits raw output into printable lines.
 func linesOf(raw []byte) []string {
 	raw = bytes.TrimSpace(raw)
 	if len(raw) == 0 {
@@ -123,28 +124,4 @@ func printable(line string) string {
 		b.WriteString(strings.Trim(strconv.QuoteRune(c), "'"))
 	}
 	return b.String()
-}
-
-const (
-	// logStableFor is how long a log has to stay unchanged to count as complete, and logWaitLimit
-	// bounds the wait for that. The last output of a process may arrive after its exit was reported.
-	logStableFor, logWaitLimit = 50 * time.Millisecond, time.Second
-)
-
-// recordLastLogLines records the last lines that a node logged before it exited, once its log is
-// complete. It waits even if ctx ends, since the exit of a node is often what ends the run.
-func (w *watcher) recordLastLogLines(ctx context.Context, id sut.NodeID) {
-	before := w.lastLogLines(id)
-	for waited := time.Duration(0); waited < logWaitLimit; waited += logStableFor {
-		time.Sleep(logStableFor)
-		now := w.lastLogLines(id)
-		if len(now) > 0 && strings.Join(now, "\n") == strings.Join(before, "\n") {
-			break
-		}
-		before = now
-	}
-	if len(before) > 0 {
-		w.send(ctx, observation(w.now(), history.LastWords, string(id), map[string][]string{
-			"lines": before}))
-	}
 }

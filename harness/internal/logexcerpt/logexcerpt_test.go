@@ -1,4 +1,4 @@
-package harness
+package logexcerpt
 
 import (
 	"strings"
@@ -20,7 +20,7 @@ func TestLastLogLinesIncludeTheCrashReason(t *testing.T) {
 		{"an earlier trace", goroutine + before + "fatal: no room", "fatal: no room"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			lines := lastLinesOf(linesOf([]byte(before + c.log)))
+			lines := LastLines([]byte(before + c.log))
 			if got := strings.Join(lines, "\n"); !strings.Contains(got, c.reason) || len(lines) > 10 {
 				t.Errorf("want %q in at most 10 lines, got\n%s", c.reason, got)
 			}

@@ -1,0 +1,49 @@
+package harness
+
+import (
+	"context"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/internal/logexcerpt"
+	"github.com/raftcheck/raftcheck/harness/sut"
+)
+
+// logPath returns the path of a node's log.
+func (r *run) logPath(id sut.NodeID) string {
+	return filepath.Join(r.Spec.LogDir, string(id)+".log")
+}
+
+// lastLogLines returns the last lines of a node's log, as far as it has been written.
+func (r *run) lastLogLines(id sut.NodeID) []string {
+	return logexcerpt.ReadLastLines(r.logPath(id))
+}
+
+// logExcerpt returns the beginning and the end of a node's log, for an error message.
+func (r *run) logExcerpt(id sut.NodeID) string { return logexcerpt.Read(r.logPath(id)) }
+
+const (
+	// logStableFor is how long a log has to stay unchanged to count as complete, and logWaitLimit
+	// bounds the wait for that. The last output of a process may arrive after its exit was reported.
+	logStableFor, logWaitLimit = 50 * time.Millisecond, time.Second
+)
+
+// recordLastLogLines records the last lines that a node logged before it exited, once its log is
+// complete. It waits even if ctx ends, since the exit of a node is often what ends the run.
+func (w *watcher) recordLastLogLines(ctx context.Context, id sut.NodeID) {
+	before := w.lastLogLines(id)
+	for waited := time.Duration(0); waited < logWaitLimit; waited += logStableFor {
+		time.Sleep(logStableFor)
+		now := w.lastLogLines(id)
+		if len(now) > 0 && strings.Join(now, "\n") == strings.Join(before, "\n") {
+			break
+		}
+		before = now
+	}
+	if len(before) > 0 {
+		w.send(ctx, observation(w.now(), history.LastWords, string(id), map[string][]string{
+			"lines": before}))
+	}
+}
