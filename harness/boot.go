@@ -22,7 +22,7 @@ import (
 func (r *run) boot(ctx context.Context, w *watcher) error {
 	ctx, cancel := context.WithTimeout(ctx, r.BootLimit)
 	defer cancel()
-	w.grace = statusTimeout / 2
+	w.grace = timing.StatusTimeout / 2
 	defer func() { w.grace = 0 }()
 	var failed error
 	own := bootErrorWatch{run: r, began: r.now(), lastBusy: r.now(), logged: map[sut.NodeID]bool{}}
@@ -228,4 +228,10 @@ func crashIn(path string, patterns *alarm.Set) string {
 		}
 	}
 	return ""
+}
+
+// endedError is the error of a runtime for a process that ended as soon as it was started.
+type endedError interface {
+	error
+	EndedAtOnce() (node sut.NodeID, code, lastWords string)
 }

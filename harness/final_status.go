@@ -195,7 +195,7 @@ func expectedVoters(ctx context.Context, in *interpreter) []string {
 
 // voters asks a node for the voting members, and returns them in sorted order.
 func voters(ctx context.Context, clients Clients, node string) ([]string, error) {
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	ctx, cancel := context.WithTimeout(ctx, timing.StatusTimeout)
 	defer cancel()
 	ids, err := clients.Members(ctx, sut.NodeID(node))
 	var names []string

@@ -15,15 +15,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 	"github.com/raftcheck/raftcheck/internal/system/topology"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-const (
-	// watchInterval is the time between two status requests to a node.
-	watchInterval = 200 * time.Millisecond
-	// statusTimeout bounds each request; a paused node does not answer. A busy node, or a client
-	// program that has just started, may need a second.
-	statusTimeout = 2 * time.Second
-)
+// watchInterval is the time between two status requests to a node.
+const watchInterval = 200 * time.Millisecond
 
 // watcher polls the status of the nodes, and records changes, exits and alarms.
 type watcher struct {
@@ -251,7 +247,7 @@ func (w *watcher) ask(ctx context.Context) map[sut.NodeID]sut.Status {
 
 // askOne asks a node for its status, and remembers why it did not respond.
 func (w *watcher) askOne(ctx context.Context, id sut.NodeID) (sut.Status, error) {
-	asking, cancel := context.WithTimeout(ctx, statusTimeout+w.grace)
+	asking, cancel := context.WithTimeout(ctx, timing.StatusTimeout+w.grace)
 	defer cancel()
 	st, err := w.clients.Status(asking, id)
 	st = w.system.Meaningful(id, st)

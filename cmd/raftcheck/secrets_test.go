@@ -15,7 +15,7 @@ var directWriters = map[string]string{
 		cmd/raftcheck/internal/campaign/resultfiles/github.go cmd/raftcheck/program/program.go harness/store/run.go`,
 	"it writes what the filter of the run has passed": `harness/history/recorder.go
 		harness/cluster/internal/pod/log.go harness/cluster/internal/pod/set.go
-		harness/cluster/docker/services.go harness/crash_save.go`,
+		harness/cluster/docker/services.go harness/internal/crashphase/save.go`,
 	"it writes no text of a real store": `harness/cluster/docker/lock_unix.go harness/cluster/fake
 		harness/cluster/local harness/internal/logtimes harness/scratch internal/observe/coverage/files.go
 		internal/files/document/text.go internal/testkit/findingtest internal/files/owned internal/host/process internal/files/runsdir

@@ -12,6 +12,7 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // Lookup returns the system and the client function of the workload that the harness names.
@@ -113,7 +114,7 @@ func answer(ctx context.Context, local *Local, req request, now func() time.Dura
 		ids, err := local.change(ctx, *req.Change)
 		return reply{ID: req.ID, Now: now(), Changed: newChangeResult(ids, err)}
 	}
-	statusCtx, cancel := context.WithTimeout(ctx, statusTimeout)
+	statusCtx, cancel := context.WithTimeout(ctx, timing.StatusTimeout)
 	defer cancel()
 	st, err := local.Status(statusCtx, req.Status)
 	if err != nil {
@@ -122,9 +123,6 @@ func answer(ctx context.Context, local *Local, req request, now func() time.Dura
 	}
 	return reply{ID: req.ID, Now: now(), Status: &st}
 }
-
-// statusTimeout is the time limit for the status of a node, since a paused node does not respond.
-const statusTimeout = 2 * time.Second
 
 // lineWriter writes JSON lines. It may be used concurrently.
 type lineWriter struct {

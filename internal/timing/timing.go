@@ -113,6 +113,9 @@ const (
 	// the final reads wait for a fault of another tool to end.
 	outsideFaultTime = 20 * time.Second
 
+	// StatusTimeout bounds a status request, since a paused node does not respond. A busy node, or a
+	// client program that has just started, may need a second.
+	StatusTimeout = 2 * time.Second
 	// Cleanup bounds each step of the clean-up, which also runs after an interrupt.
 	Cleanup = 30 * time.Second
 	// ShortWait is how long the end of a run waits for a cluster that has shown that it is down.

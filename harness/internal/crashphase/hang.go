@@ -1,10 +1,11 @@
-package harness
+package crashphase
 
 import (
 	"context"
 	"time"
 
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
 // hangFactor is how many times longer than on its baseline a node may always take to respond.
@@ -27,7 +28,7 @@ func (c *nodeCheck) startPatiently(ctx context.Context) (loneStart, error) {
 	late, isIdleLate := time.Now().Add(limit*3/4), false
 	s, err = c.start(ctx, limit, func(s *loneStart) bool {
 		isIdleLate = isIdleLate || s.Idle && time.Now().After(late)
-		return c.answers(ctx, s, statusTimeout)
+		return c.answers(ctx, s, timing.StatusTimeout)
 	})
 	// A node that neither sleeps nor spins is waiting for a busy machine.
 	if s.isSilent() && (isIdleLate || s.CPU > limit*3/4) {

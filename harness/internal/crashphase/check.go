@@ -1,4 +1,4 @@
-package harness
+package crashphase
 
 import (
 	"cmp"
@@ -24,7 +24,7 @@ const (
 // that way neither on a state without data loss nor on an empty directory.
 type nodeCheck struct {
 	loneNode
-	run *run
+	phase *Phase
 	// limit is how long a start may take.
 	limit time.Duration
 	// hangLimit is the least time after which a silent node hangs; 0 for never.
@@ -190,7 +190,7 @@ func (c *nodeCheck) addFailure(
 	f := crashresult.Failure{Launch: c.host.Launched(), State: state, Line: s.line,
 		Once: once, Hung: s.hung, Lines: logexcerpt.LastLines(s.text)}
 	if !c.hasSavedStates { // a node may write before the clock of the run starts
-		f.Time = max(state.First().At.Sub(c.run.began), time.Millisecond)
+		f.Time = max(state.First().At.Sub(c.phase.RunBegan), time.Millisecond)
 	}
 	if s.exit != nil {
 		f.Code = &s.exit.Code

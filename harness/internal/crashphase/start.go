@@ -1,4 +1,4 @@
-package harness
+package crashphase
 
 import (
 	"cmp"
@@ -13,12 +13,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
+	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// crashHost is a host whose node can be started on its crash states.
-type crashHost interface {
+// nodeHost is a host whose node can be started on its crash states.
+type nodeHost interface {
 	cluster.Host
-	agentHost
+	// CallAgent sends an op to the node's agent, and decodes the result into out unless that is nil.
+	CallAgent(ctx context.Context, op string, args, out any) error
 	// Divert ends the node's log, and passes all later lines to onLine.
 	Divert(ctx context.Context, onLine func(line []byte)) error
 	// Finish kills the node unless it has exited, waits for its last output, and returns its exit.
@@ -29,10 +31,10 @@ type crashHost interface {
 
 // loneNode is a node that is cut off from all others.
 type loneNode struct {
-	id      sut.NodeID
-	host    crashHost
-	clients Clients
-	output  *outputReader
+	id     sut.NodeID
+	host   nodeHost
+	status func(context.Context, sut.NodeID) (sut.Status, error)
+	output *outputReader
 }
 
 // loneStart is what a lone node did from a start until it exited or was killed.
@@ -107,13 +109,13 @@ func (n *loneNode) start(
 
 // loneStatusTimeout bounds a status request to a lone node. Many stores accept the request, and
 // then wait for their peers.
-const loneStatusTimeout = statusTimeout / 4
+const loneStatusTimeout = timing.StatusTimeout / 4
 
 // answers asks the node for its status, and records whether it answered.
 func (n *loneNode) answers(ctx context.Context, s *loneStart, timeout time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	_, err := n.clients.Status(ctx, n.id)
+	_, err := n.status(ctx, n.id)
 	s.answered = err == nil
 	return s.answered
 }

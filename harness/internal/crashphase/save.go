@@ -1,4 +1,4 @@
-package harness
+package crashphase
 
 import (
 	"bytes"
@@ -19,7 +19,7 @@ import (
 // sets their names in f.
 func (c *nodeCheck) save(ctx context.Context, f *crashresult.Failure, output []byte) error {
 	write := func(name string, data []byte) error {
-		return os.WriteFile(filepath.Join(c.run.Spec.LogDir, name), data, 0o644)
+		return os.WriteFile(filepath.Join(c.phase.Spec.LogDir, name), data, 0o644)
 	}
 	name := fmt.Sprintf("%s.crash-%d", c.id, len(c.failures)+1)
 	if err := write(name+".txt", output); err != nil {
@@ -34,7 +34,7 @@ func (c *nodeCheck) save(ctx context.Context, f *crashresult.Failure, output []b
 		f.Unsaved = "its files are too large"
 	case err != nil:
 		return err
-	case hasSecret(files, c.run.Spec.Hide) || hasSecret(baseline, c.run.Spec.Hide):
+	case hasSecret(files, c.phase.Spec.Hide) || hasSecret(baseline, c.phase.Spec.Hide):
 		f.Unsaved = "its files contain a secret"
 	default:
 		f.Files, f.Baseline = name+".tar.gz", string(c.id)+".baseline.tar.gz"

@@ -1,4 +1,4 @@
-package harness
+package crashphase
 
 import (
 	"bytes"
@@ -31,7 +31,6 @@ type conduct struct {
 // scriptedHost has a single crash state, named "state". A start adds "+" to the name of its files.
 type scriptedHost struct {
 	cluster.Host
-	Clients
 	script func(files string, starts int) conduct
 	output *outputReader
 
@@ -184,9 +183,9 @@ func checkScripted(t *testing.T, script func(string, int) conduct) string {
 	}
 	h := &scriptedHost{script: script, output: &outputReader{patterns: patterns},
 		starts: map[string]int{}}
-	c := &nodeCheck{loneNode: loneNode{"n1", h, h, h.output}, limit: minStartLimit,
+	c := &nodeCheck{loneNode: loneNode{"n1", h, h.Status, h.output}, limit: minStartLimit,
 		hangLimit: 10 * time.Second,
-		run:       &run{Test: &Test{Spec: cluster.Spec{LogDir: t.TempDir()}}}}
+		phase:     &Phase{Spec: cluster.Spec{LogDir: t.TempDir()}}}
 	synctest.Test(t, func(t *testing.T) {
 		if err := c.checkAll(t.Context(), 1, time.Minute); err != nil {
 			t.Fatal(err)
