@@ -36,18 +36,13 @@
       note: four bugs need a crash between two particular calls
 
 - block: liveness
-  head: [version, INVALID]
+  head: [mutants, INVALID]
   records:
-    - what: this version
+    - what: series X
       commit: before 76f796b
       count: 7
       of: 12
       note: X03 was not triggered; X04, X06, X07 and X12 were missed
-    - what: release 84ca2f6
-      commit: 84ca2f6
-      count: 5
-      of: 12
-      note: X01 was UNKNOWN; X03 and X11 were not triggered
 
 - block: false-alarms
   head: [store and flags, runs with a false alarm]
@@ -61,7 +56,7 @@
       commit: up to 2db6a6f
       count: 1
       of: 116
-      note: the false alarm came from a mistake in a trace rule for leases, which is corrected
+      note: the false alarm came from a trace rule for leases
     - what: etcd 3.7.4, `--system etcd --runtime local`; seeds 1 to 5
       commit: up to e85b87f
       count: 1
@@ -100,9 +95,9 @@
       commit: before 46cbec8
       count: 15
       of: 16
-      note: the mistake is corrected
+      note: at the first try
     - what: logs with a panic, or with text that looks like a panic, that got the right verdict
       commit: before a081bef
       count: 3
       of: 10
-      note: the mistakes are corrected, but a new log format may be misread
+      note: at the first try; a new log format may be misread
