@@ -108,7 +108,7 @@ func compareCmd() *cobra.Command {
 // describeSearchDefaults adds to the help how --search changes the settings.
 func describeSearchDefaults(f *pflag.FlagSet) {
 	f.Lookup("time-limit").Usage = runTimeUsage
-	for _, name := range explore.DrawnSettings() {
+	for _, name := range explore.RandomizedSettings() {
 		if value := f.Lookup(name).DefValue; value != "" {
 			describeDefault(f, value+"; random with --search", name)
 		}

@@ -149,7 +149,7 @@ func runTrial(
 	if cmd.Flags().Changed("boot-limit") {
 		patience = 0
 	}
-	trial := doctor.Try(cmd.Context(), q, patience)
+	trial := doctor.CheckSystem(cmd.Context(), q, patience)
 	live.stop()
 	if trial.Report == nil {
 		return explainFailure(cmd, trial)
@@ -185,7 +185,7 @@ func runTrial(
 }
 
 // explainFailure prints why a trial has no report, and then what it saw of the nodes.
-func explainFailure(cmd *cobra.Command, trial *doctor.Trial) error {
+func explainFailure(cmd *cobra.Command, trial *doctor.SystemCheck) error {
 	code, out := printError(ended(trial.Result), cmd.ErrOrStderr()), cmd.OutOrStdout()
 	fmt.Fprintln(out)
 	trial.WriteRequests(out)
@@ -195,7 +195,7 @@ func explainFailure(cmd *cobra.Command, trial *doctor.Trial) error {
 }
 
 // writeEstimate prints the runs per hour of a night with these settings, if the trial was valid.
-func writeEstimate(cmd *cobra.Command, trial *doctor.Trial, night config.Config) {
+func writeEstimate(cmd *cobra.Command, trial *doctor.SystemCheck, night config.Config) {
 	if trial.Outcome() != report.RunValid {
 		return
 	}

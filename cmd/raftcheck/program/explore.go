@@ -66,7 +66,7 @@ func exploreCmd() *cobra.Command {
 	fakeFlag(f, &flags.cfg.Fake)
 	hideFlags(f, "plan", "keep")
 	f.Lookup("time-limit").Usage = runTimeUsage
-	describeDefault(f, "random for each run", explore.DrawnSettings()...)
+	describeDefault(f, "random for each run", explore.RandomizedSettings()...)
 	describeDefault(f, "random for each run, to fit its faults", "crash-states")
 	mainFlags(cmd, "system image binary budget jobs workload faults known fail-fast config")
 	return cmd

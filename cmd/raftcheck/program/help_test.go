@@ -111,7 +111,7 @@ func TestExploreShowsTheDefaultsOfItsRuns(t *testing.T) {
 	}
 	cmd := exploreCmd()
 	for n := range 30 {
-		cfg, _ := space.Draw(n)
+		cfg, _ := space.Generate(n)
 		settings.Flags(&cfg).VisitAll(func(used *pflag.Flag) {
 			shown := cmd.Flag(used.Name)
 			// These flags say what a search draws from.

@@ -72,7 +72,7 @@ func replayCmd() *cobra.Command {
 }
 
 // isRun reports whether an argument of replay names a saved run.
-func isRun(arg string) bool { return !regression.Names(arg) }
+func isRun(arg string) bool { return !regression.IsRegressionPath(arg) }
 
 // buildFlags adds the flags that name the build on which a saved plan runs.
 func buildFlags(f *pflag.FlagSet, opts *campaign.Options) {

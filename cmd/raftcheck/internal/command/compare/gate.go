@@ -144,7 +144,7 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	specs[newSide].Faults = slices.DeleteFunc(specs[newSide].Faults,
-		func(f nemesis.Fault) bool { return s.Space.Lacks[f.Name()] != "" })
+		func(f nemesis.Fault) bool { return s.Space.UnsupportedFaults[f.Name()] != "" })
 	g.planFailover(specs)
 	return s.Load()
 }
@@ -180,7 +180,7 @@ func (g *gate) searchEnded(r explore.Run) {
 	if overhead := 2 * (r.Took - r.Config.TimeLimit); isComplete(r.Result) && overhead > 0 {
 		g.pairOverhead = min(cmp.Or(g.pairOverhead, overhead), overhead)
 	}
-	p := plan{r.Config, r.Plan, r.Doubted}
+	p := plan{r.Config, r.Plan, r.RequiredFaults}
 	g.identify(newSide, p, r.Result)
 	if !g.trackReason(p, r.Result, r.Evidence) {
 		g.ended(p, r.Result, r.Evidence)

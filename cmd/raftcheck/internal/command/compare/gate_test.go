@@ -224,7 +224,7 @@ func TestOldRestartsWhereNewIsUpgraded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg, schedule := space.Draw(1)
+	cfg, schedule := space.Generate(1)
 	var steps [2]string
 	for side := range steps {
 		q, err := g.requestOn(side, plan{cfg: cfg, schedule: schedule})

@@ -99,7 +99,7 @@ func (s *simulation) gate(t *testing.T) (a *answer) {
 			t.Fatal(err)
 		}
 		plan := &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "kill", At: time.Second}}}
-		g.search.Draw = func(n int) (config.Config, *nemesis.Schedule) {
+		g.search.Generate = func(n int) (config.Config, *nemesis.Schedule) {
 			cfg := space.Base
 			cfg.Seed = uint64(n)
 			return cfg, plan

@@ -113,7 +113,7 @@ func (g *gate) nextUpgrade() *campaign.Job {
 	for range maxRedraws {
 		u.drawn++
 		var q run.Request
-		if q, err = g.search.Request(space.Draw(u.drawn)); err == nil {
+		if q, err = g.search.Request(space.Generate(u.drawn)); err == nil {
 			u.begun++
 			return &campaign.Job{Request: q, Interrupted: g.cut, Ended: func(res run.Result) {
 				u.reached = u.reached || reachedUpgrade(res)

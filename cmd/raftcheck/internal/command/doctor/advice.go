@@ -12,7 +12,7 @@ import (
 )
 
 // WriteAdvice writes the changes to the system file that the responses suggest, if any.
-func (t *Trial) WriteAdvice(w io.Writer) {
+func (t *SystemCheck) WriteAdvice(w io.Writer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.advice != "" {

@@ -19,7 +19,7 @@ func TestDoctorAdvisesOnAnswers(t *testing.T) {
 		{err: `malformed HTTP status code "number"`, want: "resp:"},
 		{err: "connection refused"},
 	} {
-		trial := &Trial{}
+		trial := &SystemCheck{}
 		trial.observe(exchange.Exchange{Operation: "put", Meaning: "unknown", Answer: c.answer,
 			Rule: c.rule, Err: errors.New(c.err)})
 		var out strings.Builder

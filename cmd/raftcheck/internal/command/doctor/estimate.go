@@ -29,7 +29,7 @@ type estimate struct {
 
 // WriteEstimate says how many runs a search of space would make in an hour on this machine, and
 // what would raise that number. It writes nothing unless the nodes were measured.
-func (t *Trial) WriteEstimate(w io.Writer, space explore.Space) {
+func (t *SystemCheck) WriteEstimate(w io.Writer, space explore.Space) {
 	if _, cpu := t.costOf("work"); cpu == 0 || t.Report == nil || len(t.Report.Usage) == 0 {
 		return
 	}
@@ -48,10 +48,10 @@ func (t *Trial) WriteEstimate(w io.Writer, space explore.Space) {
 }
 
 // estimate scales what the trial measured to the plans and the cluster sizes of space.
-func (t *Trial) estimate(space explore.Space) (e estimate) {
+func (t *SystemCheck) estimate(space explore.Space) (e estimate) {
 	var size float64 // relative to the cluster of the trial
 	for n := range sampledRuns {
-		cfg, plan := space.Draw(n)
+		cfg, plan := space.Generate(n)
 		length := cfg.TimeLimit
 		for _, step := range plan.Steps {
 			length = max(length, step.At+step.For)
@@ -81,7 +81,7 @@ func (t *Trial) estimate(space explore.Space) (e estimate) {
 func (e estimate) length() time.Duration { return e.boot + e.plan + e.ending }
 
 // costOf returns the time and the CPU time of some phases of the trial.
-func (t *Trial) costOf(phases ...string) (took, cpu time.Duration) {
+func (t *SystemCheck) costOf(phases ...string) (took, cpu time.Duration) {
 	for _, p := range t.Phases {
 		if slices.Contains(phases, p.Name) {
 			took, cpu = took+p.Took, cpu+p.CPU.Total()
@@ -91,7 +91,7 @@ func (t *Trial) costOf(phases ...string) (took, cpu time.Duration) {
 }
 
 // adviceForMoreRuns returns the changes that fit this system and this machine.
-func (t *Trial) adviceForMoreRuns(e estimate) (all []string) {
+func (t *SystemCheck) adviceForMoreRuns(e estimate) (all []string) {
 	has, cfg := t.spec.Capabilities, t.spec.Config
 	if t.isFile {
 		file, _ := document.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text

@@ -19,7 +19,7 @@ func TestAnEstimateFollowsTheMeasurements(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	trial := &Trial{}
+	trial := &SystemCheck{}
 	trial.spec.Config = cfg
 	trial.Report = &report.Report{Usage: []report.NodeUsage{{MostMemory: 1<<20 + 100}}}
 	busy := func(name string, d time.Duration) timing.Phase {
@@ -50,7 +50,7 @@ func TestAdviceForMoreRunsFitsTheFile(t *testing.T) {
 		{"election_timeout: 5s", 5 * time.Second, quick, "more memory"},
 		{"election_timeout: 100ms", time.Second / 10, nil, "more memory"},
 	} {
-		trial := &Trial{isFile: true}
+		trial := &SystemCheck{isFile: true}
 		trial.spec.Config.SystemSpec = c.file
 		trial.spec.Capabilities.ElectionTimeout, trial.spec.Capabilities.Quick = c.election, c.quick
 		e := estimate{boot: 5 * time.Second, plan: time.Minute, scarce: "memory"}

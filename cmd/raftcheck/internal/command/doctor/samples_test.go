@@ -50,7 +50,7 @@ txn on n1
 }
 
 func TestARequestNumberIsNoNodeID(t *testing.T) {
-	trial := &Trial{statuses: map[string]string{}}
+	trial := &SystemCheck{statuses: map[string]string{}}
 	for _, e := range []exchange.Exchange{
 		{Node: "n1", Request: `{"id":178}`, Answer: `{"id": 178, "status": {}}`},
 		{Node: "n2", Request: `{"id":7}`, Answer: `{"id": 7, "status": {"id": "7"}}`},

@@ -13,7 +13,7 @@ import (
 
 // WriteNodes shows the observed behaviour of the nodes, and the corrections that the system file
 // needs to match it. It reports whether the file needs corrections.
-func (t *Trial) WriteNodes(w io.Writer) (wrong bool) {
+func (t *SystemCheck) WriteNodes(w io.Writer) (wrong bool) {
 	if len(t.nodes) == 0 {
 		return false
 	}

@@ -39,8 +39,8 @@ func AdminFaults(s sut.System) (names []string) {
 	return names
 }
 
-// Trial is a short run of a system, with samples of its requests.
-type Trial struct {
+// SystemCheck is a short run of a system, with samples of its requests.
+type SystemCheck struct {
 	run.Result
 	isFile bool // the system is described by a file
 	spec   run.Spec
@@ -54,10 +54,10 @@ type Trial struct {
 	advice string
 }
 
-// Try makes a run, samples the requests that the system sends to its nodes, and looks at the nodes
+// CheckSystem makes a run, samples the requests that the system sends to its nodes, and looks at the nodes
 // of a system file. Unless patience is 0, it ends a boot in which the nodes idle for that long.
-func Try(ctx context.Context, q run.Request, patience time.Duration) *Trial {
-	t := &Trial{isFile: q.Config.SystemSpec != "", spec: q.Spec, statuses: map[string]string{}}
+func CheckSystem(ctx context.Context, q run.Request, patience time.Duration) *SystemCheck {
+	t := &SystemCheck{isFile: q.Config.SystemSpec != "", spec: q.Spec, statuses: map[string]string{}}
 	running, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	booting, endBoot := context.WithCancel(ctx)
@@ -96,12 +96,12 @@ func Try(ctx context.Context, q run.Request, patience time.Duration) *Trial {
 }
 
 // NodesExited reports whether the boot failed after nodes had exited.
-func (t *Trial) NodesExited() bool {
+func (t *SystemCheck) NodesExited() bool {
 	var exits interface{ NodesExited() }
 	return errors.As(t.Failure, &exits)
 }
 
-func (t *Trial) observe(e exchange.Exchange) {
+func (t *SystemCheck) observe(e exchange.Exchange) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if e.Operation == "status" && e.Meaning == "ok" {
@@ -112,7 +112,7 @@ func (t *Trial) observe(e exchange.Exchange) {
 }
 
 // WriteRequests shows samples of the requests, with their responses.
-func (t *Trial) WriteRequests(w io.Writer) {
+func (t *SystemCheck) WriteRequests(w io.Writer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.samples.latest) == 0 && !t.isFile {
@@ -123,7 +123,7 @@ func (t *Trial) WriteRequests(w io.Writer) {
 
 // WritePromises lists the promises that were checked, and those that cannot be checked with the
 // reason.
-func (t *Trial) WritePromises(w io.Writer) {
+func (t *SystemCheck) WritePromises(w io.Writer) {
 	if t.Report == nil {
 		return
 	}

@@ -48,7 +48,7 @@ func TestRunsOfASlowStoreTakeASmallShareOfTheBudget(t *testing.T) {
 func TestAShortPlanMayBeStretchedForASlowBoot(t *testing.T) {
 	s := testSpace()
 	s.Base.Paced = true
-	if cfg, _ := s.Draw(1); !cfg.Paced {
+	if cfg, _ := s.Generate(1); !cfg.Paced {
 		t.Errorf("a plan of %v may not be stretched in a night of an hour", cfg.TimeLimit)
 	}
 }

@@ -40,7 +40,7 @@ func searchCrashes(t *testing.T, issues knownissue.Issues) (runs []Run, printed 
 	var out strings.Builder
 	s := Search{Space: Space{Base: cfg}, Known: issues, Request: Requests(run.Env{}),
 		Campaign: campaign.Campaign{Progress: &out}}
-	s.Draw = func(n int) (config.Config, *nemesis.Schedule) {
+	s.Generate = func(n int) (config.Config, *nemesis.Schedule) {
 		cfg.Seed = uint64(n)
 		return cfg, nil
 	}
@@ -94,7 +94,7 @@ func TestAStaleReadMayBeAKnownLoss(t *testing.T) {
 
 func TestAFailureEndsOnlyOneRunInVain(t *testing.T) {
 	s := Search{Ended: func(Run) {}}
-	s.ended(Find{}, Run{Result: run.Result{EndedBy: "stale read", Report: &report.Report{}}})
+	s.ended(FoundFailure{}, Run{Result: run.Result{EndedBy: "stale read", Report: &report.Report{}}})
 	if got := s.endsEarlyFor(1)(invalidRun("linearizability", "stale read").Report); len(got) > 0 {
 		t.Errorf("the next run ends for %+v", got)
 	}

@@ -11,31 +11,31 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Near generates plans similar to that of a run, with settings that make failures more likely.
-type Near struct {
+// SimilarPlans generates plans similar to that of a run, with settings that make failures more likely.
+type SimilarPlans struct {
 	// Config and Plan are the settings and the plan of the original run.
 	Config config.Config
 	Plan   nemesis.Schedule
-	// Short is the time limit of the runs that choose other faults.
-	Short time.Duration
+	// ShortTimeLimit is the time limit of the runs that choose other faults.
+	ShortTimeLimit time.Duration
 	// System is the system of the run.
 	System sut.System
 }
 
-// Draw returns the settings of the nth run, and its plan. For an odd n, the plan is the original
+// Generate returns the settings of the nth run, and its plan. For an odd n, the plan is the original
 // plan with other seeds, and may have more frequent faults. For an even n, it is a new plan with
 // faults of the same kinds.
-func (s Near) Draw(n int) (config.Config, *nemesis.Schedule) {
+func (s SimilarPlans) Generate(n int) (config.Config, *nemesis.Schedule) {
 	options := Options{base: s.Config.SystemOptions, quick: capability.Of(s.System).Quick}
 	if n%2 == 0 {
 		space := Space{Base: s.Config, Faults: s.Plan.Faults(), System: s.System, Options: options,
 			Events: nemesis.EventsOf(s.System)}
-		space.Base.TimeLimit, space.Base.LongFault = min(s.Config.TimeLimit, s.Short), 0
+		space.Base.TimeLimit, space.Base.LongFault = min(s.Config.TimeLimit, s.ShortTimeLimit), 0
 		space.Fixed = func(setting string) bool {
 			return !slices.Contains([]string{"fault-interval", "fault-duration", "max-concurrent-faults",
 				"on-events"}, setting)
 		}
-		return space.Draw(n)
+		return space.Generate(n)
 	}
 	rng := rand.New(rand.NewPCG(s.Config.Seed, uint64(n)))
 	c := s.Config

@@ -20,7 +20,7 @@ func TestSearchContinuesUntilAFailureReproduces(t *testing.T) {
 	s := Search{Replays: 2, Ended: func(Run) {}, stop: func() { over = true },
 		Outcomes: map[report.Outcome]int{},
 		Only:     &failure.Target{},
-		Draw: func(n int) (config.Config, *nemesis.Schedule) {
+		Generate: func(n int) (config.Config, *nemesis.Schedule) {
 			return config.Config{Seed: uint64(n)}, nil
 		},
 		Request: func(cfg config.Config, _ *nemesis.Schedule) (run.Request, error) {
@@ -60,13 +60,13 @@ func TestNearPlansKeepTheFaultsAndTimeLimit(t *testing.T) {
 		{Fault: "kill", Target: nemesis.Leader, At: time.Second, For: 2 * time.Second},
 		{Fault: "pause", Target: nemesis.Follower, At: 4 * time.Second, For: time.Second},
 	}
-	near := Near{Config: config.Default(), Plan: nemesis.Schedule{Steps: steps},
-		Short: 5 * time.Second, System: raftkv.System{}}
+	near := SimilarPlans{Config: config.Default(), Plan: nemesis.Schedule{Steps: steps},
+		ShortTimeLimit: 5 * time.Second, System: raftkv.System{}}
 	near.Config.TimeLimit, near.Config.Workload = 8*time.Second, "bank"
 	near.Config.SystemOptions = map[string]string{"members": "change"}
 	redrawn, denser, quick := 0, 0, 0
 	for n := range 100 {
-		c, plan := near.Draw(n)
+		c, plan := near.Generate(n)
 		if err := c.Validate(); err != nil {
 			t.Fatalf("plan %d: %v", n, err)
 		}
@@ -79,7 +79,7 @@ func TestNearPlansKeepTheFaultsAndTimeLimit(t *testing.T) {
 		if len(c.SystemOptions) > 1 {
 			quick++
 		}
-		if c.TimeLimit == near.Short {
+		if c.TimeLimit == near.ShortTimeLimit {
 			redrawn++
 			for _, name := range c.Faults {
 				if name != "kill" && name != "pause" {

@@ -45,7 +45,7 @@ func (d *draft) drawPlan(n int, covered *EventCoverage) nemesis.Schedule {
 	walks := upgrades || oneIn(d.rng, 2)
 	if walks {
 		k := walk.Cluster{Nodes: d.cfg.Nodes, System: d.System, Has: d.has, Upgrade: upgrades}
-		steps = append(steps, walk.Draw(k, t.from, t.to, d.rng)...)
+		steps = append(steps, walk.Generate(k, t.from, t.to, d.rng)...)
 	}
 	var inLanes []nemesis.Fault
 	for _, f := range d.Faults {

@@ -11,9 +11,9 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Points counts how often a search has tried each fault at each disk failpoint, see package
+// FailpointCoverage counts how often a search has tried each fault at each disk failpoint, see package
 // [diskpoint]. The zero value is ready for use. Calls must not overlap.
-type Points struct {
+type FailpointCoverage struct {
 	tried map[string]map[string]int // by fault and failpoint
 }
 
@@ -24,7 +24,7 @@ const forgetOneIn = 8
 // aim tells the steps of plan that hit a failpoint which failpoints were tried so far. The counts
 // become a choice of the step, which [nemesis.Schedule.Repeat] replaces by the failpoint that was
 // hit.
-func (p *Points) aim(plan *nemesis.Schedule) {
+func (p *FailpointCoverage) aim(plan *nemesis.Schedule) {
 	plan.Steps = slices.Clone(plan.Steps)
 	for i, step := range plan.Steps {
 		tried := maps.Clone(p.tried[step.Fault])
@@ -45,7 +45,7 @@ func (p *Points) aim(plan *nemesis.Schedule) {
 }
 
 // add counts the faults of a run that hit a failpoint.
-func (p *Points) add(faults []report.Fault) {
+func (p *FailpointCoverage) add(faults []report.Fault) {
 	if p.tried == nil {
 		p.tried = map[string]map[string]int{}
 	}

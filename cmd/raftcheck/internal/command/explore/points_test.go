@@ -8,7 +8,7 @@ import (
 )
 
 func TestStepsLearnWhichPointsTheirFaultHasTried(t *testing.T) {
-	var p Points
+	var p FailpointCoverage
 	failed := report.Fault{Name: "disk-point-fail", Point: "sync log"}
 	p.add([]report.Fault{failed, {Name: "disk-point-hang", Point: "open db"}, {Name: "kill"}})
 	p.add([]report.Fault{failed, {Name: "disk-point-fail"}})

@@ -33,7 +33,7 @@ func TestKnownBugsAreWithinReach(t *testing.T) {
 		percent := func(b ingredients) float64 { return 100 * float64(hits[b.bug]) / float64(draws) }
 		isRare := func(b ingredients) bool { return percent(b) < b.percent }
 		for ; draws < leastDraws || draws < mostDraws && slices.ContainsFunc(bugs, isRare); draws++ {
-			cfg, plan := space.Draw(draws)
+			cfg, plan := space.Generate(draws)
 			for _, b := range bugs {
 				if b.in(drawnRun{cfg, plan.Steps}) {
 					hits[b.bug]++

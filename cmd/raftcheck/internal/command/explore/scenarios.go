@@ -97,7 +97,7 @@ func (d *draft) cluster() scenario.Cluster {
 			if d.has(fault) {
 				return ""
 			}
-			return cmp.Or(d.Lacks[fault], "--faults leaves out "+fault+", or gives it parameters")
+			return cmp.Or(d.UnsupportedFaults[fault], "--faults leaves out "+fault+", or gives it parameters")
 		}}
 }
 

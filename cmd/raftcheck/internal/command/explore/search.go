@@ -27,9 +27,9 @@ const TimeLimit = 5 * time.Second
 // Search makes runs until its time is up, and repeats each run that fails in a new way.
 type Search struct {
 	Space Space
-	// Draw returns the settings of the nth run and its plan. If Draw is nil, they are generated from
+	// Generate returns the settings of the nth run and its plan. If Draw is nil, they are generated from
 	// Space.
-	Draw func(n int) (config.Config, *nemesis.Schedule)
+	Generate func(n int) (config.Config, *nemesis.Schedule)
 	// Scenarios gives a share of the runs that are generated from Space a plan of scenarios.
 	Scenarios Scenarios
 	// Only is the only failure that is looked for. If it is nil, every failure counts. Otherwise each
@@ -58,33 +58,33 @@ type Search struct {
 	// Interrupted is called with each run that was interrupted; it may be nil.
 	Interrupted func(run.Result)
 
-	// Drawn counts the generated settings.
-	Drawn int
+	// Generated counts the generated settings.
+	Generated int
 	// Failures lists the failures in the order in which they were found.
-	Failures []*Find
+	Failures []*FoundFailure
 	// Outcomes counts the generated runs by outcome.
 	Outcomes map[report.Outcome]int
 	// Effects records which kinds of fault take effect.
 	Effects Effects
 	// EventCoverage counts the faults that began at an event.
 	EventCoverage EventCoverage
-	// Points counts the faults that hit a disk failpoint.
-	Points Points
+	// FailpointCoverage counts the faults that hit a disk failpoint.
+	FailpointCoverage FailpointCoverage
 	// CrashStates counts the crash states that the generated runs have tested.
 	CrashStates CrashStates
 
 	exampleRuns
 	expenses expenses
 	earlyEnds
-	random      int      // how many settings of random runs were generated
-	toReplay    []*Find  // each failure as often as its first run is still to be repeated
-	seen        []string // the failures of all runs, known issues too
-	failedBoots int      // how many of the latest runs did not start
-	stop        func()   // interrupts all runs
+	random      int             // how many settings of random runs were generated
+	toReplay    []*FoundFailure // each failure as often as its first run is still to be repeated
+	seen        []string        // the failures of all runs, known issues too
+	failedBoots int             // how many of the latest runs did not start
+	stop        func()          // interrupts all runs
 }
 
-// Find is a failure that the search has found.
-type Find struct {
+// FoundFailure is a failure that the search has found.
+type FoundFailure struct {
 	// Problem is how the failure first showed.
 	Problem report.Problem
 	// First is the first run that showed the failure. Number is the position of that run among the
@@ -104,7 +104,7 @@ type Find struct {
 }
 
 // Name returns the name of the failure. It does not depend on the checker that found it.
-func (f *Find) Name() string { return f.Problem.Failure() }
+func (f *FoundFailure) Name() string { return f.Problem.Failure() }
 
 // Run is a run that has ended.
 type Run struct {
@@ -112,8 +112,8 @@ type Run struct {
 	// Config and Plan are the arguments of [Search.Request] that repeat the run.
 	Config config.Config
 	Plan   *nemesis.Schedule
-	// Doubted is [run.Request.Doubted] of a generated run.
-	Doubted []string
+	// RequiredFaults is [run.Request.Doubted] of a generated run.
+	RequiredFaults []string
 	// Row and Evidence describe a generated run, with the known issues applied.
 	Row      report.SuiteRun
 	Evidence failure.Run
@@ -121,7 +121,7 @@ type Run struct {
 	Keep bool
 	// Find is the failure that the run showed, or nil. New reports that the run was the first to show
 	// the failure. Replay reports that the run repeated Find.First, whatever the run showed.
-	Find        *Find
+	Find        *FoundFailure
 	New, Replay bool
 	// Refused names the random options or the random size with which the cluster did not start. No
 	// cluster has ever started with them, so the build may not know them. Such a run does not count,
@@ -171,7 +171,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 	q.EndsEarlyFor = s.endsEarlyFor(q.Config.Seed)
 	counted := s.Scenarios.began(scenarios, q.Config.TimeLimit)
 	paid := s.expenses.began(s.affordable().ingredientsOf(q.Config, q.Plan))
-	f := Find{Number: s.Drawn, Config: q.Config, Plan: q.Plan} // used if the run shows a new failure
+	f := FoundFailure{Number: s.Generated, Config: q.Config, Plan: q.Plan} // used if the run shows a new failure
 	return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 		Ended: func(res run.Result) {
 			e := res.Evidence()
@@ -186,7 +186,7 @@ func (s *Search) Next() (*campaign.Job, error) {
 			paid(s.cost(res.Phases...))
 			s.CrashStates.add(res, s.cost)
 			f.Config = res.WithFailedCrashPoints(q.Config)
-			s.ended(f, Run{Result: res, Config: f.Config, Plan: q.Plan, Doubted: q.RequiredFaults})
+			s.ended(f, Run{Result: res, Config: f.Config, Plan: q.Plan, RequiredFaults: q.RequiredFaults})
 		}}, err
 }
 
@@ -196,7 +196,7 @@ const maxFailedBoots = 10
 // hasTime reports whether there is time for another run. Without a reserve, runs start until the
 // deadline, since a run that is cut is still checked for safety.
 func (s *Search) hasTime() bool {
-	return s.Drawn == 0 || s.Reserve == 0 || s.Campaign.Fits(s.Space.Base.TimeLimit+s.Reserve)
+	return s.Generated == 0 || s.Reserve == 0 || s.Campaign.Fits(s.Space.Base.TimeLimit+s.Reserve)
 }
 
 // maxRedraws bounds how many random settings in a row may be unusable.
@@ -207,7 +207,7 @@ func (s *Search) draw() (run.Request, *scenario.Run, error) {
 	if s.Scenarios.isDue() {
 		if cfg, r := s.Scenarios.draw(s.affordable()); r != nil {
 			if q, err := s.request(cfg, &r.Plan); err == nil {
-				s.Drawn++
+				s.Generated++
 				return q, r, nil
 			}
 			s.Scenarios.End(*r, nil) // the random settings conflict with the fixed settings
@@ -221,7 +221,7 @@ func (s *Search) draw() (run.Request, *scenario.Run, error) {
 // unusable.
 func (s *Search) drawRandom() (q run.Request, err error) {
 	for try := range maxRedraws {
-		s.Drawn++
+		s.Generated++
 		s.random++
 		cfg, plan := s.drawNth(s.random, try >= maxRedraws/2)
 		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Campaign.Fits(2*cfg.TimeLimit+s.Reserve) {
@@ -237,15 +237,15 @@ func (s *Search) drawRandom() (q run.Request, err error) {
 // drawNth returns the nth random run. A short run keeps the least time limit, however slow the
 // store.
 func (s *Search) drawNth(n int, short bool) (config.Config, *nemesis.Schedule) {
-	if s.Draw != nil {
-		return s.Draw(n)
+	if s.Generate != nil {
+		return s.Generate(n)
 	}
 	space := s.affordable()
 	space.Fixed = func(setting string) bool {
 		return short && setting == "time-limit" || s.Space.fixed(setting)
 	}
 	cfg, plan := space.draw(n, &s.EventCoverage)
-	s.Points.aim(plan)
+	s.FailpointCoverage.aim(plan)
 	return cfg, plan
 }
 
@@ -277,7 +277,7 @@ func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused stri
 	case failed && s.triesSize(cfg):
 		s.Space.sizes[cfg.Nodes].failures++
 		return "--nodes " + strconv.Itoa(cfg.Nodes)
-	case failed && boot.Ended && s.Draw == nil && s.Space.Options.refuse(cfg.SystemOptions):
+	case failed && boot.Ended && s.Generate == nil && s.Space.Options.refuse(cfg.SystemOptions):
 		return "the options " + settings.Options(cfg.SystemOptions)
 	case failed:
 		s.failedBoots++
@@ -287,7 +287,7 @@ func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused stri
 
 // ended records the result of a generated run. If the run shows a new failure, f is added to the
 // finds.
-func (s *Search) ended(f Find, r Run) {
+func (s *Search) ended(f FoundFailure, r Run) {
 	res := r.Result
 	if r.Refused = s.learnFromStart(f.Config, res); r.Refused != "" {
 		r.Evidence = res.Evidence()
@@ -312,7 +312,7 @@ func (s *Search) ended(f Find, r Run) {
 			}
 			r.Find, r.New, r.Keep = &f, true, true
 			s.Failures = append(s.Failures, r.Find)
-			s.toReplay = append(s.toReplay, slices.Repeat([]*Find{r.Find}, s.Replays)...)
+			s.toReplay = append(s.toReplay, slices.Repeat([]*FoundFailure{r.Find}, s.Replays)...)
 			if s.FailFast && s.Replays == 0 {
 				s.stop()
 			}
@@ -322,7 +322,7 @@ func (s *Search) ended(f Find, r Run) {
 }
 
 // replayed records the result of a repeated run.
-func (s *Search) replayed(f *Find, res run.Result) {
+func (s *Search) replayed(f *FoundFailure, res run.Result) {
 	f.Tried++
 	evidence := res.Evidence()
 	observed, _ := f.target.Observe(evidence)
@@ -335,7 +335,7 @@ func (s *Search) replayed(f *Find, res run.Result) {
 }
 
 // find returns the failure that the search has found for a problem, or nil.
-func (s *Search) find(p report.Problem) *Find {
+func (s *Search) find(p report.Problem) *FoundFailure {
 	for _, f := range s.Failures {
 		if f.Name() == p.Failure() {
 			return f
@@ -363,6 +363,6 @@ func (s *Search) countFaults(rep *report.Report) {
 		return
 	}
 	s.EventCoverage.add(rep.Faults)
-	s.Points.add(rep.Faults)
+	s.FailpointCoverage.add(rep.Faults)
 	s.Effects.add(rep.Faults)
 }

@@ -35,7 +35,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 		invalidRun("set", "lost element"),
 		invalidRun("linearizability", "non-monotonic read"),
 		{Verdict: check.Valid, Report: &report.Report{}}} {
-		s.ended(Find{}, Run{Result: res})
+		s.ended(FoundFailure{}, Run{Result: res})
 	}
 	if diff := cmp.Diff([]string{"stale read", "lost update"}, fresh); diff != "" {
 		t.Error(diff)
@@ -60,7 +60,7 @@ func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 	both.Report.Properties = append(both.Report.Properties,
 		invalidRun("linearizability", "stale read").Report.Properties...)
 	for _, res := range []run.Result{crash, both, crash} {
-		s.ended(Find{}, Run{Result: res})
+		s.ended(FoundFailure{}, Run{Result: res})
 	}
 	var names []string
 	for _, f := range s.Failures {
@@ -88,7 +88,7 @@ func TestFailFastDrawsNothingAfterAFind(t *testing.T) {
 	if !next() {
 		t.Error("nothing was drawn before there was a find")
 	}
-	s.ended(Find{}, Run{Result: invalidRun("linearizability", "stale read")})
+	s.ended(FoundFailure{}, Run{Result: invalidRun("linearizability", "stale read")})
 	if !next() {
 		t.Error("the failure was not repeated")
 	}
@@ -111,7 +111,7 @@ func TestFailFastWithoutReplaysInterruptsTheOtherRuns(t *testing.T) {
 		stopped := false
 		s := Search{Replays: c.replays, FailFast: true, Outcomes: map[report.Outcome]int{},
 			Ended: func(Run) {}, stop: func() { stopped = true }}
-		s.ended(Find{}, Run{Result: c.found})
+		s.ended(FoundFailure{}, Run{Result: c.found})
 		if stopped != c.want {
 			t.Errorf("%s: stopped: got %v", c.why, stopped)
 		}
@@ -134,7 +134,7 @@ func TestSettingsThatPreventBootAreDropped(t *testing.T) {
 		{2, nil, silent, "--nodes 2"}, {2, nil, nil, ""}, {2, nil, silent, ""},
 		{3, fast, exited, "the options args=--fast"},
 	} {
-		s.ended(Find{Config: config.Config{Nodes: c.nodes, SystemOptions: c.options}},
+		s.ended(FoundFailure{Config: config.Config{Nodes: c.nodes, SystemOptions: c.options}},
 			Run{Result: run.Result{Boot: c.boot}})
 		if refused != c.want {
 			t.Errorf("run %d: refused %q, want %q", i, refused, c.want)
@@ -158,7 +158,7 @@ func TestAFrequentFailureDoesNotHideARareSymptom(t *testing.T) {
 	both.Report.Properties = append(both.Report.Properties,
 		invalidRun("set", "lost element").Report.Properties...)
 	for _, res := range []run.Result{frequent, frequent, frequent, frequent, both} {
-		s.ended(Find{}, Run{Result: res})
+		s.ended(FoundFailure{}, Run{Result: res})
 	}
 	if len(s.Failures) != 1 {
 		t.Fatalf("got %d failures, want two leaders to explain the loss", len(s.Failures))
@@ -170,7 +170,7 @@ func TestAFrequentFailureDoesNotHideARareSymptom(t *testing.T) {
 
 func TestRunsStartUntilTheDeadlineUnlessTimeIsReserved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := Search{Space: testSpace(), Drawn: 1}
+		s := Search{Space: testSpace(), Generated: 1}
 		s.Campaign.Until = time.Now().Add(s.Space.Base.TimeLimit / 2)
 		if !s.hasTime() {
 			t.Error("no run starts that would be cut")
@@ -188,7 +188,7 @@ func TestFirstReplayOfAFailureGetsNewContainers(t *testing.T) {
 		}}
 	failed := invalidRun("linearizability", "stale read")
 	failed.Report.Run.ReusedContainers = true
-	s.ended(Find{}, Run{Result: failed})
+	s.ended(FoundFailure{}, Run{Result: failed})
 	passed := run.Result{Verdict: check.Valid, Report: &report.Report{Verdict: check.Valid,
 		Properties: []check.Result{{Checker: "linearizability", Validity: check.Valid}}}}
 	for i, res := range []run.Result{passed, failed} {

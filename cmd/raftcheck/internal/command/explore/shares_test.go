@@ -50,7 +50,7 @@ func TestOmittedIngredientsAreLeftOutUnlessTheUserAsksForThem(t *testing.T) {
 		t.Helper()
 		want[leaderRotation] = true
 		for n := range 50 {
-			if got := new(Space).ingredientsOf(s.Draw(n)); got != want {
+			if got := new(Space).ingredientsOf(s.Generate(n)); got != want {
 				t.Fatalf("run %d has the ingredients %v, want %v", n, got, want)
 			}
 		}

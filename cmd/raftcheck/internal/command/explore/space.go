@@ -24,9 +24,9 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// DrawnSettings returns the names of the flags whose values a search randomly chooses unless they
+// RandomizedSettings returns the names of the flags whose values a search randomly chooses unless they
 // are fixed.
-func DrawnSettings() []string {
+func RandomizedSettings() []string {
 	return []string{"nodes", "workload", "time-limit", "rate", "concurrency", "load", "op-timeout",
 		"fault-interval", "fault-duration", "max-concurrent-faults", "on-events", "event"}
 }
@@ -44,8 +44,8 @@ type Space struct {
 	Options           Options
 	// System is the system with the options of Base. Lacks says, by the name of a fault, why the
 	// system or the machine does not support the fault.
-	System sut.System
-	Lacks  map[string]string
+	System            sut.System
+	UnsupportedFaults map[string]string
 	// Catalog has the Workloads.
 	Catalog catalog.Catalog
 	// Budget is the time of the whole search, of which a run takes a small share; 0 is [NightBudget].
@@ -65,9 +65,9 @@ type configured struct {
 	faults map[string]bool // the names of the faults that it supports
 }
 
-// Draw returns the settings and the plan of the nth random run. The same space always returns the
+// Generate returns the settings and the plan of the nth random run. The same space always returns the
 // same run.
-func (s Space) Draw(n int) (config.Config, *nemesis.Schedule) { return s.draw(n, &EventCoverage{}) }
+func (s Space) Generate(n int) (config.Config, *nemesis.Schedule) { return s.draw(n, &EventCoverage{}) }
 
 // draw is [Space.Draw] for a search that has covered some events.
 func (s Space) draw(n int, covered *EventCoverage) (config.Config, *nemesis.Schedule) {
@@ -168,7 +168,7 @@ func (d *draft) election() time.Duration {
 // DropFaults removes the faults for which drop reports that the machine cannot inject them.
 func (s *Space) DropFaults(drop func(nemesis.Fault) bool) {
 	lacks := map[string]string{}
-	maps.Copy(lacks, s.Lacks)
+	maps.Copy(lacks, s.UnsupportedFaults)
 	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
 		dropped := drop(f)
 		if dropped {
@@ -176,7 +176,7 @@ func (s *Space) DropFaults(drop func(nemesis.Fault) bool) {
 		}
 		return dropped
 	})
-	s.Lacks = lacks
+	s.UnsupportedFaults = lacks
 }
 
 // events returns the events that faults can wait for. Syncs can be seen only on disks that can be

@@ -33,7 +33,7 @@ func fixing(settings ...string) func(string) bool {
 func drawRuns(t *testing.T, s Space, n int) (runs []drawnRun) {
 	t.Helper()
 	for i := range n {
-		cfg, plan := s.Draw(i)
+		cfg, plan := s.Generate(i)
 		if err := cfg.Validate(); err != nil {
 			t.Fatalf("run %d: %v", i, err)
 		}

@@ -64,7 +64,7 @@ func SpaceOf(
 	}
 	space := Space{Base: cfg, Fixed: changed, Options: options, Events: nemesis.EventsOf(spec.System),
 		Workloads: catalog.Names(workloadsOf(c, spec)), Catalog: c,
-		System: spec.System, Lacks: lacking(spec)}
+		System: spec.System, UnsupportedFaults: lacking(spec)}
 	all.Secrets = cfg.Secrets
 	resolve := func(options map[string]string) (run.Spec, error) {
 		with := all

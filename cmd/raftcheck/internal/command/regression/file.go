@@ -262,7 +262,7 @@ func (t *Test) Trial(
 ) *trial.Trial {
 	return &trial.Trial{Proof: failure.Proof{Target: t.Target, Needed: t.Runs},
 		TimeLimit: t.Config.TimeLimit,
-		Request:   func(n int) (run.Request, error) { return request(t.Draw(n)) }}
+		Request:   func(n int) (run.Request, error) { return request(t.NthRun(n)) }}
 }
 
 // readSteps reads the steps for a run, and gives them enough time unless the file has a limit.
@@ -296,9 +296,9 @@ func (t *Test) locate(err error) error {
 	return fmt.Errorf("%s: %w", t.Path, err)
 }
 
-// Draw returns the settings and the plan of the nth run of a prepared test. The plan is nil if the
+// NthRun returns the settings and the plan of the nth run of a prepared test. The plan is nil if the
 // settings give it. The seed is n, unless the file has a seed.
-func (t *Test) Draw(n int) (config.Config, *nemesis.Schedule) {
+func (t *Test) NthRun(n int) (config.Config, *nemesis.Schedule) {
 	cfg := t.Config
 	if !t.sets("seed") {
 		cfg.Seed = uint64(n)

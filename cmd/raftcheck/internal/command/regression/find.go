@@ -58,9 +58,9 @@ func isYAML(path string) bool {
 	return slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(path)))
 }
 
-// Names reports whether path is meant to name regression files: it is a YAML file, or a directory
+// IsRegressionPath reports whether path is meant to name regression files: it is a YAML file, or a directory
 // that is neither a run nor a store of runs.
-func Names(path string) bool {
+func IsRegressionPath(path string) bool {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		return isYAML(path)
 	}

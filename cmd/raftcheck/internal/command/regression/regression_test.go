@@ -46,7 +46,7 @@ func TestAWrittenFileHasTheRunWithoutItsBuild(t *testing.T) {
 		t.Fatal(err)
 	}
 	got := prepared(t, written.Path, campaign.Options{})
-	gotConfig, gotPlan := got.Draw(1)
+	gotConfig, gotPlan := got.NthRun(1)
 	want.Overlap, plan = 1, campaign.Repeated(plan.Steps, 3, 3*time.Second)
 	if d := cmp.Diff([]any{want, &plan, target, rate, 6},
 		[]any{gotConfig, gotPlan, got.Target, got.Rate, got.Runs}, cmpopts.EquateEmpty()); d != "" {

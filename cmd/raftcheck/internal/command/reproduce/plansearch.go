@@ -34,7 +34,7 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 	}
 	latest := r.lastDir
 	if len(s.Failures) == 0 {
-		fmt.Fprintf(out, "none of %d plans reproduced the failure\n", s.Drawn)
+		fmt.Fprintf(out, "none of %d plans reproduced the failure\n", s.Generated)
 	} else {
 		latest = s.Failures[0].First.Dir
 		r.printFound(s.Failures[0])
@@ -52,7 +52,7 @@ func (r *replay) search(ctx context.Context, budget time.Duration, notFound erro
 }
 
 // printFound prints the plan that fails most often, and saves its rate.
-func (r *replay) printFound(best *explore.Find) {
+func (r *replay) printFound(best *explore.FoundFailure) {
 	out := r.env.Stdout
 	fmt.Fprintf(out, "plan %d reproduces the failure", best.Number)
 	if best.Rate.Runs > 0 {
@@ -72,11 +72,11 @@ func (r *replay) printFound(best *explore.Find) {
 func (r *replay) searchPlans(
 	ctx context.Context, until time.Time, target failure.Target,
 ) (*explore.Search, error) {
-	near := explore.Near{Config: r.Config, Plan: r.Schedule, Short: explore.TimeLimit,
+	near := explore.SimilarPlans{Config: r.Config, Plan: r.Schedule, ShortTimeLimit: explore.TimeLimit,
 		System: r.System}
 	out := r.env.Stdout
 	s := &explore.Search{Only: &target, Replays: foundPlanRuns, Campaign: r.Campaign(until),
-		Draw: near.Draw, Space: explore.Space{Base: r.Config}, Interrupted: campaign.RemoveRun,
+		Generate: near.Generate, Space: explore.Space{Base: r.Config}, Interrupted: campaign.RemoveRun,
 		Request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
 			q, err := r.env.Request(cfg, plan)
 			q.MustServe = true
@@ -95,6 +95,6 @@ func (r *replay) searchPlans(
 	}
 	err := s.Run(ctx)
 	slices.SortStableFunc(s.Failures,
-		func(a, b *explore.Find) int { return b.Rate.Failed - a.Rate.Failed })
+		func(a, b *explore.FoundFailure) int { return b.Rate.Failed - a.Rate.Failed })
 	return s, err
 }

@@ -31,7 +31,7 @@ func (s *suite) recordFaults(r *suiteRun, res run.Result) {
 
 // recordFaults is [suite.recordFaults] for a search.
 func (x *search) recordFaults() {
-	for fault, whyNot := range x.Space.Lacks {
+	for fault, whyNot := range x.Space.UnsupportedFaults {
 		x.night.summary.Faults.Add(x.System, fault, whyNot)
 	}
 	for _, f := range x.Space.Faults {

@@ -63,7 +63,7 @@ func (f *fileTrial) begin(request func(config.Config, *nemesis.Schedule) (run.Re
 		if n <= len(planned) {
 			number = planned[n-1].Number
 		}
-		q, err := request(test.Draw(number))
+		q, err := request(test.NthRun(number))
 		q.Identify = true
 		return q, err
 	}

@@ -103,7 +103,7 @@ func (s *suiteFile) runsOn(
 	name := cmp.Or(resultfiles.RelativeLink(filepath.Dir(s.path), t.Path), t.Path)
 	group := system + " " + name
 	for n := 1; n <= t.Runs; n++ {
-		cfg, plan := t.Draw(n)
+		cfg, plan := t.NthRun(n)
 		spec, err := run.Resolve(s.catalog, cfg, plan)
 		if err != nil {
 			return nil, err

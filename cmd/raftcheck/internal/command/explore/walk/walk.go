@@ -28,10 +28,10 @@ type Cluster struct {
 // A walk has minSteps to maxSteps steps, not counting upgrades.
 const minSteps, maxSteps = 3, 12
 
-// Draw returns the steps of a walk between from and to, in order and without IDs, or nil if the
+// Generate returns the steps of a walk between from and to, in order and without IDs, or nil if the
 // cluster allows no step. Each step is possible if the earlier steps succeed, and waits for them if
 // they are late. With k.Upgrade, the walk upgrades every member.
-func Draw(k Cluster, from, to time.Duration, rng *rand.Rand) []nemesis.Step {
+func Generate(k Cluster, from, to time.Duration, rng *rand.Rand) []nemesis.Step {
 	var steps []nemesis.Step
 	moves, now := k.moves(rng), members{voters: k.Nodes}
 	for range minSteps + rng.IntN(maxSteps-minSteps+1) {

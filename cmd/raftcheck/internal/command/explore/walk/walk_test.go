@@ -17,7 +17,7 @@ import (
 func anyFault(string) bool { return true }
 
 func drawWith(k Cluster, seed int) []nemesis.Step {
-	return Draw(k, time.Second, 9*time.Second, rand.New(rand.NewPCG(uint64(seed), 0)))
+	return Generate(k, time.Second, 9*time.Second, rand.New(rand.NewPCG(uint64(seed), 0)))
 }
 
 func TestEachStepIsPossible(t *testing.T) {
