@@ -82,7 +82,7 @@ short: ## the tests with smaller samples
 .PHONY: regress
 regress: ## check saved runs again and show what differs; CORPUS=DIR OLD=bin/raftcheck RUN=NAME UPDATE=1
 	@RAFTCHECK_CORPUS="$(abspath $(CORPUS))" RAFTCHECK_OLD="$(abspath $(OLD))" \
-		$(GO) test -count=1 -timeout 0 ./cmd/raftcheck/internal/e2e/savedruns -run 'TestRegress/run/$(RUN)' \
+		$(GO) test -count=1 -timeout 0 ./cmd/raftcheck/internal/e2e/savedruns -run 'TestSavedVerdicts/run/$(RUN)' \
 		$(if $(UPDATE),-update)
 
 .PHONY: bench

@@ -63,8 +63,8 @@ func bundleCmd() *cobra.Command {
 	return cmd
 }
 
-// isBundle reports whether a file is an unchanged archive of a run. Other programs give the files
-// in an archive a date.
+// isBundle reports whether file is an archive that raftcheck bundle wrote. Such an archive contains
+// a history, and its entries have no modification times, unlike those that other zip tools write.
 func isBundle(file string) bool {
 	z, err := zip.OpenReader(file)
 	if err != nil {

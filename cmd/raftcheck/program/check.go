@@ -21,7 +21,7 @@ import (
 func checkCmd() *cobra.Command {
 	var asJSON, explain bool
 	var runsDir string
-	var how run.CheckOptions
+	var opts run.CheckOptions
 	cmd := &cobra.Command{
 		Use:   "check RUN|FILE...|latest",
 		Short: "Check a saved history again, without a cluster",
@@ -38,110 +38,112 @@ func checkCmd() *cobra.Command {
 		Args: historyArgs("raftcheck check latest", "check requires one run, file or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if explain {
-				how.Explain = cmd.OutOrStdout()
+				opts.Explain = cmd.OutOrStdout()
 			}
 			if explain && asJSON { // stdout has the verdict
-				how.Explain = cmd.ErrOrStderr()
+				opts.Explain = cmd.ErrOrStderr()
 			}
-			j, err := openAndJudge(cmd, runsDir, args, how)
+			checked, err := openAndCheck(cmd, runsDir, args, opts)
 			if err != nil {
 				return err
 			}
-			defer j.Run.Close()
-			return recheck(cmd, j, asJSON)
+			defer checked.Run.Close()
+			return printRecheck(cmd, checked, asJSON)
 		},
 	}
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print the verdict as JSON, on stdout")
 	cmd.Flags().BoolVar(&explain, "explain-import", false,
 		"first show how the first operations were understood")
 	runsDirFlag(cmd.Flags(), &runsDir)
-	judgingFlags(cmd, &how)
+	checkingFlags(cmd, &opts)
 	mainFlags(cmd, "model json check-limit runs-dir")
 	return cmd
 }
 
-// recheck prints today's verdict, and notes if it differs from the saved one.
-func recheck(cmd *cobra.Command, j *run.CheckedRun, asJSON bool) error {
-	terminal.PrintNotes(cmd.ErrOrStderr(), j.Notes)
+// printRecheck prints the new verdict, and a note if it differs from the verdict saved with the
+// run.
+func printRecheck(cmd *cobra.Command, checked *run.CheckedRun, asJSON bool) error {
+	terminal.PrintNotes(cmd.ErrOrStderr(), checked.Notes)
 	var doc bytes.Buffer
-	err := j.Verdict.WriteJSON(&doc)
+	err := checked.Verdict.WriteJSON(&doc)
 	if err == nil && asJSON {
 		_, err = cmd.OutOrStdout().Write(doc.Bytes())
 	} else if err == nil {
-		err = show(cmd.OutOrStdout(), j.Report(), false, report.Options{})
+		err = show(cmd.OutOrStdout(), checked.Report(), false, report.Options{})
 	}
 	if err != nil {
 		return err
 	}
-	if dir := j.Run.FS(); dir != nil {
+	if dir := checked.Run.FS(); dir != nil {
 		old, err := fs.ReadFile(dir, store.VerdictFile)
 		if err == nil && !bytes.Equal(old, doc.Bytes()) {
-			printDifferences(cmd.ErrOrStderr(), j)
+			printDifferences(cmd.ErrOrStderr(), checked)
 		}
 	}
-	return ended(run.Result{Verdict: j.Verdict.Validity})
+	return exitErrorFor(run.Result{Verdict: checked.Verdict.Validity})
 }
 
-// differences compares today's verdict with the saved one. It returns a line for each promise with
+// differences compares the new verdict with the saved one. It returns a line for each promise with
 // another result; changes of the wording do not count.
-func differences(then, today *check.Verdict) (all []string) {
+func differences(saved, current *check.Verdict) (all []string) {
 	byName := map[string]check.Result{}
-	for _, r := range then.Results {
+	for _, r := range saved.Results {
 		byName[r.Checker] = r
 	}
-	tell := func(name, was, is, why string) {
+	add := func(name, was, is, why string) {
 		s := fmt.Sprintf("%s: %s then, %s today", name, was, is)
 		if why != "" {
 			s += " (" + why + ")"
 		}
 		all = append(all, s)
 	}
-	for _, r := range today.Results {
-		old, judged := byName[r.Checker]
+	for _, r := range current.Results {
+		old, wasChecked := byName[r.Checker]
 		delete(byName, r.Checker)
 		switch {
-		case !judged && r.Validity == check.NotObservable: // neither result says anything
-		case !judged:
-			tell(r.Checker, "not checked", report.Word(r.Validity), r.Reason)
+		case !wasChecked && r.Validity == check.NotObservable: // neither result says anything
+		case !wasChecked:
+			add(r.Checker, "not checked", report.Word(r.Validity), r.Reason)
 		case old.Validity != r.Validity && r.Validity == check.Valid:
-			tell(r.Checker, report.Word(old.Validity), report.Word(r.Validity), "then: "+old.Reason)
+			add(r.Checker, report.Word(old.Validity), report.Word(r.Validity), "then: "+old.Reason)
 		case old.Validity != r.Validity:
-			tell(r.Checker, report.Word(old.Validity), report.Word(r.Validity), r.Reason)
+			add(r.Checker, report.Word(old.Validity), report.Word(r.Validity), r.Reason)
 		}
 	}
-	for _, r := range then.Results {
-		if _, left := byName[r.Checker]; left {
-			tell(r.Checker, report.Word(r.Validity), "not checked", "")
+	for _, r := range saved.Results {
+		if _, unmatched := byName[r.Checker]; unmatched {
+			add(r.Checker, report.Word(r.Validity), "not checked", "")
 		}
 	}
 	return all
 }
 
-// printDifferences compares today's verdict with the saved one, which is not changed.
-func printDifferences(w io.Writer, j *run.CheckedRun) {
-	path := filepath.Join(j.Run.Dir(), store.VerdictFile)
-	var then check.Verdict
-	if err := j.Run.ReadJSON(store.VerdictFile, &then); err != nil {
+// printDifferences compares the new verdict with the saved one, which is not changed.
+func printDifferences(w io.Writer, checked *run.CheckedRun) {
+	path := filepath.Join(checked.Run.Dir(), store.VerdictFile)
+	var saved check.Verdict
+	if err := checked.Run.ReadJSON(store.VerdictFile, &saved); err != nil {
 		fmt.Fprintf(w, "note: cannot read the run's saved verdict: %v\n", err)
 		return
 	}
-	if then.Schema > check.Schema {
+	if saved.Schema > check.Schema {
 		fmt.Fprintf(w, "note: the saved verdict is from a newer raftcheck: %s\n", path)
 		return
 	}
-	diff := differences(&then, j.Verdict)
+	diff := differences(&saved, checked.Verdict)
 	if len(diff) == 0 {
 		fmt.Fprintf(w, "note: each promise has the same verdict as when the run ended; only the "+
 			"wording differs;\nthe old verdict is in %s\n", path)
 		return
 	}
-	by := j.History.Header.Raftcheck
-	if by == "" {
-		by = "an unknown version"
+	savedVersion := checked.History.Header.Raftcheck
+	if savedVersion == "" {
+		savedVersion = "an unknown version"
 	}
 	fmt.Fprintf(w, "note: the run was %s when it ended (raftcheck %s), and is %s today "+
 		"(raftcheck %s):\n",
-		report.Word(then.Validity), by, report.Word(j.Verdict.Validity), version.String())
+		report.Word(saved.Validity), savedVersion, report.Word(checked.Verdict.Validity),
+		version.String())
 	for _, d := range diff {
 		fmt.Fprintf(w, "  %s\n", d)
 	}

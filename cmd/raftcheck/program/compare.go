@@ -66,7 +66,8 @@ func compareCmd() *cobra.Command {
 			if opts.Search {
 				useSearchDefaults(&cfg, cmd.Flags())
 			}
-			// The settings are read before the results are retracted, since they may set --runs-dir.
+			// Read the settings first: they may set --runs-dir, in which Retract withdraws the results of
+			// the previous comparison.
 			_, usageErr := readSettings(&cfg, configFile, cmd.Flags())
 			if err := cmp.Or(usageErr, compare.Retract(cfg.Store)); err != nil {
 				return err
@@ -119,7 +120,8 @@ func describeSearchDefaults(f *pflag.FlagSet) {
 	}
 }
 
-// useSearchDefaults gives the settings that no flag has set the defaults of a search.
+// useSearchDefaults applies the defaults of a search to cfg, except for settings that flags have
+// set.
 func useSearchDefaults(cfg *config.Config, flags *pflag.FlagSet) {
 	given := *cfg
 	*cfg = explore.Defaults(given)

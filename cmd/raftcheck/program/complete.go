@@ -26,7 +26,7 @@ func addCompletions(root *cobra.Command) {
 
 // completeRun completes the saved runs, the latest first, and files.
 func completeRun(
-	cmd *cobra.Command, args []string, begun string,
+	cmd *cobra.Command, args []string, prefix string,
 ) ([]cobra.Completion, cobra.ShellCompDirective) {
 	if len(args) > 0 {
 		return nil, cobra.ShellCompDirectiveNoFileComp
@@ -37,7 +37,7 @@ func completeRun(
 	}
 	var all []cobra.Completion
 	for _, r := range slices.Insert(runs, 0, store.Entry{ID: store.Latest}) {
-		if strings.HasPrefix(r.ID, begun) {
+		if strings.HasPrefix(r.ID, prefix) {
 			all = append(all, r.ID)
 		}
 	}
@@ -46,16 +46,16 @@ func completeRun(
 
 // completeItem completes the names that raftcheck list shows under kind, after the last comma.
 func completeItem(kind string) cobra.CompletionFunc {
-	return func(cmd *cobra.Command, _ []string, begun string) (
+	return func(cmd *cobra.Command, _ []string, prefix string) (
 		[]cobra.Completion, cobra.ShellCompDirective,
 	) {
-		before := begun[:strings.LastIndex(begun, ",")+1]
+		before := prefix[:strings.LastIndex(prefix, ",")+1]
 		if kind != "faults" {
 			before = ""
 		}
 		var all []cobra.Completion
-		for _, it := range items(envOf(cmd).Catalog) {
-			if it.Kind == kind && strings.HasPrefix(before+it.Name, begun) {
+		for _, it := range allItems(envOf(cmd).Catalog) {
+			if it.Kind == kind && strings.HasPrefix(before+it.Name, prefix) {
 				all = append(all, cobra.CompletionWithDesc(before+it.Name, it.Doc))
 			}
 		}
@@ -65,9 +65,9 @@ func completeItem(kind string) cobra.CompletionFunc {
 
 // completeTopic completes the argument of raftcheck list.
 func completeTopic(
-	cmd *cobra.Command, args []string, begun string,
+	cmd *cobra.Command, args []string, prefix string,
 ) ([]cobra.Completion, cobra.ShellCompDirective) {
 	return slices.DeleteFunc(topicsOf(envOf(cmd).Catalog), func(topic string) bool {
-		return len(args) > 0 || !strings.HasPrefix(topic, begun)
+		return len(args) > 0 || !strings.HasPrefix(topic, prefix)
 	}), cobra.ShellCompDirectiveNoFileComp
 }

@@ -63,9 +63,9 @@ func controlsCmd() *cobra.Command {
 			return runControls(cmd, &opts, budget, args)
 		},
 	}
-	f, ofRun := cmd.Flags(), settings.Flags(new(opts.cfg))
+	f, runFlags := cmd.Flags(), settings.Flags(new(opts.cfg))
 	all.VisitAll(func(flag *pflag.Flag) {
-		if ofRun.Lookup(flag.Name) != nil ||
+		if runFlags.Lookup(flag.Name) != nil ||
 			slices.Contains([]string{"config", "known", "json", "fake"}, flag.Name) {
 			f.AddFlag(flag)
 		}
@@ -91,7 +91,8 @@ func runControls(cmd *cobra.Command, opts *testOptions, budget time.Duration, ar
 		err = exit.Usagef("--budget 15m", "--budget %v: want a positive duration", budget)
 	}
 	out := filepath.Join(opts.cfg.Store, "controls")
-	if err := cmp.Or(err, resultfiles.Retract(out, resultfiles.ControlsFile, resultfiles.JUnitFile)); err != nil {
+	if err := cmp.Or(err, resultfiles.Retract(out, resultfiles.ControlsFile,
+		resultfiles.JUnitFile)); err != nil {
 		return err
 	}
 	ctx, env := cmd.Context(), envOf(cmd)
@@ -102,19 +103,19 @@ func runControls(cmd *cobra.Command, opts *testOptions, budget time.Duration, ar
 		share := max(time.Until(end), 0) / time.Duration(len(setups)-i)
 		fmt.Fprintf(env.Stderr, "running the controls of %s for at most %v\n",
 			report.Printable(setup.System), share.Round(time.Second))
-		done, failed := controls.Run(ctx, env, setup, controls.Names(),
+		done, runErr := controls.Run(ctx, env, setup, controls.Names(),
 			controls.Options{Jobs: campaign.MaxClusters(explore.Nodes), Out: out,
 				Until: time.Now().Add(share)})
-		all, err = append(all, done...), errors.Join(err, failed)
+		all, err = append(all, done...), errors.Join(err, runErr)
 	}
 	for i := range all {
 		all[i].Accepted = slices.Contains(accepted, all[i].Name)
 	}
-	outcome, notSaved := resultfiles.PublishControls(env.Stdout, out, all, opts.json)
+	outcome, saveErr := resultfiles.PublishControls(env.Stdout, out, all, opts.json)
 	if ctx.Err() != nil {
 		return exit.With(exit.Interrupted, nil)
 	}
-	return cmp.Or(errors.Join(err, notSaved), exit.With(exit.CodeFor(outcome), nil))
+	return cmp.Or(errors.Join(err, saveErr), exit.With(exit.CodeFor(outcome), nil))
 }
 
 // controlSetups returns the setups that the arguments describe, and the controls that may be
@@ -143,5 +144,5 @@ func controlSetups(
 		return nil, nil, exit.Usagef("docs/CI.md shows such a file", "%w", err)
 	}
 	return []controls.Setup{{System: q.System.Name(), Config: opts.cfg, Given: flags.Changed,
-		Places: opts.places, Known: issues}}, nil, nil
+		Places: opts.positions, Known: issues}}, nil, nil
 }

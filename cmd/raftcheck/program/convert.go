@@ -24,7 +24,7 @@ import (
 
 func convertCmd() *cobra.Command {
 	var to, runsDir string
-	var how run.CheckOptions
+	var opts run.CheckOptions
 	cmd := &cobra.Command{
 		Use:   "convert RUN|FILE|latest OUT",
 		Short: "Convert a history to raftcheck's or Jepsen's format",
@@ -48,19 +48,19 @@ func convertCmd() *cobra.Command {
 			if _, err := os.Lstat(args[1]); args[1] != "-" && !errors.Is(err, fs.ErrNotExist) {
 				return exit.Usagef("name another file; nothing is overwritten", "%s already exists", args[1])
 			}
-			if how.Model != "" {
-				if _, err := workloads.ModelNamed(how.Model); err != nil {
+			if opts.Model != "" {
+				if _, err := workloads.ModelNamed(opts.Model); err != nil {
 					return exit.With(exit.Usage, exit.WithHint(err, "raftcheck check --help"))
 				}
 			}
-			saved, err := openHistory(runsDir, args[:1], &how)
+			saved, err := openHistory(runsDir, args[:1], &opts)
 			if err != nil {
 				return exit.With(exit.Usage, err)
 			}
 			defer saved.Close()
 			ctx := cmd.Context()
 			reading, err := untilInterrupted(ctx, func() (*importer.Reading, error) {
-				return run.ReadHistory(saved.HistoryPath(), how)
+				return run.ReadHistory(saved.HistoryPath(), opts)
 			})
 			if ctx.Err() != nil {
 				return err
@@ -70,7 +70,7 @@ func convertCmd() *cobra.Command {
 			}
 			terminal.PrintNotes(cmd.ErrOrStderr(), reading.Notes)
 			for _, q := range reading.Questions {
-				if !q.Valid { // the new file could record only one answer
+				if !q.Valid { // the new file could record only one interpretation
 					return exit.Usagef(q.Hint, "%s", q.Text)
 				}
 				terminal.PrintNotes(cmd.ErrOrStderr(), []string{q.Text})
@@ -79,14 +79,14 @@ func convertCmd() *cobra.Command {
 				terminal.PrintNotes(cmd.ErrOrStderr(), []string{d.String()})
 			}
 			h := reading.History
-			h.Header.Model = cmp.Or(how.Model, h.Header.Model)
+			h.Header.Model = cmp.Or(opts.Model, h.Header.Model)
 			return convert(ctx, cmd.OutOrStdout(), h, args[1], format)
 		},
 	}
 	cmd.Flags().StringVar(&to, "to", "", "the format of OUT: jsonl, jsonl.zst, edn or log")
 	runsDirFlag(cmd.Flags(), &runsDir)
-	readingFlags(cmd, &how)
-	hideFlags(cmd.Flags(), "consistency") // nothing is judged
+	readingFlags(cmd, &opts)
+	hideFlags(cmd.Flags(), "consistency") // nothing is checked
 	return cmd
 }
 

@@ -84,19 +84,19 @@ func addBack(
 		t.Fatal(err)
 	}
 	at := slices.IndexFunc(checkers, func(c check.Checker) bool { return c.Name() == row.Checker })
-	type moment struct {
+	type eventKey struct {
 		who  history.Process
 		kind history.Type
 		at   time.Duration
 	}
-	proof, keys := map[moment]history.Op{}, map[string]bool{}
+	proof, keys := map[eventKey]history.Op{}, map[string]bool{}
 	for op := range core.Ops.All() {
 		if op.Process.IsClient() {
 			kind := op.Type
 			if strings.HasPrefix(op.Error, "forgotten") {
 				kind = 0
 			}
-			proof[moment{op.Process, kind, op.Time}] = op
+			proof[eventKey{op.Process, kind, op.Time}] = op
 			keys[op.Key] = true
 		}
 	}
@@ -109,7 +109,7 @@ func addBack(
 		var ops []history.Op
 		for _, c := range callsOf(t, j.History) {
 			begin := j.History.Invocation(&c)
-			_, within := proof[moment{begin.Process, history.Invoke, begin.Time}]
+			_, within := proof[eventKey{begin.Process, history.Invoke, begin.Time}]
 			if !within && (!keys[begin.Key] && begin.Key != "" || rng.Float64() > share) {
 				continue
 			}
@@ -118,7 +118,7 @@ func addBack(
 				continue
 			}
 			end := j.History.Completion(&c)
-			if lastErr, is := proof[moment{end.Process, 0, end.Time}]; is {
+			if lastErr, is := proof[eventKey{end.Process, 0, end.Time}]; is {
 				index := end.Index
 				end = lastErr
 				end.Index = index
@@ -184,14 +184,14 @@ func checkWithPorcupine(t *testing.T, h *history.History) porcupine.CheckResult 
 		Init: func() any { return "null" },
 		Step: func(state, in, out any) (bool, any) {
 			i := in.(input)
-			answer, reported := out.(json.RawMessage)
+			response, reported := out.(json.RawMessage)
 			switch i.f {
 			case "read":
-				return !reported || string(answer) == state || len(answer) == 0 && state == "null", state
+				return !reported || string(response) == state || len(response) == 0 && state == "null", state
 			case "write":
 				return true, string(i.arg)
 			case "delete":
-				if reported && string(answer) == "false" {
+				if reported && string(response) == "false" {
 					return state == "null", state
 				}
 				return true, "null"
@@ -201,8 +201,8 @@ func checkWithPorcupine(t *testing.T, h *history.History) porcupine.CheckResult 
 			if err := json.Unmarshal(i.arg, &pair); err != nil {
 				t.Fatalf("%s of %s: %v", i.f, i.arg, err)
 			}
-			refused := reported && bytes.Contains(answer, []byte("false"))
-			if refused && json.Unmarshal(answer, &res) == nil && res.Found != nil {
+			refused := reported && bytes.Contains(response, []byte("false"))
+			if refused && json.Unmarshal(response, &res) == nil && res.Found != nil {
 				return string(res.Found) == state && string(pair[0]) != state, state
 			}
 			holds := string(pair[0]) == state

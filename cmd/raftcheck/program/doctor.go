@@ -29,12 +29,12 @@ import (
 
 func doctorCmd() *cobra.Command {
 	var (
-		opts  doctor.MeasureOptions
-		names []string
-		trial testOptions
+		opts     doctor.MeasureOptions
+		names    []string
+		testOpts testOptions
 	)
-	trial.mayAttach = true
-	trialFlags := trial.flags()
+	testOpts.mayAttach = true
+	testFlags := testOpts.flags()
 	cmd := &cobra.Command{
 		Use: "doctor", Short: "Check this machine, or try a system file on a small cluster",
 		Long: "Show whether each runtime works on this machine, and which faults it supports. If a\n" +
@@ -53,11 +53,11 @@ func doctorCmd() *cobra.Command {
 				return exit.Usagef("--measure 20", "--measure %d: want 1 to %d", opts.Attempts,
 					campaign.MaxRuns)
 			}
-			if err := provision.CheckOS(runtime.GOOS); err != nil && !catalog.Attaches(trial.cfg.System) {
+			if err := provision.CheckOS(runtime.GOOS); err != nil && !catalog.Attaches(testOpts.cfg.System) {
 				return err
 			}
 			if cmd.Flags().Changed("system") {
-				return trySystem(cmd, &trial, trialFlags, opts.Runtimes)
+				return trySystem(cmd, &testOpts, testFlags, opts.Runtimes)
 			}
 			if opts.Attempts == 0 {
 				return doctor.Examine(cmd.Context(), cmd.OutOrStdout(), log)
@@ -67,8 +67,8 @@ func doctorCmd() *cobra.Command {
 				return exit.Usagef("raftcheck list", "--faults: %v", err)
 			}
 			opts.Watch = func(limit time.Duration) (run.Watch, func()) {
-				live := newLive(cmd.ErrOrStderr(), false, limit)
-				return live.watch(slog.LevelError), live.stop
+				display := newRunDisplay(cmd.ErrOrStderr(), false, limit)
+				return display.watch(slog.LevelError), display.stop
 			}
 			return doctor.Measure(cmd.Context(), envOf(cmd), opts)
 		},
@@ -83,19 +83,19 @@ func doctorCmd() *cobra.Command {
 	f.BoolVar(&opts.Markdown, "markdown", false, "with --measure, print Markdown")
 	for _, name := range []string{"system", "system-option", "binary", "image", "dockerfile",
 		"workload", "runs-dir", "boot-limit"} {
-		f.AddFlag(trialFlags.Lookup(name))
+		f.AddFlag(testFlags.Lookup(name))
 	}
 	describeDefault(f, "none; doctor then checks this machine", "system")
 	describeDefault(f, "docker, or local if no Docker engine responds; both with --measure", "runtime")
-	describeDefault(f, fmt.Sprintf("%v, or %v if the nodes are idle", trial.cfg.BootLimit,
-		bootPatience), "boot-limit")
+	describeDefault(f, fmt.Sprintf("%v, or %v if the nodes are idle", testOpts.cfg.BootLimit,
+		idleBootTimeout), "boot-limit")
 	mainFlags(cmd, "system system-option image binary dockerfile workload runtime boot-limit runs-dir")
 	return cmd
 }
 
-// bootPatience is how long `raftcheck doctor --system` waits for idle nodes to serve. A wrong port
-// would otherwise take the whole boot limit.
-const bootPatience = 20 * time.Second
+// idleBootTimeout is how long `raftcheck doctor --system` waits for idle nodes to serve. A wrong
+// port would otherwise take the whole boot limit.
+const idleBootTimeout = 20 * time.Second
 
 // trySystem is `raftcheck doctor --system`. flags are the flags of `raftcheck test` that set opts.
 func trySystem(
@@ -109,7 +109,7 @@ func trySystem(
 	if err != nil {
 		return err
 	}
-	faults, night := doctor.AdminFaults(system), explore.Defaults(opts.cfg)
+	faults, searchCfg := doctor.AdminFaults(system), explore.Defaults(opts.cfg)
 	opts.cfg.Nodes = 3 // unless a Compose file sets the number
 	set := map[string]string{
 		"faults":     cmp.Or(strings.Join(faults, ","), "none"),
@@ -124,7 +124,7 @@ func trySystem(
 			return err
 		}
 		if !flags.Changed("boot-limit") {
-			set["boot-limit"] = bootPatience.String()
+			set["boot-limit"] = idleBootTimeout.String()
 		}
 	}
 	for name, value := range set {
@@ -136,74 +136,76 @@ func trySystem(
 	if err != nil {
 		return err
 	}
-	return runTrial(cmd, q, opts.cfg, night, summaryOf(c, system))
+	return probeSystem(cmd, q, opts.cfg, searchCfg, summaryOf(c, system))
 }
 
-// runTrial makes the run of [trySystem], and prints the results. given has the user's settings.
-func runTrial(
-	cmd *cobra.Command, q run.Request, given, night config.Config, summary *systemSummary,
+// probeSystem makes the short run of [trySystem], and prints the results. userCfg holds the user's
+// settings, and searchCfg the settings of a nightly search, whose speed is estimated.
+func probeSystem(
+	cmd *cobra.Command, q run.Request, userCfg, searchCfg config.Config, summary *systemSummary,
 ) error {
-	live, out := newLive(cmd.ErrOrStderr(), false, q.Config.TimeLimit), cmd.OutOrStdout()
-	q.Watch = live.watch(slog.LevelWarn)
-	patience := bootPatience
+	display, out := newRunDisplay(cmd.ErrOrStderr(), false, q.Config.TimeLimit), cmd.OutOrStdout()
+	q.Watch = display.watch(slog.LevelWarn)
+	idleTimeout := idleBootTimeout
 	if cmd.Flags().Changed("boot-limit") {
-		patience = 0
+		idleTimeout = 0
 	}
-	trial := doctor.CheckSystem(cmd.Context(), q, patience)
-	live.stop()
-	if trial.Report == nil {
-		return explainFailure(cmd, trial)
+	probe := doctor.CheckSystem(cmd.Context(), q, idleTimeout)
+	display.stop()
+	if probe.Report == nil {
+		return explainFailure(cmd, probe)
 	}
-	trial.WriteRequests(out)
+	probe.WriteRequests(out)
 	fmt.Fprintln(out)
-	summary.details = "raftcheck list --system " + shell.Quote(given.System)
+	summary.detailsCommand = "raftcheck list --system " + shell.Quote(userCfg.System)
 	if err := summary.writeText(out); err != nil {
 		return err
 	}
-	trial.WritePromises(out)
+	probe.WritePromises(out)
 	if !q.Attaches() {
-		writeEstimate(cmd, trial, night)
+		writeEstimate(cmd, probe, searchCfg)
 	}
-	wrong := trial.WriteNodes(out)
-	trial.WriteAdvice(out)
-	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", report.Word(trial.Verdict),
-		shell.Quote(trial.Dir))
-	if wrong {
+	needsCorrection := probe.WriteNodes(out)
+	probe.WriteAdvice(out)
+	fmt.Fprintf(out, "\nthe short run was %s: raftcheck show %s\n", report.Word(probe.Verdict),
+		shell.Quote(probe.Dir))
+	if needsCorrection {
 		fmt.Fprintln(out, "correct the file as shown above, and run doctor again")
-	} else if trial.Outcome() == report.RunValid {
+	} else if probe.Outcome() == report.RunValid {
 		next := config.Default()
-		next.System, next.Runtime = given.System, given.Runtime
+		next.System, next.Runtime = userCfg.System, userCfg.Runtime
 		next.SystemOptions = q.Config.SystemOptions // without secrets
-		next.Binary, next.Image, next.Dockerfile = given.Binary, given.Image, given.Dockerfile
+		next.Binary, next.Image, next.Dockerfile = userCfg.Binary, userCfg.Image, userCfg.Dockerfile
 		advice := "finally, check that this setup would detect a bug: raftcheck controls"
 		if q.Attaches() {
 			advice = "doctor injected no fault; to test with the faults above: raftcheck test"
 		}
 		fmt.Fprintln(out, advice, settings.Arguments(next))
 	}
-	return ended(trial.Result)
+	return exitErrorFor(probe.Result)
 }
 
-// explainFailure prints why a trial has no report, and then what it saw of the nodes.
-func explainFailure(cmd *cobra.Command, trial *doctor.SystemCheck) error {
-	code, out := printError(ended(trial.Result), cmd.ErrOrStderr()), cmd.OutOrStdout()
+// explainFailure prints why the short run has no report, followed by its observations of the nodes.
+func explainFailure(cmd *cobra.Command, probe *doctor.SystemCheck) error {
+	code, out := printError(exitErrorFor(probe.Result), cmd.ErrOrStderr()), cmd.OutOrStdout()
 	fmt.Fprintln(out)
-	trial.WriteRequests(out)
-	trial.WriteNodes(out)
-	trial.WriteAdvice(out)
+	probe.WriteRequests(out)
+	probe.WriteNodes(out)
+	probe.WriteAdvice(out)
 	return exit.With(code, nil)
 }
 
-// writeEstimate prints the runs per hour of a night with these settings, if the trial was valid.
-func writeEstimate(cmd *cobra.Command, trial *doctor.SystemCheck, night config.Config) {
-	if trial.Outcome() != report.RunValid {
+// writeEstimate prints the runs per hour of a night with these settings, if the short run was
+// valid.
+func writeEstimate(cmd *cobra.Command, probe *doctor.SystemCheck, searchCfg config.Config) {
+	if probe.Outcome() != report.RunValid {
 		return
 	}
-	space, err := explore.SpaceOf(envOf(cmd).Catalog, night, func(string) bool { return false })
+	space, err := explore.SpaceOf(envOf(cmd).Catalog, searchCfg, func(string) bool { return false })
 	if err != nil {
 		fmt.Fprintln(cmd.OutOrStdout(), "\na night cannot search this system:",
 			report.Printable(err.Error()))
 		return
 	}
-	trial.WriteEstimate(cmd.OutOrStdout(), space)
+	probe.WriteEstimate(cmd.OutOrStdout(), space)
 }

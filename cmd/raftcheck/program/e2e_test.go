@@ -18,7 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// needDocker skips a test if no Docker engine answers, or fails it if one is required.
+// needDocker skips a test if no Docker engine responds, or fails it if one is required.
 func needDocker(t *testing.T) {
 	t.Helper()
 	engine, err := docker.Connect(t.Context(), nil)
@@ -59,11 +59,11 @@ func TestDocker(t *testing.T) {
 	needDocker(t)
 	t.Parallel()
 	c := command{path: testProgram(t, "raftcheck")}
-	t.Run("a clean node is valid and judged the same again", c.clean)
+	t.Run("a clean node is valid and checked the same again", c.clean)
 	testenv.SkipUnlessLong(t)
 	t.Run("a planted bug is found and explained", c.planted)
 	t.Run("a crash state fails without any fault, and again in a replay", c.crashState)
-	t.Run("a store that a file describes is judged like any other", c.byFile)
+	t.Run("a store that a file describes is checked like any other", c.byFile)
 	t.Run("the coverage of killed nodes is collected", c.coverage)
 	t.Run("the cluster of a Compose file is valid", c.byCompose)
 	t.Run("the lines that doctor prints correct a draft", c.correctDraft)
@@ -100,7 +100,7 @@ func (c command) clean(t *testing.T) {
 	c.env = []string{"DOCKER_HOST=unix:///nowhere/docker.sock"}
 	code, again, _ := c.run(t, "check", "latest", "--store", store, "--json")
 	if code != exit.Valid || again != string(old) {
-		t.Errorf("judged again, without Docker: exit code %d, another verdict: %v",
+		t.Errorf("checked again, without Docker: exit code %d, another verdict: %v",
 			code, again != string(old))
 	}
 }

@@ -92,9 +92,10 @@ func runExplore(cmd *cobra.Command, flags *exploreFlags) error {
 	return suite.Explore(cmd.Context(), envOf(cmd), space, flags.ExploreOptions)
 }
 
-// space reads the settings, and returns what the search varies. Every error is a usage error.
+// space reads the settings, and returns the space of settings from which the search chooses. Every
+// error is a usage error.
 func (f *exploreFlags) space(cmd *cobra.Command) (space explore.Space, err error) {
-	from, err := readSettings(&f.cfg, f.configFile, cmd.Flags())
+	positions, err := readSettings(&f.cfg, f.configFile, cmd.Flags())
 	switch {
 	case f.Budget <= 0 || f.Jobs < 1 || f.Replays < 0:
 		return space, exit.Usagef("raftcheck explore --help",
@@ -107,7 +108,7 @@ func (f *exploreFlags) space(cmd *cobra.Command) (space explore.Space, err error
 		return space, err
 	}
 	if space, err = explore.SpaceOf(envOf(cmd).Catalog, f.cfg, cmd.Flags().Changed); err != nil {
-		return space, exit.With(exit.Usage, from.Locate(err))
+		return space, exit.With(exit.Usage, positions.Locate(err))
 	}
 	return space, nil
 }

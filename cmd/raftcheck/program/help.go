@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 )
 
-// section is a heading of the help, with the names of its commands or flags between spaces.
+// section is a heading of the help, with the space-separated names of its commands or flags.
 type section struct{ heading, names string }
 
 // commandSections has the commands in the order in which a user needs them.

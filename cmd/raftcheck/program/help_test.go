@@ -102,7 +102,7 @@ func TestFormerNamesOfFlagsWork(t *testing.T) {
 	}
 }
 
-// TestExploreShowsTheDefaultsOfItsRuns compares the help with the runs that a search draws.
+// TestExploreShowsTheDefaultsOfItsRuns compares the help with the runs that a search generates.
 func TestExploreShowsTheDefaultsOfItsRuns(t *testing.T) {
 	space, err := explore.SpaceOf(catalog.Catalog{}, explore.Defaults(config.Default()),
 		func(string) bool { return false })
@@ -114,7 +114,7 @@ func TestExploreShowsTheDefaultsOfItsRuns(t *testing.T) {
 		cfg, _ := space.Generate(n)
 		settings.Flags(&cfg).VisitAll(func(used *pflag.Flag) {
 			shown := cmd.Flag(used.Name)
-			// These flags say what a search draws from.
+			// These flags say what a search chooses from.
 			source := slices.Contains([]string{"seed", "faults", "system-option"}, used.Name)
 			if !source && !strings.Contains(shown.Usage, "default: random") &&
 				shown.DefValue != used.Value.String() {

@@ -25,15 +25,15 @@ func hiddenCmds() []*cobra.Command {
 		run func(*cobra.Command, []string) error) *cobra.Command {
 		return &cobra.Command{Use: use, Short: short, Args: args, Hidden: true, RunE: run}
 	}
-	// The gate is the first program in a node's container, see [agent.Gate].
-	gate := hidden("gate PROGRAM ARG...", "start a node once its disk is mounted",
+	// The launcher is the first program in a node's container, see [agent.Gate].
+	launcher := hidden("gate PROGRAM ARG...", "start a node once its disk is mounted",
 		cobra.MinimumNArgs(1), func(_ *cobra.Command, args []string) error { return agent.Gate(args) })
-	gate.DisableFlagParsing = true // the flags are those of the program
+	launcher.DisableFlagParsing = true // the flags are those of the program
 
-	// The guardian waits during a run, and removes everything that the run created once its harness
+	// The reaper waits during a run, and removes everything that the run created once its harness
 	// has exited. The harness keeps its standard input open.
 	inNamespaces := false
-	guardian := hidden("guardian RUN", "clean up after a raftcheck that died", cobra.ExactArgs(1),
+	reaper := hidden("guardian RUN", "clean up after a raftcheck that died", cobra.ExactArgs(1),
 		func(cmd *cobra.Command, args []string) error {
 			if inNamespaces {
 				return local.Guard("", args[0], cmd.InOrStdin())
@@ -41,9 +41,9 @@ func hiddenCmds() []*cobra.Command {
 			return docker.Watch(cmd.Context(), args[0], cmd.InOrStdin(), cmd.OutOrStdout(),
 				textLog(cmd.ErrOrStderr()))
 		})
-	guardian.Flags().BoolVar(&inNamespaces, "local", false, "the run does not use Docker")
+	reaper.Flags().BoolVar(&inNamespaces, "local", false, "the run does not use Docker")
 
-	return []*cobra.Command{gate, guardian,
+	return []*cobra.Command{launcher, reaper,
 		hidden("driver", "run client operations (started by raftcheck)", noArgs, runDriver),
 		hidden("agent", "inject faults into a node (started by raftcheck)", noArgs, runAgent),
 		hidden("fabric RUN", "hold the namespaces of a run (started by raftcheck)",
@@ -60,9 +60,9 @@ func hiddenCmds() []*cobra.Command {
 	}
 }
 
-// helperGCPercent is the GOGC of client drivers. Their heaps are so small that with the default
+// driverGCPercent is the GOGC of client drivers. Their heaps are so small that with the default
 // they would collect garbage many times a second.
-const helperGCPercent = 400
+const driverGCPercent = 400
 
 // runAgent runs the agent beside a node. As process 1 of a pod it does not exit when its input
 // ends, since the namespaces of the node exist only as long as it does.
@@ -81,7 +81,7 @@ func runDriver(cmd *cobra.Command, _ []string) error {
 	if err := launcher.ReplaceStreams(); err != nil {
 		return fmt.Errorf("driver: %w", err)
 	}
-	debug.SetGCPercent(helperGCPercent)
+	debug.SetGCPercent(driverGCPercent)
 	process.RelaxAllTimers()
 	c := envOf(cmd).Catalog
 	err := driver.Serve(cmd.Context(), process.Polled(cmd.InOrStdin()), cmd.OutOrStdout(),

@@ -33,7 +33,7 @@ func initCmd() *cobra.Command {
 	var wantSuite, wantSettings bool
 	var budget time.Duration
 	cfg := config.Default()
-	ofSuite := slices.Concat(suiteSystemFlags, []string{"runtime", "budget"})
+	suiteFlags := slices.Concat(suiteSystemFlags, []string{"runtime", "budget"})
 	cmd := &cobra.Command{
 		Use:   "init SOURCE|--suite|--settings",
 		Short: "Draft a system file, a suite file or a settings file",
@@ -41,9 +41,9 @@ func initCmd() *cobra.Command {
 		Example: "  " + initSystemExample + "\n  " + initSuiteExample +
 			"\n  raftcheck init --settings > run.yaml",
 		Args: func(cmd *cobra.Command, args []string) error {
-			switch i := slices.IndexFunc(ofSuite, cmd.Flags().Changed); {
+			switch i := slices.IndexFunc(suiteFlags, cmd.Flags().Changed); {
 			case i >= 0 && !wantSuite:
-				return exit.Usagef(initSuiteExample, "--%s requires --suite", ofSuite[i])
+				return exit.Usagef(initSuiteExample, "--%s requires --suite", suiteFlags[i])
 			case !wantSuite && !wantSettings:
 				return wantArgs(1, initSystemExample,
 					"init requires a Compose file, a Dockerfile, an image or a binary")(cmd, args)
@@ -70,7 +70,7 @@ func initCmd() *cobra.Command {
 	f.BoolVar(&wantSettings, "settings", false,
 		"print a file for --config, with all settings and their meaning")
 	all.DurationVar(&budget, "budget", 0, "time limit for the night (default: 1h)")
-	for _, name := range ofSuite {
+	for _, name := range suiteFlags {
 		flag := all.Lookup(name)
 		flag.Usage = "with --suite, " + flag.Usage
 		f.AddFlag(flag)

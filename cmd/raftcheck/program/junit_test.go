@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 )
 
-// TestJUnitNamesAreUniqueAndStable has a job of a build server make the same runs on two nights.
+// TestJUnitNamesAreUniqueAndStable has a CI job make the same runs on two nights.
 // GitLab shows only one of several cases of a job with the same class and name, and compares cases
 // by these.
 func TestJUnitNamesAreUniqueAndStable(t *testing.T) {

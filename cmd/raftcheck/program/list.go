@@ -21,8 +21,8 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// item is a value that a flag accepts.
-type item struct {
+// listItem is a value that a flag accepts.
+type listItem struct {
 	Kind   string `json:"kind"` // the flag that accepts it
 	Name   string `json:"name"`
 	Family string `json:"family,omitempty"`
@@ -33,34 +33,36 @@ type item struct {
 	Params []nemesis.Param `json:"params,omitempty"`
 }
 
-func items(c catalog.Catalog) []item {
-	var all []item
+// allItems returns every system, workload, model, fault and runtime.
+func allItems(c catalog.Catalog) []listItem {
+	var all []listItem
 	for _, s := range c.Systems() {
-		all = append(all, item{Kind: "system", Name: s.Name, Doc: s.Doc})
+		all = append(all, listItem{Kind: "system", Name: s.Name, Doc: s.Doc})
 	}
 	for _, w := range c.Workloads() {
-		all = append(all, item{Kind: "workload", Name: w.Name(), Doc: w.Doc(), Needs: w.Needs()})
+		all = append(all, listItem{Kind: "workload", Name: w.Name(), Doc: w.Doc(), Needs: w.Needs()})
 	}
 	for _, m := range workloads.Models() {
-		all = append(all, item{Kind: "model", Name: m.Name, Doc: m.Doc})
+		all = append(all, listItem{Kind: "model", Name: m.Name, Doc: m.Doc})
 	}
 	for _, f := range c.Faults().Faults() {
-		all = append(all, item{Kind: "faults", Name: f.Name(), Family: f.Family(), Doc: f.Doc(),
+		all = append(all, listItem{Kind: "faults", Name: f.Name(), Family: f.Family(), Doc: f.Doc(),
 			Params: nemesis.ParamsOf(f)})
 	}
 	return append(all,
-		item{Kind: "runtime", Name: "docker",
+		listItem{Kind: "runtime", Name: "docker",
 			Doc: "a Docker container for each node"},
-		item{Kind: "runtime", Name: "local",
+		listItem{Kind: "runtime", Name: "local",
 			Doc: "Linux namespaces, without Docker; the default if no Docker engine responds"},
-		item{Kind: "runtime", Name: attachspec.Runtime,
+		listItem{Kind: "runtime", Name: attachspec.Runtime,
 			Doc: "a cluster that is already running; the key attach in a system file selects it"},
-		item{Kind: "runtime", Name: "fake",
+		listItem{Kind: "runtime", Name: "fake",
 			Doc: "an in-memory store without dependencies, for trying out raftcheck"})
 }
 
-// flagOwner names the command that has the flag, or returns "" for the commands that start runs.
-func flagOwner(kind string) string {
+// headingSuffix returns the text that follows a flag's name in a heading. It names the flag's
+// command, or is "" for flags of the commands that start runs.
+func headingSuffix(kind string) string {
 	if kind == "model" {
 		return " (of raftcheck check, for histories of any tool)"
 	}
@@ -69,7 +71,7 @@ func flagOwner(kind string) string {
 
 // notes returns what a workload requires, or the parameters of a fault except for those that all
 // faults have.
-func (it item) notes() string {
+func (it listItem) notes() string {
 	var needs, keys []string
 	for _, a := range it.Needs {
 		needs = append(needs, string(a))
@@ -131,7 +133,7 @@ func listCmd() *cobra.Command {
 }
 
 // topics returns the arguments of list that select the item.
-func (it item) topics() []string {
+func (it listItem) topics() []string {
 	if it.Kind == "faults" {
 		return []string{it.Kind, it.Family}
 	}
@@ -140,7 +142,7 @@ func (it item) topics() []string {
 
 // topicsOf returns all arguments of list.
 func topicsOf(c catalog.Catalog) (topics []string) {
-	for _, it := range items(c) {
+	for _, it := range allItems(c) {
 		topics = append(topics, it.topics()...)
 	}
 	slices.Sort(topics)
@@ -149,7 +151,7 @@ func topicsOf(c catalog.Catalog) (topics []string) {
 
 // listItems is `raftcheck list` without --system.
 func listItems(out io.Writer, c catalog.Catalog, args []string, asJSON bool) error {
-	all := slices.DeleteFunc(items(c), func(it item) bool {
+	all := slices.DeleteFunc(allItems(c), func(it listItem) bool {
 		return len(args) > 0 && !slices.Contains(it.topics(), args[0])
 	})
 	switch {
@@ -162,7 +164,7 @@ func listItems(out io.Writer, c catalog.Catalog, args []string, asJSON bool) err
 		return writeItems(out, all)
 	}
 	writeFamilies(out, c.Faults().Faults())
-	err := writeItems(out, slices.DeleteFunc(all, func(it item) bool {
+	err := writeItems(out, slices.DeleteFunc(all, func(it listItem) bool {
 		return it.Kind == "faults" || it.Kind == "model"
 	}))
 	fmt.Fprint(out, "\nraftcheck list FAMILY describes the faults of a family; "+
@@ -205,8 +207,8 @@ func writeFamilies(out io.Writer, faults []nemesis.Fault) {
 }
 
 // writeItems writes the items as a table, grouped by their flags.
-func writeItems(out io.Writer, all []item) error {
-	const namesWidth = 24 // the room that descriptions leave for the names
+func writeItems(out io.Writer, all []listItem) error {
+	const namesWidth = 24 // columns reserved for the names
 	w := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
 	kind := ""
 	for _, it := range all {
@@ -215,7 +217,7 @@ func writeItems(out io.Writer, all []item) error {
 				fmt.Fprintln(w)
 			}
 			kind = it.Kind
-			fmt.Fprintf(w, "--%s%s\n", kind, flagOwner(kind))
+			fmt.Fprintf(w, "--%s%s\n", kind, headingSuffix(kind))
 		}
 		var doc strings.Builder
 		writeWrapped(&doc, strings.Repeat(" ", namesWidth), strings.Fields(it.Doc+it.notes()))

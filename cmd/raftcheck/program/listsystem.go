@@ -35,8 +35,9 @@ type systemSummary struct {
 
 	isFile   bool // a file describes the system, so Go's interfaces are of no use to the reader
 	lacksCAS bool
-	// details, if set, is a command that the text names in place of all that is not supported.
-	details string
+	// detailsCommand is a command that lists the unsupported workloads and faults. If it is set, the
+	// text refers to it instead of listing them.
+	detailsCommand string
 }
 
 // support says whether a system supports a workload or a fault.
@@ -70,16 +71,16 @@ func openSystem(c catalog.Catalog, cfg config.Config) (catalog.Catalog, sut.Syst
 func summaryOf(c catalog.Catalog, s sut.System) *systemSummary {
 	sum := &systemSummary{Name: s.Name(), Abilities: sut.Abilities(s),
 		Capabilities: catalog.Capabilities(s), Warnings: c.AdapterWarnings(s)}
-	has := capability.Of(s)
-	sum.isFile, sum.lacksCAS = has.Described, has.Lacks("cas")
-	sum.Kinds, sum.Sharded = has.Kinds, has.Sharded
+	caps := capability.Of(s)
+	sum.isFile, sum.lacksCAS = caps.Described, caps.Lacks("cas")
+	sum.Kinds, sum.Sharded = caps.Kinds, caps.Sharded
 	for _, w := range c.Workloads() {
-		unfit := cmp.Or(workloads.Fits(w, s), workloads.CanJudge(w, has.Promises))
-		sum.Workloads = append(sum.Workloads, supportOf(w.Name(), unfit))
+		unsupported := cmp.Or(workloads.Fits(w, s), workloads.CanJudge(w, caps.Promises))
+		sum.Workloads = append(sum.Workloads, supportOf(w.Name(), unsupported))
 	}
 	for _, f := range c.Faults().Faults() {
 		sum.Faults = append(sum.Faults, supportOf(f.Name(), nemesis.Suits(f, s)))
-		if slices.Contains(has.Without, f.Name()) && nemesis.Suits(f, s) == nil {
+		if slices.Contains(caps.Without, f.Name()) && nemesis.Suits(f, s) == nil {
 			sum.LeftOut = append(sum.LeftOut, f.Name())
 		}
 	}
@@ -88,15 +89,15 @@ func summaryOf(c catalog.Catalog, s sut.System) *systemSummary {
 
 func (s *systemSummary) writeText(out io.Writer) error {
 	var text strings.Builder
-	var abilities []string
+	var capabilities []string
 	for _, a := range s.Abilities {
 		if a == sut.AbleKV && s.lacksCAS {
 			a = "get/put"
 		}
-		abilities = append(abilities, string(a))
+		capabilities = append(capabilities, string(a))
 	}
 	fmt.Fprintf(&text, "%s\n\nclient capabilities\n  %s\n", s.Name,
-		strings.Join(abilities, ", "))
+		strings.Join(capabilities, ", "))
 	if err := writeKinds(&text, s.Kinds); err != nil {
 		return err
 	}
@@ -169,9 +170,9 @@ func (s *systemSummary) writeSupport(out io.Writer, kind string, all []support) 
 	}
 	fmt.Fprintf(out, "\n%s\n", kind)
 	writeWrapped(out, "  ", supported)
-	if len(reasons) > 0 && s.details != "" {
+	if len(reasons) > 0 && s.detailsCommand != "" {
 		fmt.Fprintf(out, "  %d more are not supported; to see why, run: %s\n",
-			len(all)-len(supported), s.details)
+			len(all)-len(supported), s.detailsCommand)
 		return
 	}
 	if len(reasons) > 0 {

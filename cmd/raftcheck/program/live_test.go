@@ -11,7 +11,7 @@ import (
 )
 
 // progressOf reports the progress of a run of 30 s that lasts 6 s longer, ten times a second.
-func progressOf(l *live) {
+func progressOf(l *runDisplay) {
 	for at := time.Duration(0); at <= 38*time.Second; at += 100 * time.Millisecond {
 		p := harness.Progress{Phase: "work", At: at, Ok: int64(at / time.Millisecond), Leader: "n1",
 			Term: 2}
@@ -27,7 +27,7 @@ func progressOf(l *live) {
 
 func TestLogProgressEveryTenSeconds(t *testing.T) {
 	var out bytes.Buffer
-	progressOf(newLive(&out, false, 30*time.Second))
+	progressOf(newRunDisplay(&out, false, 30*time.Second))
 	want := `10s of 30s  1000 ok/s  n1 leads term 2  no fault
 20s of 30s  1000 ok/s  n1 leads term 2  fault: kill n3 for 5s
 30s of 30s  1000 ok/s  n1 leads term 2  fault: kill n3 for 2s
@@ -40,7 +40,7 @@ func TestLogProgressEveryTenSeconds(t *testing.T) {
 func TestASilentPhaseSaysWhatItWaitsFor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
-		l := newLive(&out, false, time.Second)
+		l := newRunDisplay(&out, false, time.Second)
 		l.watch(0).Activity("waiting for n1 to serve")
 		time.Sleep(40 * time.Second)
 		l.stop()
@@ -53,7 +53,7 @@ func TestASilentPhaseSaysWhatItWaitsFor(t *testing.T) {
 }
 
 func TestProgressOmitsUnreportedLeader(t *testing.T) {
-	l := newLive(&bytes.Buffer{}, false, 30*time.Second)
+	l := newRunDisplay(&bytes.Buffer{}, false, 30*time.Second)
 	got := l.line(harness.Progress{Phase: "work", At: time.Second, Ok: 7, Leaderless: true})
 	if want := "1s of 30s  7 ok/s  no fault"; got != want {
 		t.Errorf("got %q, want %q", got, want)
@@ -62,8 +62,8 @@ func TestProgressOmitsUnreportedLeader(t *testing.T) {
 
 func TestATerminalHasOneLineOfProgress(t *testing.T) {
 	var out bytes.Buffer
-	l := newLive(&out, false, 30*time.Second)
-	l.terminal = true
+	l := newRunDisplay(&out, false, 30*time.Second)
+	l.isTerminal = true
 	l.setActivity("running the workload")
 	progressOf(l)
 	l.say("judging")
@@ -87,7 +87,7 @@ func TestATerminalHasOneLineOfProgress(t *testing.T) {
 
 func TestALongWaitIsShownWithinTheTimeLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLive(&bytes.Buffer{}, false, 30*time.Second)
+		l := newRunDisplay(&bytes.Buffer{}, false, 30*time.Second)
 		l.setActivity("waiting up to 2m for n1")
 		for _, want := range []string{"9s of 30s", "waiting up to 2m for n1 (5s so far)"} {
 			if got := l.stage(harness.Progress{Phase: "work", At: 9 * time.Second}); got != want {

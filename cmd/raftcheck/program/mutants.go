@@ -24,7 +24,7 @@ func mutantsCmd() *cobra.Command {
 			"  raftcheck test --image $(raftcheck mutants build NAME)",
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(mutantsList(), mutantsBuild(), mutantsScore(), reusesContainers(mutantsHunt()))
+	cmd.AddCommand(mutantsList(), mutantsBuild(), mutantsScore(), withContainerReuse(mutantsHunt()))
 	return cmd
 }
 
@@ -46,32 +46,32 @@ func mutantsList() *cobra.Command {
 }
 
 func mutantsBuild() *cobra.Command {
-	var where string
+	var runtime string
 	cmd := &cobra.Command{
 		Use: "build NAME", Short: "Build a mutant, and print the name of its image",
 		Long: "Build a mutant, and print the name of its image. Without Docker, print the path of\n" +
 			"its executable. Either can be passed to --image.",
 		Args: wantArgs(1, "raftcheck mutants list", "build requires one mutant"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			image, err := mutanthunt.Build(cmd.Context(), args[0], where)
+			image, err := mutanthunt.Build(cmd.Context(), args[0], runtime)
 			if err == nil {
 				fmt.Fprintln(cmd.OutOrStdout(), image)
 			}
 			return err
 		},
 	}
-	runtimeFlag(cmd, &where)
+	runtimeFlag(cmd, &runtime)
 	return cmd
 }
 
 // runtimeFlag adds the flag for where mutants run.
-func runtimeFlag(cmd *cobra.Command, where *string) {
-	cmd.Flags().StringVar(where, "runtime", "",
+func runtimeFlag(cmd *cobra.Command, runtime *string) {
+	cmd.Flags().StringVar(runtime, "runtime", "",
 		"docker or local (default: docker, or local if no engine responds)")
 }
 
 func mutantsScore() *cobra.Command {
-	var where string
+	var runtime string
 	cmd := &cobra.Command{
 		Use:   "score [NAME...] [-- FLAGS]",
 		Short: "Run each mutant once, and print which checkers find it",
@@ -84,14 +84,14 @@ func mutantsScore() *cobra.Command {
 			if at := cmd.ArgsLenAtDash(); at >= 0 {
 				names, flags = args[:at], args[at:]
 			}
-			if where != "" {
-				flags = append(flags, "--runtime", where)
+			if runtime != "" {
+				flags = append(flags, "--runtime", runtime)
 			}
-			return mutanthunt.Score(cmd.Context(), envOf(cmd), names, where,
+			return mutanthunt.Score(cmd.Context(), envOf(cmd), names, runtime,
 				func(image string) (run.Request, error) { return mutantRequest(cmd, image, flags) })
 		},
 	}
-	runtimeFlag(cmd, &where)
+	runtimeFlag(cmd, &runtime)
 	return cmd
 }
 

@@ -23,33 +23,33 @@ import (
 )
 
 // readingFlags adds the flags of all commands that read histories.
-func readingFlags(cmd *cobra.Command, how *run.CheckOptions) {
-	how.Limit = config.Default().CheckLimit
+func readingFlags(cmd *cobra.Command, opts *run.CheckOptions) {
+	opts.Limit = config.Default().CheckLimit
 	var levels []string
 	for _, c := range txn.Consistencies() {
 		levels = append(levels, string(c))
 	}
-	cmd.Flags().StringVar(&how.Model, "model", how.Model,
+	cmd.Flags().StringVar(&opts.Model, "model", opts.Model,
 		"the model to check the history against; see raftcheck list models")
-	cmd.Flags().StringVar(&how.Consistency, "consistency", "",
+	cmd.Flags().StringVar(&opts.Consistency, "consistency", "",
 		"isolation level of transactions: "+strings.Join(levels, ", "))
-	cmd.Flags().StringVar(&how.Keyed, "keyed", "auto",
+	cmd.Flags().StringVar(&opts.Keyed, "keyed", "auto",
 		"whether values in an imported history are [key value] pairs: auto, yes or no")
-	cmd.Flags().Var((*mapFlag)(&how.Map), "map",
+	cmd.Flags().Var((*mapFlag)(&opts.Map), "map",
 		"what the fields of the history mean, as jq expressions or a file of such expressions:\n"+
 			`'f=.op key=.k value=.val ok=.status=="done"'`)
-	cmd.Flags().StringVar(&how.Initial, "initial", "",
+	cmd.Flags().StringVar(&opts.Initial, "initial", "",
 		"initial value of all objects, in JSON; a JSON object gives a value for each key")
-	cmd.Flags().BoolVar(&how.Refused, "refused", how.Refused,
+	cmd.Flags().BoolVar(&opts.Refused, "refused", opts.Refused,
 		"in a Jepsen history, treat a failed cas without an error as a value mismatch")
 }
 
-// judgingFlags adds the flags of the commands that read histories and check them.
-func judgingFlags(cmd *cobra.Command, how *run.CheckOptions) {
-	readingFlags(cmd, how)
-	cmd.Flags().StringVar((*string)(&how.Reads), "reads", "",
+// checkingFlags adds the flags of the commands that read histories and check them.
+func checkingFlags(cmd *cobra.Command, opts *run.CheckOptions) {
+	readingFlags(cmd, opts)
+	cmd.Flags().StringVar((*string)(&opts.Reads), "reads", "",
 		"what the store promises about reads: linearizable, sequential or eventual")
-	cmd.Flags().DurationVar(&how.Limit, "check-limit", how.Limit,
+	cmd.Flags().DurationVar(&opts.Limit, "check-limit", opts.Limit,
 		"time limit for checking the history")
 }
 
@@ -71,7 +71,7 @@ func (m *mapFlag) Set(text string) error {
 
 // openHistory opens a saved run, or a history of another tool: a file, a directory, or several
 // files. It stores the selected files in the options.
-func openHistory(runsDir string, refs []string, how *run.CheckOptions) (*store.Run, error) {
+func openHistory(runsDir string, refs []string, opts *run.CheckOptions) (*store.Run, error) {
 	ref := refs[0]
 	if len(refs) > 1 {
 		for _, path := range refs {
@@ -80,60 +80,60 @@ func openHistory(runsDir string, refs []string, how *run.CheckOptions) (*store.R
 					"must be files of the same history", path), "name one run or directory at a time")
 			}
 		}
-		how.Files = refs
+		opts.Files = refs
 	} else if info, err := os.Stat(ref); err == nil && info.IsDir() {
-		if err := findHistory(ref, how); err != nil {
+		if err := findHistory(ref, opts); err != nil {
 			return nil, err
 		}
 	}
-	if how.Files != nil {
-		ref = how.Files[0]
+	if opts.Files != nil {
+		ref = opts.Files[0]
 	}
-	return store.Open(runsDir, cmp.Or(how.ChosenFile, ref))
+	return store.Open(runsDir, cmp.Or(opts.ChosenFile, ref))
 }
 
 // findHistory finds the history files in dir and stores them in the options, unless the directory
-// is a run or a store of raftcheck.
-func findHistory(dir string, how *run.CheckOptions) (err error) {
-	how.ChosenFile, err = importer.Find(dir)
+// is a run or a runs directory.
+func findHistory(dir string, opts *run.CheckOptions) (err error) {
+	opts.ChosenFile, err = importer.Find(dir)
 	if runs, _ := store.List(dir); err == nil || len(runs) > 0 {
 		return nil
 	}
-	if how.Files, err = importer.FindFiles(dir); len(how.Files) == 1 {
-		how.ChosenFile, how.Files = how.Files[0], nil
+	if opts.Files, err = importer.FindFiles(dir); len(opts.Files) == 1 {
+		opts.ChosenFile, opts.Files = opts.Files[0], nil
 	}
 	return err
 }
 
 // historyArgs requires a run, or the files of a history.
-func historyArgs(example, wants string) cobra.PositionalArgs {
+func historyArgs(example, message string) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return exit.Usagef(example, "%s", wants)
+			return exit.Usagef(example, "%s", message)
 		}
 		return nil
 	}
 }
 
-// openAndJudge opens a saved run or a single history file, and checks it. The caller closes the
+// openAndCheck opens a saved run or a single history file, and checks it. The caller closes the
 // run.
-func openAndJudge(
-	cmd *cobra.Command, runsDir string, refs []string, how run.CheckOptions,
+func openAndCheck(
+	cmd *cobra.Command, runsDir string, refs []string, opts run.CheckOptions,
 ) (*run.CheckedRun, error) {
-	saved, err := openHistory(runsDir, refs, &how)
+	saved, err := openHistory(runsDir, refs, &opts)
 	if err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
 	printLaterRuns(cmd.ErrOrStderr(), runsDir, refs[0], saved)
 	ctx := cmd.Context()
-	how.Catalog = envOf(cmd).Catalog
-	j, err := untilInterrupted(ctx, func() (*run.CheckedRun, error) {
-		if how.Explain != nil {
-			if err := run.Explain(saved.HistoryPath(), how); err != nil {
+	opts.Catalog = envOf(cmd).Catalog
+	checked, err := untilInterrupted(ctx, func() (*run.CheckedRun, error) {
+		if opts.Explain != nil {
+			if err := run.Explain(saved.HistoryPath(), opts); err != nil {
 				return nil, err
 			}
 		}
-		return run.Check(ctx, saved, how)
+		return run.Check(ctx, saved, opts)
 	})
 	if err != nil {
 		_ = saved.Close() // it was only read
@@ -141,7 +141,7 @@ func openAndJudge(
 	if err != nil && ctx.Err() == nil {
 		err = exit.With(exit.Usage, err)
 	}
-	return j, err
+	return checked, err
 }
 
 // untilInterrupted returns the results of work, or an error as soon as ctx is done, even if work
@@ -196,12 +196,12 @@ func printLaterRuns(w io.Writer, runsDir, ref string, latest *store.Run) {
 
 // modelNames lists all models, for the help text.
 func modelNames() string {
-	const inLine = 7
+	const namesPerLine = 7
 	var names, lines []string
 	for _, m := range workloads.Models() {
 		names = append(names, m.Name)
 	}
-	for some := range slices.Chunk(names, inLine) {
+	for some := range slices.Chunk(names, namesPerLine) {
 		lines = append(lines, strings.Join(some, ", "))
 	}
 	return strings.Join(lines, ",\n  ")

@@ -51,7 +51,7 @@ func openReleased(t *testing.T, name string) *store.Run {
 	return saved
 }
 
-func judgeReleased(t *testing.T, saved *store.Run) *run.CheckedRun {
+func checkReleased(t *testing.T, saved *store.Run) *run.CheckedRun {
 	t.Helper()
 	j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: time.Minute})
 	if err != nil {
@@ -63,7 +63,7 @@ func judgeReleased(t *testing.T, saved *store.Run) *run.CheckedRun {
 func TestReleasedRunKeepsItsVerdict(t *testing.T) {
 	for _, name := range []string{"valid.zip", "invalid.zip"} {
 		saved := openReleased(t, name)
-		j := judgeReleased(t, saved)
+		j := checkReleased(t, saved)
 		var then check.Verdict
 		if err := saved.ReadJSON("verdict.json", &then); err != nil {
 			t.Fatal(err)
@@ -87,7 +87,7 @@ func TestReleasedRunKeepsItsVerdict(t *testing.T) {
 	}
 }
 
-func TestAReleasedSeedDrawsItsPlan(t *testing.T) {
+func TestAReleasedSeedGeneratesItsPlan(t *testing.T) {
 	for _, name := range []string{"valid.zip", "invalid.zip"} {
 		saved := openReleased(t, name)
 		r, err := campaign.OpenPlan(t.Context(), run.Env{}, saved, saved.Dir(),

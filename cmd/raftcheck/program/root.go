@@ -26,8 +26,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
-// ended returns the error with which a run ends the program.
-func ended(r run.Result) error {
+// exitErrorFor returns the error that gives the program the exit code for the result of a run.
+func exitErrorFor(r run.Result) error {
 	if r.Interrupted && r.Report != nil { // the report says what went wrong
 		return exit.With(exit.Interrupted, nil)
 	}
@@ -47,9 +47,9 @@ func untilSignal() context.Context {
 		signals = append(signals, syscall.SIGHUP)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), signals...)
-	// The first signal asks for an orderly end. Soon after it signals have their default effect, so
-	// that a second one kills the program; the guardian then cleans up. Some programs, such as
-	// timeout, send their signal twice at once.
+	// The first signal asks for an orderly end. Shortly afterwards signals regain their default
+	// effect, so that a second signal kills the program; the reaper process then cleans up. The delay
+	// is for programs such as timeout, which send their signal twice at once.
 	context.AfterFunc(ctx, func() { time.AfterFunc(duplicateSignalWindow, stop) })
 	return ctx
 }
@@ -70,9 +70,9 @@ func envOf(cmd *cobra.Command) run.Env {
 
 const newContainersFlag = "new-containers"
 
-// reusesContainers makes a command keep its containers for later runs, unless a flag says
+// withContainerReuse makes a command keep its containers for later runs, unless a flag says
 // otherwise.
-func reusesContainers(cmd *cobra.Command) *cobra.Command {
+func withContainerReuse(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().Bool(newContainersFlag, false, "give each run new containers, which is slower")
 	return cmd
 }
@@ -115,7 +115,7 @@ func (w With) execute(
 	}
 	err = root.ExecuteContext(ctx)
 	stopProgress()
-	if _, coded := errors.AsType[exit.Error](err); err != nil && !coded {
+	if _, hasExitCode := errors.AsType[exit.Error](err); err != nil && !hasExitCode {
 		if !parsed {
 			err = exit.With(exit.Usage, exit.WithHint(err, "raftcheck --help"))
 		} else if ctx.Err() != nil && errors.Is(err, context.Canceled) {
@@ -170,7 +170,7 @@ func newRoot() *cobra.Command {
 		serveCmd(), mutantsCmd(), listCmd(), doctorCmd(), cleanupCmd(), schemaCmd())
 	for _, c := range []*cobra.Command{exploreCmd(), suiteCmd(), compareCmd(), replayCmd(),
 		bisectCmd(), shrinkCmd(), controlsCmd()} {
-		root.AddCommand(reusesContainers(c))
+		root.AddCommand(withContainerReuse(c))
 	}
 	root.AddCommand(hiddenCmds()...)
 	for _, c := range root.Commands() {
@@ -222,16 +222,16 @@ func runsDirFlag(f *pflag.FlagSet, dir *string) {
 }
 
 // fakeFlag adds the hidden flag --fake, see [config.Config].
-func fakeFlag(f *pflag.FlagSet, mistakes *string) {
-	f.StringVar(mistakes, "fake", "", "bugs to enable in the store of the fake runtime")
+func fakeFlag(f *pflag.FlagSet, bugs *string) {
+	f.StringVar(bugs, "fake", "", "bugs to enable in the store of the fake runtime")
 	hideFlags(f, "fake")
 }
 
-// wantArgs requires n arguments. The error message is wants, with example as a hint.
-func wantArgs(n int, example, wants string) cobra.PositionalArgs {
+// wantArgs requires n arguments. Otherwise it fails with message, with example as a hint.
+func wantArgs(n int, example, message string) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) != n {
-			return exit.Usagef(example, "%s", wants)
+			return exit.Usagef(example, "%s", message)
 		}
 		return nil
 	}

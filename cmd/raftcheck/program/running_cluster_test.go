@@ -152,16 +152,16 @@ func TestCachedPlansRunOnlyOnTheClusterOfTheSuite(t *testing.T) {
 	serveMarked(t)
 	addFile(t, "once.yaml", strings.Replace(markedSuite, "[1, 2]", "[1]", 1))
 	executeLine(t.Context(), "suite once.yaml --budget 1ms")
-	ledgers, _ := filepath.Glob("store/suite/open/*.json")
-	if len(ledgers) != 1 {
-		t.Fatalf("got the ledgers %q, want one", ledgers)
+	openFiles, _ := filepath.Glob("store/suite/open/*.json")
+	if len(openFiles) != 1 {
+		t.Fatalf("got the open-failure files %q, want one", openFiles)
 	}
 	text := markedSettings + markedSteps + "nodes: 1\nsystem: " + other + "/s.yaml\n"
 	const plan = `{"system": "s.yaml", "failure": %q, "file": "%[1]s.yaml", "text": %q}`
-	ledger := fmt.Appendf(nil, `{"schema": 1, "suite": "once.yaml", "open": [%s, %s]}`,
+	openFailures := fmt.Appendf(nil, `{"schema": 1, "suite": "once.yaml", "open": [%s, %s]}`,
 		fmt.Sprintf(plan, "elsewhere", text),
 		fmt.Sprintf(plan, "option", text+"system_options: {zone: c}\n"))
-	if err := os.WriteFile(ledgers[0], ledger, 0o644); err != nil {
+	if err := os.WriteFile(openFiles[0], openFailures, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	executeLine(t.Context(), "suite once.yaml --budget 1ms")

@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("test.parallel", strconv.Itoa(4*runtime.GOMAXPROCS(0))); err != nil {
 		panic(err)
 	}
-	// The test binary is raftcheck, its node or a container's gate, depending on its name.
+	// The test binary is raftcheck, its node or a container's launcher, depending on its name.
 	testscript.Main(m, map[string]func(){"raftcheck": mainOfTests, provision.NodeName: mainOfTests,
 		"gate": mainOfTests})
 }

@@ -36,13 +36,13 @@ func serveCmd() *cobra.Command {
 				return exit.With(exit.Usage, exit.WithHint(err, "--listen 127.0.0.1:0 takes any free port"))
 			}
 			addr, err := netip.ParseAddrPort(l.Addr().String())
-			site := report.Site{
+			server := report.Site{
 				Store: root.FS(), Public: err == nil && !addr.Addr().IsLoopback(),
 				Running: func(id string) bool { return store.Running(filepath.Join(runsDir, id)) },
 				Log:     textLog(cmd.ErrOrStderr()),
 			}
 			fmt.Fprintf(cmd.OutOrStdout(), "http://%s\n", l.Addr())
-			return serve(cmd.Context(), l, site.Handler())
+			return serve(cmd.Context(), l, server.Handler())
 		},
 	}
 	runsDirFlag(cmd.Flags(), &runsDir)
@@ -50,7 +50,7 @@ func serveCmd() *cobra.Command {
 	return cmd
 }
 
-// serve answers requests until ctx is done, which is not an error.
+// serve handles requests until ctx is done, which is not an error.
 func serve(ctx context.Context, l net.Listener, h http.Handler) error {
 	s := &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second}
 	stop := context.AfterFunc(ctx, func() {

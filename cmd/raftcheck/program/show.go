@@ -14,8 +14,8 @@ import (
 
 func showCmd() *cobra.Command {
 	var asJSON, all bool
-	as, runsDir := "text", ""
-	var how run.CheckOptions
+	format, runsDir := "text", ""
+	var opts run.CheckOptions
 	cmd := &cobra.Command{
 		Use: "show RUN|FILE...|latest", Short: "Show the report of a run in the terminal",
 		Long: "Check a run again and show its report: the findings with their evidence, the logs\n" +
@@ -26,7 +26,7 @@ func showCmd() *cobra.Command {
 		Args: historyArgs("raftcheck show latest", "show requires one run, file or \"latest\""),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if asJSON {
-				as = "json"
+				format = "json"
 			}
 			write, known := map[string]func(*report.Report, io.Writer) error{
 				"json": (*report.Report).WriteJSON, "html": (*report.Report).WriteHTML,
@@ -34,23 +34,23 @@ func showCmd() *cobra.Command {
 				"text": func(r *report.Report, w io.Writer) error {
 					return show(w, r, false, report.Options{Timeline: true, All: all})
 				},
-			}[as]
+			}[format]
 			if !known {
 				return exit.Usagef("--format html", "--format %s: want text, markdown, html, json or junit",
-					as)
+					format)
 			}
-			j, err := openAndJudge(cmd, runsDir, args, how)
+			checked, err := openAndCheck(cmd, runsDir, args, opts)
 			if err != nil {
 				return err
 			}
-			defer j.Run.Close()
-			terminal.PrintNotes(cmd.ErrOrStderr(), j.Notes)
-			return write(j.Report(), cmd.OutOrStdout())
+			defer checked.Run.Close()
+			terminal.PrintNotes(cmd.ErrOrStderr(), checked.Notes)
+			return write(checked.Report(), cmd.OutOrStdout())
 		},
 	}
-	judgingFlags(cmd, &how)
+	checkingFlags(cmd, &opts)
 	cmd.Flags().BoolVar(&all, "all", false, "show all findings instead of the first few")
-	cmd.Flags().StringVar(&as, "format", as, "text, markdown, html, json or junit, on stdout")
+	cmd.Flags().StringVar(&format, "format", format, "text, markdown, html, json or junit, on stdout")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "the same as --format json")
 	runsDirFlag(cmd.Flags(), &runsDir)
 	mainFlags(cmd, "all format json check-limit runs-dir")
@@ -58,11 +58,11 @@ func showCmd() *cobra.Command {
 }
 
 // show writes a report to w.
-func show(w io.Writer, rep *report.Report, asJSON bool, how report.Options) error {
+func show(w io.Writer, rep *report.Report, asJSON bool, opts report.Options) error {
 	if asJSON {
 		return rep.WriteJSON(w)
 	}
-	how.Color = terminal.Is(w) && os.Getenv("NO_COLOR") == ""
-	how.Width = terminal.Width(w)
-	return rep.WriteText(w, how)
+	opts.Color = terminal.Is(w) && os.Getenv("NO_COLOR") == ""
+	opts.Width = terminal.Width(w)
+	return rep.WriteText(w, opts)
 }

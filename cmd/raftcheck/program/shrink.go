@@ -20,28 +20,28 @@ func deadlineHelp(flag string) string {
 		campaign.CleanupTime.String() + " more."
 }
 
-// judgeWithin is [openAndJudge] with the deadline of the command.
-func judgeWithin(
-	cmd *cobra.Command, until time.Time, runsDir string, refs []string, how run.CheckOptions,
+// openAndCheckBefore is [openAndCheck] with the deadline of the command.
+func openAndCheckBefore(
+	cmd *cobra.Command, until time.Time, runsDir string, refs []string, checkOpts run.CheckOptions,
 ) (*run.CheckedRun, error) {
-	whole := cmd.Context()
-	defer cmd.SetContext(whole)
-	ctx, cancel := campaign.WithBudget(whole, until)
+	parent := cmd.Context()
+	defer cmd.SetContext(parent)
+	ctx, cancel := campaign.WithBudget(parent, until)
 	defer cancel()
 	cmd.SetContext(ctx)
 	terminal.ProgressOf(ctx).SetDeadline(until)
 	defer terminal.ProgressOf(ctx).Doing("checking the history")()
-	j, err := openAndJudge(cmd, runsDir, refs, how)
-	if err != nil && ctx.Err() != nil && whole.Err() == nil {
+	checked, err := openAndCheck(cmd, runsDir, refs, checkOpts)
+	if err != nil && ctx.Err() != nil && parent.Err() == nil {
 		err = exit.With(exit.Unknown, exit.WithHint(
 			errors.New("the budget ran out while the history was being checked"), "use a larger --budget"))
 	}
-	return j, err
+	return checked, err
 }
 
 func shrinkCmd() *cobra.Command {
 	var opts reproduce.ShrinkOptions
-	var how run.CheckOptions
+	var checkOpts run.CheckOptions
 	cmd := &cobra.Command{
 		Use:   "shrink RUN|FILE|latest",
 		Short: "Reduce a failure to a few operations and faults",
@@ -68,15 +68,15 @@ func shrinkCmd() *cobra.Command {
 				return err
 			}
 			opts.Began = time.Now()
-			j, err := judgeWithin(cmd, opts.Began.Add(opts.Budget), opts.Store, args, how)
+			checked, err := openAndCheckBefore(cmd, opts.Began.Add(opts.Budget), opts.Store, args, checkOpts)
 			if err != nil {
 				return err
 			}
-			defer j.Run.Close()
-			return reproduce.Shrink(cmd.Context(), envOf(cmd), j, args[0], opts)
+			defer checked.Run.Close()
+			return reproduce.Shrink(cmd.Context(), envOf(cmd), checked, args[0], opts)
 		},
 	}
-	judgingFlags(cmd, &how)
+	checkingFlags(cmd, &checkOpts)
 	f := cmd.Flags()
 	f.StringVar(&opts.Out, "out", "", "file for the counterexample (default: core.jsonl in the run)")
 	f.BoolVar(&opts.Faults, "with-plan", false, "also shrink the plan, which takes many runs")

@@ -43,7 +43,7 @@ func TestACoreShowsOnlyWhatItsRunShows(t *testing.T) {
 	}
 }
 
-// compareWithCore judges a history without the logs of its run, and shrinks it.
+// compareWithCore checks a history without the logs of its run, and shrinks it.
 func compareWithCore(t *testing.T, path string) {
 	t.Helper()
 	saved, err := store.Open("", path)

@@ -24,9 +24,9 @@ var (
 	sweepRuntime = flag.String("sweep.runtime", "fake", "where the nodes of TestSweep run")
 )
 
-// drawFlags draws the flags of a run, over the ranges that users give them. faults lists the
-// values of --faults to draw from.
-func drawFlags(rng *rand.Rand, faults string) []string {
+// randomFlags generates the flags of a run, over the ranges that users give them. faults lists the
+// values of --faults to choose from.
+func randomFlags(rng *rand.Rand, faults string) []string {
 	between := func(low, high float64) string { // each order of magnitude is equally likely
 		return strconv.Itoa(int(math.Round(low * math.Pow(high/low, rng.Float64()))))
 	}
@@ -62,7 +62,7 @@ func drawFlags(rng *rand.Rand, faults string) []string {
 	return flags
 }
 
-// sweptRun is the result of a run with drawn flags.
+// sweptRun is the result of a run with random flags.
 type sweptRun struct {
 	Verdict, Why string
 	command      string
@@ -70,8 +70,10 @@ type sweptRun struct {
 
 func (r sweptRun) String() string { return r.command + "\n" + r.Verdict + ": " + r.Why }
 
-// sweep makes runs with drawn flags and with the flags more, each in a subtest that judge ends.
-func sweep(t *testing.T, runtime, faults string, judge func(*testing.T, sweptRun), more ...string) {
+// sweep makes runs with random flags and with the flags more, each in a subtest that verify ends.
+func sweep(
+	t *testing.T, runtime, faults string, verify func(*testing.T, sweptRun), more ...string,
+) {
 	for i := range uint64(*sweepRuns) {
 		seed := *sweepSeed + i
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -79,9 +81,9 @@ func sweep(t *testing.T, runtime, faults string, judge func(*testing.T, sweptRun
 			rng := rand.New(rand.NewPCG(seed, 0))
 			for range 50 {
 				args := append([]string{"test", "--runtime", runtime, "--seed", fmt.Sprint(seed)},
-					append(drawFlags(rng, faults), more...)...)
+					append(randomFlags(rng, faults), more...)...)
 				if run, accepted := sweepOnce(t, runtime, args); accepted {
-					judge(t, run)
+					verify(t, run)
 					return
 				}
 			}

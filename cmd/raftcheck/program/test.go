@@ -30,7 +30,7 @@ type testOptions struct {
 	json, quiet, verbose bool
 	failFast             bool
 	digests              []string
-	places               settings.Positions // set by [testOptions.request]
+	positions            settings.Positions // set by [testOptions.request]
 	mayAttach            bool               // the command works on a running cluster
 }
 
@@ -61,20 +61,20 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 	if flags.Changed("system") {
 		system = o.cfg.System
 	}
-	from, err := readSettings(&o.cfg, o.configFile, flags)
+	positions, err := readSettings(&o.cfg, o.configFile, flags)
 	if err != nil {
 		return q, err
 	}
-	o.places = from
+	o.positions = positions
 	if o.cfg.Plan != "" && flags.Changed("faults") {
 		return q, exit.Usagef("use only one of them", "--plan and --faults contradict each other")
 	}
-	_, inFile := from["faults"]
+	_, inFile := positions["faults"]
 	if (o.cfg.Runtime == "fake" || o.cfg.Plan != "") && !inFile && !flags.Changed("faults") {
-		o.cfg.Faults = config.Default().Faults // all that fake supports; a plan has its own
+		o.cfg.Faults = config.Default().Faults // fake supports only these; a plan ignores them
 	}
 	c := envOf(cmd).Catalog
-	if from != nil { // a settings file, and not the config.json of a saved run
+	if positions != nil { // a settings file, and not the config.json of a saved run
 		system, options = o.cfg.System, o.cfg.SystemOptions
 	}
 	if o.mayAttach {
@@ -85,11 +85,11 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 		err = spec.CheckNodeCount(o.cfg.Nodes)
 	}
 	if err != nil {
-		return q, exit.With(exit.Usage, from.Locate(err))
+		return q, exit.With(exit.Usage, positions.Locate(err))
 	}
 	if n := spec.Config.Nodes; n != o.cfg.Nodes && flags.Changed("nodes") {
 		if err := spec.CheckVoters(o.cfg.Nodes); err != nil {
-			return q, exit.With(exit.Usage, from.Locate(err))
+			return q, exit.With(exit.Usage, positions.Locate(err))
 		}
 		return q, exit.Usagef("omit --nodes, or change compose.nodes in the system file",
 			"--nodes %d: the Compose file of %s has %d nodes", o.cfg.Nodes, spec.System.Name(), n)
@@ -108,11 +108,11 @@ func (o *testOptions) request(cmd *cobra.Command, flags *pflag.FlagSet) (q run.R
 // if none is set.
 func readSettings(
 	cfg *config.Config, file string, flags *pflag.FlagSet,
-) (from settings.Positions, err error) {
-	from, err = settings.Read(file, flags)
+) (positions settings.Positions, err error) {
+	positions, err = settings.Read(file, flags)
 	if err == nil {
 		settings.Derive(cfg, flags)
-		err = from.Locate(cfg.Validate())
+		err = positions.Locate(cfg.Validate())
 	}
 	if err != nil {
 		advice := "raftcheck test --help"
@@ -124,7 +124,7 @@ func readSettings(
 	if !flags.Changed("seed") {
 		cfg.Seed, cfg.SeedDrawn = newSeed(), true
 	}
-	return from, nil
+	return positions, nil
 }
 
 func testCmd() *cobra.Command {
@@ -157,8 +157,8 @@ func testCmd() *cobra.Command {
 	return cmd
 }
 
-// newSeed draws a seed that is short enough to type. It uses crypto/rand, which tests can make
-// deterministic.
+// newSeed returns a random seed that is short enough to type. It uses crypto/rand, which tests can
+// make deterministic.
 func newSeed() uint64 {
 	var b [4]byte
 	_, _ = rand.Read(b[:]) // it never fails
@@ -171,28 +171,28 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 	if err != nil {
 		return exit.Usagef("docs/CI.md describes such a file", "%w", err)
 	}
-	live, level := newLive(cmd.ErrOrStderr(), opts.quiet, q.Config.TimeLimit), slog.LevelWarn
+	display, level := newRunDisplay(cmd.ErrOrStderr(), opts.quiet, q.Config.TimeLimit), slog.LevelWarn
 	if opts.quiet {
 		level = slog.LevelError
 	} else if opts.verbose {
 		level = slog.LevelDebug
 	}
-	q.Watch = live.watch(level)
+	q.Watch = display.watch(level)
 	res := run.Do(cmd.Context(), q)
-	live.stop()
-	if res.Report == nil || opts.json { // a report as text begins with the notice
+	display.stop()
+	if res.Report == nil || opts.json { // otherwise the text report includes this notice
 		res.PrintUnhealed(cmd.ErrOrStderr())
 	}
-	if _, other := errors.AsType[*run.BuildMismatchError](res.Failure); other {
+	if _, isMismatch := errors.AsType[*run.BuildMismatchError](res.Failure); isMismatch {
 		return exit.With(exit.Usage, res.Failure)
 	}
 	if res.Outcome() == report.RunFailed {
 		resultfiles.RetractLatest(q.Config.Store, res.Dir)
 	}
 	if res.Report != nil {
-		how := report.Options{Brief: !opts.verbose, Timeline: true,
+		textOpts := report.Options{Brief: !opts.verbose, Timeline: true,
 			Details: "raftcheck show " + shell.Quote(res.Dir)}
-		if err := show(cmd.OutOrStdout(), res.Report, opts.json, how); err != nil {
+		if err := show(cmd.OutOrStdout(), res.Report, opts.json, textOpts); err != nil {
 			return err
 		}
 	}
@@ -200,7 +200,7 @@ func runTest(cmd *cobra.Command, q run.Request, opts testOptions) error {
 		fmt.Fprintf(cmd.ErrOrStderr(), "coverage: %s\n", terminal.Sanitize(line))
 	}
 	if opts.known == "" || res.Outcome() != report.RunInvalid || res.Failure != nil {
-		return ended(res)
+		return exitErrorFor(res)
 	}
 	outcome, names := issues.OutcomeOf(res.Report)
 	for _, name := range names {

@@ -24,8 +24,8 @@ import (
 // morning is one night of a suite, with the expected results.
 type morning struct {
 	// program is the content of the tested program, which has these bugs.
-	program, mistakes string
-	want              []string
+	program, bugs string
+	want          []string
 	// file and path are the new names of the suite's file and of the program, if they change.
 	file, path string
 	args       []string // of the suite
@@ -37,7 +37,7 @@ const (
 	crashed = crash + ", since second, last good first"
 )
 
-// TestWeek runs a suite on seven nights, as a build server does, and checks the results that a user
+// TestWeek runs a suite on seven nights, as CI does, and checks the results that a user
 // would read each morning: `make week`. One bug is in the store from the third night to the sixth,
 // another one on the fifth night only. The program changes with each bug.
 func TestWeek(t *testing.T) {
@@ -46,11 +46,11 @@ func TestWeek(t *testing.T) {
 	testWeek(t, "workloads: [register, counter]\nnew_seeds: 3\n", []morning{
 		{program: "first"},
 		{program: "first"},
-		{program: "second", mistakes: "local-reads", want: []string{"new " + stale}},
-		{program: "second", mistakes: "local-reads", want: []string{"still failing " + stale}},
-		{program: "third", mistakes: "local-reads,crash", want: []string{
+		{program: "second", bugs: "local-reads", want: []string{"new " + stale}},
+		{program: "second", bugs: "local-reads", want: []string{"still failing " + stale}},
+		{program: "third", bugs: "local-reads,crash", want: []string{
 			"new " + crash + ", since third, last good second", "still failing " + stale}},
-		{program: "fourth", mistakes: "local-reads", want: []string{"still failing " + stale,
+		{program: "fourth", bugs: "local-reads", want: []string{"still failing " + stale,
 			"fixed " + crash + ", since third, last good second"}},
 		{program: "fifth", want: []string{"fixed " + stale}},
 	})
@@ -64,14 +64,14 @@ func TestAnotherWeek(t *testing.T) {
 	t.Parallel()
 	testWeek(t, "workloads: [counter]\nnew_seeds: 6\n", []morning{
 		{program: "first"},
-		{program: "second", mistakes: "local-reads,crash", want: []string{"new " + crashed,
+		{program: "second", bugs: "local-reads,crash", want: []string{"new " + crashed,
 			"new " + stale}},
-		{program: "second", mistakes: "local-reads,crash", args: []string{"--fail-fast", "--jobs", "1"},
+		{program: "second", bugs: "local-reads,crash", args: []string{"--fail-fast", "--jobs", "1"},
 			want: []string{"still failing " + crashed, "still failing " + stale}},
-		{program: "third", mistakes: "local-reads", file: "every-night.yaml", want: []string{
+		{program: "third", bugs: "local-reads", file: "every-night.yaml", want: []string{
 			"still failing " + stale, "fixed " + crashed}},
 		{program: "third", path: "release", want: []string{"not seen " + stale}},
-		{program: "third", mistakes: "local-reads", want: []string{"still failing " + stale}},
+		{program: "third", bugs: "local-reads", want: []string{"still failing " + stale}},
 		{program: "fourth", want: []string{"fixed " + stale}},
 	})
 }
@@ -91,7 +91,7 @@ func testWeek(t *testing.T, work string, week []morning) {
 				t.Fatal(err)
 			}
 		}
-		said := night(t, dir, append([]string{file, "--jobs", "4", "--fake", morning.mistakes, "--seed",
+		said := night(t, dir, append([]string{file, "--jobs", "4", "--fake", morning.bugs, "--seed",
 			fmt.Sprint(i + 1)}, morning.args...))
 		s, err := resultfiles.ReadLastSuite(filepath.Join(dir, "store", "suite"))
 		if err != nil {
@@ -112,7 +112,7 @@ func testWeek(t *testing.T, work string, week []morning) {
 		if d := gocmp.Diff(morning.want, got); d != "" {
 			t.Errorf("morning %d (-want +got)\n%s\n%s", i+1, d, said)
 		}
-		if code := strings.Contains(said, ": INVALID\n"); code != (morning.mistakes != "") {
+		if code := strings.Contains(said, ": INVALID\n"); code != (morning.bugs != "") {
 			t.Errorf("morning %d: the suite is invalid: %v\n%s", i+1, code, said)
 		}
 	}

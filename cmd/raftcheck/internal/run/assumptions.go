@@ -12,60 +12,65 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// doubtAssumptions turns an INVALID verdict into UNKNOWN if it depends on something that the
-// history does not say: the initial values of objects, or a promise that the store may not have
-// made. If even the weakest promise is broken, v becomes the verdict on that promise. --initial
-// removes the first doubt. --model removes the second, and so does --reads for stale reads.
-func doubtAssumptions(
-	ctx context.Context, v *check.Verdict, r *importer.Reading, how *CheckOptions,
+// reviewAssumptions turns an INVALID verdict into UNKNOWN if it rests on an assumption that the
+// history does not state. There are two such assumptions: that objects began empty, and that the
+// store promises the strictest model that fits its operations. The user settles the first with
+// --initial, and the second with --model or, for stale reads, with --reads.
+//
+// It tries the candidate models from the strictest to the weakest. If the history violates even the
+// weakest model, v becomes the verdict for that model.
+func reviewAssumptions(
+	ctx context.Context, v *check.Verdict, r *importer.Reading, opts *CheckOptions,
 ) (err error) {
 	header := &r.History.Header
-	strict := how.modelOf(header)
+	strict := opts.modelOf(header)
 	promises := []workloads.Promise{{Model: strict}}
 	for _, p := range workloads.Weaker(strict) {
-		if how.suggested && how.strictEnough(p.Model) == p.Model {
+		if opts.modelInferred && opts.modelForReads(p.Model) == p.Model {
 			promises = append(promises, p)
 		}
 	}
-	weakest, ours := v, header.Workload != "" || header.Checker != ""
-	var begun *withInitialValues
+	weakest, recordedByRaftcheck := v, header.Workload != "" || header.Checker != ""
+	var guess *initialValueGuess
 	for i, p := range promises {
 		if i > 0 {
-			if weakest, err = judge(ctx, r.History, p.Model, nil, how); err != nil {
+			if weakest, err = checkHistory(ctx, r.History, p.Model, nil, opts); err != nil {
 				return err
 			}
 		}
-		initial, then := "", ""
-		if weakest.Validity == check.Invalid && how.Initial == "" && !ours {
-			if initial, then, begun, err = findInitialValues(ctx, r, p.Model, how); err != nil {
+		initial, verdictText := "", ""
+		if weakest.Validity == check.Invalid && opts.Initial == "" && !recordedByRaftcheck {
+			if initial, verdictText, guess, err = findInitialValues(ctx, r, p.Model, opts); err != nil {
 				return err
 			}
 		}
 		switch {
 		case initial != "" && i == 0:
-			doubtFor(v, unknownInitialValues(then, initial))
+			markUnknownWithCode(v, unknownInitialValues(verdictText, initial))
 			return nil
 		case initial != "":
-			doubtFor(v, unknownInitialValuesAndPromise(then, initial, p))
+			markUnknownWithCode(v, unknownInitialValuesAndPromise(verdictText, initial, p))
 			return nil
 		case weakest.Validity != check.Invalid:
-			doubtFor(v, unknownPromise(p, strict))
+			markUnknownWithCode(v, unknownPromise(p, strict))
 			return nil
 		}
 	}
 	if p := promises[len(promises)-1]; len(promises) > 1 {
-		r.Notes = append(r.Notes, fmt.Sprintf(evenIf+" %s (%s)", p.If, p.Model))
-		*v, how.Model = *weakest, p.Model
+		r.Notes = append(r.Notes, fmt.Sprintf(invalidEvenIfPrefix+" %s (%s)", p.If, p.Model))
+		*v, opts.Model = *weakest, p.Model
 	}
-	if begun != nil { // this proof is stronger than one that only shows a value without a write
-		*v, r.History = *begun.verdict, begun.history
-		nameGuess(v, r.History)
+	if guess != nil {
+		// A violation despite initial values is stronger proof than a read of an unwritten value.
+		*v, r.History = *guess.verdict, guess.history
+		markGuessedInitialValues(v, r.History)
 	}
 	return nil
 }
 
-// nameGuess says in each finding that cites an initial value that the value is a guess.
-func nameGuess(v *check.Verdict, h *history.History) {
+// markGuessedInitialValues says in each finding that cites an initial value that the value is a
+// guess.
+func markGuessedInitialValues(v *check.Verdict, h *history.History) {
 	isInitial := func(index int64) bool { return h.Ops.At(int(index)).Process == history.Initial }
 	for _, res := range v.Results {
 		for i := range res.Findings {
@@ -77,37 +82,39 @@ func nameGuess(v *check.Verdict, h *history.History) {
 	}
 }
 
-// withInitialValues is an invalid history with initial values that do not explain it, and its
-// verdict.
-type withInitialValues struct {
+// initialValueGuess is a history to which guessed initial values were added, and its verdict, which
+// is still INVALID.
+type initialValueGuess struct {
 	history *history.History
 	verdict *check.Verdict
 }
 
-// evenIf begins a note about an assumption under which the history is still invalid.
-const evenIf = "it is invalid even if"
+// invalidEvenIfPrefix begins a note about an assumption under which the history is still invalid.
+const invalidEvenIfPrefix = "it is invalid even if"
 
-// findInitialValues looks for initial values with which an invalid history is not known to be
-// invalid. It returns them, and the verdict with them in words. If the history is invalid with all
-// values that it tries, it returns "" and adds a note. last is then the history with the initial
-// values, if there was only one guess.
+// findInitialValues guesses initial values that could explain an invalid history. If the history is
+// no longer provably invalid with some guess, it returns that guess as a value for --initial, and
+// the resulting verdict in words.
+//
+// Otherwise initial is "", and a note about the last guess is added to r. If exactly one guess was
+// tried, onlyGuess then holds the history with that guess.
 func findInitialValues(
-	ctx context.Context, r *importer.Reading, model string, how *CheckOptions,
-) (initial, then string, last *withInitialValues, err error) {
-	ctx, cancel := context.WithTimeout(ctx, how.Limit)
+	ctx context.Context, r *importer.Reading, model string, opts *CheckOptions,
+) (initial, verdictText string, onlyGuess *initialValueGuess, err error) {
+	ctx, cancel := context.WithTimeout(ctx, opts.Limit)
 	defer cancel()
 	m, err := workloads.ModelNamed(model)
 	if err != nil {
 		return "", "", nil, err
 	}
-	var impossible map[string]bool // the keys that no initial value has explained so far
+	var unexplainedKeys map[string]bool // the keys that no initial value has explained so far
 	note := ""
 	for i, initial := range m.Initials(ctx, r.History) {
-		with, err := workloads.WithInitial(r.History, model, initial)
+		initialized, err := workloads.WithInitial(r.History, model, initial)
 		if err != nil {
 			return "", "", nil, err
 		}
-		v, err := judge(ctx, with, model, nil, how)
+		v, err := checkHistory(ctx, initialized, model, nil, opts)
 		switch {
 		case err != nil:
 			return "", "", nil, err
@@ -116,34 +123,36 @@ func findInitialValues(
 		case v.Validity != check.Invalid:
 			return initial, "undecided (" + v.Reason + ")", nil, nil
 		}
-		if last = nil; i == 0 { // only the first guess is shown: a later guess may explain other keys
-			last = &withInitialValues{with, v}
+		// Only a sole guess is shown, since with several guesses each may explain different keys.
+		onlyGuess = nil
+		if i == 0 {
+			onlyGuess = &initialValueGuess{initialized, v}
 		}
-		note = fmt.Sprintf(evenIf+" the values that were read are taken as initial values (--initial "+
+		note = fmt.Sprintf(invalidEvenIfPrefix+" the values that were read are taken as initial values (--initial "+
 			"'%.200s'): %s", initial, v.Reason)
-		still := map[string]bool{}
+		stillUnexplained := map[string]bool{}
 		for _, res := range v.Results {
 			for _, f := range res.Findings {
-				if i == 0 || impossible[f.Key] {
-					still[f.Key] = true
+				if i == 0 || unexplainedKeys[f.Key] {
+					stillUnexplained[f.Key] = true
 				}
 			}
 		}
-		if impossible = still; len(still) == 0 {
+		if unexplainedKeys = stillUnexplained; len(stillUnexplained) == 0 {
 			return initial, "perhaps valid, with different values for different keys,", nil, nil
 		}
 	}
 	if note != "" {
 		r.Notes = append(r.Notes, note)
 	}
-	return "", "", last, nil
+	return "", "", onlyGuess, nil
 }
 
-// doubt withdraws a verdict that depends on something unknown.
-func doubt(v *check.Verdict, why string) { doubtFor(v, &reason.Error{Text: why}) }
+// markUnknown turns v and all its observable results into UNKNOWN, and drops their findings.
+func markUnknown(v *check.Verdict, why string) { markUnknownWithCode(v, &reason.Error{Text: why}) }
 
-// doubtFor is [doubt] for a reason with a code.
-func doubtFor(v *check.Verdict, why *reason.Error) {
+// markUnknownWithCode is [markUnknown] for a reason that has a stable code beside its text.
+func markUnknownWithCode(v *check.Verdict, why *reason.Error) {
 	v.Validity, v.Reason = check.Unknown, why.Text
 	for i := range v.Results {
 		if r := &v.Results[i]; r.Validity != check.NotObservable {

@@ -7,9 +7,12 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// The reasons why a verdict depends on something that the history does not say. verdict is the
-// verdict in words if the objects began with the values initial.
+// The functions in this file return the reasons that [reviewAssumptions] gives for UNKNOWN. In each
+// reason, Text is shown to the user, while Code identifies the reason in saved results and must
+// never be reworded.
 
+// unknownInitialValues says that the verdict depends on the initial values. verdict is the verdict
+// in words if the objects began with the values in initial.
 func unknownInitialValues(verdict, initial string) *reason.Error {
 	return &reason.Error{
 		Code: fmt.Sprintf("values were found before anybody wrote them: it is %s if they were there "+
@@ -21,6 +24,8 @@ func unknownInitialValues(verdict, initial string) *reason.Error {
 	}
 }
 
+// unknownInitialValuesAndPromise is like [unknownInitialValues], for a history that also needs the
+// weaker promise p.
 func unknownInitialValuesAndPromise(verdict, initial string, p workloads.Promise) *reason.Error {
 	return &reason.Error{
 		Code: fmt.Sprintf("values were found before anybody wrote them: it is %s if they were there "+
@@ -31,6 +36,7 @@ func unknownInitialValuesAndPromise(verdict, initial string, p workloads.Promise
 	}
 }
 
+// unknownPromise says that the history violates the model strict, but not a weaker promise.
 func unknownPromise(weaker workloads.Promise, strict string) *reason.Error {
 	return &reason.Error{
 		Code: fmt.Sprintf("what the store promises is not known: --model %s if %s; the history is "+

@@ -15,31 +15,32 @@ import (
 // Attaches reports whether the run tests a cluster that is already running.
 func (s *Spec) Attaches() bool { return s.Config.Runtime == attachspec.Runtime }
 
-// checkAttaching refuses a running cluster that the user has not named, and settings that need
-// fresh nodes. runtime is the runtime that was asked for.
+// checkAttaching validates the settings of a run on a cluster that is already running. The user
+// must have named the cluster's system file, and no setting may need nodes that raftcheck starts
+// itself. runtime is the value of --runtime, before the system file overrode it.
 func (s *Spec) checkAttaching(c catalog.Catalog, runtime string) error {
 	cfg := s.Config
 	switch {
 	case s.InMemory() && catalog.Attaches(cfg.System):
-		return mistake("runtime", catalog.NeedsFreshNodes("--runtime fake", cfg.System))
+		return settingError("runtime", catalog.NeedsFreshNodes("--runtime fake", cfg.System))
 	case !s.Attaches():
 		return nil
 	case attachspec.Of(s.System) == nil:
-		return mistake("runtime", exit.WithHint(fmt.Errorf("the runtime attach needs a system file with "+
+		return settingError("runtime", exit.WithHint(fmt.Errorf("the runtime attach needs a system file with "+
 			"the key attach, which %s lacks", cfg.System), "omit --runtime, or see docs/RUNTIMES.md"))
 	case cfg.Control != "":
 		return catalog.NeedsFreshNodes("a control", cfg.System)
 	}
 	if err := c.CheckNamed(cfg); err != nil {
-		return mistake("system", err)
+		return settingError("system", err)
 	}
-	for _, flag := range []struct{ name, value, harmless string }{
+	for _, flag := range []struct{ name, value, allowed string }{
 		{"runtime", runtime, attachspec.Runtime}, {"image", cfg.Image, ""}, {"binary", cfg.Binary, ""},
 		{"dockerfile", cfg.Dockerfile, ""}, {"upgrade-to", cfg.UpgradeTo, ""},
 		{"crash-states", cfg.CrashStates, "none"},
 	} {
-		if flag.value != "" && flag.value != flag.harmless {
-			return mistake(strings.ReplaceAll(flag.name, "-", "_"), exit.WithHint(
+		if flag.value != "" && flag.value != flag.allowed {
+			return settingError(strings.ReplaceAll(flag.name, "-", "_"), exit.WithHint(
 				catalog.NeedsFreshNodes("--"+flag.name+" "+flag.value, cfg.System), "omit this setting"))
 		}
 	}
@@ -52,12 +53,12 @@ func (s *Spec) CheckNodeCount(nodes int) error {
 	if !s.Attaches() || nodes == s.Config.Nodes {
 		return nil
 	}
-	return mistake("nodes", fmt.Errorf("the run asks for %d nodes, but the running cluster of %s "+
+	return settingError("nodes", fmt.Errorf("the run asks for %d nodes, but the running cluster of %s "+
 		"has %d", nodes, s.Config.System, s.Config.Nodes))
 }
 
-// checkSavedPlan returns an error if a running cluster cannot have a fault of the plan, which may
-// be from a run with other commands or another runtime.
+// checkSavedPlan returns an error if the plan has a fault that the running cluster does not
+// support. The plan may have been saved by a run with other attach commands or another runtime.
 func (s *Spec) checkSavedPlan() error {
 	if !s.Attaches() {
 		return nil
@@ -71,7 +72,7 @@ func (s *Spec) checkSavedPlan() error {
 }
 
 // checkFamilies returns an error if the user has asked for a family of faults, such as "partition",
-// of which a running cluster would get no fault.
+// and the running cluster supports no fault of that family.
 func (s *Spec) checkFamilies() (err error) {
 	for _, f := range s.catalog.Faults().Faults() {
 		inFamily := func(chosen nemesis.Fault) bool { return chosen.Family() == f.Family() }

@@ -31,7 +31,7 @@ attach:
 	if err := os.WriteFile(cfg.System, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return resolveAndDraw(cfg)
+	return resolveAndPlan(cfg)
 }
 
 func TestGroupsShrinkToTheCommands(t *testing.T) {

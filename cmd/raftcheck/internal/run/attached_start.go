@@ -14,14 +14,15 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
-// attachedHeader returns [history.Header.Attached].
+// attachedHeader describes the running cluster for the header of the history. It returns nil if
+// raftcheck starts the nodes itself.
 func (s *Spec) attachedHeader() *history.Attached {
 	c := attachspec.Of(s.System)
 	if c == nil {
 		return nil
 	}
 	h := &history.Attached{Endpoints: map[string]string{}, Logs: c.Can(attachspec.Log)}
-	h.Passive, h.BootLimit = len(s.Plan.Steps) == 0 && !s.external(), s.Config.BootLimit
+	h.Passive, h.BootLimit = len(s.Plan.Steps) == 0 && !s.hasExternalFaults(), s.Config.BootLimit
 	h.LoadBalancer, h.Prefix = string(c.Balancer.ID), c.Prefix
 	for _, n := range c.WithBalancer() {
 		h.Endpoints[string(n.ID)] = n.Endpoint
@@ -29,9 +30,10 @@ func (s *Spec) attachedHeader() *history.Attached {
 	return h
 }
 
-// tellNoFaults says so if the commands of a running cluster leave the groups of faults empty. It
-// must be called before the plan is drawn.
-func (r *running) tellNoFaults() {
+// announceNoFaults tells the user if a run on a running cluster will inject no faults, because the
+// system file has no commands for the requested groups of faults. It must be called before the plan
+// is generated.
+func (r *activeRun) announceNoFaults() {
 	if r.Attaches() && r.Plan == nil && len(r.Faults) == 0 &&
 		!slices.Contains(r.Config.Faults, "none") {
 		r.say("this run injects no faults, since the system file has no commands for the group %s, "+
@@ -51,8 +53,9 @@ func (s *Spec) startLimit() time.Duration {
 	return s.Config.BootLimit
 }
 
-// explainUnhealthy replaces a [harness.BootError] of a cluster that was already running. The test
-// has not caused that state, so it must never become a finding.
+// explainUnhealthy turns the [harness.BootError] of a cluster that was already running into a plain
+// error with advice. The cluster was unhealthy before the test, so the error must never become a
+// finding. Other errors are returned unchanged.
 func explainUnhealthy(err error, a *history.Attached) error {
 	boot, ok := errors.AsType[*harness.BootError](err)
 	if !ok || a == nil {

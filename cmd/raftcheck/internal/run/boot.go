@@ -12,25 +12,25 @@ import (
 
 // recordFailedBoot writes the history of a cluster that did not start. The run is then checked,
 // reported and replayed like any other run that broke a promise.
-func (r *running) recordFailedBoot(h history.Header) error {
+func (r *activeRun) recordFailedBoot(h history.Header) error {
 	nodes := make([]sut.Node, r.AllNodes())
 	for i := range nodes {
 		nodes[i].ID = sut.NodeID(fmt.Sprintf("n%d", i+1))
 	}
 	h.Started = r.began.UTC()
-	rec, err := r.begin(h, nodes)
+	rec, err := r.openHistory(h, nodes)
 	if err != nil {
 		return err
 	}
 	var lines []string
-	for line := range strings.Lines(r.boot.Tail) {
+	for line := range strings.Lines(r.bootErr.Tail) {
 		lines = append(lines, strings.TrimSpace(line))
 	}
-	value, err := json.Marshal(map[string]any{"line": r.boot.Text,
+	value, err := json.Marshal(map[string]any{"line": r.bootErr.Text,
 		"lines": lines})
 	if err != nil {
 		return err
 	}
 	return rec.Append(history.Op{Process: history.Observer, Type: history.Info,
-		F: timing.BootObservation, Node: string(r.boot.Node), Value: value})
+		F: timing.BootObservation, Node: string(r.bootErr.Node), Value: value})
 }

@@ -89,7 +89,7 @@ func (a asked) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	return a.System.Status(ctx, n)
 }
 
-// Times in the history are compared with the nodes' logs, so they must count from the same moment.
+// Times in the history are compared with the nodes' logs, so they must count from the same instant.
 func TestStartedIsTheZeroOfTheRunClock(t *testing.T) {
 	var first time.Time
 	note := sync.OnceFunc(func() { first = time.Now() })

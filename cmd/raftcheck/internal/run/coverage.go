@@ -13,18 +13,20 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 )
 
-// CoverageFunc receives the coverage of a run with these settings, if that has any. Several runs
-// may call it at once.
+// CoverageFunc receives the settings and the code coverage of a run. It is not called for runs
+// without coverage. Several runs may call it at once.
 type CoverageFunc func(config.Config, *coverage.Set)
 
-// printedGoals has the goals of the assertions that nodes print instead of writing them to a file.
+// printedGoals collects coverage goals from the Antithesis assertions that nodes print to their
+// logs instead of writing them to a file. A goal is a condition that some run should reach.
 type printedGoals struct {
 	mu    sync.Mutex
 	goals coverage.Goals
 }
 
-// before returns a function that reads a line of a node's log, and passes it to next.
-func (p *printedGoals) before(next func(sut.NodeID, []byte)) func(sut.NodeID, []byte) {
+// intercept returns a handler for log lines that records any goal in a line, and then passes the
+// line to next.
+func (p *printedGoals) intercept(next func(sut.NodeID, []byte)) func(sut.NodeID, []byte) {
 	return func(id sut.NodeID, line []byte) {
 		if a := antithesis.Parse(line); a.IsGoal() {
 			p.mu.Lock()
@@ -35,18 +37,18 @@ func (p *printedGoals) before(next func(sut.NodeID, []byte)) func(sut.NodeID, []
 	}
 }
 
-// collectCoverage fetches the coverage from the agents of a cluster. It passes the coverage on, or
-// saves it with the run if the user has not asked for it.
-func (r *running) collectCoverage(ctx context.Context, c cluster.Cluster) {
+// collectCoverage fetches the coverage from the agents of a cluster. It passes the coverage to
+// [Request.Coverage] if that is set, and otherwise saves it in the run's directory.
+func (r *activeRun) collectCoverage(ctx context.Context, c cluster.Cluster) {
 	var agents []coverage.Agent
 	for _, n := range nodesAndSpares(c) {
 		if agent, ok := c.Host(n.ID).(coverage.Agent); ok {
 			agents = append(agents, agent)
 		}
 	}
-	r.printed.mu.Lock()
-	printed := maps.Clone(r.printed.goals)
-	r.printed.mu.Unlock()
+	r.printedGoals.mu.Lock()
+	printed := maps.Clone(r.printedGoals.goals)
+	r.printedGoals.mu.Unlock()
 	set := coverage.Collect(ctx, r.System.Name(), agents, printed)
 	set.Hide(r.secrets.Text)
 	switch {

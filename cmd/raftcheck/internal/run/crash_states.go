@@ -10,7 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
 )
 
-// TestsCrashStates reports whether a run with these settings starts its nodes on crash states.
+// TestsCrashStates reports whether a run with these settings ends by starting its nodes on crash
+// states: disk contents that a crash during the run could have left.
 func TestsCrashStates(cfg config.Config) bool {
 	return cfg.CrashStates != "" && cfg.CrashStates != "none"
 }
@@ -30,7 +31,7 @@ func (s *Spec) checkCrashStates() error {
 }
 
 // crashStateOptions returns the options with which agents capture crash states, or nil.
-func (r *running) crashStateOptions() *crashstate.Options {
+func (r *activeRun) crashStateOptions() *crashstate.Options {
 	if !TestsCrashStates(r.Config) {
 		return nil
 	}
@@ -43,7 +44,8 @@ func (r *running) crashStateOptions() *crashstate.Options {
 	return o
 }
 
-// sparesForSavedStates returns how many spares the nodes of the saved crash states need.
+// sparesForSavedStates returns how many spare nodes the cluster needs so that the node of every
+// saved crash state exists. A state may come from a node that joined during its run.
 func (q *Request) sparesForSavedStates() (spares int) {
 	for _, saved := range q.SavedCrashStates {
 		n, _ := strconv.Atoi(strings.TrimPrefix(saved.Node, "n")) // an unknown node is not tested
@@ -52,9 +54,9 @@ func (q *Request) sparesForSavedStates() (spares int) {
 	return spares
 }
 
-// WithFailedCrashPoints returns settings with which a plan is more likely to reach the crash states that failed in
-// this run. Other runs of the plan capture their own states, since a fix may change what a node
-// writes.
+// WithFailedCrashPoints returns cfg with the failpoints at which crash states failed in this run,
+// so that another run of the plan tests them first. That run captures its own states, since a fix
+// may change what a node writes.
 func (r Result) WithFailedCrashPoints(cfg config.Config) config.Config {
 	if points := r.CrashStates.Points(); points != nil {
 		cfg.CrashPoints = points

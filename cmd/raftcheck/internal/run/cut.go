@@ -10,11 +10,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// withinBudget returns the result of do. If a call that cannot be cancelled holds the run for long
-// after the budget of ctx, it abandons the run; the guardian of the cluster then removes the nodes
-// when raftcheck exits.
-func (r *running) withinBudget(ctx context.Context, do func(context.Context) Result) (res Result) {
-	late, cancel := r.linger(ctx, timing.EndedBy)
+// withinBudget returns the result of do. A run that is still in progress when the time budget of
+// ctx ends is "cut": it is cancelled, and has [timing.EndedBy] to finish. If a call that cannot be
+// cancelled blocks it for longer, withinBudget abandons the run. The cluster's reaper process then
+// removes the nodes when raftcheck exits.
+func (r *activeRun) withinBudget(
+	ctx context.Context, do func(context.Context,
+	) Result) (res Result) {
+	graceCtx, cancel := r.cleanupContext(ctx, timing.EndedBy)
 	defer cancel()
 	r.activity.Store(new("preparing the nodes"))
 	r.stopwatch.Tell = func(activity string) {
@@ -30,7 +33,7 @@ func (r *running) withinBudget(ctx context.Context, do func(context.Context) Res
 	select {
 	case res = <-done:
 		r.addUnhealed(&res)
-	case <-late.Done():
+	case <-graceCtx.Done():
 		res = Result{Cut: true, Failure: r.cutError()}
 	}
 	if res.Took = time.Since(r.began); res.Cut {
@@ -40,22 +43,22 @@ func (r *running) withinBudget(ctx context.Context, do func(context.Context) Res
 }
 
 // cutError says why a run that was cut has no report.
-func (r *running) cutError() error {
+func (r *activeRun) cutError() error {
 	return fmt.Errorf("%w while the run was %s", timing.ErrBudget, *r.activity.Load())
 }
 
-// awaitRemoval waits until the cluster is removed, but only for the given time after the budget of
-// ctx. It reports whether the removal has ended.
-func (r *running) awaitRemoval(ctx context.Context, by time.Duration) bool {
-	if r.tornDown == nil {
+// awaitRemoval waits until the cluster is removed, but at most until grace after the end of the
+// budget of ctx. It reports whether the removal has ended.
+func (r *activeRun) awaitRemoval(ctx context.Context, grace time.Duration) bool {
+	if r.teardownDone == nil {
 		return true
 	}
-	ctx, cancel := r.linger(ctx, by)
+	ctx, cancel := r.cleanupContext(ctx, grace)
 	defer cancel()
 	select {
-	case err := <-r.tornDown:
-		r.tornDown = nil
-		if err != nil && !r.noteUnhealed(err) {
+	case err := <-r.teardownDone:
+		r.teardownDone = nil
+		if err != nil && !r.recordUnhealed(err) {
 			r.log.Error("remove the cluster", "error", err)
 			r.say("could not remove everything: %v; raftcheck cleanup tries again", err)
 		}
@@ -68,8 +71,8 @@ func (r *running) awaitRemoval(ctx context.Context, by time.Duration) bool {
 // isInterrupted reports whether something other than a budget has ended ctx.
 func isInterrupted(ctx context.Context) bool { return ctx.Err() != nil && !timing.IsCut(ctx) }
 
-// comesFromCut reports whether err only says that the budget of ctx cancelled a call.
-func comesFromCut(ctx context.Context, err error) bool {
+// isBudgetError reports whether err only says that the budget of ctx cancelled a call.
+func isBudgetError(ctx context.Context, err error) bool {
 	return timing.IsCut(ctx) && (errors.Is(err, context.Canceled) || errors.Is(err, timing.ErrBudget))
 }
 

@@ -71,7 +71,7 @@ func TestACorrectStoreIsNotBlamedForACut(t *testing.T) {
 				if !res.Cut || res.Outcome() != report.NotRun || res.Failure != nil || res.Report.Interrupted {
 					t.Fatalf("cut at %v: got %+v", budget, res)
 				}
-				v := judgeAgain(t, res)
+				v := checkAgain(t, res)
 				if v.Validity != check.Unknown || !strings.Contains(v.Reason, "budget") {
 					t.Errorf("cut while %s: a later check says %v: %s", res.CutWhile, v.Validity, v.Reason)
 				}
@@ -80,7 +80,7 @@ func TestACorrectStoreIsNotBlamedForACut(t *testing.T) {
 	}
 }
 
-func judgeAgain(t *testing.T, res Result) *check.Verdict {
+func checkAgain(t *testing.T, res Result) *check.Verdict {
 	t.Helper()
 	saved, err := store.Open("", res.Dir)
 	if err != nil {
@@ -94,7 +94,7 @@ func judgeAgain(t *testing.T, res Result) *check.Verdict {
 	return j.Verdict
 }
 
-func TestACutRunIsJudgedForSafetyAndCrashes(t *testing.T) {
+func TestACutRunIsCheckedForSafetyAndCrashes(t *testing.T) {
 	for bug, want := range map[string]report.Outcome{
 		"local-reads": report.RunInvalid, "crash": report.RunInvalid, "needs-all": report.NotRun,
 	} {

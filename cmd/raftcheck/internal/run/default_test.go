@@ -13,8 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// drawGroup draws the plan of a group of faults for our own node in containers.
-func drawGroup(
+// planGroup generates the plan of a group of faults for our own node in containers.
+func planGroup(
 	t *testing.T, group string, limit time.Duration, seed uint64, missing MissingCapabilities,
 ) (Spec, DroppedFaults) {
 	t.Helper()
@@ -34,7 +34,7 @@ func drawGroup(
 func TestDefaultRunsPartitionPauseAndSkew(t *testing.T) {
 	for _, seconds := range []time.Duration{7, 10, 20, 30, 60, 300} {
 		for seed := range uint64(10) {
-			s, _ := drawGroup(t, DefaultFaults, seconds*time.Second, seed, nil)
+			s, _ := planGroup(t, DefaultFaults, seconds*time.Second, seed, nil)
 			for _, fault := range []string{"partition-leader", "pause", "clock-jump"} {
 				if !s.Plan.Uses(fault) {
 					t.Errorf("a run of %d s with seed %d has no %s", seconds, seed, fault)
@@ -46,7 +46,7 @@ func TestDefaultRunsPartitionPauseAndSkew(t *testing.T) {
 
 func TestDefaultRunsHaveLengthyFaultsFromAMinuteOn(t *testing.T) {
 	for limit, want := range map[time.Duration]bool{30 * time.Second: false, time.Minute: true} {
-		s, dropped := drawGroup(t, DefaultFaults, limit, 1, nil)
+		s, dropped := planGroup(t, DefaultFaults, limit, 1, nil)
 		for _, fault := range []string{"rolling-restart", "membership-add", "membership-crash"} {
 			if got := s.Plan.Uses(fault); got != want || dropped.NoTime > 0 {
 				t.Errorf("a run of %v has %s: %v, want %v; no time for %d faults", limit, fault, got, want,
@@ -57,7 +57,7 @@ func TestDefaultRunsHaveLengthyFaultsFromAMinuteOn(t *testing.T) {
 }
 
 func TestADefaultRunSaysInOneLineThatItSkewsNoClock(t *testing.T) {
-	s, dropped := drawGroup(t, DefaultFaults, 30*time.Second, 1,
+	s, dropped := planGroup(t, DefaultFaults, 30*time.Second, 1,
 		MissingCapabilities{wire.SkewClocks: "ptrace is forbidden"})
 	want := []string{
 		"skipped faults that this machine does not support: clock-jump " +
@@ -75,7 +75,7 @@ func TestASeedOfTheUsualFaultsKeepsItsPlan(t *testing.T) {
 			"partition-minority membership-remove membership-crash partition-ring membership-transfer",
 		10 * time.Second: "partition-minority membership-transfer pause partition-ring membership-add",
 	} {
-		s, _ := drawGroup(t, "usual", limit, 11, nil)
+		s, _ := planGroup(t, "usual", limit, 11, nil)
 		var got []string
 		for _, step := range s.Plan.Steps {
 			got = append(got, step.Fault)

@@ -24,24 +24,25 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
-// describe says how a run was made, from what it saved.
-func (j *CheckedRun) describe() report.Run {
-	desc, cfg := report.Run{ID: cmp.Or(j.name, j.Run.ID()), Dir: j.Run.Dir()}, config.Config{}
-	if json.Unmarshal(j.History.Header.Config, &cfg) != nil {
-		desc.Recheck = j.recheck
+// describe returns the report's description of the run: its settings, its versions and the commands
+// that repeat it. It reads them from the saved files.
+func (c *CheckedRun) describe() report.Run {
+	desc, cfg := report.Run{ID: cmp.Or(c.name, c.Run.ID()), Dir: c.Run.Dir()}, config.Config{}
+	if json.Unmarshal(c.History.Header.Config, &cfg) != nil {
+		desc.Recheck = c.recheckCommand
 		return desc
 	}
 	n, _ := cfg.Clients()
 	desc = report.Run{
-		ID: desc.ID, Dir: desc.Dir, Build: build(cfg),
+		ID: desc.ID, Dir: desc.Dir, Build: buildName(cfg),
 		Runtime: cfg.Runtime, Image: cfg.Image, TimeLimit: cfg.TimeLimit, Rate: cfg.Rate,
-		Concurrency: n, Repeat: repeatCommand(cfg, j.History.Header),
-		Versions: map[string]string{"raftcheck": j.History.Header.Raftcheck}, Test: j.test(cfg),
+		Concurrency: n, Repeat: repeatCommand(cfg, c.History.Header),
+		Versions: map[string]string{"raftcheck": c.History.Header.Raftcheck}, Test: c.testName(cfg),
 	}
-	maps.Copy(desc.Versions, j.versions)
-	path := j.Run.HistoryPath()
-	if dir := j.Run.FS(); dir != nil {
-		path = j.Run.Dir()
+	maps.Copy(desc.Versions, c.versions)
+	path := c.Run.HistoryPath()
+	if dir := c.Run.FS(); dir != nil {
+		path = c.Run.Dir()
 		desc.Plan, _ = fs.ReadFile(dir, store.ScheduleFile) // nil if it is missing
 	}
 	desc.Replay = replayCommandFor(path, cfg)
@@ -49,9 +50,9 @@ func (j *CheckedRun) describe() report.Run {
 	return desc
 }
 
-// checkCommand returns the command that checks the history at path in this way.
-func (how *CheckOptions) checkCommand(path string) string {
-	command, files := "raftcheck check", how.Files
+// checkCommand returns the command that checks the history at path with these options.
+func (opts *CheckOptions) checkCommand(path string) string {
+	command, files := "raftcheck check", opts.Files
 	if len(files) == 0 {
 		files = []string{path}
 	}
@@ -59,24 +60,25 @@ func (how *CheckOptions) checkCommand(path string) string {
 		command += " " + shell.Quote(file)
 	}
 	for _, flag := range []struct{ name, value string }{
-		{"model", how.Model}, {"consistency", how.Consistency}, {"reads", string(how.Reads)},
-		{"keyed", strings.TrimPrefix(how.Keyed, "auto")}, {"initial", how.Initial}, {"map", how.Map},
+		{"model", opts.Model}, {"consistency", opts.Consistency}, {"reads", string(opts.Reads)},
+		{"keyed", strings.TrimPrefix(opts.Keyed, "auto")}, {"initial", opts.Initial}, {"map", opts.Map},
 	} {
 		if flag.value != "" {
 			command += " --" + flag.name + " " + shell.Quote(flag.value)
 		}
 	}
-	if how.Limit != 0 && how.Limit != config.Default().CheckLimit {
-		command += " --check-limit " + how.Limit.String()
+	if opts.Limit != 0 && opts.Limit != config.Default().CheckLimit {
+		command += " --check-limit " + opts.Limit.String()
 	}
-	if how.Refused {
+	if opts.Refused {
 		command += " --refused"
 	}
 	return command
 }
 
-// build returns the binary, image or Dockerfile that the user named, or "" if the system chose it.
-func build(cfg config.Config) string {
+// buildName returns the binary, image or Dockerfile that the user named, or "" if the system chose
+// it.
+func buildName(cfg config.Config) string {
 	named := cmp.Or(cfg.Image, cfg.Binary, cfg.Dockerfile)
 	if named != "" {
 		named = filepath.Base(named)
@@ -87,8 +89,9 @@ func build(cfg config.Config) string {
 	return named
 }
 
-// drawn returns cfg with each group of faults replaced by the faults that the run took from it.
-func drawn(cfg config.Config, h history.Header) config.Config {
+// withChosenFaults returns cfg with each group of faults replaced by the faults that the run took
+// from it.
+func withChosenFaults(cfg config.Config, h history.Header) config.Config {
 	if len(h.Faults) > 0 && !slices.ContainsFunc(cfg.Faults, func(name string) bool {
 		return strings.Contains(name, ":") // the fault has parameters, which the header lacks
 	}) {
@@ -97,14 +100,14 @@ func drawn(cfg config.Config, h history.Header) config.Config {
 	return cfg
 }
 
-// jobFile is the file of a run that says which test of which job it is.
+// jobFile is the file in a run's directory that holds its [ciTestID].
 const jobFile = "job.json"
 
-// jobTest identifies a test for a build server. A job may make the same test several times.
-type jobTest struct {
-	// Job identifies the job of the build server; it is empty if there is none.
+// ciTestID identifies a run as a test case of a CI job. A job may run the same test several times.
+type ciTestID struct {
+	// Job identifies the CI job; it is empty outside CI.
 	Job string `json:"job,omitempty"`
-	// Test identifies the settings, ignoring the values that change from night to night.
+	// Test is a hash of the settings, without those that change between jobs, such as the build.
 	Test string `json:"test"`
 	// Began is the start of the run.
 	Began time.Time `json:"began"`
@@ -115,8 +118,8 @@ type jobTest struct {
 var jobVariables = []string{"CI_JOB_ID", "GITHUB_RUN_ID", "GITHUB_RUN_ATTEMPT", "GITHUB_JOB",
 	"BUILD_TAG", "BUILDKITE_JOB_ID", "CIRCLE_WORKFLOW_JOB_ID", "SYSTEM_JOBID"}
 
-// jobTestOf returns the identity of a run with the settings that were asked for.
-func jobTestOf(cfg config.Config, began time.Time) jobTest {
+// ciTestIDOf returns the identity of a run with the settings that were asked for.
+func ciTestIDOf(cfg config.Config, began time.Time) ciTestID {
 	var job []string
 	for _, name := range jobVariables {
 		if value := os.Getenv(name); value != "" {
@@ -130,25 +133,26 @@ func jobTestOf(cfg config.Config, began time.Time) jobTest {
 	}
 	sum := fnv.New32a()
 	_, _ = io.WriteString(sum, settings.Command(cfg)+cfg.Control) // it never fails
-	return jobTest{Job: strings.Join(job, " "), Test: fmt.Sprintf("%08x", sum.Sum32()),
+	return ciTestID{Job: strings.Join(job, " "), Test: fmt.Sprintf("%08x", sum.Sum32()),
 		Began: began}
 }
 
-// test returns a name for the run that is the same each night, and unique among the runs of a job
-// in a store: the second run with the same settings gets a number.
-func (j *CheckedRun) test(cfg config.Config) string {
-	var own jobTest
-	if err := j.Run.ReadJSON(jobFile, &own); err != nil || own.Job == "" {
-		return jobTestOf(cfg, own.Began).Test
+// testName returns the name under which CI tracks the run. It is the same in every job, and unique
+// among the runs of one job in a runs directory: if the job repeats the same settings, the later
+// runs get the suffixes ".2", ".3" and so on.
+func (c *CheckedRun) testName(cfg config.Config) string {
+	var own ciTestID
+	if err := c.Run.ReadJSON(jobFile, &own); err != nil || own.Job == "" {
+		return ciTestIDOf(cfg, own.Began).Test
 	}
-	dir, number := filepath.Dir(j.Run.Dir()), 1
+	dir, number := filepath.Dir(c.Run.Dir()), 1
 	runs, _ := store.List(dir) // if the list cannot be read, the run counts as the first
 	for _, r := range runs {
-		var other jobTest
+		var other ciTestID
 		raw, err := os.ReadFile(filepath.Join(dir, r.ID, jobFile))
 		if err == nil && json.Unmarshal(raw, &other) == nil && other.Job == own.Job &&
 			other.Test == own.Test &&
-			cmp.Or(other.Began.Compare(own.Began), cmp.Compare(r.ID, j.Run.ID())) < 0 {
+			cmp.Or(other.Began.Compare(own.Began), cmp.Compare(r.ID, c.Run.ID())) < 0 {
 			number++
 		}
 	}
@@ -176,9 +180,9 @@ func replayCommandFor(path string, cfg config.Config) string {
 // DigestFlag is the flag of raftcheck test that sets [Request.Digests].
 const DigestFlag = "expect-build"
 
-// repeatCommand returns the command that draws the plan of a run again. It has the digests of the
-// builds, since a path or a tag may soon mean another build. A control has no such command, since
-// no flag plants its misbehaviour.
+// repeatCommand returns the command that generates the plan of a run again. It has the digests of
+// the builds, since a path or a tag may soon mean another build. A control has no such command,
+// since no flag plants its misbehaviour.
 func repeatCommand(cfg config.Config, h history.Header) string {
 	if cfg.Control != "" {
 		return ""
@@ -188,7 +192,7 @@ func repeatCommand(cfg config.Config, h history.Header) string {
 	for _, b := range h.Builds {
 		digests = append(digests, b.Digest[:min(len(b.Digest), length)])
 	}
-	command := settings.Command(drawn(cfg, h))
+	command := settings.Command(withChosenFaults(cfg, h))
 	if len(digests) == 0 || slices.Contains(digests, "") {
 		return command
 	}
@@ -211,8 +215,9 @@ func (e *BuildMismatchError) Hint() string {
 		" to test this build"
 }
 
-// checkDigests returns an [BuildMismatchError] if a build is not the build that the request asks for.
-func (r *running) checkDigests() error {
+// checkDigests returns a [BuildMismatchError] if a build is not the build that the request asks
+// for.
+func (r *activeRun) checkDigests() error {
 	for i, want := range r.Digests {
 		var got history.Build
 		if i < len(r.nodes.Builds) {

@@ -13,7 +13,7 @@ func TestJobTestNameIsStable(t *testing.T) {
 		cfg := config.Default()
 		cfg.Seed, cfg.SeedDrawn = 7, true
 		change(&cfg)
-		return jobTestOf(cfg, time.Time{}).Test
+		return ciTestIDOf(cfg, time.Time{}).Test
 	}
 	usual := with(func(*config.Config) {})
 	for _, c := range []struct {

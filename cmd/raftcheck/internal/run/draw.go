@@ -22,9 +22,9 @@ import (
 // MissingCapabilities maps each capability that a machine lacks to the reason.
 type MissingCapabilities map[string]string
 
-// lacks returns an ability that a fault needs and the machine does not have, and the reason; "" if
-// it has all.
-func (m MissingCapabilities) lacks(f nemesis.Fault) string {
+// whyUnsupported returns "capability: reason" for the first capability that f needs and the machine
+// lacks, or "" if the machine supports f.
+func (m MissingCapabilities) whyUnsupported(f nemesis.Fault) string {
 	for _, need := range nemesis.Needs(f) {
 		if m[need] != "" {
 			return need + ": " + m[need]
@@ -33,9 +33,10 @@ func (m MissingCapabilities) lacks(f nemesis.Fault) string {
 	return ""
 }
 
-// DroppedFaults are kinds of fault that are in the named groups but not in the plan.
+// DroppedFaults describes the kinds of fault that belong to the requested groups, but were left out
+// of the plan.
 type DroppedFaults struct {
-	Unsupported map[string][]string // by the ability that the machine lacks
+	Unsupported map[string][]string // fault names, by the missing capability and its reason
 	NoTime      int                 // the number of kinds for which the run had no time
 }
 
@@ -48,10 +49,10 @@ func (d *DroppedFaults) Sentences() (all []string) {
 	return all
 }
 
-// Drops reports whether a fault is left out since the machine does not support it, and notes that
-// in d. A fault that the settings name always stays.
+// Drops reports whether f is left out of the plan because the machine does not support it, and if
+// so, records f in d. A fault that the settings name explicitly is never dropped.
 func (s *Spec) Drops(f nemesis.Fault, missing MissingCapabilities, d *DroppedFaults) bool {
-	why := missing.lacks(f)
+	why := missing.whyUnsupported(f)
 	if why == "" || s.isNamed(f) {
 		return false
 	}
@@ -64,9 +65,10 @@ func (s *Spec) Drops(f nemesis.Fault, missing MissingCapabilities, d *DroppedFau
 	return true
 }
 
-// GeneratePlan draws the plan, unless there is one. It contains all faults that the settings name. From
-// groups, Draw drops the faults that the machine does not support, and if there is no time for all
-// others, the seed chooses as many as fit.
+// GeneratePlan generates s.Plan from the seed, unless s already has a plan. The plan contains every
+// fault that the settings name explicitly. Faults that were requested only through a group are
+// dropped if the machine does not support them. If the run is too short for the remaining faults,
+// the seed chooses as many as fit.
 func (s *Spec) GeneratePlan(missing MissingCapabilities) (dropped DroppedFaults, err error) {
 	if s.Plan != nil {
 		return dropped, nil
@@ -79,16 +81,16 @@ func (s *Spec) GeneratePlan(missing MissingCapabilities) (dropped DroppedFaults,
 			return dropped, err
 		}
 	}
-	if short, ok := errors.AsType[*nemesis.TooShortError](s.wishes(s.Faults).Check()); ok {
-		s.Faults = s.fewest(short.Fit)
+	if short, ok := errors.AsType[*nemesis.TooShortError](s.planConstraints(s.Faults).Check()); ok {
+		s.Faults = s.topFaults(short.Fit)
 	}
 	dropped.NoTime = supported - len(s.Faults)
 	cfg := &s.Config
-	plan, err := nemesis.Plan(s.wishes(s.Faults), source(cfg.Seed, "faults"))
+	plan, err := nemesis.Plan(s.planConstraints(s.Faults), newRand(cfg.Seed, "faults"))
 	if err != nil {
 		return dropped, err
 	}
-	if rng := source(cfg.Seed, "events"); cfg.Event != "" {
+	if rng := newRand(cfg.Seed, "events"); cfg.Event != "" {
 		plan = plan.On([]string{cfg.Event}, cfg.OnEvents, rng)
 	} else {
 		plan = plan.OnEvents(cfg.OnEvents, s.System, rng)
@@ -98,7 +100,7 @@ func (s *Spec) GeneratePlan(missing MissingCapabilities) (dropped DroppedFaults,
 	for _, f := range s.Faults {
 		names = append(names, nemesis.Spec(f))
 		if !s.isNamed(f) {
-			s.drawn = append(s.drawn, f.Name())
+			s.groupFaults = append(s.groupFaults, f.Name())
 		}
 	}
 	cfg.Faults = names // a later release may have other faults in the group
@@ -108,11 +110,12 @@ func (s *Spec) GeneratePlan(missing MissingCapabilities) (dropped DroppedFaults,
 	return dropped, nil
 }
 
-// dropMisaimed drops the faults of groups that cannot hit their target, such as the disk faults of
-// "default:target=one-gateway". If no fault can, all stay, so that the user gets the error.
-func (s *Spec) dropMisaimed() {
+// dropFaultsWithWrongTarget drops the faults of a group that do not apply to the group's target,
+// such as the disk faults of "default:target=one-gateway". If that would leave no fault, it drops
+// nothing, so that validation reports the error.
+func (s *Spec) dropFaultsWithWrongTarget() {
 	left := slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
-		err := s.wishes([]nemesis.Fault{f}).Check()
+		err := s.planConstraints([]nemesis.Fault{f}).Check()
 		return !s.isNamed(f) && errors.Is(err, nemesis.ErrWrongKind)
 	})
 	if len(left) > 0 {
@@ -120,8 +123,8 @@ func (s *Spec) dropMisaimed() {
 	}
 }
 
-// wishes describes a plan with these faults.
-func (s *Spec) wishes(faults []nemesis.Fault) nemesis.Wishes {
+// planConstraints returns the planner's input for a plan with these faults.
+func (s *Spec) planConstraints(faults []nemesis.Fault) nemesis.Wishes {
 	cfg := s.Config
 	return nemesis.Wishes{
 		Faults: faults, Nodes: cfg.Nodes, TimeLimit: cfg.TimeLimit, Quiet: cfg.Quiet,
@@ -131,22 +134,23 @@ func (s *Spec) wishes(faults []nemesis.Fault) nemesis.Wishes {
 	}
 }
 
-// fewest chooses n kinds of fault, and at least one. It takes all faults that the settings name,
-// even if there are more than n, then the failovers of a store that elects slowly, then the
-// essential faults of the default group, then others by the seed.
-func (s *Spec) fewest(n int) (chosen []nemesis.Fault) {
+// topFaults returns the n most important faults of s.Faults, and at least one. Faults that the
+// settings name explicitly come first, and are all returned even if there are more than n. Next
+// come the failover faults of a store that elects slowly, then the essential faults of the default
+// group, then the rest. The seed breaks ties.
+func (s *Spec) topFaults(n int) (chosen []nemesis.Fault) {
 	rank := func(i int) int {
 		switch f := s.Faults[i]; {
 		case s.isNamed(f):
 			return 0
-		case s.causesFailover(f):
+		case s.isPreferredFailover(f):
 			return 1
 		case nemesis.IsEssential(f) && isNamed(s.Config.Faults, DefaultFaults):
 			return 2
 		}
 		return 3
 	}
-	order := source(s.Config.Seed, "kinds").Perm(len(s.Faults))
+	order := newRand(s.Config.Seed, "kinds").Perm(len(s.Faults))
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(rank(a), rank(b)) })
 	for i, f := range s.Faults {
 		if rank(i) == 0 || slices.Index(order, i) < max(n, 1) {
@@ -156,9 +160,9 @@ func (s *Spec) fewest(n int) (chosen []nemesis.Fault) {
 	return chosen
 }
 
-// source returns a random source for one purpose, so that drawing more for one purpose does not
-// affect others.
-func source(seed uint64, purpose string) *rand.Rand {
+// newRand returns a random generator for one purpose. Each purpose has its own stream, so that
+// using more numbers for one purpose does not change the choices for another.
+func newRand(seed uint64, purpose string) *rand.Rand {
 	var h uint64 = 14695981039346656037 // FNV-1a, which is the same everywhere
 	for _, b := range []byte(purpose) {
 		h = (h ^ uint64(b)) * 1099511628211
@@ -166,8 +170,8 @@ func source(seed uint64, purpose string) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, h))
 }
 
-// provide prepares the runtime, and the programs or images of the nodes.
-func (r *running) provide(ctx context.Context) (*provision.Ready, error) {
+// provisionNodes prepares the runtime, and the programs or images of the nodes.
+func (r *activeRun) provisionNodes(ctx context.Context) (*provision.Ready, error) {
 	c := &r.Config
 	if r.runtime != nil {
 		ready := &provision.Ready{Runtime: r.runtime, Image: c.Image, Next: c.UpgradeTo}
@@ -191,13 +195,14 @@ func (r *running) provide(ctx context.Context) (*provision.Ready, error) {
 	return provision.Open(ctx, provision.Request{
 		Runtime: c.Runtime, System: r.System, Log: r.log, Say: r.say,
 		Source: sut.Source{Image: c.Image, Binary: c.Binary, Dockerfile: c.Dockerfile},
-		Next:   c.UpgradeTo, BuildCache: r.BuildCache, Probe: r.dependsOnMachine() || r.Inspect != nil,
+		Next:   c.UpgradeTo, BuildCache: r.BuildCache, Probe: r.needsProbe() || r.Inspect != nil,
 		Machine: r.Machine, NewContainers: r.NewContainers,
 	})
 }
 
-// dependsOnMachine says whether a fault may be dropped because this machine cannot do it.
-func (r *running) dependsOnMachine() bool {
+// needsProbe reports whether the machine must be probed, because a fault would be dropped if the
+// machine did not support it.
+func (r *activeRun) needsProbe() bool {
 	return r.Plan == nil && slices.ContainsFunc(r.Faults, func(f nemesis.Fault) bool {
 		return !r.isNamed(f) && slices.ContainsFunc(nemesis.Needs(f), func(need string) bool {
 			return need != wire.CutLinks && need != wire.SignalProcesses // which every machine has
@@ -208,18 +213,18 @@ func (r *running) dependsOnMachine() bool {
 // Probe returns the capabilities that the machine lacks, without making the run. It returns nil if
 // the nodes cannot be prepared; the run itself then says why.
 func Probe(ctx context.Context, q Request) MissingCapabilities {
-	r := &running{Request: q, log: slog.New(slog.DiscardHandler)}
+	r := &activeRun{Request: q, log: slog.New(slog.DiscardHandler)}
 	var err error
-	if r.nodes, err = r.provide(ctx); err != nil {
+	if r.nodes, err = r.provisionNodes(ctx); err != nil {
 		return nil
 	}
 	defer r.nodes.Close()
-	return r.missing()
+	return r.missingCapabilities()
 }
 
-// missing returns the capabilities that this machine lacks. It returns nil if the machine was not
-// probed, because no fault that may be dropped depends on it.
-func (r *running) missing() MissingCapabilities {
+// missingCapabilities returns the capabilities that this machine lacks. It returns nil if the
+// machine was not probed, because no fault that may be dropped depends on it.
+func (r *activeRun) missingCapabilities() MissingCapabilities {
 	if r.nodes.Capabilities == nil {
 		return nil
 	}
@@ -237,8 +242,8 @@ func (r *running) missing() MissingCapabilities {
 	return missing
 }
 
-// tellDropped says which faults of the groups are not in the plan.
-func (r *running) tellDropped(d DroppedFaults) {
+// announceDropped says which faults of the groups are not in the plan.
+func (r *activeRun) announceDropped(d DroppedFaults) {
 	for _, text := range d.Sentences() {
 		r.say("%s", text)
 	}
@@ -254,9 +259,9 @@ func (r *running) tellDropped(d DroppedFaults) {
 	}
 }
 
-// tellUntestedWorkloads lists a system's other workloads if the run uses a single workload in place
-// of mixed.
-func (r *running) tellUntestedWorkloads() {
+// announceUntestedWorkloads lists a system's other workloads if the run uses a single workload in
+// place of the workload "mixed".
+func (r *activeRun) announceUntestedWorkloads() {
 	asked, chosen := r.Config.Workload, r.Workload.Name()
 	if asked == chosen {
 		return

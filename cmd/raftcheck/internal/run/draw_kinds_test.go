@@ -23,7 +23,7 @@ func TestGroupLeavesOutFaultsThatCannotHitItsTarget(t *testing.T) {
 	if s.Faults, err = nemesis.Select(s.Config.Faults, 5); err != nil {
 		t.Fatal(err)
 	}
-	s.dropMisaimed()
+	s.dropFaultsWithWrongTarget()
 	for name, want := range map[string]bool{
 		"kill": true, "membership-transfer": false, "membership-remove": true} {
 		named := func(f nemesis.Fault) bool { return f.Name() == name }

@@ -62,7 +62,7 @@ func TestAFailingRunEndsEarly(t *testing.T) {
 			if m := early.Report.Missing; len(m) != 1 || !strings.Contains(m[0], name) {
 				t.Errorf("the report does not say why the run ended: %q", m)
 			}
-			if v := judgeAgain(t, early); v.Reason != early.Report.Why {
+			if v := checkAgain(t, early); v.Reason != early.Report.Why {
 				t.Errorf("a later check says %q, want %q", v.Reason, early.Report.Why)
 			}
 			other := failure.Target{Names: []string{"two leaders"},
@@ -91,8 +91,8 @@ func TestInterimChecksDoNotBlameACorrectStore(t *testing.T) {
 }
 
 func TestFailureWatch(t *testing.T) {
-	a, laterA, b := suspect{"a", 1}, suspect{"a", 2}, suspect{"b", 1}
-	type checks = [][]suspect
+	a, laterA, b := findingID{"a", 1}, findingID{"a", 2}, findingID{"b", 1}
+	type checks = [][]findingID
 	for name, c := range map[string]struct {
 		checks     checks
 		took, step time.Duration // how long each check takes, and each step of the nemesis
@@ -100,17 +100,17 @@ func TestFailureWatch(t *testing.T) {
 		want       string
 	}{
 		"a second check confirms":     {checks{{a}, {b, a}}, time.Second, 0, []int{15, 19}, "a"},
-		"a finding may be excused":    {checks{{a}, {laterA}, {}}, 0, 0, []int{15, 18, 21}, ""},
-		"a step may yet excuse it":    {checks{{a}, {a}}, 0, 10 * time.Second, []int{15, 25}, "a"},
+		"a finding may be exempted":   {checks{{a}, {laterA}, {}}, 0, 0, []int{15, 18, 21}, ""},
+		"a step may yet exempt it":    {checks{{a}, {a}}, 0, 10 * time.Second, []int{15, 25}, "a"},
 		"slow checks are rare":        {checks{{}, {}}, time.Second, 0, []int{15, 66}, ""},
 		"changing findings are cheap": {checks{{a}, {b}, {a}}, time.Second, 0, []int{15, 19, 120}, ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			start, began, got := time.Now(), []int(nil), ""
-			w := failureWatch{snapshot: func() func(context.Context) []suspect {
+			w := failureWatch{snapshot: func() func(context.Context) []findingID {
 				found := c.checks[len(began)]
 				began = append(began, int(time.Since(start).Seconds()))
-				return func(context.Context) []suspect {
+				return func(context.Context) []findingID {
 					time.Sleep(c.took)
 					return found
 				}

@@ -20,17 +20,17 @@ type Env struct {
 	Stdin io.Reader
 	// Stdout receives what the user asked for, and Stderr progress and errors.
 	Stdout, Stderr io.Writer
-	// Machine, NewContainers and Coverage are those of each [Request].
+	// Machine, NewContainers and Coverage are copied into each [Request].
 	Machine       *provision.Machine
 	NewContainers bool
 	Coverage      CoverageFunc
-	// Simulate returns the result of each run instead of a cluster, in tests of the decisions that
-	// commands take over many runs. It is nil otherwise.
+	// Simulate replaces real runs if it is set: [Do] returns its result, and starts no cluster. Tests
+	// use it to exercise commands that make many runs.
 	Simulate func(context.Context, Request) Result
 }
 
-// Request returns the request for a run with this plan, or with the plan that the settings draw if
-// plan is nil. The run prints nothing but errors.
+// Request returns the request for a run with this plan, or with a plan generated from the settings
+// if plan is nil. The run prints nothing but errors.
 func (e Env) Request(cfg config.Config, plan *nemesis.Schedule) (Request, error) {
 	spec, err := Resolve(e.Catalog, cfg, plan)
 	return e.RequestFor(spec), err

@@ -9,33 +9,34 @@ import (
 )
 
 const (
-	// usualOverhead is how long a healthy run takes to start its nodes, and again to end.
+	// usualOverhead is how long a healthy run takes to start its nodes. Ending the run takes as long.
 	usualOverhead = 2 * time.Second
 	// noticeableError is the least error of an estimate that is worth a correction.
 	noticeableError = 15 * time.Second
 )
 
-// tellEstimate says how long the run should take, if the cluster serves after one election.
-func (r *running) tellEstimate() {
+// announceEstimate says how long the run should take, if the cluster serves after one election.
+func (r *activeRun) announceEstimate() {
 	start := usualOverhead + r.Capabilities.ElectionTimeout
-	r.estimate = time.Since(r.began) + start + r.expectedRest(0)
+	r.estimate = time.Since(r.began) + start + r.expectedRemainingTime(0)
 	r.say("the run should take about %s", timing.RoundUp(r.estimate))
 }
 
-// correctEstimate tells a new estimate if the boot has changed it by more than a quarter.
-func (r *running) correctEstimate(boot time.Duration) {
-	total := time.Since(r.began) + r.expectedRest(boot)
+// correctEstimate announces a new estimate if the measured boot time changes the first estimate by
+// more than a quarter, and by more than noticeableError.
+func (r *activeRun) correctEstimate(boot time.Duration) {
+	total := time.Since(r.began) + r.expectedRemainingTime(boot)
 	if (total - r.estimate).Abs() > max(noticeableError, r.estimate/4) {
 		r.say("the run is now expected to take about %s in total", timing.RoundUp(total))
 	}
 }
 
-// expectedRest returns how long a correct store needs from the start of the work to the verdict.
-// Faults outlast the time limit if they wait for slow elections and restarts.
-func (s *Spec) expectedRest(boot time.Duration) time.Duration {
+// expectedRemainingTime returns how long a correct store needs from the start of the work to the
+// verdict. Faults outlast the time limit if they wait for slow elections and restarts.
+func (s *Spec) expectedRemainingTime(boot time.Duration) time.Duration {
 	var faults time.Duration
 	for _, step := range s.Plan.Steps {
-		if faults += step.For; deposes(step) {
+		if faults += step.For; deposesLeader(step) {
 			faults += max(s.Capabilities.ElectionTimeout-step.For, 0)
 		}
 		if s.slowElections {
@@ -48,7 +49,7 @@ func (s *Spec) expectedRest(boot time.Duration) time.Duration {
 	return max(s.Config.TimeLimit, faults/time.Duration(max(s.Plan.AtOnce(), 1))) + usualOverhead
 }
 
-// deposes reports whether a step causes an election if it lasts long enough.
-func deposes(step nemesis.Step) bool {
+// deposesLeader reports whether a step causes an election if it lasts long enough.
+func deposesLeader(step nemesis.Step) bool {
 	return nemesis.Schedule{Steps: []nemesis.Step{step}}.DeposesLeader(0)
 }

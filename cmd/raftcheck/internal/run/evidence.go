@@ -13,7 +13,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Evidence returns what the run has shown, for decisions about failures.
+// Evidence summarizes the run for package failure, which decides whether a failure is new,
+// reproduced or fixed.
 func (r Result) Evidence() failure.Run {
 	var e failure.Run
 	if r.Report != nil {
@@ -38,7 +39,7 @@ func evidenceOf(rep *report.Report, h history.Header) failure.Run {
 	e.Limits = failure.Limits{Boot: cfg.BootLimit, Recovery: h.RecoveryLimit,
 		Availability: h.AvailabilityLimit}
 	e.Faults = map[string]time.Duration{}
-	for _, f := range slices.Backward(rep.Faults) { // the first of each kind is written last
+	for _, f := range slices.Backward(rep.Faults) { // backward, so that the first of each kind wins
 		if f.Outcome == report.Installed {
 			e.Faults[f.Name] = f.From
 		}

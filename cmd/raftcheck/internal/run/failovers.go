@@ -17,38 +17,44 @@ const failoverBudget = 150 * time.Second
 // store elects.
 var failoverFaults = []string{faultname.PartitionLeader, faultname.Pause, faultname.Kill}
 
-// PlanFromElections makes [Spec.Draw] take the times of the plan from the store's election timeout,
-// if an election outlasts the default interval between faults and the user has set no times. It is
-// for a run that stands alone; commands that make many runs choose their own times.
+// PlanFromElections makes [Spec.GeneratePlan] derive the times of the plan from the store's
+// election timeout. It has an effect only if an election outlasts the default interval between
+// faults, and the user has set no times. It is for single runs; commands that make many runs choose
+// their own times.
 func (s *Spec) PlanFromElections() {
 	s.slowElections = s.Config.Paced && s.Plan == nil && len(s.Faults) > 0 &&
 		s.Capabilities.ElectionTimeout > config.Default().FaultInterval
 }
 
 // fitFailovers gives each fault the time for one failover and for the recovery from it, and keeps
-// as many faults as then fit. It changes only settings, so the saved settings draw the same plan.
+// as many faults as then fit. It changes only settings, so the saved settings generate the same
+// plan.
 func (s *Spec) fitFailovers() error {
 	cfg, election := &s.Config, s.Capabilities.ElectionTimeout
 	// A fault lasts at least three quarters of FaultDuration.
 	cfg.Quiet, cfg.FaultInterval = election/4, 2*election
 	cfg.FaultDuration = (election*4/3 + time.Second - 1).Truncate(time.Second)
-	s.Faults = s.fewest(max(int(failoverBudget/cfg.FaultInterval), len(failoverFaults)))
+	s.Faults = s.topFaults(max(int(failoverBudget/cfg.FaultInterval), len(failoverFaults)))
 	// Each further kind of node gets a step, and a plan leaves an eighth of its time for retries.
 	steps := max(len(s.Faults), len(failoverFaults)) + max(len(s.Capabilities.Kinds)-1, 0)
 	work := time.Duration(steps)*cfg.FaultInterval*8/7 + 2*cfg.Quiet
 	cfg.TimeLimit = work.Truncate(time.Second) + time.Second
-	return s.aimAtLeader()
+	return s.targetLeader()
 }
 
-// causesFailover reports whether the plan of a store that elects slowly prefers f.
-func (s *Spec) causesFailover(f nemesis.Fault) bool {
+// isPreferredFailover reports whether the store elects slowly, and f is one of the failoverFaults.
+func (s *Spec) isPreferredFailover(f nemesis.Fault) bool {
 	return s.slowElections && slices.Contains(failoverFaults, f.Name())
 }
 
-// aimAtLeader aims the failoverFaults at the leader, unless the user has named them or set their
-// parameters. With kinds of node they keep their targets, or no fault would hit the other kinds.
-// If the only other kind has a primary, they hit that, and the partition still hits the voters.
-func (s *Spec) aimAtLeader() (err error) {
+// targetLeader sets the target of the failoverFaults to the leader, unless the user has named them
+// or set their parameters.
+//
+// If the system has several kinds of node, the faults keep their targets, because otherwise no
+// fault would hit the non-voting kinds. The exception is a system with voters and one other kind
+// that has a primary: there the pause and the kill hit the primary, and the partition still hits
+// the voters.
+func (s *Spec) targetLeader() (err error) {
 	target := nemesis.Leader
 	if s.Capabilities.HasPrimary() && len(s.Capabilities.Kinds) == 2 {
 		target = nemesis.Primary
@@ -56,7 +62,8 @@ func (s *Spec) aimAtLeader() (err error) {
 		return nil
 	}
 	for i, f := range s.Faults {
-		if !s.causesFailover(f) || s.isNamed(f) || nemesis.Spec(f) != f.Name() || len(f.Targets()) == 1 {
+		if !s.isPreferredFailover(f) || s.isNamed(f) || nemesis.Spec(f) != f.Name() ||
+			len(f.Targets()) == 1 {
 			continue
 		}
 		s.Faults[i], err = nemesis.Configure(f.Name(), nemesis.Params{"target": string(target)})

@@ -50,7 +50,7 @@ func TestAStoreThatElectsSlowlyFailsOverThreeTimes(t *testing.T) {
 		s.Config.Seed = seed
 		steps, failovers := stepsOf(t, &s), 0
 		for _, step := range steps {
-			if deposes(step) && step.For >= election && step.For < 2*election {
+			if deposesLeader(step) && step.For >= election && step.For < 2*election {
 				failovers++
 			}
 		}

@@ -21,8 +21,8 @@ func table(names string, rows ...string) string {
 	return text
 }
 
-// judgeText judges a file with this text.
-func judgeText(t *testing.T, text string, how CheckOptions) *CheckedRun {
+// checkText checks a file with this text.
+func checkText(t *testing.T, text string, opts CheckOptions) *CheckedRun {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "history")
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
@@ -33,17 +33,18 @@ func judgeText(t *testing.T, text string, how CheckOptions) *CheckedRun {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	how.Limit = time.Minute
-	j, err := Check(t.Context(), saved, how)
+	opts.Limit = time.Minute
+	j, err := Check(t.Context(), saved, opts)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return j
 }
 
-// TestEveryFieldIsJudgedOrNamed checks that a field that varies is used, or is named in a note, and
-// that no verdict rests on leaving out a field that could change it. Each hint is tried as well.
-func TestEveryFieldIsJudgedOrNamed(t *testing.T) {
+// TestEveryFieldIsCheckedOrNamed checks that a field that varies is used, or is named in a note,
+// and that no verdict rests on leaving out a field that could change it. Each hint is tried as
+// well.
+func TestEveryFieldIsCheckedOrNamed(t *testing.T) {
 	const valid, invalid, unknown = check.Valid, check.Invalid, check.Unknown
 	sums := func(field, last string) string {
 		return table("op,value,"+field, "add,3,3", "add,5,8", "add,2,"+last)
@@ -120,7 +121,7 @@ func TestEveryFieldIsJudgedOrNamed(t *testing.T) {
 				":ok :debug {:term 4} :f :read")},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			j := judgeText(t, tc.file, CheckOptions{Model: tc.model, Map: tc.rules})
+			j := checkText(t, tc.file, CheckOptions{Model: tc.model, Map: tc.rules})
 			said := j.Verdict.Reason + "\n" + strings.Join(j.Notes, "\n")
 			if j.Verdict.Validity != tc.want || !strings.Contains(said, tc.says) {
 				t.Errorf("got %v, want %v with %q:\n%s", j.Verdict.Validity, tc.want, tc.says, said)

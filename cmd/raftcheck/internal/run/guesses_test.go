@@ -22,7 +22,7 @@ func expectReports(t *testing.T, cases []reportCase) {
 	t.Helper()
 	for _, tc := range cases {
 		t.Run(tc.name, func(t *testing.T) {
-			j := judgeText(t, tc.text, tc.how)
+			j := checkText(t, tc.text, tc.how)
 			var out strings.Builder
 			fmt.Fprintln(&out, j.Notes)
 			if err := j.Report().WriteText(&out, report.Options{All: true, Timeline: true}); err != nil {
@@ -39,7 +39,7 @@ func expectReports(t *testing.T, cases []reportCase) {
 	}
 }
 
-// unanswered makes the failed operations of a history from [jepsen] end without an answer.
+// unanswered makes the failed operations of a history from [jepsen] end without a response.
 func unanswered(text string) string { return strings.ReplaceAll(text, ":fail", ":info") }
 
 // finalRead returns a read by process 7 that is marked as final.
@@ -57,10 +57,12 @@ func TestGuessesAreNamed(t *testing.T) {
 			unknown, "--initial '4'"},
 		{"a refused cas has it", jepsen("cas [1 4] !\nread nil -> 4"), CheckOptions{Refused: true},
 			unknown, "--initial '4'"},
-		{"a cas without an answer has it", unanswered(jepsen("cas [1 4] !\n1:read nil -> 4")), CheckOptions{},
+		{"a cas without an answer has it", unanswered(jepsen("cas [1 4] !\n1:read nil -> 4")),
+			CheckOptions{},
 			unknown, "--initial '4'"},
 		{"a failed write of one key has it",
-			jepsen("write [1 4] !\nread [1 nil] -> [1 4]\nwrite [2 5]\nread [2 nil] -> [2 5]"), CheckOptions{},
+			jepsen("write [1 4] !\nread [1 nil] -> [1 4]\nwrite [2 5]\nread [2 nil] -> [2 5]"),
+			CheckOptions{},
 			unknown, `--initial '{"1":4}'`},
 		{"a failed transaction has it", jepsen("txn [[:w 1 0]] !\ntxn [[:r 1 nil]] -> [[:r 1 0]]"),
 			CheckOptions{}, unknown, "--initial '0'"},
@@ -69,9 +71,11 @@ func TestGuessesAreNamed(t *testing.T) {
 			unknown, "--initial '0'"},
 		{"a failed add hides the initial count", jepsen("add 90 !\nread nil -> 50"), CheckOptions{},
 			unknown, "--initial '50'"},
-		{"the flag settles the initial value", jepsen("write 4 !\nread nil -> 4"), CheckOptions{Initial: "null"},
+		{"the flag settles the initial value", jepsen("write 4 !\nread nil -> 4"),
+			CheckOptions{Initial: "null"},
 			invalid, "Rejected write applied"},
-		{"a proof assumes it", jepsen("write 1\nread nil -> 4"), CheckOptions{}, invalid, "value is a guess"},
+		{"a proof assumes it", jepsen("write 1\nread nil -> 4"), CheckOptions{}, invalid,
+			"value is a guess"},
 		{"no initial value helps", jepsen("write 1\nwrite 4 !\nread nil -> 4"), CheckOptions{},
 			invalid, "Rejected write applied"},
 		{"the first read overlaps a transfer",
@@ -82,14 +86,18 @@ func TestGuessesAreNamed(t *testing.T) {
 			" !\nread nil -> [3 5]\nread nil -> [3 7]\nread nil -> [3 7]")), CheckOptions{},
 			invalid, "total of 8, although another read returned 10"},
 		{"money stays lost",
-			jepsen("read nil -> [5 5]\n" + transfer + "\nread nil -> [3 5]\nread nil -> [3 5]"), CheckOptions{},
+			jepsen("read nil -> [5 5]\n" + transfer + "\nread nil -> [3 5]\nread nil -> [3 5]"),
+			CheckOptions{},
 			invalid, "(2 findings)"},
 		{"all reads agree", jepsen(transfer + "\nread nil -> [3 5]"), CheckOptions{},
 			valid, "assumed to be 8 (set it with --initial"},
-		{"the true sum is no read", jepsen(transfer), CheckOptions{Initial: "10"}, unknown, "no read of all"},
+		{"the true sum is no read", jepsen(transfer), CheckOptions{Initial: "10"}, unknown,
+			"no read of all"},
 		{"a time may be a start or an end", log, CheckOptions{}, unknown, "--map 'end=.ts'"},
-		{"it is said to be a start", log, CheckOptions{Map: "start=.ts"}, invalid, "with --map 'end=.ts'"},
-		{"it is said to be an end", log, CheckOptions{Map: "end=.ts"}, valid, "changes with --map 'start=.ts'"},
+		{"it is said to be a start", log, CheckOptions{Map: "start=.ts"}, invalid,
+			"with --map 'end=.ts'"},
+		{"it is said to be an end", log, CheckOptions{Map: "end=.ts"}, valid,
+			"changes with --map 'start=.ts'"},
 	})
 }
 
@@ -104,7 +112,8 @@ func TestFinalMarksDoNotWeakenACheck(t *testing.T) {
 		{"a set without flags", set, CheckOptions{}, valid, "final reads"},
 		{"a set with a model", set, CheckOptions{Model: "set"}, invalid, "linearizab"},
 		{"a set with the flag", set, strict, invalid, "linearizab"},
-		{"the flag outweighs the model", set, CheckOptions{Model: "eventual-set", Reads: sut.Linearizable},
+		{"the flag outweighs the model", set,
+			CheckOptions{Model: "eventual-set", Reads: sut.Linearizable},
 			invalid, "linearizab"},
 		{"an eventual model sees all reads", jepsen("add 1\n1:read nil -> 9") + finalRead("1"),
 			CheckOptions{Initial: "0"}, invalid, "could only total between 0"},
@@ -134,7 +143,8 @@ func TestStaleReadsOfOtherTools(t *testing.T) {
 		{"a final read is stale", behind + finalRead("5"), eventual, invalid, "! 7 read = 5"},
 		{"final reads hide no others", back + finalRead("6"), sequential, invalid, "go back"},
 		{"a late read may be final", late, eventual, unknown, "final=false"},
-		{"it is final", late, CheckOptions{Reads: sut.Eventual, Map: "final=.client==2"}, invalid, "! 2 get"},
+		{"it is final", late, CheckOptions{Reads: sut.Eventual, Map: "final=.client==2"}, invalid,
+			"! 2 get"},
 		{"it is not", late, CheckOptions{Reads: sut.Eventual, Map: "final=false"}, valid, "were stale"},
 		{"clients are not known", table("op,value", "put,5", "put,6", "get,5"), sequential,
 			unknown, "process=.NAME"},
@@ -164,10 +174,12 @@ func TestReportsShowWhatWasRecorded(t *testing.T) {
 			valid, "read 2 0 0"},
 		{"writes to a set", jepsen("write 1\nwrite 2\nread nil -> #{1}"), CheckOptions{},
 			invalid, "> 0 write 2"},
-		{"a refused cas", jepsen("write 1\ncas [2 3] !"), CheckOptions{Refused: true}, valid, "cas 0 1 0"},
+		{"a refused cas", jepsen("write 1\ncas [2 3] !"), CheckOptions{Refused: true}, valid,
+			"cas 0 1 0"},
 		{"a duration beside a rounded time", "op,value,start,took_ms\nput,1,10:00:00,7\n", CheckOptions{},
 			valid, "put 1 0 0 7"},
-		{"a clock that began a little earlier", timed(30_000), CheckOptions{}, valid, "; 2.00 s in total"},
+		{"a clock that began a little earlier", timed(30_000), CheckOptions{}, valid,
+			"; 2.00 s in total"},
 		{"a clock that began at boot", timed(9_000_000), CheckOptions{}, valid, "2.00 s, from 0.000 s"},
 	})
 }
@@ -179,10 +191,13 @@ func TestJepsenLogAsJSON(t *testing.T) {
 	write := line("3\t:invoke\t:write\t8") + line("3\t:ok\t:write\t8")
 	read := line("4\t:invoke\t:read\tnil") + line("4\t:ok\t:read\tnil")
 	expectReports(t, []reportCase{
-		{"a long setup", strings.Repeat(line("installing\nthe store"), 2000) + write + read, CheckOptions{},
+		{"a long setup", strings.Repeat(line("installing\nthe store"), 2000) + write + read,
+			CheckOptions{},
 			check.Invalid, "line 2004: 4 :ok :read nil"},
-		{"text first", "WARNING: an option is deprecated\n" + write, CheckOptions{}, check.Valid, "write 1"},
-		{"a last line is cut short", write + read[:len(read)-6], CheckOptions{}, check.Valid, "read 0 0 1"},
+		{"text first", "WARNING: an option is deprecated\n" + write, CheckOptions{}, check.Valid,
+			"write 1"},
+		{"a last line is cut short", write + read[:len(read)-6], CheckOptions{}, check.Valid,
+			"read 0 0 1"},
 	})
 }
 
@@ -213,12 +228,14 @@ func TestNoVerdictRestsOnAFieldThatWasPassedOver(t *testing.T) {
 		{"a timeout that does not matter", strings.Replace(log("", ""), "null", "1", 1) +
 			`{"op":"write","key":"x","value":2,"start":7,"end":8,"client":1,"saw":"timeout"}`, CheckOptions{}, valid, ""},
 		{"a nested answer", log("", `,"body":{"kv":{"val":1}}`), CheckOptions{}, unknown, "answer=.body.kv.val"},
-		{"Jepsen's ok with a timeout", edn(" :error :timeout", " :value nil"), CheckOptions{}, unknown, ".error"},
+		{"Jepsen's ok with a timeout", edn(" :error :timeout", " :value nil"), CheckOptions{}, unknown,
+			".error"},
 		{"an answer beside Jepsen's value", edn("", " :saw 5"), CheckOptions{}, unknown, "answer=.saw"},
 		{"a step with an unknown field", txn(`,"txn":[{"f":"r","key":"x","got":[9]}]`), CheckOptions{}, unknown,
 			`"got"`},
 		{"a transaction without its answer", txn(""), CheckOptions{}, unknown, "has no steps with the"},
-		{"a field that all operations have", edn(" :zone 3", " :value nil :zone 3"), CheckOptions{}, invalid,
+		{"a field that all operations have", edn(" :zone 3", " :value nil :zone 3"), CheckOptions{},
+			invalid,
 			"Stale read"},
 	})
 }

@@ -28,13 +28,15 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// test describes the run to the harness.
-func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
+// harnessTest assembles the [harness.Test] of the run: its cluster, operations, clients and faults.
+// h is the header of the history, which is completed once the nodes serve.
+func (r *activeRun) harnessTest(ctx context.Context, h history.Header) *harness.Test {
 	c := r.Config
 	events := &nemesis.Events{}
-	ops := r.Workload.Operations(source(c.Seed, "operations"), r.load())
-	possible := generator.Without(func(op history.Op) bool { return r.lacks(op.F) }, ops)
-	paced := generator.Waves(c.Rate, c.Load.Burst, c.Load.BurstEvery, source(c.Seed, "pace"), possible)
+	ops := r.Workload.Operations(newRand(c.Seed, "operations"), r.load())
+	supported := generator.Without(func(op history.Op) bool { return r.lacksFunction(op.F) }, ops)
+	rateLimited := generator.Waves(c.Rate, c.Load.Burst, c.Load.BurstEvery, newRand(c.Seed, "pace"),
+		supported)
 	clients, _ := c.Clients() // Resolve has checked this
 	test := &harness.Test{
 		Runtime: r.nodes.Runtime,
@@ -45,13 +47,13 @@ func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
 			System: r.System, Image: r.nodes.Image, Next: r.nodes.Next,
 			Images: r.nodes.Images, Nodes: r.AllNodes(), Spares: max(r.spares(), r.sparesForSavedStates()),
 			LogDir: r.dir.Path("nodes"), LogLimit: int64(c.NodeLogLimit) << 20,
-			Lines: r.printed.before(events.Feed),
+			Lines: r.printedGoals.intercept(events.Feed),
 			Keep:  c.Keep, Disk: r.NeedsDisks() || r.countsSyncs(),
 			Hide: r.secrets.Bytes, CrashStates: r.crashStateOptions(),
 		},
 		Operations: generator.Unless(
-			func() bool { return r.FailFast && r.watched.found != nil }, paced),
-		Unpaced: possible, MustWrite: r.MustServe,
+			func() bool { return r.FailFast && r.liveCheck.violation != nil }, rateLimited),
+		Unpaced: supported, MustWrite: r.MustServe,
 		Final:  ops.Final,
 		Timing: func() timing.Timing { return r.timing }, Stopwatch: &r.stopwatch,
 		Concurrency: clients, Roaming: harness.Roaming(c.Load.Clients), Lull: c.Load.Lull,
@@ -64,7 +66,7 @@ func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
 	var started time.Time // when the runtime had started the nodes and the clients
 	test.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,
 	) (harness.Clients, error) {
-		began = began.Add(r.noteLoan(c))
+		began = began.Add(r.recordContainerReuse(c))
 		clients, err := r.clients(ctx, c, now)
 		clock, started = now, time.Now()
 		if err != nil {
@@ -82,7 +84,7 @@ func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
 		}
 		h.Optional = r.optionalFaults()
 		h.Started = time.Now().Add(-clock()).UTC()
-		return r.begin(r.withStandbys(h), nodes)
+		return r.openHistory(r.withStandbys(h), nodes)
 	}
 	if r.Promises.Reads.MayBeStale() {
 		test.Converged = r.converged
@@ -93,29 +95,31 @@ func (r *running) test(ctx context.Context, h history.Header) *harness.Test {
 	if r.InSearch {
 		test.FinalConcurrency = finalReadersPerNode * c.Nodes
 	}
-	if len(r.Plan.Steps) > 0 || r.external() {
+	if len(r.Plan.Steps) > 0 || r.hasExternalFaults() {
 		r.addFaults(test, events)
 	}
 	return test
 }
 
-// borrower is a cluster in the containers of a pool, or the error of such a cluster.
-type borrower interface {
+// pooledCluster is implemented by a cluster whose containers come from a pool, and by the error of
+// such a cluster that did not start.
+type pooledCluster interface {
 	Borrowed() (isReused bool, took time.Duration)
 }
 
-// noteLoan records whether a cluster has reused containers, and returns how long it waited for the
-// containers of a pool.
-func (r *running) noteLoan(c cluster.Cluster) (took time.Duration) {
-	if pooled, ok := c.(borrower); ok {
-		r.isReused, took = pooled.Borrowed()
+// recordContainerReuse records whether a cluster has reused containers, and returns how long it
+// waited for the containers of a pool.
+func (r *activeRun) recordContainerReuse(c cluster.Cluster) (took time.Duration) {
+	if pooled, ok := c.(pooledCluster); ok {
+		r.reusedContainers, took = pooled.Borrowed()
 	}
 	return took
 }
 
-// optionalFaults returns [history.Header.Optional]. Only a plan with an ending has such faults, in
-// a search and in a replay alike. A run that is made for an upgrade needs the upgrade.
-func (r *running) optionalFaults() (names []string) {
+// optionalFaults returns the faults that need not take effect for the run to be valid. Only plans
+// from a search have such faults, even when they are replayed; these plans are recognized by their
+// [timing.Ending] steps. An upgrade is never optional, since it is the purpose of its run.
+func (r *activeRun) optionalFaults() (names []string) {
 	ends := func(s nemesis.Step) bool { return s.Scenario == timing.Ending }
 	if !slices.ContainsFunc(r.Plan.Steps, ends) {
 		return nil
@@ -129,7 +133,7 @@ func (r *running) optionalFaults() (names []string) {
 }
 
 // load returns the part of the configured load that the system supports.
-func (r *running) load() workloads.Load {
+func (r *activeRun) load() workloads.Load {
 	c := r.Config
 	load := workloads.Load{
 		Keys: c.Load.Keys, Skew: c.Load.Skew, Reads: c.Load.Reads, ValueBytes: c.Load.ValueBytes,
@@ -144,16 +148,17 @@ func (r *running) load() workloads.Load {
 	return load
 }
 
-// lacks reports whether the system lacks a function of the workload. A system that lacks "transfer"
-// cannot transfer the leadership, which says nothing about the transfers of a bank.
-func (s *Spec) lacks(function string) bool {
+// lacksFunction reports whether the system lacks a function of the workload. The name "transfer" is
+// ambiguous, and never counts as lacking: a system means a leadership transfer by it, while the
+// bank workload means a transfer of money.
+func (s *Spec) lacksFunction(function string) bool {
 	return function != "transfer" && s.Capabilities.Lacks(function)
 }
 
 // addFaults adds a nemesis that carries out the plan.
-func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
+func (r *activeRun) addFaults(test *harness.Test, events *nemesis.Events) {
 	test.FaultsAtOnce, test.Degradations = r.Plan.AtOnce(), r.degradations
-	if r.external() {
+	if r.hasExternalFaults() {
 		test.FaultsAtOnce = config.MaxNodes
 	}
 	test.Nemesis = func(at harness.Site) (harness.Nemesis, error) {
@@ -164,7 +169,7 @@ func (r *running) addFaults(test *harness.Test, events *nemesis.Events) {
 			return nil, err
 		}
 		n.Follow(r.timing.Faults, at.Works, at.Recovered)
-		if r.external() {
+		if r.hasExternalFaults() {
 			n.Drive(r.Commands, r.Responses)
 		}
 		return n, nil
@@ -175,8 +180,8 @@ const (
 	// finalReadersPerNode is the number of clients for each node that make the final reads in a
 	// search. Several are faster than one, since a read mostly waits for a heartbeat.
 	finalReadersPerNode = 5
-	// maxReadsPerSecond bounds the reads a second of one reader. With it, a partition of a second
-	// sees several reads, most of them of keys that were written meanwhile.
+	// maxReadsPerSecond limits the rate of each read-only client. At this rate a partition of one
+	// second sees several reads, most of them of keys that were written meanwhile.
 	maxReadsPerSecond = 10
 )
 
@@ -193,7 +198,7 @@ func (s *Spec) readers() harness.Readers {
 		return harness.Readers{}
 	}
 	return harness.Readers{
-		Rate: min(maxReadsPerSecond, cfg.Rate/2/float64(serving)), Rand: source(cfg.Seed, "readers"),
+		Rate: min(maxReadsPerSecond, cfg.Rate/2/float64(serving)), Rand: newRand(cfg.Seed, "readers"),
 	}
 }
 
@@ -207,7 +212,7 @@ func (s *Spec) header() (history.Header, error) {
 	h := history.Header{
 		Workload: s.Workload.Name(), Model: s.Workload.Model(), System: s.System.Name(),
 		Seed: cfg.Seed, Functions: s.Workload.Functions(), Config: raw,
-		Restart: s.Plan.Uses(faultname.Kill), Drawn: s.drawn, Waived: s.Promises.Waive,
+		Restart: s.Plan.Uses(faultname.Kill), Drawn: s.groupFaults, Waived: s.Promises.Waive,
 		CrashStates: TestsCrashStates(cfg), Attached: s.attachedHeader(),
 	}
 	if h.Plan, err = json.Marshal(s.Plan); err != nil {
@@ -222,27 +227,29 @@ func (s *Spec) header() (history.Header, error) {
 	if !txn.Consistency(s.Promises.Consistency).IsStrict() {
 		h.Consistency = s.Promises.Consistency
 	}
-	h.Functions = slices.DeleteFunc(slices.Clone(h.Functions), s.lacks)
+	h.Functions = slices.DeleteFunc(slices.Clone(h.Functions), s.lacksFunction)
 	for _, f := range s.Faults {
 		h.Faults = append(h.Faults, f.Name())
 	}
-	has := s.Capabilities
-	if has.OnlyLeader {
+	caps := s.Capabilities
+	if caps.OnlyLeader {
 		h.Serves = check.OnlyLeader
 	}
-	h.Kinds, h.Sharded, h.StandbyTime = has.Kinds.Strings(), has.Sharded, has.StandbyTime()
-	h.AtomicRanges = has.AtomicRanges
-	h.Installing = has.LogEvents.Patterns["installing"]
-	if !has.Alarms.IsZero() {
-		if h.Alarms, err = json.Marshal(has.Alarms); err != nil {
+	h.Kinds, h.Sharded, h.StandbyTime = caps.Kinds.Strings(), caps.Sharded, caps.StandbyTime()
+	h.AtomicRanges = caps.AtomicRanges
+	h.Installing = caps.LogEvents.Patterns["installing"]
+	if !caps.Alarms.IsZero() {
+		if h.Alarms, err = json.Marshal(caps.Alarms); err != nil {
 			return history.Header{}, fmt.Errorf("save the alarms: %w", err)
 		}
 	}
-	if election := has.ElectionTimeout; has.Timed {
-		if s.slowElections { // its faults are planned for one election, and last until clients are served
+	if election := caps.ElectionTimeout; caps.Timed {
+		if s.slowElections {
+			// The faults are planned to last only one election timeout, but they are extended until clients
+			// are served, so shorter faults depose the leader too.
 			election /= 2
 		}
-		h.LeaderChange = !has.Leaderless && !has.Sharded && topology.Minority(cfg.Nodes) > 0 &&
+		h.LeaderChange = !caps.Leaderless && !caps.Sharded && topology.Minority(cfg.Nodes) > 0 &&
 			s.Plan.DeposesLeader(election)
 	}
 	return h, nil
@@ -292,30 +299,31 @@ func (s *Spec) spares() int {
 	if s.Capabilities.Membership == nil {
 		return 0
 	}
-	if s.external() {
+	if s.hasExternalFaults() {
 		return s.Config.Nodes // any number may be requested
 	}
 	return s.Plan.Spares(s.Config.Nodes)
 }
 
 // countsSyncs reports whether the nodes are inspected, and the machine can count their syncs.
-func (r *running) countsSyncs() bool {
+func (r *activeRun) countsSyncs() bool {
 	if r.Inspect == nil {
 		return false
 	}
-	reason, probed := r.missing()[wire.BreakDisks]
+	reason, probed := r.missingCapabilities()[wire.BreakDisks]
 	return probed && reason == ""
 }
 
-// inspector returns [harness.Test.Inspect].
-func (r *running) inspector(ctx context.Context) func(cluster.Cluster) func() {
+// inspector returns the [harness.Test.Inspect] callback. It calls [Request.Inspect], if that is
+// set, and collects the coverage at the end of the run.
+func (r *activeRun) inspector(ctx context.Context) func(cluster.Cluster) func() {
 	return func(c cluster.Cluster) func() {
-		last := func() {}
+		finish := func() {}
 		if r.Inspect != nil {
-			last = r.Inspect(c, r.nodes.Runtime.Name())
+			finish = r.Inspect(c, r.nodes.Runtime.Name())
 		}
 		return func() {
-			last()
+			finish()
 			r.collectCoverage(ctx, c)
 		}
 	}

@@ -14,7 +14,7 @@ func (lacksEverything) Lacks(string) bool { return true }
 
 func TestBankNeedsNoTransferOfLeadership(t *testing.T) {
 	s := &Spec{Capabilities: capability.Of(lacksEverything{})}
-	if cas, transfer := s.lacks("cas"), s.lacks("transfer"); !cas || transfer {
+	if cas, transfer := s.lacksFunction("cas"), s.lacksFunction("transfer"); !cas || transfer {
 		t.Errorf("lacks cas: %v, transfer: %v; want only cas", cas, transfer)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/edn"
 )
 
-// jepsen writes operations that do not overlap as Jepsen does. Each line is "f argument -> answer",
-// or "f argument !" for one that failed; process 1 does those that begin with "1:".
+// jepsen writes operations that do not overlap as Jepsen does. Each line is "f argument ->
+// response", or "f argument !" for one that failed; process 1 does those that begin with "1:".
 func jepsen(ops string) string {
 	var b strings.Builder
 	for op := range strings.Lines(ops) {
@@ -29,7 +29,7 @@ func jepsen(ops string) string {
 	return b.String()
 }
 
-// TestHistoriesOfOtherTools judges a valid and an invalid history of each kind that
+// TestHistoriesOfOtherTools checks a valid and an invalid history of each kind that
 // docs/HISTORIES.md lists; appending wrong to right gives the invalid one. A kind without a model
 // is unknown.
 func TestHistoriesOfOtherTools(t *testing.T) {
@@ -85,7 +85,7 @@ func TestHistoriesOfOtherTools(t *testing.T) {
 	}
 }
 
-// TestEqualValuesAreTheSame judges a valid and an invalid history for each way in which programs
+// TestEqualValuesAreTheSame checks a valid and an invalid history for each way in which programs
 // spell the same value differently. Each line has the function of an operation and its value in
 // JSON; appending wrong to right gives the invalid history.
 func TestEqualValuesAreTheSame(t *testing.T) {
@@ -141,10 +141,10 @@ func plainLines(ops string) string {
 	return b.String()
 }
 
-// expectVerdict judges a file with this text, and returns it as it is converted to EDN.
+// expectVerdict checks a file with this text, and returns it as it is converted to EDN.
 func expectVerdict(t *testing.T, text string, want check.Validity) (converted string) {
 	t.Helper()
-	j := judgeText(t, text, CheckOptions{})
+	j := checkText(t, text, CheckOptions{})
 	if v := j.Verdict; v.Validity != want {
 		t.Errorf("got %v (%s), want %v for\n%s%v", v.Validity, v.Reason, want, text, j.Notes)
 	}

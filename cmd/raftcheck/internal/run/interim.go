@@ -14,18 +14,18 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
-// interimLimit is the time for the checkers in an interim check. What they cannot decide in that
-// time is left to the final check.
+// interimLimit is the time limit for an interim check, which checks the history of a run in
+// progress. Properties that stay undecided are left to the final check.
 const interimLimit = 3 * time.Second
 
 // snapshot implements [failureWatch.snapshot]. Only the goroutine that records may call it.
-func (r *running) snapshot() func(context.Context) []suspect {
+func (r *activeRun) snapshot() func(context.Context) []findingID {
 	flushErr := r.recorder.Flush()
 	file, statErr := os.Stat(r.dir.HistoryPath())
-	return func(ctx context.Context) (found []suspect) {
+	return func(ctx context.Context) (found []findingID) {
 		began, err := time.Now(), errors.Join(flushErr, statErr)
 		if err == nil {
-			found, err = r.failuresSoFar(ctx, file.Size())
+			found, err = r.findingsThatEndRun(ctx, file.Size())
 		}
 		// After an error the run goes on, and its final check reports what is wrong with the history.
 		r.log.Debug("interim check", "took", time.Since(began), "findings", len(found), "error", err)
@@ -33,8 +33,11 @@ func (r *running) snapshot() func(context.Context) []suspect {
 	}
 }
 
-// failuresSoFar checks the first bytes of the history, and returns the findings that end the run.
-func (r *running) failuresSoFar(ctx context.Context, size int64) (found []suspect, err error) {
+// findingsThatEndRun checks the first size bytes of the history, and returns the findings for which
+// [Request.EndsEarlyFor] wants to end the run.
+func (r *activeRun) findingsThatEndRun(
+	ctx context.Context, size int64,
+) (found []findingID, err error) {
 	file, err := os.Open(r.dir.HistoryPath())
 	if err != nil {
 		return nil, err
@@ -49,29 +52,29 @@ func (r *running) failuresSoFar(ctx context.Context, size int64) (found []suspec
 		return nil, err
 	}
 	in := &check.Input{History: h, Promises: check.PromisesOf(h), Dir: r.dir.FS()}
-	v := judgeSoFar(ctx, in, checkers, decidesEarly)
+	v := applyInterimCheckers(ctx, in, checkers, canTriggerEarlyEnd)
 	if v.Validity != check.Invalid {
 		return nil, nil
 	}
 	// A trace may show that the failure is a symptom of a known issue.
-	v.Results = append(v.Results, judgeSoFar(ctx, in, checkers, readsTraces).Results...)
-	j := &CheckedRun{Run: r.dir, History: h, Verdict: v, catalog: r.catalog}
-	soFar := report.Build(report.Input{Run: j.describe(), History: h, Verdict: v.Validity,
+	v.Results = append(v.Results, applyInterimCheckers(ctx, in, checkers, readsTraces).Results...)
+	checked := &CheckedRun{Run: r.dir, History: h, Verdict: v, catalog: r.catalog}
+	soFar := report.Build(report.Input{Run: checked.describe(), History: h, Verdict: v.Validity,
 		Results: v.Results})
 	evidence := evidenceOf(soFar, h.Header)
 	for _, p := range r.EndsEarlyFor(soFar) {
-		if decidesEarly(p.Checker) {
+		if canTriggerEarlyEnd(p.Checker) {
 			for _, f := range evidence.FindingsOf(p) {
-				found = append(found, suspect{p.Failure(), f.Time})
+				found = append(found, findingID{p.Failure(), f.Time})
 			}
 		}
 	}
 	return found, nil
 }
 
-// judgeSoFar applies the wanted checkers to an unfinished run. It drops the findings that a node or
-// a key never came back, since the final reads are yet to ask for them.
-func judgeSoFar(
+// applyInterimCheckers applies the wanted checkers to an unfinished run. It drops findings that a
+// node or a key never recovered, since only the final reads can show that.
+func applyInterimCheckers(
 	ctx context.Context, in *check.Input, all []check.Checker, wanted func(checker string) bool,
 ) *check.Verdict {
 	ctx, cancel := context.WithTimeout(ctx, interimLimit)
@@ -85,10 +88,10 @@ func judgeSoFar(
 	return v
 }
 
-// decidesEarly reports whether a checker's violations hold however the run goes on. The other
-// checkers judge the run as a whole, or compare traces, which end at different moments while nodes
-// still write them.
-func decidesEarly(checker string) bool {
+// canTriggerEarlyEnd reports whether a violation that the checker finds in a run in progress may
+// end that run, because no later event can undo it. The other checkers evaluate the run as a whole,
+// or compare traces, which end at different points while nodes still write them.
+func canTriggerEarlyEnd(checker string) bool {
 	switch checker {
 	case check.NodeHealth{}.Name(), check.Availability{}.Name(), check.Recovery{}.Name():
 		return true

@@ -24,127 +24,132 @@ type CheckedRun struct {
 	Run     *store.Run
 	History *history.History
 	Verdict *check.Verdict
-	// Model is the model whose checkers checked the history; empty if those of the workload did.
+	// Model names the model whose checkers were used. It is empty if the workload's checkers were
+	// used.
 	Model string
 	// Notes say how a history of another tool was read.
 	Notes []string
 
-	name        string // of the run, or of the files
-	recheck     string // the command that checks the history of another tool again
-	catalog     catalog.Catalog
-	keptReads   sut.Reads // see [weakerReads]
-	recorded    recording
+	name string // of the run, or of the files
+	// recheckCommand checks an imported history again; it is empty for raftcheck's own histories.
+	recheckCommand string
+	catalog        catalog.Catalog
+	// keptReads is a weaker promise about reads that an invalid history does keep, or "".
+	keptReads sut.Reads
+	recorded  recording
+
+	// The remaining fields are set only for a run that this process has just made.
 	interrupted bool
-	failure     string
+	failure     string            // the error of the harness, or ""
 	unhealed    string            // see [UnhealedNotice]
 	versions    map[string]string // of the programs that took part, except raftcheck
 }
 
 // Check reads a run back from disk and checks it. A history of another tool is checked once for
 // each way in which it can be read.
-func Check(ctx context.Context, run *store.Run, how CheckOptions) (*CheckedRun, error) {
+func Check(ctx context.Context, run *store.Run, opts CheckOptions) (*CheckedRun, error) {
 	limitMemory()
-	how.paced = true
-	recheck := how.checkCommand(run.HistoryPath()) // before the checks choose a model
-	r, err := ReadHistory(run.HistoryPath(), how)
+	opts.spreadTimes = true
+	recheck := opts.checkCommand(run.HistoryPath()) // before the checks choose a model
+	r, err := ReadHistory(run.HistoryPath(), opts)
 	if err != nil {
 		return nil, err
 	}
 	original := r.History
-	v, err := judgeReading(ctx, r, &how, run.FS())
+	v, err := checkReading(ctx, r, &opts, run.FS())
 	if err != nil {
 		return nil, err
 	}
-	if r, _, err = judgeAlternatives(ctx, v, r, how, run, map[importer.Options]bool{}); err != nil {
+	if r, _, err = checkAlternatives(ctx, v, r, opts, run, map[importer.Options]bool{}); err != nil {
 		return nil, err
 	}
-	if err := noteRemarks(ctx, v, r, how, run); err != nil {
+	if err := addDecisiveRemarks(ctx, v, r, opts, run); err != nil {
 		return nil, err
 	}
-	if v.Validity == check.Unknown { // initial values that were only tried are not a part of it
+	if v.Validity == check.Unknown { // guessed initial values must not appear in the report
 		r.History = original
 		r.Notes = slices.DeleteFunc(r.Notes, func(note string) bool {
-			return strings.HasPrefix(note, evenIf)
+			return strings.HasPrefix(note, invalidEvenIfPrefix)
 		})
 	}
-	if err := quote(v, r); err != nil {
+	if err := addSourceLines(v, r); err != nil {
 		return nil, err
 	}
 	v.Planted = original.Header.Planted
-	j := &CheckedRun{Run: run, History: r.History, Verdict: v, Model: how.Model, Notes: r.Notes,
-		name: how.name(run.ID()), catalog: how.Catalog}
+	checked := &CheckedRun{Run: run, History: r.History, Verdict: v, Model: opts.Model, Notes: r.Notes,
+		name: opts.name(run.ID()), catalog: opts.Catalog}
 	if r.History.Header.Imported {
-		v.Notes, j.keptReads = r.Notes, weakerReadsOfModel(ctx, original, v, how)
-		j.recheck = recheck
+		v.Notes, checked.keptReads = r.Notes, strongestReadsKeptByImport(ctx, original, v, opts)
+		checked.recheckCommand = recheck
 	} else {
-		j.keptReads = weakerReads(ctx, r.History, v, run.FS(), how)
+		checked.keptReads = strongestReadsKept(ctx, r.History, v, run.FS(), opts)
 	}
-	j.recorded.history, j.recorded.position, err = r.Recorded()
-	return j, err
+	checked.recorded.history, checked.recorded.position, err = r.Recorded()
+	return checked, err
 }
 
-// judgeReading checks a history as it was read. If the history names no model, it chooses one by
-// the functions of the operations, and records the choice in how.
-func judgeReading(
-	ctx context.Context, r *importer.Reading, how *CheckOptions, dir fs.FS,
+// checkReading checks one interpretation of a history file. If the history names no model, it
+// infers a model from the functions of the operations, and records the choice in opts.
+func checkReading(
+	ctx context.Context, r *importer.Reading, opts *CheckOptions, dir fs.FS,
 ) (*check.Verdict, error) {
 	if header := &r.History.Header; header.Workload == "" && header.Model == "" {
-		switch suggested := how.strictEnough(workloads.Suggest(r.History)); {
-		case suggested == "" || suggested == how.Model:
-		case how.Model == "":
-			how.Model, how.suggested = suggested, true
+		switch suggested := opts.modelForReads(workloads.Suggest(r.History)); {
+		case suggested == "" || suggested == opts.Model:
+		case opts.Model == "":
+			opts.Model, opts.modelInferred = suggested, true
 			r.Notes = append(r.Notes, "checked as "+suggested+", based on the operations in the "+
 				"history; use --model to choose another model")
-			if how.Reads == "" && strings.HasPrefix(suggested, "eventual-") {
+			if opts.Reads == "" && strings.HasPrefix(suggested, "eventual-") {
 				r.Notes = append(r.Notes, "the file marks final reads, so the other reads may be stale; "+
 					"--reads linearizable forbids that")
 			}
 		case suggested == "etcd": // only this model knows the function of etcd's requests
 			r.Notes = append(r.Notes, "checked as etcd, a model that includes "+
-				"everything that "+how.Model+" promises")
-			how.Model = suggested
+				"everything that "+opts.Model+" promises")
+			opts.Model = suggested
 		}
 	}
-	if err := applyReads(&r.History.Header, how); err != nil {
+	if err := applyReads(&r.History.Header, opts); err != nil {
 		return nil, err
 	}
-	if how.Consistency != "" {
-		how.Model = how.modelOf(&r.History.Header) + "/" + how.Consistency
-		how.Consistency = "" // it is in the name of the model now
+	if opts.Consistency != "" {
+		opts.Model = opts.modelOf(&r.History.Header) + "/" + opts.Consistency
+		opts.Consistency = "" // it is in the name of the model now
 	}
-	if err := addInitialValues(r, *how); err != nil {
+	if err := addInitialValues(r, *opts); err != nil {
 		return nil, err
 	}
-	v, err := judge(ctx, r.History, how.Model, dir, how)
+	v, err := checkHistory(ctx, r.History, opts.Model, dir, opts)
 	if err != nil {
 		return nil, err
 	}
 	if why := r.Unclear(v.Validity == check.Valid, v.Validity == check.Invalid); why != "" {
-		doubt(v, why)
+		markUnknown(v, why)
 	}
-	if why := how.uncheckedReads(&r.History.Header); why != "" && v.Validity == check.Valid {
-		doubt(v, why)
+	if why := opts.whyReadsUncheckable(&r.History.Header); why != "" && v.Validity == check.Valid {
+		markUnknown(v, why)
 	}
 	if v.Validity == check.Invalid {
-		err = doubtAssumptions(ctx, v, r, how)
+		err = reviewAssumptions(ctx, v, r, opts)
 	}
 	return v, err
 }
 
 // Report returns the report.
-func (j *CheckedRun) Report() *report.Report {
+func (c *CheckedRun) Report() *report.Report {
 	return report.Build(report.Input{
-		Run: j.describe(), History: j.recorded.history,
-		Verdict: j.Verdict.Validity, Why: j.Verdict.Reason,
-		Results: j.recorded.results(j.History, j.Verdict.Results),
-		Notes:   j.Verdict.Notes, KeptReads: string(j.keptReads),
-		Interrupted: j.interrupted, Failure: j.failure, Unhealed: j.unhealed, Dir: j.Run.FS(),
+		Run: c.describe(), History: c.recorded.history,
+		Verdict: c.Verdict.Validity, Why: c.Verdict.Reason,
+		Results: c.recorded.translateResults(c.History, c.Verdict.Results),
+		Notes:   c.Verdict.Notes, KeptReads: string(c.keptReads),
+		Interrupted: c.interrupted, Failure: c.failure, Unhealed: c.unhealed, Dir: c.Run.FS(),
 	})
 }
 
 // Checkers returns the checkers that checked the run, in the order of their results.
-func (j *CheckedRun) Checkers() ([]check.Checker, error) {
-	return checkersOf(j.catalog, j.History.Header, j.Model)
+func (c *CheckedRun) Checkers() ([]check.Checker, error) {
+	return checkersOf(c.catalog, c.History.Header, c.Model)
 }
 
 // checkersOf returns the checkers of a history: those of its workload and those of every run. If
@@ -177,23 +182,23 @@ func checkersOf(c catalog.Catalog, h history.Header, model string) ([]check.Chec
 	return all[at : at+1], nil
 }
 
-// judge checks a history, by its own model unless another one is named. It uses only the history
-// and the run's directory with the nodes' logs, so the verdict does not change over time.
-func judge(
-	ctx context.Context, h *history.History, model string, dir fs.FS, how *CheckOptions,
+// checkHistory checks a history, by its own model unless another one is named. It uses only the
+// history and the run's directory with the nodes' logs, so the verdict does not change over time.
+func checkHistory(
+	ctx context.Context, h *history.History, model string, dir fs.FS, opts *CheckOptions,
 ) (*check.Verdict, error) {
-	checkers, err := checkersOf(how.Catalog, h.Header, model)
+	checkers, err := checkersOf(opts.Catalog, h.Header, model)
 	if err != nil {
 		return nil, err
 	}
 	in := &check.Input{History: h, Promises: check.PromisesOf(h), Dir: dir}
-	ctx, cancel := context.WithTimeout(ctx, how.Limit)
+	ctx, cancel := context.WithTimeout(ctx, opts.Limit)
 	defer cancel()
 	return check.Judge(ctx, in, checkers), nil
 }
 
 // save writes the verdict, and the report in all formats, to the run directory.
-func (j *CheckedRun) save(rep *report.Report) error {
+func (c *CheckedRun) save(rep *report.Report) error {
 	text := func(w io.Writer) error {
 		return rep.WriteText(w, report.Options{All: true, Timeline: true})
 	}
@@ -201,10 +206,10 @@ func (j *CheckedRun) save(rep *report.Report) error {
 		name  string
 		write func(io.Writer) error
 	}{
-		{store.VerdictFile, j.Verdict.WriteJSON}, {"report.json", rep.WriteJSON}, {"report.txt", text},
+		{store.VerdictFile, c.Verdict.WriteJSON}, {"report.json", rep.WriteJSON}, {"report.txt", text},
 		{"report.html", rep.WriteHTML}, {"junit.xml", rep.WriteJUnit}, {"report.md", rep.WriteMarkdown},
 	} {
-		if err := j.Run.Write(r.name, r.write); err != nil {
+		if err := c.Run.Write(r.name, r.write); err != nil {
 			return err
 		}
 	}

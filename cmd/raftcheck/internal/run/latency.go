@@ -8,18 +8,19 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// latency is the longest time that a request to a cluster in memory, or its answer, is under way.
-const latency = 50 * time.Microsecond
+// maxLatency is the longest simulated delay of a request to an in-memory cluster, or of its
+// response.
+const maxLatency = 50 * time.Microsecond
 
-// doWithLatency returns the workload's Do for a cluster in memory, which has no network. The
-// requests and answers of a process arrive at an offset within each period of latency that no other
-// process uses. In virtual time no two arrivals then coincide,
-// and the seed alone decides their order.
+// doWithLatency wraps the workload's Do with simulated network delays, for an in-memory cluster.
+// Time is divided into periods of maxLatency, and the requests and responses of each process arrive
+// at that process's own offset within a period. In virtual time no two arrivals then coincide, so
+// the seed alone decides their order.
 func (s *Spec) doWithLatency(
 	now func() time.Duration,
 ) func(context.Context, sut.Conn, history.Op) history.Op {
 	return func(ctx context.Context, conn sut.Conn, op history.Op) history.Op {
-		travel := func() { time.Sleep(latency - (now()+time.Duration(op.Process))%latency) }
+		travel := func() { time.Sleep(maxLatency - (now()+time.Duration(op.Process))%maxLatency) }
 		travel()
 		defer travel()
 		return s.Workload.Do(ctx, conn, op)

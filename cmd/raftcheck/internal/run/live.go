@@ -13,66 +13,72 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// watched is a recorder that also checks each operation. Only the goroutine that records may use
-// it.
-type watched struct {
+// checkingRecorder is a recorder that also checks each operation. Only the goroutine that records
+// may use it.
+type checkingRecorder struct {
 	harness.Recorder
-	judge  *linearizability.Live  // nil for models that cannot be checked live
-	isLive func(*history.Op) bool // whether the judge can check an operation of a client
-	next   int64
-	found  *check.Finding       // the first violation
-	tell   func(*check.Finding) // may be nil
+	checker     *linearizability.Live  // nil for models that cannot be checked live
+	canCheck    func(*history.Op) bool // whether checker supports a client's operation
+	nextIndex   int64
+	violation   *check.Finding       // the first violation
+	onViolation func(*check.Finding) // may be nil
 
-	staleReads bool // reads may be stale, so the judge does not get them
+	staleReads bool // reads may be stale, so they are not checked
 }
 
 // CanFailFast reports whether operations of a workload can be checked during the run.
 func CanFailFast(w workloads.Workload) bool { return workloads.TraitsOf(w).Live != nil }
 
-// watch adds a live checker to a recorder, if the workload has one.
-func watch(rec harness.Recorder, workload workloads.Workload, tell func(*check.Finding)) *watched {
-	w := &watched{Recorder: rec, isLive: workloads.TraitsOf(workload).Live, tell: tell}
-	if w.isLive != nil {
-		w.judge = linearizability.NewLive()
+// newCheckingRecorder adds a live checker to a recorder, if the workload has one.
+func newCheckingRecorder(
+	rec harness.Recorder, workload workloads.Workload, onViolation func(*check.Finding),
+) *checkingRecorder {
+	w := &checkingRecorder{Recorder: rec, canCheck: workloads.TraitsOf(workload).Live,
+		onViolation: onViolation}
+	if w.canCheck != nil {
+		w.checker = linearizability.NewLive()
 	}
 	return w
 }
 
 // Append implements the harness's Recorder.
-func (w *watched) Append(op history.Op) error {
+func (w *checkingRecorder) Append(op history.Op) error {
 	if err := w.Recorder.Append(op); err != nil {
 		return err
 	}
-	op.Index = w.next
-	w.next++
-	if w.judge == nil || w.found != nil || op.Process.IsClient() && !w.isLive(&op) {
+	op.Index = w.nextIndex
+	w.nextIndex++
+	if w.checker == nil || w.violation != nil || op.Process.IsClient() && !w.canCheck(&op) {
 		return nil
 	}
 	if w.staleReads && op.F == "read" {
 		return nil
 	}
 	op.Node = cmp.Or(op.ServedBy, op.Node)
-	if op.FromRead { // it changed nothing, and the checkers after the run know whether it may be stale
+	if op.FromRead {
+		// The result came from a read, so the operation changed nothing. Only the final check knows
+		// whether that read may be stale.
 		op.Type = history.Fail
 	}
-	if w.found = w.judge.Append(op); w.found == nil {
+	if w.violation = w.checker.Append(op); w.violation == nil {
 		return nil
 	}
-	if w.staleReads && w.found.Class == string(class.StaleRead) { // only a cas can have read it
-		w.found.Class = string(class.LostUpdate)
+	if w.staleReads && w.violation.Class == string(class.StaleRead) { // only a cas can have read it
+		w.violation.Class = string(class.LostUpdate)
 	}
-	if w.tell != nil {
-		w.tell(w.found)
+	if w.onViolation != nil {
+		w.onViolation(w.violation)
 	}
 	return nil
 }
 
-// degradations implements [harness.Test.Degradations].
-func (r *running) degradations(ctx context.Context) (proved []class.Class) {
+// degradations returns the classes of the degradations and leader instabilities that the history
+// proves so far. It implements [harness.Test.Degradations].
+func (r *activeRun) degradations(ctx context.Context) (proved []class.Class) {
 	checkers := slices.DeleteFunc(check.Stock(), func(c check.Checker) bool {
 		return c.Name() != "degradation" && c.Name() != "stable-leader"
 	})
-	for _, res := range r.checkSoFar(ctx, checkers).Results {
+	for _, res := range r.checkFlushedHistory(ctx, checkers).Results {
 		for _, f := range res.Findings {
 			if res.Validity == check.Invalid {
 				proved = append(proved, class.Class(f.Class))
@@ -82,9 +88,11 @@ func (r *running) degradations(ctx context.Context) (proved []class.Class) {
 	return proved
 }
 
-// checkSoFar checks the part of the history that has been flushed. The verdict is unknown if the
-// history cannot be read.
-func (r *running) checkSoFar(ctx context.Context, checkers []check.Checker) *check.Verdict {
+// checkFlushedHistory checks the part of the history that has been flushed. The verdict is unknown
+// if the history cannot be read.
+func (r *activeRun) checkFlushedHistory(
+	ctx context.Context, checkers []check.Checker,
+) *check.Verdict {
 	h, err := history.ReadFile(r.dir.HistoryPath())
 	if err != nil {
 		r.log.Warn("could not read the history during the run", "error", err)

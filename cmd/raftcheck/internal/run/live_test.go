@@ -14,7 +14,7 @@ type discardingRecorder struct{ harness.Recorder }
 func (discardingRecorder) Append(history.Op) error { return nil }
 
 func TestLiveCheckAllowsStaleReadsButNoLostUpdate(t *testing.T) {
-	w := watch(discardingRecorder{}, workloads.Register{}, nil)
+	w := newCheckingRecorder(discardingRecorder{}, workloads.Register{}, nil)
 	w.staleReads = true
 	for i, c := range []struct {
 		f, argument, response string
@@ -26,8 +26,8 @@ func TestLiveCheckAllowsStaleReadsButNoLostUpdate(t *testing.T) {
 		{"cas", "[2,3]", `{"swapped":false,"found":1}`, true},
 		{"cas", "[1,4]", `{"swapped":true}`, false},
 	} {
-		if w.found != nil {
-			t.Fatalf("before operation %d: got %+v, want no finding", i, w.found)
+		if w.violation != nil {
+			t.Fatalf("before operation %d: got %+v, want no finding", i, w.violation)
 		}
 		op := history.Op{Type: history.Invoke, F: c.f, Key: "k", Value: []byte(c.argument),
 			Time: time.Duration(i) * time.Second}
@@ -35,7 +35,7 @@ func TestLiveCheckAllowsStaleReadsButNoLostUpdate(t *testing.T) {
 		op.Type, op.Value, op.FromRead, op.Time = history.Ok, []byte(c.response), c.fromRead, op.Time+1
 		_ = w.Append(op)
 	}
-	if w.found == nil || w.found.Class != "lost update" {
-		t.Errorf("got %+v, want a lost update", w.found)
+	if w.violation == nil || w.violation.Class != "lost update" {
+		t.Errorf("got %+v, want a lost update", w.violation)
 	}
 }

@@ -20,8 +20,9 @@ func limitMemory() {
 }
 
 // adjustAfterCollection keeps the limit a quarter above the live heap, after each garbage
-// collection. With less room the collector would run all the time.
+// collection. With less headroom the collector would run all the time.
 func adjustAfterCollection() {
+	// The cleanup of an unreachable object runs after the next collection.
 	type garbage struct{ _ *int }
 	runtime.AddCleanup(&garbage{}, func(struct{}) {
 		live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}

@@ -27,15 +27,15 @@ type mockStore struct {
 	features
 	loses bool // every third change is acknowledged and dropped
 
-	mu       sync.Mutex  // guards the fields below
-	states   []mockState // after each change
-	applied  map[int]int // by node, the index of its state
-	changes  int
-	sessions int
-	answers  map[string]mockAnswer // by the identity of the request
+	mu        sync.Mutex  // guards the fields below
+	states    []mockState // after each change
+	applied   map[int]int // by node, the index of its state
+	changes   int
+	sessions  int
+	responses map[string]mockResponse // by the identity of the request
 }
 
-type mockAnswer struct {
+type mockResponse struct {
 	value string
 	hit   int
 }
@@ -55,10 +55,10 @@ const (
 
 func newMockStore(f features, loses bool) *mockStore {
 	return &mockStore{features: f, loses: loses, applied: map[int]int{},
-		answers: map[string]mockAnswer{}, states: []mockState{{data: map[string]string{}}}}
+		responses: map[string]mockResponse{}, states: []mockState{{data: map[string]string{}}}}
 }
 
-// do answers a command, whose words are separated by commas. hit is 0 for a negative answer, and
+// do executes a command, whose words are separated by commas. hit is 0 for a negative response, and
 // otherwise 1. A change that ends with "@" and an identity is carried out only once.
 func (s *mockStore) do(node int, command string) (value string, hit int, refused bool) {
 	s.mu.Lock()
@@ -84,7 +84,7 @@ func (s *mockStore) do(node int, command string) (value string, hit int, refused
 		s.sessions++
 		return strconv.Itoa(s.sessions), 1, false
 	}
-	if first, repeated := s.answers[identity]; repeated {
+	if first, repeated := s.responses[identity]; repeated {
 		return first.value, first.hit, false
 	}
 	if !reads {
@@ -95,7 +95,7 @@ func (s *mockStore) do(node int, command string) (value string, hit int, refused
 		hit = 1
 	}
 	if identity != "" && !reads {
-		s.answers[identity] = mockAnswer{value, hit}
+		s.responses[identity] = mockResponse{value, hit}
 	}
 	if ok && !reads {
 		if s.changes++; !s.loses || s.changes%3 != 0 {

@@ -12,8 +12,9 @@ import (
 // noticeStart is the beginning of every result of [PlantedNotice].
 const noticeStart = "raftcheck planted misbehaviour in this run"
 
-// PlantedNotice returns the sentence at the top of all files and reports of a control's run, or ""
-// if control is empty.
+// PlantedNotice returns the sentence at the top of all files and reports of a control: a run in
+// which raftcheck simulates a bug to show that it would be detected. It returns "" if control is
+// empty.
 func PlantedNotice(control string) string {
 	if control == "" {
 		return ""
@@ -21,8 +22,9 @@ func PlantedNotice(control string) string {
 	return fmt.Sprintf("%s (control %s); that is no bug of the store", noticeStart, control)
 }
 
-// saveNotice marks the directory of a control's run, and with it the bundle.
-func (r *running) saveNotice(notice string) error {
+// saveNotice writes the notice, if there is one, to the run's directory, so that bundles of the run
+// include it.
+func (r *activeRun) saveNotice(notice string) error {
 	if notice == "" {
 		return nil
 	}
@@ -51,7 +53,7 @@ func noticeIn(path string) string {
 		return ""
 	}
 	defer f.Close()
-	head, _ := io.ReadAll(io.LimitReader(f, 512)) // the file has just been read as a whole
+	head, _ := io.ReadAll(io.LimitReader(f, 512)) // the importer has reported any read error
 	line, _, _ := strings.Cut(string(head), "\n")
 	if !strings.HasPrefix(line, "; "+noticeStart) {
 		return ""

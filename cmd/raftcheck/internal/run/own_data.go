@@ -11,9 +11,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
-// choosePrefix gives a run on a running cluster data of its own, even if earlier runs had the same
-// [Spec]. It tells the user, who has to remove that data if raftcheck is killed.
-func (r *running) choosePrefix(abort context.CancelCauseFunc) error {
+// choosePrefix gives a run on a running cluster a fresh prefix for its data, so that it shares no
+// data with earlier runs of the same [Spec]. It prints the prefix, since the user has to remove the
+// data if raftcheck is killed.
+func (r *activeRun) choosePrefix(abort context.CancelCauseFunc) error {
 	c := attachspec.Of(r.System)
 	if c == nil {
 		return nil
@@ -32,9 +33,9 @@ const removeDataTimeout = 2 * time.Minute
 
 // removeData removes the data of the run from a running cluster, even after an interrupt, or says
 // what remains. That never changes the verdict.
-func (r *running) removeData(ctx context.Context) {
+func (r *activeRun) removeData(ctx context.Context) {
 	c := attachspec.Of(r.System)
-	if c == nil || r.unhealed != nil { // the user must learn of a failed heal at once
+	if c == nil || r.healErr != nil { // the user must learn of a failed heal at once
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeDataTimeout)
@@ -49,8 +50,9 @@ func (r *running) removeData(ctx context.Context) {
 	}
 }
 
-// sayAlways is like [running.say], but also reaches the users of commands that make many runs.
-func (r *running) sayAlways(format string, args ...any) {
+// sayAlways is like [activeRun.say], but falls back to [Watch.Log] if [Watch.Say] is nil, as it is
+// in commands that make many runs.
+func (r *activeRun) sayAlways(format string, args ...any) {
 	text := r.secrets.Text(fmt.Sprintf(format, args...))
 	r.log.Debug(text)
 	r.say("%s", text)

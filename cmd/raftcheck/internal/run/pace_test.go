@@ -23,9 +23,9 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// TestStretchedPlanMatchesItsSettings checks that the saved settings of a run on a slow cluster
+// TestScaledPlanMatchesItsSettings checks that the saved settings of a run on a slow cluster
 // reproduce the plan that ran.
-func TestStretchedPlanMatchesItsSettings(t *testing.T) {
+func TestScaledPlanMatchesItsSettings(t *testing.T) {
 	plan := func(cfg config.Config) nemesis.Schedule {
 		s, err := Resolve(catalog.Catalog{}, cfg, nil)
 		if err == nil {
@@ -60,7 +60,7 @@ func (s slowRuntime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster
 	return s.Runtime.Up(ctx, spec)
 }
 
-// slowStore does not answer before it is ready.
+// slowStore does not respond before it is ready.
 type slowStore struct {
 	*fake.Store
 	ready time.Time

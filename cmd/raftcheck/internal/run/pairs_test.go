@@ -141,7 +141,7 @@ func (f features) file() string {
 	case "resp":
 		fields, refused, hit, value = `resp: ["%s"]`, -1, "(index .JSON 0)", "index .JSON 1"
 	}
-	// request returns the fields of a request. miss is the meaning of an answer whose hit is 0.
+	// request returns the fields of a request. miss is the meaning of a response whose hit is 0.
 	request := func(command, miss string) string {
 		redirect := ""
 		if f.redirects == "followed" && command != "status" {

@@ -16,26 +16,26 @@ const pictureLimit = 5 * time.Second
 // writePictures draws the first violation of linearizability into the run directory: the operations
 // that prove it as violation.svg, and all operations on that key as porcupine shows them. A picture
 // that cannot be drawn is no reason to fail.
-func (j *CheckedRun) writePictures(ctx context.Context, log *slog.Logger) {
+func (c *CheckedRun) writePictures(ctx context.Context, log *slog.Logger) {
 	ctx, cancel := context.WithTimeout(ctx, pictureLimit)
 	defer cancel()
-	for _, row := range j.Verdict.Results {
+	for _, row := range c.Verdict.Results {
 		if row.Checker != "linearizability" || row.Validity != check.Invalid {
 			continue
 		}
 		f := &row.Findings[0]
 		for name, draw := range map[string]func(io.Writer) error{
 			"violation.svg": func(w io.Writer) error {
-				return linearizability.Picture(j.History, f, w)
+				return linearizability.Picture(c.History, f, w)
 			},
 			"porcupine.html": func(w io.Writer) error {
-				return linearizability.Visualize(ctx, j.History, f.Key, w)
+				return linearizability.Visualize(ctx, c.History, f.Key, w)
 			},
 		} {
-			if name == "porcupine.html" && j.History.Header.Reads != "" {
+			if name == "porcupine.html" && c.History.Header.Reads != "" {
 				continue // porcupine would blame the reads that may be stale
 			}
-			if err := j.Run.Write(name, draw); err != nil {
+			if err := c.Run.Write(name, draw); err != nil {
 				log.Info("a picture is missing", "file", name, "error", err)
 			}
 		}

@@ -31,10 +31,10 @@ func (s *Spec) choosePromises() error {
 	p.Waive = slices.Concat(p.Waive, s.Config.Waive)
 	s.Promises = p
 	if err := p.Reads.Validate(); err != nil {
-		return mistake("reads", fmt.Errorf("reads %w", err))
+		return settingError("reads", fmt.Errorf("reads %w", err))
 	}
 	if _, err := txn.ConsistencyNamed(p.Consistency); err != nil && p.Consistency != "" {
-		return mistake("consistency", err)
+		return settingError("consistency", err)
 	}
 	if err := workloads.CanJudge(s.Workload, p); err != nil {
 		advice := "--workload mixed, or register"
@@ -42,7 +42,7 @@ func (s *Spec) choosePromises() error {
 		if isBank && !txn.Consistency(p.Consistency).DependsOnOrder() {
 			advice += `; for a SQL database, raise "isolation" in the system file`
 		}
-		return mistake("workload", &UnsupportedWorkloadError{exit.WithHint(err, advice)})
+		return settingError("workload", &UnsupportedWorkloadError{exit.WithHint(err, advice)})
 	}
 	return s.validateWaived()
 }
@@ -64,7 +64,7 @@ func (s *Spec) validateWaived() error {
 	}
 	for _, name := range s.Promises.Waive {
 		if !slices.Contains(names, name) {
-			return mistake("waive", exit.WithHint(
+			return settingError("waive", exit.WithHint(
 				fmt.Errorf("waive: there is no promise %q%s", name, phrase.Suggest(name, names)),
 				"name a category (safety, liveness, conduct), or a checker that reports show in brackets"))
 		}
@@ -73,37 +73,39 @@ func (s *Spec) validateWaived() error {
 }
 
 // converged reports whether the latest round of final reads has found every acknowledged write.
-func (r *running) converged(ctx context.Context) bool {
-	return r.checkSoFar(ctx, workloads.CheckersFor(r.Workload, r.Promises.Reads)).Validity ==
+func (r *activeRun) converged(ctx context.Context) bool {
+	return r.checkFlushedHistory(ctx, workloads.CheckersFor(r.Workload, r.Promises.Reads)).Validity ==
 		check.Valid
 }
 
-// weakerReads returns the strongest promise about reads that a history keeps, if nothing but stale
-// reads makes it invalid. Otherwise it returns "".
-func weakerReads(
-	ctx context.Context, h *history.History, v *check.Verdict, dir fs.FS, how CheckOptions,
+// strongestReadsKept returns the strongest promise about reads that a history keeps, if nothing but
+// stale reads makes it invalid. Otherwise it returns "".
+func strongestReadsKept(
+	ctx context.Context, h *history.History, v *check.Verdict, dir fs.FS, opts CheckOptions,
 ) sut.Reads {
-	w, err := how.Catalog.Workload(h.Header.Workload)
-	if err != nil || v.Validity != check.Invalid || how.Model != "" || h.Header.Checker != "" ||
+	w, err := opts.Catalog.Workload(h.Header.Workload)
+	if err != nil || v.Validity != check.Invalid || opts.Model != "" || h.Header.Checker != "" ||
 		workloads.CanJudge(w, sut.Promises{Reads: sut.Eventual}) != nil {
 		return ""
 	}
 	if h, err = withoutEarlyFinalReads(h); err != nil {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, how.Limit)
+	ctx, cancel := context.WithTimeout(ctx, opts.Limit)
 	defer cancel()
 	weaker := []sut.Reads{sut.Sequential, sut.Eventual}
 	for _, reads := range weaker[slices.Index(weaker, sut.Reads(h.Header.Reads))+1:] {
 		checkers := workloads.CheckersFor(w, reads)
 		if slices.ContainsFunc(v.Results, func(res check.Result) bool {
-			judges := func(c check.Checker) bool { return c.Name() == res.Checker }
-			return res.Validity == check.Invalid && !slices.ContainsFunc(checkers, judges)
+			producedResult := func(c check.Checker) bool { return c.Name() == res.Checker }
+			return res.Validity == check.Invalid && !slices.ContainsFunc(checkers, producedResult)
 		}) {
 			return "" // a promise is broken that does not depend on reads
 		}
 		for i, c := range checkers {
-			checkers[i] = struct{ check.Checker }{c} // without its evidence: final reads were removed
+			// Hide the checker's optional methods. They demand evidence, such as the final reads that were
+			// removed above.
+			checkers[i] = struct{ check.Checker }{c}
 		}
 		in := &check.Input{History: h, Promises: check.PromisesOf(h), Dir: dir}
 		if in.Promises.Reads = string(reads); check.Judge(ctx, in, checkers).Validity == check.Valid {
@@ -113,9 +115,9 @@ func weakerReads(
 	return ""
 }
 
-// withoutEarlyFinalReads removes the reads after the last write that came too soon after a write of
-// their key to show that it is lost. A run that expects linearizable reads does not wait for the
-// nodes to converge.
+// withoutEarlyFinalReads removes the final reads that followed a write of their key too closely to
+// prove that the write is lost. Such reads exist because a run that expects linearizable reads does
+// not wait for the nodes to converge. Any read after the last write of the history counts as final.
 func withoutEarlyFinalReads(h *history.History) (*history.History, error) {
 	in := &check.Input{History: h}
 	calls, err := h.Calls()

@@ -17,84 +17,85 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// judgeAlternatives checks the history again under the other interpretation of each ambiguity in
+// checkAlternatives checks the history again under the other interpretation of each ambiguity in
 // its file. If that changes the verdict, the verdict becomes UNKNOWN. INVALID must also hold when
 // all the more lenient interpretations are combined. It returns the interpretation on which the
 // final verdict is based, and the ambiguities that affect the verdict.
-func judgeAlternatives(
-	ctx context.Context, v *check.Verdict, r *importer.Reading, how CheckOptions, run *store.Run,
+func checkAlternatives(
+	ctx context.Context, v *check.Verdict, r *importer.Reading, opts CheckOptions, run *store.Run,
 	tried map[importer.Options]bool,
-) (least *importer.Reading, open []string, err error) {
-	least = r
+) (basis *importer.Reading, ambiguities []string, err error) {
+	basis = r
 	for _, q := range r.Questions {
 		if v.Validity == check.Unknown {
 			return r, nil, nil
 		}
-		if !canChange(q, v) || tried[q.Else] {
+		if !canChangeVerdict(q, v) || tried[q.Else] {
 			continue
 		}
 		tried[q.Else] = true
-		other, err := how.read(run.HistoryPath(), q.Else)
+		other, err := opts.read(run.HistoryPath(), q.Else)
 		if err != nil {
-			continue // the file cannot be read with this answer
+			continue // the file cannot be read with this interpretation
 		}
-		how := how
-		judged, err := judgeReading(ctx, other, &how, run.FS())
-		var further []string
-		if err == nil && judged.Validity == check.Invalid && (q.Weaker || q.Invalid) {
-			other, further, err = judgeAlternatives(ctx, judged, other, how, run, tried)
+		opts := opts
+		otherVerdict, err := checkReading(ctx, other, &opts, run.FS())
+		var nested []string
+		if err == nil && otherVerdict.Validity == check.Invalid && (q.Weaker || q.Invalid) {
+			other, nested, err = checkAlternatives(ctx, otherVerdict, other, opts, run, tried)
 		}
 		if err != nil {
 			return nil, nil, err
 		}
 		switch {
-		case judged.Validity != v.Validity:
-			for _, text := range append([]string{q.Text + "; " + q.Hint}, further...) {
-				if !slices.Contains(open, text) {
-					open = append(open, text)
+		case otherVerdict.Validity != v.Validity:
+			for _, text := range append([]string{q.Text + "; " + q.Hint}, nested...) {
+				if !slices.Contains(ambiguities, text) {
+					ambiguities = append(ambiguities, text)
 				}
 			}
-		case q.Weaker && judged.Validity == check.Invalid && least == r:
-			*v, least = *judged, other
+		case q.Weaker && otherVerdict.Validity == check.Invalid && basis == r:
+			*v, basis = *otherVerdict, other
 		}
 	}
-	if open != nil {
-		doubt(v, "the verdict depends on this: "+strings.Join(open, "; "))
+	if ambiguities != nil {
+		markUnknown(v, "the verdict depends on this: "+strings.Join(ambiguities, "; "))
 	}
-	return least, open, nil
+	return basis, ambiguities, nil
 }
 
-// canChange reports whether the other answer to a question can change a verdict.
-func canChange(q importer.Question, v *check.Verdict) bool {
+// canChangeVerdict reports whether the other interpretation of the ambiguity q could change v.
+func canChangeVerdict(q importer.Question, v *check.Verdict) bool {
 	return v.Validity == check.Valid && !q.Invalid || v.Validity == check.Invalid && !q.Valid
 }
 
-// noteRemarks adds a note for each decision about the file on which the verdict depends.
-func noteRemarks(
-	ctx context.Context, v *check.Verdict, r *importer.Reading, how CheckOptions, run *store.Run,
+// addDecisiveRemarks adds a note to r for each choice that the importer made about the file, if the
+// opposite choice would change the verdict.
+func addDecisiveRemarks(
+	ctx context.Context, v *check.Verdict, r *importer.Reading, opts CheckOptions, run *store.Run,
 ) error {
 	for _, q := range r.Remarks {
-		if !canChange(q, v) {
+		if !canChangeVerdict(q, v) {
 			continue
 		}
-		other, err := how.read(run.HistoryPath(), q.Else)
+		other, err := opts.read(run.HistoryPath(), q.Else)
 		if err != nil {
-			continue // the file cannot be read with this answer
+			continue // the file cannot be read with this interpretation
 		}
-		how := how
-		judged, err := judgeReading(ctx, other, &how, run.FS())
+		opts := opts
+		otherVerdict, err := checkReading(ctx, other, &opts, run.FS())
 		if err != nil {
 			return err
 		}
-		if judged.Validity != v.Validity {
+		if otherVerdict.Validity != v.Validity {
 			r.Notes = append(r.Notes, q.Text+"; "+q.Hint)
 		}
 	}
 	return nil
 }
 
-// quote adds to each finding the lines of the file that hold its operations.
-func quote(v *check.Verdict, r *importer.Reading) error {
+// addSourceLines adds to each finding the lines of the file that hold its operations.
+func addSourceLines(v *check.Verdict, r *importer.Reading) error {
 	for i := range v.Results {
 		for k := range v.Results[i].Findings {
 			f := &v.Results[i].Findings[k]
@@ -107,20 +108,20 @@ func quote(v *check.Verdict, r *importer.Reading) error {
 	return nil
 }
 
-// Explain writes to how.Explain how the first operations of a history are understood, one on each
+// Explain writes to opts.Explain how the first operations of a history are understood, one on each
 // line, and which parts of the file are not understood.
-func Explain(path string, how CheckOptions) error {
-	const most = 20
-	w := how.Explain
-	r, err := ReadHistory(path, how)
+func Explain(path string, opts CheckOptions) error {
+	const maxOperations = 20
+	w := opts.Explain
+	r, err := ReadHistory(path, opts)
 	if err != nil {
 		return err
 	}
-	lines, err := r.Explain(most)
+	lines, err := r.Explain(maxOperations)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(w, "%s is read as %s\n", how.name(path), r.Form)
+	fmt.Fprintf(w, "%s is read as %s\n", opts.name(path), r.Form)
 	for _, l := range lines {
 		fmt.Fprintln(w, l)
 	}
@@ -128,7 +129,7 @@ func Explain(path string, how CheckOptions) error {
 		fmt.Fprintf(w, "not understood: %s\n", d)
 	}
 	last := ""
-	for _, q := range r.Questions { // a question may be listed once for each other answer
+	for _, q := range r.Questions { // a question may be listed once for each other interpretation
 		if q.Text != last {
 			fmt.Fprintf(w, "open: %s; %s\n", q.Text, q.Hint)
 		}
@@ -137,8 +138,8 @@ func Explain(path string, how CheckOptions) error {
 	return nil
 }
 
-// CheckOptions controls how a history is read and checked. If only Catalog and Limit are set, the history
-// gets the same checks as in its run.
+// CheckOptions controls how a history is read and checked. If only Catalog and Limit are set, the
+// history gets the same checks as in its run.
 type CheckOptions struct {
 	// Catalog has the workload whose checkers check the history.
 	Catalog catalog.Catalog
@@ -168,60 +169,64 @@ type CheckOptions struct {
 	// [Explain].
 	Explain io.Writer
 
-	paced     bool // spread made-up times, so that people can read them; see [importer.Options]
-	suggested bool // Model was inferred from the functions in the history; the user named none
+	// spreadTimes spreads out the times that the importer invents for a history without times, so that
+	// reports are readable.
+	spreadTimes bool
+	// modelInferred is set if the user named no model, and Model was inferred from the history.
+	modelInferred bool
 }
 
 // ReadHistory reads a history, whatever tool wrote it.
-func ReadHistory(path string, how CheckOptions) (*importer.Reading, error) {
+func ReadHistory(path string, opts CheckOptions) (*importer.Reading, error) {
 	keyed, ok := map[string]importer.Choice{"": importer.Auto, "auto": importer.Auto,
-		"yes": importer.Yes, "no": importer.No}[how.Keyed]
+		"yes": importer.Yes, "no": importer.No}[opts.Keyed]
 	if !ok {
-		return nil, exit.WithHint(fmt.Errorf("--keyed %s: want auto, yes or no", how.Keyed),
+		return nil, exit.WithHint(fmt.Errorf("--keyed %s: want auto, yes or no", opts.Keyed),
 			"raftcheck check --help")
 	}
-	if err := how.Reads.Validate(); err != nil {
+	if err := opts.Reads.Validate(); err != nil {
 		return nil, fmt.Errorf("--reads %w", err)
 	}
-	r, err := how.read(path, importer.Options{Model: how.Model, Keyed: keyed, Reads: how.staleReads(),
-		Refused: how.Refused, Map: how.Map, Paced: how.paced, Initial: how.Initial})
+	r, err := opts.read(path, importer.Options{Model: opts.Model, Keyed: keyed,
+		Reads:   opts.staleReads(),
+		Refused: opts.Refused, Map: opts.Map, Paced: opts.spreadTimes, Initial: opts.Initial})
 	if err != nil {
 		return nil, err
 	}
 	if h := r.History; h != nil && h.Header.Imported {
 		h.Header.Planted = noticeIn(path)
 	}
-	if how.ChosenFile != "" {
-		r.Notes = append([]string{"read " + how.ChosenFile}, r.Notes...)
+	if opts.ChosenFile != "" {
+		r.Notes = append([]string{"read " + opts.ChosenFile}, r.Notes...)
 	}
 	return r, nil
 }
 
 // read reads the files of the history, or the file at path if there is only one.
-func (how CheckOptions) read(path string, opts importer.Options) (*importer.Reading, error) {
-	if len(how.Files) > 0 {
-		return importer.ReadFiles(how.Files, opts)
+func (opts CheckOptions) read(path string, importOpts importer.Options) (*importer.Reading, error) {
+	if len(opts.Files) > 0 {
+		return importer.ReadFiles(opts.Files, importOpts)
 	}
-	return importer.ReadFile(path, opts)
+	return importer.ReadFile(path, importOpts)
 }
 
 // name returns a name for the history whose first file is first.
-func (how CheckOptions) name(first string) string {
-	if len(how.Files) > 1 {
-		return fmt.Sprintf("%s and %d more", first, len(how.Files)-1)
+func (opts CheckOptions) name(first string) string {
+	if len(opts.Files) > 1 {
+		return fmt.Sprintf("%s and %d more", first, len(opts.Files)-1)
 	}
 	return first
 }
 
-// addInitialValues gives the objects of a history the initial values in how.
-func addInitialValues(r *importer.Reading, how CheckOptions) error {
-	if how.Initial == "" {
+// addInitialValues gives the objects of a history the initial values in opts.Initial.
+func addInitialValues(r *importer.Reading, opts CheckOptions) error {
+	if opts.Initial == "" {
 		return nil
 	}
-	with, err := workloads.WithInitial(r.History, how.modelOf(&r.History.Header), how.Initial)
+	initialized, err := workloads.WithInitial(r.History, opts.modelOf(&r.History.Header), opts.Initial)
 	if err != nil {
 		return exit.WithHint(err, `--initial 0, or --initial '{"x":0,"y":1}' for single keys`)
 	}
-	r.History = with
+	r.History = initialized
 	return nil
 }

@@ -14,27 +14,29 @@ type recording struct {
 	position func(int64) int64
 }
 
-// results returns a copy of the results about judged, whose findings name the recorded operations.
-func (r recording) results(judged *history.History, all []check.Result) []check.Result {
-	if judged == r.history {
+// translateResults converts results about the history checked, so that their findings refer to the
+// recorded operations. It does not modify all.
+func (r recording) translateResults(checked *history.History, all []check.Result) []check.Result {
+	if checked == r.history {
 		return all
 	}
 	all = slices.Clone(all)
 	for i := range all {
 		all[i].Findings = slices.Clone(all[i].Findings)
 		for k, f := range all[i].Findings {
-			all[i].Findings[k] = r.finding(f)
+			all[i].Findings[k] = r.translateFinding(f)
 		}
 	}
 	return all
 }
 
-// finding returns f with the recorded operations, such as one drain in place of its dequeues.
-func (r recording) finding(f check.Finding) check.Finding {
+// translateFinding returns f with the recorded operations, such as one drain in place of its
+// dequeues.
+func (r recording) translateFinding(f check.Finding) check.Finding {
 	var ops []int64
 	for _, index := range f.Ops {
-		if as := r.position(index); !slices.Contains(ops, as) {
-			ops = append(ops, as)
+		if recordedIndex := r.position(index); !slices.Contains(ops, recordedIndex) {
+			ops = append(ops, recordedIndex)
 		}
 	}
 	f.Ops = ops

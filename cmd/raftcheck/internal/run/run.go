@@ -1,5 +1,5 @@
-// Package run makes one run: it starts a cluster, lets clients work while it injects faults, heals
-// everything, and checks what the clients saw. [Do] shows the order.
+// Package run executes one test run: it starts a cluster, lets clients work while it injects
+// faults, heals everything, and checks what the clients saw. [Do] shows the order.
 package run
 
 import (
@@ -39,7 +39,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
-// Request asks for a run.
+// Request describes a run for [Do].
 type Request struct {
 	Spec
 	// FailFast ends the run at the first anomaly, if the workload [CanFailFast].
@@ -47,35 +47,38 @@ type Request struct {
 	// EndsEarlyFor returns the problems for which the rest of the plan should be skipped, given the
 	// report of the run so far. Another goroutine calls it. If it is nil, the run does not end early.
 	EndsEarlyFor func(soFar *report.Report) []report.Problem
-	// InSearch shortens the run: it waits for late faults only as long as faults keep taking effect,
-	// and more clients make the final reads.
+	// InSearch marks one of the many short runs of a search for bugs. Such a run waits for delayed
+	// faults only as long as faults keep taking effect, and uses more clients for the final reads.
 	InSearch bool
 	// MustServe makes it a failure of the store if the cluster does not start, or never accepts a
-	// write. Commands that make many runs set it. A single run is often the first try of a system
-	// file.
+	// write. Commands that make many runs set it. A single run does not, because there the likely
+	// cause is an error in a new system file.
 	MustServe bool
 	// RequiredFaults lists the kinds of fault that must take effect even in a run of a search.
 	RequiredFaults []string
 	// TriedCrashStates and SavedCrashStates are as in [crashstate.Options].
 	TriedCrashStates crashstate.Tried
 	SavedCrashStates []crashstate.Saved
-	// Digests are the beginnings of the digests that the builds must have, in order; nil for any.
+	// Digests are the prefixes of the digests that the builds must have, in order; nil for any.
 	Digests []string
 	// Identify asks for [Result.Inputs].
 	Identify bool
-	// BuildCache is what the run shares with other runs of the same campaign, or nil.
+	// BuildCache holds the builds that the run shares with other runs of its campaign. It may be nil.
 	BuildCache *provision.Cache
-	// Machine is what it shares with all runs of the command, or nil. With NewContainers it does not
-	// use the containers of other runs, nor leave its own to them.
-	Machine       *provision.Machine
+	// Machine holds the state that all runs of the command share, including a pool of containers. It
+	// may be nil.
+	Machine *provision.Machine
+	// NewContainers makes the run bypass that pool.
 	NewContainers bool
-	// Commands are the lines that drive external faults, and Answers gets an answer to each.
+	// Commands supplies the lines with which another program controls faults; see [ExternalFaults].
+	// Responses receives the response to each line.
 	Commands  io.Reader
 	Responses io.Writer
 	// Inspect is [harness.Test.Inspect], with the name of the runtime. If it is set, nodes get disks
 	// that count syncs, where the machine supports them.
 	Inspect func(c cluster.Cluster, runtime string) (last func())
-	// Coverage receives the coverage of the store's code. If it is nil, that is saved with the run.
+	// Coverage receives the coverage of the store's code. If it is nil, the coverage is saved with the
+	// run.
 	Coverage CoverageFunc
 	// Version is the version of raftcheck, for the history.
 	Version string
@@ -84,7 +87,7 @@ type Request struct {
 	simulate func(context.Context, Request) Result // see [Env.Simulate]
 }
 
-// Watch receives news of a run. Fields may be nil.
+// Watch holds the callbacks through which a run reports its progress. Any of them may be nil.
 type Watch struct {
 	// Say receives a sentence at the start of each phase.
 	Say func(text string)
@@ -125,7 +128,7 @@ type Result struct {
 	Failure error
 	// Boot says why the cluster did not start, or is nil.
 	Boot *harness.BootError
-	// CrashStates are the results of the starts on crash states, whether faults excuse them or not.
+	// CrashStates are the results of the starts on crash states, whether faults exempt them or not.
 	CrashStates crashresult.Results
 	// Coverage describes the coverage that was saved with the run, or is nil.
 	Coverage *coverage.Summary
@@ -158,35 +161,36 @@ func (r Result) Outcome() report.Outcome {
 	return report.RunUnknown
 }
 
-// running is a run in progress.
-type running struct {
+// activeRun is a run in progress.
+type activeRun struct {
 	Request
-	secrets  filter
-	began    time.Time
-	dir      *store.Run
-	log      *slog.Logger // writes to logFile, and perhaps elsewhere
-	logFile  *os.File
-	usage    *os.File // what each node uses
-	nodes    *provision.Ready
-	inputs   []runfacts.Input
-	boot     *harness.BootError // why the cluster did not start
-	isReused bool               // an earlier run has used its containers
+	secrets          secretFilter
+	began            time.Time
+	dir              *store.Run
+	log              *slog.Logger // writes to logFile, and perhaps elsewhere
+	logFile          *os.File
+	usage            *os.File // samples of each node's resource usage
+	nodes            *provision.Ready
+	inputs           []runfacts.Input
+	bootErr          *harness.BootError // why the cluster did not start
+	reusedContainers bool               // an earlier run has used its containers
 
-	printed  printedGoals
-	endedBy  string // see [Result.EndedBy]
-	coverage *coverage.Summary
+	printedGoals printedGoals
+	endedBy      string // see [Result.EndedBy]
+	coverage     *coverage.Summary
 
-	activity atomic.Pointer[string] // what the run is doing, or was doing when it was cut
-	tornDown <-chan error           // nil unless the cluster is being removed
-	unhealed error                  // why a running cluster may still have faults
+	activity     atomic.Pointer[string] // what the run is doing, or was doing when it was cut
+	teardownDone <-chan error           // nil unless the cluster is being removed
+	healErr      error                  // why a running cluster may still have faults
 
 	timing    timing.Timing // set once the cluster serves
 	estimate  time.Duration // the expected length of the run, as the user was told
 	stopwatch timing.Stopwatch
 	recorder  *history.Recorder
-	watched   *watched // the recorder, with a checker that checks each operation
+	liveCheck *checkingRecorder // the recorder, with a checker that checks each operation
 
-	onlyOneServes bool // see [harness.Test.Booted]
+	// onlyOneServes is set if only one node accepted writes at boot.
+	onlyOneServes bool
 }
 
 // Do makes a run, from its directory to its reports. If ctx ends early, Do still heals, saves and
@@ -197,40 +201,40 @@ func Do(ctx context.Context, q Request) Result {
 		return q.simulate(ctx, q)
 	}
 	q.MustServe = q.MustServe && !q.Attaches() // the network to a running cluster may be down
-	r := &running{Request: q, secrets: newFilter(q.secretValues()...), began: time.Now()}
+	r := &activeRun{Request: q, secrets: newSecretFilter(q.secretValues()...), began: time.Now()}
 	return r.withinBudget(ctx, r.do)
 }
 
-func (r *running) do(ctx context.Context) (res Result) {
-	defer func() { res.Inputs, res.Boot, res.Coverage = r.inputs, r.boot, r.coverage }()
+func (r *activeRun) do(ctx context.Context) (res Result) {
+	defer func() { res.Inputs, res.Boot, res.Coverage = r.inputs, r.bootErr, r.coverage }()
 	share := cputime.NewShare()
 	defer share.Close()
 	defer func() { res.Phases = r.stopwatch.Phases() }()
 	r.stopwatch.OwnCPU = share.Times
 	r.stopwatch.Begin("prepare")
-	if err := r.open(); err != nil {
+	if err := r.openDir(); err != nil {
 		return Result{Failure: err}
 	}
 	defer r.close(ctx)
-	if r.Attaches() && r.noteUnhealed(attach.Runtime{}.Check(ctx)) {
-		return r.notStarted(ctx, r.unhealed)
+	if r.Attaches() && r.recordUnhealed(attach.Runtime{}.Check(ctx)) {
+		return r.endWithoutHistory(ctx, r.healErr)
 	}
-	err := r.secrets.error(r.work(r.secrets.observed(ctx)))
+	err := r.secrets.redactError(r.execute(r.secrets.wrapObserver(ctx)))
 	if r.recorder == nil {
-		return r.notStarted(ctx, err)
+		return r.endWithoutHistory(ctx, err)
 	}
-	return r.judge(ctx, err)
+	return r.checkAndReport(ctx, err)
 }
 
-// work finds out what the machine supports, draws and saves the plan, and carries out the run. It
-// closes the history.
-func (r *running) work(ctx context.Context) (err error) {
+// execute finds out what the machine supports, generates and saves the plan, and carries out the
+// run. It closes the history.
+func (r *activeRun) execute(ctx context.Context) (err error) {
 	r.say("run %s, seed %d", r.dir.ID(), r.Config.Seed)
 	for _, text := range r.catalog.AdapterWarnings(r.System) {
 		r.log.Warn(text)
 	}
-	r.tellUntestedWorkloads()
-	nodes, err := r.provide(ctx)
+	r.announceUntestedWorkloads()
+	nodes, err := r.provisionNodes(ctx)
 	if err != nil {
 		return err
 	}
@@ -241,56 +245,58 @@ func (r *running) work(ctx context.Context) (err error) {
 		return err
 	}
 	if r.Identify {
-		if r.inputs, err = r.identify(ctx); err != nil {
+		if r.inputs, err = r.identifyInputs(ctx); err != nil {
 			return err
 		}
 	}
-	r.nameGivenPlan()
-	r.tellNoFaults()
-	dropped, err := r.GeneratePlan(r.missing())
+	r.referToSuppliedPlan()
+	r.announceNoFaults()
+	dropped, err := r.GeneratePlan(r.missingCapabilities())
 	if err != nil {
 		return err
 	}
-	r.tellDropped(dropped)
-	_ = runsdir.Claim(r.Config.Store) // without the list it may end up empty, and count as a source
+	r.announceDropped(dropped)
+	// Mark the directory as results. If it ends up empty, it would otherwise count as a source of a
+	// build.
+	_ = runsdir.Claim(r.Config.Store)
 	defer r.protectHeal(ctx)()
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	if err := r.choosePrefix(abort); err != nil {
 		return err
 	}
-	header, err := r.save()
+	header, err := r.saveConfigAndPlan()
 	if err != nil {
 		return err
 	}
-	r.tellEstimate()
+	r.announceEstimate()
 	if header.Attached != nil {
 		r.say("connecting to the running cluster")
 	} else {
 		r.say("bringing up %d nodes (%s)", r.AllNodes(), r.nodes.Runtime.Name())
 	}
-	test := r.test(ctx, header)
+	test := r.harnessTest(ctx, header)
 	defer r.watchForFailure(ctx, test)()
 	outcome, err := plant.Run(ctx, r.Config, test, r.dir.WriteJSON)
-	if pooled := borrower(nil); errors.As(err, &pooled) {
-		r.isReused, _ = pooled.Borrowed()
+	if pooled := pooledCluster(nil); errors.As(err, &pooled) {
+		r.reusedContainers, _ = pooled.Borrowed()
 	}
 	err = explainUnhealthy(err, header.Attached)
-	if r.boot, _ = errors.AsType[*harness.BootError](err); r.boot != nil && r.MustServe &&
+	if r.bootErr, _ = errors.AsType[*harness.BootError](err); r.bootErr != nil && r.MustServe &&
 		ctx.Err() == nil {
 		err = r.recordFailedBoot(header)
 	}
 	if r.recorder != nil {
 		err = errors.Join(err, r.recorder.Close())
 	}
-	r.tornDown = outcome.TornDown
+	r.teardownDone = outcome.TornDown
 	r.awaitRemoval(ctx, timing.LogsBy) // a slow removal must not take the time for checking
 	r.removeData(ctx)
 	return r.withUnhealed(err)
 }
 
 // close releases the runtime and the files of the run.
-func (r *running) close(ctx context.Context) {
+func (r *activeRun) close(ctx context.Context) {
 	removed := r.awaitRemoval(ctx, timing.RemovedBy)
 	if !removed {
 		r.log.Error(`the budget left no time to remove the cluster; run "raftcheck cleanup"`)
@@ -305,11 +311,11 @@ func (r *running) close(ctx context.Context) {
 	_ = r.dir.Close() // it writes nothing
 }
 
-// nameGivenPlan makes the settings name the plan of a run that was given its plan, as a replay is.
-// Otherwise the command that repeats the run would draw another plan.
-func (r *running) nameGivenPlan() {
+// referToSuppliedPlan points the settings at the saved plan file if the caller supplied the plan,
+// as replay does. Otherwise the command that repeats the run would generate a different plan.
+func (r *activeRun) referToSuppliedPlan() {
 	switch {
-	case r.Plan == nil || r.Config.Plan != "" || r.external():
+	case r.Plan == nil || r.Config.Plan != "" || r.hasExternalFaults():
 	case len(r.Plan.Steps) == 0:
 		r.Config.Faults = []string{"none"}
 	default:
@@ -317,8 +323,8 @@ func (r *running) nameGivenPlan() {
 	}
 }
 
-// open creates the directory of the run, and opens raftcheck.log in it.
-func (r *running) open() (err error) {
+// openDir creates the directory of the run, and opens raftcheck.log in it.
+func (r *activeRun) openDir() (err error) {
 	id := store.NewID(r.began, r.Config.Workload, r.Config.Seed)
 	if r.dir, err = store.Create(r.Config.Store, id); err != nil {
 		return err
@@ -331,11 +337,11 @@ func (r *running) open() (err error) {
 	if err == nil {
 		r.usage, err = r.dir.Append("usage.jsonl")
 	}
-	err = errors.Join(err, r.dir.Hold(), r.dir.WriteJSON(jobFile, jobTestOf(r.Config, r.began)))
+	err = errors.Join(err, r.dir.Hold(), r.dir.WriteJSON(jobFile, ciTestIDOf(r.Config, r.began)))
 	if err != nil {
 		return errors.Join(err, r.dir.Close())
 	}
-	all := []slog.Handler{slog.NewJSONHandler(r.secrets.writer(r.logFile),
+	all := []slog.Handler{slog.NewJSONHandler(r.secrets.wrapWriter(r.logFile),
 		&slog.HandlerOptions{Level: slog.LevelDebug})}
 	if r.Watch.Log != nil {
 		all = append(all, r.Watch.handler(r.secrets))
@@ -344,17 +350,19 @@ func (r *running) open() (err error) {
 	return nil
 }
 
-// save saves the configuration and the plan.
-func (r *running) save() (history.Header, error) {
+// saveConfigAndPlan saves the configuration and the plan, and returns the header for the history.
+func (r *activeRun) saveConfigAndPlan() (history.Header, error) {
 	h, err := r.header()
 	h.Planted, h.MustServe = PlantedNotice(r.Config.Control), r.MustServe
 	return h, errors.Join(err, r.saveNotice(h.Planted), r.dir.WriteJSON(store.ConfigFile, r.Config),
 		r.dir.WriteJSON(store.ScheduleFile, r.Plan))
 }
 
-// begin opens the history once the nodes serve.
-func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder, err error) {
-	h.Run, h.Raftcheck, h.ReusedContainers = r.dir.ID(), r.Version, r.isReused
+// openHistory opens the history once the nodes serve.
+func (r *activeRun) openHistory(
+	h history.Header, nodes []sut.Node,
+) (_ harness.Recorder, err error) {
+	h.Run, h.Raftcheck, h.ReusedContainers = r.dir.ID(), r.Version, r.reusedContainers
 	h.Builds, h.Images = r.nodes.Builds, map[string]string{}
 	for i, n := range nodes {
 		h.Nodes = append(h.Nodes, string(n.ID))
@@ -374,13 +382,13 @@ func (r *running) begin(h history.Header, nodes []sut.Node) (_ harness.Recorder,
 		return nil, err
 	}
 	r.say("running the workload for %v%s", r.Config.TimeLimit.Round(time.Millisecond), startup)
-	r.watched = watch(r.recorder, r.Workload, r.Watch.Anomaly)
-	r.watched.staleReads = r.Promises.Reads.MayBeStale()
-	return r.secrets.recorder(r.watched), nil
+	r.liveCheck = newCheckingRecorder(r.recorder, r.Workload, r.Watch.Anomaly)
+	r.liveCheck.staleReads = r.Promises.Reads.MayBeStale()
+	return r.secrets.wrapRecorder(r.liveCheck), nil
 }
 
 // imageOf returns the image of the node with an index and an ID, or "" if it has no known name.
-func (r *running) imageOf(index int, id sut.NodeID) string {
+func (r *activeRun) imageOf(index int, id sut.NodeID) string {
 	image := r.nodes.Image
 	if d := deploy.Of(r.System); d != nil && d.HasOwnBuild(index) {
 		image = d.Nodes[index].Image
@@ -388,37 +396,40 @@ func (r *running) imageOf(index int, id sut.NodeID) string {
 	return cmp.Or(r.nodes.Images[id], image)
 }
 
-// judge checks the history and writes the reports. failed is the error of the run itself, or nil.
-func (r *running) judge(ctx context.Context, failed error) Result {
-	res := Result{Dir: r.dir.Dir(), Interrupted: isInterrupted(ctx), Failure: failed}
+// checkAndReport checks the history and writes the reports. runErr is the error of the run itself,
+// or nil.
+func (r *activeRun) checkAndReport(ctx context.Context, runErr error) Result {
+	res := Result{Dir: r.dir.Dir(), Interrupted: isInterrupted(ctx), Failure: runErr}
 	res.EndedBy = r.endedBy
-	if comesFromCut(ctx, failed) {
-		r.log.Info("the budget ran out during a step of the run", "error", failed)
-		res.Failure, failed = r.unhealed, r.unhealed
+	if isBudgetError(ctx, runErr) {
+		r.log.Info("the budget ran out during a step of the run", "error", runErr)
+		res.Failure, runErr = r.healErr, r.healErr
 	}
-	ctx, cancel := r.linger(ctx, timing.CheckedBy)
+	ctx, cancel := r.cleanupContext(ctx, timing.CheckedBy)
 	defer cancel()
 	r.stopwatch.Begin("judge")
 	r.say("checking %d lines of history", r.recorder.Len())
-	j, err := Check(ctx, r.dir, CheckOptions{Catalog: r.catalog, Limit: r.Config.CheckLimit})
+	checked, err := Check(ctx, r.dir, CheckOptions{Catalog: r.catalog, Limit: r.Config.CheckLimit})
 	if err != nil {
-		res.Failure = errors.Join(failed, err)
+		res.Failure = errors.Join(runErr, err)
 		return res
 	}
-	res.Cut = recordsCut(j.History) || timing.IsCut(ctx) && j.Verdict.Validity == check.Unknown
-	j.interrupted, res.CrashStates = res.Interrupted, crashresult.Read(j.History)
-	if failed != nil {
-		j.failure, j.unhealed = failed.Error(), UnhealedNotice(failed)
+	res.Cut = recordsCut(checked.History) || timing.IsCut(ctx) &&
+		checked.Verdict.Validity == check.Unknown
+	checked.interrupted, res.CrashStates = res.Interrupted, crashresult.Read(checked.History)
+	if runErr != nil {
+		checked.failure, checked.unhealed = runErr.Error(), UnhealedNotice(runErr)
 	}
-	j.writePictures(ctx, r.log) // before the report, which links to them
+	checked.writePictures(ctx, r.log) // before the report, which links to them
 	r.saveTiming()
-	j.versions = map[string]string{"go": runtime.Version()}
+	checked.versions = map[string]string{"go": runtime.Version()}
 	if r.nodes.Engine != "" {
-		j.versions["engine"] = r.nodes.Engine
+		checked.versions["engine"] = r.nodes.Engine
 	}
-	res.Verdict, res.Report, res.header = j.Verdict.Validity, j.Report(), j.History.Header
-	if err := j.save(res.Report); err != nil {
-		res.Failure = errors.Join(failed, err)
+	res.Verdict, res.Report, res.header = checked.Verdict.Validity, checked.Report(),
+		checked.History.Header
+	if err := checked.save(res.Report); err != nil {
+		res.Failure = errors.Join(runErr, err)
 		return res
 	}
 	if err := r.dir.MarkLatest(); err != nil {
@@ -427,21 +438,22 @@ func (r *running) judge(ctx context.Context, failed error) Result {
 	return res
 }
 
-// notStarted ends a run without a history. It removes the directory, unless that has logs of nodes.
-func (r *running) notStarted(ctx context.Context, failed error) Result {
-	res := Result{Dir: r.dir.Dir(), Interrupted: isInterrupted(ctx), Failure: failed}
+// endWithoutHistory ends a run without a history. It removes the directory, unless that has logs of
+// nodes.
+func (r *activeRun) endWithoutHistory(ctx context.Context, runErr error) Result {
+	res := Result{Dir: r.dir.Dir(), Interrupted: isInterrupted(ctx), Failure: runErr}
 	if res.Cut = timing.IsCut(ctx); res.Cut {
 		res.Failure = r.cutError()
 	} else if timing.IsStalled(ctx) {
 		res.Interrupted = false
 	} else if res.Interrupted {
 		res.Failure = errors.New("interrupted before the first operation")
-	} else if r.boot != nil {
-		res.Failure = fmt.Errorf("the cluster did not start: %w", failed)
+	} else if r.bootErr != nil {
+		res.Failure = fmt.Errorf("the cluster did not start: %w", runErr)
 	}
-	if logs := r.dir.Path(store.NodesDir); holdsText(logs) {
+	if logs := r.dir.Path(store.NodesDir); hasNonEmptyFile(logs) {
 		advice := "all logs are in " + logs
-		if first := exit.HintOf(failed); first != "" && ctx.Err() == nil {
+		if first := exit.HintOf(runErr); first != "" && ctx.Err() == nil {
 			advice = first + "; " + advice
 		}
 		res.Failure = exit.WithHint(res.Failure, advice)
@@ -455,8 +467,8 @@ func (r *running) notStarted(ctx context.Context, failed error) Result {
 	return res
 }
 
-// holdsText reports whether a file in dir is not empty.
-func holdsText(dir string) bool {
+// hasNonEmptyFile reports whether a file in dir is not empty.
+func hasNonEmptyFile(dir string) bool {
 	files, _ := os.ReadDir(dir) // without a directory there is no text
 	return slices.ContainsFunc(files, func(f os.DirEntry) bool {
 		info, err := f.Info()
@@ -464,7 +476,8 @@ func holdsText(dir string) bool {
 	})
 }
 
-func (r *running) say(format string, args ...any) {
+// say passes a progress message, without secrets, to [Watch.Say].
+func (r *activeRun) say(format string, args ...any) {
 	if r.Watch.Say != nil {
 		r.Watch.Say(r.secrets.Text(fmt.Sprintf(format, args...)))
 	}

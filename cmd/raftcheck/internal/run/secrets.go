@@ -12,11 +12,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
-// filter takes secrets out of the store's text when a run receives it, and out of the files that
-// grow during the run: the logs and the history. [secret.Output] filters all other files.
-type filter struct{ secret.Filter }
+// secretFilter takes secrets out of the store's text when a run receives it, and out of the files
+// that grow during the run: the logs and the history. [secret.Output] filters all other files.
+type secretFilter struct{ secret.Filter }
 
-func newFilter(values ...string) filter { return filter{secret.NewFilter(values...)} }
+func newSecretFilter(values ...string) secretFilter {
+	return secretFilter{secret.NewFilter(values...)}
+}
 
 // secretValues returns the values of the secret options, and the secrets of a Compose file.
 func (s *Spec) secretValues() (values []string) {
@@ -34,8 +36,8 @@ func (s *Spec) secretOptions() (values []string) {
 	return values
 }
 
-// error returns err without secrets in its text.
-func (f filter) error(err error) error {
+// redactError returns err without secrets in its text.
+func (f secretFilter) redactError(err error) error {
 	if err == nil || f.Text(err.Error()) == err.Error() {
 		return err
 	}
@@ -50,24 +52,25 @@ type filteredError struct {
 func (e *filteredError) Error() string { return e.text }
 func (e *filteredError) Unwrap() error { return e.err }
 
-// observed returns a context whose observer of exchanges, if it has one, gets no secrets.
-func (f filter) observed(ctx context.Context) context.Context {
+// wrapObserver returns a context whose observer of exchanges, if it has one, gets no secrets.
+func (f secretFilter) wrapObserver(ctx context.Context) context.Context {
 	observe := exchange.Observer(ctx)
 	if observe == nil {
 		return ctx
 	}
 	return exchange.WithObserver(ctx, func(e exchange.Exchange) {
-		e.Request, e.Answer, e.Err = f.Text(e.Request), f.Text(e.Answer), f.error(e.Err)
+		e.Request, e.Answer, e.Err = f.Text(e.Request), f.Text(e.Answer), f.redactError(e.Err)
 		e.FailedTemplate = f.Text(e.FailedTemplate)
 		observe(e)
 	})
 }
 
-// writer returns a writer to w that removes secrets. Each write must be a whole record of a log.
-func (f filter) writer(w io.Writer) io.Writer { return filteredWriter{f, w} }
+// wrapWriter returns a writer to w that removes secrets. Each write must be a whole record of a
+// log.
+func (f secretFilter) wrapWriter(w io.Writer) io.Writer { return filteredWriter{f, w} }
 
 type filteredWriter struct {
-	filter
+	secretFilter
 	w io.Writer
 }
 
@@ -79,16 +82,18 @@ func (w filteredWriter) Write(p []byte) (int, error) {
 }
 
 // filteredRecorder records without secrets. A short secret, such as 1234, may equal a value of the
-// workload by chance. If a client sends it before any answer contains it, it is such a value, and
-// stays in the history, since checkers compare values.
+// workload by chance. If a client sends that value before any response contains it, the workload
+// must have generated it. It then stays in the history, since checkers compare values.
 type filteredRecorder struct {
 	harness.Recorder
-	secrets  filter
-	byChance map[*secret.Pattern]bool // of the secrets that were in a client's operation
+	secrets secretFilter
+	// isCoincidence has an entry for each secret that has appeared in a client's operation. The entry
+	// is true if the secret first appeared in an invocation.
+	isCoincidence map[*secret.Pattern]bool
 }
 
-// recorder records to rec without secrets.
-func (f filter) recorder(rec harness.Recorder) harness.Recorder {
+// wrapRecorder records to rec without secrets.
+func (f secretFilter) wrapRecorder(rec harness.Recorder) harness.Recorder {
 	return filteredRecorder{rec, f, map[*secret.Pattern]bool{}}
 }
 
@@ -98,10 +103,10 @@ func (r filteredRecorder) toHide(op *history.Op) (found secret.Filter) {
 		if !p.Match(op.Value) && !p.Match([]byte(op.Key)) {
 			continue
 		}
-		if _, seen := r.byChance[p]; !seen && op.Process.IsClient() {
-			r.byChance[p] = op.Type == history.Invoke
+		if _, seen := r.isCoincidence[p]; !seen && op.Process.IsClient() {
+			r.isCoincidence[p] = op.Type == history.Invoke
 		}
-		if !op.Process.IsClient() || !r.byChance[p] {
+		if !op.Process.IsClient() || !r.isCoincidence[p] {
 			found = append(found, p)
 		}
 	}

@@ -19,7 +19,7 @@ import (
 
 func TestSecretsAreFoundHoweverTheyAreWritten(t *testing.T) {
 	const secret = `p4ss"wörd&/+`
-	f := newFilter(secret)
+	f := newSecretFilter(secret)
 	quoted, _ := json.Marshal(secret)
 	for _, text := range []string{
 		secret, string(quoted), url.QueryEscape(secret), url.PathEscape(secret),
@@ -35,15 +35,15 @@ func TestSecretsAreFoundHoweverTheyAreWritten(t *testing.T) {
 			t.Errorf("%s became %s", text, got)
 		}
 	}
-	err := f.error(fmt.Errorf("ask with %s: %w", secret, io.ErrUnexpectedEOF))
+	err := f.redactError(fmt.Errorf("ask with %s: %w", secret, io.ErrUnexpectedEOF))
 	if err.Error() != "ask with [secret]: unexpected EOF" || !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("the error became %v", err)
 	}
 }
 
-func TestNoCutLeavesAPieceOfASecret(t *testing.T) {
+func TestNoCutLeavesAPartOfASecret(t *testing.T) {
 	const secret = `Zq7<hé/W9=xK2&mVb81`
-	f, chars, filler := newFilter(secret, "W9=x"), []rune(secret), strings.Repeat(".", 100)
+	f, chars, filler := newSecretFilter(secret, "W9=x"), []rune(secret), strings.Repeat(".", 100)
 	for n := 4; n <= len(chars); n++ {
 		head, tail := string(chars[:n]), string(chars[len(chars)-n:])
 		for _, format := range []string{"status 500: %q", "it said: %s", "%s: timeout"} {
@@ -61,7 +61,7 @@ func TestNoCutLeavesAPieceOfASecret(t *testing.T) {
 }
 
 func TestOutputLosesTheLinesOfASecretButNotItsWords(t *testing.T) {
-	f := newFilter("{\r\n  first-line\r\n  second-line\r\n}", "snapshot-password")
+	f := newSecretFilter("{\r\n  first-line\r\n  second-line\r\n}", "snapshot-password")
 	for line, want := range map[string]string{
 		"12:00 second-line\n": "12:00 [secret]\n",
 		`{"ev":"snapshot"}`:   `{"ev":"snapshot"}`,
@@ -79,7 +79,7 @@ func (*kept) Flush() error                 { return nil }
 
 func TestHistoryRedactsSecretsButKeepsValues(t *testing.T) {
 	var got kept
-	rec := newFilter("1234", `s3cr\`).recorder(&got)
+	rec := newSecretFilter("1234", `s3cr\`).wrapRecorder(&got)
 	for _, op := range []history.Op{
 		{Process: 1, Type: history.Invoke, Value: json.RawMessage(`"1234"`)},
 		{Process: 2, Type: history.Ok, Value: json.RawMessage(`["is s3cr\\" ,"1234"]`)},

@@ -23,7 +23,7 @@ import (
 )
 
 // Spec is one run, resolved from its settings. [Resolve] finds the workload, the system and the
-// kinds of fault; [Spec.Draw] draws the plan once the abilities of the machine are known.
+// kinds of fault; [Spec.Draw] generates the plan once the capabilities of the machine are known.
 type Spec struct {
 	// Config is saved with the run.
 	Config   config.Config
@@ -33,10 +33,10 @@ type Spec struct {
 	Capabilities capability.Set
 	// Promises holds the store's promises, as declared by the settings and the system.
 	Promises sut.Promises
-	// Faults are the kinds of fault that the run has to show.
-	Faults []nemesis.Fault
-	drawn  []string // the names of the Faults that were drawn from a group
-	// Plan says which fault comes when. It is nil until it is drawn.
+	// Faults are the kinds of fault that the run has to inject.
+	Faults      []nemesis.Fault
+	groupFaults []string // the names of the Faults that were chosen from a group
+	// Plan says which fault comes when. It is nil until it is generated.
 	Plan *nemesis.Schedule
 	// slowElections says that the times of the plan follow from the election timeout.
 	slowElections bool
@@ -59,7 +59,7 @@ func (s *Spec) CheckVoters(asked int) error {
 	if len(s.Capabilities.Kinds) == 0 || asked == s.Config.Nodes {
 		return nil
 	}
-	return mistake("nodes", exit.WithHint(fmt.Errorf("--nodes %d contradicts the system %s, whose kinds "+
+	return settingError("nodes", exit.WithHint(fmt.Errorf("--nodes %d contradicts the system %s, whose kinds "+
 		"of node add up to %d voters",
 		asked, s.System.Name(), s.Config.Nodes), "omit --nodes, or change the kinds of the system"))
 }
@@ -67,52 +67,53 @@ func (s *Spec) CheckVoters(asked int) error {
 // ExternalFaults is the value of --faults for faults that another program controls.
 const ExternalFaults = "external"
 
-// external reports whether another program controls the faults of the run.
-func (s *Spec) external() bool {
+// hasExternalFaults reports whether another program controls the faults of the run.
+func (s *Spec) hasExternalFaults() bool {
 	return s.Config.Plan == "" && slices.Contains(s.Config.Faults, ExternalFaults)
 }
 
 // Resolve looks up the names in cfg, and rejects settings that contradict each other; every error
 // is a usage error. It uses the given plan of an earlier run as it is; if that is nil, the plan is
-// drawn, or read from the file that cfg names. A fake runtime serves one run.
+// generated later, or read from the file that cfg names. A fake runtime serves one run.
 func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Spec, err error) {
 	s = Spec{Config: cfg, Plan: plan, catalog: c}
 	if s.Workload, err = c.Workload(cfg.Workload); err != nil {
-		return s, mistake("workload", exit.WithHint(err, "raftcheck list"))
+		return s, settingError("workload", exit.WithHint(err, "raftcheck list"))
 	}
 	if _, err := cfg.Clients(); err != nil {
 		return s, err
 	}
 	switch cfg.Runtime {
 	case "fake":
-		b, err := behaviour(cfg.Fake)
+		b, err := parseFakeBehaviour(cfg.Fake)
 		if err != nil {
-			return s, mistake("fake", err)
+			return s, settingError("fake", err)
 		}
-		both := fake.New(b)
-		s.System, s.runtime = both, both
+		fakeStore := fake.New(b)
+		s.System, s.runtime = fakeStore, fakeStore
 	case "", "docker", "local", attachspec.Runtime:
 		if s.ref, s.System, err = c.ChooseSystem(&s.Config); err != nil {
-			return s, mistake("system", err)
+			return s, settingError("system", err)
 		}
 		cfg.Nodes = s.Config.Nodes
 		if s.catalog, err = c.For(s.System); err != nil {
-			return s, mistake("system", err)
+			return s, settingError("system", err)
 		}
 	default:
-		return s, mistake("runtime", exit.WithHint(fmt.Errorf(
+		return s, settingError("runtime", exit.WithHint(fmt.Errorf(
 			"unknown runtime %q: want docker, local or fake", cfg.Runtime), "raftcheck list"))
 	}
 	if err := s.checkAttaching(c, cfg.Runtime); err != nil {
 		return s, err
 	}
 	s.Capabilities = capability.Of(s.System)
-	if most := s.Capabilities.MaxNodes; most > 0 && cfg.Nodes > most {
-		return s, mistake("nodes", exit.WithHint(fmt.Errorf("%d nodes: %s supports at most %d", cfg.Nodes,
-			s.System.Name(), most), fmt.Sprintf("--nodes %d", most)))
+	if maxNodes := s.Capabilities.MaxNodes; maxNodes > 0 && cfg.Nodes > maxNodes {
+		return s, settingError("nodes", exit.WithHint(fmt.Errorf("%d nodes: %s supports at most %d",
+			cfg.Nodes,
+			s.System.Name(), maxNodes), fmt.Sprintf("--nodes %d", maxNodes)))
 	}
 	if err := workloads.Fits(s.Workload, s.System); err != nil {
-		return s, mistake("workload", &UnsupportedWorkloadError{exit.WithHint(err,
+		return s, settingError("workload", &UnsupportedWorkloadError{exit.WithHint(err,
 			"it supports "+strings.Join(catalog.Names(c.WorkloadsFor(s.System)), ", "))})
 	}
 	if w, ok := s.Workload.(workloads.Fitted); ok {
@@ -123,21 +124,24 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 	}
 	for name := range strings.SplitSeq(cfg.Event, "+") {
 		if events := nemesis.EventsOf(s.System); cfg.Event != "" && !slices.Contains(events, name) {
-			return s, mistake("event", fmt.Errorf("%s reports no event %q%s", s.System.Name(), name,
+			return s, settingError("event", fmt.Errorf("%s reports no event %q%s", s.System.Name(), name,
 				phrase.Suggest(name, events)))
 		}
 	}
 	if err := s.checkCrashStates(); err != nil {
-		return s, mistake("crash_states", err)
+		return s, settingError("crash_states", err)
 	}
 	if err := s.addUpgrade(); err != nil {
-		return s, mistake("upgrade_to", fmt.Errorf("upgrade to %s: %w", cfg.UpgradeTo, err))
+		return s, settingError("upgrade_to", fmt.Errorf("upgrade to %s: %w", cfg.UpgradeTo, err))
 	}
 	return s, s.chooseFaults()
 }
 
-// mistake adds the setting that an error is about.
-func mistake(setting string, err error) error { return &config.Mistake{Setting: setting, Err: err} }
+// settingError attributes err to a setting, so that the message can cite the line of the settings
+// file.
+func settingError(setting string, err error) error {
+	return &config.Mistake{Setting: setting, Err: err}
+}
 
 // UnsupportedWorkloadError says that a workload needs more than a system supports.
 type UnsupportedWorkloadError struct{ error }
@@ -156,7 +160,7 @@ func (s *Spec) addUpgrade() error {
 			return err
 		}
 	}
-	if cfg.Plan != "" || s.external() || isNamed(cfg.Faults, nemesis.UpgradeFault) {
+	if cfg.Plan != "" || s.hasExternalFaults() || isNamed(cfg.Faults, nemesis.UpgradeFault) {
 		return nil
 	}
 	if slices.Equal(cfg.Faults, []string{"none"}) {
@@ -175,9 +179,9 @@ func (s *Spec) chooseFaults() (err error) {
 		return s.usePlan(*s.Plan)
 	case cfg.Plan != "":
 		if err := s.readPlan(); err != nil {
-			return mistake("plan", err)
+			return settingError("plan", err)
 		}
-	case s.external():
+	case s.hasExternalFaults():
 		if len(cfg.Faults) > 1 {
 			return exit.WithHint(errors.New(`the fault "external" cannot be combined with other faults`),
 				"use \"external\" alone; the external program can then inject any fault")
@@ -185,14 +189,14 @@ func (s *Spec) chooseFaults() (err error) {
 		return s.usePlan(nemesis.Schedule{})
 	default:
 		if s.Faults, err = faults.SelectFor(s.faultNames(), cfg.Nodes, s.Allows); err != nil {
-			return mistake("faults", exit.WithHint(err, "raftcheck list"))
+			return settingError("faults", exit.WithHint(err, "raftcheck list"))
 		}
 		if err := s.checkFamilies(); err != nil {
-			return mistake("faults", err)
+			return settingError("faults", err)
 		}
-		s.dropMisaimed()
-		if err := s.wishes(s.fewest(1)).Check(); err != nil {
-			return mistake("faults", err)
+		s.dropFaultsWithWrongTarget()
+		if err := s.planConstraints(s.topFaults(1)).Check(); err != nil {
+			return settingError("faults", err)
 		}
 	}
 	return nil
@@ -209,19 +213,22 @@ func (s *Spec) usePlan(plan nemesis.Schedule) error {
 // DefaultFaults is the group of faults of a run without --faults.
 const DefaultFaults = "default"
 
-// roomForUsual is the time limit from which on the group [DefaultFaults] includes all of the group
-// "usual". In a shorter run its lengthy faults would delay the others beyond the limit.
-const roomForUsual = time.Minute
+// minTimeForUsualFaults is the shortest time limit at which the group [DefaultFaults] includes the
+// whole group "usual". In a shorter run, the long faults of that group would push the other faults
+// past the limit.
+const minTimeForUsualFaults = time.Minute
 
-// faultNames returns the faults and groups that the settings mean.
+// faultNames returns the faults and groups in the settings, plus those that [DefaultFaults] implies
+// for this run.
 func (s *Spec) faultNames() []string {
 	names := slices.Clone(s.Config.Faults)
 	for _, text := range s.Config.Faults {
 		params, ok := strings.CutPrefix(text, DefaultFaults)
-		if ok && s.Config.TimeLimit >= roomForUsual {
+		if ok && s.Config.TimeLimit >= minTimeForUsualFaults {
 			names = append(names, "usual"+params)
 		}
-		if c := attachspec.Of(s.System); ok && c != nil && c.Can(attachspec.Stop) && !c.Can(attachspec.Kill) {
+		if c := attachspec.Of(s.System); ok && c != nil && c.Can(attachspec.Stop) &&
+			!c.Can(attachspec.Kill) {
 			names = append(names, "stop"+params) // in place of the kill
 		}
 	}
@@ -235,7 +242,7 @@ func (s *Spec) readPlan() error {
 	if err != nil {
 		return exit.WithHint(err, "raftcheck list shows the faults")
 	}
-	return s.useWrittenPlan(plan, cfg.Plan)
+	return s.usePlanFromFile(plan, cfg.Plan)
 }
 
 // ReadSteps makes the list of steps in a file the plan of the run.
@@ -247,14 +254,14 @@ func (s *Spec) ReadSteps(steps config.Setting) error {
 		return exit.WithHint(err, "raftcheck list shows the faults")
 	}
 	s.Config.Plan = steps.Position() // the user has chosen these faults
-	if err := s.useWrittenPlan(plan, "the plan"); err != nil {
+	if err := s.usePlanFromFile(plan, "the plan"); err != nil {
 		return steps.Wrong(err)
 	}
 	return nil
 }
 
-// useWrittenPlan makes a plan from a file the plan of the run, if the run can have its faults.
-func (s *Spec) useWrittenPlan(plan nemesis.Schedule, name string) error {
+// usePlanFromFile makes a plan from a file the plan of the run, if the run can have its faults.
+func (s *Spec) usePlanFromFile(plan nemesis.Schedule, name string) error {
 	if s.Config.UpgradeTo != "" && !plan.Uses(nemesis.UpgradeFault) {
 		return exit.WithHint(fmt.Errorf("%s upgrades no node", name),
 			"add a step with fault: upgrade, or omit --upgrade-to")
@@ -305,9 +312,9 @@ func isNamed(faults []string, name string) bool {
 	})
 }
 
-// behaviour returns the behaviour with these mistakes, separated by commas. Without any the store
-// is correct.
-func behaviour(names string) (b fake.Behaviour, err error) {
+// parseFakeBehaviour parses the value of --fake, a comma-separated list of bugs for the fake store.
+// With an empty list the store is correct.
+func parseFakeBehaviour(names string) (b fake.Behaviour, err error) {
 	all := map[string]func(){
 		"local-reads": func() { b.LocalReads = true }, "early-ack": func() { b.EarlyAck = true },
 		"diverge": func() { b.Diverge = true }, "crash": func() { b.Crash = 100 },

@@ -15,8 +15,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// resolveAndDraw resolves a run for a machine that can do everything.
-func resolveAndDraw(cfg config.Config) (Spec, error) {
+// resolveAndPlan resolves a run for a machine that can do everything.
+func resolveAndPlan(cfg config.Config) (Spec, error) {
 	s, err := Resolve(catalog.Catalog{}.WithNamed(cfg.System, nil), cfg, nil)
 	if err == nil {
 		_, err = s.GeneratePlan(nil)
@@ -39,7 +39,7 @@ func TestGroupsOmitFaultsThatConflictWithOptions(t *testing.T) {
 		cfg := config.Default()
 		cfg.Runtime, cfg.Faults, cfg.TimeLimit = "docker", c.faults, 20*time.Minute
 		cfg.SystemOptions = map[string]string{"args": c.args}
-		spec, err := resolveAndDraw(cfg)
+		spec, err := resolveAndPlan(cfg)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -61,7 +61,7 @@ func TestWithoutAFramingMessageFaultsMustBeNamed(t *testing.T) {
 		cfg := config.Default()
 		cfg.System, cfg.Runtime, cfg.Faults = "etcd", "docker", strings.Split(names, ",")
 		cfg.TimeLimit = 20 * time.Minute
-		spec, err := resolveAndDraw(cfg)
+		spec, err := resolveAndPlan(cfg)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -77,7 +77,7 @@ func TestWithoutAFramingMessageFaultsMustBeNamed(t *testing.T) {
 	}
 }
 
-func TestThePrintedCommandDrawsTheSamePlan(t *testing.T) {
+func TestThePrintedCommandGeneratesTheSamePlan(t *testing.T) {
 	groups := [][]string{{"standard"}, {"all"}, {"partition", "kill:target=leader"}, {"none"},
 		{"disk:for=1s", "pause"}}
 	for seed := range uint64(200) {
@@ -91,7 +91,7 @@ func TestThePrintedCommandDrawsTheSamePlan(t *testing.T) {
 		cfg.FaultDuration = cfg.FaultInterval / 2
 		cfg.Overlap, cfg.KeepMajority = 1+rng.IntN(3), rng.IntN(2) == 0
 		cfg.UpgradeTo = []string{"", "store:next"}[rng.IntN(2)]
-		want, err := resolveAndDraw(cfg)
+		want, err := resolveAndPlan(cfg)
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
@@ -100,7 +100,7 @@ func TestThePrintedCommandDrawsTheSamePlan(t *testing.T) {
 		if err := settings.Flags(&again).Parse(strings.Fields(command)[2:]); err != nil {
 			t.Fatalf("seed %d: %s: %v", seed, command, err)
 		}
-		got, err := resolveAndDraw(again)
+		got, err := resolveAndPlan(again)
 		if err != nil {
 			t.Fatalf("seed %d: %s: %v", seed, command, err)
 		}
@@ -134,7 +134,7 @@ func TestGroupsAreTrimmedToFitTheTimeLimit(t *testing.T) {
 			t.Errorf("seed %d: %d kinds and %d left out, kill among them: %v", seed, len(p.Faults),
 				dropped.NoTime, p.Plan.Uses("kill"))
 		}
-		again, err := resolveAndDraw(p.Config) // as the report names them
+		again, err := resolveAndPlan(p.Config) // as the report names them
 		if d := cmp.Diff(p.Plan, again.Plan); err != nil || d != "" {
 			t.Errorf("seed %d: %v (-drawn +named)\n%s", seed, err, d)
 		}
@@ -149,7 +149,7 @@ func TestLeaderChangeNeedsARemainingMajority(t *testing.T) {
 		cfg := config.Default()
 		cfg.Runtime, cfg.Nodes, cfg.Faults = "docker", nodes, []string{"kill:target=leader:for=5s"}
 		cfg.FaultInterval = 10 * time.Second
-		s, err := resolveAndDraw(cfg)
+		s, err := resolveAndPlan(cfg)
 		if err != nil {
 			t.Fatal(err)
 		}

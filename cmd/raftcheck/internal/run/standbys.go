@@ -7,14 +7,15 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// isAllWritable returns [history.Header.AllWritable] once the cluster has booted.
-func (r *running) isAllWritable() bool {
-	has := r.Capabilities
-	return has.FindsStandbys && !r.onlyOneServes && (has.RolesByAccess || has.HasPrimary())
+// isAllWritable reports whether the boot has shown that no node is a read-only standby, in a system
+// that could have standbys. See [history.Header.AllWritable].
+func (r *activeRun) isAllWritable() bool {
+	caps := r.Capabilities
+	return caps.FindsStandbys && !r.onlyOneServes && (caps.RolesByAccess || caps.HasPrimary())
 }
 
 // withStandbys returns h with what the boot has shown about the nodes that serve.
-func (r *running) withStandbys(h history.Header) history.Header {
+func (r *activeRun) withStandbys(h history.Header) history.Header {
 	if !r.Capabilities.FindsStandbys {
 		return h
 	}

@@ -9,42 +9,43 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// Working is the [Watch.Activity] of a run that waits for nothing but its plan.
+// Working is the [Watch.Activity] of a run whose clients and faults proceed as planned.
 const Working = timing.Working
 
 // setTiming computes the times of the run once the cluster serves, and returns h with these times.
 // If a slow store gets more time, setTiming saves the new settings, so that another run can repeat
 // them.
-func (r *running) setTiming(h history.Header, store timing.Store) (_ history.Header, err error) {
+func (r *activeRun) setTiming(h history.Header, store timing.Store) (_ history.Header, err error) {
 	store.Election = r.Capabilities.ElectionTimeout
 	store.Commands = attachspec.Of(r.System).StepTime()
-	asked := timing.Settings{
+	requested := timing.Settings{
 		Work: r.Config.TimeLimit, Nodes: r.AllNodes(), Planned: len(r.Plan.Steps) > 0,
 		Adjustable: r.Config.Paced, Fitted: r.slowElections, Search: r.InSearch,
 	}
-	asked.Recovery, asked.Availability = settings.Limits(&r.Config)
+	requested.Recovery, requested.Availability = settings.Limits(&r.Config)
 	if a := h.Attached; a != nil {
 		store.Start, store.Boot = 0, 0 // the time to connect says nothing about a boot
-		asked.Passive, asked.Boot, asked.Steps = a.Passive, a.BootLimit, len(r.Plan.Steps)
+		requested.Passive, requested.Boot, requested.Steps = a.Passive, a.BootLimit, len(r.Plan.Steps)
 	}
-	r.timing = timing.New(asked, store)
-	if by := r.timing.Stretch; by != 1 {
+	r.timing = timing.New(requested, store)
+	if scale := r.timing.Stretch; scale != 1 {
 		r.say("the nodes took %v to start serving, so the workload and faults last %v times as long",
-			store.Boot.Round(time.Second/10), by)
-		r.Plan = new(r.Plan.Stretch(by))
-		r.Config.Stretch(by)
-		h, err = r.save()
+			store.Boot.Round(time.Second/10), scale)
+		r.Plan = new(r.Plan.Stretch(scale))
+		r.Config.Stretch(scale)
+		h, err = r.saveConfigAndPlan()
 	}
 	r.correctEstimate(store.Boot)
 	h.RecoveryLimit, h.AvailabilityLimit = r.timing.RecoveryLimit, r.timing.AvailabilityLimit
-	if asked.Passive {
-		h.RecoveryLimit, h.AvailabilityLimit = asked.Recovery.Explicit(), asked.Availability.Explicit()
+	if requested.Passive {
+		h.RecoveryLimit, h.AvailabilityLimit = requested.Recovery.Explicit(),
+			requested.Availability.Explicit()
 	}
 	return h, err
 }
 
 // saveTiming saves the times of the run, and how long its phases took.
-func (r *running) saveTiming() {
+func (r *activeRun) saveTiming() {
 	saved := timing.Saved{Timing: r.timing, Phases: r.stopwatch.Phases()}
 	if err := r.dir.WriteJSON(timing.File, saved); err != nil {
 		r.log.Warn("could not save the timings of the run", "error", err)

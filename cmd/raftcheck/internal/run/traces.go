@@ -18,7 +18,7 @@ func declaresTrace(c capability.Set) bool { return c.Described && c.Traced }
 
 // refuseMisnamedNodes returns an error if the traces of the boot show that the store has other IDs
 // for its nodes than raftcheck. The run could not be valid, and faults would hit the wrong nodes.
-func (r *running) refuseMisnamedNodes(nodes []string) error {
+func (r *activeRun) refuseMisnamedNodes(nodes []string) error {
 	// The empty history declares no trace, since a trace may begin after the boot.
 	in := &check.Input{History: &history.History{}, Promises: check.Promises{Nodes: nodes},
 		Dir: r.dir.FS()}

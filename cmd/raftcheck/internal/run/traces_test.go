@@ -24,7 +24,7 @@ func TestOnlyMisnamedNodesAreRefusedAfterTheBoot(t *testing.T) {
 			os.WriteFile(dir.Path("nodes/n1.log"), []byte(log), 0o644)); err != nil {
 			t.Fatal(err)
 		}
-		r := &running{dir: dir}
+		r := &activeRun{dir: dir}
 		err = r.refuseMisnamedNodes([]string{"n1"})
 		if code, _ := exit.CodeOf(err); (err != nil) != want || want && code != exit.Usage {
 			t.Errorf("%s: got %v, want a refusal: %v", log, err, want)

@@ -40,43 +40,47 @@ func (r Result) PrintUnhealed(w io.Writer) {
 	}
 }
 
-// noteUnhealed reports whether err is about faults that were not healed, and if so, saves it.
-func (r *running) noteUnhealed(err error) bool {
+// recordUnhealed reports whether err is about faults that were not healed, and if so, saves it.
+func (r *activeRun) recordUnhealed(err error) bool {
 	e, ok := errors.AsType[*attachspec.UnhealedError](err)
 	if ok {
-		r.unhealed = &unhealedError{r.secrets.Text(fmt.Sprintf("NOT HEALED: %v\n%s", err, e.Hint()))}
-		r.log.Debug(UnhealedNotice(r.unhealed)) // raftcheck may be killed before it reports
+		r.healErr = &unhealedError{r.secrets.Text(fmt.Sprintf("NOT HEALED: %v\n%s", err, e.Hint()))}
+		r.log.Debug(UnhealedNotice(r.healErr)) // raftcheck may be killed before it reports
 	}
 	return ok
 }
 
 // withUnhealed puts a failed heal, if there was any, before err.
-func (r *running) withUnhealed(err error) error {
-	if r.unhealed == nil || err == nil || errors.Is(err, r.unhealed) {
-		return cmp.Or(err, r.unhealed)
+func (r *activeRun) withUnhealed(err error) error {
+	if r.healErr == nil || err == nil || errors.Is(err, r.healErr) {
+		return cmp.Or(err, r.healErr)
 	}
-	return fmt.Errorf("%w; %w", r.unhealed, err)
+	return fmt.Errorf("%w; %w", r.healErr, err)
 }
 
-// addUnhealed adds a failed heal to a result. Neither an interrupt nor a budget excuses it.
-func (r *running) addUnhealed(res *Result) {
+// addUnhealed adds a failed heal to a result. The failure is reported even if the run was
+// interrupted or ran out of budget.
+func (r *activeRun) addUnhealed(res *Result) {
 	res.Failure = r.withUnhealed(res.Failure)
-	res.Cut = res.Cut && (r.unhealed == nil || res.Verdict == check.Invalid)
+	res.Cut = res.Cut && (r.healErr == nil || res.Verdict == check.Invalid)
 }
 
-// linger is [timing.Linger], except that no budget cuts the end of a run on a running cluster,
-// whose heal may take long. Commands and checkers have their own time limits.
-func (r *running) linger(ctx context.Context, by time.Duration) (context.Context, func()) {
+// cleanupContext returns a context that outlives ctx, and ends at most grace after the budget of
+// ctx. On a running cluster it never ends, because the heal must finish however long it takes.
+// Commands and checkers still have their own time limits.
+func (r *activeRun) cleanupContext(
+	ctx context.Context, grace time.Duration,
+) (context.Context, func()) {
 	if r.Attaches() {
 		return context.WithoutCancel(ctx), func() {}
 	}
-	return timing.Linger(ctx, by)
+	return timing.Linger(ctx, grace)
 }
 
 // protectHeal asks the user to wait for the heal after an interrupt, until stop is called. It also
 // keeps the process alive if the interrupt ends a program that reads its output, such as tee.
-func (r *running) protectHeal(ctx context.Context) (stop func()) {
-	if !r.Attaches() || len(r.Faults) == 0 && !r.external() {
+func (r *activeRun) protectHeal(ctx context.Context) (stop func()) {
+	if !r.Attaches() || len(r.Faults) == 0 && !r.hasExternalFaults() {
 		return func() {}
 	}
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // also while the reports are written
@@ -86,7 +90,7 @@ func (r *running) protectHeal(ctx context.Context) (stop func()) {
 		}
 	})
 	return func() {
-		if !cancel() && isInterrupted(ctx) && r.unhealed == nil {
+		if !cancel() && isInterrupted(ctx) && r.healErr == nil {
 			r.sayAlways("all faults of this run were healed")
 		}
 	}

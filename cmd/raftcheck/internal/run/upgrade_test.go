@@ -26,7 +26,7 @@ func TestUpgradeToImpliesTheUpgradeFault(t *testing.T) {
 	} {
 		cfg := config.Default()
 		cfg.Runtime, cfg.UpgradeTo, cfg.Faults = "docker", c.to, c.faults
-		p, err := resolveAndDraw(cfg)
+		p, err := resolveAndPlan(cfg)
 		if c.says != "" {
 			if err == nil || !strings.Contains(err.Error(), c.says) {
 				t.Errorf("%v, upgraded to %q: got %v, want %q", c.faults, c.to, err, c.says)

@@ -31,7 +31,7 @@ func TestUsualFaultsIncludeOnlySupportedOnes(t *testing.T) {
 			extra := map[string]bool{}
 			for _, group := range []string{"usual", "standard"} {
 				cfg.Faults, cfg.TimeLimit = []string{group}, time.Minute
-				p, err := resolveAndDraw(cfg)
+				p, err := resolveAndPlan(cfg)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -53,7 +53,7 @@ func TestShortRunsHaveFewerOfTheUsualFaults(t *testing.T) {
 	cfg.Runtime, cfg.Faults = "docker", []string{"usual"}
 	for limit := 3 * time.Second; limit < 30*time.Second; limit += time.Second {
 		cfg.TimeLimit = limit
-		if _, err := resolveAndDraw(cfg); err != nil {
+		if _, err := resolveAndPlan(cfg); err != nil {
 			t.Errorf("a run of %v: %v", limit, err)
 		}
 	}

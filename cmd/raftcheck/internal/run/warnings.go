@@ -13,9 +13,9 @@ import (
 
 // handler returns the handler that writes to w.Log. A user who asked for the log gets its records;
 // others get warnings as plain lines.
-func (w Watch) handler(secrets filter) slog.Handler {
+func (w Watch) handler(secrets secretFilter) slog.Handler {
 	if w.Level < slog.LevelWarn {
-		return slog.NewTextHandler(secrets.writer(w.Log), &slog.HandlerOptions{Level: w.Level})
+		return slog.NewTextHandler(secrets.wrapWriter(w.Log), &slog.HandlerOptions{Level: w.Level})
 	}
 	var mu sync.Mutex // guards w.Log
 	return plainHandler{level: w.Level, print: func(text string) {

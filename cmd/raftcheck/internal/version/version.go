@@ -45,7 +45,7 @@ func Module() (m *debug.Module, ok bool) {
 	return moduleIn(info), true
 }
 
-// IsExtended reports whether this program is another module's, which imports raftcheck.
+// IsExtended reports whether this program was built from another module that imports raftcheck.
 func IsExtended() bool {
 	info, ok := debug.ReadBuildInfo()
 	return ok && moduleIn(info) != &info.Main

@@ -16,9 +16,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
-// Write writes a file atomically. It replaces only a regular file: as root it would otherwise
-// replace /dev/null or the link /dev/stdout. In a directory of results, the file is claimed, so
-// that it never counts as a source of a build. In a run, it replaces no file that the user edited.
+// Write writes a file atomically, without secrets. It replaces only a regular file: as root it
+// would otherwise replace /dev/null or the link /dev/stdout. It also refuses to replace a file of a
+// run that the user has edited. In a results directory, it lists the file as a result, so that the
+// file never counts as a source of a build.
 func Write(path string, write func(io.Writer) error) error {
 	if info, err := os.Lstat(path); err == nil && !info.Mode().IsRegular() {
 		return exit.Usagef("name another file", "%s already exists, and is not a regular file", path)
@@ -26,7 +27,7 @@ func Write(path string, write func(io.Writer) error) error {
 	if err := RefuseEdited(path); err != nil {
 		return err
 	}
-	_ = runsdir.ClaimFile(path) // if the list cannot be written, neither can the file
+	_ = runsdir.ClaimFile(path) // if this fails, so does the write below
 	tmp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-")
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
@@ -61,8 +62,8 @@ func WriteJSON(w io.Writer, v any) error {
 	return enc.Encode(v)
 }
 
-// SaveState writes what [ReadState] returns when the same command is called again. The
-// directory of the file becomes a directory of results.
+// SaveState saves the state from which a command resumes; see [ReadState]. It marks the file's
+// directory as a results directory.
 func SaveState(path string, state any) error {
 	if err := runsdir.Claim(filepath.Dir(path)); err != nil {
 		return err
@@ -92,8 +93,8 @@ func IsRegular(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// BeginsWith reports whether path is a regular file whose beginning matches sign.
-func BeginsWith(path string, sign *regexp.Regexp) bool {
+// BeginsWith reports whether path is a regular file whose beginning matches signature.
+func BeginsWith(path string, signature *regexp.Regexp) bool {
 	if !IsRegular(path) {
 		return false
 	}
@@ -102,6 +103,6 @@ func BeginsWith(path string, sign *regexp.Regexp) bool {
 		return false
 	}
 	defer f.Close()
-	head, _ := io.ReadAll(io.LimitReader(f, 4<<10)) // what cannot be read does not match
-	return sign.Match(head)
+	head, _ := io.ReadAll(io.LimitReader(f, 4<<10)) // an unreadable file does not match
+	return signature.Match(head)
 }

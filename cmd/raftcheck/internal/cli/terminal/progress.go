@@ -26,15 +26,15 @@ type Progress struct {
 
 	mu sync.Mutex // guards the fields below, and all output
 	status
-	drawn   bool // the bar is on the screen
-	midLine bool // other output, such as a question, has not ended its line
+	barVisible bool // the bar is on the screen
+	midLine    bool // other output, such as a question, has not ended its line
 }
 
 // NewProgress returns the progress of a command that begins now. All other output of the command
 // must go through [Progress.Guard].
 func NewProgress(stdout, stderr io.Writer) *Progress {
 	p := &Progress{out: stderr, width: func() int { return 0 }, status: status{began: time.Now()}}
-	// A program that reads stdout, such as tee, may write to the terminal at any moment.
+	// A program that reads stdout, such as tee, may write to the terminal at any time.
 	if Is(stderr) && !isPipe(stdout) {
 		p.width = func() int { return Width(stderr) }
 	}
@@ -78,19 +78,20 @@ func ProgressOf(ctx context.Context) *Progress {
 }
 
 // Guard returns a writer whose output to w appears above the bar.
-func (p *Progress) Guard(w io.Writer) io.Writer { return guarded{p, w} }
+func (p *Progress) Guard(w io.Writer) io.Writer { return guardedWriter{p, w} }
 
-type guarded struct {
+// guardedWriter erases the bar before each write, and draws it again afterwards.
+type guardedWriter struct {
 	progress *Progress
 	to       io.Writer
 }
 
 // Write implements [io.Writer].
-func (g guarded) Write(b []byte) (int, error) {
+func (g guardedWriter) Write(b []byte) (int, error) {
 	p := g.progress
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.drawn {
+	if p.barVisible {
 		p.erase()
 		defer p.draw()
 	}
@@ -115,14 +116,14 @@ func (p *Progress) log() {
 func (p *Progress) draw() {
 	if p.active && !p.midLine {
 		fmt.Fprint(p.out, "\r"+p.bar(max(p.width()-barMargin, 0))+"\x1b[K")
-		p.drawn = true
+		p.barVisible = true
 	}
 }
 
 func (p *Progress) erase() {
-	if p.drawn {
+	if p.barVisible {
 		fmt.Fprint(p.out, "\r\x1b[K")
-		p.drawn = false
+		p.barVisible = false
 	}
 }
 

@@ -20,10 +20,11 @@ type status struct {
 	runs, invalid, noVerdict int
 	failures                 *int // see [Progress.SetFailures]
 
-	expected        int           // runs that have yet to end
-	running, atOnce int           // runs in progress: now, and when the latest run began
-	runTime         time.Duration // of all runs that have ended
-	lastEnd         time.Time
+	expectedRuns int           // runs that have yet to end
+	running      int           // runs in progress
+	parallelism  int           // runs that were in progress when the latest run began
+	runTime      time.Duration // of all runs that have ended
+	lastEnd      time.Time     // when the latest run ended
 }
 
 // SetDeadline sets the end of the command's budget. The zero time means that there is no budget.
@@ -33,7 +34,7 @@ func (p *Progress) SetDeadline(at time.Time) {
 
 // ExpectRuns says that up to n more runs will end. Without a deadline, the remaining time is
 // estimated from that number.
-func (p *Progress) ExpectRuns(n int) { p.locked(func() { p.expected = n }) }
+func (p *Progress) ExpectRuns(n int) { p.locked(func() { p.expectedRuns = n }) }
 
 // SetFailures shows a number of distinct failures in place of the number of invalid runs, which
 // includes repetitions and known issues.
@@ -60,7 +61,7 @@ func (p *Progress) BeginRun() *Task {
 	p.locked(func() {
 		t.add()
 		p.running++
-		p.atOnce = p.running
+		p.parallelism = p.running
 	})
 	return t
 }
@@ -84,7 +85,7 @@ func (t *Task) End(outcome failure.Outcome) {
 		p.noVerdict++
 	}
 	p.runs++
-	p.expected--
+	p.expectedRuns--
 	p.runTime += time.Since(t.began)
 	p.lastEnd = time.Now()
 }
@@ -107,11 +108,11 @@ func (s *status) remaining() (left time.Duration, text string) {
 		}
 		return left, shortDuration(left) + " left"
 	}
-	if s.expected <= 0 || s.runs == 0 {
+	if s.expectedRuns <= 0 || s.runs == 0 {
 		return 0, ""
 	}
 	mean := s.runTime / time.Duration(s.runs)
-	rounds := time.Duration((s.expected + s.atOnce - 1) / s.atOnce)
+	rounds := time.Duration((s.expectedRuns + s.parallelism - 1) / s.parallelism)
 	if left = rounds*mean - min(time.Since(s.lastEnd), mean); left == 0 {
 		return 0, "" // the last runs take longer than usual
 	}
@@ -133,7 +134,8 @@ func (s *status) parts() []string {
 	return slices.DeleteFunc(append(parts, s.activity()), func(s string) bool { return s == "" })
 }
 
-// activity says in ASCII what the command is waiting for. It returns "" while runs keep ending.
+// activity returns, in ASCII, the activity of the oldest task that is worth showing, or "". A run
+// is shown only if it has lasted long and no other run has ended recently.
 func (s *status) activity() string {
 	const longWait = 45 * time.Second
 	for _, t := range s.tasks {

@@ -26,16 +26,16 @@ func Width(w io.Writer) int {
 	if !ok {
 		return 0
 	}
-	wide, _, err := term.GetSize(int(f.Fd()))
+	columns, _, err := term.GetSize(int(f.Fd()))
 	if err != nil {
 		return 0
 	}
-	return wide
+	return columns
 }
 
 // fileOf returns the file to which w writes, if there is one.
 func fileOf(w io.Writer) (*os.File, bool) {
-	if g, ok := w.(guarded); ok {
+	if g, ok := w.(guardedWriter); ok {
 		w = g.to
 	}
 	if s, ok := w.(secret.Stream); ok {
@@ -46,8 +46,8 @@ func fileOf(w io.Writer) (*os.File, bool) {
 }
 
 // Sanitize makes untrusted text, such as the output of a node or a name from a file,
-// safe for a terminal and for the log of a build server. It escapes control characters, and
-// commands that build servers execute when they find them in a log.
+// safe for a terminal and for a CI log. It escapes control characters, and
+// commands that CI systems execute when they find them in a log.
 func Sanitize(text string) string {
 	var b strings.Builder
 	for _, c := range text {

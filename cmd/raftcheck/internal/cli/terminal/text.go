@@ -22,5 +22,6 @@ func PrintNotes(w io.Writer, notes []string) {
 	}
 }
 
-// SanitizedFirstLine returns the sanitized first line of a finding, a reason or an error: its summary.
+// SanitizedFirstLine returns the sanitized first line of a finding, a reason or an error: its
+// summary.
 func SanitizedFirstLine(text string) string { return Sanitize(phrase.FirstLine(text)) }

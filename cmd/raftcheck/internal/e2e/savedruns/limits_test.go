@@ -19,7 +19,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/limit"
 )
 
-// TestNoLimitMakesARunValid judges each saved run that is invalid with each limit at its minimum.
+// TestNoLimitMakesARunValid checks each saved run that is invalid with each limit at its minimum.
 // A promise that was broken may become unknown, but not kept or not observable.
 func TestNoLimitMakesARunValid(t *testing.T) {
 	transcripts, err := filepath.Glob("testdata/*.txt")
@@ -49,7 +49,7 @@ func lowerLimits(t *testing.T, path string) {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: judgeLimit})
+	j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: checkLimit})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,5 @@
-// Package savedruns judges saved runs whose verdicts are known, to show what a change of the checkers
-// changes. `make regress` runs it.
+// Package savedruns checks saved runs whose verdicts are known, to show what a change of the
+// checkers changes. `make regress` runs it.
 package savedruns
 
 import (
@@ -23,14 +23,14 @@ import (
 
 var update = flag.Bool("update", false, "expect from now on what the checkers say today")
 
-// judgeLimit is generous, so that a busy machine gets the same verdicts as an idle one.
-const judgeLimit = 10 * time.Minute
+// checkLimit is generous, so that a busy machine gets the same verdicts as an idle one.
+const checkLimit = 10 * time.Minute
 
-// TestRegress judges every run of a corpus and lists what differs from the expected verdicts. The
-// corpus is testdata, or the directory that RAFTCHECK_CORPUS names. The expected verdict is that of
-// the program RAFTCHECK_OLD, if it is set; otherwise the transcript beside the run; and without one
-// the verdict that was saved with the run.
-func TestRegress(t *testing.T) {
+// TestSavedVerdicts checks every run of a corpus and lists what differs from the expected verdicts.
+// The corpus is testdata, or the directory that RAFTCHECK_CORPUS names. The expected verdict is
+// that of the program RAFTCHECK_OLD, if it is set; otherwise the transcript beside the run; and
+// without one the verdict that was saved with the run.
+func TestSavedVerdicts(t *testing.T) {
 	dir := cmp.Or(os.Getenv("RAFTCHECK_CORPUS"), "testdata")
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -54,12 +54,12 @@ func TestRegress(t *testing.T) {
 		}
 	})
 	if len(got) == 0 {
-		t.Fatalf("no run was judged in %s", dir)
+		t.Fatalf("no run was checked in %s", dir)
 	}
 	for _, d := range compare(want, got) {
 		t.Error(d)
 	}
-	t.Logf("%d runs were judged", len(got))
+	t.Logf("%d runs were checked", len(got))
 }
 
 // verdicts returns the transcripts of what is expected of a run and of what the checkers say today.
@@ -70,7 +70,7 @@ func verdicts(t *testing.T, path string) (want, got string) {
 		t.Fatal(err)
 	}
 	defer saved.Close()
-	j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: judgeLimit})
+	j, err := run.Check(t.Context(), saved, run.CheckOptions{Limit: checkLimit})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func verdicts(t *testing.T, path string) (want, got string) {
 func expected(t *testing.T, saved *store.Run, path, golden string) (string, error) {
 	t.Helper()
 	if old := os.Getenv("RAFTCHECK_OLD"); old != "" {
-		cmd := exec.CommandContext(t.Context(), old, "check", "--json", "--limit", judgeLimit.String(),
+		cmd := exec.CommandContext(t.Context(), old, "check", "--json", "--limit", checkLimit.String(),
 			path)
 		var stderr bytes.Buffer
 		cmd.Stderr = &stderr

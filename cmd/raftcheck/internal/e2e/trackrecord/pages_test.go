@@ -125,7 +125,7 @@ func share(count, of int) string {
 		math.Floor(100*low), math.Ceil(100*high))
 }
 
-// headline returns the figures of the README.
+// headline returns the metrics of the README.
 func headline(bugs []bug, mutants, falseAlarms record) string {
 	return fmt.Sprintf(`- **%d real bugs** in unmodified stores, each with a command that has shown it.
 - **%d of %d deliberate bugs** in our own Raft store were found in one hour on Docker, the length

@@ -1,6 +1,6 @@
 // Package trackrecord tests that raftcheck still finds the bugs of real stores that are listed in
 // examples/track-record/bugs.yaml. `make track-record` runs it. It also measures samples
-// (`make sample`), and writes the figures into the pages (`make results`).
+// (`make sample`), and writes the metrics into the pages (`make results`).
 package trackrecord
 
 import (

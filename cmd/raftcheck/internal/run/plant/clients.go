@@ -1,5 +1,6 @@
-// Package plant makes a store appear to misbehave, for positive controls. It knows nothing of the
-// checkers, and records what it has planted in files that they do not read.
+// Package plant makes a store appear to misbehave, for positive controls: runs with a simulated
+// bug, which show that a real bug would be detected. It knows nothing of the checkers, and records
+// what it has planted in files that they do not read.
 package plant
 
 import (
@@ -29,7 +30,7 @@ const OpsFile = "planted-ops.json"
 const (
 	// MaxOps is how many operations of a run misbehave at most.
 	MaxOps = 10
-	// Rarity is the least number of successful operations for each that misbehaves.
+	// Rarity keeps misbehaviour rare: at most one in Rarity successful operations misbehaves.
 	Rarity = 50
 )
 
@@ -48,33 +49,34 @@ type Driver interface {
 	Maintain(ctx context.Context, id sut.NodeID, work string) error
 }
 
-// clients makes a few operations misbehave, spread over the time limit.
-type clients struct {
+// plantingClients makes a few operations misbehave, spread over the time limit.
+type plantingClients struct {
 	Driver
 	cfg  *config.Config
 	now  func() time.Duration
 	save func(name string, v any) error
-	do   doFunc
+	// do carries out an operation, and sometimes plants the control's misbehaviour.
+	do doFunc
 
 	// mu guards the fields below, and the state that do keeps. It is released during requests.
-	mu      sync.Mutex
-	began   time.Duration // when the first operation succeeded
-	ops     int           // how many have succeeded
-	turns   int           // how often misbehaviour was due
-	planted []Op
+	mu        sync.Mutex
+	began     time.Duration // when the first operation succeeded
+	succeeded int           // number of successful operations
+	slotsUsed int           // how often misbehaviour was due
+	planted   []Op
 }
 
-// Wrap returns clients that plant cfg.Control, or inner if that is not about operations. They read
-// the time limit while they work, since the boot may stretch it. Close saves [OpsFile].
+// Wrap returns clients that plant cfg.Control, or inner if that control does not act on operations.
+// They read the time limit while they work, since the boot may extend it. Close saves [OpsFile].
 func Wrap(
 	inner Driver, cfg *config.Config, now func() time.Duration, save func(name string, v any) error,
 ) Driver {
-	c := &clients{Driver: inner, cfg: cfg, now: now, save: save, planted: []Op{}}
+	c := &plantingClients{Driver: inner, cfg: cfg, now: now, save: save, planted: []Op{}}
 	switch cfg.Control {
 	case LostWrite:
 		c.do = c.loseWrites()
 	case StaleRead:
-		c.do = c.answerStale()
+		c.do = c.serveStaleReads()
 	case RefusedButDone:
 		c.do = c.refuseWrites(RefusalRulesOf(*cfg).CanFail)
 	case AppliedTwice:
@@ -86,12 +88,12 @@ func Wrap(
 }
 
 // Do implements [harness.Clients].
-func (c *clients) Do(ctx context.Context, op history.Op) driver.Done {
+func (c *plantingClients) Do(ctx context.Context, op history.Op) driver.Done {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	done := c.do(ctx, op)
 	if done.Op.Type == history.Ok {
-		if c.ops++; c.ops == 1 {
+		if c.succeeded++; c.succeeded == 1 {
 			c.began = c.now()
 		}
 	}
@@ -99,7 +101,7 @@ func (c *clients) Do(ctx context.Context, op history.Op) driver.Done {
 }
 
 // Close implements [harness.Clients].
-func (c *clients) Close() error {
+func (c *plantingClients) Close() error {
 	err := c.Driver.Close()
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -107,7 +109,7 @@ func (c *clients) Close() error {
 }
 
 // Gone is [driver.Remote.Gone]. A driver in this process is never gone.
-func (c *clients) Gone() <-chan struct{} {
+func (c *plantingClients) Gone() <-chan struct{} {
 	if remote, ok := c.Driver.(*driver.Remote); ok {
 		return remote.Gone()
 	}
@@ -115,33 +117,34 @@ func (c *clients) Gone() <-chan struct{} {
 }
 
 // Err is [driver.Remote.Err].
-func (c *clients) Err() error {
+func (c *plantingClients) Err() error {
 	if remote, ok := c.Driver.(*driver.Remote); ok {
 		return remote.Err()
 	}
 	return nil
 }
 
-// send carries out op on the store. The caller holds c.mu.
-func (c *clients) send(ctx context.Context, op history.Op) driver.Done {
+// send carries out op on the store. The caller holds c.mu, which send releases during the request.
+func (c *plantingClients) send(ctx context.Context, op history.Op) driver.Done {
 	c.mu.Unlock()
 	defer c.mu.Lock()
 	return c.Driver.Do(ctx, op)
 }
 
-// takeTurn reports whether the current operation is to misbehave. It leaves the end of the work and
-// the final reads alone, where misbehaviour is easier to see than that of a real bug.
-func (c *clients) takeTurn() bool {
-	turn, elapsed := c.turns+1, c.now()-c.began
+// claimSlot reports whether the current operation should misbehave, and if so, uses up one of
+// MaxOps slots, which are spread evenly over the time limit. No slot falls at the end of the
+// workload or in the final reads, where the misbehaviour would be easier to detect than a real bug.
+func (c *plantingClients) claimSlot() bool {
+	slot, elapsed := c.slotsUsed+1, c.now()-c.began
 	gap := c.cfg.TimeLimit / (MaxOps + 2)
-	if turn > MaxOps || c.ops < turn*Rarity ||
-		elapsed < time.Duration(turn)*gap || elapsed > c.cfg.TimeLimit-gap {
+	if slot > MaxOps || c.succeeded < slot*Rarity ||
+		elapsed < time.Duration(slot)*gap || elapsed > c.cfg.TimeLimit-gap {
 		return false
 	}
-	c.turns = turn
+	c.slotsUsed = slot
 	return true
 }
 
-func (c *clients) record(begin history.Op) {
+func (c *plantingClients) record(begin history.Op) {
 	c.planted = append(c.planted, Op{begin.Process, begin.Time, begin.F, begin.Key})
 }

@@ -40,14 +40,15 @@ type Incident struct {
 	Syncs  uint64 `json:"syncs,omitempty"`
 }
 
-// calmTime is how long clients work before and after a crash or an outage.
-const calmTime = 1500 * time.Millisecond
+// incidentMargin is how long clients work before and after a crash or an outage.
+const incidentMargin = 1500 * time.Millisecond
 
 // longestOutage bounds the outage of a store that declares a very long election timeout.
 const longestOutage = 2 * time.Minute
 
 // Run is [harness.Run], but also plants the control of cfg if that acts on nodes. It then passes
-// the [Incident] to save. The history records no fault for the incident, so nothing excuses it.
+// the [Incident] to save. The history records no fault for the incident, so the checkers exempt
+// none of its effects.
 func Run(
 	ctx context.Context, cfg config.Config, test *harness.Test, save func(file string, v any) error,
 ) (*harness.Outcome, error) {
@@ -92,19 +93,19 @@ type nodePlanter struct {
 
 // begin is called when the cluster has booted, and returns the recorder of the run.
 func (p *nodePlanter) begin(ctx context.Context, rec harness.Recorder) (harness.Recorder, error) {
-	strike := p.crash
+	inject := p.crash
 	switch p.control {
 	case MissingFsync:
 		return p.ignoreSyncs(ctx, rec)
 	case Outage:
-		strike = p.suspend
+		inject = p.suspend
 	}
 	p.background.Go(func() {
-		if wait.Sleep(ctx, calmTime); ctx.Err() != nil {
+		if wait.Sleep(ctx, incidentMargin); ctx.Err() != nil {
 			return
 		}
 		p.incident.From = p.now()
-		if err := strike(ctx); err != nil && ctx.Err() == nil {
+		if err := inject(ctx); err != nil && ctx.Err() == nil {
 			p.err = fmt.Errorf("plant the %s: %w", p.control, err)
 		}
 	})
@@ -114,17 +115,17 @@ func (p *nodePlanter) begin(ctx context.Context, rec harness.Recorder) (harness.
 // timing returns the times of the run, in which clients work until after the incident.
 func (p *nodePlanter) timing() timing.Timing {
 	t := p.test.Timing()
-	more := max(WorkFor(p.control, p.test.Spec.System)-t.Work, 0)
-	t.Work, t.Deadline = t.Work+more, t.Deadline+more
+	extra := max(WorkFor(p.control, p.test.Spec.System)-t.Work, 0)
+	t.Work, t.Deadline = t.Work+extra, t.Deadline+extra
 	return t
 }
 
 // WorkFor returns how long clients must work to see the whole incident of a control.
 func WorkFor(control string, s sut.System) time.Duration {
 	if control == Outage {
-		return 2*calmTime + outageLength(s)
+		return 2*incidentMargin + outageLength(s)
 	}
-	return 2*calmTime + time.Second // for the kill
+	return 2*incidentMargin + time.Second // for the kill
 }
 
 // outageLength returns a time that clearly exceeds the default limit of outages for this store. It
@@ -144,7 +145,7 @@ func (p *nodePlanter) crash(ctx context.Context) error {
 		return errors.ErrUnsupported
 	}
 	if state, err := p.cluster.Host(id).State(ctx); err != nil || state == cluster.Gone {
-		return err // a crash of the store's own must not count as ours
+		return err // a node that crashed by itself must not count as planted
 	}
 	if err := host.Crash(ctx); err != nil {
 		return err

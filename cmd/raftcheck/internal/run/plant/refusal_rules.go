@@ -10,7 +10,8 @@ import (
 
 // RefusalRules describes how a system file classifies a write that the store refuses.
 type RefusalRules struct {
-	// CanFail says that some answer counts as a failure. That is assumed of adapters and programs.
+	// CanFail is set if some response counts as a definite failure. It is always set for Go adapters
+	// and client programs, whose rules cannot be inspected.
 	CanFail bool
 	// CatchAll is the "file:line" of a rule that makes every error unknown, or "".
 	CatchAll string

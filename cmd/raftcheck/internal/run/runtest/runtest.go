@@ -1,5 +1,5 @@
-// Package runtest makes up the results of runs, for tests of the decisions that commands take over
-// many runs. See [run.Env.Simulate].
+// Package runtest simulates runs, for tests of commands that make many runs. See
+// [run.Env.Simulate].
 package runtest
 
 import (
@@ -15,8 +15,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Took is how long each run takes, in a bubble of [testing/synctest]. No run then ends at the very
-// instant of a deadline.
+// Took is the virtual time that each run takes under [testing/synctest]. It is slightly less than a
+// whole number of seconds, so that no run ends exactly at a deadline.
 const Took = 14*time.Second - time.Microsecond
 
 // Checker is the checker that finds the failures of a [Run].

@@ -21,23 +21,23 @@ type Capability struct {
 	Found bool `json:"found"`
 }
 
-// optional is an optional interface of systems.
-type optional struct {
+// optionalInterface is an optional interface of systems.
+type optionalInterface struct {
 	iface   reflect.Type
 	purpose string
 	enabled bool // false if the system turns the interface off
 }
 
-func optionalOf[T any](purpose string, enabled bool) optional {
-	return optional{reflect.TypeFor[T](), purpose, enabled}
+func optionalOf[T any](purpose string, enabled bool) optionalInterface {
+	return optionalInterface{reflect.TypeFor[T](), purpose, enabled}
 }
 
-// optionals returns all optional interfaces, for a system with the capabilities c.
-func optionals(c capability.Set) []optional {
+// optionalInterfaces returns all optional interfaces, for a system with the capabilities c.
+func optionalInterfaces(c capability.Set) []optionalInterface {
 	p := c.Promises
 	promisesLess := p.Reads.MayBeStale() || p.Consistency != "" || len(p.Waive) > 0 ||
 		p.RestartAfterDiskError || p.NeedsStandby
-	return []optional{
+	return []optionalInterface{
 		optionalOf[sut.Able]("lists the abilities of the clients", true),
 		optionalOf[sut.Acquainted]("clients need the addresses of all nodes", true),
 		optionalOf[sut.Alarming]("defines which log lines report a bug", !c.Alarms.IsZero()),
@@ -73,7 +73,7 @@ func optionals(c capability.Set) []optional {
 
 // Capabilities says which of the optional interfaces a system has.
 func Capabilities(s sut.System) (all []Capability) {
-	for _, o := range optionals(capability.Of(s)) {
+	for _, o := range optionalInterfaces(capability.Of(s)) {
 		found := o.enabled && reflect.TypeOf(s).Implements(o.iface)
 		all = append(all, Capability{o.iface.String(), o.purpose, found})
 	}
@@ -90,7 +90,7 @@ func (c Catalog) AdapterWarnings(s sut.System) []string {
 		return nil
 	}
 	interfaces := []reflect.Type{reflect.TypeFor[sut.System]()}
-	for _, o := range optionals(capability.Set{}) {
+	for _, o := range optionalInterfaces(capability.Set{}) {
 		interfaces = append(interfaces, o.iface)
 	}
 	all := nearMisses(reflect.TypeOf(s), interfaces)
@@ -102,12 +102,12 @@ func (c Catalog) AdapterWarnings(s sut.System) []string {
 	}
 	defer func() { _ = conn.Close() }() // it has not connected
 	all = append(all, nearMisses(reflect.TypeOf(conn),
-		// No ability stands for these interfaces.
+		// No [sut.Ability] corresponds to these interfaces.
 		[]reflect.Type{reflect.TypeFor[sut.Repeater](), reflect.TypeFor[sut.Selective]()})...)
 	for _, a := range sut.Abilities(s) {
 		_, isDoer := conn.(sut.Doer)
 		needsDoer := strings.HasPrefix(string(a), string(sut.AbleAll("")))
-		if sut.Can(everyAbility{}, a) && !sut.Can(conn, a) || needsDoer && !isDoer {
+		if sut.Can(allClientInterfaces{}, a) && !sut.Can(conn, a) || needsDoer && !isDoer {
 			all = append(all, fmt.Sprintf("the system has the ability %q, but the type %T lacks the "+
 				"methods for that ability", a,
 				conn))
@@ -116,9 +116,10 @@ func (c Catalog) AdapterWarnings(s sut.System) []string {
 	return all
 }
 
-// everyAbility implements the interfaces of all abilities that package sut defines, so [sut.Can]
-// tells these from the abilities that a program defines. Its methods are never called.
-type everyAbility struct {
+// allClientInterfaces implements the interface of every client capability ([sut.Ability]) that
+// package sut defines. Passing it to [sut.Can] distinguishes those capabilities from custom ones.
+// Its methods are never called.
+type allClientInterfaces struct {
 	sut.KV
 	sut.Deleter
 	sut.Appender
@@ -136,9 +137,9 @@ type everyAbility struct {
 	sut.Leaser
 }
 
-// nearMisses describes the interfaces that t almost implements: t has a method that belongs to none
-// of the interfaces that it does implement, and whose name is, or resembles, that of a method of
-// the interface.
+// nearMisses returns a warning for each interface that t seems meant to implement, but does not.
+// The sign is a stray method: it serves no interface that t implements, and its name equals or
+// resembles the name of a method in the missing interface.
 func nearMisses(t reflect.Type, interfaces []reflect.Type) (all []string) {
 	used := map[string]bool{}
 	for _, iface := range interfaces {
@@ -157,7 +158,7 @@ func nearMisses(t reflect.Type, interfaces []reflect.Type) (all []string) {
 		for m := range methods.Methods() {
 			if !used[m.Name] && resembles(m.Name, iface) {
 				all = append(all, fmt.Sprintf("%v has a method %s, but does not implement %v: %s", t, m.Name,
-					iface, whyNot(t, iface)))
+					iface, whyNotImplemented(t, iface)))
 				break
 			}
 		}
@@ -175,8 +176,8 @@ func resembles(name string, iface reflect.Type) bool {
 	return false
 }
 
-// whyNot names a method of an interface that t lacks.
-func whyNot(t, iface reflect.Type) string {
+// whyNotImplemented names a method of an interface that t lacks.
+func whyNotImplemented(t, iface reflect.Type) string {
 	if t.Kind() != reflect.Pointer && reflect.PointerTo(t).Implements(iface) {
 		return "only a pointer to the type implements the interface"
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// plain is a system without optional methods. Its connections have no abilities.
+// plain is a system without optional methods. Its connections have no capabilities.
 type plain struct{ sut.System }
 
 func (plain) Name() string                                     { return "ours" }
@@ -48,7 +48,7 @@ type boasts struct{ plain }
 
 func (boasts) Abilities() []sut.Ability { return []sut.Ability{sut.AbleDelete} }
 
-func TestMistakesInAnAdapterAreNamed(t *testing.T) {
+func TestErrorsInAnAdapterAreNamed(t *testing.T) {
 	for _, tc := range []struct {
 		system sut.System
 		want   string
@@ -76,10 +76,10 @@ func TestMistakesInAnAdapterAreNamed(t *testing.T) {
 // --system` would not look for.
 func TestEveryOptionalInterfaceIsKnown(t *testing.T) {
 	known := []string{"sut.System", "sut.Conn", "sut.Doer", "sut.Repeater", "sut.Selective"}
-	for _, o := range optionals(capability.Set{}) {
+	for _, o := range optionalInterfaces(capability.Set{}) {
 		known = append(known, o.iface.String())
 	}
-	for field := range reflect.TypeFor[everyAbility]().Fields() {
+	for field := range reflect.TypeFor[allClientInterfaces]().Fields() {
 		known = append(known, field.Type.String())
 	}
 	files, err := filepath.Glob("../../../../../harness/sut/*.go")

@@ -1,4 +1,4 @@
-// Package catalog finds systems, workloads and faults by name. It is the only place that does:
+// Package catalog finds systems, workloads and faults by name. No other package does that:
 // commands, the client driver and the checkers all use the catalog of their program.
 package catalog
 
@@ -42,19 +42,19 @@ func New(systems []System, more []workloads.Workload, faults []nemesis.Fault) (C
 			errs = append(errs, errors.New("a workload is nil"))
 			continue
 		}
-		_, unknown := c.Workload(w.Name())
-		errs = append(errs, checkName("workload", w.Name(), unknown == nil))
+		_, lookupErr := c.Workload(w.Name())
+		errs = append(errs, checkName("workload", w.Name(), lookupErr == nil))
 		c.workloads = append(c.workloads, w)
 	}
 	return c, errors.Join(errs...)
 }
 
-// usableName matches names that can be values of flags and parts of the names of directories.
-var usableName = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
+// validName matches names that can be values of flags and parts of the names of directories.
+var validName = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
 
 func checkName(kind, name string, taken bool) error {
 	switch {
-	case !usableName.MatchString(name):
+	case !validName.MatchString(name):
 		return fmt.Errorf("the name of the %s %q must begin with a lower-case letter and contain only "+
 			"lower-case letters, digits and hyphens", kind, name)
 	case taken:

@@ -19,7 +19,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// For returns c with the faults that the file of s defines. An error has its position in the file.
+// For returns c extended with the custom faults in the system file of s, if s has a file. Errors
+// cite the position in that file.
 func (c Catalog) For(s sut.System) (Catalog, error) {
 	file, ok := s.(*custom.System)
 	if !ok {
@@ -38,7 +39,8 @@ func (c Catalog) For(s sut.System) (Catalog, error) {
 	return c, nil
 }
 
-// parseHarms returns the harms with the names that they have in a history.
+// parseHarms parses the "harms" of a fault: the effects that it may have on a correct store. The
+// names are the same as in a history.
 func parseHarms(names []string) (harms history.Harms, err error) {
 	known := (history.HarmsNothing - 1) &^ history.ChangesMembers
 	if names == nil {
@@ -74,11 +76,12 @@ func (f fileFault) Doc() string { return cmp.Or(f.spec.Doc, "a fault defined in 
 // Harms returns what the file declares.
 func (f fileFault) Harms() history.Harms { return f.harms }
 
-// Solitary keeps other faults from stopping a node that has to respond to an action.
+// Solitary reports that the fault must not overlap other faults, which could stop a node that has
+// to respond to an action.
 func (fileFault) Solitary() bool { return true }
 
-// Commands returns the actions that must be commands on a running cluster, whose journal can hold
-// nothing else.
+// Commands returns the inject and undo actions. On a running cluster both must be commands, because
+// the journal from which faults are healed can record only commands.
 func (f fileFault) Commands() []attachspec.Action {
 	return []attachspec.Action{attachspec.Action(f.spec.Inject), attachspec.Action(f.spec.Undo)}
 }
@@ -108,8 +111,8 @@ const (
 func (f fileFault) Inject(
 	ctx context.Context, env *nemesis.Env, step nemesis.Step,
 ) (eff nemesis.Effect, err error) {
-	admin, able := env.Admin.(nemesis.Maintainer)
-	if !able {
+	admin, ok := env.Admin.(nemesis.Maintainer)
+	if !ok {
 		return eff, nemesis.Skip("this run cannot send requests to nodes")
 	}
 	target, err := env.Resolve(ctx, step)
@@ -120,15 +123,15 @@ func (f fileFault) Inject(
 	if journaled, ok := env.Cluster.(nemesis.Maintainer); ok {
 		in.injector = journaled
 	}
-	var refused, unknown error
+	var refusedErr, uncertainErr error
 	for _, id := range target {
-		if in.hasEnded(ctx, id) { // not through this fault
-			refused = errors.Join(refused, fmt.Errorf("%s is not running", id))
+		if in.hasExited(ctx, id) { // it exited before the injection
+			refusedErr = errors.Join(refusedErr, fmt.Errorf("%s is not running", id))
 			continue
 		}
 		err := in.injector.Maintain(ctx, id, f.spec.Inject)
 		if sut.Definite(err) {
-			refused = errors.Join(refused, fmt.Errorf("inject into %s: %w", id, err))
+			refusedErr = errors.Join(refusedErr, fmt.Errorf("inject into %s: %w", id, err))
 			continue
 		}
 		in.nodes = append(in.nodes, id)
@@ -136,21 +139,21 @@ func (f fileFault) Inject(
 			err = in.verify(ctx, id)
 		}
 		if err != nil {
-			unknown = errors.Join(unknown, fmt.Errorf("inject into %s: %w", id, err))
+			uncertainErr = errors.Join(uncertainErr, fmt.Errorf("inject into %s: %w", id, err))
 		}
 	}
 	if len(in.nodes) == 0 {
-		return eff, nemesis.Skip("%v", refused)
+		return eff, nemesis.Skip("%v", refusedErr)
 	}
 	eff = nemesis.Effect{Nodes: slices.Clone(in.nodes), Undo: in.undo}
-	if unknown == nil {
+	if uncertainErr == nil {
 		evidence := map[string]any{"succeeded": cmp.Or(f.spec.Verify, f.spec.Inject)}
 		if f.spec.Verify == "" && attachspec.Of(env.System) != nil {
 			evidence[faultrecord.UnverifiedKey] = "the system file does not say how to verify it"
 		}
 		eff.Evidence = evidence
 	}
-	return eff, unknown
+	return eff, uncertainErr
 }
 
 // injection is a [fileFault] that may be in effect.
@@ -168,8 +171,8 @@ func (in *injection) verify(ctx context.Context, id sut.NodeID) error {
 	if in.spec.Verify == "" {
 		return nil
 	}
-	return in.repeat(ctx, verifyLimit, func(ctx context.Context) error {
-		if in.hasEnded(ctx, id) {
+	return in.retry(ctx, verifyLimit, func(ctx context.Context) error {
+		if in.hasExited(ctx, id) {
 			return nil
 		}
 		if err := in.admin.Maintain(ctx, id, in.spec.Verify); err != nil {
@@ -183,29 +186,29 @@ func (in *injection) verify(ctx context.Context, id sut.NodeID) error {
 // fault may outlast a process.
 func (in *injection) undo(ctx context.Context) (any, error) {
 	var errs []error
-	var left []sut.NodeID
+	var remaining []sut.NodeID
 	for _, id := range in.nodes {
-		err := in.repeat(ctx, undoLimit, func(ctx context.Context) error {
-			if err := in.startEnded(ctx); err != nil {
+		err := in.retry(ctx, undoLimit, func(ctx context.Context) error {
+			if err := in.restartExited(ctx); err != nil {
 				return err
 			}
 			return in.injector.Maintain(ctx, id, in.spec.Undo)
 		})
 		if err != nil {
-			left, errs = append(left, id), append(errs, fmt.Errorf("undo on %s: %w", id, err))
+			remaining, errs = append(remaining, id), append(errs, fmt.Errorf("undo on %s: %w", id, err))
 		}
 	}
-	if in.nodes = left; len(left) > 0 {
+	if in.nodes = remaining; len(remaining) > 0 {
 		return nil, errors.Join(errs...)
 	}
 	return map[string]any{"succeeded": in.spec.Undo}, nil
 }
 
-// startEnded starts all processes that have exited, since a node may not respond without the
+// restartExited starts all processes that have exited, since a node may not respond without the
 // others. The checkers report an exit that the harms do not explain.
-func (in *injection) startEnded(ctx context.Context) error {
+func (in *injection) restartExited(ctx context.Context) error {
 	for _, id := range in.nodes {
-		if in.hasEnded(ctx, id) {
+		if in.hasExited(ctx, id) {
 			if err := in.env.Cluster.Host(id).Start(ctx); err != nil {
 				return fmt.Errorf("start %s: %w", id, err)
 			}
@@ -214,8 +217,8 @@ func (in *injection) startEnded(ctx context.Context) error {
 	return in.env.StartExited(ctx, in.nodes)
 }
 
-// hasEnded reports whether the process of a node is gone, and the fault may have caused that.
-func (in *injection) hasEnded(ctx context.Context, id sut.NodeID) bool {
+// hasExited reports whether the process of a node is gone, and the fault may have caused that.
+func (in *injection) hasExited(ctx context.Context, id sut.NodeID) bool {
 	if !in.harms.Any(history.EndsProcess | history.RestartsProcess | history.FailsDisk |
 		history.FillsDisk | history.ShortensFiles | history.LimitsMemory | history.Misconfigures) {
 		return false
@@ -224,9 +227,9 @@ func (in *injection) hasEnded(ctx context.Context, id sut.NodeID) bool {
 	return err == nil && state == cluster.Gone
 }
 
-// repeat calls try until it succeeds or the limit has passed. It returns the last error that the
+// retry calls try until it succeeds or the limit has passed. It returns the last error that the
 // limit did not cause, if there is such an error.
-func (in *injection) repeat(
+func (in *injection) retry(
 	ctx context.Context, limit time.Duration, try func(context.Context) error,
 ) (last error) {
 	ctx, cancel := context.WithTimeout(ctx, in.env.Pace.Extend(limit))

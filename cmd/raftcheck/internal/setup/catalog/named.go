@@ -25,8 +25,9 @@ func (c Catalog) WithNamed(system string, options map[string]string) Catalog {
 	return c
 }
 
-// CheckNamed returns nil if a run may attach to the running cluster that cfg describes after
-// [Catalog.ChooseSystem]. It is the only place that decides this.
+// CheckNamed returns nil if a run may attach to the running cluster that cfg describes: the user
+// must have named this very system file, and every option must come from the user or the file. cfg
+// must have passed through [Catalog.ChooseSystem]. No other code makes this decision.
 func (c Catalog) CheckNamed(cfg config.Config) error {
 	if c.named == nil {
 		return NeedsFreshNodes("this command", cfg.System)
@@ -61,7 +62,7 @@ func UnlistedOption(cfg config.Config, given ...map[string]string) string {
 			listed = []string{""}
 		}
 		if slices.Contains(secrets, name) {
-			listed = append(listed, "env:"+variable(name))
+			listed = append(listed, "env:"+secretEnvVar(name))
 		}
 		for _, options := range given {
 			if value, ok := options[name]; ok {

@@ -57,8 +57,8 @@ func builtin(name string) func(map[string]string) (sut.System, error) {
 }
 
 // ChooseSystem finds the system that cfg names, and its reference for the client driver. It adds
-// the texts of the system's files to cfg, and removes the values of secret options. Kinds or a
-// Compose file set the number of nodes. Every error is about the arguments.
+// the texts of the system's files to cfg, and removes the values of secret options. If the system
+// has kinds of node or a Compose file, they determine cfg.Nodes. Every error is a usage error.
 func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	ref := sut.Ref{Name: cfg.System, Options: cfg.SystemOptions, Spec: cfg.SystemSpec,
 		Nodes: cfg.Nodes}
@@ -92,22 +92,22 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 	}
 	cfg.SystemSpec = ref.Spec // the file may change
 	s, err := c.OpenSystem(ref)
-	if described, ok := s.(*custom.System); ok && err == nil {
-		ref.Files = described.Files()
+	if fromFile, ok := s.(*custom.System); ok && err == nil {
+		ref.Files = fromFile.Files()
 	}
 	cfg.SystemFiles = ref.Files
-	if hides, ok := s.(withSecrets); ok && err == nil {
-		if ref.Options, err = separateSecrets(cfg, hides); err == nil {
-			protect(cfg, nil)
+	if secretHolder, ok := s.(withSecrets); ok && err == nil {
+		if ref.Options, err = separateSecrets(cfg, secretHolder); err == nil {
+			protectSecrets(cfg, nil)
 			s, err = c.OpenSystem(ref)
 		}
 	}
-	if described, ok := s.(*custom.System); ok && err == nil {
-		if err := described.ReadCompose(context.Background()); err != nil {
+	if fromFile, ok := s.(*custom.System); ok && err == nil {
+		if err := fromFile.ReadCompose(context.Background()); err != nil {
 			return ref, nil, exit.WithHint(err, composeAdvice)
 		}
-		if d := described.Deployment(); d != nil {
-			protect(cfg, d.Secrets())
+		if d := fromFile.Deployment(); d != nil {
+			protectSecrets(cfg, d.Secrets())
 			cfg.Nodes, ref.Nodes = len(d.Nodes), len(d.Nodes)
 			ref.Aliases, ref.Hosts, ref.Counts = d.NodeAliases(), d.NodeNames(), d.Counts
 		}
@@ -116,14 +116,14 @@ func (c Catalog) ChooseSystem(cfg *config.Config) (sut.Ref, sut.System, error) {
 		cfg.Runtime, cfg.Nodes, ref.Nodes = attachspec.Runtime, len(running.Nodes), len(running.Nodes)
 	}
 	if err == nil {
-		err = countKinds(cfg, &ref, s)
+		err = countNodesOfKinds(cfg, &ref, s)
 	}
 	return ref, s, err
 }
 
-// countKinds checks the kinds of a system, if it has any. It sets cfg.Nodes to the number of
+// countNodesOfKinds checks the kinds of a system, if it has any. It sets cfg.Nodes to the number of
 // voters, and ref.Nodes to the number of all nodes.
-func countKinds(cfg *config.Config, ref *sut.Ref, s sut.System) error {
+func countNodesOfKinds(cfg *config.Config, ref *sut.Ref, s sut.System) error {
 	kinds := capability.KindsOf(s)
 	err := capability.CheckKinds(kinds, func(i int, _ string, err error) error {
 		return fmt.Errorf("the kind %q of the system %s: %w", kinds[i].Name, s.Name(), err)
@@ -174,7 +174,8 @@ func (c Catalog) OpenSystem(ref sut.Ref) (sut.System, error) {
 		}
 		names = append(names, s.Name)
 	}
-	return nil, exit.WithHint(fmt.Errorf("unknown system %q%s", ref.Name, phrase.Suggest(ref.Name, names)),
+	return nil, exit.WithHint(fmt.Errorf("unknown system %q%s", ref.Name,
+		phrase.Suggest(ref.Name, names)),
 		"raftcheck list shows all systems; for another store, write a system file "+
 			"(docs/SYSTEM_FILES.md)")
 }
@@ -185,17 +186,18 @@ type withSecrets interface {
 	Secrets() map[string]string
 }
 
-// separateSecrets returns the options of a system with the values of secret ones. cfg keeps only
-// their sources, "env:NAME" or "file:PATH". To repeat a run, a value from the command line must be
-// in an environment variable.
+// separateSecrets returns all options of a system, including the values of secret options. In
+// cfg.SystemOptions, which is saved, it leaves only the source of each secret: "env:NAME" or
+// "file:PATH". A literal secret from the command line is replaced by a reference to [secretEnvVar],
+// which the user must set to repeat the run.
 func separateSecrets(cfg *config.Config, s withSecrets) (map[string]string, error) {
 	options, secrets := map[string]string{}, map[string]config.Secret{}
 	maps.Copy(options, cfg.SystemOptions)
 	maps.Copy(secrets, cfg.Secrets)
 	cfg.SystemOptions, cfg.Secrets = maps.Clone(cfg.SystemOptions), secrets
-	for name, place := range s.Secrets() {
-		kind, where, _ := strings.Cut(place, ":")
-		value, found := secrets[place]
+	for name, source := range s.Secrets() {
+		kind, where, _ := strings.Cut(source, ":")
+		value, found := secrets[source]
 		switch _, given := options[name]; {
 		case found:
 		case kind == "env":
@@ -212,19 +214,19 @@ func separateSecrets(cfg *config.Config, s withSecrets) (map[string]string, erro
 				return nil, fmt.Errorf("read the secret option %s: %w", name, err)
 			}
 			value = config.Secret(strings.TrimRight(text, "\r\n"))
-		case !given || place == "": // values in the system file are not secret
+		case !given || source == "": // values in the system file are not secret
 			continue
 		default:
-			value, place = config.Secret(place), "env:"+variable(name)
-			cfg.SystemOptions[name] = place
+			value, source = config.Secret(source), "env:"+secretEnvVar(name)
+			cfg.SystemOptions[name] = source
 		}
-		options[name], secrets[place] = string(value), value
+		options[name], secrets[source] = string(value), value
 	}
 	return options, nil
 }
 
-// variable returns the environment variable for a secret option.
-func variable(option string) string {
+// secretEnvVar returns the environment variable for a secret option.
+func secretEnvVar(option string) string {
 	return "RAFTCHECK_OPTION_" + strings.Map(func(r rune) rune {
 		if r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' {
 			return r

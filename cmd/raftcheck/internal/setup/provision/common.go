@@ -8,39 +8,39 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
-// Cache is the state that runs share, so that programs and images are prepared only once.
-// The zero value is ready, and may be used concurrently.
+// Cache holds the results of preparation steps, so that runs that share it prepare each program and
+// image only once. The zero value is ready, and may be used concurrently.
 type Cache struct {
-	results sync.Map // of *result, by the keys of [once]
+	results sync.Map // maps the keys passed to [cached] to *cacheEntry
 }
 
-// result is the result of one step of the preparation.
-type result struct {
+// cacheEntry is the result of one step of the preparation.
+type cacheEntry struct {
 	mu    sync.Mutex // guards value, and is held while it is computed
 	value any        // nil before the first success
 }
 
-// once returns the result of the first successful call of find for a key. Concurrent callers wait
-// for the first caller. If c is nil, it always calls find.
-func once[K comparable, V any](c *Cache, key K, find func() (V, error)) (V, error) {
+// cached returns the result of the first successful call of compute for a key. Concurrent callers
+// wait for the first caller. If c is nil, it always calls compute.
+func cached[K comparable, V any](c *Cache, key K, compute func() (V, error)) (V, error) {
 	if c == nil {
-		return find()
+		return compute()
 	}
-	entry, _ := c.results.LoadOrStore(key, &result{})
-	r := entry.(*result)
+	entry, _ := c.results.LoadOrStore(key, &cacheEntry{})
+	r := entry.(*cacheEntry)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if value, ok := r.value.(V); ok {
 		return value, nil
 	}
-	value, err := find()
+	value, err := compute()
 	if err == nil {
 		r.value = value
 	}
 	return value, err
 }
 
-// buildKey is the key of a prepared node.
+// buildKey is the cache key of a node's image or program.
 type buildKey struct {
 	runtime, system string
 	source          sut.Source

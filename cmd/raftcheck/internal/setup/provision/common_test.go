@@ -25,7 +25,7 @@ func TestCommonPreparesProgramsOnce(t *testing.T) {
 		asked int
 		fails bool
 	}{{one, 1, true}, {one, 2, false}, {one, 2, false}, {other, 3, false}, {one, 3, false}} {
-		p, err := once(&c, step.q.keyOf(step.q.source()), find)
+		p, err := cached(&c, step.q.keyOf(step.q.source()), find)
 		if asked != step.asked || (err != nil) != step.fails || err == nil && p.Image != "node" {
 			t.Errorf("run %d: got %+v, %v, asked %d times, want %d", i+1, p, err, asked, step.asked)
 		}

@@ -24,35 +24,35 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 	}
 	defer func() {
 		if err != nil {
-			_ = engine.Close() // only connections
+			_ = engine.Close() // it only closes connections
 		}
 	}()
-	_, _ = once(q.Machine.facts(), "dead runs", func() (bool, error) {
+	_, _ = cached(q.Machine.cache(), "dead runs", func() (bool, error) {
 		q.reapDead(ctx, engine)
 		return true, nil
 	})
-	r, cfg, abilities := &Ready{}, docker.Config{Log: q.Log}, []wire.Ability(nil)
-	g, making := errgroup.WithContext(ctx)
+	r, cfg, capabilities := &Ready{}, docker.Config{Log: q.Log}, []wire.Ability(nil)
+	g, groupCtx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) {
-		cfg.ToolImage, err = once(q.Machine.facts(), "tool image", func() (string, error) {
-			return ToolImage(making, engine, "")
+		cfg.ToolImage, err = cached(q.Machine.cache(), "tool image", func() (string, error) {
+			return ToolImage(groupCtx, engine, "")
 		})
 		if err != nil {
 			return err
 		}
 		prober := docker.New(engine, cfg)
 		g.Go(func() (err error) {
-			cfg.ToolBinary, err = q.toolBinary(making, engine, cfg.ToolImage)
+			cfg.ToolBinary, err = q.toolBinary(groupCtx, engine, cfg.ToolImage)
 			return err
 		})
-		abilities = q.probe(making, prober)
+		capabilities = q.probe(groupCtx, prober)
 		return nil
 	})
 	g.Go(func() (err error) {
-		if r, err = q.prepare(making, onDocker{engine}); err != nil {
+		if r, err = q.prepare(groupCtx, dockerBuilder{engine}); err != nil {
 			return err
 		}
-		return q.prepareKinds(making, onDocker{engine}, r)
+		return q.prepareKinds(groupCtx, dockerBuilder{engine}, r)
 	})
 	if err := g.Wait(); err != nil {
 		return nil, err
@@ -61,13 +61,13 @@ func (q Request) openDocker(ctx context.Context) (_ *Ready, err error) {
 		return nil, err
 	}
 	r.Engine = fmt.Sprintf("Docker %s, API %s", engine.Version, engine.Speaks)
-	r.RemoteCPUs, err = once(q.Machine.facts(), "remote CPUs",
+	r.RemoteCPUs, err = cached(q.Machine.cache(), "remote CPUs",
 		func() (int, error) { return engine.RemoteCPUs(ctx) })
 	if err != nil {
 		return nil, err
 	}
-	r.Capabilities, r.engine = abilities, engine
-	if own, err := os.Executable(); err == nil { // otherwise there is no guardian
+	r.Capabilities, r.engine = capabilities, engine
+	if own, err := os.Executable(); err == nil { // otherwise there is no reaper process
 		cfg.Guardian = []string{own, "guardian"}
 	}
 	if q.Machine != nil && !q.NewContainers {
@@ -88,11 +88,11 @@ func (q Request) reapDead(ctx context.Context, engine *docker.Engine) {
 	}
 }
 
-// toolBinary returns the path of this program if the engine's containers can use it to bypass the
-// engine, and otherwise "".
+// toolBinary returns the path of this executable if containers can share it with the host, and
+// otherwise "". Sharing it lets logs and operations bypass the Docker engine.
 func (q Request) toolBinary(ctx context.Context, e *docker.Engine, tools string) (string, error) {
 	const self = "/proc/self/exe" // still this program after its file was replaced
-	return once(q.Machine.facts(), "tool binary", func() (string, error) {
+	return cached(q.Machine.cache(), "tool binary", func() (string, error) {
 		if err := e.CanShare(ctx, tools, self); err != nil {
 			q.Log.Info("logs and operations are sent through the Docker engine, which is slower than "+
 				"direct access", "reason", err)
@@ -118,7 +118,7 @@ func (q Request) driverImage(ctx context.Context, e *docker.Engine, tools string
 	}
 	src := p.Program()
 	if src.Binary != "" {
-		if _, err := (onLocal{}).BuildOf(ctx, src.Binary); err != nil {
+		if _, err := (localBuilder{}).BuildOf(ctx, src.Binary); err != nil {
 			return "", fmt.Errorf("read program.binary: %w", err)
 		}
 		if err := e.CanRun(src.Binary); err != nil && src.Image == "" {
@@ -138,17 +138,17 @@ func (q Request) driverImage(ctx context.Context, e *docker.Engine, tools string
 	})
 }
 
-// ToolImage returns an image with this program, which is also the agent beside each node and the
-// client driver, and with everything in the image from, unless that is "". It creates the image if
-// needed.
+// ToolImage returns an image that contains this executable, which also serves as the agent beside
+// each node and as the client driver. from names the base image, or is "" for none. The image is
+// built if it does not exist.
 func ToolImage(ctx context.Context, e *docker.Engine, from string) (string, error) {
-	return ownImage(ctx, e, "./cmd/raftcheck",
+	return imageOfSelf(ctx, e, "./cmd/raftcheck",
 		docker.ImageSpec{Name: "raftcheck-tools", Program: "raftcheck", Label: "tools", From: from})
 }
 
-// ownImage returns an image with this program. If the engine cannot run it, since it has another
+// imageOfSelf returns an image with this program. If the engine cannot run it, since it has another
 // system or CPU architecture, the main package is compiled.
-func ownImage(
+func imageOfSelf(
 	ctx context.Context, e *docker.Engine, mainPackage string, spec docker.ImageSpec,
 ) (string, error) {
 	own, err := os.Executable()

@@ -23,25 +23,26 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
-// Inputs identifies all that a run with these settings tests, beginning with r.Builds. It pulls and
-// builds the images of other services. hide takes secrets out of text, so that no digest confirms a
-// guess of a password.
+// Inputs returns a digest of each thing that a run with these settings tests: r.Builds first, then
+// other images, the system file, the client program and the setup. It pulls or builds the images of
+// other Compose services. hide removes secrets before hashing, so that a digest cannot be used to
+// confirm a guessed password.
 func (r *Ready) Inputs(
 	ctx context.Context, cfg config.Config, system sut.System, hide func([]byte) []byte,
 ) (all []runfacts.Input, err error) {
-	add := func(kind runfacts.Kind, b history.Build, from *deploy.Build, failed error) {
-		sources, unread := sourcesOf(from)
-		if failed = errors.Join(failed, unread); failed != nil {
-			err = errors.Join(err, fmt.Errorf("identify the %s: %w", kind, failed))
+	add := func(kind runfacts.Kind, b history.Build, from *deploy.Build, inputErr error) {
+		sources, readErr := sourcesOf(from)
+		if inputErr = errors.Join(inputErr, readErr); inputErr != nil {
+			err = errors.Join(err, fmt.Errorf("identify the %s: %w", kind, inputErr))
 		}
 		all = append(all,
 			runfacts.Input{Kind: kind, Digest: b.Digest, Sources: cmp.Or(sources, b.Content)})
 	}
-	of := func(values ...any) history.Build { return history.Build{Digest: digestOf(values...)} }
+	hashed := func(values ...any) history.Build { return history.Build{Digest: digestOf(values...)} }
 	if len(r.Builds) > 0 {
 		add(runfacts.Build, r.Builds[0], nodeBuild(cfg, system), nil)
 	} else if cfg.Runtime == "fake" { // its builds differ in their planted bugs
-		add(runfacts.Build, of(cfg.Fake), nil, nil)
+		add(runfacts.Build, hashed(cfg.Fake), nil, nil)
 	}
 	if len(r.Builds) > 1 {
 		add(runfacts.Upgrade, r.Builds[1], nil, nil)
@@ -50,7 +51,7 @@ func (r *Ready) Inputs(
 		add(runfacts.Kind("image of "+b.kind.Name), b.build, dockerBuild(b.kind.Source), nil)
 	}
 	if cfg.SystemSpec != "" {
-		add(runfacts.SystemFile, of(cfg.SystemSpec, cfg.SystemFiles), nil, nil)
+		add(runfacts.SystemFile, hashed(cfg.SystemSpec, cfg.SystemFiles), nil, nil)
 	}
 	if p, ok := system.(withClientProgram); ok {
 		if src := p.Program(); src.Binary != "" || src.Image != "" && r.engine != nil {
@@ -58,7 +59,7 @@ func (r *Ready) Inputs(
 			if err == nil && src.Binary != "" && src.Image != "" && r.engine != nil {
 				file := b.Digest
 				b, err = r.engine.BuildOf(ctx, src.Image)
-				b = of(file, cmp.Or(b.Content, b.Digest))
+				b = hashed(file, cmp.Or(b.Content, b.Digest))
 			}
 			add(runfacts.Client, b, nil, err)
 		}
@@ -73,8 +74,8 @@ func (r *Ready) Inputs(
 			add(runfacts.Kind("image of "+s.Name), b, s.Build, err)
 		}
 	}
-	setup, failed := setupOf(cfg, services)
-	add(runfacts.Setup, of(hide(setup)), nil, failed)
+	setup, inputErr := setupOf(cfg, services)
+	add(runfacts.Setup, hashed(hide(setup)), nil, inputErr)
 	return all, err
 }
 
@@ -99,7 +100,7 @@ func dockerBuild(src sut.Source) *deploy.Build {
 
 // serviceBuild identifies the image of a service.
 func (r *Ready) serviceBuild(ctx context.Context, s deploy.Service) (history.Build, error) {
-	image, err := serviceImage(ctx, onDocker{r.engine}, s)
+	image, err := serviceImage(ctx, dockerBuilder{r.engine}, s)
 	if err != nil {
 		return history.Build{}, err
 	}
@@ -119,12 +120,12 @@ func sourcesOf(b *deploy.Build) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	files, err := filetree.Digest(b.Context, ignored, isNoSource)
+	files, err := filetree.Digest(b.Context, ignored, isGitOrResults)
 	return digestOf(files, file, b.Target, b.Args), err
 }
 
-// isNoSource reports whether a path holds the state of git, or results of raftcheck.
-func isNoSource(path string) bool {
+// isGitOrResults reports whether a path holds the state of git, or results of raftcheck.
+func isGitOrResults(path string) bool {
 	return filepath.Base(path) == ".git" || runsdir.IsResults(path)
 }
 
@@ -137,7 +138,7 @@ func setupOf(cfg config.Config, services []deploy.Service) ([]byte, error) {
 				paths = append(paths, path)
 			}
 		}
-		if !reflect.ValueOf(s.Process).IsZero() { // other setups keep the digests of saved runs
+		if !reflect.ValueOf(s.Process).IsZero() { // omitted if zero, so that saved digests match
 			parts = append(parts, s.Process)
 		}
 		env := maps.Clone(s.Env)
@@ -148,7 +149,7 @@ func setupOf(cfg config.Config, services []deploy.Service) ([]byte, error) {
 			s.ReadOnly, s.CapAdd, s.CapDrop, written)
 	}
 	for _, path := range paths {
-		digest, err := filetree.Digest(path, nil, isNoSource)
+		digest, err := filetree.Digest(path, nil, isGitOrResults)
 		if err != nil {
 			return nil, err
 		}
@@ -157,8 +158,9 @@ func setupOf(cfg config.Config, services []deploy.Service) ([]byte, error) {
 	return json.Marshal(parts)
 }
 
-// scriptsOf returns the files of this machine that the commands of nodes and clients name. Only
-// programs without containers can read them.
+// scriptsOf returns the local files, such as scripts, that appear in the options or in the command
+// lines of nodes and clients. It returns nil unless the runtime is "local", since containers cannot
+// read such files.
 func scriptsOf(cfg config.Config) (paths []string) {
 	if cfg.Runtime != "local" || cfg.SystemSpec == "" {
 		return nil
@@ -166,8 +168,8 @@ func scriptsOf(cfg config.Config) (paths []string) {
 	file, _ := document.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
 	words := slices.Sorted(maps.Values(cfg.SystemOptions))
 	values := file.At("program").At("command").List()
-	for _, of := range slices.Concat([]document.Value{file}, file.At("kinds").List()) {
-		node := of.At("node")
+	for _, section := range slices.Concat([]document.Value{file}, file.At("kinds").List()) {
+		node := section.At("node")
 		values = slices.Concat(node.At("entrypoint").List(), node.At("args").List(), values)
 	}
 	for _, v := range values {

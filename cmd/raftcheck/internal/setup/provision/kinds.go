@@ -9,24 +9,25 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
-// kindBuild is the build of a kind that does not run the build under test.
+// kindBuild is the build for a kind of node, such as a gateway, that runs its own program instead
+// of the build under test.
 type kindBuild struct {
 	kind  sut.Kind
 	image string
 	build history.Build
 }
 
-// prepareKinds adds to r the builds of the kinds whose source is not the source of the system.
-func (q Request) prepareKinds(ctx context.Context, m maker, r *Ready) error {
+// prepareKinds prepares a build for each kind of node that has its own source, and adds it to r.
+func (q Request) prepareKinds(ctx context.Context, m nodeBuilder, r *Ready) error {
 	type key struct{ buildKey }
-	has := capability.Of(q.System)
+	caps := capability.Of(q.System)
 	r.Images = map[sut.NodeID]string{}
 	for i, k := range capability.KindsOf(q.System) {
-		if k.Source == (sut.Source{}) || k.Source == has.Source() {
+		if k.Source == (sut.Source{}) || k.Source == caps.Source() {
 			continue
 		}
-		b, err := once(q.BuildCache, key{q.keyOf(k.Source)}, func() (kindBuild, error) {
-			image, err := q.node(ctx, m, k.Source)
+		b, err := cached(q.BuildCache, key{q.keyOf(k.Source)}, func() (kindBuild, error) {
+			image, err := q.buildNode(ctx, m, k.Source)
 			if err != nil {
 				return kindBuild{}, err
 			}
@@ -38,7 +39,7 @@ func (q Request) prepareKinds(ctx context.Context, m maker, r *Ready) error {
 		}
 		b.kind = k
 		r.kinds = append(r.kinds, b)
-		for _, id := range has.Kinds[i].Nodes {
+		for _, id := range caps.Kinds[i].Nodes {
 			r.Images[id] = b.image
 		}
 	}

@@ -8,17 +8,18 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 )
 
-// Machine is what all runs of a command share, whatever builds they test: what is known about this
-// machine and its engine, and a pool of containers. It may be used concurrently, and must be
-// closed. With a nil Machine, each run examines the machine and has its own containers.
+// Machine holds the state that all runs of a command share, whichever builds they test: cached
+// facts about this machine and its Docker engine, and a pool of containers. It may be used
+// concurrently, and must be closed. With a nil Machine, each run examines the machine and has its
+// own containers.
 type Machine struct {
-	known Cache
-	pool  *docker.Pool
+	factCache Cache
+	pool      *docker.Pool
 }
 
-// NewMachine returns a Machine that has not been examined yet. It calls tell with a sentence if
+// NewMachine returns a Machine that has not been examined yet. It calls notify with a sentence if
 // containers cannot be reused.
-func NewMachine(tell func(text string)) *Machine { return &Machine{pool: docker.NewPool(tell)} }
+func NewMachine(notify func(text string)) *Machine { return &Machine{pool: docker.NewPool(notify)} }
 
 // Close removes the containers of the pool.
 func (m *Machine) Close(ctx context.Context) error { return m.pool.Close(ctx) }
@@ -31,12 +32,12 @@ func (m *Machine) PoolSize() (clusters int, cost time.Duration) {
 	return m.pool.Size()
 }
 
-// facts returns where results of [once] about the machine are kept.
-func (m *Machine) facts() *Cache {
+// cache returns the cache of facts about the machine, or nil if m is nil.
+func (m *Machine) cache() *Cache {
 	if m == nil {
 		return nil
 	}
-	return &m.known
+	return &m.factCache
 }
 
 // connect connects to the engine. The caller closes the result.

@@ -18,14 +18,15 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
-// NodeName is the name under which this program is a raftnode.
+// NodeName is the executable name under which raftcheck acts as a node of its built-in store.
 const NodeName = "raftnode"
 
 // nodePackage is the main package of that node in the checkout.
 const nodePackage = "./cmd/" + NodeName
 
-// maker prepares what nodes run: images on Docker, and paths of programs without it.
-type maker interface {
+// nodeBuilder prepares the programs that nodes run. Except for BuildOf, its methods return the name
+// of an image on Docker, and the path of an executable on the local runtime.
+type nodeBuilder interface {
 	HaveImage(ctx context.Context, name string) (string, error)
 	BuildNodeImage(ctx context.Context, binary string) (string, error)
 	BuildDockerfile(ctx context.Context, path string) (string, error)
@@ -35,15 +36,16 @@ type maker interface {
 	// compile compiles a main package from the sources. overlay is a file for `go build -overlay`, or
 	// "".
 	compile(ctx context.Context, mainPackage, overlay string) (string, error)
-	// own prepares this program as a node.
-	own(ctx context.Context) (string, error)
+	// selfAsNode prepares this program as a node.
+	selfAsNode(ctx context.Context) (string, error)
 }
 
 // prepare prepares the builds that the request names, and identifies them.
-func (q Request) prepare(ctx context.Context, m maker) (r *Ready, err error) {
+func (q Request) prepare(ctx context.Context, m nodeBuilder) (r *Ready, err error) {
 	r = &Ready{}
 	node := func(src sut.Source) (string, error) {
-		return once(q.BuildCache, q.keyOf(src), func() (string, error) { return q.node(ctx, m, src) })
+		return cached(q.BuildCache, q.keyOf(src),
+			func() (string, error) { return q.buildNode(ctx, m, src) })
 	}
 	if r.Image, err = node(q.source()); err != nil {
 		return nil, err
@@ -70,8 +72,8 @@ func (q Request) prepare(ctx context.Context, m maker) (r *Ready, err error) {
 	return r, nil
 }
 
-// node prepares a node from its source, or from the checkout if that is empty.
-func (q Request) node(ctx context.Context, m maker, src sut.Source) (string, error) {
+// buildNode prepares a node from its source, or from the checkout if that is empty.
+func (q Request) buildNode(ctx context.Context, m nodeBuilder, src sut.Source) (string, error) {
 	switch {
 	case src.Image != "":
 		return m.HaveImage(ctx, src.Image)
@@ -99,56 +101,56 @@ func (q Request) node(ctx context.Context, m maker, src sut.Source) (string, err
 	// sources differ. In that case the checkout is tested.
 	checkout, err := FindCheckout()
 	if builder.MainPackage() == nodePackage && (err != nil || raftcheck.ContainsNodeOf(checkout)) {
-		return m.own(ctx)
+		return m.selfAsNode(ctx)
 	}
 	q.Say("building the node from the checkout %s", checkout)
 	return m.compile(ctx, builder.MainPackage(), "")
 }
 
 // serviceImage prepares the image of a service in a Compose file.
-func serviceImage(ctx context.Context, m maker, s deploy.Service) (string, error) {
+func serviceImage(ctx context.Context, m nodeBuilder, s deploy.Service) (string, error) {
 	if s.Build == nil {
 		return m.HaveImage(ctx, s.Image)
 	}
 	return m.BuildContext(ctx, *s.Build)
 }
 
-// onDocker makes images.
-type onDocker struct{ *docker.Engine }
+// dockerBuilder is the [nodeBuilder] of the Docker runtime.
+type dockerBuilder struct{ *docker.Engine }
 
-func (d onDocker) own(ctx context.Context) (string, error) {
-	return ownImage(ctx, d.Engine, nodePackage,
+func (d dockerBuilder) selfAsNode(ctx context.Context) (string, error) {
+	return imageOfSelf(ctx, d.Engine, nodePackage,
 		docker.ImageSpec{Name: "raftcheck-" + NodeName, Program: NodeName, Label: NodeName})
 }
 
-func (d onDocker) compile(ctx context.Context, mainPackage, overlay string) (string, error) {
+func (d dockerBuilder) compile(ctx context.Context, mainPackage, overlay string) (string, error) {
 	return compileImage(ctx, d.Engine, docker.GoBuild{Package: mainPackage, Overlay: overlay},
 		docker.ImageSpec{})
 }
 
-// onLocal keeps copies of programs, which do not change during a run. It treats the name of an
-// image as a path.
-type onLocal struct{}
+// localBuilder is the [nodeBuilder] of the local runtime. It copies each program, so that the
+// program cannot change during a run. It treats the name of an image as a path.
+type localBuilder struct{}
 
-func (onLocal) HaveImage(_ context.Context, path string) (string, error) {
+func (localBuilder) HaveImage(_ context.Context, path string) (string, error) {
 	return local.KeepProgram(path)
 }
 
-func (onLocal) BuildNodeImage(_ context.Context, path string) (string, error) {
+func (localBuilder) BuildNodeImage(_ context.Context, path string) (string, error) {
 	return local.KeepProgram(path)
 }
 
-func (l onLocal) BuildDockerfile(ctx context.Context, _ string) (string, error) {
+func (l localBuilder) BuildDockerfile(ctx context.Context, _ string) (string, error) {
 	return l.BuildContext(ctx, deploy.Build{})
 }
 
-func (onLocal) BuildContext(context.Context, deploy.Build) (string, error) {
+func (localBuilder) BuildContext(context.Context, deploy.Build) (string, error) {
 	return "", exit.WithHint(errors.New("a Dockerfile needs Docker, but the runtime is local"),
 		"--binary FILE")
 }
 
-func (onLocal) BuildOf(_ context.Context, path string) (b history.Build, err error) {
-	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // it may have no end
+func (localBuilder) BuildOf(_ context.Context, path string) (b history.Build, err error) {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() { // a pipe may never end
 		return b, fmt.Errorf("%s is not a regular file", path)
 	}
 	f, err := os.Open(path)
@@ -163,7 +165,7 @@ func (onLocal) BuildOf(_ context.Context, path string) (b history.Build, err err
 	return b, nil
 }
 
-func (onLocal) own(context.Context) (string, error) {
+func (localBuilder) selfAsNode(context.Context) (string, error) {
 	own, err := os.Executable()
 	if err != nil {
 		return "", fmt.Errorf("find raftcheck's own executable, to run it as a node: %w", err)
@@ -171,7 +173,9 @@ func (onLocal) own(context.Context) (string, error) {
 	return local.KeepProgramAs(own, NodeName)
 }
 
-func (onLocal) compile(ctx context.Context, mainPackage, overlay string) (kept string, err error) {
+func (localBuilder) compile(
+	ctx context.Context, mainPackage, overlay string,
+) (kept string, err error) {
 	build := docker.GoBuild{Package: mainPackage, Overlay: overlay}
 	if build.Checkout, err = Sources(ctx); err != nil {
 		return "", err
@@ -187,21 +191,21 @@ func (onLocal) compile(ctx context.Context, mainPackage, overlay string) (kept s
 // path of the program on the runtime "local". overlay is a file for `go build -overlay`, or "".
 func Compile(ctx context.Context, runtime, mainPackage, overlay string) (string, error) {
 	if runtime == "local" {
-		return onLocal{}.compile(ctx, mainPackage, overlay)
+		return localBuilder{}.compile(ctx, mainPackage, overlay)
 	}
 	engine, err := docker.Connect(ctx, nil)
 	if err != nil {
 		return "", err
 	}
-	defer func() { _ = engine.Close() }() // only connections
-	return onDocker{engine}.compile(ctx, mainPackage, overlay)
+	defer func() { _ = engine.Close() }() // it only closes connections
+	return dockerBuilder{engine}.compile(ctx, mainPackage, overlay)
 }
 
 // FindBuild identifies the build that is now in an executable, or in an image that the engine has.
 func FindBuild(ctx context.Context, src sut.Source, runtime string) (b history.Build, err error) {
 	switch {
 	case src.Binary != "" || runtime == "local":
-		return onLocal{}.BuildOf(ctx, cmp.Or(src.Binary, src.Image))
+		return localBuilder{}.BuildOf(ctx, cmp.Or(src.Binary, src.Image))
 	case runtime == "fake": // which has no images
 		return history.ImageBuild(src.Image, ""), nil
 	}
@@ -209,6 +213,6 @@ func FindBuild(ctx context.Context, src sut.Source, runtime string) (b history.B
 	if err != nil {
 		return b, err
 	}
-	defer func() { _ = engine.Close() }() // only connections
+	defer func() { _ = engine.Close() }() // it only closes connections
 	return engine.BuildOf(ctx, src.Image)
 }

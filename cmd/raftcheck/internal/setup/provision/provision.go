@@ -52,17 +52,18 @@ type Ready struct {
 	Runtime cluster.Runtime
 	// Image is the image of the nodes, or the path of their program.
 	Image string
-	// Next is the same for the build to which nodes can be upgraded; empty for none.
+	// Next is like Image, for the build to which nodes can be upgraded; empty for none.
 	Next string
-	// Images is the same for the nodes whose kind has its own source.
+	// Images overrides Image for the nodes whose kind has its own source.
 	Images map[sut.NodeID]string
 	// Builds identify Image and Next.
 	Builds []history.Build
-	// Engine describes the engine.
+	// Engine names the Docker version or the local runtime, for reports.
 	Engine string
 	// RemoteCPUs is the number of CPUs of an engine on another machine, and otherwise 0.
 	RemoteCPUs int
-	// Capabilities are the faults that work; nil without Probe, or if nothing answered.
+	// Capabilities says which fault injection features work on this machine. It is nil if the request
+	// did not set Probe, or if the probe failed.
 	Capabilities []wire.Ability
 
 	kinds  []kindBuild    // the builds of Images
@@ -72,7 +73,7 @@ type Ready struct {
 // Close closes the connection to the engine.
 func (r *Ready) Close() {
 	if r.engine != nil {
-		_ = r.engine.Close() // only connections
+		_ = r.engine.Close() // it only closes connections
 	}
 }
 
@@ -102,13 +103,13 @@ type prober interface {
 	Probe(ctx context.Context) ([]wire.Ability, error)
 }
 
-// probe finds out which faults work, if the request wants that. Without a result, each fault finds
-// out by itself.
+// probe detects which faults work, if q.Probe is set. If it returns nil, an unsupported fault is
+// only noticed when it is injected.
 func (q Request) probe(ctx context.Context, r prober) []wire.Ability {
 	if !q.Probe {
 		return nil
 	}
-	found, err := once(q.Machine.facts(), "abilities of "+q.Runtime, func() ([]wire.Ability, error) {
+	found, err := cached(q.Machine.cache(), "abilities of "+q.Runtime, func() ([]wire.Ability, error) {
 		return r.Probe(ctx)
 	})
 	if err != nil {
@@ -118,15 +119,17 @@ func (q Request) probe(ctx context.Context, r prober) []wire.Ability {
 	return found
 }
 
-// ChooseRuntime chooses where nodes run, unless that is set: in containers, or in namespaces where
-// no Docker engine responds. In the latter case why says what is wrong with Docker. m may be nil.
-func ChooseRuntime(ctx context.Context, m *Machine, log *slog.Logger) (name string, why error) {
+// ChooseRuntime returns the default runtime: "docker", or "local" if no Docker engine responds. In
+// the latter case dockerErr says what is wrong with Docker. m may be nil.
+func ChooseRuntime(
+	ctx context.Context, m *Machine, log *slog.Logger,
+) (name string, dockerErr error) {
 	if runtime.GOOS != "linux" {
 		return "docker", nil // [Open] then says how to run raftcheck in a container
 	}
 	engine, err := m.connect(ctx, log)
 	if err == nil {
-		_ = engine.Close() // only connections
+		_ = engine.Close() // it only closes connections
 		return "docker", nil
 	}
 	log.Debug("no Docker engine", "err", err)
@@ -159,7 +162,8 @@ func SourceOf(named sut.Source, system sut.System) sut.Source {
 	return named
 }
 
-// DockerProblem returns the reason why Docker does not work, without the details of the failed request.
+// DockerProblem returns the reason why Docker does not work, without the details of the failed
+// request.
 func DockerProblem(err error) string {
 	if own, ok := errors.AsType[*docker.Error](err); ok {
 		return own.Problem
@@ -178,18 +182,18 @@ func (q Request) openLocal(ctx context.Context) (*Ready, error) {
 	}
 	rt := local.New(LocalConfig(q.Log))
 	key := [2]buildKey{q.keyOf(q.source()), q.keyOf(sut.Source{Binary: q.Next})}
-	r, err := once(q.BuildCache, key, func() (*Ready, error) {
+	r, err := cached(q.BuildCache, key, func() (*Ready, error) {
 		if err := rt.Check(ctx); err != nil { // clusters cannot be created here
 			return nil, err
 		}
-		return q.prepare(ctx, onLocal{})
+		return q.prepare(ctx, localBuilder{})
 	})
 	if err != nil {
 		return nil, err
 	}
 	r = &Ready{Runtime: rt, Image: r.Image, Next: r.Next, Builds: r.Builds,
 		Engine: "Linux namespaces", Capabilities: q.probe(ctx, rt)}
-	if err := q.prepareKinds(ctx, onLocal{}, r); err != nil {
+	if err := q.prepareKinds(ctx, localBuilder{}, r); err != nil {
 		return nil, err
 	}
 	return r, nil

@@ -28,13 +28,13 @@ func FindCheckout() (string, error) {
 // contains the current directory, or else a copy of the module that this program was built from,
 // which Go keeps or downloads.
 func Sources(ctx context.Context) (string, error) {
-	dir, outside := FindCheckout()
-	if outside == nil {
+	dir, checkoutErr := FindCheckout()
+	if checkoutErr == nil {
 		return dir, nil
 	}
-	missing := func(err error) error {
+	unavailable := func(err error) error {
 		return &docker.Error{Err: err,
-			Problem: outside.Error() + ", and the sources of this raftcheck are not available",
+			Problem: checkoutErr.Error() + ", and the sources of this raftcheck are not available",
 			Advice:  "install Go, and run raftcheck in a checkout of its repository"}
 	}
 	built, ok := version.Module()
@@ -42,23 +42,24 @@ func Sources(ctx context.Context) (string, error) {
 		return docker.FindCheckout(built.Path)
 	}
 	if !ok || !strings.HasPrefix(built.Version, "v") || strings.Contains(built.Version, "+") {
-		return "", missing(errors.New("raftcheck was built from a checkout, so it has no version to " +
+		return "", unavailable(errors.New("raftcheck was built from a checkout, so it has no version to " +
 			"download"))
 	}
 	goTool, err := exec.LookPath("go")
 	if err != nil {
-		return "", missing(errors.New("the go command is not installed"))
+		return "", unavailable(errors.New("the go command is not installed"))
 	}
 	module := built.Path + "@" + built.Version
 	cmd := exec.CommandContext(ctx, goTool, "mod", "download", "-json", module)
 	cmd.Dir = os.TempDir() // outside of any module, whose settings could interfere
-	var said bytes.Buffer
-	cmd.Stderr = &said
+	var stderr bytes.Buffer
+	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	var got struct{ Dir, Error string }
 	if jsonErr := json.Unmarshal(out, &got); jsonErr != nil || got.Dir == "" {
-		return "", missing(fmt.Errorf("go mod download %s: %w %s%s", module, errors.Join(err, jsonErr),
-			got.Error, bytes.TrimSpace(said.Bytes())))
+		return "", unavailable(fmt.Errorf("go mod download %s: %w %s%s", module,
+			errors.Join(err, jsonErr),
+			got.Error, bytes.TrimSpace(stderr.Bytes())))
 	}
 	if dir, err = copyModule(got.Dir); err != nil {
 		return "", fmt.Errorf("copy the sources of %s: %w", module, err)

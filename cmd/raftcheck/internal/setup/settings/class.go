@@ -6,22 +6,23 @@ import (
 	"github.com/raftcheck/raftcheck/harness/config"
 )
 
-// Class says where a setting comes from when the plan of a failure is repeated.
+// Class groups settings by their role. When the saved plan of a failure is run again, the class
+// decides whether a setting comes from the saved plan or from the current command.
 type Class int
 
 const (
-	// Experiment settings decide what happens to the store. A plan repeats them.
+	// Experiment settings decide what happens to the store. They are saved with a plan, and restored
+	// with it.
 	Experiment Class = iota
-	// Planning settings are the part of the experiment that only generates the steps of a plan. A plan
-	// has those steps instead.
+	// Planning settings only control how the steps of a plan are generated. A saved plan has the
+	// steps, so it does not need them.
 	Planning
-	// Strictness settings decide how a run is checked. A run passes only if they are at least as
-	// strict as when the failure showed.
+	// Strictness settings decide how a run is checked. A valid run counts towards a fix only if they
+	// are at least as strict as in the run that failed.
 	Strictness
-	// Build settings name the programs under test, and Machine settings say where these run. Restored
-	// state supplies neither.
+	// Build settings name the programs under test. They never come from saved state.
 	Build
-	// Machine: see Build.
+	// Machine settings say where the programs run. They never come from saved state either.
 	Machine
 )
 
@@ -38,8 +39,8 @@ var classes = map[Class][]string{
 	Machine: {"Runtime", "Store", "Keep", "Secrets"},
 }
 
-// Take returns cfg with the values that from has for the settings of some classes. It shares their
-// maps and slices with from.
+// Take returns cfg with all settings of the given classes copied from another configuration. The
+// copy is shallow: maps and slices are shared.
 func Take(cfg, from config.Config, of ...Class) config.Config {
 	to, source := reflect.ValueOf(&cfg).Elem(), reflect.ValueOf(from)
 	for _, class := range of {

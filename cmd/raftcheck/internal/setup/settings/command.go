@@ -15,31 +15,31 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
-// seedSettings lists the settings that affect what the seed draws. [Command] names these settings
-// even if they have their default values, so that the command still draws the same operations and
-// faults after the defaults change.
+// seedSettings lists the settings that affect the random choices of a run. [Command] names these
+// settings even if they have their default values, so that the command still generates the same
+// operations and faults after the defaults change.
 var seedSettings = []string{"nodes", "system", "workload", "faults", "time-limit", "rate", "load",
 	"concurrency"}
 
-// planSettings is like seedSettings, but these settings matter only if the seed draws a plan.
+// planSettings is like seedSettings, but these settings matter only if the plan is generated.
 var planSettings = []string{"fault-interval", "fault-duration", "max-concurrent-faults",
 	"on-events", "quiet-time"}
 
 // Command returns a shell command for a run with the same configuration.
 func Command(cfg config.Config) string {
-	named := seedSettings
+	alwaysInclude := seedSettings
 	if cfg.Plan == "" && !slices.Equal(cfg.Faults, []string{"none"}) &&
 		!slices.Equal(cfg.Faults, []string{"external"}) {
-		named = slices.Concat(seedSettings, planSettings)
+		alwaysInclude = slices.Concat(seedSettings, planSettings)
 	}
-	return fmt.Sprintf("raftcheck test --seed %d %s", cfg.Seed, Arguments(cfg, named...))
+	return fmt.Sprintf("raftcheck test --seed %d %s", cfg.Seed, Arguments(cfg, alwaysInclude...))
 }
 
-// Arguments returns the flags, for a shell, of the settings that are named or differ from their
-// defaults, except the seed.
-func Arguments(cfg config.Config, named ...string) string {
+// Arguments returns the flags, for a shell, of the settings that are in alwaysInclude or differ
+// from their defaults, except the seed.
+func Arguments(cfg config.Config, alwaysInclude ...string) string {
 	var words []string
-	visitSettings(cfg, named, func(f *pflag.Flag, texts []string) {
+	visitSettings(cfg, alwaysInclude, func(f *pflag.Flag, texts []string) {
 		if f.Name == "seed" || f.Name == "faults" && cfg.Plan != "" {
 			return
 		}
@@ -48,7 +48,7 @@ func Arguments(cfg config.Config, named ...string) string {
 	return strings.Join(words, " ")
 }
 
-// Given returns the flags that have been set, except for some, as words for a shell.
+// Given returns the flags that have been set as shell words, omitting the flags named in except.
 func Given(flags *pflag.FlagSet, except ...string) (words []string) {
 	flags.Visit(func(f *pflag.Flag) {
 		texts := textsOf(f.Value)
@@ -107,13 +107,15 @@ func Scalar(s string) string {
 	return strconv.Quote(s)
 }
 
-// visitSettings calls visit for each setting that is named or differs from its default, with the
-// arguments that set its flag.
-func visitSettings(cfg config.Config, named []string, visit func(f *pflag.Flag, texts []string)) {
+// visitSettings calls visit for each setting that is in alwaysInclude or differs from its default,
+// with the arguments that set its flag.
+func visitSettings(
+	cfg config.Config, alwaysInclude []string, visit func(f *pflag.Flag, texts []string),
+) {
 	defaults := Flags(new(config.Default()))
 	Flags(&cfg).VisitAll(func(f *pflag.Flag) {
 		texts := textsOf(f.Value)
-		if slices.Contains(named, f.Name) ||
+		if slices.Contains(alwaysInclude, f.Name) ||
 			!slices.Equal(texts, textsOf(defaults.Lookup(f.Name).Value)) {
 			visit(f, texts)
 		}

@@ -85,7 +85,7 @@ func Read(path string, flags *pflag.FlagSet) (Positions, error) {
 	if slices.ContainsFunc(all, func(s config.Setting) bool { return s.Key == "time_limit_ns" }) {
 		return nil, readSaved(path, flags, given)
 	}
-	from := Positions{}
+	positions := Positions{}
 	var errs []error
 	known := Flags(new(config.Default()))
 	for _, s := range all {
@@ -98,14 +98,14 @@ func Read(path string, flags *pflag.FlagSet) (Positions, error) {
 			errs = append(errs, s.Wrong(errors.New("this command does not take the setting; remove it")))
 		case !given[Lookup(known, s.Key).Name]:
 			flag := Lookup(flags, s.Key)
-			if _, twice := from[flag.Name]; twice {
+			if _, twice := positions[flag.Name]; twice {
 				errs = append(errs, s.Wrong(errors.New("it is set twice, under different names")))
 			}
-			from[flag.Name] = s
+			positions[flag.Name] = s
 			errs = append(errs, Set(flag, s))
 		}
 	}
-	return from, errors.Join(errs...)
+	return positions, errors.Join(errs...)
 }
 
 // readSaved sets the flags to their values in the config.json of a run. It skips the flags in
@@ -154,8 +154,8 @@ func Unknown(s config.Setting, known *pflag.FlagSet, others ...string) error {
 // Set sets a flag to a value from a file.
 func Set(flag *pflag.Flag, s config.Setting) error {
 	items := []config.Setting{s}
-	named := flag.Name == "load" || flag.Name == "system-option"
-	if named && s.IsMap() {
+	takesPairs := flag.Name == "load" || flag.Name == "system-option"
+	if takesPairs && s.IsMap() {
 		var err error
 		if items, err = s.Map(); err != nil {
 			return err
@@ -166,7 +166,7 @@ func Set(flag *pflag.Flag, s config.Setting) error {
 		if err != nil {
 			return err
 		}
-		if named && s.IsMap() {
+		if takesPairs && s.IsMap() {
 			text = item.Key + "=" + text
 			if flag.Name == "load" {
 				text = strings.ReplaceAll(item.Key, "_", "-") + text[len(item.Key):]

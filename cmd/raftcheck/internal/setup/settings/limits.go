@@ -17,22 +17,22 @@ func Limits(cfg *config.Config) (recovery, availability timing.Limit) {
 
 // FixLimits sets the limits for outages to values that are used exactly.
 func FixLimits(cfg *config.Config, recovery, availability time.Duration) {
-	recoveryFlag(cfg).fix(recovery)
-	availabilityFlag(cfg).fix(availability)
+	recoveryFlag(cfg).setExplicit(recovery)
+	availabilityFlag(cfg).setExplicit(availability)
 }
 
-// ShareLimits gives two builds with these election timeouts the same limits for outages: a limit
-// that the user has set for one of them, or else the automatic limit of the first. Limits that are
-// set for each build stay.
+// ShareLimits gives two builds the same limits for outages; elections holds their election
+// timeouts. If the user has set a limit for only one build, both builds get it. If both limits are
+// automatic, both get the limit of the first build. If the user has set both, nothing changes.
 func ShareLimits(builds [2]*config.Config, elections [2]time.Duration) {
 	for _, flagOf := range []func(*config.Config) limitFlag{recoveryFlag, availabilityFlag} {
 		first, second := flagOf(builds[0]), flagOf(builds[1])
 		switch a, b := first.limit().For(elections[0]), second.limit().For(elections[1]); {
 		case a == b:
 		case second.limit().Auto:
-			second.fix(a)
+			second.setExplicit(a)
 		case first.limit().Auto:
-			first.fix(b)
+			first.setExplicit(b)
 		}
 	}
 }
@@ -49,11 +49,12 @@ func addLimitFlags(f *pflag.FlagSet, cfg *config.Config) {
 // autoLimit is the argument of a limitFlag for a limit that follows the election timeout.
 const autoLimit = "auto"
 
-// limitFlag is a flag that bounds outages. Saved settings have the default value for an automatic
-// limit, so fixed marks a limit that the user has set to that same value.
+// limitFlag is a flag for the longest permitted outage: a duration, or "auto". The configuration
+// stores "auto" as the default duration. If the user explicitly asks for that same duration,
+// *isExplicit is set to tell the two apart.
 type limitFlag struct {
 	value        *time.Duration
-	fixed        *bool
+	isExplicit   *bool
 	defaultValue time.Duration
 }
 
@@ -67,7 +68,7 @@ func availabilityFlag(cfg *config.Config) limitFlag {
 }
 
 func (f limitFlag) limit() timing.Limit {
-	return timing.Limit{Value: *f.value, Auto: *f.value == f.defaultValue && !*f.fixed}
+	return timing.Limit{Value: *f.value, Auto: *f.value == f.defaultValue && !*f.isExplicit}
 }
 
 // String implements pflag.Value.
@@ -84,16 +85,16 @@ func (limitFlag) Type() string { return "duration" }
 // Set implements pflag.Value.
 func (f limitFlag) Set(text string) error {
 	if text == autoLimit {
-		*f.value, *f.fixed = f.defaultValue, false
+		*f.value, *f.isExplicit = f.defaultValue, false
 		return nil
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil {
 		return fmt.Errorf("want a duration such as 30s, or %s", autoLimit)
 	}
-	f.fix(d)
+	f.setExplicit(d)
 	return nil
 }
 
-// fix sets a limit that is used exactly.
-func (f limitFlag) fix(d time.Duration) { *f.value, *f.fixed = d, d == f.defaultValue }
+// setExplicit sets a limit that is used exactly.
+func (f limitFlag) setExplicit(d time.Duration) { *f.value, *f.isExplicit = d, d == f.defaultValue }

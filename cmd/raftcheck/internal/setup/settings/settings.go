@@ -112,8 +112,8 @@ func Derive(cfg *config.Config, flags *pflag.FlagSet) {
 	}
 }
 
-// CurrentName returns the current name of a flag or setting. Former names still work, but --help does
-// not list them.
+// CurrentName returns the current name of a flag or setting. Former names still work, but --help
+// does not list them.
 func CurrentName(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	return pflag.NormalizedName(cmp.Or(currentNames[name], name))
 }
