@@ -115,10 +115,16 @@ func Explains(failure, effect string) bool {
 		far >= noService*perGroup
 }
 
-// Confusable reports whether one bug may show as either of two failures, depending on the workload
-// and on chance. A write that is lost shows as a stale read, unless the run also proves that the
-// write never comes back.
-func Confusable(a, b string) bool { return isPair(a, b, class.StaleRead, class.LostUpdate) }
+// Confusable reports whether either of two failures [MayAppearAs] the other, so that one bug may be
+// reported under both names.
+func Confusable(a, b string) bool { return MayAppearAs(a, b) || MayAppearAs(b, a) }
+
+// MayAppearAs reports whether a run with the failure actual may report only the failure apparent,
+// depending on the workload and on chance. There is one such pair: a lost write looks like a stale
+// read, unless the run also proves that the write never comes back.
+func MayAppearAs(actual, apparent string) bool {
+	return actual == string(class.LostUpdate) && apparent == string(class.StaleRead)
+}
 
 // isPair reports whether a and b are x and y, in any order.
 func isPair(a, b string, x, y class.Class) bool {

@@ -7,9 +7,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// KindDisplayName returns what reports call a failure, given its name or the class of a finding that
-// shows it: "stale read", "node crashed". It leaves out the message. A class with a display name of
-// its own keeps that name.
+// KindDisplayName returns what reports call a failure, given its name or the class of a finding
+// that shows it: "stale read", "node crashed". It leaves out the message. A class with a display
+// name of its own keeps that name.
 func KindDisplayName(name string) string {
 	name = Kind(name)
 	if own := class.Class(name).DisplayName(); own != name {

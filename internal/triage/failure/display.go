@@ -53,12 +53,6 @@ func DisplayNameOf(name string) string {
 	return cause.KindDisplayName(name) + message
 }
 
-// isShownAs reports whether name is the display name of the problem's class. If that differs from
-// the name of its failure, it stands for no other symptom of the failure.
-func (p *Problem) isShownAs(name string) bool {
-	return p.Outcome == Invalid && strings.EqualFold(name, cause.KindDisplayName(p.Class))
-}
-
 // Resolve returns the stored form of a name that a user typed, if that is what reports show for the
 // named failure: its display name in any case, alone or with a real message. Otherwise it returns
 // typed.
@@ -76,8 +70,10 @@ func Resolve(typed, name string, nodes ...string) string {
 
 // Resolve is [Resolve] for all failures of the run, and for its reasons for having no verdict.
 func (r *Run) Resolve(typed string) string {
-	if typed == "" ||
-		slices.ContainsFunc(r.Problems, func(p Problem) bool { return p.isStoredAs(typed) }) {
+	isStoredName := slices.ContainsFunc(r.Problems, func(p Problem) bool {
+		return typed == p.Class || p.matchesStoredName(typed)
+	})
+	if typed == "" || isStoredName {
 		return typed
 	}
 	for _, p := range r.Problems {

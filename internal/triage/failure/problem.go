@@ -66,14 +66,6 @@ func NameOf(class string) string {
 	return name
 }
 
-// HasName reports whether name is today's name of the problem's class or failure, with or without
-// its message.
-func HasName(p *Problem, name string) bool { return p.isStoredAs(name) || p.isShownAs(name) }
-
-func (p *Problem) isStoredAs(name string) bool {
-	return name == p.Class || name == NameOf(p.Class) || NameCovers(name, p.Failure())
-}
-
 // Classes returns the classes of findings that show the problem's failure, in any workload.
 func (p *Problem) Classes() []string { return cause.Classes(p.Failure()) }
 
@@ -98,9 +90,9 @@ func PromiseAndClass(p *Problem) string {
 	return promise + ": " + p.Class
 }
 
-// SortProblems sorts the problems of a run: problems that no known issue explains come first, and then
-// the nearest to the root cause. If several problems indicate a failure only in combination, it
-// gives them the name of that failure.
+// SortProblems sorts the problems of a run: problems that no known issue explains come first, and
+// then the nearest to the root cause. If several problems indicate a failure only in combination,
+// it gives them the name of that failure.
 func SortProblems(all []Problem) []Problem {
 	slices.SortStableFunc(all, func(a, b Problem) int {
 		return cmp.Or(min(len(a.Known), 1)-min(len(b.Known), 1), CompareCauses(&a, &b))

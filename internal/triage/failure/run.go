@@ -80,8 +80,9 @@ func (r *Run) Failures() (names []string) {
 // failures is a lost update. Without final reads that loss looks the same, so the run is no
 // evidence of a second failure.
 func (r *Run) IsUnfinishedLoss(earlier []string) bool {
-	return r.Cut && slices.Equal(r.Failures(), class.Names(class.StaleRead)) &&
-		slices.Contains(earlier, string(class.LostUpdate))
+	shown := r.Failures()
+	return r.Cut && len(shown) == 1 &&
+		slices.ContainsFunc(earlier, func(name string) bool { return cause.MayAppearAs(name, shown[0]) })
 }
 
 // BriefWithTime returns the headline of a finding with its time, if it has one.
@@ -259,26 +260,4 @@ func (r *Run) ProblemOf(f check.Finding) Problem {
 // SignOf is [Run.IsFailureOrEffect] for the problem of a finding.
 func (r *Run) SignOf(f check.Finding, failure string) bool {
 	return r.IsFailureOrEffect(new(r.ProblemOf(f)), failure)
-}
-
-// IsFailureOrEffect reports whether a problem of this run is a symptom of the named failure, directly or as
-// a secondary effect. A class of findings may be given in place of the name of a failure. A name
-// without a message, such as "node crashed", stands for that failure with any message.
-func (r *Run) IsFailureOrEffect(p *Problem, failure string) bool {
-	failure, _ = cause.Of(failure)
-	if NameOf(p.Class) == failure || NameCovers(failure, p.Failure()) || p.isShownAs(failure) ||
-		p.Text == failure || r.ReleasedText(p) == failure {
-		return true
-	}
-	all := r.Problems
-	i := slices.Index(all, *p)
-	switch {
-	case i < 0:
-		return false
-	case cause.Kind(failure) == failure:
-		return cause.Kind(ExplainedBy(all, i)) == failure
-	}
-	// Any of several crashes may have caused an effect, not only the first.
-	return cause.Explains(failure, p.Failure()) &&
-		slices.ContainsFunc(all[:i], func(o Problem) bool { return NameCovers(failure, o.Failure()) })
 }

@@ -18,7 +18,7 @@ import (
 // promise that is no known issue.
 type Target struct {
 	// Names has the name of the failure, or several names if one bug broke several promises. See
-	// [Problem.shows] for the forms of a name.
+	// [Problem.reproduces] for the forms of a name.
 	Names []string
 	// Checkers are the checkers that found the failure. Without any, it may be any checker.
 	Checkers []string
@@ -84,30 +84,9 @@ func (t *Target) RestrictFaults(kinds []string) {
 		func(kind string) bool { return !slices.Contains(kinds, kind) })
 }
 
-// shows reports whether the problem shows the named failure. This is the only rule for "the same
-// failure". The name is that of a failure, of a class of findings or of a checker.
-func (p *Problem) shows(name string) bool {
-	if p.Outcome != Invalid {
-		return p.Failure() == name
-	}
-	ofClass, _ := cause.Of(p.Class)
-	name, _ = cause.Of(Resolve(name, p.Failure()))
-	// A lost write shows as a stale read, unless the run also proves that it never comes back.
-	lost := name == string(class.StaleRead) && ofClass == string(class.LostUpdate)
-	return NameCovers(name, p.Failure()) || name == ofClass || name == p.Checker || lost ||
-		p.isShownAs(name)
-}
-
-// NameCovers reports whether a name stands for the failure with another name. A name without a message,
-// such as "node crashed", stands for that failure with any message. Likewise, a message without an
-// error stands for that message with any error.
-func NameCovers(name, other string) bool {
-	return name == other || name == cause.Kind(other) || name == cause.WithoutError(other)
-}
-
 func (t *Target) matches(p *Problem) bool {
 	return len(t.Names) == 0 && p.Outcome == Invalid && p.Known == "" ||
-		slices.ContainsFunc(t.Names, p.shows)
+		slices.ContainsFunc(t.Names, p.reproduces)
 }
 
 // ShowsIn reports whether a run shows the failure.

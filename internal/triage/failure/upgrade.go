@@ -19,7 +19,7 @@ type UpgradeStep struct {
 func (r *Run) PrecedesUpgrade(name string) bool {
 	precedes := false
 	for _, p := range r.Problems {
-		if !p.shows(name) {
+		if !p.reproduces(name) {
 			continue
 		}
 		if r.Upgrade == nil {

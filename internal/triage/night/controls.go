@@ -46,8 +46,8 @@ const (
 // ControlNeedsTime is the [Control.Advice] of a control for which the budget was too short.
 const ControlNeedsTime = "raise --budget"
 
-// ControlUncertainty says why a control leaves the night unknown, and what to do. It returns "" if the
-// control does not. A control that is undecided has not shown that the setup notices anything.
+// ControlUncertainty says why a control leaves the night unknown, and what to do. It returns "" if
+// the control does not. A control that is undecided has not shown that the setup notices anything.
 func ControlUncertainty(c Control) string {
 	d := doubtAbout(c)
 	if d.Text != "" && c.Advice != "" {

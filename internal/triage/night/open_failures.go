@@ -8,8 +8,8 @@ import (
 // OpenFailuresSchema is the version of the format of a [OpenFailures].
 const OpenFailuresSchema = 1
 
-// OpenFailures lists the open failures of one suite. A failure leaves it only if its plan shows a fix, or
-// if the user closes it.
+// OpenFailures lists the open failures of one suite. A failure leaves it only if its plan shows a
+// fix, or if the user closes it.
 type OpenFailures struct {
 	Schema int `json:"schema"`
 	// Suite is the path of the suite file.

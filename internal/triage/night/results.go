@@ -3,8 +3,8 @@
 // does not depend on reports or commands.
 //
 // A night hands on a summary of its runs, see [Night], and a [SavedPlan] for each open failure.
-// Both are in suite.json. The plans are also in a [OpenFailures], which outlasts a suite.json that is
-// damaged or that another suite has replaced.
+// Both are in suite.json. The plans are also in a [OpenFailures], which outlasts a suite.json that
+// is damaged or that another suite has replaced.
 package night
 
 import (

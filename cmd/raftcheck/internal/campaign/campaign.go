@@ -66,8 +66,8 @@ const MaxRuns = failure.MaxRuns
 // nodesPerCPU bounds the nodes of clusters that are mostly idle, which may all become busy at once.
 const nodesPerCPU = 15
 
-// MaxClusters returns the largest number of clusters with the given number of nodes that the machine
-// runs at once, however little CPU time and memory they take.
+// MaxClusters returns the largest number of clusters with the given number of nodes that the
+// machine runs at once, however little CPU time and memory they take.
 func MaxClusters(nodes int) int { return max(int(nodesPerCPU*cgroup.CPUs())/max(nodes, 1), 1) }
 
 // JobsFor returns the value of --jobs for a system, given the user's value. A running cluster takes

@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 	"github.com/raftcheck/raftcheck/harness/config"
 	"github.com/raftcheck/raftcheck/harness/report"
-	"github.com/raftcheck/raftcheck/internal/finding/class"
+	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
@@ -195,8 +195,8 @@ func (k Issues) about(run *failure.Run, row check.Result, p *failure.Problem) Is
 // wouldHideLoss reports whether the issue names only stale reads, and p is a loss of data. A run
 // with both lists the loss as an effect, but accepting stale reads does not accept the loss.
 func (i *issue) wouldHideLoss(run *failure.Run, p *failure.Problem) bool {
-	return i.Finding+i.Evidence == "" && p.Failure() == string(class.LostUpdate) &&
-		failure.NameOf(run.Resolve(i.Failure)) == string(class.StaleRead)
+	return i.Finding+i.Evidence == "" &&
+		cause.MayAppearAs(p.Failure(), failure.NameOf(run.Resolve(i.Failure)))
 }
 
 // matching returns the first issue whose evidence matches f, a finding of p, or nil.
