@@ -19,8 +19,9 @@ type symptomGroup struct {
 	classes []class.Class
 }
 
-// symptomGroups are ordered by their distance from the cause. A class that several failures share
-// comes after the classes that distinguish them.
+// symptomGroups are ordered by their distance from the root cause, the nearest first. The index of
+// a group is its rank. A failure may have two groups: classes that other bugs can also produce rank
+// after the classes that are specific to a failure.
 var symptomGroups = []symptomGroup{
 	// A node broke a rule of Raft.
 	{"", []class.Class{class.VotedBeforeItWasSaved, class.AcknowledgedBeforeItWasSaved,
@@ -91,18 +92,21 @@ var symptomGroups = []symptomGroup{
 	{"", []class.Class{class.DescriptorLeak, class.DiskLeak, class.MemoryLeak}},
 }
 
-// unlisted is the rank of a class that is in no list: the same as for anomalies that clients see.
-var unlisted = slices.IndexFunc(symptomGroups,
+// unlistedRank is the rank of a class that is in no group, such as a class of a user's checker. It
+// equals the rank of the first anomalies that clients see.
+var unlistedRank = slices.IndexFunc(symptomGroups,
 	func(s symptomGroup) bool { return s.failure == string(class.RefusedButDone) })
 
-// noService is the rank from which on failures are a lack of service, and not a wrong answer.
-var noService = slices.IndexFunc(symptomGroups,
+// firstLivenessRank is the rank of the first group whose failures are a lack of service rather than
+// a wrong response.
+var firstLivenessRank = slices.IndexFunc(symptomGroups,
 	func(s symptomGroup) bool { return s.classes[0] == class.DoesNotStart })
 
-// Explains reports whether one failure may cause another that is farther from the cause. A node
-// that crashes may make a cluster unavailable, but gives no wrong answers. A stale read
-// returns a value that was written, so it has nothing to do with a value that was not. Two
-// crashes with different messages are two bugs.
+// Explains reports whether failure can be the cause of effect, a failure that is farther from the
+// root cause. It assumes so, with three exceptions. Two failures of the same [Kind] with different
+// messages are two bugs. A stale read returns a value that was written, so it is unrelated to a
+// phantom value, which was not. A crash may make a cluster unavailable, but causes no wrong
+// responses.
 func Explains(failure, effect string) bool {
 	if failure != effect && Kind(failure) == Kind(effect) {
 		return false
@@ -110,9 +114,9 @@ func Explains(failure, effect string) bool {
 	if isPair(failure, effect, class.StaleRead, class.PhantomValue) {
 		return false
 	}
-	_, far := Of(effect)
-	return Kind(failure) != string(class.NodeCrashed) || far < unlisted*perGroup ||
-		far >= noService*perGroup
+	_, distance := Of(effect)
+	isWrongResponse := distance >= unlistedRank*groupStride && distance < firstLivenessRank*groupStride
+	return Kind(failure) != string(class.NodeCrashed) || !isWrongResponse
 }
 
 // Confusable reports whether either of two failures [MayAppearAs] the other, so that one bug may be
@@ -134,20 +138,22 @@ func isPair(a, b string, x, y class.Class) bool {
 // tornTransaction is the failure of a store whose transactions are not atomic or not isolated.
 const tornTransaction = "torn transaction"
 
-// wrongMajority is the failure of a store that neither commits nor reads with a majority: it counts
-// majorities wrongly. Other failures concern only one of the two.
+// wrongMajority is the failure of a store that both commits and serves reads without a majority.
+// The likely common cause is that it miscounts majorities, since other bugs affect only commits or
+// only reads.
 const wrongMajority = "majority counted wrongly"
 
-var wrongMajoritySigns = []class.Class{class.CommittedWithoutMajority, class.ReadWithoutMajority,
+var wrongMajoritySymptoms = []class.Class{class.CommittedWithoutMajority, class.ReadWithoutMajority,
 	class.ReadAfterItsLease, class.ElectedWithoutMajority}
 
 // Together returns the failure that findings of these classes show in combination, or "" if they
 // show nothing beyond their individual failures. symptoms are the classes that the failure
 // explains.
 func Together(classes []string) (failure string, symptoms []string) {
-	symptoms = class.Names(wrongMajoritySigns...)
-	if slices.Contains(classes, symptoms[0]) &&
-		(slices.Contains(classes, symptoms[1]) || slices.Contains(classes, symptoms[2])) {
+	symptoms = class.Names(wrongMajoritySymptoms...)
+	has := func(c class.Class) bool { return slices.Contains(classes, string(c)) }
+	if has(class.CommittedWithoutMajority) &&
+		(has(class.ReadWithoutMajority) || has(class.ReadAfterItsLease)) {
 		return wrongMajority, symptoms
 	}
 	return "", nil
@@ -164,18 +170,18 @@ func Of(name string) (failure string, distance int) {
 	for i, s := range symptomGroups {
 		if at := slices.Index(s.classes, class.Class(name)); at >= 0 {
 			if s.failure == "" {
-				return name, i*perGroup + at
+				return name, i*groupStride + at
 			}
-			return s.failure, i * perGroup
+			return s.failure, i * groupStride
 		}
 	}
-	return name, unlisted * perGroup
+	return name, unlistedRank * groupStride
 }
 
 // Classes returns the classes of all findings that show the named failure.
 func Classes(failure string) (all []string) {
 	if failure = Kind(failure); failure == wrongMajority {
-		return class.Names(wrongMajoritySigns...)
+		return class.Names(wrongMajoritySymptoms...)
 	}
 	for _, s := range symptomGroups {
 		if s.failure == failure {
@@ -195,5 +201,6 @@ func IsOutage(name string) bool {
 	return Kind(failure) == string(class.Unavailable)
 }
 
-// perGroup is greater than the number of classes of any group.
-const perGroup = 100
+// groupStride is the distance between two successive groups. It exceeds the size of every group, so
+// rank*groupStride plus the index within the group orders all classes.
+const groupStride = 100

@@ -26,7 +26,7 @@ func TestSignsOfOneFailure(t *testing.T) {
 	}
 }
 
-func TestACrashExplainsNoWrongAnswers(t *testing.T) {
+func TestACrashExplainsNoWrongResponses(t *testing.T) {
 	for effect, want := range map[string]bool{"stale read": false, "lost update": false,
 		"unavailable": true, "vote refused without a reason": true} {
 		if got := Explains("node crashed", effect); got != want {

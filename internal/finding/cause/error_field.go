@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// errorSeparator stands between the message of a structured line and its error.
+// errorSeparator separates the message of a structured (JSON or logfmt) log line from its error
+// field in the name of a failure.
 const errorSeparator = "; error: "
 
 // WithoutError returns the name of a failure without the error field of its line. Releases up to
@@ -16,18 +17,20 @@ func WithoutError(failure string) string {
 	return name
 }
 
-// quoted matches a whole string of JSON or logfmt.
-const quoted = `"(?:[^"\\]|\\.)*"`
+// quotedString matches a whole string of JSON or logfmt.
+const quotedString = `"(?:[^"\\]|\\.)*"`
 
 var (
-	// field matches a key and its value. It also matches other strings, so that no key is found inside
-	// a string. A value that was cut does not match, since its length depends on chance.
-	field = regexp.MustCompile(`"([\w.]+)": ?(?:\{(?:"(?:type|name|code)": ?` + quoted +
-		`, ?)*"message": ?)?(` + quoted + `)|([\w.]+)=(` + quoted + `|[^\s"]+)|` + quoted)
+	// field matches a key and its value: groups 1 and 2 in JSON, groups 3 and 4 in logfmt. It also
+	// consumes all other quoted strings, so that no key is found inside a string. A truncated value
+	// does not match, since its length varies between runs.
+	field = regexp.MustCompile(`"([\w.]+)": ?(?:\{(?:"(?:type|name|code)": ?` + quotedString +
+		`, ?)*"message": ?)?(` + quotedString + `)|([\w.]+)=(` + quotedString + `|[^\s"]+)|` +
+		quotedString)
 	errorKey = regexp.MustCompile(`^(?i:err|error|exception)(\.message)?$`)
-	// operand matches what an error says about its occasion: a quoted name, a path, a URL, or a host
-	// with its port. "i/o" is no path.
-	operand = regexp.MustCompile(`\\".*?\\"|\B'[^' ]*'|\w+://[^\s,]*[\w/]|\B[.~]*/[^\s:,)]+|` +
+	// varyingOperand matches the parts of an error that vary between occurrences: a quoted name, a
+	// path, a URL, or a host with its port. It does not take "i/o" for a path.
+	varyingOperand = regexp.MustCompile(`\\".*?\\"|\B'[^' ]*'|\w+://[^\s,]*[\w/]|\B[.~]*/[^\s:,)]+|` +
 		`[\w.-]+/[\w-]*[/.\d][^\s:,)]*|(\[[\w:%]+\]|[\w.-]+):\d+`)
 )
 
@@ -46,12 +49,14 @@ func errorField(line string) string {
 	return ""
 }
 
-// stableError returns what the error of a structured line adds to its message, or "".
+// stableError returns the suffix that text, the error field of a structured line, adds to the name
+// of a failure, with the varying words masked. It returns "" if text is empty or only repeats the
+// line's message.
 func stableError(text, message string, nodes []string) string {
 	if text == "" || text == message {
 		return ""
 	}
-	text = mask(operand.ReplaceAllString(text, "#"), nodes)
+	text = mask(varyingOperand.ReplaceAllString(text, "#"), nodes)
 	const half = 60 // the cause of a wrapped error is at its end
 	if runes := []rune(text); len(runes) > 2*half {
 		text = string(runes[:half]) + "..." + string(runes[len(runes)-half:])
@@ -68,10 +73,13 @@ func Excerpt(line string) string {
 	return head + CutError(line, head)
 }
 
-// CutError returns the text to add to head, the beginning of a line, so that [Stable] is the same
-// for both. It is empty unless head has the message of a structured line but not its error.
+// CutError preserves the error field of a structured line that was truncated to head. It returns a
+// suffix for head, with which [Stable] gives the same result as for the whole line. The suffix is
+// empty unless head includes the message but not the error.
 func CutError(line, head string) string {
-	if at := structured.FindStringIndex(head); head != line && at != nil && at[1] < len(head)-1 {
+	at := structuredMessage.FindStringIndex(head)
+	hasWholeMessage := at != nil && at[1] < len(head)-1
+	if head != line && hasWholeMessage {
 		if text := errorField(line); text != errorField(head) {
 			return " [...] error: " + text
 		}

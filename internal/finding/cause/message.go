@@ -28,8 +28,8 @@ func hasMessage(name string) bool {
 		class.MemoryError, class.UndefinedBehaviour}, class.Class(name))
 }
 
-// fatal matches the lines with which common libraries end a process.
-var fatal = regexp.MustCompile(`^(\S+Z )?(panic: |fatal error: |F\d{4,8} )|\b(FATAL|PANIC)\b|` +
+// fatalLine matches the lines with which common libraries end a process.
+var fatalLine = regexp.MustCompile(`^(\S+Z )?(panic: |fatal error: |F\d{4,8} )|\b(FATAL|PANIC)\b|` +
 	`level"?[=:] ?"?(fatal|panic)\b|\b[Aa]ssertion\b.* failed|\bCheck failed: `)
 
 // Finding has the fields of a check.Finding that tell failures apart.
@@ -43,21 +43,25 @@ type Finding struct {
 	Functions []string
 }
 
-// Exit mirrors check.Exit, which this package cannot import.
+// Exit describes how a node's process ended. It is a copy of check.Exit, which documents the
+// fields. Package check imports this package and must declare its public types itself, so the two
+// cannot share one type. Callers convert between them, so the compiler keeps them identical.
 type Exit struct {
 	Code                     int
 	OOM, Booting, CrashState bool
 	Lines                    []string
 }
 
-// LogQuote mirrors check.LogQuote.
+// LogQuote is the part of a node's log that a finding quotes. It is a copy of check.LogQuote, for
+// the same reason as [Exit].
 type LogQuote struct {
 	Number       int
 	Line, Signal string
 	Lines        []string
 }
 
-// Message is what tells a crash, an alarm or an exit from others of its class.
+// Message is the text that distinguishes a crash, an exit or an alarm (a log line that matches an
+// error pattern) from other findings of the same class.
 type Message struct {
 	// Pattern is the same in every run, see [Stable]. Quote is its real form in this run.
 	Pattern, Quote string
@@ -71,7 +75,8 @@ func messageIn(line string, nodes []string) Message {
 	return Message{Stable(line, nodes...), text, text}
 }
 
-// Message returns the message of the line that a finding quotes, or the zero value.
+// Message returns the message of the log line that a finding quotes, or the zero value. nodes are
+// the node names to mask.
 func (f Finding) Message(nodes ...string) Message {
 	switch {
 	case f.Log == nil || !hasMessage(f.Class):
@@ -112,15 +117,16 @@ func Messages(all []Finding, nodes []string) []Message {
 	return messages
 }
 
-// crashMessage returns the message of the crash that caused an exit, or the zero value. It takes
-// the messages of the node's crashes and the number of its exits.
+// crashMessage returns the message of the crash that caused an exit, or the zero value. crashes are
+// the crash messages in the node's log, and exits is how often the node exited.
 func (x *Exit) crashMessage(crashes []Message, exits int, nodes []string) Message {
 	if x.OOM {
 		return Message{}
 	}
 	for _, line := range slices.Backward(x.Lines) {
 		message := messageIn(line, nodes)
-		// The finding of a crash may add a function or the next line, or lack the error.
+		// A crash's message need not equal the log line: it may end with a function name or with the next
+		// line, and it may lack the error field.
 		plain := WithoutError(message.Pattern)
 		i := slices.IndexFunc(crashes, func(c Message) bool {
 			return c.Pattern == message.Pattern || c.Pattern == plain ||
@@ -129,12 +135,12 @@ func (x *Exit) crashMessage(crashes []Message, exits int, nodes []string) Messag
 		switch {
 		case i >= 0 && crashes[i].Pattern != message.Pattern:
 			return crashes[i]
-		case i >= 0, exits > len(crashes) && fatal.MatchString(strings.TrimSpace(line)):
+		case i >= 0, exits > len(crashes) && fatalLine.MatchString(strings.TrimSpace(line)):
 			return message
 		}
 	}
 	// A long stack trace pushes the message out of the last lines.
-	const goPanic, rustPanic = 2, 101
+	const goPanic, rustPanic = 2, 101 // exit codes
 	if len(crashes) >= exits || len(crashes) > 0 && (x.Code == goPanic || x.Code == rustPanic) {
 		return crashes[0]
 	}
@@ -154,7 +160,7 @@ func (x *Exit) message(nodes []string) Message {
 	case x.OOM:
 		why = Message{Pattern: "out of memory", Quote: "out of memory"}
 	case len(x.Lines) > 0 && !bySignal:
-		why = messageIn(halfOfDay.ReplaceAllString(x.Lines[len(x.Lines)-1], "$1"), nodes)
+		why = messageIn(amOrPM.ReplaceAllString(x.Lines[len(x.Lines)-1], "$1"), nodes)
 	}
 	code := ExitPrefix + strconv.Itoa(x.Code)
 	if why.Pattern == "" {
@@ -164,22 +170,22 @@ func (x *Exit) message(nodes []string) Message {
 }
 
 var (
-	halfOfDay = regexp.MustCompile(`(\d) [AP]M\b`)
-	// structured matches the message of a line in JSON or logfmt.
-	structured = regexp.MustCompile(`(?:"(?:msg|message)": ?|\bmsg=)"((?:[^"\\]|\\.)+)`)
+	amOrPM = regexp.MustCompile(`(\d) [AP]M\b`)
+	// structuredMessage matches the message of a line in JSON or logfmt.
+	structuredMessage = regexp.MustCompile(`(?:"(?:msg|message)": ?|\bmsg=)"((?:[^"\\]|\\.)+)`)
 	// unprintable matches colours, control characters and spaces.
 	unprintable = regexp.MustCompile(`(\x1b\[[\d;]*m|[\pC\pZ])+`)
-	// varying matches indexes, addresses, IDs, and the words of a date.
-	varying = regexp.MustCompile(`-?[\wµ]*\d[\wµ]*|\b[a-f]{8,}\b|` +
+	// varyingWord matches indexes, addresses, IDs, and the words of a date.
+	varyingWord = regexp.MustCompile(`-?[\wµ]*\d[\wµ]*|\b[a-f]{8,}\b|` +
 		`\b(Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\b`)
-	// series matches varying words in a row, as in a list, a time or a UUID.
-	series = regexp.MustCompile(`#((-[a-f]{4})*[ ,.:/+-]*#)+`)
-	// framing matches what surrounds a message: a time stamp, the name of a thread, and so on.
-	framing = regexp.MustCompile(`^(\[?#\]? )?(panic: |fatal error: |==#== ?|` +
+	// maskedSeries matches varying words in a row, as in a list, a time or a UUID.
+	maskedSeries = regexp.MustCompile(`#((-[a-f]{4})*[ ,.:/+-]*#)+`)
+	// maskedFraming matches what surrounds a message: a time stamp, the name of a thread, and so on.
+	maskedFraming = regexp.MustCompile(`^(\[?#\]? )?(panic: |fatal error: |==#== ?|` +
 		`thread '.*?'( \(#\))? panicked at |Exception in thread ".*?" )?| \[recovered[^\]]*\]|:$`)
-	// function matches the function that a finding adds to an error of Go's runtime.
-	function = regexp.MustCompile(`, in \S+$`)
-	word     = regexp.MustCompile(`[\w-]+`)
+	// functionSuffix matches the function that a finding adds to an error of Go's runtime.
+	functionSuffix = regexp.MustCompile(`, in \S+$`)
+	word           = regexp.MustCompile(`[\w-]+`)
 )
 
 // Stable returns the message in a line of a log, with # for the words that differ from run to run:
@@ -188,11 +194,11 @@ var (
 // structured line is followed by its error.
 func Stable(line string, nodes ...string) string {
 	var why string
-	if m := structured.FindStringSubmatch(line); m != nil {
+	if m := structuredMessage.FindStringSubmatch(line); m != nil {
 		line, why = m[1], stableError(errorField(line), m[1], nodes)
 	}
-	line = framing.ReplaceAllString(mask(line, nodes), "")
-	where := function.FindString(line)
+	line = maskedFraming.ReplaceAllString(mask(line, nodes), "")
+	where := functionSuffix.FindString(line)
 	return strings.TrimSpace(fmt.Sprintf("%.100s", strings.TrimSuffix(line, where))) + where + why
 }
 
@@ -204,5 +210,5 @@ func mask(line string, nodes []string) string {
 		}
 		return w
 	})
-	return series.ReplaceAllString(varying.ReplaceAllString(line, "#"), "#")
+	return maskedSeries.ReplaceAllString(varyingWord.ReplaceAllString(line, "#"), "#")
 }

@@ -6,39 +6,40 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
-// Outages are the outages of one run. They give each finding of an outage its extent, which is the
-// message in the name of its failure.
+// Outages records which operations were unavailable in one run, in the whole cluster and on each
+// node. It determines the extent of an outage, such as "no writes on a node", which becomes part of
+// the failure's name.
 //
-// One outage has findings of several checkers, about several nodes, keys and functions. All of them
-// get the extent of the widest outage that includes them, so that they show one failure.
+// Several checkers may report the same outage, for different nodes, keys and functions. Each
+// finding gets the extent of the widest outage that includes it, so that all count as one failure.
 type Outages struct {
-	cluster functions
-	nodes   map[string]functions
+	cluster opKinds
+	nodes   map[string]opKinds
 }
 
-// functions is a set of the kinds of operations that an outage affects. The names of functions
-// would not do, since each workload has its own.
-type functions int
+// opKinds is a bit set of the kinds of operation that an outage affects. It is used instead of
+// function names, which differ between workloads.
+type opKinds int
 
 const (
-	reads functions = 1 << iota
+	reads opKinds = 1 << iota
 	writes
 	everything = reads | writes
 )
 
-func (f functions) String() string {
+func (f opKinds) String() string {
 	return [...]string{reads: "reads", writes: "writes", everything: "service"}[f]
 }
 
 // OutagesOf returns the outages of a run, given its nodes and the findings of all broken promises.
 func OutagesOf(all []Finding, nodes []string) Outages {
-	o := Outages{nodes: map[string]functions{}}
+	o := Outages{nodes: map[string]opKinds{}}
 	for _, f := range all {
-		switch where, what := f.outage(); where {
+		switch where, kinds := f.outage(); where {
 		case inCluster:
-			o.cluster |= what
+			o.cluster |= kinds
 		case onNode:
-			o.nodes[f.Node] |= what
+			o.nodes[f.Node] |= kinds
 		}
 	}
 	if len(nodes) > 0 {
@@ -54,30 +55,30 @@ func OutagesOf(all []Finding, nodes []string) Outages {
 // Extent returns the extent of the outage that a finding of the run belongs to, such as "no writes
 // on a node", or "" if the finding describes no outage.
 func (o Outages) Extent(f Finding) string {
-	where, what := f.outage()
+	where, kinds := f.outage()
 	switch where {
 	case "":
 		return ""
 	case onNode:
-		what |= o.nodes[f.Node]
+		kinds |= o.nodes[f.Node]
 	}
 	// A key may get only reads or only writes for a while, so any outage of the cluster includes it.
-	if what&^o.cluster == 0 || where == forKey && o.cluster != 0 {
-		where, what = inCluster, o.cluster
+	if kinds&^o.cluster == 0 || where == forKey && o.cluster != 0 {
+		where, kinds = inCluster, o.cluster
 	} else if where == onFollower {
 		where = onNode
 	}
-	return "no " + what.String() + " " + string(where)
+	return "no " + kinds.String() + " " + string(where)
 }
 
-// place is the part of a store that an outage affects.
-type place string
+// location is the part of a store that an outage affects.
+type location string
 
 const (
-	inCluster  place = "in the cluster"
-	onNode     place = "on a node"
-	onFollower place = "on a follower" // a node other than the one that the finding names
-	forKey     place = "for a key"
+	inCluster  location = "in the cluster"
+	onNode     location = "on a node"
+	onFollower location = "on a follower" // a node other than the one that the finding names
+	forKey     location = "for a key"
 )
 
 // The values of [Finding.Scope].
@@ -87,9 +88,9 @@ const (
 	KeyScope     = "key"
 )
 
-// outage returns the place and the functions that the finding alone shows to be unavailable. The
-// place is empty if the finding describes no outage.
-func (f Finding) outage() (where place, what functions) {
+// outage returns where and for which operations this finding, taken alone, shows an outage. where
+// is empty if the finding describes no outage.
+func (f Finding) outage() (where location, kinds opKinds) {
 	if f.Class == string(class.NoProgress) {
 		return onFollower, everything
 	}
@@ -98,11 +99,11 @@ func (f Finding) outage() (where place, what functions) {
 	}
 	for _, name := range f.Functions {
 		if name == "read" || name == "list" || name == "watch" { // as in history.Op.OnlyReads
-			what |= reads
+			kinds |= reads
 		} else {
-			what |= writes
+			kinds |= writes
 		}
 	}
-	places := map[string]place{ClusterScope: inCluster, NodeScope: onNode, KeyScope: forKey}
-	return places[f.Scope], cmp.Or(what, everything)
+	places := map[string]location{ClusterScope: inCluster, NodeScope: onNode, KeyScope: forKey}
+	return places[f.Scope], cmp.Or(kinds, everything)
 }

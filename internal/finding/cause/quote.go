@@ -15,18 +15,18 @@ var (
 	timestamps = regexp.MustCompile(`^(\[?(\d{2,4}[-/]\d\d[-/]\d{2,4}[T -]|[IWEF]\d{4,8} |` +
 		`([A-Z][a-z]{2} ){1,2}\d\d? )?\d\d?:\d\d(:\d\d)?([.,]\d+)?(Z| ?[+-]\d\d:?\d\d| UTC)?` +
 		`( 20\d\d)?\]? )+`)
-	// realFraming is [framing] for a line that is not masked.
-	realFraming = regexp.MustCompile(`^(panic: |fatal error: |==\d+== ?|` +
+	// unmaskedFraming is [maskedFraming] for a line that is not masked.
+	unmaskedFraming = regexp.MustCompile(`^(panic: |fatal error: |==\d+== ?|` +
 		`thread '.*?'( \(\d+\))? panicked at |Exception in thread ".*?" )| \[recovered[^\]]*\]|:$`)
 	exitPrefix = regexp.MustCompile(`^` + ExitPrefix + `-?\d+(: |$)`)
 )
 
-// Readable returns the message in a line of a log for people: like [Stable], but with the real
-// words. It shortens a long message between words.
+// Readable returns the message of a log line for display. Unlike [Stable], it does not mask the
+// words that vary between runs. It shortens a long message at a word boundary.
 func Readable(line string) string {
 	var why string
 	isCut := utf8.RuneCountInString(line) >= excerptLength
-	if at := structured.FindStringSubmatchIndex(line); at != nil {
+	if at := structuredMessage.FindStringSubmatchIndex(line); at != nil {
 		message := line[at[2]:at[3]]
 		if text := errorField(line); text != "" && text != message {
 			why = errorSeparator + shorten(oneLine(unescape(text)), false)
@@ -34,12 +34,13 @@ func Readable(line string) string {
 		line, isCut = unescape(message), !strings.HasPrefix(line[at[3]:], `"`)
 	}
 	line = oneLine(line)
-	line = cmp.Or(realFraming.ReplaceAllString(timestamps.ReplaceAllString(line, ""), ""), line)
-	where := function.FindString(line)
+	line = cmp.Or(unmaskedFraming.ReplaceAllString(timestamps.ReplaceAllString(line, ""), ""), line)
+	where := functionSuffix.FindString(line)
 	return shorten(strings.TrimSuffix(line, where), isCut) + where + why
 }
 
-// PatternOf returns the [Message.Pattern] for a [Message.Quote], as far as the quote shows it.
+// PatternOf converts a [Message.Quote] to a [Message.Pattern]. If the quote was shortened, the
+// result may differ from the pattern of the original line.
 func PatternOf(quote string, nodes ...string) string {
 	code := exitPrefix.FindString(quote)
 	message, why, _ := strings.Cut(quote[len(code):], errorSeparator)

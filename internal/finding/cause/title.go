@@ -7,9 +7,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// KindDisplayName returns what reports call a failure, given its name or the class of a finding
-// that shows it: "stale read", "node crashed". It leaves out the message. A class with a display
-// name of its own keeps that name.
+// KindDisplayName returns the display name of a failure without its message, such as "stale read"
+// or "node crashed". name is the stored name of the failure, or the class of one of its findings.
+// If that class has its own display name, it takes precedence over the failure's.
 func KindDisplayName(name string) string {
 	name = Kind(name)
 	if own := class.Class(name).DisplayName(); own != name {
@@ -19,8 +19,9 @@ func KindDisplayName(name string) string {
 	return class.Class(failure).DisplayName()
 }
 
-// Title returns the words before the summary in a headline, such as "Stale read on n1". name is as
-// for [KindDisplayName]. The node may be empty, and is left out if the summary is about it anyway.
+// Title returns the first part of a finding's headline, such as "Stale read on n1"; summary is the
+// second part. name is as for [KindDisplayName]. The node is left out if it is empty or if the
+// summary begins with it.
 func Title(name, node, summary string) string {
 	title := phrase.Capitalize(KindDisplayName(name))
 	subject, _, _ := strings.Cut(strings.TrimPrefix(summary, "Node "), " ")

@@ -2,12 +2,13 @@ package cause
 
 import "regexp"
 
-// complaint matches a line of a log that reports trouble.
-var complaint = regexp.MustCompile(`(?i)\b(err|fatal|panic|failed|cannot)\b|(error|exception)\b`)
+// errorLine matches a line of a log that reports trouble.
+var errorLine = regexp.MustCompile(`(?i)\b(err|fatal|panic|failed|cannot)\b|(error|exception)\b`)
 
-// Variant returns what the store said about a finding, without the words that differ from run to
-// run, or "": the whole line of an alarm, the last complaints in a log, or the most frequent error
-// in an outage. That varies too much to name a failure, but may be all that tells two bugs apart.
+// Variant returns the errors that the store reported with a finding, or "": the most frequent
+// client error of an outage, the log line that raised an alarm, or the last two error lines of a
+// log. Words that differ from run to run are masked. The result still varies too much to be part of
+// a failure's name, but it may be the only difference between two bugs.
 func (f Finding) Variant(nodes ...string) string {
 	var lines []string
 	switch {
@@ -22,7 +23,7 @@ func (f Finding) Variant(nodes ...string) string {
 	}
 	var previous, last string
 	for _, line := range lines {
-		if complaint.MatchString(line) {
+		if errorLine.MatchString(line) {
 			previous, last = last, line
 		}
 	}

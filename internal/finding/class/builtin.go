@@ -1,5 +1,8 @@
 package class
 
+// The constants are named after their stored texts, which cannot change. display.go has the names
+// that reports show, where those differ.
+
 // Violations of linearizability. Other checkers use these classes for the same anomalies.
 const (
 	// AbortedRead: the value that was found is from a write that was reported as failed.
@@ -97,7 +100,7 @@ const (
 	WrongSum                  Class = "wrong sum"
 )
 
-// Answers that contradict the log in the traces.
+// Responses that contradict the log in the traces.
 const (
 	AcknowledgedButNotInLog Class = "acknowledged but not in the log"
 	AgainstRealTime         Class = "against real time"
@@ -195,13 +198,14 @@ const (
 	UndefinedBehaviour Class = "undefined behaviour"
 )
 
-// A store that never works. Only commands that make many runs blame the store for that.
+// A store that never works. Only commands that make many runs, such as suites, report this as a
+// failure of the store.
 const (
 	DoesNotStart    Class = "does not start"
 	NoWriteAccepted Class = "no write accepted"
 )
 
-// Outages. BusyMachine is a slow answer that the load of the machine may explain.
+// Outages. BusyMachine is a slow response that the load of the machine may explain.
 const (
 	BusyMachine Class = "busy machine"
 	Never       Class = "never"

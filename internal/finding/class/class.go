@@ -4,8 +4,8 @@
 // change. If a finding gets another class, it lists the old class in its field Formerly.
 package class
 
-// Class is the kind of a finding. It is a name for readers and proves nothing. The set is open:
-// users' checkers have classes of their own, so exported fields hold a class as a string.
+// Class is the kind of a finding. It labels the finding and is not part of the proof. The set is
+// open: users' checkers have classes of their own, so exported fields hold a class as a string.
 type Class string
 
 // Lost is a class that only users' checkers and known issues have. It means a lost update.

@@ -16,8 +16,8 @@ var displayNames = map[Class]string{
 	RefusedButDone:     "rejected write applied",
 	WrongAnswer:        "wrong response",
 
-	// Symptoms for which the name of their failure would be untrue: a missed watch event often has the
-	// same cause as a lost update, but no update need be lost.
+	// Classes that would be misleading under the name of their failure. For example, a missed watch
+	// event often has the same cause as a lost update, but no update need be lost.
 	AgainstRealTime:           "real-time order violated",
 	AnsweredTwice:             "write acknowledged twice",
 	DequeuedTwice:             "element dequeued twice",

@@ -1,17 +1,17 @@
 // Package limit lists the limits of all checkers: the numbers that bound their work, their memory
 // and the evidence that they keep.
 //
-// A checker that reaches a limit may give a poorer proof, or answer unknown. It never answers valid
-// for that reason. The limits are in one place so that a test can show this: it lowers each limit
-// to its minimum, and checks saved runs that are known to be invalid.
+// A checker that reaches a limit may give a longer proof, or the verdict unknown. Reaching a limit
+// never makes a verdict valid. The limits are in one place so that a test can show this: it lowers
+// each limit to its minimum, and checks saved runs that are known to be invalid.
 package limit
 
 import "sync/atomic"
 
 // Limit is a number that bounds something that a checker does.
 type Limit struct {
-	usual, minimum int
-	lowered        atomic.Bool
+	normal, minimum int
+	lowered         atomic.Bool
 }
 
 // Limits on the search for a verdict. When a checker reaches one of these limits, the verdict is
@@ -22,7 +22,7 @@ var (
 	SearchBytes = define(1<<30, 1)
 	// FirstSearchSteps bounds the first round of that search; later rounds get more.
 	FirstSearchSteps = define(1_000_000, 1)
-	// OpenOperations is the number of answered operations on a register that may overlap in the
+	// OpenOperations is the number of completed operations on a register that may overlap in the
 	// fast search. Beyond it a general search decides.
 	OpenOperations = define(128, 0)
 	// DominanceClasses is the number of classes of indeterminate operations up to which states are
@@ -30,9 +30,9 @@ var (
 	DominanceClasses = define(64, 0)
 	// RevisionSteps bounds the search for an order of operations that carry revisions.
 	RevisionSteps = define(50_000_000, 0)
-	// Sessions is the number of sessions that raftnode remembers, and Answers the number of answers in
-	// each session. The model that replays the log does not know which of them raftnode forgets beyond
-	// these limits.
+	// Sessions is the number of sessions that raftnode remembers, and Answers the number of cached
+	// responses in each session. The model that replays the log does not know which of them raftnode
+	// forgets beyond these limits.
 	Sessions = define(4096, 0)
 	Answers  = define(64, 0)
 	// InitialCounts is the number of values that are tried as the initial value of a counter.
@@ -58,7 +58,7 @@ var (
 	CoreOperations = define(400_000, 0)
 )
 
-// Limits on the evidence. They apply after the findings that a fault excuses have been removed.
+// Limits on the evidence. They apply after the findings that a fault exempts have been removed.
 var (
 	// FindingsOfClass is the number of findings of one class in a workload's result.
 	FindingsOfClass = define(5, 1)
@@ -70,7 +70,7 @@ var (
 	LogAlarms = define(5, 1)
 )
 
-func define(usual, minimum int) *Limit { return &Limit{usual: usual, minimum: minimum} }
+func define(normal, minimum int) *Limit { return &Limit{normal: normal, minimum: minimum} }
 
 // All returns all limits by name.
 func All() map[string]*Limit {
@@ -103,7 +103,7 @@ func (l *Limit) Value() int {
 	if l.lowered.Load() {
 		return l.minimum
 	}
-	return l.usual
+	return l.normal
 }
 
 // Lower sets the limit to its minimum, in the whole process, until restore is called. It is for

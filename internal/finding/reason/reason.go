@@ -2,8 +2,8 @@
 // identity.
 //
 // Nights, known issues and JUnit files name such a run after its reason, so the name must be the
-// same in every release. It is the code of the reason: its wording in release 84ca2f6. A reason
-// that was never reworded is its own code.
+// same in every release. That stable name is the reason's code, which is the wording that release
+// 84ca2f6 used. A reason that has not been reworded since needs no separate code.
 package reason
 
 import (

@@ -10,8 +10,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// The name of a failure identifies it in files and commands, and may be a pattern with # in it.
-// This file has what runs, nights and the gate show in its place.
+// A failure is described in three ways:
+//
+//   - Its name identifies it in files and commands, and has # for the words that vary between
+//     runs: "node crashed: index # out of range". See Problem.Failure.
+//   - Its display name replaces the name in reports: "node crashed: index 7 out of range".
+//   - A headline describes one finding. It is a title, "Stale read on n1", and then a summary.
 
 // Title returns the words that begin the headline of a finding of this run, such as "Stale read on
 // n1". The rest of the headline is [check.Finding.Summary].
@@ -26,7 +30,7 @@ func (r *Run) Title(f check.Finding) string {
 
 // title is [Run.Title] for a finding of the problem.
 func (p *Problem) title(f check.Finding) string {
-	return cause.Title(cmp.Or(p.together, f.Class), f.Node, f.Summary())
+	return cause.Title(cmp.Or(p.combinedFailure, f.Class), f.Node, f.Summary())
 }
 
 // DisplayName returns the name of a problem's failure with a real example in place of a pattern:
@@ -38,7 +42,7 @@ func DisplayName(p *Problem) string {
 	case p.Quote != "":
 		return cause.KindDisplayName(p.Failure()) + ": " + p.Quote
 	case p.Message == "" && p.Class != "":
-		return cause.KindDisplayName(cmp.Or(p.together, p.Class))
+		return cause.KindDisplayName(cmp.Or(p.combinedFailure, p.Class))
 	}
 	return DisplayNameOf(p.Failure())
 }
@@ -53,9 +57,9 @@ func DisplayNameOf(name string) string {
 	return cause.KindDisplayName(name) + message
 }
 
-// Resolve returns the stored form of a name that a user typed, if that is what reports show for the
-// named failure: its display name in any case, alone or with a real message. Otherwise it returns
-// typed.
+// Resolve converts a display name that a user typed to the stored name, if it refers to the failure
+// called name. The display name may be in any letter case, and may be followed by an unmasked
+// message. If it does not refer to that failure, Resolve returns typed.
 func Resolve(typed, name string, nodes ...string) string {
 	shown, quote, hasQuote := strings.Cut(typed, ": ")
 	switch kind := cause.Kind(name); {
@@ -68,7 +72,8 @@ func Resolve(typed, name string, nodes ...string) string {
 	return typed
 }
 
-// Resolve is [Resolve] for all failures of the run, and for its reasons for having no verdict.
+// Resolve converts a display name that a user typed to the stored name of one of the run's
+// failures, or of its reason for having no verdict. It returns typed if nothing matches.
 func (r *Run) Resolve(typed string) string {
 	isStoredName := slices.ContainsFunc(r.Problems, func(p Problem) bool {
 		return typed == p.Class || p.matchesStoredName(typed)

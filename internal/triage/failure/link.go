@@ -25,10 +25,10 @@ func PageOfProblem(p *Problem, dir string) string {
 
 // Anchor names the first finding of a class in the page of a run.
 func Anchor(checker, class string) string {
-	return noWord.ReplaceAllString(checker+" "+class, "-")
+	return nonAlphanumeric.ReplaceAllString(checker+" "+class, "-")
 }
 
-var noWord = regexp.MustCompile("[^a-zA-Z0-9]")
+var nonAlphanumeric = regexp.MustCompile("[^a-zA-Z0-9]")
 
 // BugReportOf returns the link to the Markdown report of a run, given the link to its directory.
 func BugReportOf(link string) string {

@@ -13,11 +13,11 @@ const (
 	// NotRun means that there was no time for the run, or that the suite ended before it. It is the
 	// zero value, and not a success.
 	NotRun Outcome = ""
-	// Valid, Invalid and Unknown are the verdicts.
+	// Valid means that the system kept all its promises.
 	Valid Outcome = "valid"
-	// Invalid: see Valid.
+	// Invalid means that the system broke a promise.
 	Invalid Outcome = "invalid"
-	// Unknown: see Valid.
+	// Unknown means that the checkers could not decide.
 	Unknown Outcome = "unknown"
 	// Failed is a failure of the harness, which says nothing about the system.
 	Failed Outcome = "failed"

@@ -8,19 +8,24 @@ import "math"
 // Both questions, "is the new build worse?" and "is it no worse?", are sequential tests by betting
 // (Shafer, JRSS A 2021). Each pair multiplies a stake by a factor whose expected value is at most 1
 // if the answer is no, whatever the plan. By Ville's inequality the stake then ever reaches x with
-// a probability of at most 1/x. So a test may look after each pair, and may change plans.
+// a probability of at most 1/x. So the caller may evaluate the tests after every pair, and may
+// switch plans, without raising the error rate.
 type Pairs struct {
 	// Number is the position of the failure among all that are compared, from 1.
 	Number int
 
+	// These fields count the pairs by the builds that showed the failure.
 	onlyOld, onlyNew, both, neither int
-	cleared                         bool
+	// provenNoWorse is set once the test for "no worse" succeeds, and is reset if later pairs make the
+	// new build look worse.
+	provenNoWorse bool
 }
 
 const (
-	// errorLimit is the accepted probability of a wrong answer.
+	// errorLimit is the accepted probability of a wrong conclusion.
 	errorLimit = 0.05
-	// RateTolerance is the factor by which a failure must be shown not to have become more frequent.
+	// RateTolerance defines "no worse": the new build's failure rate must be less than this multiple
+	// of the old build's.
 	RateTolerance = 3
 )
 
@@ -36,9 +41,9 @@ func (p *Pairs) Add(inOld, inNew bool) {
 	default:
 		p.neither++
 	}
-	p.cleared = p.cleared || p.stakeOnNoWorse() >= 1/errorLimit && p.stakeOnWorse() <= 1
+	p.provenNoWorse = p.provenNoWorse || p.stakeOnNoWorse() >= 1/errorLimit && p.stakeOnWorse() <= 1
 	if p.LooksWorse() { // other plans may tell the builds apart
-		p.cleared = false
+		p.provenNoWorse = false
 	}
 }
 
@@ -58,23 +63,24 @@ func (p *Pairs) IsWorse() bool {
 	return p.stakeOnWorse() >= k*(k+1)/errorLimit
 }
 
-// LooksWorse reports whether the pairs speak for a higher rate in the new build, even without
-// proof.
+// LooksWorse reports whether the pairs suggest a higher rate in the new build. It needs less
+// evidence than [Pairs.IsWorse]: equal builds reach a stake of 4 with a probability of at most 1/4.
 func (p *Pairs) LooksWorse() bool { return p.stakeOnWorse() >= 4 }
 
 // IsNoWorse reports whether the new build is shown to have the failure less than [RateTolerance]
 // times as often, and nothing suggests that it has the failure more often.
-func (p *Pairs) IsNoWorse() bool { return p.cleared }
+func (p *Pairs) IsNoWorse() bool { return p.provenNoWorse }
 
-// stakeOnWorse bets that the new build is the one that fails, where only one build fails.
+// stakeOnWorse returns the stake of the test for "worse". In each pair in which only one build
+// fails, the test wins its bet if that is the new build, and loses it otherwise.
 func (p *Pairs) stakeOnWorse() float64 {
 	return meanStake([]float64{0.5, 0.9, 1}, func(bet float64) float64 {
 		return logFactor(p.onlyNew, bet) + logFactor(p.onlyOld, -bet)
 	})
 }
 
-// stakeOnNoWorse wins RateTolerance times its bet when the old build fails, and loses its bet when
-// the new build fails.
+// stakeOnNoWorse returns the stake of the test for "no worse". The test wins RateTolerance times
+// its bet when the old build fails, and loses its bet when the new build fails.
 func (p *Pairs) stakeOnNoWorse() float64 {
 	return meanStake([]float64{0.3, 0.5}, func(bet float64) float64 {
 		return logFactor(p.onlyOld, RateTolerance*bet) + logFactor(p.onlyNew, -bet) +

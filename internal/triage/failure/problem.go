@@ -30,7 +30,7 @@ type Problem struct {
 	Headline string `json:"headline,omitempty"`
 	// Outcome is invalid, unknown or failed.
 	Outcome Outcome `json:"outcome"`
-	// Text is the first finding or reason, Time the moment of the run to look at.
+	// Text is the first finding or reason, and Time is when in the run it occurred.
 	Text string        `json:"text,omitempty"`
 	Time time.Duration `json:"time_ns,omitempty"`
 	// Evidence is the number of operations that prove the problem.
@@ -38,17 +38,17 @@ type Problem struct {
 	// Known names the known issue that explains the problem.
 	Known string `json:"known,omitempty"`
 
-	// together names the failure that this problem indicates only in combination with other problems
-	// of the run, or is empty.
-	together string
+	// combinedFailure names the failure that this problem indicates only in combination with other
+	// problems of the run, or is empty.
+	combinedFailure string
 }
 
 // Failure returns the name of the failure that the problem is a symptom of. The name depends on
 // neither the checker nor the workload. It ends with the message, if there is one.
 func (p *Problem) Failure() string {
 	switch {
-	case p.together != "":
-		return p.together
+	case p.combinedFailure != "":
+		return p.combinedFailure
 	case p.Outcome != Invalid || p.Class == "":
 		return PromiseAndClass(p)
 	}
@@ -78,7 +78,8 @@ func CompareCauses(a, b *Problem) int {
 	return cmp.Compare(Distance(a.Class), Distance(b.Class))
 }
 
-// PromiseAndClass returns a short name for the problem.
+// PromiseAndClass returns "promise: class". It serves as the failure name of a problem that has no
+// verdict or no class.
 func PromiseAndClass(p *Problem) string {
 	if p.Outcome == Failed {
 		return "raftcheck failed: " + p.Class
@@ -90,21 +91,22 @@ func PromiseAndClass(p *Problem) string {
 	return promise + ": " + p.Class
 }
 
-// SortProblems sorts the problems of a run: problems that no known issue explains come first, and
-// then the nearest to the root cause. If several problems indicate a failure only in combination,
-// it gives them the name of that failure.
+// SortProblems sorts the problems of a run in place, and returns them. Problems that no known issue
+// explains come first, and within each part those nearest to the root cause. If several problems
+// indicate a failure only in combination, it also gives them the name of that failure.
 func SortProblems(all []Problem) []Problem {
 	slices.SortStableFunc(all, func(a, b Problem) int {
-		return cmp.Or(min(len(a.Known), 1)-min(len(b.Known), 1), CompareCauses(&a, &b))
+		knownLast := min(len(a.Known), 1) - min(len(b.Known), 1)
+		return cmp.Or(knownLast, CompareCauses(&a, &b))
 	})
 	var classes []string
 	for _, p := range all {
 		classes = append(classes, p.Class)
 	}
-	failure, signs := cause.Together(classes)
+	failure, symptoms := cause.Together(classes)
 	for i := range all {
-		if slices.Contains(signs, all[i].Class) {
-			all[i].together = failure
+		if slices.Contains(symptoms, all[i].Class) {
+			all[i].combinedFailure = failure
 			if rest, ok := strings.CutPrefix(all[i].Headline, cause.Title(all[i].Class, "", "")); ok {
 				all[i].Headline = cause.Title(failure, "", "") + rest
 			}
@@ -148,10 +150,10 @@ func withoutNumbers(text string) string {
 	return phrase.Truncate(strings.Join(words, " "), 120)
 }
 
-// CompareExamples compares two examples of a problem. Examples with fewer operations as proof, and
-// early in the run, are the easiest to understand.
+// CompareExamples orders two occurrences of a problem, the easier to understand first: the
+// occurrence whose proof has fewer operations, or else the earlier occurrence.
 func CompareExamples(p *Problem, o *Problem) int {
-	const unproven = 1 << 30
+	const unproven = 1 << 30 // sorts a problem without operations last
 	return cmp.Or(cmp.Compare(cmp.Or(p.Evidence, unproven), cmp.Or(o.Evidence, unproven)),
 		cmp.Compare(p.Time, o.Time))
 }

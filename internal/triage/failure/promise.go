@@ -59,11 +59,12 @@ var promises = map[string]Promise{
 // checker.
 func PromiseOf(checker string) Promise { return promises[checker] }
 
-// strongest is the value of [Promised] for a store that promises all that raftcheck can check.
-const strongest = "linearizable"
+// strongestPromise is the value of [Promised] for a store that promises all that raftcheck can
+// check.
+const strongestPromise = "linearizable"
 
-// Promised names what a store promises, given its weaker reads and the weaker consistency of its
-// transactions. Either may be empty.
+// Promised returns the consistency that a store promises, as one string. reads and consistency are
+// the settings that weaken its reads and its transactions; each is empty if nothing is weakened.
 func Promised(reads, consistency string) string {
-	return cmp.Or(strings.TrimSpace(reads+" "+consistency), strongest)
+	return cmp.Or(strings.TrimSpace(reads+" "+consistency), strongestPromise)
 }

@@ -59,9 +59,9 @@ func (p *Proof) Shortfall() string {
 	return text
 }
 
-// IsFutile reports whether inconclusive runs are no longer replaced. That takes a few of them, and
-// four more for each run that was evidence, so a plan whose faults seldom take effect only takes
-// longer.
+// IsFutile reports whether to stop repeating a plan because too many of its runs were inconclusive.
+// The limit is eight such runs, plus four for each conclusive run, so that a plan whose faults
+// seldom take effect is not abandoned while it still makes progress.
 func IsFutile(inconclusive, conclusive int) bool { return inconclusive >= 8+4*conclusive }
 
 // Sample measures how often a plan shows a failure, and learns which faults the failure needs.
@@ -71,7 +71,8 @@ type Sample struct {
 	runs   []Run
 }
 
-// Add adds a run. A run that was cut is left out, since it could only count as a failure.
+// Add adds a run. A run that the budget ended early is ignored: it can fail but never pass, so it
+// would bias the rate.
 func (s *Sample) Add(r Run) {
 	if !r.Cut {
 		s.Target.Narrow(r)
@@ -86,8 +87,8 @@ func (s *Sample) AddAll(other Sample) {
 	}
 }
 
-// Rate returns the rate of the failure. It evaluates all runs against the faults that the failure
-// is known to need, as it will evaluate later runs.
+// Rate returns the rate of the failure. It evaluates all runs again with the narrowed Target, so
+// that they are counted by the same rule as future runs.
 func (s *Sample) Rate() (rate Rate) {
 	for _, r := range s.runs {
 		o, _ := s.Target.Observe(r)

@@ -67,9 +67,10 @@ const MaxRuns = 10000
 // if no run failed. A build with the bug makes that many passes less than once in 200 times.
 func (r Rate) PassesNeeded() int { return r.passesFor(1.0 / 200) }
 
-// PassesAfterRelapse is [Rate.PassesNeeded] for a failure that has shown again after passes that
-// counted towards a fix. Such a bug gets another try every night, so each try must be far harder to
-// pass by luck. It need not be so hard that a real fix waits for more than three nights.
+// PassesAfterRelapse is [Rate.PassesNeeded] for a failure that recurred after some passes had
+// counted towards a fix. Its plan is repeated every night, and each night is another chance to pass
+// by luck, so the accepted probability is far lower. The increase is capped at the runs of about
+// three nights, so that a real fix is still confirmed soon.
 func (r Rate) PassesAfterRelapse() int {
 	const threeNights = 250
 	return max(r.PassesNeeded(), min(r.passesFor(1e-5), threeNights))
@@ -78,9 +79,9 @@ func (r Rate) PassesAfterRelapse() int {
 // passesFor returns the number of passes in a row that a build with the bug makes with less than
 // this probability. This is the only rule for "fixed".
 //
-// A few runs measure a rate only roughly, and one minus that rate to the power of n would be too
-// hopeful: after 10 of 10 it would say that one run is enough. So the probability that the next run
-// passes follows Laplace's rule of succession, which also counts the runs that have passed since.
+// A few runs measure a rate only roughly, so (1-rate)^n would be too optimistic: after 10 failures
+// in 10 runs, it would accept a single pass. So the probability that the next run passes follows
+// Laplace's rule of succession, which also counts the runs that have passed since.
 func (r Rate) passesFor(probability float64) (n int) {
 	for miss := 1.0; r.Failed > 0 && miss >= probability && n < MaxRuns; n++ {
 		miss *= float64(r.Runs-r.Failed+n+1) / float64(r.Runs+n+2)

@@ -9,17 +9,17 @@ type ReuseCheck struct {
 	New    Rate `json:"new"`
 	Reused Rate `json:"reused"`
 
-	asked int // the number of replays that were given new containers
+	newGranted int // the number of replays that were given new containers
 }
 
 // WantsNewContainers reports whether the replay that starts now must get new containers. These are
 // slow, so only the first replay gets them, and one more for each replay that fails in reused
 // containers, until the failure has shown in new containers.
 func (c *ReuseCheck) WantsNewContainers() bool {
-	if c.New.Failed > 0 || c.asked > c.Reused.Failed {
+	if c.New.Failed > 0 || c.newGranted > c.Reused.Failed {
 		return false
 	}
-	c.asked++
+	c.newGranted++
 	return true
 }
 

@@ -14,8 +14,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// Run is what a run has shown, as far as decisions about failures depend on it. The zero value is
-// a run that was not made.
+// Run holds the results of a run that decisions about failures need. The zero value is a run that
+// was not made.
 type Run struct {
 	Outcome Outcome
 	// Cut reports that a budget ended the run early.
@@ -37,6 +37,8 @@ type Run struct {
 	// ReusedContainers reports that an earlier run had used the containers of its nodes.
 	ReusedContainers bool
 
+	// verdict is the checkers' combined verdict. Unlike Outcome, it ignores known issues and errors of
+	// the harness.
 	verdict check.Validity
 }
 
@@ -56,9 +58,9 @@ func NewRun(
 		r.Outcome = Valid
 		return r
 	}
-	for _, row := range results {
-		if row.Validity == verdict {
-			r.Problems = append(r.Problems, r.rowProblems(row, r.Outcome)...)
+	for _, result := range results {
+		if result.Validity == verdict {
+			r.Problems = append(r.Problems, r.problemsOfResult(result, r.Outcome)...)
 		}
 	}
 	SortProblems(r.Problems)
@@ -76,16 +78,18 @@ func (r *Run) Failures() (names []string) {
 	return names
 }
 
-// IsUnfinishedLoss reports whether a run was cut, shows only a stale read, and one of the earlier
-// failures is a lost update. Without final reads that loss looks the same, so the run is no
-// evidence of a second failure.
+// IsUnfinishedLoss reports whether the run's only failure may be a lost update that it had no time
+// to prove: the budget ended the run, it shows a stale read, and earlier, the names of the failures
+// seen before, includes a lost update. Without final reads the two look the same, so such a run is
+// not evidence of a second failure.
 func (r *Run) IsUnfinishedLoss(earlier []string) bool {
 	shown := r.Failures()
 	return r.Cut && len(shown) == 1 &&
 		slices.ContainsFunc(earlier, func(name string) bool { return cause.MayAppearAs(name, shown[0]) })
 }
 
-// BriefWithTime returns the headline of a finding with its time, if it has one.
+// BriefWithTime returns [check.Finding.Headline], followed by the time of the finding if it has
+// one.
 func BriefWithTime(f check.Finding) string {
 	if f.Time == 0 {
 		return f.Headline()
@@ -93,15 +97,15 @@ func BriefWithTime(f check.Finding) string {
 	return f.Headline() + " at " + phrase.Time(f.Time)
 }
 
-// FindingsOf returns the findings behind a problem of this run. If the checker gave only a reason,
-// that is the class of the only finding.
+// FindingsOf returns the findings that make up a problem of this run. For a checker that gave a
+// reason but no findings, it returns one finding whose Class is that reason.
 func (r *Run) FindingsOf(p Problem) (found []check.Finding) {
-	for _, row := range r.rowsOf(&p) {
-		if len(row.Findings) == 0 {
-			found = append(found, check.Finding{Class: row.Reason})
+	for _, result := range r.resultsOf(&p) {
+		if len(result.Findings) == 0 {
+			found = append(found, check.Finding{Class: result.Reason})
 		}
-		for i, message := range r.messages(row) {
-			if f := row.Findings[i]; f.Class == p.Class && message.Pattern == p.Message {
+		for i, message := range r.messages(result) {
+			if f := result.Findings[i]; f.Class == p.Class && message.Pattern == p.Message {
 				found = append(found, f)
 			}
 		}
@@ -109,11 +113,11 @@ func (r *Run) FindingsOf(p Problem) (found []check.Finding) {
 	return found
 }
 
-// rowsOf returns the results behind a problem of this run.
-func (r *Run) rowsOf(p *Problem) (rows []check.Result) {
-	for _, row := range r.Results {
-		if row.Checker == p.Checker && row.Property == p.Property && row.Validity == r.verdict {
-			rows = append(rows, row)
+// resultsOf returns the results behind a problem of this run.
+func (r *Run) resultsOf(p *Problem) (rows []check.Result) {
+	for _, result := range r.Results {
+		if result.Checker == p.Checker && result.Property == p.Property && result.Validity == r.verdict {
+			rows = append(rows, result)
 		}
 	}
 	return rows
@@ -122,9 +126,9 @@ func (r *Run) rowsOf(p *Problem) (rows []check.Result) {
 // ReleasedText returns [Problem.Text] as earlier releases worded it: the code of its reason, if
 // there is any.
 func (r *Run) ReleasedText(p *Problem) string {
-	for _, row := range r.rowsOf(p) {
-		if row.Code != "" {
-			return row.Code
+	for _, result := range r.resultsOf(p) {
+		if result.Code != "" {
+			return result.Code
 		}
 	}
 	return p.Text
@@ -146,10 +150,10 @@ func (r *Run) Variants(name string) (all []string) {
 }
 
 // messages returns the message of each finding of a promise.
-func (r *Run) messages(row check.Result) []cause.Message {
-	found := causeFindings(row)
+func (r *Run) messages(result check.Result) []cause.Message {
+	found := causeFindings(result)
 	messages := cause.Messages(found, r.Nodes)
-	if row.Validity != check.Invalid ||
+	if result.Validity != check.Invalid ||
 		!slices.ContainsFunc(found, func(f cause.Finding) bool { return cause.IsOutage(f.Class) }) {
 		return messages
 	}
@@ -166,8 +170,8 @@ func (r *Run) messages(row check.Result) []cause.Message {
 	return messages
 }
 
-func causeFindings(row check.Result) (all []cause.Finding) {
-	for _, f := range row.Findings {
+func causeFindings(result check.Result) (all []cause.Finding) {
+	for _, f := range result.Findings {
 		all = append(all, causeFinding(f))
 	}
 	return all
@@ -183,33 +187,33 @@ func causeFinding(f check.Finding) cause.Finding {
 	return found
 }
 
-// rowProblems returns the problems of one promise: one for each class and message of findings.
-func (r *Run) rowProblems(row check.Result, outcome Outcome) (all []Problem) {
-	for i, message := range r.messages(row) {
-		f := row.Findings[i]
+// problemsOfResult returns the problems of one promise: one for each class and message of findings.
+func (r *Run) problemsOfResult(result check.Result, outcome Outcome) (all []Problem) {
+	for i, message := range r.messages(result) {
+		f := result.Findings[i]
 		if slices.ContainsFunc(all, func(p Problem) bool {
 			return p.Class == f.Class && p.Message == message.Pattern
 		}) {
 			continue
 		}
-		p := Problem{Checker: row.Checker, Property: row.Property, Class: f.Class,
+		p := Problem{Checker: result.Checker, Property: result.Property, Class: f.Class,
 			Message: message.Pattern, Outcome: outcome}
 		p.setExample(f, message)
 		all = append(all, p)
 	}
 	if len(all) == 0 {
-		reason := cmp.Or(row.Reason, row.Summary)
-		all = []Problem{{Checker: row.Checker, Property: row.Property,
-			Class: withoutNumbers(cmp.Or(row.Code, reason)), Outcome: outcome, Text: reason}}
+		reason := cmp.Or(result.Reason, result.Summary)
+		all = []Problem{{Checker: result.Checker, Property: result.Property,
+			Class: withoutNumbers(cmp.Or(result.Code, reason)), Outcome: outcome, Text: reason}}
 	}
 	return all
 }
 
 // SetExample makes a problem of this run describe f, which is among its findings.
 func (r *Run) SetExample(p *Problem, f check.Finding) {
-	for _, row := range r.rowsOf(p) {
-		if i := slices.IndexFunc(row.Findings, sameAs(f)); i >= 0 {
-			p.setExample(f, r.messages(row)[i])
+	for _, result := range r.resultsOf(p) {
+		if i := slices.IndexFunc(result.Findings, sameAs(f)); i >= 0 {
+			p.setExample(f, r.messages(result)[i])
 		}
 	}
 }
@@ -257,7 +261,8 @@ func (r *Run) ProblemOf(f check.Finding) Problem {
 	return r.Problems[i]
 }
 
-// SignOf is [Run.IsFailureOrEffect] for the problem of a finding.
+// SignOf reports whether a finding of this run is a symptom or an effect of the named failure; see
+// [Run.IsFailureOrEffect].
 func (r *Run) SignOf(f check.Finding, failure string) bool {
 	return r.IsFailureOrEffect(new(r.ProblemOf(f)), failure)
 }

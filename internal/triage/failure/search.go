@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// MinRuns is the number of runs with a verdict below which a search is no evidence.
+// MinRuns is the number of runs with a verdict that a random search needs in order to pass.
 const MinRuns = 10
 
 // Shortfall says why the runs of a search are too few for a green result, or returns "". A green
@@ -65,8 +65,9 @@ func roundedUp(percent float64) string {
 	return strconv.FormatFloat(math.Ceil(percent*scale)/scale, 'f', -1, 64)
 }
 
-// Recurs reports whether this rate of runs without a verdict, all for the same reason, is too high
-// to be chance. A correct store has a few runs without a verdict in a hundred.
+// Recurs reports whether runs end without a verdict for the same reason too often to be chance.
+// Here r.Failed counts those runs. It is a one-sided binomial test against a share of 5 %, since
+// even a correct store has a few such runs in a hundred.
 func (r Rate) Recurs() bool {
 	const usualShare, fewestRuns = 0.05, 3
 	return r.Failed >= fewestRuns && 1-binomialCDF(r.Failed-1, r.Runs, usualShare) < 0.025

@@ -19,21 +19,22 @@ type Limits struct{ Boot, Recovery, Availability time.Duration }
 var timedCheckers = []string{"availability", "recovery", "degradation", "stable-leader", "rest",
 	"membership-changes", "lease"}
 
-// RequireLimits takes the limits of a run that showed the failure, and keeps those on which the
-// failure depends.
-func (t *Target) RequireLimits(of Limits) {
+// RequireLimits sets t.Limits to the limits on which the failure depends, taken from a run that
+// showed it. A later run with looser limits cannot rule the failure out.
+func (t *Target) RequireLimits(limits Limits) {
 	t.Limits = Limits{}
 	for _, name := range slices.Concat(t.Names, t.Checkers) {
 		switch {
 		case cause.Kind(name) == string(class.DoesNotStart):
-			t.Limits.Boot = of.Boot
+			t.Limits.Boot = limits.Boot
 		case cause.IsOutage(name), name == string(class.NodeHung), slices.Contains(timedCheckers, name):
-			t.Limits.Recovery, t.Limits.Availability = of.Recovery, of.Availability
+			t.Limits.Recovery, t.Limits.Availability = limits.Recovery, limits.Availability
 		}
 	}
 }
 
-// requireAlarms sets t.Alarms if only the logs of a run show the failure.
+// requireAlarms sets t.Alarms to the log patterns of r if the failure was detected only in the
+// logs. A later run that does not look for those patterns cannot rule the failure out.
 func (t *Target) requireAlarms(r Run) {
 	var classes []class.Class
 	for _, p := range r.Problems {
@@ -59,7 +60,7 @@ func (t *Target) WhyWeaker(r Run) string {
 	if whyIncomplete(r) != "" {
 		return ""
 	}
-	if t.Promised != "" && !slices.Contains([]string{"", t.Promised, strongest}, r.Promised) {
+	if t.Promised != "" && !slices.Contains([]string{"", t.Promised, strongestPromise}, r.Promised) {
 		return fmt.Sprintf("the failure broke the promise %q, but these settings promise %q", t.Promised,
 			r.Promised)
 	}
@@ -68,9 +69,9 @@ func (t *Target) WhyWeaker(r Run) string {
 			return "these settings do not check " + name
 		}
 	}
-	return cmp.Or(whyWider("boot_limit", t.Limits.Boot, r.Limits.Boot),
-		whyWider("recovery_limit", t.Limits.Recovery, r.Limits.Recovery),
-		whyWider("availability_limit", t.Limits.Availability, r.Limits.Availability),
+	return cmp.Or(whyLimitLooser("boot_limit", t.Limits.Boot, r.Limits.Boot),
+		whyLimitLooser("recovery_limit", t.Limits.Recovery, r.Limits.Recovery),
+		whyLimitLooser("availability_limit", t.Limits.Availability, r.Limits.Availability),
 		whyFewerAlarms(t.Alarms, r.Alarms))
 }
 
@@ -84,7 +85,9 @@ func (r *Run) resultOf(checker string) *check.Result {
 	return nil
 }
 
-func whyWider(setting string, then, now time.Duration) string {
+// whyLimitLooser describes how a limit was raised or turned off since the failure showed, or
+// returns "".
+func whyLimitLooser(setting string, then, now time.Duration) string {
 	switch {
 	case then > 0 && now == 0:
 		return fmt.Sprintf("the failure showed with %s %v, which is now off", setting, then)

@@ -14,15 +14,16 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// Target is a failure that runs are made to show or to rule out. The zero value is any broken
-// promise that is no known issue.
+// Target is a failure that a command tries to reproduce or to rule out. The zero value matches any
+// broken promise that is not a known issue.
 type Target struct {
 	// Names has the name of the failure, or several names if one bug broke several promises. See
 	// [Problem.reproduces] for the forms of a name.
 	Names []string
 	// Checkers are the checkers that found the failure. Without any, it may be any checker.
 	Checkers []string
-	// Faults are the kinds of fault that the failure may need.
+	// Faults are the kinds of fault that may be needed to trigger the failure. A run passes only if
+	// all of them took effect.
 	Faults []string
 	// Promised is [Run.Promised] of the run that showed the failure, if a weaker promise would allow
 	// the failure. It is empty otherwise, or if that is not known.
@@ -42,8 +43,8 @@ func Named(name string) Target {
 	return Target{Names: []string{name}}
 }
 
-// TargetOf returns the named failures of a run as a target. It may need every kind of fault that
-// took effect before clients saw it.
+// TargetOf returns a target for the named failures of a run. It assumes that they need every kind
+// of fault that took effect before clients observed them.
 func TargetOf(r Run, names ...string) Target {
 	t := Target{Names: names, Faults: slices.Sorted(maps.Keys(r.Faults))}
 	for _, p := range r.Problems {
@@ -60,25 +61,26 @@ func TargetOf(r Run, names ...string) Target {
 	return t
 }
 
-// Narrow learns from a run that showed the failure: the failure does not need the faults that had
-// not taken effect by then. Other runs change nothing.
+// Narrow removes from t.Faults the faults that had not yet taken effect when r showed the failure,
+// since the failure does not need them. It does nothing if r does not show the failure.
 func (t *Target) Narrow(r Run) {
 	if !t.ShowsIn(r) {
 		return
 	}
-	var seen time.Duration // findings without operations have no time, or the start of a period
+	var firstSeen time.Duration // findings without operations have no time, or the start of a period
 	for _, p := range r.Problems {
 		if t.matches(&p) && p.Evidence > 0 && p.Time > 0 {
-			seen = min(cmp.Or(seen, p.Time), p.Time)
+			firstSeen = min(cmp.Or(firstSeen, p.Time), p.Time)
 		}
 	}
 	t.Faults = slices.DeleteFunc(slices.Clone(t.Faults), func(kind string) bool {
 		from, tookEffect := r.Faults[kind]
-		return !tookEffect || seen > 0 && from > seen
+		return !tookEffect || firstSeen > 0 && from > firstSeen
 	})
 }
 
-// RestrictFaults learns that a plan with only these kinds of fault shows the failure.
+// RestrictFaults removes from t.Faults all but the given kinds. Call it when a plan with only those
+// kinds shows the failure.
 func (t *Target) RestrictFaults(kinds []string) {
 	t.Faults = slices.DeleteFunc(slices.Clone(t.Faults),
 		func(kind string) bool { return !slices.Contains(kinds, kind) })
@@ -121,8 +123,9 @@ const (
 // found nothing that may hide it.
 func (t *Target) Observe(r Run) (o Observation, why string) { return t.ObserveBeside(r, Run{}) }
 
-// ObserveBeside is [Target.Observe] for a run of a pair. If the other run showed the failure in
-// spite of further failures, those cannot have hidden it in r.
+// ObserveBeside is [Target.Observe] for a comparison, in which other ran the same plan on another
+// build. Normally a different failure in r may hide the target, and makes r inconclusive. That does
+// not apply if other shows both that failure and the target.
 func (t *Target) ObserveBeside(r, other Run) (o Observation, why string) {
 	if t.ShowsIn(r) {
 		return Shown, ""
@@ -167,19 +170,19 @@ func (t *Target) whyUntested(r Run) string {
 }
 
 // whyUnchecked says which checker could not rule out the failure, or returns "".
-func (t *Target) whyUnchecked(r, beside Run) string {
+func (t *Target) whyUnchecked(r, paired Run) string {
 	if len(t.Checkers) == 0 && r.Outcome != Valid && r.Outcome != Known {
 		if len(r.Problems) == 0 {
 			return "the run has no verdict"
 		}
-		return describe(&r.Problems[0])
+		return whyNoEvidence(&r.Problems[0])
 	}
 	for _, name := range t.Checkers {
 		switch row := r.resultOf(name); {
 		case row == nil: // see [Target.WhyWeaker]
 		case row.Validity == check.Invalid:
 			for _, p := range r.Problems {
-				if p.Checker == name && t.mayBeHiddenBy(&p) && !new(Named(p.Failure())).ShowsIn(beside) {
+				if p.Checker == name && t.mayBeHiddenBy(&p) && !new(Named(p.Failure())).ShowsIn(paired) {
 					return name + " found another failure, which may hide this one: " + DisplayName(&p)
 				}
 			}
@@ -191,8 +194,9 @@ func (t *Target) whyUnchecked(r, beside Run) string {
 }
 
 // mayBeHiddenBy reports whether another problem of the same checker may hide the failure. A new
-// problem may be the same bug under another name. A known issue hides only the failures whose place
-// it can take: a key has one first violation, a process exits once, and outages overlap.
+// problem may be the same bug under another name. A known issue hides a failure only if the checker
+// cannot report both: it reports only the first violation of a key, a process exits only once, and
+// overlapping outages merge.
 func (t *Target) mayBeHiddenBy(p *Problem) bool {
 	kind := cause.Kind(p.Failure())
 	exclusive := p.Class == string(class.NodeDied) || cause.IsOutage(kind)
@@ -203,8 +207,8 @@ func (t *Target) mayBeHiddenBy(p *Problem) bool {
 		})
 }
 
-// describe says how a problem keeps a run from being evidence against a failure.
-func describe(p *Problem) string {
+// whyNoEvidence says how a problem keeps a run from being evidence against a failure.
+func whyNoEvidence(p *Problem) string {
 	if p.Outcome == Invalid {
 		return "another failure may hide this one: " + DisplayName(p)
 	}

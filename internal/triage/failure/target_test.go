@@ -9,9 +9,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check"
 )
 
-// judgedAs returns a run with a kill at 1 s and a pause at 3 s, in which the checker "set" has this
-// result. Its findings are seen at 2 s.
-func judgedAs(validity check.Validity, classes ...string) Run {
+// runWithVerdict returns a run with a kill at 1 s and a pause at 3 s, in which the checker "set"
+// has this result. Its findings are seen at 2 s.
+func runWithVerdict(validity check.Validity, classes ...string) Run {
 	row := check.Result{Checker: "set", Validity: validity, Reason: "no final read"}
 	for _, class := range classes {
 		row.Findings = append(row.Findings,
@@ -23,13 +23,13 @@ func judgedAs(validity check.Validity, classes ...string) Run {
 }
 
 func TestRunPassesOnlyIfItCouldHaveShownTheFailure(t *testing.T) {
-	target := TargetOf(judgedAs(check.Invalid, "lost element"), "lost update")
+	target := TargetOf(runWithVerdict(check.Invalid, "lost element"), "lost update")
 	if !slices.Equal(target.Faults, []string{"kill"}) ||
 		!slices.Equal(target.Checkers, []string{"set"}) {
 		t.Fatalf("got %+v, want the checker, and only the fault that came before the finding", target)
 	}
 	validBut := func(change func(*Run)) Run {
-		r := judgedAs(check.Valid)
+		r := runWithVerdict(check.Valid)
 		change(&r)
 		return r
 	}
@@ -38,12 +38,13 @@ func TestRunPassesOnlyIfItCouldHaveShownTheFailure(t *testing.T) {
 		want Observation
 		why  string
 	}{
-		"valid":                   {judgedAs(check.Valid), Passed, ""},
-		"the failure":             {judgedAs(check.Invalid, "lost element"), Shown, ""},
-		"another of its symptoms": {judgedAs(check.Invalid, "lost write"), Shown, ""},
-		"another failure":         {judgedAs(check.Invalid, "phantom value"), Inconclusive, "may hide"},
-		"no verdict":              {judgedAs(check.Unknown), Inconclusive, "no final read"},
-		"a later fault missed":    {validBut(func(r *Run) { delete(r.Faults, "pause") }), Passed, ""},
+		"valid":                   {runWithVerdict(check.Valid), Passed, ""},
+		"the failure":             {runWithVerdict(check.Invalid, "lost element"), Shown, ""},
+		"another of its symptoms": {runWithVerdict(check.Invalid, "lost write"), Shown, ""},
+		"another failure": {runWithVerdict(check.Invalid, "phantom value"), Inconclusive,
+			"may hide"},
+		"no verdict":           {runWithVerdict(check.Unknown), Inconclusive, "no final read"},
+		"a later fault missed": {validBut(func(r *Run) { delete(r.Faults, "pause") }), Passed, ""},
 		"its fault missed": {validBut(func(r *Run) { delete(r.Faults, "kill") }), Inconclusive,
 			"no kill took effect"},
 		"cut":              {validBut(func(r *Run) { r.Cut = true }), Inconclusive, "budget"},
@@ -61,12 +62,12 @@ func TestRunPassesOnlyIfItCouldHaveShownTheFailure(t *testing.T) {
 }
 
 func TestFailureThatBothRunsOfAPairShowHidesNothing(t *testing.T) {
-	both := judgedAs(check.Invalid, "lost element", "phantom value")
-	target, other := TargetOf(both, "lost update"), judgedAs(check.Invalid, "phantom value")
+	both := runWithVerdict(check.Invalid, "lost element", "phantom value")
+	target, other := TargetOf(both, "lost update"), runWithVerdict(check.Invalid, "phantom value")
 	if got, _ := target.ObserveBeside(other, both); got != Passed {
 		t.Errorf("beside a run with both failures: got %s", got)
 	}
-	for _, beside := range []Run{other, judgedAs(check.Invalid, "lost element")} {
+	for _, beside := range []Run{other, runWithVerdict(check.Invalid, "lost element")} {
 		if got, _ := target.ObserveBeside(other, beside); got != Inconclusive {
 			t.Errorf("beside a run with %v: got %s", beside.Failures(), got)
 		}

@@ -14,8 +14,8 @@ type UpgradeStep struct {
 	Op   int64
 }
 
-// PrecedesUpgrade reports whether the named failure was over before the second build of a run could
-// have had a part in it. It is for runs that were meant to upgrade their nodes.
+// PrecedesUpgrade reports whether the named failure was over before the first node was upgraded, so
+// that the new build cannot have caused it. Call it only for runs that planned an upgrade.
 func (r *Run) PrecedesUpgrade(name string) bool {
 	precedes := false
 	for _, p := range r.Problems {
@@ -37,14 +37,15 @@ func (r *Run) PrecedesUpgrade(name string) bool {
 	return precedes
 }
 
-// FailedBeforeUpgrade reports whether the run has failures, and each [Run.PrecedesUpgrade].
+// FailedBeforeUpgrade reports whether the run has failures, and all of them precede the upgrade.
 func (r *Run) FailedBeforeUpgrade() bool {
 	names := r.Failures()
 	return len(names) > 0 && len(slices.DeleteFunc(names, r.PrecedesUpgrade)) == 0
 }
 
-// follows reports whether all evidence of a finding comes before the step. A time alone does not
-// show that: it may be the start of an outage, or a crash state on which the second build failed.
+// follows reports whether the upgrade began after all evidence of a finding. f.Time alone does not
+// prove that: it may be the start of an outage that continued, or the time of a simulated crash
+// from whose files the new build later failed to start.
 func (u *UpgradeStep) follows(f check.Finding) bool {
 	if len(f.Ops) == 0 {
 		return f.Until > 0 && f.Until < u.From

@@ -46,10 +46,11 @@ const (
 // ControlNeedsTime is the [Control.Advice] of a control for which the budget was too short.
 const ControlNeedsTime = "raise --budget"
 
-// ControlUncertainty says why a control leaves the night unknown, and what to do. It returns "" if
-// the control does not. A control that is undecided has not shown that the setup notices anything.
+// ControlUncertainty says why a control makes the night's verdict unknown, and what to do, or
+// returns "". This applies to missed controls, and also to undecided controls, since they have not
+// shown that the setup can detect the bug.
 func ControlUncertainty(c Control) string {
-	d := doubtAbout(c)
+	d := uncertaintyAbout(c)
 	if d.Text != "" && c.Advice != "" {
 		d.Text += ". To do: " + d.ToDo
 	}
@@ -59,7 +60,7 @@ func ControlUncertainty(c Control) string {
 	return d.Text
 }
 
-func doubtAbout(c Control) Uncertainty {
+func uncertaintyAbout(c Control) Uncertainty {
 	d := Uncertainty{Text: "control " + c.Name,
 		ToDo: cmp.Or(strings.TrimSuffix(c.Advice, "."), "find out why the control was missed")}
 	switch {
@@ -85,12 +86,12 @@ func doubtAbout(c Control) Uncertainty {
 	return d
 }
 
-// controlDoubts describes the controls that leave the night unknown. Controls that only lacked
-// time share a sentence.
-func (s *Results) controlDoubts() (all []Uncertainty) {
+// controlUncertainties describes the controls that leave the night unknown. Controls that only
+// lacked time share a sentence.
+func (s *Results) controlUncertainties() (all []Uncertainty) {
 	var undecided []string
 	for _, c := range s.Controls {
-		switch d := doubtAbout(c); {
+		switch d := uncertaintyAbout(c); {
 		case d.Text == "":
 		case c.Result == ControlUndecided && (c.Ran.IsZero() || c.Advice == ControlNeedsTime):
 			undecided = collect.AppendUnique(undecided, c.Name)

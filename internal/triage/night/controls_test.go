@@ -10,7 +10,7 @@ func TestOnlyControlsThatLackedTimeAskForBudget(t *testing.T) {
 	for c, want := range map[Control]bool{{}: true, {Ran: ran, Advice: ControlNeedsTime}: true,
 		{Ran: ran, Text: "the checker did not decide"}: false} {
 		c.Result = ControlUndecided
-		got := (&Results{Controls: []Control{c}}).controlDoubts()
+		got := (&Results{Controls: []Control{c}}).controlUncertainties()
 		if len(got) != 1 || (got[0].ToDo == RaiseBudget) != want {
 			t.Errorf("%+v: got %+v, want advice on the budget: %v", c, got, want)
 		}

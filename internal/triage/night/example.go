@@ -8,8 +8,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// Example is what reports show in place of the name of a failure, which may be a pattern. Nights
-// hand it on, since the run that it comes from may be removed. Earlier releases stored none.
+// Example describes one occurrence of a failure. Reports show it instead of the stored name, which
+// may contain # placeholders. It is copied from night to night, since its run may be deleted. Files
+// of earlier releases have no examples.
 type Example struct {
 	// Name is the display name. Headline says what one run observed; it is empty if Name says it all.
 	Name     string `json:"name"`
@@ -43,7 +44,8 @@ func withoutPattern(name string) string {
 	return failure.DisplayNameOf(strings.ReplaceAll(name, "#", "…"))
 }
 
-// DisplayNameOfRun is the name of a run for people.
+// DisplayNameOfRun returns the name of a run for reports. If the run replays a saved plan, the
+// stored name of the plan's failure is replaced by its display name.
 func DisplayNameOfRun(r *Run) string {
 	before, after, found := strings.Cut(r.Name, " "+r.PlanOf+" ")
 	if r.PlanOf == "" || !found {
@@ -67,7 +69,7 @@ func DisplayNameOfPlan(p SavedPlan) string {
 	return cmp.Or(p.Example.Name, withoutPattern(p.Failure))
 }
 
-// DisplayName is [Failure.Name] for people.
+// DisplayName returns the system and the display name of the failure.
 func (f *Failure) DisplayName() string {
 	name := cmp.Or(f.details.Example.Name, withoutPattern(f.Title))
 	if f.System == "" {
@@ -89,6 +91,8 @@ func (f *Failure) chooseExample(nights []Night) {
 	f.details.Example = e
 }
 
+// latestExample returns the example in the failure's saved plan, or else the most recent example of
+// the nights.
 func (f *Failure) latestExample(nights []Night) Example {
 	if p := f.details.Plan; p != nil && p.Example.Name != "" {
 		return p.Example
@@ -109,7 +113,8 @@ func (f *Failure) latestExample(nights []Night) Example {
 // It may show a second bug.
 type Variant struct{ Run, Headline, Dir, Page string }
 
-// findVariants sets f.details.Variants.
+// findVariants adds a [Variant] to f.details for each kept run with errors that neither the main
+// example nor an earlier variant had.
 func (f *Failure) findVariants() {
 	var seen []string
 	for _, o := range f.occurrences {
@@ -118,7 +123,7 @@ func (f *Failure) findVariants() {
 		}
 	}
 	for _, o := range f.occurrences {
-		p := &o.problems[o.at]
+		p := &o.problems[o.symptom]
 		own := o.run.Variants[p.Failure()]
 		if o.run.Dir != "" &&
 			slices.ContainsFunc(own, func(v string) bool { return !slices.Contains(seen, v) }) {

@@ -39,8 +39,8 @@ type Failure struct {
 	State   State           `json:"state,omitempty"`
 	Outcome failure.Outcome `json:"outcome"`
 	System  string          `json:"system,omitempty"`
-	// Title names the failure. Also lists the other problems of the same runs, unless they are
-	// listed as another failure.
+	// Title is the stored name of the failure, see [failure.Problem.Failure]. Also lists the other
+	// problems of the same runs, unless they are listed as another failure.
 	Title string   `json:"title"`
 	Also  []string `json:"also,omitempty"`
 	// Owner is the person or team that is responsible for the failure.
@@ -86,8 +86,8 @@ type Failure struct {
 	// that a run shows.
 	names  []string
 	groups map[string]bool // the combinations in which the failure ever occurred
-	// planned reports that tonight's suite has at least one of the groups.
-	planned bool
+	// plannedTonight reports that tonight's suite has at least one of the groups.
+	plannedTonight bool
 	// occurrences are tonight's runs with the failure.
 	occurrences []occurrence
 	details     Details
@@ -103,9 +103,10 @@ type Details struct {
 	NewSymptoms []NewSymptom
 	// GoodBuildFailed reports that [Failure.GoodBuild] had another failure.
 	GoodBuildFailed bool
-	// Removed counts the last of [Failure.Runs], which have no directory.
+	// Removed counts the runs whose directories were deleted. They are at the end of [Failure.Runs].
 	Removed int
-	// Sets is empty in a suite without a search, which lists each run.
+	// Sets groups the runs by their findings. It is empty in a suite without a search, whose report
+	// lists every run anyway.
 	Sets []FindingSet
 	// Plan is nil if the failure has no saved plan.
 	Plan *Progress
@@ -122,11 +123,12 @@ func (f *Failure) Name() string {
 	return f.System + ": " + f.Title
 }
 
-// occurrence is a run with its problems. at is the index of the first symptom of a failure.
+// occurrence is a run that showed a failure. symptom is the index in problems of the failure's
+// first symptom.
 type occurrence struct {
 	run      *Run
 	problems []failure.Problem
-	at       int
+	symptom  int
 }
 
 // Owner says who is responsible for the failures that match a pattern.
@@ -147,14 +149,15 @@ type Commit struct {
 // before older failures of the same severity.
 func (s *Results) Failures() []Failure {
 	if !s.TracksPlans() {
-		return s.sum(nil)
+		return s.failuresWith(nil)
 	}
-	return s.sum(s.Plans)
+	return s.failuresWith(s.Plans)
 }
 
-// sum is [Results.Failures] for the given plans. Its result has a failure for each of them.
-func (s *Results) sum(plans []SavedPlan) []Failure {
-	nights, renamed := nameOldCrashes(append([]Night{s.Tonight()}, s.Nights...))
+// failuresWith is [Results.Failures] for the given plans. Its result has a failure for each of
+// them.
+func (s *Results) failuresWith(plans []SavedPlan) []Failure {
+	nights, renamed := updateFormerNames(append([]Night{s.Tonight()}, s.Nights...))
 	problems := make([][]failure.Problem, len(s.Runs))
 	for i := range s.Runs {
 		problems[i] = s.Runs[i].problems()
@@ -213,15 +216,15 @@ func (s *Results) owner(f *Failure) string {
 	return ""
 }
 
-// find returns the index of the first symptom of the failure among the problems of a run, or -1 if
-// the run does not count for the failure.
-func (f *Failure) find(r *Run, problems []failure.Problem) int {
+// symptomIndex returns the index of the first symptom of the failure among the problems of a run,
+// or -1 if the run does not count for the failure.
+func (f *Failure) symptomIndex(r *Run, problems []failure.Problem) int {
 	if len(problems) == 0 || r.System != f.System || !f.groups[r.Group] ||
 		r.IsFolded() && r.Outcome == failure.NotRun {
 		return -1
 	}
 	return slices.IndexFunc(problems, func(p failure.Problem) bool {
-		return f.isSymptom(p.Outcome, p.Failure())
+		return f.includes(p.Outcome, p.Failure())
 	})
 }
 
@@ -230,8 +233,8 @@ func (f *Failure) find(r *Run, problems []failure.Problem) int {
 func (f *Failure) addRuns(runs []*Run, problems [][]failure.Problem) {
 	var removed []occurrence
 	for i := range runs {
-		switch o := (occurrence{runs[i], problems[i], f.find(runs[i], problems[i])}); {
-		case o.at < 0:
+		switch o := (occurrence{runs[i], problems[i], f.symptomIndex(runs[i], problems[i])}); {
+		case o.symptom < 0:
 		case o.run.isRemoved():
 			removed = append(removed, o)
 		default:
@@ -240,7 +243,7 @@ func (f *Failure) addRuns(runs []*Run, problems [][]failure.Problem) {
 	}
 	f.occurrences, f.details.Removed = append(f.occurrences, removed...), len(removed)
 	for _, o := range f.occurrences {
-		f.addRun(o.run, &o.problems[o.at])
+		f.addRun(o.run, &o.problems[o.symptom])
 	}
 }
 
@@ -249,7 +252,8 @@ func (f *Failure) addRun(r *Run, p *failure.Problem) {
 	if len(f.Runs) == 0 || p.Known == "" {
 		f.Known = p.Known
 	}
-	// The best example is not known, and shows the symptom that is nearest to the root cause.
+	// The best example goes first: preferably a run that no known issue explains, then the symptom
+	// nearest to the root cause, then the simplest proof.
 	if len(f.Runs) > 0 && (r.isRemoved() || cmp.Or(min(len(f.Problem.Known), 1)-min(len(p.Known), 1),
 		failure.CompareCauses(&f.Problem, p), failure.CompareExamples(&f.Problem, p)) <= 0) {
 		f.Runs = append(f.Runs, r.Name)
@@ -261,7 +265,7 @@ func (f *Failure) addRun(r *Run, p *failure.Problem) {
 }
 
 // setState sets the state of the failure from all nights, tonight first, and reports whether the
-// failure should be shown.
+// failure belongs in tonight's report.
 func (f *Failure) setState(nights []Night) bool {
 	all := f.details.Nights
 	f.Shown, f.Ran, f.Build = all[0].Shown, all[0].Ran, runfacts.Describe(all[0].builds)
@@ -270,10 +274,10 @@ func (f *Failure) setState(nights []Night) bool {
 	}
 	// Only the matrix counts here: a search may miss a failure for many nights.
 	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*Count).Grid) }
-	// without counts the runs from night a to night b that did not show the failure. Runs of a build
+	// cleanRuns counts the runs from night a to night b that did not show the failure. Runs of a build
 	// that showed the failure on any night do not count: that build has the bug, and the runs only
 	// missed it.
-	without := func(a, b int) (ran int) {
+	cleanRuns := func(a, b int) (ran int) {
 		for i := a; i <= b; i++ {
 			if !slices.ContainsFunc(all, func(n Count) bool {
 				return n.Shown > 0 && sameBuilds(n.builds, all[i].builds)
@@ -283,6 +287,8 @@ func (f *Failure) setState(nights []Night) bool {
 		}
 		return ran
 	}
+	// Higher indexes are older nights. last is the latest night before tonight with the failure, or
+	// len(all) if there is none.
 	last := 1
 	for last < len(all) && !all[last].MayHaveOccurred() {
 		last++
@@ -295,7 +301,7 @@ func (f *Failure) setState(nights []Night) bool {
 			continue
 		}
 		shown, ran := rate(last, first)
-		if stats.Fisher(0, without(first+1, i-1), shown, ran) < ChanceLimit {
+		if stats.Fisher(0, cleanRuns(first+1, i-1), shown, ran) < ChanceLimit {
 			break
 		}
 		first = i
@@ -311,7 +317,7 @@ func (f *Failure) setState(nights []Night) bool {
 		f.First, f.Last = nights[first].Began, nights[last].Began
 		f.LastBuild = runfacts.Describe(all[last].builds)
 	}
-	wasFixed := seen && (chance(without(1, last-1)) < ChanceLimit ||
+	wasFixed := seen && (chance(cleanRuns(1, last-1)) < ChanceLimit ||
 		slices.ContainsFunc(all[:last], func(n Count) bool { return n.fixed }))
 	switch {
 	case len(nights) == 1:
@@ -319,12 +325,12 @@ func (f *Failure) setState(nights []Night) bool {
 		f.State, first = New, 0
 	case f.Shown > 0:
 		f.State = Still
-	case !seen || !f.planned || wasFixed:
+	case !seen || !f.plannedTonight || wasFixed:
 		return false // the failure could not occur, or was reported as fixed before
 	case sameBuilds(all[0].builds, all[last].builds):
 		f.State, f.Chance = Unseen, chance(all[0].Grid().Ran)
 	default:
-		f.State, f.Chance = Unseen, chance(without(0, last-1))
+		f.State, f.Chance = Unseen, chance(cleanRuns(0, last-1))
 		if f.Chance < ChanceLimit {
 			f.State = Fixed
 		}
@@ -340,7 +346,7 @@ func (f *Failure) setState(nights []Night) bool {
 // GoodBuild or SameBuild from the nights before.
 func (f *Failure) setFirstBuild(first int) {
 	all := f.details.Nights
-	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*Count).drawn) }
+	rate := func(a, b int) (shown, ran int) { return sumOf(all[a:b+1], (*Count).withoutReplays) }
 	if first >= len(all) {
 		return
 	}
@@ -360,12 +366,12 @@ func (f *Failure) setFirstBuild(first int) {
 		sameBuilds(all[end+1].builds, all[before].builds) {
 		end++
 	}
-	_, without := rate(before, end)
+	_, cleanRuns := rate(before, end)
 	from := 0
 	for from < first && all[from].Shown == 0 {
 		from++
 	}
-	if shown, ran := rate(from, first); stats.Fisher(0, without, shown, ran) < ChanceLimit {
+	if shown, ran := rate(from, first); stats.Fisher(0, cleanRuns, shown, ran) < ChanceLimit {
 		f.GoodBuild = runfacts.Describe(all[before].builds)
 	}
 }
@@ -387,14 +393,20 @@ func sameBuilds(a, b []history.Build) bool {
 // compareForReport compares two failures by their position in reports.
 func (f *Failure) compareForReport(o *Failure) int {
 	states := []State{New, "", Still, Fixed, Unseen}
-	gone := func(f *Failure) int { return slices.Index(states, f.State) / 3 }
-	worse := func(f *Failure) int {
+	absentLast := func(f *Failure) int {
+		if f.State == Fixed || f.State == Unseen {
+			return 1
+		}
+		return 0
+	}
+	severity := func(f *Failure) int {
 		if f.Known != "" {
 			return failure.Rank(failure.Known)
 		}
 		return failure.Rank(f.Outcome)
 	}
-	return cmp.Or(cmp.Compare(gone(f), gone(o)), cmp.Compare(worse(f), worse(o)),
+	return cmp.Or(cmp.Compare(absentLast(f), absentLast(o)),
+		cmp.Compare(severity(f), severity(o)),
 		cmp.Compare(slices.Index(states, f.State), slices.Index(states, o.State)),
 		cmp.Compare(len(o.details.NewSymptoms), len(f.details.NewSymptoms)),
 		cmp.Compare(o.Shown, f.Shown))

@@ -13,22 +13,26 @@ import (
 
 // Count counts the occurrences of a failure on one night.
 type Count struct {
-	// Shown counts the runs in which the failure occurred, and Ran counts the runs that could have
-	// shown it. A run in which another failure may have caused the symptoms is ambiguous: it counts in
-	// ambiguous instead, and in hidden under the name of the other failure. From the first night on
-	// which the failure occurred by itself, ambiguous runs count as occurrences.
+	// Shown counts the runs in which the failure occurred, and Ran the runs that could have shown it.
+	// ambiguous counts the runs in which another failure may have caused the symptoms. Those runs move
+	// to Shown and Ran starting with the first night on which the failure occurred by itself.
 	Shown, Ran, ambiguous int
-	hidden                map[string]int
-	Link                  string
-	builds                []history.Build
-	// Saved plans were chosen to fail, so the counts above leave out their runs, unless OnlyInPlans
-	// is set: then the counts have only these runs, and missed counts the others.
-	Plans       Share
+	// explainedBy counts the ambiguous runs by the name of the other failure.
+	explainedBy map[string]int
+	// Link leads to a run with the failure.
+	Link   string
+	builds []history.Build
+	// Plans counts the replays of saved plans. Those plans were selected because they fail, so they
+	// would inflate the rate, and the counts above normally exclude them.
+	Plans Share
+	// OnlyInPlans reports that only replays showed the failure. The counts above then cover only the
+	// replays, and otherRuns counts the remaining runs.
 	OnlyInPlans bool
-	missed      int
-	// searched counts the runs of searches among shown and ran.
-	searched Share
-	// known and notKnown report that a known issue explained the failure in some run, or did not.
+	otherRuns   int
+	// inSearches is the part of Shown and Ran that comes from random searches.
+	inSearches Share
+	// known is set if a known issue explained the failure in some run, and notKnown if some run was
+	// not explained. Both may be set.
 	known, notKnown bool
 	// fixed reports that the saved plan showed a fix.
 	fixed bool
@@ -41,18 +45,18 @@ func (t Share) String() string {
 	return fmt.Sprintf("%d of %s", t.Shown, phrase.Count(t.Ran, "run"))
 }
 
-// drawn returns the counts without the runs of saved plans.
-func (n *Count) drawn() Share {
+// withoutReplays returns the counts without the runs of saved plans.
+func (n *Count) withoutReplays() Share {
 	if n.OnlyInPlans {
-		return Share{0, n.missed}
+		return Share{0, n.otherRuns}
 	}
 	return Share{n.Shown, n.Ran}
 }
 
 // Grid returns the counts of the runs of the matrix, which are the same each night.
 func (n *Count) Grid() Share {
-	t := n.drawn()
-	return Share{max(t.Shown-n.searched.Shown, 0), max(t.Ran-n.searched.Ran, 0)}
+	t := n.withoutReplays()
+	return Share{max(t.Shown-n.inSearches.Shown, 0), max(t.Ran-n.inSearches.Ran, 0)}
 }
 
 // Describe says in how many runs the failure occurred.
@@ -60,20 +64,20 @@ func (n *Count) Describe() string {
 	replays := fmt.Sprintf("%d of %s", n.Plans.Shown, phrase.Count(n.Plans.Ran, "replay"))
 	switch {
 	case n.Plans.Ran == 0:
-		return n.drawn().String()
-	case n.drawn().Ran == 0:
+		return n.withoutReplays().String()
+	case n.withoutReplays().Ran == 0:
 		return replays
 	}
-	return fmt.Sprintf("%v (and in %s)", n.drawn(), replays)
+	return fmt.Sprintf("%v (and in %s)", n.withoutReplays(), replays)
 }
 
 // MayHaveOccurred reports whether the failure occurred, or may have occurred because every run was
 // ambiguous.
 func (n *Count) MayHaveOccurred() bool { return n.Shown > 0 || n.ambiguous > 0 && n.Ran == 0 }
 
-// isSymptom reports whether a problem with this outcome and this name of a failure is a symptom of
+// includes reports whether a problem with this outcome and this name of a failure is a symptom of
 // f.
-func (f *Failure) isSymptom(o failure.Outcome, name string) bool {
+func (f *Failure) includes(o failure.Outcome, name string) bool {
 	return o == f.Outcome && slices.Contains(f.names, name)
 }
 
@@ -82,7 +86,7 @@ func (f *Failure) isSymptom(o failure.Outcome, name string) bool {
 // are failures that the nights do not tell apart. Each plan has a failure, even if no night shows
 // it any longer. A failure that was renamed also keeps its former name.
 func distinctFailures(
-	nights []Night, plans []SavedPlan, renamed map[crashKind]string,
+	nights []Night, plans []SavedPlan, renamed map[formerName]string,
 ) (kept []*Failure) {
 	var all []*Failure
 	for i := range nights {
@@ -106,9 +110,9 @@ func distinctFailures(
 			cmp.Compare(failure.Distance(a.Title), failure.Distance(b.Title)))
 	})
 	for _, f := range all {
-		if of := f.effectOf(kept); of != nil {
-			of.names = append(of.names, f.names...)
-			of.countNights(nights, false)
+		if root := f.effectOf(kept); root != nil {
+			root.names = append(root.names, f.names...)
+			root.countNights(nights, false)
 		} else {
 			kept = append(kept, f)
 		}
@@ -116,7 +120,7 @@ func distinctFailures(
 	kept = mergeConfusable(kept, nights)
 	for former, name := range renamed {
 		for _, f := range kept {
-			if f.System == former.system && f.isSymptom(failure.Invalid, name) {
+			if f.System == former.system && f.includes(failure.Invalid, name) {
 				f.names = append(f.names, former.name)
 			}
 		}
@@ -129,6 +133,7 @@ func distinctFailures(
 	}
 	for _, f := range kept {
 		f.countNights(nights, true)
+		// Once the failure has occurred by itself, ambiguous runs count as occurrences.
 		began := len(f.details.Nights) - 1
 		for f.totalShown() > 0 && f.details.Nights[began].Shown == 0 {
 			began--
@@ -150,14 +155,14 @@ func (f *Failure) totalShown() (n int) {
 }
 
 // countNights counts the occurrences of the failure on each night. It counts only combinations that
-// had a symptom of the failure on some night. If alone is set, that must have been a symptom that
-// no other failure explains. The saved plan of the failure always counts.
-func (f *Failure) countNights(nights []Night, alone bool) {
-	f.details.Nights, f.planned, f.groups = make([]Count, len(nights)), false, map[string]bool{}
+// had a symptom of the failure on some night. If onlyUnexplained is set, that must have been a
+// symptom that no other failure explains. The saved plan of the failure always counts.
+func (f *Failure) countNights(nights []Night, onlyUnexplained bool) {
+	f.details.Nights, f.plannedTonight, f.groups = make([]Count, len(nights)), false, map[string]bool{}
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			shown := slices.ContainsFunc(g.Problems, func(p NightProblem) bool {
-				return f.isSymptom(p.Outcome, p.Failure) && (!alone || p.unexplainedRuns() > 0)
+				return f.includes(p.Outcome, p.Failure) && (!onlyUnexplained || p.unexplainedRuns() > 0)
 			})
 			if shown && g.System == f.System || f.isOwnPlan(&g) {
 				f.groups[g.Group] = true
@@ -167,14 +172,14 @@ func (f *Failure) countNights(nights []Night, alone bool) {
 	for i := range nights {
 		f.details.Nights[i] = f.countNight(&nights[i])
 	}
-	f.planned = slices.ContainsFunc(nights[0].Groups, func(g NightGroup) bool {
+	f.plannedTonight = slices.ContainsFunc(nights[0].Groups, func(g NightGroup) bool {
 		return f.groups[g.Group]
 	})
 }
 
 // isOwnPlan reports whether a group has the runs of a saved plan of the failure.
 func (f *Failure) isOwnPlan(g *NightGroup) bool {
-	return g.System == f.System && f.isSymptom(failure.Invalid, g.PlanOf)
+	return g.System == f.System && f.includes(failure.Invalid, g.PlanOf)
 }
 
 // countNight counts the occurrences of the failure in its groups.
@@ -191,7 +196,7 @@ func (f *Failure) countNight(night *Night) Count {
 		}
 	}
 	if n.Shown == 0 && (plans.Shown > 0 || n.ambiguous == 0 && plans.ambiguous > 0) {
-		plans.OnlyInPlans, plans.missed, plans.searched = true, n.Ran, n.searched
+		plans.OnlyInPlans, plans.otherRuns, plans.inSearches = true, n.Ran, n.inSearches
 		n = plans
 	}
 	n.Plans, n.fixed = Share{plans.Shown + plans.ambiguous, plans.Ran + plans.ambiguous}, plans.fixed
@@ -204,80 +209,82 @@ func (f *Failure) countNight(night *Night) Count {
 
 // add counts the runs of a combination.
 func (n *Count) add(f *Failure, g *NightGroup) {
-	shown, hidden := 0, 0
+	shown, ambiguous := 0, 0
 	for _, p := range g.Problems {
 		// The first release did not record what failed, so any problem of its suites with the same
 		// outcome may have been this failure.
-		if !f.isSymptom(p.Outcome, p.Failure) && (p.Failure != "" || p.Outcome != f.Outcome) {
+		if !f.includes(p.Outcome, p.Failure) && (p.Failure != "" || p.Outcome != f.Outcome) {
 			continue
 		}
 		alone, others := p.unexplainedRuns(), 0
-		for by, runs := range p.under() {
+		for by, runs := range p.explainedBy() {
 			if !slices.Contains(f.names, by) {
 				others += runs
-				if n.hidden == nil {
-					n.hidden = map[string]int{}
+				if n.explainedBy == nil {
+					n.explainedBy = map[string]int{}
 				}
-				n.hidden[by] += runs
+				n.explainedBy[by] += runs
 			}
 		}
-		shown, hidden = shown+alone, max(hidden, others)
+		shown, ambiguous = shown+alone, max(ambiguous, others)
 		n.known, n.notKnown = n.known || p.Known > 0, n.notKnown || p.Known < p.Runs
 		if n.Link == "" || p.Failure == f.Title && p.Link != "" {
 			n.Link = p.Link
 		}
 	}
 	decided := max(g.runsThatCouldShow(f.Outcome), shown)
-	hidden = min(hidden, decided-shown)
-	n.Shown, n.ambiguous, n.Ran = n.Shown+shown, n.ambiguous+hidden, n.Ran+decided-hidden
+	ambiguous = min(ambiguous, decided-shown)
+	n.Shown, n.ambiguous, n.Ran = n.Shown+shown, n.ambiguous+ambiguous, n.Ran+decided-ambiguous
 	if g.Search {
-		n.searched = Share{n.searched.Shown + shown + hidden, n.searched.Ran + decided}
+		n.inSearches = Share{n.inSearches.Shown + shown + ambiguous, n.inSearches.Ran + decided}
 	}
 	if len(g.Builds) > 0 {
 		n.builds = g.Builds
 	}
 }
 
-// effectRatio is the least ratio at which a symptom counts as the effect of another failure: the
-// number of runs with both the symptom and that failure, for each run with the symptom alone.
+// effectRatio is how many times more often a symptom must occur with another failure than alone to
+// count as an effect of that failure.
 const effectRatio = 4
 
 // effectOf returns the failure among causes of which f is only a secondary effect, or nil. That
 // requires that f nearly always occurs in the same runs as the cause, and that on no night f
 // occurred alone more often than chance explains.
-func (f *Failure) effectOf(causes []*Failure) (of *Failure) {
+func (f *Failure) effectOf(causes []*Failure) (root *Failure) {
 	most := 0
 	for _, c := range causes {
 		if !f.mayMerge(c) {
 			continue
 		}
-		if together := f.runsUnder(c); together > most {
-			of, most = c, together
+		if together := f.runsExplainedBy(c); together > most {
+			root, most = c, together
 		}
 	}
-	if of == nil || f.totalShown()*effectRatio > most || f.outgrows(of) {
+	if root == nil || f.totalShown()*effectRatio > most || f.spikesWithout(root) {
 		return nil
 	}
-	return of
+	return root
 }
 
-// runsUnder counts the runs of all nights in which c explains a symptom of f.
-func (f *Failure) runsUnder(c *Failure) (runs int) {
+// runsExplainedBy counts the runs of all nights in which c explains a symptom of f.
+func (f *Failure) runsExplainedBy(c *Failure) (runs int) {
 	for i := range f.details.Nights {
 		for _, name := range c.names {
-			runs += f.details.Nights[i].hidden[name]
+			runs += f.details.Nights[i].explainedBy[name]
 		}
 	}
 	return runs
 }
 
-// outgrows reports whether on some night f occurred alone more often, compared with o, than chance
-// explains. The two then have different causes.
-func (f *Failure) outgrows(o *Failure) bool {
+// spikesWithout reports whether the share of f among the occurrences of f and o was significantly
+// higher on one night than on the others. The two failures then have different causes.
+func (f *Failure) spikesWithout(o *Failure) bool {
 	alone, all := f.totalShown(), f.totalShown()+o.totalShown()
 	for i := range f.details.Nights {
-		here, of := f.details.Nights[i].Shown, f.details.Nights[i].Shown+o.details.Nights[i].Shown
-		if stats.Fisher(alone-here, all-of, here, of) < ChanceLimit/float64(len(f.details.Nights)) {
+		aloneThatNight := f.details.Nights[i].Shown
+		allThatNight := aloneThatNight + o.details.Nights[i].Shown
+		chance := stats.Fisher(alone-aloneThatNight, all-allThatNight, aloneThatNight, allThatNight)
+		if chance < ChanceLimit/float64(len(f.details.Nights)) { // Bonferroni correction
 			return true
 		}
 	}

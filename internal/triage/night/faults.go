@@ -1,12 +1,12 @@
 package night
 
-// Faults says which faults the runs of a night could have, by system and by the name of the fault.
-// The value is "" for an enabled fault, and otherwise says why no run could have the fault. A fault
-// that only the settings leave out is missing.
+// Faults records which faults a night could inject, by system and then by fault name. The value is
+// "" for an enabled fault, and otherwise the reason why it was unavailable. Faults that are
+// available but not selected by the settings have no entry.
 type Faults map[string]map[string]string
 
-// Add records why some runs of a system could not have a fault, or with "" that they could. A fault
-// is enabled if any run could have it.
+// Add records that a fault was unavailable in some runs of a system, or that it was enabled if
+// whyNot is empty. Once a fault is recorded as enabled, it stays enabled.
 func (f *Faults) Add(system, fault, whyNot string) {
 	if *f == nil {
 		*f = Faults{}

@@ -7,8 +7,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
-// identity returns what the run has tested. A build without a digest is identified by its version.
-func (r *Run) identity() (all []runfacts.Input) {
+// testedInputs returns the builds and files that the run tested, for comparison across nights. A
+// build without a digest is identified by its revision or version.
+func (r *Run) testedInputs() (all []runfacts.Input) {
 	if r.Attached { // the cluster may have been redeployed before any run
 		return nil
 	}
@@ -49,8 +50,8 @@ func (set inputSet) add(in runfacts.Input) bool {
 	return isNew
 }
 
-// covers reports whether a run is known to have tested the same as the runs in the set: they have
-// a kind of input in common, and no input of such a kind has changed.
+// covers reports whether a run with these inputs is known to have tested nothing new: the set has
+// at least one of their kinds, and contains every input of the kinds that it has.
 func (set inputSet) covers(inputs []runfacts.Input) (same bool) {
 	for _, in := range inputs {
 		if ids := set[in.Kind]; ids != nil {

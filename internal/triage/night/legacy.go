@@ -15,19 +15,22 @@ import (
 // hasMessage reports whether a failure is named after a message, such as that of a panic.
 func hasMessage(name string) bool { return cause.Kind(name) != name }
 
-// crashKind is a failure of a system without its message or error, as earlier releases named it.
-type crashKind struct{ system, name string }
+// formerName is a failure of a system without its message or error, as earlier releases named it.
+type formerName struct{ system, name string }
 
-// namedCrash is a failure with a message on one night.
-type namedCrash struct {
-	name        string
+// renameCandidate is a failure with a full name, including its message, that may be the same
+// failure as a [formerName].
+type renameCandidate struct {
+	name string
+	// night is the index of the night on which it occurred (higher is older), and runs counts its runs
+	// there.
 	night, runs int
 	// inPlan reports that the plan which was saved under the former name showed it.
 	inPlan bool
 }
 
 // isBetterThan reports whether c is more likely than o to be the failure that had the former name.
-func (c namedCrash) isBetterThan(o namedCrash) bool {
+func (c renameCandidate) isBetterThan(o renameCandidate) bool {
 	switch {
 	case c.night != o.night:
 		return c.night > o.night
@@ -37,25 +40,27 @@ func (c namedCrash) isBetterThan(o namedCrash) bool {
 	return c.runs > o.runs
 }
 
-func (c namedCrash) isExitOrOutage() bool {
+func (c renameCandidate) isExitOrOutage() bool {
 	kind, message, _ := strings.Cut(c.name, ": ")
 	return cause.IsOutage(kind) || strings.HasPrefix(message, cause.ExitPrefix)
 }
 
-// nameOldCrashes returns the nights, tonight first, with today's names for the crashes and outages
-// that an earlier release recorded without an error or a message. renamed has the names that were
-// given.
-func nameOldCrashes(nights []Night) (named []Night, renamed map[crashKind]string) {
-	named, renamed = slices.Clone(nights), map[crashKind]string{}
+// updateFormerNames returns the nights, tonight first, with today's names for the crashes and
+// outages that an earlier release recorded without an error or a message. renamed has the names
+// that were given.
+func updateFormerNames(nights []Night) (named []Night, renamed map[formerName]string) {
+	named, renamed = slices.Clone(nights), map[formerName]string{}
 	extendNames(named, cause.WithoutError, renamed)
 	extendNames(named, cause.Kind, renamed)
 	return named, renamed
 }
 
-// extendNames gives failures with a former name the name from [firstNamedCrashes], unless the
-// former name went on. former returns the former name for one of today.
-func extendNames(named []Night, former func(string) string, renamed map[crashKind]string) {
-	for kind, first := range firstNamedCrashes(named, former) {
+// extendNames replaces the short failure names in older nights with the full names from
+// [renameCandidates], and records each replacement in renamed. A short name stays if it still
+// occurs on the first night with the full name, since those are then two failures. former shortens
+// a full name as the earlier release did.
+func extendNames(named []Night, former func(string) string, renamed map[formerName]string) {
+	for kind, first := range renameCandidates(named, former) {
 		if slices.ContainsFunc(named[first.night].Groups, kind.occursIn) {
 			continue
 		}
@@ -66,7 +71,7 @@ func extendNames(named []Night, former func(string) string, renamed map[crashKin
 			groups := slices.Clone(named[i].Groups)
 			if slices.ContainsFunc(groups, func(g NightGroup) bool { return g.Search || g.PlanOf != "" }) &&
 				!first.isExitOrOutage() && !hasMessage(kind.name) {
-				continue // since nights have searched, only exits and outages have lacked a message
+				continue // releases with searches omitted the message only for exits and outages
 			}
 			for j := range groups {
 				if kind.occursIn(groups[j]) {
@@ -80,20 +85,21 @@ func extendNames(named []Night, former func(string) string, renamed map[crashKin
 }
 
 // occursIn reports whether a group has the crash without a message.
-func (k crashKind) occursIn(g NightGroup) bool {
+func (k formerName) occursIn(g NightGroup) bool {
 	return g.System == k.system &&
 		slices.ContainsFunc(g.Problems, func(p NightProblem) bool { return p.Failure == k.name })
 }
 
-// firstNamedCrashes returns a crash for each former name, from the earliest night with a longer
-// name: the crash that its saved plan showed, or else the most frequent.
-func firstNamedCrashes(nights []Night, former func(string) string) map[crashKind]namedCrash {
-	first := map[crashKind]namedCrash{}
+// renameCandidates returns the best candidate for each former name. It comes from the earliest
+// night with full names, and is the failure that the former name's saved plan showed, or else the
+// most frequent failure.
+func renameCandidates(nights []Night, former func(string) string) map[formerName]renameCandidate {
+	first := map[formerName]renameCandidate{}
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			for _, p := range g.Problems {
-				kind := crashKind{g.System, former(p.Failure)}
-				c := namedCrash{p.Failure, i, p.Runs, g.PlanOf == kind.name}
+				kind := formerName{g.System, former(p.Failure)}
+				c := renameCandidate{p.Failure, i, p.Runs, g.PlanOf == kind.name}
 				if kind.name != c.name && c.isBetterThan(first[kind]) {
 					first[kind] = c
 				}
@@ -114,7 +120,7 @@ func (g *NightGroup) rename(from, to string) {
 	g.Problems = slices.Clone(g.Problems)
 	for i := range g.Problems {
 		p, under := &g.Problems[i], map[string]int{}
-		for by, runs := range p.under() {
+		for by, runs := range p.explainedBy() {
 			under[newName(by)] = runs
 		}
 		p.Failure, p.Under = newName(p.Failure), &under
@@ -155,7 +161,7 @@ func (n *NightProblem) problem() *failure.Problem {
 		Outcome: n.Outcome}
 }
 
-// problems returns the problems of the run, sorted by [failure.InOrder]. The first release
+// problems returns the problems of the run, sorted by [failure.SortProblems]. The first release
 // recorded no problems, so for its runs they are derived from the reasons.
 func (r *Run) problems() []failure.Problem {
 	all := slices.Clone(r.Problems)
@@ -200,15 +206,15 @@ func (s *Results) Upgrade() {
 // rateLine matches the failure rate in a regression file.
 var rateLine = regexp.MustCompile(`(?m)^failure_rate: (.*)$`)
 
-// upgrade sets the rate of a plan of c25ebf3, which only its text has.
+// upgrade sets the rate of a plan that release c25ebf3 saved, which stored the rate only in Text.
 func (p *SavedPlan) upgrade() {
 	if m := rateLine.FindStringSubmatch(p.Text); m != nil && p.Rate == (failure.Rate{}) {
 		p.Rate, _ = failure.ParseRate(m[1]) // without a rate, Needed stays as it is
 	}
 }
 
-// observed returns what a run of a saved plan says about its failure. c25ebf3 did not record that,
-// so only its valid runs count as passes.
+// observed returns what a run of a saved plan says about its failure. Release c25ebf3 did not
+// record that, so only its valid runs count as passes.
 func (r *Run) observed() failure.Observation {
 	switch {
 	case r.Observed != "":

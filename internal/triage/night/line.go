@@ -12,11 +12,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// Line is a line of the table of runs, and a case in JUnit. It is one listed run, or the sum of all
-// runs of a search, of a saved plan, or of the replaced runs of a regression file.
+// Line is a row of the table of runs, and a test case in JUnit. It is either a single run, or a
+// folded line, which summarizes all runs of a search, of a saved plan, or the inconclusive runs of
+// a regression file.
 type Line struct {
 	Run
-	// Kept are the summed runs that still have a directory, and Outcomes counts all summed runs.
+	// Kept are the folded runs that still have a directory, and Outcomes counts all folded runs.
 	Kept     []*Run
 	Outcomes failure.Tally
 
@@ -24,12 +25,12 @@ type Line struct {
 	// words of one run for each reason.
 	undecided map[string]int
 	examples  map[string]string
-	// doubts say why a search is too little evidence.
-	doubts []Uncertainty
+	// uncertainties say why a search is too little evidence.
+	uncertainties []Uncertainty
 	// planName is the display name of the failure in PlanOf.
 	planName string
-	// missing says why runs were not made, or do not count, although there was time for them.
-	missing []string
+	// whyMissing says why runs were not made, or do not count, although there was time for them.
+	whyMissing []string
 }
 
 // Lines returns the lines of the suite, in the order of their first runs.
@@ -69,20 +70,20 @@ func (s *Results) fold(runs []*Run) *Line {
 		return l
 	}
 	if l.Search && l.Outcomes[failure.Invalid] == 0 {
-		for _, why := range l.missing {
-			l.doubts = append(l.doubts, Uncertainty{Text: why, ToDo: s.adviceToFinish()})
+		for _, why := range l.whyMissing {
+			l.uncertainties = append(l.uncertainties, Uncertainty{Text: why, ToDo: s.adviceToFinish()})
 		}
-		l.doubts = append(l.doubts, s.searchDoubts(l, runs)...)
+		l.uncertainties = append(l.uncertainties, s.searchUncertainties(l, runs)...)
 	}
-	l.Dir, l.Outcome = "", outcomeOfLine(l.Outcomes, l.doubts != nil)
+	l.Dir, l.Outcome = "", outcomeOfLine(l.Outcomes, l.uncertainties != nil)
 	l.Why = []string{phrase.Count(l.Outcomes.Made(), "run") + ": " + l.Outcomes.String()}
-	for _, d := range l.doubts {
+	for _, d := range l.uncertainties {
 		l.Why = append(l.Why, d.Text)
 	}
 	return l
 }
 
-// DisplayName is the name of the line for people.
+// DisplayName returns the name of the line for reports.
 func (l *Line) DisplayName() string {
 	if prefix, ok := strings.CutSuffix(l.Name, l.PlanOf); ok && l.PlanOf != "" {
 		return prefix + cmp.Or(l.planName, withoutPattern(l.PlanOf))
@@ -90,8 +91,8 @@ func (l *Line) DisplayName() string {
 	return l.Name
 }
 
-// ShownOutcome is the outcome for tables. Valid runs of a plan are no pass if none of them could
-// have shown its failure.
+// ShownOutcome returns the outcome that tables display. It is unknown instead of valid if no replay
+// of a saved plan could have shown the plan's failure.
 func (l *Line) ShownOutcome() failure.Outcome {
 	evidence := l.Outcomes.Made()
 	for _, n := range l.undecided {
@@ -115,7 +116,7 @@ func (l *Line) add(r *Run) {
 		why := strings.Join(r.Reasons(), "; ")
 		l.Why, l.Dir = []string{why}, r.Dir
 		if !r.OutOfBudget {
-			l.missing = collect.AppendUnique(l.missing,
+			l.whyMissing = collect.AppendUnique(l.whyMissing,
 				cmp.Or(strings.Join(r.Why, "; "), "it did not run to completion"))
 		}
 		return
@@ -129,9 +130,9 @@ func (l *Line) add(r *Run) {
 	}
 }
 
-// searchDoubts says why the runs of a search are too little evidence. A shard is responsible for
-// its share of the runs.
-func (s *Results) searchDoubts(l *Line, runs []*Run) (all []Uncertainty) {
+// searchUncertainties says why the runs of a search are too little evidence. A shard is responsible
+// for its share of the runs.
+func (s *Results) searchUncertainties(l *Line, runs []*Run) (all []Uncertainty) {
 	needed := (failure.MinRuns + s.shards() - 1) / s.shards()
 	if s.File == ExploreFile { // explore approves no build, and scripts rely on short searches
 		needed = 1
@@ -179,7 +180,7 @@ func blockingIssue(runs []*Run) string {
 type recurringReason struct {
 	name  string
 	rate  failure.Rate
-	known bool // in all of its runs
+	known bool // a known issue explains it in every run
 }
 
 // recurringReasons returns the reasons for no verdict that keep recurring in the runs of a search.
@@ -203,10 +204,10 @@ func recurringReasons(runs []*Run) (all []recurringReason) {
 }
 
 // outcomeOfLine returns the outcome of summed runs. A few runs without a verdict do not matter.
-func outcomeOfLine(runs failure.Tally, doubted bool) failure.Outcome {
+func outcomeOfLine(runs failure.Tally, tooLittleEvidence bool) failure.Outcome {
 	switch worst := runs.Worst(); {
 	case worst != failure.Invalid && worst != failure.Failed && worst != failure.NotRun &&
-		(doubted || runs.Decided() == 0):
+		(tooLittleEvidence || runs.Decided() == 0):
 		return failure.Unknown
 	case worst != failure.Unknown:
 		return worst
@@ -225,9 +226,9 @@ func OutcomeOf(g *NightGroup) failure.Outcome {
 	return outcomeOfLine(runs, g.Search && runs.Shortfall(failure.MinRuns, 0) != "")
 }
 
-// IsInconclusive reports whether the line has only runs of a plan or of a regression file that have
-// no verdict. That says nothing about the night: the state of the plan's failure does, or the other
-// runs of the file.
+// IsInconclusive reports whether the line folds runs of a saved plan or a regression file, none of
+// which has a verdict. The night's verdict ignores such a line. It uses the state of the plan's
+// failure, or the file's other runs, instead.
 func (l *Line) IsInconclusive() bool {
 	return l.IsFolded() && !l.Search && (l.Outcome == failure.Unknown || l.Outcome == failure.NotRun)
 }
@@ -235,7 +236,7 @@ func (l *Line) IsInconclusive() bool {
 // Undecided says how many runs had no verdict, or were no evidence, for which reason, the most
 // frequent reason first.
 func (l *Line) Undecided() (all []string) {
-	const most = 10
+	const maxReasons = 10
 	reasons, others := collect.SortedKeys(l.undecided), 0
 	slices.SortStableFunc(reasons, func(a, b string) int { return l.undecided[b] - l.undecided[a] })
 	lack := " without a verdict"
@@ -243,7 +244,7 @@ func (l *Line) Undecided() (all []string) {
 		lack = " without evidence"
 	}
 	for i, why := range reasons {
-		if i < most {
+		if i < maxReasons {
 			all = append(all, phrase.Count(l.undecided[why], "run")+lack+": "+l.examples[why])
 		} else {
 			others += l.undecided[why]

@@ -9,17 +9,18 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
-// JoinRuns returns the runs of the shards of a suite, the most valuable first. A run that passed
-// with other inputs than the shard that ended last counts as not run.
-func JoinRuns(parts []*Results) (all []Run) {
-	latest, most := latestInputs(parts), 0
-	for _, p := range parts {
+// JoinRuns interleaves the runs of a suite's shards, which restores their order of priority. The
+// shard that ended last defines the current inputs, such as the build; a run that passed with
+// different inputs counts as not run.
+func JoinRuns(shards []*Results) (all []Run) {
+	latest, most := latestInputs(shards), 0
+	for _, p := range shards {
 		most = max(most, len(p.Runs))
 	}
 	for j := range most { // shard i has every N-th run
-		for _, p := range parts {
+		for _, p := range shards {
 			if j < len(p.Runs) {
-				all = append(all, p.Runs[j].countedFor(latest))
+				all = append(all, p.Runs[j].invalidateIfOutdated(latest))
 			}
 		}
 	}
@@ -33,12 +34,12 @@ func (s *Results) ChoosePlans() (chosen []SavedPlan) {
 	if len(all) == 0 {
 		return nil
 	}
-	whole := map[bool]int{false: 1}
+	falseLast := map[bool]int{false: 1}
 	slices.SortStableFunc(all, func(a, b SavedPlan) int {
-		return cmp.Or(b.Last.Compare(a.Last), whole[a.Shrunk]-whole[b.Shrunk],
-			whole[a.ReplaysFailed > 0]-whole[b.ReplaysFailed > 0], a.Needed-b.Needed)
+		return cmp.Or(b.Last.Compare(a.Last), falseLast[a.Shrunk]-falseLast[b.Shrunk],
+			falseLast[a.ReplaysFailed > 0]-falseLast[b.ReplaysFailed > 0], a.Needed-b.Needed)
 	})
-	failures := s.sum(all)
+	failures := s.failuresWith(all)
 	for _, p := range all {
 		f := ownerOf(&p, failures)
 		if !slices.ContainsFunc(chosen, func(o SavedPlan) bool {
@@ -53,7 +54,7 @@ func (s *Results) ChoosePlans() (chosen []SavedPlan) {
 // shardInput is an input with the shard that tested it.
 type shardInput struct {
 	runfacts.Input
-	part string
+	shard string
 }
 
 // inputKey identifies the inputs that must be the same.
@@ -63,9 +64,9 @@ type inputKey struct {
 }
 
 // latestInputs returns each input as the shard that ended last has tested it.
-func latestInputs(parts []*Results) map[inputKey]shardInput {
+func latestInputs(shards []*Results) map[inputKey]shardInput {
 	latest := map[inputKey]shardInput{}
-	for _, p := range slices.SortedStableFunc(slices.Values(parts), func(a, b *Results) int {
+	for _, p := range slices.SortedStableFunc(slices.Values(shards), func(a, b *Results) int {
 		return a.Began.Add(a.Took).Compare(b.Began.Add(b.Took))
 	}) {
 		for i := range p.Runs {
@@ -77,16 +78,17 @@ func latestInputs(parts []*Results) map[inputKey]shardInput {
 	return latest
 }
 
-// countedFor returns the run, which counts as not run if it passed with other inputs. A failure
-// stays, since it is not known which build the user meant to test.
-func (r *Run) countedFor(latest map[inputKey]shardInput) Run {
+// invalidateIfOutdated returns a copy of the run, marked as not run if it passed with inputs that
+// differ from latest. A failing run keeps its outcome, since it is not known which build the user
+// meant to test.
+func (r *Run) invalidateIfOutdated(latest map[inputKey]shardInput) Run {
 	row := *r
 	passed := r.Outcome == failure.Valid || r.Outcome == failure.Known
 	for _, in := range r.inputs() {
 		if other := latest[inputKey{in.Kind, in.Group}]; passed && in.Contradicts(other.Input) {
 			row.Outcome, row.Problems, row.Known = failure.NotRun, nil, nil
 			row.Why = []string{fmt.Sprintf("its result does not count: shard %s tested a different %s "+
-				"(%.19s, not %.19s); give all shards the same inputs", other.part, in.Kind, other.Digest,
+				"(%.19s, not %.19s); give all shards the same inputs", other.shard, in.Kind, other.Digest,
 				in.Digest)}
 			break
 		}

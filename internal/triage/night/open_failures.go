@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// OpenFailuresSchema is the version of the format of a [OpenFailures].
+// OpenFailuresSchema is the version of the format of [OpenFailures].
 const OpenFailuresSchema = 1
 
 // OpenFailures lists the open failures of one suite. A failure leaves it only if its plan shows a
@@ -26,17 +26,19 @@ type Closure struct {
 	At      time.Time `json:"at"`
 }
 
-// closuresKept is the number of closures that a ledger remembers.
+// closuresKept is the number of closures that [OpenFailures] remembers.
 const closuresKept = 100
 
-// Record brings the ledger up to date with a night of its suite, which may be in progress.
-// Recording a night twice changes nothing, and failures that the night does not know stay open.
+// Record updates the list with the results of a night, which may still be in progress. It is
+// idempotent. Failures that the night did not track stay open.
 func (l *OpenFailures) Record(s *Results) {
 	ended := s.Began.Add(s.Took)
 	l.Open = slices.DeleteFunc(l.Open, func(p SavedPlan) bool {
-		// The night has dropped its own plan if the failure turned out to be a symptom of another.
-		knows := slices.ContainsFunc(s.Plans, p.isFor) || !p.First.Before(s.Began)
-		return knows && s.tests(p.System) && !p.Last.After(ended)
+		// Remove the entries that the night tracks; those that are still open are added again below. A
+		// failure first seen tonight counts as tracked even without a plan in s: the night drops the plan
+		// if the failure turns out to be a symptom of another failure.
+		tracked := slices.ContainsFunc(s.Plans, p.isFor) || !p.First.Before(s.Began)
+		return tracked && s.hasRunsOf(p.System) && !p.Last.After(ended)
 	})
 	for _, p := range s.plansToCarry(new(s.Tonight())) {
 		l.Add(p)
@@ -69,12 +71,12 @@ func (p *SavedPlan) isFor(o SavedPlan) bool {
 	return p.System == o.System && p.Failure == o.Failure
 }
 
-// tests reports whether the night has runs of a system.
-func (s *Results) tests(system string) bool {
+// hasRunsOf reports whether the night has runs of a system.
+func (s *Results) hasRunsOf(system string) bool {
 	return slices.ContainsFunc(s.Runs, func(r *Run) bool { return r.System == system })
 }
 
-// TakeOver moves some open failures from another ledger to this one.
+// TakeOver moves the open failures for which wanted returns true from other to l.
 func (l *OpenFailures) TakeOver(other *OpenFailures, wanted func(SavedPlan) bool) {
 	other.Open = slices.DeleteFunc(other.Open, func(p SavedPlan) bool {
 		if wanted(p) {

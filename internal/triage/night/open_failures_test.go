@@ -21,9 +21,9 @@ func (s *story) passing(tonight *Results, runs int) *Results {
 func TestRecordingANightTwiceCountsItsPassesOnce(t *testing.T) {
 	s := newStory(1, 0.1)
 	tonight := s.passing(s.begin(false), 5)
-	s.ledger.Record(tonight)
-	s.ledger.Record(tonight)
-	if open := s.ledger.Open; len(open) != 1 || open[0].Passed != 5 {
+	s.failures.Record(tonight)
+	s.failures.Record(tonight)
+	if open := s.failures.Open; len(open) != 1 || open[0].Passed != 5 {
 		t.Errorf("got %+v, want one failure with 5 passes", open)
 	}
 	if got := tonight.Verdict(); got != failure.Unknown {
@@ -33,24 +33,24 @@ func TestRecordingANightTwiceCountsItsPassesOnce(t *testing.T) {
 
 func TestNightThatDoesNotKnowAFailureLeavesItOpen(t *testing.T) {
 	s := newStory(1, 0.1)
-	want, tonight := s.ledger.Open[0], s.begin(false)
+	want, tonight := s.failures.Open[0], s.begin(false)
 	tonight.Plans, tonight.Nights = nil, nil
-	s.ledger.Record(tonight)
-	if diff := cmp.Diff([]SavedPlan{want}, s.ledger.Open); diff != "" {
+	s.failures.Record(tonight)
+	if diff := cmp.Diff([]SavedPlan{want}, s.failures.Open); diff != "" {
 		t.Error(diff)
 	}
 }
 
 func TestClosedFailureOpensOnlyIfItShowsAgain(t *testing.T) {
 	s := newStory(1, 0.1)
-	plan, last := s.ledger.Open[0], s.passing(s.begin(false), 5)
-	s.ledger.Close(plan, "the feature is gone", last.Began.Add(2*time.Hour))
-	if s.ledger.Record(last); len(s.ledger.Open) != 0 {
+	plan, last := s.failures.Open[0], s.passing(s.begin(false), 5)
+	s.failures.Close(plan, "the feature is gone", last.Began.Add(2*time.Hour))
+	if s.failures.Record(last); len(s.failures.Open) != 0 {
 		t.Fatal("the last night has opened the failure again")
 	}
 	tonight := s.begin(true)
 	tonight.Plans = []SavedPlan{{System: plan.System, Failure: plan.Failure}}
-	if s.ledger.Record(tonight); len(s.ledger.Open) != 1 {
+	if s.failures.Record(tonight); len(s.failures.Open) != 1 {
 		t.Error("a failure that showed after it was closed is not open")
 	}
 }
@@ -72,8 +72,8 @@ func TestOpenFailureOfAnEarlierReleaseTakesItsNewName(t *testing.T) {
 		if len(all) != 1 || all[0].State != Still || tonight.NeedsPlan(all[0]) {
 			t.Errorf("%s: got %+v, want one failure that still fails", class, all)
 		}
-		if s.end(tonight); len(s.ledger.Open) != 1 || s.ledger.Open[0].Failure != p.Failure() {
-			t.Errorf("%s: the ledger has %+v", class, s.ledger.Open)
+		if s.end(tonight); len(s.failures.Open) != 1 || s.failures.Open[0].Failure != p.Failure() {
+			t.Errorf("%s: the open failures are %+v", class, s.failures.Open)
 		}
 	}
 }
@@ -100,7 +100,7 @@ func TestOpenFailureWithoutItsErrorFollowsItsPlan(t *testing.T) {
 		t.Errorf("got %+v, want a new failure and one that still fails", all)
 	}
 	s.end(tonight)
-	if open := s.ledger.Open; len(open) != 1 || open[0].Failure != former+"; error: bad log" {
-		t.Errorf("the ledger has %+v", open)
+	if open := s.failures.Open; len(open) != 1 || open[0].Failure != former+"; error: bad log" {
+		t.Errorf("the open failures are %+v", open)
 	}
 }

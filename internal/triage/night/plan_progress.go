@@ -6,11 +6,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// Progress is a saved plan with tonight's runs of it.
+// Progress counts tonight's replays of a saved plan, which decide whether its failure is fixed.
 type Progress struct {
 	SavedPlan
-	// Shown counts the runs that showed the failure. Of the runs that passed, Unchanged counts the
-	// runs with inputs that have shown the failure, and Changed the runs with other inputs.
+	// Shown counts the runs that showed the failure. Changed and Unchanged count the runs that passed.
+	// Unchanged runs tested inputs (the build and its setup) that are known to have the bug, so only
+	// Changed runs count towards a fix.
 	Shown, Changed, Unchanged int
 	// Inconclusive counts the runs that could not have shown the failure, and Why is the reason of the
 	// last such run, or why the plan cannot run.
@@ -28,12 +29,12 @@ func (f *Failure) progressOf(s *Results, plan SavedPlan) Progress {
 		case !p.isPlanOf(r):
 		case r.Outcome == failure.NotRun:
 			p.Why = strings.Join(r.Why, "; ")
-		case r.observed() == failure.Shown || f.find(r, r.problems()) >= 0:
+		case r.observed() == failure.Shown || f.symptomIndex(r, r.problems()) >= 0:
 			p.Shown++
 		case r.observed() == failure.Inconclusive:
 			p.Inconclusive++
 			_, p.Why = r.whyUndecided()
-		case failedOn.covers(r.identity()):
+		case failedOn.covers(r.testedInputs()):
 			p.Unchanged++
 		default:
 			p.Changed++
@@ -83,9 +84,9 @@ func (f *Failure) setStateByPlan(issues []KnownIssue) {
 	}
 }
 
-// IsUnresolved reports whether the failure leaves the night unknown: it did not show, but is
-// neither known nor shown to be fixed. A shard counts only its own passes, since the other shards
-// may not have the plan.
+// IsUnresolved reports whether the failure makes the night's verdict unknown: it did not occur
+// tonight, but is neither a known issue nor proven fixed. A shard counts only its own passes, since
+// the other shards may not have the plan.
 func (f *Failure) IsUnresolved() bool {
 	return f.details.Plan != nil && f.State == Unseen && f.Known == ""
 }

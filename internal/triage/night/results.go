@@ -1,10 +1,10 @@
-// Package night decides what the runs of a suite mean, and holds the state that one night hands to
-// the next. Runs and earlier nights go in; failures with their states, and a verdict, come out. It
-// does not depend on reports or commands.
+// Package night evaluates a night, which is one execution of a suite. From tonight's runs and the
+// summaries of earlier nights, it computes the failures, their states (such as new or fixed) and a
+// verdict. It does not depend on reports or commands.
 //
-// A night hands on a summary of its runs, see [Night], and a [SavedPlan] for each open failure.
-// Both are in suite.json. The plans are also in a [OpenFailures], which outlasts a suite.json that
-// is damaged or that another suite has replaced.
+// Each night passes on a summary of its runs, see [Night], and a [SavedPlan] for each open failure.
+// Both are stored in suite.json. The plans are also stored separately as [OpenFailures], so that
+// they survive if suite.json is damaged or replaced by another suite.
 package night
 
 import (
@@ -27,7 +27,8 @@ type Results struct {
 	Missing []string
 	Runs    []*Run
 	// Lost says that the open failures of earlier nights could not be read, and how to recover.
-	Lost     string
+	Lost string
+	// Nights summarizes the earlier nights, the latest first.
 	Nights   []Night
 	Plans    []SavedPlan
 	Commits  []Commit
@@ -42,7 +43,7 @@ const ExploreFile = "explore"
 // KnownIssue summarizes how often a known issue occurred in a suite.
 type KnownIssue struct {
 	Name string `json:"name"`
-	// Ended is the last day on which the issue excused failures. It is zero unless the issue has
+	// Ended is the last day on which the issue exempted failures. It is zero unless the issue has
 	// expired.
 	Ended time.Time `json:"ended,omitzero"`
 	// Possible counts the runs in which the issue could have occurred, and Seen counts the runs in
@@ -91,7 +92,8 @@ func (s *Results) HandOn() (next Results) {
 
 // Verdict returns the outcome of the night: the worst outcome of its lines, ignoring known issues.
 // Runs that were not made leave the night unknown, or [failure.CutShort] if only the budget was the
-// reason. So does each of [Results.Doubts], and each failure that is not shown to be fixed.
+// reason. The night is also unknown if it has an [Uncertainty], or an open failure that is not
+// proven fixed.
 func (s *Results) Verdict() failure.Outcome {
 	count, cut, lines := failure.Tally{}, 0, 0
 	for _, l := range s.Lines() {

@@ -33,7 +33,7 @@ type Run struct {
 	// WhyInconclusive the reason if it says nothing.
 	Observed        failure.Observation `json:"observed,omitempty"`
 	WhyInconclusive string              `json:"why_inconclusive,omitempty"`
-	// Place says why the run has its position in the order.
+	// Place explains the run's position in the order of execution.
 	Place   string          `json:"place,omitempty"`
 	Outcome failure.Outcome `json:"outcome"`
 	// OutOfBudget reports that the budget left no time for the run.
@@ -84,12 +84,13 @@ func (r *Run) isReplaced() bool {
 	return r.PlanOf == "" && IsReplaced(r.Observed, r.Outcome)
 }
 
-// IsReplaced reports whether a run of a regression file has no effect on the verdict of a night.
+// IsReplaced reports whether a run of a regression file is replaced by another run, and so does not
+// affect the night's verdict. That is the case if it was inconclusive and nothing else went wrong.
 func IsReplaced(o failure.Observation, outcome failure.Outcome) bool {
 	return o == failure.Inconclusive && outcome != failure.Invalid && outcome != failure.Failed
 }
 
-// isRemoved reports whether only the row of the run was kept.
+// isRemoved reports whether the run's directory was deleted, so that only this record remains.
 func (r *Run) isRemoved() bool { return r.IsFolded() && r.Dir == "" }
 
 // Reasons explains the outcome of the run. A run that was not made always has a reason, even if the

@@ -11,7 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
-// SavedPlan is the plan of a failure, which later nights repeat until the failure is fixed.
+// SavedPlan is the fault schedule and the settings that showed a failure. Later nights replay it
+// until the failure is fixed.
 type SavedPlan struct {
 	// Failure is the title that the failure of System had when the plan was saved.
 	System  string `json:"system,omitempty"`
@@ -40,7 +41,7 @@ type SavedPlan struct {
 	Relapsed bool         `json:"relapsed,omitempty"`
 	// Needed is the number of passes that show a fix, see [failure.Rate.PassesNeeded].
 	Needed int `json:"needed"`
-	// Entry is the text that makes the failure a known issue.
+	// Entry is the suggested YAML that the user can paste into the file of known issues.
 	Entry string `json:"entry,omitempty"`
 
 	// Blocked says why no run with tonight's settings can show a fix, or is empty. Close is the
@@ -74,10 +75,11 @@ func (s *Results) NeedsPlan(f Failure) bool {
 		!slices.ContainsFunc(s.Plans, func(p SavedPlan) bool { return f.owns(&p) })
 }
 
-// RunsWanted returns how many more runs of a plan would be useful tonight. That is 0 once the
-// failure has shown, or the plan has passed often enough, even with a build that has the failure.
+// RunsWanted returns how many more runs of a plan would be useful tonight. It is 0 once the failure
+// has occurred, or the plan has passed often enough. Passes on a build that is known to have the
+// bug count towards this limit, although they prove no fix.
 func (s *Results) RunsWanted(plan SavedPlan) int {
-	f := ownerOf(&plan, s.sum([]SavedPlan{plan}))
+	f := ownerOf(&plan, s.failuresWith([]SavedPlan{plan}))
 	if len(f.Runs) > 0 {
 		return 0
 	}
@@ -99,10 +101,10 @@ func (f *Failure) NeedsBetterPlan() bool {
 
 // owns reports whether the plan was saved for the failure, under any of its names.
 func (f *Failure) owns(p *SavedPlan) bool {
-	return f.System == p.System && f.isSymptom(failure.Invalid, p.Failure)
+	return f.System == p.System && f.includes(failure.Invalid, p.Failure)
 }
 
-// ownerOf returns the failure of a plan. all must come from [Results.sum] with that plan.
+// ownerOf returns the failure of a plan. all must come from [Results.failuresWith] with that plan.
 func ownerOf(p *SavedPlan, all []Failure) *Failure {
 	return &all[slices.IndexFunc(all, func(f Failure) bool { return f.owns(p) })]
 }
@@ -112,7 +114,7 @@ func (p *SavedPlan) isPlanOf(r *Run) bool {
 	return r.System == p.System && r.PlanOf == p.Failure
 }
 
-// knownAs returns the name of the issue that excuses the failure although no run showed it, or "".
+// knownAs returns the name of the issue that exempts the failure although no run showed it, or "".
 // That is the issue which explained it last, or the issue of its entry, unless it has expired.
 func (p *SavedPlan) knownAs(issues []KnownIssue) string {
 	for _, k := range issues {
@@ -142,8 +144,9 @@ func (p *SavedPlan) isEntryOf(k KnownIssue) bool {
 	return name != "" && (k.Name == name || strings.HasSuffix(k.Name, ": "+name))
 }
 
-// TracksPlans reports whether the night is responsible for open failures: it searches, it tests a
-// running cluster, or its suite has lost the search that found them.
+// TracksPlans reports whether the night maintains the list of open failures. It does if it has a
+// search, tests a running cluster, or has blocked plans, as when the search that found them was
+// removed from the suite file.
 func (s *Results) TracksPlans() bool {
 	isBlocked := func(p SavedPlan) bool { return p.Blocked != "" }
 	return s.Searches() || slices.ContainsFunc(s.Plans, isBlocked) ||
@@ -153,7 +156,7 @@ func (s *Results) TracksPlans() bool {
 // plansToCarry returns the plans that the next night needs, updated with tonight's runs. It marks
 // the groups of the fixed plans in tonight, which is the summary of s.
 func (s *Results) plansToCarry(tonight *Night) (open []SavedPlan) {
-	failures := s.sum(s.Plans)
+	failures := s.failuresWith(s.Plans)
 	for _, p := range s.Plans {
 		p.Blocked, p.Close = "", ""
 		f := ownerOf(&p, failures)
@@ -221,10 +224,10 @@ func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	p.FailedOn = slices.Clone(p.FailedOn)
 	failedOn := newInputSet(p.FailedOn)
 	for _, r := range s.Runs {
-		if r.System != p.System || !r.IsFolded() && f.find(r, r.problems()) < 0 {
+		if r.System != p.System || !r.IsFolded() && f.symptomIndex(r, r.problems()) < 0 {
 			continue
 		}
-		for _, in := range r.identity() {
+		for _, in := range r.testedInputs() {
 			if failedOn.add(in) {
 				p.FailedOn = append(p.FailedOn, in)
 			}
@@ -232,5 +235,5 @@ func (p *SavedPlan) recordFailure(s *Results, f *Failure) {
 	}
 }
 
-// IsPlanOfIssue reports whether a plan was saved for a failure that a known issue excuses.
+// IsPlanOfIssue reports whether a plan was saved for a failure that a known issue exempts.
 func IsPlanOfIssue(p SavedPlan, k KnownIssue) bool { return p.Known == k.Name || p.isEntryOf(k) }

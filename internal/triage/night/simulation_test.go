@@ -25,10 +25,10 @@ const (
 // story is the nights of a suite, each with a new build. No search finds the failure again, so only
 // its saved plan can keep it open.
 type story struct {
-	rng     *rand.Rand
-	ledger  OpenFailures
-	earlier []Night
-	number  int
+	rng      *rand.Rand
+	failures OpenFailures
+	earlier  []Night
+	number   int
 }
 
 // runOf returns a run of tonight's build.
@@ -48,11 +48,11 @@ func (s *story) begin(found bool) *Results {
 	search := s.runOf("search", found)
 	search.Search, search.Observed = true, ""
 	return &Results{Began: time.Date(2030, 1, s.number, 0, 0, 0, 0, time.UTC), Took: time.Hour,
-		Runs: []*Run{search}, Nights: s.earlier, Plans: slices.Clone(s.ledger.Open)}
+		Runs: []*Run{search}, Nights: s.earlier, Plans: slices.Clone(s.failures.Open)}
 }
 
 func (s *story) end(tonight *Results) {
-	s.ledger.Record(tonight)
+	s.failures.Record(tonight)
 	s.earlier = tonight.HandOn().Nights
 }
 
@@ -78,7 +78,7 @@ func newStory(seed uint64, share float64) *story {
 // closesWithin runs nights in which a share of the plan's runs fail, and reports whether the
 // failure is called fixed.
 func (s *story) closesWithin(nights int, share float64) bool {
-	for ; nights > 0 && len(s.ledger.Open) > 0; nights-- {
+	for ; nights > 0 && len(s.failures.Open) > 0; nights-- {
 		tonight := s.begin(false)
 		for range min(tonight.RunsWanted(tonight.Plans[0]), runsOfPlans) {
 			r := s.runOf("plan", s.rng.Float64() < share)
@@ -88,7 +88,7 @@ func (s *story) closesWithin(nights int, share float64) bool {
 		}
 		s.end(tonight)
 	}
-	return len(s.ledger.Open) == 0
+	return len(s.failures.Open) == 0
 }
 
 // TestSimulatedNights measures how often nights are wrong about a fix, and checks the table in the

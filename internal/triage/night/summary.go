@@ -109,9 +109,9 @@ func (s *Results) LeftOut(group string) bool {
 	return g != nil && g.Worst() == failure.NotRun
 }
 
-// Beside returns the usual overhead of a run of a combination, which is its time in addition to the
-// clients' work. That is the median of the combination's earlier runs, or else of the other
-// combinations, or 0 if nothing is known.
+// Beside estimates the overhead of a run of a combination: the time spent outside the workload. It
+// returns the median of the combination's earlier runs, or else of the other combinations, or 0 if
+// nothing is known.
 func (s *Results) Beside(group string) time.Duration {
 	var same, others []time.Duration
 	tonight := s.Tonight()
@@ -172,7 +172,7 @@ func (g *NightGroup) summarize(runs []*Run) {
 		recurs := func(o recurringReason) bool { return o.name == failure.Reason(r.Problems) }
 		if r.IsFolded() && !r.Outcome.HasVerdict() && r.Outcome != failure.Failed &&
 			!slices.ContainsFunc(recurring, recurs) {
-			continue // its line counts it by reason
+			continue // not tracked as a failure; [Line.Undecided] reports it
 		}
 		all := r.problems()
 		counted := map[string]bool{}
@@ -223,13 +223,13 @@ func (g *NightGroup) addChecker(p *failure.Problem) {
 // unexplainedRuns counts the runs in which no other failure explains the symptom.
 func (n *NightProblem) unexplainedRuns() int {
 	runs := n.Runs
-	for _, under := range n.under() {
+	for _, under := range n.explainedBy() {
 		runs -= under
 	}
 	return runs
 }
 
-func (n *NightProblem) under() map[string]int {
+func (n *NightProblem) explainedBy() map[string]int {
 	if n.Under == nil {
 		return nil
 	}

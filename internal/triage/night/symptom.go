@@ -28,12 +28,12 @@ type NewSymptom struct {
 func (f *Failure) describeSymptoms(earlier []Night, listed []Failure) {
 	before := f.symptomsOn(earlier)
 	for _, occurred := range f.occurrences {
-		r, all, at := occurred.run, occurred.problems, occurred.at
+		r, all, at := occurred.run, occurred.problems, occurred.symptom
 		for j := range all {
 			p, name := &all[j], all[j].Failure()
-			own := f.isSymptom(p.Outcome, name)
+			own := f.includes(p.Outcome, name)
 			if !own && slices.ContainsFunc(listed, func(o Failure) bool {
-				return o.System == r.System && o.groups[r.Group] && o.isSymptom(p.Outcome, name)
+				return o.System == r.System && o.groups[r.Group] && o.includes(p.Outcome, name)
 			}) {
 				continue
 			}
@@ -58,13 +58,13 @@ func (f *Failure) symptomsOn(nights []Night) map[string]bool {
 	for i := range nights {
 		for _, g := range nights[i].Groups {
 			if g.System != f.System || !slices.ContainsFunc(g.Problems, func(p NightProblem) bool {
-				return f.isSymptom(p.Outcome, p.Failure)
+				return f.includes(p.Outcome, p.Failure)
 			}) {
 				continue
 			}
 			for _, p := range g.Problems {
 				// A symptom that only occurred by itself belonged to another failure.
-				if f.isSymptom(p.Outcome, p.Failure) || p.unexplainedRuns() < p.Runs {
+				if f.includes(p.Outcome, p.Failure) || p.unexplainedRuns() < p.Runs {
 					names[p.Failure] = true
 				}
 			}

@@ -7,7 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// Uncertainty is a reason why a night cannot pass, other than a failure.
+// Uncertainty is a reason why the verdict of a night is unknown, although no promise need be
+// broken: for example, a search that made too few runs.
 type Uncertainty struct {
 	// Text says what happened, and ToDo what to change. Accept says how to accept it instead, if that
 	// is possible.
@@ -16,29 +17,30 @@ type Uncertainty struct {
 	Details []string
 }
 
-// Values of [Doubt.ToDo] that several doubts share.
+// Values of [Uncertainty.ToDo] that several uncertainties share.
 const (
 	RaiseBudget = "raise the budget"
 	Resume      = "finish the night: repeat the command with --resume"
 )
 
-// Doubts returns the reasons for which the ledger, controls and searches leave the night unknown.
+// Doubts returns the uncertainties of the night: an unreadable list of open failures, controls that
+// were missed or undecided, and searches that tested too little.
 func (s *Results) Doubts() (all []Uncertainty) {
 	if s.Lost != "" {
 		all = append(all, Uncertainty{Text: s.Lost, ToDo: "restore the list of open failures"})
 	}
-	all = append(all, s.controlDoubts()...)
+	all = append(all, s.controlUncertainties()...)
 	for _, l := range s.Lines() {
 		switch {
 		case l.Search && l.Outcome == failure.NotRun:
 			d := Uncertainty{Text: "the " + l.Name + " made no run: " + strings.Join(l.Why, "; "),
 				ToDo: RaiseBudget}
-			if len(l.missing) > 0 {
+			if len(l.whyMissing) > 0 {
 				d.ToDo = s.adviceToFinish()
 			}
 			all = append(all, d)
 		case l.Search && l.Outcome == failure.Unknown:
-			for _, d := range l.doubts {
+			for _, d := range l.uncertainties {
 				d.Text = "the " + l.Name + " tested too little: " + d.Text
 				all = append(all, d)
 			}

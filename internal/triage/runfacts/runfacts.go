@@ -1,5 +1,6 @@
-// Package runfacts identifies what a run has tested, so that its result never counts for another
-// build.
+// Package runfacts defines the facts that a suite stores about each run. An [Input] identifies a
+// build or file that the run tested, so that its result never counts for another build. [Tested]
+// summarizes what the run exercised.
 package runfacts
 
 import (
@@ -23,11 +24,11 @@ const (
 	Setup Kind = "setup of the nodes"
 )
 
-// Input is a part of what a run has tested.
+// Input identifies one artifact that a run tested, such as the build, by the digest of its content.
 type Input struct {
 	Kind Kind `json:"kind"`
-	// Group names the first combination of the suite whose settings name the same input. Unlike a
-	// path, it is the same on all machines.
+	// Group names the first combination (system, workload and faults) of the suite that uses this
+	// input. It is the key by which shards compare their inputs, since paths differ between machines.
 	Group  string `json:"group"`
 	Digest string `json:"digest"`
 	// Sources is the digest of the files from which raftcheck built an image, or else of the layers
@@ -67,7 +68,8 @@ func Describe(builds []history.Build) string {
 // Tested says what happened in a run, and which promises were relaxed. It is small, since a night
 // keeps it after the run is deleted.
 type Tested struct {
-	// Counts has a lower bound for each kind of event. It lacks the kinds that the run could not show.
+	// Counts has a lower bound on the number of events of each kind. Kinds that could not be observed
+	// in the run are absent.
 	Counts  map[string]int `json:"counts"`
 	Service Service        `json:"service,omitzero"`
 	// These fields are those of [history.Header].
@@ -80,7 +82,8 @@ type Tested struct {
 	NeedsStandby bool `json:"needs_standby,omitempty"`
 }
 
-// Service says how much of the service of a run was checked, and what was seen but is no finding.
+// Service summarizes the availability checks of a run, including observations that did not become
+// findings.
 type Service struct {
 	// Worked is how long clients worked, and Checked for how much of it availability was checked.
 	Worked  time.Duration `json:"worked_ns"`

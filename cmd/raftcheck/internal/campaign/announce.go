@@ -14,34 +14,34 @@ import (
 	"github.com/raftcheck/raftcheck/harness/store"
 )
 
-// Announce prints what the runs of the plan start, and returns nil if they may start. It is the
-// only place that decides this for a saved file. Such a file may come from anybody, so unless the
-// plan or the options trust the file, Announce asks the user about everything that only the file
-// names. The error carries the exit code.
+// Announce prints the programs and images that the plan's runs will start, and returns nil if they
+// may start. No other code makes this decision for a saved run. A saved file may come from anybody,
+// so unless it is trusted, Announce asks the user to confirm every setting that comes from the file
+// rather than the command line. The error carries the exit code.
 func (p *Plan) Announce(ctx context.Context, env run.Env) error {
-	all, err := p.starts()
+	all, err := p.launchSettings()
 	if err != nil || len(all) == 0 {
 		return err
 	}
-	var foreign []string
+	var fromFileOnly []string
 	for _, s := range all {
-		if s.saved && !slices.Contains(foreign, s.what) {
-			foreign = append(foreign, s.what)
+		if s.needsTrust && !slices.Contains(fromFileOnly, s.label) {
+			fromFileOnly = append(fromFileOnly, s.label)
 		}
 	}
-	untrusted := !p.Trusted && !p.Options.Trust && foreign != nil
-	warning := "only the history file specifies the " + strings.Join(foreign, " and the ") +
+	untrusted := !p.Trusted && !p.Options.Trust && fromFileOnly != nil
+	warning := "only the history file specifies the " + strings.Join(fromFileOnly, " and the ") +
 		", and such a file can make raftcheck run any program"
 	fmt.Fprintln(env.Stderr, "the runs will start:")
 	for _, s := range all {
 		const width = 140
 		if !untrusted {
-			if s.detail {
+			if s.onlyInPrompt {
 				continue
 			}
 			s.text = terminal.Clip(s.text, width)
 		}
-		line := strings.ReplaceAll(fmt.Sprintf("  %-11s %s", s.what, s.text), "\n", `\n`)
+		line := strings.ReplaceAll(fmt.Sprintf("  %-11s %s", s.label, s.text), "\n", `\n`)
 		fmt.Fprintln(env.Stderr, terminal.Sanitize(line))
 	}
 	switch {
@@ -59,9 +59,10 @@ func (p *Plan) Announce(ctx context.Context, env run.Env) error {
 		"nothing was started")
 }
 
-// isTrusted reports whether the user, who named a run by ref, has asked for a whole run with its
-// programs: a bundle, a directory, or a run in the user's store. The name must say so, since the
-// sender of a file chooses its content, and the files beside it.
+// isTrusted reports whether the saved run may start programs without confirmation. It may if ref,
+// the user's argument, visibly names a whole run: a bundle, a directory, or a run in the user's own
+// runs directory. Content alone never earns trust, since the sender of a file controls both its
+// content and the files beside it.
 func isTrusted(saved *store.Run, ref, storeDir string) bool {
 	switch {
 	case isOnlyHistory(saved):
@@ -76,7 +77,7 @@ func isTrusted(saved *store.Run, ref, storeDir string) bool {
 	return parentErr == nil && err == nil && os.SameFile(parent, own)
 }
 
-// NamesHistory reports whether a path reads like that of a history file, perhaps a compressed file.
+// NamesHistory reports whether path looks like the name of a history file, compressed or not.
 func NamesHistory(path string) bool {
 	return strings.Contains(strings.ToLower(filepath.Base(path)), ".json")
 }

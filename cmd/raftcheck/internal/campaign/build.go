@@ -26,17 +26,18 @@ func (p *Plan) source() sut.Source {
 // settings name, which may have changed. FindBuild writes a line to notes for each choice of a
 // build that may surprise the user.
 func (p *Plan) FindBuild(ctx context.Context, notes io.Writer) error {
-	if was := p.History.Header.Attached != nil; was || p.Attaches() { // its build is not known
-		p.OtherBuild = was != p.Attaches()
+	if wasAttached := p.History.Header.Attached != nil; wasAttached || p.Attaches() {
+		// The build of a running cluster is not known.
+		p.OtherBuild = wasAttached != p.Attaches()
 		return nil
 	}
 	notify := func(text string) { fmt.Fprintln(notes, terminal.Sanitize(text)) }
 	cfg, src := &p.Config, p.source()
 	// Earlier releases saved no builds.
-	ran := append(slices.Clone(p.History.Header.Builds), history.Build{}, history.Build{})
+	original := append(slices.Clone(p.History.Header.Builds), history.Build{}, history.Build{})
 	if p.Options.namesBuild() {
-		p.OtherBuild = !p.isBuild(ctx, src, ran[0])
-	} else if kept, err := p.findCopy(ctx, src, ran[0], "--binary", notify); err != nil {
+		p.OtherBuild = !p.isBuild(ctx, src, original[0])
+	} else if kept, err := p.findCopy(ctx, src, original[0], "--binary", notify); err != nil {
 		return err
 	} else if kept != (sut.Source{}) {
 		cfg.Image, cfg.Binary, cfg.Dockerfile = kept.Image, kept.Binary, ""
@@ -46,13 +47,13 @@ func (p *Plan) FindBuild(ctx context.Context, notes io.Writer) error {
 	}
 	next, err := provision.ResolveBuild(cfg.UpgradeTo, cfg.Runtime)
 	if p.Options.UpgradeTo != "" {
-		p.OtherBuild = p.OtherBuild || !p.isBuild(ctx, next, ran[1])
+		p.OtherBuild = p.OtherBuild || !p.isBuild(ctx, next, original[1])
 		return err
 	}
 	if err != nil {
 		next.Binary = cfg.UpgradeTo // the file no longer exists
 	}
-	kept, err := p.findCopy(ctx, next, ran[1], "--upgrade-to", notify)
+	kept, err := p.findCopy(ctx, next, original[1], "--upgrade-to", notify)
 	cfg.UpgradeTo = cmp.Or(kept.Binary, kept.Image, cfg.UpgradeTo)
 	return err
 }
@@ -70,45 +71,45 @@ func (p *Plan) isBuild(ctx context.Context, src sut.Source, b history.Build) boo
 // the source in the settings; it has neither an executable nor an image if the build was compiled
 // from source code. flag is the flag that names another build.
 func (p *Plan) findCopy(
-	ctx context.Context, src sut.Source, ran history.Build, flag string, notify func(string),
+	ctx context.Context, src sut.Source, original history.Build, flag string, notify func(string),
 ) (kept sut.Source, err error) {
-	if kept.Binary = ran.Kept; p.Config.Runtime == "docker" {
-		kept = sut.Source{Image: ran.Kept}
+	if kept.Binary = original.Kept; p.Config.Runtime == "docker" {
+		kept = sut.Source{Image: original.Kept}
 	}
-	named, known := cmp.Or(src.Binary, src.Image), ran.Digest != ""
+	named, hasDigest := cmp.Or(src.Binary, src.Image), original.Digest != ""
 	var current history.Build
 	var findErr error
 	if named != "" {
 		current, findErr = provision.FindBuild(ctx, src, p.Config.Runtime)
 	}
-	which := cmp.Or(ran.String(), "whose version and digest were not recorded")
-	changed := known && named != "" && findErr == nil && !current.Same(ran)
+	description := cmp.Or(original.String(), "whose version and digest were not recorded")
+	changed := hasDigest && named != "" && findErr == nil && !current.Same(original)
 	switch {
-	case p.isBuild(ctx, kept, ran):
+	case p.isBuild(ctx, kept, original):
 		if named == "" {
 			notify(fmt.Sprintf("using the run's original build, %v; pass %s FILE to try another build",
-				ran, flag))
+				original, flag))
 		} else if changed {
 			notify(fmt.Sprintf("%s has changed since the run; using the run's original build, %v; pass "+
-				"%s %s to try the new build", named, ran, flag, named))
+				"%s %s to try the new build", named, original, flag, named))
 		}
-		p.copied = append(p.copied, cmp.Or(named, src.Dockerfile))
+		p.replacedBuilds = append(p.replacedBuilds, cmp.Or(named, src.Dockerfile))
 		return kept, nil
 	case findErr != nil && (src.Binary != "" || p.Config.Runtime == "local"):
 		return kept, exit.WithHint(fmt.Errorf("cannot find the run's original build, %s: %w",
-			which, findErr), flag+" FILE selects the build to use")
+			description, findErr), flag+" FILE selects the build to use")
 	case findErr != nil:
 		notify(fmt.Sprintf("the run's original image, %s, is not on this machine; pulling %s; pass "+
-			"%s FILE to use another build", which, named, flag))
-	case known && named == "":
+			"%s FILE to use another build", description, named, flag))
+	case hasDigest && named == "":
 		p.OtherBuild = true
 		notify(fmt.Sprintf("the run's original build, %v, is gone; rebuilding the node; pass %s FILE "+
-			"to use another build", ran, flag))
+			"to use another build", original, flag))
 	case changed:
 		p.OtherBuild = true
 		notify(fmt.Sprintf("%s differs from the run's original build, which is gone: the current "+
 			"build is %v, and the original was %v", named,
-			current, ran))
+			current, original))
 	}
 	return sut.Source{}, nil
 }

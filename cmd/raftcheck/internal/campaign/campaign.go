@@ -26,13 +26,13 @@ type Campaign struct {
 	// AtOnce is the maximum number of concurrent runs; 0 means 1. Fewer runs are started while the
 	// machine is short of memory or CPU time: timers that fire late look like faults.
 	AtOnce int
-	// Until is the deadline: no run starts after it, and runs in progress are cut. Zero is no limit.
-	// [Campaign.Fits] says whether a run is worth starting.
+	// Until is the deadline: no run starts after it, and runs in progress are cut (ended early). Zero
+	// is no limit. [Campaign.Fits] says whether a run is worth starting.
 	Until time.Time
 	// Progress receives a line when a run in progress shows a new failure. It may be nil.
 	Progress io.Writer
-	// MaxErrors is the number of successive runs that may fail because of raftcheck itself before
-	// [Campaign.Run] returns the last failure; 0 means any number.
+	// MaxErrors is the number of consecutive runs with an error of raftcheck itself after which
+	// [Campaign.Run] gives up and returns the last error; 0 means no limit.
 	MaxErrors int
 	// InOrder delivers results in the order in which the runs began. Failing runs may take longer than
 	// passing runs, so in order of completion failures would be rare among the first results.
@@ -63,7 +63,8 @@ func IsCut(ctx context.Context) bool { return timing.IsCut(ctx) }
 // MaxRuns is the largest number of repeated runs that a flag or setting may ask for.
 const MaxRuns = failure.MaxRuns
 
-// nodesPerCPU bounds the nodes of clusters that are mostly idle, which may all become busy at once.
+// nodesPerCPU limits the number of nodes even if the measured load is low, since idle nodes may all
+// become busy at once.
 const nodesPerCPU = 15
 
 // MaxClusters returns the largest number of clusters with the given number of nodes that the
@@ -82,8 +83,9 @@ func JobsFor(system string, jobs int) (int, error) {
 	return 1, nil
 }
 
-// Clusters estimates how many clusters a campaign runs at once on the idle machine, from what a
-// cluster takes; 0 means unknown. [Campaign.AtOnce] may allow fewer.
+// Clusters estimates how many clusters a campaign can run at once on the idle machine, given the
+// CPU and memory use of one cluster. An argument of 0 means unknown. [Campaign.AtOnce] may allow
+// fewer.
 func Clusters(cpusPerCluster float64, bytesPerCluster int64) int {
 	n := float64(MaxClusters(1))
 	if cpusPerCluster > 0 {
@@ -105,8 +107,8 @@ type Job struct {
 	Interrupted func(run.Result)
 }
 
-// ended is a job with its result.
-type ended struct {
+// finishedJob is a job with its result.
+type finishedJob struct {
 	n   int // position among the runs that began
 	job *Job
 	res run.Result
@@ -129,7 +131,7 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 	if measure == nil {
 		measure = gauge.capacity
 	}
-	results, pending := make(chan ended), map[int]ended{}
+	results, pending := make(chan finishedJob), map[int]finishedJob{}
 	begun, delivered, failures := 0, 0, 0
 	ticker := time.NewTicker(measureInterval)
 	defer ticker.Stop()
@@ -148,23 +150,23 @@ func (c *Campaign) Run(ctx context.Context, next func() (*Job, error)) (err erro
 			if !job.Request.InMemory() {
 				processes++
 			}
-			go func() { results <- ended{n, job, gauge.watch(ctx, q, withProgress(do))} }()
+			go func() { results <- finishedJob{n, job, gauge.watch(ctx, q, withProgress(do))} }()
 		}
 		if running == 0 {
 			return err
 		}
-		var e ended
+		var e finishedJob
 		select {
 		case e = <-results:
 		case <-ticker.C:
 			if processes > 0 {
 				capacity = measure(processes)
 			}
-			failing.tell(c.Progress)
+			failing.printNew(c.Progress)
 			continue
 		}
 		running--
-		failing.tell(c.Progress)
+		failing.printNew(c.Progress)
 		if !e.job.Request.InMemory() {
 			processes--
 		}

@@ -39,8 +39,8 @@ func runAll(t *testing.T, c *Campaign, next func() (*Job, error)) {
 
 func always(int) int { return 100 }
 
-// TestABusyMachineGetsFewerRuns has a machine with room for two runs, and then for one. A run that
-// ends is replaced at once, without another measurement.
+// TestABusyMachineGetsFewerRuns has a machine with capacity for two runs, and then for one. A run
+// that ends is replaced at once, without another measurement.
 func TestABusyMachineGetsFewerRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
@@ -115,14 +115,14 @@ func TestTheFullestOfMachineAndQuotaCounts(t *testing.T) {
 		all  []cpuTimes
 		want int
 	}{{[]cpuTimes{idle, spare}, 4}, {[]cpuTimes{idle, usedUp}, 2}, {[]cpuTimes{busy, spare}, 2}} {
-		if load := fullest(c.all); capacityFor(3, load.busy, load.idle) != c.want {
-			t.Errorf("%v: the load is %v, want room for %d runs", c.all, load, c.want)
+		if load := busiest(c.all); capacityFor(3, load.busy, load.idle) != c.want {
+			t.Errorf("%v: the load is %v, want capacity for %d runs", c.all, load, c.want)
 		}
 	}
 }
 
 func TestTheGaugeSeesABusyMachine(t *testing.T) {
-	if now := readMachine(); now.busy == 0 || now.idle == 0 {
+	if now := readCPUTimes(); now.busy == 0 || now.idle == 0 {
 		t.Fatalf("got %+v", now)
 	}
 	for _, c := range []struct {
@@ -296,7 +296,7 @@ func TestACampaignGivesUpWhenRunsFailInARow(t *testing.T) {
 
 func TestAPoolGrowsOnceIdleTimeHasPaidForIt(t *testing.T) {
 	const cost = 5 * time.Second
-	var g growth
+	var g poolGrowth
 	for i, c := range []struct {
 		runs, size int
 		want       bool
@@ -310,7 +310,7 @@ func TestAPoolGrowsOnceIdleTimeHasPaidForIt(t *testing.T) {
 			t.Errorf("period %d: got %v, want %v", i+1, got, c.want)
 		}
 	}
-	if !new(growth).allows(4, 0, 0, 0) {
+	if !new(poolGrowth).allows(4, 0, 0, 0) {
 		t.Error("runs without a pool are limited")
 	}
 }

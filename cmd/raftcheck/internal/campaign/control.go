@@ -10,7 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 )
 
-// Notice returns the sentence that marks the saved run as a control, or "" for an ordinary run.
+// Notice returns the sentence that marks the saved run as a control: a run in which raftcheck
+// itself injected a bug to test the setup. It returns "" for an ordinary run.
 func (p *Plan) Notice() string {
 	return cmp.Or(run.PlantedNotice(p.Config.Control), p.History.Header.Planted)
 }
@@ -22,8 +23,9 @@ func PrintNotice(w io.Writer, notice string) {
 	}
 }
 
-// RefuseControl returns an error if the run that ref names has a notice. Commands that look for the
-// cause of a failure, or keep it as a test, call it first. The error carries the exit code.
+// RefuseControl returns a usage error if the run that ref names is a control, which a non-empty
+// notice indicates. Commands that look for the cause of a failure, or keep it as a test, call it
+// first, since a control's failure is not a bug of the store.
 func RefuseControl(ref, notice string) error {
 	if notice == "" {
 		return nil

@@ -31,8 +31,8 @@ func (f *failingRuns) add(name, dir string) {
 	}
 }
 
-// tell prints the failures that were added since the last call. out may be nil.
-func (f *failingRuns) tell(out io.Writer) {
+// printNew prints the failures that were added since the last call. out may be nil.
+func (f *failingRuns) printNew(out io.Writer) {
 	f.mu.Lock()
 	lines := f.lines
 	f.lines = nil

@@ -17,18 +17,19 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
-// started is something that decides which programs the runs of a plan start, or where.
-type started struct {
-	what, text string
-	// saved reports that the saved file names it, and not the user, so that it needs trust.
-	saved bool
-	// detail reports that only a question shows it.
-	detail bool
+// launchSetting is a setting that determines which programs the runs of a plan start, or where.
+// [Plan.Announce] prints it as a label and a text.
+type launchSetting struct {
+	label, text string
+	// needsTrust reports that the value comes from the saved file rather than from the user.
+	needsTrust bool
+	// onlyInPrompt reports that the setting is printed only when the user is asked for confirmation.
+	onlyInPrompt bool
 }
 
 // The fields of the settings, by name. A field that is in neither list needs trust if it is set.
 var (
-	// describedSettings have their own lines in [Plan.starts].
+	// describedSettings have their own lines in [Plan.launchSettings].
 	describedSettings = []string{"Runtime", "Image", "Binary", "Dockerfile", "UpgradeTo", "System",
 		"SystemOptions", "SystemSpec", "SystemFiles"}
 	// harmlessSettings choose only what raftcheck's own code does, or never come from a saved run.
@@ -40,8 +41,8 @@ var (
 		"CrashStates", "CrashPoints"}
 )
 
-// starts lists the runtime, the builds, and the system with its options and files.
-func (p *Plan) starts() (all []started, err error) {
+// launchSettings lists the runtime, the builds, and the system with its options and files.
+func (p *Plan) launchSettings() (all []launchSetting, err error) {
 	cfg, opts := p.Config, p.Options
 	if cfg.Runtime == "fake" { // which starts no program
 		return nil, nil
@@ -53,9 +54,9 @@ func (p *Plan) starts() (all []started, err error) {
 	if err != nil {
 		return nil, err
 	}
-	add := func(what, text string, saved bool) {
+	add := func(what, text string, needsTrust bool) {
 		if text != "" {
-			all = append(all, started{what: what, text: shell.Quote(text), saved: saved})
+			all = append(all, launchSetting{label: what, text: shell.Quote(text), needsTrust: needsTrust})
 		}
 	}
 	src := p.source()
@@ -65,10 +66,10 @@ func (p *Plan) starts() (all []started, err error) {
 	onHost := cfg.Runtime == "local" && (hasImage || hasCommand(file))
 	add("runtime", cmp.Or(cfg.Runtime, "default"), onHost && opts.Runtime == "")
 	inSettings := cmp.Or(cfg.Image, cfg.Binary, cfg.Dockerfile) != ""
-	saved := !opts.namesBuild() && (inSettings || opts.System == "")
-	add("executable", src.Binary, saved)
-	add("image", src.Image, saved)
-	add("Dockerfile", src.Dockerfile, saved)
+	needsTrust := !opts.namesBuild() && (inSettings || opts.System == "")
+	add("executable", src.Binary, needsTrust)
+	add("image", src.Image, needsTrust)
+	add("Dockerfile", src.Dockerfile, needsTrust)
 	if b := capability.Of(p.System).Builder; b != nil && src == (sut.Source{}) {
 		add("package", b.MainPackage(), false)
 	}
@@ -77,7 +78,7 @@ func (p *Plan) starts() (all []started, err error) {
 			cfg.SystemSpec != "" && opts.System == "")
 	}
 	add("upgrade", cfg.UpgradeTo, opts.UpgradeTo == "")
-	for _, name := range p.copied {
+	for _, name := range p.replacedBuilds {
 		add("copy of", name, false)
 	}
 	add("options", settings.Options(cfg.SystemOptions), true)
@@ -108,31 +109,33 @@ func (p *Plan) systemFile() (document.Value, error) {
 }
 
 // unlistedFields returns the fields of a struct that are set, and neither described nor harmless.
-func unlistedFields(cfg any) (all []started) {
+func unlistedFields(cfg any) (all []launchSetting) {
 	for f, value := range reflect.ValueOf(cfg).Fields() {
 		if !value.IsZero() && !slices.Contains(describedSettings, f.Name) &&
 			!slices.Contains(harmlessSettings, f.Name) {
-			all = append(all, started{what: f.Name, text: fmt.Sprint(value), saved: true, detail: true})
+			all = append(all, launchSetting{label: f.Name, text: fmt.Sprint(value), needsTrust: true,
+				onlyInPrompt: true})
 		}
 	}
 	return all
 }
 
-// startingKeys are the keys of a system file, at any depth, that say how a program is started.
-var startingKeys = []string{"compose", "options", "node", "kinds", "program", "command"}
+// launchKeys are the keys of a system file, at any depth, that say how a program is started.
+var launchKeys = []string{"compose", "options", "node", "kinds", "program", "command"}
 
-// keysIn returns all keys of a map in a system file; all but the startingKeys are details. Values
-// are shown as they are written, since a template may give each node another command.
-func keysIn(v document.Value, path string) (all []started) {
+// keysIn returns all keys of a map in a system file; all but the launchKeys are marked
+// onlyInPrompt. Values are shown as they are written, since a template may give each node another
+// command.
+func keysIn(v document.Value, path string) (all []launchSetting) {
 	fields, _ := v.Map() // other values have no keys
 	for _, f := range fields {
-		key, starting := path+shell.Quote(f.Key), slices.Contains(startingKeys, f.Key)
+		key, starting := path+shell.Quote(f.Key), slices.Contains(launchKeys, f.Key)
 		if !starting && hasCommand(f) {
 			all = append(all, keysIn(f, key+".")...)
 			continue
 		}
 		text, _ := f.MarshalJSON() // it never fails
-		all = append(all, started{what: key, text: string(text), detail: !starting})
+		all = append(all, launchSetting{label: key, text: string(text), onlyInPrompt: !starting})
 	}
 	return all
 }
@@ -147,7 +150,7 @@ func hasCommand(v document.Value) bool {
 
 // servicesOf returns the services of a system's Compose file. It omits their commands and
 // variables, which may hold passwords and are in a file on this machine.
-func servicesOf(system sut.System) (all []started) {
+func servicesOf(system sut.System) (all []launchSetting) {
 	d := deploy.Of(system)
 	if d == nil {
 		return nil
@@ -160,7 +163,7 @@ func servicesOf(system sut.System) (all []started) {
 		for _, path := range s.Copies {
 			text += ", copies " + path
 		}
-		all = append(all, started{what: "service", text: text, detail: true})
+		all = append(all, launchSetting{label: "service", text: text, onlyInPrompt: true})
 	}
 	return all
 }

@@ -14,7 +14,7 @@ func TestMaintenanceOfARunningClusterNeedsTrust(t *testing.T) {
 		p := &Plan{Options: Options{Trust: trust}, Trusted: true, History: &history.History{},
 			Config:   config.Config{Runtime: attachspec.Runtime},
 			Schedule: nemesis.Schedule{Steps: []nemesis.Step{{Fault: "maintenance"}}}}
-		if _, err := p.starts(); (err == nil) != trust {
+		if _, err := p.launchSettings(); (err == nil) != trust {
 			t.Errorf("with --trust=%v, got the error %v", trust, err)
 		}
 	}

@@ -24,7 +24,7 @@ const measureInterval = 2 * time.Second
 const (
 	// fullLoad is the load at which the number of concurrent runs is reduced.
 	fullLoad = 0.97
-	// highLoad is the load from which on no run is added.
+	// highLoad is the load at or above which no run is added.
 	highLoad = 0.9
 	// plannedLoad is the highest expected load at which another run is added. It is above 1, since
 	// runs often wait, and a run that ends leaves a gap.
@@ -36,18 +36,18 @@ const (
 type loadGauge struct {
 	cpus   float64
 	quotas []cgroup.Quota
-	// remoteCPUs is the number of CPUs of an engine on another machine; 0 until a run has reported
-	// one.
+	// remoteCPUs is the number of CPUs of a Docker engine on another machine; 0 until a run has
+	// reported one.
 	remoteCPUs atomic.Int64
 	// pool has the containers that runs reuse; nil for none.
 	pool   *provision.Machine
-	growth growth
+	growth poolGrowth
 	memory memoryGauge
 	// booting counts the runs whose clients have not begun to work.
 	booting atomic.Int64
 
 	// The last reading.
-	at      time.Time
+	readAt  time.Time
 	machine cpuTimes
 	used    []time.Duration // of each quota
 }
@@ -62,7 +62,7 @@ func newLoadGauge() *loadGauge {
 	return &loadGauge{cpus: cgroup.CPUs(), quotas: quotas, used: make([]time.Duration, len(quotas))}
 }
 
-// watch makes a run with do, and learns where its engine is and when its cluster has booted.
+// watch calls do with hooks in q that keep g.booting and g.remoteCPUs up to date.
 func (g *loadGauge) watch(
 	ctx context.Context, q run.Request, do func(context.Context, run.Request) run.Result,
 ) run.Result {
@@ -90,18 +90,18 @@ func (g *loadGauge) capacity(runs int) int {
 	if cpus := int(g.remoteCPUs.Load()); cpus > 0 {
 		return min(cpus, runs+1)
 	}
-	now, machine := time.Now(), readMachine()
+	now, machine := time.Now(), readCPUTimes()
 	all := []cpuTimes{{machine.busy - g.machine.busy, machine.idle - g.machine.idle}}
 	for i, q := range g.quotas {
 		used := q.Used()
-		all, g.used[i] = append(all, timesOfQuota(q.CPUs, used-g.used[i], now.Sub(g.at))), used
+		all, g.used[i] = append(all, timesOfQuota(q.CPUs, used-g.used[i], now.Sub(g.readAt))), used
 	}
-	t := fullest(all)
+	t := busiest(all)
 	var idle time.Duration
-	if !g.at.IsZero() && t.busy > 0 {
-		idle = time.Duration((1 - t.load()) * g.cpus * float64(now.Sub(g.at)))
+	if !g.readAt.IsZero() && t.busy > 0 {
+		idle = time.Duration((1 - t.load()) * g.cpus * float64(now.Sub(g.readAt)))
 	}
-	g.at, g.machine = now, machine
+	g.readAt, g.machine = now, machine
 	fit, booting := capacityFor(runs, t.busy, t.idle), int(g.booting.Load())
 	if float64(booting) > g.cpus {
 		fit = min(fit, runs)
@@ -115,18 +115,19 @@ func (g *loadGauge) capacity(runs int) int {
 	return fit
 }
 
-// growth decides when a pool gets the containers for one more cluster. Creating them takes so much
-// CPU time that a brief idle period does not justify it.
-type growth struct {
+// poolGrowth decides when a pool gets the containers for one more cluster. Creating them takes so
+// much CPU time that a brief idle period does not justify it.
+type poolGrowth struct {
 	size int           // of the pool at the last measurement
 	idle time.Duration // the CPU time that was idle while all of a pool of that size was in use
 }
 
-// allows counts the idle time of a period with a number of runs. It reports whether a pool of this
-// size may grow, which it may once the idle time would have paid the cost of that.
-func (g *growth) allows(runs, size int, idle, cost time.Duration) bool {
+// allows reports whether a pool with containers for size clusters may grow. It accumulates the idle
+// CPU time of the periods in which runs occupied the whole pool, and allows growth once the total
+// reaches cost, the CPU time to create one more cluster.
+func (g *poolGrowth) allows(runs, size int, idle, cost time.Duration) bool {
 	if size != g.size {
-		*g = growth{size: size}
+		*g = poolGrowth{size: size}
 	}
 	if runs >= size {
 		g.idle += idle
@@ -134,13 +135,14 @@ func (g *growth) allows(runs, size int, idle, cost time.Duration) bool {
 	return g.idle >= cost
 }
 
-// timesOfQuota returns the times of a quota of which a part was used in a period.
+// timesOfQuota returns the busy and idle time of a quota of cpus CPUs, given the CPU time used
+// during period.
 func timesOfQuota(cpus float64, used, period time.Duration) cpuTimes {
 	return cpuTimes{used.Seconds(), cpus*period.Seconds() - used.Seconds()}
 }
 
-// fullest returns the times with the highest load. Times that are not known have the lowest.
-func fullest(all []cpuTimes) cpuTimes {
+// busiest returns the times with the highest load. Times that are not known have the lowest.
+func busiest(all []cpuTimes) cpuTimes {
 	return slices.MaxFunc(all, func(a, b cpuTimes) int { return cmp.Compare(a.load(), b.load()) })
 }
 
@@ -157,9 +159,9 @@ func capacityFor(runs int, busy, idle float64) int {
 	return runs
 }
 
-// readMachine reads the ticks of all CPUs since the machine started. If the system does not provide
-// them, they are zero, and any number of runs fits.
-func readMachine() (t cpuTimes) {
+// readCPUTimes reads the ticks of all CPUs since the machine started. If the system does not
+// provide them, they are zero, and any number of runs fits.
+func readCPUTimes() (t cpuTimes) {
 	raw, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return t

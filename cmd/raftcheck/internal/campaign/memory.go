@@ -9,12 +9,13 @@ const decaySamples = 30
 
 // memoryGauge learns how much memory a cluster takes. The zero value is ready for use.
 type memoryGauge struct {
-	// mostAvailable is the memory that was available without any cluster.
+	// mostAvailable is the highest reading of available memory, in bytes. It approximates the memory
+	// that is available without any cluster.
 	mostAvailable int64
 	// mostRuns is the largest number of runs at once. Their containers keep some memory afterwards.
 	mostRuns int
-	// perCluster is the most that the clusters have lately taken on average. It decays, since a peak
-	// may be due to a build or to another program.
+	// perCluster is the recent peak of the average memory per cluster, in bytes. It decays, since a
+	// peak may be due to a build or to another program.
 	perCluster int64
 }
 

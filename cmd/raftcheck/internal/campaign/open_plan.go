@@ -97,7 +97,7 @@ func OpenPlan(
 			"again: "+settings.Command(p.Config))
 	}
 	if plan == nil || slices.Contains(p.Config.Faults, run.ExternalFaults) {
-		plan = new(Recorded(h, redraw(env, p.Config)))
+		plan = new(Recorded(h, regeneratePlan(env, p.Config)))
 		p.Config.TimeLimit = max(p.Config.TimeLimit, End(plan.Steps)) // faults may have come late
 		note := "the run saved no plan; repeating the faults that its history records"
 		if !h.Complete {
@@ -183,8 +183,9 @@ func (p *Plan) savedPlan(saved *store.Run) (plan *nemesis.Schedule, err error) {
 	return plan, err
 }
 
-// redraw returns the plan that the settings generate, or an empty plan if they generate none.
-func redraw(env run.Env, cfg config.Config) nemesis.Schedule {
+// regeneratePlan returns the plan that the settings generate, or an empty plan if they generate
+// none.
+func regeneratePlan(env run.Env, cfg config.Config) nemesis.Schedule {
 	if cfg.Plan != "" || cfg.Validate() != nil {
 		return nemesis.Schedule{}
 	}
@@ -223,8 +224,8 @@ func (p *Plan) resolve(env run.Env, plan *nemesis.Schedule) error {
 	return nil
 }
 
-// savedVerdict returns the verdict of a run, which is empty if the run was never checked. It checks
-// a single history file.
+// savedVerdict returns the verdict of a run, which is empty if the run was never checked. A history
+// file alone has no stored verdict, so it is checked now.
 func (p *Plan) savedVerdict(
 	ctx context.Context, env run.Env, saved *store.Run,
 ) (v check.Verdict, err error) {
@@ -234,7 +235,8 @@ func (p *Plan) savedVerdict(
 		}
 		return v, err
 	}
-	j, err := run.Check(ctx, saved, run.CheckOptions{Catalog: env.Catalog, Limit: config.Default().CheckLimit})
+	j, err := run.Check(ctx, saved,
+		run.CheckOptions{Catalog: env.Catalog, Limit: config.Default().CheckLimit})
 	if err != nil {
 		return v, err
 	}
@@ -252,8 +254,8 @@ func NotInvalid(saved *store.Run) error {
 	return exit.Usagef(advice, "%s is not INVALID: it broke no promise", saved.ID())
 }
 
-// Name returns a name for the saved run of the plan that is valid as the name of a file. All single
-// history files may have the same file name, so their names are digests.
+// Name returns a name for the saved run that is valid as a file name. A lone history file is named
+// by a digest, since different histories usually have the same file name.
 func (p *Plan) Name(saved *store.Run) string {
 	if !p.OnlyHistory {
 		return saved.ID()

@@ -16,16 +16,16 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Plan is the plan of a saved run, with what is needed to run the plan again.
+// Plan is the fault schedule and the settings of a saved run, ready to be run again.
 type Plan struct {
 	Config   config.Config
 	Schedule nemesis.Schedule
 	System   sut.System
 	History  *history.History // of the saved run
 	Options  Options          // with which the plan was opened
-	// Evidence is what the saved run has shown, and Target has all its failures; a run without any has
-	// no names. Until is the time by which its clients had observed the first violation; zero if they
-	// observed no violation.
+	// Evidence is what the saved run has shown, and Target has all its failures; Target.Names is empty
+	// if the run had none. Until is the time by which its clients had observed the first violation;
+	// zero if they observed no violation.
 	Evidence failure.Run
 	Target   failure.Target
 	Until    time.Duration
@@ -38,7 +38,7 @@ type Plan struct {
 	// as a bundle; see [Plan.Announce].
 	Trusted bool
 
-	copied []string // the builds in the settings that [Plan.FindBuild] has replaced by copies
+	replacedBuilds []string // the builds in the settings that [Plan.FindBuild] has replaced by copies
 }
 
 // firstViolation returns the value of [Plan.Until] for a verdict.
@@ -68,7 +68,8 @@ func KindsOf(steps []nemesis.Step) (kinds []string) {
 	return collect.Distinct(kinds)
 }
 
-// End returns the time at which the last of the steps ends, even if it waits long for its event.
+// End returns the latest time at which any of the steps ends, or stops waiting for its trigger
+// event.
 func End(steps []nemesis.Step) (end time.Duration) {
 	for _, step := range steps {
 		end = max(end, step.At+max(step.For, step.Within))
@@ -81,7 +82,8 @@ func Repeated(steps []nemesis.Step, n int, period time.Duration) (plan nemesis.S
 	for round := range n {
 		for _, step := range steps {
 			step.At += time.Duration(round) * period
-			if round < n-1 { // the step would wait until all others are over
+			if round < n-1 {
+				// "when" delays a step until all others are over, so only the last round keeps it
 				step.Params = maps.Clone(step.Params)
 				delete(step.Params, "when")
 			}
@@ -108,8 +110,9 @@ func (p *Plan) Cut(until time.Duration) time.Duration {
 	return until
 }
 
-// patience is the number of successive runs of a plan that may fail because of raftcheck itself.
-const patience = 3
+// maxPlanErrors is the number of successive runs of a plan that may fail because of raftcheck
+// itself.
+const maxPlanErrors = 3
 
 // Campaign returns a campaign for runs of the plan that ends at until; the zero time is no limit.
 func (p *Plan) Campaign(until time.Time) Campaign {
@@ -118,5 +121,5 @@ func (p *Plan) Campaign(until time.Time) Campaign {
 
 // Campaign is [Plan.Campaign] for any plan with that many nodes.
 func (o Options) Campaign(nodes int, until time.Time) Campaign {
-	return Campaign{AtOnce: cmp.Or(o.Jobs, MaxClusters(nodes)), Until: until, MaxErrors: patience}
+	return Campaign{AtOnce: cmp.Or(o.Jobs, MaxClusters(nodes)), Until: until, MaxErrors: maxPlanErrors}
 }

@@ -10,7 +10,7 @@ import (
 // runFunc makes a run, like [run.Do].
 type runFunc = func(context.Context, run.Request) run.Result
 
-// withProgress returns do, changed to report each run to the command's progress.
+// withProgress wraps do so that each run appears in the command's progress display.
 func withProgress(do runFunc) runFunc {
 	return func(ctx context.Context, q run.Request) run.Result {
 		task, next := terminal.ProgressOf(ctx).BeginRun(), q.Watch.Activity

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// WorkBegan returns the time in a history from which the times of its plan count.
+// WorkBegan returns when the workload began in a history. The times in a plan are relative to it.
 func WorkBegan(h *history.History) time.Duration {
 	for op := range h.Ops.Others() {
 		if op.Process == history.Observer && op.F == "phase" && string(op.Value) == `"work"` {
@@ -20,7 +20,8 @@ func WorkBegan(h *history.History) time.Duration {
 	return 0
 }
 
-// eventWait is how long a recorded step waits for its event or its window, at least.
+// eventWait is the minimum time for which a reconstructed step waits for its trigger event or
+// window.
 const eventWait = 1500 * time.Millisecond
 
 // Recorded returns the faults of a history as they happened: at the times at which they began, for
@@ -33,8 +34,8 @@ func Recorded(h *history.History, planned nemesis.Schedule) nemesis.Schedule {
 		byID[step.ID] = step
 	}
 	var steps []nemesis.Step
-	asked := map[int]history.Op{} // the latest request to inject each step
-	open := map[int]int{}         // the position in steps of each step that is not healed yet
+	invocations := map[int]history.Op{} // the latest request to inject each step
+	unhealed := map[int]int{}           // the position in steps of each step that is not healed yet
 	for op := range h.Ops.Others() {
 		var v nemesis.Value
 		if op.Process != history.Nemesis || json.Unmarshal(op.Value, &v) != nil {
@@ -42,20 +43,20 @@ func Recorded(h *history.History, planned nemesis.Schedule) nemesis.Schedule {
 		}
 		switch {
 		case v.Action == "heal":
-			for id, at := range open {
+			for id, at := range unhealed {
 				if id == v.Step || op.F == "heal" { // the last heal ends all faults
 					steps[at].For = max(op.Time-began-steps[at].At, time.Millisecond)
-					delete(open, id)
+					delete(unhealed, id)
 				}
 			}
 		case op.Type == history.Invoke:
-			asked[v.Step] = op
-		case v.Outcome != nemesis.SkippedFault && asked[v.Step].F == op.F &&
+			invocations[v.Step] = op
+		case v.Outcome != nemesis.SkippedFault && invocations[v.Step].F == op.F &&
 			!slices.ContainsFunc(steps, func(s nemesis.Step) bool { return s.ID == v.Step }):
-			step := recordedStep(asked[v.Step], v, byID[v.Step])
+			step := recordedStep(invocations[v.Step], v, byID[v.Step])
 			step.At = max(step.At-began, 0)
 			step.For = max(h.Ops.End()-began-step.At, time.Millisecond) // unless a line heals it
-			open[v.Step] = len(steps)
+			unhealed[v.Step] = len(steps)
 			steps = append(steps, step)
 		}
 	}
@@ -63,15 +64,18 @@ func Recorded(h *history.History, planned nemesis.Schedule) nemesis.Schedule {
 	return nemesis.Schedule{Steps: steps}
 }
 
-// recordedStep returns the step that a line asked for and that ended with the value done.
-func recordedStep(asked history.Op, done nemesis.Value, planned nemesis.Step) nemesis.Step {
-	step := nemesis.Step{ID: done.Step, Fault: asked.F, Seed: uint64(done.Step)}
+// recordedStep reconstructs a step from the invocation and the completion of its fault in a
+// history. planned supplies the seed and the parameters if it has the same fault.
+func recordedStep(
+	invocation history.Op, completion nemesis.Value, planned nemesis.Step,
+) nemesis.Step {
+	step := nemesis.Step{ID: completion.Step, Fault: invocation.F, Seed: uint64(completion.Step)}
 	if planned.Fault == step.Fault {
 		step = planned
 	}
-	step.At, step.Target, step.On, step.Within = asked.Time, done.Target, "", 0
-	step.Scenario, step.During = done.Scenario, done.Window
-	evidence, _ := done.Evidence.(map[string]any)
+	step.At, step.Target, step.On, step.Within = invocation.Time, completion.Target, "", 0
+	step.Scenario, step.During = completion.Scenario, completion.Window
+	evidence, _ := completion.Evidence.(map[string]any)
 	if event, ok := evidence["event"].(string); ok {
 		step.On, step.Within = event, max(planned.Within, eventWait)
 	} else if step.During != "" {

@@ -41,11 +41,12 @@ func (k Issues) Entry(system, name string, examples []*report.Report, now time.T
 	return b.String()
 }
 
-// entry has the items for one failure.
+// entry is the list of known issues that is suggested for one failure.
 type entry []item
 
-// item matches the findings with one name in runs with a failure. The two may be the same. finding
-// is empty if failure is the reason why a run has no verdict.
+// item is one suggested issue. It matches the findings named finding in runs that show failure;
+// finding is either the failure itself or one of its effects. finding is empty if failure is the
+// reason why a run has no verdict.
 type item struct{ failure, finding string }
 
 func (it item) name() string {
@@ -62,7 +63,7 @@ func entryFor(name string, examples []*report.Report) (e entry) {
 		if r == nil {
 			continue
 		}
-		if run := judged(r); !e.addRun(run, name) {
+		if run := evidenceOf(r); !e.addRun(run, name) {
 			others = append(others, run)
 		}
 	}

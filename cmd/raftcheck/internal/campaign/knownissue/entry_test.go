@@ -34,7 +34,7 @@ func paste(t *testing.T, items string, now time.Time) Issues {
 
 // entryOf returns the entry for the first failure of a run.
 func entryOf(r *report.Report) string {
-	return Issues(nil).Entry("", judged(r).Problems[0].Failure(), []*report.Report{r}, today)
+	return Issues(nil).Entry("", evidenceOf(r).Problems[0].Failure(), []*report.Report{r}, today)
 }
 
 // news returns the failures of a run that are neither known nor effects.
@@ -180,7 +180,7 @@ func TestNodeCrashedIsEveryCrash(t *testing.T) {
 	}
 	for name, want := range map[string]bool{"node crashed": true, "node panicked": true,
 		"node crashed: stack overflow": true, "node crashed: no vote": false} {
-		if got := new(failure.Named(name)).ShowsIn(*judged(r)); got != want {
+		if got := new(failure.Named(name)).ShowsIn(*evidenceOf(r)); got != want {
 			t.Errorf("the run shows %q: got %v, want %v", name, got, want)
 		}
 	}
@@ -205,7 +205,7 @@ func TestAnEntryMatchesOnlyItsOwnSavedRun(t *testing.T) {
 
 func TestTheProblemOfAnExitQuotesTheLastLine(t *testing.T) {
 	r := stored(t, finding("node died", "n1", "It ended with exit code 1, and:\n  up\n  no manifest"))
-	if got := judged(r).Problems[0].Text; !strings.HasSuffix(got, "; its last line: no manifest") {
+	if got := evidenceOf(r).Problems[0].Text; !strings.HasSuffix(got, "; its last line: no manifest") {
 		t.Errorf("got %q, want the last line of the log", got)
 	}
 }
@@ -245,7 +245,7 @@ func TestAnIssueNamesTheReasonForNoVerdict(t *testing.T) {
 		"expired":         {"the helper was lost at 9 s", 31, 0},
 	} {
 		k, r := paste(t, items, today.AddDate(0, 0, c.days)), undecided(c.reason)
-		row := report.SuiteRun{Outcome: report.RunUnknown, Problems: judged(r).Problems}
+		row := report.SuiteRun{Outcome: report.RunUnknown, Problems: evidenceOf(r).Problems}
 		k.Apply(&row, r)
 		if seen := k.Tally()[0].Seen; row.Outcome != report.RunUnknown || seen != c.seen ||
 			(row.Problems[0].Known != "") != (c.seen > 0) {
@@ -268,7 +268,7 @@ func TestDifferentErrorsAreDifferentFailures(t *testing.T) {
 			t.Errorf("%s: new is %q, want %q", err, got, want)
 		}
 		if news(Issues{{Name: "#1", Failure: former}}, r) != "" ||
-			!new(failure.Named(former)).ShowsIn(*judged(r)) {
+			!new(failure.Named(former)).ShowsIn(*evidenceOf(r)) {
 			t.Errorf("%s: the name without the error does not match", err)
 		}
 	}

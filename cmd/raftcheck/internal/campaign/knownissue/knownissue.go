@@ -30,7 +30,7 @@ type issue struct {
 	Failure  string         `json:"failure"`
 	Finding  string         `json:"finding"`
 	Evidence string         `json:"evidence"`
-	Until    string         `json:"until"` // the last day on which the issue excuses anything
+	Until    string         `json:"until"` // the last day on which the issue applies
 	In       config.Setting // the position of the issue in its file
 
 	evidence *regexp.Regexp
@@ -99,8 +99,8 @@ func (i *issue) parse(now time.Time) (err error) {
 	return nil
 }
 
-// judged returns what a run has shown.
-func judged(r *report.Report) *failure.Run {
+// evidenceOf returns what a run has shown.
+func evidenceOf(r *report.Report) *failure.Run {
 	return new(failure.NewRun(r.Verdict, r.Properties, r.Run.Nodes, r.Failure))
 }
 
@@ -119,10 +119,11 @@ func (i *issue) appliesTo(r *report.Report, system, workload string) bool {
 		(i.System == "" || i.System == r.Run.System || i.System == system)
 }
 
-// excuse returns the outcome that an invalid run has without the issues, its problems with the
-// known ones marked, and the names of the issues that it showed. One new finding makes its problem
-// new, and its promise count as broken.
-func (k Issues) excuse(run *failure.Run) (failure.Outcome, []failure.Problem, []string) {
+// matchAndCount applies the issues to an invalid run, and counts each matching issue as seen. It
+// returns the outcome with the known failures disregarded, the problems with Known set, and the
+// names of the matching issues. A problem is known only if all its findings match; otherwise its
+// promise still counts as broken.
+func (k Issues) matchAndCount(run *failure.Run) (failure.Outcome, []failure.Problem, []string) {
 	outcome, problems, used := k.match(run)
 	var names []string
 	for _, issue := range k {
@@ -134,21 +135,21 @@ func (k Issues) excuse(run *failure.Run) (failure.Outcome, []failure.Problem, []
 	return outcome, problems, names
 }
 
-// match is [Issues.excuse] without counting the issues.
+// match is [Issues.matchAndCount] without counting the issues.
 func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Issues) {
 	var used Issues
 	var rest []check.Validity
 	problems := slices.Clone(run.Problems)
 	for _, row := range run.Results {
-		excused := row.Validity == check.Invalid && run.Outcome == failure.Invalid
+		exempt := row.Validity == check.Invalid && run.Outcome == failure.Invalid
 		for i := range problems {
 			p := &problems[i]
 			if row.Validity == check.Invalid && p.Checker == row.Checker && p.Property == row.Property {
 				used = append(used, k.explain(run, row, p)...)
-				excused = excused && p.Known != ""
+				exempt = exempt && p.Known != ""
 			}
 		}
-		if !excused {
+		if !exempt {
 			rest = append(rest, row.Validity)
 		}
 	}
@@ -163,31 +164,31 @@ func (k Issues) match(run *failure.Run) (failure.Outcome, []failure.Problem, Iss
 
 // explain returns the issues that match findings of p, a problem of the promise in row. If all its
 // findings match, p becomes known. Otherwise p describes the first finding that does not.
-func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) (by Issues) {
+func (k Issues) explain(run *failure.Run, row check.Result, p *failure.Problem) (matched Issues) {
 	var unmatched []check.Finding
-	about, outage := k.about(run, row, p), releasedOutageOf(run, p)
+	candidates, outage := k.candidatesFor(run, row, p), releasedOutageOf(run, p)
 	for _, f := range run.FindingsOf(*p) {
-		if i := about.matching(run, p, f, outage); i == nil {
+		if i := candidates.firstMatch(run, p, f, outage); i == nil {
 			unmatched = append(unmatched, f)
 		} else {
-			by = append(by, i)
+			matched = append(matched, i)
 		}
 	}
 	switch {
-	case len(by) == 0:
+	case len(matched) == 0:
 	case len(unmatched) == 0:
-		p.Known = by[0].Name
+		p.Known = matched[0].Name
 	default:
 		run.SetExample(p, unmatched[0])
 	}
-	return by
+	return matched
 }
 
-// about returns the issues that name p, a problem of the promise in row. Their evidence is yet to
-// be compared with each finding.
-func (k Issues) about(run *failure.Run, row check.Result, p *failure.Problem) Issues {
+// candidatesFor returns the issues that name p, a problem of the promise in row. Their evidence is
+// yet to be compared with each finding.
+func (k Issues) candidatesFor(run *failure.Run, row check.Result, p *failure.Problem) Issues {
 	return slices.DeleteFunc(slices.Clone(k), func(i *issue) bool {
-		return !i.isAbout(row) || i.Finding != "" && !failure.HasName(p, run.Resolve(i.Finding)) ||
+		return !i.matchesPromise(row) || i.Finding != "" && !failure.HasName(p, run.Resolve(i.Finding)) ||
 			i.Failure != "" && (!run.IsFailureOrEffect(p, run.Resolve(i.Failure)) || i.wouldHideLoss(run, p))
 	})
 }
@@ -199,8 +200,8 @@ func (i *issue) wouldHideLoss(run *failure.Run, p *failure.Problem) bool {
 		cause.MayAppearAs(p.Failure(), failure.NameOf(run.Resolve(i.Failure)))
 }
 
-// matching returns the first issue whose evidence matches f, a finding of p, or nil.
-func (k Issues) matching(
+// firstMatch returns the first issue whose evidence matches f, a finding of p, or nil.
+func (k Issues) firstMatch(
 	run *failure.Run, p *failure.Problem, f check.Finding, outage releasedOutage,
 ) *issue {
 	for _, i := range k {
@@ -216,14 +217,14 @@ func (k Issues) matching(
 		if i.evidence == nil || slices.ContainsFunc(headlines, func(headline string) bool {
 			return i.evidence.MatchString(headline+": "+f.Text) ||
 				i.evidence.MatchString(headline+": "+releasedText(f))
-		}) || slices.ContainsFunc(outage.forms(f), i.evidence.MatchString) {
+		}) || slices.ContainsFunc(outage.formerTexts(f), i.evidence.MatchString) {
 			return i
 		}
 	}
 	return nil
 }
 
-// Excusing returns the name and the "file:line" of the issue that excuses f, a finding of row, or
+// Excusing returns the name and the "file:line" of the issue that exempts f, a finding of row, or
 // empty strings. system is the name of the system in its suite. The tallies do not change.
 func (k Issues) Excusing(
 	system string, r *report.Report, row check.Result, f check.Finding,
@@ -231,17 +232,17 @@ func (k Issues) Excusing(
 	if k = k.active(r, system, ""); len(k) == 0 {
 		return "", ""
 	}
-	run := judged(r)
+	run := evidenceOf(r)
 	p := run.ProblemOf(f)
-	if i := k.about(run, row, &p).matching(run, &p, f, releasedOutageOf(run, &p)); i != nil {
+	if i := k.candidatesFor(run, row, &p).firstMatch(run, &p, f, releasedOutageOf(run, &p)); i != nil {
 		return i.Name, i.In.Position()
 	}
 	return "", ""
 }
 
-// isAbout reports whether the issue is about the promise of a row. Promise may be any of the three
-// names of the promise.
-func (i *issue) isAbout(row check.Result) bool {
+// matchesPromise reports whether the issue is about the promise of a row. Promise may be any of the
+// three names of the promise.
+func (i *issue) matchesPromise(row check.Result) bool {
 	return i.Promise == "" ||
 		slices.Contains([]string{row.Property, row.Term, row.Checker}, i.Promise)
 }
@@ -258,9 +259,9 @@ func (k Issues) Apply(runRow *report.SuiteRun, rep *report.Report) {
 	k = k.active(rep, runRow.System, runRow.Workload)
 	switch {
 	case rep.Verdict == check.Invalid:
-		runRow.Outcome, runRow.Problems, runRow.Known = k.excuse(judged(rep))
+		runRow.Outcome, runRow.Problems, runRow.Known = k.matchAndCount(evidenceOf(rep))
 	case runRow.Outcome == failure.Unknown && len(runRow.Problems) > 0:
-		runRow.Known = k.explainUnknown(judged(rep), &runRow.Problems[0])
+		runRow.Known = k.explainUnknown(evidenceOf(rep), &runRow.Problems[0])
 	}
 }
 
@@ -270,7 +271,7 @@ func (k Issues) explainUnknown(run *failure.Run, p *failure.Problem) []string {
 	row := check.Result{Checker: p.Checker, Property: p.Property,
 		Term: failure.PromiseOf(p.Checker).Term}
 	for _, i := range k {
-		if run.Resolve(i.Failure) == p.Failure() && i.isAbout(row) && (i.evidence == nil ||
+		if run.Resolve(i.Failure) == p.Failure() && i.matchesPromise(row) && (i.evidence == nil ||
 			i.evidence.MatchString(p.Text) || i.evidence.MatchString(run.ReleasedText(p))) {
 			p.Known = i.Name
 			i.tally.Seen++
@@ -288,9 +289,9 @@ func (k Issues) Tally() (all []report.KnownIssue) {
 	return all
 }
 
-// OutcomeOf returns the outcome of a single run without these issues, and the names of the issues
-// that the run showed.
+// OutcomeOf returns the outcome of a single run with its known failures disregarded, and the names
+// of the issues that matched.
 func (k Issues) OutcomeOf(r *report.Report) (report.Outcome, []string) {
-	outcome, _, names := k.active(r, "", "").excuse(judged(r))
+	outcome, _, names := k.active(r, "", "").matchAndCount(evidenceOf(r))
 	return outcome, names
 }

@@ -15,7 +15,7 @@ func TestAKnownIssueNamesItsPromiseByAnyOfItsNames(t *testing.T) {
 		Property: "the same entry has the same past in all logs"}
 	for property, want := range map[string]bool{"": true, row.Checker: true, row.Term: true,
 		row.Property: true, "leader completeness": false} {
-		if got := (&issue{Promise: property}).isAbout(row); got != want {
+		if got := (&issue{Promise: property}).matchesPromise(row); got != want {
 			t.Errorf("an issue about %q: got %v, want %v", property, got, want)
 		}
 	}
@@ -46,7 +46,7 @@ func TestKnownFailureCoversAllItsFindings(t *testing.T) {
 		{"node crashed", []string{"node panicked", "stale read"}, report.RunInvalid},
 	} {
 		known := Issues{{Name: "#1", Failure: c.failure}}
-		if got, _, _ := known.excuse(judged(run(c.classes...))); got != c.want {
+		if got, _, _ := known.matchAndCount(evidenceOf(run(c.classes...))); got != c.want {
 			t.Errorf("%s, %q: the run is %s, want %s", c.failure, c.classes, got, c.want)
 		}
 	}

@@ -90,7 +90,7 @@ func TestOfferedEntriesStillMatch(t *testing.T) {
 			}
 			entries++
 			k := paste(t, all[name], today)
-			row := report.SuiteRun{Outcome: judged(r).Outcome, Problems: judged(r).Problems}
+			row := report.SuiteRun{Outcome: evidenceOf(r).Outcome, Problems: evidenceOf(r).Problems}
 			if k.Apply(&row, r); row.Outcome == report.RunInvalid || len(row.Known) == 0 {
 				t.Errorf("%s is %v with %+v, in spite of the entry of %s:\n%s", name, row.Outcome,
 					row.Problems, commit, all[name])

@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// This file keeps the entries working that release c25ebf3 offered. Their evidence quotes the text
-// of findings; later releases offer only names.
+// This file keeps the known issues that release c25ebf3 suggested matching. Their evidence patterns
+// quote the text of findings, which has changed since. Later releases suggest only names.
 
 // lastError precedes the error that c25ebf3 quoted for a node that did not recover, and neverServed
 // could follow it.
@@ -22,35 +22,35 @@ const (
 		`needs "serves: leader".`
 )
 
-// releasedOutage has the findings of one outage that c25ebf3 was certain to report too.
+// releasedOutage holds those findings of one outage that release c25ebf3 would also have reported.
 type releasedOutage []check.Finding
 
 // releasedOutageOf returns the outage that a problem of the run belongs to, if any.
 func releasedOutageOf(run *failure.Run, p *failure.Problem) (o releasedOutage) {
 	for _, other := range run.Problems {
 		if cause.IsOutage(other.Class) && other.Failure() == p.Failure() {
-			o = append(o, slices.DeleteFunc(run.FindingsOf(other), isLaterSymptom)...)
+			o = append(o, slices.DeleteFunc(run.FindingsOf(other), isNewerFinding)...)
 		}
 	}
 	return o
 }
 
-// isLaterSymptom reports whether c25ebf3 may have lacked this finding of an outage: it is about a
+// isNewerFinding reports whether c25ebf3 may have lacked this finding of an outage: it is about a
 // follower that lags, about a key, or about a function that the cluster lost for good.
-func isLaterSymptom(f check.Finding) bool {
+func isNewerFinding(f check.Finding) bool {
 	return f.Class == string(class.NoProgress) || f.Node == "" && f.Class != string(class.Unavailable)
 }
 
-// forms returns the headlines with texts that c25ebf3 had in place of a finding. For a later
-// symptom, those are the other findings of its outage.
-func (o releasedOutage) forms(f check.Finding) []string {
+// formerTexts returns the texts, each "headline: text", that c25ebf3 may have reported instead of
+// f. If that release lacked such findings, they include the texts of the outage's other findings.
+func (o releasedOutage) formerTexts(f check.Finding) []string {
 	forms := []string{cause.WithoutCutErrors(f.Headline() + ": " + releasedText(f))}
 	first, _, _ := strings.Cut(forms[0], "\n")
 	for _, other := range o {
 		switch {
 		case f.Node != "" && f.Node != other.Node:
-		case isLaterSymptom(f):
-			forms = append(forms, o.forms(other)...)
+		case isNewerFinding(f):
+			forms = append(forms, o.formerTexts(other)...)
 		case f.Class == string(class.Stuck) || f.Class == string(class.Never):
 			// The last error of the node could be that of any function.
 			for _, err := range failure.WithFields(other).ClientErrors {

@@ -77,7 +77,7 @@ func TestAnIssueMatchesWhatItNames(t *testing.T) {
 		}
 		last := c.found[len(c.found)-1]
 		if name, _ := k.Excusing("", r, r.Properties[1], last); (name != "") != (c.want == "") {
-			t.Errorf("%s: %s is excused by %q, but new is %q", c.keys, last.Class, name, c.want)
+			t.Errorf("%s: %s is exempted by %q, but new is %q", c.keys, last.Class, name, c.want)
 		}
 	}
 }
@@ -91,7 +91,7 @@ func TestARewordedReasonMatchesByItsCode(t *testing.T) {
 	} {
 		r := &report.Report{Verdict: verdict, Properties: []check.Result{
 			{Checker: "c", Validity: verdict, Reason: "new 7 words", Code: "old 7 words"}}}
-		row := report.SuiteRun{Outcome: judged(r).Outcome, Problems: judged(r).Problems}
+		row := report.SuiteRun{Outcome: evidenceOf(r).Outcome, Problems: evidenceOf(r).Problems}
 		paste(t, "  - {name: x, until: 2999-01-01, "+keys+"}", today).Apply(&row, r)
 		if len(row.Known) != 1 {
 			t.Errorf("%s does not match %+v", keys, row.Problems)

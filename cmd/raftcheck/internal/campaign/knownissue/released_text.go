@@ -11,7 +11,7 @@ import (
 )
 
 // This file words findings as releases up to 84ca2f6 did, since the evidence of known issues may
-// quote them. Nobody reads these sentences, and they must never change.
+// quote them. These sentences are only matched, never displayed, and must not change.
 
 // releasedText returns the text of a finding in its former shape: all sentences on the first line,
 // and quoted lines below. An exit, a log quote or an outage begins with its former sentence.

@@ -67,8 +67,8 @@ func printControls(out io.Writer, all []report.Control) {
 				report.Printable(c.System))
 		}
 		counts[c.Result]++
-		result, open := string(c.Result), outcomeOf(c) == report.RunUnknown
-		if open {
+		result, needsAttention := string(c.Result), outcomeOf(c) == report.RunUnknown
+		if needsAttention {
 			result = strings.ToUpper(result)
 		} else if c.Result == report.ControlMissed {
 			c.Text = "(accepted) " + c.Text
@@ -77,7 +77,7 @@ func printControls(out io.Writer, all []report.Control) {
 		if c.Advice != "" {
 			line("", "", c.Advice)
 		}
-		if open && c.Link != "" {
+		if needsAttention && c.Link != "" {
 			line("", "", "raftcheck show "+shell.Quote(c.Dir))
 		}
 	}

@@ -5,8 +5,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 )
 
-// SaveCoverage writes a set to dir, and returns its summary, which is nil for an empty set. An
-// error is only a problem in the summary, since coverage never changes an exit code.
+// SaveCoverage writes code coverage to dir, and returns its summary, which is nil for an empty set.
+// A write error is added to the summary's Problems instead of being returned, since coverage never
+// changes an exit code.
 func SaveCoverage(dir string, set *coverage.Set) *coverage.Summary {
 	summary := set.Summary()
 	if summary == nil {

@@ -9,9 +9,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/secret"
 )
 
-// maxSummary is the maximum size of a job summary in bytes. GitHub drops a longer summary as a
+// maxSummaryBytes is the maximum size of a job summary in bytes. GitHub drops a longer summary as a
 // whole.
-const maxSummary = 1 << 20
+const maxSummaryBytes = 1 << 20
 
 // AppendJobSummary appends the output of write to the summary of the job, if raftcheck runs in a
 // GitHub workflow.
@@ -30,7 +30,7 @@ func AppendJobSummary(write func(io.Writer) error) error {
 	}
 	size, err := f.Seek(0, io.SeekEnd)
 	if err == nil {
-		_, err = f.Write(firstLines(text.Bytes(), maxSummary-int(size)))
+		_, err = f.Write(firstLines(text.Bytes(), maxSummaryBytes-int(size)))
 	}
 	return errors.Join(err, f.Close())
 }

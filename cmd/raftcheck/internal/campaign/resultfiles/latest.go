@@ -8,8 +8,8 @@ import (
 )
 
 // RetractLatest removes the link "latest" from the runs directory after raftcheck has failed in a
-// run, since the link would present an earlier run as the result. The link stays if it leads to
-// failed, which is the directory of the failed run, or empty.
+// run, since the link would present an earlier run as the result. failed is the directory of the
+// failed run, or "" if it has none. The link stays if it already points there.
 func RetractLatest(storeDir, failed string) {
 	link := filepath.Join(storeDir, store.Latest)
 	if runsdir.LatestRun(link) != filepath.Base(failed) {

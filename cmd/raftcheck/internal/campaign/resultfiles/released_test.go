@@ -157,9 +157,9 @@ func TestAReleasedNightHasTheSameFailure(t *testing.T) {
 	})
 }
 
-// excused returns how many findings the issues of a file excuse, and how many findings there are.
-// It counts only the findings about one promise.
-func excused(t *testing.T, path string, rep *report.Report, property string) (n, all int) {
+// countExempt returns how many findings the issues of a file exempt, and how many findings there
+// are. It counts only the findings about one promise.
+func countExempt(t *testing.T, path string, rep *report.Report, property string) (n, all int) {
 	t.Helper()
 	issues, err := knownissue.Read(path, beforeExpiry)
 	if err != nil {
@@ -181,7 +181,7 @@ func excused(t *testing.T, path string, rep *report.Report, property string) (n,
 
 func TestDocumentedKnownIssuesStillMatch(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, r release, rep *report.Report) {
-		n, all := excused(t, r.path("known.yaml"), rep, "linearizable reads and writes")
+		n, all := countExempt(t, r.path("known.yaml"), rep, "linearizable reads and writes")
 		if n == 0 || n < all {
 			t.Errorf("%d of %d findings are known, want all", n, all)
 		}
@@ -206,7 +206,7 @@ func TestQuotedFindingsStillMatch(t *testing.T) {
 				if err := os.WriteFile(path, []byte(entry), 0o600); err != nil {
 					t.Fatal(err)
 				}
-				if n, _ := excused(t, path, rep, c.Name); n == 0 {
+				if n, _ := countExempt(t, path, rep, c.Name); n == 0 {
 					t.Errorf("%s: no finding matches %q", c.Name, text)
 				}
 				quoted++

@@ -15,7 +15,9 @@ import (
 // FillRow writes the result of a run into the row of that run, applies the known issues, and
 // returns what the run has shown. out is the directory of the page that shows the row. Call it once
 // for each run, since the known issues count their runs.
-func FillRow(row *report.SuiteRun, res run.Result, out string, issues knownissue.Issues) failure.Run {
+func FillRow(
+	row *report.SuiteRun, res run.Result, out string, issues knownissue.Issues,
+) failure.Run {
 	row.Took, row.Dir, row.Outcome = res.Took, res.Dir, res.Outcome()
 	row.Cut = res.Cut
 	if res.Report != nil {

@@ -55,7 +55,7 @@ func TestCommandsAgreeOnAFix(t *testing.T) {
 	valid, shown := runtest.Run{}, runtest.Run{Findings: []string{"lost update"}}
 	missed, undecided := runtest.Run{FaultsMissed: true}, runtest.Run{Undecided: "out of time"}
 	commands := map[string]command{"replay": replayOf(failedRun(t)), "regression file": checkFile,
-		"night with the file": nightWithFile, "night with the open failure": nightWithLedger,
+		"night with the file": nightWithFile, "night with the open failure": nightWithOpenFailure,
 		"gate": gate}
 	for _, c := range []struct {
 		name string
@@ -162,7 +162,7 @@ func nightWithFile(t *testing.T, env run.Env, _ string) error {
 	return night(t, env, suiteFile+"regressions: [plan.yaml]\n")
 }
 
-func nightWithLedger(t *testing.T, env run.Env, _ string) error {
+func nightWithOpenFailure(t *testing.T, env run.Env, _ string) error {
 	write(t, "out/open/night-9785bb.json", fmt.Sprintf(`{"schema": 1, "suite": "night.yaml", "open": [{
 		"system": "raftkv", "failure": "lost update", "file": "lost-update.yaml", "text": %q,
 		"rate": {"failed": %d, "runs": %d}, "needed": %d, "last": "1999-12-31T00:00:00Z"}]}`,

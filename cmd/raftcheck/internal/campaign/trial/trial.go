@@ -1,6 +1,6 @@
-// Package trial runs a plan until a question about a failure is decided. It is the only loop for
-// that: replays, regression files, saved plans and the release gate all use it, so all of them
-// count the same runs as evidence, and replace the other runs alike.
+// Package trial repeats a plan until the runs either reproduce a failure or rule it out. Replays,
+// regression files, saved plans and the release gate all use this loop, so they agree on which runs
+// count as evidence and which runs must be repeated.
 package trial
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// Trial is the runs of one plan for one [failure.Proof].
+// Trial repeats one plan until its [failure.Proof] is decided.
 type Trial struct {
 	failure.Proof
 	// Measure makes the trial continue after a run has shown the failure, until Needed runs count as
@@ -29,7 +29,8 @@ type Trial struct {
 	// Request returns the nth run, counted from 1. Its clients work for TimeLimit.
 	Request   func(n int) (run.Request, error)
 	TimeLimit time.Duration
-	// Row is what the rows of all runs share. Known and Out are as for [resultfiles.FillRow].
+	// Row is the template for the report row of each run. Known and Out are passed to
+	// [resultfiles.FillRow].
 	Row   report.SuiteRun
 	Known knownissue.Issues
 	Out   string
@@ -58,8 +59,8 @@ type Run struct {
 // Stop starts no further runs of the trial.
 func (t *Trial) Stop() { t.stopped = true }
 
-// wanted returns how many more runs the trial takes, including those in progress.
-func (t *Trial) wanted() int {
+// remainingRuns returns how many more runs the trial takes, including those in progress.
+func (t *Trial) remainingRuns() int {
 	switch {
 	case t.stopped || t.Err != nil:
 		return 0
@@ -70,7 +71,7 @@ func (t *Trial) wanted() int {
 }
 
 // IsOver reports whether the trial takes no more runs.
-func (t *Trial) IsOver() bool { return t.wanted() == 0 }
+func (t *Trial) IsOver() bool { return t.remainingRuns() == 0 }
 
 // RunAll makes the runs of the trials until all are over, or the campaign has no more time.
 func RunAll(ctx context.Context, c *campaign.Campaign, trials ...*Trial) error {
@@ -84,40 +85,40 @@ func RunAll(ctx context.Context, c *campaign.Campaign, trials ...*Trial) error {
 	})
 }
 
-// Next returns a run of the trial that has had the fewest runs, so that trials take turns. Of equal
-// trials it takes the first. It returns nil if no trial takes a run now that fits into the
-// campaign. It is for callers that run the campaign themselves, to make other runs in between.
+// Next returns the next run of the trial that has begun the fewest runs, so that trials take turns;
+// ties go to the first trial. It returns nil if no trial needs a run that fits before the
+// campaign's deadline. Use it instead of [RunAll] to interleave other runs.
 func Next(c *campaign.Campaign, trials ...*Trial) *campaign.Job {
 	for {
 		open := slices.DeleteFunc(slices.Clone(trials), func(t *Trial) bool {
-			return t.inProgress >= t.wanted() || !c.Fits(t.TimeLimit)
+			return t.inProgress >= t.remainingRuns() || !c.Fits(t.TimeLimit)
 		})
 		if len(open) == 0 {
 			return nil
 		}
 		t := slices.MinFunc(open, func(a, b *Trial) int { return cmp.Compare(a.begun, b.begun) })
-		if job := t.begin(); job != nil {
+		if job := t.nextJob(); job != nil {
 			return job
 		}
 	}
 }
 
-// begin returns the next run, or sets t.Err.
-func (t *Trial) begin() *campaign.Job {
+// nextJob returns the next run, or sets t.Err.
+func (t *Trial) nextJob() *campaign.Job {
 	q, err := t.Request(t.begun + 1)
 	if t.Err = err; err != nil {
 		return nil
 	}
 	t.begun++
 	t.inProgress++
-	q.MustServe = q.Config.Control == "" // a control is planted, and says nothing about the store
-	return &campaign.Job{Request: q, Interrupted: t.interrupted,
-		Ended: func(res run.Result) { t.ended(q, res) }}
+	q.MustServe = q.Config.Control == "" // a control's outage is injected, not the store's fault
+	return &campaign.Job{Request: q, Interrupted: t.discardRun,
+		Ended: func(res run.Result) { t.recordRun(q, res) }}
 }
 
-func (t *Trial) ended(q run.Request, res run.Result) {
+func (t *Trial) recordRun(q run.Request, res run.Result) {
 	if e := res.Evidence(); e.IsUnfinishedLoss(t.Target.Names) && !t.Target.ShowsIn(e) {
-		t.interrupted(res)
+		t.discardRun(res)
 		return
 	}
 	t.inProgress--
@@ -130,7 +131,7 @@ func (t *Trial) ended(q run.Request, res run.Result) {
 	t.Ended(r)
 }
 
-func (t *Trial) interrupted(res run.Result) {
+func (t *Trial) discardRun(res run.Result) {
 	t.inProgress--
 	if t.Interrupted != nil {
 		t.Interrupted(res)
@@ -143,6 +144,7 @@ func (t *Trial) interrupted(res run.Result) {
 func (r *Run) Print(out io.Writer, label string) {
 	campaign.PrintResult(out, label, r.Result)
 	if r.Row.Observed == failure.Inconclusive && r.Row.Outcome == failure.Valid {
-		fmt.Fprintf(out, "             not counted: %s\n", terminal.SanitizedFirstLine(r.Row.WhyInconclusive))
+		fmt.Fprintf(out, "             not counted: %s\n",
+			terminal.SanitizedFirstLine(r.Row.WhyInconclusive))
 	}
 }

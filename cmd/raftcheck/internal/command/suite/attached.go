@@ -11,7 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report"
 )
 
-// admitRunningClusters lets the night attach to the running clusters that its file names.
+// admitRunningClusters allows the suite to attach to the already running clusters that its file
+// names. It rejects options that need fresh nodes, such as a bisection.
 func (s *suite) admitRunningClusters(file *suiteFile) (err error) {
 	picks, _ := file.order()
 	for _, pick := range picks {
@@ -38,33 +39,35 @@ func (s *suite) admitRunningClusters(file *suiteFile) (err error) {
 
 // attaches reports whether a system of the suite is a running cluster.
 func (s *suite) attaches(system string) bool {
-	return slices.ContainsFunc(s.whole,
+	return slices.ContainsFunc(s.allRuns,
 		func(r *suiteRun) bool { return r.System == system && r.Attached })
 }
 
 // tracksPlansOf reports whether the suite saves and repeats the plans of a system's failures.
 func (s *suite) tracksPlansOf(system string) bool {
 	return s.attaches(system) ||
-		slices.ContainsFunc(s.whole, func(r *suiteRun) bool { return r.System == system && r.Search })
+		slices.ContainsFunc(s.allRuns, func(r *suiteRun) bool { return r.System == system && r.Search })
 }
 
-// addReplayers sets s.replayers. last is the previous suite, or nil.
+// addReplayers adds an entry to s.replayers for each running cluster. Such a cluster cannot be
+// searched, but its saved plans are still replayed. On --resume, the completed replays are taken
+// from last, the previous suite, which may otherwise be nil.
 func (s *suite) addReplayers(last *report.Suite) {
-	for _, r := range s.whole {
+	for _, r := range s.allRuns {
 		if !r.Attached || s.searchOf(r.System) != nil {
 			continue
 		}
-		x := &search{night: s, pending: r, Search: explore.Search{System: r.System,
+		x := &search{night: s, placeholder: r, Search: explore.Search{System: r.System,
 			Space:   explore.Space{System: r.spec.System, Faults: r.spec.Faults},
 			Request: explore.Requests(s.env)}}
 		for i := 0; s.opts.Resume && i < len(last.Runs); i++ {
 			if old := last.Runs[i]; old.System == r.System && old.PlanOf != "" &&
 				old.Outcome.HasVerdict() {
-				s.summary.Runs, x.rows = append(s.summary.Runs, old), s.opts.Shard.share(old.Number)
+				s.summary.Runs, x.rowCount = append(s.summary.Runs, old), s.opts.Shard.share(old.Number)
 			}
 		}
 		s.replayers = append(s.replayers, x)
-		s.note("%s is a running cluster, so the night runs no controls, search or shrinking for it, "+
+		s.addNote("%s is a running cluster, so the night runs no controls, search or shrinking for it, "+
 			"and cannot tell when its build changes", r.System)
 	}
 }

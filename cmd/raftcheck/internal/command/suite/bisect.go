@@ -23,8 +23,8 @@ type Bisect struct {
 	Build, Binary string
 }
 
-// check returns an error if the repository does not allow the search. Without this check, the
-// mistake would show only after the runs of a night with a new failure.
+// check returns an error if the repository does not allow the search. Without this check, the error
+// would show only after the runs of a night with a new failure.
 func (b Bisect) check(ctx context.Context, stderr io.Writer) error {
 	if b.Good == "" {
 		return nil

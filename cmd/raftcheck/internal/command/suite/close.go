@@ -35,16 +35,16 @@ func Close(stdout io.Writer, path, out, name, reason string) error {
 		return err
 	}
 	defer lock.Close()
-	f := ledgerOf(out, path)
-	if _, err := readLedger(f.path()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	f := failuresFileOf(out, path)
+	if _, err := readOpenFailures(f.path()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return exit.Usagef("run the suite again; its output explains how to recover", "%w", err)
 	}
-	last, _ := resultfiles.ReadLastSuite(out) // the ledger works without it
-	l, _, err := f.open(last, func(p night.SavedPlan) bool { return isNamed(p, name) })
+	last, _ := resultfiles.ReadLastSuite(out) // the list of open failures suffices
+	l, _, err := f.open(last, func(p night.SavedPlan) bool { return planHasName(p, name) })
 	if err != nil {
 		return err
 	}
-	p, err := openFailure(l, name)
+	p, err := findOpenFailure(l, name)
 	if err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func Close(stdout io.Writer, path, out, name, reason string) error {
 		return err
 	}
 	fmt.Fprintf(stdout, "closed %s; a night reopens it if it occurs again\n",
-		report.Printable(shownName(p)))
+		report.Printable(fullDisplayName(p)))
 	return nil
 }
 
@@ -65,24 +65,28 @@ func (s *suite) closeCommand(p night.SavedPlan) string {
 // fullName returns the name of a plan's failure with its system.
 func fullName(p night.SavedPlan) string { return p.System + ": " + p.Failure }
 
-// shownName is [fullName] as reports show it.
-func shownName(p night.SavedPlan) string { return p.System + ": " + night.DisplayNameOfPlan(p) }
+// fullDisplayName is [fullName] as reports show it.
+func fullDisplayName(p night.SavedPlan) string {
+	return p.System + ": " + night.DisplayNameOfPlan(p)
+}
 
-func isNamed(p night.SavedPlan, name string) bool {
+// planHasName reports whether name is the stored name or the display name of the plan's failure,
+// with or without its system.
+func planHasName(p night.SavedPlan, name string) bool {
 	short := strings.TrimPrefix(name, p.System+": ")
 	return name == p.Failure || failure.Resolve(short, p.Failure) == p.Failure ||
 		strings.EqualFold(short, night.DisplayNameOfPlan(p))
 }
 
-// openFailure returns the only open failure with a name. The error carries the exit code.
-func openFailure(l *night.OpenFailures, name string) (night.SavedPlan, error) {
+// findOpenFailure returns the only open failure with a name. The error carries the exit code.
+func findOpenFailure(l *night.OpenFailures, name string) (night.SavedPlan, error) {
 	var all []string
 	var named []night.SavedPlan
 	for _, p := range l.Open {
 		if name == fullName(p) { // another failure may be shown under this name
 			return p, nil
 		}
-		if all = append(all, shell.Quote(fullName(p))); isNamed(p, name) {
+		if all = append(all, shell.Quote(fullName(p))); planHasName(p, name) {
 			named = append(named, p)
 		}
 	}

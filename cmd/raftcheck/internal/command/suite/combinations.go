@@ -15,17 +15,17 @@ import (
 )
 
 // runs returns the runs of the regression files, and a run for each combination and seed. It
-// resolves all names, so that a mistake shows before the first run starts. Combinations that a
-// system does not support are left out and listed in skipped. drawn are random seeds, used in
+// resolves all names, so that an error shows before the first run starts. Combinations that a
+// system does not support are left out and listed in skipped. newSeeds are random seeds, used in
 // addition to the seeds in the file, and overrides are the settings that override the file.
 func (s *suiteFile) runs(
-	drawn []uint64, overrides *pflag.FlagSet,
+	newSeeds []uint64, overrides *pflag.FlagSet,
 ) (all []*suiteRun, skipped []string, err error) {
 	all, err = s.regressionRuns(overrides)
 	errs := []error{err}
 	reported := map[string]bool{}
 	order, why := s.order()
-	for i, seed := range slices.Concat(s.seeds, drawn) {
+	for i, seed := range slices.Concat(s.seeds, newSeeds) {
 		for j, pick := range order {
 			r, err := s.assemble(pick, seed, overrides)
 			if err == nil {
@@ -140,7 +140,7 @@ func (s *suiteFile) order() (all [][3]int, why []string) {
 	score := func(p [3]int) (n int) {
 		for i, subset := range subsets(p) {
 			if !covered[subset] {
-				n += []int{10, 10, 10, 1, 1, 1}[i]
+				n += []int{10, 10, 10, 1, 1, 1}[i] // one new entry outweighs all new pairs
 			}
 		}
 		return n

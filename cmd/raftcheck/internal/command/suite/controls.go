@@ -41,23 +41,24 @@ func (s *suiteFile) readControls(setting config.Setting) error {
 				controls.Names())
 		}
 	}
-	s.controls, s.accepted = true, value.Accept
+	s.controls, s.acceptedMisses = true, value.Accept
 	return nil
 }
 
-// controlled is the setup with which a night tests a system.
-type controlled struct {
+// controlSetup is the configuration with which a night runs the controls of a system. A control is
+// a run with an injected bug, which shows that the configuration can detect such bugs.
+type controlSetup struct {
 	controls.Setup
 	spec run.Spec // of any run of the system
 }
 
 // setupsOf returns the setup of each system that has runs tonight. The settings are those of its
 // search, or else of its first combination.
-func (s *suite) setupsOf(file *suiteFile) (all []controlled, err error) {
+func (s *suite) setupsOf(file *suiteFile) (all []controlSetup, err error) {
 	for _, system := range file.axes[0] {
-		c := controlled{Setup: controls.Setup{System: system.name, Known: s.known, Faults: []string{}}}
+		c := controlSetup{Setup: controls.Setup{System: system.name, Known: s.known, Faults: []string{}}}
 		entries := []entry{system}
-		for _, r := range s.whole {
+		for _, r := range s.allRuns {
 			if r.System != system.name {
 				continue
 			}
@@ -87,7 +88,7 @@ func (s *suite) setupsOf(file *suiteFile) (all []controlled, err error) {
 		slices.Sort(c.Workloads)
 		slices.Sort(c.Faults)
 		c.Workloads, c.Faults = slices.Compact(c.Workloads), slices.Compact(c.Faults)
-		c.Config.Seed, c.Given = s.opts.Seed, s.given(c.Places)
+		c.Config.Seed, c.Given = s.opts.Seed, s.isSetByUser(c.Places)
 		c.Config.Nodes = min(c.Config.Nodes, c.spec.Config.Nodes) // a system may allow only fewer
 		all = append(all, c)
 	}
@@ -109,15 +110,15 @@ func ControlSetups(
 	if _, _, err := s.resolve(file); err != nil {
 		return nil, nil, exit.With(exit.Usage, err)
 	}
-	for _, c := range s.controlled {
+	for _, c := range s.controlSetups {
 		setups = append(setups, c.Setup)
 	}
-	return setups, file.accepted, nil
+	return setups, file.acceptedMisses, nil
 }
 
 // digestOf identifies everything that determines which misbehaviour a setup can detect. The build
 // is not included.
-func (s *suite) digestOf(ctx context.Context, c controlled) (string, error) {
+func (s *suite) digestOf(ctx context.Context, c controlSetup) (string, error) {
 	defer terminal.ProgressOf(ctx).Doing("preparing the build of " + report.Printable(c.System))()
 	inputs, err := c.spec.Inputs(ctx)
 	if err != nil {
@@ -136,8 +137,9 @@ func (s *suite) digestOf(ctx context.Context, c controlled) (string, error) {
 	return fmt.Sprintf("%x", h.Sum(nil)[:8]), nil
 }
 
-// dueControls returns the controls that a setup must run tonight, given their latest results: all
-// that have no result with this setup or make the night unknown, and the next in turn.
+// dueControls returns the controls to run tonight, given their latest results and the digest of the
+// current setup. A control is due if it has no result for this setup, was undecided, or was missed
+// without being accepted. Of the other applicable controls, the least recently run is due as well.
 func dueControls(latest []report.Control, setup string) (names []string) {
 	var next *report.Control
 	for i, c := range latest {
@@ -160,7 +162,7 @@ func dueControls(latest []report.Control, setup string) (names []string) {
 // last may be nil.
 func (s *suite) rememberControls(last *report.Suite, accepted []string) {
 	s.summary.Controls = nil
-	for _, setup := range s.controlled {
+	for _, setup := range s.controlSetups {
 		for _, name := range controls.Names() {
 			c := report.Control{System: setup.System, Name: name, Result: report.ControlUndecided,
 				Text: "it has not been run yet"}
@@ -179,11 +181,11 @@ func (s *suite) rememberControls(last *report.Suite, accepted []string) {
 // runControls runs the controls that are due, for at most a quarter of the budget. The next night
 // goes on with controls for which there was no time.
 func (s *suite) runControls(ctx context.Context) (err error) {
-	n, until := len(controls.Names()), slice(s.deadline(), 4)
-	for i, c := range s.controlled {
+	n, until := len(controls.Names()), splitDeadline(s.deadline(), 4)
+	for i, c := range s.controlSetups {
 		if ctx.Err() == nil && !s.failedFast() {
 			err = errors.Join(err, s.runControlsOf(ctx, c, s.summary.Controls[i*n:][:n],
-				slice(until, len(s.controlled)-i)))
+				splitDeadline(until, len(s.controlSetups)-i)))
 			s.saveProgress()
 		}
 	}
@@ -192,7 +194,7 @@ func (s *suite) runControls(ctx context.Context) (err error) {
 
 // runControlsOf runs the due controls of a system, and updates its rows.
 func (s *suite) runControlsOf(
-	ctx context.Context, c controlled, rows []report.Control, until time.Time,
+	ctx context.Context, c controlSetup, rows []report.Control, until time.Time,
 ) error {
 	building, cancel := campaign.WithBudget(ctx, s.deadline())
 	defer cancel()
@@ -209,7 +211,7 @@ func (s *suite) runControlsOf(
 		row := &rows[slices.Index(controls.Names(), result.Name)]
 		if result.Result == report.ControlUndecided && row.Result != report.ControlUndecided &&
 			(row.Result == report.ControlMissed || row.Setup == digest) {
-			continue // a lack of time does not cure a blind setup, nor undo what this setup has shown
+			continue // an undecided run overwrites neither a miss nor a result for this setup
 		}
 		result.Setup, result.Accepted, result.Ran = digest, row.Accepted, time.Now()
 		*row = result

@@ -49,9 +49,9 @@ func (s *suite) saveCoverage() {
 }
 
 // coverageOf reads the coverage of the shards of a suite.
-func coverageOf(parts []*report.Suite) *coverage.Set {
+func coverageOf(shards []*report.Suite) *coverage.Set {
 	all := &coverage.Set{}
-	for _, p := range parts {
+	for _, p := range shards {
 		if p.Coverage == nil {
 			continue
 		}

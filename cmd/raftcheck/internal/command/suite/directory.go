@@ -27,12 +27,13 @@ const shardsFolder = "parts"
 
 // directory is the locked output directory of a running suite. The shards of a suite may share it.
 type directory struct {
-	out  string
-	part string        // the folder of this shard; empty for a whole suite
-	last *report.Suite // the suite to resume, or the suite of the last night; may be nil
+	out      string
+	shardDir string        // the folder of this shard; empty for a whole suite
+	last     *report.Suite // the suite to resume, or the suite of the last night; may be nil
 	// lastErr says why the last suite could not be read; nil if it was read or does not exist.
 	lastErr error
-	// joined reports that another shard has begun tonight's suite, and has given last.
+	// joined reports that another shard began tonight's suite first, and that last was taken from that
+	// shard.
 	joined bool
 	locks  []*flock.Flock
 }
@@ -42,13 +43,13 @@ type directory struct {
 // are released when the process ends, and leave no file. If a suite is resumed without --shard,
 // openDirectory sets opts.Shard to the shard that ran before.
 func openDirectory(file string, opts *Options) (*directory, error) {
-	out, part, resume := opts.Out, &opts.Shard, opts.Resume
+	out, shard, resume := opts.Out, &opts.Shard, opts.Resume
 	d := &directory{out: out}
 	last, err := resultfiles.ReadLastSuite(out)
-	if resume && err == nil && part.total == 0 && last.Shard != "" {
-		err = part.Set(last.Shard)
+	if resume && err == nil && shard.total == 0 && last.Shard != "" {
+		err = shard.Set(last.Shard)
 	}
-	if resume && err == nil && part.total == 0 && len(last.Missing) > 0 {
+	if resume && err == nil && shard.total == 0 && len(last.Missing) > 0 {
 		return nil, exit.Usagef("name the shard with --shard",
 			"there are several shards of a suite in %s", out)
 	}
@@ -59,14 +60,14 @@ func openDirectory(file string, opts *Options) (*directory, error) {
 		d.lastErr = err
 	}
 	mode := dirlock.Exclusive
-	if part.total > 0 {
+	if shard.total > 0 {
 		mode = dirlock.Shared
-		d.part = filepath.Join(out, shardsFolder, shardFolder(part.String()))
+		d.shardDir = filepath.Join(out, shardsFolder, shardFolder(shard.String()))
 	}
 	if err := d.lock(out, mode); err != nil {
 		return nil, err
 	}
-	if part.total == 0 {
+	if shard.total == 0 {
 		err = d.takeOver(resume)
 	} else {
 		err = d.join(file, opts)
@@ -118,7 +119,7 @@ func (d *directory) close() {
 // lockShards keeps other shards from changing the files that all shards share, until unlock is
 // called. A whole suite has the directory to itself.
 func (d *directory) lockShards() (unlock func(), err error) {
-	if d.part == "" {
+	if d.shardDir == "" {
 		return func() {}, nil
 	}
 	lock, err := dirlock.Lock(filepath.Join(d.out, shardsFolder))
@@ -133,22 +134,22 @@ func (d *directory) join(file string, opts *Options) error {
 		return err
 	}
 	defer unlock()
-	if err := d.lock(d.part, dirlock.Exclusive); err != nil {
+	if err := d.lock(d.shardDir, dirlock.Exclusive); err != nil {
 		return err
 	}
 	if opts.Resume {
-		if d.last, err = resultfiles.ReadLastSuite(d.part); err != nil {
+		if d.last, err = resultfiles.ReadLastSuite(d.shardDir); err != nil {
 			return exit.Usagef("omit --resume to start over",
 				"there is no shard %s to resume: %w", &opts.Shard, err)
 		}
 		return nil
 	}
-	parts, _ := readShards(shardDirs(d.out)) // a damaged shard is missing until it runs again
+	shards, _ := readShards(shardDirs(d.out)) // a damaged shard is missing until it runs again
 	// tonight has the folders of the other shards that certainly belong to this night.
 	var tonight []string
 	var attempt *report.Suite
-	isNewNight := len(parts) == 0
-	for _, p := range parts {
+	isNewNight := len(shards) == 0
+	for _, p := range shards {
 		var other Shard
 		_ = other.Set(p.Shard) // raftcheck wrote the value, so it is valid
 		switch {
@@ -157,7 +158,7 @@ func (d *directory) join(file string, opts *Options) error {
 		case !isSameNight(p, opts.Seed, time.Now()):
 			isNewNight = isNewNight || other == opts.Shard
 		case other == opts.Shard:
-			attempt, isNewNight = p, isNewNight || len(parts) == 1
+			attempt, isNewNight = p, isNewNight || len(shards) == 1
 		default:
 			tonight = append(tonight, p.Dir)
 		}
@@ -166,11 +167,12 @@ func (d *directory) join(file string, opts *Options) error {
 		return cmp.Or(resultfiles.RetractSuite(d.out), d.removeEarlierShards(tonight))
 	}
 	// Tonight's other shards have the earlier nights.
-	d.last = &report.Suite{Nights: parts[0].Nights, Plans: parts[0].Plans, Started: parts[0].Started}
+	d.last = &report.Suite{Nights: shards[0].Nights, Plans: shards[0].Plans,
+		Started: shards[0].Started}
 	if d.joined, d.lastErr = true, nil; attempt != nil {
 		d.last.Plans = plansForRetry(d.out, attempt)
 	}
-	return coverage.Remove(d.part)
+	return coverage.Remove(d.shardDir)
 }
 
 // plansForRetry returns the plans with which a shard starts again. The passes of its earlier
@@ -185,7 +187,8 @@ func plansForRetry(out string, attempt *report.Suite) []report.SavedPlan {
 			plans[i] = p
 		}
 	}
-	l, err := readLedger(ledgerOf(out, attempt.File).path()) // writing it reports any damage
+	// A damaged file is reported later, when it is written.
+	l, err := readOpenFailures(failuresFileOf(out, attempt.File).path())
 	return slices.DeleteFunc(plans,
 		func(p report.SavedPlan) bool { return err == nil && l.ClosedAfter(p, p.Last) })
 }
@@ -197,7 +200,7 @@ func (d *directory) removeEarlierShards(tonight []string) error {
 		if slices.Contains(tonight, dir) {
 			continue
 		}
-		if dir != d.part {
+		if dir != d.shardDir {
 			lock, err := dirlock.TryLock(dir, dirlock.Exclusive)
 			if err != nil {
 				continue // the shard is running
@@ -217,36 +220,36 @@ func removeShard(dir string) error {
 }
 
 // own returns the directory that only this suite or shard writes to.
-func (d *directory) own() string { return cmp.Or(d.part, d.out) }
+func (d *directory) own() string { return cmp.Or(d.shardDir, d.out) }
 
 // write saves the progress of the suite. For a shard, it also writes the files that combine all
 // shards.
 func (d *directory) write(s *report.Suite) error {
-	if d.part == "" {
-		return errors.Join(record(d.out, s), resultfiles.WriteSuite(d.out, s))
+	if d.shardDir == "" {
+		return errors.Join(recordOpenFailures(d.out, s), resultfiles.WriteSuite(d.out, s))
 	}
 	unlock, err := d.lockShards()
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	if err := output.Write(filepath.Join(d.part, resultfiles.SuiteFile), s.WriteJSON); err != nil {
+	if err := output.Write(filepath.Join(d.shardDir, resultfiles.SuiteFile), s.WriteJSON); err != nil {
 		return cmp.Or(err,
 			resultfiles.Remove(d.out, resultfiles.PageFile, resultfiles.JUnitFile, resultfiles.SummaryFile))
 	}
-	parts, _ := readShards(shardDirs(d.out)) // a damaged shard is missing until it runs again
-	whole, err := report.Merge(parts)
+	shards, _ := readShards(shardDirs(d.out)) // a damaged shard is missing until it runs again
+	whole, err := report.Merge(shards)
 	if err != nil {
 		return err
 	}
-	if len(parts) == 1 { // a shard that has shared the directory is expected here again
-		whole.Missing = slices.DeleteFunc(shardsBeside(whole.Shard), func(shard string) bool {
+	if len(shards) == 1 { // a shard that has shared the directory is expected here again
+		whole.Missing = slices.DeleteFunc(siblingShards(whole.Shard), func(shard string) bool {
 			return !exists(filepath.Join(d.out, shardsFolder, shardFolder(shard)))
 		})
 	}
-	whole.Coverage = resultfiles.SaveCoverage(d.out, coverageOf(parts))
+	whole.Coverage = resultfiles.SaveCoverage(d.out, coverageOf(shards))
 	dropDeadLinks(whole, d.out) // another shard may have removed runs
-	err = record(d.out, whole)
+	err = recordOpenFailures(d.out, whole)
 	s.Lost = cmp.Or(s.Lost, whole.Lost)
 	return errors.Join(err, resultfiles.WriteSuite(d.out, whole))
 }

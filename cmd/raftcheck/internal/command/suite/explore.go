@@ -27,8 +27,8 @@ type ExploreOptions struct {
 // exploreFile stands for the suite file in the reports of [Explore].
 const exploreFile = night.ExploreFile
 
-// Explore runs a night that only searches a space, and knows no earlier nights. Its error has the
-// exit code.
+// Explore runs a random search over space, as a suite without a file, a matrix or earlier nights.
+// The error carries the exit code.
 func Explore(ctx context.Context, env run.Env, space explore.Space, opts ExploreOptions) error {
 	s := &suite{env: env, began: time.Now(), dir: &directory{out: opts.Out},
 		opts: Options{Store: space.Base.Store, Out: opts.Out, Seed: space.Base.Seed, Budget: opts.Budget,
@@ -43,7 +43,7 @@ func Explore(ctx context.Context, env run.Env, space explore.Space, opts Explore
 	}
 	x.Scenarios.Share, x.Replays = opts.Scenarios, opts.Replays
 	x.noShrinking = opts.FailFast && opts.Replays == 0
-	if err := s.plan(ctx, exploreFile, nil, nil); err != nil {
+	if err := s.planRuns(ctx, exploreFile, nil, nil); err != nil {
 		return err
 	}
 	err = s.runAll(ctx)

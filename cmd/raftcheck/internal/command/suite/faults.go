@@ -7,8 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// recordFaults records which faults a run of the matrix could have, so that the advice in reports
-// fits the settings.
+// recordFaults records which faults were enabled in a run of the matrix, and why others were
+// unavailable, so that reports give advice that fits the settings.
 func (s *suite) recordFaults(r *suiteRun, res run.Result) {
 	if res.Report == nil {
 		return

@@ -33,9 +33,10 @@ type suiteFile struct {
 	// search has the settings of the search; it is nil if the file asks for no search.
 	search *entry
 	budget time.Duration
-	// controls reports that the night runs controls. accepted names the controls that it may miss.
-	controls bool
-	accepted []string
+	// controls reports that the night runs controls. acceptedMisses names the controls whose injected
+	// bugs may go undetected.
+	controls       bool
+	acceptedMisses []string
 	// retention is nil if the file asks to remove no runs.
 	retention *retentionRule
 }
@@ -106,13 +107,13 @@ func readSuiteFile(path string) (*suiteFile, error) {
 		s.budget = cmp.Or(s.budget, explore.NightBudget)
 		errs = append(errs, s.findDefaultRegressions())
 	}
-	noGrid := (s.regressions != nil || s.search != nil) && s.axes[1] == nil && s.axes[2] == nil
+	noMatrix := (s.regressions != nil || s.search != nil) && s.axes[1] == nil && s.axes[2] == nil
 	for i, def := range []string{d.System, d.Workload, strings.Join(d.Faults, ",")} {
 		if s.axes[i] == nil {
 			s.axes[i] = []entry{{name: def}}
 		}
 	}
-	if s.seeds == nil && s.newSeeds == 0 && !noGrid {
+	if s.seeds == nil && s.newSeeds == 0 && !noMatrix {
 		s.newSeeds = 1
 	}
 	return s, errors.Join(errs...)

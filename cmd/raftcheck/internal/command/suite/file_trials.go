@@ -19,14 +19,14 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// fileTrial runs a regression file on one system. Each run that counts fills one of its planned
-// rows.
+// fileTrial repeats a regression file on one system. The report has a row for each planned run, and
+// each run that counts fills the next row.
 type fileTrial struct {
 	*trial.Trial
 	night *suite
-	// first is the first planned run, and left are the planned runs whose rows are still empty.
-	first *suiteRun
-	left  []*suiteRun
+	// first is the first planned run, and unfilled are the planned runs whose rows are still empty.
+	first    *suiteRun
+	unfilled []*suiteRun
 }
 
 // fileTrials returns a trial for each regression file with runs to make, the file that has not run
@@ -38,11 +38,11 @@ func (s *suite) fileTrials() (all []*fileTrial) {
 		}
 		f := *collect.FindOrAdd(&all, &fileTrial{night: s, first: r},
 			func(f *fileTrial) bool { return f.first.Group == r.Group })
-		f.left = append(f.left, r)
+		f.unfilled = append(f.unfilled, r)
 	}
 	request := explore.Requests(s.env)
 	for _, f := range all {
-		f.begin(request)
+		f.setUp(request)
 	}
 	slices.SortStableFunc(all, func(a, b *fileTrial) int {
 		_, lastOfA := s.summary.LastRun(a.first.Group)
@@ -52,14 +52,14 @@ func (s *suite) fileTrials() (all []*fileTrial) {
 	return all
 }
 
-// begin sets up the trial. Runs that take the place of other runs get seeds that no shard has
-// planned.
-func (f *fileTrial) begin(request func(config.Config, *nemesis.Schedule) (run.Request, error)) {
-	test, planned := f.first.test, slices.Clone(f.left)
+// setUp creates f.Trial. Extra runs, which replace inconclusive runs, get numbers beyond the
+// planned runs of all shards, and therefore new seeds.
+func (f *fileTrial) setUp(request func(config.Config, *nemesis.Schedule) (run.Request, error)) {
+	test, planned := f.first.test, slices.Clone(f.unfilled)
 	f.Trial = test.Trial(request)
-	f.Needed, f.Row, f.Ended = len(planned), f.first.SuiteRun, f.ended
+	f.Needed, f.Row, f.Ended = len(planned), f.first.SuiteRun, f.recordRun
 	f.Request = func(n int) (run.Request, error) {
-		number := test.Runs + f.night.opts.Shard.number(n)
+		number := test.Runs + f.night.opts.Shard.runNumber(n)
 		if n <= len(planned) {
 			number = planned[n-1].Number
 		}
@@ -69,20 +69,20 @@ func (f *fileTrial) begin(request func(config.Config, *nemesis.Schedule) (run.Re
 	}
 }
 
-// ended records a run. A run that is no evidence, and shows nothing else, gets a row that does not
-// affect the verdict.
-func (f *fileTrial) ended(r trial.Run) {
+// recordRun records a run. A run that is no evidence, and shows nothing else, gets a row that does
+// not affect the verdict.
+func (f *fileTrial) recordRun(r trial.Run) {
 	s, row := f.night, r.Row
 	row.Inputs = s.withGroups(f.first, r.Inputs)
-	if !night.IsReplaced(row.Observed, row.Outcome) && len(f.left) > 0 {
-		row.Name, row.Number, f.left = f.left[0].Name, f.left[0].Number, f.left[1:]
-		if row.Observed == failure.Inconclusive { // it has taken a row, and makes the night red
+	if !night.IsReplaced(row.Observed, row.Outcome) && len(f.unfilled) > 0 {
+		row.Name, row.Number, f.unfilled = f.unfilled[0].Name, f.unfilled[0].Number, f.unfilled[1:]
+		if row.Observed == failure.Inconclusive { // it failed in another way, and used up a row
 			f.Needed--
 		}
 		s.setRow(row)
 		return
 	}
-	row.Group, row.Number = row.Group+", replaced runs", s.opts.Shard.number(f.Inconclusive)
+	row.Group, row.Number = row.Group+", replaced runs", s.opts.Shard.runNumber(f.Inconclusive)
 	row.Name = fmt.Sprintf("%s run %d", row.Group, row.Number)
 	s.summary.Runs = append(s.summary.Runs, row)
 	fmt.Fprintf(s.env.Stderr, "an inconclusive run of %s does not count: %s\n",
@@ -93,10 +93,10 @@ func (f *fileTrial) ended(r trial.Run) {
 // does not need those runs.
 func (f *fileTrial) conclude(ctx context.Context, until time.Time) {
 	s := f.night
-	if len(f.left) == 0 {
+	if len(f.unfilled) == 0 {
 		return
 	}
-	switch row := s.rowOf(f.left[0].Name); {
+	switch row := s.rowOf(f.unfilled[0].Name); {
 	case f.IsShown():
 		f.removeRows(0)
 	case f.Err != nil:
@@ -118,8 +118,9 @@ func (f *fileTrial) conclude(ctx context.Context, until time.Time) {
 	}
 }
 
-// addUpPasses concludes a file that has used up its share of a night with a search. The passes of
-// the remembered nights count, too, so that a file for a rare failure does not spoil every night.
+// addUpPasses concludes a file that ran out of time because the rest of the budget is reserved for
+// the search. Passes from earlier nights count too. Otherwise a file for a rare failure, which
+// needs many runs, would leave every night incomplete.
 func (f *fileTrial) addUpPasses() {
 	s, needed := f.night, f.first.test.Runs
 	earlier := s.summary.Results().PassesOf(f.first.Group)
@@ -132,7 +133,7 @@ func (f *fileTrial) addUpPasses() {
 	if earlier >= needed || tonight >= s.opts.Shard.share(needed-earlier) {
 		f.removeRows(0)
 		if tonight == 0 {
-			s.note("%s was not run tonight, because the regression files run in rotation", f.first.Group)
+			s.addNote("%s was not run tonight, because the regression files run in rotation", f.first.Group)
 		}
 		return
 	}
@@ -144,16 +145,16 @@ func (f *fileTrial) addUpPasses() {
 // removeRows removes the empty rows, except for the first keep rows.
 func (f *fileTrial) removeRows(keep int) {
 	surplus := map[string]bool{}
-	for _, r := range f.left[keep:] {
+	for _, r := range f.unfilled[keep:] {
 		surplus[r.Name] = true
 	}
 	f.night.summary.Runs = slices.DeleteFunc(f.night.summary.Runs,
 		func(r report.SuiteRun) bool { return surplus[r.Name] })
-	f.left = f.left[:keep]
+	f.unfilled = f.unfilled[:keep]
 }
 
 func (f *fileTrial) explainRows(why string, outOfBudget bool) {
-	for _, r := range f.left {
+	for _, r := range f.unfilled {
 		row := f.night.rowOf(r.Name)
 		row.Why, row.OutOfBudget = []string{why}, outOfBudget
 	}

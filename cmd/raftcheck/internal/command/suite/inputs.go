@@ -12,9 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
-// nameOf returns the settings of a run that choose an input. Runs with the same name must test the
-// same input.
-func (r *suiteRun) nameOf(kind runfacts.Kind) string {
+// inputKey returns a key made of the settings that select the run's input of this kind, such as its
+// build. Runs with the same key must test the same input.
+func (r *suiteRun) inputKey(kind runfacts.Kind) string {
 	cfg := r.spec.Config
 	src := provision.SourceOf(
 		sut.Source{Image: cfg.Image, Binary: cfg.Binary, Dockerfile: cfg.Dockerfile}, r.spec.System)
@@ -34,9 +34,9 @@ func (r *suiteRun) nameOf(kind runfacts.Kind) string {
 // withGroups sets [runfacts.Input.Group] in the inputs of a run, and returns them.
 func (s *suite) withGroups(r *suiteRun, inputs []runfacts.Input) []runfacts.Input {
 	for i, in := range inputs {
-		group, name := r.Group, r.nameOf(in.Kind)
-		for _, other := range s.whole {
-			if other.Group < group && other.nameOf(in.Kind) == name {
+		group, name := r.Group, r.inputKey(in.Kind)
+		for _, other := range s.allRuns {
+			if other.Group < group && other.inputKey(in.Kind) == name {
 				group = other.Group
 			}
 		}
@@ -45,14 +45,17 @@ func (s *suite) withGroups(r *suiteRun, inputs []runfacts.Input) []runfacts.Inpu
 	return inputs
 }
 
-// currentInputs caches what runs would test now, by the settings that choose it.
+// currentInputs caches the inputs that runs would test now, by the [suiteRun.inputKey] of their
+// build, upgrade and setup.
 type currentInputs map[[3]string][]runfacts.Input
 
-// changed returns an input of r that differs from what its earlier run tested, or "".
-func (c currentInputs) changed(
+// changedKind returns the kind of an input of r that has changed since the run old, or "" if no
+// input has.
+func (c currentInputs) changedKind(
 	ctx context.Context, r *suiteRun, old *report.SuiteRun,
 ) (_ runfacts.Kind, err error) {
-	key := [3]string{r.nameOf(runfacts.Build), r.nameOf(runfacts.Upgrade), r.nameOf(runfacts.Setup)}
+	key := [3]string{r.inputKey(runfacts.Build), r.inputKey(runfacts.Upgrade),
+		r.inputKey(runfacts.Setup)}
 	if c[key] == nil {
 		if c[key], err = r.spec.Inputs(ctx); err != nil {
 			return "", err

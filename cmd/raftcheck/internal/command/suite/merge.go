@@ -18,49 +18,51 @@ import (
 // Merge combines the shards of a suite in dirs, prints the results, and writes them to the
 // directory out. Its error has the exit code.
 func Merge(stdout io.Writer, dirs []string, out string) error {
-	parts, readErr := findAllShards(dirs, out) // before retracting, since out may be among dirs
+	shards, readErr := findAllShards(dirs, out) // before retracting, since out may be among dirs
 	lock, err := resultfiles.Lock(out, dirlock.Exclusive)
 	if err != nil {
 		return err
 	}
 	defer lock.Close()
-	parts, notes := tonightsShards(parts)
-	covered := coverageOf(parts)
+	shards, notes := tonightsShards(shards)
+	covered := coverageOf(shards)
 	if err := cmp.Or(readErr, resultfiles.RetractSuite(out)); err != nil {
 		return err
 	}
-	whole, err := report.Merge(parts)
+	whole, err := report.Merge(shards)
 	if err != nil {
 		return exit.Usagef("create shards with raftcheck suite --shard, such as --shard 1/4", "%w", err)
 	}
 	// report.Merge returns a single shard as it is.
-	if others := shardsBeside(whole.Shard); others != nil {
+	if others := siblingShards(whole.Shard); others != nil {
 		whole.Shard, whole.Missing = "", others
 	}
 	whole.Notes = append(whole.Notes, notes...)
 	whole.Coverage = resultfiles.SaveCoverage(out, covered)
-	err = record(out, whole)
+	err = recordOpenFailures(out, whole)
 	save := func() error { return resultfiles.WriteSuite(out, whole) }
-	return resultfiles.ExitError(whole, errors.Join(err, resultfiles.Publish(stdout, out, whole, save)))
+	return resultfiles.ExitError(whole,
+		errors.Join(err, resultfiles.Publish(stdout, out, whole, save)))
 }
 
 // tonightsShards leaves out the shards of earlier nights, and returns a note for each such shard.
 // An old shard remains in the runs directory of a machine that did not start tonight.
-func tonightsShards(all []*report.Suite) (parts []*report.Suite, notes []string) {
+func tonightsShards(all []*report.Suite) (shards []*report.Suite, notes []string) {
 	for _, p := range all {
 		if !slices.ContainsFunc(all, func(o *report.Suite) bool { return isFromEarlierNight(p, o) }) {
-			parts = append(parts, p)
+			shards = append(shards, p)
 			continue
 		}
 		notes = append(notes, fmt.Sprintf("left out: shard %s of %s UTC, which is from an earlier night",
 			p.Shard, p.Began.UTC().Format(time.DateTime)))
 	}
-	return parts, notes
+	return shards, notes
 }
 
-// isFromEarlierNight reports whether shard p belongs to a night that a later shard remembers. That
-// is certain if that night was merged after p began. Otherwise p must be nearer to that night than
-// to the later shard. The later shard may also be a retry.
+// isFromEarlierNight reports whether shard p is left over from a night before that of the shard
+// later. It compares p with the previous night that later remembers. If p began before that night
+// ended, p is certainly old. Otherwise p is old if later is not a retry within p's night, and p
+// began closer to the previous night than to later.
 func isFromEarlierNight(p, later *report.Suite) bool {
 	if len(later.Nights) == 0 || !p.Began.Add(p.Took).Before(later.Began) {
 		return false
@@ -78,16 +80,16 @@ func isSameNight(p *report.Suite, seed uint64, began time.Time) bool {
 }
 
 // findAllShards reads the shards in several directories, see [findShards].
-func findAllShards(dirs []string, out string) (parts []*report.Suite, err error) {
+func findAllShards(dirs []string, out string) (shards []*report.Suite, err error) {
 	for _, dir := range dirs {
 		found, err := findShards(dir, out)
 		if err != nil {
 			return nil, exit.Usagef("name the --out directory of the shard, or the runs directory",
 				"%w", err)
 		}
-		parts = append(parts, found...)
+		shards = append(shards, found...)
 	}
-	return parts, nil
+	return shards, nil
 }
 
 // findShards reads the shards in dir, or in the subdirectory "suite" of dir. It makes the links of

@@ -25,9 +25,9 @@ import (
 func (s *suite) printNewFailures(row *report.SuiteRun) {
 	for _, p := range row.Causes() {
 		id := [2]string{row.System, p.Failure()}
-		if p.Outcome == report.RunInvalid && p.Known == "" && !slices.Contains(s.printed, id) {
-			s.printed = append(s.printed, id)
-			s.progress.SetFailures(len(s.printed))
+		if p.Outcome == report.RunInvalid && p.Known == "" && !slices.Contains(s.printedFailures, id) {
+			s.printedFailures = append(s.printedFailures, id)
+			s.progress.SetFailures(len(s.printedFailures))
 			fmt.Fprintf(s.env.Stderr, "found   %s  %s\n", report.Printable(night.ExampleOf(&p).Name),
 				row.Dir)
 		}
@@ -48,8 +48,8 @@ func variantsOf(r failure.Run) map[string][]string {
 	return all
 }
 
-// openNewFailures saves the whole plan of each failure that has none, which takes no run. A night
-// that is killed then forgets nothing.
+// openNewFailures saves the unshrunk plan of each failure that has no plan yet. This needs no
+// further runs, so it is done at once, and the failure stays open even if the process is killed.
 func (s *suite) openNewFailures() {
 	if !s.summary.Results().TracksPlans() {
 		return
@@ -65,9 +65,10 @@ func (s *suite) openNewFailures() {
 }
 
 // hasMade reports whether this process has made the run in dir.
-func (s *suite) hasMade(dir string) bool { return dir != "" && slices.Contains(s.made, dir) }
+func (s *suite) hasMade(dir string) bool { return dir != "" && slices.Contains(s.ownRunDirs, dir) }
 
-// newFailures returns the failures of the system that are still to be followed up.
+// newFailures returns the failures of the system that [search.followUp] has yet to replay and
+// shrink.
 func (x *search) newFailures() []report.Failure {
 	x.night.openNewFailures()
 	return slices.DeleteFunc(x.night.summary.Sum(), func(f report.Failure) bool {
@@ -124,13 +125,13 @@ func (x *search) followUp(ctx context.Context, until time.Time) bool {
 	s := x.night
 	s.dropSurplusPlans()
 	all := x.newFailures()
-	shrinkUntil := slice(until, x.followUpSteps())
+	shrinkUntil := splitDeadline(until, x.followUpSteps())
 	if x.noShrinking {
 		shrinkUntil = time.Now()
 	}
 	for i, f := range all {
 		x.followedUp = append(x.followedUp, f.Title)
-		if x.improvePlan(ctx, f, slice(shrinkUntil, len(all)-i)); ctx.Err() != nil {
+		if x.improvePlan(ctx, f, splitDeadline(shrinkUntil, len(all)-i)); ctx.Err() != nil {
 			return false
 		}
 		s.saveProgress()
@@ -174,7 +175,7 @@ func (s *suite) savePlan(
 	}
 	if err != nil {
 		if ctx.Err() == nil {
-			s.note("could not save the plan of %s: %v", displayName(f), err)
+			s.addNote("could not save the plan of %s: %v", displayName(f), err)
 		}
 		return
 	}
@@ -217,11 +218,12 @@ func (x *search) updateEntries() {
 	}
 }
 
-// entryFor returns the known issue for a failure. It uses the system's own name, which the release
-// gate knows too, unless only the names in the suite tell its systems apart.
+// entryFor returns the suggested known issue for a failure. It refers to the system by its own
+// name, so that the entry also works in the release gate. If several systems of the suite share
+// that name, it uses the name from the suite file.
 func (x *search) entryFor(f report.Failure) string {
 	s, name := x.night, x.Space.System.Name()
-	if slices.ContainsFunc(s.whole, func(r *suiteRun) bool {
+	if slices.ContainsFunc(s.allRuns, func(r *suiteRun) bool {
 		return r.System != x.System && r.spec.System.Name() == name
 	}) {
 		name = x.System

@@ -23,35 +23,36 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/night"
 )
 
-// ledgersFolder is the folder of the output directory that has a ledger for each suite file.
-const ledgersFolder = "open"
+// openFolder is the folder of the output directory that has a list of open failures for each suite
+// file.
+const openFolder = "open"
 
-// ledgerFile is the file with the open failures of one suite. The caller of its methods holds the
+// failuresFile is the file with the open failures of one suite. The caller of its methods holds the
 // lock of the output directory, or of its shards.
-type ledgerFile struct {
+type failuresFile struct {
 	out   string
 	suite string // the path of the suite file, from the current directory if it is below that
 }
 
-func ledgerOf(out, suite string) ledgerFile {
+func failuresFileOf(out, suite string) failuresFile {
 	if link := resultfiles.RelativeLink(".", suite); filepath.IsLocal(link) {
 		suite = link
 	}
-	return ledgerFile{out, filepath.ToSlash(filepath.Clean(suite))}
+	return failuresFile{out, filepath.ToSlash(filepath.Clean(suite))}
 }
 
-func (f ledgerFile) path() string {
+func (f failuresFile) path() string {
 	name := regression.NameFor(strings.TrimSuffix(path.Base(f.suite), path.Ext(f.suite)))
 	sum := sha256.Sum256([]byte(f.suite))
-	return filepath.Join(f.out, ledgersFolder, fmt.Sprintf("%s-%x.json", name, sum[:3]))
+	return filepath.Join(f.out, openFolder, fmt.Sprintf("%s-%x.json", name, sum[:3]))
 }
 
-// damagedPath is where a ledger that cannot be read is put.
-func (f ledgerFile) damagedPath() string { return f.path() + ".damaged" }
+// damagedPath is where a list that cannot be read is put.
+func (f failuresFile) damagedPath() string { return f.path() + ".damaged" }
 
-// moveDamaged moves the ledger to [ledgerFile.damagedPath]. A file that is already there gets a
+// moveDamaged moves the list to [failuresFile.damagedPath]. A file that is already there gets a
 // number, since it may have other failures.
-func (f ledgerFile) moveDamaged() error {
+func (f failuresFile) moveDamaged() error {
 	for n := 1; exists(f.damagedPath()); n++ {
 		if older := fmt.Sprintf("%s.%d.damaged", f.path(), n); !exists(older) {
 			if err := os.Rename(f.damagedPath(), older); err != nil {
@@ -62,18 +63,18 @@ func (f ledgerFile) moveDamaged() error {
 	return os.Rename(f.path(), f.damagedPath())
 }
 
-// maxLedgerBytes bounds what is read of a ledger.
-const maxLedgerBytes = 64 << 20
+// maxFailuresFileBytes limits how much of a [failuresFile] is read.
+const maxFailuresFileBytes = 64 << 20
 
-// readLedger reads the ledger at path. Its error is [fs.ErrNotExist] if there is none.
-func readLedger(path string) (*night.OpenFailures, error) {
+// readOpenFailures reads the list at path. Its error is [fs.ErrNotExist] if there is none.
+func readOpenFailures(path string) (*night.OpenFailures, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
 	var l night.OpenFailures
-	if err := json.NewDecoder(io.LimitReader(file, maxLedgerBytes)).Decode(&l); err != nil {
+	if err := json.NewDecoder(io.LimitReader(file, maxFailuresFileBytes)).Decode(&l); err != nil {
 		return nil, fmt.Errorf("%s is damaged (%w)", path, err)
 	}
 	if l.Schema != night.OpenFailuresSchema {
@@ -83,10 +84,10 @@ func readLedger(path string) (*night.OpenFailures, error) {
 	return &l, nil
 }
 
-// update changes the ledger, and writes it. A ledger that cannot be read is moved away, so that
+// update changes the list, and writes it. A list that cannot be read is moved away, so that
 // later nights work, and lost then says what happened and how to recover.
-func (f ledgerFile) update(change func(*night.OpenFailures)) (lost string, err error) {
-	l, err := readLedger(f.path())
+func (f failuresFile) update(change func(*night.OpenFailures)) (lost string, err error) {
+	l, err := readOpenFailures(f.path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		lost = fmt.Sprintf("open failures may be lost: %v, and was renamed to %s. To recover, restore "+
 			"it from an earlier night, or copy the files of open failures from %s to your regression "+
@@ -104,38 +105,41 @@ func (f ledgerFile) update(change func(*night.OpenFailures)) (lost string, err e
 	return lost, output.SaveState(f.path(), l)
 }
 
-// record writes the open failures of a night, which may be in progress, to the ledger of its suite.
-// If the ledger was damaged, that leaves the night unknown. Only a suite that has had a search
-// or a running cluster has a ledger.
-func record(out string, s *report.Suite) error {
+// recordOpenFailures writes the open failures of a night, which may be in progress, to the list of
+// its suite. If the list was damaged, that leaves the night unknown. Only a suite that has had a
+// search or a running cluster has a list.
+func recordOpenFailures(out string, s *report.Suite) error {
 	tonight := s.Results()
 	if !tonight.TracksPlans() || s.File == exploreFile {
 		return nil
 	}
-	lost, err := ledgerOf(out, s.File).update(func(l *night.OpenFailures) { l.Record(tonight) })
+	lost, err := failuresFileOf(out, s.File).update(func(l *night.OpenFailures) { l.Record(tonight) })
 	s.Lost = cmp.Or(s.Lost, lost)
 	return err
 }
 
-// recordLast records the night of the last suite.json, which may be all that a new machine has. If
-// that night belongs to another suite whose ledger is damaged, a night of that suite reports it.
-func (f ledgerFile) recordLast(last *report.Suite) (lost string, err error) {
+// recordLast adds the open failures in last, the previous suite.json, to the list of its suite,
+// since a new machine may have only that file. If last belongs to another suite whose list is
+// damaged, it does nothing, so that the next night of that suite reports the damage. lost is as for
+// [failuresFile.update].
+func (f failuresFile) recordLast(last *report.Suite) (lost string, err error) {
 	if last == nil {
 		return "", nil
 	}
-	other := ledgerOf(f.out, last.File)
-	if _, err := readLedger(other.path()); other != f && err != nil &&
+	other := failuresFileOf(f.out, last.File)
+	if _, err := readOpenFailures(other.path()); other != f && err != nil &&
 		!errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
 	last.Lost = "" // that was reported with the last night
-	err = record(f.out, last)
+	err = recordOpenFailures(f.out, last)
 	return last.Lost, err
 }
 
-// open returns the ledger for a new night, after it has recorded the last night. It takes over the
-// wanted open failures of suite files that no longer exist, which may have been renamed.
-func (f ledgerFile) open(
+// open returns the open failures for a new night, after recording the last night. A suite file that
+// no longer exists may have been renamed, so open also takes over those of its failures for which
+// wanted returns true.
+func (f failuresFile) open(
 	last *report.Suite, wanted func(night.SavedPlan) bool,
 ) (l *night.OpenFailures, lost string, err error) {
 	if lost, err = f.recordLast(last); err != nil {
@@ -149,26 +153,26 @@ func (f ledgerFile) open(
 		}
 	})
 	for _, orphan := range orphans {
-		if err == nil { // otherwise the failures would be in neither ledger
-			err = output.SaveState(ledgerFile{f.out, orphan.Suite}.path(), orphan)
+		if err == nil { // otherwise the failures would be in neither list
+			err = output.SaveState(failuresFile{f.out, orphan.Suite}.path(), orphan)
 		}
 	}
 	return l, cmp.Or(lost, damaged), err
 }
 
-// orphans returns the other ledgers that have open failures, but no suite file.
-func (f ledgerFile) orphans() []*night.OpenFailures {
-	return slices.DeleteFunc(ledgersIn(f.out), func(l *night.OpenFailures) bool {
+// orphans returns the other lists that have open failures, but no suite file.
+func (f failuresFile) orphans() []*night.OpenFailures {
+	return slices.DeleteFunc(openFailuresIn(f.out), func(l *night.OpenFailures) bool {
 		return l.Suite == f.suite || len(l.Open) == 0 || exists(filepath.FromSlash(l.Suite))
 	})
 }
 
-// ledgersIn returns the ledgers of an output directory that can be read.
-func ledgersIn(out string) (all []*night.OpenFailures) {
-	entries, _ := os.ReadDir(filepath.Join(out, ledgersFolder)) // there may be no ledger yet
+// openFailuresIn returns the lists of an output directory that can be read.
+func openFailuresIn(out string) (all []*night.OpenFailures) {
+	entries, _ := os.ReadDir(filepath.Join(out, openFolder)) // there may be no list yet
 	for _, e := range entries {
-		path := filepath.Join(out, ledgersFolder, e.Name())
-		if l, err := readLedger(path); err == nil && (ledgerFile{out, l.Suite}).path() == path {
+		path := filepath.Join(out, openFolder, e.Name())
+		if l, err := readOpenFailures(path); err == nil && (failuresFile{out, l.Suite}).path() == path {
 			all = append(all, l)
 		}
 	}
@@ -177,7 +181,7 @@ func ledgersIn(out string) (all []*night.OpenFailures) {
 
 // loadOpenFailures gives a night the plans of its open failures.
 func (s *suite) loadOpenFailures() error {
-	f := ledgerOf(s.opts.Out, s.summary.File)
+	f := failuresFileOf(s.opts.Out, s.summary.File)
 	unlock, err := s.dir.lockShards()
 	if err != nil {
 		return err
@@ -185,7 +189,7 @@ func (s *suite) loadOpenFailures() error {
 	defer unlock()
 	switch {
 	case s.opts.Resume:
-		if l, err := readLedger(f.path()); err == nil {
+		if l, err := readOpenFailures(f.path()); err == nil {
 			s.summary.Plans = slices.DeleteFunc(s.summary.Plans,
 				func(p night.SavedPlan) bool { return l.ClosedAfter(p, s.summary.Began) })
 		}
@@ -213,8 +217,8 @@ func (s *suite) loadOpenFailures() error {
 	s.noteClosures(l)
 	s.noteOrphans(f)
 	if s.summary.Lost == "" && exists(f.damagedPath()) {
-		s.note("an earlier night may have lost open failures; delete %s once you have checked for them",
-			f.damagedPath())
+		s.addNote("an earlier night may have lost open failures; delete %s once you have "+
+			"checked for them", f.damagedPath())
 	}
 	return nil
 }
@@ -234,11 +238,11 @@ func (s *suite) reviewPlans() {
 }
 
 // noteOrphans adds a note for each open failure that no suite has taken over.
-func (s *suite) noteOrphans(f ledgerFile) {
+func (s *suite) noteOrphans(f failuresFile) {
 	for _, l := range f.orphans() {
 		for _, p := range l.Open {
-			s.note("%s is open in %s, which no longer exists; restore that file, or run: %s",
-				shownName(p), l.Suite, s.closeCommand(p))
+			s.addNote("%s is open in %s, which no longer exists; restore that file, or run: %s",
+				fullDisplayName(p), l.Suite, s.closeCommand(p))
 		}
 	}
 }
@@ -247,7 +251,7 @@ func (s *suite) noteOrphans(f ledgerFile) {
 func (s *suite) noteClosures(l *night.OpenFailures) {
 	for _, c := range l.Closed {
 		if nights := s.summary.Nights; len(nights) == 0 || c.At.After(nights[0].Began) {
-			s.note("%s: %s was closed by hand on %s: %s", c.System, failure.DisplayNameOf(c.Failure),
+			s.addNote("%s: %s was closed by hand on %s: %s", c.System, failure.DisplayNameOf(c.Failure),
 				c.At.UTC().Format(time.DateOnly), c.Reason)
 		}
 	}

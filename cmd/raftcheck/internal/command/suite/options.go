@@ -16,12 +16,13 @@ type Options struct {
 	Known string
 	// Seed is the seed from which the new seeds are generated.
 	Seed uint64
-	// Budget is the time after which runs are cut; 0 leaves it to the file.
+	// Budget is the time after which runs are ended early; 0 means the budget in the suite file.
 	Budget time.Duration
 	// BudgetExhausted is the outcome of a suite whose budget ran out: "ok" or "unknown".
 	BudgetExhausted string
-	// Jobs is the maximum number of runs of the matrix at once. SearchJobs is that number for the
-	// other runs of a night with a search, whose speed is not compared.
+	// Jobs is the maximum number of concurrent runs of the matrix. SearchJobs is the maximum for
+	// searches, replays and controls. It is separate because their performance is not compared between
+	// nights.
 	Jobs, SearchJobs int
 	// KeepLast is the number of valid runs in the runs directory that stay uncompressed; 0 compresses
 	// no run.

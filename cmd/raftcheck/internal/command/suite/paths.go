@@ -16,12 +16,12 @@ func (s *suiteFile) resolvePaths(cfg *config.Config) {
 		paths = append(paths, &cfg.System)
 	}
 	for _, path := range paths {
-		*path = s.resolve(*path)
+		*path = s.resolvePath(*path)
 	}
 }
 
-// resolve is [suiteFile.resolvePaths] for one path.
-func (s *suiteFile) resolve(path string) string {
+// resolvePath is [suiteFile.resolvePaths] for one path.
+func (s *suiteFile) resolvePath(path string) string {
 	beside := filepath.Join(filepath.Dir(s.path), path)
 	if path != "" && !filepath.IsAbs(path) && !exists(path) && exists(beside) {
 		return beside

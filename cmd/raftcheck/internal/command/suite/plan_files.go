@@ -15,16 +15,16 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 )
 
-// planName returns the path of a plan's file from the output directory.
+// planName returns the path of a plan's file relative to the output directory.
 func planName(file string) string { return plansFolder + "/" + filepath.Base(file) }
 
 // writePlanFile writes the regression file of a saved plan, and sets its path in p. If the user has
-// edited the file, that stays, and the plan gets another file.
+// edited the file, the edited file is kept, and the plan gets another file.
 func (s *suite) writePlanFile(p *report.SavedPlan) error {
 	file := s.freePlanPath(p.File, p.Text)
 	if planName(file) != planName(p.File) {
-		s.note("%s was edited, so the saved plan of %s is now in %s; to run your version too, list it "+
-			"under regressions", planName(p.File), p.Failure, planName(file))
+		s.addNote("%s was edited, so the saved plan of %s is now in %s; to run your version too, "+
+			"list it under regressions", planName(p.File), p.Failure, planName(file))
 	}
 	p.File, p.Link = file, resultfiles.RelativeLink(s.opts.Out, file)
 	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
@@ -40,8 +40,9 @@ func (s *suite) writePlanFile(p *report.SavedPlan) error {
 	return err
 }
 
-// freePlanPath returns a path in the folder of plans where writing text loses nothing of the
-// user's. It keeps the name of file if possible.
+// freePlanPath returns a path in the folder of plans to which text can be written without
+// overwriting the user's edits. It keeps the name of file if possible, and otherwise changes the
+// hash at the end of the name.
 func (s *suite) freePlanPath(file, text string) string {
 	name := planName(file)
 	stem := strings.TrimRight(strings.TrimSuffix(name, ".yaml"), "0123456789abcdef")

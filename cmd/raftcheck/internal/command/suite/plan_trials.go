@@ -47,27 +47,27 @@ func (s *suite) planTrials(ctx context.Context) (all []*planTrial) {
 
 func (x *search) planTrial(ctx context.Context, p *report.SavedPlan) (*planTrial, error) {
 	s := x.night
-	test, err := x.restore(p)
+	test, err := x.restorePlan(p)
 	if err != nil {
 		p.Blocked, _, _ = strings.Cut(err.Error(), "\n")
 		return nil, err
 	}
 	building, cancel := campaign.WithBudget(ctx, s.deadline())
 	defer cancel()
-	if err := x.identify(building); err != nil {
+	if err := x.identifyInputs(building); err != nil {
 		return nil, err
 	}
 	t := &planTrial{Trial: test.Trial(x.Request), search: x, plan: *p}
 	// A shard makes all the runs, since it may be the only shard that has the plan.
-	t.Needed, t.Ended = s.summary.RunsWanted(*p), t.ended
-	t.Row = report.SuiteRun{System: p.System, PlanOf: p.Failure, Attached: x.pending.Attached}
+	t.Needed, t.Ended = s.summary.RunsWanted(*p), t.recordRun
+	t.Row = report.SuiteRun{System: p.System, PlanOf: p.Failure, Attached: x.placeholder.Attached}
 	return t, nil
 }
 
 // groupOfPlan returns the group of the runs of a plan.
 func groupOfPlan(p report.SavedPlan) string { return p.System + " plan of " + p.Failure }
 
-func (t *planTrial) ended(r trial.Run) {
+func (t *planTrial) recordRun(r trial.Run) {
 	x, group := t.search, groupOfPlan(t.plan)
 	r.Row.Variants = variantsOf(r.Evidence)
 	x.addRow(group, r.Row, x.IsExample(&r.Row, r.Evidence))
@@ -82,7 +82,7 @@ func (t *planTrial) ended(r trial.Run) {
 	x.night.saveProgress()
 }
 
-// block ends a trial whose runs can never pass.
+// block stops the trial, and records in the saved plan why tonight's settings cannot prove a fix.
 func (t *planTrial) block(why string) {
 	t.Stop()
 	plans := t.search.night.summary.Plans
@@ -100,9 +100,9 @@ func (x *search) cannotRun(p report.SavedPlan, err error) {
 		Why: []string{"its plan cannot run: " + why}}, false)
 }
 
-// restore writes the regression file of a saved plan, since a new machine may lack it, and prepares
-// it for tonight's settings.
-func (x *search) restore(p *report.SavedPlan) (*regression.Test, error) {
+// restorePlan writes the regression file of a saved plan, since a new machine may lack it, and
+// prepares it for tonight's settings.
+func (x *search) restorePlan(p *report.SavedPlan) (*regression.Test, error) {
 	if p.Text == "" {
 		return nil, errors.New("it could not be saved")
 	}
@@ -119,12 +119,12 @@ func (x *search) restore(p *report.SavedPlan) (*regression.Test, error) {
 // specOf returns tonight's settings and faults of the combination that showed a failure, or else
 // those of the search.
 func (x *search) specOf(group string) run.Spec {
-	for _, r := range x.night.whole {
+	for _, r := range x.night.allRuns {
 		if r.Group == group && r.System == x.System && !r.Search {
 			return r.spec
 		}
 	}
-	spec := x.pending.spec
+	spec := x.placeholder.spec
 	spec.Faults = x.Space.Faults
 	return spec
 }

@@ -23,7 +23,7 @@ func (s *suiteFile) readRegressions(setting config.Setting) error {
 		return err
 	}
 	for i, path := range paths {
-		paths[i] = s.resolve(path)
+		paths[i] = s.resolvePath(path)
 	}
 	var err error
 	if s.regressions, err = regression.Find(paths...); err != nil {

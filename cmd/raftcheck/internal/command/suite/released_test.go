@@ -35,7 +35,7 @@ func TestAReleasedSuiteHasTheSameRuns(t *testing.T) {
 		t.Fatal(err)
 	}
 	overrides := pflag.NewFlagSet("over", pflag.ContinueOnError)
-	all, _, err := file.runs(drawSeeds(then.Seed, file.newSeeds), overrides)
+	all, _, err := file.runs(generateSeeds(then.Seed, file.newSeeds), overrides)
 	if err != nil {
 		t.Fatal(err)
 	}

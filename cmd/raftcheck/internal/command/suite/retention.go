@@ -83,13 +83,13 @@ func (s *suite) applyRetention() {
 	}
 	rule := s.file.retention
 	if s.dir.lastErr != nil || s.summary.Lost != "" {
-		s.note("retention removed nothing, because the open failures are not known")
+		s.addNote("retention removed nothing, because the open failures are not known")
 		return
 	}
 	limits := retention.Limits{Tonight: s.summary.Began, SizeBytes: rule.sizeBytes}
-	for _, part := range s.otherShards() {
-		if part.Began.Before(limits.Tonight) {
-			limits.Tonight = part.Began
+	for _, shard := range s.shardsInDirectory() {
+		if shard.Began.Before(limits.Tonight) {
+			limits.Tonight = shard.Began
 		}
 	}
 	if earlier := rule.nights - 1; earlier == 0 {
@@ -108,9 +108,9 @@ func (s *suite) applyRetention() {
 			float64(res.FreedBytes)/1e6, float64(res.LeftBytes)/1e6)
 	}
 	if err != nil {
-		s.note("retention could not remove everything: %v", err)
+		s.addNote("retention could not remove everything: %v", err)
 	} else if rule.sizeBytes > 0 && res.LeftBytes > rule.sizeBytes {
-		s.note("the runs take %.1f MB, more than retention allows, because tonight's runs and the "+
+		s.addNote("the runs take %.1f MB, more than retention allows, because tonight's runs and the "+
 			"evidence of open failures are never removed", float64(res.LeftBytes)/1e6)
 	}
 }
@@ -118,13 +118,13 @@ func (s *suite) applyRetention() {
 // protectedPaths returns the runs and files that retention must not remove.
 func (s *suite) protectedPaths() []string {
 	paths := s.namedPaths()
-	for _, part := range append(s.otherShards(), s.summary) {
-		paths = append(paths, evidenceOf(part, s.opts.Out)...)
+	for _, shard := range append(s.shardsInDirectory(), s.summary) {
+		paths = append(paths, evidenceOf(shard, s.opts.Out)...)
 	}
-	for _, l := range ledgersIn(s.opts.Out) { // other suites may share the directory
+	for _, l := range openFailuresIn(s.opts.Out) { // other suites may share the directory
 		paths = append(paths, evidenceOf(&report.Suite{Plans: l.Open}, s.opts.Out)...)
 	}
-	if last := s.dir.last; last != nil && s.opts.Shard.part > 1 { // only the first shard has controls
+	if last := s.dir.last; last != nil && s.opts.Shard.index > 1 { // only the first shard has controls
 		paths = append(paths, evidenceOf(&report.Suite{Controls: last.Controls}, s.opts.Out)...)
 	}
 	return paths
@@ -136,7 +136,7 @@ func (s *suite) namedPaths() (paths []string) {
 	add := func(cfg config.Config) {
 		paths = append(paths, cfg.Plan, cfg.Binary, cfg.UpgradeTo)
 	}
-	for _, r := range s.whole {
+	for _, r := range s.allRuns {
 		add(r.spec.Config)
 	}
 	for _, x := range s.searches {
@@ -149,13 +149,14 @@ func (s *suite) namedPaths() (paths []string) {
 	return slices.Compact(paths)
 }
 
-// otherShards returns tonight's shards that share the directory, perhaps including this shard.
-func (s *suite) otherShards() []*report.Suite {
-	if s.dir.part == "" {
+// shardsInDirectory returns tonight's shards that share the directory, perhaps including this
+// shard.
+func (s *suite) shardsInDirectory() []*report.Suite {
+	if s.dir.shardDir == "" {
 		return nil
 	}
-	parts, _ := readShards(shardDirs(s.opts.Out)) // writing the reports reports the error
-	return parts
+	shards, _ := readShards(shardDirs(s.opts.Out)) // writing the reports reports the error
+	return shards
 }
 
 // evidenceOf returns the paths that a suite with its reports in out still needs: the latest run of

@@ -27,8 +27,8 @@ type suiteRun struct {
 	entries []entry          // the combination of a run of the matrix
 }
 
-// drawSeeds returns n random seeds that are short enough to type.
-func drawSeeds(seed uint64, n int) []uint64 {
+// generateSeeds returns n random seeds that are short enough to type.
+func generateSeeds(seed uint64, n int) []uint64 {
 	rng := rand.New(rand.NewPCG(seed, 0))
 	all := make([]uint64, n)
 	for i := range all {
@@ -37,9 +37,12 @@ func drawSeeds(seed uint64, n int) []uint64 {
 	return all
 }
 
-// plan sets the runs to make, the most informative first. last is the previous suite in the output
-// directory, or nil. If the suite is resumed, only the runs that last has not completed are made.
-func (s *suite) plan(ctx context.Context, path string, all []*suiteRun, last *report.Suite) error {
+// planRuns sets the runs to make, the most informative first. last is the previous suite in the
+// output directory, or nil. If the suite is resumed, only the runs that last has not completed are
+// made.
+func (s *suite) planRuns(
+	ctx context.Context, path string, all []*suiteRun, last *report.Suite,
+) error {
 	s.summary = &report.Suite{Schema: report.Schema, File: path, Shard: s.opts.Shard.String(),
 		Seed: s.opts.Seed, Began: s.began, BudgetOK: s.opts.BudgetExhausted == "ok"}
 	if s.opts.Resume {
@@ -55,7 +58,7 @@ func (s *suite) plan(ctx context.Context, path string, all []*suiteRun, last *re
 		s.summary.Runs = append(s.summary.Runs, r.SuiteRun)
 	}
 	for _, x := range s.searches {
-		s.summary.Runs = append(s.summary.Runs, x.pending.SuiteRun)
+		s.summary.Runs = append(s.summary.Runs, x.placeholder.SuiteRun)
 	}
 	return nil
 }
@@ -121,7 +124,7 @@ func (s *suite) mustRepeat(
 	if old.Outcome == report.NotRun || old.Outcome == report.RunFailed {
 		return true, nil
 	}
-	kind, err := current.changed(ctx, r, old)
+	kind, err := current.changedKind(ctx, r, old)
 	switch {
 	case campaign.IsCut(ctx):
 		return false, exit.With(exit.Unknown, fmt.Errorf("the budget ran out while building "+

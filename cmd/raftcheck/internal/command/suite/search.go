@@ -23,23 +23,25 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
-// search is the search of one system in a night. Each random run gets a row, so that counts are
-// true, but only runs that show something new stay on the disk.
+// search is the random search of one system in a night. Every run gets a row in the results, so
+// that the counts are complete, but only runs that show something new keep their directories.
 type search struct {
 	explore.Search
 	night *suite
-	// pending stands for the search until it has ended, so that a night that is killed is not green.
-	pending *suiteRun
-	inputs  []runfacts.Input // see [search.identify]
-	// rows counts the rows of random runs and of saved plans, also from before a resumption.
-	rows int
+	// placeholder is a "not run" row that stays in the results until the search has ended, so that a
+	// night that is killed does not pass.
+	placeholder *suiteRun
+	inputs      []runfacts.Input // see [search.identifyInputs]
+	// rowCount counts the rows of random runs and of saved plans, also from before a resumption.
+	rowCount int
 	// followedUp has the titles of the failures that [search.followUp] has dealt with.
 	followedUp  []string
 	noShrinking bool
 
 	began, lastSave time.Time
-	// refused are the options of the system with which nodes did not start, and which were reported.
-	refused []string
+	// refusedOptions are the options of the system with which nodes did not start, and which were
+	// reported.
+	refusedOptions []string
 }
 
 // addSearchesOf adds a search for each system, if the file asks for searches.
@@ -59,7 +61,7 @@ func (s *suite) addSearchesOf(file *suiteFile) error {
 		if err := cfg.Validate(); err != nil {
 			return from.Locate(err)
 		}
-		space, err := explore.SpaceOf(s.env.Catalog, cfg, s.given(from))
+		space, err := explore.SpaceOf(s.env.Catalog, cfg, s.isSetByUser(from))
 		if err == nil {
 			_, err = s.addSearch(system.name, space)
 		}
@@ -79,8 +81,8 @@ func (s *suite) searchOf(system string) *search {
 	return nil
 }
 
-// given returns a function that reports whether the file or the command line sets a flag.
-func (s *suite) given(from settings.Positions) func(flag string) bool {
+// isSetByUser returns a function that reports whether the file or the command line sets a flag.
+func (s *suite) isSetByUser(from settings.Positions) func(flag string) bool {
 	return func(flag string) bool {
 		_, inFile := from[flag]
 		return inFile || s.opts.Overrides.Changed(flag)
@@ -94,53 +96,53 @@ func (s *suite) addSearch(system string, space explore.Space) (*search, error) {
 		return nil, err
 	}
 	group := system + " search"
-	x := &search{night: s, pending: &suiteRun{spec: spec, SuiteRun: report.SuiteRun{Search: true,
+	x := &search{night: s, placeholder: &suiteRun{spec: spec, SuiteRun: report.SuiteRun{Search: true,
 		Name: strings.TrimSpace(group + " " + s.opts.Shard.String()), Group: group, System: system}}}
 	x.Search = explore.Search{Space: space, System: system, Out: s.opts.Out, Known: s.known,
 		FailFast: s.opts.FailFast, Scenarios: explore.Scenarios{Share: explore.ScenarioShare},
-		Request: explore.Requests(s.env), Ended: x.ended, Interrupted: x.interrupted}
-	s.searches, s.whole = append(s.searches, x), append(s.whole, x.pending)
+		Request: explore.Requests(s.env), Ended: x.recordRun, Interrupted: x.discardRun}
+	s.searches, s.allRuns = append(s.searches, x), append(s.allRuns, x.placeholder)
 	return x, x.Load()
 }
 
 // seed returns the seed of the search. Each shard, and each resumption, chooses other runs.
 func (x *search) seed() uint64 {
 	opts := x.night.opts
-	if first := opts.Shard.number(x.rows + 1); opts.Shard.total > 0 || opts.Resume {
+	if first := opts.Shard.runNumber(x.rowCount + 1); opts.Shard.total > 0 || opts.Resume {
 		return rand.NewPCG(opts.Seed, uint64(first)).Uint64()
 	}
 	return opts.Seed
 }
 
-// identify builds the system and sets x.inputs, unless that has been done. All runs of the search
-// count as runs of these inputs, whichever options they choose.
-func (x *search) identify(ctx context.Context) error {
+// identifyInputs builds the system and sets x.inputs, unless that has been done. All runs of the
+// search count as runs of these inputs, whichever options they choose.
+func (x *search) identifyInputs(ctx context.Context) error {
 	if x.inputs != nil {
 		return nil
 	}
 	defer terminal.ProgressOf(ctx).Doing("preparing the build of " + report.Printable(x.System))()
-	inputs, err := x.pending.spec.Inputs(ctx)
+	inputs, err := x.placeholder.spec.Inputs(ctx)
 	if err == nil {
-		x.inputs = append([]runfacts.Input{}, x.night.withGroups(x.pending, inputs)...)
+		x.inputs = append([]runfacts.Input{}, x.night.withGroups(x.placeholder, inputs)...)
 	}
 	return err
 }
 
 // prepare builds the system, finds out what the machine supports, and reports whether the search
-// can begin. If it cannot, the pending row says why.
+// can begin. If it cannot, the placeholder row says why.
 func (x *search) prepare(ctx context.Context, until time.Time) bool {
 	s := x.night
 	defer x.recordFaults()
-	if ctx.Err() != nil || s.skip(x.pending, s.deadline()) {
+	if ctx.Err() != nil || s.skip(x.placeholder, s.deadline()) {
 		return false
 	}
 	limited, cancel := campaign.WithBudget(ctx, until)
 	defer cancel()
-	err := x.identify(limited)
+	err := x.identifyInputs(limited)
 	if err == nil {
 		err = x.Space.DropUnsupported(limited, s.env)
 	}
-	switch row := s.rowOf(x.pending.Name); {
+	switch row := s.rowOf(x.placeholder.Name); {
 	case ctx.Err() != nil:
 	case limited.Err() != nil:
 		row.Why = []string{s.whyCut(run.Result{CutWhile: "preparing the build"})}
@@ -152,8 +154,8 @@ func (x *search) prepare(ctx context.Context, until time.Time) bool {
 	return false
 }
 
-// patience is the number of successive runs of a search that raftcheck may fail to complete.
-const patience = 10
+// maxSearchErrors is the [campaign.Campaign.MaxErrors] of searches and replays.
+const maxSearchErrors = 10
 
 // run searches until a deadline, and follows up the new failures of the system.
 func (x *search) run(ctx context.Context, until time.Time) (err error) {
@@ -166,28 +168,28 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 	x.began, x.lastSave, x.Space.Base.Seed = time.Now(), time.Now(), x.seed()
 	x.Space.Budget = s.opts.Budget / time.Duration(len(s.searches))
 	x.Space.RememberStarted(s.summary.Started[x.System])
-	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, MaxErrors: patience,
+	x.Campaign = campaign.Campaign{AtOnce: s.opts.SearchJobs, Until: until, MaxErrors: maxSearchErrors,
 		Progress: s.env.Stderr}
 	fmt.Fprintf(s.env.Stderr, "%s: searching for %v, up to %s at once, seed %d\n",
 		report.Printable(x.System), time.Until(until).Round(time.Second),
 		phrase.Count(s.opts.SearchJobs, "cluster"), x.Space.Base.Seed)
-	for more := true; more; { // the search gets the time that following up leaves
+	for more := true; more; { // search again if time is left after shrinking and bisecting
 		x.setReserve()
 		err = x.Run(ctx)
 		more = !campaign.DiskFull(err) && x.followUp(ctx, until) && err == nil && !s.failedFast()
 	}
 	for _, text := range x.Effects.Missing() {
-		s.note("in the search of %s, %s", x.System, text)
+		s.addNote("in the search of %s, %s", x.System, text)
 	}
 	if text := x.CrashStates.Untestable(); text != "" {
-		s.note("in the search of %s, %s", x.System, text)
+		s.addNote("in the search of %s, %s", x.System, text)
 	}
 	if err != nil && !campaign.DiskFull(err) && x.Outcomes[report.RunFailed] == 0 {
 		err = exit.With(exit.Usage, err) // no random settings are compatible with the fixed settings
 	}
 	if err == nil && ctx.Err() == nil && len(x.Outcomes) > 0 {
 		s.summary.Runs = slices.DeleteFunc(s.summary.Runs,
-			func(r report.SuiteRun) bool { return r.Name == x.pending.Name })
+			func(r report.SuiteRun) bool { return r.Name == x.placeholder.Name })
 	}
 	if x.Scenarios.Share > 0 && len(s.searches) == 1 { // a page has one table
 		s.summary.Scenarios = x.Scenarios.Table(x.Space.Cluster())
@@ -198,14 +200,14 @@ func (x *search) run(ctx context.Context, until time.Time) (err error) {
 // saveInterval is how often a search saves its progress.
 const saveInterval = 30 * time.Second
 
-// ended records a run of the search.
-func (x *search) ended(r explore.Run) {
+// recordRun records a run of the search.
+func (x *search) recordRun(r explore.Run) {
 	x.addPhases(r.Result)
 	stderr := x.night.env.Stderr
-	if r.Refused != "" && !slices.Contains(x.refused, r.Refused) {
-		x.refused = append(x.refused, r.Refused)
+	if r.Refused != "" && !slices.Contains(x.refusedOptions, r.Refused) {
+		x.refusedOptions = append(x.refusedOptions, r.Refused)
 		fmt.Fprintf(stderr, "not counted: a cluster did not start with %s\n", r.Refused)
-		x.night.note("a cluster of %s did not start with %s", x.System, r.Refused)
+		x.night.addNote("a cluster of %s did not start with %s", x.System, r.Refused)
 	}
 	switch {
 	case r.Refused != "", r.Replay:
@@ -217,8 +219,8 @@ func (x *search) ended(r explore.Run) {
 	if r.Keep {
 		r.Row.Variants = variantsOf(r.Result.Evidence())
 	}
-	x.addRow(x.pending.Group, r.Row, r.Keep)
-	x.noteStarted()
+	x.addRow(x.placeholder.Group, r.Row, r.Keep)
+	x.recordStartedSettings()
 	due := time.Since(x.lastSave) > saveInterval
 	if due {
 		x.lastSave = time.Now()
@@ -234,8 +236,8 @@ func (x *search) addPhases(res run.Result) {
 	x.night.summary.Phases = timing.AddPhases(x.night.summary.Phases, res.Phases)
 }
 
-// noteStarted records the settings with which clusters have started, for later nights.
-func (x *search) noteStarted() {
+// recordStartedSettings records the settings with which clusters have started, for later nights.
+func (x *search) recordStartedSettings() {
 	summary := x.night.summary
 	if summary.Started == nil {
 		summary.Started = map[string][]string{}
@@ -243,11 +245,11 @@ func (x *search) noteStarted() {
 	summary.Started[x.System] = x.Space.Started()
 }
 
-// interrupted removes a run that ended early. If the search has no other runs, its row says what
+// discardRun removes a run that ended early. If the search has no other runs, its row says what
 // this run was waiting for, and the run stays for its logs.
-func (x *search) interrupted(res run.Result) {
+func (x *search) discardRun(res run.Result) {
 	x.addPhases(res)
-	if row := x.night.rowOf(x.pending.Name); res.Cut && len(x.Outcomes) == 0 && row.Why == nil {
+	if row := x.night.rowOf(x.placeholder.Name); res.Cut && len(x.Outcomes) == 0 && row.Why == nil {
 		row.Why, row.Dir = []string{x.night.whyCut(res)}, res.Dir
 		return
 	}
@@ -256,14 +258,14 @@ func (x *search) interrupted(res run.Result) {
 
 // addRow adds the row of a run to a group. It removes the run's directory unless keep is set.
 func (x *search) addRow(group string, row report.SuiteRun, keep bool) {
-	x.rows++
-	row.Group, row.Inputs, row.Number = group, x.inputs, x.night.opts.Shard.number(x.rows)
+	x.rowCount++
+	row.Group, row.Inputs, row.Number = group, x.inputs, x.night.opts.Shard.runNumber(x.rowCount)
 	row.Name = fmt.Sprintf("%s run %d", group, row.Number)
 	if !keep {
 		campaign.RemoveRun(run.Result{Dir: row.Dir})
 		row.Dir, row.Link, row.Replay, row.Repeat = "", "", "", ""
 	} else {
-		x.night.made = append(x.night.made, row.Dir)
+		x.night.ownRunDirs = append(x.night.ownRunDirs, row.Dir)
 	}
 	x.night.summary.Runs = append(x.night.summary.Runs, row)
 	x.night.printNewFailures(&row)

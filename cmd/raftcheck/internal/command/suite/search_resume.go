@@ -21,7 +21,7 @@ func (s *suite) resumeSearches(
 			if old.System != x.System || !old.Search && old.PlanOf == "" {
 				continue
 			}
-			repeat, err := s.mustRepeat(ctx, current, x.pending, &old)
+			repeat, err := s.mustRepeat(ctx, current, x.placeholder, &old)
 			if err != nil {
 				return err
 			}
@@ -29,13 +29,13 @@ func (s *suite) resumeSearches(
 				rows = append(rows, old)
 			}
 			searched, incomplete = searched || old.Search, incomplete || repeat
-			x.rows = max(x.rows, s.opts.Shard.share(old.Number))
+			x.rowCount = max(x.rowCount, s.opts.Shard.share(old.Number))
 		}
 		if err := s.reapplyKnownToSearch(rows); err != nil {
 			return err
 		}
 		if incomplete || !searched {
-			unfinished, rows = append(unfinished, x), append(rows, x.pending.SuiteRun)
+			unfinished, rows = append(unfinished, x), append(rows, x.placeholder.SuiteRun)
 		}
 		s.summary.Runs = append(s.summary.Runs, rows...)
 	}
@@ -43,8 +43,9 @@ func (s *suite) resumeSearches(
 	return nil
 }
 
-// reapplyKnownToSearch applies the known issues to the rows of a search. A run that was removed
-// follows the kept runs with its set of failures, if they all have one outcome.
+// reapplyKnownToSearch applies the current known issues to the rows of a search. A deleted run has
+// no report to match. It takes the new result of the kept runs that had the same set of failures,
+// provided that all of those changed and agree on the outcome.
 func (s *suite) reapplyKnownToSearch(rows []report.SuiteRun) error {
 	examples := map[string][]*report.SuiteRun{}
 	for i := range rows {

@@ -7,7 +7,7 @@ func TestNoTwoPartsOrResumptionsSearchTheSamePlans(t *testing.T) {
 	for part := 1; part <= 4; part++ {
 		for rows := range 10 {
 			opts := Options{Seed: 7, Shard: Shard{part, 4}, Resume: rows > 0}
-			seeds[(&search{night: &suite{opts: opts}, rows: rows}).seed()] = true
+			seeds[(&search{night: &suite{opts: opts}, rowCount: rows}).seed()] = true
 		}
 	}
 	if len(seeds) != 40 {

@@ -33,22 +33,23 @@ type suite struct {
 	dir   *directory
 	known knownissue.Issues
 	began time.Time
-	// whole has the runs of all shards, and todo the runs to make, in order.
-	whole, todo []*suiteRun
+	// allRuns has the runs of all shards, and todo the runs to make, in order.
+	allRuns, todo []*suiteRun
 	// searches has the search of each system that is still to be made.
 	searches []*search
-	// replayers has a search for each running cluster. It never searches, but repeats saved plans.
+	// replayers has an entry for each already running cluster. These use the type search only to
+	// replay saved plans, and make no random runs.
 	replayers []*search
-	// controlled has the setups whose controls this shard runs.
-	controlled []controlled
-	// file has the retention. It is nil for [Explore].
+	// controlSetups has the setups whose controls this shard runs.
+	controlSetups []controlSetup
+	// file is the parsed suite file. It is nil for [Explore].
 	file *suiteFile
 
-	// made has the directories of the runs of this process. Other runs may come from a cache, which is
-	// not trusted to name programs.
-	made []string
-	// printed has the system and the name of each failure that has been printed.
-	printed [][2]string
+	// ownRunDirs has the directories of the runs that this process made. Only those are shrunk or
+	// bisected: other runs may come from a CI cache, and cannot be trusted to name programs to start.
+	ownRunDirs []string
+	// printedFailures has the system and the name of each failure that has been printed.
+	printedFailures [][2]string
 	// summary has a row for each run, and the results of earlier nights.
 	summary  *report.Suite
 	coverage nightCoverage
@@ -92,7 +93,7 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	}
 	planning, cancel := campaign.WithBudget(ctx, s.deadline()) // a resumed suite builds its systems
 	defer cancel()
-	if err := s.plan(planning, path, all, last); err != nil {
+	if err := s.planRuns(planning, path, all, last); err != nil {
 		return err
 	}
 	s.addReplayers(last)
@@ -101,7 +102,7 @@ func Run(ctx context.Context, env run.Env, path string, opts Options) error {
 	}
 	s.reviewPlans()
 	s.noteCompose(all)
-	s.rememberControls(last, file.accepted)
+	s.rememberControls(last, file.acceptedMisses)
 	s.summary.Owners = file.owners
 	if s.dir.lastErr != nil {
 		s.summary.Notes = append(s.summary.Notes,
@@ -132,12 +133,12 @@ func (s *suite) read(path string, opts *Options) (*suiteFile, error) {
 // resolve sets up the searches and controls of a file, and returns the results of [suiteFile.runs].
 func (s *suite) resolve(file *suiteFile) (all []*suiteRun, skipped []string, err error) {
 	file.catalog, file.fake = s.env.Catalog, s.opts.Fake
-	all, skipped, err = file.runs(drawSeeds(s.opts.Seed, file.newSeeds), s.opts.Overrides)
-	if s.whole = slices.Clone(all); err == nil {
+	all, skipped, err = file.runs(generateSeeds(s.opts.Seed, file.newSeeds), s.opts.Overrides)
+	if s.allRuns = slices.Clone(all); err == nil {
 		err = s.addSearchesOf(file)
 	}
-	if err == nil && file.controls && s.opts.Shard.part <= 1 { // the first shard runs all controls
-		s.controlled, err = s.setupsOf(file)
+	if err == nil && file.controls && s.opts.Shard.index <= 1 { // the first shard runs all controls
+		s.controlSetups, err = s.setupsOf(file)
 	}
 	return all, skipped, err
 }
@@ -158,9 +159,9 @@ func (s *suite) deadline() time.Time {
 	return s.began.Add(s.opts.Budget)
 }
 
-// slice returns the end of the first of n equal slices of the time before until.
-// The zero time is no limit.
-func slice(until time.Time, n int) time.Time {
+// splitDeadline returns the deadline for the first of n tasks that share the time from now to until
+// equally. The zero time is no limit.
+func splitDeadline(until time.Time, n int) time.Time {
 	if until.IsZero() {
 		return until
 	}
@@ -172,8 +173,8 @@ func (s *suite) failedFast() bool {
 	return s.opts.FailFast && s.summary.Count(report.RunInvalid) > 0
 }
 
-// note adds a note to the reports.
-func (s *suite) note(format string, args ...any) {
+// addNote adds a note to the reports.
+func (s *suite) addNote(format string, args ...any) {
 	s.summary.Notes = append(s.summary.Notes, fmt.Sprintf(format, args...))
 }
 
@@ -182,45 +183,46 @@ func (s *suite) note(format string, args ...any) {
 func (s *suite) runAll(ctx context.Context) (err error) {
 	s.announce()
 	s.startProgress(ctx)
-	grid := slices.DeleteFunc(slices.Clone(s.todo), func(r *suiteRun) bool { return r.test != nil })
+	matrix := slices.DeleteFunc(slices.Clone(s.todo), func(r *suiteRun) bool { return r.test != nil })
 	if len(s.searches) == 0 {
 		until := s.deadline()
 		err = errors.Join(s.runControls(ctx), s.runTrials(ctx, s.opts.Jobs, until))
 		if !campaign.IsFatal(err) {
-			err = errors.Join(err, s.runListed(ctx, grid, until))
+			err = errors.Join(err, s.runMatrix(ctx, matrix, until))
 		}
 		if !campaign.IsFatal(err) {
 			s.bisectNewFailures(ctx, s.summary.Sum(), until)
 		}
 		return err
 	}
-	err = s.runBeforeSearch(ctx, grid, s.began.Add(s.opts.Budget/2))
+	err = s.runBeforeSearch(ctx, matrix, s.began.Add(s.opts.Budget/2))
 	for i, x := range s.searches {
 		if !campaign.IsFatal(err) {
-			err = errors.Join(err, x.run(ctx, slice(s.deadline(), len(s.searches)-i)))
+			err = errors.Join(err, x.run(ctx, splitDeadline(s.deadline(), len(s.searches)-i)))
 		}
 	}
 	return err
 }
 
-// runBeforeSearch runs the controls, the trials and the matrix. Each leaves at least half of the
-// time that is left to those after it, if they need it.
-func (s *suite) runBeforeSearch(ctx context.Context, grid []*suiteRun, until time.Time) error {
+// runBeforeSearch runs the controls, then the regression files and saved plans, and then the
+// matrix. Each stage leaves at least half of the remaining time to the later stages, if they need
+// it.
+func (s *suite) runBeforeSearch(ctx context.Context, matrix []*suiteRun, until time.Time) error {
 	controlsErr := s.runControls(ctx)
-	var forGrid time.Duration
-	for _, r := range grid {
-		forGrid += 2 * s.expectedDuration(r) / time.Duration(s.opts.Jobs) // estimates are rough
+	var matrixTime time.Duration
+	for _, r := range matrix {
+		matrixTime += 2 * s.expectedDuration(r) / time.Duration(s.opts.Jobs) // estimates are rough
 	}
-	err := s.runTrials(ctx, s.opts.SearchJobs, until.Add(-min(forGrid, time.Until(until)/2)))
+	err := s.runTrials(ctx, s.opts.SearchJobs, until.Add(-min(matrixTime, time.Until(until)/2)))
 	if err == nil {
-		err = s.runListed(ctx, grid, until)
+		err = s.runMatrix(ctx, matrix, until)
 	}
 	return errors.Join(controlsErr, err)
 }
 
-// runListed makes the runs of the matrix that fit before until. It returns only fatal errors, see
+// runMatrix makes the runs of the matrix that fit before until. It returns only fatal errors, see
 // [campaign.IsFatal].
-func (s *suite) runListed(ctx context.Context, left []*suiteRun, until time.Time) error {
+func (s *suite) runMatrix(ctx context.Context, left []*suiteRun, until time.Time) error {
 	c := campaign.Campaign{AtOnce: s.opts.Jobs, Until: until, Progress: s.env.Stderr}
 	terminal.ProgressOf(ctx).ExpectRuns(len(left))
 	fatal := c.Run(ctx, func() (*campaign.Job, error) {
@@ -233,7 +235,7 @@ func (s *suite) runListed(ctx context.Context, left []*suiteRun, until time.Time
 			first := !slices.ContainsFunc(s.summary.Runs, func(o report.SuiteRun) bool {
 				return o.System == r.System && o.Outcome != report.NotRun
 			})
-			ended := func(res run.Result) { s.ended(r, res, first) }
+			ended := func(res run.Result) { s.recordRun(r, res, first) }
 			q := s.env.RequestFor(r.spec)
 			q.Identify, q.MustServe = true, true
 			return &campaign.Job{Request: q, Ended: ended, Interrupted: ended}, nil
@@ -317,9 +319,9 @@ func (s *suite) rowOf(name string) *report.SuiteRun {
 	return &s.summary.Runs[i]
 }
 
-// ended saves the result of a run, so that even a killed suite can be resumed. first reports that
-// the run was the first of its system, and so had to wait until the system was built.
-func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
+// recordRun saves the result of a run, so that even a killed suite can be resumed. first reports
+// that the run was the first of its system, and so had to wait until the system was built.
+func (s *suite) recordRun(r *suiteRun, res run.Result, first bool) {
 	row := r.SuiteRun
 	row.First, row.Inputs = first, s.withGroups(r, res.Inputs)
 	resultfiles.FillRow(&row, res, s.opts.Out, s.known)
@@ -328,7 +330,8 @@ func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 		row.Why, row.Problems = []string{"it was interrupted, and must be repeated"}, nil
 		if res.Cut {
 			row.Why = []string{s.whyCut(res)}
-			// A run that has taken far longer than usual may hang, which the budget must not excuse.
+			// A run that has taken far longer than usual may be hung, so it does not count as merely out of
+			// budget.
 			row.OutOfBudget = res.Took < 2*s.expectedDuration(r)
 		}
 	}
@@ -337,7 +340,7 @@ func (s *suite) ended(r *suiteRun, res run.Result, first bool) {
 
 // setRow replaces the row of a listed run that has ended, and prints the progress.
 func (s *suite) setRow(row report.SuiteRun) {
-	*s.rowOf(row.Name), s.made = row, append(s.made, row.Dir)
+	*s.rowOf(row.Name), s.ownRunDirs = row, append(s.ownRunDirs, row.Dir)
 	done, total := 0, 0
 	for _, o := range s.summary.Results().Runs {
 		if !o.IsFolded() {
@@ -357,8 +360,8 @@ func (s *suite) whyCut(res run.Result) string {
 	return fmt.Sprintf("the budget of %v ran out while the run was %s", s.opts.Budget, res.CutWhile)
 }
 
-// saveProgress writes the result files of the runs so far. A new failure is in the ledger before
-// any report shows it.
+// saveProgress writes the result files of the runs so far. A new failure is in the list of open
+// failures before any report shows it.
 func (s *suite) saveProgress() {
 	s.openNewFailures()
 	s.saveCoverage()

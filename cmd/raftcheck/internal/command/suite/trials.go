@@ -34,7 +34,8 @@ func (s *suite) runTrials(ctx context.Context, atOnce int, until time.Time) erro
 	}
 	var err error
 	if !s.failedFast() {
-		c := campaign.Campaign{AtOnce: atOnce, Until: until, MaxErrors: patience, Progress: s.env.Stderr}
+		c := campaign.Campaign{AtOnce: atOnce, Until: until, MaxErrors: maxSearchErrors,
+			Progress: s.env.Stderr}
 		err = trial.RunAll(ctx, &c, all...)
 	}
 	for _, f := range files {

@@ -13,7 +13,8 @@ import (
 // registryFile is the file in a runs directory that holds a [registry].
 const registryFile = "reports.json"
 
-// registry lists the directories of reports that are not folders of their runs directory.
+// registry lists the report directories that are not direct subdirectories of the runs directory,
+// and so cannot be found by listing it.
 type registry struct {
 	Schema int `json:"schema"`
 	// Reports are relative to the runs directory.
@@ -41,10 +42,10 @@ func registered(runsDir string) []string {
 	})
 }
 
-// namedByOthers returns the names of the runs that reports outside of out mention: those of other
-// suites, of explore, of compare and of controls. Each command replaces its reports, so they keep
-// a bounded number of runs.
-func namedByOthers(runsDir, out string) map[string]bool {
+// runsInOtherReports returns the names of the runs that reports outside of out mention: those of
+// other suites, of explore, of compare and of controls. Each command replaces its reports, so they
+// keep a bounded number of runs.
+func runsInOtherReports(runsDir, out string) map[string]bool {
 	dirs := glob(runsDir, ".", "*")
 	for _, dir := range registered(runsDir) {
 		dirs = append(dirs, filepath.Join(runsDir, dir))

@@ -46,7 +46,7 @@ type Result struct {
 //
 // Prune continues after an error.
 func Prune(runsDir, out string, limits Limits, protected []string) (res Result, err error) {
-	all, named := itemsOf(runsDir), namedByOthers(runsDir, out)
+	all, named := itemsOf(runsDir), runsInOtherReports(runsDir, out)
 	keep := newPathSet(protected)
 	for _, it := range all {
 		res.LeftBytes += it.sizeBytes
@@ -58,22 +58,22 @@ func Prune(runsDir, out string, limits Limits, protected []string) (res Result, 
 			keep.has(it.path) || named[filepath.Base(it.path)] {
 			continue
 		}
-		switch failed := it.remove(it.path); {
-		case failed == nil:
+		switch removeErr := it.remove(it.path); {
+		case removeErr == nil:
 			res = Result{res.Removed + 1, res.FreedBytes + it.sizeBytes, res.LeftBytes - it.sizeBytes}
-		case !errors.Is(failed, errInUse):
-			err = errors.Join(err, failed)
+		case !errors.Is(removeErr, errInUse):
+			err = errors.Join(err, removeErr)
 		}
 	}
 	return res, err
 }
 
 // PrunePlans removes the regression files that a suite has written into out, except for the
-// protected paths and the files that were written tonight, perhaps by another part of the suite.
+// protected paths and the files that were written tonight, perhaps by another shard of the suite.
 func PrunePlans(out string, tonight time.Time, protected []string) (err error) {
 	names, _ := fs.Glob(os.DirFS(out), runsdir.PlanPattern) // the pattern is valid
 	for _, name := range names {
-		written := modified(filepath.Join(out, name))
+		written := modTime(filepath.Join(out, name))
 		if written.Before(tonight) || written.After(time.Now()) {
 			err = errors.Join(err, RemovePlan(out, name, protected))
 		}
@@ -81,9 +81,9 @@ func PrunePlans(out string, tonight time.Time, protected []string) (err error) {
 	return err
 }
 
-// RemovePlan removes the regression file with a path relative to out, unless it is protected, or is
-// not as a suite has recorded it. Names do not tell plans from the user's copies, so the plans that
-// only earlier releases wrote stay.
+// RemovePlan removes the regression file name, a path relative to out, if it is not protected and
+// still has the content that a suite recorded. Earlier releases recorded no content. Their files
+// are kept, since a name alone does not distinguish them from the user's copies.
 func RemovePlan(out, name string, protected []string) error {
 	path := filepath.Join(out, name)
 	if !runsdir.IsUnchanged(out, name) || newPathSet(protected).has(path) {
@@ -92,7 +92,7 @@ func RemovePlan(out, name string, protected []string) error {
 	return os.Remove(path)
 }
 
-// item is something that is removed as a whole.
+// item is a run, a bisection or a file of failure rates, which is removed as a whole.
 type item struct {
 	path      string
 	began     time.Time
@@ -108,7 +108,7 @@ func itemsOf(runsDir string) (all []item) {
 	add := func(path, run string, remove func(string) error) {
 		began, ok := runsdir.Began(run) // unlike the time of a file, a name survives an archive
 		if !ok {
-			began = modified(path)
+			began = modTime(path)
 		}
 		all = append(all, item{path, began, sizeOf(path), remove})
 	}
@@ -162,8 +162,8 @@ func glob(dir string, patterns ...string) (paths []string) {
 	return paths
 }
 
-// modified returns the time of a file; now if that is not known.
-func modified(path string) time.Time {
+// modTime returns the time of a file; now if that is not known.
+func modTime(path string) time.Time {
 	info, err := os.Lstat(path)
 	if err != nil {
 		return time.Now()
@@ -184,7 +184,7 @@ func sizeOf(path string) (sizeBytes int64) {
 	return sizeBytes
 }
 
-// pathSet holds paths, and the directories above them, however they are spelled.
+// pathSet holds the canonical forms of paths and of all their parent directories.
 type pathSet map[string]bool
 
 func newPathSet(paths []string) pathSet {

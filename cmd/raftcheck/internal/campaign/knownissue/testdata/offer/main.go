@@ -1,5 +1,8 @@
 // Offer prints the known issues that raftcheck offers for the failures of saved runs. The test
 // TestOfferedEntriesStillMatch copies it into the sources of a release.
+//
+// It is compiled only inside those old releases, so it must keep their import paths and names,
+// even where the current tree has others.
 package main
 
 import (
