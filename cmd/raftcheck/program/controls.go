@@ -91,8 +91,8 @@ func runControls(cmd *cobra.Command, opts *testOptions, budget time.Duration, ar
 		err = exit.Usagef("--budget 15m", "--budget %v: want a positive duration", budget)
 	}
 	out := filepath.Join(opts.cfg.Store, "controls")
-	if err := cmp.Or(err, resultfiles.Retract(out, resultfiles.ControlsFile,
-		resultfiles.JUnitFile)); err != nil {
+	retractErr := resultfiles.Retract(out, resultfiles.ControlsFile, resultfiles.JUnitFile)
+	if err := cmp.Or(err, retractErr); err != nil {
 		return err
 	}
 	ctx, env := cmd.Context(), envOf(cmd)

@@ -10,7 +10,7 @@ import (
 )
 
 // renamedFlags maps a command and the former name of one of its flags to the current name.
-// [settings.Renamed] has the names that changed for all commands and files.
+// [settings.CurrentName] has the names that changed for all commands and files.
 var renamedFlags = map[string]map[string]string{
 	"check":  {"limit": "check-limit"},
 	"hunt":   {"campaigns": "searches"},

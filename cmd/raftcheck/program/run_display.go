@@ -39,8 +39,7 @@ type runDisplay struct {
 
 func newRunDisplay(out io.Writer, quiet bool, limit time.Duration) *runDisplay {
 	return &runDisplay{out: out, quiet: quiet, timeLimit: limit,
-		faultBegan: map[string]time.Duration{},
-		isTerminal: terminal.Is(out)}
+		faultBegan: map[string]time.Duration{}, isTerminal: terminal.Is(out)}
 }
 
 // watch returns the callbacks for a run, and shows its log messages at level or above.
@@ -195,8 +194,7 @@ func (d *runDisplay) stage(p harness.Progress) string {
 	const barWidth = 20
 	done := int(barWidth * worked / max(d.timeLimit, 1))
 	return fmt.Sprintf("[%s%s] %v of %v", strings.Repeat("#", done),
-		strings.Repeat("-", barWidth-done),
-		worked, d.timeLimit)
+		strings.Repeat("-", barWidth-done), worked, d.timeLimit)
 }
 
 // trackFaults records when each active fault began. It must see every update, printed or not, or

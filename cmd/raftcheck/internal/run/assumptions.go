@@ -128,8 +128,8 @@ func findInitialValues(
 		if i == 0 {
 			onlyGuess = &initialValueGuess{initialized, v}
 		}
-		note = fmt.Sprintf(invalidEvenIfPrefix+" the values that were read are taken as initial values (--initial "+
-			"'%.200s'): %s", initial, v.Reason)
+		note = fmt.Sprintf(invalidEvenIfPrefix+" the values that were read are taken as initial "+
+			"values (--initial '%.200s'): %s", initial, v.Reason)
 		stillUnexplained := map[string]bool{}
 		for _, res := range v.Results {
 			for _, f := range res.Findings {

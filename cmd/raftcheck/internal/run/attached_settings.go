@@ -26,8 +26,9 @@ func (s *Spec) checkAttaching(c catalog.Catalog, runtime string) error {
 	case !s.Attaches():
 		return nil
 	case attachspec.Of(s.System) == nil:
-		return settingError("runtime", exit.WithHint(fmt.Errorf("the runtime attach needs a system file with "+
-			"the key attach, which %s lacks", cfg.System), "omit --runtime, or see docs/RUNTIMES.md"))
+		return settingError("runtime", exit.WithHint(fmt.Errorf("the runtime attach needs a system "+
+			"file with the key attach, which %s lacks", cfg.System),
+			"omit --runtime, or see docs/RUNTIMES.md"))
 	case cfg.Control != "":
 		return catalog.NeedsFreshNodes("a control", cfg.System)
 	}
@@ -53,8 +54,8 @@ func (s *Spec) CheckNodeCount(nodes int) error {
 	if !s.Attaches() || nodes == s.Config.Nodes {
 		return nil
 	}
-	return settingError("nodes", fmt.Errorf("the run asks for %d nodes, but the running cluster of %s "+
-		"has %d", nodes, s.Config.System, s.Config.Nodes))
+	return settingError("nodes", fmt.Errorf("the run asks for %d nodes, but the running cluster "+
+		"of %s has %d", nodes, s.Config.System, s.Config.Nodes))
 }
 
 // checkSavedPlan returns an error if the plan has a fault that the running cluster does not

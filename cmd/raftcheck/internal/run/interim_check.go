@@ -91,6 +91,9 @@ func applyInterimCheckers(
 // canTriggerEarlyEnd reports whether a violation that the checker finds in a run in progress may
 // end that run, because no later event can undo it. The other checkers evaluate the run as a whole,
 // or compare traces, which end at different points while nodes still write them.
+//
+// This function only decides whether to stop. Afterwards package check decides which findings of
+// the shortened run count as proof, and it must accept the same checkers.
 func canTriggerEarlyEnd(checker string) bool {
 	switch checker {
 	case check.NodeHealth{}.Name(), check.Availability{}.Name(), check.Recovery{}.Name():

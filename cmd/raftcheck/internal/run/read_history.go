@@ -188,8 +188,8 @@ func ReadHistory(path string, opts CheckOptions) (*importer.Reading, error) {
 		return nil, fmt.Errorf("--reads %w", err)
 	}
 	r, err := opts.read(path, importer.Options{Model: opts.Model, Keyed: keyed,
-		Reads:   opts.staleReads(),
-		Refused: opts.Refused, Map: opts.Map, Paced: opts.spreadTimes, Initial: opts.Initial})
+		Reads: opts.staleReads(), Refused: opts.Refused, Map: opts.Map, Paced: opts.spreadTimes,
+		Initial: opts.Initial})
 	if err != nil {
 		return nil, err
 	}

@@ -414,8 +414,8 @@ func (r *activeRun) checkAndReport(ctx context.Context, runErr error) Result {
 		res.Failure = errors.Join(runErr, err)
 		return res
 	}
-	res.Cut = recordsCut(checked.History) || timing.IsCut(ctx) &&
-		checked.Verdict.Validity == check.Unknown
+	res.Cut = recordsCut(checked.History) ||
+		timing.IsCut(ctx) && checked.Verdict.Validity == check.Unknown
 	checked.interrupted, res.CrashStates = res.Interrupted, crashresult.Read(checked.History)
 	if runErr != nil {
 		checked.failure, checked.unhealed = runErr.Error(), UnhealedNotice(runErr)
@@ -426,8 +426,8 @@ func (r *activeRun) checkAndReport(ctx context.Context, runErr error) Result {
 	if r.nodes.Engine != "" {
 		checked.versions["engine"] = r.nodes.Engine
 	}
-	res.Verdict, res.Report, res.header = checked.Verdict.Validity, checked.Report(),
-		checked.History.Header
+	res.Verdict, res.Report = checked.Verdict.Validity, checked.Report()
+	res.header = checked.History.Header
 	if err := checked.save(res.Report); err != nil {
 		res.Failure = errors.Join(runErr, err)
 		return res

@@ -23,7 +23,8 @@ import (
 )
 
 // Spec is one run, resolved from its settings. [Resolve] finds the workload, the system and the
-// kinds of fault; [Spec.Draw] generates the plan once the capabilities of the machine are known.
+// kinds of fault; [Spec.GeneratePlan] generates the plan once the capabilities of the machine are
+// known.
 type Spec struct {
 	// Config is saved with the run.
 	Config   config.Config
@@ -59,8 +60,8 @@ func (s *Spec) CheckVoters(asked int) error {
 	if len(s.Capabilities.Kinds) == 0 || asked == s.Config.Nodes {
 		return nil
 	}
-	return settingError("nodes", exit.WithHint(fmt.Errorf("--nodes %d contradicts the system %s, whose kinds "+
-		"of node add up to %d voters",
+	return settingError("nodes", exit.WithHint(fmt.Errorf("--nodes %d contradicts the system %s, "+
+		"whose kinds of node add up to %d voters",
 		asked, s.System.Name(), s.Config.Nodes), "omit --nodes, or change the kinds of the system"))
 }
 
@@ -109,8 +110,7 @@ func Resolve(c catalog.Catalog, cfg config.Config, plan *nemesis.Schedule) (s Sp
 	s.Capabilities = capability.Of(s.System)
 	if maxNodes := s.Capabilities.MaxNodes; maxNodes > 0 && cfg.Nodes > maxNodes {
 		return s, settingError("nodes", exit.WithHint(fmt.Errorf("%d nodes: %s supports at most %d",
-			cfg.Nodes,
-			s.System.Name(), maxNodes), fmt.Sprintf("--nodes %d", maxNodes)))
+			cfg.Nodes, s.System.Name(), maxNodes), fmt.Sprintf("--nodes %d", maxNodes)))
 	}
 	if err := workloads.Fits(s.Workload, s.System); err != nil {
 		return s, settingError("workload", &UnsupportedWorkloadError{exit.WithHint(err,

@@ -38,8 +38,8 @@ func (r *activeRun) setTiming(h history.Header, store timing.Store) (_ history.H
 	r.correctEstimate(store.Boot)
 	h.RecoveryLimit, h.AvailabilityLimit = r.timing.RecoveryLimit, r.timing.AvailabilityLimit
 	if requested.Passive {
-		h.RecoveryLimit, h.AvailabilityLimit = requested.Recovery.Explicit(),
-			requested.Availability.Explicit()
+		h.RecoveryLimit = requested.Recovery.Explicit()
+		h.AvailabilityLimit = requested.Availability.Explicit()
 	}
 	return h, err
 }

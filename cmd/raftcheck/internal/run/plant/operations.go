@@ -119,5 +119,6 @@ func (c *plantingClients) repeatWrites() doFunc {
 func changedStore(done history.Op) bool {
 	response := string(done.Value)
 	return done.Type == history.Ok && !done.OnlyReads() && !done.FromRead && done.F != "add-again" &&
-		response != "false" && response != "null" && !bytes.Contains(done.Value, []byte(`"swapped":false`))
+		response != "false" && response != "null" &&
+		!bytes.Contains(done.Value, []byte(`"swapped":false`))
 }

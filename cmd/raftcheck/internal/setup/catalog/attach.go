@@ -39,12 +39,13 @@ func (c Catalog) CheckNamed(cfg config.Config) error {
 		}
 	}
 	if given == nil {
-		return exit.WithHint(fmt.Errorf("%s describes a running cluster, and raftcheck takes endpoints and "+
-			"commands only from a system file that you name", cfg.System), "pass --system FILE")
+		return exit.WithHint(fmt.Errorf("%s describes a running cluster, and raftcheck takes "+
+			"endpoints and commands only from a system file that you name", cfg.System),
+			"pass --system FILE")
 	}
 	if name := UnlistedOption(cfg, given...); name != "" {
-		return exit.WithHint(fmt.Errorf("%s does not list the saved option %s=%q, which could change the "+
-			"commands for the running cluster", cfg.System, name, cfg.SystemOptions[name]),
+		return exit.WithHint(fmt.Errorf("%s does not list the saved option %s=%q, which could "+
+			"change the commands for the running cluster", cfg.System, name, cfg.SystemOptions[name]),
 			"if the value is safe, add it to options."+name+" in that file")
 	}
 	return nil

@@ -42,8 +42,8 @@ func Sources(ctx context.Context) (string, error) {
 		return docker.FindCheckout(built.Path)
 	}
 	if !ok || !strings.HasPrefix(built.Version, "v") || strings.Contains(built.Version, "+") {
-		return "", unavailable(errors.New("raftcheck was built from a checkout, so it has no version to " +
-			"download"))
+		return "", unavailable(errors.New("raftcheck was built from a checkout, so it has no " +
+			"version to download"))
 	}
 	goTool, err := exec.LookPath("go")
 	if err != nil {
@@ -58,8 +58,7 @@ func Sources(ctx context.Context) (string, error) {
 	var got struct{ Dir, Error string }
 	if jsonErr := json.Unmarshal(out, &got); jsonErr != nil || got.Dir == "" {
 		return "", unavailable(fmt.Errorf("go mod download %s: %w %s%s", module,
-			errors.Join(err, jsonErr),
-			got.Error, bytes.TrimSpace(stderr.Bytes())))
+			errors.Join(err, jsonErr), got.Error, bytes.TrimSpace(stderr.Bytes())))
 	}
 	if dir, err = copyModule(got.Dir); err != nil {
 		return "", fmt.Errorf("copy the sources of %s: %w", module, err)
