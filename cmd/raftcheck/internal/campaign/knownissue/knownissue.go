@@ -224,9 +224,9 @@ func (k Issues) firstMatch(
 	return nil
 }
 
-// Excusing returns the name and the "file:line" of the issue that exempts f, a finding of row, or
+// Exempting returns the name and the "file:line" of the issue that exempts f, a finding of row, or
 // empty strings. system is the name of the system in its suite. The tallies do not change.
-func (k Issues) Excusing(
+func (k Issues) Exempting(
 	system string, r *report.Report, row check.Result, f check.Finding,
 ) (name, position string) {
 	if k = k.active(r, system, ""); len(k) == 0 {

@@ -76,7 +76,7 @@ func TestAnIssueMatchesWhatItNames(t *testing.T) {
 			t.Errorf("%s, %v: new is %q, want %q", c.keys, c.found, got, c.want)
 		}
 		last := c.found[len(c.found)-1]
-		if name, _ := k.Excusing("", r, r.Properties[1], last); (name != "") != (c.want == "") {
+		if name, _ := k.Exempting("", r, r.Properties[1], last); (name != "") != (c.want == "") {
 			t.Errorf("%s: %s is exempted by %q, but new is %q", c.keys, last.Class, name, c.want)
 		}
 	}

@@ -170,7 +170,7 @@ func countExempt(t *testing.T, path string, rep *report.Report, property string)
 			continue
 		}
 		for _, f := range row.Findings {
-			if name, _ := issues.Excusing("", rep, row, f); name != "" {
+			if name, _ := issues.Exempting("", rep, row, f); name != "" {
 				n++
 			}
 			all++

@@ -69,7 +69,7 @@ func (t *trial) outcomeOf(row check.Result, f check.Finding) outcome {
 			text:   fmt.Sprintf("%s is waived, which hides the finding: %s", name, found),
 			advice: fmt.Sprintf("%s: do not waive %s", place, name)}
 	}
-	if name, place := t.setup.Known.Excusing(t.setup.System, t.res.Report, row, f); name != "" {
+	if name, place := t.setup.Known.Exempting(t.setup.System, t.res.Report, row, f); name != "" {
 		return outcome{result: report.ControlMissed,
 			text:   fmt.Sprintf("the known issue %q hides the finding: %s", name, found),
 			advice: fmt.Sprintf("%s: narrow the entry %q, or remove it", place, name)}
