@@ -94,7 +94,8 @@ func (r *replay) runSavedStates(ctx context.Context, saved *store.Run) (shown bo
 		phrase.Count(len(states), "crash state"))
 	switch {
 	case row.Validity == check.Invalid:
-		fmt.Fprintf(out, "%s\n  %s\n  %s\n", row.Summary, terminal.SanitizedFirstLine(row.Reason), res.Dir)
+		fmt.Fprintf(out, "%s\n  %s\n  %s\n", row.Summary,
+			terminal.SanitizedFirstLine(row.Reason), res.Dir)
 		if r.OtherBuild {
 			fmt.Fprintln(out, "This is not a failure if this build no longer writes such a state.")
 		}

@@ -88,7 +88,8 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget/10)
 	defer cancel()
-	j, err := run.Check(ctx, saved, run.CheckOptions{Catalog: s.env.Catalog, Limit: s.replay.Config.CheckLimit})
+	j, err := run.Check(ctx, saved,
+		run.CheckOptions{Catalog: s.env.Catalog, Limit: s.replay.Config.CheckLimit})
 	if err != nil {
 		return
 	}

@@ -87,7 +87,8 @@ func (r *replay) searchPlans(
 			case res.New:
 				fmt.Fprintf(out, "  found  %s\n         %s\n", res.Dir, campaign.WhyNotValid(res.Result))
 			case res.Failure != nil:
-				fmt.Fprintf(out, "  failed %s\n         %s\n", res.Dir, terminal.SanitizedFirstLine(res.Failure.Error()))
+				fmt.Fprintf(out, "  failed %s\n         %s\n", res.Dir,
+					terminal.SanitizedFirstLine(res.Failure.Error()))
 			default:
 				campaign.RemoveRun(res.Result)
 			}
