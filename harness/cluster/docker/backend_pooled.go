@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"path"
-	"reflect"
 	"slices"
 	"time"
 
@@ -15,16 +14,15 @@ import (
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
-	"github.com/raftcheck/raftcheck/harness/sut"
 	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// pooledNode runs a node of one run in a [keptPod]. The node's container keeps running: its gate
+// pooledBackend runs a node of one run in a [keptPod]. The node's container keeps running: its gate
 // starts the node's processes, and the agent removes what they leave.
-type pooledNode struct {
-	*node
+type pooledBackend struct {
+	node    *node
 	cluster *pooledCluster
 	kept    *keptPod
 
@@ -32,12 +30,11 @@ type pooledNode struct {
 	isLimited bool             // the container may have limits
 }
 
-var _ pod.Runner = (*pooledNode)(nil)
-
 // attend connects the node to the pod's agent, which it starts if the pod is new.
-func (n *pooledNode) attend(ctx context.Context) (err error) {
-	if n.kept.agent == nil {
-		if err := n.createPod(ctx); err != nil {
+func (b *pooledBackend) attend(ctx context.Context) (err error) {
+	n := b.node
+	if b.kept.agent == nil {
+		if err := b.createPod(ctx); err != nil {
 			return fmt.Errorf("start the agent: %w", err)
 		}
 	}
@@ -47,11 +44,12 @@ func (n *pooledNode) attend(ctx context.Context) (err error) {
 		}
 		n.logs = newPipedOutput(streamSocket{}, n.Log)
 	}
-	return n.Attend(ctx, n.kept.agent, n.stream.errs.String)
+	return n.Attend(ctx, b.kept.agent, n.stream.errs.String)
 }
 
-func (n *pooledNode) createPod(ctx context.Context) (err error) {
-	p := n.kept
+func (b *pooledBackend) createPod(ctx context.Context) (err error) {
+	n := b.node
+	p := b.kept
 	if p.agentSocket, err = n.c.shared.listen(string(n.ID()) + "-agent"); err != nil {
 		return err
 	}
@@ -69,51 +67,49 @@ func (n *pooledNode) createPod(ctx context.Context) (err error) {
 	return p.connectAgent()
 }
 
-// prepare makes cmd the node's next program. It replaces the node's container if that has another
-// image, other files or other settings.
-func (n *pooledNode) prepare(ctx context.Context, cmd sut.Command, image string) error {
-	if n.kept.settings != "" && n.image == image && reflect.DeepEqual(n.command, cmd) {
-		return nil
-	}
-	info, err := n.c.inspect(ctx, image)
+// provideContainer makes the command of s the node's next program. It replaces the node's container
+// if that has another image, other files or other settings.
+func (b *pooledBackend) provideContainer(ctx context.Context, s deploy.Service, image string,
+) error {
+	info, err := b.node.c.inspect(ctx, image)
 	if err != nil {
 		return err
 	}
-	s := n.c.relocate(withCommand(n.service, cmd))
-	n.image, n.command, n.data = "", cmd, s.Data
-	n.SetDirs(n.c.ownDirs(s))
-	n.program = launcher.Program{Args: info.commandOf(s), Env: maps.Clone(s.Env)}
+	b.program = launcher.Program{Args: info.commandOf(s), Env: maps.Clone(s.Env)}
 	preload := preloadOf(s, info.env)
 	if s = withoutProgram(s); preload != "" { // the gate may not work with these libraries
 		s.Env = map[string]string{launcher.PreloadEnv: ""}
-		n.program.Env[launcher.PreloadEnv] = preload
+		b.program.Env[launcher.PreloadEnv] = preload
 	}
 	settings := digestOf(info.id, s)
-	if settings != n.kept.settings {
-		if err := n.replaceContainer(ctx, s, image); err != nil {
+	if settings != b.kept.settings {
+		if err := b.replaceContainer(ctx, s, image); err != nil {
 			return err
 		}
 	}
-	n.image, n.kept.settings = image, settings
+	b.kept.settings = settings
 	return nil
 }
 
 // replaceContainer gives the node a new container with a gate. It keeps the data and the volumes of
 // a node that has run.
-func (n *pooledNode) replaceContainer(ctx context.Context, s deploy.Service, image string) error {
-	p, m := n.kept, n.c.named[n.service.Name]
+func (b *pooledBackend) replaceContainer(ctx context.Context, s deploy.Service, image string) error {
+	n := b.node
+	p, m := b.kept, n.c.named[n.service.Name]
 	var err error
 	switch {
-	case p.isUsed:
+	case p.state.isUsed():
 		err = p.removeContainer(ctx, n.c.engine)
-	case p.container != nil || p.isUnclean:
-		err = n.cluster.discard(ctx, p)
+	case p.container != nil || p.state.isTainted():
+		err = b.cluster.discard(ctx, p)
 	}
 	if err != nil || ctx.Err() != nil {
 		return errors.Join(err, context.Cause(ctx))
 	}
-	p.sharedPaths, p.isUnclean, m.volumes = n.c.sharedPaths(s), true, p.volumes
-	s.Entrypoint, s.Command = wire.GateCommand("/", n.c.libraries), []string{"gate", launcher.ResidentFlag}
+	p.state.apply(baselineLost) // in case a step below fails
+	p.sharedPaths, m.volumes = n.c.sharedPaths(s), p.volumes
+	s.Entrypoint = wire.GateCommand("/", n.c.libraries)
+	s.Command = []string{"gate", launcher.ResidentFlag}
 	making, cancel := uninterruptible(ctx)
 	defer cancel()
 	err = n.createInPod(making, s, image,
@@ -121,58 +117,43 @@ func (n *pooledNode) replaceContainer(ctx context.Context, s deploy.Service, ima
 	if p.volumes = m.volumes; err != nil {
 		return err
 	}
-	if err := p.startGate(ctx, n.c.engine, n.cluster.pool.saved(n.c.shape)); err != nil {
+	if err := p.startGate(ctx, n.c.engine, b.cluster.pool.saved(n.c.shape)); err != nil {
 		return err
 	}
-	// The agent has recorded the volumes as they are now, perhaps with files of this run.
-	p.isUnclean = p.isUsed || len(p.sharedPaths) > 0 && n.cluster.isPrepared.Load() ||
-		n.limits.Memory > 0
+	// The agent has recorded the volumes as they are now. That is no baseline for later runs if other
+	// services may have written to them, or if the container was created with a memory limit.
+	othersMayHaveWritten := len(p.sharedPaths) > 0 && b.cluster.isPrepared.Load()
+	if !othersMayHaveWritten && n.limits.Memory <= 0 {
+		p.state.apply(baselineRecorded)
+	}
 	return nil
 }
 
-// Start implements [pod.Runner].
-func (n *pooledNode) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
-	if err := n.prepare(ctx, s.Command, n.imageOf(s.Next)); err != nil {
+func (b *pooledBackend) startProcess(ctx context.Context, s pod.Start) (started bool, err error) {
+	awaitMount := b.node.mountDisk(ctx)
+	if err := awaitMount(true); err != nil { // the container is already running
 		return false, err
 	}
-	if err := n.prepareRestart(ctx); err != nil {
-		return false, err
-	}
-	if n.wiped {
-		if err := n.openDisk(ctx, false); err != nil {
-			return false, err
-		}
-		n.wiped = false
-	}
-	if err := n.mountDisk(ctx)(true); err != nil {
-		return false, err
-	}
-	logs := n.logs.(*pipedOutput)
-	logs.pipes.Drain() // the last process's lines come first
-	if _, err := n.Log.Write([]byte(s.Preface)); err != nil {
-		return false, err
-	}
-	streams, err := logs.open()
+	streams, err := b.node.logs.(*pipedOutput).open()
 	if err != nil {
 		return false, err
 	}
 	defer closeAll(streams)
-	if err := n.launch(s, streams); err != nil {
-		return false, err
-	}
-	return true, n.mustRun(ctx)
+	err = b.launch(s, streams)
+	return err == nil, err
 }
 
-// prepareRestart removes what a restart of the container would remove. If the agent cannot do that,
-// or the gate has ended, it restarts the container.
-func (n *pooledNode) prepareRestart(ctx context.Context) error {
-	p := n.kept
-	err := n.restore(ctx, launcher.RestoreArgs{})
+// clearVolatileState removes what a restart of the container would remove. If the agent cannot do
+// that, or the gate has ended, it restarts the container.
+func (b *pooledBackend) clearVolatileState(ctx context.Context) error {
+	n := b.node
+	p := b.kept
+	err := b.restore(ctx, launcher.RestoreArgs{})
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
 	n.c.log.Debug("restarting the container", "node", n.ID(), "reason", err)
-	p.isUnclean = true
+	p.state.apply(baselineLost) // the agent will record the files again, with those of this run
 	p.closeGate()
 	ending, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -183,11 +164,13 @@ func (n *pooledNode) prepareRestart(ctx context.Context) error {
 }
 
 // launch has the gate start the program, and calls s.Ended when the program or the gate has ended.
-func (n *pooledNode) launch(s pod.Start, streams map[byte]*os.File) error {
-	gate, id, program := n.kept.gate, n.containerID(), n.program
-	n.kept.isUsed, program.Held = true, s.Held
+func (b *pooledBackend) launch(s pod.Start, streams map[byte]*os.File) error {
+	n := b.node
+	gate, id, program := b.kept.gate, n.containerID(), b.program
+	program.Held = s.Held
+	b.kept.state.apply(processStarted)
 	if err := gate.Start(program, streams); err != nil {
-		n.kept.isUnclean = true
+		b.kept.state.apply(baselineLost)
 		return err
 	}
 	ended := n.watch(s)
@@ -205,9 +188,9 @@ func (n *pooledNode) launch(s pod.Start, streams map[byte]*os.File) error {
 }
 
 // restore has the agent restore the node's container, and returns an error unless it has.
-func (n *pooledNode) restore(ctx context.Context, args launcher.RestoreArgs) error {
+func (b *pooledBackend) restore(ctx context.Context, args launcher.RestoreArgs) error {
 	var res launcher.RestoreResult
-	if err := n.kept.agent.Call(ctx, launcher.OpRestore, args, &res); err != nil {
+	if err := b.kept.agent.Call(ctx, launcher.OpRestore, args, &res); err != nil {
 		return err
 	}
 	if len(res.Changed) == 0 {
@@ -221,48 +204,49 @@ type changedError []string
 
 func (e changedError) Error() string { return fmt.Sprintf("the file %q has changed", e[0]) }
 
-// KillFrozen implements [pod.Runner]. The signal is pending until the thaw, and then ends the
-// processes before they run again.
-func (n *pooledNode) KillFrozen(ctx context.Context) error {
-	if err := n.Agent.Call(ctx, launcher.OpKill, nil, nil); err != nil {
-		return err
-	}
-	_, err := n.Freeze(ctx, false, true)
-	return err
+// sendKill uses the agent, since the engine would also kill the launcher.
+func (b *pooledBackend) sendKill(ctx context.Context) error {
+	return b.node.Agent.Call(ctx, launcher.OpKill, nil, nil)
 }
 
-// Limit implements [pod.Runner]. The memory of the gate does not count.
-func (n *pooledNode) Limit(ctx context.Context, l cluster.Limits) error {
+// setLimits adds the launcher's own memory to a memory limit, so that the node gets all of l.
+func (b *pooledBackend) setLimits(ctx context.Context, l cluster.Limits) error {
+	n := b.node
 	if n.container == nil || n.process == nil { // the container may be that of an earlier run
 		return pod.ErrNeverJoined
 	}
 	if l.Memory > 0 {
-		n.kept.isUnclean = true // the engine can raise a memory limit, but not remove it
-		if gate := n.kept.gate; gate != nil {
+		b.kept.state.apply(baselineLost) // the engine can raise a memory limit, but not remove it
+		if gate := b.kept.gate; gate != nil {
 			l.Memory += gate.MemoryBytes
 		}
 	}
-	n.isLimited = true
-	err := n.node.Limit(ctx, l)
-	n.isLimited = err != nil || l != cluster.Limits{}
+	b.isLimited = true
+	err := n.limitContainer(ctx, l)
+	b.isLimited = err != nil || l != cluster.Limits{}
 	return err
 }
 
-// Wipe implements [pod.Runner]. It keeps the volumes that the node shares, apart from its data.
-func (n *pooledNode) Wipe(ctx context.Context) error {
-	p := n.kept
-	if n.wiped = true; !p.isUsed {
+// deleteData restores the container if possible, and otherwise discards it. It keeps the volumes
+// that the node shares with other services, except for its data volume.
+func (b *pooledBackend) deleteData(ctx context.Context) error {
+	n := b.node
+	p := b.kept
+	if !p.state.isUsed() {
 		return nil
 	}
-	kept := slices.DeleteFunc(slices.Clone(p.sharedPaths),
+	keep := slices.DeleteFunc(slices.Clone(p.sharedPaths),
 		func(at string) bool { return at == path.Clean(n.data) })
-	if !p.isUnclean && n.restore(ctx, launcher.RestoreArgs{All: true, Except: kept}) == nil {
-		p.isUsed = false
+	args := launcher.RestoreArgs{All: true, Except: keep}
+	if !p.state.isTainted() && b.restore(ctx, args) == nil {
+		p.state.apply(filesRestored)
 		return n.openDisk(ctx, false)
 	}
-	if err := n.cluster.discard(ctx, p); err != nil {
+	if err := b.cluster.discard(ctx, p); err != nil {
 		return err
 	}
-	p.isUnclean = n.hasDisk() // an open disk has files in the volume
+	if n.hasDisk() {
+		p.state.apply(baselineLost) // opening the disk puts files into the volume
+	}
 	return n.openDisk(ctx, false)
 }

@@ -38,8 +38,8 @@ type Run struct {
 	Owner string
 	// Created is when the first of its items was created.
 	Created time.Time
-	// Alive and Dead are set only if that is certain. Both are false if the run has no guardian on the
-	// engine and was started on another machine or in another container.
+	// Alive and Dead are set only if that is certain. Both are false if the run has no guardian on
+	// the engine and was started on another machine or in another container.
 	Alive, Dead bool
 	// Keep says that the run must be kept.
 	Keep bool

@@ -79,7 +79,7 @@ func (c *dockerCluster) up(ctx context.Context) error {
 	if err := c.assign(ctx); err != nil {
 		return err
 	}
-	return c.start(ctx, func(ctx context.Context, n *node) error { return n.up(ctx) })
+	return c.start(ctx, func(ctx context.Context, n *node) error { return n.upDedicated(ctx) })
 }
 
 // assign gives each node and service its address and image.
@@ -87,6 +87,7 @@ func (c *dockerCluster) assign(ctx context.Context) error {
 	c.Set = pod.NewSet(c.spec, c.subnet)
 	for i, p := range c.All() {
 		n := &node{Pod: p, c: c, containers: &containers{}, isMember: i < c.spec.Nodes}
+		n.backend = dedicatedBackend{n} // a pooledCluster replaces it
 		p.Runner, c.all = n, append(c.all, n)
 	}
 	if err := c.assignServices(); err != nil {
@@ -113,8 +114,8 @@ func (c *dockerCluster) start(ctx context.Context, up func(context.Context, *nod
 	if err := g.Wait(); err != nil {
 		return err
 	}
-	// A program that cannot run, because a flag is missing say, needs a moment to exit. Reporting that
-	// exit here, with the last output of the program, saves users the wait for a node that never
+	// A program that cannot run, because a flag is missing say, needs a moment to exit. Reporting
+	// that exit here, with the last output of the program, saves users the wait for a node that never
 	// becomes ready.
 	if wait.Sleep(ctx, bootGrace); ctx.Err() != nil {
 		return context.Cause(ctx)

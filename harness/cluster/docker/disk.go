@@ -64,13 +64,10 @@ func preloadOf(s deploy.Service, env []string) string {
 
 // addGate makes s run the gate before its program if the node gets its disk or its pipes there, and
 // reports that.
-func (n *node) addGate(ctx context.Context, s *deploy.Service, image string) (bool, error) {
-	if !n.hasDisk() && n.c.shared == nil {
-		return false, nil
-	}
+func (n *node) addGate(ctx context.Context, s *deploy.Service, image string) error {
 	info, err := n.c.inspect(ctx, image)
 	if err != nil {
-		return false, err
+		return err
 	}
 	if preload := preloadOf(*s, info.env); preload != "" {
 		env := map[string]string{}
@@ -87,7 +84,7 @@ func (n *node) addGate(ctx context.Context, s *deploy.Service, image string) (bo
 	}
 	s.Command = slices.Concat(args, info.commandOf(*s))
 	s.Entrypoint = wire.GateCommand(dir, n.c.libraries)
-	return true, nil
+	return nil
 }
 
 func (n *node) hasDisk() bool { return n.c.spec.Disk && n.data != "" }

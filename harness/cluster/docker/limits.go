@@ -64,7 +64,7 @@ func (n *node) Freeze(ctx context.Context, freeze, was bool) (frozen bool, err e
 // KillFrozen implements [pod.Runner]. A frozen process ends only when it is thawed; the engine does
 // both.
 func (n *node) KillFrozen(ctx context.Context) error {
-	if err := n.c.engine.cli.ContainerKill(ctx, n.containerID(), "KILL"); err != nil {
+	if err := n.backend.sendKill(ctx); err != nil {
 		return err
 	}
 	_, err := n.Freeze(ctx, false, true)
@@ -80,8 +80,13 @@ const (
 	pageSize = 4096
 )
 
-// Limit implements [pod.Runner] with the control group of the node's container.
+// Limit implements [pod.Runner].
 func (n *node) Limit(ctx context.Context, l cluster.Limits) error {
+	return n.backend.setLimits(ctx, l)
+}
+
+// limitContainer sets limits on the control group of the node's container.
+func (n *node) limitContainer(ctx context.Context, l cluster.Limits) error {
 	id := n.containerID()
 	if id == "" {
 		return pod.ErrNeverJoined
@@ -97,7 +102,8 @@ func (n *node) Limit(ctx context.Context, l cluster.Limits) error {
 	if l.Memory > 0 {
 		want.Memory, want.MemorySwap = l.Memory, l.Memory // no additional swap
 	} else if now.HostConfig.Memory > 0 {
-		// The engine cannot remove a memory limit, but accepts a limit as large as the machine's memory.
+		// The engine cannot remove a memory limit, but accepts a limit as large as the machine's
+		// memory.
 		info, err := n.c.engine.cli.Info(ctx)
 		if err != nil {
 			return err

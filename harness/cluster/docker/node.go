@@ -5,31 +5,27 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 
-	"github.com/containerd/errdefs"
-	dockercontainer "github.com/docker/docker/api/types/container"
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
 	"github.com/testcontainers/testcontainers-go"
-	"golang.org/x/sync/errgroup"
 
+	"github.com/raftcheck/raftcheck/harness/cluster"
 	"github.com/raftcheck/raftcheck/harness/cluster/beside"
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 	"github.com/raftcheck/raftcheck/harness/sut"
-	"github.com/raftcheck/raftcheck/internal/launcher"
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
-	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
 // node runs one node in two containers: the agent's container, which owns the network and process
 // namespaces, and the node's container, which joins them.
 type node struct {
 	*pod.Pod
-	c *dockerCluster
+	c       *dockerCluster
+	backend backend
 	// service describes the node's container, apart from what the system's command says.
 	service deploy.Service
 	// isMember says that it starts with the cluster.
@@ -45,6 +41,27 @@ type node struct {
 	logs    output      // copies its output
 	wiped   bool        // it must start with an empty disk
 	process *process    // nil before its first start
+}
+
+// backend has the steps that depend on how long a node's container lives. With [dedicatedBackend]
+// the engine starts the container for each process of the node. With [pooledBackend] the container
+// keeps running, even between runs.
+type backend interface {
+	// provideContainer gives the node a container for the service s, which includes the node's
+	// command. If it replaces a container, the node keeps its data.
+	provideContainer(ctx context.Context, s deploy.Service, image string) error
+	// clearVolatileState removes what must not survive a restart, such as the files in a tmpfs.
+	clearVolatileState(ctx context.Context) error
+	// startProcess mounts the node's disk and starts its program. The results are those of
+	// [pod.Runner.Start].
+	startProcess(ctx context.Context, s pod.Start) (started bool, err error)
+	// sendKill sends SIGKILL to a frozen node.
+	sendKill(ctx context.Context) error
+	// setLimits sets the node's CPU and memory limits.
+	setLimits(ctx context.Context, l cluster.Limits) error
+	// deleteData deletes the node's data directory and all other files that only this node has
+	// written. The node must have no process.
+	deleteData(ctx context.Context) error
 }
 
 // containers are the containers of a pod.
@@ -64,44 +81,6 @@ func (n *node) name(suffix string) string { return n.c.network + "-" + string(n.
 
 func (n *node) labels(role string) map[string]string {
 	return n.c.labels(string(n.ID()), role)
-}
-
-// up creates the pod, and starts the node if it is a member. It creates the node's container while
-// the agent starts.
-func (n *node) up(ctx context.Context) (err error) {
-	if n.Log, err = pod.OpenLog(n.c.spec, n.ID()); err != nil {
-		return err
-	}
-	if n.c.shared != nil {
-		if n.socket, err = n.c.shared.listen(string(n.ID())); err != nil {
-			return err
-		}
-	}
-	agent, err := n.createAgent(ctx)
-	if err != nil {
-		return fmt.Errorf("create the agent: %w", err)
-	}
-	n.agentID = agent.GetContainerID()
-	g, gctx := errgroup.WithContext(ctx)
-	g.Go(func() error {
-		err := n.startAgent(gctx, agent)
-		if err == nil {
-			err = n.Attend(gctx, wire.NewClient(n.stream, n.stream), n.stream.errs.String)
-		}
-		if err != nil {
-			return fmt.Errorf("start the agent: %w", err)
-		}
-		return nil
-	})
-	if n.isMember {
-		g.Go(func() error {
-			return n.createNode(gctx, n.c.spec.System.Command(n.Node, n.c.Nodes()), n.imageOf(false))
-		})
-	}
-	if err := g.Wait(); err != nil {
-		return err
-	}
-	return n.boot(ctx)
 }
 
 // boot starts the node if it is a member, once the services that it needs are ready.
@@ -148,36 +127,6 @@ func start(ctx context.Context, ctr testcontainers.Container) error {
 	return ctr.Start(ctx)
 }
 
-// createNode creates the volume for the node's data and the node's container.
-func (n *node) createNode(ctx context.Context, cmd sut.Command, image string) error {
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	ctx, cancel := uninterruptible(ctx)
-	defer cancel()
-	s := n.c.relocate(withCommand(n.service, cmd))
-	n.command, n.data = cmd, s.Data
-	n.SetDirs(n.c.ownDirs(s))
-	gated, err := n.addGate(ctx, &s, image)
-	if err != nil {
-		return err
-	}
-	piped := gated && n.c.shared != nil
-	var mounts []mount.Mount
-	if piped {
-		mounts = append(mounts, n.c.shared.gateMount(), n.socket.mountAt(launcher.StreamsSocket))
-	}
-	if err := n.createInPod(ctx, s, image, mounts); err != nil {
-		return err
-	}
-	if n.image = image; piped {
-		n.logs = newPipedOutput(n.socket, n.Log)
-	} else {
-		n.logs = newFollower(n.c.engine, n.containerID(), n.Log)
-	}
-	return nil
-}
-
 // createInPod creates the node's container in the namespaces of its agent, with more mounts.
 func (n *node) createInPod(ctx context.Context, s deploy.Service, image string, more []mount.Mount,
 ) (err error) {
@@ -201,44 +150,53 @@ func (n *node) imageOf(next bool) string {
 	return cmp.Or(n.c.named[n.service.Name].image, image)
 }
 
-// prepare creates the node's container unless there is already a container with this image and
-// command.
-func (n *node) prepare(ctx context.Context, s pod.Start) error {
-	image := n.imageOf(s.Next)
-	if n.container != nil && n.image == image && reflect.DeepEqual(n.command, s.Command) {
+// prepare makes sure that the node has a container in which cmd can run with the given image.
+func (n *node) prepare(ctx context.Context, cmd sut.Command, image string) error {
+	if n.container != nil && n.image == image && reflect.DeepEqual(n.command, cmd) {
 		return nil
 	}
-	if err := n.removeContainer(ctx); err != nil {
-		return fmt.Errorf("remove its old container: %w", err)
-	}
-	if err := n.createNode(ctx, s.Command, image); err != nil || !n.wiped {
+	s := n.c.relocate(withCommand(n.service, cmd))
+	n.image, n.command, n.data = "", cmd, s.Data // without an image, a failed call is repeated
+	n.SetDirs(n.c.ownDirs(s))
+	if err := n.backend.provideContainer(ctx, s, image); err != nil {
 		return err
 	}
-	n.wiped = false
-	// Wipe has emptied the disk unless the node never ran, and files may have been copied since.
-	return n.openDisk(ctx, false)
+	n.image = image
+	return nil
+}
+
+// prepareBoot prepares the container for [node.boot]. A spare gets its container when it joins.
+func (n *node) prepareBoot(ctx context.Context) error {
+	if !n.isMember {
+		return nil
+	}
+	return n.prepare(ctx, n.c.spec.System.Command(n.Node, n.c.Nodes()), n.imageOf(false))
 }
 
 // Start implements [pod.Runner].
-func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
-	if err := n.prepare(ctx, s); err != nil {
+func (n *node) Start(ctx context.Context, s pod.Start) (started bool, err error) {
+	if err := n.prepare(ctx, s.Command, n.imageOf(s.Next)); err != nil {
 		return false, err
 	}
+	if err := n.backend.clearVolatileState(ctx); err != nil {
+		return false, err
+	}
+	if n.wiped {
+		// Open the disk again: prepare may have copied files into it since the wipe, and the disk of a
+		// node that never ran is not open yet.
+		if err := n.openDisk(ctx, false); err != nil {
+			return false, err
+		}
+		n.wiped = false
+	}
 	if piped, ok := n.logs.(*pipedOutput); ok {
-		piped.pipes.Drain() // the last process's lines come first
+		piped.pipes.Drain() // the previous process's lines must precede the preface
 	}
 	if _, err := n.Log.Write([]byte(s.Preface)); err != nil {
 		return false, err
 	}
-	mounted := n.mountDisk(ctx)
-	err = start(ctx, n.container)
-	runs = err == nil
-	if runs { // even if the disk could not be mounted
-		n.c.awaitEnd(n.containerID(), n.watch(s))
-		err = n.logs.follow(n.process.ended)
-	}
-	if err := errors.Join(err, mounted(runs)); err != nil {
-		return runs, beside.WithLastWords(err, n.lastWords(ctx))
+	if started, err := n.backend.startProcess(ctx, s); err != nil {
+		return started, err
 	}
 	return true, n.mustRun(ctx)
 }
@@ -259,42 +217,10 @@ func (n *node) containerID() string {
 	return n.container.GetContainerID()
 }
 
-// removeContainer removes the node's container, if there is one. Its process must have ended.
-func (n *node) removeContainer(ctx context.Context) error {
-	if n.container == nil {
-		return nil
-	}
-	if err := n.logs.drain(ctx); err != nil {
-		return fmt.Errorf("read the end of its log: %w", err)
-	}
-	n.logs.stop()
-	ctx, cancel := uninterruptible(ctx)
-	defer cancel()
-	err := n.c.engine.cli.ContainerRemove(ctx, n.containerID(), dockercontainer.RemoveOptions{})
-	if err != nil && !errdefs.IsNotFound(err) {
-		return err
-	}
-	n.container, n.logs = nil, nil
-	return nil
-}
-
-// Wipe implements [pod.Runner]. It removes the container and its volumes. With disk faults the
-// agent uses the volume of the data, and deletes the data instead.
+// Wipe implements [pod.Runner].
 func (n *node) Wipe(ctx context.Context) error {
-	if err := n.removeContainer(ctx); err != nil {
-		return err
-	}
 	n.wiped = true
-	ctx, cancel := uninterruptible(ctx)
-	defer cancel()
-	n.c.filled.Delete(n.name(""))
-	if err := n.c.removeVolumes(ctx, n.c.named[n.service.Name].volumes); err != nil {
-		return err
-	}
-	if n.c.spec.Disk {
-		return n.openDisk(ctx, true)
-	}
-	return ignoreGone(n.c.engine.cli.VolumeRemove(ctx, n.name(""), false))
+	return n.backend.deleteData(ctx)
 }
 
 // collect completes the node's log, and writes the state of its container.

@@ -36,6 +36,11 @@ func pooledRuntime(t testing.TB, e *Engine) (*Runtime, string) {
 		idle := slices.Clone(p.idle)
 		must(t, p.Close(context.Background()))
 		for _, s := range idle {
+			for id, pooled := range s.pods {
+				if pooled.state != podClean {
+					t.Errorf("the idle pod %s has the state %d, want it clean", id, pooled.state)
+				}
+			}
 			if left, err := e.left(context.Background(), s.id); err != nil || len(left) > 0 {
 				t.Errorf("left of the pool: %v, %v", left, err)
 			}

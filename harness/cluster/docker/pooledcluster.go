@@ -88,8 +88,8 @@ type startError struct {
 
 func (e startError) Unwrap() error { return e.error }
 
-// runnerOf returns the runner of a node of a pooledCluster.
-func runnerOf(n *node) *pooledNode { return n.Runner.(*pooledNode) }
+// pooledBackendOf returns the backend of a node of a pooledCluster.
+func pooledBackendOf(n *node) *pooledBackend { return n.backend.(*pooledBackend) }
 
 // prepare creates the containers that the site lacks. It starts no process of the store, so what
 // the agents record does not contain files of this run.
@@ -105,20 +105,17 @@ func (c *pooledCluster) prepare(ctx context.Context) error {
 			c.pods[n.ID()] = &keptPod{name: n.name("")}
 		}
 		kept := c.pods[n.ID()]
-		n.Runner, n.Holds, n.containers = &pooledNode{node: n, cluster: c, kept: kept}, true,
-			&kept.containers
+		n.backend = &pooledBackend{node: n, cluster: c, kept: kept}
+		n.Runner, n.Holds, n.containers = n, true, &kept.containers
 	}
 	err := eachNode(ctx, c.nodes, func(ctx context.Context, n *node) error {
-		r := runnerOf(n)
-		switch err := r.attend(ctx); {
-		case err != nil:
+		if err := pooledBackendOf(n).attend(ctx); err != nil {
 			return err
-		case n == driver:
-			return r.prepare(ctx, sut.Command{Args: c.cfg.DriverArgs}, c.cfg.DriverImage)
-		case n.isMember:
-			return r.prepare(ctx, c.spec.System.Command(n.Node, c.Nodes()), n.imageOf(false))
 		}
-		return nil
+		if n == driver {
+			return n.prepare(ctx, sut.Command{Args: c.cfg.DriverArgs}, c.cfg.DriverImage)
+		}
+		return n.prepareBoot(ctx)
 	})
 	c.isPrepared.Store(err == nil)
 	return err

@@ -15,14 +15,14 @@ func (c *pooledCluster) Driver(ctx context.Context) (io.ReadWriteCloser, error) 
 		if i > 0 {
 			return c.startDriver(ctx, i)
 		}
-		stream, err := runnerOf(c.nodes[len(c.all)]).startAttached(ctx)
+		stream, err := pooledBackendOf(c.nodes[len(c.all)]).startAttached(ctx)
 		return &driver{attachment: stream}, err
 	})
 }
 
 // startAttached starts the pod's program with pipes as its standard streams.
-func (n *pooledNode) startAttached(ctx context.Context) (*attachment, error) {
-	if err := n.prepareRestart(ctx); err != nil {
+func (b *pooledBackend) startAttached(ctx context.Context) (*attachment, error) {
+	if err := b.clearVolatileState(ctx); err != nil {
 		return nil, err
 	}
 	ours, theirs := map[byte]*os.File{}, map[byte]*os.File{}
@@ -37,14 +37,14 @@ func (n *pooledNode) startAttached(ctx context.Context) (*attachment, error) {
 			ours[fd], theirs[fd] = w, r
 		}
 	}
-	if err := n.launch(pod.Start{Ended: func(pod.End) {}}, theirs); err != nil {
+	if err := b.launch(pod.Start{Ended: func(pod.End) {}}, theirs); err != nil {
 		closeAll(ours)
 		return nil, err
 	}
 	a := &attachment{in: ours[0], out: ours[1], done: make(chan struct{}), detach: func() {
 		ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 		defer cancel()
-		_ = n.Agent.Call(ctx, launcher.OpKill, nil, nil) // the end of the run kills it too
+		_ = b.node.Agent.Call(ctx, launcher.OpKill, nil, nil) // the end of the run kills it too
 		ours[2].Close()
 	}}
 	go func() {

@@ -28,10 +28,7 @@ type keptPod struct {
 	volumes     []string         // the volumes that only this node mounts, apart from its data
 	saved       []string         // the files that the agent was asked to save
 	sharedPaths []string         // see [dockerCluster.sharedPaths]
-	// isUsed says that a process has run since the container and its volumes were new or restored.
-	isUsed bool
-	// isUnclean says that the agent cannot restore them, so they must not serve another run.
-	isUnclean bool
+	state       podState         // whether the container can serve another run
 }
 
 // connectAgent ends the connection to the agent, if there is one, and waits for the next. The agent

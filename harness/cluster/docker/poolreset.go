@@ -21,17 +21,17 @@ func (c *pooledCluster) reset(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, step := range []func(*pooledNode, context.Context) error{
-		(*pooledNode).endRun, (*pooledNode).restoreAll,
+	for _, step := range []func(*pooledBackend, context.Context) error{
+		(*pooledBackend).endRun, (*pooledBackend).restoreAll,
 	} {
 		err := eachNode(ctx, c.nodes, func(ctx context.Context, n *node) error {
-			return n.Hold(func() error { return step(runnerOf(n), ctx) })
+			return n.Hold(func() error { return step(pooledBackendOf(n), ctx) })
 		})
 		if err != nil {
 			return err
 		}
 	}
-	discarded, err := c.discardUnclean(ctx)
+	discarded, err := c.discardTainted(ctx)
 	if err != nil || !hadServices && !discarded {
 		return err
 	}
@@ -50,16 +50,16 @@ func (c *pooledCluster) removeServices(ctx context.Context) (some bool, err erro
 	return len(all) > 0, err
 }
 
-// discardUnclean removes the nodes' containers that could not be restored, and reports whether
+// discardTainted removes the nodes' containers that could not be restored, and reports whether
 // there were any. A shared volume can be removed only with all containers that mount it.
-func (c *pooledCluster) discardUnclean(ctx context.Context) (some bool, err error) {
+func (c *pooledCluster) discardTainted(ctx context.Context) (some bool, err error) {
 	spoilsShared := false
 	for _, p := range c.pods {
-		spoilsShared = spoilsShared || p.isUnclean && len(p.sharedPaths) > 0
+		spoilsShared = spoilsShared || p.state.isTainted() && len(p.sharedPaths) > 0
 	}
 	var all errgroup.Group
 	for _, p := range c.pods {
-		if p.isUnclean || spoilsShared && len(p.sharedPaths) > 0 {
+		if p.state.isTainted() || spoilsShared && len(p.sharedPaths) > 0 {
 			some = true
 			all.Go(func() error { return c.discard(ctx, p) })
 		}
@@ -79,7 +79,8 @@ func (c *pooledCluster) discard(ctx context.Context, p *keptPod) error {
 	if err := c.removeVolumes(ctx, p.volumes); err != nil {
 		return err
 	}
-	p.volumes, p.sharedPaths, p.isUnclean, p.isUsed = nil, nil, false, false
+	p.volumes, p.sharedPaths = nil, nil
+	p.state.apply(containerDiscarded)
 	return nil
 }
 
@@ -100,17 +101,18 @@ func (c *pooledCluster) removeUnusedVolumes(ctx context.Context) error {
 
 // endRun ends the node's processes and undoes its faults. Afterwards nothing of this run can reach
 // the pod.
-func (n *pooledNode) endRun(ctx context.Context) error {
+func (b *pooledBackend) endRun(ctx context.Context) error {
+	n := b.node
 	errs := []error{n.MoveBack(ctx)}
 	if n.Frozen() {
 		errs = append(errs, n.KillFrozen(ctx))
 	}
-	if n.isLimited && n.container != nil {
+	if b.isLimited && n.container != nil {
 		errs = append(errs, n.Limit(ctx, cluster.Limits{}))
 	}
 	n.limits = container.Resources{}
 	n.containers = &containers{}
-	if err := errors.Join(append(errs, n.kept.connectAgent())...); err != nil || n.process == nil {
+	if err := errors.Join(append(errs, b.kept.connectAgent())...); err != nil || n.process == nil {
 		return err
 	}
 	select {
@@ -123,21 +125,25 @@ func (n *pooledNode) endRun(ctx context.Context) error {
 
 // restoreAll restores the pod after a run. It marks the node's container as unclean if only that
 // cannot be restored.
-func (n *pooledNode) restoreAll(ctx context.Context) error {
-	p, pool := n.kept, n.cluster.pool
-	if p.gate != nil && !p.isUnclean {
-		err := n.restore(ctx, launcher.RestoreArgs{All: true})
-		p.isUsed, p.isUnclean = err != nil, err != nil
+func (b *pooledBackend) restoreAll(ctx context.Context) error {
+	p, pool := b.kept, b.cluster.pool
+	if p.gate != nil && !p.state.isTainted() {
+		err := b.restore(ctx, launcher.RestoreArgs{All: true})
+		if err == nil {
+			p.state.apply(filesRestored)
+		} else {
+			p.state.apply(baselineLost)
+		}
 		changed, _ := errors.AsType[changedError](err)
 		isSaved := func(file string) bool { return slices.Contains(p.saved, file) }
 		if i := slices.IndexFunc(changed, isSaved); i >= 0 {
 			err = changed[i:] // saving the file has not helped
-		} else if pool.addSaved(n.c.shape, changed) {
+		} else if pool.addSaved(b.node.c.shape, changed) {
 			err = nil // the next container may last
 		}
 		if err != nil {
 			pool.tellOnce("some nodes get a new container after each run",
-				fmt.Errorf("%s: %w", n.ID(), err))
+				fmt.Errorf("%s: %w", b.node.ID(), err))
 		}
 	}
 	return p.agent.Call(ctx, launcher.OpResetNetwork, nil, nil)

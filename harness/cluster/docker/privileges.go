@@ -86,7 +86,8 @@ func (e *Engine) sysctls() map[string]string {
 	if k[0] > 6 || k[0] == 6 && k[1] >= 15 {
 		// By default TCP may wait up to two minutes after a cut link is healed before it retries.
 		s["net.ipv4.tcp_rto_max_ms"] = "1000"
-		// With shorter retries alone, TCP would close a connection after some seconds, not after minutes.
+		// With shorter retries alone, TCP would close a connection after some seconds, not after
+		// minutes.
 		s["net.ipv4.tcp_retries2"] = "255"
 	}
 	return s
