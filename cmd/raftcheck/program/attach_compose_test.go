@@ -15,7 +15,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // composeCluster is three raftnodes that Compose has started, each with a sidecar as in
@@ -42,7 +44,7 @@ const composeNode = `
 // startComposeCluster starts a cluster, and removes it at the end of the test.
 func startComposeCluster(t *testing.T) (c composeCluster) {
 	t.Helper()
-	needDocker(t)
+	testenv.NeedDocker(t, docker.Connect)
 	compose := []string{"docker", "compose"}
 	if exec.CommandContext(t.Context(), "docker", "compose", "version").Run() != nil {
 		compose = []string{needTool(t, "docker-compose")}
@@ -153,7 +155,7 @@ const toolTimeout = 3 * time.Minute
 func needTool(t *testing.T, name string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
-	if err != nil && os.Getenv("RAFTCHECK_REQUIRE_DOCKER") == "1" {
+	if err != nil && testenv.DockerIsRequired() {
 		t.Fatalf("RAFTCHECK_REQUIRE_DOCKER=1, but %v", err)
 	} else if err != nil {
 		t.Skipf("needs %s: %v", name, err)

@@ -18,20 +18,6 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// needDocker skips a test if no Docker engine responds, or fails it if one is required.
-func needDocker(t *testing.T) {
-	t.Helper()
-	engine, err := docker.Connect(t.Context(), nil)
-	if err == nil {
-		engine.Close()
-		return
-	}
-	if os.Getenv("RAFTCHECK_REQUIRE_DOCKER") == "1" {
-		t.Fatalf("RAFTCHECK_REQUIRE_DOCKER=1, but %v", err)
-	}
-	t.Skipf("needs a Docker engine: %v", err)
-}
-
 // command is the compiled program, run from the checkout.
 type command struct {
 	path string
@@ -56,7 +42,7 @@ func (c command) run(t *testing.T, args ...string) (code int, stdout, stderr str
 
 // TestDocker tests the compiled program with containers.
 func TestDocker(t *testing.T) {
-	needDocker(t)
+	testenv.NeedDocker(t, docker.Connect)
 	t.Parallel()
 	c := command{path: testProgram(t, "raftcheck")}
 	t.Run("a clean node is valid and checked the same again", c.clean)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
+	"github.com/raftcheck/raftcheck/harness/cluster/docker"
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
@@ -62,7 +63,7 @@ func firstDay() []userCommand {
 // as many clusters as the machine can run.
 func TestFirstDay(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	needDocker(t)
+	testenv.NeedDocker(t, docker.Connect)
 	dir, run := firstDayCheckout(t), ""
 	for _, step := range firstDay() {
 		line, began := strings.ReplaceAll(step.line, "RUN", run), time.Now()

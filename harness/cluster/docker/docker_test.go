@@ -21,25 +21,7 @@ import (
 // testEngine connects to the engine, and skips the test if there is none.
 func testEngine(t testing.TB) *Engine {
 	t.Helper()
-	e, err := Connect(t.Context(), slog.New(slog.NewTextHandler(testWriter{t}, nil)))
-	if err != nil {
-		if dockerIsRequired() {
-			t.Fatalf("RAFTCHECK_REQUIRE_DOCKER=1, but %v", err)
-		}
-		t.Skipf("needs a Docker engine: %v", err)
-	}
-	t.Cleanup(func() { e.Close() })
-	return e
-}
-
-// dockerIsRequired reports whether a missing engine or tool fails a test instead of skipping it.
-func dockerIsRequired() bool { return os.Getenv("RAFTCHECK_REQUIRE_DOCKER") == "1" }
-
-type testWriter struct{ testing.TB }
-
-func (w testWriter) Write(p []byte) (int, error) {
-	w.Log(string(p))
-	return len(p), nil
+	return testenv.NeedDocker(t, Connect)
 }
 
 // testImage returns the image of testnode, which is node, driver and agent in one program.

@@ -42,7 +42,7 @@ func composeIn(t *testing.T, dir string) func(args ...string) string {
 	if exec.CommandContext(t.Context(), "docker", "compose", "version").Run() != nil {
 		program = []string{"docker-compose"}
 	}
-	if _, err := exec.LookPath(program[0]); err != nil && !dockerIsRequired() {
+	if _, err := exec.LookPath(program[0]); err != nil && !testenv.DockerIsRequired() {
 		t.Skipf("needs Docker Compose: %v", err)
 	}
 	return func(args ...string) string {

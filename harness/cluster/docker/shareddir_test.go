@@ -30,7 +30,7 @@ func sharingRuntime(t testing.TB, e *Engine) (*Runtime, string) {
 		return launcher.CopyProgram(binary, built)
 	}))
 	if err := e.CanShare(t.Context(), image, binary); err != nil {
-		if dockerIsRequired() && e.isLocal() && !e.podman {
+		if testenv.DockerIsRequired() && e.isLocal() && !e.podman {
 			t.Fatal(err)
 		}
 		t.Skipf("needs an engine that sees the files of this machine: %v", err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/raftcheck/raftcheck/harness/cluster/docker"
+	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
 // The correct builds of the store, from before and after the bug.
@@ -55,7 +56,7 @@ func newProject(t *testing.T, programs string, k kind) *project {
 	p := &project{kind: k, dir: t.ArtifactDir(), programs: programs}
 	start, upgrade := "binary: "+currentBuild, ""
 	if k.setup == compose {
-		needDocker(t)
+		testenv.NeedDocker(t, docker.Connect)
 		start = "compose: {file: compose.yaml, nodes: [n1]}"
 		p.write(t, "compose.yaml", "services: {n1: {build: image, volumes: [/data, /audit]}}\n")
 		p.write(t, "image/Dockerfile", "FROM scratch\nCOPY store /\nENTRYPOINT [\"/store\"]\n")
@@ -76,18 +77,6 @@ func newProject(t *testing.T, programs string, k kind) *project {
 	p.write(t, "nightly.yaml", strings.Join(suite, "\n")+"\n")
 	p.install(t, k.bug)
 	return p
-}
-
-func needDocker(t *testing.T) {
-	t.Helper()
-	switch engine, err := docker.Connect(t.Context(), nil); {
-	case err == nil:
-		engine.Close()
-	case os.Getenv("RAFTCHECK_REQUIRE_DOCKER") == "1":
-		t.Fatalf("RAFTCHECK_REQUIRE_DOCKER=1, but %v", err)
-	default:
-		t.Skipf("needs a Docker engine: %v", err)
-	}
 }
 
 // flags returns the settings of the project's runs, which keep them short and cheap.
