@@ -11,7 +11,7 @@
 //   - By default it receives the pipes (see [ReplaceStreams]), waits for the node's disk, and
 //     replaces itself with the node's program. The container ends when that program ends.
 //   - A resident launcher stays alive, and starts the node's program as its child on each request
-//     (see [Serve] and [Client]). Its container can serve many runs, because the fault agent removes
+//     (see [Serve] and [Client]). Its container can serve many runs, because the agent removes
 //     what each run has left (see [OpRestore]). Neither step needs the container engine.
 package launcher
 

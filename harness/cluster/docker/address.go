@@ -29,8 +29,8 @@ type address struct {
 // DOCKER_HOST or the current context; only if neither is set does it return several addresses to
 // try.
 func addresses() ([]address, error) {
-	environment.Lock()
-	defer environment.Unlock()
+	dockerHostMu.Lock()
+	defer dockerHostMu.Unlock()
 	if host := os.Getenv(client.EnvOverrideHost); host != "" {
 		a, err := addressOf(host)
 		return []address{a}, err

@@ -83,7 +83,7 @@ func dialStdio(socket string) error {
 }
 
 // TestThroughSSH starts a cluster on an engine that can be reached only through a program named
-// ssh, and kills the harness. The guardian must use the same connection.
+// ssh, and kills the harness. The reaper must use the same connection.
 func TestThroughSSH(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	e := testEngine(t)
@@ -113,7 +113,7 @@ func TestThroughSSH(t *testing.T) {
 			for left := []string{""}; len(left) > 0; wait.Sleep(ctx, 10*time.Millisecond) {
 				var err error
 				if left, err = e.left(ctx, run); err != nil {
-					t.Fatalf("the guardian left %v: %v", left, errors.Join(err, context.Cause(ctx)))
+					t.Fatalf("the reaper left %v: %v", left, errors.Join(err, context.Cause(ctx)))
 				}
 			}
 		})

@@ -14,8 +14,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// createAgent creates the agent's container, which owns the pod's namespaces. It also gets
-// mounts.
+// createAgent creates the agent's container, which owns the pod's namespaces. mounts are added to
+// its usual mounts.
 func (n *node) createAgent(ctx context.Context, mounts ...mount.Mount,
 ) (testcontainers.Container, error) {
 	if ctx.Err() != nil {
@@ -39,7 +39,9 @@ func (n *node) createAgent(ctx context.Context, mounts ...mount.Mount,
 		ConfigModifier: func(cfg *container.Config) {
 			n.c.restoreRequest(cfg, n.c.cfg.ToolImage)
 			cfg.Hostname, cfg.Domainname = n.service.Hostname, n.service.Domain
-			if n.c.pods != nil { // the same program as in the image, but in memory only once for all pods
+			if n.c.isPooled() {
+				// The launcher's file is the same program as in the image. Executing that file keeps a
+				// single copy in memory for all pods.
 				cfg.Entrypoint = wire.GateCommand("/", n.c.libraries)
 			}
 			cfg.OpenStdin = true // not StdinOnce: detaching must not end the agent's input
@@ -54,10 +56,12 @@ func (n *node) createAgent(ctx context.Context, mounts ...mount.Mount,
 					Target: launcher.DataVolume}}
 			}
 			h.NetworkMode = container.NetworkMode(n.c.network)
-			h.Sysctls, h.ExtraHosts = n.c.engine.sysctls(), n.c.relocateAll(n.service.Hosts)
-			if h.Mounts = append(h.Mounts, mounts...); n.c.pods != nil {
-				h.CapAdd = append(h.CapAdd, "FSETID", "SYS_NICE") // for modes of files, and its own timers
-				h.Mounts = append(h.Mounts, n.c.shared.gateMount())
+			h.Sysctls, h.ExtraHosts = n.c.engine.sysctls(), n.c.remapAll(n.service.Hosts)
+			h.Mounts = append(h.Mounts, mounts...)
+			if n.c.isPooled() {
+				// The agent needs FSETID to restore the modes of files, and SYS_NICE to adjust its timers.
+				h.CapAdd = append(h.CapAdd, "FSETID", "SYS_NICE")
+				h.Mounts = append(h.Mounts, n.c.shared.launcherMount())
 			}
 		},
 		EndpointSettingsModifier: n.c.endpoint(n.Node.Addr, n.service.Aliases...),
@@ -70,9 +74,9 @@ func (n *node) coverageMount() mount.Mount {
 		VolumeOptions: &mount.VolumeOptions{NoCopy: true}}
 }
 
-// restoreRequest undoes changes that testcontainers makes to a request: the prefix of a registry
-// mirror for images that exist locally, and, for containers to keep, the labels by which Ryuk would
-// remove them.
+// restoreRequest undoes two changes that testcontainers makes to a request. It removes the prefix
+// of a registry mirror from the image, which exists locally. If the cluster is to be kept, it also
+// removes the labels by which Ryuk, the reaper of testcontainers, would find the container.
 func (c *dockerCluster) restoreRequest(cfg *container.Config, image string) {
 	cfg.Image = image
 	if c.keep {

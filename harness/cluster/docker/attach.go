@@ -13,13 +13,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
-// attachment is a connection to a container's standard streams; of standard error it keeps the end.
-// It does not use the network under test, and works with any engine that supports the API.
+// attachment is a connection to a container's standard streams. It reads standard output, writes
+// standard input, and keeps the end of standard error for error messages. It does not use the
+// network under test, and works with any engine that supports the API.
 type attachment struct {
 	detach func() // ends the output
 	in     io.WriteCloser
 	out    io.ReadCloser
-	errs   tail.Buffer
+	stderr tail.Buffer
 
 	closeOnce sync.Once
 	done      chan struct{} // closed when the container's output has ended
@@ -41,7 +42,7 @@ func (e *Engine) attach(ctx context.Context, id string) (*attachment, error) {
 	a := &attachment{detach: hijacked.Close, in: hijacked.Conn, out: r, done: make(chan struct{})}
 	go func() {
 		defer close(a.done)
-		_, err := stdcopy.StdCopy(w, &a.errs, hijacked.Reader)
+		_, err := stdcopy.StdCopy(w, &a.stderr, hijacked.Reader)
 		w.CloseWithError(err)
 	}()
 	return a, nil

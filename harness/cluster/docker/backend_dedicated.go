@@ -45,7 +45,8 @@ func (n *node) upDedicated(ctx context.Context) (err error) {
 	g.Go(func() error {
 		err := n.startAgent(gctx, agent)
 		if err == nil {
-			err = n.Attend(gctx, wire.NewClient(n.stream, n.stream), n.stream.errs.String)
+			client := wire.NewClient(n.agentStream, n.agentStream)
+			err = n.ConnectAgent(gctx, client, n.agentStream.stderr.String)
 		}
 		if err != nil {
 			return fmt.Errorf("start the agent: %w", err)
@@ -73,13 +74,13 @@ func (b dedicatedBackend) provideContainer(ctx context.Context, s deploy.Service
 	defer cancel()
 	usesPipes := n.c.shared != nil
 	if usesPipes || n.hasDisk() {
-		if err := n.addGate(ctx, &s, image); err != nil {
+		if err := n.addLauncher(ctx, &s, image); err != nil {
 			return err
 		}
 	}
 	var mounts []mount.Mount
 	if usesPipes {
-		mounts = append(mounts, n.c.shared.gateMount(), n.socket.mountAt(launcher.StreamsSocket))
+		mounts = append(mounts, n.c.shared.launcherMount(), n.socket.mountAt(launcher.StreamsSocket))
 	}
 	if err := n.createInPod(ctx, s, image, mounts); err != nil {
 		return err
@@ -98,14 +99,14 @@ func (dedicatedBackend) clearVolatileState(context.Context) error { return nil }
 func (b dedicatedBackend) startProcess(ctx context.Context, s pod.Start) (started bool, err error) {
 	n := b.node
 	awaitMount := n.mountDisk(ctx)
-	err = start(ctx, n.container)
+	err = startUninterrupted(ctx, n.container)
 	started = err == nil
 	if started { // even if the disk could not be mounted
-		n.c.awaitEnd(n.containerID(), n.watch(s))
+		n.c.watchExit(n.containerID(), n.trackProcess(s))
 		err = n.logs.follow(n.process.ended)
 	}
 	if err := errors.Join(err, awaitMount(started)); err != nil {
-		return started, beside.WithLastWords(err, n.lastWords(ctx))
+		return started, beside.WithLastWords(err, n.lastOutput(ctx))
 	}
 	return true, nil
 }
@@ -128,8 +129,8 @@ func (b dedicatedBackend) deleteData(ctx context.Context) error {
 	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
 	dataVolume := n.name("")
-	n.c.filled.Delete(dataVolume)
-	if err := n.c.removeVolumes(ctx, n.c.named[n.service.Name].volumes); err != nil {
+	n.c.fillOnce.Delete(dataVolume)
+	if err := n.c.removeVolumes(ctx, n.c.services[n.service.Name].ownVolumes); err != nil {
 		return err
 	}
 	if n.c.spec.Disk {

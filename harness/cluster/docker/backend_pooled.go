@@ -19,21 +19,22 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// pooledBackend runs a node of one run in a [keptPod]. The node's container keeps running: its gate
-// starts the node's processes, and the agent removes what they leave.
+// pooledBackend is the [backend] of a node that runs in a [pooledPod] for one run. The node's
+// container keeps running. Its resident launcher starts the node's processes, and the agent removes
+// what they leave; see package [launcher].
 type pooledBackend struct {
 	node    *node
 	cluster *pooledCluster
-	kept    *keptPod
+	pod     *pooledPod
 
-	program   launcher.Program // what the gate starts next
-	isLimited bool             // the container may have limits
+	program       launcher.Program // what the launcher starts next
+	mayHaveLimits bool             // the end of the run must remove limits
 }
 
-// attend connects the node to the pod's agent, which it starts if the pod is new.
-func (b *pooledBackend) attend(ctx context.Context) (err error) {
+// connectAgent connects the node to the pod's agent, which it starts if the pod is new.
+func (b *pooledBackend) connectAgent(ctx context.Context) (err error) {
 	n := b.node
-	if b.kept.agent == nil {
+	if b.pod.agent == nil {
 		if err := b.createPod(ctx); err != nil {
 			return fmt.Errorf("start the agent: %w", err)
 		}
@@ -44,16 +45,16 @@ func (b *pooledBackend) attend(ctx context.Context) (err error) {
 		}
 		n.logs = newPipedOutput(streamSocket{}, n.Log)
 	}
-	return n.Attend(ctx, b.kept.agent, n.stream.errs.String)
+	return n.ConnectAgent(ctx, b.pod.agent, n.agentStream.stderr.String)
 }
 
 func (b *pooledBackend) createPod(ctx context.Context) (err error) {
 	n := b.node
-	p := b.kept
+	p := b.pod
 	if p.agentSocket, err = n.c.shared.listen(string(n.ID()) + "-agent"); err != nil {
 		return err
 	}
-	if p.gateSocket, err = n.c.shared.listen(string(n.ID()) + "-gate"); err != nil {
+	if p.launcherSocket, err = n.c.shared.listen(string(n.ID()) + "-gate"); err != nil {
 		return err
 	}
 	agent, err := n.createAgent(ctx, p.agentSocket.mountAt(launcher.AgentSocket))
@@ -71,31 +72,33 @@ func (b *pooledBackend) createPod(ctx context.Context) (err error) {
 // if that has another image, other files or other settings.
 func (b *pooledBackend) provideContainer(ctx context.Context, s deploy.Service, image string,
 ) error {
-	info, err := b.node.c.inspect(ctx, image)
+	info, err := b.node.c.inspectImage(ctx, image)
 	if err != nil {
 		return err
 	}
 	b.program = launcher.Program{Args: info.commandOf(s), Env: maps.Clone(s.Env)}
 	preload := preloadOf(s, info.env)
-	if s = withoutProgram(s); preload != "" { // the gate may not work with these libraries
+	s = withoutProgram(s)
+	if preload != "" { // the launcher may not work with these libraries
 		s.Env = map[string]string{launcher.PreloadEnv: ""}
 		b.program.Env[launcher.PreloadEnv] = preload
 	}
 	settings := digestOf(info.id, s)
-	if settings != b.kept.settings {
+	if settings != b.pod.settingsDigest {
 		if err := b.replaceContainer(ctx, s, image); err != nil {
 			return err
 		}
 	}
-	b.kept.settings = settings
+	b.pod.settingsDigest = settings
 	return nil
 }
 
-// replaceContainer gives the node a new container with a gate. It keeps the data and the volumes of
-// a node that has run.
-func (b *pooledBackend) replaceContainer(ctx context.Context, s deploy.Service, image string) error {
+// replaceContainer gives the node a new container with a launcher. It keeps the data and the
+// volumes of a node that has run.
+func (b *pooledBackend) replaceContainer(ctx context.Context, s deploy.Service, image string,
+) error {
 	n := b.node
-	p, m := b.kept, n.c.named[n.service.Name]
+	p, svc := b.pod, n.c.services[n.service.Name]
 	var err error
 	switch {
 	case p.state.isUsed():
@@ -107,17 +110,18 @@ func (b *pooledBackend) replaceContainer(ctx context.Context, s deploy.Service, 
 		return errors.Join(err, context.Cause(ctx))
 	}
 	p.state.apply(baselineLost) // in case a step below fails
-	p.sharedPaths, m.volumes = n.c.sharedPaths(s), p.volumes
+	p.sharedPaths, svc.ownVolumes = n.c.sharedPaths(s), p.volumes
 	s.Entrypoint = wire.GateCommand("/", n.c.libraries)
 	s.Command = []string{"gate", launcher.ResidentFlag}
-	making, cancel := uninterruptible(ctx)
+	createCtx, cancel := uninterruptible(ctx)
 	defer cancel()
-	err = n.createInPod(making, s, image,
-		[]mount.Mount{n.c.shared.gateMount(), p.gateSocket.mountAt(launcher.ControlSocket)})
-	if p.volumes = m.volumes; err != nil {
+	err = n.createInPod(createCtx, s, image,
+		[]mount.Mount{n.c.shared.launcherMount(), p.launcherSocket.mountAt(launcher.ControlSocket)})
+	p.volumes = svc.ownVolumes
+	if err != nil {
 		return err
 	}
-	if err := p.startGate(ctx, n.c.engine, b.cluster.pool.saved(n.c.shape)); err != nil {
+	if err := p.startLauncher(ctx, n.c.engine, b.cluster.pool.savedFiles(n.c.poolKey)); err != nil {
 		return err
 	}
 	// The agent has recorded the volumes as they are now. That is no baseline for later runs if other
@@ -144,41 +148,42 @@ func (b *pooledBackend) startProcess(ctx context.Context, s pod.Start) (started 
 }
 
 // clearVolatileState removes what a restart of the container would remove. If the agent cannot do
-// that, or the gate has ended, it restarts the container.
+// that, or the launcher has ended, it restarts the container.
 func (b *pooledBackend) clearVolatileState(ctx context.Context) error {
 	n := b.node
-	p := b.kept
+	p := b.pod
 	err := b.restore(ctx, launcher.RestoreArgs{})
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
 	n.c.log.Debug("restarting the container", "node", n.ID(), "reason", err)
 	p.state.apply(baselineLost) // the agent will record the files again, with those of this run
-	p.closeGate()
-	ending, cancel := context.WithTimeout(ctx, callTimeout)
+	p.closeLauncher()
+	waitCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	if _, err := n.c.engine.end(ending, n.containerID()); err != nil {
+	if _, err := n.c.engine.awaitExit(waitCtx, n.containerID()); err != nil {
 		return err
 	}
-	return p.startGate(ctx, n.c.engine, nil)
+	return p.startLauncher(ctx, n.c.engine, nil)
 }
 
-// launch has the gate start the program, and calls s.Ended when the program or the gate has ended.
+// launch has the launcher start the program, and calls s.Ended when the program or the launcher has
+// ended.
 func (b *pooledBackend) launch(s pod.Start, streams map[byte]*os.File) error {
 	n := b.node
-	gate, id, program := b.kept.gate, n.containerID(), b.program
-	program.Held = s.Held
-	b.kept.state.apply(processStarted)
-	if err := gate.Start(program, streams); err != nil {
-		b.kept.state.apply(baselineLost)
+	client, id, program := b.pod.launcher, n.containerID(), b.program
+	program.Held = s.Stopped
+	b.pod.state.apply(processStarted)
+	if err := client.Start(program, streams); err != nil {
+		b.pod.state.apply(baselineLost)
 		return err
 	}
-	ended := n.watch(s)
-	go func() { // it ends at the latest when the gate is closed
-		x, err := gate.Wait()
+	ended := n.trackProcess(s)
+	go func() { // it ends at the latest when the launcher is closed
+		x, err := client.Wait()
 		end := pod.End(x)
 		if err != nil { // the node has ended with its container
-			if end, err = n.c.engine.end(n.c.watch, id); err != nil {
+			if end, err = n.c.engine.awaitExit(n.c.watchCtx, id); err != nil {
 				end = pod.End{At: time.Now(), Code: -1}
 			}
 		}
@@ -187,22 +192,23 @@ func (b *pooledBackend) launch(s pod.Start, streams map[byte]*os.File) error {
 	return nil
 }
 
-// restore has the agent restore the node's container, and returns an error unless it has.
+// restore has the agent restore the node's container, and returns an [unrestoredFilesError] if some
+// files remain changed.
 func (b *pooledBackend) restore(ctx context.Context, args launcher.RestoreArgs) error {
 	var res launcher.RestoreResult
-	if err := b.kept.agent.Call(ctx, launcher.OpRestore, args, &res); err != nil {
+	if err := b.pod.agent.Call(ctx, launcher.OpRestore, args, &res); err != nil {
 		return err
 	}
 	if len(res.Changed) == 0 {
 		return nil
 	}
-	return changedError(res.Changed)
+	return unrestoredFilesError(res.Changed)
 }
 
-// changedError lists files that the agent could not restore.
-type changedError []string
+// unrestoredFilesError lists files that the agent could not restore.
+type unrestoredFilesError []string
 
-func (e changedError) Error() string { return fmt.Sprintf("the file %q has changed", e[0]) }
+func (e unrestoredFilesError) Error() string { return fmt.Sprintf("the file %q has changed", e[0]) }
 
 // sendKill uses the agent, since the engine would also kill the launcher.
 func (b *pooledBackend) sendKill(ctx context.Context) error {
@@ -216,14 +222,14 @@ func (b *pooledBackend) setLimits(ctx context.Context, l cluster.Limits) error {
 		return pod.ErrNeverJoined
 	}
 	if l.Memory > 0 {
-		b.kept.state.apply(baselineLost) // the engine can raise a memory limit, but not remove it
-		if gate := b.kept.gate; gate != nil {
-			l.Memory += gate.MemoryBytes
+		b.pod.state.apply(baselineLost) // the engine can raise a memory limit, but not remove it
+		if client := b.pod.launcher; client != nil {
+			l.Memory += client.MemoryBytes
 		}
 	}
-	b.isLimited = true
+	b.mayHaveLimits = true
 	err := n.limitContainer(ctx, l)
-	b.isLimited = err != nil || l != cluster.Limits{}
+	b.mayHaveLimits = err != nil || l != cluster.Limits{}
 	return err
 }
 
@@ -231,12 +237,12 @@ func (b *pooledBackend) setLimits(ctx context.Context, l cluster.Limits) error {
 // that the node shares with other services, except for its data volume.
 func (b *pooledBackend) deleteData(ctx context.Context) error {
 	n := b.node
-	p := b.kept
+	p := b.pod
 	if !p.state.isUsed() {
 		return nil
 	}
 	keep := slices.DeleteFunc(slices.Clone(p.sharedPaths),
-		func(at string) bool { return at == path.Clean(n.data) })
+		func(at string) bool { return at == path.Clean(n.dataDir) })
 	args := launcher.RestoreArgs{All: true, Except: keep}
 	if !p.state.isTainted() && b.restore(ctx, args) == nil {
 		p.state.apply(filesRestored)

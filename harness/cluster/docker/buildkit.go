@@ -23,7 +23,7 @@ func (e *Engine) withBuildKit(ctx context.Context, opts *build.ImageBuildOptions
 	id := rand.Text()
 	conn, err := e.cli.DialHijack(ctx, "/session", "h2c", map[string][]string{
 		"X-Docker-Expose-Session-Uuid":        {id},
-		"X-Docker-Expose-Session-Grpc-Method": {askCredentials, askHealth},
+		"X-Docker-Expose-Session-Grpc-Method": {methodCredentials, methodHealth},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open a session with BuildKit: %w", err)

@@ -26,27 +26,27 @@ func TestSessionCredentials(t *testing.T) {
 	protocols.SetUnencryptedHTTP2(true)
 	client := http.Client{Transport: &http.Transport{Protocols: &protocols,
 		DialContext: func(context.Context, string, string) (net.Conn, error) { return theirs, nil }}}
-	for _, c := range []struct{ method, request, answer, status string }{
-		{askHealth, "", "\b\x01", "0"},
-		{askCredentials, "\n\rregistry.test", "\n\x03ann\x12\x06secret", "0"},
-		{askCredentials, "\n\x14registry-1.docker.io", "\n\x03bob\x12\x03hub", "0"},
-		{askCredentials, "\n\x0aother.test", "\n\x00\x12\x00", "0"},
-		{askCredentials, "\n\xff", "", "2"},
+	for _, c := range []struct{ method, request, response, status string }{
+		{methodHealth, "", "\b\x01", "0"},
+		{methodCredentials, "\n\rregistry.test", "\n\x03ann\x12\x06secret", "0"},
+		{methodCredentials, "\n\x14registry-1.docker.io", "\n\x03bob\x12\x03hub", "0"},
+		{methodCredentials, "\n\x0aother.test", "\n\x00\x12\x00", "0"},
+		{methodCredentials, "\n\xff", "", "2"},
 		{"/moby.filesync.v1.Auth/FetchToken", "", "", "12"},
 	} {
 		message := func(s string) string { return "\x00\x00\x00\x00" + string(rune(len(s))) + s }
 		resp, err := client.Post("http://buildkit"+c.method, "application/grpc",
 			strings.NewReader(message(c.request)))
 		must(t, err)
-		answer, err := io.ReadAll(resp.Body)
+		response, err := io.ReadAll(resp.Body)
 		must(t, err)
 		must(t, resp.Body.Close())
 		want := ""
 		if c.status == "0" {
-			want = message(c.answer)
+			want = message(c.response)
 		}
-		if status := resp.Trailer.Get("Grpc-Status"); status != c.status || string(answer) != want {
-			t.Errorf("%s %q: got %q with status %s, want %q with %s", c.method, c.request, answer, status,
+		if status := resp.Trailer.Get("Grpc-Status"); status != c.status || string(response) != want {
+			t.Errorf("%s %q: got %q with status %s, want %q with %s", c.method, c.request, response, status,
 				want, c.status)
 		}
 	}

@@ -17,14 +17,14 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// The requests of BuildKit that a session answers. BuildKit checks the health every few seconds,
-// and aborts the build if there is no answer.
+// The requests of BuildKit that a session handles. BuildKit checks the health every few seconds,
+// and aborts the build if there is no response.
 //
 // BuildKit's own client would add 150 packages for these two requests, a third of all that is
 // compiled.
 const (
-	askCredentials = "/moby.filesync.v1.Auth/Credentials"
-	askHealth      = "/grpc.health.v1.Health/Check"
+	methodCredentials = "/moby.filesync.v1.Auth/Credentials"
+	methodHealth      = "/grpc.health.v1.Health/Check"
 )
 
 // The gRPC status codes that are used.
@@ -34,12 +34,12 @@ const (
 	grpcUnimplemented = 12
 )
 
-// serveSession answers the requests on conn until done is called, which closes conn.
+// serveSession handles the requests on conn until done is called, which closes conn.
 func serveSession(conn net.Conn) (done func()) {
 	var protocols http.Protocols
 	protocols.SetUnencryptedHTTP2(true)
-	server := &http.Server{Protocols: &protocols, Handler: http.HandlerFunc(answerBuildKit)}
-	listener := &oneConn{conn: conn, closed: make(chan struct{})}
+	server := &http.Server{Protocols: &protocols, Handler: http.HandlerFunc(handleBuildKit)}
+	listener := &singleConnListener{conn: conn, closed: make(chan struct{})}
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -51,15 +51,15 @@ func serveSession(conn net.Conn) (done func()) {
 	}
 }
 
-// oneConn is a listener that accepts a single, existing connection.
-type oneConn struct {
+// singleConnListener is a listener that accepts a single, existing connection.
+type singleConnListener struct {
 	conn   net.Conn
 	once   sync.Once
 	closed chan struct{}
 }
 
 // Accept implements [net.Listener].
-func (l *oneConn) Accept() (conn net.Conn, err error) {
+func (l *singleConnListener) Accept() (conn net.Conn, err error) {
 	if conn, l.conn = l.conn, nil; conn != nil {
 		return conn, nil
 	}
@@ -68,33 +68,34 @@ func (l *oneConn) Accept() (conn net.Conn, err error) {
 }
 
 // Close implements [net.Listener].
-func (l *oneConn) Close() error {
+func (l *singleConnListener) Close() error {
 	l.once.Do(func() { close(l.closed) })
 	return nil
 }
 
 // Addr implements [net.Listener].
-func (l *oneConn) Addr() net.Addr { return &net.UnixAddr{Name: "buildkit", Net: "unix"} }
+func (l *singleConnListener) Addr() net.Addr { return &net.UnixAddr{Name: "buildkit", Net: "unix"} }
 
-// answerBuildKit answers one gRPC request with a message, which has a prefix of five bytes, and a
-// status.
-func answerBuildKit(w http.ResponseWriter, r *http.Request) {
+// handleBuildKit handles one gRPC request. It responds with a message and a status. In gRPC, each
+// message has a prefix of five bytes: a compression flag and the length.
+func handleBuildKit(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/grpc")
-	answer, code, err := []byte(nil), grpcUnimplemented, errors.New("unknown method")
+	response, code, err := []byte(nil), grpcUnimplemented, errors.New("unknown method")
 	switch r.URL.Path {
-	case askHealth:
+	case methodHealth:
 		const serving = 1
-		answer = protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.VarintType), serving)
+		response = protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.VarintType), serving)
 		code, err = grpcOK, nil
-	case askCredentials:
-		if answer, err = credentials(r.Body); err != nil {
+	case methodCredentials:
+		if response, err = credentials(r.Body); err != nil {
 			code = grpcUnknown
 		} else {
 			code = grpcOK
 		}
 	}
 	if code == grpcOK {
-		_, _ = w.Write(append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(answer))), answer...))
+		prefix := binary.BigEndian.AppendUint32([]byte{0}, uint32(len(response)))
+		_, _ = w.Write(append(prefix, response...))
 	} else {
 		w.Header().Set(http.TrailerPrefix+"Grpc-Message", url.PathEscape(err.Error()))
 	}
@@ -124,16 +125,16 @@ func credentials(request io.Reader) ([]byte, error) {
 	if host == "registry-1.docker.io" {
 		host = hubKey
 	}
-	known, err := dockerConfig().GetAuthConfig(host)
+	login, err := dockerConfig().GetAuthConfig(host)
 	if err != nil {
 		return nil, err
 	}
-	user, secret := known.Username, known.Password
-	if known.IdentityToken != "" {
-		user, secret = "", known.IdentityToken
+	user, secret := login.Username, login.Password
+	if login.IdentityToken != "" {
+		user, secret = "", login.IdentityToken
 	}
-	answer := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), user)
-	return protowire.AppendString(protowire.AppendTag(answer, 2, protowire.BytesType), secret), nil
+	response := protowire.AppendString(protowire.AppendTag(nil, 1, protowire.BytesType), user)
+	return protowire.AppendString(protowire.AppendTag(response, 2, protowire.BytesType), secret), nil
 }
 
 // eachField calls each for every string, byte string and message in a protobuf message. It stops at
@@ -165,7 +166,7 @@ func buildMessage(m jsonmessage.JSONMessage) string {
 	if m.ID != "moby.buildkit.trace" || m.Aux == nil || json.Unmarshal(*m.Aux, &trace) != nil {
 		return ""
 	}
-	var said strings.Builder
+	var output strings.Builder
 	eachField(trace, func(n protowire.Number, value []byte) {
 		const vertexes, logs = 1, 3
 		fields := map[protowire.Number][]byte{}
@@ -174,12 +175,12 @@ func buildMessage(m jsonmessage.JSONMessage) string {
 		case vertexes:
 			const name, started, completed = 3, 5, 6
 			if fields[started] != nil && fields[completed] == nil {
-				fmt.Fprintf(&said, "%s\n", fields[name])
+				fmt.Fprintf(&output, "%s\n", fields[name])
 			}
 		case logs:
 			const text = 4
-			fmt.Fprintf(&said, "%s\n", strings.TrimRight(string(fields[text]), "\n"))
+			fmt.Fprintf(&output, "%s\n", strings.TrimRight(string(fields[text]), "\n"))
 		}
 	})
-	return said.String()
+	return output.String()
 }

@@ -38,7 +38,7 @@ type Run struct {
 	Owner string
 	// Created is when the first of its items was created.
 	Created time.Time
-	// Alive and Dead are set only if that is certain. Both are false if the run has no guardian on
+	// Alive and Dead are set only if that is certain. Both are false if the run has no reaper on
 	// the engine and was started on another machine or in another container.
 	Alive, Dead bool
 	// Keep says that the run must be kept.
@@ -54,7 +54,7 @@ func (e *Engine) Runs(ctx context.Context) ([]Run, error) {
 }
 
 // runsOf groups objects by run.
-func runsOf(found []labelled) []Run {
+func runsOf(found []labelledItem) []Run {
 	byID, guarded := map[string]*Run{}, map[string]bool{}
 	for _, f := range found {
 		id := f.labels[LabelRun]
@@ -64,9 +64,9 @@ func runsOf(found []labelled) []Run {
 			byID[id] = r
 		}
 		if o, ok := parseOwner(f.labels[LabelOwner], f.labels[LabelBoot]); ok {
-			r.Alive, r.Dead = r.Alive || o.life() == alive, r.Dead || o.life() == dead
+			r.Alive, r.Dead = r.Alive || o.liveness() == alive, r.Dead || o.liveness() == dead
 		}
-		r.Alive = r.Alive || f.endsWithHarness() && f.runs
+		r.Alive = r.Alive || f.endsWithHarness() && f.isRunning
 		guarded[id] = guarded[id] || f.labels[LabelGuarded] == "true"
 		if sec, err := strconv.ParseInt(f.labels[LabelCreated], 10, 64); err == nil {
 			if at := time.Unix(sec, 0); r.Created.IsZero() || at.Before(r.Created) {
@@ -78,6 +78,7 @@ func runsOf(found []labelled) []Run {
 	}
 	runs := make([]Run, 0, len(byID))
 	for id, r := range byID {
+		// A run that had a reaper container is dead if nothing shows that it is alive.
 		r.Dead = !r.Alive && (r.Dead || guarded[id])
 		runs = append(runs, *r)
 	}
@@ -111,11 +112,12 @@ func (e *Engine) ReapDead(ctx context.Context) ([]Run, error) {
 // Reap removes all objects of a run, and returns the objects that it removed. It ignores objects
 // that are already gone.
 func (e *Engine) Reap(ctx context.Context, run string) ([]Item, error) {
-	return e.reap(ctx, run, func(labelled) bool { return false })
+	return e.reap(ctx, run, func(labelledItem) bool { return false })
 }
 
-// reap is [Engine.Reap] except for the objects for which spared returns true.
-func (e *Engine) reap(ctx context.Context, run string, spared func(labelled) bool) ([]Item, error) {
+// reap is [Engine.Reap] except for the objects for which skip returns true.
+func (e *Engine) reap(ctx context.Context, run string, skip func(labelledItem) bool,
+) ([]Item, error) {
 	if run == "" {
 		return nil, errors.New("reap: no run was specified")
 	}
@@ -124,8 +126,8 @@ func (e *Engine) reap(ctx context.Context, run string, spared func(labelled) boo
 		return nil, err
 	}
 	var removed []Item
-	for _, these := range removalOrder(slices.DeleteFunc(found, spared)) {
-		done, err := e.removeAll(ctx, these)
+	for _, group := range removalOrder(slices.DeleteFunc(found, skip)) {
+		done, err := e.removeAll(ctx, group)
 		removed = append(removed, done...)
 		if err != nil {
 			return removed, fmt.Errorf("reap run %s: %w", run, err)
@@ -137,8 +139,8 @@ func (e *Engine) reap(ctx context.Context, run string, spared func(labelled) boo
 // removalOrder sorts items into groups in the order in which they must be removed: the items of
 // each group may use items of later groups. Podman does not remove an agent while a node still
 // shares its namespaces.
-func removalOrder(found []labelled) [4][]labelled {
-	var groups [4][]labelled
+func removalOrder(found []labelledItem) [4][]labelledItem {
+	var groups [4][]labelledItem
 	for _, f := range found {
 		i := 0
 		switch {
@@ -155,7 +157,7 @@ func removalOrder(found []labelled) [4][]labelled {
 }
 
 // removeAll removes the items concurrently.
-func (e *Engine) removeAll(ctx context.Context, found []labelled) ([]Item, error) {
+func (e *Engine) removeAll(ctx context.Context, found []labelledItem) ([]Item, error) {
 	var mu sync.Mutex // guards removed and errs
 	var removed []Item
 	var errs []error
@@ -216,21 +218,21 @@ func ignoreGone(err error) error {
 	return err
 }
 
-// labelled is an item with its labels.
-type labelled struct {
+// labelledItem is an item with its labels.
+type labelledItem struct {
 	Item
 	labels map[string]string
-	// runs says that it is a container that runs or is about to be started.
-	runs bool
+	// isRunning says that it is a container that runs or is about to be started.
+	isRunning bool
 }
 
-// endsWithHarness reports whether it is a container that ends with the run's harness.
-func (l labelled) endsWithHarness() bool {
-	return l.labels[LabelRole] == roleGuardian || l.labels[LabelRole] == roleDriver
+// endsWithHarness reports whether the item is a container that ends with the run's harness.
+func (l labelledItem) endsWithHarness() bool {
+	return l.labels[LabelRole] == roleReaper || l.labels[LabelRole] == roleDriver
 }
 
-// startLimit is the longest time between the creation and the start of a container.
-const startLimit = 2 * callTimeout
+// maxStartDelay is the longest time between the creation and the start of a container.
+const maxStartDelay = 2 * callTimeout
 
 // isOurs reports whether raftcheck has created a container with the label of a run. The label does
 // not show that: containers inherit it from an image that the user has committed from a node.
@@ -248,10 +250,10 @@ const doctorRun = "doctor"
 func runName(run string) string { return "raftcheck-" + run }
 
 // list returns the objects of a run, or of all runs if run is empty.
-func (e *Engine) list(ctx context.Context, run string) ([]labelled, error) {
+func (e *Engine) list(ctx context.Context, run string) ([]labelledItem, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	var found []labelled
+	var found []labelledItem
 	containers, err := e.cli.ContainerList(ctx, container.ListOptions{All: true,
 		Filters: withLabel(LabelRun, run)})
 	if err != nil {
@@ -266,22 +268,22 @@ func (e *Engine) list(ctx context.Context, run string) ([]labelled, error) {
 			name = c.Names[0][1:] // they begin with a slash
 		}
 		runs := c.State == container.StateRunning || c.State == container.StatePaused ||
-			c.State == container.StateCreated && time.Since(time.Unix(c.Created, 0)) < startLimit
-		found = append(found, labelled{Item{"container", name, c.ID}, c.Labels, runs})
+			c.State == container.StateCreated && time.Since(time.Unix(c.Created, 0)) < maxStartDelay
+		found = append(found, labelledItem{Item{"container", name, c.ID}, c.Labels, runs})
 	}
 	networks, err := e.cli.NetworkList(ctx, network.ListOptions{Filters: withLabel(LabelRun, run)})
 	if err != nil {
 		return nil, fmt.Errorf("list networks: %w", err)
 	}
 	for _, n := range networks {
-		found = append(found, labelled{Item: Item{"network", n.Name, n.ID}, labels: n.Labels})
+		found = append(found, labelledItem{Item: Item{"network", n.Name, n.ID}, labels: n.Labels})
 	}
 	volumes, err := e.cli.VolumeList(ctx, volume.ListOptions{Filters: withLabel(LabelRun, run)})
 	if err != nil {
 		return nil, fmt.Errorf("list volumes: %w", err)
 	}
 	for _, v := range volumes.Volumes {
-		found = append(found, labelled{Item: Item{"volume", v.Name, v.Name}, labels: v.Labels})
+		found = append(found, labelledItem{Item: Item{"volume", v.Name, v.Name}, labels: v.Labels})
 	}
 	return found, nil
 }

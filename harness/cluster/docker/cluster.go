@@ -27,24 +27,25 @@ const bootGrace = 50 * time.Millisecond
 // dockerCluster is a cluster of pods.
 type dockerCluster struct {
 	*pod.Set // nil before the network exists
-	*site
+	*testbed
 
-	// These belong to the run; those of the site may belong to an earlier run.
+	// engine and log hide the testbed's fields of the same names, which in a pool may still log to an
+	// earlier run.
 	engine *Engine
 	log    *slog.Logger
 
-	spec cluster.Spec
-	all  []*node
+	spec  cluster.Spec
+	nodes []*node
 
-	named     map[string]*member        // the nodes and the other services, by name
-	addresses map[netip.Addr]netip.Addr // the run's addresses, by the addresses of a Compose file
+	services  map[string]*serviceInstance // the nodes and the other services, by name
+	addresses map[netip.Addr]netip.Addr   // from a Compose file's addresses to the run's
 
-	inspecting sync.Mutex // guards images
-	images     map[string]imageInfo
+	imagesMu sync.Mutex // guards images
+	images   map[string]imageInfo
 
-	watch   context.Context // ends when exits of nodes are no longer reported
-	unwatch context.CancelFunc
-	waiting sync.WaitGroup // goroutines that wait for exits
+	watchCtx     context.Context // ends when exits of nodes are no longer reported
+	stopWatching context.CancelFunc
+	exitWatchers sync.WaitGroup // goroutines that wait for exits
 
 	mu      sync.Mutex // guards the fields below
 	drivers []*driver
@@ -57,10 +58,10 @@ var (
 	_ cluster.Reserve    = (*dockerCluster)(nil)
 )
 
-func newCluster(r *Runtime, s *site, spec cluster.Spec) *dockerCluster {
-	c := &dockerCluster{site: s, engine: r.engine, spec: spec, log: r.cfg.Log.With("run", spec.Run),
-		images: map[string]imageInfo{}}
-	c.watch, c.unwatch = context.WithCancel(context.Background())
+func newCluster(r *Runtime, tb *testbed, spec cluster.Spec) *dockerCluster {
+	c := &dockerCluster{testbed: tb, engine: r.engine, spec: spec,
+		log: r.cfg.Log.With("run", spec.Run), images: map[string]imageInfo{}}
+	c.watchCtx, c.stopWatching = context.WithCancel(context.Background())
 	return c
 }
 
@@ -76,19 +77,19 @@ func (c *dockerCluster) up(ctx context.Context) error {
 	if err := c.open(ctx); err != nil {
 		return err
 	}
-	if err := c.assign(ctx); err != nil {
+	if err := c.assignNodes(ctx); err != nil {
 		return err
 	}
 	return c.start(ctx, func(ctx context.Context, n *node) error { return n.upDedicated(ctx) })
 }
 
-// assign gives each node and service its address and image.
-func (c *dockerCluster) assign(ctx context.Context) error {
+// assignNodes gives each node and service its address and image.
+func (c *dockerCluster) assignNodes(ctx context.Context) error {
 	c.Set = pod.NewSet(c.spec, c.subnet)
 	for i, p := range c.All() {
 		n := &node{Pod: p, c: c, containers: &containers{}, isMember: i < c.spec.Nodes}
 		n.backend = dedicatedBackend{n} // a pooledCluster replaces it
-		p.Runner, c.all = n, append(c.all, n)
+		p.Runner, c.nodes = n, append(c.nodes, n)
 	}
 	if err := c.assignServices(); err != nil {
 		return err
@@ -99,12 +100,12 @@ func (c *dockerCluster) assign(ctx context.Context) error {
 // start starts the services, and calls up for all nodes concurrently. It returns when the processes
 // of the members run.
 func (c *dockerCluster) start(ctx context.Context, up func(context.Context, *node) error) error {
-	g, starting := errgroup.WithContext(ctx)
-	g.Go(func() error { return eachNode(starting, c.all, up) })
-	for _, m := range c.named {
+	g, startCtx := errgroup.WithContext(ctx)
+	g.Go(func() error { return eachNode(startCtx, c.nodes, up) })
+	for _, m := range c.services {
 		if m.node == nil {
 			g.Go(func() error {
-				if err := c.startService(starting, m); err != nil {
+				if err := c.startService(startCtx, m); err != nil {
 					return fmt.Errorf("service %s: %w", m.Name, err)
 				}
 				return nil
@@ -114,14 +115,14 @@ func (c *dockerCluster) start(ctx context.Context, up func(context.Context, *nod
 	if err := g.Wait(); err != nil {
 		return err
 	}
-	// A program that cannot run, because a flag is missing say, needs a moment to exit. Reporting
-	// that exit here, with the last output of the program, saves users the wait for a node that never
-	// becomes ready.
+	// A program that cannot run, for example because a flag is missing, needs some time to exit.
+	// Reporting that exit here, with the last output of the program, saves users the wait for a node
+	// that never becomes ready.
 	if wait.Sleep(ctx, bootGrace); ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	return eachNode(ctx, c.all[:c.spec.Nodes], func(ctx context.Context, n *node) error {
-		return n.unlessRestarted(n.Hold(func() error { return n.mustRun(ctx) }))
+	return eachNode(ctx, c.nodes[:c.spec.Nodes], func(ctx context.Context, n *node) error {
+		return n.ignoreExitIfRestartable(n.WithLock(func() error { return n.checkRunning(ctx) }))
 	})
 }
 
@@ -139,7 +140,7 @@ func eachNode(ctx context.Context, all []*node, do func(context.Context, *node) 
 // Collect implements [cluster.Cluster]. Besides the logs it writes the state of each node's
 // container to <id>.inspect.json, and the last output of each agent, if there is any.
 func (c *dockerCluster) Collect(ctx context.Context, dir string) error {
-	return errors.Join(c.saveServiceLogs(ctx, dir), c.each(func(n *node) error {
+	return errors.Join(c.saveServiceLogs(ctx, dir), c.eachNodeLocked(func(n *node) error {
 		if err := n.collect(ctx, dir); err != nil {
 			return fmt.Errorf("collect from %s: %w", n.ID(), err)
 		}
@@ -147,23 +148,24 @@ func (c *dockerCluster) Collect(ctx context.Context, dir string) error {
 	}))
 }
 
-// each calls do for all nodes concurrently, since the engine may take a second to find the end of a
-// long log.
-func (c *dockerCluster) each(do func(*node) error) error {
-	errs := make([]error, len(c.all))
+// eachNodeLocked calls do for each node while it holds the node's lock. The calls are concurrent,
+// since the engine may take a second to find the end of a long log.
+func (c *dockerCluster) eachNodeLocked(do func(*node) error) error {
+	errs := make([]error, len(c.nodes))
 	var all sync.WaitGroup
-	for i, n := range c.all {
-		all.Go(func() { errs[i] = n.Hold(func() error { return do(n) }) })
+	for i, n := range c.nodes {
+		all.Go(func() { errs[i] = n.WithLock(func() error { return do(n) }) })
 	}
 	all.Wait()
 	return errors.Join(errs...)
 }
 
 // Down implements [cluster.Cluster]. With Keep it only disconnects: the pods keep running.
-func (c *dockerCluster) Down(ctx context.Context) error { return c.end(ctx, c.remove) }
+func (c *dockerCluster) Down(ctx context.Context) error { return c.tearDown(ctx, c.remove) }
 
-// end ends the run, and calls release for its site. After release has succeeded, end does nothing.
-func (c *dockerCluster) end(ctx context.Context, release func(context.Context) error) error {
+// tearDown ends the run, and calls release for its testbed. After release has succeeded, tearDown
+// does nothing.
+func (c *dockerCluster) tearDown(ctx context.Context, release func(context.Context) error) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.down {
@@ -174,13 +176,13 @@ func (c *dockerCluster) end(ctx context.Context, release func(context.Context) e
 	if c.Set != nil {
 		c.StopExits()
 	}
-	c.unwatch()
+	c.stopWatching()
 	var errs []error
 	for _, d := range c.drivers {
 		errs = append(errs, d.Close())
 	}
-	errs = append(errs, c.each(func(n *node) error { return n.disconnect(ctx) }))
-	c.waiting.Wait()
+	errs = append(errs, c.eachNodeLocked(func(n *node) error { return n.disconnect(ctx) }))
+	c.exitWatchers.Wait()
 	err := release(ctx)
 	c.down = err == nil
 	return errors.Join(append(errs, err)...)

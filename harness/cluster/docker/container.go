@@ -52,16 +52,16 @@ func withCommand(s deploy.Service, cmd sut.Command) deploy.Service {
 	return s
 }
 
-// imageInfo is what an image says about its containers.
+// imageInfo holds the ID of an image, and the defaults that it sets for its containers.
 type imageInfo struct {
 	id, user                          string
 	entrypoint, command, env, volumes []string
 }
 
-// inspect returns what an image says. It asks the engine once in each run.
-func (c *dockerCluster) inspect(ctx context.Context, image string) (imageInfo, error) {
-	c.inspecting.Lock()
-	defer c.inspecting.Unlock()
+// inspectImage returns the ID and the defaults of an image. It asks the engine once in each run.
+func (c *dockerCluster) inspectImage(ctx context.Context, image string) (imageInfo, error) {
+	c.imagesMu.Lock()
+	defer c.imagesMu.Unlock()
 	if info, ok := c.images[image]; ok {
 		return info, nil
 	}
@@ -89,13 +89,14 @@ func (i imageInfo) commandOf(s deploy.Service) []string {
 	return slices.Concat(i.entrypoint, i.command)
 }
 
-// create creates the container of a service, with its volumes and files. attach sets what differs
-// between nodes and other services. The caller has replaced the fixed addresses.
-func (c *dockerCluster) create(
+// createContainer creates the container of a service, with its volumes and files. configureHost
+// sets what differs between nodes and other services. s must have passed
+// [dockerCluster.remapAddresses].
+func (c *dockerCluster) createContainer(
 	ctx context.Context, s deploy.Service, req testcontainers.ContainerRequest,
-	attach func(*container.HostConfig),
+	configureHost func(*container.HostConfig),
 ) (testcontainers.Container, error) {
-	info, err := c.inspect(ctx, req.Image)
+	info, err := c.inspectImage(ctx, req.Image)
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +106,7 @@ func (c *dockerCluster) create(
 		return nil, err
 	}
 	// The engine copies files only into a container that is not read-only.
-	copies := len(s.Files) > 0 || !isRoot(s.User) && len(mounts) > 0
+	needsCopy := len(s.Files) > 0 || !isRoot(s.User) && len(mounts) > 0
 	req.Cmd, req.Env = s.Command, s.Env
 	req.ConfigModifier = func(cfg *container.Config) {
 		c.restoreRequest(cfg, req.Image)
@@ -122,13 +123,13 @@ func (c *dockerCluster) create(
 	}
 	req.HostConfigModifier = func(h *container.HostConfig) {
 		restrict(h)
-		h.ReadonlyRootfs, h.CapAdd, h.CapDrop = s.ReadOnly && !copies, s.CapAdd, s.CapDrop
+		h.ReadonlyRootfs, h.CapAdd, h.CapDrop = s.ReadOnly && !needsCopy, s.CapAdd, s.CapDrop
 		if !slices.Contains(s.CapDrop, "ALL") {
 			h.SecurityOpt = nil // a start script may use su or sudo
 		}
 		h.Mounts, h.Tmpfs = mounts, s.Tmpfs
 		h.LogConfig = c.engine.readableLog(c.spec.LogLimit)
-		attach(h)
+		configureHost(h)
 		h.GroupAdd, h.ShmSize = s.Groups, s.ShmBytes
 		for _, u := range s.Ulimits {
 			h.Ulimits = append(h.Ulimits, &container.Ulimit{Name: u.Name, Soft: u.Soft, Hard: u.Hard})
@@ -138,7 +139,7 @@ func (c *dockerCluster) create(
 	if err != nil {
 		return nil, fmt.Errorf("create its container: %w", err)
 	}
-	if copies {
+	if needsCopy {
 		if err := c.engine.populate(ctx, ctr.GetContainerID(), s, mounts); err != nil {
 			return nil, fmt.Errorf("copy files into its container: %w", err)
 		}
@@ -146,8 +147,8 @@ func (c *dockerCluster) create(
 	return ctr, nil
 }
 
-// populate copies the files of a service into its container, and gives them and its writable
-// volumes to the user of the service. The engine creates a volume for root unless the image has
+// populate copies the files of a service into its container, and makes the service's user the owner
+// of these files and of the writable volumes. A new volume belongs to root unless the image has
 // that directory.
 func (e *Engine) populate(ctx context.Context, id string, s deploy.Service, mounts []mount.Mount,
 ) error {
@@ -192,8 +193,8 @@ func (e *Engine) populate(ctx context.Context, id string, s deploy.Service, moun
 	return e.cli.CopyToContainer(ctx, id, "/", &buf, dockercontainer.CopyToContainerOptions{})
 }
 
-// idsOf returns the numbers of a user, given as USER or USER:GROUP, in a container. Only the owner
-// matters, so GROUP counts only if both are numbers.
+// idsOf returns the numeric IDs of a user, given as USER or USER:GROUP, in a container. Only the
+// owner matters, so GROUP counts only if both are numbers.
 func (e *Engine) idsOf(ctx context.Context, id, user string) (uid, gid int, err error) {
 	name, group, _ := strings.Cut(user, ":")
 	if name == "" || name == "root" {

@@ -16,9 +16,9 @@ import (
 	"github.com/docker/docker/client"
 )
 
-// The package github.com/docker/cli/cli/context/docker also turns a context into options. But from
-// version 29 on the options are for another client, and a module that has raftcheck as a tool may
-// select either version.
+// The package github.com/docker/cli/cli/context/docker also turns a context into options. This file
+// does not use it, because from version 29 on it returns options for another client library. A
+// module that depends on raftcheck may select an older or a newer version, and both must compile.
 
 // engineEndpoint is the name of the part of a Docker context that describes the engine.
 const engineEndpoint = "docker"
@@ -26,10 +26,10 @@ const engineEndpoint = "docker"
 // contextAddress returns the address in a Docker context.
 func contextAddress(name string) (address, error) {
 	a := address{context: name}
-	at, certs, err := readContext(name)
+	endpoint, certs, err := readContext(name)
 	if err == nil {
-		a.host = cmp.Or(at.Host, client.DefaultDockerHost)
-		a.opts, err = contextOptions(a.host, at.SkipTLSVerify, certs)
+		a.host = cmp.Or(endpoint.Host, client.DefaultDockerHost)
+		a.opts, err = contextOptions(a.host, endpoint.SkipTLSVerify, certs)
 	}
 	if err != nil {
 		return a, &Error{Problem: fmt.Sprintf("read the Docker context %q", name), Err: err,
@@ -47,12 +47,12 @@ func readContext(name string) (clicontext.EndpointMetaBase, *clicontext.TLSData,
 	if err != nil {
 		return clicontext.EndpointMetaBase{}, nil, err
 	}
-	at, ok := meta.Endpoints[engineEndpoint].(clicontext.EndpointMetaBase)
+	endpoint, ok := meta.Endpoints[engineEndpoint].(clicontext.EndpointMetaBase)
 	if !ok {
-		return at, nil, errors.New("the context names no Docker engine")
+		return endpoint, nil, errors.New("the context names no Docker engine")
 	}
 	certs, err := clicontext.LoadTLSData(contexts, name, engineEndpoint)
-	return at, certs, err
+	return endpoint, certs, err
 }
 
 // contextOptions returns the options of a client for the engine of a context. Like the docker

@@ -21,7 +21,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 
-// TestMain lets the test binary run as a harness that will be killed, as its guardian, and as the
+// TestMain lets the test binary run as a harness that will be killed, as its reaper, and as the
 // docker command at the other end of ssh.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 2 {
@@ -49,7 +49,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// harnessToBeKilled starts a cluster, prints the PID of the guardian (0 if it is a container), and
+// harnessToBeKilled starts a cluster, prints the PID of the reaper (0 if it is a container), and
 // waits to be killed.
 func harnessToBeKilled(tools, image, run string, keep bool) error {
 	ctx := context.Background()
@@ -65,7 +65,7 @@ func harnessToBeKilled(tools, image, run string, keep bool) error {
 		return err
 	}
 	pid := 0
-	for _, g := range c.(*dockerCluster).guardians {
+	for _, g := range c.(*dockerCluster).reapers {
 		pid = max(pid, g.PID)
 	}
 	fmt.Println("up", pid)
@@ -73,7 +73,7 @@ func harnessToBeKilled(tools, image, run string, keep bool) error {
 }
 
 // startVictim starts a harness and waits until its cluster is up.
-func startVictim(t *testing.T, tools, image, run, keep string) (harness *exec.Cmd, guardian int) {
+func startVictim(t *testing.T, tools, image, run, keep string) (harness *exec.Cmd, reaper int) {
 	t.Helper()
 	harness = exec.Command(os.Args[0], "harness", tools, image, run, keep)
 	harness.Stderr = os.Stderr
@@ -92,11 +92,11 @@ func startVictim(t *testing.T, tools, image, run, keep string) (harness *exec.Cm
 	if err != nil {
 		t.Fatal(err)
 	}
-	guardian, err = strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(line), "up "))
+	reaper, err = strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(line), "up "))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return harness, guardian
+	return harness, reaper
 }
 
 func newRun(t *testing.T) string { return fmt.Sprintf("death-%x", time.Now().UnixNano()) }
@@ -129,11 +129,11 @@ func TestJobIsKilledWhole(t *testing.T) {
 	for _, keep := range []string{"remove", "keep"} {
 		run := newRun(t)
 		t.Cleanup(func() { _, _ = e.Reap(context.Background(), run) })
-		harness, guardian := startVictim(t, tools, image, run, keep)
-		if guardian != 0 {
-			t.Fatalf("process %d guards the run, want only a container to do that", guardian)
+		harness, reaper := startVictim(t, tools, image, run, keep)
+		if reaper != 0 {
+			t.Fatalf("process %d guards the run, want only a container to do that", reaper)
 		}
-		mustBeLeft(t, e, run, itemsOfTwo+1) // with the guardian
+		mustBeLeft(t, e, run, itemsOfTwo+1) // with the reaper
 		if r := seenFromElsewhere(t, e, run); !r.Alive || r.Dead {
 			t.Errorf("to %s, before the harness dies: got %+v, want it alive", keep, r)
 		}
@@ -146,9 +146,9 @@ func TestJobIsKilledWhole(t *testing.T) {
 		died := time.Now()
 		for r := (Run{}); !r.Dead || len(r.Items) > itemsOfTwo; r = seenFromElsewhere(t, e, run) {
 			if time.Since(died) > time.Minute {
-				t.Fatalf("got %+v, want a dead run without its guardian", r)
+				t.Fatalf("got %+v, want a dead run without its reaper", r)
 			}
-			wait.Sleep(t.Context(), 10*time.Millisecond) // until the guardian has gone
+			wait.Sleep(t.Context(), 10*time.Millisecond) // until the reaper has gone
 		}
 		mustBeLeft(t, e, run, itemsOfTwo)
 	}
@@ -165,14 +165,14 @@ func seenFromElsewhere(t *testing.T, e *Engine, run string) Run {
 	return runsOf(found)[0]
 }
 
-// TestGuardian checks that the guardian removes everything after the harness was killed.
-func TestGuardian(t *testing.T) {
+// TestReaper checks that the reaper removes everything after the harness was killed.
+func TestReaper(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	e := testEngine(t)
 	run := newRun(t)
 	t.Cleanup(func() { _, _ = e.Reap(context.Background(), run) })
 	image := testImage(t, e)
-	harness, _ := startVictim(t, image, image, run, "remove") // this image cannot run a guardian
+	harness, _ := startVictim(t, image, image, run, "remove") // this image cannot run a reaper
 	mustBeLeft(t, e, run, itemsOfTwo)
 	must(t, harness.Process.Kill())
 	mustDisappear(t, e, run)
@@ -198,7 +198,7 @@ func mustDisappear(t *testing.T, e *Engine, run string) {
 	}
 }
 
-// TestReapDead kills a harness and its guardian. ReapDead must remove exactly that run, but no run
+// TestReapDead kills a harness and its reaper. ReapDead must remove exactly that run, but no run
 // whose owner is alive or that must be kept.
 func TestReapDead(t *testing.T) {
 	testenv.SkipUnlessLong(t)
@@ -216,14 +216,14 @@ func TestReapDead(t *testing.T) {
 	// The run to remove dies last, so that other processes have little time to find it.
 	for _, victim := range []struct{ run, keep string }{{kept, "keep"}, {dead, "remove"}} {
 		run, keep := victim.run, victim.keep
-		harness, guardian := startVictim(t, image, image, run, keep)
-		if (guardian == 0) != (keep == "keep") {
-			t.Fatalf("to %s: the guardian is process %d", keep, guardian)
+		harness, reaper := startVictim(t, image, image, run, keep)
+		if (reaper == 0) != (keep == "keep") {
+			t.Fatalf("to %s: the reaper is process %d", keep, reaper)
 		}
 		// Once the harness is dead, any raftcheck that starts on this engine may remove its run.
 		mustBeLeft(t, e, run, itemsOfTwo)
-		if guardian != 0 {
-			p, err := os.FindProcess(guardian)
+		if reaper != 0 {
+			p, err := os.FindProcess(reaper)
 			if err == nil {
 				err = p.Kill()
 			}
@@ -257,7 +257,7 @@ func TestReapDead(t *testing.T) {
 }
 
 func TestOwner(t *testing.T) {
-	me := self()
+	me := currentOwner()
 	back, ok := parseOwner(me.label(), me.boot)
 	if !ok || back != me {
 		t.Errorf("parse %q: got %+v, want %+v", me.label(), back, me)
@@ -273,15 +273,15 @@ func TestOwner(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		o    owner
-		want life
+		want liveness
 	}{
 		{"this process", me, alive},
 		{"an earlier process of the same number", otherUse, dead},
 		{"a number that is free", noPID, dead},
-		{"another boot of the machine, or another container", otherBoot, unknown},
-		{"another machine", otherHost, unknown},
+		{"another boot of the machine, or another container", otherBoot, livenessUnknown},
+		{"another machine", otherHost, livenessUnknown},
 	} {
-		if got := c.o.life(); got != c.want {
+		if got := c.o.liveness(); got != c.want {
 			t.Errorf("%s: got %v, want %v", c.name, got, c.want)
 		}
 	}

@@ -16,15 +16,15 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// The node's volume is mounted twice: in the node's container at its data directory, and in the
-// agent's container. The node's container first runs the gate, which is in the volume unless the
-// cluster has a [sharedDir]. The agent then mounts a file system that supports faults over the
-// volume, in the node's mount namespace, and lets the gate execute the node's program. So the mount
-// exists only in that namespace, and disappears with its last process.
+// For disk faults, the node's volume is mounted twice: in the node's container at its data
+// directory, and in the agent's container. The node's container first runs the launcher, which is
+// in the volume unless the cluster has a [sharedDir]. The agent then mounts a file system that
+// supports faults over the volume, in the node's mount namespace, and lets the launcher execute the
+// node's program. So the mount exists only in that namespace, and disappears with its last process.
 
 // mayHaveDisks reports whether agents mount the volumes of their nodes. In a pool, a later run may
 // need that.
-func (c *dockerCluster) mayHaveDisks() bool { return c.spec.Disk || c.pods != nil }
+func (c *dockerCluster) mayHaveDisks() bool { return c.spec.Disk || c.isPooled() }
 
 // diskPrivileges gives an agent the privileges to mount file systems for its node.
 func (e *Engine) diskPrivileges(h *container.HostConfig) {
@@ -62,10 +62,10 @@ func preloadOf(s deploy.Service, env []string) string {
 	return ""
 }
 
-// addGate makes s run the gate before its program if the node gets its disk or its pipes there, and
-// reports that.
-func (n *node) addGate(ctx context.Context, s *deploy.Service, image string) error {
-	info, err := n.c.inspect(ctx, image)
+// addLauncher changes s so that its container runs the launcher, which then executes the node's
+// program.
+func (n *node) addLauncher(ctx context.Context, s *deploy.Service, image string) error {
+	info, err := n.c.inspectImage(ctx, image)
 	if err != nil {
 		return err
 	}
@@ -87,7 +87,8 @@ func (n *node) addGate(ctx context.Context, s *deploy.Service, image string) err
 	return nil
 }
 
-func (n *node) hasDisk() bool { return n.c.spec.Disk && n.data != "" }
+// hasDisk reports whether the node's data is on a file system that supports disk faults.
+func (n *node) hasDisk() bool { return n.c.spec.Disk && n.dataDir != "" }
 
 // openDisk prepares the volume for disk faults. It deletes the data first if wipe is set.
 func (n *node) openDisk(ctx context.Context, wipe bool) error {
@@ -102,15 +103,16 @@ func (n *node) openDisk(ctx context.Context, wipe bool) error {
 	return nil
 }
 
-// mountDisk makes the agent wait for the node at the gate. The returned function waits until the
-// disk is mounted, or cancels that if the node was not started.
+// mountDisk asks the agent to mount the node's disk as soon as the launcher runs. The caller must
+// call the returned function with whether the container has started. If so, the function waits for
+// the mount; otherwise it cancels the request.
 func (n *node) mountDisk(ctx context.Context) func(started bool) error {
 	if !n.hasDisk() {
 		return func(bool) error { return nil }
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	mounted := make(chan error, 1)
-	go func() { mounted <- n.Agent.DiskMount(ctx, wire.DiskArgs{Target: n.data}) }()
+	go func() { mounted <- n.Agent.DiskMount(ctx, wire.DiskArgs{Target: n.dataDir}) }()
 	return func(started bool) error {
 		if !started {
 			cancel()

@@ -124,7 +124,7 @@ func TestAgentDies(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { must(t, c.Down(context.Background())) }()
-	p := c.(*dockerCluster).all[0]
+	p := c.(*dockerCluster).nodes[0]
 	must(t, e.cli.ContainerKill(t.Context(), p.name("-agent"), "KILL"))
 	select {
 	case x := <-c.Exits():

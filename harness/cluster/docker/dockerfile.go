@@ -65,9 +65,9 @@ func (e *Engine) BuildContext(ctx context.Context, b deploy.Build) (string, erro
 		Dockerfile: file, Version: build.BuilderV1, Remove: true, ForceRemove: true,
 		Labels: map[string]string{LabelOurs: "true", LabelImage: label, LabelBuild: ""},
 	}
-	id, said, err := e.buildContext(ctx, files, opts)
+	id, output, err := e.buildContext(ctx, files, opts)
 	if err != nil {
-		return "", &Error{Problem: fmt.Sprintf("build from %s:\n%s", path, lastBuildLines(said)),
+		return "", &Error{Problem: fmt.Sprintf("build from %s:\n%s", path, lastBuildLines(output)),
 			Err: err, Advice: "see whether `docker build " + dir + "` works"}
 	}
 	ref := "raftcheck-" + label + ":" + strings.TrimPrefix(id, "sha256:")[:12]
@@ -80,16 +80,16 @@ func (e *Engine) BuildContext(ctx context.Context, b deploy.Build) (string, erro
 
 // buildContext builds an image, and returns its ID and the output of the builder.
 func (e *Engine) buildContext(ctx context.Context, files io.Reader, opts build.ImageBuildOptions,
-) (id, said string, err error) {
-	var unknown error
+) (id, output string, err error) {
+	var loginErr error
 	if e.hasBuildKit() {
 		done, err := e.withBuildKit(ctx, &opts)
 		if err != nil {
 			return "", "", err
 		}
 		defer done()
-	} else if opts.AuthConfigs, unknown = logins(); unknown != nil {
-		e.log.Warn("build without credentials", "err", unknown)
+	} else if opts.AuthConfigs, loginErr = logins(); loginErr != nil {
+		e.log.Warn("build without credentials", "err", loginErr)
 	}
 	resp, err := e.cli.ImageBuild(ctx, files, opts)
 	if err != nil {
@@ -108,17 +108,17 @@ func (e *Engine) buildContext(ctx context.Context, files io.Reader, opts build.I
 	return id, text.String(), err
 }
 
-// builtID returns the image ID in a message of a build, or before if there is none.
-func builtID(m jsonmessage.JSONMessage, before string) string {
+// builtID returns the image ID in a message of a build, or fallback if there is none.
+func builtID(m jsonmessage.JSONMessage, fallback string) string {
 	if m.Aux == nil {
-		return before
+		return fallback
 	}
 	if _, id, found := bytes.Cut(*m.Aux, []byte(`"ID":"`)); found {
 		if hash, _, ended := bytes.Cut(id, []byte(`"`)); ended {
 			return string(hash)
 		}
 	}
-	return before
+	return fallback
 }
 
 // lastBuildLines returns the last lines of the output of a build.

@@ -13,7 +13,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Finding is the result of one check of the doctor.
+// Finding is the result of one check of `raftcheck doctor`.
 type Finding struct {
 	// Name is what was checked.
 	Name string `json:"name"`
@@ -35,31 +35,32 @@ func (e *Engine) Examine(ctx context.Context, toolImage func(context.Context) (s
 	if e.Context != "" {
 		where += fmt.Sprintf(" (context %q)", e.Context)
 	}
-	fs := []Finding{{Name: "Docker engine", OK: true,
+	findings := []Finding{{Name: "Docker engine", OK: true,
 		Detail: fmt.Sprintf("%s at %s, API %s (using %s), %s/%s, kernel %s", e.Version, where,
 			e.API, e.Speaks, e.OS, e.Arch, e.Kernel)}}
-	fs = append(fs, e.examineHost(ctx)...)
+	findings = append(findings, e.examineHost(ctx)...)
 	image, err := toolImage(ctx)
 	if err != nil {
-		return append(fs, failed("tool image", err, "faults and clients need the tool image"))
+		return append(findings,
+			failedFinding("tool image", err, "faults and clients need the tool image"))
 	}
-	fs = append(fs, Finding{Name: "tool image", OK: true, Detail: image})
-	abilities, err := e.probe(ctx, image)
+	findings = append(findings, Finding{Name: "tool image", OK: true, Detail: image})
+	capabilities, err := e.probe(ctx, image)
 	if err != nil {
 		hint := "the fault agent needs the capabilities NET_ADMIN, NET_RAW, KILL and SYS_PTRACE"
 		if errors.Is(err, context.DeadlineExceeded) {
 			hint = fmt.Sprintf("the engine took more than %v; check the load on this machine",
 				callTimeout)
 		}
-		return append(fs, failed("fault agent", err, hint))
+		return append(findings, failedFinding("fault agent", err, hint))
 	}
-	for _, a := range abilities {
-		fs = append(fs, OfAbility(a))
+	for _, a := range capabilities {
+		findings = append(findings, OfAbility(a))
 	}
-	return fs
+	return findings
 }
 
-// OfAbility returns the finding for an ability that faults need.
+// OfAbility returns the finding for a capability that faults need.
 func OfAbility(a wire.Ability) Finding {
 	f := Finding{Name: a.Name, OK: a.Missing == "", Optional: true, Detail: "by " + a.Needs}
 	if !f.OK {
@@ -75,8 +76,8 @@ func OfAbility(a wire.Ability) Finding {
 	return f
 }
 
-// groupAbilities returns the abilities that depend on the control groups of containers.
-func groupAbilities(info system.Info) []wire.Ability {
+// cgroupCapabilities returns the capabilities that depend on the control groups of containers.
+func cgroupCapabilities(info system.Info) []wire.Ability {
 	freeze := wire.Ability{Name: wire.FreezeProcesses, Needs: "docker pause, control groups"}
 	if info.CgroupDriver == "none" {
 		freeze.Missing = "the engine has no control groups"
@@ -91,8 +92,8 @@ func groupAbilities(info system.Info) []wire.Ability {
 
 func canLimit(info system.Info) bool { return info.CPUCfsQuota && info.MemoryLimit }
 
-// failed returns the finding for an error. The hint of the error, if any, replaces hint.
-func failed(name string, err error, hint string) Finding {
+// failedFinding returns the finding for an error. The hint of the error, if any, replaces hint.
+func failedFinding(name string, err error, hint string) Finding {
 	if own, ok := errors.AsType[*Error](err); ok && own.Advice != "" {
 		hint = own.Advice
 	}
@@ -100,27 +101,27 @@ func failed(name string, err error, hint string) Finding {
 }
 
 func (e *Engine) examineHost(ctx context.Context) []Finding {
-	var fs []Finding
+	var findings []Finding
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	info, err := e.cli.Info(ctx)
 	if err != nil {
-		fs = append(fs, failed("engine info", err, "see what `docker info` says"))
+		findings = append(findings, failedFinding("engine info", err, "see what `docker info` says"))
 	} else {
-		fs = append(fs, Finding{Name: "cgroups", OK: info.CgroupVersion != "", Optional: true,
+		findings = append(findings, Finding{Name: "cgroups", OK: info.CgroupVersion != "", Optional: true,
 			Detail: fmt.Sprintf("version %s, driver %s", info.CgroupVersion, info.CgroupDriver)})
-		fs = append(fs, Finding{Name: "size", OK: true,
+		findings = append(findings, Finding{Name: "size", OK: true,
 			Detail: fmt.Sprintf("%d CPUs, %d MiB", info.NCPU, info.MemTotal>>20)})
-		for _, a := range groupAbilities(info) {
-			fs = append(fs, OfAbility(a))
+		for _, a := range cgroupCapabilities(info) {
+			findings = append(findings, OfAbility(a))
 		}
 	}
-	fs = append(fs, examineGo(ctx), examineLogins(), e.examineBuilder())
+	findings = append(findings, examineGo(ctx), examineLogins(), e.examineBuilder())
 	runs, err := e.Runs(ctx)
 	if err != nil {
-		return append(fs, failed("runs left behind", err, "see what `docker ps -a` says"))
+		return append(findings, failedFinding("runs left behind", err, "see what `docker ps -a` says"))
 	}
-	return append(fs, leftBehind(runs))
+	return append(findings, examineRuns(runs))
 }
 
 func examineGo(ctx context.Context) Finding {
@@ -147,7 +148,7 @@ func (e *Engine) examineBuilder() Finding {
 	return f
 }
 
-func leftBehind(runs []Run) Finding {
+func examineRuns(runs []Run) Finding {
 	var dead, kept, living int
 	for _, r := range runs {
 		switch {

@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// TestExamine checks a healthy machine. It must report the agent's abilities and leave nothing
+// TestExamine checks a healthy machine. It must report the agent's capabilities and leave nothing
 // behind.
 func TestExamine(t *testing.T) {
 	t.Parallel()
@@ -32,7 +32,7 @@ func TestExamine(t *testing.T) {
 	probes, err := e.list(t.Context(), "doctor")
 	must(t, err)
 	for _, p := range probes {
-		if p.labels[LabelOwner] == self().label() {
+		if p.labels[LabelOwner] == currentOwner().label() {
 			t.Errorf("%s is left behind", p)
 		}
 	}

@@ -17,14 +17,15 @@ import (
 	"github.com/raftcheck/raftcheck/internal/launcher"
 )
 
-// driver is the client driver: a container on the run's network, with its standard streams.
+// driver is the connection to a client driver, the program that sends the clients' requests from a
+// container on the run's network.
 type driver struct {
 	*attachment
 	engine *Engine
-	id     string // of the container to remove with it; empty in a pool
+	id     string // the container that Close removes; empty in a pool
 
-	once sync.Once
-	err  error
+	once sync.Once // for Close
+	err  error     // the result of Close
 }
 
 // driverNode returns the name and the address of a driver, counted from 0.
@@ -34,7 +35,7 @@ func (c *dockerCluster) driverNode(i int) sut.Node {
 }
 
 func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error) {
-	making, cancel := uninterruptible(ctx)
+	createCtx, cancel := uninterruptible(ctx)
 	defer cancel()
 	self := c.driverNode(i)
 	var socket streamSocket
@@ -45,7 +46,7 @@ func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error)
 		}
 		defer socket.Close()
 	}
-	ctr, err := c.provider.CreateContainer(making, testcontainers.ContainerRequest{
+	ctr, err := c.provider.CreateContainer(createCtx, testcontainers.ContainerRequest{
 		Image:  c.cfg.DriverImage,
 		Name:   c.network + "-" + string(self.ID),
 		Cmd:    c.cfg.DriverArgs,
@@ -75,8 +76,8 @@ func (c *dockerCluster) startDriver(ctx context.Context, i int) (*driver, error)
 	if d.attachment, err = c.engine.attach(ctx, d.id); err != nil {
 		return nil, err
 	}
-	if err = start(ctx, ctr); err == nil && c.shared != nil {
-		err = socket.bypass(d.attachment)
+	if err = startUninterrupted(ctx, ctr); err == nil && c.shared != nil {
+		err = socket.bypassEngine(d.attachment)
 	}
 	if err != nil {
 		d.attachment.Close()
@@ -96,9 +97,9 @@ func (d *driver) Read(p []byte) (int, error) {
 	case <-d.done: // standard error always passes through the engine, and may end later
 	case <-time.After(engineLag):
 	}
-	if d.errs.String() != "" {
+	if d.stderr.String() != "" {
 		err = beside.WithLastWords(fmt.Errorf("the client driver exited: %w", io.ErrUnexpectedEOF),
-			d.errs.String())
+			d.stderr.String())
 	}
 	return n, err
 }
@@ -106,7 +107,8 @@ func (d *driver) Read(p []byte) (int, error) {
 // Close ends the driver. It is idempotent.
 func (d *driver) Close() error {
 	d.once.Do(func() {
-		if d.err = d.attachment.Close(); d.id == "" {
+		d.err = d.attachment.Close()
+		if d.id == "" {
 			return
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), callTimeout)

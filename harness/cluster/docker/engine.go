@@ -7,12 +7,12 @@
 //	│ node   (the image under test: no capability, read-only, one volume, joins the agent)  │
 //	└───────────────────────────────────────────────────────────────────────────────────────┘
 //
-// So the effects of the agent outlive the node, connections to a killed node are refused at once,
-// as by a real machine, and a restart needs no network set-up. testcontainers-go creates and starts
-// containers, which are therefore described with the types of its client, github.com/moby/moby; the
-// client of github.com/docker/docker does the rest. Everything has the labels of labels.go, by
-// which the run itself, its guardian or a later run finds and removes it. A [Pool] keeps pods for
-// later clusters.
+// Since the agent owns the namespaces, its faults stay in effect when the node exits, connections
+// to a killed node are refused at once, as by a real machine, and a restart needs no network
+// set-up. testcontainers-go creates and starts containers, which are therefore described with the
+// types of its client, github.com/moby/moby; the client of github.com/docker/docker does the rest.
+// Everything has the labels of labels.go, by which the run itself, its reaper or a later run finds
+// and removes it. A [Pool] keeps pods for later clusters.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -84,40 +84,40 @@ type Engine struct {
 }
 
 // Connect connects to the engine that the docker command would use: the engine of DOCKER_HOST or of
-// the current context, otherwise the first engine that answers at the usual addresses. The caller
+// the current context, otherwise the first engine that responds at the usual addresses. The caller
 // must close the Engine. log may be nil.
 func Connect(ctx context.Context, log *slog.Logger) (*Engine, error) {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
 	}
-	where, err := addresses()
+	candidates, err := addresses()
 	if err != nil {
 		return nil, err
 	}
-	var first, forbidden error
-	for _, a := range where {
+	var firstErr, permissionErr error
+	for _, a := range candidates {
 		e, err := connect(ctx, a, log)
 		if err == nil {
 			return e, nil
 		}
 		if e, ok := errors.AsType[*Error](err); ok && e.Err == nil {
-			return nil, err // the engine answered but is not supported
+			return nil, err // the engine responded but is not supported
 		}
-		first = cmp.Or(first, err)
-		forbidden = cmp.Or(forbidden, a.permissionError())
+		firstErr = cmp.Or(firstErr, err)
+		permissionErr = cmp.Or(permissionErr, a.permissionError())
 	}
-	if forbidden != nil {
-		return nil, forbidden
+	if permissionErr != nil {
+		return nil, permissionErr
 	}
-	none := &Error{Problem: "no Docker engine responds", Err: first,
+	noEngine := &Error{Problem: "no Docker engine responds", Err: firstErr,
 		Advice: "start Docker, or set DOCKER_HOST to its address"}
-	if name := where[0].context; name != "" {
-		none.Problem = fmt.Sprintf("no Docker engine responds at %s, the address of the context %q",
-			where[0].host, name)
-		none.Advice = "start the engine, or choose another context: docker context ls, docker context " +
-			"use NAME"
+	if name := candidates[0].context; name != "" {
+		noEngine.Problem = fmt.Sprintf("no Docker engine responds at %s, the address of the context %q",
+			candidates[0].host, name)
+		noEngine.Advice = "start the engine, or choose another context: docker context ls, " +
+			"docker context use NAME"
 	}
-	return nil, none
+	return nil, noEngine
 }
 
 func connect(ctx context.Context, a address, log *slog.Logger) (*Engine, error) {

@@ -11,32 +11,32 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
-// awaitEnd calls ended when the process of a container that was just started has ended. The
+// watchExit calls ended when the process of a container that was just started has ended. The
 // container is not started again before that, so its state always describes this process, however
-// late we read it. The engine's events would have to be matched with processes, and the engine
-// forgets them.
-func (c *dockerCluster) awaitEnd(id string, ended func(pod.End)) {
-	c.waiting.Go(func() {
-		for c.watch.Err() == nil {
-			end, err := c.engine.end(c.watch, id)
+// late we read it. The engine's event stream would be less reliable: its events would have to be
+// matched with processes, and the engine keeps only the latest events.
+func (c *dockerCluster) watchExit(id string, ended func(pod.End)) {
+	c.exitWatchers.Go(func() {
+		for c.watchCtx.Err() == nil {
+			end, err := c.engine.awaitExit(c.watchCtx, id)
 			if err == nil {
 				ended(end)
 				return
 			}
-			if c.watch.Err() == nil {
+			if c.watchCtx.Err() == nil {
 				c.log.Warn("could not wait for a node to exit; trying again", "container", id, "err", err)
-				wait.Sleep(c.watch, time.Second)
+				wait.Sleep(c.watchCtx, time.Second)
 			}
 		}
 	})
 }
 
-// end waits until a container has stopped, and returns how its process ended.
-func (e *Engine) end(ctx context.Context, id string) (pod.End, error) {
-	over, failed := e.cli.ContainerWait(ctx, id, container.WaitConditionNotRunning)
+// awaitExit waits until a container has stopped, and returns how its process ended.
+func (e *Engine) awaitExit(ctx context.Context, id string) (pod.End, error) {
+	stopped, failed := e.cli.ContainerWait(ctx, id, container.WaitConditionNotRunning)
 	var err error
 	select {
-	case <-over:
+	case <-stopped:
 	case err = <-failed:
 	}
 	var info container.InspectResponse

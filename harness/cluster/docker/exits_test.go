@@ -48,10 +48,10 @@ func TestEndOfANode(t *testing.T) {
 			}))
 			defer srv.Close()
 			e := engineAt(t, "tcp://"+srv.Listener.Addr().String())
-			dc := newCluster(&Runtime{engine: e, cfg: Config{Log: e.log}}, &site{}, cluster.Spec{})
+			dc := newCluster(&Runtime{engine: e, cfg: Config{Log: e.log}}, &testbed{}, cluster.Spec{})
 			ends := make(chan pod.End, 2)
-			dc.awaitEnd("c1", func(end pod.End) { ends <- end })
-			dc.waiting.Wait()
+			dc.watchExit("c1", func(end pod.End) { ends <- end })
+			dc.exitWatchers.Wait()
 			got := <-ends
 			if c.removed {
 				got.At = time.Time{} // the time at which we noticed it

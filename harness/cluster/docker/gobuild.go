@@ -59,8 +59,8 @@ type GoBuild struct {
 	Overlay string
 }
 
-// began is when this process started. Programs compiled since then are not compiled again.
-var began = time.Now()
+// processStart is when this process started. Programs compiled since then are not compiled again.
+var processStart = time.Now()
 
 // Build compiles a binary for the engine's CPU architecture and calls use with its path, which is
 // valid only until use returns. Without an overlay the binary is stored in the user's cache
@@ -78,14 +78,14 @@ func (b GoBuild) Run(ctx context.Context, arch string, use func(binary string) e
 		return &Error{Problem: "compile " + b.Package, Err: err,
 			Advice: "install Go, or name an image with --image"}
 	}
-	dir, leave, err := b.dir(arch)
+	dir, release, err := b.dir(arch)
 	if err != nil {
 		return fmt.Errorf("compile %s: %w", b.Package, err)
 	}
-	defer leave()
+	defer release()
 	binary := filepath.Join(dir, path.Base(b.Package))
-	made, err := os.Stat(binary)
-	if err == nil && made.Mode().IsRegular() && made.ModTime().After(began) {
+	info, err := os.Stat(binary)
+	if err == nil && info.Mode().IsRegular() && info.ModTime().After(processStart) {
 		return use(binary)
 	}
 	// Settings that change how packages are compiled, such as -trimpath or CGO_ENABLED, would
@@ -114,8 +114,8 @@ func (b GoBuild) Run(ctx context.Context, arch string, use func(binary string) e
 	return use(binary)
 }
 
-// dir creates the directory for the binary of b, and locks it until leave is called.
-func (b GoBuild) dir(arch string) (dir string, leave func(), err error) {
+// dir creates the directory for the binary of b, and locks it until release is called.
+func (b GoBuild) dir(arch string) (dir string, release func(), err error) {
 	if b.Overlay != "" { // modified sources are compiled only once
 		return scratch.Dir("build")
 	}

@@ -121,8 +121,8 @@ func (e *Engine) BuildOf(ctx context.Context, ref string) (b history.Build, err 
 	return b, nil
 }
 
-// contentOf returns [history.Build.Content]. It leaves out what says when and how the image was
-// built, including its labels. It returns "" if the engine reports no layers.
+// contentOf returns [history.Build.Content]. It leaves out the metadata about when and how the
+// image was built, including its labels. It returns "" if the engine reports no layers.
 func contentOf(info *image.InspectResponse) string {
 	if len(info.RootFS.Layers) == 0 {
 		return ""
@@ -167,26 +167,28 @@ func dockerfileLines(spec ImageSpec, libs libraries, program history.Build) ([]s
 		LabelOurs, LabelImage, spec.Label, LabelBuild, build)}, libs.lines...)
 	if !spec.KeepEntry {
 		lines = append(lines, "USER 0",
-			fmt.Sprintf("ENTRYPOINT [%s\"/%s\"]", libs.start, spec.Program), "CMD []")
+			fmt.Sprintf("ENTRYPOINT [%s\"/%s\"]", libs.entrypointPrefix, spec.Program), "CMD []")
 	}
 	return lines, nil
 }
 
-// The newest images of each kind are kept, and older images are kept for a week: during the
-// development of a node each change results in a new image.
+// An image is removed if it is not among the keepImages newest of its kind, and is older than
+// keepImagesFor. Images would pile up otherwise: during the development of a node each change
+// results in a new image.
 const (
 	keepImages    = 10
 	keepImagesFor = 7 * 24 * time.Hour
 )
 
-// removeOldImages removes old images of the same kind. It only logs errors.
-func (e *Engine) removeOldImages(ctx context.Context, label, just string) {
+// removeOldImages removes old images whose [LabelImage] is label, except justBuilt. It only logs
+// errors.
+func (e *Engine) removeOldImages(ctx context.Context, label, justBuilt string) {
 	images, err := e.cli.ImageList(ctx, image.ListOptions{Filters: withLabel(LabelImage, label)})
 	if err != nil {
 		e.log.Debug("could not list old images", "err", err)
 		return
 	}
-	for _, tag := range oldImages(images, just, time.Now()) {
+	for _, tag := range oldImages(images, justBuilt, time.Now()) {
 		if err := e.remove(ctx, Item{"image", tag, tag}); err != nil { // in use, perhaps
 			e.log.Debug("could not remove an old image", "image", tag, "err", err)
 		}
@@ -194,11 +196,11 @@ func (e *Engine) removeOldImages(ctx context.Context, label, just string) {
 }
 
 // oldImages returns the tags of the images to remove.
-func oldImages(images []image.Summary, just string, now time.Time) []string {
+func oldImages(images []image.Summary, justBuilt string, now time.Time) []string {
 	slices.SortFunc(images, func(a, b image.Summary) int { return cmp.Compare(b.Created, a.Created) })
 	var tags []string
 	for _, i := range images[min(len(images), keepImages):] {
-		if now.Sub(time.Unix(i.Created, 0)) > keepImagesFor && !slices.Contains(i.RepoTags, just) {
+		if now.Sub(time.Unix(i.Created, 0)) > keepImagesFor && !slices.Contains(i.RepoTags, justBuilt) {
 			tags = append(tags, ownTags(i.RepoTags)...)
 		}
 	}
@@ -226,19 +228,19 @@ func (e *Engine) makeImage(
 		if err != nil {
 			return err
 		}
-		said, err := e.cli.ImageImport(ctx, image.ImportSource{Source: content, SourceName: "-"}, ref,
+		progress, err := e.cli.ImageImport(ctx, image.ImportSource{Source: content, SourceName: "-"}, ref,
 			image.ImportOptions{Changes: lines})
 		if err != nil {
 			return err
 		}
-		return finish(said)
+		return awaitImage(progress)
 	}
 	dockerfile := slices.Concat(base, []string{"COPY root /"}, lines)
-	below := map[string][]byte{"Dockerfile": []byte(strings.Join(dockerfile, "\n"))}
+	buildContext := map[string][]byte{"Dockerfile": []byte(strings.Join(dockerfile, "\n"))}
 	for name, content := range files {
-		below["root"+name] = content
+		buildContext["root"+name] = content
 	}
-	content, err := archive(below)
+	content, err := archive(buildContext)
 	if err != nil {
 		return err
 	}
@@ -248,14 +250,14 @@ func (e *Engine) makeImage(
 	if err != nil {
 		return err
 	}
-	return finish(resp.Body)
+	return awaitImage(resp.Body)
 }
 
-// finish waits until the engine has made an image. A failure is reported only in the stream; the
-// HTTP status is a success.
-func finish(said io.ReadCloser) error {
-	defer said.Close()
-	return jsonmessage.DisplayJSONMessagesStream(said, io.Discard, 0, false, nil)
+// awaitImage waits until the engine has made an image. A failure is reported only in the stream;
+// the HTTP status is a success.
+func awaitImage(progress io.ReadCloser) error {
+	defer progress.Close()
+	return jsonmessage.DisplayJSONMessagesStream(progress, io.Discard, 0, false, nil)
 }
 
 // archive returns a tar archive. The same files give exactly the same bytes.
@@ -281,8 +283,8 @@ var machines = map[string]elf.Machine{
 	"ppc64le": elf.EM_PPC64, "riscv64": elf.EM_RISCV, "s390x": elf.EM_S390,
 }
 
-// CheckBinary returns why an executable cannot run in an image FROM scratch on this engine. The
-// engine itself would only report "no such file or directory".
+// CheckBinary returns an error if an executable cannot run in an image FROM scratch on this engine.
+// The engine itself would only report "no such file or directory".
 func (e *Engine) CheckBinary(path string) error {
 	if err := e.CanRun(path); err != nil {
 		return err
@@ -294,7 +296,7 @@ func (e *Engine) CheckBinary(path string) error {
 	return err
 }
 
-// CanRun returns why an executable cannot run on this engine even with its libraries.
+// CanRun returns an error if an executable cannot run on this engine even with its libraries.
 func (e *Engine) CanRun(path string) error {
 	f, err := elf.Open(path)
 	if err != nil {

@@ -225,11 +225,13 @@ func TestImagesOfUsersAreKept(t *testing.T) {
 }
 
 func TestNodesAreRemovedBeforeTheirAgents(t *testing.T) {
-	item := func(kind, role string) labelled {
-		return labelled{Item: Item{Kind: kind, Name: role}, labels: map[string]string{LabelRole: role}}
+	item := func(kind, role string) labelledItem {
+		return labelledItem{Item: Item{Kind: kind, Name: role},
+			labels: map[string]string{LabelRole: role}}
 	}
 	var got []string
-	for _, group := range removalOrder([]labelled{item("volume", "volume"), item("container", "agent"),
+	for _, group := range removalOrder([]labelledItem{item("volume", "volume"),
+		item("container", "agent"),
 		item("network", "network"), item("container", "node")}) {
 		for _, f := range group {
 			got = append(got, f.Name)

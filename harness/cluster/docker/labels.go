@@ -19,14 +19,15 @@ const (
 	LabelRun = "io.raftcheck.run"
 	// LabelNode is the node, if the object belongs to one.
 	LabelNode = "io.raftcheck.node"
-	// LabelRole is "agent", "node", "service", "driver", "guardian", "network" or "volume".
+	// LabelRole is "agent", "node", "service", "driver", "guardian" (the reaper), "network" or
+	// "volume".
 	LabelRole = "io.raftcheck.role"
 	// LabelOwner is the process that created it, <host>:<pid>:<start time of the pid>.
 	LabelOwner = "io.raftcheck.owner"
 	// LabelBoot identifies the boot of the kernel and the process namespace in which that pid is
 	// valid. Two machines may have the same name and use the same engine.
 	LabelBoot = "io.raftcheck.boot"
-	// LabelGuarded is "true" if the run has a guardian on the engine: the run is dead if the guardian
+	// LabelGuarded is "true" if the run has a reaper on the engine: the run is dead if the reaper
 	// has ended.
 	LabelGuarded = "io.raftcheck.guarded"
 	// LabelCreated is the creation time in seconds since 1970.
@@ -43,19 +44,19 @@ const (
 )
 
 // Roles of containers that end with their harness, unlike agents and nodes.
-const roleGuardian, roleDriver = "guardian", "driver"
+const roleReaper, roleDriver = "guardian", "driver"
 
 // owner is the process that a run belongs to.
 type owner struct {
 	host    string
 	pid     int
-	started uint64 // field 22 of /proc/PID/stat: tells a pid from its next use
-	boot    string
+	started uint64 // field 22 of /proc/PID/stat: distinguishes processes that reuse a pid
+	boot    string // see [LabelBoot]
 }
 
-// self returns this process as an owner. Without /proc, started and boot are empty, and other
-// processes can never find out that it is dead.
-func self() owner {
+// currentOwner returns this process as an owner. Without /proc, started and boot are empty, and
+// other processes can never find out that it is dead.
+func currentOwner() owner {
 	host, _ := os.Hostname()
 	o := owner{host: host, pid: os.Getpid(), boot: bootID()}
 	o.started, _ = startTime(o.pid)
@@ -77,28 +78,28 @@ func parseOwner(label, boot string) (owner, bool) {
 	return o, err1 == nil && err2 == nil
 }
 
-// life says whether an owner is alive.
-type life int
+// liveness says whether an owner is alive.
+type liveness int
 
 const (
-	unknown life = iota // on another machine, or unreadable
+	livenessUnknown liveness = iota // on another machine, or unreadable
 	alive
 	dead // proven
 )
 
-// life returns whether the owner is alive. It is dead only if it ran on this kernel since the last
-// boot, and its pid is free or used by another process.
-func (o owner) life() life {
-	me := self()
+// liveness returns whether the owner is alive. It is dead only if it ran on this kernel since the
+// last boot, and its pid is free or used by another process.
+func (o owner) liveness() liveness {
+	me := currentOwner()
 	if o.boot == "" || o.boot != me.boot || o.host != me.host || o.started == 0 {
-		return unknown
+		return livenessUnknown
 	}
 	started, err := startTime(o.pid)
 	switch {
 	case os.IsNotExist(err):
 		return dead
 	case err != nil:
-		return unknown
+		return livenessUnknown
 	case started != o.started:
 		return dead
 	}
@@ -138,7 +139,7 @@ func startTime(pid int) (uint64, error) {
 
 // labels returns the labels for an object of a run.
 func labels(run, node, role string, keep bool) map[string]string {
-	me := self()
+	me := currentOwner()
 	l := map[string]string{
 		LabelOurs:    "true",
 		LabelRun:     run,

@@ -12,20 +12,21 @@ import (
 
 // libraries holds the additional files of an image for programs that are not static.
 type libraries struct {
-	files map[string][]byte // by their paths in the image
-	lines []string          // of the Dockerfile
-	start string            // start of the entry point
+	files            map[string][]byte // by their paths in the image
+	lines            []string          // of the Dockerfile
+	entrypointPrefix string            // runs the program through its loader; may be empty
 }
 
 // libraryDir is the directory for libraries in an image that has libraries of its own, which may
 // have the same names.
 const libraryDir = "/.raftcheck-libraries"
 
-// librariesOf collects the libraries from this machine. In an image without libraries they have the
-// same paths as here; in an image with a base image they are in libraryDir.
+// librariesOf collects the shared libraries that the programs of spec need from this machine. They
+// get the same paths in the image as here, unless the program replaces the entry point of a base
+// image. In that case they go to libraryDir.
 func librariesOf(spec ImageSpec) (libraries, error) {
 	libs := libraries{files: map[string][]byte{}}
-	apart := spec.From != "" && !spec.KeepEntry
+	useLibraryDir := spec.From != "" && !spec.KeepEntry
 	var dirs []string
 	for _, program := range []string{spec.Binary, spec.Guest} {
 		if program == "" || spec.Verbatim {
@@ -42,7 +43,7 @@ func librariesOf(spec ImageSpec) (libraries, error) {
 		}
 		for _, file := range append(needs.Libraries, needs.Loader) {
 			to := file
-			if apart {
+			if useLibraryDir {
 				to = path.Join(libraryDir, path.Base(file))
 			}
 			if libs.files[to], err = os.ReadFile(file); err != nil {
@@ -50,16 +51,16 @@ func librariesOf(spec ImageSpec) (libraries, error) {
 			}
 		}
 		dirs = append(dirs, needs.Dirs()...)
-		if !apart && program == spec.Binary {
+		if !useLibraryDir && program == spec.Binary {
 			libs.lines = append(libs.lines, fmt.Sprintf("LABEL %s=%s", LabelLibraries,
 				strings.Join(append([]string{needs.Loader}, needs.Libraries...), ":")))
 		}
-		if apart {
-			libs.start = fmt.Sprintf("%q, \"--library-path\", %q, ",
+		if useLibraryDir {
+			libs.entrypointPrefix = fmt.Sprintf("%q, \"--library-path\", %q, ",
 				path.Join(libraryDir, path.Base(needs.Loader)), libraryDir)
 		}
 	}
-	if len(dirs) > 0 && !apart {
+	if len(dirs) > 0 && !useLibraryDir {
 		libs.lines = append(libs.lines, "ENV LD_LIBRARY_PATH="+strings.Join(dirs, ":"))
 	}
 	return libs, nil

@@ -49,9 +49,9 @@ func TestDynamicProgramInImage(t *testing.T) {
 	}
 }
 
-// TestDynamicGate uses agents that are not static, and a node whose image contains only a static
-// program.
-func TestDynamicGate(t *testing.T) {
+// TestDynamicLauncher uses agents that are not static, and a node whose image contains only a
+// static program.
+func TestDynamicLauncher(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	e := testEngine(t)
@@ -75,8 +75,8 @@ func TestDynamicGate(t *testing.T) {
 		System: clustertest.System{}, Image: image, Disk: true})
 	must(t, err)
 	defer func() { must(t, c.Down(context.Background())) }()
-	if !c.(*dockerCluster).all[0].hasDisk() {
-		t.Error("the node started without passing the gate")
+	if !c.(*dockerCluster).nodes[0].hasDisk() {
+		t.Error("the node started without passing the launcher")
 	}
 	if s, err := c.Host("n1").State(t.Context()); err != nil || s != cluster.Running {
 		t.Errorf("the node: got %s, %v", s, err)

@@ -21,8 +21,8 @@ const engineLag = 2 * time.Second
 
 // Freeze implements [pod.Runner] with the freezer of the container's control group; the agent is in
 // another group. It waits until the engine confirms the change. If the engine returns a state that
-// contradicts was, Freeze believes it only after engineLag.
-func (n *node) Freeze(ctx context.Context, freeze, was bool) (frozen bool, err error) {
+// contradicts wasFrozen, that state may be stale, so Freeze accepts it only after engineLag.
+func (n *node) Freeze(ctx context.Context, freeze, wasFrozen bool) (frozen bool, err error) {
 	id := n.containerID()
 	if id == "" {
 		return false, nil // without a container there is no process
@@ -31,38 +31,39 @@ func (n *node) Freeze(ctx context.Context, freeze, was bool) (frozen bool, err e
 	if freeze {
 		change = n.c.engine.cli.ContainerPause
 	}
-	begun, asked := time.Now(), false
-	var failed error
+	begun, requested := time.Now(), false
+	var firstErr error
 	for {
 		info, err := n.c.engine.cli.ContainerInspect(ctx, id)
 		if err != nil {
-			return was, err
+			return wasFrozen, err
 		}
-		is, late := info.State, time.Since(begun) > engineLag
-		done := is.Paused == freeze && (asked || was == freeze || late)
-		if !is.Running || done {
-			return is.Running && is.Paused, nil
+		state, lagElapsed := info.State, time.Since(begun) > engineLag
+		isCurrent := requested || wasFrozen == freeze || lagElapsed
+		done := state.Paused == freeze && isCurrent
+		if !state.Running || done {
+			return state.Running && state.Paused, nil
 		}
-		if late {
-			return was, fmt.Errorf("the engine still reports the container as %s", is.Status)
+		if lagElapsed {
+			return wasFrozen, fmt.Errorf("the engine still reports the container as %s", state.Status)
 		}
-		if is.Paused != freeze && !asked {
+		if state.Paused != freeze && !requested {
 			err := change(ctx, id)
 			if err == nil {
-				asked = true
+				requested = true
 				continue
 			}
-			if failed != nil {
-				return was, err
+			if firstErr != nil {
+				return wasFrozen, err
 			}
-			failed = err // the engine may have just noticed an earlier change
+			firstErr = err // retry once: the engine may have just noticed an earlier change
 		}
 		wait.Sleep(ctx, 5*time.Millisecond)
 	}
 }
 
-// KillFrozen implements [pod.Runner]. A frozen process ends only when it is thawed; the engine does
-// both.
+// KillFrozen implements [pod.Runner]. The signal stays pending until the thaw, and then ends the
+// processes before they run again.
 func (n *node) KillFrozen(ctx context.Context) error {
 	if err := n.backend.sendKill(ctx); err != nil {
 		return err
@@ -91,7 +92,7 @@ func (n *node) limitContainer(ctx context.Context, l cluster.Limits) error {
 	if id == "" {
 		return pod.ErrNeverJoined
 	}
-	now, err := n.c.engine.cli.ContainerInspect(ctx, id)
+	current, err := n.c.engine.cli.ContainerInspect(ctx, id)
 	if err != nil {
 		return err
 	}
@@ -101,7 +102,7 @@ func (n *node) limitContainer(ctx context.Context, l cluster.Limits) error {
 	}
 	if l.Memory > 0 {
 		want.Memory, want.MemorySwap = l.Memory, l.Memory // no additional swap
-	} else if now.HostConfig.Memory > 0 {
+	} else if current.HostConfig.Memory > 0 {
 		// The engine cannot remove a memory limit, but accepts a limit as large as the machine's
 		// memory.
 		info, err := n.c.engine.cli.Info(ctx)
@@ -121,16 +122,16 @@ func (n *node) limitContainer(ctx context.Context, l cluster.Limits) error {
 		}
 		return err
 	}
-	now, err = n.c.engine.cli.ContainerInspect(ctx, id)
+	current, err = n.c.engine.cli.ContainerInspect(ctx, id)
 	if err != nil {
 		return err
 	}
 	n.limits = mobycontainer.Resources{}
-	if l != (cluster.Limits{}) { // also for the next container
+	if l != (cluster.Limits{}) { // a container that replaces this one gets the limits too
 		n.limits = mobycontainer.Resources{CPUPeriod: want.CPUPeriod, CPUQuota: want.CPUQuota,
 			Memory: want.Memory, MemorySwap: want.MemorySwap}
 	}
-	return verifyLimits(want, now.HostConfig.Resources)
+	return verifyLimits(want, current.HostConfig.Resources)
 }
 
 // verifyLimits returns an error if the engine did not set the limits. An engine without the

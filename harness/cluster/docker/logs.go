@@ -38,20 +38,20 @@ type follower struct {
 	cancel  context.CancelFunc
 	ended   sync.WaitGroup
 
-	mu     sync.Mutex   // guards the fields below; several streams may be copied at once
-	copied [3]mark      // by stream
-	lines  [3]pod.Lines // by stream
+	mu     sync.Mutex      // guards the fields below; several streams may be copied at once
+	copied [3]linePosition // by stream
+	lines  [3]pod.Lines    // by stream
 }
 
-// mark is the position of a line in a stream.
-type mark struct {
+// linePosition is the position of a line in a stream.
+type linePosition struct {
 	at time.Time
 	n  int // number among the lines with this stamp, from 1
-	// first is the first of these lines, or its first piece. If the stamps have nanoseconds, the same
-	// line with the same stamp means that the engine has gone back. Podman's stamps have whole
-	// seconds, and Podman never goes back.
-	first string
-	open  bool // the last line has not ended yet
+	// firstText is the first line with this stamp, or the first chunk of that line. It detects
+	// repeats: if the same text arrives again with the same nanosecond stamp, the engine has rewound
+	// the stream. Podman's stamps have only whole seconds, but Podman never rewinds.
+	firstText  string
+	incomplete bool // the last line has not ended yet
 }
 
 // resumeSlack is how far before the last line a stream resumes.
@@ -103,7 +103,8 @@ func (f *follower) run() {
 	}
 }
 
-// copy copies the engine's stream until its end. With follow that is when the process ends.
+// copy copies the engine's stream until its end. If follow is set, the stream ends when the process
+// ends; otherwise it ends after the output so far.
 func (f *follower) copy(ctx context.Context, follow bool) error {
 	opts := container.LogsOptions{ShowStdout: true, ShowStderr: true, Timestamps: true,
 		Follow: follow}
@@ -121,7 +122,7 @@ func (f *follower) copy(ctx context.Context, follow bool) error {
 		return err
 	}
 	defer body.Close()
-	var here [3]mark
+	var pos [3]linePosition
 	r := bufio.NewReader(body)
 	for {
 		stream, payload, err := readFrame(r)
@@ -134,33 +135,33 @@ func (f *follower) copy(ctx context.Context, follow bool) error {
 		if err != nil {
 			return err
 		}
-		if err := f.line(stream, payload, &here[stream]); err != nil {
+		if err := f.copyLine(stream, payload, &pos[stream]); err != nil {
 			return err
 		}
 	}
 }
 
-// line copies a line, or a piece of a line, unless it was copied before. here is the current
+// copyLine copies a line, or a chunk of a line, unless it was copied before. pos is the current
 // position in the stream.
-func (f *follower) line(stream stdcopy.StdType, payload []byte, here *mark) error {
+func (f *follower) copyLine(stream stdcopy.StdType, payload []byte, pos *linePosition) error {
 	at, text, err := splitStamp(payload)
 	if err != nil {
 		return err
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	again := at.Nanosecond() != 0 && !here.open && here.first == string(text)
-	if at.Equal(here.at) && !again {
-		here.n++
+	rewound := at.Nanosecond() != 0 && !pos.incomplete && pos.firstText == string(text)
+	if at.Equal(pos.at) && !rewound {
+		pos.n++
 	} else {
-		*here = mark{at: at, n: 1, first: string(text)}
+		*pos = linePosition{at: at, n: 1, firstText: string(text)}
 	}
-	here.open = !bytes.HasSuffix(text, []byte("\n"))
-	done := &f.copied[stream]
-	if at.Before(done.at) || at.Equal(done.at) && here.n <= done.n {
+	pos.incomplete = !bytes.HasSuffix(text, []byte("\n"))
+	copied := &f.copied[stream]
+	if at.Before(copied.at) || at.Equal(copied.at) && pos.n <= copied.n {
 		return nil
 	}
-	*done = *here
+	*copied = *pos
 	return f.lines[stream].Add(text) // the engine splits lines of more than 16 KiB
 }
 
@@ -171,7 +172,7 @@ func (f *follower) endLines() error {
 	return errors.Join(f.lines[stdcopy.Stdout].End(), f.lines[stdcopy.Stderr].End())
 }
 
-// maxFrame bounds a frame of the engine's stream, in bytes; lines are split into pieces of 16 KiB.
+// maxFrame bounds a frame of the engine's stream, in bytes; lines are split into chunks of 16 KiB.
 const maxFrame = 1 << 24
 
 // readFrame reads a frame: the number of the stream, three zeros, a length, and the payload.

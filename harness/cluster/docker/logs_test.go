@@ -77,7 +77,7 @@ func TestFollowerOfARotatedLog(t *testing.T) {
 }
 
 // TestFollowerOfWholeSeconds reads overlapping streams with Podman's stamps, which have whole
-// seconds. A second begins in the middle of a long line, with a piece that looks like others.
+// seconds. A second begins in the middle of a long line, with a chunk that looks like others.
 func TestFollowerOfWholeSeconds(t *testing.T) {
 	const a, b = "2026-01-02T03:04:05Z ", "2026-01-02T03:04:06Z "
 	all := [][]byte{frame(stdcopy.Stdout, a+"one ")}

@@ -62,12 +62,12 @@ type sharedClient struct {
 func (sharedClient) Close() error { return nil }
 
 // ImageInspect also finds images that were built locally, which have no prefix of a mirror.
-func (l sharedClient) ImageInspect(
+func (c sharedClient) ImageInspect(
 	ctx context.Context, ref string, opts ...moby.ImageInspectOption,
 ) (moby.ImageInspectResult, error) {
-	info, err := l.APIClient.ImageInspect(ctx, ref, opts...)
-	if own, found := cutDir(ref, l.prefix); found && errdefs.IsNotFound(err) {
-		return l.APIClient.ImageInspect(ctx, own, opts...)
+	info, err := c.APIClient.ImageInspect(ctx, ref, opts...)
+	if localRef, found := cutDir(ref, c.prefix); found && errdefs.IsNotFound(err) {
+		return c.APIClient.ImageInspect(ctx, localRef, opts...)
 	}
 	return info, err
 }

@@ -36,7 +36,7 @@ func (e *Engine) createNetwork(ctx context.Context, name string, labels map[stri
 		if err == nil {
 			return subnet, nil
 		}
-		if !isTaken(err) {
+		if !isSubnetTaken(err) {
 			break
 		}
 	}
@@ -46,9 +46,9 @@ func (e *Engine) createNetwork(ctx context.Context, name string, labels map[stri
 	return netip.Prefix{}, fmt.Errorf("create network %s: %w", name, err)
 }
 
-// isTaken reports whether a network could not be created because another network has the same
+// isSubnetTaken reports whether a network could not be created because another network has the same
 // addresses. Docker and Podman return that only as text.
-func isTaken(err error) bool {
+func isSubnetTaken(err error) bool {
 	text := err.Error()
 	return strings.Contains(text, "Pool overlaps") ||
 		strings.Contains(text, "subnet") && strings.Contains(text, "is already used")

@@ -26,20 +26,23 @@ type node struct {
 	*pod.Pod
 	c       *dockerCluster
 	backend backend
-	// service describes the node's container, apart from what the system's command says.
+	// service describes the node's container. The system's command overrides it; see [withCommand].
 	service deploy.Service
-	// isMember says that it starts with the cluster.
+	// isMember says that the node starts with the cluster. Otherwise it is a spare, which may join
+	// later.
 	isMember bool
 
-	socket streamSocket // zero unless its processes get their pipes there
+	// socket is where the launcher receives the node's output pipes. It is zero in a pool, and if the
+	// output passes through the engine.
+	socket streamSocket
 
-	// [pod.Pod.Hold] guards the fields below.
+	// [pod.Pod.WithLock] guards the fields below.
 
 	*containers
 	image   string      // the image of its container
 	command sut.Command // the command of its container
 	logs    output      // copies its output
-	wiped   bool        // it must start with an empty disk
+	wiped   bool        // its data was deleted since its last start
 	process *process    // nil before its first start
 }
 
@@ -64,19 +67,20 @@ type backend interface {
 	deleteData(ctx context.Context) error
 }
 
-// containers are the containers of a pod.
+// containers holds the two containers of a pod. In a [Pool] it outlives the node of a run.
 type containers struct {
-	agentID string
-	stream  *attachment // to the agent
+	agentID     string
+	agentStream *attachment // the agent's standard streams
 
 	container testcontainers.Container // the node's; nil if there is none
-	data      string                   // the path of the node's data; empty for none
+	dataDir   string                   // the path of the node's data; empty for none
 	limits    container.Resources      // the node's resource limits; zero for none
 }
 
 var _ pod.Runner = (*node)(nil)
 
-// name returns the name of an object of the pod; the node itself has no suffix.
+// name returns the name of an object of the pod; the node's container and its data volume have no
+// suffix.
 func (n *node) name(suffix string) string { return n.c.network + "-" + string(n.ID()) + suffix }
 
 func (n *node) labels(role string) map[string]string {
@@ -88,37 +92,38 @@ func (n *node) boot(ctx context.Context) error {
 	if !n.isMember {
 		return nil
 	}
-	m := n.c.named[n.service.Name]
-	if err := n.c.awaitNeeds(ctx, m); err != nil {
+	svc := n.c.services[n.service.Name]
+	if err := n.c.awaitDependencies(ctx, svc); err != nil {
 		return err
 	}
 	if err := n.openDisk(ctx, false); err != nil {
 		return err
 	}
-	if err := n.unlessRestarted(n.Boot(ctx)); err != nil {
+	if err := n.ignoreExitIfRestartable(n.Boot(ctx)); err != nil {
 		return err
 	}
-	m.id, m.process = n.containerID(), n.process
-	m.env = n.c.relocate(withCommand(n.service, n.command)).Env
-	close(m.started)
+	svc.containerID, svc.process = n.containerID(), n.process
+	svc.env = n.c.remapAddresses(withCommand(n.service, n.command)).Env
+	close(svc.started)
 	return nil
 }
 
 func (n *node) startAgent(ctx context.Context, agent testcontainers.Container) error {
-	making, cancel := uninterruptible(ctx)
+	createCtx, cancel := uninterruptible(ctx)
 	defer cancel()
 	var err error
-	if n.stream, err = n.c.engine.attach(making, agent.GetContainerID()); err != nil {
+	if n.agentStream, err = n.c.engine.attach(createCtx, agent.GetContainerID()); err != nil {
 		return err
 	}
-	if err := start(ctx, agent); err != nil {
-		return beside.WithLastWords(err, n.stream.errs.String())
+	if err := startUninterrupted(ctx, agent); err != nil {
+		return beside.WithLastWords(err, n.agentStream.stderr.String())
 	}
 	return nil
 }
 
-// start starts a container that was created.
-func start(ctx context.Context, ctr testcontainers.Container) error {
+// startUninterrupted starts a container unless ctx has ended. Once the request is sent, ctx does
+// not cancel it; see [uninterruptible].
+func startUninterrupted(ctx context.Context, ctr testcontainers.Container) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -127,27 +132,29 @@ func start(ctx context.Context, ctr testcontainers.Container) error {
 	return ctr.Start(ctx)
 }
 
-// createInPod creates the node's container in the namespaces of its agent, with more mounts.
-func (n *node) createInPod(ctx context.Context, s deploy.Service, image string, more []mount.Mount,
+// createInPod creates the node's container in the namespaces of its agent, with extraMounts in
+// addition to the volumes of s.
+func (n *node) createInPod(
+	ctx context.Context, s deploy.Service, image string, extraMounts []mount.Mount,
 ) (err error) {
-	n.container, err = n.c.create(ctx, s,
+	n.container, err = n.c.createContainer(ctx, s,
 		testcontainers.ContainerRequest{Image: image, Name: n.name(""), Labels: n.labels("node")},
 		func(h *container.HostConfig) {
 			h.NetworkMode = container.NetworkMode("container:" + n.agentID)
 			h.PidMode = container.PidMode("container:" + n.agentID)
 			h.Resources = n.limits
-			h.Mounts = slices.Concat(h.Mounts, more, []mount.Mount{n.coverageMount()})
+			h.Mounts = slices.Concat(h.Mounts, extraMounts, []mount.Mount{n.coverageMount()})
 		})
 	return err
 }
 
-// imageOf returns the node's image before an upgrade, or with next after it.
+// imageOf returns the node's image. If next is set, it returns the image after an upgrade.
 func (n *node) imageOf(next bool) string {
 	image := n.c.spec.Image
 	if next {
 		image = n.c.spec.Next
 	}
-	return cmp.Or(n.c.named[n.service.Name].image, image)
+	return cmp.Or(n.c.services[n.service.Name].image, image)
 }
 
 // prepare makes sure that the node has a container in which cmd can run with the given image.
@@ -155,8 +162,8 @@ func (n *node) prepare(ctx context.Context, cmd sut.Command, image string) error
 	if n.container != nil && n.image == image && reflect.DeepEqual(n.command, cmd) {
 		return nil
 	}
-	s := n.c.relocate(withCommand(n.service, cmd))
-	n.image, n.command, n.data = "", cmd, s.Data // without an image, a failed call is repeated
+	s := n.c.remapAddresses(withCommand(n.service, cmd))
+	n.image, n.command, n.dataDir = "", cmd, s.Data // without an image, a failed call is repeated
 	n.SetDirs(n.c.ownDirs(s))
 	if err := n.backend.provideContainer(ctx, s, image); err != nil {
 		return err
@@ -198,7 +205,7 @@ func (n *node) Start(ctx context.Context, s pod.Start) (started bool, err error)
 	if started, err := n.backend.startProcess(ctx, s); err != nil {
 		return started, err
 	}
-	return true, n.mustRun(ctx)
+	return true, n.checkRunning(ctx)
 }
 
 // DrainLog implements [pod.Runner].
@@ -226,10 +233,10 @@ func (n *node) Wipe(ctx context.Context) error {
 // collect completes the node's log, and writes the state of its container.
 func (n *node) collect(ctx context.Context, dir string) error {
 	if n.container == nil {
-		return n.SaveLastWords(dir)
+		return n.SaveAgentLog(dir)
 	}
 	n.LogAssertions()
-	errs := []error{n.SaveLastWords(dir), n.logs.drain(ctx)}
+	errs := []error{n.SaveAgentLog(dir), n.logs.drain(ctx)}
 	info, err := n.c.engine.cli.ContainerInspect(ctx, n.containerID())
 	if err == nil {
 		for i, variable := range info.Config.Env {
@@ -256,8 +263,8 @@ func (n *node) disconnect(ctx context.Context) error {
 	if n.socket.UnixListener != nil {
 		n.socket.Close()
 	}
-	if n.stream != nil && n.c.pods == nil { // the agents of a pool stay attached
-		n.stream.Close()
+	if n.agentStream != nil && !n.c.isPooled() { // the agents of a pool stay attached
+		n.agentStream.Close()
 	}
 	if n.Log != nil {
 		errs = append(errs, n.Log.Close())

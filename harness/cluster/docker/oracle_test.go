@@ -146,9 +146,9 @@ func TestContainersAreAsComposeStartsThem(t *testing.T) {
 		}
 	}
 	// A wiped node gets its copies again, and keeps what the job wrote to the shared directory.
-	n := c.(*dockerCluster).all[0]
+	n := c.(*dockerCluster).nodes[0]
 	must(t, c.Host("n1").Signal(ctx, cluster.Kill))
-	must(t, n.Hold(func() error { return n.Wipe(ctx) }))
+	must(t, n.WithLock(func() error { return n.Wipe(ctx) }))
 	must(t, c.Host("n1").Start(ctx))
 	compare(0, 2)
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
-// output copies the output of a node's container to its log, across restarts: a [follower] from the
-// engine, or a [pipedOutput] past the engine.
+// output copies the output of a node's container to its log, across restarts. A [follower] reads
+// the output from the engine, and a [pipedOutput] reads it directly from pipes.
 type output interface {
 	// follow is called after each start of the container. ended is closed when its process has ended.
 	follow(ended <-chan struct{}) error
@@ -23,28 +23,28 @@ type output interface {
 	stop()
 }
 
-// pipedOutput gives each process of a node its own pipes, through the gate.
+// pipedOutput gives each process of a node its own pipes, through the launcher.
 type pipedOutput struct {
 	socket streamSocket
 	pipes  *pod.Pipes
-	last   tail.Buffer
+	last   tail.Buffer // the end of the output, for error messages
 }
 
 func newPipedOutput(socket streamSocket, log io.Writer) *pipedOutput {
 	o := &pipedOutput{socket: socket}
-	fmt.Fprintln(&o.last, "(start)") // for lastLines to drop
+	fmt.Fprintln(&o.last, "(start)") // a placeholder, since lastLines drops the first line
 	o.pipes = pod.NewPipes(io.MultiWriter(&o.last, log))
 	return o
 }
 
-// follow returns when the gate has executed the node's program, or has ended.
+// follow returns when the launcher has executed the node's program, or has ended.
 func (o *pipedOutput) follow(ended <-chan struct{}) error {
 	files, err := o.open()
 	if err != nil {
 		return err
 	}
 	defer closeAll(files)
-	if err := o.socket.give(files, ended, true); err != nil && !errors.Is(err, errEnded) {
+	if err := o.socket.sendStreams(files, ended, true); err != nil && !errors.Is(err, errEnded) {
 		return fmt.Errorf("connect its output: %w", err)
 	}
 	return nil

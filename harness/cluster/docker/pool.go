@@ -21,28 +21,29 @@ import (
 //
 // A Pool may be used concurrently, and must be closed.
 type Pool struct {
-	tell func(text string)
+	notify func(text string) // see [NewPool]
 
-	mu       sync.Mutex // guards the fields below
-	engine   *Engine    // nil before the first call of Connect
-	idle     []*site    // the longest idle first
-	save     map[string][]string
-	told     map[string]bool
-	disabled bool // it lends and takes nothing any more
-	// lent and mostLent count the clusters that are up, now and at most. preparation is the time that
-	// all clusters have waited for their containers.
-	lent, mostLent int
-	preparation    time.Duration
+	mu          sync.Mutex          // guards the fields below
+	engine      *Engine             // nil before the first call of Connect
+	idle        []*testbed          // the longest idle first
+	filesToSave map[string][]string // by pool key; see [Pool.savedFiles]
+	notified    map[string]bool     // the consequences that notifyOnce has reported
+	disabled    bool                // no testbed can be borrowed or given back
+	// inUse is the number of clusters that are up, and peakInUse is its maximum so far.
+	inUse, peakInUse int
+	// totalWait is the sum of the times that clusters have waited for their containers.
+	totalWait time.Duration
 }
 
-// maxIdle is the number of idle sites from which on a new site replaces the longest idle site. A
-// comparison of two builds needs sites of two shapes in turns.
+// maxIdle limits the idle testbeds. If this many are idle and none fits a run, the testbed that has
+// been idle the longest is removed. It exceeds 1 because a comparison of two builds alternates
+// between two pool keys.
 const maxIdle = 4
 
-// NewPool returns an empty pool. It calls tell with a sentence when it cannot reuse containers,
+// NewPool returns an empty pool. It calls notify with a sentence when it cannot reuse containers,
 // once for each kind of reason.
-func NewPool(tell func(text string)) *Pool {
-	return &Pool{tell: tell, save: map[string][]string{}, told: map[string]bool{}}
+func NewPool(notify func(text string)) *Pool {
+	return &Pool{notify: notify, filesToSave: map[string][]string{}, notified: map[string]bool{}}
 }
 
 // Connect is like [Connect], but all its results share the connections of the pool, which stay open
@@ -58,7 +59,8 @@ func (p *Pool) Connect(ctx context.Context, log *slog.Logger) (*Engine, error) {
 		p.engine = e
 	}
 	e := *p.engine
-	if e.pooled = true; log != nil {
+	e.pooled = true
+	if log != nil {
 		e.log = log
 	}
 	return &e, nil
@@ -70,18 +72,20 @@ func (p *Pool) Connect(ctx context.Context, log *slog.Logger) (*Engine, error) {
 func (p *Pool) Size() (clusters int, cost time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.disabled || p.mostLent == 0 {
+	if p.disabled || p.peakInUse == 0 {
 		return 0, 0
 	}
-	return p.mostLent, 2 * p.preparation / time.Duration(p.mostLent)
+	// Assume that removing containers takes as long as creating them.
+	return p.peakInUse, 2 * p.totalWait / time.Duration(p.peakInUse)
 }
 
-// count records that some more or fewer clusters are up, and a time of waiting for containers.
-func (p *Pool) count(clusters int, waited time.Duration) {
+// recordUsage adds clusters, which may be negative, to the number of clusters that are up, and adds
+// waited to the total wait for containers.
+func (p *Pool) recordUsage(clusters int, waited time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.lent += clusters
-	p.mostLent, p.preparation = max(p.mostLent, p.lent), p.preparation+waited
+	p.inUse += clusters
+	p.peakInUse, p.totalWait = max(p.peakInUse, p.inUse), p.totalWait+waited
 }
 
 // Close removes the idle containers. A cluster that is still up removes its own when it goes down.
@@ -94,8 +98,8 @@ func (p *Pool) Close(ctx context.Context) error {
 	defer cancel()
 	errs := make([]error, len(idle))
 	var all sync.WaitGroup
-	for i, s := range idle {
-		all.Go(func() { errs[i] = s.remove(ctx) })
+	for i, tb := range idle {
+		all.Go(func() { errs[i] = tb.remove(ctx) })
 	}
 	all.Wait()
 	if engine != nil {
@@ -104,108 +108,116 @@ func (p *Pool) Close(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// borrow returns an idle site of this shape for a number of nodes, or else a new site.
-func (p *Pool) borrow(ctx context.Context, r *Runtime, shape string, nodes int,
-) (s *site, isReused bool, err error) {
-	s, err = p.takeIdle(shape, nodes)
-	if err != nil || s != nil && s.shape == shape {
-		return s, true, err
+// borrow returns an idle testbed with this key (see [poolKeyOf]) for a number of nodes, or else a
+// new testbed.
+func (p *Pool) borrow(ctx context.Context, r *Runtime, key string, nodes int,
+) (tb *testbed, isReused bool, err error) {
+	tb, err = p.takeIdle(key, nodes)
+	if err != nil || tb != nil && tb.poolKey == key {
+		return tb, true, err
 	}
-	removing, cancel := context.WithTimeout(context.WithoutCancel(ctx), downTimeout)
+	removeCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), downTimeout)
 	defer cancel()
-	if s != nil {
-		if err := s.remove(removing); err != nil {
+	if tb != nil {
+		if err := tb.remove(removeCtx); err != nil {
 			return nil, false, err
 		}
 	}
-	if s, err = r.newSite("pool-"+strings.ToLower(rand.Text()[:10]), false); err != nil {
+	if tb, err = r.newTestbed("pool-"+strings.ToLower(rand.Text()[:10]), false); err != nil {
 		return nil, false, err
 	}
-	s.shape, s.pods = shape, map[sut.NodeID]*keptPod{}
-	if err := s.open(ctx); err != nil {
-		return nil, false, errors.Join(err, s.remove(removing))
+	tb.poolKey, tb.pods = key, map[sut.NodeID]*pooledPod{}
+	if err := tb.open(ctx); err != nil {
+		return nil, false, errors.Join(err, tb.remove(removeCtx))
 	}
-	return s, false, nil
+	return tb, false, nil
 }
 
-// takeIdle returns the site of this shape that lacks the fewest pods, and of these the smallest.
-// Without such a site it returns a site to remove, or nil.
-func (p *Pool) takeIdle(shape string, nodes int) (*site, error) {
+// takeIdle takes the best idle testbed with this key out of the pool: the testbed that is missing
+// the fewest pods, and in a tie the smallest. If no testbed has the key, it returns nil, unless
+// [maxIdle] is reached. Then it returns a testbed with another key, which the caller must remove.
+func (p *Pool) takeIdle(key string, nodes int) (*testbed, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.disabled {
 		return nil, errNoPool
 	}
-	var best *site
-	lacks := func(s *site) int { return max(nodes+1-len(s.pods), 0) } // the client driver has a pod
-	for _, s := range p.idle {
-		if s.shape == shape &&
-			(best == nil || cmp.Or(lacks(s)-lacks(best), len(s.pods)-len(best.pods)) < 0) {
-			best = s
+	var best *testbed
+	// A run needs one pod for each node, and one for the client driver.
+	missingPods := func(tb *testbed) int { return max(nodes+1-len(tb.pods), 0) }
+	for _, tb := range p.idle {
+		if tb.poolKey != key {
+			continue
+		}
+		if best == nil || cmp.Or(missingPods(tb)-missingPods(best), len(tb.pods)-len(best.pods)) < 0 {
+			best = tb
 		}
 	}
 	if best == nil && len(p.idle) >= maxIdle {
 		best = p.idle[0]
 	}
-	p.idle = slices.DeleteFunc(p.idle, func(s *site) bool { return s == best })
+	p.idle = slices.DeleteFunc(p.idle, func(tb *testbed) bool { return tb == best })
 	return best, nil
 }
 
-// giveBack makes a site idle, and reports whether the pool has taken it.
-func (p *Pool) giveBack(s *site) bool {
+// giveBack makes a testbed idle, and reports whether the pool has taken it.
+func (p *Pool) giveBack(tb *testbed) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.disabled {
-		p.idle = append(p.idle, s)
+		p.idle = append(p.idle, tb)
 	}
 	return !p.disabled
 }
 
-// giveUp handles a site whose pods cannot be prepared. If even new pods cannot, the pool is of no
-// use on this engine.
-func (p *Pool) giveUp(wasReused bool, why error) {
+// reportPrepareError tells the user that the pods of a testbed could not be prepared. If the
+// testbed was new, pooling does not work on this engine, so the pool is disabled.
+func (p *Pool) reportPrepareError(wasReused bool, cause error) {
 	if wasReused {
-		p.tellOnce("some runs get new containers, because an idle container could not be reused", why)
+		p.notifyOnce("some runs get new containers, because an idle container could not be reused", cause)
 	} else {
-		p.disable(why)
+		p.disable(cause)
 	}
 }
 
 // disable gives all later runs containers of their own.
-func (p *Pool) disable(why error) {
-	p.tellOnce("each run gets new containers, which takes longer", why)
+func (p *Pool) disable(cause error) {
+	p.notifyOnce("each run gets new containers, which takes longer", cause)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.disabled = true
 }
 
-func (p *Pool) tellOnce(what string, why error) {
+// notifyOnce tells the user a consequence and its cause, unless it has reported that consequence
+// before.
+func (p *Pool) notifyOnce(consequence string, cause error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.told[what] {
-		p.told[what] = true
-		reason, _, _ := strings.Cut(why.Error(), "\n")
-		p.tell(fmt.Sprintf("%s: %s", what, reason))
+	if !p.notified[consequence] {
+		p.notified[consequence] = true
+		reason, _, _ := strings.Cut(cause.Error(), "\n")
+		p.notify(fmt.Sprintf("%s: %s", consequence, reason))
 	}
 }
 
-// saved returns the files that runs of a shape have changed. Agents save these files in new
+// savedFiles returns the files that runs with this key have changed. Agents save these files in new
 // containers, so that they can restore them.
-func (p *Pool) saved(shape string) []string {
+func (p *Pool) savedFiles(key string) []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.Clone(p.save[shape])
+	return slices.Clone(p.filesToSave[key])
 }
 
-// addSaved adds to the files of [Pool.saved], unless there are none or too many.
-func (p *Pool) addSaved(shape string, files []string) bool {
-	const most = 1000
+// addSavedFiles adds files to [Pool.savedFiles], and reports whether it did. It adds nothing if
+// files is empty or the list would become too long.
+func (p *Pool) addSavedFiles(key string, files []string) bool {
+	const maxFiles = 1000
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.save[shape], files))))
-	if len(files) == 0 || len(all) > most {
+	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.filesToSave[key], files))))
+	if len(files) == 0 || len(all) > maxFiles {
 		return false
 	}
-	p.save[shape] = all
+	p.filesToSave[key] = all
 	return true
 }

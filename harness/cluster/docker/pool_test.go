@@ -124,7 +124,7 @@ func (l *littered) survey(t *testing.T, n int) (found []string) {
 }
 
 // containerID returns the node's container. The cluster must be up.
-func (l *littered) containerID() string { return l.all[0].containerID() }
+func (l *littered) containerID() string { return l.nodes[0].containerID() }
 
 func mustFindSame(t *testing.T, what string, want, got []string) {
 	t.Helper()
@@ -188,8 +188,8 @@ func mustBeReachable(t *testing.T, l *littered) {
 	must(t, err)
 	_, err = d.Write([]byte("send " + l.Nodes()[0].Addr.String() + ":1 hello\n"))
 	must(t, err)
-	if answer, err := bufio.NewReader(d).ReadString('\n'); !strings.Contains(answer, "refused") {
-		t.Errorf("a connection to a closed port: got %q, %v", answer, err)
+	if response, err := bufio.NewReader(d).ReadString('\n'); !strings.Contains(response, "refused") {
+		t.Errorf("a connection to a closed port: got %q, %v", response, err)
 	}
 }
 
@@ -275,7 +275,7 @@ func TestClustersSideBySideShareNothing(t *testing.T) {
 	}
 }
 
-func TestNodeRestartsAfterItsGateWasKilled(t *testing.T) {
+func TestNodeRestartsAfterItsLauncherWasKilled(t *testing.T) {
 	testenv.SkipUnlessLong(t)
 	t.Parallel()
 	e := testEngine(t)
@@ -309,16 +309,16 @@ func TestPoolSaysOnceWhyItCannotBeUsed(t *testing.T) {
 	mustFindSame(t, "what the pool has said", want, told)
 }
 
-func TestRunTakesTheSiteThatFitsBest(t *testing.T) {
-	siteOf := func(id, shape string, nodes int) *site {
-		s := &site{id: id, shape: shape, pods: map[sut.NodeID]*keptPod{"driver1": {}}}
+func TestRunTakesTheTestbedThatFitsBest(t *testing.T) {
+	testbedOf := func(id, shape string, nodes int) *testbed {
+		s := &testbed{id: id, poolKey: shape, pods: map[sut.NodeID]*pooledPod{"driver1": {}}}
 		for i := range nodes {
-			s.pods[sut.NodeID(strconv.Itoa(i))] = &keptPod{}
+			s.pods[sut.NodeID(strconv.Itoa(i))] = &pooledPod{}
 		}
 		return s
 	}
-	idle := []*site{siteOf("oldest", "b", 3), siteOf("seven", "a", 7), siteOf("three", "a", 3),
-		siteOf("five", "a", 5)}
+	idle := []*testbed{testbedOf("oldest", "b", 3), testbedOf("seven", "a", 7),
+		testbedOf("three", "a", 3), testbedOf("five", "a", 5)}
 	for _, c := range []struct {
 		shape string
 		nodes int
@@ -330,7 +330,7 @@ func TestRunTakesTheSiteThatFitsBest(t *testing.T) {
 		}
 	}
 	if s, _ := (&Pool{idle: slices.Clone(idle[1:])}).takeIdle("c", 3); s != nil {
-		t.Errorf("a pool with room gave up the site %s", s.id)
+		t.Errorf("a pool with space gave up the testbed %s", s.id)
 	}
 }
 
@@ -355,7 +355,7 @@ func TestServicesAndTheirVolumesAreNewInEachRun(t *testing.T) {
 	t.Parallel()
 	rt, image := pooledRuntime(t, testEngine(t))
 	var told []string
-	rt.cfg.Pool.tell = func(text string) { told = append(told, text) }
+	rt.cfg.Pool.notify = func(text string) { told = append(told, text) }
 	for _, readOnly := range []bool{false, true} {
 		var surveys [][]string
 		for i := range 3 { // the job fails if it finds its files

@@ -15,15 +15,17 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// pooledCluster is a cluster on a site of a [Pool]. Its first client driver has a pod, as a node
+// pooledCluster is a cluster on a testbed of a [Pool]. Its first client driver has a pod, as a node
 // has. Services that are not nodes get new containers.
 type pooledCluster struct {
 	*dockerCluster
-	loan
-	pool    *Pool
-	uncount func() // tells the pool that the cluster is down
+	borrowInfo
+	pool       *Pool
+	recordDown func() // tells the pool that the cluster is down
 
-	nodes      []*node // all nodes, and last the client driver
+	nodesAndDriver []*node // all nodes, and last the client driver
+	// isPrepared is set from when the initial containers exist until Down. Processes of the run can
+	// have started only in that time, and only a prepared testbed goes back to the pool.
 	isPrepared atomic.Bool
 }
 
@@ -40,24 +42,25 @@ func (r *Runtime) upInPool(ctx context.Context, spec cluster.Spec) (cluster.Clus
 		p.disable(errors.New("the engine cannot mount files of this machine"))
 	}
 	began := time.Now()
-	s, isReused, err := p.borrow(ctx, r, shapeOf(r.cfg, spec), spec.Nodes+spec.Spares)
+	tb, isReused, err := p.borrow(ctx, r, poolKeyOf(r.cfg, spec), spec.Nodes+spec.Spares)
 	if err != nil {
 		return nil, err
 	}
-	c := &pooledCluster{dockerCluster: newCluster(r, s, spec), pool: p}
-	p.count(1, 0)
-	c.uncount = sync.OnceFunc(func() { p.count(-1, 0) })
-	if err = c.assign(ctx); err == nil {
-		err = c.prepare(ctx)
+	c := &pooledCluster{dockerCluster: newCluster(r, tb, spec), pool: p}
+	p.recordUsage(1, 0)
+	c.recordDown = sync.OnceFunc(func() { p.recordUsage(-1, 0) })
+	if err = c.assignNodes(ctx); err == nil {
+		err = c.createMissingContainers(ctx)
 		if err != nil && ctx.Err() == nil {
-			// No process of the store has started. If the error has nothing to do with the pool, new
-			// containers have it too.
-			p.giveUp(isReused, err)
+			// No process of the store has started, so it is safe to try again with dedicated containers.
+			// An error that the pool did not cause will occur there again, and be reported.
+			p.reportPrepareError(isReused, err)
 			err = errNoPool
 		}
 	}
-	c.loan = loan{isReused, time.Since(began)}
-	if p.count(0, c.took); err == nil {
+	c.borrowInfo = borrowInfo{isReused, time.Since(began)}
+	p.recordUsage(0, c.took)
+	if err == nil {
 		err = c.start(ctx, func(ctx context.Context, n *node) error { return n.boot(ctx) })
 	}
 	if err == nil {
@@ -67,23 +70,23 @@ func (r *Runtime) upInPool(ctx context.Context, spec cluster.Spec) (cluster.Clus
 	if errors.Is(err, errNoPool) {
 		return nil, cmp.Or(downErr, err)
 	}
-	return nil, startError{errors.Join(err, downErr), c.loan}
+	return nil, startError{errors.Join(err, downErr), c.borrowInfo}
 }
 
-// loan describes how a cluster got its containers from a pool.
-type loan struct {
+// borrowInfo describes how a cluster got its containers from a pool.
+type borrowInfo struct {
 	isReused bool
 	took     time.Duration
 }
 
 // Borrowed reports whether an earlier cluster has run in the containers, and how long it took to
 // get them. That time says nothing about how fast a node restarts.
-func (l loan) Borrowed() (isReused bool, took time.Duration) { return l.isReused, l.took }
+func (l borrowInfo) Borrowed() (isReused bool, took time.Duration) { return l.isReused, l.took }
 
 // startError says why a cluster did not start in the containers of a pool.
 type startError struct {
 	error
-	loan
+	borrowInfo
 }
 
 func (e startError) Unwrap() error { return e.error }
@@ -91,25 +94,25 @@ func (e startError) Unwrap() error { return e.error }
 // pooledBackendOf returns the backend of a node of a pooledCluster.
 func pooledBackendOf(n *node) *pooledBackend { return n.backend.(*pooledBackend) }
 
-// prepare creates the containers that the site lacks. It starts no process of the store, so what
-// the agents record does not contain files of this run.
-func (c *pooledCluster) prepare(ctx context.Context) error {
+// createMissingContainers creates the containers that the testbed lacks. It starts no process of
+// the store, so what the agents record does not contain files of this run.
+func (c *pooledCluster) createMissingContainers(ctx context.Context) error {
 	driver := &node{Pod: &pod.Pod{Host: beside.Host{Node: c.driverNode(0)}}, c: c.dockerCluster}
-	driver.service = confined(driver.ID())
+	driver.service = confinedService(driver.ID())
 	driver.service.Name = "client driver" // no service of a Compose file has such a name
-	c.named[driver.service.Name] = &member{Service: driver.service, node: driver,
+	c.services[driver.service.Name] = &serviceInstance{Service: driver.service, node: driver,
 		image: c.cfg.DriverImage}
-	c.nodes = append(slices.Clone(c.all), driver)
-	for _, n := range c.nodes {
+	c.nodesAndDriver = append(slices.Clone(c.nodes), driver)
+	for _, n := range c.nodesAndDriver {
 		if c.pods[n.ID()] == nil {
-			c.pods[n.ID()] = &keptPod{name: n.name("")}
+			c.pods[n.ID()] = &pooledPod{name: n.name("")}
 		}
-		kept := c.pods[n.ID()]
-		n.backend = &pooledBackend{node: n, cluster: c, kept: kept}
-		n.Runner, n.Holds, n.containers = n, true, &kept.containers
+		pooled := c.pods[n.ID()]
+		n.backend = &pooledBackend{node: n, cluster: c, pod: pooled}
+		n.Runner, n.CanStartStopped, n.containers = n, true, &pooled.containers
 	}
-	err := eachNode(ctx, c.nodes, func(ctx context.Context, n *node) error {
-		if err := pooledBackendOf(n).attend(ctx); err != nil {
+	err := eachNode(ctx, c.nodesAndDriver, func(ctx context.Context, n *node) error {
+		if err := pooledBackendOf(n).connectAgent(ctx); err != nil {
 			return err
 		}
 		if n == driver {
@@ -121,18 +124,18 @@ func (c *pooledCluster) prepare(ctx context.Context) error {
 	return err
 }
 
-// Down implements [cluster.Cluster]. It gives the site back to the pool, or removes it if something
-// of the run may be left.
+// Down implements [cluster.Cluster]. It gives the testbed back to the pool, or removes it if
+// something of the run may be left.
 func (c *pooledCluster) Down(ctx context.Context) error {
-	defer c.uncount()
-	return c.end(ctx, func(ctx context.Context) error {
+	defer c.recordDown()
+	return c.tearDown(ctx, func(ctx context.Context) error {
 		if c.isPrepared.Swap(false) {
-			resetting, cancel := context.WithTimeout(ctx, downTimeout/2)
+			resetCtx, cancel := context.WithTimeout(ctx, downTimeout/2)
 			defer cancel()
-			if err := c.reset(resetting); err != nil {
-				c.pool.tellOnce(
+			if err := c.reset(resetCtx); err != nil {
+				c.pool.notifyOnce(
 					"some runs get new containers, because a used container could not be cleaned", err)
-			} else if c.pool.giveBack(c.site) {
+			} else if c.pool.giveBack(c.testbed) {
 				return nil
 			}
 		}

@@ -9,13 +9,15 @@ import (
 	"github.com/raftcheck/raftcheck/internal/launcher"
 )
 
-// Driver implements [cluster.DriverHost].
+// Driver implements [cluster.DriverHost]. The first client driver runs in a pod of the pool, and
+// each further driver gets a new container.
 func (c *pooledCluster) Driver(ctx context.Context) (io.ReadWriteCloser, error) {
 	return c.addDriver(ctx, func(ctx context.Context, i int) (*driver, error) {
 		if i > 0 {
 			return c.startDriver(ctx, i)
 		}
-		stream, err := pooledBackendOf(c.nodes[len(c.all)]).startAttached(ctx)
+		driverNode := c.nodesAndDriver[len(c.nodes)]
+		stream, err := pooledBackendOf(driverNode).startAttached(ctx)
 		return &driver{attachment: stream}, err
 	})
 }
@@ -25,6 +27,7 @@ func (b *pooledBackend) startAttached(ctx context.Context) (*attachment, error) 
 	if err := b.clearVolatileState(ctx); err != nil {
 		return nil, err
 	}
+	// The ends of the pipes for the harness and for the program, by the program's file descriptor.
 	ours, theirs := map[byte]*os.File{}, map[byte]*os.File{}
 	defer closeAll(theirs)
 	for fd := range byte(3) {
@@ -33,7 +36,8 @@ func (b *pooledBackend) startAttached(ctx context.Context) (*attachment, error) 
 			closeAll(ours)
 			return nil, err
 		}
-		if ours[fd], theirs[fd] = r, w; fd == 0 {
+		ours[fd], theirs[fd] = r, w
+		if fd == 0 { // the program reads its standard input
 			ours[fd], theirs[fd] = w, r
 		}
 	}
@@ -49,7 +53,7 @@ func (b *pooledBackend) startAttached(ctx context.Context) (*attachment, error) 
 	}}
 	go func() {
 		defer close(a.done)
-		_, _ = io.Copy(&a.errs, ours[2]) // until it ends or is closed
+		_, _ = io.Copy(&a.stderr, ours[2]) // until it ends or is closed
 	}()
 	return a, nil
 }

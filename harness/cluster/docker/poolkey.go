@@ -9,9 +9,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
-// shapeOf returns what must be equal for two runs to share a site: the images, and what a Compose
-// file says about containers and volumes. Commands and variables may differ.
-func shapeOf(cfg Config, spec cluster.Spec) string {
+// poolKeyOf returns the key under which a [Pool] keeps the testbed of a run. Only runs with equal
+// keys can use the same testbed. The key covers the images, and what a Compose file says about
+// containers and volumes. It leaves out commands and environment variables, which the launcher sets
+// for each process.
+func poolKeyOf(cfg Config, spec cluster.Spec) string {
 	var services []deploy.Service
 	if d := deploy.Of(spec.System); d != nil {
 		for _, s := range slices.Concat(d.Nodes, d.Others) {
@@ -30,7 +32,8 @@ func withoutProgram(s deploy.Service) deploy.Service {
 	return s
 }
 
-// digestOf returns a text that is equal for equal values, which must have no pointers.
+// digestOf returns a hash of values. They must contain no pointers other than nil: the hash would
+// cover the address, so equal settings would differ and containers would not be reused.
 func digestOf(values ...any) string {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%#v", values)

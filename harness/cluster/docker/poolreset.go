@@ -14,7 +14,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/launcher"
 )
 
-// reset removes everything of the run from the site.
+// reset removes all traces of the run from the testbed, so that another run can use it.
 func (c *pooledCluster) reset(ctx context.Context) error {
 	// Services and nodes may share volumes, so all of them must end before any is restored.
 	hadServices, err := c.removeServices(ctx)
@@ -24,8 +24,8 @@ func (c *pooledCluster) reset(ctx context.Context) error {
 	for _, step := range []func(*pooledBackend, context.Context) error{
 		(*pooledBackend).endRun, (*pooledBackend).restoreAll,
 	} {
-		err := eachNode(ctx, c.nodes, func(ctx context.Context, n *node) error {
-			return n.Hold(func() error { return step(pooledBackendOf(n), ctx) })
+		err := eachNode(ctx, c.nodesAndDriver, func(ctx context.Context, n *node) error {
+			return n.WithLock(func() error { return step(pooledBackendOf(n), ctx) })
 		})
 		if err != nil {
 			return err
@@ -39,11 +39,11 @@ func (c *pooledCluster) reset(ctx context.Context) error {
 }
 
 // removeServices removes the containers of the services that are not nodes, if there are any.
-func (c *pooledCluster) removeServices(ctx context.Context) (some bool, err error) {
-	var all []labelled
-	for _, m := range c.named {
-		if name := c.serviceName(m); m.node == nil {
-			all = append(all, labelled{Item: Item{"container", name, name}})
+func (c *pooledCluster) removeServices(ctx context.Context) (removedAny bool, err error) {
+	var all []labelledItem
+	for _, svc := range c.services {
+		if name := c.serviceName(svc); svc.node == nil {
+			all = append(all, labelledItem{Item: Item{"container", name, name}})
 		}
 	}
 	_, err = c.engine.removeAll(ctx, all)
@@ -51,28 +51,29 @@ func (c *pooledCluster) removeServices(ctx context.Context) (some bool, err erro
 }
 
 // discardTainted removes the nodes' containers that could not be restored, and reports whether
-// there were any. A shared volume can be removed only with all containers that mount it.
-func (c *pooledCluster) discardTainted(ctx context.Context) (some bool, err error) {
-	spoilsShared := false
+// there were any. A shared volume can be removed only after all containers that mount it. So if a
+// tainted pod has a shared volume, every pod with a shared volume loses its container.
+func (c *pooledCluster) discardTainted(ctx context.Context) (removedAny bool, err error) {
+	sharedVolumesTainted := false
 	for _, p := range c.pods {
-		spoilsShared = spoilsShared || p.state.isTainted() && len(p.sharedPaths) > 0
+		sharedVolumesTainted = sharedVolumesTainted || p.state.isTainted() && len(p.sharedPaths) > 0
 	}
 	var all errgroup.Group
 	for _, p := range c.pods {
-		if p.state.isTainted() || spoilsShared && len(p.sharedPaths) > 0 {
-			some = true
+		if p.state.isTainted() || sharedVolumesTainted && len(p.sharedPaths) > 0 {
+			removedAny = true
 			all.Go(func() error { return c.discard(ctx, p) })
 		}
 	}
-	return some, all.Wait()
+	return removedAny, all.Wait()
 }
 
 // discard removes the node's container of a pod, and everything that only this node has written.
-func (c *pooledCluster) discard(ctx context.Context, p *keptPod) error {
+func (c *pooledCluster) discard(ctx context.Context, p *pooledPod) error {
 	if err := p.removeContainer(ctx, c.engine); err != nil {
 		return err
 	}
-	c.filled.Delete(p.name)
+	c.fillOnce.Delete(p.name)
 	if err := p.agent.Call(ctx, launcher.OpEmptyData, nil, nil); err != nil {
 		return err
 	}
@@ -107,12 +108,12 @@ func (b *pooledBackend) endRun(ctx context.Context) error {
 	if n.Frozen() {
 		errs = append(errs, n.KillFrozen(ctx))
 	}
-	if b.isLimited && n.container != nil {
+	if b.mayHaveLimits && n.container != nil {
 		errs = append(errs, n.Limit(ctx, cluster.Limits{}))
 	}
 	n.limits = container.Resources{}
-	n.containers = &containers{}
-	if err := errors.Join(append(errs, b.kept.connectAgent())...); err != nil || n.process == nil {
+	n.containers = &containers{} // detach this run's node from the pod's containers
+	if err := errors.Join(append(errs, b.pod.connectAgent())...); err != nil || n.process == nil {
 		return err
 	}
 	select {
@@ -123,26 +124,27 @@ func (b *pooledBackend) endRun(ctx context.Context) error {
 	}
 }
 
-// restoreAll restores the pod after a run. It marks the node's container as unclean if only that
-// cannot be restored.
+// restoreAll restores the pod's files and network after a run. If the files cannot be restored,
+// that is no error: the pod becomes tainted, and [pooledCluster.discardTainted] removes the
+// container.
 func (b *pooledBackend) restoreAll(ctx context.Context) error {
-	p, pool := b.kept, b.cluster.pool
-	if p.gate != nil && !p.state.isTainted() {
+	p, pool := b.pod, b.cluster.pool
+	if p.launcher != nil && !p.state.isTainted() {
 		err := b.restore(ctx, launcher.RestoreArgs{All: true})
 		if err == nil {
 			p.state.apply(filesRestored)
 		} else {
 			p.state.apply(baselineLost)
 		}
-		changed, _ := errors.AsType[changedError](err)
-		isSaved := func(file string) bool { return slices.Contains(p.saved, file) }
+		changed, _ := errors.AsType[unrestoredFilesError](err)
+		isSaved := func(file string) bool { return slices.Contains(p.savedFiles, file) }
 		if i := slices.IndexFunc(changed, isSaved); i >= 0 {
 			err = changed[i:] // saving the file has not helped
-		} else if pool.addSaved(b.node.c.shape, changed) {
-			err = nil // the next container may last
+		} else if pool.addSavedFiles(b.node.c.poolKey, changed) {
+			err = nil // the agent saves these files in the next container, and can then restore them
 		}
 		if err != nil {
-			pool.tellOnce("some nodes get a new container after each run",
+			pool.notifyOnce("some nodes get a new container after each run",
 				fmt.Errorf("%s: %w", b.node.ID(), err))
 		}
 	}

@@ -29,8 +29,8 @@ func (e *Engine) agentPrivileges(h *container.HostConfig) {
 			CgroupPermissions: "rwm"}}
 		return
 	}
-	// If the device does not exist, the container would not start. So the agent may create the device
-	// itself.
+	// The engine's machine may lack the device, and a container that maps a missing device does not
+	// start. So allow the agent to create the device itself; 10:200 is its number.
 	h.CapAdd = append(h.CapAdd, "MKNOD")
 	h.DeviceCgroupRules = []string{"c 10:200 rwm"}
 }
@@ -86,8 +86,7 @@ func (e *Engine) sysctls() map[string]string {
 	if k[0] > 6 || k[0] == 6 && k[1] >= 15 {
 		// By default TCP may wait up to two minutes after a cut link is healed before it retries.
 		s["net.ipv4.tcp_rto_max_ms"] = "1000"
-		// With shorter retries alone, TCP would close a connection after some seconds, not after
-		// minutes.
+		// Allow more retries to make up for that, or TCP would give up after seconds, not minutes.
 		s["net.ipv4.tcp_retries2"] = "255"
 	}
 	return s

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Probe returns which abilities are available, according to an agent and the engine. It leaves
+// Probe returns which capabilities are available, according to an agent and the engine. It leaves
 // nothing behind.
 func (r *Runtime) Probe(ctx context.Context) ([]wire.Ability, error) {
 	found, err := r.engine.probe(ctx, r.cfg.ToolImage)
@@ -21,11 +21,11 @@ func (r *Runtime) Probe(ctx context.Context) ([]wire.Ability, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the capabilities of the engine: %w", err)
 	}
-	return append(found, groupAbilities(info)...), nil
+	return append(found, cgroupCapabilities(info)...), nil
 }
 
-// probe starts an agent with the same privileges as beside a node, and returns its abilities.
-func (e *Engine) probe(ctx context.Context, image string) (abilities []wire.Ability, err error) {
+// probe starts an agent with the same privileges as beside a node, and returns its capabilities.
+func (e *Engine) probe(ctx context.Context, image string) (capabilities []wire.Ability, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	h := &container.HostConfig{}
@@ -33,17 +33,17 @@ func (e *Engine) probe(ctx context.Context, image string) (abilities []wire.Abil
 	e.agentPrivileges(h)
 	e.diskPrivileges(h)
 	cfg := &container.Config{Image: image, Cmd: []string{"agent"}}
-	err = e.withTrialAgent(ctx, cfg, h, func(stream *attachment) (err error) {
-		if abilities, err = wire.NewClient(stream, stream).Probe(ctx); err != nil {
-			return beside.WithLastWords(err, stream.errs.String())
+	err = e.withProbeAgent(ctx, cfg, h, func(stream *attachment) (err error) {
+		if capabilities, err = wire.NewClient(stream, stream).Probe(ctx); err != nil {
+			return beside.WithLastWords(err, stream.stderr.String())
 		}
 		return nil
 	})
-	return abilities, err
+	return capabilities, err
 }
 
-// withTrialAgent starts a container without a network, calls use with its streams, and removes it.
-func (e *Engine) withTrialAgent(
+// withProbeAgent starts a container without a network, calls use with its streams, and removes it.
+func (e *Engine) withProbeAgent(
 	ctx context.Context, cfg *container.Config, h *container.HostConfig, use func(*attachment) error,
 ) error {
 	cfg.Labels = labels(doctorRun, "", "agent", false)

@@ -18,8 +18,9 @@ type process struct {
 	code  int // set before ended is closed
 }
 
-// watch makes a new process the node's process, and returns the function to call at its end.
-func (n *node) watch(s pod.Start) func(pod.End) {
+// trackProcess records that the node has a new process. The caller must call the returned function
+// when that process has ended.
+func (n *node) trackProcess(s pod.Start) func(pod.End) {
 	p := &process{ended: make(chan struct{})}
 	n.process = p
 	return func(e pod.End) {
@@ -29,34 +30,35 @@ func (n *node) watch(s pod.Start) func(pod.End) {
 	}
 }
 
-// endedError says that the process of a node ended as soon as it was started.
-type endedError struct {
-	node      sut.NodeID
-	code      string // such as "with code 1"
-	lastWords string
+// earlyExitError says that the process of a node ended as soon as it was started.
+type earlyExitError struct {
+	node       sut.NodeID
+	code       string // such as "with code 1"
+	lastOutput string
 }
 
-func (e endedError) Error() string {
+func (e earlyExitError) Error() string {
 	ended := fmt.Errorf("its process exited %s immediately after it started", e.code)
-	return beside.WithLastWords(ended, e.lastWords).Error()
+	return beside.WithLastWords(ended, e.lastOutput).Error()
 }
 
 // EndedAtOnce tells the harness that the store is at fault, and not the engine.
-func (e endedError) EndedAtOnce() (node sut.NodeID, code, lastWords string) {
-	return e.node, e.code, e.lastWords
+func (e earlyExitError) EndedAtOnce() (node sut.NodeID, code, lastOutput string) {
+	return e.node, e.code, e.lastOutput
 }
 
-// unlessRestarted ignores that a node ended at once, if the Compose file restarts the node. The
-// harness receives the exit, and starts the node again.
-func (n *node) unlessRestarted(err error) error {
-	if _, ended := errors.AsType[endedError](err); ended && n.service.Restarts {
+// ignoreExitIfRestartable returns nil for an [earlyExitError] if the Compose file gives the node a
+// restart policy, and otherwise err. The harness still receives the exit, and starts the node
+// again.
+func (n *node) ignoreExitIfRestartable(err error) error {
+	if _, ended := errors.AsType[earlyExitError](err); ended && n.service.Restarts {
 		return nil
 	}
 	return err
 }
 
-// mustRun returns an error with the reason if the node does not run.
-func (n *node) mustRun(ctx context.Context) error {
+// checkRunning returns an error with the reason if the node does not run.
+func (n *node) checkRunning(ctx context.Context) error {
 	now, err := n.Agent.State(ctx)
 	if err != nil || now.State != wire.Gone {
 		return err
@@ -69,14 +71,14 @@ func (n *node) mustRun(ctx context.Context) error {
 		code = fmt.Sprintf("with code %d", n.process.code)
 	case <-ctx.Done():
 	}
-	return endedError{n.ID(), code, n.lastWords(ctx)}
+	return earlyExitError{n.ID(), code, n.lastOutput(ctx)}
 }
 
-// lastWords returns the last lines of the node's output.
-func (n *node) lastWords(ctx context.Context) string {
+// lastOutput returns the last lines of the node's output.
+func (n *node) lastOutput(ctx context.Context) string {
 	const count = 10
 	lines, _ := n.c.engine.lastLines(ctx, n.containerID(), count) // errors are useful without them
-	// With pipes, the engine has only the errors of the gate.
+	// With pipes, the engine has only the errors of the launcher.
 	if piped, ok := n.logs.(*pipedOutput); ok {
 		lines = strings.TrimSpace(piped.lastLines(count) + "\n" + lines)
 	}

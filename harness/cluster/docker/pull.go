@@ -24,7 +24,7 @@ func (e *Engine) HaveImage(ctx context.Context, ref string) (string, error) {
 	if err == nil || !errdefs.IsNotFound(err) {
 		return ref, err
 	}
-	if prefix := hubPrefix(); prefix != "" && isOfHub(ref) {
+	if prefix := hubPrefix(); prefix != "" && isDockerHubName(ref) {
 		ref = path.Join(prefix, ref)
 		if _, err := e.cli.ImageInspect(ctx, ref); err == nil {
 			return ref, nil
@@ -40,30 +40,32 @@ func (e *Engine) HaveImage(ctx context.Context, ref string) (string, error) {
 	return ref, nil
 }
 
-// pull pulls an image. It returns an error about the login only if the pull fails.
+// pull pulls an image. A public image needs no login, so an error from reading the login is
+// reported only if the pull fails.
 func (e *Engine) pull(ctx context.Context, ref string) error {
-	login, unknown := loginFor(ref)
+	login, loginErr := loginFor(ref)
 	progress, err := e.cli.ImagePull(ctx, ref, image.PullOptions{RegistryAuth: login})
 	if err != nil {
-		return errors.Join(err, unknown)
+		return errors.Join(err, loginErr)
 	}
 	defer progress.Close()
 	err = jsonmessage.DisplayJSONMessagesStream(progress, io.Discard, 0, false, nil)
 	if err != nil {
-		return errors.Join(err, unknown)
+		return errors.Join(err, loginErr)
 	}
 	return nil
 }
 
-// isOfHub reports whether ref is a name without a registry, which means Docker Hub.
-func isOfHub(ref string) bool {
+// isDockerHubName reports whether ref is a name without a registry, which means Docker Hub.
+func isDockerHubName(ref string) bool {
 	named, err := reference.ParseNormalizedNamed(ref)
 	return err == nil && reference.Domain(named) == "docker.io" &&
 		reference.FamiliarString(named) == ref
 }
 
 // testcontainersSetting returns a setting of testcontainers, from the environment or else from its
-// file. testcontainers itself reads the settings only once, which is too late here.
+// file. It does not ask testcontainers, which caches its settings at the first call: that call must
+// come after [Engine.prepareTestcontainers].
 func testcontainersSetting(env, property string) string {
 	if value := os.Getenv(env); value != "" {
 		return value

@@ -22,57 +22,58 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
-// A guardian, which messages and the manual call the reaper, removes everything that a run has
-// created after its harness has exited for whatever reason. It is a container on the engine, so
+// A reaper, which labels, subcommands and [Config] call the guardian, removes everything that a run
+// has created after its harness has exited for whatever reason. It is a container on the engine, so
 // that it outlives the harness's machine or container, and reads a stream from the harness. The
-// line "done" ends the guardian; if the stream ends without that line, the harness has died or lost
+// line "done" ends the reaper; if the stream ends without that line, the harness has died or lost
 // its connection to the engine. A harness that is paused, or whose machine sleeps, keeps the stream
 // open.
 //
-// A running guardian also shows other raftcheck processes, on any machine or in any container, that
-// the run is alive.
-// If the engine does not give its socket to containers, the guardian only shows that the run is
-// alive, and a process beside the harness removes the objects of a dead run.
+// A running reaper also shows other raftcheck processes, on any machine or in any container, that
+// the run is alive. If the engine does not give its socket to containers, the reaper only shows
+// that the run is alive, and a process beside the harness removes the objects of a dead run.
 
-// ready is the first output of a guardian that can remove objects, and powerless is the first
-// output of a guardian that cannot.
-const ready, powerless = "ready", "powerless"
+// The status that a reaper prints first: reaperReady if it can remove objects, and reaperNoEngine
+// if it cannot reach the engine.
+const reaperReady, reaperNoEngine = "ready", "powerless"
 
-// Requests of a dying harness may take effect late, so the guardian checks several times.
+// Requests of a dying harness may take effect late, so the reaper checks several times.
 const (
-	guardPasses   = 5
-	guardInterval = time.Second
+	reapPasses   = 5
+	reapInterval = time.Second
 )
 
-// engineSocket is the path of the engine's socket in a guardian's container.
+// engineSocket is the path of the engine's socket in a reaper's container.
 const engineSocket = "/var/run/docker.sock"
 
-// guard starts the guardian of the run. It is called before anything else is created, since only
-// the guardian shows other processes that the run is alive.
-func (s *site) guard(ctx context.Context) error {
-	if len(s.cfg.Guardian) == 0 {
+// startReapers starts a reaper container, and also a reaper process if the container cannot remove
+// objects. It is called before anything else is created, since only the reaper shows other
+// processes that the run is alive.
+func (tb *testbed) startReapers(ctx context.Context) error {
+	if len(tb.cfg.Guardian) == 0 {
 		return nil
 	}
-	socket := mount.Mount{Type: mount.TypeBind, Source: s.engine.socket(), Target: engineSocket}
-	var said string
+	socket := mount.Mount{Type: mount.TypeBind, Source: tb.engine.socket(), Target: engineSocket}
+	var status string
 	var errs []error
+	// Try with the engine's socket first, and then without it.
 	for _, mounts := range [][]mount.Mount{{socket}, nil} {
-		g, words, err := s.guardOnEngine(ctx, mounts)
+		reaper, report, err := tb.startReaperContainer(ctx, mounts)
 		if err == nil {
-			s.guardians, s.guarded, said = append(s.guardians, g), true, words
+			tb.reapers, tb.hasReaperContainer, status = append(tb.reapers, reaper), true, report
 			break
 		}
 		errs = append(errs, err)
 	}
-	if said == ready || s.keep {
+	if status == reaperReady || tb.keep {
 		return nil
 	}
-	s.log.Debug("the reaper cannot run in a container; using a process instead", "said", said,
+	tb.log.Debug("the reaper cannot run in a container; using a process instead", "said", status,
 		"err", errors.Join(errs...))
-	argv := append(slices.Clone(s.cfg.Guardian), s.id)
-	g, err := pod.StartGuardian(exec.Command(argv[0], argv[1:]...))
+	argv := append(slices.Clone(tb.cfg.Guardian), tb.id)
+	reaper, err := pod.StartReaper(exec.Command(argv[0], argv[1:]...))
 	if err == nil {
-		s.guardians = append(s.guardians, g)
+		tb.reapers = append(tb.reapers, reaper)
 	}
 	return err
 }
@@ -86,21 +87,21 @@ func (e *Engine) socket() string {
 	return cmp.Or(os.Getenv(envSocketOverride), path)
 }
 
-// guardOnEngine starts a guardian in a container, and returns its first output.
-func (s *site) guardOnEngine(ctx context.Context, mounts []mount.Mount,
-) (_ *pod.Guardian, said string, err error) {
-	making, cancel := uninterruptible(ctx)
+// startReaperContainer starts a reaper in a container, and returns the status that it prints.
+func (tb *testbed) startReaperContainer(ctx context.Context, mounts []mount.Mount,
+) (_ *pod.Reaper, status string, err error) {
+	createCtx, cancel := uninterruptible(ctx)
 	defer cancel()
-	e := s.engine
+	e := tb.engine
 	h := &container.HostConfig{AutoRemove: true, UsernsMode: "host",
 		Mounts: mounts, LogConfig: container.LogConfig{Type: "none"}}
 	restrict(h)
 	h.SecurityOpt = append(h.SecurityOpt, "label=disable") // SELinux would deny the socket
-	id, err := e.createOffline(making, s.network+"-guardian", &container.Config{
-		Image:  s.cfg.ToolImage,
-		Cmd:    append(s.cfg.GuardianArgs[:len(s.cfg.GuardianArgs):len(s.cfg.GuardianArgs)], s.id),
+	id, err := e.createOffline(createCtx, tb.network+"-guardian", &container.Config{
+		Image:  tb.cfg.ToolImage,
+		Cmd:    append(tb.cfg.GuardianArgs[:len(tb.cfg.GuardianArgs):len(tb.cfg.GuardianArgs)], tb.id),
 		Env:    []string{client.EnvOverrideHost + "=unix://" + engineSocket},
-		Labels: labels(s.id, "", roleGuardian, s.keep),
+		Labels: labels(tb.id, "", roleReaper, tb.keep),
 		// Its input ends when the engine loses the harness.
 		OpenStdin: true, StdinOnce: true, AttachStdin: true, AttachStdout: true, AttachStderr: true,
 	}, h)
@@ -109,38 +110,37 @@ func (s *site) guardOnEngine(ctx context.Context, mounts []mount.Mount,
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, e.removeContainer(context.WithoutCancel(making), id))
+			err = errors.Join(err, e.removeContainer(context.WithoutCancel(createCtx), id))
 		}
 	}()
-	stream, err := e.attach(making, id)
+	stream, err := e.attach(createCtx, id)
 	if err != nil {
 		return nil, "", err
 	}
-	if err := e.startContainer(making, id); err != nil {
+	if err := e.startContainer(createCtx, id); err != nil {
 		return nil, "", errors.Join(err, stream.Close())
 	}
-	unblock := context.AfterFunc(making, func() { _ = stream.Close() })
+	unblock := context.AfterFunc(createCtx, func() { _ = stream.Close() })
 	line, err := bufio.NewReader(stream).ReadString('\n')
 	unblock()
-	said, _, _ = strings.Cut(strings.TrimSpace(line), ":")
-	if err != nil || said != ready && said != powerless {
-		words := fmt.Errorf("the reaper did not start: it printed %q on stdout and %q on stderr",
-			line, stream.errs.String())
-		return nil, "", errors.Join(words, err, stream.Close())
+	status, _, _ = strings.Cut(strings.TrimSpace(line), ":")
+	if err != nil || status != reaperReady && status != reaperNoEngine {
+		report := fmt.Errorf("the reaper did not start: it printed %q on stdout and %q on stderr",
+			line, stream.stderr.String())
+		return nil, "", errors.Join(report, err, stream.Close())
 	}
-	return &pod.Guardian{Input: stream, Close: s.watchGuardian(stream, id)}, said, nil
+	return &pod.Reaper{Input: stream, Close: tb.watchReaper(stream, id)}, status, nil
 }
 
-// watchGuardian logs an error if the guardian ends too early, since the run is then about to be
-// removed.
-// The returned function waits until the guardian has ended.
-func (s *site) watchGuardian(stream *attachment, id string) (wait func() error) {
+// watchReaper logs an error if the reaper ends too early, since the run is then about to be
+// removed. The returned function waits until the reaper has ended.
+func (tb *testbed) watchReaper(stream *attachment, id string) (wait func() error) {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		_, _ = io.Copy(io.Discard, stream) // until it ends
-		if !s.removing.Load() {
-			s.log.Error("the engine lost its connection to raftcheck, or the run's reaper container was " +
+		if !tb.removing.Load() {
+			tb.log.Error("the engine lost its connection to raftcheck, or the run's reaper container was " +
 				"removed; the rest of the run is being removed from the engine")
 		}
 	}()
@@ -151,38 +151,38 @@ func (s *site) watchGuardian(stream *attachment, id string) (wait func() error) 
 		case <-ended:
 		case <-ctx.Done():
 		}
-		return errors.Join(stream.Close(), ignoreGone(s.engine.removeContainer(ctx, id)))
+		return errors.Join(stream.Close(), ignoreGone(tb.engine.removeContainer(ctx, id)))
 	}
 }
 
-// Watch is the main function of a guardian. It writes to out when it is ready, and reads in until
-// the line "done". If in ends without that line, it removes everything that the run has created,
-// except what must be kept.
+// Watch is the main function of a reaper. It writes to out when it is ready, and reads lines from
+// in until the line "done". If the input ends without that line, it removes everything that the run
+// has created, except what must be kept.
 func Watch(ctx context.Context, run string, in io.Reader, out io.Writer, log *slog.Logger) error {
 	e, err := Connect(ctx, log)
 	if err == nil {
 		defer e.Close()
-		fmt.Fprintln(out, ready)
+		fmt.Fprintln(out, reaperReady)
 	} else {
-		fmt.Fprintf(out, "%s: %v\n", powerless, err)
+		fmt.Fprintf(out, "%s: %v\n", reaperNoEngine, err)
 	}
 	sc := bufio.NewScanner(in)
 	for sc.Scan() {
-		if strings.TrimSpace(sc.Text()) == pod.Dismissal {
+		if strings.TrimSpace(sc.Text()) == pod.ReaperStopLine {
 			return nil
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("guard run %s: %w", run, err)
 	}
-	for pass := range guardPasses {
+	for pass := range reapPasses {
 		if pass > 0 {
-			if wait.Sleep(ctx, guardInterval); ctx.Err() != nil {
+			if wait.Sleep(ctx, reapInterval); ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
 		}
-		_, err = e.reap(ctx, run, func(l labelled) bool {
-			return l.labels[LabelKeep] == "true" || l.labels[LabelRole] == roleGuardian
+		_, err = e.reap(ctx, run, func(l labelledItem) bool {
+			return l.labels[LabelKeep] == "true" || l.labels[LabelRole] == roleReaper
 		})
 		if err != nil {
 			e.log.Warn("the reaper could not remove everything", "run", run, "err", err)

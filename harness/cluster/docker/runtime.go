@@ -27,10 +27,11 @@ type Config struct {
 	DriverImage string
 	// AgentArgs and DriverArgs are the arguments of the entry point; nil means "agent" and "driver".
 	AgentArgs, DriverArgs []string
-	// GuardianArgs are the arguments of the tool image's entry point in the guardian's container,
-	// which removes a run whose harness is gone; nil means "guardian". Guardian is the command that
-	// does the same if the engine does not support such a container. Both get the run as last
-	// argument, and must call [Watch]. If Guardian is empty, there is no guardian at all.
+	// GuardianArgs and Guardian configure the reaper, which removes a run whose harness has died.
+	// GuardianArgs are the arguments of the tool image's entry point in the reaper's container; nil
+	// means "guardian". Guardian is the command for a reaper on this machine, which is used if the
+	// engine does not support such a container. Both get the run as last argument, and must call
+	// [Watch]. If Guardian is empty, there is no reaper at all.
 	GuardianArgs, Guardian []string
 	// Pool keeps the containers of a cluster for later clusters; nil gives each cluster new
 	// containers. The engine of the Runtime must come from [Pool.Connect].
@@ -73,7 +74,7 @@ func New(e *Engine, cfg Config) *Runtime {
 // Name implements [cluster.Runtime].
 func (r *Runtime) Name() string { return "docker" }
 
-// Check implements [cluster.Runtime]. It checks that the engine answers and has the tool image.
+// Check implements [cluster.Runtime]. It checks that the engine responds and has the tool image.
 func (r *Runtime) Check(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -104,7 +105,7 @@ func (r *Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 	begin := time.Now()
 	c, err := r.upInPool(ctx, spec)
 	if errors.Is(err, errNoPool) {
-		c, err = r.upAlone(ctx, spec)
+		c, err = r.upDedicated(ctx, spec)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("bring up run %s: %w", spec.Run, err)
@@ -113,15 +114,15 @@ func (r *Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 	return c, nil
 }
 
-// upAlone starts a cluster in containers that serve no other cluster.
-func (r *Runtime) upAlone(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
-	s, err := r.newSite(spec.Run, spec.Keep)
+// upDedicated starts a cluster in containers that serve no other cluster.
+func (r *Runtime) upDedicated(ctx context.Context, spec cluster.Spec) (cluster.Cluster, error) {
+	tb, err := r.newTestbed(spec.Run, spec.Keep)
 	if err != nil {
 		return nil, err
 	}
-	c := newCluster(r, s, spec)
+	c := newCluster(r, tb, spec)
 	if err := c.up(ctx); err != nil {
-		s.keep = false // an incomplete cluster is useless
+		tb.keep = false // an incomplete cluster is useless
 		return nil, errors.Join(err, c.Down(ctx))
 	}
 	return c, nil
@@ -142,8 +143,8 @@ func (r *Runtime) testcontainers() (*testcontainers.DockerProvider, error) {
 	err := r.engine.asDockerHost(func() (err error) {
 		// testcontainers describes the engine to its global logger, which writes to standard error.
 		defer tclog.SetDefault(tclog.Default())
-		tclog.SetDefault(silence{})
-		p, err = testcontainers.NewDockerProvider(testcontainers.WithLogger(silence{}),
+		tclog.SetDefault(discardLogger{})
+		p, err = testcontainers.NewDockerProvider(testcontainers.WithLogger(discardLogger{}),
 			testcontainers.WithDefaultBridgeNetwork("bridge"))
 		return err
 	})
@@ -156,10 +157,10 @@ func (r *Runtime) testcontainers() (*testcontainers.DockerProvider, error) {
 	return p, nil
 }
 
-// silence discards the log of testcontainers.
-type silence struct{}
+// discardLogger discards the log of testcontainers.
+type discardLogger struct{}
 
-var _ tclog.Logger = silence{}
+var _ tclog.Logger = discardLogger{}
 
 // Printf implements [tclog.Logger].
-func (silence) Printf(string, ...any) {}
+func (discardLogger) Printf(string, ...any) {}

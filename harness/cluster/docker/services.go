@@ -26,53 +26,54 @@ import (
 const (
 	// firstService is the number of the first address for services that are not nodes.
 	firstService = 100
-	// serviceLimit bounds the wait for a service that another service depends on, unless its health
-	// check has a limit.
-	serviceLimit = 5 * time.Minute
+	// dependencyTimeout bounds the wait for a service that another service depends on, unless its
+	// health check has a limit.
+	dependencyTimeout = 5 * time.Minute
 	// healthInterval is the shortest time between two health checks.
 	healthInterval = 200 * time.Millisecond
 	// serviceLogLines is how many lines of a service's log are saved.
 	serviceLogLines = 10_000
 )
 
-// member is a node or another service of a run.
-type member struct {
+// serviceInstance is a node or another service of a run.
+type serviceInstance struct {
 	deploy.Service
 	node *node // nil if it is not a node
 	addr netip.Addr
 	// image is empty if it runs the build under test.
 	image string
-	// volumes has the volumes of its containers that no other service mounts.
-	volumes []string
+	// ownVolumes has the volumes of its containers that no other service mounts.
+	ownVolumes []string
 
 	started chan struct{} // closed when it has started for the first time
 	// The fields below are set before started is closed.
-	id      string            // its first container
-	process *process          // the first process of a node; nil for another service
-	env     map[string]string // the variables of a node, which a container of a pool lacks
+	containerID string            // its first container
+	process     *process          // the first process of a node; nil for another service
+	env         map[string]string // a node's environment, which a pooled container lacks
 }
 
 // assignServices gives each node its service, and each other service an address. A node that no
-// Compose file describes is confined.
+// Compose file describes gets a [confinedService].
 func (c *dockerCluster) assignServices() error {
 	d := deploy.Of(c.spec.System)
 	if d != nil && len(d.Nodes) != c.spec.Nodes {
 		return fmt.Errorf("the Compose file has %d nodes, but the run needs %d",
 			len(d.Nodes), c.spec.Nodes)
 	}
-	c.named, c.addresses = map[string]*member{}, map[netip.Addr]netip.Addr{}
+	c.services, c.addresses = map[string]*serviceInstance{}, map[netip.Addr]netip.Addr{}
 	add := func(s deploy.Service, n *node, addr netip.Addr) {
-		c.named[s.Name] = &member{Service: s, node: n, addr: addr, started: make(chan struct{})}
+		c.services[s.Name] = &serviceInstance{Service: s, node: n, addr: addr,
+			started: make(chan struct{})}
 		for _, fixed := range s.Addrs {
 			c.addresses[fixed] = addr
 		}
 	}
-	for i, n := range c.all {
-		n.service = confined(n.ID())
+	for i, n := range c.nodes {
+		n.service = confinedService(n.ID())
 		if d != nil && i < len(d.Nodes) {
 			n.service = d.Nodes[i]
 		} else if d != nil {
-			n.service, _ = d.Spare(i+1, n.Node.Addr) // the command sets what is unclear
+			n.service, _ = d.Spare(i+1, n.Node.Addr) // the join command sets ambiguous values
 			taken := func(s deploy.Service) bool { return slices.Contains(s.Aliases, n.service.Name) }
 			if slices.ContainsFunc(slices.Concat(d.Nodes, d.Others), taken) {
 				return fmt.Errorf("the name %s is reserved for a new member; rename the Compose service "+
@@ -89,56 +90,56 @@ func (c *dockerCluster) assignServices() error {
 	return nil
 }
 
-// confined returns a service without privileges that can write only to /tmp.
-func confined(name sut.NodeID) deploy.Service {
+// confinedService returns a service without privileges that can write only to /tmp.
+func confinedService(name sut.NodeID) deploy.Service {
 	id := string(name)
 	return deploy.Service{Name: id, Hostname: id, Aliases: []string{id}, ReadOnly: true,
 		CapDrop: []string{"ALL"}, Tmpfs: map[string]string{"/tmp": ""}}
 }
 
-// relocate returns a service with the run's addresses in place of the fixed addresses of the
+// remapAddresses returns a service with the run's addresses in place of the fixed addresses of the
 // Compose file.
-func (c *dockerCluster) relocate(s deploy.Service) deploy.Service {
-	s.Entrypoint, s.Command = c.relocateAll(s.Entrypoint), c.relocateAll(s.Command)
-	s.Hosts, s.Env, s.Files = c.relocateAll(s.Hosts), maps.Clone(s.Env), slices.Clone(s.Files)
+func (c *dockerCluster) remapAddresses(s deploy.Service) deploy.Service {
+	s.Entrypoint, s.Command = c.remapAll(s.Entrypoint), c.remapAll(s.Command)
+	s.Hosts, s.Env, s.Files = c.remapAll(s.Hosts), maps.Clone(s.Env), slices.Clone(s.Files)
 	for name, value := range s.Env {
-		s.Env[name] = c.relocateText(value)
+		s.Env[name] = c.remapText(value)
 	}
 	for i, f := range s.Files {
 		if !f.IsBinary() { // a text of another length would break a binary file
-			s.Files[i].Content = c.relocateText(f.Content)
+			s.Files[i].Content = c.remapText(f.Content)
 		}
 	}
 	return s
 }
 
-func (c *dockerCluster) relocateText(text string) string {
+func (c *dockerCluster) remapText(text string) string {
 	if d := deploy.Of(c.spec.System); d != nil {
 		text = deploy.ReplaceSubnets(text, d.Subnets, c.subnet)
 	}
 	return deploy.Replace(text, c.addresses)
 }
 
-func (c *dockerCluster) relocateAll(words []string) []string {
+func (c *dockerCluster) remapAll(words []string) []string {
 	words = slices.Clone(words)
 	for i, word := range words {
-		words[i] = c.relocateText(word)
+		words[i] = c.remapText(word)
 	}
 	return words
 }
 
 // startService starts a service that is not a node, once the services that it needs are ready.
-func (c *dockerCluster) startService(ctx context.Context, m *member) error {
-	if err := c.awaitNeeds(ctx, m); err != nil {
+func (c *dockerCluster) startService(ctx context.Context, svc *serviceInstance) error {
+	if err := c.awaitDependencies(ctx, svc); err != nil {
 		return err
 	}
-	making, cancel := uninterruptible(ctx)
+	createCtx, cancel := uninterruptible(ctx)
 	defer cancel()
-	s := c.relocate(m.Service)
-	ctr, err := c.create(making, s, testcontainers.ContainerRequest{
-		Image: cmp.Or(m.image, c.spec.Image),
-		Name:  c.serviceName(m), Labels: c.labels("", "service"),
-		EndpointSettingsModifier: c.endpoint(m.addr, s.Aliases...),
+	s := c.remapAddresses(svc.Service)
+	ctr, err := c.createContainer(createCtx, s, testcontainers.ContainerRequest{
+		Image: cmp.Or(svc.image, c.spec.Image),
+		Name:  c.serviceName(svc), Labels: c.labels("", "service"),
+		EndpointSettingsModifier: c.endpoint(svc.addr, s.Aliases...),
 	}, func(h *container.HostConfig) {
 		h.NetworkMode, h.ExtraHosts = container.NetworkMode(c.network), s.Hosts
 		if s.Restarts {
@@ -148,62 +149,67 @@ func (c *dockerCluster) startService(ctx context.Context, m *member) error {
 	if err != nil {
 		return err
 	}
-	m.id = ctr.GetContainerID()
-	if err := start(ctx, ctr); err != nil {
+	svc.containerID = ctr.GetContainerID()
+	if err := startUninterrupted(ctx, ctr); err != nil {
 		return err
 	}
-	close(m.started)
+	close(svc.started)
 	return nil
 }
 
 // serviceName returns the name of the container of a service that is not a node.
-func (c *dockerCluster) serviceName(m *member) string { return c.network + "-service-" + m.Name }
+func (c *dockerCluster) serviceName(svc *serviceInstance) string {
+	return c.network + "-service-" + svc.Name
+}
 
-// prepareImages builds or pulls each image other than the build under test, which replaces the
-// first node's image wherever the Compose file names that image.
+// prepareImages builds or pulls the images of the services. It skips services that have the same
+// image as the first node, since these run the build under test instead.
 func (c *dockerCluster) prepareImages(ctx context.Context) (err error) {
-	var done []*member
-	for _, name := range sortedKeys(c.named) {
-		m := c.named[name]
-		same := slices.IndexFunc(done, func(other *member) bool { return m.SameBuild(other.Service) })
+	var done []*serviceInstance
+	for _, name := range sortedKeys(c.services) {
+		svc := c.services[name]
+		same := slices.IndexFunc(done, func(other *serviceInstance) bool {
+			return svc.SameBuild(other.Service)
+		})
 		switch {
-		case m.node != nil && c.spec.Images[m.node.ID()] != "":
-			m.image, err = c.engine.HaveImage(ctx, c.spec.Images[m.node.ID()])
-		case m.SameBuild(c.all[0].service):
+		case svc.node != nil && c.spec.Images[svc.node.ID()] != "":
+			svc.image, err = c.engine.HaveImage(ctx, c.spec.Images[svc.node.ID()])
+		case svc.SameBuild(c.nodes[0].service):
 		case same >= 0:
-			m.image = done[same].image
-		case m.Build != nil:
-			m.image, err = c.engine.BuildContext(ctx, *m.Build)
+			svc.image = done[same].image
+		case svc.Build != nil:
+			svc.image, err = c.engine.BuildContext(ctx, *svc.Build)
 		default:
-			m.image, err = c.engine.HaveImage(ctx, m.Image)
+			svc.image, err = c.engine.HaveImage(ctx, svc.Image)
 		}
-		if done = append(done, m); err != nil {
+		done = append(done, svc)
+		if err != nil {
 			return fmt.Errorf("service %s: %w", name, err)
 		}
 	}
 	return nil
 }
 
-// awaitNeeds waits until the services that m depends on are in the states that it needs.
-func (c *dockerCluster) awaitNeeds(ctx context.Context, m *member) error {
-	for _, name := range sortedKeys(m.Needs) {
-		other := c.named[name]
+// awaitDependencies waits until the services that svc depends on are in the states that it needs.
+func (c *dockerCluster) awaitDependencies(ctx context.Context, svc *serviceInstance) error {
+	for _, name := range sortedKeys(svc.Needs) {
+		other := c.services[name]
 		select {
 		case <-other.started:
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
 		var err error
-		switch m.Needs[name] {
+		switch svc.Needs[name] {
 		case deploy.Healthy:
 			err = c.awaitHealth(ctx, other)
 		case deploy.Completed:
 			err = c.awaitCompletion(ctx, other)
 		}
 		if err != nil {
-			words, _ := c.engine.lastLines(ctx, other.id, 10) // the error is useful without them
-			if other.node != nil {                            // its output may bypass the engine
-				words = other.node.lastWords(ctx)
+			words, _ := c.engine.lastLines(ctx, other.containerID, 10) // the error is useful without them
+			if other.node != nil {                                     // its output may bypass the engine
+				words = other.node.lastOutput(ctx)
 			}
 			return beside.WithLastWords(fmt.Errorf("wait for the dependency %s: %w", name, err), words)
 		}
@@ -211,10 +217,10 @@ func (c *dockerCluster) awaitNeeds(ctx context.Context, m *member) error {
 	return nil
 }
 
-func (c *dockerCluster) awaitCompletion(ctx context.Context, m *member) error {
-	ctx, cancel := context.WithTimeout(ctx, serviceLimit)
+func (c *dockerCluster) awaitCompletion(ctx context.Context, svc *serviceInstance) error {
+	ctx, cancel := context.WithTimeout(ctx, dependencyTimeout)
 	defer cancel()
-	end, err := c.engine.end(ctx, m.id)
+	end, err := c.engine.awaitExit(ctx, svc.containerID)
 	if err == nil && end.Code != 0 {
 		err = fmt.Errorf("that service exited with code %d", end.Code)
 	}
@@ -222,25 +228,25 @@ func (c *dockerCluster) awaitCompletion(ctx context.Context, m *member) error {
 }
 
 // awaitHealth repeats the health check of a service until it succeeds.
-func (c *dockerCluster) awaitHealth(ctx context.Context, m *member) error {
-	command, health, err := c.healthCheck(ctx, m)
+func (c *dockerCluster) awaitHealth(ctx context.Context, svc *serviceInstance) error {
+	command, health, err := c.healthCheck(ctx, svc)
 	if err != nil {
 		return err
 	}
-	limited, cancel := context.WithTimeout(ctx, health.Limit)
+	waitCtx, cancel := context.WithTimeout(ctx, health.Limit)
 	defer cancel()
-	for limited.Err() == nil {
+	for waitCtx.Err() == nil {
 		// The engine cannot end a command, so an attempt that hangs stays until its container ends.
-		attempt, cancel := context.WithTimeout(limited, health.Timeout+engineLag)
-		code, err := c.engine.exec(attempt, m.id, command, m.env)
+		attempt, cancel := context.WithTimeout(waitCtx, health.Timeout+engineLag)
+		code, err := c.engine.exec(attempt, svc.containerID, command, svc.env)
 		cancel()
 		if err == nil && code == 0 {
 			return nil
 		}
-		if code, ended := c.hasEnded(ctx, m); ended {
+		if code, ended := c.hasEnded(ctx, svc); ended {
 			return fmt.Errorf("that service exited with code %d before it was healthy", code)
 		}
-		wait.Sleep(limited, healthInterval)
+		wait.Sleep(waitCtx, healthInterval)
 	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -249,16 +255,16 @@ func (c *dockerCluster) awaitHealth(ctx context.Context, m *member) error {
 }
 
 // hasEnded reports whether a service that was started has ended, and with which exit code.
-func (c *dockerCluster) hasEnded(ctx context.Context, m *member) (code int, ended bool) {
-	if m.process != nil {
+func (c *dockerCluster) hasEnded(ctx context.Context, svc *serviceInstance) (code int, ended bool) {
+	if svc.process != nil {
 		select {
-		case <-m.process.ended:
-			return m.process.code, true
+		case <-svc.process.ended:
+			return svc.process.code, true
 		default:
 			return 0, false
 		}
 	}
-	info, err := c.engine.cli.ContainerInspect(ctx, m.id)
+	info, err := c.engine.cli.ContainerInspect(ctx, svc.containerID)
 	if err != nil || info.State.Running {
 		return 0, false
 	}
@@ -270,14 +276,15 @@ const healthTimeout = 30 * time.Second
 
 // healthCheck returns the command of a service's health check, and the check with its times. What
 // the service does not set comes from its image.
-func (c *dockerCluster) healthCheck(ctx context.Context, m *member,
+func (c *dockerCluster) healthCheck(ctx context.Context, svc *serviceInstance,
 ) (command []string, health deploy.Health, err error) {
-	if health.Limit = serviceLimit; m.Health != nil {
-		health = *m.Health
-		health.Test = c.relocateAll(health.Test)
+	health.Limit = dependencyTimeout
+	if svc.Health != nil {
+		health = *svc.Health
+		health.Test = c.remapAll(health.Test)
 	}
 	if len(health.Test) == 0 {
-		ctr, err := c.engine.cli.ContainerInspect(ctx, m.id)
+		ctr, err := c.engine.cli.ContainerInspect(ctx, svc.containerID)
 		if err != nil {
 			return nil, health, err
 		}
@@ -300,7 +307,7 @@ func (c *dockerCluster) healthCheck(ctx context.Context, m *member,
 	return health.Test[1:], health, nil
 }
 
-// exec runs a command with more variables in a container, and returns its exit code.
+// exec runs a command in a container, with env added to its environment, and returns its exit code.
 func (e *Engine) exec(ctx context.Context, id string, command []string, env map[string]string,
 ) (code int, err error) {
 	options := dockercontainer.ExecOptions{Cmd: command}
@@ -326,11 +333,11 @@ func (e *Engine) exec(ctx context.Context, id string, command []string, env map[
 // <service>.service.log.
 func (c *dockerCluster) saveServiceLogs(ctx context.Context, dir string) error {
 	var errs []error
-	for name, m := range c.named {
-		if m.node != nil || m.id == "" {
+	for name, svc := range c.services {
+		if svc.node != nil || svc.containerID == "" {
 			continue
 		}
-		lines, err := c.engine.lastLines(ctx, m.id, serviceLogLines)
+		lines, err := c.engine.lastLines(ctx, svc.containerID, serviceLogLines)
 		text := []byte(lines + "\n")
 		if c.spec.Hide != nil {
 			text = c.spec.Hide(text)

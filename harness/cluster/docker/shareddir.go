@@ -23,23 +23,25 @@ import (
 )
 
 // sharedDir is a temporary directory whose files are mounted into the containers of a cluster: the
-// gate, and the sockets of package [handover]. With them nodes and the client driver write to pipes
-// of the harness. An engine needs more CPU time to pass on a trace than the nodes need for their
-// work. Other users of this machine cannot enter the directory.
+// launcher, and the sockets of package [launcher]. With them nodes and the client driver write to
+// pipes of the harness. That saves CPU time: an engine needs more of it to forward the nodes'
+// traces than the nodes need for their work. Other users of this machine cannot enter the
+// directory.
 type sharedDir struct {
 	path   string
 	remove func()
 }
 
-// newSharedDir creates a directory with binary as the gate. libraries are its loader and libraries.
+// newSharedDir creates a directory with binary as the launcher. libraries are its loader and
+// libraries.
 func newSharedDir(binary string, libraries []string) (*sharedDir, error) {
 	dir, remove, err := scratch.Dir("shared")
 	if err != nil {
 		return nil, err
 	}
 	d := &sharedDir{dir, remove}
-	gateDir := d.gateMount().Source
-	err = errors.Join(os.Mkdir(gateDir, 0o755), os.Chmod(gateDir, 0o755)) // whatever the umask
+	launcherDir := d.launcherMount().Source
+	err = errors.Join(os.Mkdir(launcherDir, 0o755), os.Chmod(launcherDir, 0o755)) // whatever the umask
 	for name, source := range launcher.Files(binary, libraries) {
 		err = errors.Join(err, linkProgram(filepath.Join(dir, name), source))
 	}
@@ -62,8 +64,8 @@ func linkProgram(to, source string) error {
 	return launcher.CopyProgram(to, source)
 }
 
-// gateMount returns the mount that puts the gate below the root directory of a container.
-func (d *sharedDir) gateMount() mount.Mount {
+// launcherMount returns the mount that puts the launcher below the root directory of a container.
+func (d *sharedDir) launcherMount() mount.Mount {
 	dir := path.Dir(wire.GateFile)
 	return mount.Mount{Type: mount.TypeBind, Source: filepath.Join(d.path, dir), Target: "/" + dir,
 		ReadOnly: true}
@@ -108,15 +110,18 @@ func (s streamSocket) accept(ended <-chan struct{}) (conn *net.UnixConn, err err
 	case <-ended:
 	}
 	_ = s.SetDeadline(time.Now()) // if the socket is closed, AcceptUnix fails too
-	if <-done; err == nil {
+	<-done
+	if err == nil {
 		conn.Close()
 	}
 	return nil, errEnded
 }
 
-// give waits for a process, and gives it files; see [launcher.Give]. It returns errEnded if ended
-// is closed before. With untilExec it also waits until the process has executed another program.
-func (s streamSocket) give(files map[byte]*os.File, ended <-chan struct{}, untilExec bool) error {
+// sendStreams waits for a process to connect, and sends it files; see [launcher.SendStreams]. It
+// returns errEnded if ended is closed first. If untilExec is set, it also waits until the process
+// has executed another program.
+func (s streamSocket) sendStreams(files map[byte]*os.File, ended <-chan struct{}, untilExec bool,
+) error {
 	for {
 		conn, err := s.accept(ended)
 		if err != nil {
@@ -131,15 +136,17 @@ func (s streamSocket) give(files map[byte]*os.File, ended <-chan struct{}, until
 		if errors.Is(err, syscall.ECONNRESET) {
 			return errEnded
 		}
-		if !errors.Is(err, syscall.EPIPE) { // or else the process was killed while it waited
+		// EPIPE means that the connection came from an earlier process, which was killed while it
+		// waited. Accept the next connection then.
+		if !errors.Is(err, syscall.EPIPE) {
 			return err
 		}
 	}
 }
 
-// bypass replaces the standard input and output of an attachment with pipes to the process, which
-// has just been started.
-func (s streamSocket) bypass(a *attachment) error {
+// bypassEngine replaces the standard input and output of an attachment with pipes to the process,
+// which has just been started.
+func (s streamSocket) bypassEngine(a *attachment) error {
 	stdin, in, err := os.Pipe()
 	if err != nil {
 		return err
@@ -150,17 +157,18 @@ func (s streamSocket) bypass(a *attachment) error {
 		return errors.Join(err, in.Close())
 	}
 	defer stdout.Close()
-	if err := s.give(map[byte]*os.File{0: stdin, 1: stdout}, a.done, false); err != nil {
-		return errors.Join(beside.WithLastWords(err, a.errs.String()), in.Close(), out.Close())
+	if err := s.sendStreams(map[byte]*os.File{0: stdin, 1: stdout}, a.done, false); err != nil {
+		return errors.Join(beside.WithLastWords(err, a.stderr.String()), in.Close(), out.Close())
 	}
 	a.out.Close()
 	a.in, a.out = in, out
 	return nil
 }
 
-// CanShare returns why binary, the program in toolImage, cannot be the [Config.ToolBinary] on this
-// engine. It tries that in a container, since much can prevent it: a harness that is in a container
-// itself, an engine in a virtual machine, SELinux, or a temporary directory that is mounted noexec.
+// CanShare returns an error if binary, the program in toolImage, cannot be the [Config.ToolBinary]
+// on this engine. It tries that in a container, since much can prevent it: a harness that is in a
+// container itself, an engine in a virtual machine, SELinux, or a temporary directory that is
+// mounted noexec.
 func (e *Engine) CanShare(ctx context.Context, toolImage, binary string) error {
 	if !e.isLocal() || e.podman { // Podman would create the missing source of a mount
 		return errors.New("the engine is remote, or it is Podman")
@@ -181,13 +189,14 @@ func (e *Engine) CanShare(ctx context.Context, toolImage, binary string) error {
 		return err
 	}
 	defer socket.Close()
-	h := &container.HostConfig{Mounts: []mount.Mount{dir.gateMount(), socket.mountAt(launcher.StreamsSocket)}}
+	h := &container.HostConfig{
+		Mounts: []mount.Mount{dir.launcherMount(), socket.mountAt(launcher.StreamsSocket)}}
 	restrict(h)
-	gate := wire.GateCommand("/", libraries)
-	cfg := &container.Config{Image: toolImage, User: "65534", Entrypoint: gate,
-		Cmd: slices.Concat([]string{"gate", launcher.NoDiskFlag}, gate, []string{"agent"})}
-	return e.withTrialAgent(ctx, cfg, h, func(stream *attachment) error {
-		if err := socket.bypass(stream); err != nil {
+	command := wire.GateCommand("/", libraries)
+	cfg := &container.Config{Image: toolImage, User: "65534", Entrypoint: command,
+		Cmd: slices.Concat([]string{"gate", launcher.NoDiskFlag}, command, []string{"agent"})}
+	return e.withProbeAgent(ctx, cfg, h, func(stream *attachment) error {
+		if err := socket.bypassEngine(stream); err != nil {
 			return err
 		}
 		_, err := wire.NewClient(stream, stream).Ping(ctx)

@@ -59,7 +59,7 @@ func TestOutputBypassesTheEngineUnlessKept(t *testing.T) {
 		if <-wrote.Done(); errors.Is(wrote.Err(), context.DeadlineExceeded) {
 			t.Errorf("keep %v: no line arrived", keep)
 		}
-		lines, err := e.lastLines(t.Context(), c.all[0].containerID(), 1)
+		lines, err := e.lastLines(t.Context(), c.nodes[0].containerID(), 1)
 		if err != nil || (lines != "") != keep {
 			t.Errorf("keep %v: the engine's log has %q, %v", keep, lines, err)
 		}
@@ -81,7 +81,7 @@ func TestCanShareFails(t *testing.T) {
 	text := filepath.Join(t.TempDir(), "text")
 	must(t, os.WriteFile(text, []byte("no program"), 0o600))
 	for _, c := range []struct{ name, binary, tmp string }{
-		{"the gate cannot be executed", text, os.TempDir()},
+		{"the launcher cannot be executed", text, os.TempDir()},
 		{"the path is too long for a socket", rt.cfg.ToolBinary,
 			filepath.Join(t.TempDir(), strings.Repeat("x", 100))},
 		// This path means something else to each process, as paths in a container do.

@@ -2,7 +2,7 @@ package docker
 
 import "testing"
 
-func TestTheGuardianGetsTheSocketOfTheEnginesMachine(t *testing.T) {
+func TestTheReaperGetsTheSocketOfTheEnginesMachine(t *testing.T) {
 	t.Setenv(envSocketOverride, "")
 	for _, c := range []struct {
 		engine *Engine

@@ -14,9 +14,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// site is a network with everything on it, and the guardian of all that. It serves one run, or in a
-// [Pool] one run after the other. To labels, guardians and clean-ups, a site is a run.
-type site struct {
+// testbed is a Docker network with its containers and volumes, and the reaper that removes them if
+// the harness dies. It serves one run, or in a [Pool] one run after another. Labels, reapers and
+// clean-ups know only the testbed's ID, and call it the run.
+type testbed struct {
 	engine   *Engine
 	provider *testcontainers.DockerProvider
 	cfg      Config
@@ -25,83 +26,88 @@ type site struct {
 	id   string // the value of [LabelRun]
 	keep bool   // see [cluster.Spec.Keep]
 
-	guardians []*pod.Guardian
-	guarded   bool        // by a guardian on the engine
-	removing  atomic.Bool // its guardian may end now
+	reapers            []*pod.Reaper
+	hasReaperContainer bool        // one of the reapers runs on the engine
+	removing           atomic.Bool // remove was called, so the reaper's exit is expected
 
-	libraries []string   // of the agents' program, which is also the gate
+	// libraries lists the loader and the shared libraries of the program that serves as agent and as
+	// launcher. It is empty if that program is static.
+	libraries []string
 	shared    *sharedDir // nil if all streams pass through the engine
 
-	network string
-	subnet  netip.Prefix
-	volumes sync.Map // has the name of each volume that a container has mounted
-	filled  sync.Map // by volume, a func() error that copies its files once
+	network  string // the name of the network, and the prefix of all other names
+	subnet   netip.Prefix
+	volumes  sync.Map // the set of the names of the volumes that containers have mounted
+	fillOnce sync.Map // by volume, a func() error that copies its files once
 
 	// The fields below are zero outside a pool.
 
-	shape string                  // see [shapeOf]
-	pods  map[sut.NodeID]*keptPod // including the pod of the client driver
+	poolKey string                    // see [poolKeyOf]
+	pods    map[sut.NodeID]*pooledPod // including the pod of the client driver
 }
 
-func (r *Runtime) newSite(id string, keep bool) (*site, error) {
+func (r *Runtime) newTestbed(id string, keep bool) (*testbed, error) {
 	provider, err := r.testcontainers()
-	return &site{engine: r.engine, provider: provider, cfg: r.cfg, log: r.cfg.Log.With("run", id),
+	return &testbed{engine: r.engine, provider: provider, cfg: r.cfg, log: r.cfg.Log.With("run", id),
 		id: id, keep: keep, network: runName(id)}, err
 }
 
-// labels returns the labels for an object of the site.
-func (s *site) labels(node, role string) map[string]string {
-	l := labels(s.id, node, role, s.keep)
-	if s.guarded {
+// isPooled reports whether the testbed belongs to a [Pool].
+func (tb *testbed) isPooled() bool { return tb.pods != nil }
+
+// labels returns the labels for an object of the testbed.
+func (tb *testbed) labels(node, role string) map[string]string {
+	l := labels(tb.id, node, role, tb.keep)
+	if tb.hasReaperContainer {
 		l[LabelGuarded] = "true"
 	}
 	return l
 }
 
-// open starts the guardian, and creates the network and the shared directory.
-func (s *site) open(ctx context.Context) (err error) {
-	if err := s.guard(ctx); err != nil {
+// open starts the reaper, and creates the network and the shared directory.
+func (tb *testbed) open(ctx context.Context) (err error) {
+	if err := tb.startReapers(ctx); err != nil {
 		return err
 	}
 	ctx, cancel := uninterruptible(ctx)
 	defer cancel()
-	s.subnet, err = s.engine.createNetwork(ctx, s.network, s.labels("", "network"))
+	tb.subnet, err = tb.engine.createNetwork(ctx, tb.network, tb.labels("", "network"))
 	if err != nil {
 		return err
 	}
-	if s.libraries, err = s.engine.librariesIn(ctx, s.cfg.ToolImage); err != nil {
+	if tb.libraries, err = tb.engine.librariesIn(ctx, tb.cfg.ToolImage); err != nil {
 		return err
 	}
-	if s.cfg.ToolBinary != "" && !s.keep { // nodes that are kept would outlive their pipes
-		s.shared, err = newSharedDir(s.cfg.ToolBinary, s.libraries)
+	if tb.cfg.ToolBinary != "" && !tb.keep { // nodes that are kept would outlive their pipes
+		tb.shared, err = newSharedDir(tb.cfg.ToolBinary, tb.libraries)
 	}
 	return err
 }
 
-// remove removes everything that is not to be kept, and dismisses the guardians. It works in any
+// remove removes everything that is not to be kept, and stops the reapers. It works in any
 // state, and may be called again after an error.
-func (s *site) remove(ctx context.Context) error {
-	s.removing.Store(true)
-	for _, p := range s.pods {
+func (tb *testbed) remove(ctx context.Context) error {
+	tb.removing.Store(true)
+	for _, p := range tb.pods {
 		p.disconnect()
 	}
-	if s.shared != nil {
-		s.shared.remove()
-		s.shared = nil
+	if tb.shared != nil {
+		tb.shared.remove()
+		tb.shared = nil
 	}
-	if !s.keep {
-		removed, err := s.engine.reap(ctx, s.id, func(l labelled) bool {
-			return l.labels[LabelRole] == roleGuardian // removed last
+	if !tb.keep {
+		removed, err := tb.engine.reap(ctx, tb.id, func(l labelledItem) bool {
+			return l.labels[LabelRole] == roleReaper // removed last
 		})
 		if err != nil {
 			return err
 		}
-		s.log.Debug("cluster is down", "removed", len(removed))
+		tb.log.Debug("cluster is down", "removed", len(removed))
 	}
 	var errs []error
-	for _, g := range s.guardians {
-		errs = append(errs, g.Stop())
+	for _, reaper := range tb.reapers {
+		errs = append(errs, reaper.Stop())
 	}
-	s.guardians = nil
+	tb.reapers = nil
 	return errors.Join(errs...)
 }

@@ -13,7 +13,7 @@ const (
 )
 
 // prepareTestcontainers sets environment variables that testcontainers reads once, at its first
-// call: the address of published ports, and that it must not start Ryuk, its own guardian. It keeps
+// call: the address of published ports, and that it must not start Ryuk, its own reaper. It keeps
 // settings of the user.
 func (e *Engine) prepareTestcontainers() error {
 	if strings.HasPrefix(e.Host, "unix://") && os.Getenv(envHostOverride) == "" {

@@ -27,11 +27,13 @@ import (
 func volumesOf(s deploy.Service, declared []string) []deploy.Volume {
 	all := slices.Clone(s.Volumes)
 	for i, v := range all {
-		// Other services must not see a file that only this service has inside the directory.
-		if v.Files != nil && slices.ContainsFunc(s.Files, func(f deploy.File) bool {
-			return deploy.IsBelow(f.Path, v.Path) &&
-				(!deploy.IsBelow(f.Path, s.Data) || !deploy.IsBelow(s.Data, v.Path))
-		}) {
+		isInVolume := func(f deploy.File) bool {
+			isInNestedData := deploy.IsBelow(f.Path, s.Data) && deploy.IsBelow(s.Data, v.Path)
+			return deploy.IsBelow(f.Path, v.Path) && !isInNestedData
+		}
+		// If the service adds its own files to a copied directory, it gets a private volume for the
+		// directory, so that other services do not see these files.
+		if v.Files != nil && slices.ContainsFunc(s.Files, isInVolume) {
 			all[i].Name, all[i].ReadOnly = s.Name+":"+v.Path, false
 		}
 	}
@@ -48,7 +50,7 @@ func volumesOf(s deploy.Service, declared []string) []deploy.Volume {
 // mountsOf creates the volumes of a service, unless they exist, and returns their mounts.
 func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount.Mount, error) {
 	var mounts []mount.Mount
-	m := c.named[s.Name]
+	svc := c.services[s.Name]
 	add := func(name string, v deploy.Volume) error {
 		mounts = append(mounts, mount.Mount{Type: mount.TypeVolume, Source: name, Target: v.Path,
 			ReadOnly: v.ReadOnly, VolumeOptions: &mount.VolumeOptions{NoCopy: v.HidesImage}})
@@ -56,8 +58,8 @@ func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount
 		_, err := c.engine.cli.VolumeCreate(ctx,
 			volume.CreateOptions{Name: name, Labels: c.labels("", "volume")})
 		if err == nil && v.Files != nil {
-			fill, _ := c.filled.LoadOrStore(name,
-				sync.OnceValue(func() error { return c.fill(ctx, m, name, v) }))
+			fill, _ := c.fillOnce.LoadOrStore(name,
+				sync.OnceValue(func() error { return c.fillVolume(ctx, svc, name, v) }))
 			err = fill.(func() error)()
 		}
 		if err != nil {
@@ -67,21 +69,23 @@ func (c *dockerCluster) mountsOf(ctx context.Context, s deploy.Service) ([]mount
 	}
 	var err error
 	if s.Data != "" {
-		err = add(m.node.name(""), deploy.Volume{Name: s.Name + ":" + s.Data, Path: s.Data,
+		err = add(svc.node.name(""), deploy.Volume{Name: s.Name + ":" + s.Data, Path: s.Data,
 			HidesImage: s.DataHidesImage, Files: c.mountPoints(s)})
 	}
 	for _, v := range s.Volumes {
 		name := c.volumeName(v.Name)
-		if len(c.sharers(v.Name)) <= 1 && v.Name != s.DataVolume && !slices.Contains(m.volumes, name) {
-			m.volumes = append(m.volumes, name)
+		isPrivate := len(c.servicesMounting(v.Name)) <= 1 && v.Name != s.DataVolume
+		if isPrivate && !slices.Contains(svc.ownVolumes, name) {
+			svc.ownVolumes = append(svc.ownVolumes, name)
 		}
 		err = errors.Join(err, add(name, v))
 	}
 	return mounts, err
 }
 
-// mountPoints returns the directories in a node's data on which volumes are mounted. A disk for
-// faults hides those volumes, so the directories themselves must belong to the node's user.
+// mountPoints returns the directories in a node's data on which volumes are mounted. The file
+// system for disk faults is mounted over the data and hides those volumes, so the directories
+// themselves must belong to the node's user.
 func (c *dockerCluster) mountPoints(s deploy.Service) (dirs []deploy.File) {
 	for _, v := range s.Volumes {
 		if c.mayHaveDisks() && !isRoot(s.User) && deploy.IsBelow(v.Path, s.Data) {
@@ -98,7 +102,7 @@ func (c *dockerCluster) ownDirs(s deploy.Service) wire.UsageArgs {
 		overlaps := func(dir string) bool {
 			return dir == v.Path || deploy.IsBelow(dir, v.Path) || deploy.IsBelow(v.Path, dir)
 		}
-		if !v.ReadOnly && len(c.sharers(v.Name)) <= 1 && !overlaps(s.Data) &&
+		if !v.ReadOnly && len(c.servicesMounting(v.Name)) <= 1 && !overlaps(s.Data) &&
 			!slices.ContainsFunc(dirs.Volumes, overlaps) {
 			dirs.Volumes = append(dirs.Volumes, v.Path)
 		}
@@ -106,13 +110,13 @@ func (c *dockerCluster) ownDirs(s deploy.Service) wire.UsageArgs {
 	return dirs
 }
 
-// sharers returns the services to which the Compose file gives a volume, sorted by name.
-func (c *dockerCluster) sharers(name string) (all []*member) {
-	for _, service := range sortedKeys(c.named) {
-		m := c.named[service]
-		if m.DataVolume == name ||
-			slices.ContainsFunc(m.Volumes, func(v deploy.Volume) bool { return v.Name == name }) {
-			all = append(all, m)
+// servicesMounting returns the services to which the Compose file gives a volume, sorted by name.
+func (c *dockerCluster) servicesMounting(name string) (all []*serviceInstance) {
+	for _, service := range sortedKeys(c.services) {
+		svc := c.services[service]
+		if svc.DataVolume == name ||
+			slices.ContainsFunc(svc.Volumes, func(v deploy.Volume) bool { return v.Name == name }) {
+			all = append(all, svc)
 		}
 	}
 	return all
@@ -122,20 +126,21 @@ func (c *dockerCluster) sharers(name string) (all []*member) {
 // them can write.
 func (c *dockerCluster) sharedPaths(s deploy.Service) (paths []string) {
 	for _, v := range append(volumesOf(s, nil), deploy.Volume{Name: s.DataVolume, Path: s.Data}) {
-		writes := func(m *member) bool {
-			return m.DataVolume == v.Name || slices.ContainsFunc(m.Volumes,
+		writes := func(svc *serviceInstance) bool {
+			return svc.DataVolume == v.Name || slices.ContainsFunc(svc.Volumes,
 				func(own deploy.Volume) bool { return own.Name == v.Name && !own.ReadOnly })
 		}
-		if all := c.sharers(v.Name); v.Name != "" && len(all) > 1 && slices.ContainsFunc(all, writes) {
+		all := c.servicesMounting(v.Name)
+		if v.Name != "" && len(all) > 1 && slices.ContainsFunc(all, writes) {
 			paths = append(paths, path.Clean(v.Path))
 		}
 	}
 	return paths
 }
 
-// volumeName returns the run's volume that stands for a volume of the user.
+// volumeName returns the name on the engine for a volume that the Compose file calls name.
 func (c *dockerCluster) volumeName(name string) string {
-	for _, n := range c.all {
+	for _, n := range c.nodes {
 		if n.service.DataVolume == name {
 			return n.name("")
 		}
@@ -145,11 +150,13 @@ func (c *dockerCluster) volumeName(name string) string {
 	return fmt.Sprintf("%s-volume-%x", c.network, sum.Sum64())
 }
 
-// fill copies the first files into a volume of m. It uses a container that never runs, since the
-// services may mount the volume read-only.
-func (c *dockerCluster) fill(ctx context.Context, m *member, name string, v deploy.Volume) error {
+// fillVolume copies the initial files into a volume of svc. It uses a container that never runs,
+// since the services may mount the volume read-only.
+func (c *dockerCluster) fillVolume(
+	ctx context.Context, svc *serviceInstance, name string, v deploy.Volume,
+) error {
 	const at = "/.raftcheck-copy"
-	image, user, err := c.firstUser(ctx, append(c.sharers(v.Name), m))
+	image, user, err := c.volumeOwner(ctx, append(c.servicesMounting(v.Name), svc))
 	if err != nil {
 		return err
 	}
@@ -160,22 +167,23 @@ func (c *dockerCluster) fill(ctx context.Context, m *member, name string, v depl
 	if err != nil {
 		return err
 	}
-	s := c.relocate(deploy.Service{User: user, Files: deploy.FilesAt(at, v.Files)})
+	s := c.remapAddresses(deploy.Service{User: user, Files: deploy.FilesAt(at, v.Files)})
 	return errors.Join(c.engine.populate(ctx, made.ID, s, nil), c.engine.removeContainer(ctx, made.ID))
 }
 
-// firstUser returns the image and the user of the first service that does not run as root, or else
-// of the last service.
-func (c *dockerCluster) firstUser(ctx context.Context, all []*member,
+// volumeOwner chooses the owner of the files in a volume that the given services mount. It returns
+// the image and the user of the first service that does not run as root, or else of the last
+// service.
+func (c *dockerCluster) volumeOwner(ctx context.Context, all []*serviceInstance,
 ) (image, user string, err error) {
-	for _, m := range all {
-		image, user = cmp.Or(m.image, c.spec.Image), m.User
-		info, err := c.inspect(ctx, image)
+	for _, svc := range all {
+		image, user = cmp.Or(svc.image, c.spec.Image), svc.User
+		info, err := c.inspectImage(ctx, image)
 		if err != nil {
 			return "", "", err
 		}
-		if m.node != nil {
-			user = cmp.Or(c.spec.System.Command(m.node.Node, c.Nodes()).User, user)
+		if svc.node != nil {
+			user = cmp.Or(c.spec.System.Command(svc.node.Node, c.Nodes()).User, user)
 		}
 		if user = cmp.Or(user, info.user); !isRoot(user) {
 			break
@@ -196,7 +204,7 @@ func (c *dockerCluster) removeVolumes(ctx context.Context, names []string) error
 			return err
 		}
 		c.volumes.Delete(name)
-		c.filled.Delete(name)
+		c.fillOnce.Delete(name)
 	}
 	return nil
 }

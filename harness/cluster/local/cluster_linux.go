@@ -26,9 +26,9 @@ type localCluster struct {
 	spec cluster.Spec
 	log  *slog.Logger
 
-	home     *runDir       // its directory
-	guardian *pod.Guardian // may be nil
-	fabric   *remote       // nil before it is launched
+	home     *runDir     // its directory
+	guardian *pod.Reaper // may be nil
+	fabric   *remote     // nil before it is launched
 	all      []*node
 
 	mu      sync.Mutex // guards the fields below
@@ -63,7 +63,7 @@ func newCluster(cfg Config, spec cluster.Spec) (*localCluster, error) {
 	}
 	for _, p := range c.All() {
 		n := &node{Pod: p, c: c, dir: filepath.Join(c.home.dir, string(p.ID()))}
-		p.Runner, p.Holds = n, true
+		p.Runner, p.CanStartStopped = n, true
 		c.all = append(c.all, n)
 	}
 	if err := c.prepare(); err != nil {
@@ -111,7 +111,7 @@ func (c *localCluster) prepare() error {
 func (c *localCluster) up(ctx context.Context) error {
 	var err error
 	if len(c.cfg.Guardian) > 0 {
-		c.guardian, err = pod.StartGuardian(guardianCommand(c.cfg.Guardian, c.spec.Run))
+		c.guardian, err = pod.StartReaper(guardianCommand(c.cfg.Guardian, c.spec.Run))
 		if err != nil {
 			return err
 		}
@@ -151,7 +151,7 @@ func (c *localCluster) Collect(_ context.Context, dir string) error {
 			n.LogAssertions()
 			n.pipes.Drain()
 		}
-		errs = append(errs, n.SaveLastWords(dir))
+		errs = append(errs, n.SaveAgentLog(dir))
 	}
 	return errors.Join(errs...)
 }

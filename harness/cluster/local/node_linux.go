@@ -52,7 +52,7 @@ func (n *node) up(ctx context.Context) error {
 		return err
 	}
 	closeAll(theirs) // so that the streams end if the agent dies
-	if err := n.Attend(ctx, wire.NewClient(s, s), s.errs.String); err != nil {
+	if err := n.ConnectAgent(ctx, wire.NewClient(s, s), s.errs.String); err != nil {
 		return fmt.Errorf("start the agent: %w", err)
 	}
 	return n.openDisk(ctx, false)
@@ -95,7 +95,7 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 	err = n.c.fabric.ask(ctx, request{Op: opNode, Name: string(n.ID()), Program: program,
 		Argv: append([]string{name}, s.Command.Args...), Env: env,
 		DataDir: s.Command.DataDir, Data: data, Tasks: n.group.tasks(), Group: n.group.Unified,
-		Held: s.Held,
+		Held: s.Stopped,
 	}, func(ev event) {
 		s.Ended(pod.End{At: ev.At, Code: ev.Code, OOM: n.group.ooms() > ooms})
 	}, out, errs)

@@ -9,8 +9,9 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// watchChildren passes the crashes of child processes to the readers of the node's lines. It ends
-// when the agent cannot watch them, at the latest when its connection is closed.
+// watchChildren waits for the agent to report crashes of the node's child processes, and passes
+// each crash as a line to the log's line callback. It does nothing unless the run looks for fatal
+// signals. It returns at the agent's first error, at the latest when the connection is closed.
 func (p *Pod) watchChildren(agent *wire.Client, log *Log) {
 	for log != nil && log.patterns.Named(alarm.FatalSignal) != nil {
 		var crashes []childcrash.Crash
@@ -20,12 +21,12 @@ func (p *Pod) watchChildren(agent *wire.Client, log *Log) {
 				why = e.Text
 			}
 			p.mu.Lock()
-			p.unwatched = why
+			p.unwatchedReason = why
 			p.mu.Unlock()
 			return
 		}
 		for _, c := range crashes {
-			log.announce(c.String())
+			log.dispatchOnly(c.String())
 		}
 	}
 }
@@ -34,5 +35,5 @@ func (p *Pod) watchChildren(agent *wire.Client, log *Log) {
 func (p *Pod) WhyChildrenUnwatched() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.unwatched
+	return p.unwatchedReason
 }

@@ -14,21 +14,22 @@ import (
 // the maximum.
 const pollInterval, maxPollInterval = 100 * time.Millisecond, 5 * time.Second
 
-// pollLimit bounds a poll.
-const pollLimit = 2 * time.Second
+// pollTimeout bounds a poll.
+const pollTimeout = 2 * time.Second
 
-// pollCoverage polls until a life has ended, or the agent does not respond. The counters of a
-// process that crashes are lost since the last poll.
-func (p *Pod) pollCoverage(l *life) {
+// pollCoverage polls until an incarnation has ended, or the agent does not respond. Polling is
+// necessary because a process that crashes loses what it has counted since the last poll.
+func (p *Pod) pollCoverage(inc *incarnation) {
 	for wait := pollInterval; ; {
 		select {
-		case <-l.ended:
+		case <-inc.ended:
 			return
 		case <-p.Agent.Done():
 			return
 		case <-time.After(wait):
 		}
-		if wait = min(2*wait, maxPollInterval); p.poll(coverage.PollArgs{}) {
+		wait = min(2*wait, maxPollInterval)
+		if instrumented := p.poll(coverage.PollArgs{}); instrumented {
 			wait = pollInterval
 		}
 	}
@@ -37,9 +38,9 @@ func (p *Pod) pollCoverage(l *life) {
 // poll has the agent read the node's counters, and writes the assertions that have failed to the
 // node's log. It reports whether the node is instrumented.
 func (p *Pod) poll(args coverage.PollArgs) bool {
-	p.polling.Lock() // so that all lines are in the log when any poll returns
-	defer p.polling.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), pollLimit)
+	p.pollMu.Lock() // so that all lines are in the log when any poll returns
+	defer p.pollMu.Unlock()
+	ctx, cancel := context.WithTimeout(context.Background(), pollTimeout)
 	defer cancel()
 	var res coverage.PollResult
 	args.Repeat = p.pollFailed
@@ -52,7 +53,7 @@ func (p *Pod) poll(args coverage.PollArgs) bool {
 
 // LogAssertions writes the assertions that have failed since the last poll to the node's log.
 func (p *Pod) LogAssertions() {
-	if p.lives() {
+	if p.isAlive() {
 		p.poll(coverage.PollArgs{})
 	}
 }

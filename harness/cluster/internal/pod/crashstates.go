@@ -7,22 +7,23 @@ import (
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 )
 
-// This file has what the harness needs to start a node alone on its crash states.
+// This file has what the harness needs to start a node alone on its crash states, which are the
+// contents that its disk could have after a power failure.
 
 // CallAgent sends an op to the agent, and decodes the result into out unless that is nil.
 func (p *Pod) CallAgent(ctx context.Context, op string, args, out any) error {
 	return p.Explain(p.Agent.Call(ctx, op, args, out))
 }
 
-// Divert ends the node's log. All later lines go to onLine, which must not keep a line, and must
-// not block.
+// Divert stops writing the node's output to its log. All later lines go to onLine, which must not
+// keep a line, and must not block.
 func (p *Pod) Divert(ctx context.Context, onLine func(line []byte)) error {
 	return p.change("stop recording the log of", func() error {
 		err := p.Runner.DrainLog(ctx)
 		if err == nil {
 			p.Log.mu.Lock()
 			defer p.Log.mu.Unlock()
-			p.Log.diverted = onLine
+			p.Log.divertTo = onLine
 		}
 		return err
 	})
@@ -36,8 +37,8 @@ func (p *Pod) Finish(ctx context.Context) (exit cluster.Exit, _ error) {
 			return err
 		}
 		p.mu.Lock()
-		if p.life != nil {
-			exit = p.life.last
+		if p.current != nil {
+			exit = p.current.reportedExit
 		}
 		p.mu.Unlock()
 		return p.Runner.DrainLog(ctx)
@@ -45,11 +46,12 @@ func (p *Pod) Finish(ctx context.Context) (exit cluster.Exit, _ error) {
 	return exit, err
 }
 
-// Launched says how the node is started now.
-func (p *Pod) Launched() (how crashstate.Launch) {
-	_ = p.Hold(func() error {
-		how = crashstate.Launch{Joined: p.joined, Upgraded: p.build != first}
+// Launched reports whether the node's next start uses the command of a joining node, and whether it
+// uses the upgraded build.
+func (p *Pod) Launched() (launch crashstate.Launch) {
+	_ = p.WithLock(func() error {
+		launch = crashstate.Launch{Joined: p.joined, Upgraded: p.upgrade != originalBuild}
 		return nil
 	})
-	return how
+	return launch
 }

@@ -12,86 +12,88 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// life is the time from a start of a node until its first process has ended. The mutex of the pod
-// guards it.
-type life struct {
-	did cluster.Actions // what the harness did to the processes
-	// alone says that there was only one process when they were killed.
-	alone bool
-	ended chan struct{} // closed when its end was reported
-	last  cluster.Exit  // set before ended is closed
+// incarnation is one execution of a node's program, from its start until its first process has
+// ended. Pod.mu guards it.
+type incarnation struct {
+	actions cluster.Actions // what the harness did to the processes
+	// killedSoleProcess says that the node had exactly one process when the harness killed it.
+	killedSoleProcess bool
+	ended             chan struct{} // closed when its end was reported
+	reportedExit      cluster.Exit  // set before ended is closed
 }
 
-// exit returns the exit that ended a life, and whether the harness caused it.
+// describeExit returns the exit that ended an incarnation, and whether the harness caused it.
 //
 // The exit code shows whether SIGKILL ended a process. So if the only process of a node was killed
 // but has another exit code, it had exited before. If there were other processes, it may have
-// exited because the other processes were killed: a launcher does that, with its own exit code.
-func (l *life) exit(p *Pod, e End) cluster.Exit {
-	did := l.did
+// exited because the other processes were killed: a wrapper script does that, with its own exit
+// code.
+func (inc *incarnation) describeExit(p *Pod, e End) cluster.Exit {
+	actions := inc.actions
 	byKill := e.Code == beside.KilledCode || e.Code == -1 // -1: unknown
-	if l.alone && !byKill {
-		did.Killed, did.PowerFailed = false, false
+	if inc.killedSoleProcess && !byKill {
+		actions.Killed, actions.PowerFailed = false, false
 	}
-	did.DiskBroken = p.DiskExcuses(e.At)
-	x := cluster.Exit{Node: p.ID(), At: e.At, Code: e.Code, Actions: did, BadDisk: did.DiskBroken,
-		Asked:      did.Killed || did.Terminated || did.DiskBroken,
-		Terminated: did.Terminated && e.Code != beside.KilledCode}
+	actions.DiskBroken = p.DiskExcuses(e.At)
+	x := cluster.Exit{Node: p.ID(), At: e.At, Code: e.Code, Actions: actions,
+		BadDisk:    actions.DiskBroken,
+		Asked:      actions.Killed || actions.Terminated || actions.DiskBroken,
+		Terminated: actions.Terminated && e.Code != beside.KilledCode}
 	// Some engines do not report out-of-memory kills. If the memory was limited, the kernel did it.
-	x.OOM = !x.Asked && (e.OOM || e.Code == beside.KilledCode && did.MemoryLimited)
-	x.Actions.MemoryLimited = did.MemoryLimited && x.OOM // a crash under a limit is a crash
+	x.OOM = !x.Asked && (e.OOM || e.Code == beside.KilledCode && actions.MemoryLimited)
+	x.Actions.MemoryLimited = actions.MemoryLimited && x.OOM // a limit explains only OOM kills
 	return x
 }
 
-// leftoverLimit bounds the time to kill what a node has left behind.
-const leftoverLimit = 5 * time.Second
+// leftoverTimeout bounds the time to kill what a node has left behind.
+const leftoverTimeout = 5 * time.Second
 
-// end reports the end of a life. It waits for a running kill to finish, so that the cause is known.
-// Processes that the node's first process has left behind are killed, as when a container ends: a
-// daemon that it started would look like a node that still runs.
-func (p *Pod) end(l *life, e End) {
+// reportExit reports the end of an incarnation. It waits for a running kill to finish, so that the
+// cause is known. Processes that the node's first process has left behind are killed, as when a
+// container ends: a daemon that it started would look like a node that still runs.
+func (p *Pod) reportExit(inc *incarnation, e End) {
 	p.mu.Lock()
-	x := l.exit(p, e)
-	if p.life == l {
+	x := inc.describeExit(p, e)
+	if p.current == inc {
 		p.frozen = false
 	}
 	p.mu.Unlock()
-	ctx, cancel := context.WithTimeout(context.Background(), leftoverLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), leftoverTimeout)
 	defer cancel()
 	_, _ = p.Agent.Signal(ctx, string(cluster.Kill)) // it fails if the whole pod has ended
 	p.poll(coverage.PollArgs{Ended: true})
 	p.set.exits.Report(x)
-	l.last = x
-	close(l.ended)
+	inc.reportedExit = x
+	close(inc.ended)
 }
 
-// lives reports whether the first process of the node's last start still runs.
-func (p *Pod) lives() bool {
+// isAlive reports whether the first process of the node's last start still runs.
+func (p *Pod) isAlive() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.life == nil {
+	if p.current == nil {
 		return false
 	}
 	select {
-	case <-p.life.ended:
+	case <-p.current.ended:
 		return false
 	default:
 		return true
 	}
 }
 
-// await waits until the end of the last life has been reported.
-func (p *Pod) await(ctx context.Context) error {
+// awaitExit waits until the end of the latest incarnation has been reported.
+func (p *Pod) awaitExit(ctx context.Context) error {
 	p.mu.Lock()
-	l := p.life
+	inc := p.current
 	p.mu.Unlock()
-	if l == nil {
+	if inc == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 	select {
-	case <-l.ended:
+	case <-inc.ended:
 		return nil
 	case <-ctx.Done():
 		return fmt.Errorf("wait for its exit: %w", context.Cause(ctx))
@@ -122,13 +124,13 @@ func (p *Pod) Crash(ctx context.Context) error {
 }
 
 // Terminate implements [cluster.Terminator].
-func (p *Pod) Terminate(ctx context.Context, patience time.Duration) error {
-	return p.change(string(cluster.Term), func() error { return p.terminate(ctx, patience) })
+func (p *Pod) Terminate(ctx context.Context, gracePeriod time.Duration) error {
+	return p.change(string(cluster.Term), func() error { return p.terminate(ctx, gracePeriod) })
 }
 
 // kill kills all processes of the node, and waits until its exit has been reported.
 func (p *Pod) kill(ctx context.Context) error {
-	return p.killBy(ctx, cluster.Actions{Killed: true}, func() (int, error) {
+	return p.killWith(ctx, cluster.Actions{Killed: true}, func() (int, error) {
 		if p.frozen {
 			if err := p.Runner.KillFrozen(ctx); err != nil {
 				return 0, err
@@ -140,26 +142,28 @@ func (p *Pod) kill(ctx context.Context) error {
 	})
 }
 
-// killBy calls do, which kills all processes of the node and returns their number, and waits until
-// the exit has been reported. It holds the pod's mutex while do runs, so that the exit is reported
-// only after its cause is known.
-func (p *Pod) killBy(ctx context.Context, how cluster.Actions, do func() (int, error)) error {
+// killWith calls killAll, which kills all processes of the node and returns their number, and waits
+// until the exit has been reported. It holds the pod's mutex while killAll runs, so that the exit
+// is reported only after its cause is known.
+func (p *Pod) killWith(ctx context.Context, how cluster.Actions, killAll func() (int, error),
+) error {
 	p.mu.Lock()
 	wasFrozen := p.frozen
-	killed, err := do()
-	if l := p.life; l != nil && (killed > 0 || wasFrozen || err != nil) {
-		l.did.Killed, l.did.PowerFailed = true, how.PowerFailed
-		l.alone = killed == 1 && !wasFrozen && err == nil
+	killed, err := killAll()
+	if inc := p.current; inc != nil && (killed > 0 || wasFrozen || err != nil) {
+		inc.actions.Killed, inc.actions.PowerFailed = true, how.PowerFailed
+		inc.killedSoleProcess = killed == 1 && !wasFrozen && err == nil
 	}
 	p.mu.Unlock()
 	if err != nil {
 		return err
 	}
-	return p.await(ctx)
+	return p.awaitExit(ctx)
 }
 
-// terminate sends SIGTERM to all processes, and waits like kill.
-func (p *Pod) terminate(ctx context.Context, patience time.Duration) error {
+// terminate sends SIGTERM to all processes, and waits until the exit has been reported. Processes
+// that still run after gracePeriod are killed.
+func (p *Pod) terminate(ctx context.Context, gracePeriod time.Duration) error {
 	if p.isFrozen() { // frozen processes do not handle signals
 		return p.kill(ctx)
 	}
@@ -169,27 +173,28 @@ func (p *Pod) terminate(ctx context.Context, patience time.Duration) error {
 	}
 	if n.State != wire.Gone {
 		p.mu.Lock()
-		if p.life != nil {
-			p.life.did.Terminated = true
+		if p.current != nil {
+			p.current.actions.Terminated = true
 		}
 		p.mu.Unlock()
-		if _, err := p.Agent.Terminate(ctx, patience); err != nil {
+		if _, err := p.Agent.Terminate(ctx, gracePeriod); err != nil {
 			return err
 		}
 	}
-	return p.await(ctx)
+	return p.awaitExit(ctx)
 }
 
 // FailPower implements [cluster.DiskBreaker].
 func (p *Pod) FailPower(ctx context.Context, how cluster.PowerFailure) (cluster.PowerLost, error) {
 	var lost cluster.PowerLost
-	err := p.Hold(func() error {
+	err := p.WithLock(func() error {
 		if p.isFrozen() { // frozen processes cannot end
 			if err := p.setFrozen(ctx, false); err != nil {
 				return fmt.Errorf("cut the power of %s: %w", p.ID(), err)
 			}
 		}
-		return p.killBy(ctx, cluster.Actions{Killed: true, PowerFailed: true}, func() (_ int, err error) {
+		actions := cluster.Actions{Killed: true, PowerFailed: true}
+		return p.killWith(ctx, actions, func() (_ int, err error) {
 			lost, err = p.Host.FailPower(ctx, how)
 			return lost.Killed, err
 		})
@@ -201,7 +206,7 @@ func (p *Pod) FailPower(ctx context.Context, how cluster.PowerFailure) (cluster.
 func (p *Pod) DamageDisk(
 	ctx context.Context, kind string, seed uint64,
 ) (d cluster.Damage, err error) {
-	err = p.Hold(func() error {
+	err = p.WithLock(func() error {
 		d, err = p.Host.DamageDisk(ctx, kind, seed)
 		return err
 	})
@@ -212,7 +217,7 @@ func (p *Pod) DamageDisk(
 func (p *Pod) ReplaceDisk(
 	ctx context.Context, files cluster.DiskCopy,
 ) (d cluster.Damage, err error) {
-	err = p.Hold(func() error {
+	err = p.WithLock(func() error {
 		d, err = p.Host.ReplaceDisk(ctx, files)
 		return err
 	})
@@ -221,7 +226,7 @@ func (p *Pod) ReplaceDisk(
 
 // RestoreDisk implements [cluster.DiskBreaker].
 func (p *Pod) RestoreDisk(ctx context.Context) error {
-	return p.Hold(func() error { return p.Host.RestoreDisk(ctx) })
+	return p.WithLock(func() error { return p.Host.RestoreDisk(ctx) })
 }
 
 // ErrNeverJoined is returned when a spare is started that has never joined.

@@ -48,7 +48,8 @@ func TestLifeExit(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			p := &Pod{Host: beside.Host{Node: sut.Node{ID: "n1"}}}
 			now := time.Now()
-			got := (&life{did: c.did, alone: c.alone}).exit(p, End{At: now, Code: c.code, OOM: c.oom})
+			inc := &incarnation{actions: c.did, killedSoleProcess: c.alone}
+			got := inc.describeExit(p, End{At: now, Code: c.code, OOM: c.oom})
 			c.want.Node, c.want.At = "n1", now
 			if d := cmp.Diff(got, c.want); d != "" {
 				t.Errorf("(-got +want)\n%s", d)

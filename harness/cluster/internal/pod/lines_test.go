@@ -18,8 +18,8 @@ func (w *writes) Write(p []byte) (int, error) {
 func TestALogGetsCompleteLines(t *testing.T) {
 	var got writes
 	l := Lines{Log: &got}
-	for _, piece := range []string{"a", "b\nc\nd", "\n", "e\n", "f"} {
-		if err := l.Add([]byte(piece)); err != nil {
+	for _, chunk := range []string{"a", "b\nc\nd", "\n", "e\n", "f"} {
+		if err := l.Add([]byte(chunk)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -35,11 +35,12 @@ func TestALineWithoutAnEndIsSplit(t *testing.T) {
 	var got writes
 	l := Lines{Log: &got}
 	for range 9 {
-		if err := l.Add(bytes.Repeat([]byte("x"), longestLine/4)); err != nil {
+		if err := l.Add(bytes.Repeat([]byte("x"), maxLineBytes/4)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if len(got) != 2 || len(got[1]) != longestLine+1 || len(l.begun) != longestLine/4 {
-		t.Errorf("wrote %d lines and kept %d bytes, want 2 and %d", len(got), len(l.begun), longestLine/4)
+	if len(got) != 2 || len(got[1]) != maxLineBytes+1 || len(l.partial) != maxLineBytes/4 {
+		t.Errorf("wrote %d lines and kept %d bytes, want 2 and %d",
+			len(got), len(l.partial), maxLineBytes/4)
 	}
 }

@@ -24,24 +24,26 @@ import (
 // middle that checkers look for, such as crashes, are kept too, before that line. A second file has
 // the times at which the lines were received; see package logtimes.
 type Log struct {
-	id       sut.NodeID
-	path     string
-	limit    int64             // in bytes; 0 for no limit
-	onLine   func(line []byte) // called with each line, without its newline; may be nil
-	hide     func(text []byte) []byte
-	patterns *alarm.Set
+	id          sut.NodeID
+	path        string
+	limit       int64             // in bytes; 0 for no limit
+	onLine      func(line []byte) // called with each line, without its newline; may be nil
+	hideSecrets func(text []byte) []byte
+	patterns    *alarm.Set
 
 	mu    sync.Mutex       // guards the fields below
 	file  *os.File         // nil if no log is wanted, or after Close
 	times *logtimes.Writer // open as long as file is
 	size  int64
-	// diverted receives all lines instead of the file and onLine, unless it is nil.
-	diverted func(line []byte)
-	// begin is the size of the kept beginning. end is the offset of the kept end, after the line
-	// about the cut bytes. cut is the number of cut bytes. All are 0 if nothing was cut.
-	begin, end, cut int64
-	// alarms are the lines in the cut bytes that checkers look for, which are kept. lostAlarms
-	// says that some lines were dropped, because the alarms took more than an eighth of the limit.
+	// divertTo receives all lines instead of the file and onLine, unless it is nil.
+	divertTo func(line []byte)
+	// A shortened log consists of a head, a notice about the cut, and a tail. headSize is the size of
+	// the head, tailOffset is where the tail begins, and cutBytes counts all bytes that were removed.
+	// All are 0 if nothing was cut.
+	headSize, tailOffset, cutBytes int64
+	// alarms holds the lines from the removed part that match patterns. They stay in the log, since
+	// checkers look for them. lostAlarms says that some were dropped nevertheless, because alarms may
+	// take only an eighth of the limit.
 	alarms     []byte
 	lostAlarms bool
 }
@@ -52,7 +54,7 @@ func OpenLog(spec cluster.Spec, id sut.NodeID) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Log{id: id, limit: spec.LogLimit, hide: spec.Hide, patterns: patterns}
+	l := &Log{id: id, limit: spec.LogLimit, hideSecrets: spec.Hide, patterns: patterns}
 	if spec.Lines != nil {
 		l.onLine = func(line []byte) { spec.Lines(id, line) }
 	}
@@ -78,35 +80,37 @@ func OpenLog(spec cluster.Spec, id sut.NodeID) (*Log, error) {
 // Write writes complete lines.
 func (l *Log) Write(lines []byte) (int, error) {
 	text := lines
-	if l.hide != nil {
-		text = l.hide(text)
+	if l.hideSecrets != nil {
+		text = l.hideSecrets(text)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.passOn(text)
-	if err := l.add(text); err != nil {
+	l.dispatchLines(text)
+	if err := l.appendToFile(text); err != nil {
 		return 0, err
 	}
 	return len(lines), nil
 }
 
-// announce passes a line about the node to the readers of its lines. The file does not get it,
-// since the last line that a node printed names its exit.
-func (l *Log) announce(line string) {
+// dispatchOnly passes a line of the harness to the line callback, but does not write it to the
+// file. The file must end with the node's own last line, because that line identifies the cause of
+// an exit.
+func (l *Log) dispatchOnly(line string) {
 	text := []byte(line)
-	if l.hide != nil {
-		text = l.hide(text)
+	if l.hideSecrets != nil {
+		text = l.hideSecrets(text)
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.passOn(text)
+	l.dispatchLines(text)
 }
 
-// passOn passes each line of text to its reader. The caller holds mu.
-func (l *Log) passOn(text []byte) {
+// dispatchLines passes each line of text to the line callback: divertTo if it is set, or else
+// onLine. The caller holds mu.
+func (l *Log) dispatchLines(text []byte) {
 	onLine := l.onLine
-	if l.diverted != nil {
-		onLine = l.diverted
+	if l.divertTo != nil {
+		onLine = l.divertTo
 	}
 	if onLine != nil {
 		for line := range bytes.Lines(text) {
@@ -115,9 +119,9 @@ func (l *Log) passOn(text []byte) {
 	}
 }
 
-// add writes text to the file. The caller holds mu.
-func (l *Log) add(text []byte) error {
-	if l.file == nil || l.diverted != nil {
+// appendToFile writes text to the file. The caller holds mu.
+func (l *Log) appendToFile(text []byte) error {
+	if l.file == nil || l.divertTo != nil {
 		return nil
 	}
 	if err := l.times.Add(logtimes.Mark{Offset: l.size, Time: time.Now()}); err != nil {
@@ -148,18 +152,19 @@ func (l *Log) Close() error {
 // continue with the old file.
 func (l *Log) shorten() (err error) {
 	part := l.limit / 4
-	if l.cut == 0 {
-		if l.begin, err = l.lineAfter(part); err != nil {
+	if l.cutBytes == 0 {
+		if l.headSize, err = l.lineAfter(part); err != nil {
 			return err
 		}
-		l.end = l.begin
+		l.tailOffset = l.headSize
 	}
-	from, err := l.lineAfter(l.size - part)
+	tailStart, err := l.lineAfter(l.size - part)
 	if err != nil {
 		return err
 	}
-	l.cut += from - l.end
-	if err := l.keepAlarms(io.NewSectionReader(l.file, l.end, from-l.end)); err != nil {
+	l.cutBytes += tailStart - l.tailOffset
+	removed := io.NewSectionReader(l.file, l.tailOffset, tailStart-l.tailOffset)
+	if err := l.keepAlarms(removed); err != nil {
 		return err
 	}
 	kept := "," + alarm.Kept
@@ -169,32 +174,32 @@ func (l *Log) shorten() (err error) {
 	// The notice is an event of the node's trace, so that readers of the trace know about the gap.
 	notice := fmt.Sprintf("%s{\"seq\":1,\"node\":%q,\"ev\":\"cut\",\"detail\":\"raftcheck cut %d "+
 		"bytes here: this log had grown beyond the %d of --node-log-limit\"%s}\n",
-		l.alarms, l.id, l.cut, l.limit, kept)
+		l.alarms, l.id, l.cutBytes, l.limit, kept)
 	next, err := os.OpenFile(l.path+".new", os.O_CREATE|os.O_TRUNC|os.O_RDWR|os.O_APPEND, 0o644)
 	if err != nil {
 		return err
 	}
-	size, err := io.Copy(next, io.MultiReader(io.NewSectionReader(l.file, 0, l.begin),
-		strings.NewReader(notice), io.NewSectionReader(l.file, from, l.size-from)))
+	size, err := io.Copy(next, io.MultiReader(io.NewSectionReader(l.file, 0, l.headSize),
+		strings.NewReader(notice), io.NewSectionReader(l.file, tailStart, l.size-tailStart)))
 	if err = errors.Join(err, next.Close()); err == nil {
 		err = l.replaceFile(next.Name())
 	}
 	if err != nil {
 		return errors.Join(fmt.Errorf("shorten %s: %w", l.path, err), os.Remove(next.Name()))
 	}
-	l.size, l.end = size, l.begin+int64(len(notice))
-	return l.times.Cut(l.begin, from, l.end)
+	l.size, l.tailOffset = size, l.headSize+int64(len(notice))
+	return l.times.Cut(l.headSize, tailStart, l.tailOffset)
 }
 
-// replaceFile renames a file to the log, which is closed meanwhile: Windows cannot replace an open
-// file.
-func (l *Log) replaceFile(with string) error {
-	failed := errors.Join(l.file.Close(), os.Rename(with, l.path))
+// replaceFile replaces the log's file with the file at newPath. It closes the log for the rename,
+// since Windows cannot replace an open file.
+func (l *Log) replaceFile(newPath string) error {
+	renameErr := errors.Join(l.file.Close(), os.Rename(newPath, l.path))
 	file, err := os.OpenFile(l.path, os.O_RDWR|os.O_APPEND, 0)
 	if err == nil {
 		l.file = file
 	}
-	return errors.Join(failed, err)
+	return errors.Join(renameErr, err)
 }
 
 // keepAlarms adds the alarms in a part of the log to l.alarms.

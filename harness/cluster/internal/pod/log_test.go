@@ -108,7 +108,7 @@ func TestLogKeepsTheAlarmsOfItsSystem(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	// The history has the exceptions, so they must not take the room of other alarms.
+	// The history has the exceptions, so they must not take the space of other alarms.
 	noise := strings.Repeat("Exception in thread \"a\" b.C\n", 200)
 	if _, err := l.Write([]byte(noise + alarms + noise)); err != nil {
 		t.Fatal(err)

@@ -18,7 +18,7 @@ var _ cluster.Mover = (*Pod)(nil)
 
 // Move implements [cluster.Mover].
 func (p *Pod) Move(ctx context.Context, away bool) (at netip.Addr, err error) {
-	other, ok := otherAddress(p.Node.Addr)
+	other, ok := secondAddress(p.Node.Addr)
 	if !ok {
 		return at, cluster.Unable{Err: errors.New("the network has no free address for this node")}
 	}
@@ -35,18 +35,19 @@ func (p *Pod) Move(ctx context.Context, away bool) (at netip.Addr, err error) {
 	})
 }
 
-// MoveBack gives the pod its first address, if it has the second address. It leaves the node's
-// command as it is, so it is for the end of a run.
+// MoveBack gives the pod its original address again if [Pod.Move] has changed it. It does not
+// update the address in the node's command, so call it only at the end of a run.
 func (p *Pod) MoveBack(ctx context.Context) error {
-	if other, ok := otherAddress(p.Node.Addr); ok {
+	if other, ok := secondAddress(p.Node.Addr); ok {
 		return p.Agent.Move(ctx, wire.MoveArgs{From: other, To: p.Node.Addr})
 	}
 	return nil
 }
 
-// otherAddress returns the second address of a node. Second addresses follow the first addresses of
-// all nodes.
-func otherAddress(first netip.Addr) (other netip.Addr, ok bool) {
+// secondAddress returns the address to which [Pod.Move] moves a node. These addresses come after
+// the original addresses of all possible nodes. ok is false if the address does not fit into the
+// subnet.
+func secondAddress(first netip.Addr) (other netip.Addr, ok bool) {
 	n := int(first.As4()[3]) + maxNodes
 	return Address(netip.PrefixFrom(first, 24), n), n < math.MaxUint8
 }

@@ -15,7 +15,7 @@ func TestACommandGetsAnotherAddress(t *testing.T) {
 			Args: []string{"--peers=" + a + ":1,10.0.0.111:1,110.0.0.11:1," + a}}
 	}
 	first := netip.MustParseAddr("10.0.0.11")
-	other, _ := otherAddress(first)
+	other, _ := secondAddress(first)
 	cmd := at("10.0.0.11")
 	if diff := cmp.Diff(at("10.0.0.211"), withAddress(cmd, first, other)); diff != "" {
 		t.Error(diff)
@@ -23,7 +23,7 @@ func TestACommandGetsAnotherAddress(t *testing.T) {
 	if diff := cmp.Diff(at("10.0.0.11"), cmd); diff != "" {
 		t.Errorf("the first command has changed:\n%s", diff)
 	}
-	if a, ok := otherAddress(netip.MustParseAddr("10.0.0.55")); ok {
+	if a, ok := secondAddress(netip.MustParseAddr("10.0.0.55")); ok {
 		t.Errorf("the 45th node gets %v", a)
 	}
 }

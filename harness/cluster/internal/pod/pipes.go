@@ -11,9 +11,8 @@ import (
 
 // Pipes copies the output of a node to its log, across restarts. Each process has its own pipes,
 // so that an incomplete line of a killed process is not joined with the first line of the next
-// process.
-// Standard output and standard error have separate pipes, so that their lines do not mix. Errors of
-// the log are ignored: they must not block the node.
+// process. Standard output and standard error have separate pipes, so that their lines do not mix.
+// Errors of the log are ignored: they must not block the node.
 type Pipes struct {
 	log io.Writer
 

@@ -1,7 +1,7 @@
-// Package pod controls a node with its fault agent, for every runtime that runs real programs. It
-// changes the state of the node's processes, one change at a time, and reports each exit together
-// with what the harness had done to the processes. The runtime starts, freezes and limits the
-// processes: see [Runner].
+// Package pod controls pods, for every runtime that runs real programs. A pod is a node together
+// with the fault agent that shares its namespaces. The package changes the state of the node's
+// processes, one change at a time, and reports each exit together with what the harness had done to
+// the processes. The runtime starts, freezes and limits the processes: see [Runner].
 package pod
 
 import (
@@ -27,16 +27,17 @@ const CallTimeout = 30 * time.Second
 // same time.
 type Runner interface {
 	// Start starts the node's program after its last process has ended. It returns when the program
-	// has been executed. runs says whether that happened; it can be true even with an error. In that
-	// case Start calls [Start.Ended] after the program has ended, unless the cluster is taken down
-	// before.
-	Start(ctx context.Context, s Start) (runs bool, err error)
+	// has been executed. started says whether that happened, and can be true even with an error. If
+	// it is true, Start calls [Start.Ended] after the program has ended, unless the cluster is taken
+	// down before.
+	Start(ctx context.Context, s Start) (started bool, err error)
 	// Freeze suspends all processes without a signal, or lets them run again, and returns when that
-	// has taken effect. was is the previous state. frozen is the new state, also after an error.
-	Freeze(ctx context.Context, freeze, was bool) (frozen bool, err error)
+	// has taken effect. wasFrozen is the previous state. frozen is the new state, also after an
+	// error.
+	Freeze(ctx context.Context, freeze, wasFrozen bool) (frozen bool, err error)
 	// KillFrozen kills the processes of a frozen node, so that they end before they run again.
 	KillFrozen(ctx context.Context) error
-	// Limit is for [cluster.Limiter].
+	// Limit sets the node's CPU and memory limits; see [cluster.Limiter].
 	Limit(ctx context.Context, l cluster.Limits) error
 	// Wipe deletes the data of a node that has no processes.
 	Wipe(ctx context.Context) error
@@ -47,13 +48,13 @@ type Runner interface {
 // Start describes what to start, and how.
 type Start struct {
 	Command sut.Command
-	// Next selects the build of [cluster.Spec.Next].
+	// Next selects the build that the cluster is upgraded to, [cluster.Spec.Next].
 	Next bool
 	// Preface is written to the node's log before the output of the program.
 	Preface string
-	// Held leaves the program stopped before its first instruction. It is set only if the runtime
-	// supports that: see [Pod.Holds].
-	Held bool
+	// Stopped leaves the program stopped before its first instruction. It is set only if the runtime
+	// supports that: see [Pod.CanStartStopped].
+	Stopped bool
 	// Ended must be called when the program's first process has ended.
 	Ended func(End)
 }
@@ -66,44 +67,49 @@ type End struct {
 	OOM  bool
 }
 
-// Pod is one node. A runtime sets the exported fields before the first use.
+// Pod is one node with its agent. A runtime sets the exported fields before the first use.
 type Pod struct {
 	beside.Host
 	Runner Runner
-	// Holds says that the Runner can start a program stopped.
-	Holds bool
-	// Log is the node's log; nil for a pod without a node.
+	// CanStartStopped says that the Runner can start a program stopped.
+	CanStartStopped bool
+	// Log is the node's log; nil for the pod of a client driver.
 	Log *Log
 
-	set      *Set
-	ownBuild bool // it does not run the build under test, and is never upgraded
+	set *Set
+	// hasOwnBuild says that the node does not run the build under test, and so is never upgraded.
+	hasOwnBuild bool
 
-	changing sync.Mutex   // serializes changes of the node's processes; guards the next fields
-	command  *sut.Command // how it is started; nil for a spare that has not joined
-	build    build
-	damaged  bool // its last process started on damaged files
-	joined   bool // it has the command of a new member
+	// changeMu serializes changes of the node's processes, and guards the next four fields.
+	changeMu sync.Mutex
+	// command starts the node. It is nil after a wipe, and for a spare that has not joined.
+	command *sut.Command
+	upgrade upgradeState
+	// startedOnDamagedDisk says that a fault had damaged the node's files before its last start.
+	startedOnDamagedDisk bool
+	// joined says that command came from [Pod.Join], and not from the initial cluster.
+	joined bool
 
 	dirs atomic.Pointer[wire.UsageArgs] // see [Pod.SetDirs]
 
-	polling    sync.Mutex // serializes the polls for coverage, and guards pollFailed
-	pollFailed bool
+	pollMu     sync.Mutex // serializes the polls for coverage, and guards pollFailed
+	pollFailed bool       // the last poll failed, so the agent must repeat its result
 
-	mu      sync.Mutex // guards the fields below, and is held during a kill
-	life    *life      // the latest life; nil before the first start
-	frozen  bool
-	limited bool // its memory is limited
-	// unwatched says why the agent does not watch child processes; see [Pod.watchChildren].
-	unwatched string
+	mu            sync.Mutex   // guards the fields below, and is held during a kill
+	current       *incarnation // the latest incarnation; nil before the first start
+	frozen        bool
+	memoryLimited bool
+	// unwatchedReason says why the agent does not watch child processes; see [Pod.watchChildren].
+	unwatchedReason string
 }
 
-// build is the build that a node runs.
-type build int
+// upgradeState says which build a node runs.
+type upgradeState int
 
 const (
-	first     build = iota
-	upgrading       // it runs the other build from its next start on
-	upgraded
+	originalBuild  upgradeState = iota // the node runs the build that the cluster started with
+	upgradePending                     // the node runs the new build from its next start on
+	upgraded                           // the node has started with the new build
 )
 
 var (
@@ -121,8 +127,9 @@ var (
 // ID returns the name of the node.
 func (p *Pod) ID() sut.NodeID { return p.Node.ID }
 
-// Attend sets the agent of the pod, and waits until it answers.
-func (p *Pod) Attend(ctx context.Context, agent *wire.Client, lastWords func() string) error {
+// ConnectAgent sets the agent of the pod, and waits until it responds. lastWords returns the end of
+// the agent's standard error, which is added to errors.
+func (p *Pod) ConnectAgent(ctx context.Context, agent *wire.Client, lastWords func() string) error {
 	p.Agent, p.LastWords, p.Frozen = agent, lastWords, p.isFrozen
 	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
@@ -132,17 +139,17 @@ func (p *Pod) Attend(ctx context.Context, agent *wire.Client, lastWords func() s
 	return nil
 }
 
-// Hold runs do while nothing else changes the node's processes.
-func (p *Pod) Hold(do func() error) error {
-	p.changing.Lock()
-	defer p.changing.Unlock()
+// WithLock runs do while nothing else changes the node's processes.
+func (p *Pod) WithLock(do func() error) error {
+	p.changeMu.Lock()
+	defer p.changeMu.Unlock()
 	return do()
 }
 
 // change runs do while nothing else changes the node's processes. verb describes the change in
 // errors.
 func (p *Pod) change(verb string, do func() error) error {
-	if err := p.Hold(do); err != nil {
+	if err := p.WithLock(do); err != nil {
 		return fmt.Errorf("%s %s: %w", verb, p.ID(), p.Explain(err))
 	}
 	return nil
@@ -177,16 +184,16 @@ func (p *Pod) Freeze(ctx context.Context) error {
 
 // freeze freezes the node, if it has a process.
 func (p *Pod) freeze(ctx context.Context) error {
-	if !p.lives() {
+	if !p.isAlive() {
 		return nil
 	}
 	err := p.setFrozen(ctx, true)
-	if err == nil && p.lives() {
+	if err == nil && p.isAlive() {
 		return nil
 	}
-	// A process that waits for its disk cannot be frozen, and a partly frozen process could not be
-	// killed.
-	// If it has ended meanwhile, the next process must not start frozen.
+	// Undo the freeze in two cases. If it failed, as it does while a process waits for its disk, the
+	// partly frozen node could not be killed. If the node has exited meanwhile, its next process must
+	// not start frozen.
 	return errors.Join(err, p.setFrozen(context.WithoutCancel(ctx), false))
 }
 
@@ -220,22 +227,22 @@ func (p *Pod) Limit(ctx context.Context, l cluster.Limits) error {
 		ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 		defer cancel()
 		if l.Memory > 0 { // the process may be killed before Limit returns
-			p.limitMemory(true)
+			p.recordMemoryLimit(true)
 		}
 		err := p.Runner.Limit(ctx, l)
 		if err == nil {
-			p.limitMemory(l.Memory > 0)
+			p.recordMemoryLimit(l.Memory > 0)
 		}
 		return err
 	})
 }
 
-// limitMemory records whether the memory is limited from now on.
-func (p *Pod) limitMemory(limited bool) {
+// recordMemoryLimit records whether the memory is limited from now on.
+func (p *Pod) recordMemoryLimit(limited bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.limited = limited
-	if limited && p.life != nil {
-		p.life.did.MemoryLimited = true
+	p.memoryLimited = limited
+	if limited && p.current != nil {
+		p.current.actions.MemoryLimited = true
 	}
 }

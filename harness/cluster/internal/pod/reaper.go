@@ -9,23 +9,23 @@ import (
 	"github.com/raftcheck/raftcheck/internal/host/process"
 )
 
-// Dismissal is the line that tells a guardian that the harness has removed the run itself.
-const Dismissal = "done"
+// ReaperStopLine is the line that tells a reaper that the harness has removed the run itself.
+const ReaperStopLine = "done"
 
-// Guardian is the harness's connection to a guardian: a process or container that removes the run
-// if the harness dies. The guardian detects that by the end of its input.
-type Guardian struct {
-	// Input is the guardian's standard input.
+// Reaper is the harness's connection to a reaper: a process or container that removes the run
+// if the harness dies. The reaper detects that by the end of its input.
+type Reaper struct {
+	// Input is the reaper's standard input.
 	Input io.Writer
-	// Close closes Input and waits until the guardian has exited.
+	// Close closes Input and waits until the reaper has exited.
 	Close func() error
-	// PID is the guardian's process ID, or 0 for a container.
+	// PID is the reaper's process ID, or 0 for a container.
 	PID int
 }
 
-// StartGuardian starts cmd as a guardian. It runs in its own session, so that Ctrl-C does not end
+// StartReaper starts cmd as a reaper. It runs in its own session, so that Ctrl-C does not end
 // it.
-func StartGuardian(cmd *exec.Cmd) (*Guardian, error) {
+func StartReaper(cmd *exec.Cmd) (*Reaper, error) {
 	cmd.SysProcAttr = process.Detached()
 	pipe, err := cmd.StdinPipe()
 	if err == nil {
@@ -34,14 +34,14 @@ func StartGuardian(cmd *exec.Cmd) (*Guardian, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the reaper: %w", err)
 	}
-	return &Guardian{Input: pipe, PID: cmd.Process.Pid,
+	return &Reaper{Input: pipe, PID: cmd.Process.Pid,
 		Close: func() error { return errors.Join(pipe.Close(), cmd.Wait()) }}, nil
 }
 
-// Stop ends the guardian. It must be called after everything else has been removed.
-func (g *Guardian) Stop() error {
-	_, err := fmt.Fprintln(g.Input, Dismissal)
-	if err := errors.Join(err, g.Close()); err != nil {
+// Stop ends the reaper. It must be called after everything else has been removed.
+func (r *Reaper) Stop() error {
+	_, err := fmt.Fprintln(r.Input, ReaperStopLine)
+	if err := errors.Join(err, r.Close()); err != nil {
 		return fmt.Errorf("stop the reaper: %w", err)
 	}
 	return nil

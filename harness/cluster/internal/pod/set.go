@@ -75,7 +75,7 @@ func NewSet(spec cluster.Spec, subnet netip.Prefix) *Set {
 			s.spares = append(s.spares, n)
 		}
 		p := &Pod{set: s, Host: beside.Host{Node: n, Peers: hosts, Clients: clients}}
-		p.ownBuild = spec.Images[n.ID] != "" || services != nil && services.HasOwnBuild(i)
+		p.hasOwnBuild = spec.Images[n.ID] != "" || services != nil && services.HasOwnBuild(i)
 		s.pods[n.ID], hosts[n.ID] = p, &p.Host
 	}
 	return s
@@ -101,7 +101,8 @@ func (s *Set) Host(id sut.NodeID) cluster.Host {
 // Exits implements [cluster.Cluster].
 func (s *Set) Exits() <-chan cluster.Exit { return s.exits.Channel() }
 
-// StopExits closes the channel of exits. The harness causes all later exits. It is idempotent.
+// StopExits closes the channel of exits. A runtime calls it before the teardown, whose exits are of
+// no interest. It is idempotent.
 func (s *Set) StopExits() { s.exits.Stop() }
 
 // Pods returns the pods of the given nodes.
@@ -130,19 +131,19 @@ func Each(ctx context.Context, pods []*Pod, do func(context.Context, *Pod) error
 	return g.Wait()
 }
 
-// SaveLastWords writes the last output of the agent to its standard error to <id>.agent.log, if
-// there is any.
-func (p *Pod) SaveLastWords(dir string) error {
+// SaveAgentLog writes the end of the agent's standard error to <id>.agent.log in dir, unless it is
+// empty.
+func (p *Pod) SaveAgentLog(dir string) error {
 	if p.LastWords == nil || p.LastWords() == "" {
 		return nil
 	}
 	return p.Save(dir, ".agent.log", []byte(p.LastWords()+"\n"))
 }
 
-// Save writes text about the node to the file <id><ending> in dir, without secrets.
-func (p *Pod) Save(dir, ending string, text []byte) error {
+// Save writes text about the node to the file <id><suffix> in dir, without secrets.
+func (p *Pod) Save(dir, suffix string, text []byte) error {
 	if hide := p.set.spec.Hide; hide != nil {
 		text = hide(text)
 	}
-	return os.WriteFile(filepath.Join(dir, string(p.ID())+ending), text, 0o644)
+	return os.WriteFile(filepath.Join(dir, string(p.ID())+suffix), text, 0o644)
 }

@@ -24,49 +24,50 @@ func (p *Pod) Start(ctx context.Context) error {
 
 // Boot starts the node for the first time, as a member of the cluster.
 func (p *Pod) Boot(ctx context.Context) error {
-	return p.Hold(func() error {
+	return p.WithLock(func() error {
 		p.command = new(p.set.command(p.Node))
 		return p.Explain(p.start(ctx))
 	})
 }
 
-// start starts the node, which has no process. Its clocks are skewed as before, from its first
-// instruction on.
+// start starts the node, which has no process. A clock skew that is in effect applies to the new
+// process from its first instruction on.
 func (p *Pod) start(ctx context.Context) error {
 	if p.command == nil {
 		return ErrNeverJoined
 	}
-	if err := p.await(ctx); err != nil { // it may have just exited by itself
+	if err := p.awaitExit(ctx); err != nil { // it may have just exited by itself
 		return err
 	}
 	if err := p.prepareAgent(ctx); err != nil {
 		return err
 	}
-	s := Start{Command: *p.command, Next: p.build != first}
-	if p.build == upgrading {
+	s := Start{Command: *p.command, Next: p.upgrade != originalBuild}
+	if p.upgrade == upgradePending {
 		s.Preface = beside.UpgradeLine(p.ID(), p.set.spec.Next)
 	}
 	damaged := p.HasDamagedDisk()
-	if damaged != p.damaged {
+	if damaged != p.startedOnDamagedDisk {
 		s.Preface += beside.DamageLine(p.ID(), damaged)
 	}
-	before, next := p.begin()
-	s.Ended = func(e End) { p.end(next, e) }
-	runs := false
-	err := p.Launch(ctx, p.Holds, func(skewed bool) (err error) {
-		s.Held = skewed && p.Holds
-		runs, err = p.Runner.Start(ctx, s)
+	previous, next := p.beginIncarnation()
+	s.Ended = func(e End) { p.reportExit(next, e) }
+	started := false
+	err := p.Launch(ctx, p.CanStartStopped, func(skewed bool) (err error) {
+		s.Stopped = skewed && p.CanStartStopped
+		started, err = p.Runner.Start(ctx, s)
 		return err
 	})
-	if !runs {
+	if !started {
 		p.mu.Lock()
-		p.life = before
+		p.current = previous
 		p.mu.Unlock()
 		return err
 	}
 	go p.pollCoverage(next)
-	if p.damaged = damaged; p.build == upgrading {
-		p.build = upgraded
+	p.startedOnDamagedDisk = damaged
+	if p.upgrade == upgradePending {
+		p.upgrade = upgraded
 	}
 	return err
 }
@@ -74,7 +75,7 @@ func (p *Pod) start(ctx context.Context) error {
 // prepareAgent tells the agent what to record, before the first start of the node.
 func (p *Pod) prepareAgent(ctx context.Context) error {
 	p.mu.Lock()
-	isFirst := p.life == nil
+	isFirst := p.current == nil
 	p.mu.Unlock()
 	if !isFirst {
 		return nil
@@ -85,17 +86,19 @@ func (p *Pod) prepareAgent(ctx context.Context) error {
 		return nil
 	}
 	options := *p.set.spec.CrashStates
-	options.Seed += uint64(crashstate.KeyOf(string(p.ID()))) // so that nodes choose other states
+	options.Seed += uint64(crashstate.KeyOf(string(p.ID()))) // each node samples differently
 	return p.Agent.Call(ctx, crashstate.OpRecord, options, nil)
 }
 
-// begin starts a new life, and returns the previous life and the new life.
-func (p *Pod) begin() (before, next *life) {
+// beginIncarnation makes a new incarnation the current one. It also returns the previous
+// incarnation, which the caller puts back if the start fails.
+func (p *Pod) beginIncarnation() (previous, next *incarnation) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	before = p.life
-	p.life = &life{did: cluster.Actions{MemoryLimited: p.limited}, ended: make(chan struct{})}
-	return before, p.life
+	previous = p.current
+	p.current = &incarnation{actions: cluster.Actions{MemoryLimited: p.memoryLimited},
+		ended: make(chan struct{})}
+	return previous, p.current
 }
 
 // Join implements [cluster.Joiner]. The agent keeps running, so network faults stay in effect.
@@ -124,13 +127,13 @@ func (p *Pod) wipe(ctx context.Context) error {
 
 // Upgrade implements [cluster.Upgrader].
 func (p *Pod) Upgrade() (isNew bool) {
-	if p.ownBuild {
+	if p.hasOwnBuild {
 		return false
 	}
-	_ = p.Hold(func() error {
+	_ = p.WithLock(func() error {
 		next := p.set.spec.Next
-		if isNew = p.build == first && next != "" && next != p.set.spec.Image; isNew {
-			p.build = upgrading
+		if isNew = p.upgrade == originalBuild && next != "" && next != p.set.spec.Image; isNew {
+			p.upgrade = upgradePending
 		}
 		return nil
 	})

@@ -19,9 +19,9 @@ import (
 )
 
 func main() {
-	patience, err := time.ParseDuration(os.Getenv("RYUK_RECONNECTION_TIMEOUT"))
+	timeout, err := time.ParseDuration(os.Getenv("RYUK_RECONNECTION_TIMEOUT"))
 	if err != nil {
-		patience = 10 * time.Second
+		timeout = 10 * time.Second
 	}
 	l, err := net.Listen("tcp", ":8080")
 	if err != nil {
@@ -52,7 +52,7 @@ func main() {
 	for here, begun := 0, false; ; {
 		var late <-chan time.Time
 		if here == 0 && begun {
-			late = time.After(patience)
+			late = time.After(timeout)
 		}
 		select {
 		case <-came:
