@@ -13,135 +13,144 @@ import (
 )
 
 const (
-	// maxTries bounds the attempts to inject or heal a step.
-	maxTries = 4
-	// tryPause is the pause between two attempts to heal.
-	tryPause = time.Second
+	// maxRetries bounds how often a failed injection or heal of a step is tried again.
+	maxRetries = 4
+	// healRetryInterval is the pause between two attempts to heal.
+	healRetryInterval = time.Second
 	// minDuration is the shortest duration of a fault, even if it took long to inject.
 	minDuration = 500 * time.Millisecond
-	// holdPause is the interval between checks of whether a fault may be healed.
-	holdPause = 20 * time.Millisecond
-	// A cluster that has not recovered after times.Hold/suspectAfter may be stuck. With automatic
-	// limits that is about two elections.
-	suspectAfter = 6
-	// onRequest is the time of steps that are healed only on request.
+	// recheckInterval is how often the agenda checks whether a waiting step may proceed.
+	recheckInterval = 20 * time.Millisecond
+	// A recovery is overdue after times.Hold/overdueDivisor, which suggests that the cluster is stuck.
+	// With automatic limits that is about two elections.
+	overdueDivisor = 6
+	// onRequest is the heal time of steps that an external program heals; it never comes.
 	onRequest = time.Duration(math.MaxInt64)
 )
 
-// agenda decides what is injected or healed next. Its zero value has nothing to do.
+// agenda is the scheduler of a [Nemesis]: it decides which step is injected or healed next. An
+// injection or a heal is called an action, and a step is open from the start of its injection to
+// the end of its heal. All times are on the run's clock. The zero value has nothing to do.
 type agenda struct {
-	mode   mode
-	steps  []*planned
-	atOnce int // how many steps may be open; 0 for any number
-	// times says what happens when the plan is late. HurryAfter and LastStart are on the run's clock.
+	mode    mode
+	steps   []*stepState
+	maxOpen int // how many steps may be open; 0 for any number
+	// times holds the limits that apply when the run falls behind its plan. In particular, times.Hold
+	// is the longest that a step waits for the cluster.
 	times timing.Faults
-	// progressed is when a fault that took effect was last injected or healed.
-	progressed time.Duration
-	// tested has the [planned.coverageKey] of the steps that have been in effect. deposed says that
-	// such a step has deposed the leader; deposes reports whether a step deposes the leader.
-	tested  map[string]bool
-	deposed bool
-	deposes func(Step) bool
-	// works reports whether the cluster serves clients. Until then, and for at most times.Hold, the
-	// only fault in effect is not healed. If works is nil, healing never waits.
-	works func() bool
-	// recovered reports whether the cluster has recovered from earlier faults. Until then, and for at
-	// most times.Hold, some steps do not begin, see [agenda.waitsForRecovery].
-	recovered func() bool
-	// down says that the cluster did not work within times.Hold. No step begins after that.
-	down bool
-	// standby says whether a store that needs a standby owes service.
+	// lastProgress is when a fault that took effect was last injected or healed.
+	lastProgress time.Duration
+	// tested holds the [stepState.coverageKey] of each step that has taken effect.
+	tested map[string]bool
+	// leaderDeposed is set once a step that forces an election has taken effect.
+	leaderDeposed bool
+	// deposesLeader reports whether a step forces an election.
+	deposesLeader func(Step) bool
+	// isServing reports whether the cluster serves clients; see [agenda.waitsForService]. If it is
+	// nil, no step waits for service.
+	isServing func() bool
+	// hasRecovered reports whether every node has recovered from earlier faults; see
+	// [agenda.waitsForRecovery].
+	hasRecovered func() bool
+	// gaveUp is set when the cluster did not serve or recover within times.Hold. No step begins after
+	// that.
+	gaveUp bool
+	// standby tracks whether a standby has had time to catch up, for stores that can fail over only to
+	// such a node.
 	standby topology.Standby[sut.NodeID]
-	// leader is the node that led before the step that was acted on last; "" if that is not known.
+	// leader is the node that led before the step of the latest action was injected; "" if unknown.
 	leader sut.NodeID
-	// healed is when the latest step was healed.
-	healed time.Duration
-	// delay is how far the steps of scenarios are behind their planned times, and endingDelay is
-	// the same for the liveness phase. windowWaitEnded reports whether a step has stopped waiting for
-	// its window.
-	delay, endingDelay time.Duration
-	windowWaitEnded    func(step int) bool
+	// lastHeal is when the latest step was healed.
+	lastHeal time.Duration
+	// scenarioDelay is how far the steps of scenarios are behind their planned times, and
+	// livenessDelay is the same for the steps of the liveness phase.
+	scenarioDelay, livenessDelay time.Duration
+	// windowWaitEnded reports whether a step has stopped waiting for its window, see [Step.During].
+	windowWaitEnded func(step int) bool
 
-	// held and upcoming say why [agenda.next] last returned no step: upcoming is the first step whose
-	// time had not come, or nil. acted is when the latest injection or heal ended.
-	held     hold
-	upcoming *planned
-	acted    time.Duration
+	// The fields below are for progress messages; see [Nemesis.Activity].
+	blocked    blockedStep
+	upcoming   *stepState    // the earliest step that is not due yet, or nil
+	lastAction time.Duration // when the latest action ended
 }
 
-// hold is a step whose next action waits for the cluster. The zero value is no such step.
-type hold struct {
-	step      *planned
-	condition string // in words that follow "waiting for"
+// blockedStep is a step whose next action is due, but waits for the cluster. The zero value means
+// that no step is blocked.
+type blockedStep struct {
+	step      *stepState
+	condition string // completes the phrase "waiting for"
 	limit     time.Duration
 }
 
-// planned is a step and the next action for it.
-type planned struct {
-	step  Step
-	fault fault
-	heal  bool          // heal next, otherwise inject
-	at    time.Duration // time of the next action
-	until time.Duration // earliest time to heal it
-	busy  bool          // the action is running
-	open  bool          // started and not healed yet
-	over  bool          // finished
-	again bool          // this is another attempt
-	tries int
-	// injected says that the fault may be in effect: its injection has ended, and was not skipped.
-	// installed says that the latest injection was seen to take effect.
+// stepState tracks the progress of one step through injection, heal and retries.
+type stepState struct {
+	step     Step
+	fault    fault
+	healNext bool          // heal next, otherwise inject
+	at       time.Duration // time of the next action
+	healTime time.Duration // earliest time to heal it
+	inFlight bool          // the action is running
+	open     bool          // started and not healed yet
+	finished bool          // no action is left
+	isRetry  bool          // this is another attempt
+	retries  int
+	// injected is set while the fault may be in effect: its injection has ended, and was not skipped.
+	// installed is set if the latest injection was also verified.
 	injected, installed bool
-	// hit lists the nodes that the fault harms now.
-	hit []sut.NodeID
-	// deposes: another leader must be elected because of it.
-	deposes bool
+	// harmedNodes lists the nodes that the fault harms now.
+	harmedNodes []sut.NodeID
+	// deposesLeader is set if the step forces an election.
+	deposesLeader bool
 }
 
-// coverageKey names what p tests: its fault, and the kind of node if it is aimed at a kind. A late
-// plan must not leave out the kill of a voter because a gateway was killed, nor the other way
-// round.
-func (p *planned) coverageKey() string {
+// coverageKey identifies what p tests: its fault, and the kind of node if it targets a kind. A run
+// that is behind its plan drops steps whose key is already tested. The kind is in the key so that
+// killing a gateway does not count as killing a voter, or the reverse.
+func (p *stepState) coverageKey() string {
 	if name := p.step.Target.kindName(); name != "" {
 		return p.step.Fault + " " + name
 	}
 	return p.step.Fault
 }
 
-// add plans a step from at to until.
+// add schedules a step to be injected at the time at, and healed at the time until.
 func (a *agenda) add(step Step, f fault, at, until time.Duration) {
-	a.steps = append(a.steps, &planned{step: step, fault: f, at: at, until: until,
-		deposes: a.deposes(step)})
+	a.steps = append(a.steps, &stepState{step: step, fault: f, at: at, healTime: until,
+		deposesLeader: a.deposesLeader(step)})
 }
 
 // isDone reports whether all steps are finished.
 func (a *agenda) isDone() bool {
-	return !slices.ContainsFunc(a.steps, func(p *planned) bool { return !p.over })
+	return !slices.ContainsFunc(a.steps, func(p *stepState) bool { return !p.finished })
 }
 
 // next returns the step to act on now. If there is none, wake is when to call next again; 0 means
 // after the next operation has ended.
-func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
-	a.held, a.upcoming = hold{}, nil
+func (a *agenda) next(now time.Duration) (due *stepState, wake time.Duration) {
+	a.blocked, a.upcoming = blockedStep{}, nil
 	for _, p := range a.steps {
 		if !p.open && a.isTooLate(p, now) {
-			p.over = true
+			p.finished = true
+		}
+		block := func(condition string, limit time.Duration) {
+			wake, a.blocked = now+recheckInterval, cmp.Or(a.blocked, blockedStep{p, condition, limit})
 		}
 		switch at := a.timeOf(p); {
-		case p.over || p.busy:
+		case p.finished || p.inFlight:
 		case at > now:
 			if at < onRequest && (wake == 0 || at < wake) {
 				wake, a.upcoming = at, p
 			}
-		case !p.heal && a.mustWait(p):
-		case a.waitsForTurn(p), a.waitsForPlan(p):
-			wake = now + holdPause
-		case !p.heal && a.waitsForStandby(p, now):
-			wake, a.held = now+holdPause, cmp.Or(a.held, hold{p, "a standby to catch up", a.standby.CatchUp})
-		case p.heal && a.waitsForService(p, max(at, a.healed), now),
-			!p.heal && a.times.FollowStore && !p.inScenario() && a.waitsForService(p, a.healed, now):
-			wake, a.held = now+holdPause, cmp.Or(a.held, hold{p, "the cluster to serve", a.times.Hold})
-		case !p.heal && a.waitsForRecovery(p, now):
-			wake, a.held = now+holdPause, cmp.Or(a.held, hold{p, "every node to serve", a.times.Hold})
+		case !p.healNext && a.waitsForOtherSteps(p):
+		case a.waitsForScenario(p), a.waitsForMainPlan(p):
+			wake = now + recheckInterval
+		case !p.healNext && a.waitsForStandby(p, now):
+			block("a standby to catch up", a.standby.CatchUp)
+		case p.healNext && a.waitsForService(p, max(at, a.lastHeal), now),
+			!p.healNext && a.times.FollowStore && !p.inScenario() && a.waitsForService(p, a.lastHeal, now):
+			block("the cluster to serve", a.times.Hold)
+		case !p.healNext && a.waitsForRecovery(p, now):
+			block("every node to serve", a.times.Hold)
 		case due == nil || p.at < due.at:
 			due = p
 		}
@@ -149,182 +158,192 @@ func (a *agenda) next(now time.Duration) (due *planned, wake time.Duration) {
 	if due == nil {
 		return nil, wake
 	}
-	due.busy, due.open = true, true
-	if !due.heal && a.times.FollowStore && !due.inScenario() {
-		due.until = now + due.step.For
+	due.inFlight, due.open = true, true
+	if !due.healNext && a.times.FollowStore && !due.inScenario() {
+		due.healTime = now + due.step.For
 	}
-	if !due.heal && due.step.On != "" && a.times.HurryAfter > 0 &&
-		(a.isHurried(due, now) || due.again) {
+	if !due.healNext && due.step.On != "" && a.times.HurryAfter > 0 &&
+		(a.isHurried(due, now) || due.isRetry) {
 		due.step.On = "" // there is no time to wait for an event
 		if due.step.Target == Struck {
 			due.step.Target = Leader
-			due.deposes = a.deposes(due.step)
+			due.deposesLeader = a.deposesLeader(due.step)
 		}
 	}
 	return due, 0
 }
 
-// waitsForService reports whether p has to wait until the cluster works: no other fault is in
-// effect, and the cluster has not had times.Hold since the given time. Once that limit has passed,
-// no other step begins: the cluster has shown that it does not serve.
-func (a *agenda) waitsForService(p *planned, since, now time.Duration) bool {
-	if a.works == nil || !a.isAlone(p) || a.standby.MayBeMissing() || a.works() {
+// waitsForService reports whether p has to wait until the cluster serves clients. It waits only if
+// no other fault is in effect, and at most until since+times.Hold. If that time has passed, the
+// outage is proven: waitsForService sets a.gaveUp, and lets p proceed only if it is a heal.
+func (a *agenda) waitsForService(p *stepState, since, now time.Duration) bool {
+	if a.isServing == nil || !a.isAlone(p) || a.standby.MayBeMissing() || a.isServing() {
 		return false
 	}
 	if now >= since+a.times.Hold {
-		a.works, a.down = nil, true
-		return !p.heal
+		a.isServing, a.gaveUp = nil, true
+		return !p.healNext
 	}
 	return true
 }
 
-// waitsForRecovery reports whether p has to wait because the cluster has neither recovered from the
-// other faults nor had times.Hold to do so. A restart by p would cure a node that is stuck, and so
-// hide the failure. That applies to a step with when=last, and to a step of a scenario that comes
-// when everything is healed, unless it waits for a window.
+// waitsForRecovery reports whether p has to wait, for at most times.Hold after the last heal, until
+// every node has recovered. Otherwise p might restart a stuck node, and so hide the failure. These
+// steps wait:
+//   - a step with when=last;
+//   - a step of a scenario, if all other faults are healed;
+//   - in searchMode any other step, if all other faults are healed and the recovery is overdue.
 //
-// In searchMode, other steps may begin during a recovery, and wait only if the recovery is overdue.
-// If that wait times out, no further step begins, so the final checks see the stuck node.
-func (a *agenda) waitsForRecovery(p *planned, now time.Duration) bool {
-	overdue := now >= a.healed+a.times.Hold/suspectAfter && !p.inScenario() && a.mode == searchMode
+// The last two cases exclude steps that wait for a window. In searchMode a timeout sets a.gaveUp,
+// so that the final checks see the stuck node. A step with when=last does not give up, and begins
+// after the timeout.
+func (a *agenda) waitsForRecovery(p *stepState, now time.Duration) bool {
+	overdue := now >= a.lastHeal+a.times.Hold/overdueDivisor && !p.inScenario() && a.mode == searchMode
 	// Every node must be available only if the cluster has no fault.
 	healed := a.isAlone(p) &&
-		!slices.ContainsFunc(a.steps, func(q *planned) bool { return q.open && q.isBackground() })
-	waits := p.fault.when == last || (p.inScenario() || overdue) && p.step.During == "" && healed
-	if !waits || a.recovered == nil || a.times.Hold == 0 || a.recovered() {
+		!slices.ContainsFunc(a.steps, func(q *stepState) bool { return q.open && q.isBackground() })
+	waits := p.fault.when == whenLast || (p.inScenario() || overdue) && p.step.During == "" && healed
+	if !waits || a.hasRecovered == nil || a.times.Hold == 0 || a.hasRecovered() {
 		return false
 	}
-	if now < a.healed+a.times.Hold {
+	if now < a.lastHeal+a.times.Hold {
 		return true
 	}
-	a.down = a.down || p.fault.when != last && a.mode == searchMode
-	return a.down
+	a.gaveUp = a.gaveUp || p.fault.when != whenLast && a.mode == searchMode
+	return a.gaveUp
 }
 
 // isTooLate reports whether a step that is not open should no longer begin. Faults that could not
 // be healed by then are healed at the end of the run. A step with when=last begins however long the
 // other steps took.
-func (a *agenda) isTooLate(p *planned, now time.Duration) bool {
+func (a *agenda) isTooLate(p *stepState, now time.Duration) bool {
 	switch {
-	case a.down:
+	case a.gaveUp:
 		return true
-	case p.again && !p.heal && len(a.tested) > 0 && a.mode == searchMode:
-		return true // other runs have this kind of fault
-	case p.fault.when == last:
+	case p.isRetry && !p.healNext && len(a.tested) > 0 && a.mode == searchMode:
+		return true // other runs of the search will test this fault
+	case p.fault.when == whenLast:
 		return false
 	case a.times.LastStart > 0 && now >= a.times.LastStart, a.isStalled(p, now):
 		return true
 	}
-	if p.fault.when == inTurn { // such a step is retried only if the run would lack its fault
-		return p.again && a.tested[p.coverageKey()]
+	if p.fault.when == whenInTurn { // such a step is retried only if the run would lack its fault
+		return p.isRetry && a.tested[p.coverageKey()]
 	}
-	return a.isHurried(p, now) && a.tested[p.coverageKey()] && (a.deposed || !p.deposes)
+	return a.isHurried(p, now) && a.tested[p.coverageKey()] && (a.leaderDeposed || !p.deposesLeader)
 }
 
-// isStalled reports whether times.Stall applies to p now. While p waits for another
-// fault, that fault may still make progress.
-func (a *agenda) isStalled(p *planned, now time.Duration) bool {
-	return a.times.Stall > 0 && now >= max(a.times.HurryAfter, a.progressed)+a.times.Stall &&
-		a.isAlone(p) && !p.step.inEnding()
+// isStalled reports whether p should be dropped because the run is behind its plan and no fault has
+// made progress for times.Stall. It is false while another fault is open, since that fault may
+// still make progress.
+func (a *agenda) isStalled(p *stepState, now time.Duration) bool {
+	return a.times.Stall > 0 && now >= max(a.times.HurryAfter, a.lastProgress)+a.times.Stall &&
+		a.isAlone(p) && !p.step.inLivenessPhase()
 }
 
-// isHurried reports whether times.HurryAfter applies to p now. It does not apply to the steps of a
-// sequence, such as the halves of an upgrade: a later step does not repeat an earlier step.
-func (a *agenda) isHurried(p *planned, now time.Duration) bool {
-	return a.times.HurryAfter > 0 && now > a.times.HurryAfter && !p.inScenario() && !p.fault.phased
+// isHurried reports whether the run is so far behind its plan that p should run only if it tests
+// something new. That never applies to scenarios and upgrades, whose later steps continue the
+// earlier steps instead of repeating them.
+func (a *agenda) isHurried(p *stepState, now time.Duration) bool {
+	return a.times.HurryAfter > 0 && now > a.times.HurryAfter && !p.inScenario() && !p.fault.twoPhase
 }
 
-// mustWait reports whether p has to wait although its time has come. No more faults are open than
-// overlap in the plan, so that each can be healed in time even if others hang. A fault is retried
-// when no other fault is open or planned, since another fault may have prevented it. A solitary
-// fault waits until no other fault is open, and a fault with when=last until all other faults are
-// over.
-func (a *agenda) mustWait(p *planned) bool {
+// waitsForOtherSteps reports whether other steps keep p from being injected although it is due:
+//   - No more steps are open than overlap in the plan, so that each can be healed in time even if
+//     others hang.
+//   - A retry waits until no other step is open or yet to start, since another fault may have made
+//     the first attempt fail.
+//   - An exclusive fault overlaps no other fault.
+//   - A step with when=last waits until all other steps are finished.
+func (a *agenda) waitsForOtherSteps(p *stepState) bool {
 	if a.followsUnfinished(p) {
 		return true
 	}
 	open := 0
 	for _, q := range a.steps {
-		waits := !q.over && !q.open && !q.heal && !q.again // not started yet
+		unstarted := !q.finished && !q.open && !q.healNext && !q.isRetry // not started yet
 		switch {
-		case q == p, q.fault.when == last && p.fault.when != last:
-		case p.fault.when == last && q.fault.when != last && !q.over,
-			p.again && (q.open || waits),
+		case q == p, q.fault.when == whenLast && p.fault.when != whenLast:
+		case p.fault.when == whenLast && q.fault.when != whenLast && !q.finished,
+			p.isRetry && (q.open || unstarted),
 			q.open && (q.excludes(p) || p.excludes(q)),
-			!p.again && waits && q.excludes(p) && q.at < p.at:
+			!p.isRetry && unstarted && q.excludes(p) && q.at < p.at:
 			return true
 		case q.open:
 			open++
 		}
 	}
-	// The heal that opens a window may last until the window has closed.
-	return a.atOnce > 0 && open >= a.atOnce && p.step.During == ""
+	// A step that waits for a window is exempt from maxOpen. A heal may open the window, and the
+	// healed step may stay open until the window has closed.
+	return a.maxOpen > 0 && open >= a.maxOpen && p.step.During == ""
 }
 
-// excludes reports whether p is solitary, and so must not be in effect together with q.
-func (p *planned) excludes(q *planned) bool {
-	return p.fault.solitary && (!q.isBackground() || p.fault.custom != nil)
+// excludes reports whether p is exclusive, and so must not be in effect together with q. Built-in
+// exclusive faults tolerate background faults.
+func (p *stepState) excludes(q *stepState) bool {
+	return p.fault.exclusive && (!q.isBackground() || p.fault.custom != nil)
 }
 
-// isBackground reports whether p goes on beside all other faults, and at most slows a disk.
-func (p *planned) isBackground() bool {
+// isBackground reports whether p lasts for the whole run, and does no more harm than slowing a
+// disk.
+func (p *stepState) isBackground() bool {
 	f := &p.fault
-	return f.when == throughout && !f.solitary && !f.changesMembers &&
+	return f.when == whenThroughout && !f.exclusive && !f.changesMembers &&
 		(f.harms == history.HarmsNothing || f.harms == history.SlowsDisk)
 }
 
-// ended records the result of injecting or healing a step. With retry, a failed action is tried
-// again: healing soon, and injecting after all other steps if this kind of fault was never in
-// effect. Otherwise the run would test less than requested.
-func (a *agenda) ended(v Value, now time.Duration, retry bool) {
-	at := slices.IndexFunc(a.steps, func(p *planned) bool { return p.step.ID == v.Step })
+// recordResult records the result of injecting or healing a step. If retry is set, a failed heal is
+// repeated soon, and a fault that has never taken effect is injected again after all other steps.
+// Otherwise the run would test less than requested.
+func (a *agenda) recordResult(v Value, now time.Duration, retry bool) {
+	at := slices.IndexFunc(a.steps, func(p *stepState) bool { return p.step.ID == v.Step })
 	if at < 0 {
 		return
 	}
 	p := a.steps[at]
-	a.held, a.upcoming, a.acted = hold{}, nil, now
-	p.busy, p.injected = false, v.Action == "inject" && v.Outcome != SkippedFault
+	a.blocked, a.upcoming, a.lastAction = blockedStep{}, nil, now
+	p.inFlight, p.injected = false, v.Action == "inject" && v.Outcome != SkippedFault
 	a.updateStandby(p, v, now)
-	if p.step.inEnding() {
-		a.endingDelay = max(a.endingDelay, now-p.at)
+	if p.step.inLivenessPhase() {
+		a.livenessDelay = max(a.livenessDelay, now-p.at)
 	} else if p.inScenario() {
-		a.delay = max(a.delay, now-p.at)
+		a.scenarioDelay = max(a.scenarioDelay, now-p.at)
 	}
 	if v.Action == "inject" {
-		if p.heal, p.at = true, p.until; !p.inScenario() {
-			p.at = max(p.until, now+min(minDuration, p.step.For/2))
+		if p.healNext, p.at = true, p.healTime; !p.inScenario() {
+			p.at = max(p.healTime, now+min(minDuration, p.step.For/2))
 		}
 		if p.installed = v.Outcome == Installed; p.installed {
-			a.tested[p.coverageKey()], a.progressed = true, now
-			a.deposed = a.deposed || p.deposes
+			a.tested[p.coverageKey()], a.lastProgress = true, now
+			a.leaderDeposed = a.leaderDeposed || p.deposesLeader
 		}
 		return
 	}
-	p.open, p.over, a.healed = false, true, now
+	p.open, p.finished, a.lastHeal = false, true, now
 	if p.installed {
-		a.progressed = now
+		a.lastProgress = now
 	}
-	if !retry || p.tries >= maxTries {
+	if !retry || p.retries >= maxRetries {
 		return
 	}
 	switch {
 	case v.Outcome == Indeterminate:
-		p.at = now + tryPause
+		p.at = now + healRetryInterval
 	case !a.tested[p.coverageKey()]:
-		p.heal, p.at, p.until = false, now, now+p.step.For
+		p.healNext, p.at, p.healTime = false, now, now+p.step.For
 	default:
 		return
 	}
-	p.over, p.again = false, true
+	p.finished, p.isRetry = false, true
 	a.leaveScenario(p)
-	p.tries++
+	p.retries++
 }
 
 // keepUntil delays the healing of a step that is being injected until t at least.
 func (a *agenda) keepUntil(step int, t time.Duration) {
 	for _, p := range a.steps {
 		if p.step.ID == step {
-			p.until = max(p.until, t)
+			p.healTime = max(p.healTime, t)
 		}
 	}
 }
@@ -336,8 +355,8 @@ func (a *agenda) healAt(step int, now time.Duration) {
 		if p.step.ID != step {
 			continue
 		}
-		if p.until = now; p.heal || p.over {
-			p.heal, p.over, p.at = true, false, now
+		if p.healTime = now; p.healNext || p.finished {
+			p.healNext, p.finished, p.at = true, false, now
 		}
 	}
 }

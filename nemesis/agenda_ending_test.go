@@ -24,14 +24,15 @@ func lasting(fault string, from, to time.Duration, scenario string) Step {
 func orderOf(t *testing.T, a agenda, took time.Duration, steps ...Step) string {
 	t.Helper()
 	plan := Schedule{Steps: steps}.Number()
-	a.atOnce, a.tested, a.deposes = plan.AtOnce(), map[string]bool{}, func(Step) bool { return false }
+	a.maxOpen, a.tested = plan.AtOnce(), map[string]bool{}
+	a.deposesLeader = func(Step) bool { return false }
 	a.mode = plan.mode()
 	for _, s := range plan.Steps {
-		f, err := s.configured()
+		f, err := s.configuredFault()
 		if err != nil {
 			t.Fatal(err)
 		}
-		a.add(s, dataOf(f), s.At, s.At+s.For)
+		a.add(s, definitionOf(f), s.At, s.At+s.For)
 	}
 	var order []string
 	results := map[time.Duration][]Value{}
@@ -41,7 +42,7 @@ func orderOf(t *testing.T, a agenda, took time.Duration, steps ...Step) string {
 		}
 		for p, _ := a.next(now); p != nil; p, _ = a.next(now) {
 			v, sign := Value{Step: p.step.ID, Action: "inject", Outcome: Installed}, "+"
-			if p.heal {
+			if p.healNext {
 				v.Action, v.Outcome, sign = "heal", Healed, "-"
 			} else if p.step.Fault == "freeze" {
 				v.Outcome = SkippedFault
@@ -49,7 +50,7 @@ func orderOf(t *testing.T, a agenda, took time.Duration, steps ...Step) string {
 			order, results[now+took] = append(order, fmt.Sprint(sign, v.Step)), append(results[now+took], v)
 		}
 		for _, v := range results[now] {
-			a.ended(v, now, true)
+			a.recordResult(v, now, true)
 		}
 	}
 	return strings.Join(order, " ")
@@ -59,9 +60,9 @@ func TestTheOrderOfThePlanOfASearch(t *testing.T) {
 	search := agenda{times: timing.Faults{HurryAfter: time.Second, Hold: 6 * time.Second,
 		Stall: time.Minute}}
 	stuck := search
-	stuck.recovered = func() bool { return false }
+	stuck.hasRecovered = func() bool { return false }
 	background := lasting("maintenance", 0, 900, "")
-	background.Params = Params{"when": throughout}
+	background.Params = Params{"when": whenThroughout}
 	for _, c := range []struct {
 		name  string
 		a     agenda
@@ -85,12 +86,12 @@ func TestTheOrderOfThePlanOfASearch(t *testing.T) {
 			[]Step{lasting("freeze", 0, 100, ""), lasting("kill", 200, 300, timing.Ending)}, "+1 -1 +2 -2"},
 		{"but it is in a plan without an ending, as regression files have it", search, 0,
 			[]Step{lasting("freeze", 0, 100, ""), lasting("kill", 200, 300, "")},
-			"+1 -1 +2 -2" + strings.Repeat(" +1 -1", maxTries)},
+			"+1 -1 +2 -2" + strings.Repeat(" +1 -1", maxRetries)},
 		{"and once the only step of the ending is to be retried", search, 0,
 			[]Step{lasting("kill", 0, 100, ""), lasting("freeze", 200, 300, timing.Ending)},
-			"+1 -1 +2 -2" + strings.Repeat(" +2 -2", maxTries)},
+			"+1 -1 +2 -2" + strings.Repeat(" +2 -2", maxRetries)},
 		{"and if nothing took effect", search, 0, []Step{lasting("freeze", 0, 100, "")},
-			"+1 -1" + strings.Repeat(" +1 -1", maxTries)},
+			"+1 -1" + strings.Repeat(" +1 -1", maxRetries)},
 		{"a solitary fault ignores the background", search, 0,
 			[]Step{background, lasting("start-elsewhere", 200, 300, "")}, "+1 +2 -2 -1"},
 	} {
@@ -141,10 +142,12 @@ func TestTheEndingComesLastInAnyPlan(t *testing.T) {
 func TestTheMinimalQuorumHasTheNodeThatWasHitLast(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for seed := range uint64(10) {
-			bare := lasting("kill", 950, 1100, timing.Ending).at(others)
+			bare := lasting("kill", 950, 1100, timing.Ending).withTarget(others)
 			bare.Seed = seed
-			n, err := New(up(t, 4), Schedule{Steps: []Step{lasting("kill", 0, 1000, "").at("n1+n3+n4"),
-				lasting("kill", 500, 1000, "").at("n2"), bare}}.Number(), 0, slog.New(slog.DiscardHandler))
+			n, err := New(up(t, 4), Schedule{Steps: []Step{
+				lasting("kill", 0, 1000, "").withTarget("n1+n3+n4"),
+				lasting("kill", 500, 1000, "").withTarget("n2"), bare}}.Number(), 0,
+				slog.New(slog.DiscardHandler))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -159,12 +162,13 @@ func TestTheMinimalQuorumHasTheNodeThatWasHitLast(t *testing.T) {
 func TestANodeIsStartedOnASlowDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
-		env.ledger.set(piece{step: 9}, impacts{"n1": {disk: cluster.DiskFaults{SyncDelay: time.Second}}})
+		env.faults.set(partID{step: 9},
+			faultStates{"n1": {disk: cluster.DiskFaults{SyncDelay: time.Second}}})
 		actConcurrently(t, scenarioOf(t, env, "at: 0s, for: 20ms, fault: kill, target: n1"), 0)
-		if err := expect(t.Context(), env, "n1", cluster.Running); err != nil {
+		if err := checkProcess(t.Context(), env, "n1", cluster.Running); err != nil {
 			t.Error(err)
 		}
-		if !env.ledger.of("n1").isUnreliable() {
+		if !env.faults.stateOf("n1").isUnreliable() {
 			t.Error("n1 counts towards a majority")
 		}
 	})
@@ -181,7 +185,7 @@ func TestEndingPausesADeadOutsiderWhenItStarts(t *testing.T) {
 			_, err = killed.Undo(t.Context())
 		}
 		if err == nil {
-			err = expect(t.Context(), env, "n2", cluster.Stopped)
+			err = checkProcess(t.Context(), env, "n2", cluster.Stopped)
 		}
 		if err != nil {
 			t.Error(err)

@@ -20,7 +20,7 @@ const (
 // that a replay behaves like the original run. Plan files and regression files have no key for it:
 // a plan runs in searchMode if it has a liveness phase, which a search adds to each of its plans.
 func (s Schedule) mode() mode {
-	if slices.ContainsFunc(s.Steps, Step.inEnding) {
+	if slices.ContainsFunc(s.Steps, Step.inLivenessPhase) {
 		return searchMode
 	}
 	return testMode

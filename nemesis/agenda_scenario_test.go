@@ -22,7 +22,7 @@ func scenarioOf(t *testing.T, env *Env, steps ...string) *Nemesis {
 	for _, step := range steps {
 		text += "  - {scenario: test, " + step + "}\n"
 	}
-	plan, err := ReadPlan(strings.NewReader(text), time.Minute, len(env.ids()), env.System)
+	plan, err := ReadPlan(strings.NewReader(text), time.Minute, len(env.voters()), env.System)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,7 +105,7 @@ func TestScenarioWaitsForRecoveryBeforeItRestartsANode(t *testing.T) {
 			"at: 40ms, for: 20ms, fault: kill, target: n1")
 		began := time.Now()
 		n.HoldUntil(func() bool { return true },
-			func() bool { return !n.agenda.steps[0].over || time.Since(began) > 9*time.Second },
+			func() bool { return !n.agenda.steps[0].finished || time.Since(began) > 9*time.Second },
 			time.Minute)
 		actConcurrently(t, n, 0)
 		if took := time.Since(began); took < 9*time.Second || took > 20*time.Second {

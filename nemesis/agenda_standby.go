@@ -10,25 +10,30 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/capability"
 )
 
+// Some stores can fail over only to a standby that has caught up with the leader. The checkers
+// exempt an outage of such a store while it may have no standby, so the agenda tracks that state
+// too, and delays failover tests until they can be checked.
+
 // updateStandby tells a.standby that p was injected or healed, with the result v.
-func (a *agenda) updateStandby(p *planned, v Value, now time.Duration) {
-	if p.hit = nil; p.injected && v.Harms != history.HarmsNothing {
-		p.hit = v.Nodes
+func (a *agenda) updateStandby(p *stepState, v Value, now time.Duration) {
+	if p.harmedNodes = nil; p.injected && v.Harms != history.HarmsNothing {
+		p.harmedNodes = v.Nodes
 	}
-	var out []sut.NodeID
+	var harmed []sut.NodeID
 	for _, q := range a.steps {
-		out = append(out, q.hit...)
+		harmed = append(harmed, q.harmedNodes...)
 	}
 	if a.standby.MayBeMissing() { // the cluster may have to elect a leader first
 		a.standby.Restart(now + a.standby.CatchUp)
 	}
-	sparesLeader := len(p.hit) == 0 || len(p.hit) == 1 && p.step.Target == Follower ||
-		a.leader != "" && !slices.Contains(p.hit, a.leader)
-	a.standby.Update(now, out, !sparesLeader)
+	sparesLeader := len(p.harmedNodes) == 0 || len(p.harmedNodes) == 1 && p.step.Target == Follower ||
+		a.leader != "" && !slices.Contains(p.harmedNodes, a.leader)
+	a.standby.Update(now, harmed, !sparesLeader)
 }
 
-// leaderBefore returns the leader of a store that needs a standby, if a step is about to begin
-// without waiting for a moment. Otherwise it returns "". A primary takes the place of the leader.
+// leaderBefore returns the leader, or the primary if the store has one, just before step is
+// injected. It returns "" if the store needs no standby, or if the step waits for an event or a
+// window, during which the leader may change.
 func (e *Env) leaderBefore(ctx context.Context, step Step) sut.NodeID {
 	if step.On != "" || step.During != "" || !capability.Of(e.System).Promises.NeedsStandby {
 		return ""
@@ -39,19 +44,19 @@ func (e *Env) leaderBefore(ctx context.Context, step Step) sut.NodeID {
 	return e.currentLeader(ctx)
 }
 
-// waitsForStandby reports whether p tests a failover, or comes after a step that does, while the
-// cluster is whole but may not have a standby yet. Without this wait, the failover would be exempt.
-func (a *agenda) waitsForStandby(p *planned, now time.Duration) bool {
+// waitsForStandby reports whether p has to wait for a standby to catch up. It does if no other
+// fault is open, and p or an earlier step that is not injected yet tests a failover.
+func (a *agenda) waitsForStandby(p *stepState, now time.Duration) bool {
 	return !a.standby.IsReady(now) && a.isAlone(p) &&
-		slices.ContainsFunc(a.steps, func(q *planned) bool {
-			return a.testsFailover(q) && !q.heal && !q.over && q.at <= p.at
+		slices.ContainsFunc(a.steps, func(q *stepState) bool {
+			return a.testsFailover(q) && !q.healNext && !q.finished && q.at <= p.at
 		})
 }
 
-// testsFailover reports whether p hits the leader at no particular moment. Scenarios and the random
-// faults of a search are meant to hit a cluster that is still recovering. The result depends only
-// on the plan, so that a replay waits as the original run did.
-func (a *agenda) testsFailover(p *planned) bool {
+// testsFailover reports whether p takes out the leader of a cluster that is meant to be healthy.
+// Scenarios and the random faults of a search do not: they are meant to hit a cluster that is still
+// recovering. The result depends only on the plan, so that a replay waits as the original run did.
+func (a *agenda) testsFailover(p *stepState) bool {
 	return (p.step.Target == Leader || p.step.Target == Primary) &&
-		(p.step.inEnding() || a.mode != searchMode && !p.inScenario())
+		(p.step.inLivenessPhase() || a.mode != searchMode && !p.inScenario())
 }

@@ -11,7 +11,7 @@ import (
 
 func agendaWithStandby(times timing.Faults) *agenda {
 	a := &agenda{tested: map[string]bool{}, times: times,
-		deposes: func(s Step) bool { return s.Target == Leader }}
+		deposesLeader: func(s Step) bool { return s.Target == Leader }}
 	a.standby.CatchUp = 20 * time.Second
 	return a
 }
@@ -33,10 +33,10 @@ func TestAFaultIsHeldOnlyIfAStandbyMustTakeOver(t *testing.T) {
 		{"a follower, and then the leader", 20 * s, Follower, []sut.NodeID{"n1", "n2"}, false},
 	} {
 		a := agendaWithStandby(timing.Faults{Hold: time.Minute})
-		a.mode, a.leader, a.works = searchMode, "n1", func() bool { return false }
+		a.mode, a.leader, a.isServing = searchMode, "n1", func() bool { return false }
 		a.add(Step{ID: 1, Fault: "kill", Target: c.target}, fault{}, c.at, c.at+s)
 		a.next(c.at)
-		a.ended(Value{Step: 1, Action: "inject", Outcome: Installed, Nodes: c.nodes,
+		a.recordResult(Value{Step: 1, Action: "inject", Outcome: Installed, Nodes: c.nodes,
 			Harms: history.EndsProcess}, c.at, false)
 		if heal, _ := a.next(c.at + 2*s); (heal == nil) != c.held {
 			t.Errorf("%s: held %t, want %t", c.name, heal == nil, c.held)

@@ -235,8 +235,8 @@ func TestHurryAfterStopsWaitingForEvents(t *testing.T) {
 }
 
 func TestNoFaultStartsAfterTheHoldLimitExpires(t *testing.T) {
-	a := agenda{atOnce: 1, tested: map[string]bool{}, deposes: func(Step) bool { return false },
-		works: func() bool { return false }, times: timing.Faults{Hold: 10 * time.Second}}
+	a := agenda{maxOpen: 1, tested: map[string]bool{}, deposesLeader: func(Step) bool { return false },
+		isServing: func() bool { return false }, times: timing.Faults{Hold: 10 * time.Second}}
 	a.add(Step{ID: 1, Fault: "pause"}, fault{}, 0, time.Second)
 	a.add(Step{ID: 2, Fault: "kill"}, fault{}, 2*time.Second, 3*time.Second)
 	for _, want := range []struct {
@@ -248,7 +248,7 @@ func TestNoFaultStartsAfterTheHoldLimitExpires(t *testing.T) {
 			t.Fatalf("at %v: got %+v, want %q of the pause", want.at, p, want.action)
 		}
 		if p != nil {
-			a.ended(Value{Step: p.step.ID, Action: want.action, Outcome: Installed}, want.at, true)
+			a.recordResult(Value{Step: p.step.ID, Action: want.action, Outcome: Installed}, want.at, true)
 		}
 	}
 	if p, _ := a.next(13 * time.Second); p != nil || !a.isDone() {
@@ -261,8 +261,8 @@ func TestNoFaultStartsAfterTheHoldLimitExpires(t *testing.T) {
 func TestAPlanFollowsASlowCluster(t *testing.T) {
 	const s = time.Second
 	works := true
-	a := agenda{tested: map[string]bool{}, deposes: func(Step) bool { return false }, atOnce: 1,
-		works: func() bool { return works }, times: timing.Faults{Hold: 30 * s, FollowStore: true}}
+	a := agenda{tested: map[string]bool{}, deposesLeader: func(Step) bool { return false }, maxOpen: 1,
+		isServing: func() bool { return works }, times: timing.Faults{Hold: 30 * s, FollowStore: true}}
 	for id := range time.Duration(3) {
 		a.add(Step{ID: int(id), Fault: "kill", For: 4 * s}, fault{}, id*5*s, id*5*s+4*s)
 	}
@@ -271,8 +271,8 @@ func TestAPlanFollowsASlowCluster(t *testing.T) {
 		t.Helper()
 		got := "nothing"
 		if p, _ := a.next(at); p != nil {
-			got = map[bool]string{false: "inject", true: "heal"}[p.heal]
-			a.ended(Value{Step: p.step.ID, Action: got, Outcome: Installed}, end, false)
+			got = map[bool]string{false: "inject", true: "heal"}[p.healNext]
+			a.recordResult(Value{Step: p.step.ID, Action: got, Outcome: Installed}, end, false)
 		}
 		if got != want {
 			t.Fatalf("at %v: %s, want %s", at, got, want)
@@ -321,13 +321,13 @@ func TestALastFaultWaitsForAllOthers(t *testing.T) {
 			{ID: 1, Fault: "kill", Target: "n1", For: 3 * time.Second},
 			{ID: 2, Fault: "pause", Target: "n2", For: time.Second},
 			{ID: 3, Fault: "kill", Target: "n3", At: 2 * time.Second, For: time.Second,
-				Params: Params{"when": last}},
+				Params: Params{"when": whenLast}},
 			{ID: 4, Fault: "partition-leader", Target: "n1", At: 8 * time.Second, For: time.Second},
 		}}, 0, slog.New(slog.DiscardHandler))
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.agenda.steps[2].fault.solitary = true // the partition must not wait for it in turn
+		n.agenda.steps[2].fault.exclusive = true // the partition must not wait for it in turn
 		n.EndAt(9 * time.Second)
 		n.HurryAfter(5 * time.Second)
 		var got []int
@@ -348,9 +348,9 @@ func TestALastFaultDoesNotHideAStuckNode(t *testing.T) {
 	}{
 		{true, 3 * time.Second, true}, {false, 11 * time.Second, false}, {false, 12 * time.Second, true},
 	} {
-		a := agenda{deposes: func(Step) bool { return false }, healed: 2 * time.Second,
-			recovered: func() bool { return c.recovered }, times: timing.Faults{Hold: 10 * time.Second}}
-		a.add(Step{ID: 1, Fault: "kill-all"}, fault{when: last}, 0, time.Second)
+		a := agenda{deposesLeader: func(Step) bool { return false }, lastHeal: 2 * time.Second,
+			hasRecovered: func() bool { return c.recovered }, times: timing.Faults{Hold: 10 * time.Second}}
+		a.add(Step{ID: 1, Fault: "kill-all"}, fault{when: whenLast}, 0, time.Second)
 		if p, wake := a.next(c.now); (p != nil) != c.begins || p == nil && wake <= c.now {
 			t.Errorf("%+v: got the step %v, and the next look at %v", c, p, wake)
 		}
@@ -370,15 +370,15 @@ func TestAPlanEndsOnlyWhenItHasStalled(t *testing.T) {
 		{"failed fault", Indeterminate, 0, false},
 		{"skipped fault", SkippedFault, 0, false},
 	} {
-		a := agenda{deposes: func(Step) bool { return false }, tested: map[string]bool{},
-			atOnce: 1, times: timing.Faults{HurryAfter: 5 * time.Second, Stall: 10 * time.Second}}
+		a := agenda{deposesLeader: func(Step) bool { return false }, tested: map[string]bool{},
+			maxOpen: 1, times: timing.Faults{HurryAfter: 5 * time.Second, Stall: 10 * time.Second}}
 		a.add(Step{ID: 1, Fault: "membership-rotate"}, fault{}, 0, time.Second)
 		a.add(Step{ID: 2, Fault: "kill"}, fault{}, 2*time.Second, 3*time.Second)
 		a.next(0)
 		a.next(20 * time.Second)
-		a.ended(Value{Step: 1, Action: "inject", Outcome: c.outcome}, 30*time.Second, false)
+		a.recordResult(Value{Step: 1, Action: "inject", Outcome: c.outcome}, 30*time.Second, false)
 		a.next(30 * time.Second)
-		a.ended(Value{Step: 1, Action: "heal", Outcome: Healed}, time.Minute, false)
+		a.recordResult(Value{Step: 1, Action: "heal", Outcome: Healed}, time.Minute, false)
 		if p, _ := a.next(time.Minute + c.idle); (p != nil) != c.begins {
 			t.Errorf("%s: the kill begins: %v, want %v", c.name, p != nil, c.begins)
 		}

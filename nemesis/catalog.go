@@ -37,7 +37,8 @@ func NewCatalog(more ...Fault) (Catalog, error) {
 	return c, nil
 }
 
-// checkConflicts returns an error if the name or the family of f has another meaning in c.
+// checkConflicts returns an error if the name or the family of f would be ambiguous in --faults,
+// because c already uses it for another fault or family.
 func (c Catalog) checkConflicts(f Fault) error {
 	for _, other := range c.Faults() {
 		switch {
@@ -55,8 +56,9 @@ func (c Catalog) checkConflicts(f Fault) error {
 // builtIn returns the built-in faults. Callers must not change the slice.
 var builtIn = sync.OnceValue(func() (all []Fault) {
 	for _, f := range slices.Concat(
-		partitions(), processes(), networks(), messageFaults(), clockFaults(), disks(), diskFailpoints(),
-		resources(), memberships(), maintenances(), reactions(), operators(),
+		partitionFaults(), processFaults(), networkFaults(), messageFaults(), clockFaults(),
+		diskFaults(), diskFailpoints(),
+		resourceFaults(), membershipFaults(), maintenanceFaults(), reactiveFaults(), operatorFaults(),
 	) {
 		all = append(all, f)
 	}
@@ -77,13 +79,13 @@ func (c Catalog) Faults() []Fault {
 				at = i + 1
 			}
 		}
-		all = slices.Insert(all, at, Fault(dataOf(f)))
+		all = slices.Insert(all, at, Fault(definitionOf(f)))
 	}
 	return all
 }
 
-// named returns the fault with the given name, or nil if there is none.
-func (c Catalog) named(name string) Fault {
+// lookup returns the fault with the given name, or nil if there is none.
+func (c Catalog) lookup(name string) Fault {
 	for _, f := range c.Faults() {
 		if f.Name() == name {
 			return f
@@ -92,8 +94,9 @@ func (c Catalog) named(name string) Fault {
 	return nil
 }
 
-// unknown returns the error for a name that is neither the name of a fault nor of a group.
-func (c Catalog) unknown(name string) error {
+// unknownFaultError returns the error for a name that is neither the name of a fault nor of a
+// group.
+func (c Catalog) unknownFaultError(name string) error {
 	groups := groupNames()
 	var faults []string
 	for _, f := range c.Faults() {
@@ -111,17 +114,17 @@ func (c Catalog) unknown(name string) error {
 func (c Catalog) Bind(s Schedule) (Schedule, error) {
 	s.Steps, s.Custom = slices.Clone(s.Steps), slices.Clone(c.custom)
 	for i, step := range s.Steps {
-		f := c.named(step.Fault)
+		f := c.lookup(step.Fault)
 		if f == nil {
 			return Schedule{}, fmt.Errorf("step %d: this program has no fault %q; use the program that "+
 				"made the plan", step.ID, step.Fault)
 		}
-		s.Steps[i].Custom = dataOf(f).custom
+		s.Steps[i].Custom = definitionOf(f).custom
 	}
 	return s, nil
 }
 
-// catalog returns a catalog that has the fault of the step, if the step is bound.
+// catalog returns a catalog of the built-in faults and the step's custom fault, if it has one.
 func (s Step) catalog() Catalog {
 	if s.Custom == nil {
 		return Catalog{}
@@ -129,8 +132,8 @@ func (s Step) catalog() Catalog {
 	return Catalog{custom: []Fault{s.Custom}}
 }
 
-// configured returns the fault of the step with its parameters.
-func (s Step) configured() (Fault, error) { return s.catalog().Configure(s.Fault, s.Params) }
+// configuredFault returns the fault of the step with its parameters.
+func (s Step) configuredFault() (Fault, error) { return s.catalog().Configure(s.Fault, s.Params) }
 
 // catalog returns a catalog of the built-in faults and all custom faults that s carries.
 func (s Schedule) catalog() Catalog {

@@ -125,14 +125,14 @@ func TestSchedulesCarryTheirCustomFaults(t *testing.T) {
 	if w.Faults, err = c.Select([]string{"crash:target=n2:for=1s", "pause"}, 5); err != nil {
 		t.Fatal(err)
 	}
-	drawn, err := Plan(w, rand.New(rand.NewPCG(1, 2)))
+	generated, err := Plan(w, rand.New(rand.NewPCG(1, 2)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var file bytes.Buffer
 	var decoded Schedule
-	raw, err := json.Marshal(drawn)
-	if err := errors.Join(err, json.Unmarshal(raw, &decoded), drawn.WritePlan(&file)); err != nil {
+	raw, err := json.Marshal(generated)
+	if err := errors.Join(err, json.Unmarshal(raw, &decoded), generated.WritePlan(&file)); err != nil {
 		t.Fatal(err)
 	}
 	const lacks = `this program has no fault "crash"`
@@ -144,7 +144,7 @@ func TestSchedulesCarryTheirCustomFaults(t *testing.T) {
 	if err := errors.Join(bindErr, readErr); err != nil {
 		t.Fatal(err)
 	}
-	for how, s := range map[string]Schedule{"drawn": drawn, "bound": bound, "read": read} {
+	for how, s := range map[string]Schedule{"generated": generated, "bound": bound, "read": read} {
 		steps := slices.DeleteFunc(slices.Clone(s.Steps), func(s Step) bool { return s.Fault != "crash" })
 		s = Schedule{Steps: steps}.Number().Stretch(2).Repeat(&history.History{}).
 			On([]string{"snapshot"}, 1, rand.New(rand.NewPCG(1, 1)))
@@ -184,7 +184,7 @@ func TestMajorityFollowsFromDeclaredHarms(t *testing.T) {
 			if out := act(t, n); out.Outcome != Healed || !*out.Majority {
 				t.Errorf("%v on %s: healed: %+v", c.harms, c.target, out)
 			}
-			if err := expect(t.Context(), env, in.Nodes[0], cluster.Running); err != nil {
+			if err := checkProcess(t.Context(), env, in.Nodes[0], cluster.Running); err != nil {
 				t.Error(err)
 			}
 			n, _ = runCustom(t, f, Step{Fault: "crash", Target: c.target, KeepMajority: true})
@@ -219,7 +219,7 @@ func TestCustomFaultStaysUntilItsUndoSucceeds(t *testing.T) {
 }
 
 func TestOtherFaultsOverlapACustomFaultOnlyOnRequest(t *testing.T) {
-	for _, params := range []Params{nil, {"when": throughout}} {
+	for _, params := range []Params{nil, {"when": whenThroughout}} {
 		synctest.Test(t, func(t *testing.T) {
 			n, env := runCustom(t, crash(),
 				Step{Fault: "crash", Target: "n2", For: 2 * time.Hour, Params: params},
@@ -231,7 +231,7 @@ func TestOtherFaultsOverlapACustomFaultOnlyOnRequest(t *testing.T) {
 			} else if overlaps {
 				n.Do(t.Context(), op)
 			}
-			if err := expect(t.Context(), env, "n2", cluster.Gone); err != nil {
+			if err := checkProcess(t.Context(), env, "n2", cluster.Gone); err != nil {
 				t.Error(err)
 			}
 		})

@@ -25,13 +25,13 @@ type chooser struct {
 // chooser returns a chooser for a step or a part of a step.
 func (e *Env) chooser(step Step) *chooser { return &chooser{step, step.rng(), &e.choices} }
 
-// choose returns the choice with the given name from an earlier run, or makes a random choice if
-// there is none.
-func choose[T any](c *chooser, name string, draw func(rng *rand.Rand) T) T {
+// choose returns the step's choice with the given name, and logs it for the history. It reuses the
+// value from an earlier run if the step has one, and calls generate otherwise.
+func choose[T any](c *chooser, name string, generate func(rng *rand.Rand) T) T {
 	key := strings.TrimPrefix(c.step.Part+"/"+name, "/")
 	var v T
 	if raw, ok := c.step.Chosen[key]; !ok || json.Unmarshal(raw, &v) != nil {
-		v = draw(c.rng)
+		v = generate(c.rng)
 	}
 	c.log.add(c.step.ID, key, v)
 	return v
@@ -39,8 +39,8 @@ func choose[T any](c *chooser, name string, draw func(rng *rand.Rand) T) T {
 
 // choiceLog holds the choices of steps until they are written to the history.
 type choiceLog struct {
-	mu   sync.Mutex
-	made map[int]Choices // by step, guarded by mu
+	mu     sync.Mutex
+	byStep map[int]Choices // by step, guarded by mu
 }
 
 func (l *choiceLog) add(step int, key string, v any) {
@@ -50,25 +50,25 @@ func (l *choiceLog) add(step int, key string, v any) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.made == nil {
-		l.made = map[int]Choices{}
+	if l.byStep == nil {
+		l.byStep = map[int]Choices{}
 	}
-	if l.made[step] == nil {
-		l.made[step] = Choices{}
+	if l.byStep[step] == nil {
+		l.byStep[step] = Choices{}
 	}
-	l.made[step][key] = raw
+	l.byStep[step][key] = raw
 }
 
 // take returns the choices of a step since the last call, nil for none.
 func (l *choiceLog) take(step int) Choices {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	made := l.made[step]
-	delete(l.made, step)
+	made := l.byStep[step]
+	delete(l.byStep, step)
 	return made
 }
 
-// nodesChoice is the name of the choice of nodes.
+// nodesChoice is the key in [Choices] of the nodes that a target was resolved to.
 const nodesChoice = "nodes"
 
 // Repeat returns a schedule whose steps make the same choices as in the run h, except for nodes,
@@ -93,14 +93,14 @@ func (s Schedule) repeat(h *history.History, exactly bool) Schedule {
 	}
 	steps := make([]Step, len(s.Steps))
 	for i, step := range s.Steps {
-		was := injected[step.ID]
-		f, err := step.configured()
-		data := dataOf(f)
-		aim := exactly && err == nil && step.On == "" && step.During == "" && step.Scenario == "" &&
-			!data.reacts && !data.changesMembers
-		step.Chosen = was.Chosen.without(!aim)
-		if aim && was.Chosen == nil && isRole(step.Target) && len(was.Nodes) > 0 {
-			step.Target = step.Target.exactly(was.Nodes)
+		recorded := injected[step.ID]
+		f, err := step.configuredFault()
+		def := definitionOf(f)
+		sameNodes := exactly && err == nil && step.On == "" && step.During == "" && step.Scenario == "" &&
+			!def.reactive && !def.changesMembers
+		step.Chosen = recorded.Chosen.clone(!sameNodes)
+		if sameNodes && recorded.Chosen == nil && isVariableRole(step.Target) && len(recorded.Nodes) > 0 {
+			step.Target = step.Target.pinnedTo(recorded.Nodes)
 		}
 		steps[i] = step
 	}
@@ -108,11 +108,11 @@ func (s Schedule) repeat(h *history.History, exactly bool) Schedule {
 	return s
 }
 
-// without returns a copy of the choices, without the choices of nodes if nodes is set.
-func (c Choices) without(nodes bool) Choices {
+// clone returns a copy of c. If dropNodes is set, the copy omits the choices of nodes.
+func (c Choices) clone(dropNodes bool) Choices {
 	var kept Choices
 	for name, raw := range c {
-		if nodes && (name == nodesChoice || strings.HasSuffix(name, "/"+nodesChoice)) {
+		if dropNodes && (name == nodesChoice || strings.HasSuffix(name, "/"+nodesChoice)) {
 			continue
 		}
 		if kept == nil {

@@ -43,7 +43,7 @@ func TestExactlyTargetsTheSameNodes(t *testing.T) {
 	}
 }
 
-// A later version may draw something else from the same seed, so choices are stored.
+// A later version may generate something else from the same seed, so choices are stored.
 func TestRepeatMakesTheSameChoices(t *testing.T) {
 	for _, fault := range []string{"partition-ring", "partition-bridge", "network-chaos", "clock-rate",
 		"cpu", "pause-slow", "kill-loop"} {
@@ -85,7 +85,7 @@ func TestRepeatMakesTheSameChoices(t *testing.T) {
 }
 
 // The other random choices of a step must not depend on how its target is written.
-func TestNamedTargetDrawsAsManyNumbersAsItsRole(t *testing.T) {
+func TestNamedTargetConsumesAsManyNumbersAsItsRole(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 5)
 		at := func(target Target, rng *rand.Rand) *chooser {
@@ -94,15 +94,15 @@ func TestNamedTargetDrawsAsManyNumbersAsItsRole(t *testing.T) {
 			return c
 		}
 		for _, role := range []Target{Minority, Majority} {
-			drawn, named := rand.New(rand.NewPCG(1, 2)), rand.New(rand.NewPCG(1, 2))
-			if _, err := env.resolve(t.Context(), at(role, drawn)); err != nil {
+			generated, named := rand.New(rand.NewPCG(1, 2)), rand.New(rand.NewPCG(1, 2))
+			if _, err := env.resolve(t.Context(), at(role, generated)); err != nil {
 				t.Fatal(err)
 			}
 			ids, err := env.resolve(t.Context(), at(role+"=n2+n5", named))
 			if d := cmp.Diff(ids, []sut.NodeID{"n2", "n5"}); d != "" || err != nil {
 				t.Errorf("%s: %v (-got +want)\n%s", role, err, d)
 			}
-			if a, b := drawn.Uint64(), named.Uint64(); a != b {
+			if a, b := generated.Uint64(), named.Uint64(); a != b {
 				t.Errorf("%s: the next choice is %d, was %d", role, b, a)
 			}
 		}

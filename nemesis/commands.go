@@ -11,7 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
-// commandUse says how a fault works on a cluster that is already running. With the zero value the
+// commandUse says how a fault is injected into an attached cluster: one that is already running,
+// and that raftcheck controls only through commands from the system file. With the zero value the
 // fault is not available there, so a new fault never reaches a real cluster by accident.
 type commandUse struct {
 	// actions lists the commands that inject the fault.
@@ -23,13 +24,13 @@ type commandUse struct {
 	onlyNamed bool
 }
 
-// uses returns the [commandUse] of a fault that stays in its groups.
+// uses returns the [commandUse] of a fault that a group such as "all" may select.
 func uses(actions ...attachspec.Action) commandUse { return commandUse{actions: actions} }
 
 // usesIfNamed returns the [commandUse] of a fault that the user must name.
 func usesIfNamed(actions ...attachspec.Action) commandUse { return commandUse{actions, true} }
 
-// checkCommands returns an error if s is a running cluster whose commands cannot inject f.
+// checkCommands returns an error if s is an attached cluster whose commands cannot inject f.
 func (f fault) checkCommands(s sut.System) error {
 	c := attachspec.Of(s)
 	if c == nil {
@@ -58,8 +59,9 @@ func (f fault) checkCommands(s sut.System) error {
 		f.name, s.Name(), strings.Join(keys, " and "))
 }
 
-// whyHidden returns why an event cannot be seen if s is a running cluster, and otherwise "".
-func whyHidden(s sut.System, event string) string {
+// whyUnobservable returns why an event cannot be observed on the attached cluster s. It returns ""
+// if the event can be observed, or if s is not an attached cluster.
+func whyUnobservable(s sut.System, event string) string {
 	switch c := attachspec.Of(s); {
 	case c == nil || slices.Contains(polledEvents(), event):
 	case slices.Contains(observedEvents(), event):
@@ -70,7 +72,7 @@ func whyHidden(s sut.System, event string) string {
 	return ""
 }
 
-// stepLimit bounds the time to inject or heal a fault.
-func (e *Env) stepLimit() time.Duration {
-	return e.Pace.Extend(doLimit) + attachspec.Of(e.System).StepTime()
+// stepTimeout bounds the time to inject or heal a fault.
+func (e *Env) stepTimeout() time.Duration {
+	return e.Pace.Extend(baseStepTimeout) + attachspec.Of(e.System).StepTime()
 }

@@ -67,7 +67,7 @@ func withCommands(t *testing.T, endpoint string, step Step) *Nemesis {
 		c.Commands[a] = func(attachspec.Call) ([]string, error) { return nil, nil }
 		c.Commands[attachspec.BuiltInUndo()[a]] = c.Commands[a]
 	}
-	for _, id := range env.ids() {
+	for _, id := range env.voters() {
 		c.Nodes = append(c.Nodes, attachspec.Node{ID: id, Endpoint: endpoint})
 	}
 	env.System, env.Cluster = commandSystem{env.System, c}, &commandCluster{Cluster: env.Cluster}
@@ -86,7 +86,7 @@ func TestFaultsOfSlowCommandsAreVerifiedOrSayWhyNot(t *testing.T) {
 		{"clock-jump", "db:1", "clocks"},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			target := Catalog{}.named(c.fault).Targets()[0]
+			target := Catalog{}.lookup(c.fault).Targets()[0]
 			n := withCommands(t, c.endpoint, Step{ID: 1, Fault: c.fault, Target: target})
 			in, out := act(t, n), act(t, n)
 			got := faultrecord.UnverifiedIn(in.Evidence)
@@ -156,8 +156,8 @@ func TestPlansAndProgramsCannotAskForMoreThanTheCommands(t *testing.T) {
 				t.Errorf("%s: got %v, want %q", step, err, want)
 			}
 		}
-		n.external = &external{max: 3}
-		err := n.command([]byte(`{"id":"a","do":"inject","fault":"membership-remove"}`), 0)
+		n.external = &externalConn{numVoters: 3}
+		err := n.handleCommand([]byte(`{"id":"a","do":"inject","fault":"membership-remove"}`), 0)
 		if err == nil || !strings.Contains(err.Error(), "starts itself") {
 			t.Errorf("external command: got %v, want a refusal", err)
 		}
@@ -198,7 +198,7 @@ func TestACustomFaultReportsTheExitOfItsNode(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			step := Step{ID: 1, Fault: "kill", Target: "n2"}
 			env := withCommands(t, c.endpoint, step).env
-			inject := aimed(injectCustom(podDeletion{delay: c.delay}, history.RestartsProcess))
+			inject := targeted(injectCustom(podDeletion{delay: c.delay}, history.RestartsProcess))
 			_, err := inject(t.Context(), env, step)
 			if exits := env.Cluster.(*commandCluster).exits; err != nil || len(exits) != c.exits {
 				t.Errorf("%+v: got the exits %v and the error %v", c, exits, err)

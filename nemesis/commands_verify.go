@@ -16,52 +16,59 @@ import (
 )
 
 const (
-	// minSilence is how long a node of a running cluster must not respond to count as killed or
+	// minSilence is how long a node of an attached cluster must not respond to count as killed or
 	// paused. A single failed request would not expose a supervisor that restarts the node at once.
 	minSilence = time.Second
-	// silenceLimit bounds the wait until that silence begins, since a command may return early.
-	silenceLimit = 10 * time.Second
+	// silenceTimeout bounds the wait until that silence begins, since a command may return early.
+	silenceTimeout = 10 * time.Second
 )
 
-// unverified returns a verifier for an impact whose effect cannot be seen.
+// unverified returns a verifier that checks nothing, and gives the reason for that as its evidence.
 func unverified(reason string) verifier {
 	return func(context.Context) (map[string]any, error) {
 		return map[string]any{faultrecord.UnverifiedKey: reason}, nil
 	}
 }
 
-// watchSilence verifies that nodes of a running cluster stop responding. Their hosts know only what
-// the commands were told.
-func watchSilence(ctx context.Context, env *Env, c *attachspec.Cluster, h impacts) verifier {
+// watchSilence returns a verifier that waits until the nodes of an attached cluster stop
+// responding. The process state that their hosts report is no evidence, since it only reflects
+// which commands were run.
+func watchSilence(
+	ctx context.Context, env *Env, c *attachspec.Cluster, states faultStates,
+) verifier {
 	if c.HidesNodes() {
 		return unverified("the nodes have no endpoints of their own")
 	}
-	before := env.statuses(ctx, h.nodes())
+	before := env.statuses(ctx, states.nodes())
 	return func(ctx context.Context) (map[string]any, error) {
-		err := each(h.nodes(), func(id sut.NodeID) error { return env.awaitSilence(ctx, c, id) })
+		err := inParallel(states.nodes(), func(id sut.NodeID) error {
+			return env.awaitSilence(ctx, c, id)
+		})
 		isOpen := func(id sut.NodeID) bool {
-			return hasOnlyPort(c, id) && env.respondsWithin(ctx, id, minSilence)
+			return isProbedByPort(c, id) && env.respondsWithin(ctx, id, minSilence)
 		}
-		if err == nil && slices.ContainsFunc(h.nodes(), isOpen) {
+		if err == nil && slices.ContainsFunc(states.nodes(), isOpen) {
 			return unverified("a node has no status request, and its port stayed open")(ctx)
 		}
-		if err == nil && len(before) < len(h) {
+		if err == nil && len(before) < len(states) {
 			return unverified("a node did not respond before the fault either")(ctx)
 		}
-		return map[string]any{"stopped_responding": h.nodes()}, err
+		return map[string]any{"stopped_responding": states.nodes()}, err
 	}
 }
 
-// hasOnlyPort reports whether a node may seem to respond without running: the kernel accepts
-// connections for a paused process, and a proxy such as Docker's even for a killed process.
-func hasOnlyPort(c *attachspec.Cluster, id sut.NodeID) bool {
+// isProbedByPort reports whether the only status check of a node is a connection to its port. Such
+// a node may seem to respond without running: the kernel accepts connections for a paused process,
+// and a proxy such as Docker's even for a killed process.
+func isProbedByPort(c *attachspec.Cluster, id sut.NodeID) bool {
 	return slices.ContainsFunc(c.Nodes,
 		func(n attachspec.Node) bool { return n.ID == id && n.OnlyPort })
 }
 
-// watchExits reports an exit for each node of a running cluster that falls silent under a custom
-// fault that ends processes. It is called before the injection, since a command may return before
-// the process ends or after the next has booted. await must be called with the nodes that were hit.
+// watchExits reports an exit for each node of an attached cluster that stops responding during a
+// custom fault that ends processes. Call it before the injection: the fault's command may return
+// before the process ends, or only after a new process has booted. After the injection, call await
+// with the nodes that were hit.
 func (e *Env) watchExits(
 	ctx context.Context, harms history.Harms, target []sut.NodeID,
 ) (await func(hit []sut.NodeID)) {
@@ -89,7 +96,7 @@ func (e *Env) watchExits(
 		defer cancel()
 		defer time.AfterFunc(c.Timeout, cancel).Stop()
 		watching.Wait()
-		if c.HidesNodes() { // the harms must be believed
+		if c.HidesNodes() { // the nodes cannot be probed, so trust the declared harms
 			for _, id := range hit {
 				report(id, time.Now())
 			}
@@ -101,16 +108,17 @@ func (e *Env) watchExits(
 // the run ends as after a failed command: the command may have hit another node, and the checkers
 // would blame the store for that.
 func (e *Env) awaitSilence(ctx context.Context, c *attachspec.Cluster, id sut.NodeID) error {
-	defer e.ledger.lock(change{id, processKind})() // another fault may resume it to kill it
-	action, limit := attachspec.Pause, min(silenceLimit, c.Timeout)
-	if sig := e.ledger.of(id).process; sig == cluster.Kill {
+	// Keep other faults away from the process: one might resume it in order to kill it.
+	defer e.faults.lock(lockKey{id, processMechanismName})()
+	action, limit := attachspec.Pause, min(silenceTimeout, c.Timeout)
+	if sig := e.faults.stateOf(id).process; sig == cluster.Kill {
 		action = attachspec.Kill
 	} else if sig == cluster.Term {
 		action, limit = attachspec.Stop, c.Timeout
 	}
 	for began := time.Now(); e.respondsWithin(ctx, id, minSilence); wait.Sleep(ctx, wait.Usual) {
 		isLate := time.Since(began) >= limit
-		if hasOnlyPort(c, id) && (isLate || action == attachspec.Pause) {
+		if isProbedByPort(c, id) && (isLate || action == attachspec.Pause) {
 			break
 		}
 		if !isLate {

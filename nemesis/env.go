@@ -27,24 +27,25 @@ type Env struct {
 	Events *Events
 	// Note records what a fault requests from a node; nil to record nothing.
 	Note func(f string, node sut.NodeID, value any)
-	// Pace extends how long faults wait for nodes.
+	// Pace is the time that the cluster took to start. The timeouts of faults grow with it.
 	Pace cluster.Pace
-	// bootLimit is [timing.Faults.Boot].
+	// bootLimit is how long a restarted node of an attached cluster may take to respond; 0 if
+	// raftcheck started the cluster.
 	bootLimit time.Duration
 	// AllWritable says that the booted cluster has no standbys, so that accepting writes does not
 	// make a node the leader or the primary. Any node then stands in for that role.
 	AllWritable bool
 
-	ledger  ledger
-	members members
-	choices choiceLog
-	waits   waitList
-	waiting sync.Mutex // see leaderDuringFault
+	faults         faultTable
+	members        members
+	choices        choiceLog
+	waits          waitList
+	awaitingLeader sync.Mutex // see leaderDuringFault
 
 	awaitingMajority sync.Mutex // see awaitMajority
 
 	// The fields below are for scenarios.
-	focus            focus
+	subjects         subjectTracker
 	activity         activity
 	endedWindowWaits sync.Map // the IDs of the steps that no longer wait for their windows
 }
@@ -58,11 +59,11 @@ type Admin interface {
 	Transfer(ctx context.Context, via, to sut.NodeID) error
 }
 
-// ids lists the voting members in order.
-func (e *Env) ids() []sut.NodeID { return e.members.list(e) }
+// voters lists the voting members in order.
+func (e *Env) voters() []sut.NodeID { return e.members.list(e) }
 
-// all lists all nodes in order, members or not.
-func (e *Env) all() []sut.NodeID {
+// allIDs lists all nodes in order, members or not.
+func (e *Env) allIDs() []sut.NodeID {
 	var ids []sut.NodeID
 	for _, n := range e.nodes() {
 		ids = append(ids, n.ID)
@@ -70,8 +71,9 @@ func (e *Env) all() []sut.NodeID {
 	return ids
 }
 
+// nodes returns the initial nodes, followed by the spare nodes that may join later.
 func (e *Env) nodes() []sut.Node {
-	all := e.firstNodes()
+	all := e.initialNodes()
 	if r, ok := e.Cluster.(cluster.Reserve); ok {
 		all = append(all, r.Spares()...)
 	}
@@ -79,23 +81,23 @@ func (e *Env) nodes() []sut.Node {
 }
 
 const (
-	// leaderLimit is how long a fault that targets the leader waits for a leader: long enough for
-	// another fault that stops a majority to end, and for some elections of a fast store.
-	leaderLimit = 10 * time.Second
-	// verifyLimit bounds the wait for evidence. A node on a JVM takes two seconds until it reads its
+	// leaderTimeout is how long a fault that targets the leader waits for a leader. It leaves time for
+	// an overlapping fault that stops the majority to end, and for a few elections of a fast store.
+	leaderTimeout = 10 * time.Second
+	// verifyTimeout bounds the wait for evidence. A node on a JVM takes two seconds until it reads its
 	// disk, and a node may send nothing for as long during an election.
-	verifyLimit = 3 * time.Second
+	verifyTimeout = 3 * time.Second
 )
 
-// within returns a context that ends after limit, or later if the cluster is slow.
-func (e *Env) within(
+// withTimeout returns a context that ends after limit, or later if the cluster is slow.
+func (e *Env) withTimeout(
 	ctx context.Context, limit time.Duration,
 ) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(ctx, e.Pace.Extend(limit))
 }
 
-// leader waits until a node leads.
-func (e *Env) leader(ctx context.Context) (sut.NodeID, error) {
+// awaitLeader waits until a node leads.
+func (e *Env) awaitLeader(ctx context.Context) (sut.NodeID, error) {
 	id, limit := e.awaitRole(ctx, Leader, e.currentLeader)
 	if id == "" {
 		return "", Skip("there was no leader for %v%s", limit, e.describeUnknownLeader(ctx))
@@ -103,25 +105,26 @@ func (e *Env) leader(ctx context.Context) (sut.NodeID, error) {
 	return id, nil
 }
 
-// awaitRole waits until current returns the node with a role. id is "" if none had it within limit.
+// awaitRole polls current until it returns the node that has the role. It returns that node, or ""
+// after a timeout, and the timeout that it used.
 func (e *Env) awaitRole(
 	ctx context.Context, role Target, current func(context.Context) sut.NodeID,
 ) (id sut.NodeID, limit time.Duration) {
-	limit = e.allow(max(leaderLimit, e.electionTime()))
+	limit = e.scaleTimeout(max(leaderTimeout, e.electionTime()))
 	ctx, cancel := e.waits.begin(ctx, limit, "a "+string(role)+", which a fault needs")
 	defer cancel()
 	_ = poll(ctx, func() bool { id = current(ctx); return id != "" }) // a timeout leaves id empty
 	return id, limit.Round(time.Second)
 }
 
-// describeUnknownLeader returns a clause about a leader that a member names, but that is none of
-// the nodes; "" if no member names such a leader.
+// describeUnknownLeader returns a suffix for an error message if a member reports a leader whose
+// name matches no node, and "" otherwise.
 func (e *Env) describeUnknownLeader(ctx context.Context) string {
-	ctx, cancel := context.WithTimeout(ctx, askGrace)
+	ctx, cancel := context.WithTimeout(ctx, statusGrace)
 	defer cancel()
-	for _, id := range e.ids() {
+	for _, id := range e.voters() {
 		st, err := e.Admin.Status(ctx, id)
-		if err == nil && st.Leader != "" && !slices.Contains(e.all(), st.Leader) {
+		if err == nil && st.Leader != "" && !slices.Contains(e.allIDs(), st.Leader) {
 			return fmt.Sprintf(": %s reports %.80q as the leader, but no node has that name; "+
 				"correct status.leader, or add status.role", id, st.Leader)
 		}
@@ -129,12 +132,12 @@ func (e *Env) describeUnknownLeader(ctx context.Context) string {
 	return ""
 }
 
-// leaderDuringFault is [Env.leader] for a fault that is already in effect. Only one such fault
+// leaderDuringFault is [Env.awaitLeader] for a fault that is already in effect. Only one such fault
 // waits at a time: two faults may together stop the majority, and would then wait for each other.
 func (e *Env) leaderDuringFault(ctx context.Context) (sut.NodeID, error) {
-	if e.waiting.TryLock() {
-		defer e.waiting.Unlock()
-		return e.leader(ctx)
+	if e.awaitingLeader.TryLock() {
+		defer e.awaitingLeader.Unlock()
+		return e.awaitLeader(ctx)
 	}
 	if id := e.currentLeader(ctx); id != "" {
 		return id, nil
@@ -143,28 +146,28 @@ func (e *Env) leaderDuringFault(ctx context.Context) (sut.NodeID, error) {
 }
 
 const (
-	// askLimit bounds a status request; a paused node does not respond.
-	askLimit = 2 * time.Second
-	// askGrace is how long to wait for the other responses once a node has said that it leads.
-	askGrace = 300 * time.Millisecond
+	// statusTimeout bounds a status request; a paused node does not respond.
+	statusTimeout = 2 * time.Second
+	// statusGrace is how long to wait for the other responses once a node has said that it leads.
+	statusGrace = 300 * time.Millisecond
 )
 
-// askAll asks nodes for their status, all at once. The channel gets a status for each node, which
-// is the zero value if the node does not respond. The caller need not receive them all.
-func (e *Env) askAll(ctx context.Context, ids []sut.NodeID) <-chan sut.Status {
-	answers, admin := make(chan sut.Status, len(ids)), e.Admin
+// queryStatuses asks nodes for their status, all at once. The channel gets a status for each node,
+// which is the zero value if the node does not respond. The caller need not receive them all.
+func (e *Env) queryStatuses(ctx context.Context, ids []sut.NodeID) <-chan sut.Status {
+	responses, admin := make(chan sut.Status, len(ids)), e.Admin
 	for _, id := range ids {
 		go func() {
-			ctx, cancel := context.WithTimeout(ctx, askLimit)
+			ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 			defer cancel()
 			st, err := admin.Status(ctx, id)
 			if st.ID = id; err != nil {
 				st = sut.Status{}
 			}
-			answers <- st
+			responses <- st
 		}()
 	}
-	return answers
+	return responses
 }
 
 // currentLeader asks all members for their role, and returns the leader with the highest term, or
@@ -174,85 +177,85 @@ func (e *Env) currentLeader(ctx context.Context) sut.NodeID {
 	return e.leaderAmong(ctx, ids, func(st sut.Status) string { return st.Role })
 }
 
-// leaderAmong is [Env.currentLeader] for the given nodes, whose roles follow from their status.
+// leaderAmong is like [Env.currentLeader], but asks the nodes ids, and calls role to derive the
+// role of each from its status.
 func (e *Env) leaderAmong(
 	ctx context.Context, ids []sut.NodeID, role func(sut.Status) string,
 ) sut.NodeID {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var t topology.Topology[sut.NodeID]
-	answers := e.askAll(ctx, ids)
-	enough := time.After(askGrace)
-	for waited, heard := false, 0; heard < len(ids) && (t.Leader() == "" || !waited); {
+	responses := e.queryStatuses(ctx, ids)
+	grace := time.After(statusGrace)
+	for graceOver, received := false, 0; received < len(ids) && (t.Leader() == "" || !graceOver); {
 		select {
-		case st := <-answers:
-			heard++
+		case st := <-responses:
+			received++
 			t.Observe(st.ID, role(st), st.Term)
-		case <-enough:
-			waited = true
+		case <-grace:
+			graceOver = true
 		}
 	}
 	return t.Leader()
 }
 
-// resolve returns the nodes that a step is aimed at: the nodes that its target names, and the
-// members that have the roles of its target now. If the step says which nodes an earlier run chose,
-// resolve returns the same nodes.
+// resolve returns the nodes of a step's target: the nodes that it names, and the members that have
+// its roles now. If the step holds the nodes that an earlier run chose, resolve returns them again.
 func (e *Env) resolve(ctx context.Context, c *chooser) (nodes []sut.NodeID, err error) {
-	_ = e.StartExited(ctx, e.present()) // a node that does not start is reported through its exit
+	_ = e.StartExited(ctx, e.activeNodes()) // a node that does not start is reported through its exit
 	t := c.step.Target
-	defer func() { e.focus.follow(c.step, nodes) }()
+	defer func() { e.subjects.update(c.step, nodes) }()
 	if role, names, named := strings.Cut(string(t), "="); named {
-		return e.exactly(Target(role), names, c.rng)
+		return e.resolvePinned(Target(role), names, c.rng)
 	}
-	var drawn []Target
+	var variableRoles []Target
 	for name := range strings.SplitSeq(string(t), "+") {
 		switch part := Target(name); {
 		case part == All:
-			nodes = append(nodes, e.present()...)
-		case isRole(part):
-			drawn = append(drawn, part)
-		case slices.Contains(e.all(), sut.NodeID(name)):
+			nodes = append(nodes, e.activeNodes()...)
+		case isVariableRole(part):
+			variableRoles = append(variableRoles, part)
+		case slices.Contains(e.allIDs(), sut.NodeID(name)):
 			nodes = append(nodes, sut.NodeID(name))
 		default:
 			return nil, Skip("there is no node %s", name)
 		}
 	}
-	if len(drawn) == 0 {
+	if len(variableRoles) == 0 {
 		return nodes, nil
 	}
 	chosen := choose(c, nodesChoice, func(rng *rand.Rand) (ids []sut.NodeID) {
-		for _, role := range drawn {
+		for _, role := range variableRoles {
 			var more []sut.NodeID
-			if more, err = e.withRole(ctx, role, rng); err != nil {
+			if more, err = e.resolveRole(ctx, role, rng); err != nil {
 				return nil
 			}
 			ids = append(ids, without(more, ids)...)
 		}
 		return ids
 	})
-	if !subset(chosen, e.all()) {
+	if !subset(chosen, e.allIDs()) {
 		return nil, Skip("some of the nodes %v do not exist", chosen)
 	}
 	return append(nodes, without(chosen, nodes)...), err
 }
 
-// withRole finds the nodes that have a role.
-func (e *Env) withRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.NodeID, error) {
+// resolveRole finds the nodes that have a role.
+func (e *Env) resolveRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.NodeID, error) {
 	if t.kindName() != "" {
 		return e.resolveKind(t, rng)
 	}
-	ids := e.ids()
-	few := e.expendable(len(ids))
+	ids := e.voters()
+	tolerated := e.faultTolerance(len(ids))
 	switch t {
 	case Minority:
-		return draw(ids, few, rng, t)
+		return sampleNodes(ids, tolerated, rng, t)
 	case Majority: // the fewest nodes that leave the others no majority
-		return draw(ids, topology.Minority(len(ids))+1, rng, t)
+		return sampleNodes(ids, topology.Minority(len(ids))+1, rng, t)
 	case subject, third, others:
-		return e.aroundSubject(ctx, t, rng)
+		return e.resolveSubjectRole(ctx, t, rng)
 	case Primary:
-		return e.primary(ctx, rng)
+		return e.awaitPrimary(ctx, rng)
 	}
 	leader, err := e.leaderOrStandIn(ctx, rng)
 	if err != nil {
@@ -263,59 +266,59 @@ func (e *Env) withRole(ctx context.Context, t Target, rng *rand.Rand) ([]sut.Nod
 	case Leader:
 		return []sut.NodeID{leader}, nil
 	case LeaderMinority:
-		if few == 1 {
+		if tolerated == 1 {
 			return []sut.NodeID{leader}, nil
 		}
-		followers, err := draw(ids, few-1, rng, t)
+		followers, err := sampleNodes(ids, tolerated-1, rng, t)
 		return append(followers, leader), err
 	case FollowerMinority:
-		return draw(ids, few, rng, t)
+		return sampleNodes(ids, tolerated, rng, t)
 	}
-	return e.drawMemberExcept(rng, t, leader)
+	return e.pickMemberExcept(rng, t, leader)
 }
 
-// expendable returns how many of its voters the cluster can lose. With several Raft groups, any two
-// voters may be the majority of a group. An unanswered request for fewer voters lowers the number,
-// but not to zero, so that faults still have a target.
-func (e *Env) expendable(voters int) int {
-	few := topology.Minority(voters)
-	for _, r := range e.members.listUnanswered() {
-		few = min(few, max(topology.Minority(len(r.voters)), 1))
+// faultTolerance returns how many of its voters the cluster can lose. With several Raft groups that
+// is at most one, since any two voters may be the majority of a group. A request for fewer voters
+// whose outcome is unknown lowers the result, but not to zero, so that faults still have a target.
+func (e *Env) faultTolerance(voters int) int {
+	tolerated := topology.Minority(voters)
+	for _, r := range e.members.listIndeterminate() {
+		tolerated = min(tolerated, max(topology.Minority(len(r.voters)), 1))
 	}
 	if e.topology().Sharded {
-		return min(few, 1)
+		return min(tolerated, 1)
 	}
-	return few
+	return tolerated
 }
 
 // StartExited starts the nodes of ids that have exited although no fault stops them. A process may,
 // for example, exit because of a full disk after the disk was healed.
 func (e *Env) StartExited(ctx context.Context, ids []sut.NodeID) error {
-	return each(ids, func(id sut.NodeID) error {
-		if e.ledger.of(id).isHeld() {
+	return inParallel(ids, func(id sut.NodeID) error {
+		if e.faults.stateOf(id).mayBeDown() {
 			return nil
 		}
 		if st, err := e.Cluster.Host(id).State(ctx); err != nil || st != cluster.Gone {
 			return err
 		}
-		return revive(ctx, e, id)
+		return ensureRunning(ctx, e, id)
 	})
 }
 
-// exactly returns the nodes of a target that lists them. It consumes as many random numbers as
-// resolving the role would, so that all later random choices of the step are the same.
-func (e *Env) exactly(role Target, names string, rng *rand.Rand) ([]sut.NodeID, error) {
-	among := len(e.ids())
+// resolvePinned returns the nodes of a target of the form role=names. It consumes as many random
+// numbers as resolving the role would, so that all later random choices of the step are the same.
+func (e *Env) resolvePinned(role Target, names string, rng *rand.Rand) ([]sut.NodeID, error) {
+	candidates := len(e.voters())
 	switch role {
 	case Follower, LeaderMinority, FollowerMinority:
-		among--
+		candidates--
 	case Leader, Primary:
-		among = 0
+		candidates = 0
 	}
-	rng.Shuffle(among, func(int, int) {})
+	rng.Shuffle(candidates, func(int, int) {})
 	var ids []sut.NodeID
 	for name := range strings.SplitSeq(names, "+") {
-		if !slices.Contains(e.all(), sut.NodeID(name)) {
+		if !slices.Contains(e.allIDs(), sut.NodeID(name)) {
 			return nil, Skip("there is no node %s", name)
 		}
 		ids = append(ids, sut.NodeID(name))
@@ -323,8 +326,8 @@ func (e *Env) exactly(role Target, names string, rng *rand.Rand) ([]sut.NodeID, 
 	return ids, nil
 }
 
-// exactly returns the role of t with the given nodes, replacing any nodes that t lists.
-func (t Target) exactly(ids []sut.NodeID) Target {
+// pinnedTo returns the role of t pinned to the given nodes, such as "minority=n1+n4".
+func (t Target) pinnedTo(ids []sut.NodeID) Target {
 	role, _, _ := strings.Cut(string(t), "=")
 	names := make([]string, 0, len(ids))
 	for _, id := range ids {
@@ -333,11 +336,11 @@ func (t Target) exactly(ids []sut.NodeID) Target {
 	return Target(role + "=" + strings.Join(names, "+"))
 }
 
-// isRole reports whether t is a role that can have other nodes each time it is resolved.
-func isRole(t Target) bool { return t != All && t.isAnyRole() }
+// isVariableRole reports whether t is a role that may resolve to different nodes each time.
+func isVariableRole(t Target) bool { return t != All && t.isAnyRole() }
 
-// draw returns n random nodes of ids, sorted by name.
-func draw(ids []sut.NodeID, n int, rng *rand.Rand, t Target) ([]sut.NodeID, error) {
+// sampleNodes shuffles ids, and returns n of them, sorted by name. t is for the error message.
+func sampleNodes(ids []sut.NodeID, n int, rng *rand.Rand, t Target) ([]sut.NodeID, error) {
 	if n <= 0 || n > len(ids) {
 		return nil, Skip("a cluster of this size has no %s", t)
 	}

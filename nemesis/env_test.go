@@ -97,7 +97,7 @@ func TestLeaderIsFoundWhileNodesAreSlow(t *testing.T) {
 		}
 		env.Admin = busy{Admin: env.Admin.(busy).Admin, quick: leader}
 		began := time.Now()
-		if got := env.currentLeader(t.Context()); got != leader || time.Since(began) > askGrace {
+		if got := env.currentLeader(t.Context()); got != leader || time.Since(began) > statusGrace {
 			t.Errorf("got %q after %v, want %s without the others", got, time.Since(began), leader)
 		}
 	})
@@ -123,7 +123,7 @@ func TestFaultsDoNotWaitForEachOther(t *testing.T) {
 		leader := env.currentLeader(t.Context())
 		env.Admin = quorumChecked{env.Admin, env}
 		errs := make(chan error)
-		for i, id := range without(env.ids(), []sut.NodeID{leader}) {
+		for i, id := range without(env.voters(), []sut.NodeID{leader}) {
 			go func() {
 				eff, err := reconnectAndKillLeader(t.Context(), env, Step{ID: i + 1, Target: Target(id)})
 				if Skipped(err) {
@@ -133,7 +133,7 @@ func TestFaultsDoNotWaitForEachOther(t *testing.T) {
 			}()
 		}
 		first, second := <-errs, <-errs
-		if took := time.Since(began); !Skipped(first) || second != nil || took >= leaderLimit {
+		if took := time.Since(began); !Skipped(first) || second != nil || took >= leaderTimeout {
 			t.Errorf("after %v: %v and %v; want one skipped soon, and one injected", took, first, second)
 		}
 	})
@@ -142,11 +142,11 @@ func TestFaultsDoNotWaitForEachOther(t *testing.T) {
 // stopping is a Host that records how long it may take to stop.
 type stopping struct {
 	cluster.Host
-	patience time.Duration
+	timeout time.Duration
 }
 
-func (s *stopping) Terminate(_ context.Context, patience time.Duration) error {
-	s.patience = patience
+func (s *stopping) Terminate(_ context.Context, timeout time.Duration) error {
+	s.timeout = timeout
 	return nil
 }
 
@@ -155,8 +155,8 @@ func TestSlowNodesMayTakeLongerToStop(t *testing.T) {
 		0: cluster.UsualPatience, 15 * time.Second: 3 * cluster.UsualPatience,
 	} {
 		host, env := &stopping{}, &Env{Pace: cluster.Pace(pace)}
-		if err := env.send(t.Context(), host, cluster.Term); err != nil || host.patience != want {
-			t.Errorf("a cluster that took %v to boot: got %v, %v, want %v", pace, host.patience, err, want)
+		if err := env.sendSignal(t.Context(), host, cluster.Term); err != nil || host.timeout != want {
+			t.Errorf("a cluster that took %v to boot: got %v, %v, want %v", pace, host.timeout, err, want)
 		}
 	}
 }

@@ -35,22 +35,22 @@ func eventNames() []string {
 // Events receives the output of nodes, for faults that wait for an event. Its methods may be called
 // concurrently. The zero value is ready to use.
 type Events struct {
-	listening atomic.Int32 // number of listeners; without any, most lines are skipped cheaply
-	// logged has the patterns for ordinary logs; it is nil if the system has none.
-	logged atomic.Pointer[logevent.Patterns]
+	numListeners atomic.Int32 // number of listeners; without any, most lines are skipped cheaply
+	// logPatterns has the patterns for ordinary logs; it is nil if the system has none.
+	logPatterns atomic.Pointer[logevent.Patterns]
 
-	mu          sync.Mutex              // guards the fields below
-	listeners   map[chan Event][]string // the events that each listener waits for
-	leads       map[sut.NodeID]uint64   // the term in which a node leads, 0 if it does not
-	uncommitted map[sut.NodeID]bool     // it leads and has committed nothing in its term
+	mu           sync.Mutex              // guards the fields below
+	listeners    map[chan Event][]string // the events that each listener waits for
+	leaderTerm   map[sut.NodeID]uint64   // the term in which a node leads, 0 if it does not
+	awaitsCommit map[sut.NodeID]bool     // the leaders that have committed nothing in their term
 }
 
 // Feed processes a line of a node's trace or log.
 func (e *Events) Feed(id sut.NodeID, line []byte) {
 	e.feedLogged(id, line)
-	role := bytes.Contains(line, []byte(`"ev":"become_`)) ||
+	changesRole := bytes.Contains(line, []byte(`"ev":"become_`)) ||
 		bytes.Contains(line, []byte(`"ev":"start"`))
-	if !role && (e.listening.Load() == 0 || !bytes.Contains(line, []byte(`"ev":`))) {
+	if !changesRole && (e.numListeners.Load() == 0 || !bytes.Contains(line, []byte(`"ev":`))) {
 		return
 	}
 	at := time.Now()
@@ -90,24 +90,24 @@ func (e *Events) eventsOf(id sut.NodeID, s traceLine) []string {
 	if s.Ev == "upgraded" || s.Ev == "damaged" || s.Ev == "repaired" {
 		return nil // written by raftcheck, also if the node has no trace
 	}
-	if e.leads == nil {
-		e.leads, e.uncommitted = map[sut.NodeID]uint64{}, map[sut.NodeID]bool{}
+	if e.leaderTerm == nil {
+		e.leaderTerm, e.awaitsCommit = map[sut.NodeID]uint64{}, map[sut.NodeID]bool{}
 	}
 	names := []string{s.Ev}
 	switch s.Ev {
 	case "become_leader":
-		e.leads[id], e.uncommitted[id] = s.Term, true
+		e.leaderTerm[id], e.awaitsCommit[id] = s.Term, true
 	case "become_follower":
-		if e.leads[id] > 0 {
+		if e.leaderTerm[id] > 0 {
 			names = append(names, "stepped_down")
 		}
-		e.leads[id], e.uncommitted[id] = 0, false
+		e.leaderTerm[id], e.awaitsCommit[id] = 0, false
 	case "start":
-		e.leads[id], e.uncommitted[id] = 0, false
+		e.leaderTerm[id], e.awaitsCommit[id] = 0, false
 	case "commit":
-		if e.uncommitted[id] && s.Term == e.leads[id] {
+		if e.awaitsCommit[id] && s.Term == e.leaderTerm[id] {
 			names = append(names, "first_commit")
-			e.uncommitted[id] = false
+			e.awaitsCommit[id] = false
 		}
 	case "config":
 		if strings.Contains(s.Detail, "(old ") {
@@ -125,7 +125,7 @@ func (e *Events) eventsOf(id sut.NodeID, s traceLine) []string {
 func (e *Events) hasTrace() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.leads != nil
+	return e.leaderTerm != nil
 }
 
 // listen returns a channel that receives the next event with one of the names, until ctx ends.
@@ -137,20 +137,20 @@ func (e *Events) listen(ctx context.Context, names ...string) <-chan Event {
 		e.listeners = map[chan Event][]string{}
 	}
 	e.listeners[ch] = names
-	e.listening.Add(1)
+	e.numListeners.Add(1)
 	context.AfterFunc(ctx, func() {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		delete(e.listeners, ch)
-		e.listening.Add(-1)
+		e.numListeners.Add(-1)
 	})
 	return ch
 }
 
-// next waits for an event from heard; ok is false if ctx ended first.
-func next(ctx context.Context, heard <-chan Event) (ev Event, ok bool) {
+// receiveEvent waits for an event from heard; ok is false if ctx ended first.
+func receiveEvent(ctx context.Context, events <-chan Event) (ev Event, ok bool) {
 	select {
-	case ev = <-heard:
+	case ev = <-events:
 		return ev, true
 	case <-ctx.Done():
 		return ev, false
@@ -175,21 +175,21 @@ func (e *Env) eventTrigger(
 	ctx context.Context, names string, limit time.Duration,
 ) (trigger, error) {
 	events, err := e.listen(ctx, strings.Split(names, "+")...)
-	return trigger{name: names, moment: &eventMoment{next: events}, limit: limit}, err
+	return trigger{name: names, condition: &eventCondition{next: events}, timeout: limit}, err
 }
 
-// eventMoment is the [moment] at which a source sees an event.
-type eventMoment struct {
-	next source
+// eventCondition is the [condition] that an event has happened. await stores that event in seen.
+type eventCondition struct {
+	next eventSource
 	seen Event
 }
 
-func (m *eventMoment) await(ctx context.Context) (came bool) {
-	m.seen, came = m.next(ctx)
-	return came
+func (m *eventCondition) await(ctx context.Context) (met bool) {
+	m.seen, met = m.next(ctx)
+	return met
 }
 
-func (m *eventMoment) aim(step Step) (Target, error) {
+func (m *eventCondition) target(step Step) (Target, error) {
 	if step.Target == Struck {
 		return Target(m.seen.Node), nil
 	}
@@ -198,7 +198,7 @@ func (m *eventMoment) aim(step Step) (Target, error) {
 
 // evidence says how soon after the event the fault began and was in effect. For an event seen by
 // polling it adds how long before that the event may have happened.
-func (m *eventMoment) evidence(began time.Time, eff Effect) any {
+func (m *eventCondition) evidence(began time.Time, eff Effect) any {
 	ev := m.seen
 	all := map[string]any{
 		"event": ev.Name, "said_by": ev.Node, "struck": eff.Evidence,

@@ -25,14 +25,14 @@ func (e *Events) readLogsOf(s sut.System) error {
 	if err != nil {
 		return fmt.Errorf("the log events of %s: %w", s.Name(), err)
 	}
-	e.logged.Store(&patterns)
+	e.logPatterns.Store(&patterns)
 	return nil
 }
 
 // feedLogged processes a line of a node's ordinary log.
 func (e *Events) feedLogged(id sut.NodeID, line []byte) {
-	patterns := e.logged.Load()
-	if patterns == nil || e.listening.Load() == 0 {
+	patterns := e.logPatterns.Load()
+	if patterns == nil || e.numListeners.Load() == 0 {
 		return
 	}
 	at := time.Now()

@@ -33,20 +33,21 @@ func observedEvents() []string {
 	return []string{wire.DiskSync, wire.LargeTransfer, wire.NewConnection}
 }
 
-// source waits for the next event that can be seen in one way; ok is false if ctx ended first.
-type source func(ctx context.Context) (ev Event, ok bool)
+// eventSource waits for the next event from one origin, such as the logs or one node's agent; ok is
+// false if ctx ended first.
+type eventSource func(ctx context.Context) (ev Event, ok bool)
 
 // listen returns a source of the events with the given names, from now until ctx ends. It returns
 // an error if any of the events cannot be seen.
-func (e *Env) listen(ctx context.Context, names ...string) (source, error) {
-	var sources []source
+func (e *Env) listen(ctx context.Context, names ...string) (eventSource, error) {
+	var sources []eventSource
 	var traced, polled []string
 	for _, name := range names {
-		switch why := whyHidden(e.System, name); {
+		switch why := whyUnobservable(e.System, name); {
 		case why != "":
 			return nil, Skip("%s: %s", name, why)
 		case slices.Contains(observedEvents(), name):
-			for _, id := range e.all() {
+			for _, id := range e.allIDs() {
 				sources = append(sources, e.observe(id, name))
 			}
 		case e.Events != nil && e.Events.hasTrace() && !onlyPolled(name) &&
@@ -64,25 +65,29 @@ func (e *Env) listen(ctx context.Context, names ...string) (source, error) {
 		}
 	}
 	if len(traced) > 0 {
-		heard := e.Events.listen(ctx, traced...)
-		sources = append(sources, func(ctx context.Context) (Event, bool) { return next(ctx, heard) })
+		events := e.Events.listen(ctx, traced...)
+		sources = append(sources, func(ctx context.Context) (Event, bool) {
+			return receiveEvent(ctx, events)
+		})
 	}
 	if len(polled) > 0 {
-		r, asked := &poller{env: e, names: polled}, without(e.all(), e.nonVoters())
+		r, polledNodes := &poller{env: e, names: polled}, without(e.allIDs(), e.nonVoters())
 		if len(sources) == 0 { // other events must not wait for a node that hangs
-			r.before, _ = gather(asked, func(id sut.NodeID) (nodeView, error) { // skip silent nodes
-				return r.ask(ctx, id)
+			r.initial, _ = gather(polledNodes, func(id sut.NodeID) (nodeView, error) { // skip silent nodes
+				return r.fetchView(ctx, id)
 			})
 		}
-		for _, id := range asked {
-			sources = append(sources, func(ctx context.Context) (Event, bool) { return r.follow(ctx, id) })
+		for _, id := range polledNodes {
+			sources = append(sources, func(ctx context.Context) (Event, bool) {
+				return r.awaitEvent(ctx, id)
+			})
 		}
 	}
 	return firstOf(sources), nil
 }
 
 // observe returns a source of an event that the agent of a node sees.
-func (e *Env) observe(id sut.NodeID, name string) source {
+func (e *Env) observe(id sut.NodeID, name string) eventSource {
 	return func(ctx context.Context) (Event, bool) {
 		host, ok := e.Cluster.Host(id).(cluster.Observer)
 		if !ok {
@@ -93,9 +98,9 @@ func (e *Env) observe(id sut.NodeID, name string) source {
 	}
 }
 
-// firstOf returns a source of the first event of all sources. It follows them concurrently, since
-// some nodes may respond late or never.
-func firstOf(sources []source) source {
+// firstOf returns a source that yields the first event of any of the sources. It waits for them
+// concurrently, since some nodes may respond late or never.
+func firstOf(sources []eventSource) eventSource {
 	return func(ctx context.Context) (Event, bool) {
 		ctx, cancel := context.WithCancel(ctx)
 		seen := make(chan Event, len(sources))
@@ -109,28 +114,28 @@ func firstOf(sources []source) source {
 				}
 			})
 		}
-		return next(ctx, seen)
+		return receiveEvent(ctx, seen)
 	}
 }
 
 // poller sees events by asking the nodes for their status.
 type poller struct {
-	env    *Env
-	names  []string
-	before map[sut.NodeID]nodeView // the first response of each node that responded
+	env     *Env
+	names   []string
+	initial map[sut.NodeID]nodeView // the first response of each node that responded
 }
 
-// follow polls a node until it sees one of the events, or ctx ends.
-func (r *poller) follow(ctx context.Context, id sut.NodeID) (ev Event, ok bool) {
-	was, known := r.before[id]
+// awaitEvent polls a node until it sees one of the events, or ctx ends.
+func (r *poller) awaitEvent(ctx context.Context, id sut.NodeID) (ev Event, ok bool) {
+	was, known := r.initial[id]
 	err := poll(ctx, func() bool {
-		now, err := r.ask(ctx, id)
+		now, err := r.fetchView(ctx, id)
 		if err != nil {
 			return false
 		}
 		for _, name := range r.names {
 			if where := eventNode(name, id, was, now); known && where != "" {
-				ev = Event{Node: where, Name: name, At: time.Now(), Polled: time.Since(was.asked)}
+				ev = Event{Node: where, Name: name, At: time.Now(), Polled: time.Since(was.requestedAt)}
 				return true
 			}
 		}
@@ -143,14 +148,14 @@ func (r *poller) follow(ctx context.Context, id sut.NodeID) (ev Event, ok bool) 
 // nodeView is the status of a node, and the members according to it.
 type nodeView struct {
 	sut.Status
-	members string
-	asked   time.Time
+	members     string
+	requestedAt time.Time
 }
 
-func (r *poller) ask(ctx context.Context, id sut.NodeID) (nodeView, error) {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+func (r *poller) fetchView(ctx context.Context, id sut.NodeID) (nodeView, error) {
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	now := nodeView{asked: time.Now()}
+	now := nodeView{requestedAt: time.Now()}
 	var err error
 	now.Status, err = r.env.Admin.Status(ctx, id)
 	if err == nil && slices.Contains(r.names, "members_changed") {

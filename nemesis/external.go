@@ -38,10 +38,10 @@ type reply struct {
 	Error  string `json:"error,omitempty"`
 }
 
-// external is the connection of a [Nemesis] to the program that drives it.
-type external struct {
-	lines chan []byte // closed when there are no more
-	max   int         // the number of nodes
+// externalConn is the connection of a [Nemesis] to the program that drives it.
+type externalConn struct {
+	lines     chan []byte // closed when there are no more
+	numVoters int         // the number of nodes
 
 	steps map[string]int // by the sender's ID; used only by Next
 	names map[int]string // the reverse of steps
@@ -51,10 +51,10 @@ type external struct {
 }
 
 const (
-	// externalPause is the pause between two checks for a new line.
-	externalPause = 2 * time.Millisecond
-	// maxCommand bounds a line, in bytes.
-	maxCommand = 1 << 20
+	// commandPollInterval is the pause between two checks for a new line.
+	commandPollInterval = 2 * time.Millisecond
+	// maxCommandBytes bounds a line, in bytes.
+	maxCommandBytes = 1 << 20
 )
 
 // Drive lets another program inject and heal faults: it reads commands from in, and writes a reply
@@ -62,45 +62,45 @@ const (
 // its end in the background. Such a Nemesis has no other plan; its Next returns Done when in has
 // ended.
 func (n *Nemesis) Drive(in io.Reader, out io.Writer) {
-	x := &external{lines: make(chan []byte), max: len(n.env.ids()), out: out,
+	x := &externalConn{lines: make(chan []byte), numVoters: len(n.env.voters()), out: out,
 		steps: map[string]int{}, names: map[int]string{}}
 	n.external = x
 	go func() { // a read cannot be cancelled, so this may run until the program exits
 		defer close(x.lines)
 		sc := bufio.NewScanner(in)
-		sc.Buffer(nil, maxCommand)
+		sc.Buffer(nil, maxCommandBytes)
 		for sc.Scan() {
 			x.lines <- bytes.Clone(sc.Bytes())
 		}
 		if err := sc.Err(); err != nil {
-			x.say(reply{Error: "read the commands: " + err.Error()})
+			x.send(reply{Error: "read the commands: " + err.Error()})
 		}
 	}()
-	x.say(reply{State: "ready", Nodes: n.env.present()})
+	x.send(reply{State: "ready", Nodes: n.env.activeNodes()})
 }
 
-func (x *external) say(a reply) {
+func (x *externalConn) send(a reply) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	// The other program may have exited; the run continues.
 	_ = json.NewEncoder(x.out).Encode(map[string]reply{"external": a})
 }
 
-// listen handles the lines that have arrived, and reports whether there may be more.
-func (n *Nemesis) listen(now time.Duration) bool {
+// drainCommands handles the lines that have arrived, and reports whether there may be more.
+func (n *Nemesis) drainCommands(now time.Duration) bool {
 	for {
 		select {
 		case line, ok := <-n.external.lines:
 			if !ok {
 				return false
 			}
-			if err := n.command(line, now); err != nil {
+			if err := n.handleCommand(line, now); err != nil {
 				a := reply{At: now, Error: err.Error()}
 				var c Command
 				if json.Unmarshal(line, &c) == nil {
 					a.ID = c.ID
 				}
-				n.external.say(a)
+				n.external.send(a)
 			}
 		default:
 			return true
@@ -108,8 +108,8 @@ func (n *Nemesis) listen(now time.Duration) bool {
 	}
 }
 
-// command parses a line and adds its command to the agenda.
-func (n *Nemesis) command(line []byte, now time.Duration) error {
+// handleCommand parses a line and adds its command to the agenda.
+func (n *Nemesis) handleCommand(line []byte, now time.Duration) error {
 	var c Command
 	dec := json.NewDecoder(bytes.NewReader(line))
 	dec.DisallowUnknownFields()
@@ -131,21 +131,21 @@ func (n *Nemesis) command(line []byte, now time.Duration) error {
 	case known:
 		return fmt.Errorf("the id %q was used before", c.ID)
 	}
-	step, err := c.step(n.catalog, len(n.external.steps)+1, n.external.max)
+	step, err := c.step(n.catalog, len(n.external.steps)+1, n.external.numVoters)
 	if err != nil {
 		return err
 	}
-	if err := dataOf(n.catalog.named(step.Fault)).checkCommands(n.env.System); err != nil {
+	if err := definitionOf(n.catalog.lookup(step.Fault)).checkCommands(n.env.System); err != nil {
 		return err
 	}
-	if err := checkKinds(n.catalog.named(step.Fault), step.Target, n.env.System); err != nil {
+	if err := checkKinds(n.catalog.lookup(step.Fault), step.Target, n.env.System); err != nil {
 		return err
 	}
 	f, err := n.add(step)
 	if err != nil {
 		return err
 	}
-	f.solitary = false // the sender decides which faults overlap
+	f.exclusive = false // the sender decides which faults overlap
 	n.external.steps[c.ID], n.external.names[step.ID] = step.ID, c.ID
 	n.agenda.add(step, f, now, onRequest)
 	return nil
@@ -172,9 +172,9 @@ func (c Command) step(catalog Catalog, id, nodes int) (Step, error) {
 	return step, err
 }
 
-// ended replies to a command that has finished.
-func (x *external) ended(v Value, done history.Op) {
+// sendResult replies to a command that has finished.
+func (x *externalConn) sendResult(v Value, done history.Op) {
 	if name, ok := x.names[v.Step]; ok {
-		x.say(reply{ID: name, At: done.Time, Value: &v})
+		x.send(reply{ID: name, At: done.Time, Value: &v})
 	}
 }

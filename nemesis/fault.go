@@ -6,8 +6,8 @@
 // exported names serve raftcheck itself.
 //
 // Every fault is planned from the seed of the run, injected, verified, healed, and verified again.
-// While a fault is injected it has an entry in a ledger, which holds its impact on each node. The
-// ledger adds up faults that overlap, and one function, Env.impose, applies the sum to the nodes.
+// While a fault is injected it has an entry in a table, which holds the state of its nodes. The
+// table adds up faults that overlap, and one function, Env.apply, applies the sum to the nodes.
 package nemesis
 
 import (
@@ -49,7 +49,7 @@ func roles() []Target {
 		subject, third, others}
 }
 
-// isAnyRole reports whether t is a role, or is aimed at a kind of node.
+// isAnyRole reports whether t is a role, or targets a kind of node.
 func (t Target) isAnyRole() bool {
 	return slices.Contains(roles(), t) || t == Primary || t.kindName() != ""
 }
@@ -61,7 +61,7 @@ func (t Target) exists(nodes int) bool {
 		return true
 	}
 	for name := range strings.SplitSeq(string(t), "+") {
-		n := numberOf(name)
+		n := nodeNumber(name)
 		if (n <= 0 || n > nodes) && Target(name) != Struck && !Target(name).isAnyRole() {
 			return false
 		}
@@ -75,7 +75,7 @@ func (t Target) exists(nodes int) bool {
 //
 //	Harms() history.Harms
 //
-// that declares what the fault may do to the nodes in [Effect.Nodes]. Checkers excuse nothing else,
+// that declares what the fault may do to the nodes in [Effect.Nodes]. Checkers exempt nothing else,
 // and the fault must leave other nodes alone. It finds its nodes with [Env.Resolve], and acts on
 // them through the hosts of [Env.Cluster] or in any other way. It takes its random numbers from
 // [Step.Seed]. It may have three more methods:
@@ -99,7 +99,7 @@ type Fault interface {
 	// Targets lists the possible targets in a plan. A target that is listed twice is chosen twice as
 	// often.
 	Targets() []Target
-	// Inject injects the fault and returns when it is seen to be in effect. An error of [Skip] means
+	// Inject injects the fault and returns when it is seen to be in effect. A [Skip] error means
 	// that nothing was done; after any other error it is unknown whether the fault is in effect. The
 	// Effect is valid in every case, and its Undo must be called.
 	Inject(ctx context.Context, env *Env, step Step) (Effect, error)
@@ -109,86 +109,90 @@ type Fault interface {
 // each with a part of the step.
 type injector func(ctx context.Context, env *Env, step Step) (Effect, error)
 
-// fault is a [Fault]. Everything that differs between faults is data, so that no code depends on
-// names.
+// configureFunc reads the parameters of a fault, and returns an injector that uses them.
+type configureFunc func(*paramReader) injector
+
+// fault is the definition of a fault, and implements [Fault]. Everything that differs between
+// faults is a field here, so that no code depends on the names of faults.
 type fault struct {
 	name, family, doc string
-	// harms is what the fault may do to its nodes. Checkers excuse nothing else.
+	// harms is what the fault may do to its nodes. Checkers exempt nothing else.
 	harms history.Harms
-	// targets is the result of Targets; min is the smallest size of the cluster, 0 for one node.
+	// targets lists the default targets, see [Fault.Targets].
 	targets []Target
-	min     int
-	// requires is what the nodes of the target must have, see [fault.requirement].
-	requires trait
-	// prefersVoters: random plans do not aim the fault at kinds of node.
+	// minNodes is the smallest cluster in which the fault works; 0 for any size.
+	minNodes int
+	// nodeTrait is the trait that a node needs for the fault to apply, see [fault.requiredTrait].
+	nodeTrait trait
+	// prefersVoters keeps random plans from giving the fault targets such as "one-gateway".
 	prefersVoters bool
 	// needs lists the capabilities that the machine must have, by their names in package wire.
 	needs []string
 	// commands is what the fault needs on a cluster that is already running.
 	commands commandUse
-	// lacks returns a feature that the fault needs and the system does not have, or "". nil means that
-	// the fault works with every system.
-	lacks func(sut.System) string
+	// missingFeature returns a feature that the fault needs and the system does not have, or "". nil
+	// means that the fault works with every system.
+	missingFeature func(sut.System) string
 	// tentative reports whether only a run can show if the fault works with a system. nil means no.
 	tentative func(sut.System) bool
 
-	// standard faults form the group "standard"; the standard and the usual faults form the group
-	// "usual".
-	// An optional fault is in no group, because it needs another option, or a promise that not every
-	// store makes.
+	// These fields decide which groups of --faults select the fault, see [fault.isInGroup]. A standard
+	// fault is in the groups "standard" and "usual", and a usual fault only in "usual". An optional
+	// fault is in no group, because it needs another option, or a promise that not every store makes.
 	standard, usual, optional bool
 	// The group "default" has the essential faults, and the faults of the group "usual" that are not
 	// lengthy. A lengthy fault starts a new node or several in turn, which takes seconds on Docker.
 	essential, lengthy bool
-	// deposes: if the fault affects the leader for long enough, another leader must be elected.
-	deposes bool
+	// deposesLeader is set if the fault forces an election when it affects the leader for long enough.
+	deposesLeader bool
 	// majority says whether the fault can leave a majority of the members working.
 	majority majorityRule
-	// available: Raft guarantees that the cluster serves clients during the fault and its healing.
-	available bool
-	// solitary: no other fault is in effect at the same time.
-	solitary bool
-	// phased: a plan has two fixed times for the fault, see [UpgradeFault].
-	phased bool
-	// changesMembers: the fault changes the members or the leader. It is healed after all other
-	// faults, since members can change only when the cluster works.
+	// staysAvailable is set if the cluster must serve clients even while the fault is being injected
+	// or healed.
+	staysAvailable bool
+	// exclusive is set if no other fault may be in effect at the same time.
+	exclusive bool
+	// twoPhase is set if a plan injects the fault at two fixed times, see [UpgradeFault].
+	twoPhase bool
+	// changesMembers is set if the fault changes the members or the leader. It is healed after all
+	// other faults, since members can change only when the cluster works.
 	changesMembers bool
-	// reacts: the fault provokes a situation such as an election, and then affects the nodes that have
-	// a certain role in that situation.
-	reacts bool
+	// reactive is set if the fault provokes a situation such as an election, and then affects the
+	// nodes that have a certain role in that situation.
+	reactive bool
 	// spares returns how many spare nodes a cluster of n needs as future members; nil means none.
 	spares func(n int) int
-	// loses: each injection loses a node permanently.
-	loses bool
+	// losesNode is set if each injection destroys a node permanently.
+	losesNode bool
 
-	// configure returns the injector for the parameters in s. It reads all parameters that the fault
+	// configure returns the injector for the user's parameters. It reads all parameters that the fault
 	// has, whether they are set or not.
-	configure func(s *settings) injector
+	configure configureFunc
 
 	// custom is the fault of another module that this value adapts; nil for a built-in fault.
 	custom Fault
 
 	// The fields below are set by [Configure].
-	params        Params
-	chosenTargets []Target      // replaces targets unless nil
-	duration      time.Duration // 0 for the duration in the plan
-	when          string        // the parameter "when"; empty for a fault that comes in rounds
+	params      Params
+	userTargets []Target      // replaces targets unless nil
+	duration    time.Duration // 0 for the duration in the plan
+	when        string        // the parameter "when"; empty for a fault that comes in rounds
 }
 
 // The values of the parameter "when". A random plan has such a fault only once.
 const (
-	throughout = "throughout" // beside all others
-	last       = "last"       // after all others
-	inTurn     = "in-turn"    // after the earlier steps with this value
+	whenThroughout = "throughout" // during all other faults
+	whenLast       = "last"       // after all others
+	whenInTurn     = "in-turn"    // after the earlier steps with this value
 )
 
 // majorityRule says when a fault leaves a majority of the members working.
 type majorityRule int
 
 const (
-	byTarget majorityRule = iota // depends on the target
-	always                       // it affects one node at a time
-	never
+	keptByTarget majorityRule = iota // depends on the target
+	alwaysKept                       // it affects one node at a time
+	neverKept
 )
 
 func (f fault) Name() string   { return f.name }
@@ -196,8 +200,8 @@ func (f fault) Family() string { return f.family }
 func (f fault) Doc() string    { return f.doc }
 
 func (f fault) Targets() []Target {
-	if f.chosenTargets != nil {
-		return f.chosenTargets
+	if f.userTargets != nil {
+		return f.userTargets
 	}
 	return f.targets
 }
@@ -206,7 +210,7 @@ func (f fault) Targets() []Target {
 func (f fault) Harms() history.Harms { return f.harms }
 
 // MinNodes returns how many nodes the cluster must have.
-func (f fault) MinNodes() int { return f.min }
+func (f fault) MinNodes() int { return f.minNodes }
 
 func (f fault) Inject(ctx context.Context, env *Env, step Step) (Effect, error) {
 	inject, err := f.injector(env.System)
@@ -222,20 +226,20 @@ func (f fault) injector(s sut.System) (injector, error) {
 	if err := Suits(f, s); err != nil {
 		return nil, Skip("%v", err)
 	}
-	return f.configure(&settings{fault: f.name, given: f.params}), nil
+	return f.configure(&paramReader{fault: f.name, given: f.params}), nil
 }
 
-// fixed returns a configure function for faults without parameters of their own.
-func fixed(inject injector) func(*settings) injector {
-	return func(*settings) injector { return inject }
+// noParams returns a configure function for faults without parameters of their own.
+func noParams(inject injector) configureFunc {
+	return func(*paramReader) injector { return inject }
 }
 
-// dataOf returns the data of f, or the zero value if f is nil.
-func dataOf(f Fault) fault {
+// definitionOf returns the definition of a built-in or custom fault, or the zero value if f is nil.
+func definitionOf(f Fault) fault {
 	if own, ok := f.(fault); ok || f == nil {
 		return own
 	}
-	return adapt(f)
+	return adaptCustom(f)
 }
 
 // Effect describes what a fault did.
@@ -252,28 +256,30 @@ type Effect struct {
 	Undo func(ctx context.Context) (evidence any, err error)
 }
 
-// skip is the error of a fault that was not injected at all.
-type skip struct {
+// skipError is the error of a fault that was not injected at all.
+type skipError struct {
 	reason    string
 	permanent bool // another attempt would be skipped, too
 }
 
-func (s skip) Error() string { return s.reason }
+func (s skipError) Error() string { return s.reason }
 
 // Skip returns an error for a fault that was not injected, with the reason. Findings quote the
 // reason, and known issues may match its text.
-func Skip(format string, args ...any) error { return skip{reason: fmt.Sprintf(format, args...)} }
+func Skip(format string, args ...any) error {
+	return skipError{reason: fmt.Sprintf(format, args...)}
+}
 
-// Skipped reports whether err is an error of [Skip].
+// Skipped reports whether err is a [Skip] error.
 func Skipped(err error) bool {
-	_, ok := errors.AsType[skip](err)
+	_, ok := errors.AsType[skipError](err)
 	return ok
 }
 
-// asSkip converts a [cluster.Unable] error to one of [Skip].
+// asSkip converts a [cluster.Unable] error to a [Skip] error.
 func asSkip(err error) error {
 	if u, ok := errors.AsType[cluster.Unable](err); ok {
-		return skip{reason: err.Error(), permanent: !u.Later}
+		return skipError{reason: err.Error(), permanent: !u.Later}
 	}
 	return err
 }

@@ -20,9 +20,9 @@ import (
 // Combined faults are functions that inject other faults one after the other, each as a part of the
 // step.
 
-// together combines the effects of two faults, without their evidence. The result heals the last
-// fault first.
-func together(first, last Effect) Effect {
+// combineEffects merges the effects of two faults, without their evidence. The result heals the
+// faults in reverse order.
+func combineEffects(first, last Effect) Effect {
 	undo := func(ctx context.Context) (any, error) {
 		var evidence any
 		var errs []error
@@ -42,13 +42,13 @@ func together(first, last Effect) Effect {
 	return Effect{Nodes: nodes, InForce: last.InForce, Undo: undo}
 }
 
-func pauseSlowly() fault {
+func pauseSlowFault() fault {
 	return fault{name: "pause-slow", family: "process",
-		doc: "the links become slow, and then the process is suspended", min: 2,
+		doc: "the links become slow, and then the process is suspended", minNodes: 2,
 		harms:     history.PausesProcess | history.SlowsNode,
 		targets:   []Target{Leader, Leader, Follower},
 		needs:     []string{wire.ShapeLinks, wire.SignalProcesses},
-		configure: fixed(aimed(pauseOnSlowLinks))}
+		configure: noParams(targeted(pauseOnSlowLinks))}
 }
 
 // pauseOnSlowLinks suspends a process while messages to it are in transit, so that they arrive
@@ -56,27 +56,27 @@ func pauseSlowly() fault {
 func pauseOnSlowLinks(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 ) (Effect, error) {
-	step := c.step.at(Target(nodes[0]))
-	late := degrade("", "link", func(rng *rand.Rand) cluster.Link {
-		return cluster.Link{Delay: between(rng, 50*time.Millisecond, 400*time.Millisecond)}
-	}, nil, shape)
-	links, err := late(ctx, env, step.part(0))
+	step := c.step.withTarget(Target(nodes[0]))
+	delayLinks := degradeLinks("", "link", func(rng *rand.Rand) cluster.Link {
+		return cluster.Link{Delay: randomDuration(rng, 50*time.Millisecond, 400*time.Millisecond)}
+	}, nil, shapedState)
+	links, err := delayLinks(ctx, env, step.part(0))
 	if err != nil {
 		return links, err
 	}
 	paused, err := pause(ctx, env, step.part(1))
-	both := together(links, paused)
+	both := combineEffects(links, paused)
 	both.Evidence = map[string]any{"links": links.Evidence, "process": paused.Evidence}
 	return both, err
 }
 
 func electionStorm() fault {
 	return fault{name: "messages-storm", family: "messages",
-		doc:     "each new leader is cut off, and delayed messages arrive in later terms",
-		harms:   history.CutsLinks | history.DisturbsMessages,
-		min:     3, // a majority must be left without the leader
-		targets: []Target{All}, needs: []string{wire.RelayMessages, wire.CutLinks},
-		tentative: hasNoFraming, configure: fixed(cutLeadersWhileMessagesAreLate)}
+		doc:      "each new leader is cut off, and delayed messages arrive in later terms",
+		harms:    history.CutsLinks | history.DisturbsMessages,
+		minNodes: 3, // a majority must be left without the leader
+		targets:  []Target{All}, needs: []string{wire.RelayMessages, wire.CutLinks},
+		tentative: hasNoFraming, configure: noParams(cutLeadersWhileMessagesAreLate)}
 }
 
 // cutLeadersWhileMessagesAreLate cuts off one leader after the other while messages are delayed.
@@ -85,17 +85,17 @@ func electionStorm() fault {
 func cutLeadersWhileMessagesAreLate(ctx context.Context, env *Env, step Step) (Effect, error) {
 	slow := func(rng *rand.Rand) cluster.MessageFaults {
 		return cluster.MessageFaults{Late: 0.3 + 0.4*rng.Float64(), Duplicate: 0.3,
-			Delay: between(rng, 300*time.Millisecond, 1500*time.Millisecond)}
+			Delay: randomDuration(rng, 300*time.Millisecond, 1500*time.Millisecond)}
 	}
-	late, err := degrade("", "messages", slow, nil, disturb)(ctx, env, step)
+	delayed, err := degradeLinks("", "messages", slow, nil, disturbedState)(ctx, env, step)
 	if err != nil {
-		return late, err
+		return delayed, err
 	}
-	falls, err := repeat(isolate, rhythm{moves: true, on: 700 * time.Millisecond,
-		off: 300 * time.Millisecond})(ctx, env, step.part(0).at(Leader))
-	both := together(late, falls)
-	both.Nodes = late.Nodes
-	both.Evidence = map[string]any{"messages": late.Evidence, "leaders": falls.Evidence}
+	cuts, err := repeat(isolate, dutyCycle{retarget: true, on: 700 * time.Millisecond,
+		off: 300 * time.Millisecond})(ctx, env, step.part(0).withTarget(Leader))
+	both := combineEffects(delayed, cuts)
+	both.Nodes = delayed.Nodes
+	both.Evidence = map[string]any{"messages": delayed.Evidence, "leaders": cuts.Evidence}
 	return both, err
 }
 
@@ -103,10 +103,10 @@ func slowClockLeader() fault {
 	return fault{name: faultname.ClockLeader, family: "clock",
 		doc: "the leader's clock runs slow, and the leader is cut off with a minority while " +
 			"clients keep reading from it",
-		harms: history.SetsMonotonicClock | history.CutsLinks,
-		min:   3, targets: []Target{LeaderMinority},
+		harms:    history.SetsMonotonicClock | history.CutsLinks,
+		minNodes: 3, targets: []Target{LeaderMinority},
 		needs:     []string{wire.SkewClocks, wire.SkewMonotonic, wire.CutLinks},
-		configure: fixed(aimed(cutOffWithSlowClocks))}
+		configure: noParams(targeted(cutOffWithSlowClocks))}
 }
 
 // cutOffWithSlowClocks keeps an old leader in place after it has been replaced. Since its clock is
@@ -115,20 +115,20 @@ func slowClockLeader() fault {
 func cutOffWithSlowClocks(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 ) (Effect, error) {
-	step := c.step.at(c.step.Target.exactly(nodes))
-	slow := func(rng *rand.Rand) clocks {
+	step := c.step.withTarget(c.step.Target.pinnedTo(nodes))
+	slow := func(rng *rand.Rand) clockSkews {
 		rate := 0.1 + rng.Float64()/5
-		return clocks{Wall: &cluster.Skew{Rate: rate}, Monotonic: &cluster.Skew{Rate: rate}}
+		return clockSkews{Wall: &cluster.Skew{Rate: rate}, Monotonic: &cluster.Skew{Rate: rate}}
 	}
-	late, err := skewClocks(slow, nil)(ctx, env, step.part(0))
+	skewed, err := skewClocks(slow, nil)(ctx, env, step.part(0))
 	if err != nil {
-		return late, err
+		return skewed, err
 	}
 	wait.Sleep(ctx, 100*time.Millisecond) // a monotonic clock changes its speed with a delay
-	away, err := isolate(ctx, env, step.part(1))
-	both := together(late, away)
+	isolated, err := isolate(ctx, env, step.part(1))
+	both := combineEffects(skewed, isolated)
 	both.Nodes = nodes
-	both.Evidence = map[string]any{"clocks": late.Evidence, "links": away.Evidence}
+	both.Evidence = map[string]any{"clocks": skewed.Evidence, "links": isolated.Evidence}
 	return both, err
 }
 
@@ -136,9 +136,9 @@ func staleFollower() fault {
 	return fault{name: "reactive-stale-follower", family: "reactive",
 		doc:   "a follower is cut off, and then reconnected when the leader is killed",
 		harms: reactionHarms, commands: usesIfNamed(attachspec.CutLink, attachspec.Kill),
-		min:     3, // without the leader, and at first without the follower, a majority must be left
-		targets: []Target{Follower, Minority}, needs: []string{wire.CutLinks, wire.SignalProcesses},
-		standard: true, reacts: true, configure: fixed(reconnectAndKillLeader)}
+		minNodes: 3, // without the leader, and at first without the follower, a majority must be left
+		targets:  []Target{Follower, Minority}, needs: []string{wire.CutLinks, wire.SignalProcesses},
+		standard: true, reactive: true, configure: noParams(reconnectAndKillLeader)}
 }
 
 // isolationTime is how long nodes are cut off while the other nodes elect a leader and clients keep
@@ -148,23 +148,23 @@ const isolationTime = 1500 * time.Millisecond
 // reconnectAndKillLeader reconnects a follower that has missed writes when the leader is killed.
 // The follower is the first to start an election, and must not win it.
 func reconnectAndKillLeader(ctx context.Context, env *Env, step Step) (Effect, error) {
-	away, err := isolate(ctx, env, step.part(0))
+	isolated, err := isolate(ctx, env, step.part(0))
 	if err != nil {
-		return away, err
+		return isolated, err
 	}
 	wait.Sleep(ctx, isolationTime)
 	if _, err := env.leaderDuringFault(ctx); err != nil {
-		return away, err
+		return isolated, err
 	}
-	killed, err := kill(ctx, env, step.part(1).at(Leader))
-	both := together(away, killed)
+	killed, err := kill(ctx, env, step.part(1).withTarget(Leader))
+	both := combineEffects(isolated, killed)
 	if err != nil {
 		return both, fmt.Errorf("kill the leader: %w", err)
 	}
-	if _, err := away.Undo(ctx); err != nil {
+	if _, err := isolated.Undo(ctx); err != nil {
 		return both, fmt.Errorf("bring the follower back: %w", err)
 	}
-	both.Evidence = map[string]any{"away": away.Evidence, "leader": killed.Evidence}
+	both.Evidence = map[string]any{"away": isolated.Evidence, "leader": killed.Evidence}
 	return both, nil
 }
 
@@ -173,54 +173,61 @@ func leaderReturns() fault {
 		doc: "the leader is replaced and leads again, while a follower that was cut off keeps its " +
 			"old log",
 		harms: reactionHarms, commands: usesIfNamed(attachspec.CutLink),
-		min: 5, targets: []Target{Leader}, needs: []string{wire.CutLinks}, lacks: lacksTransfer,
-		reacts: true, configure: fixed(aimed(replaceLeaderForAWhile))}
+		minNodes: 5, targets: []Target{Leader}, needs: []string{wire.CutLinks},
+		missingFeature: needsTransfer,
+		reactive:       true, configure: noParams(targeted(replaceLeaderForAWhile))}
 }
 
-// replaceLeaderForAWhile moves leadership from one node to another and back. Meanwhile an isolated
-// follower keeps entries that only it received from the first leader: when the same node leads
-// again, it finds its own entries in that log, although they were replaced long ago.
+// replaceLeaderForAWhile makes a leader meet entries from its own earlier term that were
+// overwritten long ago:
+//  1. The leader and one follower are cut off, so only that follower gets the leader's new entries.
+//  2. The other nodes elect a second leader.
+//  3. The first leader is reconnected, and its entries are overwritten. The follower stays cut off.
+//  4. Leadership is transferred back. After the heal, the leader must repair the follower's log.
 func replaceLeaderForAWhile(
 	ctx context.Context, env *Env, c *chooser, found []sut.NodeID,
 ) (Effect, error) {
 	first, step := found[0], c.step
 	follower := choose(env.chooser(step.part(0)), nodesChoice, func(rng *rand.Rand) []sut.NodeID {
-		ids, _ := draw(without(env.ids(), found), 1, rng, Follower) // there are at least five nodes
+		// This cannot fail, since there are at least five nodes.
+		ids, _ := sampleNodes(without(env.voters(), found), 1, rng, Follower)
 		return ids
 	})
 	if len(follower) == 0 {
 		return Effect{}, Skip("there is no follower")
 	}
-	pair := LeaderMinority.exactly([]sut.NodeID{first, follower[0]})
-	two, err := isolate(ctx, env, step.part(1).at(pair))
+	pair := LeaderMinority.pinnedTo([]sut.NodeID{first, follower[0]})
+	pairCut, err := isolate(ctx, env, step.part(1).withTarget(pair))
 	if err != nil {
-		return two, err
+		return pairCut, err
 	}
 	wait.Sleep(ctx, isolationTime)
-	one, err := isolate(ctx, env, step.part(2).at(Target(follower[0])))
-	both := together(two, one)
+	followerCut, err := isolate(ctx, env, step.part(2).withTarget(Target(follower[0])))
+	both := combineEffects(pairCut, followerCut)
 	both.Nodes = []sut.NodeID{first, follower[0]}
 	if err != nil {
 		return both, err
 	}
-	if _, err := two.Undo(ctx); err != nil {
+	if _, err := pairCut.Undo(ctx); err != nil {
 		return both, fmt.Errorf("bring %s back: %w", first, err)
 	}
-	second, err := leadAgain(ctx, env, first)
-	both.Evidence = map[string]any{"leaders": []sut.NodeID{first, second, first}, "away": one.Evidence}
+	second, err := restoreLeader(ctx, env, first)
+	both.Evidence = map[string]any{"leaders": []sut.NodeID{first, second, first},
+		"away": followerCut.Evidence}
 	return both, err
 }
 
-// leadAgain transfers leadership to a node, retrying until that node has caught up, and returns the
-// previous leader.
-func leadAgain(ctx context.Context, env *Env, to sut.NodeID) (from sut.NodeID, err error) {
-	ctx, cancel := env.within(ctx, changeLimit)
+// restoreLeader transfers leadership to a node, retrying until that node has caught up, and returns
+// the previous leader.
+func restoreLeader(ctx context.Context, env *Env, to sut.NodeID) (from sut.NodeID, err error) {
+	ctx, cancel := env.withTimeout(ctx, changeTimeout)
 	defer cancel()
-	late := env.askLeader(ctx, func(leader sut.NodeID) bool {
+	timeoutErr := env.retryOnLeader(ctx, func(leader sut.NodeID) bool {
 		if leader == to {
 			return from != ""
 		}
-		ctx, cancel := env.within(ctx, defaultRetry.try) // a leader that gives up may never respond
+		// A leader that gives up may never respond.
+		ctx, cancel := env.withTimeout(ctx, defaultRetry.perAttempt)
 		defer cancel()
 		from, err = leader, env.transfer(ctx, leader, to)
 		return Skipped(err)
@@ -228,9 +235,9 @@ func leadAgain(ctx context.Context, env *Env, to sut.NodeID) (from sut.NodeID, e
 	switch {
 	case Skipped(err):
 		return from, err
-	case late != nil:
+	case timeoutErr != nil:
 		return from, errors.Join(fmt.Errorf("%s did not lead again within %v", to,
-			env.Pace.Extend(changeLimit)), err)
+			env.Pace.Extend(changeTimeout)), err)
 	}
 	return from, nil
 }
@@ -239,12 +246,13 @@ func transferToPausedFault() fault {
 	return fault{name: "reactive-lost-heir", family: "reactive",
 		doc:   "the leader is asked to transfer leadership to a suspended follower",
 		harms: reactionHarms, commands: usesIfNamed(attachspec.Pause),
-		min: 3, targets: []Target{Follower}, needs: []string{wire.SignalProcesses},
-		lacks: lacksTransfer, reacts: true, configure: fixed(transferToPausedNode)}
+		minNodes: 3, targets: []Target{Follower}, needs: []string{wire.SignalProcesses},
+		missingFeature: needsTransfer, reactive: true, configure: noParams(transferToPausedNode)}
 }
 
-// transferLimit bounds the leader's response. The response itself does not matter.
-const transferLimit = time.Second
+// transferTimeout bounds the wait for the response to a leadership transfer that may never
+// complete.
+const transferTimeout = time.Second
 
 // transferToPausedNode asks the leader to transfer leadership to a suspended follower. The leader
 // must give up the transfer and accept writes again.
@@ -257,14 +265,14 @@ func transferToPausedNode(ctx context.Context, env *Env, step Step) (Effect, err
 	if err != nil {
 		return eff, err
 	}
-	asked, cancel := context.WithTimeout(ctx, transferLimit)
+	requestCtx, cancel := context.WithTimeout(ctx, transferTimeout)
 	defer cancel()
-	answer := "done"
-	if err := env.transfer(asked, via, eff.Nodes[0]); Skipped(err) {
+	response := "done"
+	if err := env.transfer(requestCtx, via, eff.Nodes[0]); Skipped(err) {
 		return eff, err
 	} else if err != nil {
-		answer = err.Error()
+		response = err.Error()
 	}
-	eff.Evidence = map[string]any{"stopped": eff.Evidence, "leader": via, "answer": answer}
+	eff.Evidence = map[string]any{"stopped": eff.Evidence, "leader": via, "answer": response}
 	return eff, nil
 }

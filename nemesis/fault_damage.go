@@ -18,8 +18,8 @@ type fileDamager func(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 ) (map[sut.NodeID]cluster.Damage, error)
 
-// inFiles returns a function that does one kind of damage, see [cluster.DiskBreaker].
-func inFiles(kind string) fileDamager {
+// corruptFiles returns a function that does one kind of damage, see [cluster.DiskBreaker].
+func corruptFiles(kind string) fileDamager {
 	return func(
 		ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 	) (map[sut.NodeID]cluster.Damage, error) {
@@ -35,18 +35,18 @@ func inFiles(kind string) fileDamager {
 // isolation, so that it cannot send anything that follows from the damage, and gets its files back
 // before it rejoins: Raft does not tolerate a node that has forgotten its votes or entries.
 func damage(do fileDamager) injector {
-	dead := impact{process: cluster.Kill, damaged: true}
+	dead := faultState{process: cluster.Kill, damaged: true}
 	return onDisks(dead, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		_ diskCounts,
 	) (Effect, error) {
 		step := c.step
-		if len(without(nodes, env.nonVoters())) > topology.Minority(len(env.ids())) {
+		if len(without(nodes, env.nonVoters())) > topology.Minority(len(env.voters())) {
 			return Effect{}, Skip("damage to %d nodes would leave no majority", len(nodes))
 		}
-		alone := dropPackets(linksAround(env.all(), nodes))
-		down := alone.with(nodes, dead)
+		isolated := dropPackets(linksAround(env.allIDs(), nodes))
+		down := isolated.with(nodes, dead)
 		eff := Effect{Nodes: nodes, Undo: func(ctx context.Context) (any, error) {
-			err := env.impose(ctx, step.piece(), down)
+			err := env.apply(ctx, step.partID(), down)
 			if err == nil {
 				_, err = onHosts(env, nodes, func(_ sut.NodeID, disk cluster.DiskBreaker) (any, error) {
 					return nil, disk.RestoreDisk(ctx)
@@ -55,45 +55,44 @@ func damage(do fileDamager) injector {
 			if err != nil {
 				return nil, err
 			}
-			return nil, env.impose(ctx, step.piece(), nil)
+			return nil, env.apply(ctx, step.partID(), nil)
 		}}
-		if err := env.impose(ctx, step.piece(), down); err != nil {
+		if err := env.apply(ctx, step.partID(), down); err != nil {
 			return eff, asSkip(err)
 		}
-		what, err := do(ctx, env, c, nodes)
+		damages, err := do(ctx, env, c, nodes)
 		if err == nil {
-			err = env.impose(ctx, step.piece(), alone.with(nodes, impact{damaged: true}))
+			err = env.apply(ctx, step.partID(), isolated.with(nodes, faultState{damaged: true}))
 		}
 		if err != nil {
 			return eff, asSkip(err)
 		}
 		seen := map[sut.NodeID]any{}
 		for _, id := range nodes {
-			seen[id] = map[string]any{"file": what[id].File, "offset": what[id].Offset,
-				"size_bytes": what[id].Size, "node": tryStart(ctx, env, id)}
+			seen[id] = map[string]any{"file": damages[id].File, "offset": damages[id].Offset,
+				"size_bytes": damages[id].Size, "node": tryStart(ctx, env, id)}
 		}
 		eff.Evidence = map[string]any{"damaged": seen}
 		return eff, nil
 	})
 }
 
-// with returns the impacts with more added to nodes.
-func (h impacts) with(nodes []sut.NodeID, more impact) impacts {
-	all := maps.Clone(h)
+// with returns a copy of s in which more is added to the state of each of the nodes.
+func (s faultStates) with(nodes []sut.NodeID, more faultState) faultStates {
+	all := maps.Clone(s)
 	for _, id := range nodes {
 		all[id] = all[id].plus(more)
 	}
 	return all
 }
 
-// tryStart starts a node on damaged files, and returns whether it starts, responds, or refuses to
-// start.
+// tryStart starts a node on damaged files, and describes its reaction for the evidence.
 func tryStart(ctx context.Context, env *Env, id sut.NodeID) string {
 	err := env.Cluster.Host(id).Start(ctx)
 	if err != nil {
 		return "refuses to start"
 	}
-	switch err = env.awaitResponse(ctx, id, verifyLimit); {
+	switch err = env.awaitResponse(ctx, id, verifyTimeout); {
 	case err == nil:
 		return "starts on it"
 	case errors.Is(err, errExited):
@@ -102,11 +101,11 @@ func tryStart(ctx context.Context, env *Env, id sut.NodeID) string {
 	return "starts on it, and does not answer"
 }
 
-// copies holds the files that each node will get.
-type copies map[sut.NodeID]cluster.DiskCopy
+// diskCopies holds the files that each node will get.
+type diskCopies map[sut.NodeID]cluster.DiskCopy
 
-// replace is a [fileDamager].
-func (files copies) replace(
+// replace is a [fileDamager] that overwrites the disk of each node with its entry in files.
+func (files diskCopies) replace(
 	ctx context.Context, env *Env, _ *chooser, nodes []sut.NodeID,
 ) (map[sut.NodeID]cluster.Damage, error) {
 	return onHosts(env, nodes,
@@ -115,27 +114,29 @@ func (files copies) replace(
 		})
 }
 
-// swap returns an injector that replaces the files of nodes by the files that take returns. The
-// nodes keep running until take has returned.
-func swap(
-	take func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (copies, error),
+// swapFiles returns an injector that replaces the files of nodes by the files that take returns.
+// The nodes keep running until take has returned.
+func swapFiles(
+	take func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (diskCopies, error),
 ) injector {
-	return aimedAt(keepsData, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
+	return targetedIf(keepsData, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 	) (Effect, error) {
 		files, err := take(ctx, env, c, nodes)
 		if err != nil {
 			return Effect{}, asSkip(err)
 		}
-		return damage(files.replace)(ctx, env, c.step.at(c.step.Target.exactly(nodes)).part(0))
+		return damage(files.replace)(ctx, env, c.step.withTarget(c.step.Target.pinnedTo(nodes)).part(0))
 	})
 }
 
-// backup returns an injector that gives nodes an old copy of their own files. The nodes run while
-// they are copied, all files at one moment, as by a snapshot of the file system: a node that is
-// killed at that moment must be able to start on the same files.
-func backup(s *settings) injector {
+// restoreOldBackup returns an injector that gives nodes an old copy of their own files. The copy is
+// an atomic snapshot of a running node's disk. It equals what a kill at that time would leave, so
+// the node must be able to start on it.
+func restoreOldBackup(s *paramReader) injector {
 	age, set := s.duration("age", "how old the files are", time.Millisecond, time.Hour)
-	return swap(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (copies, error) {
+	return swapFiles(func(
+		ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
+	) (diskCopies, error) {
 		files, err := copyDisks(ctx, env, nodes)
 		if err != nil {
 			return nil, err
@@ -144,7 +145,7 @@ func backup(s *settings) injector {
 			if set {
 				return age
 			}
-			return between(rng, time.Second, 4*time.Second)
+			return randomDuration(rng, time.Second, 4*time.Second)
 		}))
 		return files, nil
 	})
@@ -153,12 +154,12 @@ func backup(s *settings) injector {
 // copyOtherMember copies the files of a node of the same kind that is not among nodes.
 func copyOtherMember(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
-) (copies, error) {
+) (diskCopies, error) {
 	peers := without(env.ofKind(env.topology().Kinds.Of(nodes[0]).Name), nodes)
 	if len(peers) == 0 {
 		return nil, Skip("there is no other node of the same kind as %s", nodes[0])
 	}
-	others, err := env.reachable(peers, impact{damaged: true})
+	others, err := env.eligibleNodes(peers, faultState{damaged: true})
 	if err != nil {
 		return nil, err
 	}
@@ -166,14 +167,14 @@ func copyOtherMember(
 		return others[rng.IntN(len(others))]
 	})
 	files, err := copyDisks(ctx, env, []sut.NodeID{owner})
-	all := copies{}
+	all := diskCopies{}
 	for _, id := range nodes {
 		all[id] = files[owner]
 	}
 	return all, err
 }
 
-func copyDisks(ctx context.Context, env *Env, nodes []sut.NodeID) (copies, error) {
+func copyDisks(ctx context.Context, env *Env, nodes []sut.NodeID) (diskCopies, error) {
 	return onHosts(env, nodes,
 		func(_ sut.NodeID, disk cluster.DiskCopier) (cluster.DiskCopy, error) {
 			return disk.CopyDisk(ctx)

@@ -16,70 +16,72 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-func disks() []fault {
+func diskFaults() []fault {
 	disk := func(
-		name, doc string, harms history.Harms, configure func(*settings) injector, targets ...Target,
+		name, doc string, harms history.Harms, configure configureFunc, targets ...Target,
 	) fault {
 		return fault{name: name, family: "disk", doc: doc, harms: harms, targets: targets,
-			needs: []string{wire.BreakDisks}, requires: keepsData, configure: configure}
+			needs: []string{wire.BreakDisks}, nodeTrait: keepsData, configure: configure}
 	}
-	some := []Target{Leader, Follower, Minority}
-	most := []Target{Leader, Follower, Minority, All, All}
-	damaged := func(name, doc string, harms history.Harms, configure func(*settings) injector) fault {
+	upToMinority := []Target{Leader, Follower, Minority}
+	upToAll := []Target{Leader, Follower, Minority, All, All}
+	damageFault := func(name, doc string, harms history.Harms, configure configureFunc) fault {
 		f := disk(name, doc, harms|history.FailsDisk|history.CutsLinks, configure, Leader, Follower)
-		f.min, f.needs = 3, append(f.needs, wire.CutLinks) // a majority must be left
+		f.minNodes, f.needs = 3, append(f.needs, wire.CutLinks) // a majority must be left
 		return f
 	}
-	// Operators make these mistakes. The documentation of some stores permits the behaviour that
-	// clients then see, such as a node forming a new cluster whose data is later lost.
-	mistake := func(name, doc string, configure func(*settings) injector) fault {
-		f := damaged(name, doc+"; then its own files are restored", history.ShortensFiles, configure)
+	// These faults imitate operator errors. They are optional, because the documentation of some
+	// stores permits what clients then see, such as a node forming a new cluster whose data is later
+	// lost.
+	operatorError := func(name, doc string, configure configureFunc) fault {
+		f := damageFault(name, doc+"; then its own files are restored", history.ShortensFiles, configure)
 		f.optional = true
 		return f
 	}
 	power := disk(faultname.DiskPower, "the power fails, and unsynced data is lost",
-		history.EndsProcess|history.LosesData, powerFailure(false), most...)
+		history.EndsProcess|history.LosesData, powerFailure(false), upToAll...)
 	power.usual = true
 	return []fault{
 		power,
 		disk(faultname.DiskTorn, "the power fails during a write, which leaves a torn write",
-			history.EndsProcess|history.LosesData, powerFailure(true), most...),
+			history.EndsProcess|history.LosesData, powerFailure(true), upToAll...),
 		disk(faultname.DiskEIO, "writes or fsync fail with EIO",
 			history.FailsDisk|history.LosesData,
-			func(s *settings) injector {
+			func(s *paramReader) injector {
 				fs, _ := s.choice("fs", "the file system whose errors are simulated", wire.FileSystems()...)
-				return breakDisk(badDisk{draw: failing, fails: true, reverts: fs == wire.Btrfs,
-					restart: s.restartsSurvivor()})
-			}, some...),
+				return breakDisk(badDisk{generate: randomIOErrors, returnsErrors: true,
+					reverts: fs == wire.Btrfs, restartSurvivor: s.restartsSurvivor()})
+			}, upToMinority...),
 		disk("disk-read", "the node is restarted on a disk whose reads fail with EIO",
-			history.FailsDisk,
-			func(s *settings) injector {
-				return breakDisk(badDisk{draw: unreadable, fails: true, reread: true,
-					restart: s.restartsSurvivor()})
-			}, some...),
+			history.FailsDisk, func(s *paramReader) injector {
+				return breakDisk(badDisk{generate: readErrors, returnsErrors: true, restartFirst: true,
+					restartSurvivor: s.restartsSurvivor()})
+			}, upToMinority...),
 		disk("disk-full", "writes fail with ENOSPC",
 			history.FailsDisk|history.LosesData|history.FillsDisk,
-			func(s *settings) injector {
-				return breakDisk(badDisk{draw: full, fails: true, restart: s.restartsSurvivor()})
-			}, some...),
+			func(s *paramReader) injector {
+				return breakDisk(badDisk{generate: randomFullDisk, returnsErrors: true,
+					restartSurvivor: s.restartsSurvivor()})
+			}, upToMinority...),
 		disk(faultname.DiskSlow,
-			"each fsync takes 20 to 300 ms longer", history.SlowsDisk, slowDisk, some...),
+			"each fsync takes 20 to 300 ms longer", history.SlowsDisk, slowDisk, upToMinority...),
 		disk("disk-stall", "no fsync returns until the disk is healed", history.SlowsDisk,
-			fixed(breakDisk(badDisk{draw: stalled})), Leader, Leader, Follower, Minority),
-		damaged("disk-flip",
+			noParams(breakDisk(badDisk{generate: stalledSyncs})), Leader, Leader, Follower, Minority),
+		damageFault("disk-flip",
 			"a bit flips in a stopped node's files; the node is started in isolation, then repaired",
-			history.FailsDisk, fixed(damage(inFiles("flip")))),
-		damaged("disk-truncate",
+			history.FailsDisk, noParams(damage(corruptFiles("flip")))),
+		damageFault("disk-truncate",
 			"a stopped node's file is truncated; the node is started in isolation, then repaired",
-			history.ShortensFiles, fixed(damage(inFiles("truncate")))),
-		mistake("disk-empty",
-			"a node is started in isolation without its files", fixed(damage(inFiles("empty")))),
-		mistake("disk-old", "a node is started in isolation with an old copy of its files", backup),
-		mistake("disk-foreign", "a node is started in isolation with another member's files",
-			fixed(swap(copyOtherMember))),
+			history.ShortensFiles, noParams(damage(corruptFiles("truncate")))),
+		operatorError("disk-empty",
+			"a node is started in isolation without its files", noParams(damage(corruptFiles("empty")))),
+		operatorError("disk-old", "a node is started in isolation with an old copy of its files",
+			restoreOldBackup),
+		operatorError("disk-foreign", "a node is started in isolation with another member's files",
+			noParams(swapFiles(copyOtherMember))),
 		disk(faultname.DiskFsync,
 			"fsync fails twice, a node that exits is started again, and then the power fails",
-			history.FailsDisk|history.LosesData, fixed(aimedAt(keepsData, failSyncs)),
+			history.FailsDisk|history.LosesData, noParams(targetedIf(keepsData, failSyncs)),
 			All, Majority, Leader, Minority),
 	}
 }
@@ -87,16 +89,16 @@ func disks() []fault {
 // diskCounts holds the counters of the disks by node.
 type diskCounts map[sut.NodeID]cluster.DiskCounts
 
-// onDisks returns an injector that resolves the target to the nodes to which h can be applied, and
-// reads the counters of their disks. Reading them fails if disk faults are not supported, before
-// anything is changed.
+// onDisks returns an injector for a disk fault. It resolves the target to the nodes that can be put
+// in the given state, reads the counters of their disks, and calls do with both. If disk faults are
+// not supported, reading the counters fails before anything is changed.
 //
-// A fault does not count if none of its nodes uses its disk. It is injected nevertheless, since it
-// exposes a store that should have written.
-func onDisks(h impact, do func(
+// If none of the nodes uses its disk, the injector returns errUnusedDisk, so that the fault does
+// not count as tested. It still calls do, since the fault exposes a store that should have written.
+func onDisks(state faultState, do func(
 	ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID, before diskCounts,
 ) (Effect, error)) injector {
-	return aimedAt(keepsData, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
+	return targetedIf(keepsData, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 	) (Effect, error) {
 		before, err := env.readDisks(ctx, nodes)
 		if err != nil {
@@ -106,8 +108,8 @@ func onDisks(h impact, do func(
 		if err != nil {
 			return Effect{}, asSkip(err)
 		}
-		if nodes, err = env.reachable(nodes, h); err == nil {
-			err = env.awaitMajority(ctx, c.step, forEach(nodes, h))
+		if nodes, err = env.eligibleNodes(nodes, state); err == nil {
+			err = env.awaitMajority(ctx, c.step, sameState(nodes, state))
 		}
 		if err != nil {
 			return Effect{}, err
@@ -132,10 +134,10 @@ var errUnusedDisk = errors.New("the store writes no data to the disk under test;
 func (e *Env) awaitDiskUse(
 	ctx context.Context, nodes []sut.NodeID, before diskCounts,
 ) (used bool, err error) {
-	limited, cancel := e.within(ctx, verifyLimit)
+	limited, cancel := e.withTimeout(ctx, verifyTimeout)
 	defer cancel()
 	now := before
-	_ = poll(limited, func() bool { // reaching the limit is a valid result
+	_ = poll(limited, func() bool { // a timeout is not an error here
 		for id, n := range now {
 			used = used || n.Writes > 0 && n.Syncs > 0 || n.Writes > before[id].Writes
 		}
@@ -154,10 +156,11 @@ func (e *Env) readDisks(ctx context.Context, nodes []sut.NodeID) (diskCounts, er
 		})
 }
 
-// breakingDisks is the kind of impact that makes disks return errors or respond late.
-func breakingDisks() kind {
-	return kind{name: "disk", in: func(h impact) bool { return h.disk != cluster.DiskFaults{} },
-		apply: withHost(func(ctx context.Context, host cluster.DiskBreaker, sum, _ impact) error {
+// diskMechanism makes disks return errors or respond late.
+func diskMechanism() mechanism {
+	return mechanism{name: "disk",
+		usedBy: func(s faultState) bool { return s.disk != cluster.DiskFaults{} },
+		apply: withHost(func(ctx context.Context, host cluster.DiskBreaker, sum, _ faultState) error {
 			_, err := host.BreakDisk(ctx, sum.disk)
 			return err
 		})}
@@ -166,57 +169,58 @@ func breakingDisks() kind {
 const (
 	// powerWait is how long a power failure waits for unsynced changes.
 	powerWait = 300 * time.Millisecond
-	// renameWait is how long it waits for a file to be created or renamed, and replaceCalls the
-	// largest number of calls with which a store replaces a file, such as a snapshot.
-	renameWait   = time.Second
-	replaceCalls = 8
+	// renameWait is how long a power failure waits for a file to be created or renamed.
+	renameWait = time.Second
+	// maxReplaceCalls is the most calls that a store needs to replace a file, such as a snapshot.
+	maxReplaceCalls = 8
 )
 
 // powerFailure reads the parameters of [failPower].
-func powerFailure(torn bool) func(*settings) injector {
-	return func(s *settings) injector {
+func powerFailure(torn bool) configureFunc {
+	return func(s *paramReader) injector {
 		fs, _ := s.choice("fs", "the file system to simulate", wire.FileSystems()...)
 		return failPower(torn, fs)
 	}
 }
 
-// failPower returns an injector that kills processes and undoes everything that they had not
-// synced; with torn, in the middle of a write. The file system is chosen at random if it is empty.
-// Healing starts the processes again.
+// failPower returns an injector that kills processes and discards everything that they had not
+// synced. If torn is set, the power fails in the middle of a write. If fileSystem is empty, one is
+// chosen at random. Healing starts the processes again.
 func failPower(torn bool, fileSystem string) injector {
-	dead := impact{process: cluster.Kill}
+	dead := faultState{process: cluster.Kill}
 	return onDisks(dead, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		_ diskCounts,
 	) (Effect, error) {
-		how := choose(c, "moment", func(rng *rand.Rand) cluster.PowerFailure {
-			how := cluster.PowerFailure{Patience: powerWait, Torn: torn, Seed: rng.Uint64()}
+		failure := choose(c, "moment", func(rng *rand.Rand) cluster.PowerFailure {
+			failure := cluster.PowerFailure{Patience: powerWait, Torn: torn, Seed: rng.Uint64()}
 			// Without torn, half of the power failures wait for a directory change, and a quarter
 			// wait for an fsync to interrupt.
 			switch kind := rng.IntN(4); {
 			case torn:
-				how.Patience = env.Pace.Extend(verifyLimit)
+				failure.Patience = env.Pace.Extend(verifyTimeout)
 			case kind < 2:
-				how.Names, how.After, how.Patience = true, rng.IntN(replaceCalls), renameWait
+				failure.Names, failure.After, failure.Patience = true, rng.IntN(maxReplaceCalls), renameWait
 			case kind == 2:
-				how.Sync = between(rng, 5*time.Millisecond, 100*time.Millisecond) // as on a busy disk
+				// The fsync takes as long as on a busy disk.
+				failure.Sync = randomDuration(rng, 5*time.Millisecond, 100*time.Millisecond)
 			}
 			all := wire.FileSystems()
-			how.FileSystem = cmp.Or(fileSystem, all[rng.IntN(len(all))])
-			return how
+			failure.FileSystem = cmp.Or(fileSystem, all[rng.IntN(len(all))])
+			return failure
 		})
-		env.ledger.set(c.step.piece(), forEach(nodes, dead)) // the power failure kills them
-		eff := Effect{Nodes: nodes, Undo: env.undo(c.step.piece())}
-		lost, err := env.cutPower(ctx, nodes, how)
+		env.faults.set(c.step.partID(), sameState(nodes, dead)) // the power failure kills them
+		eff := Effect{Nodes: nodes, Undo: env.undo(c.step.partID())}
+		lost, err := env.cutPower(ctx, nodes, failure)
 		tornWrites := 0
-		for _, took := range lost {
-			tornWrites += took.Torn
+		for _, loss := range lost {
+			tornWrites += loss.Torn
 		}
 		if err == nil && torn && tornWrites == 0 {
 			err = fmt.Errorf("the power failed, but no write was torn: no node wrote for %v",
-				env.Pace.Extend(verifyLimit))
+				env.Pace.Extend(verifyTimeout))
 		}
 		if err == nil {
-			eff.Evidence = map[string]any{"lost": lost, "file_system": how.FileSystem}
+			eff.Evidence = map[string]any{"lost": lost, "file_system": failure.FileSystem}
 		}
 		return eff, asSkip(err)
 	})
@@ -224,53 +228,55 @@ func failPower(torn bool, fileSystem string) injector {
 
 // cutPower cuts the power of nodes, and returns what each has lost.
 func (e *Env) cutPower(
-	ctx context.Context, nodes []sut.NodeID, how cluster.PowerFailure,
+	ctx context.Context, nodes []sut.NodeID, failure cluster.PowerFailure,
 ) (map[sut.NodeID]cluster.PowerLost, error) {
 	return onHosts(e, nodes, func(id sut.NodeID, disk cluster.DiskBreaker) (cluster.PowerLost, error) {
-		lost, err := disk.FailPower(ctx, how)
+		lost, err := disk.FailPower(ctx, failure)
 		if err == nil {
-			err = expect(ctx, e, id, cluster.Gone)
+			err = checkProcess(ctx, e, id, cluster.Gone)
 		}
 		return lost, err
 	})
 }
 
-// badDisk describes a disk that returns errors or responds late.
+// hasDiskFault describes a disk that returns errors or responds late.
 type badDisk struct {
-	draw    func(*rand.Rand) cluster.DiskFaults
-	fails   bool // the disk returns errors to the node, see [Env.repairDisks]
-	restart bool // restart a node that survives the errors
-	reread  bool // restart the node on the broken disk, so that it has to read
-	reverts bool // data that could not be written cannot be read either
+	generate        func(*rand.Rand) cluster.DiskFaults
+	returnsErrors   bool // the disk returns errors to the node, see [Env.repairDisks]
+	restartSurvivor bool // restart a node that survives the errors
+	restartFirst    bool // restart the node on the broken disk, so that it has to read
+	reverts         bool // data that could not be written cannot be read either
 }
 
-func failing(rng *rand.Rand) cluster.DiskFaults {
+func randomIOErrors(rng *rand.Rand) cluster.DiskFaults {
 	n := rng.IntN(3)
 	return cluster.DiskFaults{Write: n != 1, Sync: n != 0}
 }
 
-func unreadable(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{Read: true} }
+func readErrors(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{Read: true} }
 
-func full(rng *rand.Rand) cluster.DiskFaults {
+func randomFullDisk(rng *rand.Rand) cluster.DiskFaults {
 	return cluster.DiskFaults{Full: true, Copies: rng.IntN(2) == 0}
 }
 
 // slowDisk reads the parameters of a slow disk.
-func slowDisk(s *settings) injector {
+func slowDisk(s *paramReader) injector {
 	delay, _ := s.duration("delay", "the delay of each fsync", time.Millisecond, time.Second)
-	return breakDisk(badDisk{draw: func(rng *rand.Rand) cluster.DiskFaults {
-		drawn := time.Duration(20+rng.IntN(281)) * time.Millisecond
-		return cluster.DiskFaults{SyncDelay: cmp.Or(delay, drawn)}
+	return breakDisk(badDisk{generate: func(rng *rand.Rand) cluster.DiskFaults {
+		random := time.Duration(20+rng.IntN(281)) * time.Millisecond
+		return cluster.DiskFaults{SyncDelay: cmp.Or(delay, random)}
 	}})
 }
 
 // mayHang reports whether a thread of the node may wait for its disk until a fault is healed. Its
 // process can be killed and paused, but neither frozen nor traced.
-func (h impact) mayHang() bool {
-	return h.disk.SyncDelay >= wire.Stall || h.declared.Any(trapped.declared)
+func (s faultState) mayHang() bool {
+	return s.disk.SyncDelay >= wire.Stall || s.declaredHarms.Any(failpointArmed.declaredHarms)
 }
 
-func stalled(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{SyncDelay: wire.Stall} }
+func stalledSyncs(*rand.Rand) cluster.DiskFaults {
+	return cluster.DiskFaults{SyncDelay: wire.Stall}
+}
 
 // preallocationWait is how long a store may use preallocated space on a full disk. After that all
 // writes fail.
@@ -278,39 +284,41 @@ const preallocationWait = time.Second
 
 // breakDisk returns an injector for a bad disk.
 func breakDisk(bad badDisk) injector {
-	failingDisk := impact{disk: cluster.DiskFaults{Write: true}}
+	failingDisk := faultState{disk: cluster.DiskFaults{Write: true}}
 	return onDisks(failingDisk, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		before diskCounts,
 	) (Effect, error) {
-		h, step := impact{disk: choose(c, "disk", bad.draw)}, c.step
-		h.disk.Reverts = bad.reverts
+		state, step := faultState{disk: choose(c, "disk", bad.generate)}, c.step
+		state.disk.Reverts = bad.reverts
 		eff := Effect{Nodes: nodes, Undo: func(ctx context.Context) (any, error) {
 			return nil, env.repairDisks(ctx, step, nodes, bad)
 		}}
-		err := env.impose(ctx, step.piece(), forEach(nodes, h))
-		if err == nil && bad.reread {
-			err = each(nodes, func(id sut.NodeID) error { return killAndStart(ctx, env.Cluster.Host(id)) })
+		err := env.apply(ctx, step.partID(), sameState(nodes, state))
+		if err == nil && bad.restartFirst {
+			err = inParallel(nodes, func(id sut.NodeID) error {
+				return killAndStart(ctx, env.Cluster.Host(id))
+			})
 		}
 		eff.InForce = time.Now()
 		hits := map[sut.NodeID]uint64{}
-		if err == nil && h.disk.Full && !h.disk.Copies {
+		if err == nil && state.disk.Full && !state.disk.Copies {
 			hits, err = env.awaitDiskErrors(ctx, nodes, before, preallocationWait)
 			if err == nil && len(hits) == 0 {
-				h.disk.Copies = true
-				err = env.impose(ctx, step.piece(), forEach(nodes, h))
+				state.disk.Copies = true
+				err = env.apply(ctx, step.partID(), sameState(nodes, state))
 			}
 		}
 		if err == nil && len(hits) == 0 {
-			hits, err = env.awaitDiskErrors(ctx, nodes, before, verifyLimit)
+			hits, err = env.awaitDiskErrors(ctx, nodes, before, verifyTimeout)
 		}
 		switch {
 		case err != nil:
 			return eff, asSkip(err)
 		case len(hits) == 0:
 			return eff, fmt.Errorf("no disk call failed or was delayed within %v",
-				env.Pace.Extend(verifyLimit))
+				env.Pace.Extend(verifyTimeout))
 		}
-		eff.Evidence = map[string]any{"ills": h.disk, "calls_hit": hits}
+		eff.Evidence = map[string]any{"ills": state.disk, "calls_hit": hits}
 		return eff, nil
 	})
 }
@@ -330,9 +338,9 @@ func killAndStart(ctx context.Context, host cluster.Host) error {
 func (e *Env) awaitDiskErrors(
 	ctx context.Context, nodes []sut.NodeID, before diskCounts, limit time.Duration,
 ) (hits map[sut.NodeID]uint64, err error) {
-	limited, cancel := e.within(ctx, limit)
+	limited, cancel := e.withTimeout(ctx, limit)
 	defer cancel()
-	_ = poll(limited, func() bool { // reaching the limit is a valid result
+	_ = poll(limited, func() bool { // a timeout is not an error here
 		var now diskCounts
 		now, err = e.readDisks(ctx, nodes)
 		hits = map[sut.NodeID]uint64{}
@@ -346,19 +354,21 @@ func (e *Env) awaitDiskErrors(
 	return hits, err
 }
 
-// failSyncs makes fsync fail, and later the power. After a failed fsync the file system drops the
-// data that it could not write, and the next fsync succeeds nevertheless. So a node must not rely
-// on that data. Neither must its next process, which still reads the data from the cache. That
-// process gets some time to rely on the data; then fsync fails again, and soon afterwards the power
-// fails.
+// failSyncs tests that nodes do not rely on data whose fsync has failed. The file system never
+// writes such data, although the next fsync succeeds, and although even a restarted process still
+// reads the data from the page cache. The fault has four phases:
+//  1. fsync fails.
+//  2. fsync works, and nodes that exited are restarted, so they have time to rely on the data.
+//  3. fsync fails again.
+//  4. The power fails, which empties the cache.
 func failSyncs(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 	pause := func(name string, low, high time.Duration) {
-		draw := func(rng *rand.Rand) time.Duration { return between(rng, low, high) }
-		wait.Sleep(ctx, choose(c, name, draw))
+		generate := func(rng *rand.Rand) time.Duration { return randomDuration(rng, low, high) }
+		wait.Sleep(ctx, choose(c, name, generate))
 	}
-	step := c.step.at(c.step.Target.exactly(nodes))
+	step := c.step.withTarget(c.step.Target.pinnedTo(nodes))
 	syncFails := func(*rand.Rand) cluster.DiskFaults { return cluster.DiskFaults{Sync: true} }
-	broken, err := breakDisk(badDisk{draw: syncFails})(ctx, env, step.part(0))
+	broken, err := breakDisk(badDisk{generate: syncFails})(ctx, env, step.part(0))
 	if err != nil {
 		return broken, err
 	}
@@ -367,8 +377,8 @@ func failSyncs(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (E
 		return broken, fmt.Errorf("let fsync succeed again: %w", err)
 	}
 	pause("works", 200*time.Millisecond, time.Second) // clients are told that their writes are durable
-	again := forEach(nodes, impact{disk: cluster.DiskFaults{Sync: true}})
-	if err := env.impose(ctx, step.part(0).piece(), again); err != nil {
+	again := sameState(nodes, faultState{disk: cluster.DiskFaults{Sync: true}})
+	if err := env.apply(ctx, step.part(0).partID(), again); err != nil {
 		return broken, err
 	}
 	pause("fails again", 300*time.Millisecond, time.Second)
@@ -376,8 +386,8 @@ func failSyncs(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (E
 		return []string{wire.Ext4, wire.XFS}[rng.IntN(2)] // Btrfs drops such data from the cache, too
 	})
 	off, err := failPower(false, fileSystem)(ctx, env, step.part(1))
-	both := together(broken, off)
+	both := combineEffects(broken, off)
 	both.Nodes = nodes
 	both.Evidence = map[string]any{"fsync": broken.Evidence, "power": off.Evidence}
-	return both, errors.Join(err, env.impose(ctx, step.part(0).piece(), nil))
+	return both, errors.Join(err, env.apply(ctx, step.part(0).partID(), nil))
 }

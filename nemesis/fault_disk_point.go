@@ -18,13 +18,13 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// diskFailpoints returns the faults that hit one call to the disk, see package [diskpoint].
+// diskFailpoints returns the faults that hit one call to the disk, see package [failpoint].
 func diskFailpoints() []fault {
 	at := func(name, doc string, action failpoint.Action, harms history.Harms, more ...Target) fault {
 		return fault{name: name, family: "disk", doc: doc, harms: harms,
 			targets: append([]Target{Leader, Follower}, more...), needs: []string{wire.BreakDisks},
-			requires: keepsData,
-			configure: func(s *settings) injector {
+			nodeTrait: keepsData,
+			configure: func(s *paramReader) injector {
 				return atFailpoint(action, s.point(), action == failpoint.Fail && s.restartsSurvivor())
 			}}
 	}
@@ -32,7 +32,8 @@ func diskFailpoints() []fault {
 		at(faultname.DiskPointCrash,
 			"the process is killed, or the power fails, at a rarely tested disk failpoint",
 			failpoint.Halt, history.EndsProcess|history.LosesData, All),
-		// As on a full disk the node reads nothing wrong, so it may exit, but not with a runtime error.
+		// FillsDisk is declared because, as on a full disk, the node never reads wrong data. The checkers
+		// then allow it to exit, but not to crash with a runtime error.
 		at(faultname.DiskPointFail,
 			"the call at a rarely tested disk failpoint fails once, with EIO or ENOSPC",
 			failpoint.Fail, history.FailsDisk|history.FillsDisk),
@@ -43,23 +44,24 @@ func diskFailpoints() []fault {
 }
 
 // point reads the failpoint parameter; "" if it is not set.
-func (s *settings) point() string {
+func (s *paramReader) point() string {
 	text, ok := s.text("point",
 		`the failpoint: a call and a path in the data directory, as in "sync wal/*.log"`)
 	point, err := failpoint.Parse(text)
 	if ok && err != nil {
-		s.wrong("point", "%v", err)
+		s.errorf("point", "%v", err)
 	}
 	return point
 }
 
-// diskTrapper is a host on whose disk traps can be set.
-type diskTrapper interface {
+// failpointHost is a host on whose disk failpoints can be armed.
+type failpointHost interface {
 	TrapDisk(ctx context.Context, t failpoint.Trap) (failpoint.Hit, error)
 }
 
 const (
-	// A step accepts any failpoint after half of its duration, within these bounds.
+	// A step waits for a rarely tested point for half of its duration, clamped to these bounds. After
+	// that it accepts any point.
 	minPointWait, maxPointWait = time.Second, 5 * time.Second
 	// One step in restartOneIn restarts its nodes to reach the failpoints in their recovery code.
 	// This applies to crashes and failures without a given failpoint, and never to hangs.
@@ -68,42 +70,44 @@ const (
 	hitChoice = "hit"
 )
 
-// trapped is the impact of a trap. The node is unreliable, but other faults may end and start it.
-var trapped = impact{declared: history.SlowsDisk}
+// failpointArmed is the state of a node with an armed failpoint. The node counts as unreliable, but
+// other faults may still kill and start it.
+var failpointArmed = faultState{declaredHarms: history.SlowsDisk}
 
 // failpointInjection is one injection of a fault at a failpoint.
 type failpointInjection struct {
 	env   *Env
 	c     *chooser
 	nodes []sut.NodeID
-	trap  failpoint.Trap
-	disk  badDisk // fails once a call has failed
+	spec  failpoint.Trap
+	disk  badDisk // for the repair; returnsErrors is set once a call has failed
 }
 
-// atFailpoint returns an injector that sets a trap on each node, and waits until one catches a
-// call. With an empty failpoint the traps choose.
+// atFailpoint returns an injector that arms a failpoint on each node, and waits until a node hits
+// it. If point is empty, the agents choose a point, and prefer rarely tested ones.
 func atFailpoint(action failpoint.Action, point string, restartSurvivor bool) injector {
-	needsProcess := impact{process: cluster.Term} // the process must be able to make a call
+	needsProcess := faultState{process: cluster.Term} // the process must be able to make a call
 	return onDisks(needsProcess, func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
 		_ diskCounts,
 	) (Effect, error) {
 		wait := min(max(c.step.For/2, minPointWait), maxPointWait)
-		p := &failpointInjection{env: env, c: c, nodes: nodes, disk: badDisk{restart: restartSurvivor},
-			trap: drawTrap(c, action, point, env.Pace.Extend(wait))}
+		p := &failpointInjection{env: env, c: c, nodes: nodes,
+			disk: badDisk{restartSurvivor: restartSurvivor},
+			spec: chooseFailpoint(c, action, point, env.Pace.Extend(wait))}
 		restart := action != failpoint.Hang && choose(c, "restart", func(rng *rand.Rand) bool {
 			return rng.IntN(restartOneIn) == 0 && point == ""
 		})
 		eff := Effect{Nodes: nodes, Undo: p.heal}
-		if err := p.begin(ctx, restart); err != nil {
+		if err := p.arm(ctx, restart); err != nil {
 			return eff, asSkip(err)
 		}
-		limit := wait + verifyLimit
-		node, hit, err := p.await(ctx, limit)
+		limit := wait + verifyTimeout
+		node, hit, err := p.awaitHit(ctx, limit)
 		if err != nil {
 			return eff, err
 		}
 		if node == "" {
-			return eff, p.miss(ctx, limit, restart)
+			return eff, p.handleMiss(ctx, limit, restart)
 		}
 		env.choices.add(c.step.ID, hitChoice, failpoint.Hit{Point: hit.Point, Wait: hit.Wait})
 		evidence := map[string]any{"point": hit.Point, "reached_by": node}
@@ -113,8 +117,8 @@ func atFailpoint(action failpoint.Action, point string, restartSurvivor bool) in
 		if action == failpoint.Halt {
 			err = p.crash(ctx, evidence)
 		} else {
-			p.trap.Point = hit.Point // for the other nodes
-			_, _, err = p.set(ctx, p.trap)
+			p.spec.Point = hit.Point // for the other nodes
+			_, _, err = p.send(ctx, p.spec)
 		}
 		if err == nil {
 			eff.Evidence = evidence
@@ -123,12 +127,13 @@ func atFailpoint(action failpoint.Action, point string, restartSurvivor bool) in
 	})
 }
 
-// drawTrap returns the trap of a step. It does not record the counts of tried failpoints as a
-// choice: the hit is all that a replay needs.
-func drawTrap(
+// chooseFailpoint returns the failpoint to arm for a step: at the given point, or else at the point
+// that the replayed run hit, or else at any point. It does not record the counts of tried points as
+// a choice, since a replay needs only the hit.
+func chooseFailpoint(
 	c *chooser, action failpoint.Action, point string, wait time.Duration,
 ) failpoint.Trap {
-	t := failpoint.Trap{ID: fmt.Sprint(c.step.piece()), Action: action, Point: point}
+	t := failpoint.Trap{ID: fmt.Sprint(c.step.partID()), Action: action, Point: point}
 	t.NoSpace = action == failpoint.Fail &&
 		choose(c, "no space", func(rng *rand.Rand) bool { return rng.IntN(2) == 0 })
 	var earlier failpoint.Hit
@@ -139,103 +144,109 @@ func drawTrap(
 		c.log.add(c.step.ID, hitChoice, earlier) // a replay of this run needs it even after a miss
 	default:
 		t.Wait = wait
-		_ = json.Unmarshal(c.step.Chosen[failpoint.TriedChoice], &t.Tried) // nothing was tried
+		_ = json.Unmarshal(c.step.Chosen[failpoint.TriedChoice], &t.Tried) // absent if nothing was tried
 	}
 	return t
 }
 
-// begin sets the traps; with restart, between a kill and a start of the nodes.
-func (p *failpointInjection) begin(ctx context.Context, restart bool) error {
-	p.env.ledger.set(p.c.step.piece(), forEach(p.nodes, trapped))
+// arm arms the failpoint on all nodes. If restart is set, it kills the nodes first and starts them
+// afterwards, so that their recovery code can hit the failpoint.
+func (p *failpointInjection) arm(ctx context.Context, restart bool) error {
+	p.env.faults.set(p.c.step.partID(), sameState(p.nodes, failpointArmed))
 	set := func() error {
-		_, _, err := p.set(ctx, p.trap)
+		_, _, err := p.send(ctx, p.spec)
 		return err
 	}
 	if !restart {
 		return set()
 	}
-	if _, _, err := p.remove(ctx); err != nil { // kill no node whose host has no traps
+	if _, _, err := p.disarm(ctx); err != nil { // check for failpoint support before the kill
 		return err
 	}
 	return p.env.restart(ctx, p.c.step.part(0), p.nodes, set)
 }
 
-// set sends t to all nodes, and returns a node whose trap has caught a call; "" if none has.
-func (p *failpointInjection) set(
+// send sends t to all nodes, and returns a node that has hit the failpoint; "" if none has. Sending
+// the same t again only polls for a hit.
+func (p *failpointInjection) send(
 	ctx context.Context, t failpoint.Trap,
 ) (sut.NodeID, failpoint.Hit, error) {
-	hits, err := onHosts(p.env, p.nodes, func(_ sut.NodeID, h diskTrapper) (failpoint.Hit, error) {
+	hits, err := onHosts(p.env, p.nodes, func(_ sut.NodeID, h failpointHost) (failpoint.Hit, error) {
 		return h.TrapDisk(ctx, t)
 	})
 	for _, id := range p.nodes {
 		if hits[id].Point != "" {
-			p.disk.fails = hits[id].Error != ""
+			p.disk.returnsErrors = hits[id].Error != ""
 			return id, hits[id], err
 		}
 	}
 	return "", failpoint.Hit{}, err
 }
 
-func (p *failpointInjection) remove(ctx context.Context) (sut.NodeID, failpoint.Hit, error) {
-	return p.set(ctx, failpoint.Trap{ID: p.trap.ID})
+// disarm removes the failpoint from all nodes. Its results are those of send.
+func (p *failpointInjection) disarm(ctx context.Context) (sut.NodeID, failpoint.Hit, error) {
+	return p.send(ctx, failpoint.Trap{ID: p.spec.ID})
 }
 
-// await waits until a trap has caught a call. node is empty if none did within limit.
-func (p *failpointInjection) await(
+// awaitHit waits until a node has hit the failpoint. node is empty if none did within limit.
+func (p *failpointInjection) awaitHit(
 	ctx context.Context, limit time.Duration,
 ) (node sut.NodeID, hit failpoint.Hit, err error) {
-	limited, cancel := p.env.within(ctx, limit)
+	limited, cancel := p.env.withTimeout(ctx, limit)
 	defer cancel()
-	p.trap.Tried = nil // the agents have it
+	p.spec.Tried = nil // already sent by arm
 
-	_ = poll(limited, func() bool { // reaching the limit is a valid result
-		node, hit, err = p.set(ctx, p.trap)
+	_ = poll(limited, func() bool { // a timeout is not an error here
+		node, hit, err = p.send(ctx, p.spec)
 		return err != nil || node != ""
 	})
 	return node, hit, err
 }
 
-// miss removes the traps, and returns the error of a step whose failpoint was not reached. The step
-// is skipped only if it has done nothing to its nodes.
-func (p *failpointInjection) miss(ctx context.Context, limit time.Duration, restarted bool) error {
-	miss := fmt.Errorf("no node reached %s within %v", cmp.Or(p.trap.Point, "a point"),
+// handleMiss disarms a failpoint that no node hit in time, and returns the error of the step. The
+// step counts as skipped only if it has done nothing to its nodes.
+func (p *failpointInjection) handleMiss(
+	ctx context.Context, limit time.Duration, restarted bool,
+) error {
+	miss := fmt.Errorf("no node reached %s within %v", cmp.Or(p.spec.Point, "a point"),
 		p.env.Pace.Extend(limit).Round(time.Millisecond))
-	if late, _, err := p.remove(ctx); err != nil || late != "" || restarted {
+	if lateNode, _, err := p.disarm(ctx); err != nil || lateNode != "" || restarted {
 		return errors.Join(miss, err)
 	}
 	return Skip("%v", miss)
 }
 
-// crash kills the nodes, or cuts their power, while the calls of the trapped node wait.
+// crash kills the nodes, or cuts their power, while the failpoint blocks the node that hit it.
 func (p *failpointInjection) crash(ctx context.Context, evidence map[string]any) (err error) {
 	fileSystem := choose(p.c, "file system", func(rng *rand.Rand) string {
-		all := append(wire.FileSystems(), "", "") // none for a kill
+		all := append(wire.FileSystems(), "", "") // "" means a kill instead of a power failure
 		return all[rng.IntN(len(all))]
 	})
-	// Meanwhile another fault may have damaged a disk. That fault alone ends and starts its node.
+	// Meanwhile another fault may have damaged a node's files. Only that fault may stop and start the
+	// node.
 	nodes := slices.DeleteFunc(slices.Clone(p.nodes),
-		func(id sut.NodeID) bool { return p.env.ledger.of(id).damaged })
+		func(id sut.NodeID) bool { return p.env.faults.stateOf(id).damaged })
 	if len(nodes) == 0 {
 		return errors.New("another fault has damaged the disk")
 	}
-	by, dead := p.c.step.part(0).piece(), forEach(nodes, impact{process: cluster.Kill})
+	part, dead := p.c.step.part(0).partID(), sameState(nodes, faultState{process: cluster.Kill})
 	if fileSystem == "" {
-		err = p.env.impose(ctx, by, dead)
+		err = p.env.apply(ctx, part, dead)
 	} else {
-		p.env.ledger.set(by, dead) // the power failure kills them
+		p.env.faults.set(part, dead) // the power failure kills them
 		evidence["file_system"] = fileSystem
 		evidence["lost"], err = p.env.cutPower(ctx, nodes, cluster.PowerFailure{FileSystem: fileSystem})
 	}
-	_, _, removed := p.remove(ctx)
-	return errors.Join(err, removed)
+	_, _, disarmErr := p.disarm(ctx)
+	return errors.Join(err, disarmErr)
 }
 
-// heal removes the traps, and starts the nodes that have no process.
+// heal disarms the failpoint, and starts the nodes that have no process.
 func (p *failpointInjection) heal(ctx context.Context) (any, error) {
-	if _, _, err := p.remove(ctx); err != nil && !Skipped(asSkip(err)) {
+	if _, _, err := p.disarm(ctx); err != nil && !Skipped(asSkip(err)) {
 		return nil, err
 	}
 	step := p.c.step
-	return nil, errors.Join(p.env.impose(ctx, step.part(0).piece(), nil),
+	return nil, errors.Join(p.env.apply(ctx, step.part(0).partID(), nil),
 		p.env.repairDisks(ctx, step, p.nodes, p.disk))
 }

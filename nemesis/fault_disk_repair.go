@@ -21,18 +21,19 @@ const runBeforeRestart = 300 * time.Millisecond
 // runtimes treat an exit in that time as requested, so the run expects the node to come back.
 const shutdownWait = 2 * time.Second
 
-// restartsSurvivor reads the parameter survivor. A step without it restarts the node, since saved
-// plans and regression files rely on that; see [drawnParams].
-func (s *settings) restartsSurvivor() bool {
+// restartsSurvivor reads the parameter "survivor", and reports whether a node that is still running
+// after disk errors is restarted. The default is true, since saved plans and regression files rely
+// on that. New random plans override it; see [randomStepParams].
+func (s *paramReader) restartsSurvivor() bool {
 	what, _ := s.choice("survivor", "whether a node that survives the disk errors is restarted "+
 		"when the fault is healed", "leave", "restart")
 	return what != "leave"
 }
 
-// drawnParams returns the parameters of a random step of f. Such a step leaves a survivor alone,
-// unless the user has chosen otherwise.
-func drawnParams(f Fault) Params {
-	given := dataOf(f).params
+// randomStepParams returns the parameters for a randomly generated step of f: the user's
+// parameters, plus survivor=leave if f has that parameter and the user has not set it.
+func randomStepParams(f Fault) Params {
+	given := definitionOf(f).params
 	if !slices.Contains(keysOf(ParamsOf(f)), "survivor") {
 		return given
 	}
@@ -41,20 +42,21 @@ func drawnParams(f Fault) Params {
 	return params
 }
 
-// repairDisks heals the disks of a step, and starts nodes that have exited. A restart would cure a
-// node that errors have left stuck, so the others are restarted only if the store needs that, or if
-// the step is to make them read their files again.
+// repairDisks heals the disks of a step, and starts the nodes that have exited. Nodes that survived
+// disk errors are normally left running, since a restart would hide that a node is stuck. They are
+// restarted only if the store requires that, or if the step wants them to read their files again.
 func (e *Env) repairDisks(ctx context.Context, step Step, nodes []sut.NodeID, bad badDisk) error {
-	err := e.impose(ctx, step.piece(), nil)
+	err := e.apply(ctx, step.partID(), nil)
 	switch {
-	case err != nil || !bad.fails:
-	case bad.restart || bad.reverts || capability.Of(e.System).Promises.RestartAfterDiskError:
+	case err != nil || !bad.returnsErrors:
+	case bad.restartSurvivor || bad.reverts || capability.Of(e.System).Promises.RestartAfterDiskError:
 		wait.Sleep(ctx, runBeforeRestart)
-		if err = e.impose(ctx, step.piece(), forEach(nodes, impact{process: cluster.Kill})); err == nil {
-			err = e.impose(ctx, step.piece(), nil)
+		killed := sameState(nodes, faultState{process: cluster.Kill})
+		if err = e.apply(ctx, step.partID(), killed); err == nil {
+			err = e.apply(ctx, step.partID(), nil)
 		}
 	default:
-		return each(nodes, func(id sut.NodeID) error { return e.leaveRunning(ctx, id) })
+		return inParallel(nodes, func(id sut.NodeID) error { return e.leaveRunning(ctx, id) })
 	}
 	return errors.Join(err, e.StartExited(ctx, nodes))
 }
@@ -72,7 +74,7 @@ func (e *Env) leaveRunning(ctx context.Context, id sut.NodeID) error {
 		}
 		limited, cancel := context.WithTimeout(ctx, shutdownWait)
 		defer cancel()
-		_ = wait.Until(limited, wait.Usual, isGone) // reaching the limit is a valid result
+		_ = wait.Until(limited, wait.Usual, isGone) // a timeout is not an error here
 	}
 	return e.StartExited(ctx, []sut.NodeID{id})
 }

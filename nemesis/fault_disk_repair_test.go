@@ -21,16 +21,16 @@ func TestSurvivorOfADiskErrorIsRestartedOnlyIfNeeded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, fault := range []string{"disk-full", "disk-eio", "disk-read"} {
 			step := Wishes{Nodes: 3}.Step(mustConfigure(t, fault), time.Second, rand.New(rand.NewPCG(1, 1)))
-			drawn, err := step.configured()
+			generated, err := step.configuredFault()
 			if err != nil {
 				t.Fatal(err)
 			}
 			for _, c := range []struct{ needed, exits bool }{{}, {needed: true}, {exits: true}} {
-				env, _ := upTrapping(t)
+				env, _ := upWithFailpoints(t)
 				noted := false
 				env.System = promising{env.System, c.needed}
 				env.Note = func(string, sut.NodeID, any) { noted = true }
-				eff, err := drawn.Inject(t.Context(), env, Step{ID: 1, Target: "n2"})
+				eff, err := generated.Inject(t.Context(), env, Step{ID: 1, Target: "n2"})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -39,14 +39,14 @@ func TestSurvivorOfADiskErrorIsRestartedOnlyIfNeeded(t *testing.T) {
 						_ = env.Cluster.Host("n2").Signal(t.Context(), cluster.Kill)
 					})
 				}
-				env.ledger.begin(1)
+				env.faults.startRecording(1)
 				_, err = eff.Undo(t.Context())
-				_, did := env.ledger.end(1)
+				_, did := env.faults.stopRecording(1)
 				if killed := did["n2"].hasNoProcess(); err != nil || killed != c.needed || noted == killed {
 					t.Errorf("%s, %+v: killed %t, noted %t, error %v", fault, c, killed, noted, err)
 				}
 				time.Sleep(2 * time.Second)
-				if err := expect(t.Context(), env, "n2", cluster.Running); err != nil {
+				if err := checkProcess(t.Context(), env, "n2", cluster.Running); err != nil {
 					t.Errorf("%s, %+v: %v", fault, c, err)
 				}
 			}
@@ -59,11 +59,11 @@ func TestWrittenStepRestartsTheSurvivor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, fault := range []string{"disk-full", "disk-eio", "disk-read"} {
 			for _, params := range []Params{nil, {"survivor": "restart"}} {
-				env, _ := upTrapping(t)
+				env, _ := upWithFailpoints(t)
 				n := injectAll(t, env, Step{ID: 1, Fault: fault, Target: "n2", Params: params})
-				env.ledger.begin(1)
+				env.faults.startRecording(1)
 				n.Heal(t.Context())
-				if _, did := env.ledger.end(1); !did["n2"].hasNoProcess() {
+				if _, did := env.faults.stopRecording(1); !did["n2"].hasNoProcess() {
 					t.Errorf("%s with %v: n2 was not restarted", fault, params)
 				}
 			}

@@ -82,7 +82,7 @@ func TestNodeWithDamagedDiskIsIsolated(t *testing.T) {
 			n := injectAll(t, env, Step{ID: 1, Fault: fault, Target: "n2", Params: map[string]Params{
 				"disk-old": {"age": "1ms"}}[fault]})
 			cut := cutNow(env)
-			for _, id := range env.all() {
+			for _, id := range env.allIDs() {
 				if id != "n2" && (!cut[link{id, "n2"}] || !cut[link{"n2", id}]) {
 					t.Errorf("%s: %s and n2 can talk", fault, id)
 				}
@@ -114,7 +114,7 @@ func TestUnsupportedDiskFaultIsSkipped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
 		env.Cluster = noDiskFaults{damageable{env.Cluster.(present)}}
-		for _, f := range disks() {
+		for _, f := range diskFaults() {
 			eff, err := f.Inject(t.Context(), env, Step{ID: 1, Fault: f.Name(), Target: "n2"})
 			if !Skipped(err) || eff.Undo != nil || len(heldNow(env)) > 0 {
 				t.Errorf("%s: got %v, %v; held are %v", f.Name(), eff, err, heldNow(env))
@@ -165,7 +165,7 @@ func TestNoFaultCountsOnAnUnusedDisk(t *testing.T) {
 		{"a slow store never syncs", cluster.DiskCounts{}, 2 * time.Second, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			for _, f := range disks() {
+			for _, f := range diskFaults() {
 				env, began := up(t, 3), time.Now()
 				env.Cluster = counting{damageable{env.Cluster.(present)}, func() cluster.DiskCounts {
 					n := c.atBoot

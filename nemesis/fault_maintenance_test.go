@@ -94,7 +94,7 @@ func upTallied(t *testing.T) (*Env, map[string]bool) {
 }
 
 func (a *tally) Maintain(ctx context.Context, id sut.NodeID, work string) error {
-	switch a.env.ledger.of(id).process {
+	switch a.env.faults.stateOf(id).process {
 	case cluster.Kill:
 		return sut.Failed(errors.New("connection refused"))
 	case cluster.Stop:

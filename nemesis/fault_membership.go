@@ -17,28 +17,28 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-func memberships() []fault {
+func membershipFaults() []fault {
 	change := func(name, doc string, min int, inject injector, targets ...Target) fault {
-		return fault{name: name, family: "membership", doc: doc, min: min,
+		return fault{name: name, family: "membership", doc: doc, minNodes: min,
 			harms:   history.ChangesMembers,
-			targets: targets, needs: []string{wire.SignalProcesses}, lacks: lacksMembership,
-			majority: always, available: true, changesMembers: true, configure: fixed(inject)}
+			targets: targets, needs: []string{wire.SignalProcesses}, missingFeature: needsMembership,
+			majority: alwaysKept, staysAvailable: true, changesMembers: true, configure: noParams(inject)}
 	}
-	one := func(int) int { return 1 }
+	oneSpare := func(int) int { return 1 }
 	add := change(faultname.MembershipAdd, "another node joins as a member, and later leaves", 1,
-		withMembers(addMember(false)), All)
-	add.spares, add.usual, add.lengthy = one, true, true
+		withMemberEvidence(addMember(false)), All)
+	add.spares, add.usual, add.lengthy = oneSpare, true, true
 	remove := change(faultname.MembershipRemove,
 		"a member is removed while its process runs, and is added again", 3,
 		onMembers(removeMember(false)), Leader, Follower)
 	remove.usual = true
 	replace := change("membership-replace", "a member is killed and its disk is lost; another node "+
 		"replaces it permanently", 3, onMembers(replaceMember), Leader, Follower)
-	replace.loses, replace.available = true, false
+	replace.losesNode, replace.staysAvailable = true, false
 	rotate := change(faultname.MembershipRotate,
 		"each member in turn is permanently replaced by another node", 1, nil, All)
-	rotate.spares = one
-	rotate.configure = func(s *settings) injector {
+	rotate.spares = oneSpare
+	rotate.configure = func(s *paramReader) injector {
 		as, _ := s.choice("as", "the role in which new nodes join", "member", "learner")
 		return onMembers(rotateMembers(as))
 	}
@@ -49,41 +49,42 @@ func memberships() []fault {
 		"the leader transfers leadership to a follower", 2, nil, Follower)
 	transfer.configure = configureTransfer
 	transfer.harms = history.HarmsNothing // the members stay
-	transfer.lacks, transfer.usual, transfer.commands = lacksTransfer, true, usesIfNamed()
+	transfer.missingFeature, transfer.usual, transfer.commands = needsTransfer, true, usesIfNamed()
 	exchange := change("membership-exchange",
 		"a minority of the members is replaced by other nodes in one change, and later changed back",
 		5, onMembers(exchangeMembers), LeaderMinority, FollowerMinority)
-	exchange.lacks, exchange.spares = lacksJointChange, topology.Minority
+	exchange.missingFeature, exchange.spares = needsJointChange, topology.Minority
 	crash := change("membership-crash",
 		"a joining node crashes, and is then restarted, abandoned or replaced; "+
-			"a node also joins while a member is down", 3, onMembers(crashNewcomer), Follower)
-	crash.lacks, crash.spares = lacksJointChange, func(int) int { return 2 }
-	crash.usual, crash.lengthy, crash.solitary, crash.available = true, true, true, false
-	beside := change("membership-beside-dead",
+			"a node also joins while a member is down", 3, onMembers(crashJoiningNode), Follower)
+	crash.missingFeature, crash.spares = needsJointChange, func(int) int { return 2 }
+	crash.usual, crash.lengthy, crash.exclusive, crash.staysAvailable = true, true, true, false
+	withMemberDown := change("membership-beside-dead",
 		"another node joins while a member is down, and later leaves",
 		5, onMembers(addWithMemberDown), Follower)
-	beside.spares, beside.solitary, beside.available = one, true, false
+	withMemberDown.spares = oneSpare
+	withMemberDown.exclusive, withMemberDown.staysAvailable = true, false
 	race := change("membership-race",
 		"two membership changes are requested at the same time: an addition and a removal",
 		3, onMembers(raceAdmins), Follower)
-	race.spares, race.solitary, race.available = one, true, false
+	race.spares, race.exclusive, race.staysAvailable = oneSpare, true, false
 	learner := change(faultname.MembershipLearner,
 		"another node joins as a learner, becomes a voting member, and leaves again",
-		1, withMembers(addMember(true)), All)
-	learner.lacks, learner.spares = lacksLearners, one
+		1, withMemberEvidence(addMember(true)), All)
+	learner.missingFeature, learner.spares = needsLearners, oneSpare
 	demote := change(faultname.MembershipDemote,
 		"a member becomes a learner, and later votes again", 3,
 		onMembers(removeMember(true)), Leader, Follower)
-	demote.lacks = lacksDemotion
+	demote.missingFeature = needsDemotion
 	return []fault{add, remove, replace, rotate, swap, transfer, exchange, crash, learner, demote,
-		beside, race, memberStep()}
+		withMemberDown, race, memberStep()}
 }
 
 // onePerMember returns n, for faults that need a spare node for each member.
 func onePerMember(n int) int { return n }
 
-// missingUnless returns a result for the field lacks of a fault: nothing if the system offers the
-// feature, and otherwise the feature.
+// missingUnless returns "" if a feature is offered, and the name of the feature otherwise. The
+// functions below use it to implement [fault.missingFeature].
 func missingUnless(offered bool, feature sut.Feature) string {
 	if offered {
 		return ""
@@ -91,94 +92,93 @@ func missingUnless(offered bool, feature sut.Feature) string {
 	return string(feature)
 }
 
-func lacksMembership(s sut.System) string {
+func needsMembership(s sut.System) string {
 	return missingUnless(capability.Of(s).Membership != nil, sut.FeatureMembership)
 }
 
-func lacksLearners(s sut.System) string {
+func needsLearners(s sut.System) string {
 	return missingUnless(capability.Of(s).Learning != nil, sut.FeatureLearners)
 }
 
-// lacksDemotion uses the system file if there is one. Any other system can demote a member if it
-// has learners and joint changes.
-func lacksDemotion(s sut.System) string {
-	if _, described := s.(sut.Described); described { // its keys for demotion include learners
+// needsDemotion requires that a voter can become a learner. A system file declares that explicitly.
+// Any other system can demote a voter if it has learners and joint changes.
+func needsDemotion(s sut.System) string {
+	if _, described := s.(sut.Described); described { // there, demotion implies learners
 		return missingUnless(sut.Offers[sut.Learning](s, sut.FeatureDemotion), sut.FeatureDemotion)
 	}
-	return cmp.Or(lacksLearners(s), missingUnless(lacksJointChange(s) == "", sut.FeatureDemotion))
+	return cmp.Or(needsLearners(s), missingUnless(needsJointChange(s) == "", sut.FeatureDemotion))
 }
 
-func lacksTransfer(s sut.System) string {
+func needsTransfer(s sut.System) string {
 	return missingUnless(capability.Of(s).Transferring != nil, sut.FeatureTransfer)
 }
 
-// lacksJointChange is for faults that add several members in one change.
-func lacksJointChange(s sut.System) string {
-	has, self := capability.Of(s), sut.Node{ID: "n1"}
-	joint := has.JointChange && !has.Membership.Joining(self, nil, []sut.Node{self}).AddFirst
+// needsJointChange requires that several members can be added in one change.
+func needsJointChange(s sut.System) string {
+	caps, self := capability.Of(s), sut.Node{ID: "n1"}
+	joint := caps.JointChange && !caps.Membership.Joining(self, nil, []sut.Node{self}).AddFirst
 	return missingUnless(joint, sut.FeatureJointChange)
 }
 
-// withMembers returns an injector whose evidence is the members before and after the fault.
-func withMembers(inject injector) injector {
+// withMemberEvidence returns an injector whose evidence is the members before and after the fault.
+func withMemberEvidence(inject injector) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
-		before := env.ids()
+		before := env.voters()
 		eff, err := inject(ctx, env, step)
 		if err == nil {
-			eff.Evidence = map[string]any{"before": before, "after": env.ids()}
+			eff.Evidence = map[string]any{"before": before, "after": env.voters()}
 		}
 		return eff, err
 	}
 }
 
-// onMembers returns an injector that changes the members of its target.
+// onMembers returns an injector that calls do with the nodes of the target, and skips the fault
+// unless they all are voters.
 func onMembers(do targetedInjector) injector {
-	return withMembers(aimedAt(votes,
+	return withMemberEvidence(targetedIf(votes,
 		func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error) {
-			if !subset(target, env.ids()) {
+			if !subset(target, env.voters()) {
 				return Effect{}, Skip("%v is not a member", target)
 			}
 			return do(ctx, env, c, target)
 		}))
 }
 
-func subset(part, whole []sut.NodeID) bool { return len(without(part, whole)) == 0 }
-
-// addMember returns an injector that adds a newcomer, first as a learner if asLearner is set.
+// addMember returns an injector that adds a joining node, first as a learner if asLearner is set.
 // Healing removes it and ends its process.
 func addMember(asLearner bool) injector {
 	return func(ctx context.Context, env *Env, _ Step) (eff Effect, err error) {
-		newcomers, err := env.newcomers(1, false)
+		joining, err := env.reserveSpares(1, false)
 		if err != nil {
 			return eff, err
 		}
-		eff = Effect{Nodes: newcomers, Undo: env.removeNewcomer(newcomers, asLearner)}
+		eff = Effect{Nodes: joining, Undo: env.undoJoin(joining, asLearner)}
 		if asLearner {
-			return eff, env.makeLearner(ctx, newcomers[0], true)
+			return eff, env.makeLearner(ctx, joining[0], true)
 		}
-		return eff, env.admit(ctx, newcomers, nil)
+		return eff, env.admit(ctx, joining, nil)
 	}
 }
 
-// removeNewcomer returns a function that removes a newcomer and ends its process. If asLearner is
-// set, the newcomer is a learner, and becomes a voting member first.
-func (e *Env) removeNewcomer(
-	newcomers []sut.NodeID, asLearner bool,
+// undoJoin returns a function that removes the one node in joining from the cluster, and ends its
+// process. If asLearner is set, the node is a learner, and is promoted to a voter first.
+func (e *Env) undoJoin(
+	joining []sut.NodeID, asLearner bool,
 ) func(ctx context.Context) (any, error) {
 	return func(ctx context.Context) (any, error) {
-		if asLearner && !slices.Contains(e.ids(), newcomers[0]) {
-			if err := e.change(ctx, newcomers, nil); err != nil {
+		if asLearner && !slices.Contains(e.voters(), joining[0]) {
+			if err := e.changeVoters(ctx, joining, nil); err != nil {
 				return nil, err
 			}
 		}
-		now, leaving := e.ids(), newcomers
-		if !slices.Contains(now, newcomers[0]) {
+		voters, leaving := e.voters(), joining
+		if !slices.Contains(voters, joining[0]) {
 			leaving = nil
-			if len(now) > len(e.members.founders) { // another fault has replaced it
-				leaving = now[:1]
+			if len(voters) > len(e.members.initialVoters) { // another fault has replaced it
+				leaving = voters[:1]
 			}
 		}
-		return e.restoreMembers(ctx, nil, leaving, newcomers)
+		return e.restoreMembers(ctx, nil, leaving, joining)
 	}
 }
 
@@ -189,7 +189,7 @@ func removeMember(asLearner bool) targetedInjector {
 	return func(
 		ctx context.Context, env *Env, _ *chooser, target []sut.NodeID,
 	) (Effect, error) {
-		held := env.members.hold(target)
+		held := env.members.tryReserve(target)
 		eff := Effect{Nodes: target, Undo: func(ctx context.Context) (any, error) {
 			return env.restoreMembers(ctx, env.removedMembers(held), nil, held)
 		}}
@@ -197,10 +197,10 @@ func removeMember(asLearner bool) targetedInjector {
 		if asLearner {
 			err = env.makeLearner(ctx, target[0], false)
 		} else {
-			err = env.change(ctx, nil, target)
+			err = env.changeVoters(ctx, nil, target)
 		}
 		if Skipped(err) { // healing must not add it again
-			env.members.reserve(held, false)
+			env.members.setReserved(held, false)
 		}
 		return eff, err
 	}
@@ -212,60 +212,60 @@ func replaceMember(
 	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 ) (Effect, error) {
 	eff := Effect{Nodes: target}
-	wipe := env.joining(target[0], env.ids()).Wipe
-	newcomers := target
+	wipe := env.joinConfig(target[0], env.voters()).Wipe
+	joining := target
 	if !wipe {
-		fresh, err := env.newcomers(len(target), true)
+		fresh, err := env.reserveSpares(len(target), true)
 		if err != nil {
 			return eff, err
 		}
-		newcomers = fresh
-		eff.Nodes = slices.Concat(target, newcomers)
+		joining = fresh
+		eff.Nodes = slices.Concat(target, joining)
 	}
-	env.members.change.Lock() // no other fault may remove them after they are killed
-	defer env.members.change.Unlock()
-	dead := forEach(target, impact{process: cluster.Kill})
-	able, err := env.reachable(target, dead[target[0]])
+	env.members.changeMu.Lock() // no other fault may remove them after they are killed
+	defer env.members.changeMu.Unlock()
+	dead := sameState(target, faultState{process: cluster.Kill})
+	eligible, err := env.eligibleNodes(target, dead[target[0]])
 	if err == nil {
 		err = env.awaitMajority(ctx, c.step, dead)
 	}
-	if err == nil && env.members.open != nil {
-		err = errOpenStep
+	if err == nil && env.members.openChange != nil {
+		err = errOpenChange
 	}
-	if err == nil && (len(able) < len(target) || !subset(target, env.ids())) {
+	if err == nil && (len(eligible) < len(target) || !subset(target, env.voters())) {
 		err = Skip("some of %v have left or were killed meanwhile", target)
 	}
 	if err != nil {
-		env.members.reserve(newcomers, false)
+		env.members.setReserved(joining, false)
 		return eff, err
 	}
-	reserved := newcomers
+	reserved := joining
 	eff.Undo = func(ctx context.Context) (any, error) {
 		// Finish the replacement: the killed nodes must not come back.
 		var err error
-		if gone := stillMembers(env, target, newcomers); len(gone) > 0 {
-			err = env.admit(ctx, newcomers, gone)
+		if gone := stillMembers(env, target, joining); len(gone) > 0 {
+			err = env.admit(ctx, joining, gone)
 		} else {
-			env.members.reserve(reserved, false)
+			env.members.setReserved(reserved, false)
 		}
-		err = errors.Join(err, env.impose(ctx, c.step.piece(), nil))
-		return map[string]any{"members": env.ids()}, err
+		err = errors.Join(err, env.apply(ctx, c.step.partID(), nil))
+		return map[string]any{"members": env.voters()}, err
 	}
-	if err := env.impose(ctx, c.step.piece(), dead); err != nil {
+	if err := env.apply(ctx, c.step.partID(), dead); err != nil {
 		return eff, err
 	}
 	if !wipe { // otherwise its next start deletes the disk
-		env.members.lose(target)
-		if err := each(target, func(id sut.NodeID) error { return env.wipe(ctx, id) }); err != nil {
+		env.members.markDiskLost(target)
+		if err := inParallel(target, func(id sut.NodeID) error { return env.wipe(ctx, id) }); err != nil {
 			return eff, asSkip(err)
 		}
 	}
-	err = env.changeLocked(ctx, newcomers, target, defaultRetry)
-	if env.members.reserve(newcomers, err != nil); err != nil {
+	err = env.changeVotersLocked(ctx, joining, target, defaultRetry)
+	if env.members.setReserved(joining, err != nil); err != nil {
 		return eff, err
 	}
 	reserved = nil // from now on other faults may use them
-	return eff, env.impose(ctx, c.step.piece(), nil)
+	return eff, env.apply(ctx, c.step.partID(), nil)
 }
 
 // wipe deletes the data of a node.
@@ -277,68 +277,68 @@ func (e *Env) wipe(ctx context.Context, id sut.NodeID) error {
 	return joiner.Wipe(ctx)
 }
 
-// stillMembers returns the nodes of target that are still members and not in newcomers.
-func stillMembers(env *Env, target, newcomers []sut.NodeID) (still []sut.NodeID) {
-	for _, id := range without(target, newcomers) {
-		if slices.Contains(env.ids(), id) {
+// stillMembers returns the nodes of target that are still voters, except those in joining.
+func stillMembers(env *Env, target, joining []sut.NodeID) (still []sut.NodeID) {
+	for _, id := range without(target, joining) {
+		if slices.Contains(env.voters(), id) {
 			still = append(still, id)
 		}
 	}
 	return still
 }
 
-// lose records that ids have lost their disks.
-func (m *members) lose(ids []sut.NodeID) {
+// markDiskLost records that ids have lost their disks.
+func (m *members) markDiskLost(ids []sut.NodeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, id := range ids {
-		m.lost[id] = true
+		m.diskLost[id] = true
 	}
 }
 
-func (m *members) isLost(id sut.NodeID) bool {
+func (m *members) hasLostDisk(id sut.NodeID) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.lost[id]
+	return m.diskLost[id]
 }
 
 // rotateMembers returns an injector that replaces each member with another node, one after the
-// other. A removed node may be the newcomer of the next replacement. New nodes join in the role as,
-// "member" or "learner". If as is empty and the system has learners, the role is chosen at random.
-func rotateMembers(as string) targetedInjector {
+// other. A removed node may join again in the next replacement. New nodes join in the given role,
+// "member" or "learner". If role is empty and the system has learners, it is chosen at random.
+func rotateMembers(role string) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error) {
-		as := as // each step makes its own choice
-		if as == "" && lacksLearners(env.System) == "" {
-			as = choose(c, "as", func(rng *rand.Rand) string {
+		role := role // each step makes its own choice
+		if role == "" && needsLearners(env.System) == "" {
+			role = choose(c, "as", func(rng *rand.Rand) string {
 				return []string{"member", "learner"}[rng.IntN(2)]
 			})
 		}
-		var newcomers, gone []sut.NodeID
+		var joining, gone []sut.NodeID
 		eff := Effect{Nodes: target, Undo: func(ctx context.Context) (any, error) {
-			return env.release(ctx, newcomers, gone)
+			return env.release(ctx, joining, gone)
 		}}
 		for _, old := range target {
 			var err error
-			if newcomers, err = env.newcomers(1, false); err != nil {
+			if joining, err = env.reserveSpares(1, false); err != nil {
 				return eff, err
 			}
 			leaving := []sut.NodeID{old}
 			gone = append(gone, old)
-			if as == "learner" {
-				err = env.makeLearner(ctx, newcomers[0], true)
+			if role == "learner" {
+				err = env.makeLearner(ctx, joining[0], true)
 				if err == nil {
-					err = env.admit(ctx, newcomers, nil)
+					err = env.admit(ctx, joining, nil)
 				}
 				if err == nil {
-					err = env.change(ctx, nil, leaving)
+					err = env.changeVoters(ctx, nil, leaving)
 				}
 			} else {
-				err = env.admit(ctx, newcomers, leaving)
+				err = env.admit(ctx, joining, leaving)
 			}
 			if err != nil {
-				return eff, fmt.Errorf("replace %s by %s: %w", old, newcomers[0], err)
+				return eff, fmt.Errorf("replace %s by %s: %w", old, joining[0], err)
 			}
-			newcomers = nil // from now on other faults may use it
+			joining = nil // from now on other faults may use it
 		}
 		return eff, nil
 	}
@@ -346,16 +346,16 @@ func rotateMembers(as string) targetedInjector {
 
 // swapMembers replaces all members at once.
 func swapMembers(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effect, error) {
-	newcomers, err := env.newcomers(len(target), false)
+	joining, err := env.reserveSpares(len(target), false)
 	if err != nil {
 		return Effect{}, err
 	}
-	held := newcomers
-	eff := Effect{Nodes: slices.Concat(target, newcomers)}
+	held := joining
+	eff := Effect{Nodes: slices.Concat(target, joining)}
 	eff.Undo = func(ctx context.Context) (any, error) {
 		return env.release(ctx, held, target)
 	}
-	if err := env.admit(ctx, newcomers, target); err != nil {
+	if err := env.admit(ctx, joining, target); err != nil {
 		return eff, err
 	}
 	held = nil // from now on other faults may use them
@@ -367,30 +367,32 @@ func swapMembers(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID)
 func exchangeMembers(
 	ctx context.Context, env *Env, _ *chooser, target []sut.NodeID,
 ) (Effect, error) {
-	newcomers, err := env.newcomers(len(target), false)
+	joining, err := env.reserveSpares(len(target), false)
 	if err != nil {
 		return Effect{}, err
 	}
-	held := slices.Concat(newcomers, env.members.hold(target))
-	eff := Effect{Nodes: slices.Concat(target, newcomers)}
+	held := slices.Concat(joining, env.members.tryReserve(target))
+	eff := Effect{Nodes: slices.Concat(target, joining)}
 	eff.Undo = func(ctx context.Context) (any, error) {
 		// Other faults may have changed the members meanwhile; keep the number of members.
-		back, leaving := env.removedMembers(target), stillMembers(env, newcomers, nil)
+		back, leaving := env.removedMembers(target), stillMembers(env, joining, nil)
 		n := min(len(back), len(leaving))
 		return env.restoreMembers(ctx, back[:n], leaving[:n], held)
 	}
-	err = env.change(ctx, newcomers, target)
+	err = env.changeVoters(ctx, joining, target)
 	if Skipped(err) { // other faults use these nodes
-		env.members.reserve(held, false)
+		env.members.setReserved(held, false)
 	}
 	return eff, err
 }
 
-// restoreMembers heals a temporary membership change: it adds the nodes in back again and removes
+// restoreMembers heals a temporary membership change: it adds the nodes in returning and removes
 // the nodes in leaving. Then it releases the nodes in held.
-func (e *Env) restoreMembers(ctx context.Context, back, leaving, held []sut.NodeID) (any, error) {
-	if len(back)+len(leaving) > 0 {
-		if err := e.change(ctx, back, leaving); err != nil {
+func (e *Env) restoreMembers(
+	ctx context.Context, returning, leaving, held []sut.NodeID,
+) (any, error) {
+	if len(returning)+len(leaving) > 0 {
+		if err := e.changeVoters(ctx, returning, leaving); err != nil {
 			return nil, err
 		}
 	}
@@ -400,24 +402,24 @@ func (e *Env) restoreMembers(ctx context.Context, back, leaving, held []sut.Node
 // release ends the processes of the nodes in held and gone that are not members, and lets other
 // faults use the nodes in held. It returns the members as evidence.
 func (e *Env) release(ctx context.Context, held, gone []sut.NodeID) (any, error) {
-	err := e.endRemoved(ctx, union(held, gone))
-	e.members.reserve(held, false)
-	return map[string]any{"members": e.ids()}, err
+	err := e.killRemoved(ctx, union(held, gone))
+	e.members.setReserved(held, false)
+	return map[string]any{"members": e.voters()}, err
 }
 
 // removedMembers returns the reserved nodes of ids that are not members and still have their disks.
 func (e *Env) removedMembers(ids []sut.NodeID) (absent []sut.NodeID) {
-	for _, id := range without(ids, e.ids()) {
-		if e.members.isReserved(id) && !e.members.isLost(id) {
+	for _, id := range without(ids, e.voters()) {
+		if e.members.isReserved(id) && !e.members.hasLostDisk(id) {
 			absent = append(absent, id)
 		}
 	}
 	return absent
 }
 
-// endRemoved kills the processes of the nodes of ids that are certainly not members.
-func (e *Env) endRemoved(ctx context.Context, ids []sut.NodeID) error {
-	return each(ids, func(id sut.NodeID) error {
+// killRemoved kills the processes of the nodes of ids that are certainly not members.
+func (e *Env) killRemoved(ctx context.Context, ids []sut.NodeID) error {
+	return inParallel(ids, func(id sut.NodeID) error {
 		if e.topology().IsMember(id) {
 			return nil
 		}

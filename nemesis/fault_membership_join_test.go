@@ -16,7 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// A solitary fault waits until others are healed, and they wait for it.
+// An exclusive fault waits until others are healed, and they wait for it.
 func TestSolitaryFaultRunsAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 5)
@@ -29,7 +29,7 @@ func TestSolitaryFaultRunsAlone(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.agenda.atOnce = 5
+		n.agenda.maxOpen = 5
 		var order []string
 		for now := time.Duration(0); ; now += time.Second {
 			op, state := n.Next(now, 0)
@@ -62,7 +62,7 @@ func TestSolitaryFaultRunsAlone(t *testing.T) {
 	})
 }
 
-// A solitary fault that failed is retried after the others.
+// An exclusive fault that failed is retried after the others.
 func TestFailedSolitaryFaultDoesNotBlockOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n, err := New(up(t, 1), Schedule{Steps: []Step{
@@ -80,9 +80,9 @@ func TestFailedSolitaryFaultDoesNotBlockOthers(t *testing.T) {
 	})
 }
 
-// TestNewcomersThatDie checks that each trial runs once, whatever the order, and that the members
+// TestJoiningNodesThatDie checks that each case runs once, whatever the order, and that the members
 // are the original ones in the end.
-func TestNewcomersThatDie(t *testing.T) {
+func TestJoiningNodesThatDie(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for seed := range uint64(5) {
 			env := up(t, 3)
@@ -94,18 +94,18 @@ func TestNewcomersThatDie(t *testing.T) {
 			}
 			n := injectAll(t, env, Step{ID: 1, Fault: "membership-crash", Target: Follower, Seed: seed})
 			// The requests: n4 three times while it is down, once when it is back, and once while a member
-			// is down; n5 once; and only the old members after each of the four trials.
+			// is down; n5 once; and only the old members after each of the four cases.
 			want := map[string]int{"[n1 n2 n3 n4]": 5, "[n1 n2 n3 n5]": 1, "[n1 n2 n3]": 4}
 			if !maps.Equal(asked, want) {
 				t.Errorf("seed %d: got requests for %v, want %v", seed, asked, want)
 			}
 			n.Heal(t.Context())
-			for _, id := range env.all() {
+			for _, id := range env.allIDs() {
 				state := cluster.Running
 				if slices.Contains([]sut.NodeID{"n4", "n5", "n6"}, id) {
 					state = cluster.Gone
 				}
-				if err := expect(t.Context(), env, id, state); err != nil {
+				if err := checkProcess(t.Context(), env, id, state); err != nil {
 					t.Errorf("seed %d: %v", seed, err)
 				}
 			}
@@ -131,16 +131,16 @@ func TestTwoAdministrators(t *testing.T) {
 		if want := map[string]int{"[n1 n2 n3 n4]": 1, "[n1 n3]": 1}; !maps.Equal(asked, want) {
 			t.Errorf("got requests for %v, want %v", asked, want)
 		}
-		during := env.ids()
+		during := env.voters()
 		if fromLeader, err := env.Admin.Members(t.Context(), "n1"); err != nil ||
 			!slices.Equal(sorted(fromLeader), during) {
 			t.Errorf("the members are %v (%v), and the nemesis believes %v", fromLeader, err, during)
 		}
 		n.Heal(t.Context())
-		if got, want := env.ids(), []sut.NodeID{"n1", "n2", "n3"}; !slices.Equal(got, want) {
+		if got, want := env.voters(), []sut.NodeID{"n1", "n2", "n3"}; !slices.Equal(got, want) {
 			t.Errorf("members after the heal: got %v, want %v", got, want)
 		}
-		if err := expect(t.Context(), env, "n4", cluster.Gone); err != nil {
+		if err := checkProcess(t.Context(), env, "n4", cluster.Gone); err != nil {
 			t.Error(err)
 		}
 	})

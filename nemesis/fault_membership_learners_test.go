@@ -42,14 +42,14 @@ func (a recordingAdmin) ChangeMembers(
 	return a.Admin.SetMembers(ctx, via, voters)
 }
 
-// withNewcomer returns a cluster of n members in which newcomers start as members, with one
-// newcomer, and the requests for changes that will follow.
-func withNewcomer(t *testing.T, n int) (env *Env, come []sut.NodeID, asked *[]string) {
+// withJoiningNode returns a cluster of n members in which joining nodes start as members, with one
+// joining node, and the requests for changes that will follow.
+func withJoiningNode(t *testing.T, n int) (env *Env, come []sut.NodeID, asked *[]string) {
 	t.Helper()
 	env, asked = up(t, n), new([]string)
 	env.System = restarting{env.System.(*fake.Store)}
 	env.Admin = recordingAdmin{env.Admin, asked}
-	come, err := env.newcomers(1, false)
+	come, err := env.reserveSpares(1, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,11 +60,11 @@ func withNewcomer(t *testing.T, n int) (env *Env, come []sut.NodeID, asked *[]st
 // without a restart.
 func TestLearners(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env, come, asked := withNewcomer(t, 3)
+		env, come, asked := withJoiningNode(t, 3)
 		for _, change := range []func() error{
 			func() error { return env.makeLearner(t.Context(), come[0], true) },
-			func() error { return env.change(t.Context(), nil, []sut.NodeID{"n1"}) },
-			func() error { return env.change(t.Context(), come, nil) },
+			func() error { return env.changeVoters(t.Context(), nil, []sut.NodeID{"n1"}) },
+			func() error { return env.changeVoters(t.Context(), come, nil) },
 		} {
 			if err := change(); err != nil {
 				t.Fatal(err)
@@ -82,7 +82,7 @@ func TestLearners(t *testing.T) {
 	})
 }
 
-// listing is a system whose newcomers get the names of the members as arguments.
+// listing is a system whose joining nodes get the names of the members as arguments.
 type listing struct {
 	*fake.Store
 	addFirst bool
@@ -103,7 +103,7 @@ func TestANodeThatIsAddedFirstIsToldOfLearners(t *testing.T) {
 			env.System = listing{env.System.(*fake.Store), addFirst}
 			env.members.setLearner("n1", true)
 			env.members.setLearner("n2", true)
-			if got := env.joining("n2", []sut.NodeID{"n3"}).Args; !slices.Equal(got, want) {
+			if got := env.joinConfig("n2", []sut.NodeID{"n3"}).Args; !slices.Equal(got, want) {
 				t.Errorf("with AddFirst %v, n2 is told of %v, want %v", addFirst, got, want)
 			}
 		})
@@ -124,17 +124,17 @@ func (a bootingAdmin) Status(ctx context.Context, id sut.NodeID) (sut.Status, er
 	return a.Admin.Status(ctx, id)
 }
 
-// The next change must not outdate the list of members with which the newcomer starts.
-func TestAChangeLastsUntilANodeThatIsAddedFirstAnswers(t *testing.T) {
+// The next change must not outdate the list of members with which the joining node starts.
+func TestAChangeLastsUntilANodeThatIsAddedFirstResponds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env, come, _ := withNewcomer(t, 3)
+		env, come, _ := withJoiningNode(t, 3)
 		booted := time.Now().Add(5 * time.Second)
 		env.Admin = bootingAdmin{env.Admin, come[0], booted}
-		if err := env.change(t.Context(), come, nil); err != nil {
+		if err := env.changeVoters(t.Context(), come, nil); err != nil {
 			t.Fatal(err)
 		}
 		if after := time.Since(booted); after < 0 || after > time.Second {
-			t.Errorf("the change ended %v after the newcomer answered", after)
+			t.Errorf("the change ended %v after the joining node responded", after)
 		}
 	})
 }
@@ -145,7 +145,7 @@ func TestTheLastMemberIsNotDemoted(t *testing.T) {
 		env := up(t, 3)
 		var asked []string
 		env.Admin = recordingAdmin{env.Admin, &asked}
-		if err := env.change(t.Context(), nil, []sut.NodeID{"n1", "n2"}); err != nil {
+		if err := env.changeVoters(t.Context(), nil, []sut.NodeID{"n1", "n2"}); err != nil {
 			t.Fatal(err)
 		}
 		if err := env.makeLearner(t.Context(), "n3", false); !Skipped(err) || len(asked) != 1 {
@@ -154,11 +154,12 @@ func TestTheLastMemberIsNotDemoted(t *testing.T) {
 	})
 }
 
-// Where a newcomer cannot start before it is a member, the old one would have to leave first.
+// Where a joining node cannot start before it is a member, the old one would have to leave first.
 func TestTheOnlyMemberIsNotRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env, come, asked := withNewcomer(t, 1)
-		if err := env.change(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) || len(*asked) > 0 {
+		env, come, asked := withJoiningNode(t, 1)
+		if err := env.changeVoters(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) ||
+			len(*asked) > 0 {
 			t.Errorf("got %v, and the requests %v; want it skipped", err, *asked)
 		}
 	})
@@ -173,7 +174,7 @@ func (withoutLearners) ChangeMembers(_ context.Context, _ sut.NodeID, _, _ []sut
 
 func TestARefusedLearnerIsNoMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env, come, _ := withNewcomer(t, 3)
+		env, come, _ := withJoiningNode(t, 3)
 		env.Admin = withoutLearners{env.Admin}
 		if err := env.makeLearner(t.Context(), come[0], true); err == nil ||
 			env.topology().IsMember(come[0]) {
@@ -185,15 +186,15 @@ func TestARefusedLearnerIsNoMember(t *testing.T) {
 // A learner is a member: the heal of another fault neither ends its process nor leaves it dead.
 func TestALearnerKeepsRunning(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env, come, _ := withNewcomer(t, 3)
+		env, come, _ := withJoiningNode(t, 3)
 		ctx, host := t.Context(), env.Cluster.Host(come[0])
 		if err := env.makeLearner(ctx, come[0], true); err != nil {
 			t.Fatal(err)
 		}
 		for after, heal := range map[string]func() error{
-			"removed nodes were ended": func() error { return env.endRemoved(ctx, come) },
+			"removed nodes were ended": func() error { return env.killRemoved(ctx, come) },
 			"a kill was healed": func() error {
-				return errors.Join(host.Signal(ctx, cluster.Kill), revive(ctx, env, come[0]))
+				return errors.Join(host.Signal(ctx, cluster.Kill), ensureRunning(ctx, env, come[0]))
 			},
 		} {
 			if err := heal(); err != nil {
@@ -218,9 +219,9 @@ func (singly) KeysFor(f sut.Feature) string {
 
 func TestAFileWithoutSetReplacesAMemberInTwoChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		env, come, asked := withNewcomer(t, 3)
+		env, come, asked := withJoiningNode(t, 3)
 		env.System = singly{Store: env.System.(restarting).Store}
-		err := env.change(t.Context(), come, []sut.NodeID{"n2"})
+		err := env.changeVoters(t.Context(), come, []sut.NodeID{"n2"})
 		want := "[[n1 n3] learning [] [n1 n3 n4] learning []]"
 		if got := fmt.Sprint(*asked); err != nil || got != want {
 			t.Errorf("got %s, %v, want %s", got, err, want)

@@ -12,57 +12,57 @@ import (
 // administrators might: the first adds a node, and the second removes the target. The system may
 // carry out both changes, one change or none, in any order. Healing restores the members.
 func raceAdmins(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effect, error) {
-	newcomers, err := env.newcomers(1, false)
+	joining, err := env.reserveSpares(1, false)
 	if err != nil {
 		return Effect{}, err
 	}
-	held := slices.Concat(newcomers, env.members.hold(target))
-	eff := Effect{Nodes: slices.Concat(target, newcomers)}
+	held := slices.Concat(joining, env.members.tryReserve(target))
+	eff := Effect{Nodes: slices.Concat(target, joining)}
 	eff.Undo = func(ctx context.Context) (any, error) {
-		env.members.change.Lock()
-		err := env.refresh(ctx)
-		env.members.change.Unlock()
+		env.members.changeMu.Lock()
+		err := env.refreshMembers(ctx)
+		env.members.changeMu.Unlock()
 		if err != nil {
 			return nil, err
 		}
-		leaving := stillMembers(env, newcomers, nil)
+		leaving := stillMembers(env, joining, nil)
 		return env.restoreMembers(ctx, env.removedMembers(target), leaving, held)
 	}
-	env.members.change.Lock()
-	defer env.members.change.Unlock()
-	if env.members.open != nil {
+	env.members.changeMu.Lock()
+	defer env.members.changeMu.Unlock()
+	if env.members.openChange != nil {
 		return Effect{Undo: func(ctx context.Context) (any, error) {
 			return env.release(ctx, held, nil)
-		}}, errOpenStep
+		}}, errOpenChange
 	}
-	now := env.ids()
-	addFirst := env.addFirst(newcomers)
-	_, err = env.leader(ctx)
+	voters := env.voters()
+	addFirst := env.mustAddFirst(joining)
+	_, err = env.awaitLeader(ctx)
 	if err == nil && !addFirst {
-		err = env.start(ctx, newcomers[0], now)
+		err = env.startJoining(ctx, joining[0], voters)
 	}
 	if err != nil {
 		return eff, err
 	}
-	added, removed := sorted(union(now, newcomers)), without(now, target)
+	added, removed := sorted(union(voters, joining)), without(voters, target)
 	for _, possible := range [][]sut.NodeID{added, removed, without(added, target)} {
-		env.members.begin(possible)
+		env.members.addPending(possible)
 	}
 	var both sync.WaitGroup
 	var unknown [2]bool
 	for i, want := range [][]sut.NodeID{added, removed} {
 		both.Go(func() { // either may be refused
 			_, unknown[i], _ = env.requestMembers(ctx, want, env.topology().Learners,
-				retry{defaultRetry.try, defaultRetry.try})
+				retryPolicy{defaultRetry.perAttempt, defaultRetry.perAttempt})
 		})
 	}
 	both.Wait()
 	if unknown[0] || unknown[1] {
 		return eff, nil // a change may still happen; healing finds out
 	}
-	err = env.refresh(ctx)
-	if err == nil && addFirst && slices.Contains(env.ids(), newcomers[0]) {
-		err = env.start(ctx, newcomers[0], env.ids())
+	err = env.refreshMembers(ctx)
+	if err == nil && addFirst && slices.Contains(env.voters(), joining[0]) {
+		err = env.startJoining(ctx, joining[0], env.voters())
 	}
 	return eff, err
 }

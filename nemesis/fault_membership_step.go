@@ -14,19 +14,21 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
+// memberStep returns the fault that changes the membership of one node, and does not change it
+// back. A plan chains such steps to walk through many configurations.
 func memberStep() fault {
 	return fault{name: faultname.MembershipStep, family: "membership", optional: true,
 		doc:   "one node is permanently added, promoted, demoted or removed",
 		harms: history.ChangesMembers, targets: []Target{Leader, Follower},
-		needs: []string{wire.SignalProcesses}, lacks: lacksMembership,
-		majority: always, changesMembers: true,
-		configure: func(s *settings) injector {
+		needs: []string{wire.SignalProcesses}, missingFeature: needsMembership,
+		majority: alwaysKept, changesMembers: true,
+		configure: func(s *paramReader) injector {
 			var names []string
-			for _, m := range memberMoves() {
+			for _, m := range transitions() {
 				names = append(names, m.name)
 			}
 			do, _ := s.choice("do", "the membership change", names...)
-			return withMembers(takeStep(do))
+			return withMemberEvidence(changeOneMember(do))
 		}}
 }
 
@@ -34,98 +36,101 @@ func memberStep() fault {
 type memberState int
 
 const (
-	outside memberState = iota
-	learning
-	voting
+	stateNonMember memberState = iota
+	stateLearner
+	stateVoter
 )
 
-// memberMove is a change of the memberState of one node.
-type memberMove struct {
-	name     string
-	from, to memberState
-	lacks    func(sut.System) string
+// transition is a change of the memberState of one node.
+type transition struct {
+	name           string
+	from, to       memberState
+	missingFeature func(sut.System) string
 }
 
-func memberMoves() []memberMove {
-	return []memberMove{
-		{"add", outside, voting, lacksMembership},
-		{"add-learner", outside, learning, lacksLearners},
-		{"promote", learning, voting, lacksLearners},
-		{"demote", voting, learning, lacksDemotion},
-		{"remove", voting, outside, lacksMembership},
-		{"remove-learner", learning, outside, lacksLearners},
+func transitions() []transition {
+	return []transition{
+		{"add", stateNonMember, stateVoter, needsMembership},
+		{"add-learner", stateNonMember, stateLearner, needsLearners},
+		{"promote", stateLearner, stateVoter, needsLearners},
+		{"demote", stateVoter, stateLearner, needsDemotion},
+		{"remove", stateVoter, stateNonMember, needsMembership},
+		{"remove-learner", stateLearner, stateNonMember, needsLearners},
 	}
 }
 
-// memberMoveNamed returns the move with the given name, and whether there is one.
-func memberMoveNamed(name string) (memberMove, bool) {
-	for _, m := range memberMoves() {
+// transitionNamed returns the transition with the given name, and whether there is one.
+func transitionNamed(name string) (transition, bool) {
+	for _, m := range transitions() {
 		if m.name == name {
 			return m, true
 		}
 	}
-	return memberMove{}, false
+	return transition{}, false
 }
 
-// growth returns the largest number of members that the single steps of s add to the cluster at any
-// time. Nodes that have left can join again.
-func (s Schedule) growth() (most int) {
-	now := 0
+// maxAddedMembers returns the most members by which the membership-step faults of s grow the
+// cluster at any time. Removals are subtracted, since nodes that have left can join again.
+func (s Schedule) maxAddedMembers() (most int) {
+	added := 0
 	byTime := func(a, b Step) int { return cmp.Compare(a.At, b.At) }
 	for _, step := range slices.SortedStableFunc(slices.Values(s.Steps), byTime) {
-		switch m, known := memberMoveNamed(step.Params["do"]); {
+		switch m, known := transitionNamed(step.Params["do"]); {
 		case step.Fault != faultname.MembershipStep:
 		case !known:
-			most = max(most, now+1)
-		case m.from == outside:
-			now++
-			most = max(most, now)
-		case m.to == outside:
-			now--
+			most = max(most, added+1)
+		case m.from == stateNonMember:
+			added++
+			most = max(most, added)
+		case m.to == stateNonMember:
+			added--
 		}
 	}
 	return most
 }
 
-// check returns an error of [Skip] if the move is not possible now.
-func (m memberMove) check(e *Env) error {
+// check returns a [Skip] error if the transition is not possible now.
+func (m transition) check(e *Env) error {
 	switch t := e.topology(); {
-	case m.lacks(e.System) != "":
-		return skip{reason: m.name + " needs " + m.lacks(e.System), permanent: true}
-	case m.from == learning && len(t.Learners) == 0:
+	case m.missingFeature(e.System) != "":
+		return skipError{reason: m.name + " needs " + m.missingFeature(e.System), permanent: true}
+	case m.from == stateLearner && len(t.Learners) == 0:
 		return Skip("there is no learner")
-	case m.from == outside && len(t.Voters)+len(t.Learners)+len(e.nonVoters()) == len(e.all()):
+	case m.from == stateNonMember &&
+		len(t.Voters)+len(t.Learners)+len(e.nonVoters()) == len(e.allIDs()):
 		return Skip("all nodes are members")
-	case m.from == voting && len(t.Voters) <= 2:
-		// If a store applies changes when they are committed, the last voter may never learn of that.
+	case m.from == stateVoter && len(t.Voters) <= 2:
+		// Going from two voters to one is unsafe: if a store applies a change only when it is committed,
+		// the remaining voter may never learn of the commit.
 		return Skip("too few voters would remain: the only voters are %v", t.Voters)
 	}
 	return nil
 }
 
-// chooseMove returns the move with the name do, or randomly chooses a possible move if do is empty.
-func (e *Env) chooseMove(c *chooser, do string) (memberMove, error) {
-	possible := slices.DeleteFunc(memberMoves(), func(m memberMove) bool { return m.check(e) != nil })
-	if do == "" && len(possible) > 0 {
-		do = choose(c, "do", func(rng *rand.Rand) string {
+// chooseTransition returns the transition with the given name, or a random possible transition if
+// name is empty.
+func (e *Env) chooseTransition(c *chooser, name string) (transition, error) {
+	possible := slices.DeleteFunc(transitions(), func(m transition) bool { return m.check(e) != nil })
+	if name == "" && len(possible) > 0 {
+		name = choose(c, "do", func(rng *rand.Rand) string {
 			return possible[rng.IntN(len(possible))].name
 		})
 	}
-	m, known := memberMoveNamed(do)
+	m, known := transitionNamed(name)
 	if !known {
 		return m, Skip("no membership change is possible")
 	}
 	return m, m.check(e)
 }
 
-// reserveFor reserves and returns one node for a move: a newcomer, a learner, or a voter of the
-// step's target.
-func (e *Env) reserveFor(ctx context.Context, c *chooser, m memberMove) ([]sut.NodeID, error) {
+// reserveFor reserves and returns one node for a transition: a spare node, a learner, or a voter of
+// the step's target.
+func (e *Env) reserveFor(ctx context.Context, c *chooser, m transition) ([]sut.NodeID, error) {
 	ids := e.topology().Learners
 	switch m.from {
-	case outside:
-		return e.newcomers(1, true)
-	case voting:
+	case stateNonMember:
+		return e.reserveSpares(1, true)
+	case stateVoter:
 		target, err := e.resolve(ctx, c)
 		if err != nil {
 			return nil, err
@@ -133,45 +138,48 @@ func (e *Env) reserveFor(ctx context.Context, c *chooser, m memberMove) ([]sut.N
 		ids = stillMembers(e, target, nil)
 	}
 	for _, i := range c.rng.Perm(len(ids)) {
-		if held := e.members.hold(ids[i : i+1]); held != nil {
+		if held := e.members.tryReserve(ids[i : i+1]); held != nil {
 			return held, nil
 		}
 	}
 	return nil, Skip("the target is not a member, or another fault is changing it")
 }
 
-// takeStep returns an injector that makes one move. Healing only ends the process of a node that is
-// certainly not a member, so a removed node keeps running until its step ends.
-func takeStep(do string) injector {
+// changeOneMember returns an injector that makes the named transition. Healing does not reverse it,
+// and only kills the node if it is certainly not a member. So a removed node keeps running until
+// its step ends.
+func changeOneMember(name string) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
-		if !env.members.change.lockWithin(env.Pace.Extend(changeLimit)) {
+		if !env.members.changeMu.lockWithin(env.Pace.Extend(changeTimeout)) {
 			return Effect{}, Skip("another fault is changing the members")
 		}
-		defer env.members.change.Unlock()
+		defer env.members.changeMu.Unlock()
 		if err := env.prepareStep(ctx); err != nil {
 			return Effect{}, Skip("%v", err)
 		}
 		c := env.chooser(step)
-		m, err := env.chooseMove(c, do)
+		m, err := env.chooseTransition(c, name)
 		if err != nil {
 			return Effect{}, err
 		}
-		one, err := env.reserveFor(ctx, c, m)
+		node, err := env.reserveFor(ctx, c, m)
 		if err != nil {
 			return Effect{}, err
 		}
-		defer env.members.reserve(one, false)
-		return Effect{Nodes: one, Undo: func(ctx context.Context) (any, error) {
-			return env.release(ctx, env.members.hold(one), nil)
-		}}, env.move(ctx, step, m, one[0])
+		defer env.members.setReserved(node, false)
+		return Effect{Nodes: node, Undo: func(ctx context.Context) (any, error) {
+			return env.release(ctx, env.members.tryReserve(node), nil)
+		}}, env.applyTransition(ctx, step, m, node[0])
 	}
 }
 
-// prepareStep returns an error unless the members are known, so that a step changes only one node.
+// prepareStep resolves earlier membership changes, and returns an error if the members are still
+// uncertain. A request lists all members, so one that is based on a wrong list would change several
+// nodes.
 func (e *Env) prepareStep(ctx context.Context) error {
 	t := e.topology()
 	_ = e.StartExited(ctx, union(t.Voters, t.Learners)) // a failure is reported through the exit
-	if err := e.settle(ctx); err != nil {
+	if err := e.awaitOpenChange(ctx); err != nil {
 		return err
 	}
 	if e.isChanging() {
@@ -187,26 +195,27 @@ func (e *Env) prepareStep(ctx context.Context) error {
 	return nil
 }
 
-// move changes the memberState of id. The caller holds members.change.
-func (e *Env) move(ctx context.Context, step Step, m memberMove, id sut.NodeID) error {
-	t, one := e.topology(), []sut.NodeID{id}
-	o := &openStep{memberMove: m, id: id, before: t.Voters, after: without(t.Voters, one)}
-	learners := without(t.Learners, one)
+// applyTransition requests the transition m for the node id, and waits until it has completed. The
+// caller holds members.changeMu.
+func (e *Env) applyTransition(ctx context.Context, step Step, m transition, id sut.NodeID) error {
+	t, node := e.topology(), []sut.NodeID{id}
+	o := &openChange{transition: m, id: id, before: t.Voters, after: without(t.Voters, node)}
+	learners := without(t.Learners, node)
 	switch m.to {
-	case voting:
-		o.after = sorted(union(o.after, one))
-	case learning:
-		learners = union(learners, one)
+	case stateVoter:
+		o.after = sorted(union(o.after, node))
+	case stateLearner:
+		learners = union(learners, node)
 	}
-	if o.addFirst = m.from == outside && e.addFirst(one); o.addFirst {
+	if o.addFirst = m.from == stateNonMember && e.mustAddFirst(node); o.addFirst {
 		e.members.setUnstarted(id)
-	} else if m.from == outside {
-		if err := e.start(ctx, id, o.before); err != nil {
+	} else if m.from == stateNonMember {
+		if err := e.startJoining(ctx, id, o.before); err != nil {
 			return Skip("%v", err)
 		}
-		_ = e.awaitResponse(ctx, id, verifyLimit) // in some stores only members respond
+		_ = e.awaitResponse(ctx, id, verifyTimeout) // in some stores only members respond
 	}
-	rollback := e.members.begin(o.after)
+	rollback := e.members.addPending(o.after)
 	err := e.checkMajority(step, nil)
 	if err == nil {
 		err = e.requestOnce(ctx, o.after, learners)
@@ -215,43 +224,44 @@ func (e *Env) move(ctx context.Context, step Step, m memberMove, id sut.NodeID) 
 		rollback()
 		return err
 	}
-	if e.members.open = o; err == nil {
-		e.accept(o)
+	if e.members.openChange = o; err == nil {
+		e.markApplied(o)
 	} else if !o.changesVoters() {
 		e.members.setLearner(id, false)
 		e.members.strayLearner = true
 	}
-	if unsettled := e.settle(ctx); o.done {
-		return unsettled
+	if awaitErr := e.awaitOpenChange(ctx); o.applied {
+		return awaitErr
 	}
 	return err
 }
 
 const (
-	// refusalLimit is how long a refused step is retried: a new leader or learner needs
-	// a moment until it is ready. A step that is still refused after that is skipped.
-	refusalLimit = 2 * time.Second
-	// responseLimit bounds the wait for the response to a step. It is long enough for the membership
+	// refusalTimeout is how long a refused change is retried, since a new leader or learner is not
+	// ready at once. After that the step is skipped.
+	refusalTimeout = 2 * time.Second
+	// responseTimeout bounds the wait for the response to a step. It is long enough for the membership
 	// checker to report a request that hangs.
-	responseLimit = 10 * time.Second
+	responseTimeout = 10 * time.Second
 )
 
 // requestOnce asks the leader for the given members. It never repeats a request that may have had
-// an effect, since that could cure a store that is stuck. The error is one of [Skip] if the members
-// have certainly not changed.
+// an effect, since that could cure a store that is stuck. The error is a [Skip] error if the
+// members have certainly not changed.
 func (e *Env) requestOnce(ctx context.Context, voters, learners []sut.NodeID) error {
-	if _, err := e.leader(ctx); err != nil {
+	if _, err := e.awaitLeader(ctx); err != nil {
 		return err
 	}
-	offering, cancel := e.within(ctx, refusalLimit)
+	retryCtx, cancel := e.withTimeout(ctx, refusalTimeout)
 	defer cancel()
 	err := sut.Failed(errors.New("no leader reports the expected list of members"))
-	_ = e.askLeader(offering, func(via sut.NodeID) bool { // err has the reason
-		// An adapter may derive its request from the list of the node, which must not be outdated.
-		if !slices.Equal(e.votersNamedBy(offering, []sut.NodeID{via})[via], e.ids()) {
+	_ = e.retryOnLeader(retryCtx, func(via sut.NodeID) bool { // err has the reason
+		// An adapter may compute its request from the member list of via, so wait until that list is up
+		// to date.
+		if !slices.Equal(e.votersReportedBy(retryCtx, []sut.NodeID{via})[via], e.voters()) {
 			return false
 		}
-		if err = e.sendMembers(ctx, via, voters, learners, responseLimit); err == nil {
+		if err = e.sendMembers(ctx, via, voters, learners, responseTimeout); err == nil {
 			e.recordMembers(ctx, via)
 		}
 		return err == nil || !sut.Definite(err) || errors.Is(err, errors.ErrUnsupported)

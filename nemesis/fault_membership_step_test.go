@@ -17,11 +17,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// walkOf returns a plan of single steps, all of which are aimed at n2.
+// walkOf returns a plan of single steps, all of which target n2.
 func walkOf(moves ...string) (s Schedule) {
 	for i, do := range moves {
 		s.Steps = append(s.Steps, Step{ID: i + 1, Fault: "membership-step", Target: "n2",
-			At: time.Duration(i), Params: Params{"do": do, "when": inTurn}})
+			At: time.Duration(i), Params: Params{"do": do, "when": whenInTurn}})
 	}
 	return s
 }
@@ -42,7 +42,7 @@ func takeSteps(t *testing.T, env *Env, moves ...string) (last Outcome) {
 
 func wantProcess(t *testing.T, env *Env, id sut.NodeID, want cluster.State) {
 	t.Helper()
-	if err := expect(t.Context(), env, id, want); err != nil {
+	if err := checkProcess(t.Context(), env, id, want); err != nil {
 		t.Error(err)
 	}
 }
@@ -79,10 +79,10 @@ func (a erringAdmin) SetMembers(ctx context.Context, via sut.NodeID, want []sut.
 
 func TestTheNodesTellTheOutcomeOfAStep(t *testing.T) {
 	for _, c := range []struct {
-		applies  bool
-		err      error
-		want     string
-		newcomer cluster.State
+		applies bool
+		err     error
+		want    string
+		joining cluster.State
 	}{
 		{true, context.DeadlineExceeded, "installed [[n1 n2 n3 n4]]", cluster.Running},
 		{false, context.DeadlineExceeded, "indeterminate [[n1 n2 n3] [n1 n2 n3 n4]]", cluster.Gone},
@@ -96,38 +96,38 @@ func TestTheNodesTellTheOutcomeOfAStep(t *testing.T) {
 			if got != c.want || len(asked) != 1 && !sut.Definite(c.err) {
 				t.Errorf("got %s after %d requests, want %s", got, len(asked), c.want)
 			}
-			wantProcess(t, env, "n4", c.newcomer)
+			wantProcess(t, env, "n4", c.joining)
 		})
 	}
 }
 
-func TestAStepStaysInDoubtWhileAFaultMayHoldItUp(t *testing.T) {
+func TestAStepStaysOpenWhileAFaultMayHoldItUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
 		store := env.Admin
 		env.System = restarting{env.System.(*fake.Store)}
 		env.Admin = erringAdmin{store, false, context.DeadlineExceeded}
-		slow := piece{step: 9}
-		env.ledger.set(slow, impacts{"n3": {disk: cluster.DiskFaults{SyncDelay: time.Minute}}})
+		slow := partID{step: 9}
+		env.faults.set(slow, faultStates{"n3": {disk: cluster.DiskFaults{SyncDelay: time.Minute}}})
 		if got := takeSteps(t, env, "add", "remove"); got != SkippedFault || env.majorityWorks() {
 			t.Errorf("the next step is %s, and a majority works: %v", got, env.majorityWorks())
 		}
-		if err := revive(t.Context(), env, "n4"); err != nil {
+		if err := ensureRunning(t.Context(), env, "n4"); err != nil {
 			t.Fatal(err)
 		}
 		wantProcess(t, env, "n4", cluster.Gone)
-		env.ledger.set(slow, nil)
+		env.faults.set(slow, nil)
 		want := []sut.NodeID{"n1", "n2", "n3", "n4"}
 		err := errors.Join(store.SetMembers(t.Context(), env.currentLeader(t.Context()), want),
-			env.refresh(t.Context()))
-		if err != nil || !cmp.Equal(env.ids(), want) {
-			t.Errorf("after the request has arrived: got %v, %v, want %v", env.ids(), err, want)
+			env.refreshMembers(t.Context()))
+		if err != nil || !cmp.Equal(env.voters(), want) {
+			t.Errorf("after the request has arrived: got %v, %v, want %v", env.voters(), err, want)
 		}
 		wantProcess(t, env, "n4", cluster.Running)
 	})
 }
 
-func TestALearnerInDoubtIsGivenUp(t *testing.T) {
+func TestAnUncertainLearnerIsGivenUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env, asked := up(t, 3), []string{}
 		store := env.Admin
@@ -189,8 +189,8 @@ func TestAWalkHasOnlyTheSparesThatItNeeds(t *testing.T) {
 	}
 }
 
-// With the newcomer, a majority takes all three old members.
-func TestANewcomerThatMayHaveBeenAddedIsDownUntilItStarts(t *testing.T) {
+// With the joining node, a majority takes all three old members.
+func TestAJoiningNodeThatMayHaveBeenAddedIsDownUntilItStarts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
 		env.System = restarting{env.System.(*fake.Store)}
@@ -198,11 +198,12 @@ func TestANewcomerThatMayHaveBeenAddedIsDownUntilItStarts(t *testing.T) {
 		if _, err := addMember(false)(t.Context(), env, Step{}); err == nil {
 			t.Fatal("the request succeeded")
 		}
-		oneDown := impacts{"n3": {process: cluster.Kill}}
+		oneDown := faultStates{"n3": {process: cluster.Kill}}
 		if env.majorityWith(oneDown) {
 			t.Error("two of four members count as a majority")
 		}
-		if err := errors.Join(revive(t.Context(), env, "n4"), env.refresh(t.Context())); err != nil {
+		if err := errors.Join(ensureRunning(t.Context(), env, "n4"),
+			env.refreshMembers(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 		if wantProcess(t, env, "n4", cluster.Running); !env.majorityWith(oneDown) {

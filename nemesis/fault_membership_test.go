@@ -38,7 +38,7 @@ func injectAll(t *testing.T, env *Env, steps ...Step) *Nemesis {
 // neverHeal keeps all faults in effect until [Nemesis.Heal].
 func neverHeal(n *Nemesis) {
 	for _, p := range n.agenda.steps {
-		p.until = onRequest
+		p.healTime = onRequest
 	}
 }
 
@@ -47,7 +47,7 @@ func TestMajorityCountsOnlyCurrentMembers(t *testing.T) {
 		env := up(t, 3)
 		n := injectAll(t, env, Step{ID: 1, Fault: "membership-swap", Target: All},
 			Step{ID: 2, Fault: "kill", Target: "n1"}, Step{ID: 3, Fault: "kill", Target: "n2"})
-		if got, want := env.ids(), []sut.NodeID{"n4", "n5", "n6"}; !slices.Equal(got, want) {
+		if got, want := env.voters(), []sut.NodeID{"n4", "n5", "n6"}; !slices.Equal(got, want) {
 			t.Fatalf("members: got %v, want %v", got, want)
 		}
 		if !env.majorityWorks() {
@@ -102,11 +102,11 @@ func TestNodeWithLostDiskNeverRejoins(t *testing.T) {
 			t.Errorf("the disks of %v were deleted, want those of %v", disks.wiped, want)
 		}
 		n.Heal(t.Context())
-		if got, want := env.ids(), []sut.NodeID{"n1", "n3", "n4"}; !slices.Equal(got, want) {
+		if got, want := env.voters(), []sut.NodeID{"n1", "n3", "n4"}; !slices.Equal(got, want) {
 			t.Fatalf("members: got %v, want %v", got, want)
 		}
-		if _, err := env.newcomers(3, false); !Skipped(err) {
-			t.Errorf("n5 and n6 are left, and three newcomers are found: %v", err)
+		if _, err := env.reserveSpares(3, false); !Skipped(err) {
+			t.Errorf("n5 and n6 are left, and three spares are found: %v", err)
 		}
 	})
 }
@@ -115,17 +115,17 @@ func TestFormerMemberCanBeAReplacement(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
 		for range 3 { // n4 to n6 join, so that every node has been a member
-			come, err := env.newcomers(1, true)
+			come, err := env.reserveSpares(1, true)
 			if err != nil {
 				t.Fatal(err)
 			}
 			if err := errors.Join(env.admit(t.Context(), come, nil),
-				env.change(t.Context(), nil, come)); err != nil {
+				env.changeVoters(t.Context(), nil, come)); err != nil {
 				t.Fatal(err)
 			}
 		}
 		injectAll(t, env, Step{ID: 1, Fault: "membership-replace", Target: "n2"})
-		if got, want := env.ids(), []sut.NodeID{"n1", "n3", "n4"}; !slices.Equal(got, want) {
+		if got, want := env.voters(), []sut.NodeID{"n1", "n3", "n4"}; !slices.Equal(got, want) {
 			t.Errorf("members: got %v, want %v", got, want)
 		}
 	})
@@ -137,7 +137,7 @@ func TestMemberRemovedByTwoFaultsRejoins(t *testing.T) {
 			"remove": removeMember(false), "exchange": exchangeMembers,
 		} {
 			env := up(t, 3)
-			if got := env.ids(); len(got) != 3 {
+			if got := env.voters(); len(got) != 3 {
 				t.Fatalf("members: got %v", got)
 			}
 			first, err := removeMember(false)(t.Context(), env, env.chooser(Step{ID: 1}), []sut.NodeID{"n1"})
@@ -151,7 +151,7 @@ func TestMemberRemovedByTwoFaultsRejoins(t *testing.T) {
 			if _, err := first.Undo(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if got, want := env.ids(), []sut.NodeID{"n1", "n2", "n3"}; !slices.Equal(got, want) {
+			if got, want := env.voters(), []sut.NodeID{"n1", "n2", "n3"}; !slices.Equal(got, want) {
 				t.Errorf("%s: members: got %v, want %v", name, got, want)
 			}
 		}
@@ -161,8 +161,9 @@ func TestMemberRemovedByTwoFaultsRejoins(t *testing.T) {
 func TestLastMemberIsNotRemoved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 1)
-		if err := env.change(t.Context(), nil, env.ids()); !Skipped(err) || len(env.ids()) != 1 {
-			t.Errorf("got %v, and the members %v", err, env.ids())
+		if err := env.changeVoters(t.Context(), nil, env.voters()); !Skipped(err) ||
+			len(env.voters()) != 1 {
+			t.Errorf("got %v, and the members %v", err, env.voters())
 		}
 	})
 }
@@ -173,25 +174,25 @@ func TestOverlappingChangesKeepTheSizeOfTheCluster(t *testing.T) {
 		n := injectAll(t, env, Step{ID: 1, Fault: "membership-remove", Target: "n1"},
 			Step{ID: 2, Fault: "membership-rotate", Target: All})
 		n.Heal(t.Context())
-		if got := env.ids(); len(got) != 5 || !slices.Contains(got, "n1") {
+		if got := env.voters(); len(got) != 5 || !slices.Contains(got, "n1") {
 			t.Errorf("members: got %v, want five, n1 among them", got)
 		}
 	})
 }
 
-func TestHealingRemovesAMemberForAReplacedNewcomer(t *testing.T) {
+func TestHealingRemovesAMemberForAReplacedJoiningNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
 		n := injectAll(t, env, Step{ID: 1, Fault: "membership-add", Target: All},
 			Step{ID: 2, Fault: "membership-rotate", Target: All})
-		env.members.set([]sut.NodeID{"n1", "n2", "n3", "n5"}) // n4 joined, and n5 replaced it
+		env.members.setVoters([]sut.NodeID{"n1", "n2", "n3", "n5"}) // n4 joined, and n5 replaced it
 		for range 2 {
 			v := Value{Step: 1, Action: "heal"}
 			if n.heal(t.Context(), &v); v.Outcome != Healed {
 				t.Fatalf("heal: %+v", v)
 			}
 		}
-		if got := env.ids(); len(got) != 3 {
+		if got := env.voters(); len(got) != 3 {
 			t.Errorf("members: got %v, want three", got)
 		}
 	})
@@ -200,7 +201,7 @@ func TestHealingRemovesAMemberForAReplacedNewcomer(t *testing.T) {
 func TestNodeThatLeftBeforeTheFaultDoesNotRejoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
-		if err := env.change(t.Context(), []sut.NodeID{"n4"}, []sut.NodeID{"n1"}); err != nil {
+		if err := env.changeVoters(t.Context(), []sut.NodeID{"n4"}, []sut.NodeID{"n1"}); err != nil {
 			t.Fatal(err)
 		} // another change removed it first
 		eff, err := removeMember(false)(t.Context(), env, env.chooser(Step{ID: 1}), []sut.NodeID{"n1"})
@@ -210,7 +211,7 @@ func TestNodeThatLeftBeforeTheFaultDoesNotRejoin(t *testing.T) {
 		if _, err := eff.Undo(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if got, want := env.ids(), []sut.NodeID{"n2", "n3", "n4"}; !slices.Equal(got, want) {
+		if got, want := env.voters(), []sut.NodeID{"n2", "n3", "n4"}; !slices.Equal(got, want) {
 			t.Errorf("members: got %v, want %v", got, want)
 		}
 	})
@@ -228,28 +229,28 @@ func TestRemovedMemberRejoinsAfterAnEarlierChangeIsHealed(t *testing.T) {
 					t.Fatalf("heal: %+v", v)
 				}
 			}
-			if got := env.ids(); len(got) != 3 || !slices.Contains(got, "n4") {
+			if got := env.voters(); len(got) != 3 || !slices.Contains(got, "n4") {
 				t.Errorf("%s: members: got %v, want three, n4 among them", change.Fault, got)
 			}
 		}
 	})
 }
 
-func TestFaultsReserveTheirNewcomers(t *testing.T) {
+func TestFaultsReserveTheirJoiningNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3) // with three spares
 		for range 3 {
-			if _, err := env.newcomers(1, false); err != nil {
+			if _, err := env.reserveSpares(1, false); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if come, err := env.newcomers(1, false); !Skipped(err) {
+		if come, err := env.reserveSpares(1, false); !Skipped(err) {
 			t.Errorf("got %v, which other faults have reserved: %v", come, err)
 		}
 	})
 }
 
-func TestNewcomerRemovedMeanwhileDoesNotRejoin(t *testing.T) {
+func TestJoiningNodeRemovedMeanwhileDoesNotRejoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
 		n := injectAll(t, env, Step{ID: 1, Fault: "membership-add", Target: All},
@@ -260,7 +261,7 @@ func TestNewcomerRemovedMeanwhileDoesNotRejoin(t *testing.T) {
 				t.Fatalf("heal: %+v", v)
 			}
 		}
-		if got, want := env.ids(), []sut.NodeID{"n1", "n2", "n3"}; !slices.Equal(got, want) {
+		if got, want := env.voters(), []sut.NodeID{"n1", "n2", "n3"}; !slices.Equal(got, want) {
 			t.Errorf("members: got %v, want %v", got, want)
 		}
 	})
@@ -287,7 +288,7 @@ func TestFollowerIsANodeThatRuns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		env.ledger.set(piece{step: 1}, forEach(dead, impact{process: cluster.Kill}))
+		env.faults.set(partID{step: 1}, sameState(dead, faultState{process: cluster.Kill}))
 		for seed := range uint64(20) {
 			got, err := env.resolve(t.Context(), env.chooser(Step{Target: Follower, Seed: seed}))
 			if err != nil || got[0] == dead[0] {
@@ -314,8 +315,8 @@ func TestHealResolvesChangeWithUnknownOutcome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for _, effect := range []bool{false, true} {
 			env := up(t, 3)
-			doubt := &indefiniteAdmin{Admin: env.Admin, effect: effect}
-			env.Admin = doubt
+			indefinite := &indefiniteAdmin{Admin: env.Admin, effect: effect}
+			env.Admin = indefinite
 			n, err := New(env, Schedule{Steps: []Step{{ID: 1, Fault: "membership-add", Target: All}}},
 				0, slog.New(slog.DiscardHandler))
 			if err != nil {
@@ -328,7 +329,7 @@ func TestHealResolvesChangeWithUnknownOutcome(t *testing.T) {
 			if sets := env.topology().VoterSets(); len(sets) != 2 {
 				t.Fatalf("a change has an unknown outcome, but the member sets are %v", sets)
 			}
-			doubt.effect, env.Admin = true, doubt.Admin // changes return their real result again
+			indefinite.effect, env.Admin = true, indefinite.Admin // changes return their real result again
 			n.Heal(t.Context())
 			// A request that has had no effect so far may still have one.
 			if got := env.undecided(); env.isChanging() || (len(got) == 0) != effect {
@@ -336,7 +337,7 @@ func TestHealResolvesChangeWithUnknownOutcome(t *testing.T) {
 					env.awaitedVoters())
 			}
 			want := []sut.NodeID{"n1", "n2", "n3"} // the added member was removed
-			if got := env.ids(); !slices.Equal(got, want) {
+			if got := env.voters(); !slices.Equal(got, want) {
 				t.Errorf("effect %v: members: got %v, want %v", effect, got, want)
 			}
 		}
@@ -352,22 +353,22 @@ func TestFailedChangeDoesNotResolveAnEarlierOne(t *testing.T) {
 		env.Admin = &indefiniteAdmin{Admin: admin, effect: true}
 		ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 		defer cancel()
-		if err := env.change(ctx, []sut.NodeID{"n4", "n5", "n6"}, env.ids()); err == nil {
+		if err := env.changeVoters(ctx, []sut.NodeID{"n4", "n5", "n6"}, env.voters()); err == nil {
 			t.Fatal("a change with unknown outcome counts as done")
 		}
 		ctx, cancel = context.WithTimeout(t.Context(), 300*time.Millisecond)
 		defer cancel()
 		env.Admin = refusing{admin}
-		if err := env.change(ctx, nil, []sut.NodeID{"n1"}); err == nil {
+		if err := env.changeVoters(ctx, nil, []sut.NodeID{"n1"}); err == nil {
 			t.Fatal("a refused change counts as done")
 		}
 		env.Admin = admin
 		if id := env.currentLeader(t.Context()); !slices.Contains([]sut.NodeID{"n4", "n5", "n6"}, id) {
 			t.Errorf("the leader is %q, which is not one of the members n4, n5 and n6", id)
 		}
-		if err := env.refresh(t.Context()); err != nil || !slices.Equal(env.ids(),
+		if err := env.refreshMembers(t.Context()); err != nil || !slices.Equal(env.voters(),
 			[]sut.NodeID{"n4", "n5", "n6"}) {
-			t.Errorf("got the members %v, %v", env.ids(), err)
+			t.Errorf("got the members %v, %v", env.voters(), err)
 		}
 	})
 }
@@ -537,17 +538,17 @@ func TestInvalidEventSteps(t *testing.T) {
 func TestChangeOfOutdatedMembersIsSkipped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
-		come, err := env.newcomers(1, false)
+		come, err := env.reserveSpares(1, false)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := env.change(t.Context(), come, nil); err != nil {
+		if err := env.changeVoters(t.Context(), come, nil); err != nil {
 			t.Fatal(err)
 		}
-		if err := env.change(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) {
+		if err := env.changeVoters(t.Context(), come, []sut.NodeID{"n1"}); !Skipped(err) {
 			t.Errorf("add a current member: got %v", err)
 		}
-		if err := env.change(t.Context(), nil, []sut.NodeID{"n6"}); !Skipped(err) {
+		if err := env.changeVoters(t.Context(), nil, []sut.NodeID{"n6"}); !Skipped(err) {
 			t.Errorf("remove a node that is not a member: got %v", err)
 		}
 	})
@@ -556,9 +557,9 @@ func TestChangeOfOutdatedMembersIsSkipped(t *testing.T) {
 func TestExchangedMembersRejoin(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 5)
-		first := env.ids()
+		first := env.voters()
 		n := injectAll(t, env, Step{ID: 1, Fault: "membership-exchange", Target: LeaderMinority})
-		now := env.ids()
+		now := env.voters()
 		both := slices.DeleteFunc(slices.Clone(now), func(id sut.NodeID) bool {
 			return !slices.Contains(first, id)
 		})
@@ -566,7 +567,7 @@ func TestExchangedMembersRejoin(t *testing.T) {
 			t.Fatalf("members: %v, want five, three of them the old ones", now)
 		}
 		n.Heal(t.Context())
-		if got := env.ids(); !slices.Equal(got, first) {
+		if got := env.voters(); !slices.Equal(got, first) {
 			t.Errorf("members: got %v, want %v again", got, first)
 		}
 		for _, id := range now {
@@ -585,16 +586,16 @@ func TestExchangeKeepsTheSizeOfTheCluster(t *testing.T) {
 			Step{ID: 2, Fault: "membership-remove", Target: Leader},
 			Step{ID: 3, Fault: "membership-rotate", Target: All})
 		n.Heal(t.Context())
-		if got := env.ids(); len(got) != 5 {
+		if got := env.voters(); len(got) != 5 {
 			t.Errorf("members: got %v, want five", got)
 		}
 	})
 }
 
-// listed is a system that must add a newcomer before its process starts.
+// listed is a system that must add a joining node before its process starts.
 type listed struct {
 	*fake.Store
-	with map[sut.NodeID][]sut.Node // the members that each newcomer joined
+	with map[sut.NodeID][]sut.Node // the members that each joining node joined
 }
 
 func (l listed) Joining(self sut.Node, members, _ []sut.Node) sut.Joining {
@@ -618,7 +619,7 @@ func (o *observed) SetMembers(ctx context.Context, via sut.NodeID, want []sut.No
 	return o.Admin.SetMembers(ctx, via, want)
 }
 
-func TestNewcomerJoinsTheOtherMembers(t *testing.T) {
+func TestJoiningNodeJoinsTheOtherMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
 		system := listed{env.System.(*fake.Store), map[sut.NodeID][]sut.Node{}}
@@ -657,7 +658,7 @@ func TestUnansweredTransferIsRepeated(t *testing.T) {
 		env := up(t, 3)
 		admin := &silentOnce{Admin: env.Admin}
 		env.Admin = admin
-		if from, err := leadAgain(t.Context(), env, "n2"); from != "n1" || err != nil {
+		if from, err := restoreLeader(t.Context(), env, "n2"); from != "n1" || err != nil {
 			t.Errorf("after %d requests: got %q, %v, want n1 as the previous leader", admin.asked, from, err)
 		}
 	})

@@ -12,28 +12,29 @@ import (
 )
 
 // configureTransfer returns an injector that asks the leader to transfer leadership to the target.
-func configureTransfer(s *settings) injector {
+func configureTransfer(s *paramReader) injector {
 	race, _ := s.choice("race", "whether additional leadership transfers between random members "+
 		"are requested at the same time", "no", "yes")
 	return onMembers(func(
 		ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 	) (Effect, error) {
 		eff, successor := Effect{Nodes: target}, target[0]
-		leader, err := env.leader(ctx)
+		leader, err := env.awaitLeader(ctx)
 		if err != nil {
 			return eff, err
 		}
 		if leader == successor {
 			return eff, Skip("%s leads already", leader)
 		}
-		ctx, cancel := env.within(ctx, defaultRetry.try) // a leader that gives up may never respond
+		// A leader that gives up may never respond.
+		ctx, cancel := env.withTimeout(ctx, defaultRetry.perAttempt)
 		defer cancel()
 		if race != "yes" {
 			return eff, env.transfer(ctx, leader, successor)
 		}
-		members := sorted(union(env.ids(), env.topology().Learners))
+		members := sorted(union(env.voters(), env.topology().Learners))
 		rng := rand.New(rand.NewPCG(choose(c, "race", (*rand.Rand).Uint64), 0))
-		return eff, env.raceTransfers(ctx, drawRacingTransfers(leader, successor, members, rng))
+		return eff, env.raceTransfers(ctx, randomRacingTransfers(leader, successor, members, rng))
 	})
 }
 
@@ -51,10 +52,10 @@ const (
 	maxRacingDelay  = 20 * time.Millisecond
 )
 
-// drawRacingTransfers returns a transfer from the leader to the successor, followed by transfers to
-// any of the members, which include the leader and learners. The last request is sent to any
+// randomRacingTransfers returns a transfer from the leader to the successor, followed by transfers
+// to any of the members, which include the leader and learners. The last request is sent to any
 // member.
-func drawRacingTransfers(
+func randomRacingTransfers(
 	leader, successor sut.NodeID, members []sut.NodeID, rng *rand.Rand,
 ) []racingTransfer {
 	anyMember := func() sut.NodeID { return members[rng.IntN(len(members))] }
@@ -70,7 +71,8 @@ func drawRacingTransfers(
 // raceTransfers sends the requests concurrently. The store may refuse or abort any of them, so the
 // race has taken effect if one request succeeds; otherwise the result is that of the first request.
 func (e *Env) raceTransfers(ctx context.Context, requests []racingTransfer) error {
-	ctx, cancel := e.within(ctx, transferLimit) // a transfer that was replaced may get no response
+	// A transfer that was replaced may get no response.
+	ctx, cancel := e.withTimeout(ctx, transferTimeout)
 	defer cancel()
 	errs := make([]error, len(requests))
 	var all sync.WaitGroup

@@ -18,68 +18,69 @@ import (
 // messageFaults returns the faults that duplicate, delay and drop single messages between nodes.
 // TCP hides lost and late packets from programs, but not lost and late messages.
 func messageFaults() []fault {
-	some := func(
-		name, doc string, draw func(*rand.Rand) cluster.MessageFaults,
-		impactOf func(map[sut.NodeID]cluster.MessageFaults) impact, keys ...string,
+	newFault := func(
+		name, doc string, generate func(*rand.Rand) cluster.MessageFaults,
+		toState func(map[sut.NodeID]cluster.MessageFaults) faultState, keys ...string,
 	) fault {
 		return fault{name: "messages-" + name, family: "messages", harms: history.DisturbsMessages,
-			doc: "some messages between nodes " + doc, min: 2, targets: []Target{All, Leader, Follower},
+			doc: "some messages between nodes " + doc, minNodes: 2, targets: []Target{All, Leader, Follower},
 			needs: []string{wire.RelayMessages}, tentative: hasNoFraming,
 			prefersVoters: true, // the framing is that of Raft's messages
-			configure: func(s *settings) injector {
-				return degrade("", "messages", draw, messageSettings(s, keys), impactOf)
+			configure: func(s *paramReader) injector {
+				return degradeLinks("", "messages", generate, messageSettings(s, keys), toState)
 			}}
 	}
-	duplicate := some("duplicate", "arrive twice, at once or seconds apart", doubled, disturb,
-		"duplicate", "delay")
-	duplicate.lacks = lacksRepeatable
+	duplicate := newFault("duplicate", "arrive twice, at once or seconds apart", randomDuplication,
+		disturbedState, "duplicate", "delay")
+	duplicate.missingFeature = needsRepeatable
 	return []fault{
 		duplicate,
-		some("reorder", "arrive out of order", reordered, reorder, "late", "delay"),
-		some("late", "arrive seconds later, when they are outdated", lateMessages, disturb, "late",
-			"delay"),
-		some("loss", "are lost", missing, disturb, "loss"),
+		newFault("reorder", "arrive out of order", randomReordering, reorderedState, "late", "delay"),
+		newFault("late", "arrive seconds later, when they are outdated", randomLateness, disturbedState,
+			"late", "delay"),
+		newFault("loss", "are lost", randomMessageLoss, disturbedState, "loss"),
 		electionStorm(),
 	}
 }
 
-// framingOf returns the framing of a system, or the zero value if the system has no framing.
+// framingOf returns how the traffic between the nodes of s splits into messages, or the zero value
+// if s does not say.
 func framingOf(s sut.System) sut.Framing { return capability.Of(s).Framing }
 
 func hasNoFraming(s sut.System) bool { return framingOf(s) == sut.Framing{} }
 
-// lacksRepeatable returns the missing feature if the system does not say which messages may arrive
+// needsRepeatable returns the missing feature if the system does not say which messages may arrive
 // twice. A duplicate of a forwarded write would be executed twice, and the store would be blamed.
-func lacksRepeatable(s sut.System) string {
+func needsRepeatable(s sut.System) string {
 	if f := framingOf(s); f.HeaderSize > 0 || f.Lines || f.Repeatable != "" {
 		return ""
 	}
 	return string(sut.FeatureFraming)
 }
 
-// doubled randomly chooses duplicates that arrive at once or during another election: the longest
-// delay is 4 ms to 4 s.
-func doubled(rng *rand.Rand) cluster.MessageFaults {
+// randomDuplication randomly chooses duplicates that arrive at once or during another election: the
+// longest delay is 4 ms to 4 s.
+func randomDuplication(rng *rand.Rand) cluster.MessageFaults {
 	return cluster.MessageFaults{Duplicate: 0.2 + 0.7*rng.Float64(),
 		Delay: 4 * time.Millisecond << rng.IntN(11)}
 }
 
-func reordered(rng *rand.Rand) cluster.MessageFaults {
+func randomReordering(rng *rand.Rand) cluster.MessageFaults {
 	return cluster.MessageFaults{Late: 0.1 + 0.4*rng.Float64(),
-		Delay: between(rng, time.Millisecond, 50*time.Millisecond)}
+		Delay: randomDuration(rng, time.Millisecond, 50*time.Millisecond)}
 }
 
-func lateMessages(rng *rand.Rand) cluster.MessageFaults {
+func randomLateness(rng *rand.Rand) cluster.MessageFaults {
 	return cluster.MessageFaults{Late: 0.05 + 0.25*rng.Float64(),
-		Delay: between(rng, 500*time.Millisecond, 3*time.Second)}
+		Delay: randomDuration(rng, 500*time.Millisecond, 3*time.Second)}
 }
 
-func missing(rng *rand.Rand) cluster.MessageFaults {
+func randomMessageLoss(rng *rand.Rand) cluster.MessageFaults {
 	return cluster.MessageFaults{Loss: 0.05 + 0.35*rng.Float64()}
 }
 
-// messageSettings reads the parameters keys, and returns a function that applies them.
-func messageSettings(s *settings, keys []string) func(*cluster.MessageFaults) {
+// messageSettings reads the parameters named in keys, and returns a function that applies them.
+func messageSettings(s *paramReader, keys []string) func(*cluster.MessageFaults) {
 	var sets []func(*cluster.MessageFaults)
 	for _, key := range keys {
 		if key == "delay" {
@@ -98,20 +99,23 @@ func messageSettings(s *settings, keys []string) func(*cluster.MessageFaults) {
 	return applyAll(sets)
 }
 
-// disturb returns the impact that duplicates, delays or drops messages.
-func disturb(to map[sut.NodeID]cluster.MessageFaults) impact { return impact{messages: to} }
-
-// reorder is like disturb, but a delay is evidence only if the message is overtaken.
-func reorder(to map[sut.NodeID]cluster.MessageFaults) impact {
-	return impact{messages: to, reorders: true}
+// disturbedState returns the fault state that duplicates, delays or drops messages.
+func disturbedState(to map[sut.NodeID]cluster.MessageFaults) faultState {
+	return faultState{messages: to}
 }
 
-// disturbingMessages is the kind of impact that duplicates, delays and drops messages to other
+// reorderedState is like disturbedState, but the fault is verified only once a later message has
+// overtaken a delayed message.
+func reorderedState(to map[sut.NodeID]cluster.MessageFaults) faultState {
+	return faultState{messages: to, reorders: true}
+}
+
+// messageMechanism duplicates, delays and drops messages to other
 // nodes.
-func disturbingMessages() kind {
-	return kind{name: "messages", in: func(h impact) bool { return len(h.messages) > 0 },
+func messageMechanism() mechanism {
+	return mechanism{name: "messages", usedBy: func(s faultState) bool { return len(s.messages) > 0 },
 		watch: watchMessages,
-		apply: func(ctx context.Context, env *Env, id sut.NodeID, sum, _ impact) error {
+		apply: func(ctx context.Context, env *Env, id sut.NodeID, sum, _ faultState) error {
 			host, err := hostOf[cluster.MessageBreaker](env, id)
 			if err != nil {
 				return err
@@ -120,41 +124,46 @@ func disturbingMessages() kind {
 		}}
 }
 
-// messageLimit bounds the wait until a message is affected: the nodes must reconnect first.
-const messageLimit = 5 * time.Second
+// messageTimeout bounds the wait until a message is affected: the nodes must reconnect first.
+const messageTimeout = 5 * time.Second
 
-// watchMessages waits until a message was duplicated, lost, delayed or overtaken.
-func watchMessages(ctx context.Context, env *Env, h impacts) (verifier, error) {
+// watchMessages returns a verifier that waits until a message is duplicated, lost, delayed or
+// overtaken.
+func watchMessages(ctx context.Context, env *Env, states faultStates) (verifier, error) {
 	count := func(ctx context.Context, since cluster.MessageCount) (cluster.MessageCount, error) {
-		links, err := countLinks(ctx, env, h, impact.degradedLinks, cluster.MessageBreaker.Mailed)
+		links, err := countLinks(ctx, env, states, faultState.degradedLinks,
+			cluster.MessageBreaker.Mailed)
 		var all cluster.MessageCount
 		for _, n := range links {
 			all = combineCounts(all, n, func(a, b uint64) uint64 { return a + b })
 		}
 		return combineCounts(all, since, func(a, b uint64) uint64 { return a - min(a, b) }), err
 	}
-	reorders := slices.ContainsFunc(h.nodes(), func(id sut.NodeID) bool { return h[id].reorders })
-	// Without a port, other connections than those with messages may be encrypted.
+	reorders := slices.ContainsFunc(states.nodes(), func(id sut.NodeID) bool {
+		return states[id].reorders
+	})
+	// Encrypted traffic ends the wait early only if the framing names the port of the messages.
+	// Otherwise that traffic may belong to unrelated connections.
 	hasPort := framingOf(env.System).Port != 0
 	before, err := count(ctx, cluster.MessageCount{})
 	return func(ctx context.Context) (map[string]any, error) {
-		waiting, cancel := env.within(ctx, messageLimit)
+		waiting, cancel := env.withTimeout(ctx, messageTimeout)
 		defer cancel()
 		var n cluster.MessageCount
-		var last error
+		var lastErr error
 		_ = poll(waiting, func() bool {
-			n, last = count(waiting, before)
-			return last == nil && (isDisturbed(n, reorders) || hasPort && n.Secret > 0 && n.Messages == 0)
+			n, lastErr = count(waiting, before)
+			return lastErr == nil && (isDisturbed(n, reorders) || hasPort && n.Secret > 0 && n.Messages == 0)
 		})
-		if last != nil { // the limit may have interrupted the count
-			final, cancel := env.within(ctx, messageLimit)
+		if lastErr != nil { // the limit may have interrupted the count
+			final, cancel := env.withTimeout(ctx, messageTimeout)
 			defer cancel()
-			n, last = count(final, before)
+			n, lastErr = count(final, before)
 		}
-		if err := errors.Join(last, ctx.Err()); err != nil {
+		if err := errors.Join(lastErr, ctx.Err()); err != nil {
 			return nil, fmt.Errorf("count the affected messages: %w", err)
 		}
-		return messageEvidence(n, reorders, env.Pace.Extend(messageLimit))
+		return messageEvidence(n, reorders, env.Pace.Extend(messageTimeout))
 	}, err
 }
 
@@ -171,8 +180,8 @@ func isDisturbed(n cluster.MessageCount, reorders bool) bool {
 	return n.Duplicated+n.Overtaken+n.Lost > 0 || n.Delayed > 0 && !reorders
 }
 
-// messageEvidence returns the evidence in the counts of the time limit. The error is one of [Skip]
-// if no message was affected.
+// messageEvidence turns n, the counts during a wait of at most limit, into evidence. It returns a
+// [Skip] error if no message was affected.
 func messageEvidence(
 	n cluster.MessageCount, reorders bool, limit time.Duration,
 ) (map[string]any, error) {

@@ -68,7 +68,7 @@ func TestAMessageFaultNeedsAnAffectedMessage(t *testing.T) {
 				env, inForce := up(t, 3), new(atomic.Bool)
 				env.Cluster = relaying{env.Cluster, c.count, inForce}
 				step := Step{ID: 1, Fault: c.fault, Target: All, Seed: 3}
-				eff, err := Catalog{}.named(c.fault).Inject(t.Context(), env, step)
+				eff, err := Catalog{}.lookup(c.fault).Inject(t.Context(), env, step)
 				if (err == nil) != (c.reason == "") || !strings.Contains(fmt.Sprint(err), c.reason) ||
 					Skipped(err) != c.skipped {
 					t.Errorf("got %v (skipped: %v), want %q (%v)", err, Skipped(err), c.reason, c.skipped)

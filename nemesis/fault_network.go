@@ -13,69 +13,73 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-func networks() []fault {
-	links := func(
-		name, doc string, harms history.Harms, draw func(*rand.Rand) cluster.Link, keys []string,
+func networkFaults() []fault {
+	newFault := func(
+		name, doc string, harms history.Harms, generate func(*rand.Rand) cluster.Link, keys []string,
 		targets ...Target,
 	) fault {
-		return fault{name: name, family: "network", doc: doc, min: 2, targets: targets,
-			harms: harms, needs: []string{wire.ShapeLinks}, configure: func(s *settings) injector {
+		return fault{name: name, family: "network", doc: doc, minNodes: 2, targets: targets,
+			harms: harms, needs: []string{wire.ShapeLinks}, configure: func(s *paramReader) injector {
 				set := linkSettings(s, keys)
 				way, _ := s.choice("way", "affect only the packets that the target receives or sends",
 					"hear", "speak")
-				return degrade(way, "link", draw, set, shape)
+				return degradeLinks(way, "link", generate, set, shapedState)
 			}}
 	}
 	return []fault{
-		links(faultname.NetworkSlow, "packets are delayed by 20 to 400 ms, with jitter",
-			history.SlowsNode, slow, []string{"delay", "jitter"}, Leader, Follower, All),
-		links("network-loss", "5 to 40 % of packets are lost", history.DisturbsMessages,
-			lossy, []string{"loss"}, Leader, Minority, All),
-		links("network-rate", "links carry 64 to 512 kbit/s", history.SlowsNode,
-			lowRate, []string{"rate"}, Leader, Follower, All),
-		links("network-jam", "packets are held back, and then delivered in a burst", history.SlowsNode,
+		newFault(faultname.NetworkSlow, "packets are delayed by 20 to 400 ms, with jitter",
+			history.SlowsNode, slowLink, []string{"delay", "jitter"}, Leader, Follower, All),
+		newFault("network-loss", "5 to 40 % of packets are lost", history.DisturbsMessages,
+			lossyLink, []string{"loss"}, Leader, Minority, All),
+		newFault("network-rate", "links carry 64 to 512 kbit/s", history.SlowsNode,
+			lowRateLink, []string{"rate"}, Leader, Follower, All),
+		newFault("network-jam", "packets are held back, and then delivered in a burst", history.SlowsNode,
 			func(*rand.Rand) cluster.Link { return cluster.Link{Hold: true} }, nil, Leader, Follower),
-		links("network-chaos", "packets are delayed, lost, duplicated and reordered, all at once",
-			history.SlowsNode|history.DisturbsMessages, chaotic,
+		newFault("network-chaos", "packets are delayed, lost, duplicated and reordered, all at once",
+			history.SlowsNode|history.DisturbsMessages, chaoticLink,
 			[]string{"delay", "jitter", "loss", "duplicate", "reorder"}, Leader, Follower, All),
 		flap(), resetLinks(),
 	}
 }
 
-// degrade returns an injector that applies the same fault to all links between the target and the
-// other nodes, or to one direction of them, or to every link if the target is All. The fault is the
-// choice with the given name; set applies parameters to it, and impactOf converts it to the impact
-// on a node.
-func degrade[How any](way, name string, draw func(*rand.Rand) How, set func(*How),
-	impactOf func(to map[sut.NodeID]How) impact,
+// degradeLinks returns an injector that applies one configuration, such as a delay, to all links
+// that [linksOf] selects for the target and way. generate makes a random configuration, which is
+// recorded in [Choices] under name. set, if not nil, overrides it with the fault's parameters.
+// toState converts the configurations of a node's outgoing links to the state of that node.
+func degradeLinks[Config any](way, name string, generate func(*rand.Rand) Config, set func(*Config),
+	toState func(to map[sut.NodeID]Config) faultState,
 ) injector {
-	return impacting(func(env *Env, c *chooser, target []sut.NodeID) ([]sut.NodeID, impacts, error) {
-		how := choose(c, name, draw)
+	return stateInjector(func(
+		env *Env, c *chooser, target []sut.NodeID,
+	) ([]sut.NodeID, faultStates, error) {
+		config := choose(c, name, generate)
 		if set != nil {
-			set(&how)
+			set(&config)
 		}
-		from := map[sut.NodeID]map[sut.NodeID]How{}
-		for _, l := range linksOf(env.all(), target, c.step.Target, way) {
+		from := map[sut.NodeID]map[sut.NodeID]Config{}
+		for _, l := range linksOf(env.allIDs(), target, c.step.Target, way) {
 			if from[l.from] == nil {
-				from[l.from] = map[sut.NodeID]How{}
+				from[l.from] = map[sut.NodeID]Config{}
 			}
-			from[l.from][l.to] = how
+			from[l.from][l.to] = config
 		}
-		all := impacts{}
+		all := faultStates{}
 		for id, to := range from {
-			h := impactOf(to)
-			h.seed = c.step.Seed
-			all[id] = h
+			state := toState(to)
+			state.seed = c.step.Seed
+			all[id] = state
 		}
 		return target, all, nil
 	})
 }
 
-// shape returns the impact that makes links slow, lossy or jammed. Existing connections continue.
-func shape(to map[sut.NodeID]cluster.Link) impact { return impact{links: to} }
+// shapedState returns the fault state that makes links slow, lossy or jammed. Existing connections
+// continue.
+func shapedState(to map[sut.NodeID]cluster.Link) faultState { return faultState{links: to} }
 
-// linksOf returns the links that a network fault affects: the links between the target and the
-// other nodes, one direction of them, or every link.
+// linksOf returns the links that a network fault affects. For the role All that is every link.
+// Otherwise it is the links to the target if way is "hear", the links from the target if way is
+// "speak", and both if way is empty.
 func linksOf(ids, target []sut.NodeID, role Target, way string) []link {
 	switch {
 	case role == All:
@@ -86,8 +90,8 @@ func linksOf(ids, target []sut.NodeID, role Target, way string) []link {
 	return linksAround(ids, target)
 }
 
-// linkSettings reads the parameters keys, and returns a function that applies them.
-func linkSettings(s *settings, keys []string) func(*cluster.Link) {
+// linkSettings reads the parameters named in keys, and returns a function that applies them.
+func linkSettings(s *paramReader, keys []string) func(*cluster.Link) {
 	var sets []func(*cluster.Link)
 	for _, key := range keys {
 		switch key {
@@ -123,69 +127,69 @@ func applyAll[T any](sets []func(*T)) func(*T) {
 	}
 }
 
-// between returns a random duration from low to high.
-func between(rng *rand.Rand, low, high time.Duration) time.Duration {
+// randomDuration returns a random duration from low to high.
+func randomDuration(rng *rand.Rand, low, high time.Duration) time.Duration {
 	return low + time.Duration(rng.Int64N(int64(high-low)))
 }
 
-// slow randomly chooses delays around common election timeouts, so that some delays depose the
+// slowLink randomly chooses delays around common election timeouts, so that some delays depose the
 // leader and others do not.
-func slow(rng *rand.Rand) cluster.Link {
-	delay := between(rng, 20*time.Millisecond, 400*time.Millisecond)
+func slowLink(rng *rand.Rand) cluster.Link {
+	delay := randomDuration(rng, 20*time.Millisecond, 400*time.Millisecond)
 	return cluster.Link{Delay: delay, Jitter: delay / 2}
 }
 
-func lossy(rng *rand.Rand) cluster.Link { return cluster.Link{Loss: 0.05 + 0.35*rng.Float64()} }
+func lossyLink(rng *rand.Rand) cluster.Link { return cluster.Link{Loss: 0.05 + 0.35*rng.Float64()} }
 
-func lowRate(rng *rand.Rand) cluster.Link {
+func lowRateLink(rng *rand.Rand) cluster.Link {
 	return cluster.Link{Rate: 64_000 << rng.IntN(4)} // 64 to 512 kbit/s
 }
 
-func chaotic(rng *rand.Rand) cluster.Link {
-	delay := between(rng, 5*time.Millisecond, 100*time.Millisecond)
+func chaoticLink(rng *rand.Rand) cluster.Link {
+	delay := randomDuration(rng, 5*time.Millisecond, 100*time.Millisecond)
 	return cluster.Link{Delay: delay, Jitter: delay, Loss: 0.1 * rng.Float64(),
 		Duplicate: 0.2 * rng.Float64(), Reorder: 0.2 * rng.Float64()}
 }
 
-// degradingLinks is the kind of impact that delays and drops packets to other nodes.
-func degradingLinks() kind {
-	return kind{name: "links", in: func(h impact) bool { return len(h.links) > 0 },
-		apply: withHost(func(ctx context.Context, host cluster.Shaper, sum, _ impact) error {
+// shapingMechanism delays and drops packets to other nodes.
+func shapingMechanism() mechanism {
+	return mechanism{name: "links", usedBy: func(s faultState) bool { return len(s.links) > 0 },
+		apply: withHost(func(ctx context.Context, host cluster.Shaper, sum, _ faultState) error {
 			return host.Shape(ctx, sum.links, sum.seed)
 		}),
-		watch: func(ctx context.Context, env *Env, h impacts) (verifier, error) {
-			return watchLinks(ctx, env, h, impact.degradedLinks, "shaped_packets", cluster.Shaper.Shaped,
+		watch: func(ctx context.Context, env *Env, s faultStates) (verifier, error) {
+			return watchLinks(ctx, env, s, faultState.degradedLinks, "shaped_packets", cluster.Shaper.Shaped,
 				func(n cluster.LinkCount) uint64 { return n.Packets + n.Waiting })
 		}}
 }
 
 func resetLinks() fault {
 	return fault{name: "network-reset", family: "network",
-		doc: "connections between nodes are reset; the nodes can reconnect", min: 2,
+		doc: "connections between nodes are reset; the nodes can reconnect", minNodes: 2,
 		harms:   history.DisturbsMessages,
 		targets: []Target{Leader, Follower, All}, needs: []string{wire.ResetLinks},
-		configure: fixed(aimed(reset))}
+		configure: noParams(targeted(reset))}
 }
 
-// connectLimit is how long nodes may take to connect with each other.
-const connectLimit = 2 * time.Second
+// connectTimeout is how long nodes may take to connect with each other.
+const connectTimeout = 2 * time.Second
 
 // reset resets the connections between nodes; data in transit is lost. Nodes can reconnect at once,
 // so there is nothing to heal.
 func reset(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effect, error) {
 	eff, broken := Effect{Nodes: target}, 0
 	// Soon after another fault there may be no connections yet.
-	waiting, cancel := env.within(ctx, connectLimit)
+	waiting, cancel := env.withTimeout(ctx, connectTimeout)
 	defer cancel()
 	var err error
-	late := poll(waiting, func() bool {
+	timeoutErr := poll(waiting, func() bool {
 		broken, err = resetAll(ctx, env, target)
 		return err != nil || broken > 0
 	})
 	switch {
 	case err != nil:
 		return eff, asSkip(err)
-	case late != nil:
+	case timeoutErr != nil:
 		return eff, errors.New("there was no connection to reset")
 	}
 	eff.Evidence = map[string]any{"broken_connections": broken}
@@ -195,7 +199,7 @@ func reset(ctx context.Context, env *Env, _ *chooser, target []sut.NodeID) (Effe
 // resetAll resets the connections between target and all other nodes, and returns their number.
 func resetAll(ctx context.Context, env *Env, target []sut.NodeID) (broken int, err error) {
 	counts, err := onHosts(env, target, func(id sut.NodeID, host cluster.Resetter) (int, error) {
-		return host.Reset(ctx, without(env.all(), []sut.NodeID{id}))
+		return host.Reset(ctx, without(env.allIDs(), []sut.NodeID{id}))
 	})
 	for _, n := range counts {
 		broken += n

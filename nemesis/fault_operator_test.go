@@ -39,7 +39,7 @@ func TestNodeStartsAtAnotherAddress(t *testing.T) {
 		n := injectAll(t, env, Step{ID: 1, Fault: "start-elsewhere", Target: "n2"})
 		check := func(wantAway bool) {
 			t.Helper()
-			if err := expect(t.Context(), env, "n2", cluster.Running); err != nil || away != wantAway {
+			if err := checkProcess(t.Context(), env, "n2", cluster.Running); err != nil || away != wantAway {
 				t.Errorf("away: %v, want %v; %v", away, wantAway, err)
 			}
 			if env.majorityWorks() == wantAway { // it may lead where no client finds it

@@ -17,80 +17,81 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-func partitions() []fault {
-	links := func(name, doc string, min int, inject injector, targets ...Target) fault {
-		return fault{name: name, family: "partition", doc: doc, min: min,
+func partitionFaults() []fault {
+	newFault := func(name, doc string, min int, inject injector, targets ...Target) fault {
+		return fault{name: name, family: "partition", doc: doc, minNodes: min,
 			harms: history.CutsLinks, commands: uses(attachspec.CutLink),
-			targets: targets, needs: []string{wire.CutLinks}, configure: fixed(inject)}
+			targets: targets, needs: []string{wire.CutLinks}, configure: noParams(inject)}
 	}
-	leader := links(faultname.PartitionLeader,
+	leader := newFault(faultname.PartitionLeader,
 		"the leader is cut off from all other nodes", 2, isolate, Leader)
 	leader.essential = true
 	standard := func(f fault, deposes bool) fault {
-		f.standard, f.deposes = true, deposes
+		f.standard, f.deposesLeader = true, deposes
 		return f
 	}
-	oneway := links("partition-oneway",
+	oneway := newFault("partition-oneway",
 		"the target can send but not receive, or receive but not send", 2, nil, Leader, Leader, Follower)
 	oneway.configure = cutOneWay
-	clients := links("partition-clients",
+	clients := newFault("partition-clients",
 		"clients cannot reach the target, but the other nodes can", 0,
-		aimedAt(serves, cutClients), Leader, Follower, Minority)
-	clients.majority, clients.requires = never, serves
-	data := links("partition-data",
+		targetedIf(serves, cutClients), Leader, Follower, Minority)
+	clients.majority, clients.nodeTrait = neverKept, serves
+	data := newFault("partition-data",
 		"the target can receive data but not send it; TCP acknowledgements pass", 2,
 		cut(dropData, func(env *Env, _ *chooser, target []sut.NodeID) []link {
-			return oneWay(env.all(), target, false)
+			return oneWay(env.allIDs(), target, false)
 		}), Leader, Follower)
 	clients.commands, data.commands = commandUse{}, commandUse{}
 	ofVoters := func(f fault) fault {
-		f.requires, f.prefersVoters = votes, true
+		f.nodeTrait, f.prefersVoters = votes, true
 		return f
 	}
 	return []fault{
 		standard(leader, true),
-		standard(links("partition-minority", "the leader is left with a minority", 5, isolate,
+		standard(newFault("partition-minority", "the leader is left with a minority", 5, isolate,
 			LeaderMinority), true),
-		standard(links(faultname.PartitionHalves,
+		standard(newFault(faultname.PartitionHalves,
 			"a minority and a majority cannot talk to each other", 3, isolate, Minority), false),
-		links("partition-majority",
+		newFault("partition-majority",
 			"a minority of followers is cut off from the leader's majority", 3, isolate, FollowerMinority),
-		standard(ofVoters(links("partition-ring",
+		standard(ofVoters(newFault("partition-ring",
 			"every node reaches a majority, but each reaches a different majority", 4,
-			aimedAt(votes, cutRing), All)), false),
-		ofVoters(links("partition-bridge",
+			targetedIf(votes, cutRing), All)), false),
+		ofVoters(newFault("partition-bridge",
 			"two halves can talk to one node between them, but not to each other", 3,
 			cut(dropPackets, func(env *Env, c *chooser, target []sut.NodeID) []link {
-				rest := shuffle(c, "halves", without(env.ids(), target))
+				rest := shuffle(c, "halves", without(env.voters(), target))
 				return linksAround(rest, rest[:len(rest)/2])
 			}), Leader, Follower)),
 		standard(oneway, false),
 		data, clients,
-		links(faultname.PartitionAll, "no node can talk to another", 2,
+		newFault(faultname.PartitionAll, "no node can talk to another", 2,
 			cut(dropPackets, func(env *Env, _ *chooser, _ []sut.NodeID) []link {
-				return everyLink(env.all())
+				return everyLink(env.allIDs())
 			}), All),
 	}
 }
 
 func cutClients(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
-	return env.inflict(ctx, c.step, nodes, forEach(nodes, impact{noClients: true}))
+	return env.applyAndVerify(ctx, c.step, nodes, sameState(nodes, faultState{noClients: true}))
 }
 
 func cutRing(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
-	return env.inflict(ctx, c.step, nodes, dropPackets(majorityRing(shuffle(c, "ring", env.ids()))))
+	return env.applyAndVerify(ctx, c.step, nodes,
+		dropPackets(majorityRing(shuffle(c, "ring", env.voters()))))
 }
 
-// isolate cuts the target off from all other nodes, members or not, both ways. Nodes that do not
-// vote may be on either side or reach both, unless the step must keep the cluster available and
-// that placement would not.
-var isolate = impacting(func(env *Env, c *chooser, target []sut.NodeID,
-) ([]sut.NodeID, impacts, error) {
-	placed := drawSides(env, c, target)
+// isolate cuts the target off from all other nodes, members or not, in both directions.
+// [chooseSides] places the nodes that do not vote. If the step must keep the cluster available and
+// that placement would prevent it, only the target is cut off.
+var isolate = stateInjector(func(env *Env, c *chooser, target []sut.NodeID,
+) ([]sut.NodeID, faultStates, error) {
+	placed := chooseSides(env, c, target)
 	inside := slices.Concat(target, placed.Inside)
-	h := dropPackets(linksAround(without(env.all(), placed.Both), inside))
+	h := dropPackets(linksAround(without(env.allIDs(), placed.Both), inside))
 	if env.checkMajority(c.step, h) != nil {
-		return target, dropPackets(linksAround(env.all(), target)), nil
+		return target, dropPackets(linksAround(env.allIDs(), target)), nil
 	}
 	return inside, h, nil
 })
@@ -102,18 +103,21 @@ type sides struct {
 	Both   []sut.NodeID `json:"reach_both,omitempty"`
 }
 
-// drawSides places the nodes that do not vote: clients find a deposed leader only through a gateway
-// that still reaches it. It moves no node if the target names nodes or the primary, or in a
-// scenario, which needs the other side to serve, and no node of the kind that the step is aimed at.
-func drawSides(env *Env, c *chooser, target []sut.NodeID) sides {
+// chooseSides randomly places the nodes that do not vote, because clients can find a deposed leader
+// only through a gateway that still reaches it. Nodes of the kind that the step targets are not
+// moved.
+//
+// The result is empty if the target names nodes or the primary. It is also empty in a scenario,
+// which needs the side without the target to serve.
+func chooseSides(env *Env, c *chooser, target []sut.NodeID) sides {
 	role, _, _ := strings.Cut(string(c.step.Target), "=")
-	free := without(without(env.nonVoters(), target), env.ofKind(Target(role).kindName()))
-	oneRole := isRole(Target(role)) && !strings.Contains(role, "+")
-	if len(free) == 0 || !oneRole || Target(role) == Primary || c.step.Scenario != "" {
+	movable := without(without(env.nonVoters(), target), env.ofKind(Target(role).kindName()))
+	oneRole := isVariableRole(Target(role)) && !strings.Contains(role, "+")
+	if len(movable) == 0 || !oneRole || Target(role) == Primary || c.step.Scenario != "" {
 		return sides{}
 	}
-	drawn := choose(c, "sides", func(rng *rand.Rand) (s sides) {
-		for _, id := range free {
+	chosen := choose(c, "sides", func(rng *rand.Rand) (s sides) {
+		for _, id := range movable {
 			switch rng.IntN(3) {
 			case 0:
 				s.Inside = append(s.Inside, id)
@@ -123,48 +127,50 @@ func drawSides(env *Env, c *chooser, target []sut.NodeID) sides {
 		}
 		return s
 	})
-	// A plan may list any node.
-	amongFree := func(ids []sut.NodeID) []sut.NodeID { return without(ids, without(ids, free)) }
-	return sides{amongFree(drawn.Inside), amongFree(drawn.Both)}
+	// A choice that comes from a plan file may list any node, so filter it.
+	onlyMovable := func(ids []sut.NodeID) []sut.NodeID { return without(ids, without(ids, movable)) }
+	return sides{onlyMovable(chosen.Inside), onlyMovable(chosen.Both)}
 }
 
 // cut returns an injector that drops packets on the links that pick returns for a target.
 func cut(
-	drop func([]link) impacts, pick func(env *Env, c *chooser, target []sut.NodeID) []link,
+	drop func([]link) faultStates, pick func(env *Env, c *chooser, target []sut.NodeID) []link,
 ) injector {
-	return impacting(func(env *Env, c *chooser, target []sut.NodeID) ([]sut.NodeID, impacts, error) {
+	return stateInjector(func(
+		env *Env, c *chooser, target []sut.NodeID,
+	) ([]sut.NodeID, faultStates, error) {
 		return target, drop(pick(env, c, target)), nil
 	})
 }
 
-func cutOneWay(s *settings) injector {
+func cutOneWay(s *paramReader) injector {
 	way, set := s.choice("way", "whether the target cannot receive or cannot send", "hear", "speak")
 	return cut(dropPackets, func(env *Env, c *chooser, target []sut.NodeID) []link {
 		if set {
-			return oneWay(env.all(), target, way == "hear")
+			return oneWay(env.allIDs(), target, way == "hear")
 		}
-		return oneWay(env.all(), target, choose(c, "deaf", func(rng *rand.Rand) bool {
+		return oneWay(env.allIDs(), target, choose(c, "deaf", func(rng *rand.Rand) bool {
 			return rng.IntN(2) == 0
 		}))
 	})
 }
 
-// dropPackets returns the impacts that cut links for every packet.
-func dropPackets(links []link) impacts {
-	all := impacts{}
+// dropPackets returns the fault states that cut links for every packet.
+func dropPackets(links []link) faultStates {
+	all := faultStates{}
 	for _, l := range links {
-		h := all[l.to]
-		h.cut = append(h.cut, l.from)
-		all[l.to] = h
+		state := all[l.to]
+		state.cutFrom = append(state.cutFrom, l.from)
+		all[l.to] = state
 	}
 	return all
 }
 
-// dropData returns the impacts that cut links for data.
-func dropData(links []link) impacts {
+// dropData returns the fault states that cut links for data.
+func dropData(links []link) faultStates {
 	all := dropPackets(links)
-	for id, h := range all {
-		all[id] = impact{cutData: h.cut}
+	for id, state := range all {
+		all[id] = faultState{cutDataFrom: state.cutFrom}
 	}
 	return all
 }
@@ -180,10 +186,11 @@ func linksAround(ids, target []sut.NodeID) []link {
 	return links
 }
 
-// oneWay returns the links to the target if deaf is set, and the links from the target otherwise.
-func oneWay(ids, target []sut.NodeID, deaf bool) []link {
+// oneWay returns the links to the target if inbound is set, and the links from the target
+// otherwise.
+func oneWay(ids, target []sut.NodeID, inbound bool) []link {
 	return slices.DeleteFunc(linksAround(ids, target), func(l link) bool {
-		return slices.Contains(target, l.to) != deaf
+		return slices.Contains(target, l.to) != inbound
 	})
 }
 
@@ -225,58 +232,54 @@ func shuffle(c *chooser, name string, ids []sut.NodeID) []sut.NodeID {
 	})
 }
 
-// without returns the nodes of ids that are not in some.
-func without(ids, some []sut.NodeID) []sut.NodeID {
-	return slices.DeleteFunc(slices.Clone(ids), func(id sut.NodeID) bool {
-		return slices.Contains(some, id)
-	})
-}
-
-// cuttingLinks is the kind of impact that cuts links for every packet.
-func cuttingLinks() kind {
-	return kind{name: "cut", in: func(h impact) bool { return len(h.cut) > 0 }, watch: watchDropped,
-		apply: func(ctx context.Context, env *Env, id sut.NodeID, sum, _ impact) error {
-			return env.Cluster.Host(id).Cut(ctx, sum.cut)
+// cutMechanism cuts links for every packet.
+func cutMechanism() mechanism {
+	return mechanism{name: "cut",
+		usedBy: func(s faultState) bool { return len(s.cutFrom) > 0 }, watch: watchDropped,
+		apply: func(ctx context.Context, env *Env, id sut.NodeID, sum, _ faultState) error {
+			return env.Cluster.Host(id).Cut(ctx, sum.cutFrom)
 		}}
 }
 
-// cuttingData is the kind of impact that cuts links for data only.
-func cuttingData() kind {
-	return kind{name: "cut data", in: func(h impact) bool { return len(h.cutData) > 0 },
-		watch: watchDropped,
-		apply: withHost(func(ctx context.Context, host cluster.DataCutter, sum, _ impact) error {
-			return host.CutData(ctx, sum.cutData)
+// dataCutMechanism cuts links for data only.
+func dataCutMechanism() mechanism {
+	return mechanism{name: "cut data",
+		usedBy: func(s faultState) bool { return len(s.cutDataFrom) > 0 },
+		watch:  watchDropped,
+		apply: withHost(func(ctx context.Context, host cluster.DataCutter, sum, _ faultState) error {
+			return host.CutData(ctx, sum.cutDataFrom)
 		})}
 }
 
-// watchDropped waits until packets are dropped on one link. That is enough evidence for all links,
-// which the same rule cuts.
-func watchDropped(ctx context.Context, env *Env, h impacts) (verifier, error) {
+// watchDropped returns a verifier that waits until packets are dropped on one link. That is enough
+// evidence for all links, since the same rule cuts them.
+func watchDropped(ctx context.Context, env *Env, states faultStates) (verifier, error) {
 	if attachspec.Of(env.System) != nil {
 		return unverified("raftcheck cannot see the packets between the nodes"), nil
 	}
-	return watchLinks(ctx, env, h, impact.cutLinks, "dropped_packets", cluster.Host.Dropped,
+	return watchLinks(ctx, env, states, faultState.cutLinks, "dropped_packets", cluster.Host.Dropped,
 		func(n uint64) uint64 { return n })
 }
 
-// watchLinks reads the counts of the links that h affects. The function that it returns waits until
-// their packets have grown for a link, and returns the increases.
+// watchLinks reads the packet counters of the affected links; see [countLinks]. It returns a
+// verifier that waits until a counter has grown, and reports the increases under evidenceKey.
 func watchLinks[T, Count any](
-	ctx context.Context, env *Env, h impacts, links func(impact, sut.NodeID) []link, what string,
+	ctx context.Context, env *Env, states faultStates, links func(faultState, sut.NodeID) []link,
+	evidenceKey string,
 	read func(T, context.Context) (map[sut.NodeID]Count, error), packets func(Count) uint64,
 ) (verifier, error) {
 	count := func(ctx context.Context) (map[link]Count, error) {
-		return countLinks(ctx, env, h, links, read)
+		return countLinks(ctx, env, states, links, read)
 	}
 	before, err := count(ctx)
 	return func(ctx context.Context) (map[string]any, error) {
-		ctx, cancel := env.within(ctx, verifyLimit)
+		ctx, cancel := env.withTimeout(ctx, verifyTimeout)
 		defer cancel()
 		grown := map[string]uint64{}
-		var last error
+		var lastErr error
 		err := poll(ctx, func() bool {
 			var now map[link]Count
-			now, last = count(ctx)
+			now, lastErr = count(ctx)
 			for l, n := range now {
 				if is, was := packets(n), packets(before[l]); is > was {
 					grown[string(l.from+"→"+l.to)] = is - was
@@ -285,24 +288,25 @@ func watchLinks[T, Count any](
 			return len(grown) > 0
 		})
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("no %s within %v", what, env.Pace.Extend(verifyLimit)), last)
+			timeout := env.Pace.Extend(verifyTimeout)
+			return nil, errors.Join(fmt.Errorf("no %s within %v", evidenceKey, timeout), lastErr)
 		}
-		return map[string]any{what: grown}, nil
+		return map[string]any{evidenceKey: grown}, nil
 	}, err
 }
 
-// countLinks reads the counts of the links that h affects. read is a method of hosts that returns
-// the counts by peer.
+// countLinks reads the counters of the links that states affects. links lists the affected links of
+// one node, and read is a method of hosts that returns the counters by peer.
 func countLinks[T, Count any](
-	ctx context.Context, env *Env, h impacts, links func(impact, sut.NodeID) []link,
+	ctx context.Context, env *Env, states faultStates, links func(faultState, sut.NodeID) []link,
 	read func(T, context.Context) (map[sut.NodeID]Count, error),
 ) (map[link]Count, error) {
-	all, err := onHosts(env, h.nodes(), func(_ sut.NodeID, host T) (map[sut.NodeID]Count, error) {
+	all, err := onHosts(env, states.nodes(), func(_ sut.NodeID, host T) (map[sut.NodeID]Count, error) {
 		return read(host, ctx)
 	})
 	counts := map[link]Count{}
 	for id := range all {
-		for _, l := range links(h[id], id) {
+		for _, l := range links(states[id], id) {
 			peer := l.to
 			if peer == id {
 				peer = l.from
@@ -313,11 +317,12 @@ func countLinks[T, Count any](
 	return counts, err
 }
 
-// cuttingClients is the kind of impact that cuts a node off from all clients. Unanswered requests
-// would not verify it, since some clients then try another node.
-func cuttingClients() kind {
-	return kind{name: "clients", in: func(h impact) bool { return h.noClients }, watch: watchDropped,
-		apply: withHost(func(ctx context.Context, host cluster.ClientCutter, sum, _ impact) error {
+// clientCutMechanism cuts a node off from all clients. It is verified by dropped packets and not by
+// failed requests, since some clients retry on another node.
+func clientCutMechanism() mechanism {
+	return mechanism{name: "clients",
+		usedBy: func(s faultState) bool { return s.noClients }, watch: watchDropped,
+		apply: withHost(func(ctx context.Context, host cluster.ClientCutter, sum, _ faultState) error {
 			return host.CutClients(ctx, sum.noClients)
 		})}
 }

@@ -14,22 +14,22 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-func processes() []fault {
+func processFaults() []fault {
 	process := func(
 		name, doc string, harms history.Harms, inject injector, by attachspec.Action, targets ...Target,
 	) fault {
 		return fault{name: name, family: "process", doc: doc, harms: harms, targets: targets,
-			needs: []string{wire.SignalProcesses}, commands: uses(by), configure: fixed(inject)}
+			needs: []string{wire.SignalProcesses}, commands: uses(by), configure: noParams(inject)}
 	}
-	some := []Target{Leader, Leader, Follower, Minority}
+	usualTargets := []Target{Leader, Leader, Follower, Minority}
 	paused := process(faultname.Pause, "the process is suspended without noticing it",
-		history.PausesProcess, pause, attachspec.Pause, some...)
-	paused.standard, paused.essential, paused.deposes = true, true, true
+		history.PausesProcess, pause, attachspec.Pause, usualTargets...)
+	paused.standard, paused.essential, paused.deposesLeader = true, true, true
 	killed := process(faultname.Kill, "the process is killed, and started again with its data",
-		history.EndsProcess, kill, attachspec.Kill, append(some, All)...)
-	killed.standard, killed.deposes = true, true
+		history.EndsProcess, kill, attachspec.Kill, append(usualTargets, All)...)
+	killed.standard, killed.deposesLeader = true, true
 	frozen := process("freeze", "the process is frozen, and SIGCONT cannot resume it",
-		history.PausesProcess, signal(freeze), "", some...)
+		history.PausesProcess, signal(freeze), "", usualTargets...)
 	frozen.needs, frozen.commands = []string{wire.FreezeProcesses}, commandUse{}
 	return []fault{
 		paused, killed,
@@ -37,8 +37,8 @@ func processes() []fault {
 			withLearners(kill), attachspec.Kill, All),
 		killLoop(),
 		process("stop", "the process is stopped with SIGTERM, and started again",
-			history.EndsProcess, terminate, attachspec.Stop, some...),
-		rollingRestart(), upgrade(), frozen, pauseSlowly(),
+			history.EndsProcess, terminate, attachspec.Stop, usualTargets...),
+		rollingRestart(), upgrade(), frozen, pauseSlowFault(),
 	}
 }
 
@@ -48,7 +48,7 @@ const freeze cluster.Signal = "freeze"
 // signal returns an injector that stops processes with a signal. Healing continues them, or starts
 // them again on their disk if the signal ended them.
 func signal(sig cluster.Signal) injector {
-	return onTarget(func(*chooser) impact { return impact{process: sig} })
+	return onTarget(func(*chooser) faultState { return faultState{process: sig} })
 }
 
 var (
@@ -60,56 +60,58 @@ var (
 	terminate = signal(cluster.Term)
 )
 
-// processKind is the name of [holdingProcesses].
-const processKind = "process"
+// processMechanismName is the name of [processMechanism].
+const processMechanismName = "process"
 
-// holdingProcesses is the kind of impact that ends or suspends processes.
-func holdingProcesses() kind {
-	return kind{name: processKind, in: func(h impact) bool { return h.process != "" },
-		apply: holdProcess,
-		watch: func(ctx context.Context, env *Env, h impacts) (verifier, error) {
+// processMechanism ends or suspends processes.
+func processMechanism() mechanism {
+	return mechanism{name: processMechanismName,
+		usedBy: func(s faultState) bool { return s.process != "" },
+		apply:  applyProcessState,
+		watch: func(ctx context.Context, env *Env, s faultStates) (verifier, error) {
 			if c := attachspec.Of(env.System); c != nil {
-				return watchSilence(ctx, env, c, h), nil
+				return watchSilence(ctx, env, c, s), nil
 			}
 			state := cluster.Stopped
-			for _, one := range h {
+			for _, one := range s {
 				if one.hasNoProcess() {
 					state = cluster.Gone
 				}
 			}
-			return func(context.Context) (map[string]any, error) { // holdProcess has verified it
+			return func(context.Context) (map[string]any, error) { // applyProcessState has verified it
 				return map[string]any{"state": state}, nil
 			}, nil
 		}}
 }
 
-// holdProcess sends a process the signal in sum, or makes it run again if there is none.
-func holdProcess(ctx context.Context, env *Env, id sut.NodeID, sum, _ impact) error {
+// applyProcessState sends the signal sum.process to a node's process, and checks the result. If
+// there is no signal, it makes the process run again.
+func applyProcessState(ctx context.Context, env *Env, id sut.NodeID, sum, _ faultState) error {
 	host, want := env.Cluster.Host(id), cluster.Stopped
 	switch {
 	case sum.process == "" && sum.mayExit():
 		if st, err := host.State(ctx); err == nil && st == cluster.Stopped {
 			return resume(ctx, host)
 		}
-		return nil // it is started when the reason for that is healed
+		return nil // the fault that may make the node exit starts it when it is healed
 	case sum.process == "":
-		return revive(ctx, env, id)
+		return ensureRunning(ctx, env, id)
 	case sum.hasNoProcess():
 		want = cluster.Gone
 	default: // another fault that is already healed may have ended it
 		if st, err := host.State(ctx); err == nil && st == cluster.Gone {
-			if err := revive(ctx, env, id); err != nil {
+			if err := ensureRunning(ctx, env, id); err != nil {
 				return err
 			}
 		}
 	}
-	if err := env.send(ctx, host, sum.process); err != nil {
+	if err := env.sendSignal(ctx, host, sum.process); err != nil {
 		return err
 	}
-	return expect(ctx, env, id, want)
+	return checkProcess(ctx, env, id, want)
 }
 
-func (e *Env) send(ctx context.Context, host cluster.Host, sig cluster.Signal) error {
+func (e *Env) sendSignal(ctx context.Context, host cluster.Host, sig cluster.Signal) error {
 	if t, ok := host.(cluster.Terminator); ok && sig == cluster.Term {
 		return t.Terminate(ctx, e.Pace.Extend(cluster.UsualPatience))
 	}
@@ -123,8 +125,8 @@ func (e *Env) send(ctx context.Context, host cluster.Host, sig cluster.Signal) e
 	return f.Freeze(ctx)
 }
 
-// expect returns an error if the process of id is not in the state want.
-func expect(ctx context.Context, env *Env, id sut.NodeID, want cluster.State) error {
+// checkProcess returns an error if the process of id is not in the state want.
+func checkProcess(ctx context.Context, env *Env, id sut.NodeID, want cluster.State) error {
 	got, err := env.Cluster.Host(id).State(ctx)
 	if err != nil {
 		return fmt.Errorf("read the state of %s: %w", id, err)
@@ -135,22 +137,24 @@ func expect(ctx context.Context, env *Env, id sut.NodeID, want cluster.State) er
 	return nil
 }
 
-// reachable returns the nodes to which h can be applied. A process cannot be ended twice, and a
-// suspended process does not respond to requests.
-func (e *Env) reachable(nodes []sut.NodeID, h impact) ([]sut.NodeID, error) {
-	if h.process == "" && h.wall == nil && h.monotonic == nil && !h.badDisk() && !h.doubled {
-		return nodes, nil // it does not need a running process
+// eligibleNodes returns the nodes that can be put in the given state despite the other faults in
+// effect, or a [Skip] error if there are none. For example, a process cannot be ended twice, and a
+// suspended process does not handle SIGTERM.
+func (e *Env) eligibleNodes(nodes []sut.NodeID, state faultState) ([]sut.NodeID, error) {
+	skewsClocks := state.wall != nil || state.monotonic != nil
+	if state.process == "" && !skewsClocks && !state.hasDiskFault() && !state.secondProcess {
+		return nodes, nil // the state does not need a running process
 	}
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(id sut.NodeID) bool {
-		switch now := e.ledger.of(id); {
-		case now.hasNoProcess() || now.damaged:
+		switch current := e.faults.stateOf(id); {
+		case current.hasNoProcess() || current.damaged:
 			return true
-		case now.mayHang() && (h.process == freeze || h.wall != nil || h.monotonic != nil):
+		case current.mayHang() && (state.process == freeze || skewsClocks):
 			return true
-		case now.process == freeze:
-			return h.process != cluster.Kill
+		case current.process == freeze:
+			return state.process != cluster.Kill
 		default:
-			return now.process == cluster.Stop && h.process == cluster.Term
+			return current.process == cluster.Stop && state.process == cluster.Term
 		}
 	})
 	if len(nodes) == 0 {
@@ -161,41 +165,42 @@ func (e *Env) reachable(nodes []sut.NodeID, h impact) ([]sut.NodeID, error) {
 
 // restart kills nodes for step, calls do, and starts the nodes again.
 func (e *Env) restart(ctx context.Context, step Step, nodes []sut.NodeID, do func() error) error {
-	h := forEach(nodes, impact{process: cluster.Kill})
-	if err := e.awaitMajority(ctx, step, h); err != nil {
+	states := sameState(nodes, faultState{process: cluster.Kill})
+	if err := e.awaitMajority(ctx, step, states); err != nil {
 		return err
 	}
-	err := e.impose(ctx, step.piece(), h)
+	err := e.apply(ctx, step.partID(), states)
 	if err == nil {
 		err = do()
 	}
-	return errors.Join(err, e.impose(ctx, step.piece(), nil))
+	return errors.Join(err, e.apply(ctx, step.partID(), nil))
 }
 
-// revive continues or starts the process of id until it runs: a process that looks stopped may be
-// about to exit. It does not start a node that is certainly not a member or has lost its disk.
-func revive(ctx context.Context, env *Env, id sut.NodeID) error {
-	ctx, cancel := context.WithTimeout(ctx, env.stepLimit())
+// ensureRunning resumes or starts the process of id. It repeats that until the process runs, since
+// a process that looks suspended may be about to exit. It does not start a node that is certainly
+// not a member, has lost its disk, or still waits to be added.
+func ensureRunning(ctx context.Context, env *Env, id sut.NodeID) error {
+	ctx, cancel := context.WithTimeout(ctx, env.stepTimeout())
 	defer cancel()
 	host := env.Cluster.Host(id)
 	var err error
-	late := poll(ctx, func() bool {
+	timeoutErr := poll(ctx, func() bool {
 		var st cluster.State
 		st, err = host.State(ctx)
-		absent := !env.belongs(id) || env.members.isLost(id) || env.members.isUnstarted(id)
+		absent := !env.shouldRun(id) || env.members.hasLostDisk(id) || env.members.isUnstarted(id)
 		switch {
 		case err != nil || st == cluster.Running || st == cluster.Gone && absent:
 			return true
 		case st == cluster.Gone:
 			err = host.Start(ctx)
-			env.activity.restarted(id)
+			env.activity.recordRestart(id)
 		default:
 			err = resume(ctx, host)
 		}
 		return err != nil
 	})
 	if err == nil {
-		err = late
+		err = timeoutErr
 	}
 	if err != nil {
 		return fmt.Errorf("bring %s back: %w", id, err)

@@ -18,19 +18,19 @@ import (
 // reactionHarms is the harms of the faults that provoke an election and then disturb it.
 const reactionHarms = history.EndsProcess | history.CutsLinks | history.PausesProcess
 
-// reactions returns the faults that react to an event. Classic bugs of Raft show at such moments,
-// which random faults rarely hit.
-func reactions() []fault {
+// reactiveFaults returns the faults that provoke an event, such as an election, and hit a node
+// right after it. Classic Raft bugs need such timing, which random faults rarely achieve.
+func reactiveFaults() []fault {
 	cutAndKill := usesIfNamed(attachspec.CutLink, attachspec.Kill)
 	reaction := func(
 		name, doc string, provoke injector, on string, followUp injector, commands commandUse,
 	) fault {
-		return fault{name: name, family: "reactive", doc: doc, reacts: true,
-			harms:   reactionHarms,
-			min:     5, // two nodes fail
-			targets: []Target{Leader}, needs: []string{wire.CutLinks, wire.SignalProcesses},
-			lacks: lacksEvent(on), commands: commands,
-			configure: fixed(react(provoke, on, followUp, false))}
+		return fault{name: name, family: "reactive", doc: doc, reactive: true,
+			harms:    reactionHarms,
+			minNodes: 5, // two nodes fail
+			targets:  []Target{Leader}, needs: []string{wire.CutLinks, wire.SignalProcesses},
+			missingFeature: needsEvent(on), commands: commands,
+			configure: noParams(react(provoke, on, followUp, false))}
 	}
 	first := reaction("reactive-leader-kill",
 		"the leader is cut off, and the next leader is killed when it is elected",
@@ -39,12 +39,13 @@ func reactions() []fault {
 	config := reaction(faultname.ReactiveConfigKill,
 		"all members are replaced, and the leader is killed when joint consensus begins",
 		nil, "joint", nil, commandUse{})
-	config.configure = fixed(react(onMembers(swapMembers), "joint", kill, true))
+	config.configure = noParams(react(onMembers(swapMembers), "joint", kill, true))
 	config.harms = history.EndsProcess | history.ChangesMembers
-	config.lacks = func(s sut.System) string {
-		return cmp.Or(lacksMembership(s), lacksEvent("joint")(s))
+	config.missingFeature = func(s sut.System) string {
+		return cmp.Or(needsMembership(s), needsEvent("joint")(s))
 	}
-	config.min, config.targets, config.spares = 3, []Target{All}, onePerMember // no other node is down
+	// Three nodes suffice, since only the leader is killed.
+	config.minNodes, config.targets, config.spares = 3, []Target{All}, onePerMember
 	return []fault{
 		first,
 		reaction("reactive-leader-cut",
@@ -64,12 +65,12 @@ func reactions() []fault {
 	}
 }
 
-// withEvent separates a missing trace from the event that a fault needs in the trace.
+// withEvent joins the feature and the event in the result of [needsEvent]. [Suits] splits the text
+// there.
 const withEvent = " with the event "
 
-// lacksEvent returns the missing feature for faults that react to an event, if the system does not
-// support it.
-func lacksEvent(event string) func(sut.System) string {
+// needsEvent returns the [fault.missingFeature] of a fault that must be able to observe an event.
+func needsEvent(event string) func(sut.System) string {
 	return func(s sut.System) string {
 		if reportsEvent(s, event) {
 			return ""
@@ -81,27 +82,27 @@ func lacksEvent(event string) func(sut.System) string {
 // reportsEvent reports whether an event can be seen in a system: in the traces or logs of its
 // nodes, by polling them, or by the agents.
 func reportsEvent(s sut.System, event string) bool {
-	if whyHidden(s, event) != "" {
+	if whyUnobservable(s, event) != "" {
 		return false
 	}
 	return capability.Of(s).Traced && event != logevent.SnapshotSent || logsEvent(s, event) ||
 		slices.Contains(polledEvents(), event) || slices.Contains(observedEvents(), event)
 }
 
-// reactLimit bounds the wait for a provoked event, unless an election may take longer.
-const reactLimit = 3 * time.Second
+// reactTimeout bounds the wait for a provoked event, unless an election may take longer.
+const reactTimeout = 3 * time.Second
 
 // react returns an injector that provokes an event with one fault, and injects another fault into
 // the node in which the event happens. With mayFail, the second fault may make the first fault
 // fail.
 func react(provoke injector, on string, followUp injector, mayFail bool) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
-		t, err := env.eventTrigger(ctx, on, max(reactLimit, env.electionTime()))
+		t, err := env.eventTrigger(ctx, on, max(reactTimeout, env.electionTime()))
 		if err != nil {
 			return Effect{}, err
 		}
 		t.provoke = func() (Effect, error) { return provoke(ctx, env, step.part(0)) }
 		t.provokeMayFail = mayFail
-		return t.fire(ctx, env, step.part(1).at(Struck), followUp)
+		return t.fire(ctx, env, step.part(1).withTarget(Struck), followUp)
 	}
 }

@@ -15,21 +15,21 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// rhythm says how long a repeated fault is in effect and then healed, each time.
-type rhythm struct {
-	// on and off are how long the fault is in effect and healed each time. A duration of zero is
-	// chosen at random, and least is its lower bound.
-	on, off, least time.Duration
-	// moves says that the target is resolved again each time; otherwise the nodes stay the same.
-	moves bool
+// dutyCycle says how long a repeated fault is in effect and then healed, each time.
+type dutyCycle struct {
+	// on and off are the lengths of the two phases: in effect, and healed. If a length is zero, each
+	// such phase gets a random length of at least minPhase.
+	on, off, minPhase time.Duration
+	// retarget resolves the target again for each repetition; otherwise the nodes stay the same.
+	retarget bool
 }
 
 func flap() fault {
 	return fault{name: "network-flap", family: "network",
-		doc: "links are cut and restored, several times per second", min: 2,
+		doc: "links are cut and restored, several times per second", minNodes: 2,
 		harms: history.CutsLinks | history.DisturbsMessages, commands: usesIfNamed(attachspec.CutLink),
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.CutLinks},
-		configure: repeated(isolate, rhythm{least: 50 * time.Millisecond})}
+		configure: repeated(isolate, dutyCycle{minPhase: 50 * time.Millisecond})}
 }
 
 func killLoop() fault {
@@ -37,7 +37,7 @@ func killLoop() fault {
 		doc:   "the process is repeatedly killed soon after it starts",
 		harms: history.EndsProcess, commands: usesIfNamed(attachspec.Kill),
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.SignalProcesses},
-		configure: repeated(kill, rhythm{on: time.Millisecond, least: 20 * time.Millisecond})}
+		configure: repeated(kill, dutyCycle{on: time.Millisecond, minPhase: 20 * time.Millisecond})}
 }
 
 func strobe() fault {
@@ -45,16 +45,16 @@ func strobe() fault {
 		doc:     "the wall clock jumps back and forth, many times per second",
 		harms:   history.SetsWallClock,
 		targets: []Target{Leader, Follower, Minority}, needs: []string{wire.SkewClocks},
-		configure: repeated(skewClocks(jump, nil), rhythm{least: 5 * time.Millisecond})}
+		configure: repeated(skewClocks(randomJump, nil), dutyCycle{minPhase: 5 * time.Millisecond})}
 }
 
-// repeated returns a configure function for a repeated fault whose rhythm is a parameter.
-func repeated(inject injector, r rhythm) func(*settings) injector {
-	return func(s *settings) injector { return repeat(inject, r.with(s)) }
+// repeated returns a [fault.configure] function that repeats inject. r is the default duty cycle.
+func repeated(inject injector, r dutyCycle) configureFunc {
+	return func(s *paramReader) injector { return repeat(inject, r.withParams(s)) }
 }
 
-// with returns r with the parameters of a fault.
-func (r rhythm) with(s *settings) rhythm {
+// withParams returns r, overridden by the parameters "on" and "off".
+func (r dutyCycle) withParams(s *paramReader) dutyCycle {
 	if d, ok := s.duration("on", "the length of each repetition", time.Millisecond, time.Hour); ok {
 		r.on = d
 	}
@@ -65,39 +65,41 @@ func (r rhythm) with(s *settings) rhythm {
 }
 
 const (
-	// spread is the range of a random phase, as a multiple of the shortest phase.
-	spread = 8
-	// drawnPhases is the number of phases that are chosen at random. A longer loop repeats them.
-	drawnPhases = 32
+	// A random phase exceeds minPhase by up to phaseSpread times minPhase.
+	phaseSpread = 8
+	// numRandomPhases is the number of phases that are chosen at random. A longer loop repeats them.
+	numRandomPhases = 32
 )
 
-// drawPhases returns the lengths of successive phases.
-func (r rhythm) drawPhases(rng *rand.Rand) (phases []time.Duration) {
-	for range drawnPhases {
-		phases = append(phases, r.least+time.Duration(rng.Int64N(int64(spread*r.least))))
+// randomPhases returns the lengths of successive phases.
+func (r dutyCycle) randomPhases(rng *rand.Rand) (phases []time.Duration) {
+	for range numRandomPhases {
+		phases = append(phases, r.minPhase+time.Duration(rng.Int64N(int64(phaseSpread*r.minPhase))))
 	}
 	return phases
 }
 
 // repeat returns an injector that injects and heals another fault again and again, until it is
 // healed itself.
-func repeat(inject injector, r rhythm) injector {
-	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
+func repeat(inject injector, r dutyCycle) injector {
+	return targeted(func(
+		ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
+	) (Effect, error) {
 		step := c.step
-		always := forEach(nodes, impact{repeated: true})
-		if err := env.awaitMajority(ctx, step, always); err != nil {
+		marker := sameState(nodes, faultState{repeated: true})
+		if err := env.awaitMajority(ctx, step, marker); err != nil {
 			return Effect{Nodes: nodes}, err
 		}
-		l := &loop{rhythm: r, inject: inject, env: env, step: step, nodes: nodes, chooser: c,
+		l := &loop{dutyCycle: r, inject: inject, env: env, step: step, nodes: nodes, chooser: c,
 			stop: make(chan struct{}), done: make(chan struct{})}
 		if r.on == 0 || r.off == 0 {
-			l.phases = choose(c, "phases", r.drawPhases)
+			l.phases = choose(c, "phases", r.randomPhases)
 		}
 		l.step.KeepMajority, c.step.Chosen = false, nil
-		env.ledger.set(step.piece(), always)
+		env.faults.set(step.partID(), marker)
 		eff, err := l.injectOnce(ctx)
 		if err != nil {
-			env.ledger.set(step.piece(), nil)
+			env.faults.set(step.partID(), nil)
 			return eff, err
 		}
 		go l.run(context.WithoutCancel(ctx))
@@ -108,7 +110,7 @@ func repeat(inject injector, r rhythm) injector {
 
 // loop is a running repeated fault.
 type loop struct {
-	rhythm
+	dutyCycle
 	inject  injector
 	env     *Env
 	step    Step
@@ -120,27 +122,27 @@ type loop struct {
 	done chan struct{} // closed when run has ended
 
 	// The fields below are owned by run until done.
-	phases  []time.Duration // the random phases, the next phase first
-	times   int             // number of injections
-	current Effect          // of the last injection
-	failed  error
+	phases     []time.Duration // the random phases, the next phase first
+	injections int             // number of injections
+	current    Effect          // of the last injection
+	firstErr   error
 }
 
 // injectOnce injects the fault into all nodes once.
 func (l *loop) injectOnce(ctx context.Context) (all Effect, err error) {
 	defer func() { l.current = all }()
-	l.times++
-	if l.moves && l.times > 1 {
+	l.injections++
+	if l.retarget && l.injections > 1 {
 		if l.nodes, err = l.env.resolve(ctx, l.chooser); err != nil {
 			return all, err
 		}
 	}
 	for i, id := range l.nodes {
-		eff, err := l.inject(ctx, l.env, l.step.part(i*repeatStride).at(Target(id)))
+		eff, err := l.inject(ctx, l.env, l.step.part(i*repeatStride).withTarget(Target(id)))
 		if faultrecord.UnverifiedIn(all.Evidence) != "" {
 			eff.Evidence = all.Evidence
 		}
-		all = together(all, eff)
+		all = combineEffects(all, eff)
 		if all.Evidence = eff.Evidence; err != nil {
 			return all, err
 		}
@@ -161,11 +163,12 @@ func (l *loop) heal(ctx context.Context) error {
 	return err
 }
 
+// run alternately heals and injects the fault, until end is called or a heal fails.
 func (l *loop) run(ctx context.Context) {
 	defer close(l.done)
 	for {
 		more := l.wait(l.on)
-		limited, cancel := context.WithTimeout(ctx, l.env.stepLimit())
+		limited, cancel := context.WithTimeout(ctx, l.env.stepTimeout())
 		err := l.heal(limited)
 		if err == nil && more && l.wait(l.off) {
 			_, err = l.injectOnce(limited)
@@ -173,8 +176,8 @@ func (l *loop) run(ctx context.Context) {
 			more = false
 		}
 		cancel()
-		if err != nil && l.failed == nil {
-			l.failed = fmt.Errorf("injection %d: %w", l.times, err)
+		if err != nil && l.firstErr == nil {
+			l.firstErr = fmt.Errorf("injection %d: %w", l.injections, err)
 		}
 		if !more {
 			return
@@ -182,7 +185,8 @@ func (l *loop) run(ctx context.Context) {
 	}
 }
 
-// wait waits for the end of a phase, and reports whether the loop continues.
+// wait sleeps for d, or for the next random phase if d is zero. It returns false if the loop was
+// stopped meanwhile.
 func (l *loop) wait(d time.Duration) bool {
 	if d == 0 && len(l.phases) > 0 {
 		d, l.phases = l.phases[0], append(l.phases[1:], l.phases[0])
@@ -204,12 +208,12 @@ func (l *loop) end(ctx context.Context) (any, error) {
 		return nil, context.Cause(ctx)
 	}
 	if err := l.heal(ctx); err != nil {
-		return nil, errors.Join(err, l.failed)
+		return nil, errors.Join(err, l.firstErr)
 	}
-	l.env.ledger.set(l.step.piece(), nil)
-	evidence := map[string]any{"times": l.times}
-	if l.failed != nil { // a single failure; the loop continued
-		evidence["failed"] = l.failed.Error()
+	l.env.faults.set(l.step.partID(), nil)
+	evidence := map[string]any{"times": l.injections}
+	if l.firstErr != nil { // a single failure; the loop continued
+		evidence["failed"] = l.firstErr.Error()
 	}
 	return evidence, nil
 }

@@ -13,7 +13,8 @@ import (
 func TestRepeatedFaultFollowsTheLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 5)
-		falls := repeat(isolate, rhythm{moves: true, on: 5 * time.Millisecond, off: time.Millisecond})
+		falls := repeat(isolate, dutyCycle{retarget: true, on: 5 * time.Millisecond,
+			off: time.Millisecond})
 		eff, err := falls(t.Context(), env, Step{ID: 1, Target: Leader})
 		if err != nil {
 			t.Fatal(err)
@@ -21,7 +22,7 @@ func TestRepeatedFaultFollowsTheLeader(t *testing.T) {
 		hit := map[sut.NodeID]bool{}
 		for begin := time.Now(); len(hit) < 2; time.Sleep(time.Millisecond) {
 			cut := cutNow(env)
-			for _, id := range env.ids() {
+			for _, id := range env.voters() {
 				if cut[link{id, "n6"}] { // a spare node, from which each target is cut off
 					hit[id] = true
 				}
@@ -47,7 +48,7 @@ func TestRepeatedFaultKeepsTheTimesOfAnEarlierRun(t *testing.T) {
 			return Effect{}, nil
 		}
 		step := Step{ID: 1, Target: Leader, Chosen: Choices{"phases": json.RawMessage("[1000000]")}}
-		eff, err := repeat(count, rhythm{least: time.Hour})(t.Context(), up(t, 3), step)
+		eff, err := repeat(count, dutyCycle{minPhase: time.Hour})(t.Context(), up(t, 3), step)
 		if err != nil {
 			t.Fatal(err)
 		}

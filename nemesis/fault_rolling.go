@@ -18,9 +18,9 @@ import (
 func rollingRestart() fault {
 	return fault{name: faultname.RollingRestart, family: "process", usual: true, lengthy: true,
 		doc:   "the nodes are restarted one after the other, as in an upgrade",
-		harms: history.RestartsProcess, majority: always, commands: uses(attachspec.Stop),
+		harms: history.RestartsProcess, majority: alwaysKept, commands: uses(attachspec.Stop),
 		targets: []Target{All}, needs: []string{wire.SignalProcesses},
-		configure: fixed(aimed(restartInTurn("restarted", nil)))}
+		configure: noParams(targeted(restartInTurn("restarted", nil)))}
 }
 
 // UpgradeFault is the name of the fault for which [Plan] has two fixed times: a minority is
@@ -29,35 +29,36 @@ func rollingRestart() fault {
 const UpgradeFault = "upgrade"
 
 func upgrade() fault {
-	return fault{name: UpgradeFault, family: "process", optional: true, phased: true, majority: always,
-		doc:   "the nodes are restarted one after the other with the build of --upgrade-to",
-		harms: history.RestartsProcess, requires: underTest,
+	return fault{name: UpgradeFault, family: "process", optional: true, twoPhase: true,
+		majority: alwaysKept,
+		doc:      "the nodes are restarted one after the other with the build of --upgrade-to",
+		harms:    history.RestartsProcess, nodeTrait: underTest,
 		targets: []Target{Minority, All}, needs: []string{wire.SignalProcesses},
-		configure: fixed(withLearners(func(ctx context.Context, env *Env, step Step) (Effect, error) {
+		configure: noParams(withLearners(func(ctx context.Context, env *Env, step Step) (Effect, error) {
 			env.members.upgrading.Store(true)
-			return aimedAt(underTest, restartInTurn("upgraded", useNewBuild))(ctx, env, step)
+			return targetedIf(underTest, restartInTurn("upgraded", useNewBuild))(ctx, env, step)
 		}))}
 }
 
 // useNewBuild makes the next process of a host run the new build. It reports whether that is a
 // change.
 func useNewBuild(host cluster.Host) bool {
-	u, able := host.(cluster.Upgrader)
-	return able && u.Upgrade()
+	u, ok := host.(cluster.Upgrader)
+	return ok && u.Upgrade()
 }
 
 // restartInTurn returns an injector that restarts nodes one after the other. If change is not
 // nil, it is called before each restart, and the node is skipped if it returns false. There is
 // nothing to heal.
-func restartInTurn(what string, change func(cluster.Host) bool) targetedInjector {
+func restartInTurn(evidenceKey string, change func(cluster.Host) bool) targetedInjector {
 	return func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
 		var done []sut.NodeID
 		evidence := map[string]any{}
 		for i, id := range nodes {
-			if change != nil && !change(env.Cluster.Host(id)) || !env.belongs(id) {
+			if change != nil && !change(env.Cluster.Host(id)) || !env.shouldRun(id) {
 				continue
 			}
-			one, err := terminate(ctx, env, c.step.part(i).at(Target(id)))
+			stopped, err := terminate(ctx, env, c.step.part(i).withTarget(Target(id)))
 			if Skipped(err) { // another fault has stopped it
 				if change != nil { // it starts with the change when that fault is healed
 					done = append(done, id)
@@ -65,52 +66,53 @@ func restartInTurn(what string, change func(cluster.Host) bool) targetedInjector
 				continue
 			}
 			done = append(done, id)
-			if reason := faultrecord.UnverifiedIn(one.Evidence); reason != "" {
+			if reason := faultrecord.UnverifiedIn(stopped.Evidence); reason != "" {
 				evidence[faultrecord.UnverifiedKey] = reason
 			}
 			if err == nil {
-				_, err = one.Undo(ctx)
+				_, err = stopped.Undo(ctx)
 			}
 			if err == nil {
-				err = env.awaitResponse(ctx, id, max(readyLimit, env.bootLimit))
+				err = env.awaitResponse(ctx, id, max(readyTimeout, env.bootLimit))
 			}
 			if err != nil {
-				return Effect{Nodes: done, Undo: one.Undo}, err
+				return Effect{Nodes: done, Undo: stopped.Undo}, err
 			}
 		}
 		if len(done) == 0 {
-			return Effect{}, Skip("none of the nodes %v could be %s", nodes, what)
+			return Effect{}, Skip("none of the nodes %v could be %s", nodes, evidenceKey)
 		}
-		evidence[what] = done
+		evidence[evidenceKey] = done
 		return Effect{Nodes: done, Evidence: evidence}, nil
 	}
 }
 
-// readyLimit bounds the time until a node responds after a restart: a JVM takes some seconds.
-const readyLimit = 10 * time.Second
+// readyTimeout bounds the time until a node responds after a restart: a JVM takes some seconds.
+const readyTimeout = 10 * time.Second
 
-// ready waits until a node responds. It returns errExited at once if the node's process has exited.
-func (e *Env) ready(ctx context.Context, id sut.NodeID) error {
-	return e.awaitResponse(ctx, id, readyLimit)
+// awaitReady waits until a node responds. It returns errExited at once if the node's process has
+// exited.
+func (e *Env) awaitReady(ctx context.Context, id sut.NodeID) error {
+	return e.awaitResponse(ctx, id, readyTimeout)
 }
 
-// awaitResponse is like ready with the given limit.
+// awaitResponse is like [Env.awaitReady] with the given timeout.
 func (e *Env) awaitResponse(ctx context.Context, id sut.NodeID, limit time.Duration) error {
 	ctx, cancel := e.waits.begin(ctx, e.Pace.Extend(limit), string(id)+" to respond after its start")
 	defer cancel()
-	var last error
+	var lastErr error
 	err := poll(ctx, func() bool {
-		if _, last = e.Admin.Status(ctx, id); last == nil {
+		if _, lastErr = e.Admin.Status(ctx, id); lastErr == nil {
 			return true
 		}
 		st, err := e.Cluster.Host(id).State(ctx)
 		if err == nil && st == cluster.Gone {
-			last = errExited
+			lastErr = errExited
 		}
-		return errors.Is(last, errExited)
+		return errors.Is(lastErr, errExited)
 	})
-	if last != nil {
-		return fmt.Errorf("%s does not answer after its start: %w", id, errors.Join(err, last))
+	if lastErr != nil {
+		return fmt.Errorf("%s does not answer after its start: %w", id, errors.Join(err, lastErr))
 	}
 	return nil
 }

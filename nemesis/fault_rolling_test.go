@@ -31,7 +31,7 @@ func TestRollingRestart(t *testing.T) {
 			t.Errorf("%v are down, want n2", down)
 		}
 		n.Heal(t.Context())
-		for _, id := range env.ids() {
+		for _, id := range env.voters() {
 			if st, err := env.Cluster.Host(id).State(t.Context()); st != cluster.Running || err != nil {
 				t.Errorf("%s is %s, %v", id, st, err)
 			}
@@ -44,7 +44,7 @@ func TestReachableSkipsSuspendedNodes(t *testing.T) {
 		env := up(t, 3)
 		injectAll(t, env, Step{ID: 1, Fault: "pause", Target: "n1"})
 		for sig, want := range map[cluster.Signal]bool{cluster.Term: false, cluster.Kill: true} {
-			got, _ := env.reachable([]sut.NodeID{"n1"}, impact{process: sig})
+			got, _ := env.eligibleNodes([]sut.NodeID{"n1"}, faultState{process: sig})
 			if slices.Contains(got, "n1") != want {
 				t.Errorf("%s: reachable nodes are %v; want n1 among them: %v", sig, got, want)
 			}
@@ -141,17 +141,17 @@ func TestUpgradeTargetParameter(t *testing.T) {
 // booting is an Admin that responds to status requests only from the nth one on.
 type booting struct {
 	Admin
-	asked, answers int
+	asked, respondsAt int
 }
 
 func (b *booting) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
-	if b.asked++; b.asked < b.answers {
+	if b.asked++; b.asked < b.respondsAt {
 		return sut.Status{}, errors.New("still booting")
 	}
 	return b.Admin.Status(ctx, id)
 }
 
-func TestHealWaitsUntilTheNodeAnswers(t *testing.T) {
+func TestHealWaitsUntilTheNodeResponds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
 		n, err := New(env, Schedule{Steps: []Step{{ID: 1, Fault: "kill", Target: "n1"}}}, 0,
@@ -160,7 +160,7 @@ func TestHealWaitsUntilTheNodeAnswers(t *testing.T) {
 			t.Fatal(err)
 		}
 		act(t, n)
-		slow := &booting{Admin: env.Admin, answers: 3}
+		slow := &booting{Admin: env.Admin, respondsAt: 3}
 		env.Admin = slow
 		if healed := act(t, n); healed.Outcome != Healed || slow.asked != 3 {
 			t.Errorf("%s after %d requests, want healed after 3", healed.Outcome, slow.asked)

@@ -14,13 +14,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
-// The name of a kind of node after one of these prefixes is a target.
+// A cluster may have several kinds of node, such as storage nodes and gateways. These prefixes turn
+// the name of a kind into a target, as in "one-gateway" and "all-gateway".
 const (
 	oneOfKind = "one-"
 	allOfKind = "all-"
 )
 
-// kindName returns the kind of node that t is aimed at, or "" if t is another target.
+// kindName returns the kind of node that t targets, or "" if t is another target.
 func (t Target) kindName() string {
 	for _, prefix := range []string{oneOfKind, allOfKind} {
 		if name, ok := strings.CutPrefix(string(t), prefix); ok {
@@ -38,9 +39,9 @@ type nodeKind struct {
 	hasPrimary bool // one of the nodes may be the [Primary]
 }
 
-// nodeKindsOf returns the kinds of node of s, which may be nil; nil if all nodes are alike.
+// nodeKindsOf returns the kinds of node of s. It returns nil if s is nil or has only one kind.
 func nodeKindsOf(s sut.System) (all []nodeKind) {
-	has := capability.Of(s)
+	caps := capability.Of(s)
 	numbered := kindsOf(s)
 	var nodes []sut.Node // a plan is generated before the nodes have their addresses
 	for _, k := range numbered {
@@ -54,13 +55,13 @@ func nodeKindsOf(s sut.System) (all []nodeKind) {
 		})
 		source := capability.KindsOf(s)[i].Source
 		all = append(all, nodeKind{k, hasData, i == 0 || source == sut.Source{},
-			k.Serves && has.HasPrimary()})
+			k.Serves && caps.HasPrimary()})
 	}
 	return all
 }
 
-func (k nodeKind) one() Target { return Target(oneOfKind + k.Name) }
-func (k nodeKind) all() Target { return Target(allOfKind + k.Name) }
+func (k nodeKind) targetOne() Target { return Target(oneOfKind + k.Name) }
+func (k nodeKind) targetAll() Target { return Target(allOfKind + k.Name) }
 
 // trait is what a fault requires of a node. The zero value requires nothing.
 type trait string
@@ -87,32 +88,34 @@ func (k nodeKind) has(t trait) bool {
 	return true
 }
 
-// requirement returns what f requires of the nodes of its target.
-func (f fault) requirement() trait {
-	if f.changesMembers || f.reacts {
+// requiredTrait returns what f requires of the nodes of its target.
+func (f fault) requiredTrait() trait {
+	if f.changesMembers || f.reactive {
 		return votes
 	}
-	return f.requires
+	return f.nodeTrait
 }
 
-// having returns the nodes of ids that have a trait. The error is of [Skip] if no node has it.
-func (e *Env) having(t trait, ids []sut.NodeID) ([]sut.NodeID, error) {
-	able, top := slices.Clone(ids), e.topology()
-	for _, k := range e.members.described { // set by e.topology
-		able = slices.DeleteFunc(able, func(id sut.NodeID) bool {
+// filterByTrait returns the nodes of ids that have a trait, or a [Skip] error if none has it.
+func (e *Env) filterByTrait(t trait, ids []sut.NodeID) ([]sut.NodeID, error) {
+	eligible, top := slices.Clone(ids), e.topology()
+	for _, k := range e.members.nodeKinds { // set by e.topology
+		eligible = slices.DeleteFunc(eligible, func(id sut.NodeID) bool {
 			return !k.has(t) && top.Kinds.Of(id).Name == k.Name
 		})
 	}
-	if len(able) == 0 && len(ids) > 0 {
+	if len(eligible) == 0 && len(ids) > 0 {
 		return nil, Skip("the fault hits only nodes that %s, which excludes %v", t, ids)
 	}
-	return able, nil
+	return eligible, nil
 }
 
-// aimedAt is like [aimed], but leaves out the nodes of the target that lack a trait.
-func aimedAt(t trait, do targetedInjector) injector {
-	return aimed(func(ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID) (Effect, error) {
-		nodes, err := env.having(t, nodes)
+// targetedIf is like [targeted], but leaves out the nodes of the target that lack a trait.
+func targetedIf(t trait, do targetedInjector) injector {
+	return targeted(func(
+		ctx context.Context, env *Env, c *chooser, nodes []sut.NodeID,
+	) (Effect, error) {
+		nodes, err := env.filterByTrait(t, nodes)
 		if err != nil {
 			return Effect{}, err
 		}
@@ -123,22 +126,22 @@ func aimedAt(t trait, do targetedInjector) injector {
 // nonVoters lists the nodes of the kinds that do not vote.
 func (e *Env) nonVoters() []sut.NodeID { return e.topology().Kinds.NonVoters() }
 
-// present lists the voting members and the nodes of the kinds that do not vote, in order.
-func (e *Env) present() []sut.NodeID { return sorted(append(e.ids(), e.nonVoters()...)) }
+// activeNodes lists the voting members and the nodes of the kinds that do not vote, in order.
+func (e *Env) activeNodes() []sut.NodeID { return sorted(append(e.voters(), e.nonVoters()...)) }
 
-// belongs reports whether a node should run: it is a member, or of a kind that does not vote.
-func (e *Env) belongs(id sut.NodeID) bool {
+// shouldRun reports whether a node should run: it is a member, or of a kind that does not vote.
+func (e *Env) shouldRun(id sut.NodeID) bool {
 	return e.topology().IsMember(id) || slices.Contains(e.nonVoters(), id)
 }
 
-// ofKind returns the present nodes of a kind.
+// ofKind returns the [Env.activeNodes] of the named kind.
 func (e *Env) ofKind(name string) []sut.NodeID {
 	known := e.topology().Kinds
-	return slices.DeleteFunc(e.present(),
+	return slices.DeleteFunc(e.activeNodes(),
 		func(id sut.NodeID) bool { return known.Of(id).Name != name })
 }
 
-// resolveKind returns the nodes of a target that is aimed at a kind.
+// resolveKind returns the nodes of a target that targets a kind.
 func (e *Env) resolveKind(t Target, rng *rand.Rand) ([]sut.NodeID, error) {
 	ids := e.ofKind(t.kindName())
 	switch {
@@ -147,7 +150,7 @@ func (e *Env) resolveKind(t Target, rng *rand.Rand) ([]sut.NodeID, error) {
 	case strings.HasPrefix(string(t), allOfKind):
 		return ids, nil
 	}
-	return e.drawOne(ids, rng, t)
+	return e.pickOne(ids, rng, t)
 }
 
 // ErrWrongKind is wrapped by the error for a target whose kind of node the fault cannot hit.
@@ -159,7 +162,7 @@ func checkKinds(f Fault, t Target, s sut.System) error {
 	if s == nil {
 		return nil
 	}
-	all, need := nodeKindsOf(s), dataOf(f).requirement()
+	all, need := nodeKindsOf(s), definitionOf(f).requiredTrait()
 	for name := range strings.SplitSeq(strings.ReplaceAll(string(t), "=", "+"), "+") {
 		named := Target(name).kindName()
 		i := slices.IndexFunc(all, func(k nodeKind) bool {
@@ -181,14 +184,14 @@ func checkKinds(f Fault, t Target, s sut.System) error {
 	return nil
 }
 
-// rolesOf returns the roles, followed by the targets that are aimed at the kinds of node of s.
+// rolesOf returns the roles, followed by the targets that target the kinds of node of s.
 func rolesOf(s sut.System) []Target {
 	all := roles()
 	if capability.Of(s).HasPrimary() {
 		all = append(all, Primary)
 	}
 	for _, k := range nodeKindsOf(s) {
-		all = append(all, k.one(), k.all())
+		all = append(all, k.targetOne(), k.targetAll())
 	}
 	return all
 }

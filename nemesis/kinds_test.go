@@ -51,7 +51,7 @@ func injectAndHeal(t *testing.T, env *Env, step Step) Value {
 		t.Errorf("healed: %+v", out)
 	}
 	for _, node := range env.Cluster.Nodes() {
-		if err := expect(t.Context(), env, node.ID, cluster.Running); err != nil {
+		if err := checkProcess(t.Context(), env, node.ID, cluster.Running); err != nil {
 			t.Error(err)
 		}
 	}
@@ -107,8 +107,8 @@ func TestNonVotersKeepOutOfDiskFaultsAndMembers(t *testing.T) {
 				t.Errorf("%s: %s (%s)", fault, v.Outcome, v.Reason)
 			}
 		}
-		if ids, err := env.newcomers(1, false); err != nil || ids[0] != "n8" {
-			t.Errorf("newcomers = %v, %v; want n8", ids, err)
+		if ids, err := env.reserveSpares(1, false); err != nil || ids[0] != "n8" {
+			t.Errorf("reserveSpares = %v, %v; want n8", ids, err)
 		}
 	})
 }
@@ -119,7 +119,9 @@ func TestGatewaysAreOnEverySideOfAPartition(t *testing.T) {
 		for seed := range uint64(20) {
 			step := Step{ID: 1, Fault: "partition-halves", Target: Minority, Seed: seed}
 			cut := injectAndHeal(t, env, step).Effects["n4"].CutFrom
-			votersLost[len(slices.DeleteFunc(cut, func(id string) bool { return numberOf(id) > 3 }))] = true
+			votersLost[len(slices.DeleteFunc(cut, func(id string) bool {
+				return nodeNumber(id) > 3
+			}))] = true
 			step.KeepMajority = true
 			if v := injectAndHeal(t, env, step); v.Outcome != Installed || !*v.Majority {
 				t.Errorf("seed %d, keeping a majority: %+v", seed, v)
@@ -131,7 +133,7 @@ func TestGatewaysAreOnEverySideOfAPartition(t *testing.T) {
 	})
 }
 
-func TestDrawnPlansHitEveryKindAndStillTheVoters(t *testing.T) {
+func TestRandomPlansHitEveryKindAndStillTheVoters(t *testing.T) {
 	faults, _ := Select([]string{"default"}, 3)
 	w := Wishes{Faults: faults, Nodes: 3, System: layered{fake.New(fake.Behaviour{})},
 		TimeLimit: 20 * time.Second, Interval: 5 * time.Second, Duration: 2 * time.Second}

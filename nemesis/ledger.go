@@ -12,86 +12,80 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// impact is the state in which faults put one node. The zero value is a healthy node. In contrast,
-// [history.Harms] is what a fault may do at any time.
-type impact struct {
+// faultState is the state in which faults put one node. The zero value is a healthy node. It
+// describes what is in effect now, whereas [history.Harms] declares what a fault may ever do.
+type faultState struct {
 	// process is the signal that stops the node's process: after Kill and Term the process is gone,
 	// after Stop and freeze it is suspended.
 	process cluster.Signal
-	// cut lists the nodes whose packets are all dropped on arrival, and cutData lists the nodes whose
-	// packets are dropped only if they carry data: acknowledgements pass.
-	cut, cutData []sut.NodeID
+	// cutFrom lists the nodes whose packets are all dropped on arrival. cutDataFrom lists the nodes
+	// whose packets are dropped only if they carry data: acknowledgements pass.
+	cutFrom, cutDataFrom []sut.NodeID
 	// links and messages hold the faults of packets and messages to other nodes; seed decides which
 	// packets and messages are affected.
 	links    map[sut.NodeID]cluster.Link
 	messages map[sut.NodeID]cluster.MessageFaults
 	reorders bool // a delayed message is evidence only if it is overtaken
 	seed     uint64
-	// noClients: clients cannot reach the node.
+	// noClients is set if clients cannot reach the node.
 	noClients bool
 	// wall and monotonic are the skews of its clocks; nil for none.
 	wall, monotonic *cluster.Skew
 	limits          cluster.Limits
 	disk            cluster.DiskFaults
-	// damaged: its files are damaged. It runs only while it is isolated.
+	// damaged is set if the node's files are damaged. The node then runs only while it is isolated.
 	damaged bool
-	// moved: it has an address that its peers and clients were not told.
-	moved bool
-	// doubled: its program runs a second time on the same data.
-	doubled bool
-	// repeated: it is broken and healed again and again.
+	// addressChanged is set if the node has an address that its peers and clients do not know.
+	addressChanged bool
+	// secondProcess is set if the node's program runs a second time on the same data.
+	secondProcess bool
+	// repeated is set for the whole duration of a repeated fault, even between two injections.
 	repeated bool
-	// declared is what custom faults may do to the node. The faults apply these harms themselves.
-	declared history.Harms
+	// declaredHarms is what custom faults may do to the node. The faults apply these harms themselves.
+	declaredHarms history.Harms
 }
 
-// impacts is the impact of a fault on each node.
-type impacts map[sut.NodeID]impact
+// faultStates holds the state in which a fault puts each of its nodes.
+type faultStates map[sut.NodeID]faultState
 
 // nodes returns the affected nodes in order.
-func (h impacts) nodes() []sut.NodeID { return slices.Sorted(maps.Keys(h)) }
+func (s faultStates) nodes() []sut.NodeID { return slices.Sorted(maps.Keys(s)) }
 
-// forEach returns impacts with h for each node.
-func forEach(nodes []sut.NodeID, h impact) impacts {
-	all := impacts{}
+// sameState returns a map that gives all the nodes the same state.
+func sameState(nodes []sut.NodeID, state faultState) faultStates {
+	all := faultStates{}
 	for _, id := range nodes {
-		all[id] = h
+		all[id] = state
 	}
 	return all
 }
 
-// plus returns the combined effect of h and the later o on a node. This is the only place that
-// decides what happens when faults overlap.
-func (h impact) plus(o impact) impact {
-	if severity(o.process) > severity(h.process) {
-		h.process = o.process
+// plus combines s with the state o of a fault that began later. This is the only place that decides
+// what happens when faults overlap.
+func (s faultState) plus(o faultState) faultState {
+	if severity(o.process) > severity(s.process) {
+		s.process = o.process
 	}
-	h.cut, h.cutData = union(h.cut, o.cut), union(h.cutData, o.cutData)
-	h.links = merge(h.links, o.links, worseLink)
-	h.messages = merge(h.messages, o.messages, worseMessages)
-	h.seed = cmp.Or(o.seed, h.seed)
-	h.wall, h.monotonic = cmp.Or(o.wall, h.wall), cmp.Or(o.monotonic, h.monotonic)
-	h.limits.CPU = tighter(h.limits.CPU, o.limits.CPU)
-	h.limits.Memory = tighter(h.limits.Memory, o.limits.Memory)
-	h.disk = worseDisk(h.disk, o.disk)
-	h.noClients = h.noClients || o.noClients
-	h.damaged = h.damaged || o.damaged
-	h.moved = h.moved || o.moved
-	h.doubled = h.doubled || o.doubled
-	h.repeated = h.repeated || o.repeated
-	h.declared |= o.declared
-	return h
+	s.cutFrom, s.cutDataFrom = union(s.cutFrom, o.cutFrom), union(s.cutDataFrom, o.cutDataFrom)
+	s.links = merge(s.links, o.links, worseLink)
+	s.messages = merge(s.messages, o.messages, worseMessages)
+	s.seed = cmp.Or(o.seed, s.seed)
+	s.wall, s.monotonic = cmp.Or(o.wall, s.wall), cmp.Or(o.monotonic, s.monotonic)
+	s.limits.CPU = tighter(s.limits.CPU, o.limits.CPU)
+	s.limits.Memory = tighter(s.limits.Memory, o.limits.Memory)
+	s.disk = worseDisk(s.disk, o.disk)
+	s.noClients = s.noClients || o.noClients
+	s.damaged = s.damaged || o.damaged
+	s.addressChanged = s.addressChanged || o.addressChanged
+	s.secondProcess = s.secondProcess || o.secondProcess
+	s.repeated = s.repeated || o.repeated
+	s.declaredHarms |= o.declaredHarms
+	return s
 }
 
 // severity orders signals by how severely they affect a process.
 func severity(sig cluster.Signal) int {
 	return slices.Index([]cluster.Signal{cluster.Stop, freeze, cluster.Term, cluster.Kill}, sig)
-}
-
-func union(a, b []sut.NodeID) []sut.NodeID {
-	both := slices.Concat(a, b)
-	slices.Sort(both)
-	return slices.Compact(both)
 }
 
 // merge returns the entries of a and b, and uses worse to combine entries with the same key.
@@ -140,108 +134,113 @@ func worseDisk(a, b cluster.DiskFaults) cluster.DiskFaults {
 }
 
 // hasNoProcess reports whether a fault has ended the node's process.
-func (h impact) hasNoProcess() bool { return severity(h.process) >= severity(cluster.Term) }
+func (s faultState) hasNoProcess() bool { return severity(s.process) >= severity(cluster.Term) }
 
-// badDisk reports whether a fault affects the node's disk.
-func (h impact) badDisk() bool { return h.damaged || h.disk != cluster.DiskFaults{} }
+// hasDiskFault reports whether a fault affects the node's disk.
+func (s faultState) hasDiskFault() bool { return s.damaged || s.disk != cluster.DiskFaults{} }
 
 // mayExit reports whether a fault gives the node a reason to exit, or a custom fault may stop it.
 // A disk that is only slow is no such reason: nodes are restarted on it.
-func (h impact) mayExit() bool {
-	if h.disk.SyncDelay < wire.Stall {
-		h.disk.SyncDelay = 0
+func (s faultState) mayExit() bool {
+	if s.disk.SyncDelay < wire.Stall {
+		s.disk.SyncDelay = 0
 	}
-	return h.badDisk() || h.moved || h.declared.Any(holdsProcess)
+	return s.hasDiskFault() || s.addressChanged || s.declaredHarms.Any(mayStopProcess)
 }
 
-// isHeld reports whether a fault stops the node or may make it exit, so that no other fault may
-// start it.
-func (h impact) isHeld() bool { return h.process != "" || h.mayExit() }
+// mayBeDown reports whether a fault stops the node or may make it exit. No other fault may start
+// such a node.
+func (s faultState) mayBeDown() bool { return s.process != "" || s.mayExit() }
 
 // isUnreliable reports whether Raft guarantees nothing about the node.
-func (h impact) isUnreliable() bool {
-	return h.isHeld() || h.wall != nil || h.monotonic != nil || h.limits != cluster.Limits{} ||
-		h.badDisk() || h.repeated || h.declared != 0
+func (s faultState) isUnreliable() bool {
+	return s.mayBeDown() || s.wall != nil || s.monotonic != nil || s.limits != cluster.Limits{} ||
+		s.hasDiskFault() || s.repeated || s.declaredHarms != 0
 }
 
-// ledger records what each part of each fault does to each node.
-type ledger struct {
-	mu      sync.Mutex
-	entries []entry         // in the order in which they began, guarded by mu
-	past    map[int]impacts // effects since [ledger.begin] by step, guarded by mu
+// faultTable records the faults in effect: the state in which each part of each step puts each
+// node. It only keeps the records; [Env.apply] changes the nodes. Its methods may be called
+// concurrently.
+type faultTable struct {
+	mu         sync.Mutex
+	entries    []faultEntry        // in the order in which they began, guarded by mu
+	recordings map[int]faultStates // by step, guarded by mu; see startRecording
 
-	locks sync.Map // a mutex for each change, so that only one goroutine applies it
+	locks sync.Map // a *longMutex for each lockKey
 }
 
-type entry struct {
-	by      piece
-	impacts impacts
+type faultEntry struct {
+	part   partID
+	states faultStates
 }
 
-// change is one kind of impact on one node.
-type change struct {
-	node sut.NodeID
-	kind string
+// lockKey identifies one [mechanism] on one node.
+type lockKey struct {
+	node      sut.NodeID
+	mechanism string
 }
 
-func (l *ledger) lock(c change) (unlock func()) {
-	mu, _ := l.locks.LoadOrStore(c, &longMutex{})
+// lock keeps other goroutines from applying the same mechanism to the same node.
+func (l *faultTable) lock(key lockKey) (unlock func()) {
+	mu, _ := l.locks.LoadOrStore(key, &longMutex{})
 	mu.(*longMutex).Lock()
 	return mu.(*longMutex).Unlock
 }
 
 // set replaces the entry of a part of a fault, and returns the old entry. nil removes the entry.
-func (l *ledger) set(by piece, now impacts) (old impacts) {
+func (l *faultTable) set(part partID, states faultStates) (old faultStates) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	at := slices.IndexFunc(l.entries, func(e entry) bool { return e.by == by })
+	at := slices.IndexFunc(l.entries, func(e faultEntry) bool { return e.part == part })
 	switch {
-	case at < 0 && now != nil:
-		l.entries = append(l.entries, entry{by, now})
+	case at < 0 && states != nil:
+		l.entries = append(l.entries, faultEntry{part, states})
 	case at >= 0:
-		old = l.entries[at].impacts
-		if l.entries[at].impacts = now; now == nil {
+		old = l.entries[at].states
+		if l.entries[at].states = states; states == nil {
 			l.entries = slices.Delete(l.entries, at, at+1)
 		}
 	}
-	for id, h := range now {
-		if l.past[by.step] != nil {
-			l.past[by.step][id] = l.past[by.step][id].plus(h)
+	for id, state := range states {
+		if l.recordings[part.step] != nil {
+			l.recordings[part.step][id] = l.recordings[part.step][id].plus(state)
 		}
 	}
 	return old
 }
 
-// of returns the sum of all faults on a node.
-func (l *ledger) of(id sut.NodeID) (sum impact) {
+// stateOf returns the combined state of all faults on a node.
+func (l *faultTable) stateOf(id sut.NodeID) (sum faultState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, e := range l.entries {
-		sum = sum.plus(e.impacts[id])
+		sum = sum.plus(e.states[id])
 	}
 	return sum
 }
 
-// begin starts recording all effects of a step, until [ledger.end].
-func (l *ledger) begin(step int) {
+// startRecording starts to accumulate every state that a step sets, including states that it
+// removes again.
+func (l *faultTable) startRecording(step int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.past == nil {
-		l.past = map[int]impacts{}
+	if l.recordings == nil {
+		l.recordings = map[int]faultStates{}
 	}
-	l.past[step] = impacts{}
+	l.recordings[step] = faultStates{}
 }
 
-// end returns the current effects of a step, and all its effects since [ledger.begin].
-func (l *ledger) end(step int) (now, past impacts) {
+// stopRecording returns the current states of a step, and the sum of all states that it has set
+// since [faultTable.startRecording].
+func (l *faultTable) stopRecording(step int) (now, past faultStates) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	now, past = impacts{}, l.past[step]
-	delete(l.past, step)
+	now, past = faultStates{}, l.recordings[step]
+	delete(l.recordings, step)
 	for _, e := range l.entries {
-		for id, h := range e.impacts {
-			if e.by.step == step {
-				now[id] = now[id].plus(h)
+		for id, state := range e.states {
+			if e.part.step == step {
+				now[id] = now[id].plus(state)
 			}
 		}
 	}

@@ -9,21 +9,21 @@ import (
 )
 
 func TestEffectsHaveADelayOnlyIfNothingElseHappens(t *testing.T) {
-	toN2 := func(l cluster.Link) impact {
-		return impact{links: map[sut.NodeID]cluster.Link{"n2": l}, seed: 1}
+	toN2 := func(l cluster.Link) faultState {
+		return faultState{links: map[sut.NodeID]cluster.Link{"n2": l}, seed: 1}
 	}
 	for _, c := range []struct {
-		impact impact
-		want   time.Duration
+		state faultState
+		want  time.Duration
 	}{
-		{impact{disk: cluster.DiskFaults{SyncDelay: 5}}, 5},
-		{impact{disk: cluster.DiskFaults{SyncDelay: 5, Full: true}}, 0},
+		{faultState{disk: cluster.DiskFaults{SyncDelay: 5}}, 5},
+		{faultState{disk: cluster.DiskFaults{SyncDelay: 5, Full: true}}, 0},
 		{toN2(cluster.Link{Delay: 5, Jitter: 2}), 7},
 		{toN2(cluster.Link{Delay: 5, Loss: 0.1}), 0},
 	} {
-		effects := impacts{"n1": c.impact}.effects()
+		effects := faultStates{"n1": c.state}.effects()
 		if got := max(effects["n1"].Delay, effects["n2"].Delay); got != c.want {
-			t.Errorf("%+v: got %v, want %v", c.impact, got, c.want)
+			t.Errorf("%+v: got %v, want %v", c.state, got, c.want)
 		}
 	}
 }

@@ -10,22 +10,22 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// effects returns the effects on each node in the form of the history; nil for none.
-func (h impacts) effects() map[sut.NodeID]history.Effect {
+// effects converts s to the form that the history stores. It returns nil if no node is affected.
+func (s faultStates) effects() map[sut.NodeID]history.Effect {
 	all := map[sut.NodeID]history.Effect{}
-	for _, id := range h.nodes() { // in order, so that the names in effects are sorted
-		h, eff := h[id], all[id]
-		for _, from := range union(h.cut, h.cutData) {
+	for _, id := range s.nodes() { // in order, so that the names in effects are sorted
+		state, eff := s[id], all[id]
+		for _, from := range union(state.cutFrom, state.cutDataFrom) {
 			eff.CutFrom = append(eff.CutFrom, string(from))
 		}
 		switch {
-		case h.hasNoProcess():
+		case state.hasNoProcess():
 			eff.Process = "stopped"
-		case h.process != "":
+		case state.process != "":
 			eff.Process = "paused"
 		}
-		switch d := h.disk; {
-		case h.damaged:
+		switch d := state.disk; {
+		case state.damaged:
 			eff.Disk = "damaged"
 		case d.Read || d.Write || d.Sync:
 			eff.Disk = "failing"
@@ -34,11 +34,11 @@ func (h impacts) effects() map[sut.NodeID]history.Effect {
 		case d.SyncDelay > 0:
 			eff.Disk = "slow"
 		}
-		eff.NoClients, eff.Repeated = h.noClients || h.moved, h.repeated
-		eff.WrongClock = h.wall != nil || h.monotonic != nil
-		eff.Limited = h.limits.CPU > 0 || h.limits.Memory > 0
+		eff.NoClients, eff.Repeated = state.noClients || state.addressChanged, state.repeated
+		eff.WrongClock = state.wall != nil || state.monotonic != nil
+		eff.Limited = state.limits.CPU > 0 || state.limits.Memory > 0
 		all[id] = eff
-		for _, l := range h.degradedLinks(id) {
+		for _, l := range state.degradedLinks(id) {
 			to := all[l.to]
 			to.DegradedFrom = append(to.DegradedFrom, string(id))
 			all[l.to] = to
@@ -50,7 +50,7 @@ func (h impacts) effects() map[sut.NodeID]history.Effect {
 	if len(all) == 0 {
 		return nil
 	}
-	delay := h.pureDelay()
+	delay := s.pureDelay()
 	for id, eff := range all {
 		eff.Delay = delay
 		all[id] = eff
@@ -58,9 +58,10 @@ func (h impacts) effects() map[sut.NodeID]history.Effect {
 	return all
 }
 
-// pureDelay returns the longest delay of syncs and packets, or 0 if h does anything else.
-func (h impacts) pureDelay() (longest time.Duration) {
-	for _, rest := range h {
+// pureDelay returns the longest delay of syncs and packets if s consists only of such delays, and 0
+// otherwise.
+func (s faultStates) pureDelay() (longest time.Duration) {
+	for _, rest := range s {
 		for _, l := range rest.links {
 			if l != (cluster.Link{Delay: l.Delay, Jitter: l.Jitter}) {
 				return 0

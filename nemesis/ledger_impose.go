@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/cluster"
@@ -23,11 +22,11 @@ func hostOf[T any](env *Env, id sut.NodeID) (T, error) {
 	return host, nil
 }
 
-// withHost returns an apply function of a [kind] that needs hosts to implement T.
+// withHost returns an apply function of a [mechanism] that needs hosts to implement T.
 func withHost[T any](
-	do func(ctx context.Context, host T, sum, added impact) error,
-) func(ctx context.Context, env *Env, id sut.NodeID, sum, added impact) error {
-	return func(ctx context.Context, env *Env, id sut.NodeID, sum, added impact) error {
+	do func(ctx context.Context, host T, sum, added faultState) error,
+) func(ctx context.Context, env *Env, id sut.NodeID, sum, added faultState) error {
+	return func(ctx context.Context, env *Env, id sut.NodeID, sum, added faultState) error {
 		host, err := hostOf[T](env, id)
 		if err != nil {
 			return err
@@ -36,94 +35,95 @@ func withHost[T any](
 	}
 }
 
-// kind is one kind of impact: how it is applied to a node, and how it is verified.
-type kind struct {
+// mechanism applies and verifies one aspect of a [faultState], such as cut links or skewed clocks.
+type mechanism struct {
 	name string
-	// in reports whether h has an impact of this kind.
-	in func(h impact) bool
-	// apply brings a node into the state sum. added is the part of it that is new.
-	apply func(ctx context.Context, env *Env, id sut.NodeID, sum, added impact) error
-	// watch is called before impacts are applied. The function that it returns is called afterwards,
-	// waits until the impacts are in effect, and returns the evidence.
-	watch func(ctx context.Context, env *Env, h impacts) (verifier, error)
+	// usedBy reports whether a state has the aspect that this mechanism applies.
+	usedBy func(faultState) bool
+	// apply brings a node into the state sum, which combines all faults on the node. added is the
+	// contribution of the fault that is being injected; it is zero for a heal.
+	apply func(ctx context.Context, env *Env, id sut.NodeID, sum, added faultState) error
+	// watch is called before the states are applied, so that it can read counters as a baseline. The
+	// verifier is called afterwards. watch is nil if the faults verify themselves.
+	watch func(ctx context.Context, env *Env, states faultStates) (verifier, error)
 }
 
-// verifier waits until an impact is in effect, and returns the evidence.
+// verifier waits until a fault is in effect, and returns the evidence.
 type verifier func(ctx context.Context) (map[string]any, error)
 
-// kinds returns all kinds in the order in which they are applied. Processes come last, so that
-// everything else is in place when a node starts.
-func kinds() []kind {
-	return []kind{
-		cuttingLinks(), cuttingData(), degradingLinks(), disturbingMessages(), cuttingClients(),
-		breakingDisks(), skewingClocks(), limitingNodes(), holdingProcesses(),
-		doublingProcesses(),
+// mechanisms returns all mechanisms in the order in which they are applied. Processes come last, so
+// that everything else is in place when a node starts.
+func mechanisms() []mechanism {
+	return []mechanism{
+		cutMechanism(), dataCutMechanism(), shapingMechanism(), messageMechanism(), clientCutMechanism(),
+		diskMechanism(), clockMechanism(), limitMechanism(), processMechanism(),
+		secondProcessMechanism(),
 	}
 }
 
-// impose replaces the effects of a part of a fault with now; nil heals it. It brings the nodes into
-// the state that the whole ledger describes, for all kinds of impact in the old effects or in now.
-// Effects that could not be healed stay in the ledger.
-func (e *Env) impose(ctx context.Context, by piece, now impacts) error {
-	old := e.ledger.set(by, now)
-	err := each(union(old.nodes(), now.nodes()), func(id sut.NodeID) error {
-		for _, k := range kinds() {
-			added := k.in(now[id])
-			if !added && !k.in(old[id]) {
+// apply sets the entry of part in the fault table to states; nil heals the part. Then it brings the
+// affected nodes into the state that the whole table describes, through each mechanism that the old
+// or the new entry uses. If healing fails, the old entry stays in the table.
+func (e *Env) apply(ctx context.Context, part partID, states faultStates) error {
+	old := e.faults.set(part, states)
+	err := inParallel(union(old.nodes(), states.nodes()), func(id sut.NodeID) error {
+		for _, m := range mechanisms() {
+			added := m.usedBy(states[id])
+			if !added && !m.usedBy(old[id]) {
 				continue
 			}
-			unlock := e.ledger.lock(change{id, k.name})
-			err := k.apply(ctx, e, id, e.ledger.of(id), now[id])
+			unlock := e.faults.lock(lockKey{id, m.name})
+			err := m.apply(ctx, e, id, e.faults.stateOf(id), states[id])
 			unlock()
 			_, unable := errors.AsType[cluster.Unable](err)
-			if err != nil && (added || !unable) { // otherwise there is nothing to heal
+			if err != nil && (added || !unable) { // an unsupported mechanism has nothing to heal
 				return err
 			}
 		}
 		return nil
 	})
-	if err != nil && now == nil {
-		e.ledger.set(by, old) // for the next attempt
+	if err != nil && states == nil {
+		e.faults.set(part, old) // for the next attempt
 	}
 	return err
 }
 
-// inflict applies h for step, and returns when it is in effect. nodes are the nodes of the target.
-// If the fault is skipped, nothing is left to heal.
-func (e *Env) inflict(
-	ctx context.Context, step Step, nodes []sut.NodeID, h impacts,
+// applyAndVerify applies states for step, and returns when they are seen to be in effect. nodes are
+// the nodes of the target. If the fault is skipped, nothing is left to heal.
+func (e *Env) applyAndVerify(
+	ctx context.Context, step Step, nodes []sut.NodeID, states faultStates,
 ) (Effect, error) {
 	eff := Effect{Nodes: nodes}
-	if err := e.awaitMajority(ctx, step, h); err != nil {
+	if err := e.awaitMajority(ctx, step, states); err != nil {
 		return eff, err
 	}
-	var all []verifier
-	for _, k := range kinds() {
-		has := func(id sut.NodeID) bool { return k.in(h[id]) }
-		if k.watch == nil || !slices.ContainsFunc(h.nodes(), has) {
+	var verifiers []verifier
+	for _, m := range mechanisms() {
+		has := func(id sut.NodeID) bool { return m.usedBy(states[id]) }
+		if m.watch == nil || !slices.ContainsFunc(states.nodes(), has) {
 			continue
 		}
-		s, err := k.watch(ctx, e, h)
+		verify, err := m.watch(ctx, e, states)
 		if err != nil {
 			return eff, asSkip(err)
 		}
-		all = append(all, s)
+		verifiers = append(verifiers, verify)
 	}
-	err := e.impose(ctx, step.piece(), h)
+	err := e.apply(ctx, step.partID(), states)
 	eff.InForce = time.Now()
 	evidence := map[string]any{}
-	for _, s := range all {
+	for _, verify := range verifiers {
 		if err != nil {
 			break
 		}
 		var seen map[string]any
-		seen, err = s(ctx)
+		seen, err = verify(ctx)
 		maps.Copy(evidence, seen)
 	}
-	if err = asSkip(err); Skipped(err) && e.impose(ctx, step.piece(), nil) == nil {
+	if err = asSkip(err); Skipped(err) && e.apply(ctx, step.partID(), nil) == nil {
 		return eff, err
 	}
-	eff.Undo = e.undo(step.piece())
+	eff.Undo = e.undo(step.partID())
 	if err == nil {
 		eff.Evidence = evidence
 	}
@@ -131,8 +131,8 @@ func (e *Env) inflict(
 }
 
 // undo returns a function that heals a part of a fault.
-func (e *Env) undo(by piece) func(context.Context) (any, error) {
-	return func(ctx context.Context) (any, error) { return nil, e.impose(ctx, by, nil) }
+func (e *Env) undo(part partID) func(context.Context) (any, error) {
+	return func(ctx context.Context) (any, error) { return nil, e.apply(ctx, part, nil) }
 }
 
 // targetedInjector injects a fault into the nodes of its target. c holds the step and makes its
@@ -141,8 +141,8 @@ type targetedInjector func(
 	ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
 ) (Effect, error)
 
-// aimed returns an injector that resolves the target first.
-func aimed(do targetedInjector) injector {
+// targeted returns an injector that resolves the target first.
+func targeted(do targetedInjector) injector {
 	return func(ctx context.Context, env *Env, step Step) (Effect, error) {
 		c := env.chooser(step)
 		target, err := env.resolve(ctx, c)
@@ -153,30 +153,34 @@ func aimed(do targetedInjector) injector {
 	}
 }
 
-// impacting returns an injector that applies the impacts that plan returns for a target. plan also
-// returns the nodes of the target that they affect.
-func impacting(
-	plan func(env *Env, c *chooser, target []sut.NodeID) ([]sut.NodeID, impacts, error),
+// stateInjector returns an injector that resolves the target, and applies the states that plan
+// computes for it. plan also returns the nodes to report as [Effect.Nodes].
+func stateInjector(
+	plan func(env *Env, c *chooser, target []sut.NodeID) ([]sut.NodeID, faultStates, error),
 ) injector {
-	return aimed(func(ctx context.Context, env *Env, c *chooser, target []sut.NodeID) (Effect, error) {
+	return targeted(func(
+		ctx context.Context, env *Env, c *chooser, target []sut.NodeID,
+	) (Effect, error) {
 		target, all, err := plan(env, c, target)
 		if err != nil {
 			return Effect{}, err
 		}
-		return env.inflict(ctx, c.step, target, all)
+		return env.applyAndVerify(ctx, c.step, target, all)
 	})
 }
 
-// onTarget returns an injector that applies the same impact to each node of the target.
-func onTarget(draw func(c *chooser) impact) injector {
-	return impacting(func(env *Env, c *chooser, nodes []sut.NodeID) ([]sut.NodeID, impacts, error) {
-		h := draw(c)
-		damaged := func(id sut.NodeID) bool { return env.ledger.of(id).damaged }
-		if c.step.inEnding() && h.process != "" && !slices.ContainsFunc(nodes, damaged) {
-			return nodes, forEach(nodes, h), nil // a node that is down stays out of service
+// onTarget returns an injector that applies the same fault state to each node of the target.
+func onTarget(generate func(c *chooser) faultState) injector {
+	return stateInjector(func(
+		env *Env, c *chooser, nodes []sut.NodeID,
+	) ([]sut.NodeID, faultStates, error) {
+		state := generate(c)
+		damaged := func(id sut.NodeID) bool { return env.faults.stateOf(id).damaged }
+		if c.step.inLivenessPhase() && state.process != "" && !slices.ContainsFunc(nodes, damaged) {
+			return nodes, sameState(nodes, state), nil // a node that is down stays out of service
 		}
-		nodes, err := env.reachable(nodes, h)
-		return nodes, forEach(nodes, h), err
+		nodes, err := env.eligibleNodes(nodes, state)
+		return nodes, sameState(nodes, state), err
 	})
 }
 
@@ -191,32 +195,4 @@ func onHosts[T, V any](
 		}
 		return do(id, host)
 	})
-}
-
-// gather calls do for all nodes concurrently, and returns the results of the calls that succeeded.
-func gather[V any](
-	ids []sut.NodeID, do func(sut.NodeID) (V, error),
-) (map[sut.NodeID]V, error) {
-	var mu sync.Mutex
-	all := map[sut.NodeID]V{}
-	return all, each(ids, func(id sut.NodeID) error {
-		v, err := do(id)
-		if err == nil {
-			mu.Lock()
-			defer mu.Unlock()
-			all[id] = v
-		}
-		return err
-	})
-}
-
-// each calls do for all nodes concurrently and joins the errors.
-func each(ids []sut.NodeID, do func(sut.NodeID) error) error {
-	errs := make([]error, len(ids))
-	var wg sync.WaitGroup
-	for i, id := range ids {
-		wg.Go(func() { errs[i] = do(id) })
-	}
-	wg.Wait()
-	return errors.Join(errs...)
 }

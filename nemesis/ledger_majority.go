@@ -12,9 +12,10 @@ import (
 // link is the connection from one node to another, in one direction.
 type link struct{ from, to sut.NodeID }
 
-// checkMajority returns an error of [Skip] if step must leave a majority working and h would not.
-func (e *Env) checkMajority(step Step, h impacts) error {
-	if step.KeepMajority && !e.majorityWith(h) {
+// checkMajority returns a [Skip] error if step must leave a majority working, and adding states to
+// the current faults would not.
+func (e *Env) checkMajority(step Step, states faultStates) error {
+	if step.KeepMajority && !e.majorityWith(states) {
 		if len(e.nonVoters()) > 0 {
 			return Skip("the plan requires a healthy quorum and enough healthy nodes of each kind, " +
 				"and this fault would leave too few")
@@ -27,30 +28,30 @@ func (e *Env) checkMajority(step Step, h impacts) error {
 // awaitMajority is like [Env.checkMajority], but also waits until that majority responds: a node
 // may still be starting or rejoining after an earlier fault. Only one step waits at a time, or they
 // would all begin at once when that node responds.
-func (e *Env) awaitMajority(ctx context.Context, step Step, h impacts) error {
+func (e *Env) awaitMajority(ctx context.Context, step Step, states faultStates) error {
 	if !step.KeepMajority {
 		return nil
 	}
-	decided := func() bool { return !e.majorityWith(h) || e.majorityResponds(ctx, h) }
+	decided := func() bool { return !e.majorityWith(states) || e.majorityResponds(ctx, states) }
 	ok := decided()
 	if !ok && e.awaitingMajority.TryLock() {
 		defer e.awaitingMajority.Unlock()
-		waiting, cancel := e.waits.begin(ctx, e.Pace.Extend(readyLimit), "a quorum to respond")
+		waiting, cancel := e.waits.begin(ctx, e.Pace.Extend(readyTimeout), "a quorum to respond")
 		defer cancel()
 		ok = poll(waiting, decided) == nil
 	}
 	if !ok {
 		return Skip("the plan requires a healthy quorum, and too few other nodes respond")
 	}
-	return e.checkMajority(step, h)
+	return e.checkMajority(step, states)
 }
 
 // majorityResponds is like [Env.majorityWith], but counts only the nodes that report their status.
-func (e *Env) majorityResponds(ctx context.Context, more impacts) bool {
-	ids := e.present()
-	answers, silent := e.askAll(ctx, ids), ids
+func (e *Env) majorityResponds(ctx context.Context, more faultStates) bool {
+	ids := e.activeNodes()
+	responses, silent := e.queryStatuses(ctx, ids), ids
 	for range ids {
-		st := <-answers
+		st := <-responses
 		if silent = without(silent, []sut.NodeID{st.ID}); e.majorityWith(more, silent...) {
 			return true
 		}
@@ -60,21 +61,22 @@ func (e *Env) majorityResponds(ctx context.Context, more impacts) bool {
 
 // majorityWorks reports whether more than half of the members are up and can all talk to each other
 // and to clients: then Raft guarantees service. While the members change, this must hold for both
-// the old and the new members. Each kind of node must have what it needs, too.
+// the old and the new members. If the cluster has several kinds of node, enough nodes of each kind
+// must work, too.
 func (e *Env) majorityWorks() bool { return e.majorityWith(nil) }
 
-// majorityWith is majorityWorks with more added to the ledger. A node that is slow or has a wrong
-// clock counts as down, and a link that is slow or loses packets as cut: Raft guarantees nothing
-// for them. The silent nodes count as down too.
-func (e *Env) majorityWith(more impacts, silent ...sut.NodeID) bool {
+// majorityWith is majorityWorks with more added to the fault table. A node that is slow or has a
+// wrong clock counts as down, and a link that is slow or loses packets as cut: Raft guarantees
+// nothing for them. The silent nodes count as down too.
+func (e *Env) majorityWith(more faultStates, silent ...sut.NodeID) bool {
 	down, cut := map[sut.NodeID]bool{}, map[link]bool{}
-	for _, id := range e.all() {
-		h := e.ledger.of(id).plus(more[id])
-		if h.noClients || h.moved || h.declared.Any(cutsClients) {
+	for _, id := range e.allIDs() {
+		state := e.faults.stateOf(id).plus(more[id])
+		if state.noClients || state.addressChanged || state.declaredHarms.Any(mayCutClients) {
 			return false // clients may need this node
 		}
-		down[id] = h.isUnreliable() || e.members.isUnstarted(id) || slices.Contains(silent, id)
-		for _, l := range slices.Concat(h.cutLinks(id), h.degradedLinks(id)) {
+		down[id] = state.isUnreliable() || e.members.isUnstarted(id) || slices.Contains(silent, id)
+		for _, l := range slices.Concat(state.cutLinks(id), state.degradedLinks(id)) {
 			cut[l] = true
 		}
 	}
@@ -83,20 +85,20 @@ func (e *Env) majorityWith(more impacts, silent ...sut.NodeID) bool {
 		func(from, to sut.NodeID) bool { return cut[link{from, to}] })
 }
 
-// cutLinks returns the links to a node that h cuts, for all packets or only for data.
-func (h impact) cutLinks(id sut.NodeID) (links []link) {
-	for _, from := range slices.Concat(h.cut, h.cutData) {
+// cutLinks returns the links to a node that s cuts, for all packets or only for data.
+func (s faultState) cutLinks(id sut.NodeID) (links []link) {
+	for _, from := range slices.Concat(s.cutFrom, s.cutDataFrom) {
 		links = append(links, link{from, id})
 	}
-	if h.noClients {
+	if s.noClients {
 		links = append(links, link{cluster.Clients, id})
 	}
 	return links
 }
 
-// degradedLinks returns the links from a node on which h affects packets or messages.
-func (h impact) degradedLinks(id sut.NodeID) (links []link) {
-	to := union(slices.Collect(maps.Keys(h.links)), slices.Collect(maps.Keys(h.messages)))
+// degradedLinks returns the links from a node on which s affects packets or messages.
+func (s faultState) degradedLinks(id sut.NodeID) (links []link) {
+	to := union(slices.Collect(maps.Keys(s.links)), slices.Collect(maps.Keys(s.messages)))
 	for _, to := range to {
 		links = append(links, link{id, to})
 	}

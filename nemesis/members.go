@@ -1,11 +1,9 @@
 package nemesis
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -17,40 +15,40 @@ import (
 
 // members records the members of the cluster as faults change them.
 type members struct {
-	change longMutex // one change at a time; guards open and strayLearner
-	open   *openStep // nil if all single steps are settled
-	// strayLearner says that the store may have a learner that is not in learners. Nodes name only
-	// voters, so the nemesis stops tracking a learner if the request to add or remove it has an
-	// unknown outcome.
+	changeMu   longMutex   // one change at a time; guards openChange and strayLearner
+	openChange *openChange // the incomplete change of a membership-step fault, or nil
+	// strayLearner is set if the store may have a learner that is missing from learners. That happens
+	// when a request to add or remove a learner has an unknown outcome: nodes report only the voters,
+	// so the nemesis cannot find out, and stops tracking the learner.
 	strayLearner bool
 
 	// upgrading says that an upgrade has begun. From then on nodes join with the new build.
 	upgrading atomic.Bool
 
 	// These fields do not change after [members.init].
-	founders  []sut.NodeID // the first voters
-	kinds     topology.Kinds[sut.NodeID]
-	described []nodeKind
-	sharded   bool
+	initialVoters []sut.NodeID // the first voters
+	kinds         topology.Kinds[sut.NodeID]
+	nodeKinds     []nodeKind
+	sharded       bool
 
 	mu     sync.Mutex // guards the fields below
 	voters []sut.NodeID
 	// pending holds the voter sets of the changes that the nemesis still waits for.
 	pending [][]sut.NodeID
-	// unanswered holds the requests for other voters whose outcome is unknown. Unlike pending, they do
-	// not hold up other changes. Each may take effect at any time, so it stays until the nodes name
-	// its voters or a later request succeeds.
-	unanswered []memberRequest
+	// indeterminate holds the requests to change the voters whose outcome is unknown. Unlike pending
+	// changes, they do not block other changes. Such a request may take effect at any time, so it
+	// stays here until the nodes report its voters or a later request succeeds.
+	indeterminate []memberRequest
 	// learners are the members that do not vote.
 	learners []sut.NodeID
-	joined   map[sut.NodeID]bool // was started as a newcomer, or was a member from the start
-	lost     map[sut.NodeID]bool // lost its disk, and may not rejoin
-	// reserved nodes belong to a fault that adds them now or will add them back later. Other faults
-	// must not use them as newcomers.
+	joined   map[sut.NodeID]bool // was started as a joining node, or was a member from the start
+	diskLost map[sut.NodeID]bool // lost its disk, and may not rejoin
+	// reserved holds the nodes that a fault is adding now or will add back later. Other faults must
+	// not add them.
 	reserved map[sut.NodeID]bool
 	changed  bool // the members have changed at least once
-	// unstarted lists the newcomers that may have been added, and have not been started since. They
-	// count as down, and start only once they are known to be members.
+	// unstarted lists the joining nodes whose process has not been started, in a store that must add a
+	// node first. They count as down, and start only once they are known to be members.
 	unstarted []sut.NodeID
 }
 
@@ -67,16 +65,16 @@ func (m *members) init(e *Env) {
 	if m.voters != nil {
 		return
 	}
-	m.joined, m.lost, m.reserved =
+	m.joined, m.diskLost, m.reserved =
 		map[sut.NodeID]bool{}, map[sut.NodeID]bool{}, map[sut.NodeID]bool{}
-	for _, n := range e.firstNodes() {
+	for _, n := range e.initialNodes() {
 		m.voters = append(m.voters, n.ID)
 		m.joined[n.ID] = true
 	}
-	has := capability.Of(e.System)
-	m.kinds, m.sharded, m.described = kindsOf(e.System), has.Sharded, nodeKindsOf(e.System)
+	caps := capability.Of(e.System)
+	m.kinds, m.sharded, m.nodeKinds = kindsOf(e.System), caps.Sharded, nodeKindsOf(e.System)
 	m.voters = m.kinds.Voting(m.voters)
-	m.founders = m.voters
+	m.initialVoters = m.voters
 }
 
 // topology returns the current members. It includes the voters of changes that are in progress or
@@ -87,7 +85,7 @@ func (e *Env) topology() *topology.Topology[sut.NodeID] {
 	defer m.mu.Unlock()
 	m.init(e)
 	joint := slices.Clip(m.pending)
-	for _, r := range m.unanswered {
+	for _, r := range m.indeterminate {
 		if !hasSet(joint, r.voters) {
 			joint = append(joint, r.voters)
 		}
@@ -112,12 +110,12 @@ func (e *Env) awaitedVoters() [][]sut.NodeID {
 // isChanging reports whether the nemesis waits for a membership change.
 func (e *Env) isChanging() bool { return len(e.awaitedVoters()) > 1 }
 
-// set records that the members are ids, and that the nemesis waits for no change.
-func (m *members) set(ids []sut.NodeID) {
+// setVoters records that the members are ids, and that the nemesis waits for no change.
+func (m *members) setVoters(ids []sut.NodeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.voters, m.pending = sorted(ids), nil
-	m.dropUnanswered(m.voters)
+	m.dropIndeterminate(m.voters)
 	m.learners = without(m.learners, ids)
 }
 
@@ -125,16 +123,16 @@ func (m *members) set(ids []sut.NodeID) {
 func (m *members) setLearner(id sut.NodeID, learner bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if one := []sut.NodeID{id}; learner {
-		m.learners = union(m.learners, one)
+	if node := []sut.NodeID{id}; learner {
+		m.learners = union(m.learners, node)
 	} else {
-		m.learners = without(m.learners, one)
+		m.learners = without(m.learners, node)
 	}
 }
 
-// begin records that the members may be next from now on. The caller calls the returned function if
-// the change has certainly not happened; earlier changes with unknown outcome are kept.
-func (m *members) begin(next []sut.NodeID) (rollback func()) {
+// addPending records that a change to the voters in next may take effect from now on. Call rollback
+// if the change has certainly not happened; it keeps the earlier pending changes.
+func (m *members) addPending(next []sut.NodeID) (rollback func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	before := m.pending
@@ -146,19 +144,10 @@ func (m *members) begin(next []sut.NodeID) (rollback func()) {
 	}
 }
 
-// sorted returns the nodes ordered by number: n2 is before n10.
-func sorted(ids []sut.NodeID) []sut.NodeID {
-	ids = slices.Clone(ids)
-	slices.SortFunc(ids, func(a, b sut.NodeID) int {
-		return cmp.Or(numberOf(string(a))-numberOf(string(b)), strings.Compare(string(a), string(b)))
-	})
-	return ids
-}
-
 // changedMembers returns the members, or nil if they have never changed.
 func (e *Env) changedMembers() []sut.NodeID {
-	now := e.ids()
-	first := e.members.founders
+	now := e.voters()
+	first := e.members.initialVoters
 	e.members.mu.Lock()
 	defer e.members.mu.Unlock()
 	if e.members.changed = e.members.changed || !slices.Equal(now, first); !e.members.changed {
@@ -167,8 +156,8 @@ func (e *Env) changedMembers() []sut.NodeID {
 	return now
 }
 
-// reserve reserves ids if reserved is set, and releases them otherwise.
-func (m *members) reserve(ids []sut.NodeID, reserved bool) {
+// setReserved reserves ids if reserved is set, and releases them otherwise.
+func (m *members) setReserved(ids []sut.NodeID, reserved bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, id := range ids {
@@ -176,9 +165,9 @@ func (m *members) reserve(ids []sut.NodeID, reserved bool) {
 	}
 }
 
-// hold reserves the nodes of ids that are not reserved yet, and returns them. The caller must
-// release them with [members.reserve].
-func (m *members) hold(ids []sut.NodeID) (held []sut.NodeID) {
+// tryReserve reserves the nodes of ids that are not reserved yet, and returns them. The caller must
+// release them with [members.setReserved].
+func (m *members) tryReserve(ids []sut.NodeID) (held []sut.NodeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, id := range ids {
@@ -196,20 +185,20 @@ func (m *members) isReserved(id sut.NodeID) bool {
 	return m.reserved[id]
 }
 
-// newcomers reserves and returns n nodes that can become members and that no other fault has
-// stopped or reserved. The caller must release them with [members.reserve]. It prefers nodes that
-// never were members if fresh is set, and other nodes otherwise.
-func (e *Env) newcomers(n int, fresh bool) ([]sut.NodeID, error) {
+// reserveSpares reserves and returns n non-members that can join, and that no other fault has
+// stopped or reserved. The caller must release them with [members.setReserved]. It prefers nodes
+// that never were members if preferUnused is set, and former members otherwise.
+func (e *Env) reserveSpares(n int, preferUnused bool) ([]sut.NodeID, error) {
 	t := e.topology()
-	now := slices.Concat(t.Voters, t.Learners, t.Kinds.NonVoters())
+	inCluster := slices.Concat(t.Voters, t.Learners, t.Kinds.NonVoters())
 	e.members.mu.Lock()
 	defer e.members.mu.Unlock()
 	var preferred, others []sut.NodeID
-	for _, id := range e.all() {
+	for _, id := range e.allIDs() {
 		switch {
-		case slices.Contains(now, id), e.members.lost[id], e.members.reserved[id],
-			e.ledger.of(id).isHeld():
-		case e.members.joined[id] != fresh:
+		case slices.Contains(inCluster, id), e.members.diskLost[id], e.members.reserved[id],
+			e.faults.stateOf(id).mayBeDown():
+		case e.members.joined[id] != preferUnused:
 			preferred = append(preferred, id)
 		default:
 			others = append(others, id)
@@ -225,19 +214,21 @@ func (e *Env) newcomers(n int, fresh bool) ([]sut.NodeID, error) {
 	return all[:n], nil
 }
 
-// start starts the process of a newcomer that joins members. If the newcomer was added first, start
-// waits until it responds: it may exit if the members change again before it has seen them.
-func (e *Env) start(ctx context.Context, id sut.NodeID, members []sut.NodeID) error {
-	how := e.joining(id, members)
-	err := e.startProcess(ctx, id, how)
-	if err == nil && how.AddFirst {
-		_ = e.ready(ctx, id) // the checkers report a node that never responds
+// startJoining starts the process of a node that joins the given members. If the store adds a node
+// before it starts, startJoining also waits until the node responds: the node may exit if the
+// members change again before it has seen them.
+func (e *Env) startJoining(ctx context.Context, id sut.NodeID, members []sut.NodeID) error {
+	config := e.joinConfig(id, members)
+	err := e.startProcess(ctx, id, config)
+	if err == nil && config.AddFirst {
+		_ = e.awaitReady(ctx, id) // the checkers report a node that never responds
 	}
 	return err
 }
 
-// startProcess restarts a former member that keeps its disk, and starts any other node as how says.
-func (e *Env) startProcess(ctx context.Context, id sut.NodeID, how sut.Joining) error {
+// startProcess restarts a former member that keeps its disk. It starts any other node with the join
+// command in config.
+func (e *Env) startProcess(ctx context.Context, id sut.NodeID, config sut.Joining) error {
 	host := e.Cluster.Host(id)
 	if e.members.upgrading.Load() {
 		useNewBuild(host)
@@ -246,17 +237,17 @@ func (e *Env) startProcess(ctx context.Context, id sut.NodeID, how sut.Joining) 
 	known := e.members.joined[id]
 	e.members.unstarted = without(e.members.unstarted, []sut.NodeID{id})
 	e.members.mu.Unlock()
-	if known && !how.Wipe {
+	if known && !config.Wipe {
 		if err := host.Start(ctx); err != nil {
 			return fmt.Errorf("start %s: %w", id, err)
 		}
-		return expect(ctx, e, id, cluster.Running)
+		return checkProcess(ctx, e, id, cluster.Running)
 	}
 	joiner, err := hostOf[cluster.Joiner](e, id)
 	if err != nil {
 		return asSkip(err)
 	}
-	if err := joiner.Join(ctx, how.Command); err != nil {
+	if err := joiner.Join(ctx, config.Command); err != nil {
 		return fmt.Errorf("start %s: %w", id, err)
 	}
 	e.members.mu.Lock()
@@ -265,20 +256,20 @@ func (e *Env) startProcess(ctx context.Context, id sut.NodeID, how sut.Joining) 
 	return nil
 }
 
-// joining returns how id joins a cluster whose voting members are voters. A node that is added
+// joinConfig returns how id joins a cluster whose voting members are voters. A node that is added
 // before it starts also gets the list of learners: etcd refuses to start with an incomplete list.
-func (e *Env) joining(id sut.NodeID, voters []sut.NodeID) sut.Joining {
+func (e *Env) joinConfig(id sut.NodeID, voters []sut.NodeID) sut.Joining {
 	among := func(ids []sut.NodeID) []sut.Node {
 		return slices.DeleteFunc(slices.Clone(e.nodes()),
 			func(n sut.Node) bool { return !slices.Contains(ids, n.ID) })
 	}
-	one := []sut.NodeID{id} // it may have just become a member
-	self, members := among(one)[0], among(without(voters, one))
-	m := capability.Of(e.System).Membership // guaranteed by the lacks function of these faults
-	if how := m.Joining(self, members, e.nodes()); !how.AddFirst {
-		return how
+	node := []sut.NodeID{id} // it may have just become a member
+	self, members := among(node)[0], among(without(voters, node))
+	m := capability.Of(e.System).Membership // guaranteed by fault.missingFeature
+	if config := m.Joining(self, members, e.nodes()); !config.AddFirst {
+		return config
 	}
-	learners := without(e.topology().Learners, union(voters, one))
+	learners := without(e.topology().Learners, union(voters, node))
 	return m.Joining(self, append(members, among(learners)...), e.nodes())
 }
 

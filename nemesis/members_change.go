@@ -13,73 +13,75 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
-// admit calls change for reserved newcomers, and releases them once they have certainly become
-// members.
-func (e *Env) admit(ctx context.Context, newcomers, leaving []sut.NodeID) error {
-	err := e.change(ctx, newcomers, leaving)
-	e.members.reserve(newcomers, err != nil)
+// admit calls [Env.changeVoters] with joining nodes that the caller has reserved, and releases them
+// if the change succeeds.
+func (e *Env) admit(ctx context.Context, joining, leaving []sut.NodeID) error {
+	err := e.changeVoters(ctx, joining, leaving)
+	e.members.setReserved(joining, err != nil)
 	return err
 }
 
-// change makes newcomers voting members and removes the nodes in leaving. That takes one
-// membership change, or two if the system must add a newcomer before its process starts, or changes
-// only one member at a time.
-func (e *Env) change(ctx context.Context, newcomers, leaving []sut.NodeID) error {
-	e.members.change.Lock()
-	defer e.members.change.Unlock()
-	return e.changeLocked(ctx, newcomers, leaving, defaultRetry)
+// changeVoters makes the nodes in joining voters, and removes the nodes in leaving. That takes one
+// membership change. It takes two, with the removal first, if the system must add a node before its
+// process starts, or changes only one member at a time.
+func (e *Env) changeVoters(ctx context.Context, joining, leaving []sut.NodeID) error {
+	e.members.changeMu.Lock()
+	defer e.members.changeMu.Unlock()
+	return e.changeVotersLocked(ctx, joining, leaving, defaultRetry)
 }
 
-// changeLocked is change for a caller that holds members.change. It repeats requests as p says.
-func (e *Env) changeLocked(ctx context.Context, newcomers, leaving []sut.NodeID, p retry) error {
-	now := e.ids()
+// changeVotersLocked is [Env.changeVoters] for a caller that holds members.changeMu.
+func (e *Env) changeVotersLocked(
+	ctx context.Context, joining, leaving []sut.NodeID, policy retryPolicy,
+) error {
+	voters := e.voters()
 	// The nodes were chosen before the caller held the lock.
-	for _, id := range newcomers {
-		if slices.Contains(now, id) && !slices.Contains(leaving, id) {
+	for _, id := range joining {
+		if slices.Contains(voters, id) && !slices.Contains(leaving, id) {
 			return Skip("%s has become a member meanwhile", id)
 		}
 	}
-	if !subset(leaving, now) {
+	if !subset(leaving, voters) {
 		return Skip("some of %v have left meanwhile", leaving)
 	}
-	want := without(now, leaving)
-	fresh := without(newcomers, e.topology().Learners) // learners are running
-	if e.addFirst(fresh) || len(newcomers) > 0 && e.changesSingly() {
-		if len(newcomers) > 1 {
+	want := without(voters, leaving)
+	toStart := without(joining, e.topology().Learners) // learners are running
+	if e.mustAddFirst(toStart) || len(joining) > 0 && e.changesSingly() {
+		if len(joining) > 1 {
 			return Skip("this system adds only one member at a time")
 		}
 		if len(leaving) > 0 {
-			if err := e.setMembers(ctx, want, p); err != nil {
+			if err := e.setMembers(ctx, want, policy); err != nil {
 				return err
 			}
 		}
 	}
-	return e.startAndAdd(ctx, fresh, func() error {
-		return e.setMembers(ctx, append(want, newcomers...), p)
+	return e.startAndAdd(ctx, toStart, func() error {
+		return e.setMembers(ctx, append(want, joining...), policy)
 	})
 }
 
-// addFirst reports whether the system must add newcomers before their processes start.
-func (e *Env) addFirst(newcomers []sut.NodeID) bool {
-	return len(newcomers) > 0 && e.joining(newcomers[0], e.ids()).AddFirst
+// mustAddFirst reports whether the system must add joining nodes before their processes start.
+func (e *Env) mustAddFirst(joining []sut.NodeID) bool {
+	return len(joining) > 0 && e.joinConfig(joining[0], e.voters()).AddFirst
 }
 
-// changesSingly reports whether the file of the system can change only one member at a time.
+// changesSingly reports whether the system can change only one member at a time.
 func (e *Env) changesSingly() bool {
 	return !capability.Of(e.System).JointChange
 }
 
-// startAndAdd starts the processes of newcomers and calls add, which adds them, in the order that
-// the system needs.
-func (e *Env) startAndAdd(ctx context.Context, newcomers []sut.NodeID, add func() error) error {
+// startAndAdd starts the processes of joining nodes and calls add, which adds them, in the order
+// that the system needs.
+func (e *Env) startAndAdd(ctx context.Context, joining []sut.NodeID, add func() error) error {
 	start := func() error {
-		now := e.ids()
-		return each(newcomers, func(id sut.NodeID) error { return e.start(ctx, id, now) })
+		voters := e.voters()
+		return inParallel(joining, func(id sut.NodeID) error { return e.startJoining(ctx, id, voters) })
 	}
 	steps := []func() error{start, add}
-	if e.addFirst(newcomers) {
+	if e.mustAddFirst(joining) {
 		steps = []func() error{add, start}
-		e.members.setUnstarted(newcomers[0]) // such a system adds one member at a time
+		e.members.setUnstarted(joining[0]) // such a system adds one member at a time
 	}
 	for _, step := range steps {
 		if err := step(); err != nil {
@@ -89,25 +91,25 @@ func (e *Env) startAndAdd(ctx context.Context, newcomers []sut.NodeID, add func(
 	return nil
 }
 
-// makeLearner makes a node a learner: a reserved newcomer if joins is set, otherwise a voting
+// makeLearner makes a node a learner: a reserved joining node if joins is set, otherwise a voting
 // member.
 func (e *Env) makeLearner(ctx context.Context, id sut.NodeID, joins bool) error {
-	e.members.change.Lock()
-	defer e.members.change.Unlock()
-	now, one := e.ids(), []sut.NodeID{id}
-	if slices.Contains(now, id) == joins || len(without(now, one)) == 0 {
+	e.members.changeMu.Lock()
+	defer e.members.changeMu.Unlock()
+	voters, node := e.voters(), []sut.NodeID{id}
+	if slices.Contains(voters, id) == joins || len(without(voters, node)) == 0 {
 		return Skip("%s has joined or left meanwhile, or is the last member", id)
 	}
 	become := func() error {
 		e.members.setLearner(id, true)
-		err := e.setMembers(ctx, without(now, one), defaultRetry)
-		e.members.setLearner(id, err == nil) // otherwise a newcomer may never be started
+		err := e.setMembers(ctx, without(voters, node), defaultRetry)
+		e.members.setLearner(id, err == nil) // otherwise a joining node may never be started
 		return err
 	}
 	if !joins {
 		return become()
 	}
-	return e.startAndAdd(ctx, one, become)
+	return e.startAndAdd(ctx, node, become)
 }
 
 // MemberOp is an entry of the history about the members. Each request of a fault to a node has one
@@ -128,12 +130,12 @@ type MemberOp struct {
 // errDeposed cancels a request to a node that is no longer the leader.
 var errDeposed = errors.New("the node is no longer the leader")
 
-// errOpenStep skips a change while the current members are unknown.
-var errOpenStep = Skip("an earlier membership change is not known to have completed")
+// errOpenChange skips a change while the current members are unknown.
+var errOpenChange = Skip("an earlier membership change is not known to have completed")
 
 // recordChange records op, calls do, and records the result.
 func (e *Env) recordChange(via sut.NodeID, op MemberOp, do func() error) error {
-	note := func(kind string, err error) {
+	record := func(kind string, err error) {
 		op.Type = kind
 		if err != nil {
 			op.Error, op.Deposed = err.Error(), errors.Is(err, errDeposed)
@@ -142,15 +144,15 @@ func (e *Env) recordChange(via sut.NodeID, op MemberOp, do func() error) error {
 			e.Note("membership", via, op)
 		}
 	}
-	note("invoke", nil)
+	record("invoke", nil)
 	err := do()
 	switch {
 	case err == nil:
-		note("ok", nil)
+		record("ok", nil)
 	case sut.Definite(err):
-		note("fail", err)
+		record("fail", err)
 	default:
-		note("info", err)
+		record("info", err)
 	}
 	return err
 }
@@ -168,17 +170,18 @@ func (e *Env) transfer(ctx context.Context, via, to sut.NodeID) error {
 }
 
 const (
-	// changeLimit bounds how long a change is retried.
-	changeLimit = 8 * time.Second
-	// changePause is the pause between two attempts.
-	changePause = 100 * time.Millisecond
+	// changeTimeout bounds how long a change is retried.
+	changeTimeout = 8 * time.Second
+	// changeRetryInterval is the pause between two attempts.
+	changeRetryInterval = 100 * time.Millisecond
 )
 
-// retry says how long a change is retried, and how long each attempt may take.
-type retry struct{ limit, try time.Duration }
+// retryPolicy says how long a change is retried, and how long each attempt may take.
+type retryPolicy struct{ total, perAttempt time.Duration }
 
-// defaultRetry ends an attempt early: the node may no longer be the leader without knowing it.
-var defaultRetry = retry{changeLimit, 3 * time.Second}
+// defaultRetry keeps attempts short, since the node may have lost its leadership without knowing
+// it.
+var defaultRetry = retryPolicy{changeTimeout, 3 * time.Second}
 
 // learnerAdmin is an [Admin] that can make members learners.
 type learnerAdmin interface {
@@ -201,21 +204,21 @@ func (e *Env) askForMembers(
 }
 
 // setMembers makes want the voting members. Learners that are not in want stay learners. The caller
-// holds members.change.
-func (e *Env) setMembers(ctx context.Context, want []sut.NodeID, p retry) error {
+// holds members.changeMu.
+func (e *Env) setMembers(ctx context.Context, want []sut.NodeID, policy retryPolicy) error {
 	if len(want) == 0 {
-		return Skip("%v are the last members", e.ids())
+		return Skip("%v are the last members", e.voters())
 	}
-	if e.members.open != nil {
-		return errOpenStep
+	if e.members.openChange != nil {
+		return errOpenChange
 	}
 	want = sorted(want)
-	rollback := e.members.begin(want)
+	rollback := e.members.addPending(want)
 	learners := without(e.topology().Learners, want)
-	via, unknown, err := e.requestMembers(ctx, want, learners, p)
+	via, unknown, err := e.requestMembers(ctx, want, learners, policy)
 	switch {
 	case err == nil:
-		e.members.set(want)
+		e.members.setVoters(want)
 		e.recordMembers(ctx, via)
 	case !unknown:
 		rollback()
@@ -227,21 +230,21 @@ func (e *Env) setMembers(ctx context.Context, want []sut.NodeID, p retry) error 
 // members, and retries within the limits of p. It returns the leader that made the change. After an
 // error, unknown says that a request may still take effect.
 func (e *Env) requestMembers(
-	ctx context.Context, want, learners []sut.NodeID, p retry,
+	ctx context.Context, want, learners []sut.NodeID, policy retryPolicy,
 ) (via sut.NodeID, unknown bool, err error) {
-	ctx, cancel := e.within(ctx, p.limit)
+	ctx, cancel := e.withTimeout(ctx, policy.total)
 	defer cancel()
 	err = errors.New("no node leads")
-	late := e.askLeader(ctx, func(leader sut.NodeID) bool {
+	timeoutErr := e.retryOnLeader(ctx, func(leader sut.NodeID) bool {
 		via = leader
-		err = e.sendMembers(ctx, via, want, learners, p.try)
+		err = e.sendMembers(ctx, via, want, learners, policy.perAttempt)
 		unknown = unknown || err != nil && !sut.Definite(err)
 		return err == nil || errors.Is(err, errors.ErrUnsupported) && !unknown
 	})
 	switch {
-	case late != nil:
+	case timeoutErr != nil:
 		err = fmt.Errorf("could not change the members to %v within %v: %w",
-			want, e.Pace.Extend(p.limit), err)
+			want, e.Pace.Extend(policy.total), err)
 	case err != nil:
 		err = Skip("%v", err)
 	}
@@ -260,19 +263,19 @@ func (e *Env) sendMembers(
 		if err != nil && errors.Is(context.Cause(ctx), errDeposed) {
 			err = fmt.Errorf("%w: %w", errDeposed, err)
 		}
-		e.members.noteResponse(memberRequest{sorted(want), learners}, err)
+		e.members.recordResponse(memberRequest{sorted(want), learners}, err)
 		return err
 	})
 }
 
-// askLeader calls ask for the node that leads, again and again until ask returns true. It returns
-// an error if ctx ends first.
-func (e *Env) askLeader(ctx context.Context, ask func(leader sut.NodeID) bool) error {
+// retryOnLeader calls ask with the current leader until ask returns true. It returns an error if
+// ctx ends first.
+func (e *Env) retryOnLeader(ctx context.Context, ask func(leader sut.NodeID) bool) error {
 	for ctx.Err() == nil {
 		if id := e.currentLeader(ctx); id != "" && ask(id) {
 			return nil
 		}
-		wait.Sleep(ctx, changePause)
+		wait.Sleep(ctx, changeRetryInterval)
 	}
 	return context.Cause(ctx)
 }
@@ -282,72 +285,73 @@ func (e *Env) askLeader(ctx context.Context, ask func(leader sut.NodeID) bool) e
 func (e *Env) whileLeader(
 	ctx context.Context, via sut.NodeID, limit time.Duration,
 ) (context.Context, context.CancelFunc) {
-	ctx, lost := context.WithCancelCause(ctx)
-	ctx, cancel := e.within(ctx, limit)
+	ctx, cancelCause := context.WithCancelCause(ctx)
+	ctx, cancel := e.withTimeout(ctx, limit)
 	go func() {
-		defer lost(nil)
+		defer cancelCause(nil)
 		var term uint64
 		for ctx.Err() == nil {
 			st, err := e.Admin.Status(ctx, via)
 			if err == nil && (!topology.Leads(st.Role) || term > 0 && st.Term != term) {
-				lost(errDeposed)
+				cancelCause(errDeposed)
 			}
 			term = st.Term
-			wait.Sleep(ctx, changePause)
+			wait.Sleep(ctx, changeRetryInterval)
 		}
 	}()
 	return ctx, cancel
 }
 
-// listMembersLimit bounds the request for the list of members.
-const listMembersLimit = 300 * time.Millisecond
+// listMembersTimeout bounds the request for the list of members.
+const listMembersTimeout = 300 * time.Millisecond
 
 // recordMembers records the members according to via, which has just completed a change.
 func (e *Env) recordMembers(ctx context.Context, via sut.NodeID) {
 	if e.Note == nil {
 		return
 	}
-	ctx, cancel := e.within(ctx, listMembersLimit)
+	ctx, cancel := e.withTimeout(ctx, listMembersTimeout)
 	defer cancel()
 	if ids, err := e.Admin.Members(ctx, via); err == nil {
 		e.Note("membership", via, MemberOp{Op: "members", Members: sorted(ids), Type: "ok"})
 	}
 }
 
-// refresh reads the members from the leader if the outcome of a change is unknown, and starts a
-// newcomer that turns out to have been added. It is called when everything else is healed.
-func (e *Env) refresh(ctx context.Context) error {
-	if o := e.members.open; e.settle(ctx) != nil && o.done {
-		e.closeStep(o.after) // the checkers report nodes that disagree or do not respond
+// refreshMembers reads the members from the leader if the outcome of a change is unknown, and
+// starts a joining node that turns out to have been added. It is called when everything else is
+// healed.
+func (e *Env) refreshMembers(ctx context.Context) error {
+	if o := e.members.openChange; e.awaitOpenChange(ctx) != nil && o.applied {
+		e.closeChange(o.after) // the checkers report nodes that disagree or do not respond
 	}
 	if !e.isChanging() {
 		e.adoptLateChange(ctx)
 		return nil
 	}
-	ctx, cancel := e.within(ctx, changeLimit)
+	ctx, cancel := e.withTimeout(ctx, changeTimeout)
 	defer cancel()
 	sets := e.topology().VoterSets()
-	var last error
-	err := e.askLeader(ctx, func(leader sut.NodeID) bool {
+	var lastErr error
+	err := e.retryOnLeader(ctx, func(leader sut.NodeID) bool {
 		var ids []sut.NodeID
-		if ids, last = e.Admin.Members(ctx, leader); last != nil {
+		if ids, lastErr = e.Admin.Members(ctx, leader); lastErr != nil {
 			return false
 		}
 		ids = sorted(ids)
 		if hasSet(sets, ids) {
-			e.closeStep(ids)
+			e.closeChange(ids)
 			return true
 		}
-		last = fmt.Errorf("%s says that the members are %v", leader, ids)
+		lastErr = fmt.Errorf("%s says that the members are %v", leader, ids)
 		return false
 	})
 	if err != nil {
-		return errors.Join(errors.New("the current members are unknown"), err, last)
+		return errors.Join(errors.New("the current members are unknown"), err, lastErr)
 	}
-	return each(e.ids(), func(id sut.NodeID) error {
+	return inParallel(e.voters(), func(id sut.NodeID) error {
 		if !e.members.isUnstarted(id) {
 			return nil
 		}
-		return e.start(ctx, id, e.ids())
+		return e.startJoining(ctx, id, e.voters())
 	})
 }

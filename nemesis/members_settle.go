@@ -11,118 +11,123 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
-// openStep is a single membership change that was requested and is not settled: its outcome is
-// unknown, too few voters know it, or its newcomer has not responded. Meanwhile service needs a
-// majority of both sets of voters, and no other single step is taken.
-type openStep struct {
-	memberMove
+// openChange is a membership change of one node that was requested and is not complete: its outcome
+// is unknown, too few voters know of it, or the joining node has not responded. While it is open,
+// service needs a majority of both the old and the new voters, and no other change is requested.
+type openChange struct {
+	transition
 	id            sut.NodeID
 	before, after []sut.NodeID // the voters
 	addFirst      bool         // id may start only when it has been added
-	done          bool         // the change has happened
+	applied       bool         // the change has happened
 }
 
-func (o *openStep) changesVoters() bool { return o.from == voting || o.to == voting }
+func (o *openChange) changesVoters() bool { return o.from == stateVoter || o.to == stateVoter }
 
-// accept records that the change has happened. The old voters still count, since the nodes that
-// have missed the change still use them.
-func (e *Env) accept(o *openStep) {
+// markApplied records that the change has happened. The old voters still count, since the nodes
+// that have missed the change still use them.
+func (e *Env) markApplied(o *openChange) {
 	m := &e.members
-	m.setLearner(o.id, o.to == learning)
+	m.setLearner(o.id, o.to == stateLearner)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	o.done, m.voters, m.pending = true, o.after, [][]sut.NodeID{o.before}
+	o.applied, m.voters, m.pending = true, o.after, [][]sut.NodeID{o.before}
 }
 
-// closeStep records the voters that the open step has left.
-func (e *Env) closeStep(voters []sut.NodeID) {
-	e.members.set(voters)
-	e.members.open = nil
+// closeChange ends the open change, and records the resulting voters.
+func (e *Env) closeChange(voters []sut.NodeID) {
+	e.members.setVoters(voters)
+	e.members.openChange = nil
 }
 
-// settle watches the nodes until the open step, if any, is settled, and returns an error if that
-// takes too long. It sends no change. It stops waiting for a request if an undisturbed cluster with
-// a leader names the old voters for two election timeouts; the request stays unanswered.
-// The caller holds members.change.
-func (e *Env) settle(ctx context.Context) error {
-	o := e.members.open
+// awaitOpenChange polls the nodes until the open change, if any, is complete, and returns an error
+// if that takes too long. It does not repeat the request.
+//
+// If a cluster with a leader and without faults keeps reporting the old voters for two election
+// timeouts, the change is closed as not applied. Its request stays in members.indeterminate, since
+// it may still take effect. The caller holds members.changeMu.
+func (e *Env) awaitOpenChange(ctx context.Context) error {
+	o := e.members.openChange
 	if o == nil {
 		return nil
 	}
-	calm := e.allow(max(e.electionTime(), time.Second))
-	since := time.Now()
-	for end := since.Add(calm + e.Pace.Extend(verifyLimit)); ctx.Err() == nil; {
-		unchanged := e.advanceStep(ctx, o, readyLimit)
+	quietPeriod := e.scaleTimeout(max(e.electionTime(), time.Second))
+	quietSince := time.Now()
+	for deadline := quietSince.Add(quietPeriod + e.Pace.Extend(verifyTimeout)); ctx.Err() == nil; {
+		unchanged := e.advanceChange(ctx, o, readyTimeout)
 		switch {
-		case e.members.open == nil:
+		case e.members.openChange == nil:
 			return nil
 		case !unchanged || e.isDisturbed(union(o.before, o.after)) || e.currentLeader(ctx) == "":
-			since = time.Now()
-		case time.Since(since) >= calm:
-			e.closeStep(o.before)
-			return e.endRemoved(ctx, []sut.NodeID{o.id})
+			quietSince = time.Now()
+		case time.Since(quietSince) >= quietPeriod:
+			e.closeChange(o.before)
+			return e.killRemoved(ctx, []sut.NodeID{o.id})
 		}
-		if since.Add(calm).After(end) {
+		if quietSince.Add(quietPeriod).After(deadline) {
 			break
 		}
-		wait.Sleep(ctx, changePause)
+		wait.Sleep(ctx, changeRetryInterval)
 	}
 	return fmt.Errorf("the membership change %q of %s is not known to have completed", o.name, o.id)
 }
 
-// reviewMembers checks the open step and the unanswered requests once: the end of a fault may have
-// let them complete.
+// reviewMembers checks once whether the open change or a request with an unknown outcome has
+// completed, as may happen when a fault is healed. It does nothing while another fault changes the
+// members.
 func (e *Env) reviewMembers(ctx context.Context) {
-	if !e.members.change.lockWithin(0) {
+	if !e.members.changeMu.lockWithin(0) {
 		return
 	}
-	defer e.members.change.Unlock()
-	if o := e.members.open; o != nil {
-		e.advanceStep(ctx, o, listMembersLimit)
+	defer e.members.changeMu.Unlock()
+	if o := e.members.openChange; o != nil {
+		e.advanceChange(ctx, o, listMembersTimeout)
 	}
 	e.adoptLateChange(ctx)
 }
 
-// advanceStep asks the nodes for the voters, and advances o as far as their responses allow. It
-// waits for a newcomer for at most boot. It reports whether all old voters deny a change of unknown
-// outcome.
-func (e *Env) advanceStep(
-	ctx context.Context, o *openStep, boot time.Duration,
+// advanceChange asks the nodes for the voters, and closes o if their responses show that it is
+// complete. It waits at most bootTimeout for a joining node. unchanged is true if o is not known to
+// be applied, and all old voters still report the old configuration.
+func (e *Env) advanceChange(
+	ctx context.Context, o *openChange, bootTimeout time.Duration,
 ) (unchanged bool) {
-	one := []sut.NodeID{o.id}
-	named := e.votersNamedBy(ctx, union(o.before, o.after))
-	naming := func(voters []sut.NodeID) []sut.NodeID {
+	node := []sut.NodeID{o.id}
+	reported := e.votersReportedBy(ctx, union(o.before, o.after))
+	nodesReporting := func(voters []sut.NodeID) []sut.NodeID {
 		return slices.DeleteFunc(union(o.before, o.after),
-			func(id sut.NodeID) bool { return !slices.Equal(named[id], voters) })
+			func(id sut.NodeID) bool { return !slices.Equal(reported[id], voters) })
 	}
-	informed := naming(o.after)
-	if !o.done && (!o.changesVoters() || len(informed) == 0) {
-		return subset(o.before, naming(o.before))
+	informed := nodesReporting(o.after)
+	if !o.applied && (!o.changesVoters() || len(informed) == 0) {
+		return subset(o.before, nodesReporting(o.before))
 	}
-	if o.addFirst && !e.bringUp(ctx, o, boot) ||
+	if o.addFirst && !e.bringUp(ctx, o, bootTimeout) ||
 		o.changesVoters() && !topology.Of(o.after).IsMajority(informed) {
 		return false
 	}
-	if !o.done {
-		// Nodes may name a change that is not committed, and that the next leader discards.
+	if !o.applied {
+		// Nodes may report an uncommitted change that the next leader discards, so the leader must report
+		// it too.
 		if !slices.Contains(informed, e.currentLeader(ctx)) {
 			return false
 		}
-		e.accept(o)
-		defer func() { _ = e.endRemoved(ctx, one) }() // a removed node may as well keep running
+		e.markApplied(o)
+		defer func() { _ = e.killRemoved(ctx, node) }() // a removed node may as well keep running
 	}
-	e.closeStep(o.after)
+	e.closeChange(o.after)
 	return false
 }
 
-// bringUp starts a newcomer that has been added, and reports whether it responds within limit. A
-// newcomer may exit if it cannot reach the members, so it is started again when no fault hits them.
-func (e *Env) bringUp(ctx context.Context, o *openStep, limit time.Duration) bool {
+// bringUp starts a joining node that has been added, and reports whether it responds within limit.
+// A joining node may exit if it cannot reach the members, so it is started again when no fault hits
+// them.
+func (e *Env) bringUp(ctx context.Context, o *openChange, limit time.Duration) bool {
 	switch {
-	case e.ledger.of(o.id).isHeld():
+	case e.faults.stateOf(o.id).mayBeDown():
 		return false
 	case e.members.isUnstarted(o.id):
-		if e.startProcess(ctx, o.id, e.joining(o.id, o.before)) != nil {
+		if e.startProcess(ctx, o.id, e.joinConfig(o.id, o.before)) != nil {
 			return false
 		}
 	case !e.isDisturbed(o.before):
@@ -134,24 +139,24 @@ func (e *Env) bringUp(ctx context.Context, o *openStep, limit time.Duration) boo
 // isDisturbed reports whether a fault may hold up a request on one of the nodes.
 func (e *Env) isDisturbed(ids []sut.NodeID) bool {
 	return slices.ContainsFunc(ids, func(id sut.NodeID) bool {
-		h := e.ledger.of(id)
-		h.repeated = false // each repetition has its own impact
-		return h.isUnreliable() || len(h.cutLinks(id))+len(h.degradedLinks(id)) > 0
+		state := e.faults.stateOf(id)
+		state.repeated = false // each repetition has its own fault state
+		return state.isUnreliable() || len(state.cutLinks(id))+len(state.degradedLinks(id)) > 0
 	})
 }
 
-// votersNamedBy returns the voters according to each node that responds.
-func (e *Env) votersNamedBy(ctx context.Context, ids []sut.NodeID) map[sut.NodeID][]sut.NodeID {
-	ctx, cancel := e.within(ctx, askLimit)
+// votersReportedBy returns the voters according to each node that responds.
+func (e *Env) votersReportedBy(ctx context.Context, ids []sut.NodeID) map[sut.NodeID][]sut.NodeID {
+	ctx, cancel := e.withTimeout(ctx, statusTimeout)
 	defer cancel()
 	running := slices.DeleteFunc(slices.Clone(ids), func(id sut.NodeID) bool {
-		return e.ledger.of(id).process != "" || e.members.isUnstarted(id)
+		return e.faults.stateOf(id).process != "" || e.members.isUnstarted(id)
 	})
-	named, _ := gather(running, func(id sut.NodeID) ([]sut.NodeID, error) {
+	reported, _ := gather(running, func(id sut.NodeID) ([]sut.NodeID, error) {
 		voters, err := e.Admin.Members(ctx, id)
 		return sorted(voters), err
 	})
-	return named
+	return reported
 }
 
 func (m *members) setUnstarted(id sut.NodeID) {

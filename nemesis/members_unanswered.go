@@ -11,47 +11,49 @@ import (
 // memberRequest is the membership that a request asked for. The voters are sorted.
 type memberRequest struct{ voters, learners []sut.NodeID }
 
-// noteResponse updates the unanswered requests with the result of r.
-func (m *members) noteResponse(r memberRequest, err error) {
+// recordResponse updates m.indeterminate with the result of the request r. A success supersedes all
+// earlier requests, and an error that leaves the outcome unknown adds r.
+func (m *members) recordResponse(r memberRequest, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
 	case err == nil:
-		m.unanswered = nil
+		m.indeterminate = nil
 	case !sut.Definite(err) && !slices.Equal(r.voters, m.voters):
-		m.dropUnanswered(r.voters)
-		m.unanswered = append(m.unanswered, r)
+		m.dropIndeterminate(r.voters)
+		m.indeterminate = append(m.indeterminate, r)
 	}
 }
 
-// dropUnanswered forgets the requests for these voters. The caller holds mu.
-func (m *members) dropUnanswered(voters []sut.NodeID) {
-	m.unanswered = slices.DeleteFunc(m.unanswered,
+// dropIndeterminate forgets the requests for these voters. The caller holds mu.
+func (m *members) dropIndeterminate(voters []sut.NodeID) {
+	m.indeterminate = slices.DeleteFunc(m.indeterminate,
 		func(r memberRequest) bool { return slices.Equal(r.voters, voters) })
 }
 
-func (m *members) listUnanswered() []memberRequest {
+func (m *members) listIndeterminate() []memberRequest {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.Clone(m.unanswered)
+	return slices.Clone(m.indeterminate)
 }
 
-// undecided returns the nodes that an unanswered request would add to the voters or remove from
-// them.
+// undecided returns the nodes that a request with an unknown outcome would add to the voters or
+// remove from them.
 func (e *Env) undecided() (ids []sut.NodeID) {
-	now := e.ids()
-	for _, r := range e.members.listUnanswered() {
-		ids = union(ids, append(without(now, r.voters), without(r.voters, now)...))
+	voters := e.voters()
+	for _, r := range e.members.listIndeterminate() {
+		ids = union(ids, append(without(voters, r.voters), without(r.voters, voters)...))
 	}
 	return sorted(ids)
 }
 
-// certainMembers is [Env.changedMembers] without the voters that an unanswered request would
-// remove. If it would replace all voters, they all stay: otherwise no node would be checked.
+// certainMembers is [Env.changedMembers] without the voters that a request with an unknown outcome
+// may remove. If that would leave no voter, it omits none, since otherwise no node would be
+// checked.
 func (e *Env) certainMembers() []sut.NodeID {
-	now := e.ids()
-	certain := without(now, e.undecided())
-	if len(certain) == 0 || len(certain) == len(now) {
+	voters := e.voters()
+	certain := without(voters, e.undecided())
+	if len(certain) == 0 || len(certain) == len(voters) {
 		return e.changedMembers()
 	}
 	e.members.mu.Lock()
@@ -60,27 +62,28 @@ func (e *Env) certainMembers() []sut.NodeID {
 	return certain
 }
 
-// adoptLateChange updates the members if an unanswered request has taken effect after the nemesis
-// stopped waiting for it. The caller holds members.change.
+// adoptLateChange updates the members if a request with an unknown outcome has taken effect after
+// the nemesis stopped waiting for it. The caller holds members.changeMu.
 func (e *Env) adoptLateChange(ctx context.Context) {
 	if e.isChanging() {
 		return
 	}
-	for _, r := range e.members.listUnanswered() {
-		before, named := e.ids(), e.votersNamedBy(ctx, r.voters)
+	for _, r := range e.members.listIndeterminate() {
+		before, reported := e.voters(), e.votersReportedBy(ctx, r.voters)
 		informed := slices.DeleteFunc(slices.Clone(r.voters),
-			func(id sut.NodeID) bool { return !slices.Equal(named[id], r.voters) })
+			func(id sut.NodeID) bool { return !slices.Equal(reported[id], r.voters) })
 		for _, id := range r.voters {
-			if len(informed) > 0 && e.members.isUnstarted(id) && !e.ledger.of(id).isHeld() {
-				_ = e.start(ctx, id, before) // the checkers report a member that never responds
+			if len(informed) > 0 && e.members.isUnstarted(id) && !e.faults.stateOf(id).mayBeDown() {
+				_ = e.startJoining(ctx, id, before) // the checkers report a member that never responds
 			}
 		}
-		// Nodes may name a change that is not committed, and that the next leader discards.
+		// Nodes may report an uncommitted change that the next leader discards, so the leader must report
+		// it too.
 		if topology.Of(r.voters).IsMajority(informed) && slices.Contains(informed, e.currentLeader(ctx)) {
 			for _, id := range without(before, r.voters) {
 				e.members.setLearner(id, slices.Contains(r.learners, id))
 			}
-			e.members.set(r.voters)
+			e.members.setVoters(r.voters)
 			return
 		}
 	}

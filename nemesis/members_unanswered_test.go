@@ -11,15 +11,15 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-func TestAnUnansweredRemovalCountsUntilAChangeSucceeds(t *testing.T) {
+func TestAnIndeterminateRemovalCountsUntilAChangeSucceeds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 5)
 		store := env.Admin
 		expectState := func(want string) {
 			t.Helper()
-			twoDown := impacts{"n3": {process: cluster.Kill}, "n4": {process: cluster.Kill}}
+			twoDown := faultStates{"n3": {process: cluster.Kill}, "n4": {process: cluster.Kill}}
 			got := fmt.Sprintf("certain %v, undecided %v, minority %d, survives two: %v",
-				env.certainMembers(), env.undecided(), env.expendable(5), env.majorityWith(twoDown))
+				env.certainMembers(), env.undecided(), env.faultTolerance(5), env.majorityWith(twoDown))
 			if got != want {
 				t.Errorf("got %s, want %s", got, want)
 			}
@@ -33,7 +33,7 @@ func TestAnUnansweredRemovalCountsUntilAChangeSucceeds(t *testing.T) {
 	})
 }
 
-func TestAnUnansweredAdditionIsAdoptedWhenItTakesEffect(t *testing.T) {
+func TestAnIndeterminateAdditionIsAdoptedWhenItTakesEffect(t *testing.T) {
 	for _, addFirst := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			env := up(t, 3)

@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// longMutex is a mutex that may be held while requests are under way. Unlike a [sync.Mutex], it
-// lets virtual time advance while goroutines wait for it. The zero value is unlocked.
+// longMutex is a mutex that may be held during requests to nodes. It is built on a channel, because
+// the fake clock of testing/synctest does not advance while a goroutine waits for a [sync.Mutex].
+// The zero value is unlocked.
 type longMutex struct {
 	once sync.Once
 	held chan struct{}

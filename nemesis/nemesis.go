@@ -40,18 +40,18 @@ type Nemesis struct {
 	catalog  Catalog // has the faults that [Nemesis.Drive] accepts
 	log      *slog.Logger
 	start    time.Duration // when the clients begin
-	external *external     // nil unless another program drives the faults
+	external *externalConn // nil unless another program drives the faults
 	agenda   agenda        // belongs to Next, Update, Active and Heal
 
-	mu    sync.Mutex
-	tasks map[int]*task // by step, guarded by mu
-	risky int           // calls of Do that may stop a majority, guarded by mu
+	mu       sync.Mutex
+	tasks    map[int]*task // by step, guarded by mu
+	riskyOps int           // calls of Do that may stop a majority, guarded by mu
 	// unusedDisks counts the faults that found no disk in use, guarded by mu.
 	unusedDisks int
 }
 
-// maxUnusedDisks is how many faults must find no disk in use until such faults are not retried.
-// The first of them may have come before the first write.
+// maxUnusedDisks is the number of disk faults that must find the disks unused before the nemesis
+// stops retrying them. One is not enough, since it may have come before the store's first write.
 const maxUnusedDisks = 3
 
 // task is what a [Nemesis] needs to inject and heal a step.
@@ -59,10 +59,10 @@ type task struct {
 	step   Step
 	fault  fault
 	effect Effect // what was injected and not yet healed
-	// impossible says that the step did not take effect, and that another attempt would not either.
-	impossible bool
-	// unhealed says that the last attempt to heal the step failed.
-	unhealed bool
+	// noRetry says that the step did not take effect, and that another attempt would not either.
+	noRetry bool
+	// healFailed says that the last attempt to heal the step failed.
+	healFailed bool
 	// leader is the result of [Env.leaderBefore].
 	leader sut.NodeID
 }
@@ -79,8 +79,9 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 		}
 	}
 	n := &Nemesis{env: env, catalog: catalog, log: log, start: start, tasks: map[int]*task{}}
-	n.agenda = agenda{mode: s.mode(), atOnce: s.AtOnce(), tested: map[string]bool{},
-		deposes: n.deposes, healed: start, acted: start, windowWaitEnded: env.windowWaitEnded}
+	n.agenda = agenda{mode: s.mode(), maxOpen: s.AtOnce(), tested: map[string]bool{},
+		deposesLeader: n.deposesLeader, lastHeal: start, lastAction: start,
+		windowWaitEnded: env.windowWaitEnded}
 	n.agenda.standby.CatchUp = capability.Of(env.System).StandbyTime()
 	n.agenda.standby.Restart(start)
 	for _, step := range s.Steps {
@@ -95,7 +96,7 @@ func New(env *Env, s Schedule, start time.Duration, log *slog.Logger) (*Nemesis,
 
 // add registers a step.
 func (n *Nemesis) add(step Step) (fault, error) {
-	f, err := step.configured()
+	f, err := step.configuredFault()
 	if err != nil {
 		return fault{}, err
 	}
@@ -104,12 +105,12 @@ func (n *Nemesis) add(step Step) (fault, error) {
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.tasks[step.ID] = &task{step: step, fault: dataOf(f)}
-	return dataOf(f), nil
+	n.tasks[step.ID] = &task{step: step, fault: definitionOf(f)}
+	return definitionOf(f), nil
 }
 
-// Follow says what to do when the cluster is slower than the plan. works and recovered are as for
-// [Nemesis.HoldUntil].
+// Follow sets the limits that apply when the run falls behind its plan. works and recovered are as
+// for [Nemesis.HoldUntil].
 func (n *Nemesis) Follow(times timing.Faults, works, recovered func() bool) {
 	times.HurryAfter += n.start
 	times.LastStart += n.start
@@ -117,16 +118,16 @@ func (n *Nemesis) Follow(times timing.Faults, works, recovered func() bool) {
 	n.HoldUntil(works, recovered, times.Hold)
 }
 
-// deposes reports whether another leader must be elected because of a step.
-func (n *Nemesis) deposes(step Step) bool {
-	has := capability.Of(n.env.System)
-	return has.Timed && !n.env.lacksLeader() &&
-		Schedule{Steps: []Step{step}}.DeposesLeader(has.ElectionTimeout)
+// deposesLeader reports whether another leader must be elected because of a step.
+func (n *Nemesis) deposesLeader(step Step) bool {
+	caps := capability.Of(n.env.System)
+	return caps.Timed && !n.env.lacksLeader() &&
+		Schedule{Steps: []Step{step}}.DeposesLeader(caps.ElectionTimeout)
 }
 
 // Next implements [generator.Generator].
 func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
-	open := n.external != nil && n.listen(now)
+	moreCommands := n.external != nil && n.drainCommands(now)
 	next, wake := n.agenda.next(now)
 	switch {
 	case next != nil:
@@ -134,23 +135,23 @@ func (n *Nemesis) Next(now time.Duration, _ int) (history.Op, generator.State) {
 		n.tasks[next.step.ID].step = next.step
 		n.mu.Unlock()
 		return n.invocation(next).op(next.step.Fault), generator.Ready
-	case open:
-		return history.Op{Time: now + externalPause}, generator.Wait
+	case moreCommands:
+		return history.Op{Time: now + commandPollInterval}, generator.Wait
 	case n.agenda.isDone():
 		return history.Op{}, generator.Done
 	}
 	return history.Op{Time: wake}, generator.Wait
 }
 
-// invocation returns the value of the history's invoke entry. It says so if a majority keeps
-// working during the fault.
-func (n *Nemesis) invocation(p *planned) Value {
+// invocation returns the value of the history's invoke entry for the next action of p. Its Majority
+// is set only if a majority is sure to keep working during the action.
+func (n *Nemesis) invocation(p *stepState) Value {
 	v := Value{Step: p.step.ID, Target: p.step.Target, Action: "inject", Harms: p.fault.harms,
 		Custom: p.fault.custom != nil, Scenario: p.step.Scenario, Window: p.step.During}
-	if p.heal {
+	if p.healNext {
 		v.Action = "heal"
 	}
-	if p.fault.available && n.env.majorityWorks() {
+	if p.fault.staysAvailable && n.env.majorityWorks() {
 		v.Majority = new(true)
 	}
 	return v
@@ -163,28 +164,29 @@ func (n *Nemesis) Update(done history.Op) {
 		return
 	}
 	if n.external != nil {
-		n.external.ended(v, done)
+		n.external.sendResult(v, done)
 	}
 	n.mu.Lock()
 	t := n.tasks[v.Step]
-	retry := n.external == nil && t != nil && !t.impossible
+	retry := n.external == nil && t != nil && !t.noRetry
 	if t != nil {
 		n.agenda.leader = t.leader
 		if v.Outcome == Installed && n.external == nil && attachspec.Of(n.env.System) != nil {
-			// The time that the commands took is not a part of the planned duration.
+			// The commands of an attached cluster may be slow, so count the planned duration from the time
+			// at which the fault took effect.
 			verifying := time.Since(cmp.Or(t.effect.InForce, time.Now()))
 			n.agenda.keepUntil(v.Step, done.Time-verifying+t.step.For)
 		}
 	}
 	n.mu.Unlock()
-	n.agenda.ended(v, done.Time, retry)
+	n.agenda.recordResult(v, done.Time, retry)
 }
 
-// Active lists the faults that are in effect now, or are being injected: some take minutes to
-// inject, such as restarts in turn.
+// Active lists the faults that are in effect now. It includes those that are being injected, since
+// that can take minutes, as for a rolling restart.
 func (n *Nemesis) Active() (names []string) {
 	for _, p := range n.agenda.steps {
-		if p.open && (p.injected || !p.heal && p.step.On == "" && p.step.During == "") {
+		if p.open && (p.injected || !p.healNext && p.step.On == "" && p.step.During == "") {
 			names = append(names, fmt.Sprintf("%s %s", p.step.Fault, p.step.Target))
 		}
 	}
@@ -237,8 +239,8 @@ func (v Value) op(f string) history.Op {
 	return history.Op{F: f, Value: raw}
 }
 
-// doLimit is [Env.stepLimit] at the usual pace and without commands.
-const doLimit = 30 * time.Second
+// baseStepTimeout is [Env.stepTimeout] before it is extended for a slow or attached cluster.
+const baseStepTimeout = 30 * time.Second
 
 // Do implements the harness's Nemesis: it injects or heals what op says.
 func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
@@ -248,32 +250,32 @@ func (n *Nemesis) Do(ctx context.Context, op history.Op) history.Op {
 		return op
 	}
 	// A reactive fault waits for a leader, and then for its successor.
-	limit := n.env.stepLimit() + 2*n.env.electionTime()
-	limit += time.Duration(len(n.env.all())) * n.env.bootLimit // for a rolling restart
+	limit := n.env.stepTimeout() + 2*n.env.electionTime()
+	limit += time.Duration(len(n.env.allIDs())) * n.env.bootLimit // for a rolling restart
 	ctx, cancel := n.env.waits.begin(ctx, limit, n.describe(v.Step)+" to be "+v.Action+"ed")
 	defer cancel()
 	risky := v.Majority == nil
-	n.enter(risky)
-	n.env.ledger.begin(v.Step)
+	n.beginOp(risky)
+	n.env.faults.startRecording(v.Step)
 	if v.Action == "heal" {
 		n.heal(ctx, &v)
 		n.env.reviewMembers(ctx)
 	} else {
 		n.inject(ctx, &v)
 	}
-	v.note(n.env.ledger.end(v.Step))
-	v.Majority = new(n.leave(risky))
+	v.setEffects(n.env.faults.stopRecording(v.Step))
+	v.Majority = new(n.endOp(risky))
 	v.Members, v.Undecided = n.env.changedMembers(), n.env.undecided()
 	n.log.Info("fault", "fault", op.F, "action", v.Action, "outcome", v.Outcome,
 		"nodes", v.Nodes, "reason", v.Reason)
 	return v.op(op.F)
 }
 
-// note sets Effects from the current impacts of a step, and During from all its impacts since the
-// operation began.
-func (v *Value) note(now, past impacts) {
-	for _, h := range now {
-		if h.repeated { // its state at this moment is accidental
+// setEffects sets Effects from the current fault states of a step, and During from all its fault
+// states since the operation began.
+func (v *Value) setEffects(now, past faultStates) {
+	for _, state := range now {
+		if state.repeated { // the fault is on or off by chance, so report all that it has done
 			now = past
 		}
 	}
@@ -283,44 +285,48 @@ func (v *Value) note(now, past impacts) {
 	})
 }
 
-// enter and leave are called before and after each operation. leave reports whether a majority is
-// certain to work, which is unknown while another operation may change that.
-func (n *Nemesis) enter(risky bool) {
+// beginOp is called before each injection or heal. risky says that the operation may stop a
+// majority.
+func (n *Nemesis) beginOp(risky bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if risky {
-		n.risky++
+		n.riskyOps++
 	}
 }
 
-func (n *Nemesis) leave(risky bool) bool {
+// endOp is called after each operation, with the same argument as beginOp. It reports whether a
+// majority is certain to work, which is not the case during another risky operation or after a
+// failed heal.
+func (n *Nemesis) endOp(risky bool) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if risky {
-		n.risky--
+		n.riskyOps--
 	}
 	for _, t := range n.tasks {
-		if t.unhealed {
+		if t.healFailed {
 			return false
 		}
 	}
-	return n.risky == 0 && n.env.majorityWorks()
+	return n.riskyOps == 0 && n.env.majorityWorks()
 }
 
+// inject injects the step v.Step, and fills in v with the result.
 func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	n.mu.Lock()
 	t := *n.tasks[v.Step]
 	n.mu.Unlock()
 	inject, err := t.fault.injector(n.env.System)
-	if t.step.inEnding() && strings.HasPrefix(string(t.step.Target), string(others)) {
-		n.env.focus.chooseLastHit(n.env.ids(), t.step.part(0).rng())
+	if t.step.inLivenessPhase() && strings.HasPrefix(string(t.step.Target), string(others)) {
+		n.env.subjects.chooseLastHit(n.env.voters(), t.step.part(0).rng())
 	}
 	leader := n.env.leaderBefore(ctx, t.step)
 	var eff Effect
 	switch {
 	case err != nil:
-	case t.fault.reacts && n.env.lacksLeader():
-		err = skip{reason: "all nodes accept writes, so no election can be seen", permanent: true}
+	case t.fault.reactive && n.env.lacksLeader():
+		err = skipError{reason: "all nodes accept writes, so no election can be seen", permanent: true}
 	case t.step.On != "":
 		eff, err = n.env.injectOn(ctx, inject, t.step)
 	case t.step.During != "":
@@ -328,15 +334,15 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	default:
 		eff, err = inject(ctx, n.env, t.step)
 	}
-	s, skipped := errors.AsType[skip](err)
+	s, skipped := errors.AsType[skipError](err)
 	if !skipped && t.fault.harms != history.HarmsNothing {
-		n.env.focus.recordHit(eff.Nodes)
+		n.env.subjects.recordHit(eff.Nodes)
 	}
 	v.Nodes, v.Evidence, v.Chosen = eff.Nodes, eff.Evidence, n.env.choices.take(v.Step)
 	if skipped && eff.Undo != nil {
-		// The fault was partly injected. Undo that: checkers excuse nothing for a skipped fault.
-		if _, undone := eff.Undo(ctx); undone != nil {
-			err, skipped = errors.Join(err, undone), false
+		// The fault was partly injected. Undo that: checkers exempt nothing for a skipped fault.
+		if _, undoErr := eff.Undo(ctx); undoErr != nil {
+			err, skipped = errors.Join(err, undoErr), false
 		} else {
 			eff = Effect{}
 		}
@@ -346,7 +352,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 		n.unusedDisks++
 		s.permanent = n.unusedDisks >= maxUnusedDisks
 	}
-	n.tasks[v.Step].effect, n.tasks[v.Step].impossible = eff, s.permanent
+	n.tasks[v.Step].effect, n.tasks[v.Step].noRetry = eff, s.permanent
 	n.tasks[v.Step].leader = leader
 	n.mu.Unlock()
 	switch {
@@ -359,6 +365,7 @@ func (n *Nemesis) inject(ctx context.Context, v *Value) {
 	}
 }
 
+// heal heals the step v.Step, and fills in v with the result.
 func (n *Nemesis) heal(ctx context.Context, v *Value) {
 	n.mu.Lock()
 	eff := n.tasks[v.Step].effect
@@ -368,45 +375,46 @@ func (n *Nemesis) heal(ctx context.Context, v *Value) {
 		return
 	}
 	started := slices.DeleteFunc(slices.Clone(eff.Nodes), func(id sut.NodeID) bool {
-		return !n.env.ledger.of(id).hasNoProcess()
+		return !n.env.faults.stateOf(id).hasNoProcess()
 	})
 	evidence, err := eff.Undo(ctx)
 	v.Evidence = evidence
-	// Wait until the nodes respond, so that the next fault affects working nodes. Only combined faults
-	// affect booting nodes.
-	// The checkers report a node that never responds.
-	_ = each(started, func(id sut.NodeID) error { return n.env.readyUnlessHeld(ctx, id) })
+	// Wait until the restarted nodes respond, so that the next fault hits working nodes; only combined
+	// faults are meant to hit booting nodes. Errors are ignored, since the checkers report a node that
+	// never responds.
+	_ = inParallel(started, func(id sut.NodeID) error { return n.env.awaitReadyUnlessDown(ctx, id) })
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	t := n.tasks[v.Step]
-	if t.unhealed = err != nil; t.unhealed {
+	if t.healFailed = err != nil; t.healFailed {
 		v.Outcome, v.Reason = Indeterminate, err.Error()
 		return
 	}
 	t.effect = Effect{}
 }
 
-// readyUnlessHeld is [Env.ready], but gives up as soon as a fault keeps the node from responding.
-func (e *Env) readyUnlessHeld(ctx context.Context, id sut.NodeID) error {
+// awaitReadyUnlessDown is [Env.awaitReady], but gives up as soon as a fault keeps the node from
+// responding.
+func (e *Env) awaitReadyUnlessDown(ctx context.Context, id sut.NodeID) error {
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	watching.Go(func() {
 		defer cancel()
-		_ = poll(ctx, func() bool { // it fails when ready has returned
-			h := e.ledger.of(id)
-			return h.isHeld() || h.mayHang() || h.noClients
+		_ = poll(ctx, func() bool { // it fails when awaitReady has returned
+			state := e.faults.stateOf(id)
+			return state.mayBeDown() || state.mayHang() || state.noClients
 		})
 	})
-	return e.ready(ctx, id)
+	return e.awaitReady(ctx, id)
 }
 
 // Heal heals all faults and everything else that is wrong with the cluster. It restores the members
 // last, since they can change only when the cluster works.
 func (n *Nemesis) Heal(ctx context.Context) history.Op {
 	if n.external != nil {
-		defer n.external.say(reply{State: "done"})
+		defer n.external.send(reply{State: "done"})
 	}
 	n.mu.Lock()
 	tasks := n.tasks // nothing else uses them now
@@ -422,11 +430,11 @@ func (n *Nemesis) Heal(ctx context.Context) history.Op {
 		return errs
 	}
 	errs := heal(false)
-	errs = append(errs, each(n.env.all(), func(id sut.NodeID) error {
-		return errors.Join(n.env.Cluster.Host(id).Cut(ctx, nil), revive(ctx, n.env, id))
-	}), n.env.refresh(ctx))
+	errs = append(errs, inParallel(n.env.allIDs(), func(id sut.NodeID) error {
+		return errors.Join(n.env.Cluster.Host(id).Cut(ctx, nil), ensureRunning(ctx, n.env, id))
+	}), n.env.refreshMembers(ctx))
 	errs = append(errs, heal(true)...)
-	v := Value{Action: "heal", Target: All, Outcome: Healed, Nodes: n.env.present(),
+	v := Value{Action: "heal", Target: All, Outcome: Healed, Nodes: n.env.activeNodes(),
 		Members: n.env.certainMembers(), Undecided: n.env.undecided()}
 	err := errors.Join(errs...)
 	if err != nil {

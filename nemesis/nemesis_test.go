@@ -219,14 +219,14 @@ func TestEveryFaultIsInjectedVerifiedAndHealed(t *testing.T) {
 						t.Errorf("injected: %+v", in)
 					}
 					out := act(t, n)
-					if want := dataOf(f).harms; in.Harms != want || out.Harms != want {
+					if want := definitionOf(f).harms; in.Harms != want || out.Harms != want {
 						t.Errorf("recorded harms: got %v and %v, want %v", in.Harms, out.Harms, want)
 					}
 					if out.Outcome != Healed || out.Majority == nil || !*out.Majority {
 						t.Errorf("healed: %+v", out)
 					}
-					for _, id := range env.ids() {
-						if err := expect(t.Context(), env, id, cluster.Running); err != nil {
+					for _, id := range env.voters() {
+						if err := checkProcess(t.Context(), env, id, cluster.Running); err != nil {
 							t.Error(err)
 						}
 					}
@@ -242,8 +242,8 @@ func TestEveryFaultIsInjectedVerifiedAndHealed(t *testing.T) {
 // cutNow returns the links that are cut.
 func cutNow(env *Env) map[link]bool {
 	cut := map[link]bool{}
-	for _, id := range env.all() {
-		for _, l := range env.ledger.of(id).cutLinks(id) {
+	for _, id := range env.allIDs() {
+		for _, l := range env.faults.stateOf(id).cutLinks(id) {
 			cut[l] = true
 		}
 	}
@@ -252,8 +252,8 @@ func cutNow(env *Env) map[link]bool {
 
 // heldNow returns the nodes that a fault stops.
 func heldNow(env *Env) (held []sut.NodeID) {
-	for _, id := range env.all() {
-		if env.ledger.of(id).isHeld() {
+	for _, id := range env.allIDs() {
+		if env.faults.stateOf(id).mayBeDown() {
 			held = append(held, id)
 		}
 	}
@@ -315,8 +315,8 @@ func TestHealFromAnyState(t *testing.T) {
 				t.Fatalf("heal: %s, %v", done.Value, err)
 			}
 		}
-		for _, id := range env.ids() {
-			if err := expect(t.Context(), env, id, cluster.Running); err != nil {
+		for _, id := range env.voters() {
+			if err := checkProcess(t.Context(), env, id, cluster.Running); err != nil {
 				t.Error(err)
 			}
 		}
@@ -354,12 +354,12 @@ func TestEventsArePolledWithoutATrace(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				env := up(t, 5)
 				env.Events = &Events{} // receives no traces
-				old, err := env.leader(t.Context())
+				old, err := env.awaitLeader(t.Context())
 				if err != nil {
 					t.Fatal(err)
 				}
 				// After the first poll, which asks every node once.
-				env.Admin = &provoking{Admin: env.Admin, after: len(env.all()), do: func() {
+				env.Admin = &provoking{Admin: env.Admin, after: len(env.allIDs()), do: func() {
 					if err := env.Cluster.Host(old).Signal(t.Context(), cluster.Kill); err != nil {
 						t.Error(err)
 					}
@@ -385,7 +385,7 @@ func TestEventsArePolledWithoutATrace(t *testing.T) {
 	}
 }
 
-// A skipped fault excuses nothing, so what it has already done must not stay.
+// A skipped fault exempts nothing, so what it has already done must not stay.
 func TestASkippedFaultLeavesNothingBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 3)
@@ -394,12 +394,12 @@ func TestASkippedFaultLeavesNothingBehind(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.tasks[1].fault.configure = fixed(func(
+		n.tasks[1].fault.configure = noParams(func(
 			ctx context.Context, env *Env, step Step,
 		) (Effect, error) {
-			cut := dropPackets(linksAround(env.all(), []sut.NodeID{"n1"}))
-			eff := Effect{Nodes: []sut.NodeID{"n1"}, Undo: env.undo(step.piece())}
-			return eff, errors.Join(env.impose(ctx, step.piece(), cut), Skip("nobody leads"))
+			cut := dropPackets(linksAround(env.allIDs(), []sut.NodeID{"n1"}))
+			eff := Effect{Nodes: []sut.NodeID{"n1"}, Undo: env.undo(step.partID())}
+			return eff, errors.Join(env.apply(ctx, step.partID(), cut), Skip("nobody leads"))
 		})
 		v := act(t, n)
 		if v.Outcome != SkippedFault || len(v.During) == 0 || len(v.Effects) > 0 {
@@ -411,10 +411,10 @@ func TestASkippedFaultLeavesNothingBehind(t *testing.T) {
 	})
 }
 
-// A fault without harms would excuse nothing, and the store would be blamed for what it does.
+// A fault without harms would exempt nothing, and the store would be blamed for what it does.
 func TestEveryFaultDeclaresItsHarms(t *testing.T) {
 	for _, f := range Faults() {
-		if dataOf(f).harms == 0 {
+		if definitionOf(f).harms == 0 {
 			t.Errorf("%s declares no harms", f.Name())
 		}
 	}

@@ -2,7 +2,8 @@ package nemesis
 
 import "time"
 
-// Each of these methods sets a part of what [Nemesis.Follow] sets.
+// The methods in this file each set one of the limits that apply when a run falls behind its plan.
+// [Nemesis.Follow] sets them all at once.
 
 // EndAt prevents faults from starting after t, except for faults with when=last. Faults in effect
 // at t are healed as planned.
@@ -13,8 +14,8 @@ func (n *Nemesis) EndAt(t time.Duration) { n.agenda.times.LastStart = t }
 // its nodes. A fault with when=last begins only when recovered returns true, or after the same
 // limit.
 func (n *Nemesis) HoldUntil(works, recovered func() bool, limit time.Duration) {
-	n.agenda.times.Hold, n.agenda.recovered = limit, recovered
-	n.agenda.works = func() bool { return !n.env.majorityWorks() || works() }
+	n.agenda.times.Hold, n.agenda.hasRecovered = limit, recovered
+	n.agenda.isServing = func() bool { return !n.env.majorityWorks() || works() }
 }
 
 // FollowPace delays the plan for a cluster that is slower than planned. After a heal, the next
@@ -22,13 +23,12 @@ func (n *Nemesis) HoldUntil(works, recovered func() bool, limit time.Duration) {
 // late lasts as long as planned.
 func (n *Nemesis) FollowPace() { n.agenda.times.FollowStore = true }
 
-// HurryAfter limits the faults that start after t to the faults that the run still needs: kinds of
-// fault that were never in effect, and the first fault that deposes a leader. These faults do not
-// wait for events, and neither do faults that are retried before t. Scenarios and upgrades are not
-// hurried.
+// HurryAfter shortens a run that is behind its plan. After t, a step starts only if its fault has
+// never taken effect, or if it would be the first to depose a leader. Such a step does not wait for
+// its event, and neither does a retry at any time. Scenarios and upgrades are not affected.
 func (n *Nemesis) HurryAfter(t time.Duration) { n.agenda.times.HurryAfter = t }
 
-// EndWhenStalled ends the plan early on a cluster on which faults no longer take effect. No further
-// fault starts once limit has passed since the time of [Nemesis.HurryAfter], and since a fault that
-// took effect was last injected or healed. Faults with when=last start nevertheless.
+// EndWhenStalled ends the plan early if faults no longer take effect. After the time of
+// [Nemesis.HurryAfter], no further fault starts once limit passes without an effective fault being
+// injected or healed. Faults with when=last start nevertheless.
 func (n *Nemesis) EndWhenStalled(limit time.Duration) { n.agenda.times.Stall = limit }

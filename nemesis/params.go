@@ -41,9 +41,9 @@ func Configure(name string, params Params) (Fault, error) {
 // Configure returns the fault with the given name and parameters. The error joins a [ParamError]
 // for each invalid parameter.
 func (c Catalog) Configure(name string, params Params) (Fault, error) {
-	f := c.named(name)
+	f := c.lookup(name)
 	if f == nil {
-		return nil, c.unknown(name)
+		return nil, c.unknownFaultError(name)
 	}
 	return configure(f, params)
 }
@@ -52,13 +52,13 @@ func configure(f Fault, params Params) (Fault, error) {
 	if len(params) == 0 {
 		return f, nil
 	}
-	s := &settings{fault: f.Name(), given: params}
-	t := s.read(dataOf(f))
+	s := &paramReader{fault: f.Name(), given: params}
+	t := s.read(definitionOf(f))
 	t.params = maps.Clone(params)
 	for key := range params {
 		has := func(p Param) bool { return p.Key == key }
 		if !slices.ContainsFunc(s.known, has) {
-			s.wrong(key, "there is no such parameter%s", phrase.Suggest(key, keysOf(s.known)))
+			s.errorf(key, "there is no such parameter%s", phrase.Suggest(key, keysOf(s.known)))
 		}
 	}
 	slices.SortFunc(s.errs, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
@@ -67,8 +67,8 @@ func configure(f Fault, params Params) (Fault, error) {
 
 // ParamsOf lists the parameters of f.
 func ParamsOf(f Fault) []Param {
-	s := &settings{fault: f.Name()}
-	s.read(dataOf(f))
+	s := &paramReader{fault: f.Name()}
+	s.read(definitionOf(f))
 	return s.known
 }
 
@@ -82,7 +82,7 @@ func keysOf(params []Param) (keys []string) {
 // Spec writes a fault and its parameters as --faults takes them: name:key=value:key=value.
 func Spec(f Fault) string {
 	text := f.Name()
-	params := dataOf(f).params
+	params := definitionOf(f).params
 	for _, key := range slices.Sorted(maps.Keys(params)) {
 		text += ":" + key + "=" + params[key]
 	}
@@ -111,32 +111,34 @@ func parseSpec(text string) (name string, params Params, err error) {
 	return name, params, nil
 }
 
-// settings reads parameters, and records in known which parameters the fault has.
-type settings struct {
-	fault string
-	given Params
-	known []Param
+// paramReader parses the parameters of a fault. Reading a parameter also declares it, so the same
+// code yields the values and the documentation. The methods text, duration, number and choice each
+// return a value, and whether the parameter is set and valid.
+type paramReader struct {
+	fault string  // the name of the fault
+	given Params  // the values that the user has set
+	known []Param // the parameters that have been read
 	errs  []error
 }
 
 // read reads the parameters of f, starting with the parameters that every fault has.
-func (s *settings) read(f fault) fault {
+func (s *paramReader) read(f fault) fault {
 	text, ok := s.text("target", "roles or nodes, joined by \"+\"; each step hits one of them "+
 		"at random")
 	if ok {
 		for name := range strings.SplitSeq(text, "+") {
 			if !Target(name).isAnyRole() && !isNode(name) {
-				s.wrong("target", "%q is not a role or a node; the roles are %s, and one-KIND "+
+				s.errorf("target", "%q is not a role or a node; the roles are %s, and one-KIND "+
 					"and all-KIND for a kind of node", name, joinTargets(append(roles(), Primary)))
 			}
-			f.chosenTargets = append(f.chosenTargets, Target(name))
+			f.userTargets = append(f.userTargets, Target(name))
 		}
 	}
 	f.duration, _ = s.duration("for", "how long the fault lasts", time.Millisecond, time.Hour)
 	f.when, _ = s.choice("when", "inject the fault only once: during all other faults, after them, "+
-		"or after the earlier in-turn steps", throughout, last, inTurn)
-	if f.custom != nil && f.when == throughout {
-		f.solitary = false // otherwise no other fault would ever begin
+		"or after the earlier in-turn steps", whenThroughout, whenLast, whenInTurn)
+	if f.custom != nil && f.when == whenThroughout {
+		f.exclusive = false // otherwise no other fault would ever begin
 	}
 	if f.configure != nil {
 		f.configure(s)
@@ -145,10 +147,10 @@ func (s *settings) read(f fault) fault {
 }
 
 // isNode reports whether name has the form of a node's name: n and a number.
-func isNode(name string) bool { return numberOf(name) > 0 }
+func isNode(name string) bool { return nodeNumber(name) > 0 }
 
-// numberOf returns the number in a node's name, or a number below 1 if name is not a node's name.
-func numberOf(name string) int {
+// nodeNumber returns the number in a node's name, or a number below 1 if name is not a node's name.
+func nodeNumber(name string) int {
 	digits, ok := strings.CutPrefix(name, "n")
 	n, err := strconv.Atoi(digits)
 	if !ok || err != nil {
@@ -165,46 +167,47 @@ func joinTargets(targets []Target) string {
 	return strings.Join(names, ", ")
 }
 
-func (s *settings) wrong(key, format string, args ...any) {
+// errorf records that the parameter key is invalid.
+func (s *paramReader) errorf(key, format string, args ...any) {
 	s.errs = append(s.errs, &ParamError{s.fault, key, fmt.Sprintf(format, args...)})
 }
 
-func (s *settings) text(key, doc string) (string, bool) {
+func (s *paramReader) text(key, doc string) (string, bool) {
 	s.known = append(s.known, Param{key, doc})
 	text, ok := s.given[key]
 	return text, ok
 }
 
-func (s *settings) duration(key, doc string, low, high time.Duration) (time.Duration, bool) {
+func (s *paramReader) duration(key, doc string, low, high time.Duration) (time.Duration, bool) {
 	text, ok := s.text(key, fmt.Sprintf("%s, %v to %v", doc, low, high))
 	if !ok {
 		return 0, false
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil || d < low || d > high {
-		s.wrong(key, "%q: want a duration from %v to %v", text, low, high)
+		s.errorf(key, "%q: want a duration from %v to %v", text, low, high)
 		return 0, false
 	}
 	return d, true
 }
 
-func (s *settings) number(key, doc string, low, high float64) (float64, bool) {
+func (s *paramReader) number(key, doc string, low, high float64) (float64, bool) {
 	text, ok := s.text(key, fmt.Sprintf("%s, %v to %v", doc, low, high))
 	if !ok {
 		return 0, false
 	}
 	x, err := strconv.ParseFloat(text, 64)
 	if err != nil || !(x >= low && x <= high) {
-		s.wrong(key, "%q: want a number from %v to %v", text, low, high)
+		s.errorf(key, "%q: want a number from %v to %v", text, low, high)
 		return 0, false
 	}
 	return x, true
 }
 
-func (s *settings) choice(key, doc string, options ...string) (string, bool) {
+func (s *paramReader) choice(key, doc string, options ...string) (string, bool) {
 	text, ok := s.text(key, doc+": "+strings.Join(options, ", "))
 	if ok && !slices.Contains(options, text) {
-		s.wrong(key, "%q: want one of %s", text, strings.Join(options, ", "))
+		s.errorf(key, "%q: want one of %s", text, strings.Join(options, ", "))
 		return "", false
 	}
 	return text, ok

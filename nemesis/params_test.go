@@ -74,8 +74,10 @@ func TestUnknownTargetIsRefused(t *testing.T) {
 	}
 }
 
-// inflicted returns the impact of a fault with parameters to the nodes n1 to n3.
-func inflicted(t *testing.T, name string, target Target, params Params) map[sut.NodeID]impact {
+// appliedStates returns the fault state of a fault with parameters to the nodes n1 to n3.
+func appliedStates(
+	t *testing.T, name string, target Target, params Params,
+) map[sut.NodeID]faultState {
 	t.Helper()
 	f, err := Configure(name, params)
 	if err != nil {
@@ -86,19 +88,20 @@ func inflicted(t *testing.T, name string, target Target, params Params) map[sut.
 	if _, err := f.Inject(t.Context(), env, Step{ID: 1, Target: target, Seed: 7}); err != nil {
 		t.Fatal(err)
 	}
-	all := map[sut.NodeID]impact{}
-	for _, id := range env.all() {
-		all[id] = env.ledger.of(id)
+	all := map[sut.NodeID]faultState{}
+	for _, id := range env.allIDs() {
+		all[id] = env.faults.stateOf(id)
 	}
 	return all
 }
 
 func TestLinkParameters(t *testing.T) {
-	drawn := inflicted(t, "network-chaos", "n1", nil)["n1"].links["n2"]
-	got := inflicted(t, "network-chaos", "n1",
+	generated := appliedStates(t, "network-chaos", "n1", nil)["n1"].links["n2"]
+	got := appliedStates(t, "network-chaos", "n1",
 		Params{"delay": "7ms", "loss": "0.25", "reorder": "0"})["n1"].links["n2"]
-	want := cluster.Link{Delay: 7 * time.Millisecond, Jitter: min(drawn.Jitter, 7*time.Millisecond),
-		Loss: 0.25, Duplicate: drawn.Duplicate}
+	want := cluster.Link{Delay: 7 * time.Millisecond,
+		Jitter: min(generated.Jitter, 7*time.Millisecond),
+		Loss:   0.25, Duplicate: generated.Duplicate}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("the link (-want +got):\n%s", diff)
 	}
@@ -108,9 +111,9 @@ func TestOneWayPartitionParameter(t *testing.T) {
 	for way, want := range map[string]map[sut.NodeID][]sut.NodeID{
 		"hear": {"n1": {"n2", "n3"}}, "speak": {"n2": {"n1"}, "n3": {"n1"}},
 	} {
-		for id, h := range inflicted(t, "partition-oneway", "n1", Params{"way": way}) {
-			if !slices.Equal(h.cut, want[id]) {
-				t.Errorf("n1 cannot %s, and %s is cut off from %v; want %v", way, id, h.cut, want[id])
+		for id, h := range appliedStates(t, "partition-oneway", "n1", Params{"way": way}) {
+			if !slices.Equal(h.cutFrom, want[id]) {
+				t.Errorf("n1 cannot %s, and %s is cut off from %v; want %v", way, id, h.cutFrom, want[id])
 			}
 		}
 	}
@@ -121,7 +124,7 @@ func TestSlowLinksInOneDirection(t *testing.T) {
 		"hear": {{"n2", "n1"}, {"n3", "n1"}}, "speak": {{"n1", "n2"}, {"n1", "n3"}},
 	} {
 		var got []link
-		for id, h := range inflicted(t, "network-slow", "n1", Params{"way": way}) {
+		for id, h := range appliedStates(t, "network-slow", "n1", Params{"way": way}) {
 			got = append(got, h.degradedLinks(id)...)
 		}
 		slices.SortFunc(got, func(a, b link) int {
@@ -135,11 +138,11 @@ func TestSlowLinksInOneDirection(t *testing.T) {
 
 func TestBridge(t *testing.T) {
 	n := 0
-	for id, h := range inflicted(t, "partition-bridge", "n1", nil) {
-		if id == "n1" && len(h.cut) > 0 || slices.Contains(h.cut, "n1") {
-			t.Errorf("the bridge is cut off: %s from %v", id, h.cut)
+	for id, h := range appliedStates(t, "partition-bridge", "n1", nil) {
+		if id == "n1" && len(h.cutFrom) > 0 || slices.Contains(h.cutFrom, "n1") {
+			t.Errorf("the bridge is cut off: %s from %v", id, h.cutFrom)
 		}
-		n += len(h.cut)
+		n += len(h.cutFrom)
 	}
 	if n != 2 { // between two nodes, both ways
 		t.Errorf("%d links are cut, want 2", n)

@@ -56,13 +56,13 @@ type Step struct {
 	Custom Fault `json:"-"`
 }
 
-// piece identifies a step, or a part of one, in the ledger.
-type piece struct {
+// partID identifies a step, or a part of one, in the fault table.
+type partID struct {
 	step int
 	part string
 }
 
-func (s Step) piece() piece { return piece{s.ID, s.Part} }
+func (s Step) partID() partID { return partID{s.ID, s.Part} }
 
 // part returns the step for the nth part of a combined fault. The part has its own random numbers,
 // and is healed separately.
@@ -71,8 +71,8 @@ func (s Step) part(n int) Step {
 	return s
 }
 
-// at returns the step with another target.
-func (s Step) at(t Target) Step {
+// withTarget returns a copy of the step with the target t.
+func (s Step) withTarget(t Target) Step {
 	s.Target = t
 	return s
 }
@@ -80,6 +80,7 @@ func (s Step) at(t Target) Step {
 // rng returns the step's own source of random numbers, which is the same each time a saved plan
 // runs.
 func (s Step) rng() *rand.Rand {
+	// Derive a stream for each part from its path. Saved plans depend on this formula.
 	stream := int64(s.ID)
 	for n := range strings.SplitSeq(strings.TrimPrefix(s.Part, "/"), "/") {
 		if k, err := strconv.ParseInt(n, 10, 64); err == nil {
@@ -89,15 +90,15 @@ func (s Step) rng() *rand.Rand {
 	return rand.New(rand.NewPCG(s.Seed, uint64(stream)))
 }
 
-// Wishes describe the plan to generate.
+// Wishes are the options from which [Plan] generates a schedule.
 type Wishes struct {
 	Faults []Fault
 	// Nodes is the number of voters.
 	Nodes int
 	// System says which kinds of node there are. It may be nil if all nodes are alike.
 	System sut.System
-	// TimeLimit is how long clients run. No fault is in effect for a time of Quiet at the start and at
-	// the end, each at most an eighth of TimeLimit.
+	// TimeLimit is how long clients run. Quiet is the time without faults at the start and again at
+	// the end; it is capped at an eighth of TimeLimit.
 	TimeLimit, Quiet time.Duration
 	// Interval is the time between the starts of two faults, and Duration how long each lasts, plus or
 	// minus a quarter. Both are shortened if there is not enough time for every fault.
@@ -107,15 +108,16 @@ type Wishes struct {
 	// Overlap is how many faults may be in effect at once; 0 means 1. Each fault has a time slot as
 	// long as Interval, and these slots overlap.
 	Overlap int
-	// KeepMajority: a majority always keeps working. Faults that would prevent that are skipped.
+	// KeepMajority skips the faults that would leave no majority working.
 	KeepMajority bool
-	// Leaderless: the nodes do not report the leader, so faults cannot target the leader or followers.
+	// Leaderless is set if the nodes do not report the leader, so that faults cannot target the leader
+	// or followers.
 	Leaderless bool
 }
 
-// shortest is the shortest useful interval: a fault has to outlast an election, and the cluster
+// minInterval is the shortest useful interval: a fault has to outlast an election, and the cluster
 // has to recover.
-const shortest = 1500 * time.Millisecond
+const minInterval = 1500 * time.Millisecond
 
 // TooShortError reports that the time limit is too short for all requested faults.
 type TooShortError struct {
@@ -144,14 +146,14 @@ func (e *TooShortError) Hint() string {
 // Check returns an error if no plan can be generated. It is a [TooShortError] if there is not
 // enough time for all the faults.
 func (w Wishes) Check() error {
-	once := Schedule{} // a fault that loses a node may come twice, which needs more spare nodes
+	worstCase := Schedule{} // a fault that loses a node may come twice, which needs more spare nodes
 	for _, f := range w.Faults {
 		if !Fits(f, w.Nodes) {
 			return fmt.Errorf("the fault %s needs more than %d nodes", f.Name(), w.Nodes)
 		}
-		once.Steps = append(once.Steps, Step{Fault: f.Name()}, Step{Fault: f.Name()})
+		worstCase.Steps = append(worstCase.Steps, Step{Fault: f.Name()}, Step{Fault: f.Name()})
 	}
-	nodes := w.Nodes + len(kindsOf(w.System).NonVoters()) + once.Spares(w.Nodes)
+	nodes := w.Nodes + len(kindsOf(w.System).NonVoters()) + worstCase.Spares(w.Nodes)
 	for _, f := range w.Faults {
 		for _, t := range targetsOf(f, w.Nodes) {
 			if !t.exists(nodes) {
@@ -167,55 +169,57 @@ func (w Wishes) Check() error {
 	return err
 }
 
-// slots returns the window in which faults begin, and the length of the time slot of each.
-func (w Wishes) slots() (window, interval time.Duration, err error) {
-	upgrades, kinds := w.split()
-	n := time.Duration(len(kinds) + min(2*len(upgrades), 2))
+// slots returns the length of the period in which faults are planned, and the length of each
+// fault's time slot. A new slot begins every interval/overlap, so n slots take
+// interval*(n+overlap-1)/overlap in total.
+func (w Wishes) slots() (period, interval time.Duration, err error) {
+	upgrades, faults := w.split()
+	n := time.Duration(len(faults) + min(2*len(upgrades), 2))
 	if n == 0 {
 		return 0, 0, nil
 	}
 	overlap := time.Duration(max(w.Overlap, 1))
-	least := min(shortest, w.Interval)
+	minSlot := min(minInterval, w.Interval)
 	whole := w.TimeLimit - 2*w.quiet()
-	window = whole * 7 / 8 // the rest is for retries
-	if window*overlap/(n+overlap-1) < least {
-		window = whole
+	period = whole * 7 / 8 // the rest is for retries
+	if period*overlap/(n+overlap-1) < minSlot {
+		period = whole
 	}
-	if interval = min(w.Interval, window*overlap/(n+overlap-1)); interval >= least {
-		n += time.Duration(len(w.kindTurns(kinds))) // they take their time from all slots
-		return window, min(interval, window*overlap/(n+overlap-1)), nil
+	if interval = min(w.Interval, period*overlap/(n+overlap-1)); interval >= minSlot {
+		n += time.Duration(len(w.kindSlots(faults))) // these extra slots shorten all slots
+		return period, min(interval, period*overlap/(n+overlap-1)), nil
 	}
-	need := (n + overlap - 1) * least / overlap * 4 / 3 // quiet takes up to a quarter
+	need := (n + overlap - 1) * minSlot / overlap * 4 / 3 // quiet takes up to a quarter
 	return 0, 0, &TooShortError{Faults: len(w.Faults),
-		Fit:  max(int(whole*overlap/least-overlap+1)-min(len(upgrades), 1), 0),
+		Fit:  max(int(whole*overlap/minSlot-overlap+1)-min(len(upgrades), 1), 0),
 		Need: need.Round(time.Second) + time.Second}
 }
 
 // quiet returns the time without faults at the start and at the end.
 func (w Wishes) quiet() time.Duration { return min(w.Quiet, w.TimeLimit/8) }
 
-// Plan generates a random schedule of rounds. Each round contains every fault once, and a step for
-// each kind of node that the roles may miss, in random order. Faults with the parameter "when" are
-// in no round.
+// Plan generates a random schedule of rounds. Each round contains, in random order, every fault
+// once, and one more step for each kind of node that targets such as [Leader] and [Follower] may
+// never select. Faults with the parameter "when" are in no round.
 func Plan(w Wishes, rng *rand.Rand) (Schedule, error) {
 	if err := w.Check(); err != nil {
 		return Schedule{}, err
 	}
 	s := w.rounds(rng)
 	for _, f := range w.Faults {
-		if dataOf(f).when != "" {
-			s.Steps = append(s.Steps, w.once(f, rng))
+		if definitionOf(f).when != "" {
+			s.Steps = append(s.Steps, w.singleStep(f, rng))
 		}
 	}
 	slices.SortStableFunc(s.Steps, func(a, b Step) int { return cmp.Compare(a.At, b.At) })
 	return s.Number(), nil
 }
 
-// once generates the step of a fault with the parameter "when", without its ID.
-func (w Wishes) once(f Fault, rng *rand.Rand) Step {
+// singleStep generates the step of a fault with the parameter "when", without its ID.
+func (w Wishes) singleStep(f Fault, rng *rand.Rand) Step {
 	step := w.step(f, w.Duration, rng)
-	if data := dataOf(f); data.when == throughout {
-		step.At, step.For = w.quiet(), cmp.Or(data.duration, w.TimeLimit-2*w.quiet())
+	if def := definitionOf(f); def.when == whenThroughout {
+		step.At, step.For = w.quiet(), cmp.Or(def.duration, w.TimeLimit-2*w.quiet())
 	} else {
 		step.At = max(w.TimeLimit-max(w.quiet(), step.For), 0)
 	}
@@ -224,33 +228,34 @@ func (w Wishes) once(f Fault, rng *rand.Rand) Step {
 
 // rounds generates the steps of the faults without the parameter "when", without their IDs.
 func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
-	window, interval, _ := w.slots()
-	if window == 0 {
+	period, interval, _ := w.slots()
+	if period == 0 {
 		return s
 	}
-	upgrades, kinds := w.split()
+	upgrades, faults := w.split()
 	upgradeSlots := min(2*len(upgrades), 2) // see [UpgradeFault]
 	overlap := time.Duration(max(w.Overlap, 1))
 	var round []int
-	turns, begun := w.kindTurns(kinds), 0
-	slots := int((window-interval)/(interval/overlap)) + 1
+	extra, roundNumber := w.kindSlots(faults), 0
+	slots := int((period-interval)/(interval/overlap)) + 1
 	for i := range slots {
 		var step Step
+		// k is the phase of an upgrade that belongs in slot i, or -1.
 		switch k := slices.Index([]int{slots / 3, slots * 2 / 3}, i); {
 		case k >= 0 && upgradeSlots > 0:
 			f := upgrades[min(k, len(upgrades)-1)]
 			targets := targetsOf(f, w.Nodes)
-			step = w.step(f, min(w.Duration, interval*2/3), rng).at(targets[min(k, len(targets)-1)])
-		case len(kinds) == 0:
+			step = w.step(f, min(w.Duration, interval*2/3), rng).withTarget(targets[min(k, len(targets)-1)])
+		case len(faults) == 0:
 			continue
 		default:
 			if len(round) == 0 {
-				round, begun = rng.Perm(len(kinds)+len(turns)), begun+1
+				round, roundNumber = rng.Perm(len(faults)+len(extra)), roundNumber+1
 			}
-			if lasts := min(w.Duration, interval*2/3); round[0] < len(kinds) {
-				step = w.step(kinds[round[0]], lasts, rng)
+			if lasts := min(w.Duration, interval*2/3); round[0] < len(faults) {
+				step = w.step(faults[round[0]], lasts, rng)
 			} else {
-				step = turns[round[0]-len(kinds)].step(w, begun == 1, lasts, rng)
+				step = extra[round[0]-len(faults)].step(w, roundNumber == 1, lasts, rng)
 			}
 			round = round[1:]
 		}
@@ -266,9 +271,9 @@ func (w Wishes) rounds(rng *rand.Rand) (s Schedule) {
 // split returns the faults with fixed times and the faults that come in rounds.
 func (w Wishes) split() (upgrades, rounds []Fault) {
 	for _, f := range w.Faults {
-		switch data := dataOf(f); {
-		case data.when != "":
-		case data.phased:
+		switch def := definitionOf(f); {
+		case def.when != "":
+		case def.twoPhase:
 			upgrades = append(upgrades, f)
 		default:
 			rounds = append(rounds, f)
@@ -279,20 +284,21 @@ func (w Wishes) split() (upgrades, rounds []Fault) {
 
 // Step randomly chooses the target and the seed of a step, for callers that choose the times
 // themselves. The step lasts for the given duration, unless a parameter of f sets another. A third
-// of the steps are aimed at a kind of node, if the system has kinds.
+// of the steps target a kind of node, if the system has kinds.
 func (w Wishes) Step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	step := w.step(f, time.Second, rng)
-	step.For = cmp.Or(dataOf(f).duration, duration)
+	step.For = cmp.Or(definitionOf(f).duration, duration)
 	if targets := w.kindTargets(f); len(targets) > 0 && rng.IntN(3) == 0 {
 		step.Target = targets[rng.IntN(len(targets))]
 	}
 	return step
 }
 
-// targets returns the fault's own targets, or the kinds of node that it can hit if that excludes
-// some voters.
+// targets returns the targets among which a step of f chooses. These are the fault's own targets,
+// unless they could resolve to voters that f does not apply to; then they are the kinds of node
+// that f applies to.
 func (w Wishes) targets(f Fault) []Target {
-	if targets := w.kindTargets(f); len(targets) > 0 && w.missesVoters(f) {
+	if targets := w.kindTargets(f); len(targets) > 0 && w.excludesSomeVoters(f) {
 		return targets
 	}
 	return targetsOf(f, w.Nodes)
@@ -302,33 +308,33 @@ func (w Wishes) targets(f Fault) []Target {
 func (w Wishes) step(f Fault, duration time.Duration, rng *rand.Rand) Step {
 	targets := w.targets(f)
 	if w.Leaderless {
-		if targets = filter(targets, needsNoLeader); !needsNoLeader(targets[0]) && w.Nodes < 3 {
+		if targets = prefer(targets, needsNoLeader); !needsNoLeader(targets[0]) && w.Nodes < 3 {
 			targets = []Target{"n1", "n2"}[:w.Nodes] // so small a cluster has no minority
 		}
 	}
-	if w.KeepMajority && !dataOf(f).changesMembers {
-		targets = filter(targets, leavesMajority)
+	if w.KeepMajority && !definitionOf(f).changesMembers {
+		targets = prefer(targets, leavesMajority)
 	}
-	data := dataOf(f)
+	def := definitionOf(f)
 	return Step{
 		Fault: f.Name(), Target: targets[rng.IntN(len(targets))],
-		For:  cmp.Or(data.duration, duration*3/4+time.Duration(rng.Int64N(int64(duration/2)))),
-		Seed: rng.Uint64(), Params: drawnParams(f), KeepMajority: w.KeepMajority, Custom: data.custom,
+		For:  cmp.Or(def.duration, duration*3/4+time.Duration(rng.Int64N(int64(duration/2)))),
+		Seed: rng.Uint64(), Params: randomStepParams(f), KeepMajority: w.KeepMajority, Custom: def.custom,
 	}
 }
 
-// filter returns the elements for which fit returns true, or all if there are none. A fault whose
-// target does not fit is skipped during the run.
-func filter[T any](all []T, fit func(T) bool) []T {
-	few := slices.DeleteFunc(slices.Clone(all), func(t T) bool { return !fit(t) })
-	if len(few) == 0 {
+// prefer returns the elements for which fit returns true, or all elements if there are none. If a
+// step gets an unfit target that way, it is skipped during the run.
+func prefer[T any](all []T, fit func(T) bool) []T {
+	matching := slices.DeleteFunc(slices.Clone(all), func(t T) bool { return !fit(t) })
+	if len(matching) == 0 {
 		return all
 	}
-	return few
+	return matching
 }
 
-// Stretch returns the schedule for a cluster that is slower: everything comes later and lasts
-// longer, except for durations that were set as parameters.
+// Stretch returns the schedule with its times scaled by a factor, for a slow cluster. Durations
+// that were set as parameters do not change.
 func (s Schedule) Stretch(by float64) Schedule {
 	s.Steps = slices.Clone(s.Steps)
 	for i := range s.Steps {
@@ -346,31 +352,32 @@ func (s Schedule) Stretch(by float64) Schedule {
 func (s Schedule) DeposesLeader(limit time.Duration) bool {
 	return slices.ContainsFunc(s.Steps, func(step Step) bool {
 		aimed := step.Target == Leader || step.Target == LeaderMinority
-		return aimed && step.For >= 2*limit && dataOf(step.catalog().named(step.Fault)).deposes
+		return aimed && step.For >= 2*limit &&
+			definitionOf(step.catalog().lookup(step.Fault)).deposesLeader
 	})
 }
 
 // Spares returns how many spare nodes a cluster of n needs for the steps that change its members.
 func (s Schedule) Spares(n int) int {
-	few, lost := 0, 0
+	reusable, lost := 0, 0
 	for _, used := range s.Faults() {
-		f := dataOf(used)
+		f := definitionOf(used)
 		if f.spares != nil {
-			few = max(few, f.spares(n))
+			reusable = max(reusable, f.spares(n))
 		}
 		for _, step := range s.Steps {
-			if f.loses && step.Fault == f.name {
+			if f.losesNode && step.Fault == f.name {
 				lost += 2 // a retry after an unclear result loses another node
 			}
 		}
 	}
-	return few + s.growth() + min(lost, maxLost)
+	return reusable + s.maxAddedMembers() + min(lost, maxLost)
 }
 
 // maxLost bounds the number of spare nodes that replace nodes with lost disks.
 const maxLost = 3
 
-// AtOnce returns the largest number of steps that overlap. The steps that take turns count as one
+// AtOnce returns the largest number of steps that overlap. The steps with when=in-turn count as one
 // step that overlaps all others, since they may take much longer than planned.
 func (s Schedule) AtOnce() int {
 	most := 0

@@ -10,8 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// triggerEvents lists the events that steps wait for: at each of them a node is in the middle of
-// something. Events that are listed twice are chosen twice as often.
+// triggerEvents lists the events that random steps wait for. Each marks a change of state that a
+// fault can interrupt. Events that are listed twice are chosen twice as often.
 var triggerEvents = []string{
 	"become_leader", "become_leader", "first_commit", "first_commit", "stepped_down", "truncate",
 	"installing", "snapshot", "config", "leader_changed",
@@ -36,7 +36,7 @@ func triggerEventsOf(system sut.System) []string {
 
 // OnEvents makes a share of the steps wait for an event that the nodes of the system report. If the
 // fault can target a single node, its target becomes the node in which the event happened, unless
-// the step is aimed at a kind of node.
+// the step targets a kind of node.
 func (s Schedule) OnEvents(share float64, system sut.System, rng *rand.Rand) Schedule {
 	return s.On(triggerEventsOf(system), share, rng)
 }
@@ -46,10 +46,10 @@ func (s Schedule) On(events []string, share float64, rng *rand.Rand) Schedule {
 	s.Steps = slices.Clone(s.Steps)
 	for i := range s.Steps {
 		step := &s.Steps[i]
-		f, err := step.configured()
-		data := dataOf(f)
-		if err != nil || rng.Float64() >= share || data.reacts || data.changesMembers ||
-			data.when != "" || step.Scenario != "" || step.During != "" {
+		f, err := step.configuredFault()
+		def := definitionOf(f)
+		if err != nil || rng.Float64() >= share || def.reactive || def.changesMembers ||
+			def.when != "" || step.Scenario != "" || step.During != "" {
 			continue
 		}
 		step.On, step.Within = events[rng.IntN(len(events))], eventWait

@@ -159,12 +159,12 @@ func (s *Step) validateAndFill(
 	}
 	fault, err := c.Configure(s.Fault, s.Params)
 	if err != nil {
-		return locate(v.At("params"), err)
+		return addPositions(v.At("params"), err)
 	}
-	if err := dataOf(fault).checkCommands(system); err != nil {
+	if err := definitionOf(fault).checkCommands(system); err != nil {
 		return v.At("fault").Wrong(err)
 	}
-	s.Custom = dataOf(fault).custom
+	s.Custom = definitionOf(fault).custom
 	switch {
 	case !Fits(fault, n):
 		return v.At("fault").Errorf("the fault %s needs more than %d nodes", s.Fault, n)
@@ -201,7 +201,7 @@ func (s *Step) validateWait(v document.Value, system sut.System) error {
 	case s.Within < 0 || s.Within > maxWithin:
 		return v.At("within").Errorf("%v: want a duration of at most %v", s.Within, maxWithin)
 	case s.Within == 0:
-		s.Within = reactLimit
+		s.Within = reactTimeout
 	}
 	if s.During != "" {
 		return s.validateWindow(v.At("during"), system)
@@ -212,15 +212,15 @@ func (s *Step) validateWait(v document.Value, system sut.System) error {
 // validateWindow checks the window that a step waits for.
 func (s *Step) validateWindow(v document.Value, system sut.System) error {
 	written := s.During
-	s.During = savedWindow(written)
+	s.During = windowStoredName(written)
 	switch names := windowNames(); {
 	case !slices.Contains(names, s.During):
 		for i, name := range names {
-			names[i] = shownWindow(name)
+			names[i] = windowDisplayName(name)
 		}
 		return v.Unknown(fmt.Sprintf("there is no window %q", written), written, names)
-	case s.During == snapshotWindow && whyHidden(system, "installing") != "":
-		return v.Errorf("%q: %s", written, whyHidden(system, "installing"))
+	case s.During == snapshotWindow && whyUnobservable(system, "installing") != "":
+		return v.Errorf("%q: %s", written, whyUnobservable(system, "installing"))
 	case s.During == snapshotWindow && system != nil && len(snapshotEvents(system)) == 0:
 		return v.Errorf("%q: the nodes of %s write no trace, and the system has no log pattern for "+
 			"the event \"installing\" or \"snapshot_sent\"", written, system.Name())
@@ -236,7 +236,7 @@ func (s *Step) validateEvent(v document.Value, system sut.System) error {
 		if !slices.Contains(eventNames(), name) {
 			return v.At("on").Unknown(fmt.Sprintf("there is no event %q", name), name, eventNames())
 		}
-		if why := whyHidden(system, name); why != "" {
+		if why := whyUnobservable(system, name); why != "" {
 			return v.At("on").Errorf("%q: %s", name, why)
 		}
 		if system != nil && !reportsEvent(system, name) {
@@ -252,12 +252,12 @@ func (s *Step) validateEvent(v document.Value, system sut.System) error {
 	return nil
 }
 
-// locate adds to the error of each invalid parameter its position.
-func locate(params document.Value, err error) error {
+// addPositions adds the position in the plan file to each [ParamError] in err.
+func addPositions(params document.Value, err error) error {
 	var errs []error
 	for _, e := range unjoin(err) {
-		if wrong, ok := errors.AsType[*ParamError](e); ok {
-			e = params.At(wrong.Key).Errorf("%s", wrong.Problem)
+		if paramErr, ok := errors.AsType[*ParamError](e); ok {
+			e = params.At(paramErr.Key).Errorf("%s", paramErr.Problem)
 		}
 		errs = append(errs, e)
 	}

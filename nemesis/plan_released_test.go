@@ -40,7 +40,7 @@ func TestOldSeedsGiveOldPlans(t *testing.T) {
 }
 
 // The random choices of a part depend on its number, and must not change.
-func TestPartsDrawTheSameNumbersAsBefore(t *testing.T) {
+func TestPartsGenerateTheSameNumbersAsBefore(t *testing.T) {
 	step := Step{ID: 3, Seed: 7}
 	for stream, part := range map[int64]Step{
 		3: step, -6: step.part(0), -7: step.part(1), 12: step.part(0).part(0),

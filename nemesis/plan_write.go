@@ -39,7 +39,8 @@ func (s Schedule) WritePlan(w io.Writer, head ...string) error {
 			fields = append(fields, "on: "+step.On, "within: "+step.Within.String())
 		}
 		if step.During != "" {
-			fields = append(fields, "during: "+shownWindow(step.During), "within: "+step.Within.String())
+			fields = append(fields, "during: "+windowDisplayName(step.During),
+				"within: "+step.Within.String())
 		}
 		if step.Scenario != "" {
 			fields = append(fields, "scenario: "+yamlScalar(step.Scenario))

@@ -9,19 +9,21 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
-// hasPrimary reports whether one node of the booted cluster serves in place of the leader.
+// hasPrimary reports whether the cluster has a [Primary]: a single node that accepts writes, and is
+// not one of the voters.
 func (e *Env) hasPrimary() bool { return !e.AllWritable && capability.Of(e.System).HasPrimary() }
 
-// lacksLeader reports whether the cluster has booted without the leader that the plan expects.
+// lacksLeader reports whether the voters serve clients and all turned out to accept writes, so that
+// none of them can be identified as the leader.
 func (e *Env) lacksLeader() bool { return e.AllWritable && e.topology().Kinds.VotersServe() }
 
-// serving lists the present nodes of the kinds that serve.
-func (e *Env) serving() []sut.NodeID { return e.topology().Kinds.Serving(e.present()) }
+// serving lists the active nodes that serve clients.
+func (e *Env) serving() []sut.NodeID { return e.topology().Kinds.Serving(e.activeNodes()) }
 
-// primary waits until a node has the role [Primary].
-func (e *Env) primary(ctx context.Context, rng *rand.Rand) ([]sut.NodeID, error) {
+// awaitPrimary waits until a node has the role [Primary].
+func (e *Env) awaitPrimary(ctx context.Context, rng *rand.Rand) ([]sut.NodeID, error) {
 	if e.AllWritable {
-		return e.drawOne(e.serving(), rng, Primary)
+		return e.pickOne(e.serving(), rng, Primary)
 	}
 	id, limit := e.awaitRole(ctx, Primary, e.currentPrimary)
 	if id == "" {
@@ -36,12 +38,13 @@ func (e *Env) currentPrimary(ctx context.Context) sut.NodeID {
 		func(st sut.Status) string { return topology.RoleByAccess(st.Access) })
 }
 
-// leaderOrStandIn is [Env.leader], or returns a random member if the cluster [Env.lacksLeader].
+// leaderOrStandIn waits for the leader. If the cluster has no such role, see [Env.lacksLeader], it
+// returns a random voter instead.
 func (e *Env) leaderOrStandIn(ctx context.Context, rng *rand.Rand) (sut.NodeID, error) {
 	if !e.lacksLeader() {
-		return e.leader(ctx)
+		return e.awaitLeader(ctx)
 	}
-	ids, err := e.drawOne(e.ids(), rng, Leader)
+	ids, err := e.pickOne(e.voters(), rng, Leader)
 	if err != nil {
 		return "", err
 	}

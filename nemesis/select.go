@@ -13,28 +13,28 @@ import (
 
 // Needs returns the capabilities that a machine needs for f, by their names in package wire.
 // [Suits] checks what f needs of a system.
-func Needs(f Fault) []string { return dataOf(f).needs }
+func Needs(f Fault) []string { return definitionOf(f).needs }
 
 // Suits returns nil if s supports the fault f, and otherwise an error that names the missing
 // feature, and the keys that would add the feature to the file of s.
 func Suits(f Fault, s sut.System) error {
-	data, missing := dataOf(f), ""
-	if err := data.checkCommands(s); err != nil {
+	def, missing := definitionOf(f), ""
+	if err := def.checkCommands(s); err != nil {
 		return err
 	}
-	if data.lacks != nil {
-		missing = data.lacks(s)
+	if def.missingFeature != nil {
+		missing = def.missingFeature(s)
 	}
 	has := capability.Of(s)
 	if missing == "" && has.Leaderless &&
-		(data.reacts || !slices.ContainsFunc(f.Targets(), needsNoLeader)) {
+		(def.reactive || !slices.ContainsFunc(f.Targets(), needsNoLeader)) {
 		missing = string(sut.FeatureLeader)
 	}
 	if missing == "" {
 		return nil
 	}
 	feature, event, forEvent := strings.Cut(missing, withEvent)
-	if why := whyHidden(s, event); forEvent && why != "" {
+	if why := whyUnobservable(s, event); forEvent && why != "" {
 		return fmt.Errorf("the fault %s needs the event %s; %s", f.Name(), event, why)
 	}
 	if keys := has.KeysFor(sut.Feature(feature)); keys != "" {
@@ -48,8 +48,8 @@ func Suits(f Fault, s sut.System) error {
 // only on request: if it is always skipped, the verdict is unknown. On a running cluster, faults
 // that may do more than the user expects are tentative too.
 func IsTentative(f Fault, s sut.System) bool {
-	tentative := dataOf(f).tentative
-	return tentative != nil && tentative(s) || dataOf(f).commands.onlyNamed && attachspec.Of(s) != nil
+	def, attached := definitionOf(f), attachspec.Of(s) != nil
+	return def.tentative != nil && def.tentative(s) || def.commands.onlyNamed && attached
 }
 
 // needsNoLeader reports whether a target can be resolved without knowing the leader.
@@ -61,10 +61,11 @@ func needsNoLeader(t Target) bool {
 	return true
 }
 
-// SparesMajority returns an error if f never leaves a majority of the members working.
+// SparesMajority returns nil if f can leave a majority of the members working, and an error if it
+// never does.
 func SparesMajority(f Fault) error {
-	rule := dataOf(f).majority
-	if rule == always || rule == byTarget && slices.ContainsFunc(f.Targets(), leavesMajority) {
+	rule := definitionOf(f).majority
+	if rule == alwaysKept || rule == keptByTarget && slices.ContainsFunc(f.Targets(), leavesMajority) {
 		return nil
 	}
 	return fmt.Errorf("the fault %s never leaves a healthy quorum", f.Name())
@@ -87,11 +88,11 @@ func targetsOf(f Fault, n int) []Target {
 }
 
 // IsUsual reports whether the fault is of the group "usual".
-func IsUsual(f Fault) bool { return dataOf(f).standard || dataOf(f).usual }
+func IsUsual(f Fault) bool { return definitionOf(f).standard || definitionOf(f).usual }
 
 // IsEssential reports whether a run of the group "default" keeps the fault when it has no time for
 // the whole group. A partition, a pause and a clock skew are essential.
-func IsEssential(f Fault) bool { return dataOf(f).essential }
+func IsEssential(f Fault) bool { return definitionOf(f).essential }
 
 // isInGroup reports whether a fault is in the group or family with the given name.
 func (f fault) isInGroup(name string) bool {
@@ -136,7 +137,7 @@ func (c Catalog) SelectFor(names []string, n int, suits func(Fault) error) ([]Fa
 		}
 		found := name == "none"
 		for _, f := range c.Faults() {
-			if name != f.Name() && !dataOf(f).isInGroup(name) {
+			if name != f.Name() && !definitionOf(f).isInGroup(name) {
 				continue
 			}
 			found = true
@@ -156,7 +157,7 @@ func (c Catalog) SelectFor(names []string, n int, suits func(Fault) error) ([]Fa
 			}
 		}
 		if !found {
-			return nil, c.unknown(name)
+			return nil, c.unknownFaultError(name)
 		}
 	}
 	if slices.Contains(names, "none") && len(names) > 1 {

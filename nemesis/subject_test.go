@@ -9,7 +9,7 @@ import (
 func TestRolesAroundTheSubject(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		env := up(t, 5)
-		leader, err := env.leader(t.Context())
+		leader, err := env.awaitLeader(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,51 +8,54 @@ import (
 	"time"
 )
 
-// trigger holds a fault back until its moment comes. Reactive faults, steps with [Step.On] and
+// trigger delays a fault until a [condition] is met. Reactive faults, steps with [Step.On] and
 // steps with [Step.During] all wait through a trigger.
 //
-// A fault that misses its moment never counts as injected at that moment, and the outcome of its
-// step says what was done to the cluster instead:
+// If the condition is not met in time, the outcome of the step depends on what was injected:
 //
-//	nothing                      skipped
-//	only the provocation         indeterminate, so that checkers excuse its harms
-//	the fault, at another time   installed, with the miss in the evidence; see evenIfMissed
+//	nothing                    skipped
+//	only the provoking fault   indeterminate, so that checkers exempt its harms
+//	the fault itself           installed, with the miss in the evidence; see evenIfMissed
 type trigger struct {
-	name   string // of the event or window
-	moment moment
-	// limit bounds the wait in a cluster of the usual pace. It begins when provoke has returned.
-	limit time.Duration
-	// provoke injects a fault that brings the moment about; nil for none. provokeMayFail says that the
-	// triggered fault may make the provocation fail.
-	provoke        func() (Effect, error)
+	name      string // of the event or window
+	condition condition
+	// timeout bounds the wait, and is extended for a slow cluster. It begins when provoke has
+	// returned.
+	timeout time.Duration
+	// provoke injects a fault that causes the condition, as killing the leader causes an election; nil
+	// for none.
+	provoke func() (Effect, error)
+	// provokeMayFail ignores an error of provoke, which the triggered fault may have caused.
 	provokeMayFail bool
-	// evenIfMissed injects the fault after a miss, too. The moment's evidence must report the miss.
+	// evenIfMissed injects the fault even if the condition was not met. The condition's evidence must
+	// then report the miss.
 	evenIfMissed bool
 }
 
-// moment is what a [trigger] waits for. Its methods are called at most once, in this order.
-type moment interface {
-	// await reports whether the moment came before ctx ended.
+// condition is what a [trigger] waits for: an event, or an open window. Its methods are called at
+// most once, in this order.
+type condition interface {
+	// await reports whether the condition was met before ctx ended.
 	await(ctx context.Context) bool
-	// aim returns the target of step. It asks no node, since the moment would pass meanwhile.
-	aim(step Step) (Target, error)
-	// evidence adds to the evidence of eff how close to the moment the fault came. began is when its
-	// injection began.
+	// target returns the target for step. It must not query nodes, since that would delay the fault.
+	target(step Step) (Target, error)
+	// evidence returns the evidence of eff, and how soon after the condition the fault took effect.
+	// began is when its injection began.
 	evidence(began time.Time, eff Effect) any
 }
 
-// fire waits for the moment, and then calls inject. The effect includes the provocation.
+// fire waits for the condition, and then calls inject. The effect includes the provoking fault.
 func (t trigger) fire(ctx context.Context, env *Env, step Step, inject injector) (Effect, error) {
-	came, provoked := t.wait(ctx, env)
-	if !came && !t.evenIfMissed {
-		return t.missed(env, provoked)
+	met, awaitCause := t.wait(ctx, env)
+	if !met && !t.evenIfMissed {
+		return t.resultOfMiss(env, awaitCause)
 	}
-	hit, err := t.injectAtMoment(ctx, env, step, inject)
-	if provoked == nil {
+	hit, err := t.injectNow(ctx, env, step, inject)
+	if awaitCause == nil {
 		return hit, err
 	}
-	cause, causeErr := provoked()
-	both := together(cause, hit)
+	cause, causeErr := awaitCause()
+	both := combineEffects(cause, hit)
 	switch {
 	case err != nil:
 		return both, fmt.Errorf("inject a fault after %s: %w", t.name, err)
@@ -63,15 +66,15 @@ func (t trigger) fire(ctx context.Context, env *Env, step Step, inject injector)
 	return both, nil
 }
 
-// wait provokes the moment, and reports whether it came in time. The moment may come before the
-// provocation is verified, so the caller must call provoked, which waits for the provocation's
-// result. provoked is nil if the trigger provokes nothing.
-func (t trigger) wait(ctx context.Context, env *Env) (came bool, provoked func() (Effect, error)) {
-	limit, what := env.allow(t.limit), t.name+", which triggers a fault"
+// wait starts t.provoke, and reports whether the condition was met in time. That may happen before
+// t.provoke returns, so the caller must call awaitCause, which waits for its result. awaitCause is
+// nil if t.provoke is nil.
+func (t trigger) wait(ctx context.Context, env *Env) (met bool, awaitCause func() (Effect, error)) {
+	limit, what := env.scaleTimeout(t.timeout), t.name+", which triggers a fault"
 	if t.provoke == nil {
 		waiting, cancel := env.waits.begin(ctx, limit, what)
 		defer cancel()
-		return t.moment.await(waiting), nil
+		return t.condition.await(waiting), nil
 	}
 	waiting, giveUp := context.WithCancel(ctx)
 	defer giveUp()
@@ -86,36 +89,37 @@ func (t trigger) wait(ctx context.Context, env *Env) (came bool, provoked func()
 			<-limited.Done()
 		}
 	})
-	return t.moment.await(waiting), func() (Effect, error) {
+	return t.condition.await(waiting), func() (Effect, error) {
 		provoking.Wait()
 		return cause, err
 	}
 }
 
-// missed returns the result of a step whose fault is not injected, since its moment did not come.
-func (t trigger) missed(env *Env, provoked func() (Effect, error)) (Effect, error) {
+// resultOfMiss returns the result of a step whose fault is not injected, since its condition was
+// not met.
+func (t trigger) resultOfMiss(env *Env, awaitCause func() (Effect, error)) (Effect, error) {
 	miss := fmt.Errorf("no node reported %s within %v", t.name,
-		env.allow(t.limit).Round(time.Millisecond))
-	if provoked == nil {
+		env.scaleTimeout(t.timeout).Round(time.Millisecond))
+	if awaitCause == nil {
 		return Effect{}, Skip("%v", miss)
 	}
-	cause, err := provoked()
+	cause, err := awaitCause()
 	if Skipped(err) {
 		return cause, err
 	}
 	return cause, errors.Join(err, miss)
 }
 
-// injectAtMoment injects the fault into the target that the moment selects.
-func (t trigger) injectAtMoment(
+// injectNow injects the fault into the target that the condition selects.
+func (t trigger) injectNow(
 	ctx context.Context, env *Env, step Step, inject injector,
 ) (eff Effect, err error) {
-	if step.Target, err = t.moment.aim(step); err != nil {
+	if step.Target, err = t.condition.target(step); err != nil {
 		return Effect{}, err
 	}
 	began := time.Now()
 	if eff, err = inject(ctx, env, step); err == nil {
-		eff.Evidence = t.moment.evidence(began, eff)
+		eff.Evidence = t.condition.evidence(began, eff)
 	}
 	return eff, err
 }

@@ -19,23 +19,23 @@ func TestTriggersFollowThePaceAndReportMisses(t *testing.T) {
 		provoking = time.Second
 		never     = time.Hour
 	)
-	limit := pace.Extend(reactLimit)
+	limit := pace.Extend(reactTimeout)
 	late := limit - time.Second
-	strike := func(_ context.Context, _ *Env, step Step) (Effect, error) {
+	inject := func(_ context.Context, _ *Env, step Step) (Effect, error) {
 		return Effect{Nodes: []sut.NodeID{sut.NodeID(step.Target)}}, nil
 	}
 	onEvent := func(ctx context.Context, env *Env, _ Step) (Effect, error) {
-		return env.injectOn(ctx, strike, Step{On: "truncate", Within: reactLimit, Target: Struck})
+		return env.injectOn(ctx, inject, Step{On: "truncate", Within: reactTimeout, Target: Struck})
 	}
 	inWindow := func(ctx context.Context, env *Env, _ Step) (Effect, error) {
-		step := Step{During: "leaving", Within: reactLimit, Target: "n3"}
-		return env.injectDuring(ctx, task{step: step}, strike)
+		step := Step{During: "leaving", Within: reactTimeout, Target: "n3"}
+		return env.injectDuring(ctx, task{step: step}, inject)
 	}
 	reaction := func(err error, mayFail bool) injector {
 		return react(func(context.Context, *Env, Step) (Effect, error) {
 			time.Sleep(provoking)
 			return Effect{Nodes: []sut.NodeID{"n1"}}, err
-		}, "truncate", strike, mayFail)
+		}, "truncate", inject, mayFail)
 	}
 	type nodes = []sut.NodeID
 	type result struct {
@@ -60,7 +60,7 @@ func TestTriggersFollowThePaceAndReportMisses(t *testing.T) {
 			result{SkippedFault, nodes{"n1"}, provoking}},
 		{"the provocation fails", reaction(errors.New("refused"), false), provoking / 2,
 			result{Indeterminate, nodes{"n1", "n2"}, provoking}},
-		{"the strike may make the provocation fail", reaction(errors.New("refused"), true),
+		{"the injection may make the provocation fail", reaction(errors.New("refused"), true),
 			provoking / 2, result{Installed, nodes{"n1", "n2"}, provoking}},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -12,25 +12,26 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// Activity says what the plan is waiting for, in words that follow "the run is". planned reports
-// that it only waits for the time of its next action. The goroutine that calls Next may call it.
+// Activity describes what the nemesis is waiting for, as text that completes the sentence "the run
+// is …". planned is true if the nemesis waits only for the planned time of its next action, and not
+// for the cluster. Only the goroutine that calls Next may call Activity.
 func (n *Nemesis) Activity() (text string, planned bool) {
 	if text := n.env.waits.latest(); text != "" {
 		return text, false
 	}
 	a := &n.agenda
-	if p := a.held.step; p != nil {
-		return timing.Waiting(a.held.limit, a.held.condition+" before "+n.action(p)), false
+	if p := a.blocked.step; p != nil {
+		return timing.Waiting(a.blocked.limit, a.blocked.condition+" before "+n.action(p)), false
 	}
 	if p := a.upcoming; p != nil {
-		return timing.Waiting(a.timeOf(p)-a.acted, "the planned time of "+n.action(p)), true
+		return timing.Waiting(a.timeOf(p)-a.lastAction, "the planned time of "+n.action(p)), true
 	}
 	return timing.Working, true
 }
 
 // action describes the next action of p, such as "healing kill on n1".
-func (n *Nemesis) action(p *planned) string {
-	if p.heal {
+func (n *Nemesis) action(p *stepState) string {
+	if p.healNext {
 		return "healing " + n.describe(p.step.ID)
 	}
 	return "injecting " + n.describe(p.step.ID)
@@ -48,14 +49,15 @@ func (n *Nemesis) describe(step int) string {
 	return t.step.Fault + " on " + where
 }
 
-// waitList holds the descriptions of the waits of faults that are being injected or healed. Its
+// waitList describes what running injections and heals are waiting for, for [Nemesis.Activity]. Its
 // methods may be called concurrently.
 type waitList struct {
 	mu    sync.Mutex
 	texts []*string // in the order in which the waits began
 }
 
-// begin is [context.WithTimeout] for a wait that is listed until it is cancelled.
+// begin is like [context.WithTimeout], and also lists the wait until the cancel function is called.
+// what names the thing that is awaited.
 func (l *waitList) begin(
 	ctx context.Context, limit time.Duration, what string,
 ) (context.Context, context.CancelFunc) {
@@ -86,5 +88,8 @@ func (l *waitList) latest() string {
 // if it declares no election timeout.
 func (e *Env) electionTime() time.Duration { return 2 * capability.Of(e.System).ElectionTimeout }
 
-// allow is [timing.Pace.Allow] for the pace of the cluster.
-func (e *Env) allow(limit time.Duration) time.Duration { return timing.Pace(e.Pace).Allow(limit) }
+// scaleTimeout extends limit for a slow cluster, by at most the cluster's startup time. It is for
+// timeouts that already grow with the store's election timeout.
+func (e *Env) scaleTimeout(limit time.Duration) time.Duration {
+	return timing.Pace(e.Pace).Allow(limit)
+}

@@ -26,7 +26,7 @@ func TestAFaultWaitsTwoElectionsAndOneBootForALeader(t *testing.T) {
 			said := make(chan string, 1)
 			time.AfterFunc(time.Second, func() { said <- env.waits.latest() })
 			began := time.Now()
-			if _, err := env.leader(t.Context()); !Skipped(err) ||
+			if _, err := env.awaitLeader(t.Context()); !Skipped(err) ||
 				time.Since(began).Round(time.Second).String() != want {
 				t.Errorf("got %v after %v, want a skip after %s", err, time.Since(began), want)
 			}

@@ -11,18 +11,19 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
-// window is a short-lived state of one node during which a step can inject its fault, see
-// [Step.During]. Other steps open the window and hold it open.
+// window is a short-lived state of one node, such as catching up, during which a step can inject
+// its fault; see [Step.During]. The window is open while the node is in that state. Other steps of
+// the scenario cause the state and prolong it.
 type window struct {
 	name string
-	// length is how long the window usually stays open if it is held. The fault is injected at a
-	// random moment within that time.
+	// length is how long the window usually stays open in its scenario. The fault is injected after a
+	// random delay of at most length.
 	length time.Duration
 	// watch returns a probe for the window. It is called before the window opens.
 	watch func(ctx context.Context, e *Env, subject sut.NodeID) (probe, error)
 }
 
-// probe looks at a window once, and returns its state and the node that it is about.
+// probe checks a window once, and returns its state and the node that was checked.
 type probe func(ctx context.Context) (windowState, sut.NodeID)
 
 // windowState is what a [probe] sees.
@@ -43,60 +44,64 @@ func openIf(open bool) windowState {
 }
 
 const (
-	// probePause is the pause between two probes.
-	probePause = 10 * time.Millisecond
+	// probeInterval is the pause between two probes.
+	probeInterval = 10 * time.Millisecond
 	// A fault counts as inside a window if it is active within windowSlack of the last probe that saw
 	// the window open. A later probe cannot ask a node that was killed.
 	windowSlack = 50 * time.Millisecond
 )
 
-// sightings holds the results of the probes for a window.
+// probeResults holds the results of the probes for a window.
 type probeResults struct {
 	mu sync.Mutex // guards the fields below
-	// firstOpen and lastOpen are when probes began that saw the window open, and closed is when the
-	// probe began that saw it closed. Each is zero until then.
+	// firstOpen and lastOpen are the start times of the first and the last probe that saw the window
+	// open. closed is the start time of the probe that saw it closed. Each is zero if there was no
+	// such probe.
 	firstOpen, lastOpen, closed time.Time
 	node                        sut.NodeID // in which the window was seen open
 }
 
-// follow probes a window until it closes or ctx ends. It calls due when the window has been open
-// for the time lag, and when it returns.
-func (s *probeResults) follow(ctx context.Context, look probe, lag time.Duration, due func()) {
+// probeUntilClosed probes a window until it closes or ctx ends. It calls due to signal that the
+// fault should be injected: once the window has been open for lag, and at the latest on return. due
+// may be called several times.
+func (s *probeResults) probeUntilClosed(
+	ctx context.Context, runProbe probe, lag time.Duration, due func(),
+) {
 	defer due()
 	for ctx.Err() == nil {
-		asked := time.Now()
-		state, node := look(ctx)
-		if s.add(state, node, asked) >= lag {
+		probedAt := time.Now()
+		state, node := runProbe(ctx)
+		if s.add(state, node, probedAt) >= lag {
 			due()
 		}
 		if state == windowClosed {
 			return
 		}
-		wait.Sleep(ctx, probePause)
+		wait.Sleep(ctx, probeInterval)
 	}
 }
 
 // add records the result of a probe. It returns for how long the window has been open, or a
 // negative time if the probe did not see it open.
-func (s *probeResults) add(state windowState, node sut.NodeID, asked time.Time) time.Duration {
+func (s *probeResults) add(state windowState, node sut.NodeID, probedAt time.Time) time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch state {
 	case windowOpen:
 		if s.firstOpen.IsZero() {
-			s.firstOpen = asked
+			s.firstOpen = probedAt
 		}
-		s.lastOpen, s.node = asked, node
-		return asked.Sub(s.firstOpen)
+		s.lastOpen, s.node = probedAt, node
+		return probedAt.Sub(s.firstOpen)
 	case windowClosed:
-		s.closed = asked
+		s.closed = probedAt
 	case windowUnseen:
 	}
 	return -1
 }
 
-// openIn returns the node in which the window was seen open, or "".
-func (s *probeResults) openIn() sut.NodeID {
+// openNode returns the node in which the window was seen open, or "".
+func (s *probeResults) openNode() sut.NodeID {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.node
@@ -107,10 +112,11 @@ type windowEvidence struct {
 	Node sut.NodeID `json:"open_in,omitempty"`
 	// Missed says why the fault does not count as inside the window; it is empty if the fault does.
 	Missed string `json:"missed,omitempty"`
-	// SeenOpen is how long before the fault was active the window was last seen open, in
-	// microseconds. It is 0 if the window was still open afterwards.
+	// SeenOpen is the time in microseconds from the last probe that saw the window open until the
+	// fault was active. It is 0 if the window was still open afterwards.
 	SeenOpen *int64 `json:"seen_open_before_us,omitempty"`
-	Struck   any    `json:"struck"`
+	// Fault is the evidence of the injected fault itself.
+	Fault any `json:"struck"`
 }
 
 // evidenceFor returns the evidence for a fault that began and became active at the given times.
@@ -142,26 +148,28 @@ func (e *Env) injectDuring(ctx context.Context, t task, inject injector) (Effect
 	defer watching.Wait()
 	watch, stop := context.WithCancel(ctx)
 	defer stop()
-	look, err := w.watch(watch, e, e.focus.get())
+	runProbe, err := w.watch(watch, e, e.subjects.get())
 	if err != nil {
 		return Effect{}, err
 	}
 	lag := choose(e.chooser(step), "lag", func(rng *rand.Rand) time.Duration {
-		return max(between(rng, -w.length/2, w.length), 0).Round(time.Millisecond)
+		// A third of the faults come as soon as the window opens.
+		return max(randomDuration(rng, -w.length/2, w.length), 0).Round(time.Millisecond)
 	})
 	ready, due := context.WithCancel(watch)
 	defer due()
-	m := &windowMoment{env: e, due: ready.Done(), activeOnRequest: t.fault.changesMembers,
+	m := &windowCondition{env: e, due: ready.Done(), activeOnRequest: t.fault.changesMembers,
 		findLeader: func() sut.NodeID { return e.currentLeader(ctx) }}
-	watching.Go(func() { m.seen.follow(watch, look, lag, due) })
-	during := trigger{name: shownWindow(w.name), moment: m, limit: step.Within, evenIfMissed: true}
+	watching.Go(func() { m.probes.probeUntilClosed(watch, runProbe, lag, due) })
+	during := trigger{name: windowDisplayName(w.name), condition: m, timeout: step.Within,
+		evenIfMissed: true}
 	return during.fire(ctx, e, step, inject)
 }
 
-// windowMoment is a [moment] at which a window is open.
-type windowMoment struct {
+// windowCondition is the [condition] that a window is open.
+type windowCondition struct {
 	env        *Env
-	seen       probeResults
+	probes     probeResults
 	due        <-chan struct{} // closed when the window has been open long enough, or has closed
 	findLeader func() sut.NodeID
 	leader     sut.NodeID // that led before the window opened; "" if unknown
@@ -169,21 +177,22 @@ type windowMoment struct {
 	activeOnRequest bool
 }
 
-func (m *windowMoment) await(ctx context.Context) bool {
+func (m *windowCondition) await(ctx context.Context) bool {
 	m.leader = m.findLeader() // there is no time to ask once the window is open
 	select {
 	case <-m.due:
 	case <-ctx.Done():
 	}
-	return m.seen.openIn() != ""
+	return m.probes.openNode() != ""
 }
 
-// aim also makes the node of the open window the subject, and lets the scenario go on.
-func (m *windowMoment) aim(step Step) (Target, error) {
-	e, open, leader := m.env, m.seen.openIn(), m.leader
+// target implements [condition]. It also makes the node of the open window the scenario's
+// [subject], and marks the wait as ended, which unblocks later steps of the scenario.
+func (m *windowCondition) target(step Step) (Target, error) {
+	e, open, leader := m.env, m.probes.openNode(), m.leader
 	defer e.endedWindowWaits.Store(step.ID, true)
 	if open != "" {
-		e.focus.set(open)
+		e.subjects.set(open)
 	}
 	switch {
 	case step.Target == subject && open != "":
@@ -191,7 +200,7 @@ func (m *windowMoment) aim(step Step) (Target, error) {
 	case step.Target == Leader && leader != "":
 		return Target(leader), nil
 	case step.Target == third:
-		ids, err := e.drawMemberExcept(step.rng(), third, e.focus.get(), leader)
+		ids, err := e.pickMemberExcept(step.rng(), third, e.subjects.get(), leader)
 		if err != nil {
 			return "", err
 		}
@@ -200,15 +209,15 @@ func (m *windowMoment) aim(step Step) (Target, error) {
 	return step.Target, nil
 }
 
-func (m *windowMoment) evidence(began time.Time, eff Effect) any {
+func (m *windowCondition) evidence(began time.Time, eff Effect) any {
 	inForce := eff.InForce
 	if m.activeOnRequest {
 		inForce = began
 	} else if inForce.IsZero() {
 		inForce = time.Now()
 	}
-	evidence := m.seen.evidenceFor(began, inForce, windowSlack)
-	evidence.Struck = eff.Evidence
+	evidence := m.probes.evidenceFor(began, inForce, windowSlack)
+	evidence.Fault = eff.Evidence
 	return evidence
 }
 

@@ -41,9 +41,9 @@ func windowNames() (names []string) {
 	return names
 }
 
-// scenarioNames maps the name that [Step.During] and saved runs have for a window to the names of
-// the scenarios that open it, where they differ. Plan files accept all names, and show the first
-// name of a scenario.
+// scenarioNames maps the stored name of a window, as in [Step.During] and saved runs, to the names
+// of the scenarios that open the window, where these differ. Plan files may use any of the names.
+// Output shows the first scenario name.
 var scenarioNames = map[string][]string{
 	"catch_up":       {"catch-up", "deposed"},
 	snapshotWindow:   {"snapshot"},
@@ -52,16 +52,16 @@ var scenarioNames = map[string][]string{
 	"recovery":       {"after-crash", "after-torn-write", "after-failed-disk"},
 }
 
-// shownWindow returns the name that users see for a name of windowNames.
-func shownWindow(name string) string {
+// windowDisplayName converts the stored name of a window to the name that users see.
+func windowDisplayName(name string) string {
 	if names := scenarioNames[name]; names != nil {
 		return names[0]
 	}
 	return name
 }
 
-// savedWindow returns the name of windowNames for any name of a window.
-func savedWindow(name string) string {
+// windowStoredName converts any name of a window to its stored name.
+func windowStoredName(name string) string {
 	for saved, names := range scenarioNames {
 		if slices.Contains(names, name) {
 			return saved
@@ -70,7 +70,7 @@ func savedWindow(name string) string {
 	return name
 }
 
-// windowNamed returns the window with a name of windowNames.
+// windowNamed returns the window with the given stored name, which must exist.
 func windowNamed(name string) window { return windows()[slices.Index(windowNames(), name)] }
 
 // snapshotEvents returns the events by which a system reports that a follower gets a snapshot.
@@ -84,7 +84,7 @@ func (e *Env) status(ctx context.Context, id sut.NodeID) (st sut.Status, ok bool
 	if id == "" {
 		return st, false
 	}
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	st, err := e.Admin.Status(ctx, id)
 	return st, err == nil
@@ -92,9 +92,11 @@ func (e *Env) status(ctx context.Context, id sut.NodeID) (st sut.Status, ok bool
 
 // statuses returns the status of each of the nodes that has a running process and responds.
 func (e *Env) statuses(ctx context.Context, ids []sut.NodeID) map[sut.NodeID]sut.Status {
-	ctx, cancel := context.WithTimeout(ctx, askLimit)
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
-	ids = slices.DeleteFunc(ids, func(id sut.NodeID) bool { return e.ledger.of(id).process != "" })
+	ids = slices.DeleteFunc(ids, func(id sut.NodeID) bool {
+		return e.faults.stateOf(id).process != ""
+	})
 	all, _ := gather(ids, func(id sut.NodeID) (sut.Status, error) { return e.Admin.Status(ctx, id) })
 	return all
 }
@@ -102,7 +104,7 @@ func (e *Env) statuses(ctx context.Context, ids []sut.NodeID) map[sut.NodeID]sut
 // highestApplied returns the highest index that a member has applied. It does not ask the nodes in
 // except: a node that is starting may hold a request until its window has closed.
 func (e *Env) highestApplied(ctx context.Context, except ...sut.NodeID) (index uint64) {
-	for _, st := range e.statuses(ctx, without(e.ids(), except)) {
+	for _, st := range e.statuses(ctx, without(e.voters(), except)) {
 		index = max(index, st.Applied)
 	}
 	return index
@@ -110,39 +112,40 @@ func (e *Env) highestApplied(ctx context.Context, except ...sut.NodeID) (index u
 
 // isCutOff reports whether faults drop the packets of all other members to a node.
 func (e *Env) isCutOff(id sut.NodeID) bool {
-	return subset(without(e.ids(), []sut.NodeID{id}), e.ledger.of(id).cut)
+	return subset(without(e.voters(), []sut.NodeID{id}), e.faults.stateOf(id).cutFrom)
 }
 
-// watchCatchUp sees a node that is connected and knows a leader again, and has not yet applied what
-// other nodes had applied when the watch began.
+// watchCatchUp returns a probe whose window opens when the node id is connected and knows a leader
+// again. It closes when the node has applied the entries that other nodes had applied when the
+// watch began.
 func watchCatchUp(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
-	goal, back := e.highestApplied(ctx, id), false
+	goal, rejoined := e.highestApplied(ctx, id), false
 	return func(ctx context.Context) (windowState, sut.NodeID) {
 		st, ok := e.status(ctx, id)
-		if back = back || ok && st.Leader != "" && !e.isCutOff(id); !back || !ok {
+		if rejoined = rejoined || ok && st.Leader != "" && !e.isCutOff(id); !rejoined || !ok {
 			return windowUnseen, id
 		}
 		return openIf(st.Applied < goal), id
 	}, nil
 }
 
-// watchSnapshot sees a node that catches up after a snapshot was sent to it. Some nodes do not
-// respond until they have caught up. If their log says when the snapshot is installed, the window
-// is open until then without a response.
+// watchSnapshot returns a probe whose window is open while the node id catches up after a snapshot
+// was sent to it. Some nodes do not respond until they have caught up. If their log reports the
+// installation of the snapshot, the window counts as open until then, even without a response.
 func watchSnapshot(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
 	names := snapshotEvents(e.System)
 	if len(names) == 0 {
 		return nil, Skip("this system does not report when a snapshot is sent")
 	}
-	logsEnd := logsEvent(e.System, "snapshot")
-	if logsEnd {
+	logsInstall := logsEvent(e.System, "snapshot")
+	if logsInstall {
 		names = append(names, "snapshot")
 	}
 	events, err := e.listen(ctx, names...)
 	if err != nil {
 		return nil, err
 	}
-	unsent, markSent := context.WithCancel(ctx)
+	untilSent, markSent := context.WithCancel(ctx)
 	var installed atomic.Bool
 	go func() { // ends with ctx
 		defer markSent()
@@ -157,42 +160,44 @@ func watchSnapshot(ctx context.Context, e *Env, id sut.NodeID) (probe, error) {
 	catchUp, err := watchCatchUp(ctx, e, id)
 	return func(ctx context.Context) (windowState, sut.NodeID) {
 		switch {
-		case unsent.Err() == nil:
-			if state, _ := catchUp(unsent); state == windowClosed {
+		case untilSent.Err() == nil:
+			if state, _ := catchUp(untilSent); state == windowClosed {
 				return windowClosed, id
 			}
 			return windowUnseen, id
-		case !logsEnd || installed.Load() || e.ledger.of(id).process != "" || e.isCutOff(id):
+		case !logsInstall || installed.Load() || e.faults.stateOf(id).process != "" || e.isCutOff(id):
 			return catchUp(ctx)
 		}
-		brief, cancel := context.WithTimeout(ctx, probePause)
+		brief, cancel := context.WithTimeout(ctx, probeInterval)
 		defer cancel()
 		state, _ := catchUp(brief)
 		return openIf(state != windowClosed), id
 	}, err
 }
 
-// watchJoining sees a newcomer that runs, and that is still being added or has not caught up yet.
-// Some stores add a member before its process starts.
+// watchJoining returns a probe whose window is open while a joining node responds, and is still
+// being added or has not caught up. The second case matters for stores that add a member before its
+// process starts.
 func watchJoining(ctx context.Context, e *Env, _ sut.NodeID) (probe, error) {
-	before := e.ids()
+	before := e.voters()
 	goal := e.highestApplied(ctx)
 	return func(ctx context.Context) (windowState, sut.NodeID) {
-		newcomers := without(slices.Concat(e.awaitedVoters()...), before)
-		if len(newcomers) == 0 {
+		joining := without(slices.Concat(e.awaitedVoters()...), before)
+		if len(joining) == 0 {
 			return windowUnseen, ""
 		}
-		st, ok := e.status(ctx, newcomers[0])
+		st, ok := e.status(ctx, joining[0])
 		if !ok {
 			return windowUnseen, ""
 		}
-		return openIf(!slices.Contains(e.ids(), newcomers[0]) || st.Applied < goal), newcomers[0]
+		return openIf(!slices.Contains(e.voters(), joining[0]) || st.Applied < goal), joining[0]
 	}, nil
 }
 
-// watchLeaving sees a member whose removal was requested and is not known to be done.
+// watchLeaving returns a probe whose window is open from the request to remove a member until the
+// removal is known to be done.
 func watchLeaving(_ context.Context, e *Env, _ sut.NodeID) (probe, error) {
-	before := e.ids()
+	before := e.voters()
 	return func(context.Context) (windowState, sut.NodeID) {
 		for i, members := range e.awaitedVoters() {
 			if gone := without(before, members); len(gone) > 0 {
@@ -203,31 +208,32 @@ func watchLeaving(_ context.Context, e *Env, _ sut.NodeID) (probe, error) {
 	}, nil
 }
 
-// watchUnheardChange sees a node that has been cut off since before the members changed.
+// watchUnheardChange returns a probe whose window opens when the members change while the node id
+// is cut off. It closes when the node is reconnected.
 func watchUnheardChange(_ context.Context, e *Env, id sut.NodeID) (probe, error) {
-	before := e.ids()
+	before := e.voters()
 	return func(context.Context) (windowState, sut.NodeID) {
-		if id != "" && e.isCutOff(id) && slices.Equal(before, e.ids()) {
+		if id != "" && e.isCutOff(id) && slices.Equal(before, e.voters()) {
 			return windowUnseen, id
 		}
 		return openIf(id != "" && e.isCutOff(id)), id
 	}, nil
 }
 
-// watchNewLeader sees a node that has become the leader, and whose commit index has not grown
-// since.
+// watchNewLeader returns a probe whose window is open from the election of a leader until its
+// commit index grows.
 func watchNewLeader(_ context.Context, e *Env, _ sut.NodeID) (probe, error) {
 	commits := map[sut.NodeID]uint64{} // of each node, when it last said that it does not lead
 	var leader sut.NodeID
 	return func(ctx context.Context) (windowState, sut.NodeID) {
-		ids := e.ids()
+		ids := e.voters()
 		if leader != "" {
 			ids = []sut.NodeID{leader}
 		}
 		for id, st := range e.statuses(ctx, ids) {
-			commit, followed := commits[id]
+			commit, wasFollower := commits[id]
 			switch leads := topology.Leads(st.Role); {
-			case id == leader || leads && followed:
+			case id == leader || leads && wasFollower:
 				leader = id
 				return openIf(leads && commit > 0 && st.Commit == commit), id
 			case !leads:
@@ -242,7 +248,8 @@ func watchNewLeader(_ context.Context, e *Env, _ sut.NodeID) (probe, error) {
 // that the cluster took to boot.
 const recoveryTime = 500 * time.Millisecond
 
-// watchRecovery sees a node that responds, and whose process was started again a moment ago.
+// watchRecovery returns a probe whose window is open while the node id responds and was restarted
+// recently; see recoveryTime.
 func watchRecovery(_ context.Context, e *Env, id sut.NodeID) (probe, error) {
 	return func(ctx context.Context) (windowState, sut.NodeID) {
 		if _, ok := e.status(ctx, id); !ok {
@@ -252,11 +259,11 @@ func watchRecovery(_ context.Context, e *Env, id sut.NodeID) (probe, error) {
 	}, nil
 }
 
-// watchRequest sees a node that a request of the given kind is about, while the request waits for
-// its response.
+// watchRequest returns a [window.watch] function. Its window is open while a request of the given
+// kind is in flight for the node.
 func watchRequest(kind string) func(context.Context, *Env, sut.NodeID) (probe, error) {
 	return func(_ context.Context, e *Env, id sut.NodeID) (probe, error) {
-		seen := false // earlier requests have closed the window, too
+		seen := false // until the window opens, windowClosed stems from an earlier request
 		return func(context.Context) (windowState, sut.NodeID) {
 			state := e.activity.stateOf(request{kind, id})
 			if seen = seen || state == windowOpen; !seen {
@@ -267,7 +274,7 @@ func watchRequest(kind string) func(context.Context, *Env, sut.NodeID) (probe, e
 	}
 }
 
-// request is a kind of request, and the node that it is about.
+// request identifies an administrative request by its kind and the node that it affects.
 type request struct {
 	kind string
 	node sut.NodeID
@@ -279,15 +286,15 @@ const (
 	maintenanceRequest = "maintenance" // to do maintenance work on the node
 )
 
-// activity records what the nemesis has asked of nodes, for probes.
+// activity records the restarts and requests of the nemesis, so that probes can see them.
 type activity struct {
 	mu       sync.Mutex // guards the fields below
 	started  map[sut.NodeID]time.Time
 	requests map[request]windowState
 }
 
-// restarted records that the process of a node was started again.
-func (a *activity) restarted(id sut.NodeID) {
+// recordRestart records that the process of a node was started again.
+func (a *activity) recordRestart(id sut.NodeID) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.started == nil {
@@ -304,7 +311,7 @@ func (a *activity) startOf(id sut.NodeID) time.Time {
 }
 
 // send calls do, which makes the request r. The window of r is open meanwhile, and closed after a
-// success. An error shows nothing, since the injected fault may have caused it.
+// success. After an error its state is unknown, since the injected fault may have caused the error.
 func (a *activity) send(r request, do func() error) error {
 	a.set(r, windowOpen)
 	err := do()

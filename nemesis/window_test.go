@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-func TestAStrikeCountsOnlyInsideItsWindow(t *testing.T) {
+func TestAnInjectionCountsOnlyInsideItsWindow(t *testing.T) {
 	const o, c, u = windowOpen, windowClosed, windowUnseen
 	start := time.Now()
 	at := func(ms int) time.Time { return start.Add(time.Duration(ms) * time.Millisecond) }
@@ -63,7 +63,7 @@ func (l lagging) SetMembers(ctx context.Context, via sut.NodeID, want []sut.Node
 	return l.Admin.SetMembers(ctx, via, want)
 }
 
-func TestStrikesFindTheirWindows(t *testing.T) {
+func TestInjectionsFindTheirWindows(t *testing.T) {
 	const (
 		killFollower = "at: 0s, for: 100ms, fault: kill, target: follower=n3"
 		cutFollower  = "at: 0s, for: 140ms, fault: partition-halves, target: follower=n3"
@@ -73,7 +73,7 @@ func TestStrikesFindTheirWindows(t *testing.T) {
 		window string
 		open   []string
 		behind sut.NodeID
-		in     sut.NodeID // empty if the strike must miss
+		in     sut.NodeID // empty if the injection must miss
 	}{
 		{"catch_up", []string{killFollower}, "n3", "n3"},
 		{"catch_up", []string{killFollower}, "", ""},
@@ -133,7 +133,7 @@ func TestTheSnapshotWindowOfASilentNodeFollowsTheLogs(t *testing.T) {
 		}
 		start := time.Now()
 		look, err := watchSnapshot(t.Context(), env, "n3")
-		if err != nil || time.Since(start) >= askLimit {
+		if err != nil || time.Since(start) >= statusTimeout {
 			t.Fatalf("the watch began after %v, with the error %v", time.Since(start), err)
 		}
 		for _, c := range []struct {
@@ -155,7 +155,7 @@ func TestTheSnapshotWindowOfASilentNodeFollowsTheLogs(t *testing.T) {
 	})
 }
 
-func TestMistakesInAStepWithAWindow(t *testing.T) {
+func TestErrorsInAStepWithAWindow(t *testing.T) {
 	for step, want := range map[string]string{
 		"during: catchup":              `there is no window "catchup": did you mean catch-up`,
 		"during: catch_up, on: commit": "an event or for a window, not for both",
@@ -171,9 +171,9 @@ func TestMistakesInAStepWithAWindow(t *testing.T) {
 }
 
 func TestAStepWatchesItsWindowWhileTheHealThatOpensItGoesOn(t *testing.T) {
-	strike := &planned{step: Step{During: snapshotWindow}}
-	a := agenda{atOnce: 1, steps: []*planned{{open: true, heal: true, busy: true}, strike}}
-	if a.mustWait(strike) {
+	waiting := &stepState{step: Step{During: snapshotWindow}}
+	a := agenda{maxOpen: 1, steps: []*stepState{{open: true, healNext: true, inFlight: true}, waiting}}
+	if a.waitsForOtherSteps(waiting) {
 		t.Error("the step waits until the heal has ended")
 	}
 }

@@ -1,5 +1,5 @@
-// Package crashresult has the results of starting nodes on their crash states, as a history records
-// them. Package crashstate says what these states are.
+// Package crashresult defines how a history records the results of starting nodes on crash states:
+// the data directories that a kill or a power failure could have left. See package crashstate.
 package crashresult
 
 import (
@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// Checker is the name of the checker that judges these results.
+// Checker is the name of the checker that evaluates these results.
 const Checker = "crash-states"
 
 // The observations in a history. Their values are a [Summary] and a [Failure].
@@ -23,17 +23,18 @@ const (
 
 // Summary counts the states that one node was started on.
 type Summary struct {
-	// Recovered counts the states on which the node started twice. Undecided counts those on which it
-	// neither got as far as on its baseline nor failed for certain.
+	// Recovered counts the states on which the node started, and then started again after a kill.
+	// Undecided counts the states on which it did not clearly fail, but made less progress than on its
+	// baseline, an undamaged data directory.
 	Recovered int `json:"recovered"`
 	Undecided int `json:"undecided,omitempty"`
-	// Skipped counts the states that were not used, because the node later changed the path Outside,
-	// which they do not cover.
+	// Skipped counts the states that were dropped because the node later changed data that crash
+	// states do not capture. Outside is the path of that data.
 	Skipped int    `json:"skipped,omitempty"`
 	Outside string `json:"outside,omitempty"`
 	// Untestable says why the node cannot be tested alone; empty if it can.
 	Untestable string `json:"untestable,omitempty"`
-	// Keys are the keys of the states, and Took is the time for all of them.
+	// Keys identifies the classes of the tested states, and Took is the total time of the tests.
 	Keys []crashstate.Key `json:"keys,omitempty"`
 	Took time.Duration    `json:"took_ns"`
 }
@@ -43,19 +44,20 @@ type Failure struct {
 	Node string `json:"-"`
 	crashstate.Launch
 	State crashstate.State `json:"state"`
-	// Time is when the run passed through the first crash of the state; 0 for the saved state of an
-	// earlier run.
+	// Time is when the state was captured during the run; for a series of crashes, when the first was.
+	// It is 0 for a state that an earlier run saved.
 	Time time.Duration `json:"time_ns"`
 	// Code is the exit code; nil if the node did not exit.
 	Code *int `json:"code,omitempty"`
 	// Hung is how long the node ran without serving its status; 0 if it failed in another way.
 	Hung time.Duration `json:"hung_ns,omitempty"`
-	// Pattern names the first alarm, and Line quotes it. Both are empty if there was none.
+	// Pattern names the first alarm, which is a log pattern that indicates a bug, and Line is the line
+	// that matched. Both are empty if there was no alarm.
 	Pattern string `json:"pattern,omitempty"`
 	Line    string `json:"line,omitempty"`
 	// Lines are the last lines of the node's output.
 	Lines []string `json:"lines,omitempty"`
-	// Once says that the node did not fail when it started on the same files again.
+	// Once is set if the failure did not recur when the node started on the same files again.
 	Once bool `json:"once,omitempty"`
 	// Output, Files and Baseline name files in the run's directory of logs: the node's output, and the
 	// archives of the state and of the baseline. If the archives are missing, Unsaved says why.
@@ -67,7 +69,8 @@ type Failure struct {
 
 // Results are the results of all nodes of a run.
 type Results struct {
-	// Summary has the sums, the first reason of a node that cannot be tested, and the longest time.
+	// Summary combines the summaries of the nodes: counts are added, Took is the maximum, and Outside
+	// and Untestable are the first values that are not empty.
 	Summary
 	Failures []Failure
 }
@@ -93,7 +96,8 @@ func Read(h *history.History) (r Results) {
 	return r
 }
 
-// Points returns the points of the disk at which the crashes of the failures came.
+// Points returns the distinct failpoints, such as "sync wal/*.log", of the crashes that led to
+// failures.
 func (r *Results) Points() (points []string) {
 	for _, f := range r.Failures {
 		for s := &f.State; s != nil; s = s.Earlier {

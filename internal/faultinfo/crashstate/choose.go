@@ -8,10 +8,11 @@ import (
 	"slices"
 )
 
-// Key stands for a class of states. It is the same on all nodes and in all runs of a store.
+// Key is a hash that identifies a class of similar crash states. It is the same on all nodes and in
+// all runs of a store.
 type Key uint32
 
-// KeyOf returns the key of the class that some words describe.
+// KeyOf hashes the strings that describe a class of states.
 func KeyOf(words ...string) Key {
 	h := fnv.New32a()
 	for _, w := range words {
@@ -26,8 +27,8 @@ type Tried map[Key]int
 // maxTried bounds the size of a [Tried], which is sent to every agent.
 const maxTried = 8192
 
-// Add adds other counts. If there are too many keys then, it halves all counts, and so forgets the
-// keys that were tried only once.
+// Add adds the counts of other to t. While t has more than maxTried keys, Add halves all counts and
+// drops those that reach zero, which forgets the least tried keys.
 func (t Tried) Add(other Tried) {
 	for key, n := range other {
 		t[key] += max(n, 0)
@@ -42,23 +43,24 @@ func (t Tried) Add(other Tried) {
 
 // Candidate is a state that could be captured.
 type Candidate struct {
-	// Coarse stands for the point and the kind of crash. Fine also includes the circumstances.
+	// Coarse identifies the last disk call and the kind of crash. Fine also covers the context, such
+	// as the calls before it.
 	Coarse, Fine Key
 	// Preferred puts the state before all others.
 	Preferred bool
 }
 
-// Chooser keeps the states that have been tried least. T is a captured state. Calls must not
-// overlap.
+// Chooser keeps a bounded sample of the states that it is offered, and favours the classes that
+// have been tested least. T is a captured state. A Chooser is not safe for concurrent use.
 type Chooser[T any] struct {
 	tried Tried
 	seed  uint64
 	rng   *rand.Rand
-	kept  []*kept[T]
+	kept  []*keptState[T]
 }
 
-// kept is a captured state.
-type kept[T any] struct {
+// keptState is a captured state.
+type keptState[T any] struct {
 	Candidate
 	state T
 	// score is lower for better states. offers counts the candidates with the same fine key.
@@ -69,10 +71,10 @@ type kept[T any] struct {
 const (
 	// maxKept is the number of states that a Chooser keeps: more than a node tests after a run.
 	maxKept = 16
-	// maxAlike bounds the kept states that have the same coarse key and are not preferred.
-	maxAlike = 2
-	// variants is the number of preferred states that may have the same fine key.
-	variants = 8
+	// maxPerCoarseKey bounds the kept states that have the same coarse key and are not preferred.
+	maxPerCoarseKey = 2
+	// preferredVariants is the number of preferred states that may have the same fine key.
+	preferredVariants = 8
 )
 
 // NewChooser returns a Chooser without states.
@@ -82,24 +84,25 @@ func NewChooser[T any](tried Tried, seed uint64) *Chooser[T] {
 	return c
 }
 
-// score ranks a candidate. Threads interleave their calls in ever new ways, so new fine keys never
-// run out; the coarse key keeps them from crowding out the rare points. Chance decides between
-// candidates that were tried about equally often.
+// score ranks a candidate; lower is better. It counts the tests of both keys. The fine key alone
+// would not do: threads interleave their calls in ever new ways, so common calls keep yielding
+// untested fine keys, and would crowd out rare calls. A random term orders the candidates that were
+// tested about equally often.
 func (c *Chooser[T]) score(x Candidate) float64 {
-	chance := float64(rand.NewPCG(c.seed, uint64(x.Fine)).Uint64()) / math.MaxUint64
+	tieBreaker := float64(rand.NewPCG(c.seed, uint64(x.Fine)).Uint64()) / math.MaxUint64
 	if x.Preferred {
-		return chance - 1
+		return tieBreaker - 1
 	}
-	return math.Log2(float64(1+c.tried[x.Coarse])) + math.Log2(float64(1+c.tried[x.Fine])) + chance
+	return math.Log2(float64(1+c.tried[x.Coarse])) + math.Log2(float64(1+c.tried[x.Fine])) + tieBreaker
 }
 
 // Offer calls capture if the candidate is worth keeping, and keeps the result unless ok is false.
 // Of candidates with the same fine key, each is equally likely to be kept in the end.
 func (c *Chooser[T]) Offer(x Candidate, capture func() (state T, ok bool)) {
 	if x.Preferred {
-		x.Fine += Key(c.rng.IntN(variants))
+		x.Fine += Key(c.rng.IntN(preferredVariants))
 	}
-	at, next := c.rival(x), kept[T]{Candidate: x, score: c.score(x), offers: 1}
+	at, next := c.evictionIndex(x), keptState[T]{Candidate: x, score: c.score(x), offers: 1}
 	switch {
 	case at < 0:
 	case c.kept[at].Fine == x.Fine:
@@ -121,8 +124,9 @@ func (c *Chooser[T]) Offer(x Candidate, capture func() (state T, ok bool)) {
 	}
 }
 
-// rival returns the index of the state that x would have to replace, or -1 if there is room for x.
-func (c *Chooser[T]) rival(x Candidate) int {
+// evictionIndex returns the index of the state that x would have to replace, or -1 if x can be
+// added without replacing one.
+func (c *Chooser[T]) evictionIndex(x Candidate) int {
 	worst, worstAlike, alike := -1, -1, 0
 	for i, k := range c.kept {
 		if k.Fine == x.Fine {
@@ -138,7 +142,7 @@ func (c *Chooser[T]) rival(x Candidate) int {
 		}
 	}
 	switch {
-	case alike >= maxAlike:
+	case alike >= maxPerCoarseKey:
 		return worstAlike
 	case len(c.kept) >= maxKept:
 		return worst
@@ -157,7 +161,7 @@ func (c *Chooser[T]) Take() (state T, x Candidate, ok bool) {
 			best = k
 		}
 	}
-	c.kept = slices.DeleteFunc(c.kept, func(k *kept[T]) bool { return k == best })
+	c.kept = slices.DeleteFunc(c.kept, func(k *keptState[T]) bool { return k == best })
 	c.tried[best.Coarse]++
 	c.tried[best.Fine]++
 	for _, k := range c.kept {

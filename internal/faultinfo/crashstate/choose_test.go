@@ -39,8 +39,8 @@ func TestPreferredStatesComeFirstHoweverOftenTheyWereTried(t *testing.T) {
 		offer(c, Candidate{Coarse: 1, Fine: 2, Preferred: true}, 1)
 	}
 	got := takeAll(c)
-	if len(got) != maxKept || slices.Index(got, 0) != variants {
-		t.Errorf("got %v, want %d preferred states, and then others", got, variants)
+	if len(got) != maxKept || slices.Index(got, 0) != preferredVariants {
+		t.Errorf("got %v, want %d preferred states, and then others", got, preferredVariants)
 	}
 }
 

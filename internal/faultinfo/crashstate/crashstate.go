@@ -4,7 +4,7 @@
 //
 // During a run, the agent of each node captures some of these states. After the run, the harness
 // has the agent put each state on the disk, and starts the node alone on it. This package has the
-// protocol between the two; package crashcheck has the results.
+// protocol between the two; package crashresult has the results.
 package crashstate
 
 import (
@@ -17,7 +17,7 @@ import (
 type Options struct {
 	// Power adds the states that power failures leave to the states that kills leave.
 	Power bool `json:"power,omitempty"`
-	// Points are the points of the disk whose states come first, see package diskpoint.
+	// Points lists the disk calls whose states are tested first, as package failpoint names them.
 	Points []string `json:"points,omitempty"`
 	Seed   uint64   `json:"seed"`
 	// Tried says what earlier runs have tested.
@@ -31,18 +31,19 @@ type Saved struct {
 	Node string
 	Launch
 	State State
-	// Files and Baseline are the archives of the state, and of the baseline of that run.
+	// Files is the archive of the state, and Baseline is the archive of that run's [Baseline].
 	Files, Baseline []byte
 }
 
 // Launch says how a node was started, if that differs from the beginning of its run.
 type Launch struct {
-	// Joined says that it had the command of a new member, and Upgraded that it ran the new build.
+	// Joined is set if the node ran the command of a joining member, and Upgraded if it ran the new
+	// build.
 	Joined   bool `json:"joined,omitempty"`
 	Upgraded bool `json:"upgraded,omitempty"`
 }
 
-// Crash is a way in which a node ends.
+// Crash is a kind of crash.
 type Crash string
 
 // The kinds of crash.
@@ -55,20 +56,22 @@ const (
 // State says how a crash state came about.
 type State struct {
 	Crash Crash `json:"crash"`
-	// Call is the last call before the crash, with its path, and Point is the point of that call. Both
-	// are empty if the node was idle.
+	// Call is the last disk call before the crash, with its path. Point is that call with the numbers
+	// in the path masked, such as "sync wal/*.log". Both are empty if the node was idle.
 	Call  string `json:"call,omitempty"`
 	Point string `json:"point,omitempty"`
 	// Before has the points of the calls before Call, the latest last.
 	Before []string `json:"before,omitempty"`
-	// FileSystem is the file system whose behaviour a power failure follows, and Lost lists what it
-	// undid.
+	// FileSystem is the file system that a power failure simulates, and Lost lists the unsynced
+	// changes that it discarded.
 	FileSystem string   `json:"fs,omitempty"`
 	Lost       []string `json:"lost,omitempty"`
-	// SyncfsUnseen says that calls of sync and syncfs could not be seen, and so saved nothing.
+	// SyncfsUnseen is set if the agent could not observe calls of sync and syncfs, so that Lost may
+	// include data that they made durable.
 	SyncfsUnseen bool      `json:"syncfs_unseen,omitempty"`
 	At           time.Time `json:"at"`
-	// Earlier is the state from which the node was recovering alone, or nil if it was in its cluster.
+	// Earlier is set if this crash interrupted the node's recovery from another crash state, and
+	// describes that state. It is nil for a state that was captured during the run.
 	Earlier *State `json:"earlier,omitempty"`
 }
 
@@ -80,7 +83,7 @@ func (s *State) First() *State {
 	return s
 }
 
-// Describe returns sentences that tell the crashes of a node that led to s.
+// Describe returns sentences that describe the series of crashes that led to s.
 func (s *State) Describe(node string) string {
 	var text string
 	if s.Earlier != nil {

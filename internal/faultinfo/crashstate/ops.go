@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// The operations of an agent. Those from OpLoad to OpImport need a node without processes.
+// The operations that the harness requests from a node's agent. OpLoad, OpExport and OpImport
+// require that the node is stopped.
 const (
 	// OpRecord takes [Options], and makes the agent capture states of the node's disk, and of every
 	// disk that replaces it.
@@ -27,11 +28,13 @@ const (
 // MaxArchive bounds the length of an archive, so that two of them fit into a request to an agent.
 const MaxArchive = 10 << 20
 
-// Mark tells an agent of an event that may change the node's data but no file name, such as a
-// fault. The agent captures a state soon after it.
+// Mark notifies an agent of an event, such as a fault, after which the node may write unusual data
+// to its usual files. The agent cannot tell that from the file names, so it captures a state soon
+// after each mark.
 type Mark struct {
 	Event string `json:"event"`
-	// IsMember says that the node is a member. The first such mark of a disk gives its [Baseline].
+	// IsMember is set if the node is a member of the cluster. At the first such mark, the agent
+	// captures the disk's [Baseline].
 	IsMember bool `json:"is_member,omitempty"`
 }
 
@@ -43,9 +46,9 @@ const (
 	// Next is the best state that has not been loaded yet. It becomes the current state. The agent
 	// captures further states while the node recovers from it.
 	Next Source = "next"
-	// AsItIs is the disk itself, and becomes the current state.
+	// AsItIs is the files that are on the disk now. They become the current state.
 	AsItIs Source = "as-it-is"
-	// Current is the current state.
+	// Current is the state that Next or AsItIs selected last, without the node's later changes.
 	Current Source = "current"
 	// Baseline is a state from the time when the node began to serve, in which nothing is lost.
 	Baseline Source = "baseline"
@@ -61,9 +64,10 @@ type Loaded struct {
 	// State and Keys describe a state from [Next].
 	State State `json:"state"`
 	Keys  []Key `json:"keys,omitempty"`
-	// Skipped counts the states that [Next] has dropped, because the node later changed the path
-	// Outside, which is not on its disk. Outside is also set for such a [Baseline]. Both are known
-	// only after a start on the baseline.
+	// Outside is a path that the node changed after a state was captured, and that is not on the
+	// captured disk. Such a state no longer matches the node's other data. Skipped counts the states
+	// that [Next] has dropped for that reason; if the [Baseline] is affected, Outside is set too. Both
+	// are known only after the node has been started on the baseline.
 	Skipped int    `json:"skipped,omitempty"`
 	Outside string `json:"outside,omitempty"`
 }

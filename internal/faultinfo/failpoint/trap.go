@@ -3,44 +3,45 @@ package failpoint
 import "time"
 
 const (
-	// TriedChoice is the name under which the choices of a step hold [Trap.Tried].
+	// TriedChoice is the key under which a plan passes [Trap.Tried] in the recorded choices of a step.
 	TriedChoice = "tried"
 	// Op is the agent's operation that takes a [Trap] and returns its [Hit].
 	Op = "disk-trap"
 )
 
-// Action is what a trap does to the call that it catches, before the call has any effect.
+// Action is what a failpoint does to the call that hits it, before the call has any effect.
 type Action string
 
-// The actions. A call that waits continues when the trap is removed, and ends with its process.
+// The actions. A blocked call waits until the failpoint is disarmed or its process ends.
 const (
 	Halt Action = "halt" // this call and all later calls wait
 	Hang Action = "hang" // this call waits
 	Fail Action = "fail" // this call fails
 )
 
-// Trap catches one call of a node. It outlasts restarts of the node. Setting a trap again changes
-// only its Point, and returns what it has caught so far.
+// Trap is a request to arm a failpoint, which intercepts one disk call of a node. The failpoint
+// stays armed across restarts of the node. Another request with the same ID changes only its Point,
+// and returns the [Hit] so far.
 type Trap struct {
-	// ID distinguishes the traps of a disk.
+	// ID distinguishes the failpoints that are armed on one disk.
 	ID string `json:"id"`
-	// Action is empty to remove the trap.
+	// Action is empty to disarm the failpoint.
 	Action Action `json:"action,omitempty"`
 	// NoSpace makes a call that may need space fail with ENOSPC. Other calls fail with EIO.
 	NoSpace bool `json:"no_space,omitempty"`
-	// Point is the only point that the trap accepts. If it is empty, the trap accepts rare and untried
-	// points at once, and more and more points as Wait passes.
+	// Point is the only point at which the failpoint fires. If it is empty, rare and untried points
+	// are eligible at once, and more common points become eligible as Wait passes.
 	Point string `json:"point,omitempty"`
-	// Wait is the time after which the trap accepts Point, or all points.
+	// Wait is the time from arming until Point is eligible, or all points if Point is empty.
 	Wait time.Duration `json:"wait_ns,omitempty"`
 	// Tried says how often earlier runs have tried each point.
 	Tried map[string]int `json:"tried,omitempty"`
 }
 
-// Hit is the call that a trap has caught. It is zero if there was none.
+// Hit is the call at which a failpoint fired. It is zero if the failpoint has not fired.
 type Hit struct {
 	Point string `json:"point"`
-	// Wait is the time after which the trap accepted the point.
+	// Wait is the time from arming until the point became eligible.
 	Wait time.Duration `json:"wait_ns,omitempty"`
 	// Error is "EIO" or "ENOSPC" if the call failed.
 	Error string `json:"error,omitempty"`
