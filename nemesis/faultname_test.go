@@ -10,7 +10,8 @@ import (
 
 // The test reads the source of package faultname, so that it covers every new constant.
 func TestEachConstantOfFaultnameNamesAFault(t *testing.T) {
-	file, err := parser.ParseFile(token.NewFileSet(), "../internal/faultinfo/faultname/faultname.go", nil, 0)
+	file, err := parser.ParseFile(token.NewFileSet(),
+		"../internal/faultinfo/faultname/faultname.go", nil, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
