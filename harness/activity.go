@@ -8,13 +8,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// activityReporter is a [Nemesis] that can say what its plan is waiting for, and whether that is
-// only the planned time of its next action.
+// activityReporter is a [Nemesis] that can describe what it is waiting for. planned is true if it
+// is on schedule, and only waits for the time of its next step.
 type activityReporter interface {
 	Activity() (text string, planned bool)
 }
 
-// workActivity says what the run is doing until the final heal.
+// workActivity returns the progress text for the work phase, which lasts until the final heal.
 func (in *interpreter) workActivity() string {
 	overtime := in.now() > in.workEnds || in.endsEarly
 	if in.faultsOver && overtime {
@@ -23,8 +23,8 @@ func (in *interpreter) workActivity() string {
 	if in.faultsOver {
 		return timing.Working
 	}
-	if in.watch.pausesPlan() {
-		return in.watch.activity()
+	if in.recovery.pausesPlan() {
+		return in.recovery.activity()
 	}
 	if n, ok := in.nemesis.(activityReporter); ok {
 		if text, planned := n.Activity(); overtime || !planned {
@@ -34,22 +34,22 @@ func (in *interpreter) workActivity() string {
 	return timing.Working
 }
 
-// recoveryActivity says what the run is waiting for after the final heal.
+// recoveryActivity returns the progress text for the wait that follows the final heal.
 func (in *interpreter) recoveryActivity(limit time.Duration) string {
-	if in.watch.period.suspicious {
-		return in.watch.activity()
+	if in.recovery.period.degraded {
+		return in.recovery.activity()
 	}
-	who := "the cluster"
-	late := slices.DeleteFunc(in.survivors(in.serving), func(node string) bool {
+	subject := "the cluster"
+	unrecovered := slices.DeleteFunc(in.survivors(in.serving), func(node string) bool {
 		return in.service.sinceFault.Includes(&in.service.baseline, []string{node})
 	})
-	if in.works() && len(late) > 0 {
-		who = strings.Join(late, ", ")
+	if in.works() && len(unrecovered) > 0 {
+		subject = strings.Join(unrecovered, ", ")
 	}
-	return timing.Waiting(limit, who+" to serve as before the faults")
+	return timing.Waiting(limit, subject+" to serve as before the faults")
 }
 
-// activity says why a suspicious period is prolonged.
+// activity returns the progress text while the watch waits for degraded service to improve.
 func (w *recoveryWatch) activity() string {
 	return timing.Waiting(w.limit, w.period.awaited)
 }

@@ -15,12 +15,14 @@ const (
 	// alarmInterval is the shortest time between two recorded alarms of one node and pattern. It
 	// bounds what a node that prints alarms in a loop adds to the history.
 	alarmInterval = time.Second
-	// maxWaitingAlarms bounds the alarms that wait for the history. The bound is reached only during a
-	// long boot, and then no fault excuses the first alarm.
+	// maxWaitingAlarms bounds the alarms that are queued for the history; further alarms are dropped.
+	// The queue fills up only during a long boot. No fault is active then, so the first alarm already
+	// fails the run.
 	maxWaitingAlarms = 1024
 )
 
-// timedAlarm is a line of a node's log that a fault may excuse, with the time when it was read.
+// timedAlarm is a log line that reports a bug, with the time at which it was read. Checkers need
+// the time to decide whether a fault explains the line.
 type timedAlarm struct {
 	Pattern string `json:"pattern"`
 	Line    string `json:"line"`
@@ -37,27 +39,28 @@ type alarmSource struct {
 // alarmReader finds the timed alarms in what nodes write; see [alarm.Kind.Timed].
 type alarmReader struct {
 	patterns *alarm.Set
-	next     func(sut.NodeID, []byte) // also receives each line; may be nil
+	forward  func(sut.NodeID, []byte) // also receives each line; may be nil
 	found    chan timedAlarm          // the watcher receives from it
 
 	mu      sync.Mutex // guards the fields below
 	streams map[sut.NodeID]*alarm.Stream
-	last    map[alarmSource]time.Time
-	crashes map[sut.NodeID]int // alarms of the kind [alarm.Crash] so far
+	// lastRecorded is the time of the latest recorded alarm of each source; see alarmInterval.
+	lastRecorded map[alarmSource]time.Time
+	crashes      map[sut.NodeID]int // alarms of the kind [alarm.Crash] so far
 }
 
 func newAlarmReader(patterns *alarm.Set, next func(sut.NodeID, []byte)) *alarmReader {
 	return &alarmReader{
-		patterns: patterns, next: next, crashes: map[sut.NodeID]int{},
+		patterns: patterns, forward: next, crashes: map[sut.NodeID]int{},
 		streams: map[sut.NodeID]*alarm.Stream{},
-		found:   make(chan timedAlarm, maxWaitingAlarms), last: map[alarmSource]time.Time{},
+		found:   make(chan timedAlarm, maxWaitingAlarms), lastRecorded: map[alarmSource]time.Time{},
 	}
 }
 
 // read processes a line of a node. It does not block.
 func (r *alarmReader) read(id sut.NodeID, line []byte) {
-	if r.next != nil {
-		r.next(id, line)
+	if r.forward != nil {
+		r.forward(id, line)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -73,27 +76,28 @@ func (r *alarmReader) read(id sut.NodeID, line []byte) {
 		return
 	}
 	now, source := time.Now(), alarmSource{id, a.Name}
-	if now.Sub(r.last[source]) < alarmInterval {
+	if now.Sub(r.lastRecorded[source]) < alarmInterval {
 		return
 	}
 	select {
 	case r.found <- timedAlarm{a.Name, alarm.Quote(a.Text), id, now}:
-		r.last[source] = now
+		r.lastRecorded[source] = now
 	default:
 	}
 }
 
-// endProcess returns how many crashes a node has printed so far. The first alarms of its next
-// process are recorded however soon they follow.
+// endProcess is called when the process of a node has exited. It resets the node's rate limit, so
+// that the first alarms of the next process are recorded, and returns the number of crash reports
+// that the node has printed so far.
 func (r *alarmReader) endProcess(id sut.NodeID) (crashes int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.last, func(s alarmSource, _ time.Time) bool { return s.node == id })
+	maps.DeleteFunc(r.lastRecorded, func(s alarmSource, _ time.Time) bool { return s.node == id })
 	return r.crashes[id]
 }
 
-// recordChildWatch writes to the history whether the agents have watched child processes so far. It
-// writes nothing for a runtime without processes.
+// recordChildWatch records whether the agents were able to detect crashes of the nodes' child
+// processes. It records nothing for a runtime without processes.
 func (r *run) recordChildWatch(in *interpreter) error {
 	var watch childcrash.Watch
 	for _, n := range r.allNodes() {

@@ -9,12 +9,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// TestClusterWorksWithoutABaseline injects the first fault before the first answer.
+// TestClusterWorksWithoutABaseline injects the first fault before the first response.
 func TestClusterWorksWithoutABaseline(t *testing.T) {
 	in := &interpreter{}
-	in.service.noteFaultChange(time.Second)
+	in.service.recordFaultChange(time.Second)
 	if in.works() {
-		t.Error("works() = true before the first answer")
+		t.Error("works() = true before the first response")
 	}
 	in.service.add(&history.Op{F: "read", Node: "n1", Type: history.Ok}, 2*time.Second)
 	if !in.works() {
@@ -35,7 +35,7 @@ func TestFinalPhaseIsShortIfNothingSucceeds(t *testing.T) {
 }
 
 func TestAMemberWithoutWritersOwesOnlyReads(t *testing.T) {
-	in := &interpreter{seats: 2}
+	in := &interpreter{coveredNodes: 2}
 	in.setNodes([]sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}})
 	in.readers.Rate = 1
 	for _, node := range []string{"n1", "n2"} {

@@ -18,31 +18,32 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// boot waits until every node answers, and the voters agree on the leader.
+// boot waits until every node responds, and the voters agree on the leader.
 func (r *run) boot(ctx context.Context, w *watcher) error {
 	ctx, cancel := context.WithTimeout(ctx, r.BootLimit)
 	defer cancel()
-	w.grace = timing.StatusTimeout / 2
-	defer func() { w.grace = 0 }()
-	var failed error
-	own := bootErrorWatch{run: r, began: r.now(), lastBusy: r.now(), logged: map[sut.NodeID]bool{}}
+	w.extraTimeout = timing.StatusTimeout / 2
+	defer func() { w.extraTimeout = 0 }()
+	var bootErr error
+	ownErrors := bootErrorWatch{run: r, began: r.now(), lastBusy: r.now(),
+		warned: map[sut.NodeID]bool{}}
 	exits := newBootExits(r)
-	late := r.now() + bootWarningAfter
+	warnAt := r.now() + bootWarningAfter
 	all, ok := w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
-		exits.noteAnswers(all)
+		exits.recordResponses(all)
 		select {
 		case e, open := <-r.cluster.Exits():
 			if open && exits.restart(ctx, w, e) {
 				return false // a response from the node came from the process that exited
 			}
 			if open {
-				failed = r.diedAtBoot(e)
+				bootErr = r.bootExitError(e)
 				cancel()
 			}
 		default:
 		}
-		if err := own.check(ctx, w.statusErrors()); err != nil && failed == nil {
-			failed = err
+		if err := ownErrors.check(ctx, w.statusErrors()); err != nil && bootErr == nil {
+			bootErr = err
 			cancel()
 		}
 		system, agree := bootAgreement(all, len(w.members()), r.system)
@@ -51,9 +52,9 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 		} else {
 			r.Stopwatch.Doing(timing.Waiting(r.BootLimit, r.bootCondition(all)))
 		}
-		if !agree && r.now() > late && ctx.Err() == nil {
-			late = history.Never
-			why := r.notReady(all, w.statusErrors(), bootWarningAfter)
+		if !agree && r.now() > warnAt && ctx.Err() == nil {
+			warnAt = history.Never
+			why := r.notReadyError(all, w.statusErrors(), bootWarningAfter)
 			r.Log.Warn("the nodes are not serving yet",
 				"reason", strings.ReplaceAll(why.Text, "\n", ". "), "limit", r.BootLimit)
 		}
@@ -63,23 +64,24 @@ func (r *run) boot(ctx context.Context, w *watcher) error {
 	switch {
 	case lost != nil: // the helper may have taken its node down with it
 		return lost
-	case failed != nil:
-		return exits.explain(failed)
+	case bootErr != nil:
+		return exits.withExits(bootErr)
 	case ok:
 		return nil
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return exits.explain(r.notReady(all, w.statusErrors(), r.BootLimit))
+		return exits.withExits(r.notReadyError(all, w.statusErrors(), r.BootLimit))
 	case timing.IsStalled(ctx):
-		return exits.explain(r.notReady(all, w.statusErrors(), (r.now() - own.began).Round(time.Second)))
+		waited := (r.now() - ownErrors.began).Round(time.Second)
+		return exits.withExits(r.notReadyError(all, w.statusErrors(), waited))
 	}
 	return context.Cause(ctx)
 }
 
 // bootCondition says what a cluster that does not serve yet is waiting for.
-func (r *run) bootCondition(answers map[sut.NodeID]sut.Status) string {
+func (r *run) bootCondition(statuses map[sut.NodeID]sut.Status) string {
 	var silent []string
 	for _, n := range r.system.Reachable(r.cluster.Nodes()) {
-		if _, answered := answers[n.ID]; !answered {
+		if _, responded := statuses[n.ID]; !responded {
 			silent = append(silent, string(n.ID))
 		}
 	}
@@ -92,13 +94,13 @@ func (r *run) bootCondition(answers map[sut.NodeID]sut.Status) string {
 // BootError reports that a cluster did not start to serve.
 type BootError struct {
 	Node sut.NodeID
-	// Text says in its first line what happened, and may add details. Tail is the end of the node's
-	// log, and its beginning if the log is long.
+	// Text summarizes the failure in its first line; details may follow. Tail is an excerpt from the
+	// node's log.
 	Text, Tail string
 	// Ended reports that the node's process exited by itself.
 	Ended bool
 
-	// noCluster reports that the runtime failed to create the cluster, so none can be kept.
+	// noCluster is true if the runtime failed to create the cluster, so that --keep would not help.
 	noCluster bool
 }
 
@@ -109,7 +111,7 @@ func (e *BootError) Error() string {
 	return e.Text + "\nFrom the log of " + string(e.Node) + ":\n" + e.Tail
 }
 
-// needsProcess1 matches the errors of programs that use the files of process 1, or must be it.
+// needsProcess1 matches the errors of programs that must run as process 1, or that use its files.
 var needsProcess1 = regexp.MustCompile(`/proc/1/fd/|(?i)\bas (pid|process) 1\b`)
 
 // Hint says what the user should do next.
@@ -125,7 +127,7 @@ func (e *BootError) Hint() string {
 	return byHand + ", or keep the cluster with raftcheck test --keep"
 }
 
-func (r *run) diedAtBoot(e cluster.Exit) error {
+func (r *run) bootExitError(e cluster.Exit) error {
 	return &BootError{Node: e.Node, Text: describeBootExit(e), Tail: r.logExcerpt(e.Node), Ended: true}
 }
 
@@ -147,8 +149,8 @@ func asBootError(err error, spec cluster.Spec) error {
 		Text: fmt.Sprintf("node %s stopped %s as soon as it was started", node, code)}
 }
 
-// notReady returns an error that names a node that was not ready within limit, and the reason.
-func (r *run) notReady(
+// notReadyError returns an error that names a node that was not ready within limit, and the reason.
+func (r *run) notReadyError(
 	all map[sut.NodeID]sut.Status, errs map[sut.NodeID]error, limit time.Duration,
 ) *BootError {
 	system, _ := bootAgreement(all, len(all), r.system)
@@ -158,8 +160,8 @@ func (r *run) notReady(
 	}
 	for _, n := range r.system.Reachable(r.cluster.Nodes()) {
 		var text string
-		switch st, answered := all[n.ID]; {
-		case !answered:
+		switch st, responded := all[n.ID]; {
+		case !responded:
 			text = fmt.Sprintf("node %s did not report its status within %v\nThe last request failed: %v",
 				n.ID, limit, errs[n.ID])
 		case st.Leader == "" && !r.system.Leaderless && r.system.Kinds.Of(n.ID).Votes:
@@ -195,12 +197,12 @@ func (r *run) otherResponses(id sut.NodeID, errs map[sut.NodeID]error) string {
 	return strings.Join(all, "; ")
 }
 
-// blameCrash says that the store crashed, if a cluster did not start and the log of a node has the
-// report of a crash. Otherwise it returns err as it is.
-func blameCrash(err error, spec cluster.Spec, patterns *alarm.Set) error {
+// withCrashReport prefixes err, the error of a failed boot, with the first crash report in the logs
+// of the nodes. If there is no such report, it returns err unchanged.
+func withCrashReport(err error, spec cluster.Spec, patterns *alarm.Set) error {
 	for i := range spec.Nodes {
 		id := fmt.Sprintf("n%d", i+1)
-		line := crashIn(filepath.Join(spec.LogDir, id+".log"), patterns)
+		line := findCrashLine(filepath.Join(spec.LogDir, id+".log"), patterns)
 		if line == "" {
 			continue
 		}
@@ -214,8 +216,9 @@ func blameCrash(err error, spec cluster.Spec, patterns *alarm.Set) error {
 	return err
 }
 
-// crashIn returns the first line of a log that reports a panic or an uncaught exception, or "".
-func crashIn(path string, patterns *alarm.Set) string {
+// findCrashLine returns the first line of a log that reports a panic or an uncaught exception, or
+// "".
+func findCrashLine(path string, patterns *alarm.Set) string {
 	f, err := os.Open(path)
 	if err != nil {
 		return ""

@@ -18,11 +18,11 @@ import (
 const (
 	// maxBootRestarts is how often a node is started again while the cluster boots.
 	maxBootRestarts = 8
-	// restartPause is the pause before the first restart. Each restart waits that much longer.
+	// restartPause is the pause before the first restart. The nth restart waits n times as long.
 	restartPause = 250 * time.Millisecond
-	// warnAtExit is the exit of a node at which the user sees its log, although the boot goes on.
+	// warnAtExit is the number of exits of a node after which a warning shows its log.
 	warnAtExit = 2
-	// loopExits and loopTime are the least that a crash loop takes; see [bootExits.isCrashLoop].
+	// A node is in a crash loop only after loopExits exits that span at least loopTime.
 	loopExits, loopTime = 4, 30 * time.Second
 )
 
@@ -30,28 +30,32 @@ const (
 type bootExits struct {
 	run   *run
 	nodes []*bootingNode
-	// progressed is when the boot began, or when a node last answered for the first time.
-	progressed time.Duration
+	// lastProgress is the latest time at which a node gave its first response. It starts as the
+	// beginning of the boot.
+	lastProgress time.Duration
 	// hasServices says that the cluster has services besides its nodes.
 	hasServices bool
-	warned      bool
+	// warned is set after the warning about repeated exits, which is logged once.
+	warned bool
 }
 
 // bootingNode is what a node has done during the boot.
 type bootingNode struct {
-	id          sut.NodeID
-	mayRestart  bool
-	hasAnswered bool // at any time
-	isUp        bool // it has answered since its last exit
-	exits       []time.Duration
-	restarts    int
-	last        cluster.Exit
-	lastLog     string // at the last exit, since the next process may bury the reason
+	id           sut.NodeID
+	mayRestart   bool
+	hasResponded bool // at any time
+	isUp         bool // it has responded since its last exit
+	exits        []time.Duration
+	restarts     int
+	lastExit     cluster.Exit
+	// lastLog is an excerpt from the log, taken at the last exit, since the output of the next
+	// process may push the reason out of the excerpt.
+	lastLog string
 }
 
 func newBootExits(r *run) *bootExits {
 	d := deploy.Of(r.Spec.System)
-	b := &bootExits{run: r, progressed: r.now(), hasServices: d != nil && len(d.Others) > 0}
+	b := &bootExits{run: r, lastProgress: r.now(), hasServices: d != nil && len(d.Others) > 0}
 	for i, n := range r.cluster.Nodes() {
 		b.nodes = append(b.nodes,
 			&bootingNode{id: n.ID, mayRestart: d != nil && i < len(d.Nodes) && d.Nodes[i].Restarts})
@@ -59,34 +63,37 @@ func newBootExits(r *run) *bootExits {
 	return b
 }
 
-func (b *bootExits) noteAnswers(all map[sut.NodeID]sut.Status) {
+// recordResponses marks the nodes that reported a status as up.
+func (b *bootExits) recordResponses(all map[sut.NodeID]sut.Status) {
 	for _, n := range b.nodes {
-		if _, answered := all[n.id]; answered {
-			if !n.hasAnswered {
-				b.progressed = b.run.now()
+		if _, responded := all[n.id]; responded {
+			if !n.hasResponded {
+				b.lastProgress = b.run.now()
 			}
-			n.hasAnswered, n.isUp = true, true
+			n.hasResponded, n.isUp = true, true
 		}
 	}
 }
 
-// restart records an exit, and starts the node again if its Compose file asks for that: nodes that
-// join by a flag often exit until another node leads. It reports whether it did.
+// restart records an exit, and restarts the node if its Compose file has a restart policy. Nodes
+// that join through a command-line flag often exit until another node leads. The result reports
+// whether the node was restarted.
 func (b *bootExits) restart(ctx context.Context, w *watcher, e cluster.Exit) bool {
 	i := slices.IndexFunc(b.nodes, func(n *bootingNode) bool { return n.id == e.Node })
 	if i < 0 {
 		return false
 	}
 	r, n := b.run, b.nodes[i]
-	n.exits, n.last, n.isUp = append(n.exits, r.now()), e, false
-	again := n.mayRestart && n.restarts < maxBootRestarts && !b.isCrashLoop()
-	if again {
+	n.exits, n.lastExit, n.isUp = append(n.exits, r.now()), e, false
+	shouldRestart := n.mayRestart && n.restarts < maxBootRestarts && !b.isCrashLoop()
+	if shouldRestart {
 		wait.Sleep(ctx, time.Duration(len(n.exits))*restartPause)
 	}
-	if err := r.collect(ctx); err != nil { // the last output of the process may not have arrived
+	if err := r.collectLogs(ctx); err != nil { // the last output of the process may not have arrived
 		r.Log.Warn("cannot collect the log of a node that exited", "node", n.id, "error", err)
 	}
-	if n.lastLog = r.logExcerpt(n.id); !again {
+	n.lastLog = r.logExcerpt(n.id)
+	if !shouldRestart {
 		return false
 	}
 	n.restarts++
@@ -103,20 +110,20 @@ func (b *bootExits) restart(ctx context.Context, w *watcher, e cluster.Exit) boo
 	return true
 }
 
-// isCrashLoop reports whether the nodes have nothing left to wait for: since the last progress,
-// every node that is not up has kept exiting for a tenth of the boot limit. Other services have no
-// status, so they may always be starting.
+// isCrashLoop reports whether further restarts are pointless: since lastProgress, every node that
+// is not up has kept exiting for a tenth of the boot limit. It is false for a cluster with other
+// services, which report no status; the nodes may still be waiting for them.
 func (b *bootExits) isCrashLoop() bool {
 	return !b.hasServices && !slices.ContainsFunc(b.nodes, func(n *bootingNode) bool {
-		first, _ := slices.BinarySearch(n.exits, b.progressed)
+		first, _ := slices.BinarySearch(n.exits, b.lastProgress)
 		exits := n.exits[first:]
 		return !n.isUp && (len(exits) < loopExits ||
 			exits[len(exits)-1]-exits[0] < max(loopTime, b.run.BootLimit/10))
 	})
 }
 
-// explain returns the error of a failed boot, preceded by the exits of the nodes that are not up.
-func (b *bootExits) explain(err error) error {
+// withExits returns the error of a failed boot, preceded by the exits of the nodes that are not up.
+func (b *bootExits) withExits(err error) error {
 	boot, _ := errors.AsType[*BootError](err)
 	var lines []string
 	var quoted *bootingNode
@@ -124,7 +131,8 @@ func (b *bootExits) explain(err error) error {
 		if n.isUp || len(n.exits) == 0 {
 			continue
 		}
-		if lines = append(lines, n.summary()); quoted == nil || boot != nil && boot.Node == n.id {
+		lines = append(lines, n.summary())
+		if quoted == nil || boot != nil && boot.Node == n.id {
 			quoted = n
 		}
 	}
@@ -146,10 +154,10 @@ func (b *bootExits) explain(err error) error {
 
 func (n *bootingNode) summary() string {
 	if len(n.exits) == 1 {
-		return describeBootExit(n.last)
+		return describeBootExit(n.lastExit)
 	}
 	return fmt.Sprintf("node %s exited %d times during startup, the last time with %s",
-		n.id, len(n.exits), exitCodeOf(n.last))
+		n.id, len(n.exits), exitCodeOf(n.lastExit))
 }
 
 func (n *bootingNode) quoteLog() string {
@@ -179,5 +187,6 @@ type exitsError struct {
 func (e exitsError) Error() string { return e.text }
 func (e exitsError) Unwrap() error { return e.err }
 
-// NodesExited tells commands that the state of the nodes is no evidence against the system file.
+// NodesExited is a marker method. It tells commands that the boot failed because nodes exited, so
+// they should not suggest corrections to the system file.
 func (exitsError) NodesExited() {}

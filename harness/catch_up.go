@@ -13,11 +13,13 @@ import (
 type appliedIndexes struct {
 	mu    sync.Mutex
 	nodes map[sut.NodeID]appliedIndex
-	// required is an index that some node had applied before an acknowledged write began. A node
-	// below it lacks that write, however the store counts the entries that change no data. next
-	// becomes required when a write that begins after next.since is acknowledged.
+	// required is an index that some node had applied before an acknowledged write began. The write
+	// comes after that index, so a node below the index lacks the write. This holds even if the store
+	// also counts entries that change no data.
 	required uint64
-	next     appliedIndex
+	// candidate is the highest index that was known at the time candidate.since. It becomes required
+	// as soon as a write that began after that time is acknowledged.
+	candidate appliedIndex
 }
 
 // appliedIndex is an index with the time at which it was first seen.
@@ -38,21 +40,21 @@ func (a *appliedIndexes) observe(id sut.NodeID, index uint64, now time.Duration)
 	}
 }
 
-// acknowledged records that a write that began at the time began has succeeded.
-func (a *appliedIndexes) acknowledged(began, now time.Duration) {
+// recordWrite records that a write that began at the time began has succeeded.
+func (a *appliedIndexes) recordWrite(began, now time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if began < a.next.since {
+	if began < a.candidate.since {
 		return
 	}
-	a.required, a.next = a.next.index, appliedIndex{since: now}
+	a.required, a.candidate = a.candidate.index, appliedIndex{since: now}
 	for _, n := range a.nodes {
-		a.next.index = max(a.next.index, n.index)
+		a.candidate.index = max(a.candidate.index, n.index)
 	}
 }
 
-// behind returns the nodes among these statuses that lack an acknowledged write, while another node
-// has it.
+// behind returns the lag of each node in all that lacks an acknowledged write which another node
+// has applied.
 func (a *appliedIndexes) behind(all map[sut.NodeID]sut.Status) map[sut.NodeID]timeline.Lag {
 	a.mu.Lock()
 	defer a.mu.Unlock()

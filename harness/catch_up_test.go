@@ -20,12 +20,12 @@ func TestOnlyAMemberThatLacksAnAcknowledgedWriteIsBehind(t *testing.T) {
 		}
 	}
 	report(1, map[sut.NodeID]uint64{"n1": 100, "n2": 100, "n3": 28, "witness": 0})
-	a.acknowledged(1, 2)
-	a.acknowledged(1, 3) // it began before the index 100 was noted
+	a.recordWrite(1, 2)
+	a.recordWrite(1, 3) // it began before the index 100 was noted
 	if got := a.behind(all); len(got) > 0 {
 		t.Errorf("no write is known to follow index 100, but got %v", got)
 	}
-	a.acknowledged(3, 4)
+	a.recordWrite(3, 4)
 	// After the last write, n1 alone counts an entry without data.
 	report(5, map[sut.NodeID]uint64{"n1": 102, "n2": 101, "n3": 28})
 	want := map[sut.NodeID]timeline.Lag{"n3": {Index: 28, Since: 1, Ahead: "n1", AheadIndex: 102}}

@@ -7,7 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/host/cputime"
 )
 
-// agentHost is a host with an agent.
+// agentHost is a host with an agent, raftcheck's helper process beside the node.
 type agentHost interface {
 	// CallAgent sends an op to the agent, and decodes the result into out unless that is nil.
 	CallAgent(ctx context.Context, op string, args, out any) error

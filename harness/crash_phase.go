@@ -21,7 +21,7 @@ func (r *run) markCrashStates(ctx context.Context, event string, members []sut.N
 	for _, n := range r.allNodes() {
 		host := r.cluster.Host(n.ID)
 		mark := crashstate.Mark{Event: event, IsMember: slices.Contains(members, n)}
-		r.marking.Go(func() { crashphase.Mark(ctx, host, mark) })
+		r.pendingMarks.Go(func() { crashphase.Mark(ctx, host, mark) })
 	}
 }
 
@@ -32,13 +32,13 @@ func (r *run) checkCrashStates(ctx context.Context, in *interpreter) error {
 		return nil
 	}
 	r.Stopwatch.Begin(timing.CrashStatesPhase)
-	r.marking.Wait()
+	r.pendingMarks.Wait()
 	ended := r.now() // all results get this time, so that the phase does not lengthen the history
 	phase := crashphase.Phase{
 		Cluster: r.cluster, Spec: r.Spec, Nodes: r.allNodes(), Members: in.members,
 		Membership: r.system.Membership, Status: in.clients.Status, Patterns: r.patterns,
 		RunBegan: r.began, RunLength: ended, Timing: r.times(),
-		CatchPanic: func(do func() error) error { return recovered(r.Log, do) },
+		CatchPanic: func(do func() error) error { return catchPanic(r.Log, do) },
 	}
 	results, err := phase.Run(ctx)
 	if ctx.Err() != nil {

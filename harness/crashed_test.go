@@ -26,7 +26,7 @@ func TestWorkEndsWhenAllNodesHaveCrashed(t *testing.T) {
 		{"exit", "n1", exit(false), true},
 	} {
 		op := observation(0, o.f, o.node, o.value)
-		if in.noteCrash(&op); in.tooManyCrashed() != o.want {
+		if in.trackCrashes(&op); in.tooManyCrashed() != o.want {
 			t.Errorf("after observation %d, %s of %s: tooManyCrashed() = %v", i, o.f, o.node, !o.want)
 		}
 	}
@@ -51,14 +51,14 @@ func TestExitsDuringACustomFaultDoNotEndTheWork(t *testing.T) {
 	in := &interpreter{crashed: map[string]bool{}}
 	in.setNodes([]sut.Node{{ID: "n1"}})
 	exit := observation(0, "exit", "n1", exitValue(cluster.Exit{Code: 1}))
-	in.noteFaultThatExcusesExits(&history.Op{Type: history.Invoke, Value: []byte(fault + `"action":"inject"}`)})
-	if in.noteCrash(&exit); in.tooManyCrashed() {
+	in.trackStepsAllowingExits(&history.Op{Type: history.Invoke, Value: []byte(fault + `"action":"inject"}`)})
+	if in.trackCrashes(&exit); in.tooManyCrashed() {
 		t.Error("the work ended although the heal of the fault starts the node again")
 	}
-	in.noteFaultThatExcusesExits(&history.Op{
+	in.trackStepsAllowingExits(&history.Op{
 		Type: history.Info, Value: []byte(fault + `"action":"heal","outcome":"healed"}`),
 	})
-	if in.noteCrash(&exit); !in.tooManyCrashed() {
+	if in.trackCrashes(&exit); !in.tooManyCrashed() {
 		t.Error("the work goes on although the only node crashed after the heal")
 	}
 }
@@ -71,11 +71,11 @@ func TestARemovedMemberThatExitsIsASurvivor(t *testing.T) {
 	const step = `{"step":1,"harms":["changes_members"],`
 	exit := func(node string) {
 		op := observation(0, "exit", node, exitValue(cluster.Exit{}))
-		in.noteCrash(&op)
+		in.trackCrashes(&op)
 	}
-	in.noteFaultThatExcusesExits(&history.Op{Type: history.Invoke, Value: []byte(step + `"action":"inject"}`)})
+	in.trackStepsAllowingExits(&history.Op{Type: history.Invoke, Value: []byte(step + `"action":"inject"}`)})
 	exit("n1")
-	in.noteFaultThatExcusesExits(&history.Op{Type: history.Info, Value: []byte(step + `"outcome":"healed"}`)})
+	in.trackStepsAllowingExits(&history.Op{Type: history.Info, Value: []byte(step + `"outcome":"healed"}`)})
 	exit("n2")
 	if got := in.survivors(in.members); !slices.Equal(got, []string{"n1"}) {
 		t.Errorf("survivors() = %v, want [n1]", got)

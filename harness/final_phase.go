@@ -11,9 +11,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// finalWaitLimit returns how long the end of a run waits for the cluster. That is limit, unless no
-// operation has succeeded since all faults were healed, or the wait for recovery was in vain: the
-// history already proves that outage, so a short wait is enough.
+// finalWaitLimit returns the timeout for a wait at the end of the run. Normally that is limit. The
+// timeout is short if the history already proves an outage: no operation has succeeded since the
+// final heal, or the wait for recovery has timed out.
 func (in *interpreter) finalWaitLimit(limit time.Duration) time.Duration {
 	if in.healed && in.service.sinceFault.IsEmpty() {
 		return timing.ShortWait
@@ -27,8 +27,8 @@ func (in *interpreter) finalWaitLimit(limit time.Duration) time.Duration {
 // maxLateOperations bounds the operations of [run.finishRequired].
 const maxLateOperations = 40
 
-// finishRequired carries out the required operations for which a run with a low rate had no time.
-// It at most doubles the time limit.
+// finishRequired runs the remaining operations that the checkers need; see [Test.HasRequired]. A
+// run with a low rate may not have reached them. It takes at most as long as the work phase.
 func (r *run) finishRequired(ctx context.Context, in *interpreter) error {
 	if r.HasRequired == nil {
 		return nil
@@ -43,10 +43,10 @@ func (r *run) finishRequired(ctx context.Context, in *interpreter) error {
 	return nil
 }
 
-// readFinally makes the final reads. If reads may be stale, it repeats them in rounds until the
-// cluster has converged, or until a round has begun after the recovery limit. Checkers judge the
+// runFinalReads makes the final reads. If reads may be stale, it repeats them in rounds until the
+// cluster has converged, or until a round has begun after the recovery limit. Checkers use only the
 // last round.
-func (r *run) readFinally(ctx context.Context, in *interpreter) error {
+func (r *run) runFinalReads(ctx context.Context, in *interpreter) error {
 	r.Stopwatch.Begin("final reads")
 	if err := r.finishRequired(ctx, in); err != nil || ctx.Err() != nil {
 		return err
@@ -55,7 +55,7 @@ func (r *run) readFinally(ctx context.Context, in *interpreter) error {
 	end := r.now() + r.times().RecoveryLimit
 	for pause := retryPause; ; pause *= 2 {
 		last := r.Converged == nil || r.now() >= end
-		if err := in.phase("final"); err != nil {
+		if err := in.beginPhase("final"); err != nil {
 			return err
 		}
 		limit := in.finalWaitLimit(r.times().ServiceWait())
@@ -87,24 +87,25 @@ func (r *run) finalReads(in *interpreter, reads []history.Op) generator.Generato
 	return generator.EachUntilOk(ops, history.Never, retryPause)
 }
 
-// untilStalled ends the final reads when none has been completed for the time limit. A fixed
+// untilStalled is a generator that ends when no final read has completed within limit. A fixed
 // deadline would cut off the reads of a correct store that is slow or has many keys.
 type untilStalled struct {
 	generator.Generator
 	limit time.Duration
-	end   time.Duration // 0 at first, and after progress
+	// deadline is reset to 0 whenever a read completes, and set again by the next call of Next.
+	deadline time.Duration
 }
 
 // Next implements [generator.Generator].
 func (u *untilStalled) Next(now time.Duration, worker int) (history.Op, generator.State) {
-	u.end = cmp.Or(u.end, now+u.limit)
-	return generator.Until(u.end, u.Generator).Next(now, worker)
+	u.deadline = cmp.Or(u.deadline, now+u.limit)
+	return generator.Until(u.deadline, u.Generator).Next(now, worker)
 }
 
 // Update implements [generator.Generator].
 func (u *untilStalled) Update(done history.Op) {
 	if done.IsLast() {
-		u.end = 0
+		u.deadline = 0
 	}
 	u.Generator.Update(done)
 }
@@ -113,9 +114,10 @@ func (u *untilStalled) Update(done history.Op) {
 // fail, it tries each node in turn.
 type toLeader struct {
 	generator.Generator
-	in     *interpreter
-	turn   int
-	failed bool // the latest operation did not succeed
+	in *interpreter
+	// turn is the round-robin position among the nodes.
+	turn       int
+	lastFailed bool // the latest operation did not succeed
 }
 
 // Next implements [generator.Generator].
@@ -123,18 +125,18 @@ func (l *toLeader) Next(now time.Duration, worker int) (history.Op, generator.St
 	op, state := l.Generator.Next(now, worker)
 	if state == generator.Ready {
 		leader := l.in.servingLeader()
-		if leader == "" || l.failed {
-			leader = l.in.asked[l.turn%len(l.in.asked)].ID
+		if leader == "" || l.lastFailed {
+			leader = l.in.targets[l.turn%len(l.in.targets)].ID
 			l.turn++
 		}
-		op.Node, l.failed = string(leader), false
+		op.Node, l.lastFailed = string(leader), false
 	}
 	return op, state
 }
 
 // Update implements [generator.Generator].
 func (l *toLeader) Update(done history.Op) {
-	l.failed = done.Type != history.Ok
+	l.lastFailed = done.Type != history.Ok
 	done.Node = "" // the generator offered the operation without a node
 	l.Generator.Update(done)
 }

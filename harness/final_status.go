@@ -16,8 +16,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// survivorsWait is how long the end of a run waits for nodes that are too few to serve. They can
-// only apply what they already have.
+// survivorsWait is the timeout for quiescence if too few nodes are left to serve. It is short,
+// since they can only apply the entries that they already have.
 const survivorsWait = time.Second
 
 // idleWait is how long the end of a run waits for a cluster with other clients to become idle.
@@ -47,21 +47,21 @@ func (r *run) finalStatus(ctx context.Context, in *interpreter, w *watcher) erro
 			}
 		}
 	}
-	if quiescent && r.system.Membership != nil && !r.wasRunning() {
-		if err := finalMembers(ctx, in, limit); err != nil {
+	if quiescent && r.system.Membership != nil && !r.isAttached() {
+		if err := recordFinalMembers(ctx, in, limit); err != nil {
 			return err
 		}
 	}
 	w.stop()
-	if err := in.takeObserved(); err != nil {
+	if err := in.recordObservations(); err != nil {
 		return err
 	}
-	return in.phase("done")
+	return in.beginPhase("done")
 }
 
 // awaitQuiescence waits until all nodes have applied the same entries, and returns their last
-// statuses. A member that lacks acknowledged writes extends the limit: until it is proved to be
-// stuck, or for as long as a slow member may take.
+// statuses. If a member lacks acknowledged writes, the wait goes beyond limit: it ends when the
+// member has applied nothing for [timing.StallLimit], or after [timing.Timing.CatchUpWait].
 func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, limit time.Duration,
 ) (all map[sut.NodeID]sut.Status, quiescent bool, err error) {
 	began, stall := r.now(), timing.StallLimit(r.times().RecoveryLimit)
@@ -69,10 +69,11 @@ func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, 
 	rounds := 0 // quiescent rounds in a row; some nodes report a digest only when idle
 	all, _ = w.await(ctx, func(all map[sut.NodeID]sut.Status) bool {
 		rounds++
-		asked := in.survivors(r.system.Reachable(in.members))
-		agree, quiescent := agreement(all, len(asked), &r.system)
-		if !quiescent && r.wasRunning() && r.now() >= began+idleWait {
-			// It is enough that each node has our writes. In a passive run, a node may even be down.
+		expected := in.survivors(r.system.Reachable(in.members))
+		agree, quiescent := agreement(all, len(expected), &r.system)
+		if !quiescent && r.isAttached() && r.now() >= began+idleWait {
+			// Other clients keep this cluster busy, so it is enough that each node has applied our
+			// writes. In a run without a nemesis, a node may even be down.
 			quiescent = r.Nemesis == nil || agree && len(w.applied.behind(all)) == 0
 		}
 		if !quiescent {
@@ -86,11 +87,12 @@ func (r *run) awaitQuiescence(ctx context.Context, in *interpreter, w *watcher, 
 				behind = append(behind, string(id))
 			}
 		}
-		if slices.Sort(behind); len(behind) > 0 {
+		slices.Sort(behind)
+		if len(behind) > 0 {
 			activity = timing.Waiting(r.times().CatchUpWait(), strings.Join(behind, ", ")+" to catch up")
 		}
 		r.Stopwatch.Doing(activity)
-		err = in.takeObserved()
+		err = in.recordObservations()
 		return err != nil || rounds == 2 || rounds == 0 && r.now() > end
 	})
 	return all, rounds == 2, err
@@ -109,7 +111,7 @@ func (r *run) recordQuiescenceTimeout(
 				return err
 			}
 		}
-		if st, answered := all[n.ID]; !answered {
+		if st, responded := all[n.ID]; !responded {
 			states = append(states, string(n.ID)+" did not respond")
 		} else if r.system.Kinds.Of(n.ID).Votes {
 			states = append(states, describeStatus(n.ID, st))
@@ -117,7 +119,7 @@ func (r *run) recordQuiescenceTimeout(
 			states = append(states, string(n.ID)+": "+st.Access)
 		}
 	}
-	return in.gaveUp(began, "all nodes to agree on their leader and their state ("+
+	return in.recordTimeout(began, "all nodes to agree on their leader and their state ("+
 		strings.Join(states, "; ")+")")
 }
 
@@ -138,19 +140,19 @@ func describeStatus(id sut.NodeID, st sut.Status) string {
 	return text
 }
 
-// takeObserved records the observations that are waiting.
-func (in *interpreter) takeObserved() error {
-	for range len(in.observed) {
-		if err := in.record(<-in.observed); err != nil {
+// recordObservations writes the queued observations to the history.
+func (in *interpreter) recordObservations() error {
+	for range len(in.observations) {
+		if err := in.record(<-in.observations); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// finalMembers records the list of voters that each member reports. It waits up to limit for each
-// list to match the actual members.
-func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) error {
+// recordFinalMembers records the list of voters that each member reports. It waits up to limit for
+// each list to match the actual members.
+func recordFinalMembers(ctx context.Context, in *interpreter, limit time.Duration) error {
 	limited, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	want := expectedVoters(limited, in)
@@ -160,7 +162,7 @@ func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) err
 		began := in.now()
 		in.stopwatch.Doing(timing.Waiting(limit, node+" to list the current members"))
 		_ = wait.Until(limited, wait.Usual, func() bool { // a checker examines the last response
-			have, err = voters(ctx, in.clients, node)
+			have, err = fetchVoters(ctx, in.clients, node)
 			return err != nil || slices.Equal(have, want)
 		})
 		switch {
@@ -169,7 +171,7 @@ func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) err
 		case errors.Is(err, errors.ErrUnsupported):
 			continue
 		case err != nil:
-			err = in.gaveUp(began, fmt.Sprintf("%s to list the members (%.200s)", node, err))
+			err = in.recordTimeout(began, fmt.Sprintf("%s to list the members (%.200s)", node, err))
 		default:
 			err = in.observe(history.FinalMembers, node, map[string][]string{"members": have})
 		}
@@ -180,21 +182,21 @@ func finalMembers(ctx context.Context, in *interpreter, limit time.Duration) err
 	return nil
 }
 
-// expectedVoters returns the voters that the members should name, in sorted order. A possible
-// member is among them if all members name it.
+// expectedVoters returns the voters that each member should list, sorted. It includes a node whose
+// membership is uncertain (see [possibleMembers]) only if all members list that node.
 func expectedVoters(ctx context.Context, in *interpreter) []string {
 	possible := namesOf(in.possibleNodes())
 	for _, node := range in.voterNames() {
 		if len(possible) > 0 {
-			have, _ := voters(ctx, in.clients, node) // the caller asks again, and reports errors
+			have, _ := fetchVoters(ctx, in.clients, node) // the caller asks again, and reports errors
 			possible = slices.DeleteFunc(possible, func(n string) bool { return !slices.Contains(have, n) })
 		}
 	}
 	return slices.Sorted(slices.Values(append(possible, in.voterNames()...)))
 }
 
-// voters asks a node for the voting members, and returns them in sorted order.
-func voters(ctx context.Context, clients Clients, node string) ([]string, error) {
+// fetchVoters asks a node for the voting members, and returns them in sorted order.
+func fetchVoters(ctx context.Context, clients Clients, node string) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, timing.StatusTimeout)
 	defer cancel()
 	ids, err := clients.Members(ctx, sut.NodeID(node))

@@ -11,10 +11,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// firstRequestsTime suffices for clients to ask each node that they use.
+// firstRequestsTime is long enough for the clients to send a request to each of their nodes.
 const firstRequestsTime = time.Second
 
-// firstService follows the first operations on a cluster that was already running.
+// firstService tracks the results of the first operations on a cluster that was already running, to
+// find out whether it is healthy before the test.
 type firstService struct {
 	served      map[string]bool       // by node
 	failedReads map[string]history.Op // the latest, by node
@@ -41,6 +42,8 @@ func (r *run) awaitFirstService(ctx context.Context, in *interpreter) error {
 	s := &firstService{served: map[string]bool{}, failedReads: map[string]history.Op{}}
 	in.service.first = s
 	defer func() { in.service.first = nil }()
+	// problem describes why the cluster is not healthy yet, with a failed operation as evidence. The
+	// text is empty for a healthy cluster.
 	problem := func() (string, history.Op) {
 		if !in.service.wrote {
 			return "the cluster accepted no write", s.failedWrite

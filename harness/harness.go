@@ -75,19 +75,19 @@ type Test struct {
 	Nemesis func(at Site) (Nemesis, error)
 	// FaultsAtOnce is how many steps of the nemesis may run at once; 0 means 1.
 	FaultsAtOnce int
-	// Booted is called before Begin, and may be nil. onlyOne says that only the leader or the primary
-	// serves clients in this run, which some systems know only once they have booted.
-	Booted func(onlyOne bool)
+	// Booted is called before Begin, and may be nil. onlyLeader is true if only the leader or the
+	// primary serves clients in this run. For some systems that is known only after the boot.
+	Booted func(onlyLeader bool)
 	// Begin opens the recorder once the nodes are known. The caller closes it after Run.
 	Begin func(nodes []sut.Node) (Recorder, error)
 
 	// Operations generates the operations of the clients. It must not end before the time limit.
 	Operations generator.Generator
-	// Unpaced is Operations without its rate. When a function has stopped succeeding, operations from
-	// Unpaced try it on every node. Unpaced may be nil.
+	// Unpaced is Operations without the rate limit. It supplies probes: extra operations that try a
+	// function on every node after it has stopped succeeding. Unpaced may be nil.
 	Unpaced generator.Generator
-	// HasRequired reports whether the checkers need the next of the Operations to succeed. It may be
-	// nil.
+	// HasRequired reports whether the next operation of Operations is required: the checkers need it
+	// to succeed, so it is sent even during a write pause or after the time limit. It may be nil.
 	HasRequired func() bool
 	// MustWrite lets clients go on after the time limit if no write has succeeded, for long enough to
 	// show that the store accepts none.
@@ -97,10 +97,10 @@ type Test struct {
 	// Converged is set if reads may be stale. It reports whether the latest round of final reads,
 	// which has been flushed to the recorder, found every acknowledged write.
 	Converged func(ctx context.Context) bool
-	// CertainFailure returns the name of a failure for which the work should end early, or "". The
-	// goroutine that records calls it often, until it returns a name. All steps of the nemesis that
-	// began before the time settled have their results in the history. It may be nil.
-	CertainFailure func(settled time.Time) string
+	// CertainFailure returns the name of a failure that should end the work early, or "". The
+	// goroutine that writes the history polls it until it returns a name. The history has the result
+	// of every nemesis step that began before completeUntil. CertainFailure may be nil.
+	CertainFailure func(completeUntil time.Time) string
 	// Degradations returns the kinds of degraded service that the flushed history already proves. The
 	// end of the run does not watch them again. It may be nil.
 	Degradations func(ctx context.Context) []class.Class
@@ -110,11 +110,12 @@ type Test struct {
 	// Concurrency is how many clients work at once.
 	TimeLimit, Overtime time.Duration
 	Concurrency         int
-	// FinalConcurrency is how many clients work once all faults are healed. It has no effect unless it
-	// is larger than Concurrency.
+	// FinalConcurrency is how many clients work once all faults are healed. It has no effect unless
+	// it is larger than Concurrency.
 	FinalConcurrency int
-	// Lull is the length of periods in which clients skip their writes, and of the work between them;
-	// 0 for none. With write pauses, Operations must have a rate.
+	// Lull is the length of a write pause, a period in which clients skip their writes; 0 for none.
+	// Pauses alternate with normal periods of the same length, and require Operations to have a rate
+	// limit.
 	Lull time.Duration
 	// Roaming says which clients may change their node.
 	Roaming Roaming
@@ -133,8 +134,8 @@ type Test struct {
 	// Usage receives a line of JSON about once per second for each node, with the node's resource
 	// usage. Usage may be nil.
 	Usage io.Writer
-	// Inspect is called after the nodes start. The function that it returns is called before the nodes
-	// are removed, even if they never served. Inspect may be nil.
+	// Inspect is called after the nodes start. The function that it returns is called before the
+	// nodes are removed, even if they never served. Inspect may be nil.
 	Inspect func(cluster.Cluster) (last func())
 	// Progress is called several times per second. It must not block, and may be nil.
 	Progress func(Progress)
@@ -149,7 +150,7 @@ func (t *Test) times() timing.Timing {
 	return timing.Timing{Work: t.TimeLimit, Overtime: t.Overtime, RecoveryLimit: t.RecoverLimit}
 }
 
-// Site is the running cluster as a nemesis sees it.
+// Site is the environment of a nemesis: the running cluster, and callbacks into the run.
 type Site struct {
 	Cluster cluster.Cluster
 	Clients Clients
@@ -174,7 +175,8 @@ type Progress struct {
 	Leader         sut.NodeID
 	Term           uint64
 	Leaderless     bool // the nodes do not report who leads
-	// HasPrimary says that one node serves that is not a voter. Primary is that node, if it is known.
+	// HasPrimary is true if clients are served by a single primary that is not a voter. Primary is
+	// that node, if it is known.
 	HasPrimary bool
 	Primary    sut.NodeID
 }
@@ -199,8 +201,9 @@ const (
 	RoamAll  Roaming = "roaming"
 )
 
-// roams reports whether client i roams. By default, as many clients stay as there are nodes, as
-// many roam, and so on. With few clients the groups are smaller, and a single client roams.
+// roams reports whether client i roams. By default, groups of pinned clients alternate with groups
+// of roaming clients, and each group has one client per node. With few clients the groups are
+// smaller, and if there is only one client, it roams.
 func (r Roaming) roams(i, clients, nodes int) bool {
 	switch r {
 	case RoamNone:

@@ -28,23 +28,23 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-// judgedRun is the result of a run on the fake cluster, judged as `raftcheck test` does.
-type judgedRun struct {
+// checkedRun is the result of a run on the fake cluster, checked as `raftcheck test` does.
+type checkedRun struct {
 	history *history.History
 	verdict *check.Verdict
 	outcome *harness.Outcome
 	err     error
 }
 
-// runAndJudge carries out a run of 30 s. In a synctest bubble it takes no time.
-func runAndJudge(t *testing.T, ctx context.Context, b fake.Behaviour, seed uint64) judgedRun {
+// runAndCheck carries out a run of 30 s. In a synctest bubble it takes no time.
+func runAndCheck(t *testing.T, ctx context.Context, b fake.Behaviour, seed uint64) checkedRun {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "nodes"), 0o755); err != nil {
 		t.Fatal(err)
 	}
 	test, closeHistory := newTest(t, dir, b, seed)
-	var w judgedRun
+	var w checkedRun
 	w.outcome, w.err = harness.Run(ctx, test)
 	if err := <-w.outcome.TornDown; err != nil {
 		t.Errorf("teardown: %v", err)
@@ -165,7 +165,7 @@ func TestWholeRunsGetTheRightVerdict(t *testing.T) {
 			t.Run(c.name, func(t *testing.T) {
 				t.Parallel()
 				synctest.Test(t, func(t *testing.T) {
-					w := runAndJudge(t, t.Context(), c.behaviour, seed)
+					w := runAndCheck(t, t.Context(), c.behaviour, seed)
 					if w.err != nil {
 						t.Fatal(w.err)
 					}
@@ -283,7 +283,7 @@ func TestAnExitAfterTheLastReadIsRecorded(t *testing.T) {
 
 func TestHistoryRecordsFaultsAndTheirOutcome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := runAndJudge(t, t.Context(), fake.Behaviour{}, 7)
+		w := runAndCheck(t, t.Context(), fake.Behaviour{}, 7)
 		if w.err != nil {
 			t.Fatal(w.err)
 		}
@@ -376,12 +376,12 @@ func TestFinalConcurrencyAddsClients(t *testing.T) {
 	})
 }
 
-func TestAnInterruptedRunIsHealedSavedAndJudged(t *testing.T) {
+func TestAnInterruptedRunIsHealedSavedAndChecked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// The first fault starts after one second.
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
 		defer cancel()
-		w := runAndJudge(t, ctx, fake.Behaviour{}, 3)
+		w := runAndCheck(t, ctx, fake.Behaviour{}, 3)
 		if w.err != nil || !w.outcome.Interrupted {
 			t.Errorf("error %v, interrupted %v", w.err, w.outcome.Interrupted)
 		}

@@ -12,9 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// HelperError reports that one of raftcheck's own processes ended during a run: the client driver,
-// or the agent beside a node, which may have taken the node with it. The error says nothing about
-// the system. It also reports that a command for a running cluster failed.
+// HelperError reports a failure of raftcheck's own infrastructure, and says nothing about the
+// system under test. Either the client driver exited, or the agent beside a node exited (which may
+// also end the node), or a command that controls an already running cluster failed.
 type HelperError struct {
 	// Helper is "client driver", "agent" or "command"; Node is the agent's node.
 	Helper string
@@ -94,8 +94,9 @@ func lostHelper(ctx context.Context) *HelperError {
 	return e
 }
 
-// recordHelperLoss writes to the history that a helper process has exited. From then on,
-// observations of its node, or of all nodes for the client driver, prove nothing.
+// recordHelperLoss writes to the history that a helper process has exited. Later observations are
+// unreliable: those of one node if its agent exited, and those of all nodes if the client driver
+// did.
 func (in *interpreter) recordHelperLoss(e *HelperError) error {
 	return in.observe(history.HelperLost, string(e.Node), struct {
 		Helper string `json:"helper"`

@@ -161,7 +161,7 @@ func loseHelper(t *testing.T, helper string) {
 
 func TestCrashedNodeIsReportedWithItsLastLogLines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := runAndJudge(t, t.Context(), fake.Behaviour{Crash: 100}, 1)
+		w := runAndCheck(t, t.Context(), fake.Behaviour{Crash: 100}, 1)
 		for _, r := range w.verdict.Results {
 			for _, f := range r.Findings {
 				if f.Class == "node died" && strings.Contains(f.Text, "  panic: ") {

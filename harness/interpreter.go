@@ -39,24 +39,26 @@ type interpreter struct {
 	activity  func() string // says what the run is doing; nil if that does not change
 	workEnds  time.Duration // when the time limit is reached; 0 outside of the work
 
-	certainFailure func(settled time.Time) string // may be nil
-	endsEarly      bool                           // a failure has ended the work
+	certainFailure func(completeUntil time.Time) string // may be nil
+	endsEarly      bool                                 // a failure has ended the work
 
 	workers      []*worker
 	free         workerQueue
 	finalWorkers []int // workers that start when all faults are healed
 	busy         int   // how many workers have an operation
-	seats        int   // how many members the workers are spread over
+	coveredNodes int   // how many members the workers are spread over
 	readers      readers
 	prober       prober
-	lulls        lulls
+	writePauses  writePauses
 	listeners    listeners
-	next         history.Process
-	ended        chan workerResult
-	startWorker  func(i int) // nil until the workers run
+	// nextProcess is the next unused process number.
+	nextProcess history.Process
+	// results receives the result of each operation from its worker.
+	results     chan workerResult
+	startWorker func(i int) // nil until the workers run
 
 	service     serviceTracker
-	watch       recoveryWatch
+	recovery    recoveryWatch
 	restarts    restartWatch
 	applied     *appliedIndexes
 	readOnly    readOnlyPeriod
@@ -68,30 +70,38 @@ type interpreter struct {
 	faultsOver  bool          // the nemesis has nothing left to do
 	healed      bool          // all faults are healed, and no fault follows
 	healedAt    time.Duration // when the final heal ended
-	// sawOutage says that the cluster has not recovered, although it had no fault for long enough
-	// to prove an outage.
+	// sawOutage is true if the cluster stayed unavailable without any fault, for long enough to prove
+	// an outage. Later waits are then shortened.
 	sawOutage bool
 
-	crashed              map[string]bool // nodes that exited unasked and have not answered since
-	stepsThatExcuseExits []int           // steps during which processes may exit unasked
-	kinds                topology.Kinds[string]
-	members              []sut.Node // the voters, and the nodes of the other kinds
-	serving              []sut.Node // the members that clients use
-	asked                []sut.Node // serving, followed by the possible members that would serve
-	possible             possibleMembers
-	lookupNodes          func([]sut.NodeID) []sut.Node
-	onMembers            func(members, possible []sut.Node) // called when either changes
-	onFault              func(name string)                  // called after a nemesis step; may be nil
-	observed             <-chan history.Op
-	latestLeader         func() (leader sut.NodeID, term uint64)
-	latestPrimary        func() sut.NodeID // nil unless a primary serves in place of the leader
-	onlyLeader           bool              // only the leader or the primary serves
-	counts               Progress
-	// ownErrorsSince is when raftcheck's own errors began, if no operation has succeeded since;
-	// otherwise it is 0.
-	ownErrorsSince  time.Duration
-	abort           func(error) // ends the run; may be nil
-	alarms          *alarm.Set  // is told what clients write; may be nil
+	// crashed marks the nodes that exited unexpectedly and have not responded since.
+	crashed map[string]bool
+	// stepsAllowingExits lists the active nemesis steps that may make a process exit.
+	stepsAllowingExits []int
+	kinds              topology.Kinds[string]
+	members            []sut.Node // the voters, and the nodes of the other kinds
+	serving            []sut.Node // the members that clients use
+	// targets are the nodes that may get requests: first serving, then the [possibleMembers] of a
+	// kind that serves clients.
+	targets     []sut.Node
+	possible    possibleMembers
+	lookupNodes func([]sut.NodeID) []sut.Node
+	onMembers   func(members, possible []sut.Node) // called when either changes
+	onFault     func(name string)                  // called after a nemesis step; may be nil
+	// observations delivers statuses, exits and alarms from the watcher.
+	observations  <-chan history.Op
+	latestLeader  func() (leader sut.NodeID, term uint64)
+	latestPrimary func() sut.NodeID // nil unless a primary serves in place of the leader
+	onlyLeader    bool              // only the leader or the primary serves
+	// state is the current state of the run, as it is passed to progress.
+	state Progress
+	// ownErrorsSince is the time of the first operation that failed through an error of raftcheck
+	// itself. Any successful operation resets it to 0.
+	ownErrorsSince time.Duration
+	abort          func(error) // ends the run; may be nil
+	// alarms learns the values that clients write, so that a logged value is not taken for a bug
+	// report. It may be nil.
+	alarms          *alarm.Set
 	lastFlush       time.Duration
 	lastMemberCheck time.Duration
 	lastProgress    time.Duration
@@ -103,39 +113,39 @@ func newInterpreter(
 	all := max(t.Concurrency, t.FinalConcurrency)
 	in := &interpreter{
 		log: t.Log, rec: rec, now: now, clients: clients, progress: t.Progress,
-		free:        workerQueue{all: t.Concurrency},
+		free:        workerQueue{total: t.Concurrency},
 		listeners:   listeners{workers: map[string][]int{}},
 		crashed:     map[string]bool{},
 		applied:     &appliedIndexes{},
-		ended:       make(chan workerResult, all+len(nodes)),
+		results:     make(chan workerResult, all+len(nodes)),
 		nemesisMax:  max(t.FaultsAtOnce, 1),
 		nemesisDone: make(chan faultResult, max(t.FaultsAtOnce, 1)),
 		readOnly:    readOnlyPeriod{limit: t.times().ReadOnlyWait()},
 		prober: prober{ops: t.Unpaced, workers: map[string][]int{},
 			interval: t.times().OutageLimit() / probesPerLimit},
 	}
-	in.watch.limit = timing.WatchTime(t.times().RecoveryLimit)
-	if t.wasRunning() {
-		in.watch.busyUntil = history.Never
+	in.recovery.limit = timing.WatchTime(t.times().RecoveryLimit)
+	if t.isAttached() {
+		in.recovery.busyUntil = history.Never
 	}
 	in.restarts = newRestartWatch(t.times().Faults, in.works)
-	in.lulls = lulls{length: t.Lull, hasRequired: t.HasRequired}
+	in.writePauses = writePauses{length: t.Lull, hasRequired: t.HasRequired}
 	in.kinds = capability.Of(t.Spec.System).Kinds.Strings()
 	in.certainFailure = t.CertainFailure
 	in.setNodes(nodes)
-	seats := map[bool]int{} // the next seat of roaming and of pinned workers
+	ordinals := map[bool]int{} // the next ordinal of roaming and of pinned workers
 	for i := range all {
 		roams := t.Roaming.roams(i, t.Concurrency, len(in.serving))
-		in.addWorker(&worker{seat: seats[roams], roams: roams})
-		seats[roams]++
+		in.addWorker(&worker{ordinal: ordinals[roams], roams: roams})
+		ordinals[roams]++
 		if i < t.Concurrency {
 			in.free.add(i, false)
-			in.seats = max(len(in.serving), seats[false])
+			in.coveredNodes = max(len(in.serving), ordinals[false])
 		} else {
 			in.finalWorkers = append(in.finalWorkers, i)
 		}
 	}
-	in.readers = readers{Readers: t.Readers, final: t.Final}
+	in.readers = readers{Readers: t.Readers, finalReads: t.Final}
 	in.addReaders()
 	return in
 }
@@ -155,22 +165,25 @@ func (in *interpreter) run(ctx context.Context, gen generator.Generator, faults 
 func (in *interpreter) drain() {
 	for in.nemesisBusy > 0 || in.busy > 0 {
 		select {
-		case e := <-in.ended:
+		case e := <-in.results:
 			in.release(e.worker, false)
 		case <-in.nemesisDone:
 			in.nemesisBusy--
-		case <-in.observed:
+		case <-in.observations:
 		}
 	}
 }
 
+// loop is the event loop of [interpreter.run]. Each iteration handles the pending events, and then
+// starts at most one action: a client operation, a read or probe, or a nemesis step, in that order.
+// If no action is due, it sleeps until the next event.
 func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults bool) error {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
 	genDone := false
 	in.faultsOver = !faults || in.nemesis == nil || in.healed
 	for {
-		if err := in.takeAll(gen); err != nil {
+		if err := in.handlePending(gen); err != nil {
 			return err
 		}
 		if ctx.Err() != nil || in.endsEarly && in.workEnds > 0 {
@@ -178,7 +191,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 		}
 		wake := in.now() + time.Second
 		if !genDone && !in.isReadOnly(in.now()) {
-			state, at, err := in.offer(gen)
+			state, at, err := in.startOperation(gen)
 			if err != nil {
 				return err
 			}
@@ -215,7 +228,7 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 			return in.rec.Flush()
 		}
 		timer.Reset(max(wake-in.now(), 0))
-		if err := in.waitOne(ctx, gen, timer, genDone && in.faultsOver); err != nil {
+		if err := in.handleNext(ctx, gen, timer, genDone && in.faultsOver); err != nil {
 			return err
 		}
 	}
@@ -224,16 +237,16 @@ func (in *interpreter) loop(ctx context.Context, gen generator.Generator, faults
 // readOrProbe starts the next operation that does not come from the ordinary clients, if one is
 // due. The duration is the time at which to ask again.
 func (in *interpreter) readOrProbe() (generator.State, time.Duration, error) {
-	state, nextRead, err := in.read()
+	state, nextRead, err := in.startRead()
 	if state == generator.Ready {
 		return state, 0, err
 	}
-	state, nextProbe, err := in.probe()
+	state, nextProbe, err := in.startProbe()
 	return state, min(nextRead, nextProbe), err
 }
 
-// waitOne waits for the next event and handles it.
-func (in *interpreter) waitOne(
+// handleNext waits for the next event and handles it.
+func (in *interpreter) handleNext(
 	ctx context.Context, gen generator.Generator, timer *time.Timer, draining bool,
 ) error {
 	cancelled := ctx.Done()
@@ -241,11 +254,11 @@ func (in *interpreter) waitOne(
 		cancelled = nil // already handled
 	}
 	select {
-	case e := <-in.ended:
-		return in.completed(e, gen)
+	case e := <-in.results:
+		return in.recordResult(e, gen)
 	case s := <-in.nemesisDone:
 		return in.recordFault(s)
-	case op := <-in.observed:
+	case op := <-in.observations:
 		return in.record(op)
 	case <-timer.C:
 		return in.tick()
@@ -254,19 +267,19 @@ func (in *interpreter) waitOne(
 	}
 }
 
-// takeAll handles all events that have already happened.
-func (in *interpreter) takeAll(gen generator.Generator) error {
+// handlePending handles all events that have already happened.
+func (in *interpreter) handlePending(gen generator.Generator) error {
 	for {
 		select {
-		case e := <-in.ended:
-			if err := in.completed(e, gen); err != nil {
+		case e := <-in.results:
+			if err := in.recordResult(e, gen); err != nil {
 				return err
 			}
 		case s := <-in.nemesisDone:
 			if err := in.recordFault(s); err != nil {
 				return err
 			}
-		case op := <-in.observed:
+		case op := <-in.observations:
 			if err := in.record(op); err != nil {
 				return err
 			}
@@ -291,12 +304,12 @@ func (in *interpreter) tick() error {
 	}
 	if in.progress != nil && now-in.lastProgress >= 250*time.Millisecond {
 		in.lastProgress = now
-		in.counts.At, in.counts.Nodes = now, in.members
-		in.counts.Leader, in.counts.Term = in.latestLeader()
+		in.state.At, in.state.Nodes = now, in.members
+		in.state.Leader, in.state.Term = in.latestLeader()
 		if in.latestPrimary != nil {
-			in.counts.HasPrimary, in.counts.Primary = true, in.latestPrimary()
+			in.state.HasPrimary, in.state.Primary = true, in.latestPrimary()
 		}
-		in.progress(in.counts)
+		in.progress(in.state)
 	}
 	if now-in.lastFlush < time.Second {
 		return nil
@@ -310,15 +323,16 @@ func (in *interpreter) tick() error {
 	return in.rec.Flush()
 }
 
+// record appends op to the history, and updates the state that depends on observations and faults.
 func (in *interpreter) record(op history.Op) error {
 	if op.Process == history.Observer {
-		in.noteCrash(&op)
-		in.noteMembership(&op)
-		in.watch.observe(&op)
+		in.trackCrashes(&op)
+		in.trackMembership(&op)
+		in.recovery.observe(&op)
 		in.restarts.observe(&op)
 	}
 	if op.Process == history.Nemesis {
-		in.noteFaultThatExcusesExits(&op)
+		in.trackStepsAllowingExits(&op)
 	}
 	if err := in.rec.Append(op); err != nil {
 		return fmt.Errorf("write the history: %w", err)
@@ -326,9 +340,9 @@ func (in *interpreter) record(op history.Op) error {
 	return nil
 }
 
-// phase records that the run enters another phase.
-func (in *interpreter) phase(name string) error {
-	in.counts.Phase = name
+// beginPhase records that the run enters another phase.
+func (in *interpreter) beginPhase(name string) error {
+	in.state.Phase = name
 	return in.observe("phase", "", name)
 }
 
@@ -337,9 +351,9 @@ func (in *interpreter) observe(f, node string, value any) error {
 	return in.record(observation(in.now(), f, node, value))
 }
 
-// gaveUp records that a wait that began at the time began has reached its limit. what completes the
-// sentence "raftcheck waited for ...".
-func (in *interpreter) gaveUp(began time.Duration, what string) error {
+// recordTimeout records that a wait, which started at the time began, has timed out. what completes
+// the sentence "raftcheck waited for ...".
+func (in *interpreter) recordTimeout(began time.Duration, what string) error {
 	return in.observe(timeline.GaveUp, "", timeline.Wait{What: what, Length: in.now() - began})
 }
 

@@ -10,35 +10,35 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
-// noteCrash updates in.crashed from an observation: an exit that raftcheck did not ask for marks
-// the node as crashed, unless a fault may have caused the exit. A status clears the mark.
-func (in *interpreter) noteCrash(op *history.Op) {
+// trackCrashes updates in.crashed from an observation. An exit marks the node as crashed, unless
+// raftcheck requested the exit or a fault may have caused it. A status clears the mark.
+func (in *interpreter) trackCrashes(op *history.Op) {
 	switch op.F {
 	case "status":
 		delete(in.crashed, op.Node)
 	case "exit":
-		var how struct{ Asked bool }
-		in.crashed[op.Node] = json.Unmarshal(op.Value, &how) == nil && !how.Asked &&
-			len(in.stepsThatExcuseExits) == 0
+		var exit struct{ Asked bool }
+		in.crashed[op.Node] = json.Unmarshal(op.Value, &exit) == nil && !exit.Asked &&
+			len(in.stepsAllowingExits) == 0
 	}
 }
 
-// noteFaultThatExcusesExits updates in.stepsThatExcuseExits from an operation of the nemesis.
-// Custom faults may end processes, and a member that is removed may exit. The heal of such a fault
-// starts them again.
-func (in *interpreter) noteFaultThatExcusesExits(op *history.Op) {
+// trackStepsAllowingExits updates in.stepsAllowingExits from an operation of the nemesis. Custom
+// faults may end processes, and a member that is removed may exit. Such exits are not crashes, and
+// healing the fault restarts the processes.
+func (in *interpreter) trackStepsAllowingExits(op *history.Op) {
 	var v timeline.FaultRecord
 	switch {
 	case !v.Decode(op.Value, &v.Step, &v.Action, &v.Outcome, &v.Harms, &v.Custom):
 	case op.F == "heal":
-		in.stepsThatExcuseExits = nil
+		in.stepsAllowingExits = nil
 	case op.Type == history.Invoke && v.Action == "inject":
 		if v.Custom && v.Harms.Any(history.EndsProcess|history.RestartsProcess) ||
 			v.Harms.Any(history.ChangesMembers) {
-			in.stepsThatExcuseExits = append(in.stepsThatExcuseExits, v.Step)
+			in.stepsAllowingExits = append(in.stepsAllowingExits, v.Step)
 		}
 	case v.Outcome == "healed" || v.Outcome == "skipped":
-		in.stepsThatExcuseExits = slices.DeleteFunc(in.stepsThatExcuseExits,
+		in.stepsAllowingExits = slices.DeleteFunc(in.stepsAllowingExits,
 			func(step int) bool { return step == v.Step })
 	}
 }
@@ -49,8 +49,9 @@ func (in *interpreter) survivors(nodes []sut.Node) []string {
 	return slices.DeleteFunc(namesOf(nodes), func(n string) bool { return in.crashed[n] })
 }
 
-// tooManyCrashed reports whether all nodes that serve have crashed, or, after the final heal, so
-// many nodes that the others cannot serve. Then there is nothing left to test.
+// tooManyCrashed reports whether crashes have left nothing to test. Before the final heal, which
+// restarts nodes, that means that all serving nodes have crashed. After it, it means that the
+// survivors are too few to serve.
 func (in *interpreter) tooManyCrashed() bool {
 	if !in.healed {
 		return len(in.survivors(in.serving)) == 0

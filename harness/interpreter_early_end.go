@@ -6,18 +6,19 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
-// endWorkIfFailed ends the work if [Test.CertainFailure] names a failure, and records that. The
-// heal and all later phases follow as usual, so checkers get the evidence that names the failure.
+// endWorkIfFailed ends the work phase early if [Test.CertainFailure] reports a failure, and records
+// the early end. The final heal and all later phases still run, since checkers need their evidence
+// to classify the failure.
 func (in *interpreter) endWorkIfFailed() error {
 	hasWorkLeft := in.workEnds > 0 && (!in.faultsOver || in.now() < in.workEnds)
 	if in.certainFailure == nil || !hasWorkLeft || in.endsEarly {
 		return nil
 	}
-	settled := time.Now()
+	completeUntil := time.Now()
 	if len(in.stepsBegan) > 0 {
-		settled = in.stepsBegan[0]
+		completeUntil = in.stepsBegan[0]
 	}
-	name := in.certainFailure(settled)
+	name := in.certainFailure(completeUntil)
 	if name == "" {
 		return nil
 	}

@@ -10,14 +10,15 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// faultResult is what a call of the nemesis returned. The error is a bug in raftcheck.
+// faultResult is the result of a nemesis step. err is set only if the nemesis panicked.
 type faultResult struct {
 	op    history.Op
 	err   error
 	began time.Time
 }
 
-// startFault starts the next step of the nemesis, if it is due.
+// startFault starts the next step of the nemesis, if it is due. The duration is the time at which
+// to ask again.
 func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Duration, error) {
 	now := in.now()
 	op, state := in.nemesis.Next(now-in.planDelay(), 0)
@@ -32,11 +33,11 @@ func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Du
 		return state, 0, err
 	}
 	in.nemesisBusy++
-	in.lulls.suspended = false
-	in.service.noteFaultChange(now)
-	in.watch.noteFaultChange()
-	in.counts.Broken = in.nemesis.Active()
-	in.readOnly.faultBegins(&op)
+	in.writePauses.suspended = false
+	in.service.recordFaultChange(now)
+	in.recovery.beginPeriod()
+	in.state.Broken = in.nemesis.Active()
+	in.readOnly.stepBegins(&op)
 	began := time.Now()
 	in.stepsBegan = append(in.stepsBegan, began)
 	go func() {
@@ -45,24 +46,30 @@ func (in *interpreter) startFault(ctx context.Context) (generator.State, time.Du
 		done.began = began
 		in.nemesisDone <- done
 	}()
-	return state, time.Duration(1<<63 - 1), nil
+	return state, history.Never, nil
 }
 
 // isPlanPaused reports whether the nemesis has to wait for the cluster.
-func (in *interpreter) isPlanPaused() bool { return in.watch.pausesPlan() || in.restarts.isPaused }
+func (in *interpreter) isPlanPaused() bool {
+	return in.recovery.pausesPlan() || in.restarts.isPaused
+}
 
-// planDelay returns how far the clock of the nemesis is behind because of pauses.
-func (in *interpreter) planDelay() time.Duration { return in.watch.paused + in.restarts.paused }
+// planDelay returns for how long the plan has been paused in total. The clock of the nemesis stops
+// during pauses, so it is behind the run's clock by that much.
+func (in *interpreter) planDelay() time.Duration {
+	return in.recovery.totalPause + in.restarts.totalPause
+}
 
 // callNemesis turns a panic of the nemesis into an error.
 func (in *interpreter) callNemesis(do func() history.Op) (s faultResult) {
-	s.err = recovered(in.log, func() error {
+	s.err = catchPanic(in.log, func() error {
 		s.op = do()
 		return nil
 	})
 	return s
 }
 
+// recordFault handles the end of a nemesis step, and writes its result to the history.
 func (in *interpreter) recordFault(s faultResult) error {
 	in.nemesisBusy--
 	if i := slices.IndexFunc(in.stepsBegan, s.began.Equal); i >= 0 {
@@ -71,16 +78,16 @@ func (in *interpreter) recordFault(s faultResult) error {
 	if s.err != nil {
 		return s.err
 	}
-	onItsClock := s.op
-	onItsClock.Time -= in.planDelay()
-	in.nemesis.Update(onItsClock)
-	in.watch.noteFaultChange()
+	onPlanClock := s.op
+	onPlanClock.Time -= in.planDelay()
+	in.nemesis.Update(onPlanClock)
+	in.recovery.beginPeriod()
 	if in.onFault != nil {
 		in.onFault(s.op.F)
 	}
-	in.awaitService(s.op.Time)
-	in.readOnly.faultEnds(s.op.Time)
-	in.counts.Broken = in.nemesis.Active()
+	in.expectRecovery(s.op.Time)
+	in.readOnly.stepEnds(s.op.Time)
+	in.state.Broken = in.nemesis.Active()
 	return in.record(s.op)
 }
 
@@ -91,7 +98,7 @@ func (in *interpreter) healAndRecord(heal func() history.Op) (history.Op, error)
 	var failed error
 	for {
 		select {
-		case op := <-in.observed:
+		case op := <-in.observations:
 			failed = errors.Join(failed, in.record(op))
 		case s := <-healed:
 			return s.op, errors.Join(failed, s.err)

@@ -7,40 +7,43 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// lulls are write pauses: periods in which the clients skip their writes. They reveal bugs that
-// steady writes would hide by repairing or flushing state. Probes continue, so an outage is proved
-// in the same way as at a low rate.
-type lulls struct {
-	length      time.Duration // 0 for no write pauses
-	hasRequired func() bool   // may be nil
-	// suspended says that the next step of the nemesis waits for service on every node, which probes
-	// do not show.
+// writePauses configures periods in which the clients skip their writes. The pauses reveal bugs
+// that steady writes would hide by repairing or flushing state. Probes continue during a pause, so
+// outages are still detected.
+type writePauses struct {
+	length time.Duration // 0 for no write pauses
+	// hasRequired is [Test.HasRequired], and may be nil.
+	hasRequired func() bool
+	// suspended turns the pauses off while the nemesis waits for every node to serve. Probes alone
+	// cannot show that, since they stop at the first success on any node.
 	suspended bool
 }
 
-// isLull reports whether the clients skip their writes now. The work begins with writes, and has no
-// write pause after its time limit or while the checkers need an operation.
-func (in *interpreter) isLull(now time.Duration) bool {
-	l := &in.lulls
-	if l.length == 0 || l.suspended || in.watch.period.suspicious || now >= in.workEnds ||
+// inWritePause reports whether the clients skip their writes now. Periods with and without writes
+// alternate, beginning with writes. There is no pause after the time limit, while degraded service
+// is being watched, or while the checkers need an operation.
+func (in *interpreter) inWritePause(now time.Duration) bool {
+	l := &in.writePauses
+	if l.length == 0 || l.suspended || in.recovery.period.degraded || now >= in.workEnds ||
 		l.hasRequired != nil && l.hasRequired() {
 		return false
 	}
-	began := in.workEnds - in.counts.TimeLimit
+	began := in.workEnds - in.state.TimeLimit
 	return (now-began)/l.length%2 == 1
 }
 
-// chooseProbe is [prober.draw], but prefers a read in a write pause if any function will do.
+// chooseProbe is like [prober.generate], but during a write pause it prefers a read for
+// [anyFunction].
 func (in *interpreter) chooseProbe(f string, now time.Duration, worker int) (history.Op, bool) {
-	if f == anyFunction && in.isLull(now) {
-		if op, ok := in.prober.draw("read", now, worker); ok {
+	if f == anyFunction && in.inWritePause(now) {
+		if op, ok := in.prober.generate("read", now, worker); ok {
 			return op, true
 		}
 	}
-	return in.prober.draw(f, now, worker)
+	return in.prober.generate(f, now, worker)
 }
 
-// skip reports an operation that is not sent to its generator as failed, since it never happens.
+// skip discards op without sending it, and tells its generator that it failed.
 func skip(gen generator.Generator, op history.Op, now time.Duration) {
 	op.Type, op.Time = history.Fail, now
 	gen.Update(op)

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
-func TestClientsOnlyReadInALull(t *testing.T) {
+func TestClientsOnlyReadInAWritePause(t *testing.T) {
 	for _, required := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			const periods, lull = 5, 2 * time.Second

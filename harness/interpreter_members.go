@@ -6,19 +6,20 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// setNodes sets the first nodes of the cluster.
+// setNodes sets the initial members of the cluster.
 func (in *interpreter) setNodes(nodes []sut.Node) {
-	in.members, in.serving, in.asked = nodes, in.thatServe(nodes), in.thatServe(nodes)
+	in.members, in.serving, in.targets = nodes, in.filterServing(nodes), in.filterServing(nodes)
 }
 
-// thatServe returns the nodes whose kind serves clients.
-func (in *interpreter) thatServe(nodes []sut.Node) []sut.Node {
+// filterServing returns the nodes whose kind serves clients.
+func (in *interpreter) filterServing(nodes []sut.Node) []sut.Node {
 	return slices.DeleteFunc(slices.Clone(nodes), func(n sut.Node) bool {
 		return !in.kinds.Of(string(n.ID)).Serves
 	})
 }
 
-// setMembers follows a change of the voters.
+// setMembers updates the members after the voters have changed, and reassigns the clients. An empty
+// list means no change.
 func (in *interpreter) setMembers(voters []sut.NodeID) {
 	if len(voters) == 0 {
 		return
@@ -32,36 +33,37 @@ func (in *interpreter) setMembers(voters []sut.NodeID) {
 		return
 	}
 	in.members = nodes
-	if serving := in.thatServe(nodes); len(serving) > 0 { // all voters that serve may have left
+	if serving := in.filterServing(nodes); len(serving) > 0 { // all voters that serve may have left
 		in.serving = serving
 	}
 	in.spreadClients()
 }
 
-// spreadClients spreads the clients over the members that serve now. A roaming client keeps its
-// node, unless that node has certainly left.
+// spreadClients distributes the workers over the members that serve now. A roaming worker, which
+// follows the leader, keeps its node as long as that node may still be a member.
 func (in *interpreter) spreadClients() {
-	before, possible := in.asked, in.possibleNodes()
-	in.asked = slices.Concat(in.serving, in.thatServe(possible))
+	before, possible := in.targets, in.possibleNodes()
+	in.targets = slices.Concat(in.serving, in.filterServing(possible))
 	for _, w := range in.workers {
-		at := in.askedIndex(before[w.at].ID)
+		at := in.targetIndex(before[w.nodeIndex].ID)
 		if at < 0 || !w.roams {
-			at = w.seat % len(in.serving)
+			at = w.ordinal % len(in.serving)
 		}
-		w.at = at
+		w.nodeIndex = at
 	}
 	in.addReaders()
 	in.onMembers(in.members, possible)
 }
 
-// askedIndex returns the index of a node in in.asked, or -1.
-func (in *interpreter) askedIndex(id sut.NodeID) int {
-	return slices.IndexFunc(in.asked, func(n sut.Node) bool { return n.ID == id })
+// targetIndex returns the index of a node in in.targets, or -1.
+func (in *interpreter) targetIndex(id sut.NodeID) int {
+	return slices.IndexFunc(in.targets, func(n sut.Node) bool { return n.ID == id })
 }
 
-// connect lets the interpreter and the watcher of a booted cluster tell each other about the nodes.
+// connect wires the interpreter to the watcher. The watcher supplies observations and the current
+// leader, and the interpreter reports membership changes.
 func (in *interpreter) connect(w *watcher) {
-	in.observed, in.onMembers, in.applied = w.out, w.follow, &w.applied
+	in.observations, in.onMembers, in.applied = w.out, w.setNodes, &w.applied
 	in.latestLeader, in.onlyLeader = w.latestLeader, w.system.OnlyLeader
 	if w.system.HasPrimary() {
 		in.latestPrimary = w.latestPrimary
@@ -73,7 +75,7 @@ func (in *interpreter) servingLeader() sut.NodeID {
 	if in.latestPrimary != nil {
 		return in.latestPrimary()
 	}
-	if leader, _ := in.latestLeader(); in.askedIndex(leader) >= 0 {
+	if leader, _ := in.latestLeader(); in.targetIndex(leader) >= 0 {
 		return leader
 	}
 	return ""

@@ -8,17 +8,19 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// possibleMembers tracks the nodes that may be voters. A membership change with an unknown outcome
-// may take effect at any time, until a later change succeeds. Meanwhile any old or requested voter
-// may be the only node that serves, so each is asked, but the run waits only for the members.
+// possibleMembers tracks the nodes whose membership is uncertain. A membership change with an
+// unknown outcome may take effect at any time, until a later change succeeds. Until then, any node
+// of the old or the new configuration may be the only one that serves. So all of them get requests,
+// although the run waits only for the known members to recover.
 type possibleMembers struct {
 	changing []sut.NodeID // the old and the requested voters of the request in progress
-	ids      []sut.NodeID // includes members, and may have duplicates
+	// ids are the nodes that may be voters. The list may include known members and duplicates.
+	ids []sut.NodeID
 }
 
-// noteMembership updates the possible members from an observation. The checkers read the same
+// trackMembership updates the possible members from an observation. The checkers read the same
 // observations to decide which nodes had to be asked.
-func (in *interpreter) noteMembership(op *history.Op) {
+func (in *interpreter) trackMembership(op *history.Op) {
 	var v struct {
 		Op, Type string
 		Members  []sut.NodeID
@@ -27,7 +29,8 @@ func (in *interpreter) noteMembership(op *history.Op) {
 	if op.F != "membership" && op.F != "status" || json.Unmarshal(op.Value, &v) != nil {
 		return
 	}
-	if in.noteLeaderHint(v.Leader); v.Op != "set-members" {
+	in.trackLeaderHint(v.Leader)
+	if v.Op != "set-members" {
 		return
 	}
 	switch p := &in.possible; v.Type {
@@ -44,9 +47,9 @@ func (in *interpreter) noteMembership(op *history.Op) {
 	}
 }
 
-// noteLeaderHint makes a newcomer a possible member if a node names it as the leader before the
-// request to add it has ended.
-func (in *interpreter) noteLeaderHint(id sut.NodeID) {
+// trackLeaderHint handles a response that names id as the leader. If id is a joining node whose
+// membership change is still in progress, it becomes a possible member.
+func (in *interpreter) trackLeaderHint(id sut.NodeID) {
 	p := &in.possible
 	if slices.Contains(p.changing, id) && !slices.Contains(p.ids, id) && !hasNode(in.members, id) {
 		in.setPossible(append(p.ids, id))
@@ -60,7 +63,7 @@ func (in *interpreter) setPossible(ids []sut.NodeID) {
 	}
 }
 
-// possibleNodes returns the nodes that may be members, without those that certainly are.
+// possibleNodes returns the possible members that are not known members.
 func (in *interpreter) possibleNodes() []sut.Node {
 	if len(in.possible.ids) == 0 {
 		return nil

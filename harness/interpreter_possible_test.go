@@ -112,9 +112,9 @@ func TestAPossibleMemberIsAskedButNotRequired(t *testing.T) {
 		probes   bool
 		required int // the nodes with a final status
 	}{
-		{"roaming clients find a late newcomer", "add", late, false, 6},
-		{"probes find a late newcomer", "add", late, true, 6},
-		{"a newcomer is never added", "add", 0, false, 5},
+		{"roaming clients find a late joining node", "add", late, false, 6},
+		{"probes find a late joining node", "add", late, true, 6},
+		{"a joining node is never added", "add", 0, false, 5},
 		{"a member is removed late", "remove", late, false, 4},
 		{"a member is never removed", "remove", 0, false, 4},
 	} {

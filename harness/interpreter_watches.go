@@ -10,16 +10,17 @@ import (
 // maxWatchesPerNode bounds the watches that listen to the same node.
 const maxWatchesPerNode = 8
 
-// listeners are the workers that carry out watches. A watch listens for a second or more, so it
-// would keep a client from its other operations. And a node that is cut off would get no watches,
-// since its clients wait for their writes.
+// listeners are dedicated workers for watch operations. Ordinary workers are unsuitable for two
+// reasons. A watch lasts a second or more, and would hold up their other operations. And at a node
+// that is cut off they are all blocked in writes, so that node would get no watches.
 type listeners struct {
 	workers map[string][]int // by node
 	turn    int              // counts the watches, which go to each member in turn
 }
 
-// startWatch gives a watch to a listener. It skips the watch if its node has enough of them, or if
-// it would only delay the final reads, which have watches of their own.
+// startWatch gives a watch to a listener. A watch that names no node goes to the next member in
+// turn. Such a watch is skipped if that member already has maxWatchesPerNode, or if the work phase
+// is over: it would only delay the final reads, which include their own watches.
 func (in *interpreter) startWatch(gen generator.Generator, op history.Op, now time.Duration) error {
 	l, node := &in.listeners, op.Node
 	if node == "" {

@@ -31,13 +31,13 @@ func (c longWatches) Do(_ context.Context, op history.Op) driver.Done {
 
 func TestWatchesReachEveryNodeAndHoldUpNoClient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dir, drawn := t.TempDir(), 0
+		dir, generated := t.TempDir(), 0
 		test, closeHistory := newTest(t, dir, fake.Behaviour{}, 1)
 		test.TimeLimit, test.Overtime, test.Nemesis, test.Concurrency = 4*time.Second, 0, nil, 1
 		test.Operations = generator.Stagger(100, rand.New(rand.NewPCG(1, 1)),
 			generator.Func(func() history.Op {
-				drawn++
-				return history.Op{F: []string{"watch", "write"}[drawn%2]}
+				generated++
+				return history.Op{F: []string{"watch", "write"}[generated%2]}
 			}))
 		connect := test.Clients
 		test.Clients = func(ctx context.Context, c cluster.Cluster, now func() time.Duration,
@@ -52,8 +52,8 @@ func TestWatchesReachEveryNodeAndHoldUpNoClient(t *testing.T) {
 				watches[op.Node]++
 			}
 		}
-		if drawn < 300 {
-			t.Errorf("got %d operations, want about 400", drawn)
+		if generated < 300 {
+			t.Errorf("got %d operations, want about 400", generated)
 		}
 		for _, node := range h.Header.Nodes {
 			if watches[node] != 8 {

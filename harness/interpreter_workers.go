@@ -13,21 +13,23 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// worker carries out one operation at a time, for one process after the other. Half of the workers
-// stay with their node, unless the test says otherwise, so that every node always gets requests;
-// the other workers follow the leader.
+// worker is a client that runs one operation at a time. By default, half of the workers are pinned
+// to their node, so that every node always gets requests. The other workers roam: they follow the
+// leader.
 type worker struct {
-	queue   chan history.Op // room for one
-	process history.Process
-	began   time.Duration // when its latest operation began
-	reads   bool          // it only reads
-	extra   bool          // it only carries out probes, or only watches
-	busy    bool          // it has an operation
-	// seat is the worker's number among the pinned, the roaming or the read-only workers. It spreads
-	// the workers of each kind over the nodes.
-	seat  int
-	at    int // index of its current node in interpreter.asked
-	roams bool
+	// queue passes operations to the worker's goroutine. Its capacity is 1.
+	queue chan history.Op
+	// process identifies the worker in the history. It changes after an indeterminate operation.
+	process   history.Process
+	began     time.Duration // when its latest operation began
+	readOnly  bool          // it only reads
+	dedicated bool          // it only carries out probes, or only watches
+	busy      bool          // it has an operation
+	// ordinal numbers the workers of each kind (pinned, roaming or read-only) from 0. Modulo the
+	// number of nodes, it gives the worker's initial node.
+	ordinal   int
+	nodeIndex int // index of its current node in interpreter.targets
+	roams     bool
 	// failures counts its operations since the last one that succeeded.
 	failures int
 }
@@ -40,8 +42,9 @@ type workerResult struct {
 
 // addWorker gives w a process and a node, and returns its index.
 func (in *interpreter) addWorker(w *worker) int {
-	w.queue, w.process, w.at = make(chan history.Op, 1), in.next, w.seat%len(in.serving)
-	in.next++
+	w.queue, w.process = make(chan history.Op, 1), in.nextProcess
+	w.nodeIndex = w.ordinal % len(in.serving)
+	in.nextProcess++
 	in.workers = append(in.workers, w)
 	i := len(in.workers) - 1
 	if in.startWorker != nil {
@@ -52,7 +55,7 @@ func (in *interpreter) addWorker(w *worker) int {
 
 // addFinalWorkers starts the workers that only work once all faults are healed.
 func (in *interpreter) addFinalWorkers() {
-	in.free.all += len(in.finalWorkers)
+	in.free.total += len(in.finalWorkers)
 	for _, i := range in.finalWorkers {
 		in.free.add(i, false)
 	}
@@ -66,7 +69,7 @@ func (in *interpreter) start(ctx context.Context) (stop func()) {
 		queue := in.workers[i].queue
 		running.Go(func() {
 			for op := range queue {
-				in.ended <- workerResult{i, in.clients.Do(ctx, op)}
+				in.results <- workerResult{i, in.clients.Do(ctx, op)}
 			}
 		})
 	}
@@ -81,27 +84,28 @@ func (in *interpreter) start(ctx context.Context) (stop func()) {
 	}
 }
 
-// offer gives the generator's next operation to the next free worker. The duration is the time at
-// which to ask again.
-func (in *interpreter) offer(gen generator.Generator) (generator.State, time.Duration, error) {
-	forever := time.Duration(1<<63 - 1)
+// startOperation gives the generator's next operation to the next free worker. The duration is the
+// time at which to ask again.
+func (in *interpreter) startOperation(
+	gen generator.Generator,
+) (generator.State, time.Duration, error) {
 	now := in.now()
 	i, at := in.free.first(now)
 	if i < 0 {
 		return generator.Wait, at, nil
 	}
-	lull := in.isLull(now) // before the generator returns a required operation
+	writesPaused := in.inWritePause(now) // before the generator returns a required operation
 	op, state := gen.Next(now, i)
 	switch {
 	case state == generator.Done:
-		return state, forever, nil
+		return state, history.Never, nil
 	case state == generator.Wait && op.Time == 0:
-		return state, forever, nil
+		return state, history.Never, nil
 	case state == generator.Wait:
 		return state, op.Time, nil
 	case op.F == timeline.Watch:
 		return state, 0, in.startWatch(gen, op, now)
-	case lull && !op.OnlyReads():
+	case writesPaused && !op.OnlyReads():
 		skip(gen, op, now)
 		return state, 0, nil
 	}
@@ -115,10 +119,10 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	op.Process, op.Type, op.Time = w.process, history.Invoke, now
 	w.began, w.busy = now, true
 	if op.Node == "" {
-		op.Node = string(in.asked[w.at].ID)
+		op.Node = string(in.targets[w.nodeIndex].ID)
 	}
 	in.busy++
-	in.prober.invoked(&op)
+	in.prober.recordInvocation(&op)
 	if in.alarms != nil {
 		in.alarms.RecordWritten(&op)
 	}
@@ -130,56 +134,58 @@ func (in *interpreter) dispatch(i int, op history.Op, now time.Duration) error {
 	return nil
 }
 
-// release puts a worker back into the queue of free workers.
+// release marks worker i as free. refused is true if its node rejected the operation because
+// another node leads; see [workerQueue].
 func (in *interpreter) release(i int, refused bool) {
 	in.busy--
 	w := in.workers[i]
 	w.busy = false
 	switch {
-	case w.reads:
+	case w.readOnly:
 		in.readers.idle = append(in.readers.idle, i)
-	case !w.extra:
+	case !w.dedicated:
 		in.free.add(i, refused)
 	}
 }
 
-// completed records how an operation ended. After an indeterminate operation the worker goes on as
-// a new process.
-func (in *interpreter) completed(e workerResult, gen generator.Generator) error {
+// recordResult records how an operation ended. After an indeterminate operation the worker goes on
+// as a new process.
+func (in *interpreter) recordResult(e workerResult, gen generator.Generator) error {
 	w := in.workers[e.worker]
-	if w.failures++; e.Op.Type == history.Ok {
+	w.failures++
+	if e.Op.Type == history.Ok {
 		w.failures = 0
 	}
 	e.Leader = cmp.Or(e.Leader, in.impliedLeader(w, &e.Op))
 	in.release(e.worker, e.Leader != "" && !w.roams) // a roaming worker goes to the leader instead
-	if !w.reads {
+	if !w.readOnly {
 		gen.Update(e.Op)
 	}
 	if e.Op.Type == history.Info {
-		w.process = in.next
-		in.next++
+		w.process = in.nextProcess
+		in.nextProcess++
 	}
 	if e.Op.F != timeline.Watch {
 		in.service.add(&e.Op, w.began)
-		in.watch.add(&e.Op, max(w.began, e.Op.Start))
+		in.recovery.add(&e.Op, max(w.began, e.Op.Start))
 	}
-	in.noteLeaderHint(e.Leader)
-	in.move(w, e.Done)
+	in.trackLeaderHint(e.Leader)
+	in.roam(w, e.Done)
 	in.watchOwnErrors(&e.Op)
 	switch e.Op.Type {
 	case history.Ok:
-		in.counts.Ok++
-		in.prober.settle(e.Op.F)
+		in.state.Ok++
+		in.prober.clearOverdue(e.Op.F)
 		if !e.Op.OnlyReads() && !e.Op.FromRead {
-			in.applied.acknowledged(w.began, in.now())
+			in.applied.recordWrite(w.began, in.now())
 		}
-		if !w.reads {
-			in.readers.done(&e.Op)
+		if !w.readOnly {
+			in.readers.recordWrite(&e.Op)
 		}
 	case history.Fail:
-		in.counts.Fail++
+		in.state.Fail++
 	default:
-		in.counts.Info++
+		in.state.Info++
 	}
 	return in.record(e.Op)
 }
@@ -188,8 +194,9 @@ func (in *interpreter) completed(e workerResult, gen generator.Generator) error 
 // trusts the status of the nodes, and tries each node in turn.
 const maxFailuresAtLeader = 10
 
-// impliedLeader stands in for the leader that a node did not name when op failed, if only the
-// leader serves. So a roaming worker goes to the leader and stays there after a conflict, and a
+// impliedLeader returns a leader hint for a failed operation whose response had none, or "". It
+// applies to systems in which only the leader serves, and uses the leader that the watcher last
+// saw. With the hint, a roaming worker moves to the leader and stays there after a conflict, and a
 // worker that is pinned to a standby is throttled.
 func (in *interpreter) impliedLeader(w *worker, op *history.Op) sut.NodeID {
 	if !in.onlyLeader || op.Type != history.Fail || w.roams && w.failures > maxFailuresAtLeader {
@@ -201,15 +208,15 @@ func (in *interpreter) impliedLeader(w *worker, op *history.Op) sut.NodeID {
 	return ""
 }
 
-// move sends a roaming worker to the leader that its node named, if that leader serves clients.
+// roam sends a roaming worker to the leader that its node named, if that leader serves clients.
 // After any other error it sends the worker to the next node.
-func (in *interpreter) move(w *worker, d driver.Done) {
+func (in *interpreter) roam(w *worker, d driver.Done) {
 	if !w.roams || d.Op.Type == history.Ok {
 		return
 	}
-	if i := in.askedIndex(d.Leader); i >= 0 {
-		w.at = i
+	if i := in.targetIndex(d.Leader); i >= 0 {
+		w.nodeIndex = i
 		return
 	}
-	w.at = (w.at + 1) % len(in.asked)
+	w.nodeIndex = (w.nodeIndex + 1) % len(in.targets)
 }

@@ -38,8 +38,8 @@ func TestClientsStayWithNodesThatServe(t *testing.T) {
 		t.Errorf("the watcher asks %v, want %v", watched, want)
 	}
 	for i, w := range in.workers {
-		in.move(w, driver.Done{Op: history.Op{Type: history.Fail}, Leader: "n4"})
-		if at := in.serving[w.at].ID; at != "n2" && at != "n3" {
+		in.roam(w, driver.Done{Op: history.Op{Type: history.Fail}, Leader: "n4"})
+		if at := in.serving[w.nodeIndex].ID; at != "n2" && at != "n3" {
 			t.Errorf("worker %d is at %s, want a gateway", i, at)
 		}
 	}
@@ -73,7 +73,7 @@ func TestOnlyVotersOfOneGroupMustAgree(t *testing.T) {
 		w := newWatcher(allLead{}, nodesNamed([]sut.NodeID{"n1", "n2", "n3"}),
 			func() time.Duration { return 0 })
 		w.system = c.system
-		all := w.ask(t.Context())
+		all := w.pollAll(t.Context())
 		if agree, _ := agreement(all, 3, &c.system); agree != c.agree || all["n2"].Role != c.roleOfN2 {
 			t.Errorf("%s: got %v and %q, want %v and %q", c.name, agree, all["n2"].Role, c.agree, c.roleOfN2)
 		}

@@ -38,23 +38,27 @@ func (e *OwnError) Hint() string {
 // bootErrorWatch finds nodes that cannot be asked for their status during boot because of an error
 // of raftcheck itself, of a client program, or in the system file.
 type bootErrorWatch struct {
-	run    *run
-	began  time.Duration
-	logged map[sut.NodeID]bool
+	run   *run
+	began time.Duration
+	// warned marks the nodes whose error has been logged.
+	warned map[sut.NodeID]bool
 
-	meter    *usageMeter
-	samples  map[sut.NodeID]usage.Sample
-	measured time.Duration // when the samples were taken
-	lastBusy time.Duration // when a node was last seen to work, or no error was our own
+	meter      *usageMeter
+	samples    map[sut.NodeID]usage.Sample
+	measuredAt time.Duration // when the samples were taken
+	// lastBusy is the latest time at which there was a reason to keep waiting: a node was using
+	// resources, or none of the errors came from raftcheck.
+	lastBusy time.Duration
 }
 
-// check examines why nodes did not respond. It returns an error if the cause is permanent. A client
-// program may only be waiting for its node, and a node may answer oddly while it boots; so other
-// errors must last for a twentieth of the boot limit while all nodes are idle, or else for a third.
+// check returns an [OwnError] if an error on raftcheck's side keeps it from querying a node. A
+// permanent error is returned at once. Other errors may go away, since a client program may be
+// waiting for its node, and a booting node may send unexpected responses. They are returned after
+// all nodes have been idle for 1/20 of the boot limit, and at the latest after 1/3 of the limit.
 func (o *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]error) error {
 	r, ids := o.run, slices.Sorted(maps.Keys(statusErrs))
 	ids = slices.DeleteFunc(ids, func(id sut.NodeID) bool { return !sut.IsOwn(statusErrs[id]) })
-	if len(ids) == 0 || r.wasRunning() || o.nodesAreBusy(ctx) {
+	if len(ids) == 0 || r.isAttached() || o.nodesAreBusy(ctx) {
 		o.lastBusy = r.now()
 	}
 	for _, id := range ids {
@@ -70,8 +74,8 @@ func (o *bootErrorWatch) check(ctx context.Context, statusErrs map[sut.NodeID]er
 			}
 			return &OwnError{text}
 		}
-		if !o.logged[id] && idle >= r.BootLimit/100 {
-			o.logged[id] = true
+		if !o.warned[id] && idle >= r.BootLimit/100 {
+			o.warned[id] = true
 			r.Log.Warn("raftcheck cannot query a node", "node", id, "error", err)
 		}
 	}
@@ -85,11 +89,11 @@ func (o *bootErrorWatch) nodesAreBusy(ctx context.Context) (busy bool) {
 		o.meter = o.run.newUsageMeter()
 		o.meter.enc = json.NewEncoder(io.Discard) // the samples of a run begin with its work
 	}
-	if o.run.now()-o.measured < usageInterval {
+	if o.run.now()-o.measuredAt < usageInterval {
 		return false
 	}
 	before := o.samples
-	o.samples, o.measured = o.meter.measureAll(ctx, false), o.run.now()
+	o.samples, o.measuredAt = o.meter.measureAll(ctx, false), o.run.now()
 	for id, now := range o.samples {
 		last, known := before[id]
 		busy = busy || known && (usage.Busy(last, now) || usage.Starved(last, now))

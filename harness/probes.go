@@ -16,63 +16,65 @@ const (
 	probesPerLimit = 6
 	// maxProbesPerNode bounds the probes that wait for a response from the same node.
 	maxProbesPerNode = 8
-	// maxDraws bounds the operations that are generated in search of a certain function. If nearly
-	// all operations read, a function may be one in a thousand. maxSkippedWrites bounds the writes
-	// among them, which use up keys.
-	maxDraws, maxSkippedWrites = 10_000, 200
-	// anyFunction is overdue after a fault until some operation begins, and is probed after
-	// longestSilence. So even a short fault meets an operation.
-	anyFunction    = ""
-	longestSilence = 100 * time.Millisecond
+	// maxGenerated bounds the operations that are generated to find one with a given function. It is
+	// large, since in a read-heavy workload a function may occur once in a thousand operations.
+	// maxSkippedWrites bounds the discarded writes, since each may use up a key.
+	maxGenerated, maxSkippedWrites = 10_000, 200
+	// anyFunction stands for an operation with any function. If no operation begins within
+	// maxIdleAfterFault of an injection or a heal, a probe is sent, so that even a short fault
+	// overlaps with an operation.
+	anyFunction       = ""
+	maxIdleAfterFault = 100 * time.Millisecond
 )
 
-// prober finds out whether a function that has stopped succeeding is really unavailable. Few or
-// slow clients may all be at followers, or wait for answers that never come. So the prober sends
-// operations with that function to each member that no client has asked lately, until an operation
-// succeeds. These probes are ordinary operations of the workload, but do not count towards its rate
-// and have workers of their own.
+// prober finds out whether a function that has stopped succeeding is really unavailable. The
+// clients alone may not show that: if they are few or slow, they may all be connected to followers,
+// or blocked in requests. So the prober calls the function on each member that has had no recent
+// request for it, until a call succeeds. Probes are ordinary operations of the workload, but have
+// their own workers and do not count towards the rate.
 type prober struct {
-	ops      generator.Generator // nil for no probes
+	ops generator.Generator // nil for no probes
+	// interval is the time between two probes of a node.
 	interval time.Duration
-	overdue  []*overdue       // the oldest first
-	workers  map[string][]int // by node
+	overdue  []*overdueFunction // the oldest first
+	workers  map[string][]int   // by node
 }
 
-// overdue is a function that has not succeeded since it was called, or since a fault was injected
-// or healed.
-type overdue struct {
-	f     string
-	since time.Duration
-	asked map[string]time.Duration // by node, when the function was last sent to it
+// overdueFunction is a function that has not succeeded since it was called, or since a fault was
+// injected or healed.
+type overdueFunction struct {
+	f        string
+	since    time.Duration
+	lastSent map[string]time.Duration // by node, when the function was last sent to it
 }
 
-// await makes f overdue from now on, unless it already is.
-func (p *prober) await(f string, now time.Duration) *overdue {
+// markOverdue makes f overdue from now on, unless it already is.
+func (p *prober) markOverdue(f string, now time.Duration) *overdueFunction {
 	for _, o := range p.overdue {
 		if o.f == f {
 			return o
 		}
 	}
-	o := &overdue{f: f, since: now, asked: map[string]time.Duration{}}
+	o := &overdueFunction{f: f, since: now, lastSent: map[string]time.Duration{}}
 	p.overdue = append(p.overdue, o)
 	return o
 }
 
-// invoked records the invocation of an operation.
-func (p *prober) invoked(op *history.Op) {
-	p.settle(anyFunction)
-	p.await(op.F, op.Time).asked[op.Node] = op.Time
+// recordInvocation records the invocation of an operation.
+func (p *prober) recordInvocation(op *history.Op) {
+	p.clearOverdue(anyFunction)
+	p.markOverdue(op.F, op.Time).lastSent[op.Node] = op.Time
 }
 
-// settle records that f is no longer overdue.
-func (p *prober) settle(f string) {
-	p.overdue = slices.DeleteFunc(p.overdue, func(o *overdue) bool { return o.f == f })
+// clearOverdue records that f is no longer overdue.
+func (p *prober) clearOverdue(f string) {
+	p.overdue = slices.DeleteFunc(p.overdue, func(o *overdueFunction) bool { return o.f == f })
 }
 
-// draw returns the workload's next operation with the function f. It reports the operations that it
-// skips as failed, since they never happen.
-func (p *prober) draw(f string, now time.Duration, worker int) (history.Op, bool) {
-	for i, writes := 0, 0; i < maxDraws && writes < maxSkippedWrites; i++ {
+// generate returns the workload's next operation with the function f. It reports the operations
+// that it skips as failed, since they never happen.
+func (p *prober) generate(f string, now time.Duration, worker int) (history.Op, bool) {
+	for i, writes := 0, 0; i < maxGenerated && writes < maxSkippedWrites; i++ {
 		op, state := p.ops.Next(now, worker)
 		if state != generator.Ready {
 			break
@@ -80,15 +82,16 @@ func (p *prober) draw(f string, now time.Duration, worker int) (history.Op, bool
 		if (op.F == f || f == anyFunction) && op.Node == "" {
 			return op, true
 		}
-		if skip(p.ops, op, now); !op.OnlyReads() {
+		skip(p.ops, op, now)
+		if !op.OnlyReads() {
 			writes++
 		}
 	}
 	return history.Op{}, false
 }
 
-// probe starts the next probe if one is due. The duration is the time at which to ask again.
-func (in *interpreter) probe() (generator.State, time.Duration, error) {
+// startProbe starts the next probe if one is due. The duration is the time at which to ask again.
+func (in *interpreter) startProbe() (generator.State, time.Duration, error) {
 	p, now, wake := &in.prober, in.now(), history.Never
 	if p.ops == nil || p.interval <= 0 {
 		return generator.Wait, wake, nil
@@ -97,7 +100,7 @@ func (in *interpreter) probe() (generator.State, time.Duration, error) {
 		if in.readOnly.until > 0 && !(&history.Op{F: o.f}).OnlyReads() {
 			continue
 		}
-		for _, n := range in.asked {
+		for _, n := range in.targets {
 			node := string(n.ID)
 			if due := in.probeTime(o, node); due > now {
 				wake = min(wake, due)
@@ -106,7 +109,7 @@ func (in *interpreter) probe() (generator.State, time.Duration, error) {
 			i := in.extraWorker(p.workers, node)
 			op, ok := in.chooseProbe(o.f, now, i)
 			if !ok { // the workload has no use for the function now
-				p.settle(o.f)
+				p.clearOverdue(o.f)
 				return generator.Ready, 0, nil
 			}
 			op.Node = node
@@ -116,11 +119,11 @@ func (in *interpreter) probe() (generator.State, time.Duration, error) {
 	return generator.Wait, wake, nil
 }
 
-// probeTime returns when a node should get the next probe for o. A node that does not answer gets
-// one probe in each interval, however many functions are overdue: unanswered writes make a history
-// hard to check.
-func (in *interpreter) probeTime(o *overdue, node string) time.Duration {
-	last, pending := max(o.since, o.asked[node]), 0
+// probeTime returns when a node should get the next probe for o. An unresponsive node gets one
+// probe per interval, however many functions are overdue, since writes with unknown outcomes make a
+// history hard to check.
+func (in *interpreter) probeTime(o *overdueFunction, node string) time.Duration {
+	last, pending := max(o.since, o.lastSent[node]), 0
 	for _, i := range in.prober.workers[node] {
 		if w := in.workers[i]; w.busy {
 			last = max(last, w.began)
@@ -131,19 +134,21 @@ func (in *interpreter) probeTime(o *overdue, node string) time.Duration {
 		return history.Never
 	}
 	if o.f == anyFunction {
-		return o.since + longestSilence
+		return o.since + maxIdleAfterFault
 	}
-	if pending == 0 && in.needsManyAnswers(o, node) {
+	if pending == 0 && in.needsRapidProbes(o, node) {
+		// Send ManyDeclined probes within half of the outage limit.
 		return last + in.prober.interval*probesPerLimit/2/service.ManyDeclined
 	}
 	return last + in.prober.interval
 }
 
-// needsManyAnswers reports whether a node should be probed for o in quick succession. The leader
-// may answer no to a conditional function, so only many such responses show an outage. They are
-// collected from a third of the limit on. Without a leader that serves, the first node stands in.
-func (in *interpreter) needsManyAnswers(o *overdue, node string) bool {
-	if o.asked[node] < o.since+in.prober.interval*probesPerLimit/3 ||
+// needsRapidProbes reports whether a node should be probed for o in quick succession. A healthy
+// leader may decline a conditional function such as compare-and-set, so only many declined requests
+// prove an outage. Rapid probes begin when o has been overdue for a third of the outage limit. They
+// go to the leader or, if no serving leader is known, to the first node.
+func (in *interpreter) needsRapidProbes(o *overdueFunction, node string) bool {
+	if o.lastSent[node] < o.since+in.prober.interval*probesPerLimit/3 ||
 		service.IsUnconditional(o.f) {
 		return false
 	}
@@ -157,7 +162,7 @@ func (in *interpreter) extraWorker(pool map[string][]int, node string) int {
 			return i
 		}
 	}
-	i := in.addWorker(&worker{extra: true})
+	i := in.addWorker(&worker{dedicated: true})
 	pool[node] = append(pool[node], i)
 	return i
 }

@@ -13,50 +13,51 @@ import (
 // once.
 type readOnlyPeriod struct {
 	limit time.Duration // the longest duration of the period after the heal
+	// heals counts the heals so far.
 	heals int
 	until time.Duration // the end of the period; 0 outside of a period
 }
 
 // healsPerReadOnlyPeriod says that one in this many heals has a read-only period, beginning with
-// the first heal. Every heal of the liveness phase also has one, since there no other fault cuts
-// the period short.
+// the first heal. In the liveness phase at the end of a plan ([timing.Ending]) every heal has such
+// a period, since no other fault can cut it short there.
 const healsPerReadOnlyPeriod = 3
 
-// faultBegins records that the nemesis begins to inject or heal a fault. That ends a read-only
+// stepBegins records that the nemesis begins to inject or heal a fault. That ends a read-only
 // period, and a heal may begin a new period.
-func (c *readOnlyPeriod) faultBegins(op *history.Op) {
-	c.until = 0
+func (p *readOnlyPeriod) stepBegins(op *history.Op) {
+	p.until = 0
 	var v timeline.FaultRecord
 	if !v.Decode(op.Value, &v.Action, &v.Scenario) || v.Action != "heal" {
 		return
 	}
-	if c.heals%healsPerReadOnlyPeriod == 0 || v.Scenario == timing.Ending {
-		c.until = history.Never
+	if p.heals%healsPerReadOnlyPeriod == 0 || v.Scenario == timing.Ending {
+		p.until = history.Never
 	}
-	c.heals++
+	p.heals++
 }
 
-// faultEnds records that the nemesis has finished the injection or the heal, and sets the deadline
+// stepEnds records that the nemesis has finished the injection or the heal, and sets the deadline
 // of a read-only period.
-func (c *readOnlyPeriod) faultEnds(now time.Duration) {
-	if c.until > 0 {
-		c.until = now + c.limit
+func (p *readOnlyPeriod) stepEnds(now time.Duration) {
+	if p.until > 0 {
+		p.until = now + p.limit
 	}
 }
 
 // isReadOnly reports whether only the read-only clients may work now. The period ends when reads
 // succeed again on the nodes as they did in the baseline, or at its deadline. While another fault
-// is active, some nodes cannot answer, and a read on any node ends the period.
+// is active, some nodes cannot respond, and a read on any node ends the period.
 func (in *interpreter) isReadOnly(now time.Duration) bool {
 	if in.readOnly.until == 0 || len(in.readers.ops) == 0 { // the readers may have nothing to read
 		return false
 	}
 	var nodes []string
-	if len(in.counts.Broken) == 0 {
+	if len(in.state.Broken) == 0 {
 		nodes = namesOf(in.serving)
 	}
-	answered := in.service.sinceFault.Reads().Includes(in.service.baseline.Reads(), nodes)
-	if in.nemesisBusy == 0 && answered || now >= in.readOnly.until || in.tooManyCrashed() {
+	readsRecovered := in.service.sinceFault.Reads().Includes(in.service.baseline.Reads(), nodes)
+	if in.nemesisBusy == 0 && readsRecovered || now >= in.readOnly.until || in.tooManyCrashed() {
 		in.readOnly.until = 0
 	}
 	return in.readOnly.until > 0

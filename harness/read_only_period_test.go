@@ -21,13 +21,13 @@ func TestOnlyReadersRunUntilEveryNodeAnswers(t *testing.T) {
 	}
 	fault := func(action string, begins bool) {
 		now += time.Second
-		in.service.noteFaultChange(now)
+		in.service.recordFaultChange(now)
 		if op := (history.Op{Value: json.RawMessage(`{"action":"` + action + `"}`)}); begins {
-			in.readOnly.faultBegins(&op)
+			in.readOnly.stepBegins(&op)
 			in.nemesisBusy++
 			return
 		}
-		in.readOnly.faultEnds(now)
+		in.readOnly.stepEnds(now)
 		in.nemesisBusy--
 	}
 	want := func(calm bool, when string) {
@@ -58,7 +58,7 @@ func TestOnlyReadersRunUntilEveryNodeAnswers(t *testing.T) {
 	now += limit
 	want(false, "after the limit")
 
-	in.counts.Broken = []string{"kill n2"}
+	in.state.Broken = []string{"kill n2"}
 	for range healsPerReadOnlyPeriod {
 		fault("heal", true)
 		fault("heal", false)
@@ -77,7 +77,7 @@ func TestOnlyReadersRunUntilEveryNodeAnswers(t *testing.T) {
 
 func TestEveryHealOfTheEndingBeginsAReadOnlyPeriod(t *testing.T) {
 	period := readOnlyPeriod{heals: 1}
-	period.faultBegins(&history.Op{Value: json.RawMessage(`{"action":"heal","scenario":"ending"}`)})
+	period.stepBegins(&history.Op{Value: json.RawMessage(`{"action":"heal","scenario":"ending"}`)})
 	if period.until == 0 {
 		t.Error("clients go on writing")
 	}

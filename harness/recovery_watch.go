@@ -15,31 +15,33 @@ import (
 const (
 	// assessInterval is the time between two assessments of the service.
 	assessInterval = 50 * time.Millisecond
-	// sampleTime is the length of a run's first sample of the service after a recovery, in which
-	// frequent elections can show. Later samples take at most half as long.
+	// sampleTime is how long the service is observed after the first recovery of a run. It is long
+	// enough to reveal frequent elections. Later recoveries are observed for at most half as long.
 	sampleTime = time.Second
 	// maxBaselineRequests bounds the requests from before the first fault that are kept in memory.
 	maxBaselineRequests = 10_000
 )
 
-// recoveryWatch prolongs a period without faults while the cluster serves, but worse than before
-// the first fault. Meanwhile the plan is paused, since the next fault might cure the cluster, and
-// the run does not end. That gives the checkers the evidence that they need, and costs a healthy
-// run little.
+// recoveryWatch extends a fault-free period while the service is degraded: the cluster serves, but
+// worse than before the first fault. During that time the run does not end and the plan is paused,
+// since the next fault might clear the problem. This gives the checkers enough evidence, and costs
+// a healthy run little time.
 type recoveryWatch struct {
 	limit        time.Duration // the longest watch of a period; 0 for no watches
 	converter    service.Converter
 	beforeFaults service.Requests
 	baselines    map[service.Access]service.Baseline // nil until the first fault
 
-	period                  watchedPeriod
-	leader                  sut.NodeID
-	term                    uint64
-	assessed                time.Duration
+	period watchedPeriod
+	leader sut.NodeID
+	term   uint64
+	// lastAssessed is when [interpreter.assessService] last updated the watch.
+	lastAssessed            time.Duration
 	starvedUntil, busyUntil time.Duration // until when the machine's load explains bad service
 	sampled                 bool          // some period has been watched for sampleTime
-	// paused is how long the plan has been paused. The clock of the nemesis is behind by that much.
-	paused time.Duration
+	// totalPause is how long the plan has been paused. The clock of the nemesis is behind by that
+	// much.
+	totalPause time.Duration
 	// proved lists the findings that earlier periods have proved, and that need no further watch.
 	proved []class.Class
 }
@@ -47,25 +49,30 @@ type recoveryWatch struct {
 // watchedPeriod is the time since a fault was last injected or healed.
 type watchedPeriod struct {
 	monitor *service.Monitor
-	// recovered is when the cluster was first seen to serve everywhere without a fault; 0 if it was
-	// not.
-	recovered      time.Duration
-	unsettledUntil time.Duration // until when another election is looked for
-	mayPause       bool          // earlier periods have not used up the pauses of the run
-	hasSample      bool
-	suspicious     bool
-	awaited        string // what would end the suspicion, in words that follow "waiting for"
+	// recoveredAt is when every node was first seen to serve with no fault active; 0 until then.
+	recoveredAt time.Duration
+	// electionWatchUntil is set after a leader change that no fault explains. The period is extended
+	// until then, to see whether more elections follow.
+	electionWatchUntil time.Duration
+	// mayPause is false if earlier periods have already paused the plan for the watch's limit.
+	mayPause bool
+	// hasSample is true once the service has been observed for long enough to assess it.
+	hasSample bool
+	// degraded is true while the period is being extended.
+	degraded bool
+	// awaited describes the expected improvement. It completes the text "waiting for ...".
+	awaited string
 }
 
 func (w *recoveryWatch) window() time.Duration { return w.limit / timing.WatchWindows }
 
-// noteFaultChange records that a fault is injected or healed, which begins a new period.
-func (w *recoveryWatch) noteFaultChange() {
+// beginPeriod records that a fault is injected or healed, which begins a new period.
+func (w *recoveryWatch) beginPeriod() {
 	if w.baselines == nil {
 		w.baselines, w.beforeFaults = service.Baselines(w.beforeFaults), nil
 	}
 	w.period = watchedPeriod{monitor: service.NewMonitor(w.baselines, w.window()),
-		mayPause: w.paused < w.limit}
+		mayPause: w.totalPause < w.limit}
 }
 
 // add records an operation that began at the time began, and has just ended.
@@ -78,7 +85,8 @@ func (w *recoveryWatch) add(done *history.Op, began time.Duration) {
 	}
 }
 
-// observe notes the observations under which checkers would not blame the store anyway.
+// observe tracks observations of a busy machine. Checkers do not blame the store for bad service at
+// such times, so there is no point in extending the period.
 func (w *recoveryWatch) observe(op *history.Op) {
 	until := op.Time + usageInterval*3/2
 	switch op.F {
@@ -89,67 +97,70 @@ func (w *recoveryWatch) observe(op *history.Op) {
 	}
 }
 
-// noteLeader records the latest known leader.
-func (w *recoveryWatch) noteLeader(leader sut.NodeID, term uint64, now time.Duration) {
+// recordLeader records the latest known leader.
+func (w *recoveryWatch) recordLeader(leader sut.NodeID, term uint64, now time.Duration) {
 	if leader == "" || leader == w.leader && term == w.term {
 		return
 	}
 	p := &w.period
 	w.leader, w.term = leader, term
-	if p.recovered > 0 && now-p.recovered > 2*watchInterval { // otherwise the fault caused it
-		p.unsettledUntil = now + w.window()
+	if p.recoveredAt > 0 && now-p.recoveredAt > 2*watchInterval { // otherwise the fault caused it
+		p.electionWatchUntil = now + w.window()
 	}
 }
 
 // pausesPlan reports whether the nemesis has to wait.
-func (w *recoveryWatch) pausesPlan() bool { return w.period.suspicious && w.period.mayPause }
+func (w *recoveryWatch) pausesPlan() bool { return w.period.degraded && w.period.mayPause }
 
 // needsSample reports whether the cluster has recovered too recently to say how well it serves.
 func (in *interpreter) needsSample() bool {
-	return in.watch.limit > 0 && in.watch.period.monitor != nil && in.isFaultFree() &&
-		!in.watch.period.hasSample
+	return in.recovery.limit > 0 && in.recovery.period.monitor != nil && in.isFaultFree() &&
+		!in.recovery.period.hasSample
 }
 
 func (in *interpreter) isFaultFree() bool {
-	return in.healed || len(in.counts.Broken) == 0 && in.nemesisBusy == 0
+	return in.healed || len(in.state.Broken) == 0 && in.nemesisBusy == 0
 }
 
 // assessService updates the watch, at most once in assessInterval.
 func (in *interpreter) assessService(now time.Duration) {
-	w, p := &in.watch, &in.watch.period
-	if w.limit == 0 || p.monitor == nil || now-w.assessed < assessInterval {
+	w, p := &in.recovery, &in.recovery.period
+	if w.limit == 0 || p.monitor == nil || now-w.lastAssessed < assessInterval {
 		return
 	}
 	if w.pausesPlan() {
-		w.paused += now - w.assessed
+		w.totalPause += now - w.lastAssessed
 	}
 	leader, term := in.latestLeader()
-	w.noteLeader(leader, term, now)
-	if w.assessed = now; p.recovered == 0 {
+	w.recordLeader(leader, term, now)
+	w.lastAssessed = now
+	if p.recoveredAt == 0 {
 		if !in.isFaultFree() || !in.worksOnEveryNode() {
 			return
 		}
-		p.recovered = now
+		p.recoveredAt = now
 	}
-	age := now - p.recovered
+	age := now - p.recoveredAt
 	w.sampled = w.sampled || age >= sampleTime
 	p.hasSample = w.sampled && (age >= sampleTime/2 || p.monitor.HasSample())
 	fails, slow := p.monitor.Assess(now)
-	// If nodes are busy, one window is watched all the same, for a note in the report.
+	// High latency is ignored while nodes are starved of CPU. If they are merely busy, it is watched
+	// for one window, which is enough for a note in the report.
 	slow = slow && (now >= w.busyUntil || now >= w.starvedUntil && age < w.window()+sampleTime)
-	unsettled := now < p.unsettledUntil && now >= w.busyUntil
-	p.awaited = w.awaited(fails, slow, unsettled)
-	p.suspicious = age < w.limit+sampleTime && p.awaited != ""
+	leaderUnstable := now < p.electionWatchUntil && now >= w.busyUntil
+	p.awaited = w.describeAwaited(fails, slow, leaderUnstable)
+	p.degraded = age < w.limit+sampleTime && p.awaited != ""
 }
 
-// awaited returns [watchedPeriod.awaited] for these symptoms; "" if none of them needs a watch.
-func (w *recoveryWatch) awaited(fails, slow, unsettled bool) string {
+// describeAwaited returns [watchedPeriod.awaited] for these symptoms; "" if none of them needs a
+// watch.
+func (w *recoveryWatch) describeAwaited(fails, slow, leaderUnstable bool) string {
 	switch {
 	case fails && !slices.Contains(w.proved, class.LowSuccessRate):
 		return "the success rate to return to normal"
 	case slow && !slices.Contains(w.proved, class.HighLatency):
 		return "the latency to return to normal"
-	case unsettled && !slices.Contains(w.proved, class.RepeatedElections):
+	case leaderUnstable && !slices.Contains(w.proved, class.RepeatedElections):
 		return "the leader to stop changing"
 	}
 	return ""

@@ -36,10 +36,10 @@ func TestRoamingClientsFollowTheLeaderAndPinnedOnesStay(t *testing.T) {
 		{"a node that names none", true, history.Info, "", 2},
 		{"a pinned client", false, history.Fail, "n1", 1},
 	} {
-		w := &worker{at: 1, roams: c.roams}
-		in.move(w, driver.Done{Op: history.Op{Type: c.end}, Leader: c.leader})
-		if w.at != c.want {
-			t.Errorf("%s: went to node %d, want %d", c.name, w.at, c.want)
+		w := &worker{nodeIndex: 1, roams: c.roams}
+		in.roam(w, driver.Done{Op: history.Op{Type: c.end}, Leader: c.leader})
+		if w.nodeIndex != c.want {
+			t.Errorf("%s: went to node %d, want %d", c.name, w.nodeIndex, c.want)
 		}
 	}
 }
@@ -49,7 +49,7 @@ type echoClients struct{ Clients }
 
 func (echoClients) Do(_ context.Context, op history.Op) driver.Done { return driver.Done{Op: op} }
 
-// A run waits until every member answers, so some client must send requests to a new member.
+// A run waits until every member responds, so some client must send requests to a new member.
 func TestANewMemberGetsAReaderAndClients(t *testing.T) {
 	nodes := []sut.Node{{ID: "n1"}, {ID: "n2"}, {ID: "n3"}, {ID: "n4"}}
 	test := &Test{Concurrency: 12, Readers: Readers{Rate: 1}}
@@ -63,13 +63,13 @@ func TestANewMemberGetsAReaderAndClients(t *testing.T) {
 	processes := map[history.Process]bool{}
 	for i, w := range in.workers {
 		processes[w.process] = true
-		if w.reads {
-			readers[w.at]++
+		if w.readOnly {
+			readers[w.nodeIndex]++
 		} else if !w.roams {
-			pinned[w.at]++
+			pinned[w.nodeIndex]++
 		}
 		w.queue <- history.Op{}
-		if e := <-in.ended; e.worker != i {
+		if e := <-in.results; e.worker != i {
 			t.Errorf("worker %d answered, want %d", e.worker, i)
 		}
 	}

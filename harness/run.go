@@ -37,37 +37,39 @@ const (
 func Run(ctx context.Context, t *Test) (*Outcome, error) {
 	patterns, err := alarm.Of(t.Spec.System)
 	if err != nil {
-		return &Outcome{TornDown: closed()},
+		return &Outcome{TornDown: closedChannel()},
 			fmt.Errorf("the system's alarm patterns are not valid: %w", err)
 	}
 	spec, alarms := t.Spec, newAlarmReader(patterns, t.Spec.Lines)
 	spec.Lines = alarms.read
-	if t.Stopwatch.Begin("start"); t.wasRunning() {
+	t.Stopwatch.Begin("start")
+	if t.isAttached() {
 		t.Stopwatch.Doing("connecting to the cluster")
 	}
 	var c cluster.Cluster
-	err = recovered(t.Log, func() (err error) {
+	err = catchPanic(t.Log, func() (err error) {
 		c, err = t.Runtime.Up(ctx, spec)
 		return err
 	})
 	if err != nil {
-		return &Outcome{Interrupted: ctx.Err() != nil, TornDown: closed()},
-			blameCrash(asBootError(err, spec), spec, patterns)
+		return &Outcome{Interrupted: ctx.Err() != nil, TornDown: closedChannel()},
+			withCrashReport(asBootError(err, spec), spec, patterns)
 	}
 	r := &run{Test: t, cluster: c, patterns: patterns, alarms: alarms, began: time.Now(),
 		system: capability.Of(t.Spec.System)}
-	err = recovered(t.Log, func() error { return r.drive(ctx) })
-	r.out.Interrupted = ctx.Err() != nil
-	if r.Stopwatch.Begin("remove"); r.wasRunning() {
+	err = catchPanic(t.Log, func() error { return r.drive(ctx) })
+	r.outcome.Interrupted = ctx.Err() != nil
+	r.Stopwatch.Begin("remove")
+	if r.isAttached() {
 		r.Stopwatch.Doing("disconnecting from the cluster")
 	}
-	r.out.TornDown = r.tearDown(ctx)
-	return &r.out, err
+	r.outcome.TornDown = r.tearDown(ctx)
+	return &r.outcome, err
 }
 
-// recovered calls do and turns a panic into an error. Otherwise a panic would end all runs of the
+// catchPanic calls do and turns a panic into an error. Otherwise a panic would end all runs of the
 // process, with the exit code of a run without a verdict.
-func recovered(log *slog.Logger, do func() error) (err error) {
+func catchPanic(log *slog.Logger, do func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			log.Error("panic", "value", fmt.Sprint(p), "stack", string(debug.Stack()))
@@ -77,7 +79,7 @@ func recovered(log *slog.Logger, do func() error) (err error) {
 	return do()
 }
 
-func closed() <-chan error {
+func closedChannel() <-chan error {
 	ch := make(chan error)
 	close(ch)
 	return ch
@@ -86,20 +88,20 @@ func closed() <-chan error {
 // run is a Test with a running cluster.
 type run struct {
 	*Test
-	system   capability.Set
-	cluster  cluster.Cluster
-	patterns *alarm.Set
-	alarms   *alarmReader
-	began    time.Time
-	out      Outcome
-	marking  sync.WaitGroup // see [run.markCrashStates]
+	system       capability.Set
+	cluster      cluster.Cluster
+	patterns     *alarm.Set
+	alarms       *alarmReader
+	began        time.Time
+	outcome      Outcome
+	pendingMarks sync.WaitGroup // see [run.markCrashStates]
 }
 
 func (r *run) now() time.Duration { return time.Since(r.began) }
 
-// wasRunning reports whether the cluster was already running. Other clients may use such a cluster,
+// isAttached reports whether the cluster was already running. Other clients may use such a cluster,
 // and its load cannot be measured.
-func (t *Test) wasRunning() bool { return attachspec.Of(t.Spec.System) != nil }
+func (t *Test) isAttached() bool { return attachspec.Of(t.Spec.System) != nil }
 
 // tearDown takes the cluster down in the background.
 func (r *run) tearDown(ctx context.Context) <-chan error {
@@ -131,20 +133,20 @@ func (r *run) drive(ctx context.Context) error {
 	r.Stopwatch.AddMeter(r.podCPU)
 	defer r.Stopwatch.StopMeters(ctx) // before the clients are closed
 	ctx, abort := context.WithCancelCause(ctx)
-	defer r.marking.Wait()
+	defer r.pendingMarks.Wait()
 	defer abort(nil)
 	defer r.watchHelpers(ctx, clients, abort)()
 	w := newWatcher(clients, r.system.Reachable(nodes), r.now)
 	w.system, w.lastLogLines, w.alarms = r.system, r.lastLogLines, r.alarms.found
-	if r.wasRunning() {
+	if r.isAttached() {
 		w.host = r.cluster.Host
 	}
 	r.Stopwatch.Begin("boot")
 	if err := r.boot(ctx, w); err != nil {
-		if incomplete := r.collect(ctx); incomplete != nil {
-			r.Log.Warn("cannot collect the logs of a failed boot", "error", incomplete)
+		if collectErr := r.collectLogs(ctx); collectErr != nil {
+			r.Log.Warn("cannot collect the logs of a failed boot", "error", collectErr)
 		}
-		return blameCrash(err, r.Spec, r.patterns)
+		return withCrashReport(err, r.Spec, r.patterns)
 	}
 	if r.Booted != nil {
 		r.Booted(r.system.OnlyLeader)
@@ -160,30 +162,32 @@ func (r *run) drive(ctx context.Context) error {
 	in.onFault("boot")
 	w.start(ctx, r.cluster.Exits(), r.began)
 	defer w.stop()
-	answers, cancel := timing.Linger(ctx, timing.ResponsesBy)
+	clientCtx, cancel := timing.Linger(ctx, timing.ResponsesBy)
 	defer cancel()
-	stop := in.start(answers)
+	stop := in.start(clientCtx)
 	defer stop()
-	g := r.newUsageMeter()
-	g.note = func(ctx context.Context, f string, id sut.NodeID, a, b usage.Sample) {
+	meter := r.newUsageMeter()
+	meter.recordWait = func(ctx context.Context, f string, id sut.NodeID, a, b usage.Sample) {
 		w.send(ctx, observation(b.Time, f, string(id), usage.WaitBetween(a, b)))
 	}
-	stopMeter := g.start(ctx)
+	stopMeter := meter.start(ctx)
 	err = r.phasesUntilDeadline(ctx, in, w)
 	r.Stopwatch.Begin("idle")
-	if stopMeter(); err == nil && ctx.Err() == nil {
-		g.watchIdle(ctx)
+	stopMeter()
+	if err == nil && ctx.Err() == nil {
+		meter.watchIdle(ctx)
 	}
 	r.Stopwatch.Begin("collect")
-	cut := timing.IsCut(ctx)
-	incomplete := r.collect(ctx)
-	if cut || incomplete != nil && timing.IsCut(ctx) {
+	// If the time budget ended the run or the collection of its logs, the history must say so.
+	budgetEnded := timing.IsCut(ctx)
+	collectErr := r.collectLogs(ctx)
+	if budgetEnded || collectErr != nil && timing.IsCut(ctx) {
 		err = errors.Join(err, in.observe(timing.CutObservation, "", struct{}{}))
 	}
-	if err == nil && incomplete == nil && ctx.Err() == nil && in.counts.Phase == "done" {
+	if err == nil && collectErr == nil && ctx.Err() == nil && in.state.Phase == "done" {
 		return r.checkCrashStates(ctx, in)
 	}
-	return errors.Join(err, incomplete)
+	return errors.Join(err, collectErr)
 }
 
 // phasesUntilDeadline carries out the phases. At the deadline it ends them as an interrupt does,
@@ -193,21 +197,21 @@ func (r *run) phasesUntilDeadline(ctx context.Context, in *interpreter, w *watch
 	limited, cancel := context.WithCancel(ctx)
 	defer cancel()
 	timer := time.AfterFunc(deadline, cancel)
-	err := r.phases(limited, in, w)
+	err := r.runPhases(limited, in, w)
 	if timer.Stop() {
 		return err
 	}
 	return errors.Join(err, in.observe(timeline.Deadline, "", struct{}{}))
 }
 
-// phases carries out the phases of a run: work with and without faults, heal, recovery, final
+// runPhases carries out the phases of a run: work with and without faults, heal, recovery, final
 // reads, final status.
-func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
+func (r *run) runPhases(ctx context.Context, in *interpreter, w *watcher) error {
 	r.Stopwatch.Begin("work")
-	if err := in.phase("work"); err != nil {
+	if err := in.beginPhase("work"); err != nil {
 		return err
 	}
-	if r.wasRunning() {
+	if r.isAttached() {
 		if err := r.awaitFirstService(ctx, in); err != nil {
 			return err
 		}
@@ -227,7 +231,7 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 		in.nemesis = nemesis
 	}
 	end := start + r.times().Work
-	in.counts.TimeLimit, in.counts.Leaderless = r.times().Work, r.system.Leaderless || r.system.Sharded
+	in.state.TimeLimit, in.state.Leaderless = r.times().Work, r.system.Leaderless || r.system.Sharded
 	in.workEnds, in.stopwatch, in.activity = end, r.Stopwatch, in.workActivity
 	err := in.run(ctx, generator.Unless(
 		func() bool { return in.tooManyCrashed() || in.faultsOver && r.now() >= end },
@@ -243,7 +247,7 @@ func (r *run) phases(ctx context.Context, in *interpreter, w *watcher) error {
 	if err := r.awaitRecovery(ctx, in); err != nil || ctx.Err() != nil {
 		return errors.Join(err, r.ownFailure(ctx, in))
 	}
-	if err := r.readFinally(ctx, in); err != nil || ctx.Err() != nil {
+	if err := r.runFinalReads(ctx, in); err != nil || ctx.Err() != nil {
 		return errors.Join(err, r.ownFailure(ctx, in))
 	}
 	return errors.Join(r.finalStatus(ctx, in, w), r.ownFailure(ctx, in))
@@ -283,7 +287,7 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 	}
 	r.Stopwatch.Begin("heal")
 	r.Stopwatch.Doing(timing.Waiting(r.times().HealWait(), "all faults to be healed"))
-	if err := in.phase("heal"); err != nil {
+	if err := in.beginPhase("heal"); err != nil {
 		r.Log.Error("cannot record the start of the heal phase", "error", err)
 	}
 	ctx, stop := timing.Linger(ctx, timing.HealedBy)
@@ -294,20 +298,21 @@ func (r *run) heal(ctx context.Context, in *interpreter) error {
 		Process: history.Nemesis, Type: history.Invoke, F: "heal", Time: r.now(),
 	}
 	if !in.isFaultFree() {
-		in.watch.noteFaultChange()
+		in.recovery.beginPeriod()
 	}
 	in.sawOutage = in.hasBeenDownFor(r.times().Faults.Hold)
 	clear(in.crashed) // the heal restarts crashed nodes
 	err := in.record(invoke)
 	done, failed := in.healAndRecord(func() history.Op { return in.nemesis.Heal(ctx) })
 	in.setMembers(in.nemesis.Members())
-	in.awaitService(r.now())
+	in.expectRecovery(r.now())
 	in.healed, in.healedAt = true, r.now()
 	done.Process, done.Type, done.Time = history.Nemesis, history.Info, r.now()
 	return errors.Join(err, failed, in.record(done), in.rec.Flush())
 }
 
-func (r *run) collect(ctx context.Context) error {
+// collectLogs completes the node logs in Spec.LogDir. It also runs after an interrupt.
+func (r *run) collectLogs(ctx context.Context) error {
 	ctx, stop := timing.Linger(ctx, timing.LogsBy)
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, timing.Cleanup)

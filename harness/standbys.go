@@ -9,8 +9,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// bootAgreement is [agreement] for a cluster that boots. It also returns the capabilities that hold
-// for the whole run if the boot ends with these statuses.
+// bootAgreement reports whether the n nodes of a booting cluster agree on the leader; see
+// [agreement]. Some capabilities of a system depend on whether it has read-only standbys, so it
+// also returns the capabilities that follow from these statuses.
 func bootAgreement(
 	all map[sut.NodeID]sut.Status, n int, system capability.Set,
 ) (_ capability.Set, agree bool) {
@@ -23,8 +24,8 @@ func bootAgreement(
 	return system, agree && accessProblem(all, &system) == ""
 }
 
-// accessProblem says which nodes accept writes if exactly one should, and that is not so. Otherwise
-// it returns "".
+// accessProblem checks that exactly one node accepts writes, in a system in which only the leader
+// serves. It returns a description of the violation, or "" if there is none.
 func accessProblem(all map[sut.NodeID]sut.Status, system *capability.Set) string {
 	writable, standbys := withAccess(all, topology.ReadWrite), withAccess(all, topology.ReadOnly)
 	switch {
@@ -39,7 +40,7 @@ func accessProblem(all map[sut.NodeID]sut.Status, system *capability.Set) string
 		"\nIf that is intended, put the read-only nodes into a kind with \"serves: false\""
 }
 
-// withAccess returns the nodes that report an access, in order.
+// withAccess returns the sorted names of the nodes that report the given access mode.
 func withAccess(all map[sut.NodeID]sut.Status, access string) (nodes []string) {
 	for id, st := range all {
 		if st.Access == access {

@@ -67,7 +67,7 @@ func TestTheNewestClaimWithoutATermCounts(t *testing.T) {
 	}
 	all := accessStatuses("ww")
 	for _, id := range []sut.NodeID{"n1", "n2", "n1"} {
-		w.changed(id, all[id])
+		w.updateStatus(id, all[id])
 	}
 	expect("n2")
 	w.statusErrs["n2"] = errors.New("no response")

@@ -20,8 +20,8 @@ import (
 const (
 	// usageInterval is the time between two measurements of a node.
 	usageInterval = time.Second
-	// wakeInterval is how often raftcheck checks whether it is scheduled on time. On a machine that is
-	// merely busy, it wakes up less than wakeInterval late.
+	// wakeInterval is how often raftcheck checks whether it is scheduled on time. On a machine that
+	// is merely busy, it wakes up less than wakeInterval late.
 	wakeInterval = 250 * time.Millisecond
 	// firstIdleWait is how long nodes are measured after the last operation. If a node is still busy
 	// then, or may be leaking, the measurements go on every usageInterval.
@@ -33,9 +33,9 @@ type usageMeter struct {
 	run   *run
 	hosts map[sut.NodeID]cluster.Metered
 
-	// note records that a node was [history.Starved] or [timeline.Busy] between two samples. If
+	// recordWait records that a node was [history.Starved] or [timeline.Busy] between two samples. If
 	// raftcheck itself was starved, id is empty.
-	note func(ctx context.Context, f string, id sut.NodeID, from, to usage.Sample)
+	recordWait func(ctx context.Context, f string, id sut.NodeID, from, to usage.Sample)
 
 	mu      sync.Mutex // guards the fields below
 	enc     *json.Encoder
@@ -45,37 +45,37 @@ type usageMeter struct {
 
 // newUsageMeter finds the nodes that can be measured, spares included. There may be none.
 func (r *run) newUsageMeter() *usageMeter {
-	g := &usageMeter{run: r, hosts: map[sut.NodeID]cluster.Metered{}}
+	m := &usageMeter{run: r, hosts: map[sut.NodeID]cluster.Metered{}}
 	if r.Usage == nil {
-		return g
+		return m
 	}
-	g.enc = json.NewEncoder(r.Usage)
+	m.enc = json.NewEncoder(r.Usage)
 	for _, n := range r.allNodes() {
 		if h, ok := r.cluster.Host(n.ID).(cluster.Metered); ok {
-			g.hosts[n.ID] = h
+			m.hosts[n.ID] = h
 		}
 	}
-	return g
+	return m
 }
 
 // start measures each node once in usageInterval, independently of the others. The function that it
 // returns stops the measurements.
-func (g *usageMeter) start(ctx context.Context) (stop func()) {
+func (m *usageMeter) start(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	g.load = usage.Load{}
+	m.load = usage.Load{}
 	var all sync.WaitGroup
-	all.Go(func() { g.watchSelf(ctx) })
-	for id := range g.hosts {
+	all.Go(func() { m.watchSelf(ctx) })
+	for id := range m.hosts {
 		all.Go(func() {
 			ticker := time.NewTicker(usageInterval)
 			defer ticker.Stop()
 			var last usage.Sample
 			for ctx.Err() == nil {
-				now, ok := g.measure(ctx, id, false)
-				if g.isStarved(last, now) {
-					g.note(ctx, history.Starved, id, last, now)
+				now, ok := m.measure(ctx, id, false)
+				if m.isStarved(last, now) {
+					m.recordWait(ctx, history.Starved, id, last, now)
 				} else if ok && last.Node != "" && usage.Occupied(last, now) {
-					g.note(ctx, timeline.Busy, id, last, now)
+					m.recordWait(ctx, timeline.Busy, id, last, now)
 				}
 				if ok {
 					last = now
@@ -92,71 +92,72 @@ func (g *usageMeter) start(ctx context.Context) (stop func()) {
 
 // isStarved reports whether a node was starved between two samples. A sample is zero if the node
 // could not be measured.
-func (g *usageMeter) isStarved(last, now usage.Sample) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+func (m *usageMeter) isStarved(last, now usage.Sample) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	if last.Node == "" || now.Node == "" {
-		delete(g.load, last.Node)
+		delete(m.load, last.Node)
 		return false
 	}
-	return g.load.Starved(last, now)
+	return m.load.Starved(last, now)
 }
 
-// watchSelf notes when raftcheck itself wakes up late: then the machine is too busy to say how fast
-// the nodes answer.
-func (g *usageMeter) watchSelf(ctx context.Context) {
-	last := delays{usage.Sample{Time: g.run.now()}}
+// watchSelf records the periods in which raftcheck itself was scheduled late. The machine was then
+// too busy for response times to be meaningful.
+func (m *usageMeter) watchSelf(ctx context.Context) {
+	last := wakeDelays{usage.Sample{Time: m.run.now()}}
 	for now := last; ctx.Err() == nil; {
 		select {
 		case <-ctx.Done():
 		case <-time.After(wakeInterval):
 		}
-		if now.woke(g.run.now()); now.Time-last.Time < usageInterval {
+		now.recordWakeUp(m.run.now())
+		if now.Time-last.Time < usageInterval {
 			continue
 		}
 		if usage.Starved(last.Sample, now.Sample) {
-			g.note(ctx, history.Starved, "", last.Sample, now.Sample)
+			m.recordWait(ctx, history.Starved, "", last.Sample, now.Sample)
 		}
 		last = now
 	}
 }
 
-// delays sums the scheduling delays of a goroutine that sleeps for wakeInterval at a time.
-type delays struct{ usage.Sample }
+// wakeDelays sums the scheduling delays of a goroutine that sleeps for wakeInterval at a time.
+type wakeDelays struct{ usage.Sample }
 
-func (d *delays) woke(now time.Duration) {
+func (d *wakeDelays) recordWakeUp(now time.Duration) {
 	d.Waited += max(now-d.Time-wakeInterval, 0)
 	d.Time = now
 }
 
-// measure takes one sample of a node. It reports false if the node does not answer.
-func (g *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s usage.Sample,
+// measure takes one sample of a node. It reports false if the node does not respond.
+func (m *usageMeter) measure(ctx context.Context, id sut.NodeID, idle bool) (s usage.Sample,
 	ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, usageInterval)
 	defer cancel()
-	u, err := g.hosts[id].Usage(ctx)
+	u, err := m.hosts[id].Usage(ctx)
 	if err != nil {
-		g.run.Log.Debug("measure a node", "node", id, "error", err)
+		m.run.Log.Debug("measure a node", "node", id, "error", err)
 		return s, false
 	}
 	s = usage.Sample{
-		Time: g.run.now(), Node: string(id), Idle: idle, CPU: u.CPU, Waited: u.Waited,
+		Time: m.run.now(), Node: string(id), Idle: idle, CPU: u.CPU, Waited: u.Waited,
 		Machine: u.Processors, Memory: int64(u.Memory), Allocated: int64(u.Allocated),
 		Disk: signed(u.Disk), Descriptors: signed(u.Descriptors),
 		Written: signed(u.Written), Syncs: signed(u.Syncs), DiskBusy: u.DiskBusy,
 		Received: int64(u.Received), Sent: int64(u.Sent),
 	}
-	if log, err := os.Stat(g.run.logPath(id)); err == nil {
+	if log, err := os.Stat(m.run.logPath(id)); err == nil {
 		s.Logged = log.Size()
 	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if g.samples == nil {
-		g.samples = map[sut.NodeID][]usage.Sample{}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.samples == nil {
+		m.samples = map[sut.NodeID][]usage.Sample{}
 	}
-	g.samples[id] = append(g.samples[id], s)
-	if err := g.enc.Encode(s); err != nil {
-		g.run.Log.Warn("cannot record the resource usage of a node", "node", id, "error", err)
+	m.samples[id] = append(m.samples[id], s)
+	if err := m.enc.Encode(s); err != nil {
+		m.run.Log.Warn("cannot record the resource usage of a node", "node", id, "error", err)
 	}
 	return s, true
 }
@@ -170,38 +171,38 @@ func signed(n *uint64) *int64 {
 
 // watchIdle measures the nodes after the last operation, for as long as that may lead to a finding
 // or a note; see [usage.NeedsWatching].
-func (g *usageMeter) watchIdle(ctx context.Context) {
-	g.measureAll(ctx, false)
-	limit := g.run.times().RecoveryLimit
-	for wait, watch := firstIdleWait, len(g.hosts) > 0; watch; wait = usageInterval {
+func (m *usageMeter) watchIdle(ctx context.Context) {
+	m.measureAll(ctx, false)
+	limit := m.run.times().RecoveryLimit
+	for wait, watch := firstIdleWait, len(m.hosts) > 0; watch; wait = usageInterval {
 		select {
 		case <-ctx.Done():
 			return
 		case <-time.After(wait):
 		}
-		g.measureAll(ctx, true)
+		m.measureAll(ctx, true)
 		var busy []string
-		for id, all := range g.samples {
-			if usage.NeedsWatching(all, g.run.now(), limit) {
+		for id, all := range m.samples {
+			if usage.NeedsWatching(all, m.run.now(), limit) {
 				busy = append(busy, string(id))
 			}
 		}
 		if watch = len(busy) > 0; watch {
 			slices.Sort(busy)
-			g.run.Stopwatch.Doing(timing.Waiting(usage.WatchLimit(limit),
+			m.run.Stopwatch.Doing(timing.Waiting(usage.WatchLimit(limit),
 				"the resource usage of "+strings.Join(busy, ", ")+" to settle"))
 		}
 	}
 }
 
 // measureAll measures all nodes at once. The result lacks nodes that did not respond.
-func (g *usageMeter) measureAll(ctx context.Context, idle bool) map[sut.NodeID]usage.Sample {
+func (m *usageMeter) measureAll(ctx context.Context, idle bool) map[sut.NodeID]usage.Sample {
 	now := map[sut.NodeID]usage.Sample{}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
-	for id := range g.hosts {
+	for id := range m.hosts {
 		wg.Go(func() {
-			if s, ok := g.measure(ctx, id, idle); ok {
+			if s, ok := m.measure(ctx, id, idle); ok {
 				mu.Lock()
 				defer mu.Unlock()
 				now[id] = s

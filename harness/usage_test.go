@@ -15,7 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// burner uses processor time up to enough. If hangs is set, it does not answer.
+// burner uses processor time up to enough. If hangs is set, it does not respond.
 type burner struct {
 	began  time.Time
 	enough time.Duration
@@ -50,7 +50,7 @@ func TestBusyNodeIsMeasuredForLonger(t *testing.T) {
 			hosts := map[sut.NodeID]cluster.Metered{"n1": burner{began: time.Now().Add(2 * time.Second),
 				enough: c.enough}}
 			g := &usageMeter{run: r, hosts: hosts, enc: json.NewEncoder(&out),
-				note: func(context.Context, string, sut.NodeID, usage.Sample, usage.Sample) {}}
+				recordWait: func(context.Context, string, sut.NodeID, usage.Sample, usage.Sample) {}}
 			stop := g.start(t.Context())
 			time.Sleep(3 * time.Second)
 			stop()
@@ -113,7 +113,7 @@ func TestStarvedNodeIsRecorded(t *testing.T) {
 			"n1": waiter{time.Now()}, "n2": burner{began: time.Now(), enough: time.Hour},
 		}
 		g := &usageMeter{run: r, enc: json.NewEncoder(io.Discard), hosts: hosts,
-			note: func(_ context.Context, f string, id sut.NodeID, _, _ usage.Sample) {
+			recordWait: func(_ context.Context, f string, id sut.NodeID, _, _ usage.Sample) {
 				noted <- string(id) + " " + f
 			}}
 		stop := g.start(t.Context())
@@ -133,10 +133,10 @@ func TestRaftcheckThatWakesUpLateIsStarved(t *testing.T) {
 		false: {wakeInterval, 3 * wakeInterval / 2, wakeInterval, 2 * wakeInterval},
 		true:  {wakeInterval, 3 * time.Second, wakeInterval},
 	} {
-		d, now := delays{}, time.Duration(0)
+		d, now := wakeDelays{}, time.Duration(0)
 		for _, p := range pauses {
 			now += p
-			d.woke(now)
+			d.recordWakeUp(now)
 		}
 		if got := usage.Starved(usage.Sample{}, d.Sample); got != want {
 			t.Errorf("pauses of %v: starved is %v, want %v", pauses, got, want)

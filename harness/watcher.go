@@ -31,26 +31,26 @@ type watcher struct {
 	alarms       <-chan timedAlarm         // may be nil
 	// host is set only for a cluster that was already running; see [watcher.awaitsStart].
 	host func(sut.NodeID) cluster.Host
-	// grace lengthens the wait for a status, so that the client driver, which has the same timeout,
-	// can say why it got no response. It is set only while the cluster boots.
-	grace time.Duration
-	stop  func() // stops the goroutine of start, and waits for it
+	// extraTimeout is added to the timeout of status requests while the cluster boots. The client
+	// driver then times out first, and can report why it got no response.
+	extraTimeout time.Duration
+	stop         func() // stops the goroutine of start, and waits for it
 
 	applied appliedIndexes
 
 	mu         sync.Mutex // guards the fields below
 	nodes      []sut.Node // the members
 	possible   []sut.Node // see [possibleMembers]
-	last       map[sut.NodeID]sut.Status
+	statuses   map[sut.NodeID]sut.Status
 	byChange   []sut.NodeID         // the nodes, beginning with the one whose status changed last
-	statusErrs map[sut.NodeID]error // why a node did not answer the latest request
+	statusErrs map[sut.NodeID]error // why a node did not respond to the latest request
 }
 
 func newWatcher(clients Clients, nodes []sut.Node, now func() time.Duration) *watcher {
 	return &watcher{
 		clients: clients, nodes: nodes, now: now,
-		out:  make(chan history.Op, 256),
-		last: map[sut.NodeID]sut.Status{}, statusErrs: map[sut.NodeID]error{},
+		out:      make(chan history.Op, 256),
+		statuses: map[sut.NodeID]sut.Status{}, statusErrs: map[sut.NodeID]error{},
 	}
 }
 
@@ -68,8 +68,8 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 	defer ticker.Stop()
 	var others sync.WaitGroup
 	defer others.Wait()
-	answers := make(chan answer)
-	asked := map[sut.NodeID]bool{} // pending requests; false if the node exited in the meantime
+	responses := make(chan statusResponse)
+	inFlight := map[sut.NodeID]bool{} // pending requests; false if the node exited in the meantime
 	for {
 		select {
 		case <-ctx.Done():
@@ -81,8 +81,8 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 			}
 			w.send(ctx, observation(e.At.Sub(began), "exit", string(e.Node), exitValue(e)))
 			w.forget(e.Node)
-			if _, pending := asked[e.Node]; pending {
-				asked[e.Node] = false
+			if _, pending := inFlight[e.Node]; pending {
+				inFlight[e.Node] = false
 			}
 			if !e.Asked && w.lastLogLines != nil {
 				others.Go(func() { w.recordLastLogLines(ctx, e.Node) })
@@ -90,23 +90,23 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 		case a := <-w.alarms:
 			w.send(ctx, observation(max(0, a.at.Sub(began)), alarm.Observation, string(a.node), a))
 		case <-ticker.C:
-			for _, n := range w.polled() {
-				if _, pending := asked[n.ID]; pending {
+			for _, n := range w.polledNodes() {
+				if _, pending := inFlight[n.ID]; pending {
 					continue // requests to other nodes do not wait for this node
 				}
-				asked[n.ID] = true
+				inFlight[n.ID] = true
 				others.Go(func() {
-					a := answer{from: n.ID, isDying: w.awaitsStart(ctx, n.ID)}
-					a.status, a.err = w.askOne(ctx, n.ID)
+					a := statusResponse{from: n.ID, isStale: w.awaitsStart(ctx, n.ID)}
+					a.status, a.err = w.poll(ctx, n.ID)
 					select {
-					case answers <- a:
+					case responses <- a:
 					case <-ctx.Done():
 					}
 				})
 			}
-		case a := <-answers:
-			changed := asked[a.from] && !a.isDying && a.err == nil && w.changed(a.from, a.status)
-			delete(asked, a.from)
+		case a := <-responses:
+			changed := inFlight[a.from] && !a.isStale && a.err == nil && w.updateStatus(a.from, a.status)
+			delete(inFlight, a.from)
 			if changed {
 				w.send(ctx, observation(w.now(), "status", string(a.from), a.status))
 			}
@@ -114,19 +114,21 @@ func (w *watcher) run(ctx context.Context, exits <-chan cluster.Exit, began time
 	}
 }
 
-// answer is the result of a status request.
-type answer struct {
-	from    sut.NodeID
-	status  sut.Status
-	err     error
-	isDying bool // a response is from the process whose exit has been recorded
+// statusResponse is the result of a status request.
+type statusResponse struct {
+	from   sut.NodeID
+	status sut.Status
+	err    error
+	// isStale is true if the response can only come from a process whose exit is already recorded.
+	isStale bool
 }
 
-// awaitsStart reports whether a command has ended a node, and none has started it since. The
-// command may return before the process ends, whose status must not count as the node's return.
+// awaitsStart reports whether a node was stopped by a command and has not been started again. The
+// command may return before the process has exited. A status from that process must not be taken to
+// mean that the node is back.
 func (w *watcher) awaitsStart(ctx context.Context, id sut.NodeID) bool {
 	w.mu.Lock()
-	_, isBack := w.last[id]
+	_, isBack := w.statuses[id]
 	w.mu.Unlock()
 	if isBack || w.host == nil {
 		return false
@@ -135,14 +137,14 @@ func (w *watcher) awaitsStart(ctx context.Context, id sut.NodeID) bool {
 	return err == nil && state == cluster.Gone
 }
 
-// polled returns the members and the possible members.
-func (w *watcher) polled() []sut.Node {
+// polledNodes returns the members and the possible members.
+func (w *watcher) polledNodes() []sut.Node {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Concat(w.nodes, w.possible)
 }
 
-// members returns the nodes that must answer and agree.
+// members returns the nodes that must respond and agree.
 func (w *watcher) members() []sut.Node {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -154,25 +156,25 @@ func (w *watcher) members() []sut.Node {
 func (w *watcher) forget(id sut.NodeID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	delete(w.last, id)
+	delete(w.statuses, id)
 }
 
 // statusErrors returns for each node the error of its latest status request, which is nil if the
-// node answered.
+// node responded.
 func (w *watcher) statusErrors() map[sut.NodeID]error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return maps.Clone(w.statusErrs)
 }
 
-// follow replaces the nodes that the watcher asks.
-func (w *watcher) follow(nodes, possible []sut.Node) {
+// setNodes replaces the nodes that the watcher asks.
+func (w *watcher) setNodes(nodes, possible []sut.Node) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.nodes, w.possible = nodes, possible
-	for id := range w.last {
-		if !hasNode(nodes, id) && (!hasNode(possible, id) || !topology.Leads(w.last[id].Role)) {
-			delete(w.last, id)
+	for id := range w.statuses {
+		if !hasNode(nodes, id) && (!hasNode(possible, id) || !topology.Leads(w.statuses[id].Role)) {
+			delete(w.statuses, id)
 		}
 	}
 }
@@ -202,18 +204,19 @@ func (w *watcher) send(ctx context.Context, op history.Op) {
 	}
 }
 
-// changed remembers st and reports whether it is worth recording. A new commit index is not: it
-// changes all the time. The status of a possible member is recorded only once it has led, since
-// checkers take a status as a sign that the node has joined.
-func (w *watcher) changed(id sut.NodeID, st sut.Status) bool {
+// updateStatus stores st and reports whether it belongs in the history, because the term, role,
+// leader or access mode has changed. Indexes are ignored, since they change all the time. A
+// possible member is recorded only once it has been the leader, since checkers take a status to
+// mean that the node has joined.
+func (w *watcher) updateStatus(id sut.NodeID, st sut.Status) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	old, known := w.last[id]
+	old, known := w.statuses[id]
 	hasLed := hasNode(w.possible, id) && (known || topology.Leads(st.Role))
 	if !hasNode(w.nodes, id) && !hasLed {
 		return false
 	}
-	w.last[id] = st
+	w.statuses[id] = st
 	if known && old.Term == st.Term && old.Role == st.Role && old.Leader == st.Leader &&
 		old.Access == st.Access {
 		return false
@@ -223,8 +226,8 @@ func (w *watcher) changed(id sut.NodeID, st sut.Status) bool {
 	return true
 }
 
-// ask asks all nodes at once. The result lacks nodes that did not respond in time.
-func (w *watcher) ask(ctx context.Context) map[sut.NodeID]sut.Status {
+// pollAll asks all nodes at once. The result lacks nodes that did not respond in time.
+func (w *watcher) pollAll(ctx context.Context) map[sut.NodeID]sut.Status {
 	var (
 		mu  sync.Mutex
 		wg  sync.WaitGroup
@@ -232,7 +235,7 @@ func (w *watcher) ask(ctx context.Context) map[sut.NodeID]sut.Status {
 	)
 	for _, n := range w.members() {
 		wg.Go(func() {
-			st, err := w.askOne(ctx, n.ID)
+			st, err := w.poll(ctx, n.ID)
 			if err != nil {
 				return
 			}
@@ -245,11 +248,11 @@ func (w *watcher) ask(ctx context.Context) map[sut.NodeID]sut.Status {
 	return all
 }
 
-// askOne asks a node for its status, and remembers why it did not respond.
-func (w *watcher) askOne(ctx context.Context, id sut.NodeID) (sut.Status, error) {
-	asking, cancel := context.WithTimeout(ctx, timing.StatusTimeout+w.grace)
+// poll asks a node for its status, and remembers why it did not respond.
+func (w *watcher) poll(ctx context.Context, id sut.NodeID) (sut.Status, error) {
+	requestCtx, cancel := context.WithTimeout(ctx, timing.StatusTimeout+w.extraTimeout)
 	defer cancel()
-	st, err := w.clients.Status(asking, id)
+	st, err := w.clients.Status(requestCtx, id)
 	st = w.system.Meaningful(id, st)
 	if err == nil && !w.system.Sharded {
 		w.applied.observe(id, st.Applied, w.now())
@@ -276,14 +279,14 @@ func (w *watcher) latestPrimary() sut.NodeID {
 	return id
 }
 
-// latestClaim returns the node with the best claim to the role of the leader. Without a term,
-// nothing shows that a claim is outdated, so the newest claim of a node that still responds counts.
+// latestClaim returns the most credible of the nodes that claim to lead, and its term. The highest
+// term wins. In a system without terms, the newest claim of a node that still responds wins.
 func (w *watcher) latestClaim(role func(sut.Status) string) (sut.NodeID, uint64) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	var t topology.Topology[sut.NodeID]
 	for _, id := range w.byChange {
-		if st := w.last[id]; st.Term != 0 || w.statusErrs[id] == nil {
+		if st := w.statuses[id]; st.Term != 0 || w.statusErrs[id] == nil {
 			t.Observe(id, role(st), st.Term)
 		}
 	}
@@ -291,7 +294,7 @@ func (w *watcher) latestClaim(role func(sut.Status) string) (sut.NodeID, uint64)
 }
 
 // agreement examines the statuses of a cluster of n nodes. agree reports whether every node
-// answered and all voters agree on the leader, if the system names a leader. quiescent reports
+// responded and all voters agree on the leader, if the system names a leader. quiescent reports
 // whether, in addition, all voters have applied every committed entry. With several Raft groups it
 // is enough that each voter knows a leader.
 func agreement(
@@ -330,7 +333,7 @@ func (w *watcher) await(
 ) (map[sut.NodeID]sut.Status, bool) {
 	var last map[sut.NodeID]sut.Status
 	err := wait.Until(ctx, wait.Usual, func() bool {
-		all := w.ask(ctx)
+		all := w.pollAll(ctx)
 		ok := done(all)
 		if ok || ctx.Err() == nil { // otherwise the round was cut short
 			last = all

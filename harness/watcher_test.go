@@ -54,12 +54,12 @@ func (refusing) Status(context.Context, sut.NodeID) (sut.Status, error) {
 func TestWatcherKeepsErrorsOfSilentNodes(t *testing.T) {
 	w := newWatcher(refusing{}, []sut.Node{{ID: "n1"}}, nil)
 	ctx, cancel := context.WithCancel(t.Context())
-	if all := w.ask(ctx); len(all) > 0 || !errors.Is(w.statusErrs["n1"], errRefused) {
+	if all := w.pollAll(ctx); len(all) > 0 || !errors.Is(w.statusErrs["n1"], errRefused) {
 		t.Errorf("got %v, because of %v", all, w.statusErrs)
 	}
 	cancel()
 	delete(w.statusErrs, "n1")
-	if w.ask(ctx); w.statusErrs["n1"] != nil {
+	if w.pollAll(ctx); w.statusErrs["n1"] != nil {
 		t.Errorf("after the end: %v", w.statusErrs)
 	}
 }

@@ -2,23 +2,26 @@ package harness
 
 import "time"
 
-// refusedPause is the time between two operations of workers whose node refused them because
-// another node leads, while other workers are served. Refusals are quick: without a pause such
-// nodes would get most of the operations.
+// refusedPause throttles refused workers: those that are pinned to a node which rejects requests
+// because another node leads. While other workers are served, refused workers together get one
+// operation per refusedPause. Rejections are quick, so these workers would otherwise consume most
+// of the operations.
 const refusedPause = 20 * time.Millisecond
 
-// servedPerRefused is the number of operations that other free workers get after each operation of
-// a refused worker. At a low rate the pause alone would hold no worker back.
+// servedPerRefused is the number of operations that go to other free workers after each operation
+// of a refused worker. It matters at low rates, where operations are more than refusedPause apart
+// anyway.
 const servedPerRefused = 3
 
 // workerQueue holds the workers that have no operation. Workers whose node refused them wait in a
 // queue of their own, so that they can be throttled.
 type workerQueue struct {
-	all         int // the number of workers, including busy workers
+	total int // the number of workers, including busy workers
+	// served holds the free workers that are not throttled.
 	served      []int
 	refused     []int         // workers that stay with a node that refused them
 	nextRefused time.Duration // when the next refused worker may get an operation
-	owed        int           // operations that served workers get before the next refused worker
+	servedTurns int           // operations that served workers get before the next refused worker
 }
 
 // add puts a worker at the end of a queue.
@@ -34,9 +37,9 @@ func (q *workerQueue) add(i int, refused bool) {
 // and the time at which to ask again.
 func (q *workerQueue) first(now time.Duration) (worker int, at time.Duration) {
 	switch {
-	case len(q.served) > 0 && q.owed > 0:
+	case len(q.served) > 0 && q.servedTurns > 0:
 		return q.served[0], now
-	case len(q.refused) > 0 && (now >= q.nextRefused || len(q.refused) == q.all):
+	case len(q.refused) > 0 && (now >= q.nextRefused || len(q.refused) == q.total):
 		return q.refused[0], now
 	case len(q.served) > 0:
 		return q.served[0], now
@@ -49,8 +52,8 @@ func (q *workerQueue) first(now time.Duration) (worker int, at time.Duration) {
 // take removes a worker that [workerQueue.first] returned from its queue.
 func (q *workerQueue) take(i int, now time.Duration) {
 	if len(q.refused) > 0 && q.refused[0] == i {
-		q.refused, q.nextRefused, q.owed = q.refused[1:], now+refusedPause, servedPerRefused
+		q.refused, q.nextRefused, q.servedTurns = q.refused[1:], now+refusedPause, servedPerRefused
 		return
 	}
-	q.served, q.owed = q.served[1:], max(q.owed-1, 0)
+	q.served, q.servedTurns = q.served[1:], max(q.servedTurns-1, 0)
 }

@@ -9,7 +9,7 @@ import (
 // TestRefusedWorkersAreThrottled checks that refused workers get no more operations than
 // served ones. Workers 0 and 1 are refused at once, and worker 2 is served in 10 ms.
 func TestRefusedWorkersAreThrottled(t *testing.T) {
-	q := workerQueue{all: 3, served: []int{0, 1, 2}}
+	q := workerQueue{total: 3, served: []int{0, 1, 2}}
 	var got [3]int
 	free := time.Duration(0) // when worker 2 is free
 	for now := time.Duration(0); now < time.Second; now += time.Millisecond {
@@ -34,7 +34,7 @@ func TestRefusedWorkersAreThrottled(t *testing.T) {
 }
 
 func TestRefusedWorkersContinueWhenAllAreRefused(t *testing.T) {
-	q := workerQueue{all: 2, refused: []int{0, 1}, nextRefused: time.Hour}
+	q := workerQueue{total: 2, refused: []int{0, 1}, nextRefused: time.Hour}
 	var got []int
 	for range 4 {
 		i, _ := q.first(0)
@@ -45,7 +45,7 @@ func TestRefusedWorkersContinueWhenAllAreRefused(t *testing.T) {
 	if want := []int{0, 1, 0, 1}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	q.all++
+	q.total++
 	if i, at := q.first(0); i != -1 || at != refusedPause {
 		t.Errorf("with others at work: got worker %d at %v, want none before %v", i, at, refusedPause)
 	}

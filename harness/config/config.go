@@ -16,18 +16,18 @@ import (
 	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
 )
 
-// Config is the configuration of a run. [Default] returns the default values, [Config.Validate]
-// reports mistakes. As JSON it is config.json, and the header of the history contains it.
+// Config is the configuration of a run. [Default] returns the default values, and [Config.Validate]
+// reports invalid ones. It is saved as config.json, and in the header of the history.
 type Config struct {
 	// Nodes is the size of the cluster, from 1 to MaxNodes.
 	Nodes int `json:"nodes"`
 	// System, Workload and Runtime are names that `raftcheck list` shows. An empty Runtime means
-	// Docker, or local if no Docker engine answers; it is set when the run starts.
+	// Docker, or local if no Docker engine responds; it is set when the run starts.
 	System   string `json:"system"`
 	Workload string `json:"workload"`
 	Runtime  string `json:"runtime"`
-	// SystemOptions are options of the system, by name. SystemSpec is the text of the file that System
-	// names, if any; it is set when the run starts.
+	// SystemOptions are options of the system, by name. SystemSpec is the text of the file that
+	// System names, if any; it is set when the run starts.
 	SystemOptions map[string]string `json:"system_options,omitempty"`
 	SystemSpec    string            `json:"system_spec,omitempty"`
 	// SystemFiles holds the texts of the files that SystemSpec refers to, such as .proto files, by
@@ -37,8 +37,8 @@ type Config struct {
 	// or "file:PATH". They are not saved.
 	Secrets map[string]Secret `json:"-"`
 	// Image is the node image. Binary is the path of a static executable, and Dockerfile is the path
-	// of a Dockerfile; an image is built from either. At most one of the three is set. If none is set,
-	// the system names its image, or the node is built from the checkout.
+	// of a Dockerfile; an image is built from either. At most one of the three is set. If none is
+	// set, the system names its image, or the node is built from the checkout.
 	Image      string `json:"image,omitempty"`
 	Binary     string `json:"binary,omitempty"`
 	Dockerfile string `json:"dockerfile,omitempty"`
@@ -67,11 +67,10 @@ type Config struct {
 	Concurrency string `json:"concurrency"`
 	// Seed determines the workload's choices and the fault plan.
 	Seed uint64 `json:"seed"`
-	// SeedDrawn reports that the seed is random, not set by the user: the next run has a different
-	// seed.
+	// SeedDrawn is true if the seed was chosen at random, and false if the user set it.
 	SeedDrawn bool `json:"seed_drawn,omitempty"`
-	// Quiet is how long no fault is active at the beginning and at the end of TimeLimit, but at most
-	// an eighth of TimeLimit.
+	// Quiet is the length of the fault-free periods at the beginning and at the end of the work. It
+	// is capped at an eighth of TimeLimit.
 	Quiet time.Duration `json:"quiet_ns"`
 	// FaultInterval is the time between the starts of two faults, FaultDuration how long each lasts.
 	// Both are shortened if there would not be enough time for every fault.
@@ -84,7 +83,7 @@ type Config struct {
 	// KeepMajority skips faults that would leave no majority of healthy nodes.
 	Overlap      int  `json:"overlap,omitempty"`
 	KeepMajority bool `json:"keep_majority,omitempty"`
-	// Paced says that the times above may be multiplied for a slow cluster, see [Config.Stretch].
+	// Paced allows the times above to be scaled up for a slow cluster; see [Config.Stretch].
 	Paced bool `json:"-"`
 	// OnEvents is the share of the faults, from 0 to 1, that wait for an event and hit the node where
 	// it happened. Event is the name of the event, or several names joined by "+", of which the first
@@ -106,17 +105,19 @@ type Config struct {
 	// exactly. Zero turns the check off.
 	RecoveryLimit     time.Duration `json:"recovery_limit_ns"`
 	AvailabilityLimit time.Duration `json:"availability_limit_ns"`
-	// RecoveryLimitFixed and AvailabilityLimitFixed say that the user has set a limit to its default
-	// value, which is then used exactly.
+	// RecoveryLimitFixed and AvailabilityLimitFixed are true if the user explicitly set the limit to
+	// its default value. The limit then does not adapt to the election timeout.
 	RecoveryLimitFixed     bool `json:"recovery_limit_fixed,omitempty"`
 	AvailabilityLimitFixed bool `json:"availability_limit_fixed,omitempty"`
-	// CheckLimit bounds the time for checking the history. Checkers that do not finish return Unknown.
+	// CheckLimit bounds the time for checking the history. Checkers that do not finish return
+	// Unknown.
 	CheckLimit time.Duration `json:"check_limit_ns"`
 	// NodeLogLimit is how much of each node's log is kept, in MiB: the beginning and the end. 0 keeps
 	// everything.
 	NodeLogLimit int `json:"node_log_limit_mib,omitempty"`
 	// Control names the positive control of the run: a bug that raftcheck injects to see whether the
-	// checkers detect it; empty for an ordinary run. It has no flag, and no key in a file of settings.
+	// checkers detect it; empty for an ordinary run. It has no flag, and no key in a file of
+	// settings.
 	Control string `json:"control,omitempty"`
 	// Keep leaves the cluster running after the run.
 	Keep bool `json:"keep,omitempty"`
@@ -144,24 +145,24 @@ func Default() Config {
 	}
 }
 
-// Stretch multiplies the time limit, and with it the times of the faults.
-func (c *Config) Stretch(by float64) {
+// Stretch scales the time limit, the times of the faults and the write pauses by a factor.
+func (c *Config) Stretch(factor float64) {
 	for _, d := range []*time.Duration{
 		&c.TimeLimit, &c.Quiet, &c.FaultInterval, &c.FaultDuration, &c.LongFault, &c.Load.Lull,
 	} {
-		*d = time.Duration(float64(*d) * by)
+		*d = time.Duration(float64(*d) * factor)
 	}
 }
 
 // Clients returns the number of clients that Concurrency means.
 func (c Config) Clients() (int, error) {
-	digits, each := strings.CutSuffix(c.Concurrency, "n")
+	digits, perNode := strings.CutSuffix(c.Concurrency, "n")
 	n, err := strconv.Atoi(digits)
 	if err != nil || n < 1 || n > maxClients {
 		return 0, fmt.Errorf(`concurrency %q: want a number from 1 to %d, or a number and "n" `+
 			"for that many per node", c.Concurrency, maxClients)
 	}
-	if each {
+	if perNode {
 		n *= c.Nodes
 	}
 	return n, nil
@@ -169,8 +170,8 @@ func (c Config) Clients() (int, error) {
 
 const maxClients = 10000
 
-// Mistake is an invalid value of a setting. The setting is named as in a file; its flag has dashes
-// instead of underscores.
+// Mistake is the validation error of one setting. Setting is its key in a settings file; the flag
+// has dashes instead of underscores.
 type Mistake struct {
 	Setting string
 	Err     error
@@ -181,17 +182,17 @@ func (m *Mistake) Error() string { return m.Err.Error() }
 // Unwrap returns the reason.
 func (m *Mistake) Unwrap() error { return m.Err }
 
-// Validate returns all mistakes, joined. Each is a [Mistake].
+// Validate returns all validation errors, joined. Each is a [Mistake].
 func (c Config) Validate() error {
 	var errs []error
-	wrong := func(setting string, bad bool, format string, args ...any) {
+	reject := func(setting string, bad bool, format string, args ...any) {
 		if bad {
 			errs = append(errs, &Mistake{setting, fmt.Errorf(format, args...)})
 		}
 	}
-	wrong("nodes", c.Nodes < 1 || c.Nodes > MaxNodes, "nodes %d: want 1 to %d", c.Nodes, MaxNodes)
-	wrong("time_limit", c.TimeLimit <= 0, "time limit %v: want a positive duration", c.TimeLimit)
-	wrong("rate", !(c.Rate > 0) || c.Rate > maxRate,
+	reject("nodes", c.Nodes < 1 || c.Nodes > MaxNodes, "nodes %d: want 1 to %d", c.Nodes, MaxNodes)
+	reject("time_limit", c.TimeLimit <= 0, "time limit %v: want a positive duration", c.TimeLimit)
+	reject("rate", !(c.Rate > 0) || c.Rate > maxRate,
 		"rate %v: want more than 0 and at most %d operations per second", c.Rate, maxRate)
 	if _, err := c.Clients(); err != nil {
 		errs = append(errs, &Mistake{"concurrency", err})
@@ -199,43 +200,43 @@ func (c Config) Validate() error {
 	if err := c.Load.validate(); err != nil {
 		errs = append(errs, &Mistake{"load", err})
 	}
-	wrong("quiet_time", c.Quiet < 0, "quiet %v: want 0 or more", c.Quiet)
-	wrong("fault_interval", c.FaultInterval <= 0,
+	reject("quiet_time", c.Quiet < 0, "quiet %v: want 0 or more", c.Quiet)
+	reject("fault_interval", c.FaultInterval <= 0,
 		"fault interval %v: want a positive duration", c.FaultInterval)
-	wrong("fault_duration", c.FaultDuration <= 0,
+	reject("fault_duration", c.FaultDuration <= 0,
 		"fault duration %v: want a positive duration", c.FaultDuration)
-	wrong("fault_duration", c.FaultDuration >= c.FaultInterval && c.FaultInterval > 0,
+	reject("fault_duration", c.FaultDuration >= c.FaultInterval && c.FaultInterval > 0,
 		"fault duration %v: want less than the fault interval of %v", c.FaultDuration, c.FaultInterval)
-	wrong("long_fault", c.LongFault < 0 || c.LongFault > 0 && c.LongFault >= c.TimeLimit,
+	reject("long_fault", c.LongFault < 0 || c.LongFault > 0 && c.LongFault >= c.TimeLimit,
 		"long fault %v: want 0 or more, and less than the time limit of %v", c.LongFault, c.TimeLimit)
-	wrong("max_concurrent_faults", c.Overlap < 0 || c.Overlap > MaxNodes,
+	reject("max_concurrent_faults", c.Overlap < 0 || c.Overlap > MaxNodes,
 		"max concurrent faults %d: want 1 to %d", c.Overlap, MaxNodes)
-	wrong("on_events", !(c.OnEvents >= 0 && c.OnEvents <= 1),
+	reject("on_events", !(c.OnEvents >= 0 && c.OnEvents <= 1),
 		"on events %v: want a fraction from 0 to 1", c.OnEvents)
-	wrong("event", c.Event != "" && c.OnEvents == 0,
+	reject("event", c.Event != "" && c.OnEvents == 0,
 		"event %q: no fault waits for this event; set --on-events to the fraction of faults that "+
 			"should wait", c.Event)
-	wrong("crash_states", !slices.Contains([]string{"", "all", "kill", "none"}, c.CrashStates),
+	reject("crash_states", !slices.Contains([]string{"", "all", "kill", "none"}, c.CrashStates),
 		"crash states %q: want all, kill or none", c.CrashStates)
 	for _, text := range c.CrashPoints {
 		_, err := failpoint.Parse(text)
-		wrong("crash_points", err != nil, "crash point %v", err)
+		reject("crash_points", err != nil, "crash point %v", err)
 	}
-	wrong("op_timeout", c.OpTimeout <= 0,
+	reject("op_timeout", c.OpTimeout <= 0,
 		"operation timeout %v: want a positive duration", c.OpTimeout)
-	wrong("boot_limit", c.BootLimit <= 0, "boot limit %v: want a positive duration", c.BootLimit)
-	wrong("recovery_limit", c.RecoveryLimit <= 0,
+	reject("boot_limit", c.BootLimit <= 0, "boot limit %v: want a positive duration", c.BootLimit)
+	reject("recovery_limit", c.RecoveryLimit <= 0,
 		"recovery limit %v: want a positive duration", c.RecoveryLimit)
-	wrong("node_log_limit", c.NodeLogLimit < 0, "node log limit %d: want 0 or more", c.NodeLogLimit)
-	wrong("check_limit", c.CheckLimit <= 0, "check limit %v: want a positive duration", c.CheckLimit)
+	reject("node_log_limit", c.NodeLogLimit < 0, "node log limit %d: want 0 or more", c.NodeLogLimit)
+	reject("check_limit", c.CheckLimit <= 0, "check limit %v: want a positive duration", c.CheckLimit)
 	given := 0
 	for _, s := range []string{c.Image, c.Binary, c.Dockerfile} {
 		if s != "" {
 			given++
 		}
 	}
-	wrong("image", given > 1, "image, binary and dockerfile cannot be combined: set only one of them")
-	wrong("store", c.Store == "", "runs dir: want a directory")
+	reject("image", given > 1, "image, binary and dockerfile cannot be combined: set only one of them")
+	reject("store", c.Store == "", "runs dir: want a directory")
 	return errors.Join(errs...)
 }
 

@@ -43,7 +43,7 @@ func TestValidateSaysWhatIsAllowed(t *testing.T) {
 	}
 }
 
-func TestValidateReportsAllMistakes(t *testing.T) {
+func TestValidateReportsAllErrors(t *testing.T) {
 	cfg := Default()
 	cfg.Nodes, cfg.Rate = 0, 0
 	err := cfg.Validate()

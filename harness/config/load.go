@@ -24,14 +24,14 @@ type Load struct {
 	Reads float64 `json:"reads,omitempty"`
 	// ValueBytes is the size of the largest value, for workloads whose values can be padded.
 	ValueBytes int `json:"value_bytes,omitempty"`
-	// Volume is the number of bytes in padded values after which all further values are short. Zero
-	// means no limit.
+	// Volume bounds the total size of padded values in bytes. Once it is reached, values are no
+	// longer padded. Zero means no limit.
 	Volume int `json:"volume,omitempty"`
 	// Burst multiplies the rate in the last fifth of every BurstEvery; the average rate does not
 	// change. Zero means no bursts.
 	Burst      float64       `json:"burst,omitempty"`
 	BurstEvery time.Duration `json:"burst_every_ns,omitempty"`
-	// Lull is the length of periods in which clients only read. They alternate with periods of
+	// Lull is the length of write pauses, in which clients only read. They alternate with periods of
 	// ordinary work of the same length. Zero means no write pauses.
 	Lull time.Duration `json:"lull_ns,omitempty"`
 	// Clients says which clients switch to another node when an operation does not succeed: half of
@@ -130,36 +130,36 @@ const (
 
 func (l Load) validate() error {
 	var errs []error
-	wrong := func(bad bool, format string, args ...any) {
+	reject := func(bad bool, format string, args ...any) {
 		if bad {
 			errs = append(errs, fmt.Errorf("load: "+format, args...))
 		}
 	}
-	wrong(l.Keys < 0 || l.Keys > maxKeys, "keys %d: want at most %d", l.Keys, maxKeys)
-	wrong(l.Skew != 0 && !(l.Skew > 1 && l.Skew <= 10),
+	reject(l.Keys < 0 || l.Keys > maxKeys, "keys %d: want at most %d", l.Keys, maxKeys)
+	reject(l.Skew != 0 && !(l.Skew > 1 && l.Skew <= 10),
 		"skew %v: want more than 1 and at most 10, or 0 for none", l.Skew)
-	wrong(l.Reads != 0 && !(l.Reads > 0 && l.Reads < 1),
+	reject(l.Reads != 0 && !(l.Reads > 0 && l.Reads < 1),
 		"reads %v: want more than 0 and less than 1", l.Reads)
-	wrong(l.ValueBytes < 0 || l.ValueBytes > maxValueBytes,
+	reject(l.ValueBytes < 0 || l.ValueBytes > maxValueBytes,
 		"value bytes %d: want at most %d", l.ValueBytes, maxValueBytes)
-	wrong(l.Volume < 0, "volume %d: want a number of bytes, or 0 for no limit", l.Volume)
-	wrong(l.Burst != 0 && !(l.Burst > 1 && l.Burst <= 1000),
+	reject(l.Volume < 0, "volume %d: want a number of bytes, or 0 for no limit", l.Volume)
+	reject(l.Burst != 0 && !(l.Burst > 1 && l.Burst <= 1000),
 		"burst %v: want more than 1 and at most 1000, or 0 for none", l.Burst)
-	wrong(l.BurstEvery < 0 || l.BurstEvery > 0 && l.BurstEvery < 10*time.Millisecond,
+	reject(l.BurstEvery < 0 || l.BurstEvery > 0 && l.BurstEvery < 10*time.Millisecond,
 		"burst every %v: want at least 10ms", l.BurstEvery)
-	wrong(l.Lull != 0 && l.Lull < time.Millisecond,
+	reject(l.Lull != 0 && l.Lull < time.Millisecond,
 		"lull %v: want at least 1ms, or 0 for none", l.Lull)
 	switch l.Clients {
 	case "", "half", "pinned", "roaming":
 	default:
-		wrong(true, "clients %q: want half, pinned or roaming", l.Clients)
+		reject(true, "clients %q: want half, pinned or roaming", l.Clients)
 	}
 	switch l.Readers {
 	case "", ReadEach, ReadNone:
 	default:
-		wrong(true, "readers %q: want each or none", l.Readers)
+		reject(true, "readers %q: want each or none", l.Readers)
 	}
-	wrong(l.Parts != "" && l.Parts != "all" && l.Parts != "basic",
+	reject(l.Parts != "" && l.Parts != "all" && l.Parts != "basic",
 		"parts %q: want all or basic", l.Parts)
 	return errors.Join(errs...)
 }

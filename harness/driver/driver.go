@@ -37,18 +37,19 @@ type Done struct {
 // Local runs operations in this process. Its methods may be called concurrently, but not for the
 // same process of the history.
 type Local struct {
-	changes
-	system  sut.System
-	has     capability.Set
-	do      Do
-	timeout time.Duration
-	now     func() time.Duration
-	nodes   map[sut.NodeID]sut.Node
+	changeFunc
+	system       sut.System
+	capabilities capability.Set
+	do           Do
+	timeout      time.Duration
+	now          func() time.Duration
+	nodes        map[sut.NodeID]sut.Node
 
 	mu    sync.Mutex
 	conns map[history.Process]*boundConn // by process, guarded by mu
 }
 
+// boundConn is a connection together with the node that it leads to.
 type boundConn struct {
 	sut.Conn
 	node     sut.NodeID
@@ -68,15 +69,15 @@ func NewLocal(
 	for _, n := range nodes {
 		byID[n.ID] = n
 	}
-	has := capability.Of(system)
-	if has.Acquainted != nil {
-		has.Acquainted.Acquaint(nodes)
+	capabilities := capability.Of(system)
+	if capabilities.Acquainted != nil {
+		capabilities.Acquainted.Acquaint(nodes)
 	}
 	l := &Local{
-		system: system, has: has, do: do, timeout: timeout, now: now,
+		system: system, capabilities: capabilities, do: do, timeout: timeout, now: now,
 		nodes: byID, conns: map[history.Process]*boundConn{},
 	}
-	l.changes = l.change
+	l.changeFunc = l.change
 	return l
 }
 
@@ -108,11 +109,11 @@ func (l *Local) Do(ctx context.Context, op history.Op) Done {
 	if hint, ok := conn.Conn.(LeaderHint); ok {
 		d.Leader = hint.Leader()
 	}
-	if done.Type == history.Fail && l.has.Balancer != "" {
+	if done.Type == history.Fail && l.capabilities.Balancer != "" {
 		conn.failures++
 	}
 	if done.Type == history.Info || conn.failures == failuresPerConn {
-		l.drop(op.Process)
+		l.closeConn(op.Process)
 	}
 	return d
 }
@@ -135,7 +136,7 @@ func (l *Local) conn(ctx context.Context, op history.Op) (*boundConn, error) {
 		return c, nil
 	}
 	if c != nil {
-		l.drop(op.Process)
+		l.closeConn(op.Process)
 	}
 	conn, err := l.system.Dial(ctx, node)
 	if err != nil {
@@ -148,7 +149,7 @@ func (l *Local) conn(ctx context.Context, op history.Op) (*boundConn, error) {
 	return c, nil
 }
 
-func (l *Local) drop(p history.Process) {
+func (l *Local) closeConn(p history.Process) {
 	l.mu.Lock()
 	c := l.conns[p]
 	delete(l.conns, p)

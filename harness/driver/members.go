@@ -28,25 +28,25 @@ type change struct {
 // changeLimit is the time limit of a change. A change may still take effect later.
 const changeLimit = 10 * time.Second
 
-// changes are the methods of [Local] and [Remote] for the membership and maintenance. The function
-// sends a request, and returns the members if it asks for them.
-type changes func(context.Context, change) ([]sut.NodeID, error)
+// changeFunc sends a membership or maintenance request. Its result is the list of members, if the
+// request asks for it. [Local] and [Remote] embed a changeFunc to share the methods below.
+type changeFunc func(context.Context, change) ([]sut.NodeID, error)
 
 // Members asks via for the voting members. The error wraps [errors.ErrUnsupported] if the system
 // does not support membership changes; so do the errors of SetMembers and Transfer.
-func (f changes) Members(ctx context.Context, via sut.NodeID) ([]sut.NodeID, error) {
+func (f changeFunc) Members(ctx context.Context, via sut.NodeID) ([]sut.NodeID, error) {
 	return f(ctx, change{Node: via})
 }
 
 // SetMembers asks via to make want the voting members, and returns when the change has taken
 // effect.
-func (f changes) SetMembers(ctx context.Context, via sut.NodeID, want []sut.NodeID) error {
+func (f changeFunc) SetMembers(ctx context.Context, via sut.NodeID, want []sut.NodeID) error {
 	_, err := f(ctx, change{Node: via, Members: want})
 	return err
 }
 
 // ChangeMembers asks via for a change of the voting members and the learners, see [sut.Learning].
-func (f changes) ChangeMembers(
+func (f changeFunc) ChangeMembers(
 	ctx context.Context, via sut.NodeID, voters, learners []sut.NodeID,
 ) error {
 	_, err := f(ctx, change{Node: via, Members: voters, Learners: learners})
@@ -54,13 +54,13 @@ func (f changes) ChangeMembers(
 }
 
 // Transfer asks via to transfer leadership to another node.
-func (f changes) Transfer(ctx context.Context, via, to sut.NodeID) error {
+func (f changeFunc) Transfer(ctx context.Context, via, to sut.NodeID) error {
 	_, err := f(ctx, change{Node: via, Transfer: to})
 	return err
 }
 
 // Maintain runs a maintenance task on a node, see [sut.Maintained].
-func (f changes) Maintain(ctx context.Context, id sut.NodeID, work string) error {
+func (f changeFunc) Maintain(ctx context.Context, id sut.NodeID, work string) error {
 	_, err := f(ctx, change{Node: id, Maintain: work})
 	return err
 }
@@ -69,55 +69,55 @@ func (f changes) Maintain(ctx context.Context, id sut.NodeID, work string) error
 func (l *Local) change(ctx context.Context, c change) ([]sut.NodeID, error) {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	via, err := l.named(c.Node)
+	via, err := l.lookupNode(c.Node)
 	if err != nil {
 		return nil, err
 	}
 	unsupportedErr := sut.Failed(fmt.Errorf("%s does not support this change: %w", l.system.Name(),
 		errors.ErrUnsupported))
 	if c.Transfer != "" {
-		t := l.has.Transferring
+		t := l.capabilities.Transferring
 		if t == nil {
 			return nil, unsupportedErr
 		}
-		to, err := l.named(c.Transfer)
+		to, err := l.lookupNode(c.Transfer)
 		if err != nil {
 			return nil, err
 		}
 		return nil, t.Transfer(ctx, via, to)
 	}
 	if c.Maintain != "" {
-		m := l.has.Maintained
+		m := l.capabilities.Maintained
 		if m == nil {
 			return nil, unsupportedErr
 		}
 		return nil, m.Maintain(ctx, via, c.Maintain)
 	}
-	m := l.has.Membership
+	m := l.capabilities.Membership
 	if m == nil {
 		return nil, unsupportedErr
 	}
 	if len(c.Members) == 0 {
 		return m.Members(ctx, via)
 	}
-	voters, err1 := l.allNamed(c.Members)
-	learners, err2 := l.allNamed(c.Learners)
+	voters, err1 := l.lookupNodes(c.Members)
+	learners, err2 := l.lookupNodes(c.Learners)
 	if err := cmp.Or(err1, err2); err != nil {
 		return nil, err
 	}
 	if len(learners) == 0 {
 		return nil, m.SetMembers(ctx, via, voters)
 	}
-	learning := l.has.Learning
+	learning := l.capabilities.Learning
 	if learning == nil {
 		return nil, unsupportedErr
 	}
 	return nil, learning.ChangeMembers(ctx, via, voters, learners)
 }
 
-func (l *Local) allNamed(ids []sut.NodeID) (nodes []sut.Node, err error) {
+func (l *Local) lookupNodes(ids []sut.NodeID) (nodes []sut.Node, err error) {
 	for _, id := range ids {
-		n, err := l.named(id)
+		n, err := l.lookupNode(id)
 		if err != nil {
 			return nil, err
 		}
@@ -126,7 +126,7 @@ func (l *Local) allNamed(ids []sut.NodeID) (nodes []sut.Node, err error) {
 	return nodes, nil
 }
 
-func (l *Local) named(id sut.NodeID) (sut.Node, error) {
+func (l *Local) lookupNode(id sut.NodeID) (sut.Node, error) {
 	n, ok := l.nodes[id]
 	if !ok {
 		return n, sut.Failed(fmt.Errorf("there is no node %q", id))
@@ -151,13 +151,14 @@ func newChangeResult(ids []sut.NodeID, err error) *changeResult {
 	return c
 }
 
-// unsupported is an error from the other side of the stream that wraps [errors.ErrUnsupported].
-type unsupported struct{ text string }
+// unsupportedError is an error from the other side of the stream that wraps
+// [errors.ErrUnsupported].
+type unsupportedError struct{ text string }
 
-func (u unsupported) Error() string { return u.text }
+func (u unsupportedError) Error() string { return u.text }
 
 // Is reports whether target is [errors.ErrUnsupported].
-func (u unsupported) Is(target error) bool { return target == errors.ErrUnsupported }
+func (u unsupportedError) Is(target error) bool { return target == errors.ErrUnsupported }
 
 func (c *changeResult) unwrap() ([]sut.NodeID, error) {
 	if c.Error == "" {
@@ -165,7 +166,7 @@ func (c *changeResult) unwrap() ([]sut.NodeID, error) {
 	}
 	err := errors.New(c.Error)
 	if c.Unsupported {
-		err = unsupported{c.Error}
+		err = unsupportedError{c.Error}
 	}
 	if c.Definite {
 		err = sut.Failed(err)
@@ -174,7 +175,7 @@ func (c *changeResult) unwrap() ([]sut.NodeID, error) {
 }
 
 func (r *Remote) change(ctx context.Context, c change) ([]sut.NodeID, error) {
-	rep, err := r.askWithin(ctx, request{Change: &c}, changeLimit+5*time.Second)
+	rep, err := r.callWithin(ctx, request{Change: &c}, changeLimit+5*time.Second)
 	switch {
 	case err != nil:
 		return nil, err

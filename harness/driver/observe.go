@@ -18,8 +18,9 @@ type observedExchange struct {
 // maxObservedText is the number of bytes of a request or a response that are passed on.
 const maxObservedText = 64 << 10
 
-// answerObserved returns the reply of respond, with the exchanges that it led to.
-func answerObserved(ctx context.Context, respond func(context.Context) reply) reply {
+// respondWithExchanges calls respond, and adds to its reply the exchanges with the store (requests
+// and their responses) that took place during the call.
+func respondWithExchanges(ctx context.Context, respond func(context.Context) reply) reply {
 	var mu sync.Mutex // guards seen
 	var seen []observedExchange
 	rep := respond(exchange.WithObserver(ctx, func(e exchange.Exchange) {

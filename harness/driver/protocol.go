@@ -28,9 +28,10 @@ type request struct {
 	Op     *history.Op `json:"op,omitempty"`
 	Status sut.NodeID  `json:"status,omitempty"`
 	Change *change     `json:"change,omitempty"`
-	// CPU asks for the CPU of the reply to a ping.
+	// CPU asks the driver to report its CPU time in reply.CPU. It applies only to a ping.
 	CPU bool `json:"cpu,omitempty"`
-	// Observe asks for the Exchanges of the reply.
+	// Observe asks the driver to report its requests to the store, and their responses, in
+	// reply.Exchanges.
 	Observe bool `json:"observe,omitempty"`
 }
 

@@ -22,21 +22,22 @@ var ErrGone = errors.New("the client driver is gone")
 // Remote runs operations through a driver at the other end of a stream. Its methods may be called
 // concurrently.
 type Remote struct {
-	changes
+	changeFunc
 	stream io.ReadWriteCloser
 	out    *lineWriter
 	now    func() time.Duration
 	limit  time.Duration // the time limit for a response
 
-	// offset converts times of the driver's clock to the clock of the run. The offset is the same for
-	// all operations, so their order is exactly that of the driver's clock. It is too large by less
-	// than a round trip through the stream. An operation without a response has only the harness's
-	// time of its invocation, which can then be early in comparison with other operations, but never
-	// late.
+	// offset is added to a time on the driver's clock to get a time on the run's clock. It is
+	// constant, so operations keep their exact order.
+	//
+	// The offset is an overestimate, by less than one round trip through the stream. That is the safe
+	// direction: an operation without a reply keeps the harness's own invocation time, which may then
+	// seem too early relative to other operations, but never too late.
 	offset time.Duration
 
 	mu      sync.Mutex
-	next    uint64                // guarded by mu
+	lastID  uint64                // guarded by mu
 	waiting map[uint64]chan reply // guarded by mu; nil once the stream has ended
 	err     error                 // why the stream has ended; guarded by mu
 	gone    chan struct{}         // closed when the stream has ended, before waiting calls return
@@ -64,7 +65,7 @@ func NewRemote(ctx context.Context, stream io.ReadWriteCloser, cfg Config) (*Rem
 		limit:   cfg.Timeout + 5*time.Second,
 		waiting: map[uint64]chan reply{}, gone: make(chan struct{}),
 	}
-	r.changes = r.change
+	r.changeFunc = r.change
 	hi := make(chan reply, 1)
 	r.waiting[0] = hi
 	go r.read()
@@ -88,14 +89,14 @@ func NewRemote(ctx context.Context, stream io.ReadWriteCloser, cfg Config) (*Rem
 	return r, nil
 }
 
-// compareClocks sets offset. The driver answers a ping at some moment between its sending and the
-// arrival of the response, so the shortest round trip gives the best bounds. offset is the upper
-// bound.
+// compareClocks sets offset. The driver reads its clock at some time between the sending of a ping
+// and the arrival of the reply, so the shortest round trip gives the tightest bounds. offset is the
+// upper bound.
 func (r *Remote) compareClocks(ctx context.Context) error {
 	best := time.Duration(1<<63 - 1)
 	for range pings {
 		sent := r.now()
-		rep, err := r.ask(ctx, request{})
+		rep, err := r.call(ctx, request{})
 		if err != nil {
 			return err
 		}
@@ -111,7 +112,7 @@ func (r *Remote) compareClocks(ctx context.Context) error {
 // operation says so.
 func (r *Remote) Do(ctx context.Context, op history.Op) Done {
 	invoked := r.now()
-	rep, err := r.ask(ctx, request{Op: &op})
+	rep, err := r.call(ctx, request{Op: &op})
 	if err != nil || rep.Op == nil {
 		if err == nil {
 			err = errors.New("the client driver sent an invalid answer")
@@ -131,7 +132,7 @@ func (r *Remote) Do(ctx context.Context, op history.Op) Done {
 
 // Status returns the status of a node.
 func (r *Remote) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) {
-	rep, err := r.ask(ctx, request{Status: id})
+	rep, err := r.call(ctx, request{Status: id})
 	if err != nil {
 		return sut.Status{}, err
 	}
@@ -150,7 +151,7 @@ func (r *Remote) Status(ctx context.Context, id sut.NodeID) (sut.Status, error) 
 
 // CPU returns the CPU time of the driver and its client programs, or nil if it is not known.
 func (r *Remote) CPU(ctx context.Context) cputime.Times {
-	rep, _ := r.ask(ctx, request{CPU: true}) // after an error the reply is empty
+	rep, _ := r.call(ctx, request{CPU: true}) // after an error the reply is empty
 	return rep.CPU
 }
 
@@ -172,11 +173,11 @@ func (r *Remote) Close() error {
 	return err
 }
 
-func (r *Remote) ask(ctx context.Context, req request) (reply, error) {
-	return r.askWithin(ctx, req, r.limit)
+func (r *Remote) call(ctx context.Context, req request) (reply, error) {
+	return r.callWithin(ctx, req, r.limit)
 }
 
-func (r *Remote) askWithin(
+func (r *Remote) callWithin(
 	ctx context.Context, req request, limit time.Duration,
 ) (reply, error) {
 	ch, observe := make(chan reply, 1), exchange.Observer(ctx)
@@ -186,8 +187,8 @@ func (r *Remote) askWithin(
 		r.mu.Unlock()
 		return reply{}, sut.Failed(sut.Own(ErrGone)) // the request was not sent
 	}
-	r.next++
-	req.ID = r.next
+	r.lastID++
+	req.ID = r.lastID
 	r.waiting[req.ID] = ch
 	r.mu.Unlock()
 	if err := r.out.write(req); err != nil {

@@ -56,12 +56,12 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, lookup Lookup) erro
 			return fmt.Errorf("read a request: %w", err)
 		}
 		if req.Op == nil && req.Status == "" && req.Change == nil {
-			w.reply(answerPing(req, now()))
+			w.reply(handlePing(req, now()))
 			continue
 		}
-		respond := func(ctx context.Context) reply { return answer(ctx, local, req, now) }
+		respond := func(ctx context.Context) reply { return handleRequest(ctx, local, req, now) }
 		if req.Observe {
-			pool.run(func() { w.reply(answerObserved(ctx, respond)) })
+			pool.run(func() { w.reply(respondWithExchanges(ctx, respond)) })
 		} else {
 			pool.run(func() { w.reply(respond(ctx)) })
 		}
@@ -95,7 +95,7 @@ func (p *goroutinePool) close() {
 	p.all.Wait()
 }
 
-func answerPing(req request, now time.Duration) reply {
+func handlePing(req request, now time.Duration) reply {
 	rep := reply{ID: req.ID, Now: now}
 	if req.CPU {
 		if used, ok := cputime.Tree(); ok {
@@ -105,7 +105,7 @@ func answerPing(req request, now time.Duration) reply {
 	return rep
 }
 
-func answer(ctx context.Context, local *Local, req request, now func() time.Duration) reply {
+func handleRequest(ctx context.Context, local *Local, req request, now func() time.Duration) reply {
 	if req.Op != nil {
 		d := local.Do(ctx, *req.Op)
 		return reply{ID: req.ID, Now: now(), Op: &d.Op, Leader: d.Leader}

@@ -131,8 +131,8 @@ type stagger struct {
 	interval float64 // the mean interval, in nanoseconds
 	next     time.Duration
 
-	burst float64 // the factor of the rate in a burst; 0 for no bursts
-	every time.Duration
+	burst       float64 // the factor of the rate in a burst; 0 for no bursts
+	burstPeriod time.Duration
 }
 
 // Waves is like Stagger, but with bursts: in the last fifth of each period of length every, the
@@ -142,23 +142,24 @@ func Waves(rate, burst float64, every time.Duration, rng *rand.Rand, g Generator
 	if burst <= 1 || every <= 0 {
 		return Stagger(rate, rng, g)
 	}
-	calm := rate / (0.8 + 0.2*burst)
+	baseRate := rate / (0.8 + 0.2*burst)
 	return &stagger{
-		Generator: g, rng: rng, interval: float64(time.Second) / calm, burst: burst, every: every,
+		Generator: g, rng: rng, interval: float64(time.Second) / baseRate,
+		burst: burst, burstPeriod: every,
 	}
 }
 
 // mean returns the mean interval between operations at time now.
 func (s *stagger) mean(now time.Duration) float64 {
-	if s.burst > 0 && now%s.every >= s.every/5*4 {
+	if s.burst > 0 && now%s.burstPeriod >= s.burstPeriod/5*4 {
 		return s.interval / s.burst
 	}
 	return s.interval
 }
 
-// Stagger spreads the operations of g over time: on average rate per second over all workers
-// together, at exponentially distributed intervals, like requests of many independent users. If the
-// workers cannot keep up, it makes up for at most a tenth of a second.
+// Stagger limits g to an average of rate operations per second, over all workers together. The
+// intervals are exponentially distributed, like requests of many independent users. If the workers
+// fall behind, at most a tenth of a second of the backlog is sent later.
 func Stagger(rate float64, rng *rand.Rand, g Generator) Generator {
 	return &stagger{Generator: g, rng: rng, interval: float64(time.Second) / rate}
 }
@@ -179,11 +180,11 @@ func (s *stagger) Next(now time.Duration, worker int) (history.Op, State) {
 // EachUntilOk offers each operation of ops again and again until it has ended Ok or the clock
 // reaches end. It is used for the reads at the end of a run, which must succeed on every node.
 // Operations are identified by F, Key and Node. The same operation is never under way twice, and is
-// retried after at least pause. A worker stays with a node that answers as long as there are
+// retried after at least pause. A worker stays with a node that responds as long as there are
 // operations for it, since each change of the node needs a new connection.
 func EachUntilOk(ops []history.Op, end, pause time.Duration) Generator {
-	e := &each{todo: map[string][]history.Op{}, end: end, pause: pause,
-		running: map[[3]string]tried{}, at: map[int]string{}}
+	e := &eachUntilOk{todo: map[string][]history.Op{}, end: end, pause: pause,
+		running: map[[3]string]attempt{}, lastNode: map[int]string{}}
 	for _, op := range ops {
 		if e.todo[op.Node] == nil {
 			e.nodes = append(e.nodes, op.Node)
@@ -193,26 +194,27 @@ func EachUntilOk(ops []history.Op, end, pause time.Duration) Generator {
 	return e
 }
 
-type each struct {
+// eachUntilOk is the generator of [EachUntilOk].
+type eachUntilOk struct {
 	// todo has a queue for each node. Time is the earliest time of the next attempt.
 	todo       map[string][]history.Op
 	nodes      []string
 	turn       int // the index of the node for the next worker that needs a node
 	end, pause time.Duration
 	now        time.Duration
-	running    map[[3]string]tried
-	at         map[int]string // the last node of each worker, unless its operation failed
+	running    map[[3]string]attempt
+	lastNode   map[int]string // the last node of each worker, unless its operation failed
 }
 
-// tried is an operation under way with its worker.
-type tried struct {
+// attempt is an operation in progress, with the worker that runs it.
+type attempt struct {
 	history.Op
 	worker int
 }
 
-func id(op history.Op) [3]string { return [3]string{op.F, op.Key, op.Node} }
+func identity(op history.Op) [3]string { return [3]string{op.F, op.Key, op.Node} }
 
-func (e *each) Next(now time.Duration, worker int) (history.Op, State) {
+func (e *eachUntilOk) Next(now time.Duration, worker int) (history.Op, State) {
 	e.now = now
 	if now >= e.end {
 		return history.Op{}, Done
@@ -220,7 +222,7 @@ func (e *each) Next(now time.Duration, worker int) (history.Op, State) {
 	if node, ok := e.nodeFor(worker); ok {
 		op := e.todo[node][0]
 		e.todo[node] = e.todo[node][1:]
-		e.running[id(op)], e.at[worker] = tried{op, worker}, node
+		e.running[identity(op)], e.lastNode[worker] = attempt{op, worker}, node
 		return op, Ready
 	}
 	first, left := e.end, len(e.running)
@@ -236,9 +238,9 @@ func (e *each) Next(now time.Duration, worker int) (history.Op, State) {
 }
 
 // nodeFor returns a node with an operation that is due: the worker's node, or the next in turn.
-func (e *each) nodeFor(worker int) (node string, ok bool) {
+func (e *eachUntilOk) nodeFor(worker int) (node string, ok bool) {
 	due := func(node string) bool { return len(e.todo[node]) > 0 && e.todo[node][0].Time <= e.now }
-	if node, ok = e.at[worker]; ok && due(node) {
+	if node, ok = e.lastNode[worker]; ok && due(node) {
 		return node, true
 	}
 	for range e.nodes {
@@ -250,12 +252,12 @@ func (e *each) nodeFor(worker int) (node string, ok bool) {
 	return "", false
 }
 
-func (e *each) Update(done history.Op) {
-	op, ok := e.running[id(done)]
+func (e *eachUntilOk) Update(done history.Op) {
+	op, ok := e.running[identity(done)]
 	if !ok {
 		return
 	}
-	delete(e.running, id(done))
+	delete(e.running, identity(done))
 	switch {
 	case done.IsLast():
 	case done.Type == history.Ok:
@@ -263,6 +265,6 @@ func (e *each) Update(done history.Op) {
 	default:
 		op.Time = e.now + e.pause
 		e.todo[op.Node] = append(e.todo[op.Node], op.Op)
-		delete(e.at, op.worker) // otherwise all workers may wait for the same node
+		delete(e.lastNode, op.worker) // otherwise all workers may wait for the same node
 	}
 }

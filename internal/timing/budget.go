@@ -6,19 +6,20 @@ import (
 	"time"
 )
 
-// ErrBudget is the cause of a context that a budget has ended.
+// ErrBudget is the cancellation cause of a context whose budget has run out. A budget is the total
+// time that the user allows for a command.
 var ErrBudget = errors.New("the budget ended")
 
-// CutObservation is the observation in a history that a budget cut the run.
+// CutObservation is the observation in a history that the budget ran out during the run.
 const CutObservation = "budget_cut"
 
-// The steps that follow a cut must end by these times after the budget; see [Linger]. A step that
-// ends early leaves its time to the next.
+// These are the deadlines of the clean-up steps, counted from the end of the budget; see [Linger].
+// A step that ends early leaves its time to the next.
 const (
 	ResponsesBy = 1 * time.Second  // pending operations get their responses
 	HealedBy    = 4 * time.Second  // faults are healed
 	LogsBy      = 7 * time.Second  // the logs are complete, and checking begins
-	CheckedBy   = 12 * time.Second // checkers and pictures are told to stop
+	CheckedBy   = 12 * time.Second // checking and rendering are cancelled
 	RemovedBy   = 17 * time.Second // the cluster is removed
 	EndedBy     = 18 * time.Second // the run has its result, or is abandoned
 )
@@ -41,12 +42,12 @@ func WithBudget(ctx context.Context, until time.Time) (context.Context, context.
 // IsCut reports whether a budget has ended ctx.
 func IsCut(ctx context.Context) bool { return errors.Is(context.Cause(ctx), ErrBudget) }
 
-// Linger returns a context for clean-up. It outlives ctx, but outlives the budget of ctx only by
-// the given time.
-func Linger(ctx context.Context, by time.Duration) (context.Context, context.CancelFunc) {
+// Linger returns a context for clean-up, which is not cancelled with ctx. If ctx has a budget, the
+// new context ends when grace has passed after the end of that budget.
+func Linger(ctx context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
 	ctx = context.WithoutCancel(ctx)
 	if end, ok := ctx.Value(budgetKey{}).(time.Time); ok {
-		return cancelAt(ctx, end.Add(by))
+		return cancelAt(ctx, end.Add(grace))
 	}
 	return context.WithCancel(ctx)
 }

@@ -67,7 +67,9 @@ func (s *Stopwatch) readMeters() {
 	for _, m := range s.series {
 		r := &reading{done: make(chan struct{})}
 		m.readings = append(m.readings, r)
-		go func() { // not joined: a write to a hung process returns only when that is removed
+		// Nothing waits for this goroutine. A meter that writes to a hung process returns only when the
+		// process is removed.
+		go func() {
 			defer close(r.done)
 			ctx, cancel := context.WithTimeout(context.Background(), readingLimit)
 			defer cancel()
@@ -94,8 +96,8 @@ func (m *series) addTo(phases []Phase) {
 	}
 }
 
-// increase returns the time between two readings. It is never negative, although the readings at
-// the ends of a short phase can overtake each other.
+// increase returns the CPU time that was used between two readings. Negative differences become 0:
+// readings run in the background, so those around a short phase may be taken out of order.
 func increase(before, now cputime.Times) cputime.Times {
 	used := cputime.Times{}
 	for group, d := range now {

@@ -31,7 +31,8 @@ const CrashStatesPhase = "crash states"
 // Stopwatch measures consecutive phases. The zero value is ready for use by one goroutine, and a
 // nil Stopwatch ignores all calls except [Stopwatch.Phases].
 type Stopwatch struct {
-	// Tell receives what the run is doing, in words that follow "the run is". It may be nil.
+	// Tell is called with a progress text that completes the sentence "the run is ...". It may be
+	// nil.
 	Tell func(activity string)
 	// OwnCPU returns the CPU time that the run has used in this process. It may be nil.
 	OwnCPU func() cputime.Times
@@ -53,7 +54,7 @@ func (s *Stopwatch) Begin(name string) {
 	}
 }
 
-// Doing says what the run is doing within its phase.
+// Doing reports the current activity within a phase to s.Tell.
 func (s *Stopwatch) Doing(activity string) {
 	if s != nil && s.Tell != nil {
 		s.Tell(activity)

@@ -1,6 +1,6 @@
-// Package timing decides how long a run works and waits. [New] computes all of that once, after the
-// cluster has booted, from the pace of the store and the settings of the user. [Stopwatch] measures
-// how long the phases of the run really took.
+// Package timing decides how long a run works and waits. [New] computes all durations once, after
+// the cluster has booted, from the startup time of the store and the user's settings. [Stopwatch]
+// measures how long the phases of the run really took.
 package timing
 
 import (
@@ -16,14 +16,17 @@ type Settings struct {
 	// Planned says that the run has a plan with faults. Faults that another program drives have no
 	// plan.
 	Planned bool
-	// Adjustable says that the user has set none of the plan's times, so they may follow the store.
+	// Adjustable is true if the user has set none of the plan's times, so they may be adapted to the
+	// speed of the store.
 	Adjustable bool
-	// Fitted says that the plan's times already follow the store, and are not stretched.
+	// Fitted is true if the plan's times are already adapted to the store, and must not be scaled
+	// again.
 	Fitted bool
 	// Search says that the run is one of many, and should not wait for faults that make no progress.
 	Search                 bool
 	Recovery, Availability Limit
-	// Passive says that something else disturbs a running cluster, for an unknown time.
+	// Passive is true if raftcheck only observes a running cluster, while another tool injects faults
+	// of unknown duration.
 	Passive bool
 	// Boot is [Faults.Boot]. Each of the plan's Steps may have to wait that long.
 	Boot  time.Duration
@@ -50,7 +53,8 @@ type Store struct {
 
 // Timing has the times of a run.
 type Timing struct {
-	// Pace is [Store.Start], since a restart of a node also takes the time of the runtime.
+	// Pace is the startup time, [Store.Start]. It includes the overhead of the runtime, since a
+	// restart of a node has that overhead too.
 	Pace Pace `json:"pace_ns"`
 	// Stretch is the factor by which the time limit and the times of the plan are multiplied.
 	Stretch float64 `json:"stretch"`
@@ -73,8 +77,8 @@ const Ending = "ending"
 
 // Faults says what the nemesis does when it is behind its plan. Zero durations mean no limit.
 type Faults struct {
-	// After HurryAfter, only the faults begin that the run still needs. After LastStart, only faults
-	// with when=last begin. Both count from the start of the work.
+	// After HurryAfter, the nemesis skips the faults that the run does not need. After LastStart, it
+	// skips all but those with when=last. Both count from the start of the work.
 	HurryAfter time.Duration `json:"hurry_after_ns"`
 	LastStart  time.Duration `json:"last_start_ns"`
 	// Hold is how long a step may wait until the cluster serves: long enough to prove an outage.
@@ -82,8 +86,8 @@ type Faults struct {
 	// Boot is how long the plan waits for a restarted node of a cluster that was already running. It
 	// is 0 if the run has seen the cluster boot.
 	Boot time.Duration `json:"boot_ns,omitempty"`
-	// Stall ends the plan once that much time has passed since HurryAfter, and since a fault that
-	// took effect was last injected or healed.
+	// Stall is a timeout that applies after HurryAfter: the plan ends if no effective fault has been
+	// injected or healed for this long.
 	Stall time.Duration `json:"stall_ns"`
 	// FollowStore says that each fault waits until the cluster serves again, and lasts as long as
 	// planned even if it began late.
@@ -152,8 +156,8 @@ func New(s Settings, store Store) Timing {
 	if s.Search {
 		t.Faults.Stall = t.Faults.Hold + retryTime
 	}
-	// Late required operations may double the work. Then each node may have to answer as many reads
-	// as the run had operations.
+	// Operations that the checkers still require after the time limit may take as long as the work.
+	// In the final reads, each node may then get as many reads as the run had operations.
 	ending := t.Work + t.Pace.Allow(minFinalReadTime) + time.Duration(s.Nodes)*t.Work
 	waits := t.HealWait() + t.RecoveryLimit + 2*t.ServiceWait() + t.CatchUpWait() +
 		t.QuiescenceWait() + 2*WatchTime(t.RecoveryLimit)
@@ -187,11 +191,11 @@ func (t Timing) afterBoot(wait time.Duration) time.Duration {
 	return time.Duration(t.Pace) + wait
 }
 
-// ServiceWait returns how long a run waits for a cluster after the last heal. That is longer than
-// recovery may take, so that a cluster that never serves is unavailable and not undecided.
+// ServiceWait returns how long a run waits for the cluster after the last heal. It exceeds the
+// recovery limit, so that the history of a cluster that never serves proves an outage.
 func (t Timing) ServiceWait() time.Duration { return t.afterBoot(t.RecoveryLimit * 3 / 2) }
 
-// ReadOnlyWait returns how long only readers work after a heal, if a node does not answer them.
+// ReadOnlyWait returns how long only readers work after a heal, if a node does not respond to them.
 func (t Timing) ReadOnlyWait() time.Duration { return t.afterBoot(t.RecoveryLimit * 5 / 4) }
 
 // OutageLimit returns the length of the outages that clients must be able to prove.
@@ -215,8 +219,9 @@ func StallLimit(recoveryLimit time.Duration) time.Duration {
 // CatchUpWait returns how long the end of a run waits for a member that is behind but advances.
 func (t Timing) CatchUpWait() time.Duration { return t.afterBoot(3 * StallLimit(t.RecoveryLimit)) }
 
-// WatchTime returns how long service must stay worse than normal, without a fault, before that is a
-// finding; 0 without a recovery limit. It is as long as a member may take to begin catching up.
+// WatchTime returns how long the service must stay degraded, without a fault, to become a finding;
+// 0 without a recovery limit. It equals [StallLimit], since a member may take that long to begin
+// catching up.
 func WatchTime(recoveryLimit time.Duration) time.Duration {
 	if recoveryLimit == 0 {
 		return 0

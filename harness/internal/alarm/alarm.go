@@ -20,24 +20,24 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
-// Kind says what can excuse an alarm.
+// Kind says under which conditions an alarm is exempt, and so does not count as a bug.
 type Kind uint8
 
 const (
 	// Certain alarms show a bug, whatever was done to the node.
 	Certain Kind = iota
-	// Crash alarms are printed exactly once by a process, which then ends. The exit of that process
-	// says whether there is an excuse.
+	// Crash alarms are printed exactly once by a process, which then exits. The cause of that exit
+	// decides whether the alarm is exempt.
 	Crash
-	// UnlessDamaged alarms are excused by a broken disk, a memory limit or wrong settings.
+	// UnlessDamaged alarms are exempt under a broken disk, a memory limit or wrong settings.
 	UnlessDamaged
-	// UnlessStopping alarms are excused like [UnlessDamaged], and also by a shutdown that raftcheck
-	// asked for.
+	// UnlessStopping alarms are exempt like [UnlessDamaged], and also during a shutdown that
+	// raftcheck requested.
 	UnlessStopping
 )
 
-// Timed reports whether the excuse depends on when the line was printed. A log does not say that,
-// so such alarms are recorded in the history while the node runs, and are checked from there.
+// Timed reports whether the exemption depends on when the line was printed. A log does not say
+// that, so such alarms are recorded in the history while the node runs, and are checked from there.
 func (k Kind) Timed() bool { return k == UnlessDamaged || k == UnlessStopping }
 
 // Pattern describes the lines of one kind of alarm.
@@ -81,7 +81,7 @@ func Parse(raw json.RawMessage) (*Set, error) {
 	return New(changes)
 }
 
-// New returns the built-in patterns with a system's changes. The error lists all mistakes.
+// New returns the built-in patterns with a system's changes. The error lists all invalid changes.
 func New(changes sut.Alarms) (*Set, error) {
 	s := &Set{patterns: builtIn()}
 	var names []string
@@ -98,17 +98,17 @@ func New(changes sut.Alarms) (*Set, error) {
 	s.patterns = slices.DeleteFunc(s.patterns, func(p Pattern) bool {
 		return slices.Contains(changes.Off, p.Name)
 	})
-	for _, own := range changes.Patterns {
-		if own.Name == "" || slices.Contains(names, own.Name) {
+	for _, custom := range changes.Patterns {
+		if custom.Name == "" || slices.Contains(names, custom.Name) {
 			errs = append(errs, fmt.Errorf("the pattern %q needs a name that no other pattern has",
-				own.Match))
+				custom.Match))
 		}
-		names = append(names, own.Name)
-		expr, err := compile(own.Match)
+		names = append(names, custom.Name)
+		expr, err := compile(custom.Match)
 		errs = append(errs, err)
-		p := Pattern{Name: own.Name, Class: class.Logged(own.Name),
+		p := Pattern{Name: custom.Name, Class: class.Logged(custom.Name),
 			find: wholeLine(func(line []byte) bool { return expr.Match(line) && !notice.Match(line) })}
-		if own.Excusable {
+		if custom.Excusable {
 			p.Kind = UnlessStopping
 		}
 		at := len(s.patterns)
@@ -150,7 +150,7 @@ func (s *Set) Find(line []byte) Alarm {
 			a = quoted[0]
 		}
 	}
-	return s.unlessDismissed(a, line)
+	return s.unlessIgnored(a, line)
 }
 
 // findInText returns the alarm of the first pattern that matches a line of plain text.
@@ -163,8 +163,8 @@ func (s *Set) findInText(line []byte) Alarm {
 	return Alarm{}
 }
 
-// unlessDismissed returns a, unless the system ignores its line or a client wrote its text.
-func (s *Set) unlessDismissed(a Alarm, line []byte) Alarm {
+// unlessIgnored returns a, unless the system ignores its line or a client wrote its text.
+func (s *Set) unlessIgnored(a Alarm, line []byte) Alarm {
 	if a.Pattern == nil || s.written.contain(a.Text) ||
 		slices.ContainsFunc(s.ignore, func(expr *regexp.Regexp) bool { return expr.Match(line) }) {
 		return Alarm{}
@@ -196,8 +196,8 @@ const Observation = "alarm"
 // booted. Its earlier processes were allowed to exit, so only their [Certain] alarms count.
 const BootRestart = "boot_restart"
 
-// Kept is a part of the notice that replaces the middle of a large log. It says that the alarms of
-// the missing part were kept, right before the notice. Timed alarms are in the history instead.
+// Kept appears in the notice that replaces the middle of a large log, if the alarm lines of the
+// removed part were preserved just before the notice. Timed alarms are in the history instead.
 const Kept = `"alarms":"kept"`
 
 // WithoutTime removes the time stamp that a container engine puts before a line.

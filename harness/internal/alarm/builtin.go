@@ -27,13 +27,14 @@ var (
 		`invalid-pointer-pair|allocation-tail-overwritten))`)
 	threadRace  = regexp.MustCompile(`WARNING: ThreadSanitizer: data race`)
 	threadError = regexp.MustCompile(`WARNING: ThreadSanitizer: heap-use-after-free`)
-	// Any other error is a signal or a lack of memory, which also ends a program without a sanitizer.
-	// A program may abort when its disk is broken.
+	// sanitizerCrash matches the remaining errors of sanitizers. They report a signal or a lack of
+	// memory, which would also end a program without a sanitizer. A fault may explain them: a program
+	// may abort when its disk is broken.
 	sanitizerCrash = regexp.MustCompile(
 		`==\d+== ?ERROR: ((HW)?Address|Memory|Thread|UndefinedBehavior)Sanitizer: `)
-	// Interpreters and Go print "runtime error" too. So the place must be a file of C or C++, or the
-	// message must be one of UBSan, whose place may also be a standard header or an address.
-	undefined = regexp.MustCompile(
+	// undefinedBehaviour matches a report of UBSan. Interpreters and Go print "runtime error" too, so
+	// the line must either name a C or C++ source file, or contain a known UBSan message.
+	undefinedBehaviour = regexp.MustCompile(
 		`^\S+\.(?i:c|cc|cpp|cxx|h|hh|hpp|hxx|inc|inl|ipp|tcc):\d+(:\d+)?: runtime error: |` +
 			`^\S*/c\+\+/\S+:\d+(:\d+)?: runtime error: |` +
 			`(:\d+|<unknown>|0x[0-9a-f]+\)?): runtime error: (` + undefinedMessages + `)`)
@@ -87,23 +88,24 @@ const FatalSignal = "fatal-signal"
 
 // builtIn returns the patterns that apply to every system.
 func builtIn() []Pattern {
-	isUndefined := matches(" runtime error: ", undefined)
+	isUndefined := matches(" runtime error: ", undefinedBehaviour)
 	return []Pattern{
-		{"go-panic", class.NodePanicked, Crash, beginning(Panic)},
-		{"go-fatal", class.NodeCrashed, Crash, beginning("fatal error: ")},
+		{"go-panic", class.NodePanicked, Crash, withPrefix(Panic)},
+		{"go-fatal", class.NodeCrashed, Crash, withPrefix("fatal error: ")},
 		{loggedPanic, class.NodePanicked, UnlessStopping, findLoggedPanic},
-		{"go-race", class.DataRace, Certain, from("DATA RACE", goRace)},
+		{"go-race", class.DataRace, Certain, startingAt("DATA RACE", goRace)},
 		{"asan", class.MemoryError, Certain, wholeLine(matches("Sanitizer: ", addressError))},
-		{"tsan-race", class.DataRace, Certain, from("Sanitizer: ", threadRace)},
-		{"tsan-memory", class.MemoryError, Certain, from("Sanitizer: ", threadError)},
+		{"tsan-race", class.DataRace, Certain, startingAt("Sanitizer: ", threadRace)},
+		{"tsan-memory", class.MemoryError, Certain, startingAt("Sanitizer: ", threadError)},
 		{"ubsan", class.UndefinedBehaviour, Certain, wholeLine(func(line []byte) bool {
 			return isUndefined(line) && !matches(" runtime error: ", wellDefined)(line)
 		})},
 		{"sanitizer-crash", class.NodeCrashed, UnlessStopping, wholeLine(func(line []byte) bool {
 			return matches("Sanitizer: ", sanitizerCrash)(line) && !addressError.Match(line)
 		})},
-		{"rust-panic", class.NodePanicked, UnlessStopping, from("anic", rustPanic)},
-		{"java-exception", class.UncaughtException, UnlessStopping, from(" in thread ", javaException)},
+		{"rust-panic", class.NodePanicked, UnlessStopping, startingAt("anic", rustPanic)},
+		{"java-exception", class.UncaughtException, UnlessStopping,
+			startingAt(" in thread ", javaException)},
 		// Stores assert that their writes to disk succeed.
 		{"antithesis", class.AssertionFailed, UnlessDamaged, wholeLine(func(line []byte) bool {
 			return antithesis.Parse(line).Failed()
@@ -117,11 +119,12 @@ func builtIn() []Pattern {
 
 // findLoggedPanic is the finder of [loggedPanic].
 func findLoggedPanic(line []byte) []byte {
-	// A crash begins its line, and indents the panics that it raised again.
+	// A line that begins with "panic: ", even after indentation, belongs to a real crash, which the
+	// pattern go-panic reports.
 	if !mentionsPanic(line) || bytes.HasPrefix(bytes.TrimSpace(line), []byte(Panic)) {
 		return nil
 	}
-	if text := from("panic", goPanic)(line); text != nil {
+	if text := startingAt("panic", goPanic)(line); text != nil {
 		return text
 	}
 	if panicFrame.Match(line) || panicWord.Match(line) && traceStart.Match(line) {
@@ -145,14 +148,14 @@ func wholeLine(isAlarm func(line []byte) bool) finder {
 	}
 }
 
-// beginning returns a finder for the lines that begin with prefix.
-func beginning(prefix string) finder {
+// withPrefix returns a finder for the lines that begin with prefix.
+func withPrefix(prefix string) finder {
 	return wholeLine(func(line []byte) bool { return bytes.HasPrefix(line, []byte(prefix)) })
 }
 
-// from returns a finder for a report that begins with a match of expr, anywhere in a line and apart
-// from its colours. Every match contains text, and looking for text first is much faster.
-func from(text string, expr *regexp.Regexp) finder {
+// startingAt returns a finder for a report that begins with a match of expr anywhere in a line.
+// Colour codes are ignored. text is a substring of every match, and serves as a fast prefilter.
+func startingAt(text string, expr *regexp.Regexp) finder {
 	return func(line []byte) []byte {
 		if !bytes.Contains(line, []byte(text)) {
 			return nil
@@ -165,8 +168,8 @@ func from(text string, expr *regexp.Regexp) finder {
 	}
 }
 
-// matches returns a function that reports whether [from] finds something in a line.
+// matches returns a function that reports whether [startingAt] finds a report in a line.
 func matches(text string, expr *regexp.Regexp) func([]byte) bool {
-	find := from(text, expr)
+	find := startingAt(text, expr)
 	return func(line []byte) bool { return find(line) != nil }
 }

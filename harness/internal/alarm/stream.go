@@ -7,15 +7,14 @@ import (
 // traceWithin is how many lines after the message of a Go panic its stack trace may begin.
 const traceWithin = 4
 
-// Stream finds the alarms in the consecutive lines of one node. Beyond [Set.Find], it finds a Go
-// panic with any message in the middle of a line: the stack trace that follows tells it from a line
-// that only mentions the word.
+// Stream finds the alarms in the consecutive log lines of one node. In addition to the alarms of
+// [Set.Find], it reports any line with the word "panic" that is followed by a Go stack trace.
 type Stream struct {
 	set *Set
-	// suspect is the latest line with the word "panic" if it had no alarm, and left is the number of
-	// lines in which its trace may still begin.
-	suspect []byte
-	left    int
+	// panicLine is the latest line that has the word "panic" but matched no pattern. It becomes an
+	// alarm if a stack trace begins within linesLeft lines.
+	panicLine []byte
+	linesLeft int
 }
 
 // Stream returns a new stream of lines.
@@ -25,16 +24,17 @@ func (s *Set) Stream() *Stream { return &Stream{set: s} }
 func (s *Stream) Next(line []byte) Alarm {
 	a := s.set.Find(line)
 	line = WithoutTime(line)
-	switch s.left--; {
+	switch s.linesLeft--; {
 	case a.Pattern != nil:
-		s.suspect, s.left = nil, traceWithin // the next trace belongs to this alarm
-	case s.left >= 0 && traceStart.Match(line):
-		if s.left = 0; s.suspect != nil {
-			text := s.suspect[max(bytes.Index(s.suspect, []byte(Panic)), 0):]
-			a = s.set.unlessDismissed(Alarm{s.set.Named(loggedPanic), text}, s.suspect)
+		s.panicLine, s.linesLeft = nil, traceWithin // the next trace belongs to this alarm
+	case s.linesLeft >= 0 && traceStart.Match(line):
+		s.linesLeft = 0
+		if s.panicLine != nil {
+			text := s.panicLine[max(bytes.Index(s.panicLine, []byte(Panic)), 0):]
+			a = s.set.unlessIgnored(Alarm{s.set.Named(loggedPanic), text}, s.panicLine)
 		}
-	case (s.left < 0 || s.suspect != nil) && mentionsPanic(line) && panicWord.Match(line):
-		s.suspect, s.left = bytes.Clone(line), traceWithin
+	case (s.linesLeft < 0 || s.panicLine != nil) && mentionsPanic(line) && panicWord.Match(line):
+		s.panicLine, s.linesLeft = bytes.Clone(line), traceWithin
 	}
 	return a
 }

@@ -11,8 +11,8 @@ import (
 // quotedString matches a string of JSON or logfmt.
 var quotedString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 
-// keywords has a word of each built-in pattern that may match in a string. Few lines have such a
-// word, and only these lines are decoded.
+// keywords is a prefilter: only lines with one of these words are decoded. It has a word for each
+// built-in pattern that can match inside a quoted string.
 var keywords = [][]byte{[]byte("panic"), []byte("Exception"), []byte("Sanitizer"),
 	[]byte("DATA RACE"), []byte("runtime error")}
 
@@ -27,7 +27,8 @@ func (s *Set) findInStrings(line []byte) (all []Alarm) {
 		for i, text := range lines {
 			a := s.findInText(text)
 			if a.Pattern != nil && a.Kind == Crash { // a process that can still log has not crashed
-				if a.Pattern = nil; bytes.HasPrefix(text, []byte(Panic)) {
+				a.Pattern = nil
+				if bytes.HasPrefix(text, []byte(Panic)) {
 					a.Pattern = s.Named(loggedPanic)
 				}
 			}

@@ -8,8 +8,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// RecordWritten takes note of an operation. If a client sends a key or a value that looks like an
-// alarm, the store may log it, and that text is no alarm from then on.
+// RecordWritten remembers the key and the value of a client's operation if they look like an alarm.
+// The store may log them, so such text is ignored in logs from then on.
 func (s *Set) RecordWritten(op *history.Op) {
 	if op.Type != history.Invoke || !op.Process.IsClient() {
 		return

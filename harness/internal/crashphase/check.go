@@ -20,22 +20,25 @@ const (
 	maxFailuresPerNode = 2
 )
 
-// nodeCheck starts one node alone on its crash states. It reports a failure only if the node fails
-// that way neither on a state without data loss nor on an empty directory.
+// nodeCheck tests the crash states of one isolated node. Two control experiments rule out other
+// causes of a failure: a start on the baseline, which is a state without data loss, and a start on
+// an empty directory.
 type nodeCheck struct {
-	loneNode
+	isolatedNode
 	phase *Phase
-	// limit is how long a start may take.
-	limit time.Duration
-	// hangLimit is the least time after which a silent node hangs; 0 for never.
+	// startLimit is how long a start may take.
+	startLimit time.Duration
+	// hangLimit is the minimum time without a response that counts as a hang; 0 disables the
+	// detection of hangs.
 	hangLimit time.Duration
 	// hasSavedStates says that the states come from an earlier run.
 	hasSavedStates bool
 
-	baseline loneStart
-	// withoutData is the symptom of a start on an empty directory, if that has failed. Many nodes need
-	// their peers until they have joined the cluster.
-	withoutData string
+	// baseline is the result of the first start on the baseline.
+	baseline startResult
+	// emptyDirSymptom caches the symptom of a failed start on an empty directory. Such failures are
+	// common, since many nodes need their peers until they have joined the cluster.
+	emptyDirSymptom string
 	// isSilentWithoutData caches [nodeCheck.waitsForPeers].
 	isSilentWithoutData *bool
 
@@ -48,12 +51,12 @@ type untestableError string
 
 func (e untestableError) Error() string { return string(e) }
 
-// checkAll checks up to most states, for about the given time after the baseline.
-func (c *nodeCheck) checkAll(ctx context.Context, most int, within time.Duration) error {
+// checkAll measures the baseline, and then checks up to maxStates states for about timeLimit.
+func (c *nodeCheck) checkAll(ctx context.Context, maxStates int, timeLimit time.Duration) error {
 	began := time.Now()
-	err := c.startBaseline(ctx)
-	end := time.Now().Add(within)
-	for n := 0; err == nil && n < most && len(c.failures) < maxFailuresPerNode &&
+	err := c.measureBaseline(ctx)
+	end := time.Now().Add(timeLimit)
+	for n := 0; err == nil && n < maxStates && len(c.failures) < maxFailuresPerNode &&
 		(n < minStatesPerNode || time.Now().Before(end)); n++ {
 		var next crashstate.Loaded
 		next, err = c.load(ctx, crashstate.Next)
@@ -71,32 +74,33 @@ func (c *nodeCheck) checkAll(ctx context.Context, most int, within time.Duration
 	}
 	c.summary.Took += time.Since(began)
 	_, isUnable := errors.AsType[cluster.Unable](err)
-	if _, is := errors.AsType[untestableError](err); is || isUnable {
+	if _, isUntestable := errors.AsType[untestableError](err); isUntestable || isUnable {
 		c.summary.Untestable, err = fmt.Sprintf("%s: %v", c.id, err), nil
 	}
 	return err
 }
 
-// startBaseline measures how the isolated node behaves on an undamaged state.
-func (c *nodeCheck) startBaseline(ctx context.Context) (err error) {
-	c.baseline, err = c.startOnBaseline(ctx, c.limit,
-		func(s *loneStart) bool { return s.UsedDisk && c.answers(ctx, s, loneStatusTimeout) })
+// measureBaseline measures how the isolated node behaves on an undamaged state.
+func (c *nodeCheck) measureBaseline(ctx context.Context) (err error) {
+	c.baseline, err = c.startOnBaseline(ctx, c.startLimit,
+		func(s *startResult) bool { return s.UsedDisk && c.pollStatus(ctx, s, shortStatusTimeout) })
 	if err == nil && !c.baseline.UsedDisk {
 		return untestableError(fmt.Sprintf("started without its peers, the node opens no file in its "+
-			"data directory within %v", c.limit.Round(time.Second)))
+			"data directory within %v", c.startLimit.Round(time.Second)))
 	}
 	return err
 }
 
-// startOnBaseline is [loneNode.start] on the baseline. A failure is an error.
+// startOnBaseline loads the baseline and calls [isolatedNode.start]. If the node fails, the error
+// is an [untestableError].
 func (c *nodeCheck) startOnBaseline(
-	ctx context.Context, limit time.Duration, isReady func(*loneStart) bool,
-) (loneStart, error) {
+	ctx context.Context, limit time.Duration, isReady func(*startResult) bool,
+) (startResult, error) {
 	switch loaded, err := c.load(ctx, crashstate.Baseline); {
 	case err != nil:
-		return loneStart{}, err
+		return startResult{}, err
 	case !loaded.Found:
-		return loneStart{}, untestableError("could not capture a state without data loss: " +
+		return startResult{}, untestableError("could not capture a state without data loss: " +
 			cmp.Or(loaded.Why, "the node joined the cluster too late"))
 	}
 	s, err := c.start(ctx, limit, isReady)
@@ -111,42 +115,42 @@ func (c *nodeCheck) startOnBaseline(
 	return s, err
 }
 
-// hasRecovered reports whether a start got as far as the baseline. If the baseline did not respond,
-// the only signs are that the node has used its disk and a good share of the baseline's CPU time. A
-// start script that sleeps does neither.
-func (c *nodeCheck) hasRecovered(s *loneStart) bool {
+// hasRecovered reports whether the start s got as far as the start on the baseline. If the node did
+// not respond even on the baseline, s counts as recovered when it has used the disk and a third of
+// the baseline's CPU time. A start script that only sleeps does neither.
+func (c *nodeCheck) hasRecovered(s *startResult) bool {
 	const cpuShare = 3
-	if c.baseline.answered {
-		return s.answered
+	if c.baseline.responded {
+		return s.responded
 	}
 	return s.UsedDisk && s.CPU >= c.baseline.CPU/cpuShare
 }
 
-// startAndSettle starts the node on the files of its disk, and waits until it has recovered.
-func (c *nodeCheck) startAndSettle(ctx context.Context) (loneStart, error) {
-	return c.start(ctx, c.limit, func(s *loneStart) bool {
-		return (!c.baseline.answered || c.answers(ctx, s, loneStatusTimeout)) && c.hasRecovered(s)
+// startUntilRecovered starts the node on the files of its disk, and waits until it has recovered.
+func (c *nodeCheck) startUntilRecovered(ctx context.Context) (startResult, error) {
+	return c.start(ctx, c.startLimit, func(s *startResult) bool {
+		return (!c.baseline.responded || c.pollStatus(ctx, s, shortStatusTimeout)) && c.hasRecovered(s)
 	})
 }
 
 // check starts the node on the state that was loaded, and then on the files that its recovery left.
 func (c *nodeCheck) check(ctx context.Context, state crashstate.State) error {
-	s, err := c.startPatiently(ctx)
+	s, err := c.startAndDetectHang(ctx)
 	if err == nil && !s.failed() && c.hasRecovered(&s) {
-		var left crashstate.Loaded
-		if left, err = c.load(ctx, crashstate.AsItIs); err != nil || !left.Found {
+		var afterRecovery crashstate.Loaded
+		if afterRecovery, err = c.load(ctx, crashstate.AsItIs); err != nil || !afterRecovery.Found {
 			c.summary.Undecided++
 			return err
 		}
-		state = crashstate.State{Crash: crashstate.Kill, At: left.State.At, Earlier: new(state)}
-		s, err = c.startPatiently(ctx)
+		state = crashstate.State{Crash: crashstate.Kill, At: afterRecovery.State.At, Earlier: new(state)}
+		s, err = c.startAndDetectHang(ctx)
 	}
 	switch {
 	case err != nil:
 		return err
 	case s.failed():
-		return c.confirm(ctx, state, &s)
-	case s.hung > 0:
+		return c.confirmFailure(ctx, state, &s)
+	case s.hungFor > 0:
 		return c.confirmHang(ctx, state, &s)
 	case c.hasRecovered(&s):
 		c.summary.Recovered++
@@ -156,39 +160,42 @@ func (c *nodeCheck) check(ctx context.Context, state crashstate.State) error {
 	return nil
 }
 
-// confirm records a failed start on the current state, unless it may have another cause than the
-// state. An exit without an alarm must also repeat.
-func (c *nodeCheck) confirm(ctx context.Context, state crashstate.State, s *loneStart) error {
+// confirmFailure records the failed start s, if control experiments show that the current state
+// caused it. If the node exited without logging an alarm, it must also fail on a second attempt.
+func (c *nodeCheck) confirmFailure(
+	ctx context.Context, state crashstate.State, s *startResult,
+) error {
 	needsPeers, err := c.needsPeers(ctx, s)
 	if err != nil {
 		return err
 	}
-	var again loneStart
+	var retry startResult
 	if !needsPeers {
 		if _, err = c.load(ctx, crashstate.Current); err == nil {
-			again, err = c.start(ctx, survivalTimeFor(s), never)
+			retry, err = c.start(ctx, survivalTimeFor(s), neverReady)
 		}
 	}
 	switch {
 	case err != nil:
 		return err
-	case needsPeers, s.exit != nil && s.exit.OOM, s.pattern == nil && !again.failed():
+	case needsPeers, s.exit != nil && s.exit.OOM, s.pattern == nil && !retry.failed():
 		c.summary.Undecided++
 		return nil
 	}
-	// The node may give up some time after it has answered.
-	if _, err := c.startOnBaseline(ctx, survivalTimeFor(s), never); err != nil {
+	// The first start on the baseline ended as soon as the node responded. Check that the node does
+	// not exit there too if it runs for longer.
+	if _, err := c.startOnBaseline(ctx, survivalTimeFor(s), neverReady); err != nil {
 		return err
 	}
-	return c.addFailure(ctx, state, s, !again.failed())
+	return c.addFailure(ctx, state, s, !retry.failed())
 }
 
 // addFailure records and saves a failure on the current state. once says that it did not repeat.
 func (c *nodeCheck) addFailure(
-	ctx context.Context, state crashstate.State, s *loneStart, once bool,
+	ctx context.Context, state crashstate.State, s *startResult, once bool,
 ) error {
 	f := crashresult.Failure{Launch: c.host.Launched(), State: state, Line: s.line,
-		Once: once, Hung: s.hung, Lines: logexcerpt.LastLines(s.text)}
+		Once: once, Hung: s.hungFor, Lines: logexcerpt.LastLines(s.text)}
 	if !c.hasSavedStates { // a node may write before the clock of the run starts
 		f.Time = max(state.First().At.Sub(c.phase.RunBegan), time.Millisecond)
 	}
@@ -204,18 +211,18 @@ func (c *nodeCheck) addFailure(
 }
 
 // needsPeers reports whether the node fails in the same way on an empty directory.
-func (c *nodeCheck) needsPeers(ctx context.Context, s *loneStart) (bool, error) {
-	if c.withoutData == "" {
+func (c *nodeCheck) needsPeers(ctx context.Context, s *startResult) (bool, error) {
+	if c.emptyDirSymptom == "" {
 		if err := c.loadEmpty(ctx); err != nil {
 			return false, err
 		}
-		empty, err := c.start(ctx, survivalTimeFor(s), never)
+		empty, err := c.start(ctx, survivalTimeFor(s), neverReady)
 		if err != nil {
 			return false, err
 		}
-		c.withoutData = empty.symptom()
+		c.emptyDirSymptom = empty.symptom()
 	}
-	return c.withoutData == s.symptom(), nil
+	return c.emptyDirSymptom == s.symptom(), nil
 }
 
 // loadEmpty removes everything that the node has written from its disk.
@@ -228,7 +235,7 @@ func (c *nodeCheck) loadEmpty(ctx context.Context) error {
 }
 
 // survivalTimeFor returns how long another start must live to show that it does not fail as s did.
-func survivalTimeFor(s *loneStart) time.Duration { return 2*s.took + time.Second }
+func survivalTimeFor(s *startResult) time.Duration { return 2*s.took + time.Second }
 
-// never keeps a node running until its limit.
-func never(*loneStart) bool { return false }
+// neverReady is an isReady function that keeps the node running until the time limit.
+func neverReady(*startResult) bool { return false }

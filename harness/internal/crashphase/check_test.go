@@ -17,11 +17,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashstate"
 )
 
-// conduct is what a scripted node does on some files.
-type conduct struct {
+// behaviour is what a scripted node does on some files.
+type behaviour struct {
 	prints     string
 	exitsAfter time.Duration // 0 for never
-	silent     bool          // it does not answer
+	silent     bool          // it does not respond
 	sleeps     bool          // it uses neither its disk nor the CPU
 	readyAfter time.Duration
 	starves    bool // it always waits for a CPU
@@ -31,12 +31,12 @@ type conduct struct {
 // scriptedHost has a single crash state, named "state". A start adds "+" to the name of its files.
 type scriptedHost struct {
 	cluster.Host
-	script func(files string, starts int) conduct
+	script func(files string, starts int) behaviour
 	output *outputReader
 
 	files, current string
 	starts         map[string]int
-	now            conduct
+	now            behaviour
 	began          time.Time
 }
 
@@ -99,10 +99,12 @@ func (*scriptedHost) Divert(context.Context, func([]byte)) error { return nil }
 func (*scriptedHost) Launched() crashstate.Launch                { return crashstate.Launch{} }
 
 func TestOnlyTheStateIsBlamedOnTheStore(t *testing.T) {
-	exits := func(text string) conduct { return conduct{prints: text, exitsAfter: time.Millisecond} }
+	exits := func(text string) behaviour {
+		return behaviour{prints: text, exitsAfter: time.Millisecond}
+	}
 	const trace = "panic: runtime error: index out of range\n\ngoroutine 1 [running]:\n" +
 		"example.com/wal.Open(0x1)\n"
-	type script = map[string]conduct
+	type script = map[string]behaviour
 	for _, c := range []struct {
 		name   string
 		script script
@@ -153,9 +155,9 @@ func TestOnlyTheStateIsBlamedOnTheStore(t *testing.T) {
 			script: script{"state": {silent: true}, "empty": {silent: true}}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			got := checkScripted(t, func(files string, starts int) conduct {
+			got := checkScripted(t, func(files string, starts int) behaviour {
 				if c.once && starts > 1 {
-					return conduct{}
+					return behaviour{}
 				}
 				return c.script[files]
 			})
@@ -167,8 +169,8 @@ func TestOnlyTheStateIsBlamedOnTheStore(t *testing.T) {
 }
 
 func TestAHangDoesNotCountIfTheBaselineStopsResponding(t *testing.T) {
-	got := checkScripted(t, func(files string, starts int) conduct {
-		return conduct{silent: files == "state" || starts > 1}
+	got := checkScripted(t, func(files string, starts int) behaviour {
+		return behaviour{silent: files == "state" || starts > 1}
 	})
 	if want := "1 undecided"; got != want {
 		t.Errorf("got %q, want %q", got, want)
@@ -176,14 +178,14 @@ func TestAHangDoesNotCountIfTheBaselineStopsResponding(t *testing.T) {
 }
 
 // checkScripted checks a scripted node, and returns its results with semicolons between them.
-func checkScripted(t *testing.T, script func(string, int) conduct) string {
+func checkScripted(t *testing.T, script func(string, int) behaviour) string {
 	patterns, err := alarm.Of(nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	h := &scriptedHost{script: script, output: &outputReader{patterns: patterns},
 		starts: map[string]int{}}
-	c := &nodeCheck{loneNode: loneNode{"n1", h, h.Status, h.output}, limit: minStartLimit,
+	c := &nodeCheck{isolatedNode: isolatedNode{"n1", h, h.Status, h.output}, startLimit: minStartLimit,
 		hangLimit: 10 * time.Second,
 		phase:     &Phase{Spec: cluster.Spec{LogDir: t.TempDir()}}}
 	synctest.Test(t, func(t *testing.T) {

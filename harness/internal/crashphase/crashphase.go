@@ -28,7 +28,7 @@ const (
 	// crashStateShare limits the time for crash states to 1/crashStateShare of the run's duration so
 	// far.
 	crashStateShare = 4
-	// minStartLimit is the least time that a lone node gets to recover.
+	// minStartLimit is the minimum time that an isolated node gets to recover.
 	minStartLimit = 2 * time.Second
 )
 
@@ -94,7 +94,7 @@ func (p *Phase) Run(ctx context.Context) ([]Result, error) {
 // isolateNodes kills all nodes and cuts their links. It returns a check for each node that has
 // crash states to test.
 func (p *Phase) isolateNodes(ctx context.Context) (checks []*nodeCheck, _ error) {
-	var lone []loneNode
+	var nodes []isolatedNode
 	var ids []sut.NodeID
 	for _, n := range p.Nodes {
 		host, ok := p.Cluster.Host(n.ID).(nodeHost)
@@ -105,23 +105,26 @@ func (p *Phase) isolateNodes(ctx context.Context) (checks []*nodeCheck, _ error)
 		if err := host.Divert(ctx, output.read); err != nil { // before a node can miss its peers
 			return nil, err
 		}
-		lone, ids = append(lone, loneNode{n.ID, host, p.Status, output}), append(ids, n.ID)
+		nodes, ids = append(nodes, isolatedNode{n.ID, host, p.Status, output}), append(ids, n.ID)
 	}
-	for i, n := range lone {
+	for i, n := range nodes {
 		_, err := n.host.Finish(ctx)
 		if err = errors.Join(err, n.host.Cut(ctx, slices.Delete(slices.Clone(ids), i, i+1))); err != nil {
 			return nil, err
 		}
-		if n.output.take(); p.hasStatesToTest(n.id) {
-			checks = append(checks, &nodeCheck{loneNode: n, phase: p,
-				limit: max(minStartLimit, time.Duration(p.Timing.Pace)), hangLimit: p.Timing.ServiceWait()})
+		n.output.take() // discard the output of the process that was just killed
+		if p.hasStatesToTest(n.id) {
+			checks = append(checks, &nodeCheck{isolatedNode: n, phase: p,
+				startLimit: max(minStartLimit, time.Duration(p.Timing.Pace)),
+				hangLimit:  p.Timing.ServiceWait()})
 		}
 	}
 	return checks, nil
 }
 
-// hasStatesToTest reports whether a node is tested. A node that has left the cluster may refuse to
-// start.
+// hasStatesToTest reports whether a node takes part in the phase. If states of an earlier run are
+// replayed, the node must own one of them. Otherwise it must have a data directory and be a member,
+// since a removed node may rightly refuse to start.
 func (p *Phase) hasStatesToTest(id sut.NodeID) bool {
 	if saved := p.Spec.CrashStates.Saved; len(saved) > 0 {
 		return slices.ContainsFunc(saved, func(s crashstate.Saved) bool { return s.Node == string(id) })
@@ -144,7 +147,7 @@ func (c *nodeCheck) checkSaved(ctx context.Context, all []crashstate.Saved) erro
 		err := c.host.CallAgent(ctx, crashstate.OpImport,
 			crashstate.Import{State: saved.State, Files: saved.Files, Baseline: saved.Baseline}, nil)
 		if err == nil {
-			err = c.checkAll(ctx, 1, c.limit)
+			err = c.checkAll(ctx, 1, c.startLimit)
 		}
 		if err != nil {
 			return err
@@ -154,13 +157,13 @@ func (c *nodeCheck) checkSaved(ctx context.Context, all []crashstate.Saved) erro
 }
 
 // launchAs gives the node the build and the command that it had in an earlier run.
-func (c *nodeCheck) launchAs(ctx context.Context, how crashstate.Launch) error {
-	if host, ok := c.host.(cluster.Upgrader); ok && how.Upgraded {
+func (c *nodeCheck) launchAs(ctx context.Context, launch crashstate.Launch) error {
+	if host, ok := c.host.(cluster.Upgrader); ok && launch.Upgraded {
 		host.Upgrade()
 	}
 	p := c.phase
 	host, ok := c.host.(cluster.Joiner)
-	if !ok || !how.Joined || p.Membership == nil {
+	if !ok || !launch.Joined || p.Membership == nil {
 		return nil
 	}
 	isSelf := func(n sut.Node) bool { return n.ID == c.id }

@@ -8,14 +8,16 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// hangFactor is how many times longer than on its baseline a node may always take to respond.
+// hangFactor scales the hang limit for slow stores: a node gets at least this multiple of the time
+// that it took on its baseline, the state without data loss.
 const hangFactor = 10
 
-// startPatiently is [nodeCheck.startAndSettle] on the current state. If the node responds on its
-// baseline and on an empty directory, but not here, it gets a second and much longer start.
-func (c *nodeCheck) startPatiently(ctx context.Context) (loneStart, error) {
-	s, err := c.startAndSettle(ctx)
-	if err != nil || !s.isSilent() || !c.baseline.answered || c.hangLimit == 0 {
+// startAndDetectHang starts the node on the current state. If the node stays silent, although it is
+// not silent on its baseline or on an empty directory, it is started again with a much longer
+// timeout. If it still stays silent, hungFor is set in the result.
+func (c *nodeCheck) startAndDetectHang(ctx context.Context) (startResult, error) {
+	s, err := c.startUntilRecovered(ctx)
+	if err != nil || !s.isSilent() || !c.baseline.responded || c.hangLimit == 0 {
 		return s, err
 	}
 	if waits, err := c.waitsForPeers(ctx); err != nil || waits {
@@ -25,14 +27,15 @@ func (c *nodeCheck) startPatiently(ctx context.Context) (loneStart, error) {
 		return s, err
 	}
 	limit := max(c.hangLimit, hangFactor*c.baseline.took)
-	late, isIdleLate := time.Now().Add(limit*3/4), false
-	s, err = c.start(ctx, limit, func(s *loneStart) bool {
-		isIdleLate = isIdleLate || s.Idle && time.Now().After(late)
-		return c.answers(ctx, s, timing.StatusTimeout)
+	lastQuarter, idleNearEnd := time.Now().Add(limit*3/4), false
+	s, err = c.start(ctx, limit, func(s *startResult) bool {
+		idleNearEnd = idleNearEnd || s.Idle && time.Now().After(lastQuarter)
+		return c.pollStatus(ctx, s, timing.StatusTimeout)
 	})
-	// A node that neither sleeps nor spins is waiting for a busy machine.
-	if s.isSilent() && (isIdleLate || s.CPU > limit*3/4) {
-		s.hung = limit
+	// A hung node is either blocked or in an endless loop. A node that is neither idle nor using the
+	// CPU is only waiting for a busy machine.
+	if s.isSilent() && (idleNearEnd || s.CPU > limit*3/4) {
+		s.hungFor = limit
 	}
 	return s, err
 }
@@ -43,7 +46,7 @@ func (c *nodeCheck) waitsForPeers(ctx context.Context) (bool, error) {
 		if err := c.loadEmpty(ctx); err != nil {
 			return false, err
 		}
-		s, err := c.startAndSettle(ctx)
+		s, err := c.startUntilRecovered(ctx)
 		if err != nil {
 			return false, err
 		}
@@ -53,10 +56,10 @@ func (c *nodeCheck) waitsForPeers(ctx context.Context) (bool, error) {
 }
 
 // confirmHang records a hang on the current state, if the node still responds on its baseline.
-func (c *nodeCheck) confirmHang(ctx context.Context, state crashstate.State, s *loneStart) error {
-	control, err := c.startOnBaseline(ctx, c.limit,
-		func(s *loneStart) bool { return c.answers(ctx, s, loneStatusTimeout) })
-	if err != nil || !control.answered {
+func (c *nodeCheck) confirmHang(ctx context.Context, state crashstate.State, s *startResult) error {
+	control, err := c.startOnBaseline(ctx, c.startLimit,
+		func(s *startResult) bool { return c.pollStatus(ctx, s, shortStatusTimeout) })
+	if err != nil || !control.responded {
 		c.summary.Undecided++
 		return err
 	}

@@ -23,15 +23,16 @@ type processOutput struct {
 type outputReader struct {
 	patterns *alarm.Set
 
-	mu         sync.Mutex // guards the fields below
-	output     processOutput
-	stream     *alarm.Stream
-	top        alarm.TopFrame
-	unfinished bool // the message of the alarm is on the next line
+	mu     sync.Mutex // guards the fields below
+	output processOutput
+	stream *alarm.Stream
+	// topFrame finds the function that crashed in the stack trace after the alarm.
+	topFrame      alarm.TopFrame
+	awaitsMessage bool // the message of the alarm is on the next line
 }
 
-// read takes a line. It quotes an alarm as the checker of logs does, so that a bug has the same
-// name whether a restart or a crash state shows it.
+// read processes one line of output. It quotes an alarm exactly as the log checker does, so that a
+// bug gets the same name whether it appears during the run or on a crash state.
 func (r *outputReader) read(line []byte) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -44,10 +45,10 @@ func (r *outputReader) read(line []byte) {
 		r.stream = r.patterns.Stream()
 	}
 	switch {
-	case r.unfinished:
-		o.line, r.unfinished = o.line+" "+alarm.Quote(line), false
+	case r.awaitsMessage:
+		o.line, r.awaitsMessage = o.line+" "+alarm.Quote(line), false
 	case o.pattern != nil:
-		o.line += r.top.Next(alarm.WithoutTime(line))
+		o.line += r.topFrame.Next(alarm.WithoutTime(line))
 	default:
 		if a := r.stream.Next(line); a.Pattern != nil {
 			o.pattern, o.line = a.Pattern, alarm.Quote(a.Text)
@@ -55,8 +56,9 @@ func (r *outputReader) read(line []byte) {
 				signal, _ := childcrash.Find(a.Text)
 				o.line = cause.SignalPrefix + signal
 			}
-			if r.unfinished = a.Kind.Timed() && bytes.HasSuffix(a.Text, []byte(":")); !a.Kind.Timed() {
-				r.top = alarm.TopFrameAfter(a.Text)
+			r.awaitsMessage = a.Kind.Timed() && bytes.HasSuffix(a.Text, []byte(":"))
+			if !a.Kind.Timed() {
+				r.topFrame = alarm.TopFrameAfter(a.Text)
 			}
 		}
 	}
@@ -67,6 +69,6 @@ func (r *outputReader) take() processOutput {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	o := r.output
-	r.output, r.stream, r.top, r.unfinished = processOutput{}, nil, alarm.TopFrame{}, false
+	r.output, r.stream, r.topFrame, r.awaitsMessage = processOutput{}, nil, alarm.TopFrame{}, false
 	return o
 }

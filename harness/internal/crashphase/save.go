@@ -43,8 +43,8 @@ func (c *nodeCheck) save(ctx context.Context, f *crashresult.Failure, output []b
 	return nil
 }
 
-// hasSecret reports whether hide, which may be nil, would change the contents of an archive. In
-// doubt it returns true.
+// hasSecret reports whether a gzip archive contains a secret, that is, text that hide would mask.
+// hide may be nil. An unreadable archive is assumed to contain a secret.
 func hasSecret(archive []byte, hide func([]byte) []byte) bool {
 	if hide == nil {
 		return false
@@ -53,6 +53,7 @@ func hasSecret(archive []byte, hide func([]byte) []byte) bool {
 	if err != nil {
 		return true
 	}
+	// The windows overlap, so that a secret on a boundary is found.
 	const window, overlap = 1 << 20, 64 << 10
 	for buf := make([]byte, window); ; copy(buf, buf[window-overlap:]) {
 		n, err := io.ReadFull(in, buf[overlap:])

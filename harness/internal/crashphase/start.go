@@ -25,36 +25,36 @@ type nodeHost interface {
 	Divert(ctx context.Context, onLine func(line []byte)) error
 	// Finish kills the node unless it has exited, waits for its last output, and returns its exit.
 	Finish(ctx context.Context) (cluster.Exit, error)
-	// Launched says how the node is started now.
+	// Launched returns the build and the kind of command with which the node currently starts.
 	Launched() crashstate.Launch
 }
 
-// loneNode is a node that is cut off from all others.
-type loneNode struct {
+// isolatedNode is a node that is cut off from all others.
+type isolatedNode struct {
 	id     sut.NodeID
 	host   nodeHost
 	status func(context.Context, sut.NodeID) (sut.Status, error)
 	output *outputReader
 }
 
-// loneStart is what a lone node did from a start until it exited or was killed.
-type loneStart struct {
+// startResult is what an isolated node did from a start until it exited or was killed.
+type startResult struct {
 	processOutput
 	crashstate.Activity // the last activity while it lived
-	answered            bool
+	responded           bool
 	exit                *cluster.Exit // nil if it was killed
 	took                time.Duration
-	hung                time.Duration // for how long it hung; 0 if it did not
+	hungFor             time.Duration // for how long it hung; 0 if it did not
 }
 
 // isSilent reports whether the node neither responded nor failed.
-func (s *loneStart) isSilent() bool { return !s.answered && !s.failed() }
+func (s *startResult) isSilent() bool { return !s.responded && !s.failed() }
 
 // failed reports whether the node exited or raised an alarm.
-func (s *loneStart) failed() bool { return s.exit != nil || s.pattern != nil }
+func (s *startResult) failed() bool { return s.exit != nil || s.pattern != nil }
 
 // symptom describes a failure without the words that differ from start to start.
-func (s *loneStart) symptom() string {
+func (s *startResult) symptom() string {
 	switch lines := logexcerpt.LastLines(s.text); {
 	case s.pattern != nil:
 		return cause.Stable(s.line)
@@ -67,17 +67,19 @@ func (s *loneStart) symptom() string {
 	}
 }
 
-// load puts files on the disk of the node, which has no process.
-func (n *loneNode) load(ctx context.Context, s crashstate.Source) (l crashstate.Loaded, err error) {
+// load replaces the files on the node's disk with those of s. The node must not be running.
+func (n *isolatedNode) load(
+	ctx context.Context, s crashstate.Source,
+) (l crashstate.Loaded, err error) {
 	err = n.host.CallAgent(ctx, crashstate.OpLoad, s, &l)
 	return l, err
 }
 
 // start starts the node, and kills it when limit has passed, or when it is idle and isReady returns
 // true. isReady is also called at the limit.
-func (n *loneNode) start(
-	ctx context.Context, limit time.Duration, isReady func(*loneStart) bool,
-) (s loneStart, err error) {
+func (n *isolatedNode) start(
+	ctx context.Context, limit time.Duration, isReady func(*startResult) bool,
+) (s startResult, err error) {
 	began := time.Now()
 	n.output.take() // the agent may report a crash of the previous start late
 	if err := n.host.Start(ctx); err != nil && !endedAtOnce(err) {
@@ -92,7 +94,8 @@ func (n *loneNode) start(
 		if a.Gone {
 			break
 		}
-		if s.Activity = a; isReady(&s) || time.Now().After(end) {
+		s.Activity = a
+		if isReady(&s) || time.Now().After(end) {
 			break
 		}
 	}
@@ -107,17 +110,17 @@ func (n *loneNode) start(
 	return s, err
 }
 
-// loneStatusTimeout bounds a status request to a lone node. Many stores accept the request, and
-// then wait for their peers.
-const loneStatusTimeout = timing.StatusTimeout / 4
+// shortStatusTimeout bounds a status request to an isolated node. It is short, since many stores
+// accept the request and then wait for their peers.
+const shortStatusTimeout = timing.StatusTimeout / 4
 
-// answers asks the node for its status, and records whether it answered.
-func (n *loneNode) answers(ctx context.Context, s *loneStart, timeout time.Duration) bool {
+// pollStatus asks the node for its status, and records whether it responded.
+func (n *isolatedNode) pollStatus(ctx context.Context, s *startResult, timeout time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	_, err := n.status(ctx, n.id)
-	s.answered = err == nil
-	return s.answered
+	s.responded = err == nil
+	return s.responded
 }
 
 // endedError is the error of a runtime for a process that ended as soon as it was started.

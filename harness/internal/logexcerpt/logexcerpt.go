@@ -47,7 +47,8 @@ func lastLinesOf(lines []string) (last []string) {
 	}
 	frames := 0 // lines of frames in a row
 	for i, line := range lines {
-		if frames++; !indented(i) && (!indented(i+1) || indented(i+2)) {
+		frames++
+		if !indented(i) && (!indented(i+1) || indented(i+2)) {
 			frames = 0
 		}
 		switch {

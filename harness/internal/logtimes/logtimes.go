@@ -35,9 +35,9 @@ func Read(r io.Reader) iter.Seq[Mark] {
 	return func(yield func(Mark) bool) {
 		for lines := bufio.NewScanner(r); lines.Scan(); {
 			first, second, _ := strings.Cut(lines.Text(), " ")
-			offset, bad := strconv.ParseInt(first, 10, 64)
+			offset, offsetErr := strconv.ParseInt(first, 10, 64)
 			micros, err := strconv.ParseInt(second, 10, 64)
-			if bad != nil || err != nil || !yield(Mark{offset, time.UnixMicro(micros)}) {
+			if offsetErr != nil || err != nil || !yield(Mark{offset, time.UnixMicro(micros)}) {
 				return
 			}
 		}
@@ -73,9 +73,9 @@ func (m Mark) appendTo(b []byte) []byte {
 	return fmt.Appendf(b, "%d %d\n", m.Offset, m.Time.UnixMicro())
 }
 
-// Cut follows a change of the log: its bytes between the offsets from and to were replaced, so that
-// the byte at the offset to is now at the offset moved.
-func (w *Writer) Cut(from, to, moved int64) error {
+// Cut updates the marks after the log's bytes in the range [from, to) were replaced. newTo is the
+// new offset of the byte that was at the offset to.
+func (w *Writer) Cut(from, to, newTo int64) error {
 	if _, err := w.file.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
@@ -85,9 +85,9 @@ func (w *Writer) Cut(from, to, moved int64) error {
 		case m.Offset < from:
 			before = m.appendTo(before)
 		case m.Offset <= to:
-			first = Mark{moved, m.Time}.appendTo(first[:0])
+			first = Mark{newTo, m.Time}.appendTo(first[:0])
 		default:
-			after = Mark{m.Offset - to + moved, m.Time}.appendTo(after)
+			after = Mark{m.Offset - to + newTo, m.Time}.appendTo(after)
 		}
 	}
 	truncated := os.Truncate(w.file.Name(), 0) // on Windows, a handle that appends cannot truncate

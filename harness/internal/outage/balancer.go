@@ -8,13 +8,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/service"
 )
 
-// loadBalancer exempts the gaps that a load balancer's choice of nodes may explain. If it chooses
-// nodes that refuse, a single function or key may miss the leader many times in a row.
+// loadBalancer exempts the gaps that a load balancer's routing may explain. If it routes requests
+// to followers that refuse them, the requests of one function or key may miss the leader many times
+// in a row. It may also route requests to an unhealthy node.
 func loadBalancer(c *candidate) Exemption {
 	if !c.promises.Attached.IsBalanced() || c.scope.F == Status {
 		return Exemption{}
 	}
-	if c.scope.F+c.scope.Key != "" && c.refusedAtFirst() {
+	if c.scope.F+c.scope.Key != "" && c.refusedBeforeFaults() {
 		c.parts = nil
 		return Exemption{Reason: "the load balancer sends a share of the requests to nodes that refuse"}
 	}
@@ -32,8 +33,8 @@ func (r *Run) misrouted(p interval) []interval {
 	return nil
 }
 
-// refusedAtFirst reports whether requests were refused even before the first fault.
-func (r *Run) refusedAtFirst() bool {
+// refusedBeforeFaults reports whether requests were refused even before the first fault.
+func (r *Run) refusedBeforeFaults() bool {
 	return slices.ContainsFunc(r.BeforeFaults(), func(req service.Request) bool {
 		return !req.Served() && r.Completion(req).Type == history.Fail
 	})

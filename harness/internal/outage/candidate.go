@@ -8,14 +8,16 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/service"
 )
 
-// candidate is a gap on its way through the table of exemptions.
+// candidate is a gap in the service that exceeds the limit, while the [exemptions] are applied to
+// it. Each exemption may remove time or requests. The outage is proved if a part above the limit
+// remains.
 type candidate struct {
 	*Run
 	scope service.Scope
 	gap   service.Gap
 	limit time.Duration
-	// parts are the parts of the gap that still count. They may overlap. requests are the requests
-	// that still count.
+	// parts are the intervals of the gap that are not exempt so far; they may overlap. requests are
+	// the requests that still count as evidence.
 	parts    []part
 	requests service.Requests
 }
@@ -26,8 +28,8 @@ type part struct {
 	allowance time.Duration
 }
 
-// examine applies the table of exemptions to a gap above the limit.
-func (r *Run) examine(scope service.Scope, gap service.Gap, limit time.Duration) Outage {
+// applyExemptions applies the table of exemptions to a gap above the limit.
+func (r *Run) applyExemptions(scope service.Scope, gap service.Gap, limit time.Duration) Outage {
 	c := &candidate{Run: r, scope: scope, gap: gap, limit: limit,
 		parts: []part{{interval: gap.Interval}}, requests: gap.Requests()}
 	o := Outage{Scope: scope, Gap: gap.Interval, Limit: limit, Verdict: Proved,
@@ -42,10 +44,12 @@ func (r *Run) examine(scope service.Scope, gap service.Gap, limit time.Duration)
 		if len(c.parts) > 0 && (c.longest() == before || e.Reason == "") {
 			continue
 		}
-		if e.Name = rule.name; e.Interval == (interval{}) {
+		e.Name = rule.name
+		if e.Interval == (interval{}) {
 			e.Interval = before.interval
 		}
-		if o.Exemptions = append(o.Exemptions, e); len(c.parts) == 0 {
+		o.Exemptions = append(o.Exemptions, e)
+		if len(c.parts) == 0 {
 			if o.Verdict = rule.verdict; o.Verdict == Undecided {
 				o.Counted, o.Requests = before.interval, requests.PendingIn(before.interval)
 			}
@@ -79,7 +83,8 @@ func (c *candidate) split(keep func(interval) []interval) {
 	c.parts = parts
 }
 
-// remove takes times out of the parts, and returns the span of what it took.
+// remove cuts the given intervals out of the parts. It returns the smallest interval that covers
+// all removed time.
 func (c *candidate) remove(times []interval) (span interval) {
 	c.split(func(p interval) []interval {
 		for _, t := range times {
@@ -101,25 +106,29 @@ func join(a, b interval) interval {
 	return interval{From: min(a.From, b.From), To: max(a.To, b.To)}
 }
 
-// ignore stops counting the unsuccessful requests that match, and the time that only they covered.
+// ignore drops the unsuccessful requests that match, and returns them. Time that is left without
+// requests is removed from the parts.
 func (c *candidate) ignore(matches func(service.Request) bool) (ignored service.Requests) {
 	counts := func(r service.Request) bool { return r.Succeeded || !matches(r) }
 	ignored = c.requests.Where(func(r service.Request) bool { return !counts(r) })
 	if len(ignored) > 0 {
 		c.requests = c.requests.Where(counts)
-		c.split(c.whileAsked)
+		c.split(c.partsWithRequests)
 	}
 	return ignored
 }
 
-// longestPause returns the longest time between two requests in which clients count as asking.
+// longestPause returns how long clients may send no request before that time stops counting as a
+// part of the outage.
 func (c *candidate) longestPause() time.Duration { return c.limit / 4 }
 
-// waits returns the times in which the requests waited during p. A request that begins in the first
-// half of the limit counts only for that half: a correct store may lose a request while it changes
-// its leader, and the client that still waits does not find out whether the new leader serves.
-// The limit of a passive run is on what clients see, so there each request counts in full.
-func (c *candidate) waits(requests service.Requests, p interval) (all []interval) {
+// pendingTimes returns the intervals of p during which the requests were pending.
+//
+// A request that begins in the first half of the limit counts only until the end of that half. A
+// correct store may lose a request during a leader change, and the client that keeps waiting for it
+// learns nothing about the new leader. The exception is a passive run, in which raftcheck injects
+// no faults: its limit applies to what clients experience, so each request counts in full.
+func (c *candidate) pendingTimes(requests service.Requests, p interval) (all []interval) {
 	for _, r := range requests.PendingIn(p) {
 		wait := r.Intersect(p)
 		if half := p.From + c.limit/2; wait.From < half && !c.promises.Attached.IsPassive() {
@@ -137,19 +146,19 @@ func (c *candidate) pauses(p interval, covered []interval) []interval {
 	})
 }
 
-// whileAsked returns the parts of p in which clients kept asking.
-func (c *candidate) whileAsked(p interval) []interval {
+// partsWithRequests returns the parts of p in which clients kept asking.
+func (c *candidate) partsWithRequests(p interval) []interval {
 	if c.scope.Key != "" {
 		if refused := c.whileOnlyKeyFailed(p); refused.Length() > c.limit {
 			return []interval{refused}
 		}
 	}
 	p = p.Intersect(c.requests.PendingIn(p).Span())
-	asked := p.Without(c.pauses(p, c.waits(c.requests, p)))
+	asked := p.Without(c.pauses(p, c.pendingTimes(c.requests, p)))
 	if c.scope.Key != "" { // no probes ask for a key, so nodes that are left out are to be expected
 		var proved []interval
 		for _, p := range asked {
-			unasked, _ := c.unasked(p)
+			unasked, _ := c.partsMissingNode(p)
 			proved = append(proved, p.Without(unasked)...)
 		}
 		return proved
@@ -157,14 +166,15 @@ func (c *candidate) whileAsked(p interval) []interval {
 	return asked
 }
 
-// unasked returns the parts of p in which a node that might have served got no requests, and the
-// node with the longest such part.
-func (c *candidate) unasked(p interval) (all []interval, worst string) {
+// partsMissingNode returns the parts of p in which a node that might have served got no requests,
+// and the node with the longest such part.
+func (c *candidate) partsMissingNode(p interval) (all []interval, worst string) {
 	var longest time.Duration
 	for _, node := range c.timeline.ServingNodes() {
 		own := c.requests.Where(func(r service.Request) bool { return r.Node == node })
-		for _, pause := range c.pauses(p, append(c.waits(own, p), c.timeline.Downtimes(node)...)) {
-			if all = append(all, pause); pause.Length() > longest {
+		for _, pause := range c.pauses(p, append(c.pendingTimes(own, p), c.timeline.Downtimes(node)...)) {
+			all = append(all, pause)
+			if pause.Length() > longest {
 				longest, worst = pause.Length(), node
 			}
 		}

@@ -38,6 +38,7 @@ var exemptions = []struct {
 	{"busy machine", Undecided, busyMachine},
 }
 
+// ownFailure exempts the requests and the time in which raftcheck itself did not work.
 func ownFailure(c *candidate) Exemption {
 	c.ignore(func(r service.Request) bool { return c.Completion(r).IsOwnTrouble() })
 	reason := "raftcheck could not send requests"
@@ -47,21 +48,24 @@ func ownFailure(c *candidate) Exemption {
 	return Exemption{Interval: c.remove([]interval{c.timeline.Unobserved()}), Reason: reason}
 }
 
-// leaderOnly ignores what a node may refuse as a follower. After faults, the final reads must
-// succeed on every node. A passive run has no undisturbed time that shows what followers serve.
+// leaderOnly ignores the requests that a node may refuse because it is a follower. Unless only the
+// leader serves, a function counts if every node served it before the first fault. For the node as
+// a whole, two more kinds of request count: the final reads after faults, which must succeed on
+// every node, and all requests of a passive run, which has no fault-free period to compare with.
 func leaderOnly(c *candidate) Exemption {
 	if c.scope.Node == "" || c.scope.F == Status {
 		return Exemption{}
 	}
 	c.ignore(func(r service.Request) bool {
 		showsRecovery := c.scope.F == "" &&
-			(r.From >= c.final && len(c.timeline.Faults) > 0 || c.promises.Attached.IsPassive())
-		return c.promises.Serves == topology.Leader || !c.everywhere[r.F] && !showsRecovery
+			(r.From >= c.finalReadsAt && len(c.timeline.Faults) > 0 || c.promises.Attached.IsPassive())
+		return c.promises.Serves == topology.Leader || !c.followersServe[r.F] && !showsRecovery
 	})
 	return Exemption{Nodes: []string{c.scope.Node},
 		Reason: "followers of this store need not serve such requests"}
 }
 
+// noQuorum exempts the time in which no quorum was known to be healthy.
 func noQuorum(c *candidate) Exemption {
 	span := c.remove(c.gap.Without(c.quorums))
 	nodes := c.timeline.Affected(span)
@@ -72,10 +76,13 @@ func noQuorum(c *candidate) Exemption {
 	return Exemption{Nodes: nodes, Interval: span, Reason: reason}
 }
 
+// hinderedLeader exempts the time of each [timeline.Hindrance], except for short delays, which
+// [boundedDelay] handles.
 func hinderedLeader(c *candidate) (e Exemption) {
 	var causes []string
 	for _, h := range c.hindrances {
-		if !h.Overlaps(c.gap.Interval) || c.isBounded(h, c.limit) || h.OnlyWrites && !c.onlyWrites(h) {
+		if !h.Overlaps(c.gap.Interval) || c.isBounded(h, c.limit) ||
+			h.OnlyWrites && !c.onlyWritesFailed(h) {
 			continue
 		}
 		if span := c.remove([]interval{h.Interval}); span.Length() > 0 {
@@ -91,13 +98,14 @@ func hinderedLeader(c *candidate) (e Exemption) {
 	return e
 }
 
-// onlyWrites reports whether no read failed during a hindrance.
-func (c *candidate) onlyWrites(h timeline.Hindrance) bool {
+// onlyWritesFailed reports whether no read failed during a hindrance.
+func (c *candidate) onlyWritesFailed(h timeline.Hindrance) bool {
 	return !slices.ContainsFunc(c.requests.PendingIn(h.Interval), func(r service.Request) bool {
 		return !r.Succeeded && r.Access != service.Writes
 	})
 }
 
+// noStandby exempts the time in which the store may have had no standby to promote.
 func noStandby(c *candidate) Exemption {
 	span := c.remove(c.noStandby)
 	return Exemption{Nodes: c.timeline.Affected(span), Interval: span, Reason: fmt.Sprintf(
@@ -119,14 +127,17 @@ func faultActive(c *candidate) Exemption {
 		Reason: "a fault was active, or the node was down, booting or not a member"}
 }
 
+// newElection splits the gap wherever the store may have needed an election, so that the limit
+// applies to each part separately.
 func newElection(c *candidate) Exemption {
 	c.split(func(interval) []interval { return c.quorums })
 	return Exemption{Nodes: c.timeline.Affected(c.gap.Interval),
 		Reason: "a fault hit the leader or changed the quorum, which restarts the limit"}
 }
 
-// delaysPerRecovery bounds the syncs and messages that follow each other in a few elections and a
-// commit. delaysPerRequest does the same for a request that has to queue.
+// delaysPerRecovery is the assumed maximum number of sequential syncs and messages in a few
+// elections and a commit; a fault may delay each of them. delaysPerRequest is the corresponding
+// number for one request, including its time in a queue.
 const delaysPerRecovery, delaysPerRequest = 16, 8
 
 // isBounded reports whether a hindrance is a delay that at most doubles the limit, and under which
@@ -136,6 +147,7 @@ func (r *Run) isBounded(h timeline.Hindrance, limit time.Duration) bool {
 		(r.opTimeout == 0 || h.Delay <= r.opTimeout/delaysPerRequest)
 }
 
+// boundedDelay extends the limit by the time that a short injected delay can add to a recovery.
 func boundedDelay(c *candidate) (e Exemption) {
 	var longest time.Duration
 	for _, h := range c.hindrances {
@@ -152,8 +164,9 @@ func boundedDelay(c *candidate) (e Exemption) {
 	return e
 }
 
-// fewRequests counts only the time in which clients kept asking. For the cluster or a key, a
-// request says nothing once its node is down, nor does a final read that another node has served.
+// fewRequests exempts the time in which clients sent too few requests to prove an outage. For a gap
+// of the cluster or of a key, a request stops counting when its node goes down, and a final read
+// stops counting once another node has served it.
 func fewRequests(c *candidate) Exemption {
 	if c.scope.Node == "" {
 		var kept service.Requests
@@ -168,10 +181,12 @@ func fewRequests(c *candidate) Exemption {
 		}
 		c.requests = kept
 	}
-	c.split(c.whileAsked)
+	c.split(c.partsWithRequests)
 	return Exemption{Reason: "clients sent too few requests to the nodes that could serve"}
 }
 
+// declined splits the gap at each conditional request that the store declined, since such a
+// response shows that it was working. A gap with [service.ManyDeclined] such responses stays whole.
 func declined(c *candidate) Exemption {
 	c.split(func(p interval) []interval {
 		var responses []interval
@@ -181,7 +196,8 @@ func declined(c *candidate) Exemption {
 				responses = append(responses, interval{From: r.To, To: r.To})
 			}
 		}
-		// One lock may stay taken, but some request must win the conflicts on a key.
+		// On a single key, any number of declined requests may be correct, since a lock may stay taken.
+		// Lost conflicts are different: some request must win.
 		conflicts := c.requests.PendingIn(p).Where(func(r service.Request) bool {
 			return r.LostConflict() && service.IsUnconditional(r.F)
 		})
@@ -209,7 +225,7 @@ func unsuitableRequests(c *candidate) Exemption {
 	}
 	rejected := c.ignore(func(r service.Request) bool {
 		owed := r.Access == service.Writes && c.OwesFirstWrite()
-		return !c.worked[r.F] && !owed || tooLarge.MatchString(c.Completion(r).Error)
+		return !c.everSucceeded[r.F] && !owed || tooLarge.MatchString(c.Completion(r).Error)
 	})
 	if len(rejected) == 0 {
 		return Exemption{}
@@ -226,22 +242,23 @@ func unsuitableRequests(c *candidate) Exemption {
 	return Exemption{Reason: fmt.Sprintf(format, c.Completion(example).Error)}
 }
 
+// nodeNotAsked withholds the verdict if a node that might have served got no requests.
 func nodeNotAsked(c *candidate) Exemption {
 	if !c.scope.IsCluster() {
 		return Exemption{}
 	}
-	_, node := c.unasked(c.longest().interval)
+	_, node := c.partsMissingNode(c.longest().interval)
 	c.split(func(p interval) []interval {
-		unasked, _ := c.unasked(p)
+		unasked, _ := c.partsMissingNode(p)
 		return p.Without(unasked)
 	})
 	return Exemption{Nodes: []string{node},
 		Reason: node + " was not asked throughout, and may have served; raise --rate and --concurrency"}
 }
 
-// busyMachine extends the limit by the time that nodes or clients waited for the machine. If a node
-// or key never came back while others served, the machine was fast enough for a request, and a
-// third of the limit without waiting suffices.
+// busyMachine extends the limit by the time that nodes or clients waited for a CPU or a disk. The
+// extension is smaller for a node or key that never recovered while others were served: the machine
+// was evidently fast enough, so a third of the limit without such waits proves the outage.
 func busyMachine(c *candidate) Exemption {
 	longest := c.longest().interval
 	for i := range c.parts {

@@ -9,18 +9,19 @@ import (
 )
 
 const (
-	// maxChance is the probability below which a series of failures of one key is no coincidence. It
-	// is small, since a night has thousands of keys.
+	// maxChance is the significance level: a series of failures of one key counts only if its
+	// probability by chance is lower. It is small, since a suite of runs tests thousands of keys.
 	maxChance = 1e-6
-	// minFailureRate is assumed for the other keys even if none of their requests failed. With it,
-	// minFailures reach maxChance.
+	// minFailureRate is the lowest failure rate that is assumed for the other keys. At that rate,
+	// minFailures is the shortest series whose probability is below maxChance.
 	minFailureRate, minFailures = 0.09, 6
 )
 
-// whileOnlyKeyFailed returns the part of p in which the nodes failed the requests for the key of
-// the scope, while they served the same functions for other keys. A key gets too few requests to be
-// asked for all the time, so that contrast is the proof. The result is empty if chance may explain
-// the failures, or if a node that might have served the key was not asked.
+// whileOnlyKeyFailed returns the part of p in which nodes failed the requests for the candidate's
+// key, while they served the same functions for other keys. One key gets too few requests to cover
+// a gap continuously, so the comparison with other keys serves as the evidence. The result is empty
+// if chance may explain the failures, or if a node that might have served the key got no request
+// for it.
 func (c *candidate) whileOnlyKeyFailed(p interval) interval {
 	own := c.requests.StartedIn(p).Where(func(r service.Request) bool {
 		return !r.Served() || r.LostConflict() // [declined] exempts a few conflicts
@@ -39,7 +40,7 @@ func (c *candidate) whileOnlyKeyFailed(p interval) interval {
 		return index.succeeded(byNodeAndFunction(r), interval{From: r.From - c.limit, To: r.From}) &&
 			index.succeeded(byNodeAndFunction(r), interval{From: r.From, To: r.From + c.limit})
 	})
-	others := index.neighbours(own, p).Quality()
+	others := index.controlGroup(own, p).Quality()
 	if math.Pow(max(1-others.SuccessRate, minFailureRate), float64(len(own))) > maxChance {
 		return interval{}
 	}
@@ -73,9 +74,9 @@ func (x *requestIndex) succeeded(scope service.Scope, during interval) bool {
 	return len(x.successes[scope].StartedIn(during)) > 0
 }
 
-// neighbours returns the requests that followed each failure on its node, for keys that worked at
-// some time of p. They show how often any request failed there and then.
-func (x *requestIndex) neighbours(failures service.Requests, p interval) (all service.Requests) {
+// controlGroup returns the requests that directly followed each failure on the same node, for keys
+// that succeeded at some time in p. They give the background failure rate.
+func (x *requestIndex) controlGroup(failures service.Requests, p interval) (all service.Requests) {
 	const perFailure = 10
 	for _, f := range failures {
 		next := x.all[byNodeAndFunction(f)].StartedIn(interval{From: f.From, To: p.To})

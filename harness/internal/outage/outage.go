@@ -45,7 +45,8 @@ type Outage struct {
 	// requests that count in that part. Both are empty if the outage is exempt.
 	Counted  service.Interval `json:"counted,omitzero"`
 	Requests service.Requests `json:"-"`
-	// LastSuccess is when the scope last had a success, or [history.Never] if that was after the gap.
+	// LastSuccess is the time of the last success in the scope, if the service never resumed after
+	// the gap. Otherwise it is [history.Never].
 	LastSuccess time.Duration `json:"-"`
 }
 
@@ -55,7 +56,8 @@ type Exemption struct {
 	Nodes []string `json:"nodes,omitempty"`
 	service.Interval
 	Reason string `json:"reason"`
-	// Code is the released wording of a Reason that may name a run, see package reason.
+	// Code is a frozen wording of Reason. Failure names are derived from it, so that Reason can be
+	// reworded without changing them.
 	Code string `json:"-"`
 }
 
@@ -78,22 +80,22 @@ type Run struct {
 	// Requests are all requests of the history.
 	Requests service.Requests
 
-	history     *history.History
-	calls       []history.Call
-	timeline    *timeline.Timeline
-	quorums     []interval
-	noStandby   []interval
-	hindrances  []timeline.Hindrance
-	healthy     map[string]func() []interval // by node
-	promises    *history.Header
-	final       time.Duration // when the final reads began
-	opTimeout   time.Duration // 0 if it is not known
-	latency     func() time.Duration
-	index       func() *requestIndex
-	everywhere  map[string]bool // the functions that followers serve
-	worked      map[string]bool // the functions that ever succeeded
-	wrote       bool            // a write succeeded
-	lastSuccess time.Duration   // when the last successful request began
+	history        *history.History
+	calls          []history.Call
+	timeline       *timeline.Timeline
+	quorums        []interval
+	noStandby      []interval
+	hindrances     []timeline.Hindrance
+	healthy        map[string]func() []interval // by node
+	promises       *history.Header
+	finalReadsAt   time.Duration // when the final reads began
+	opTimeout      time.Duration // 0 if it is not known
+	latency        func() time.Duration
+	index          func() *requestIndex
+	followersServe map[string]bool // the functions that followers serve
+	everSucceeded  map[string]bool // the functions that ever succeeded
+	wrote          bool            // a write succeeded
+	lastSuccess    time.Duration   // when the last successful request began
 	// firstFinalRead has the time at which the final read of each key first succeeded.
 	firstFinalRead map[service.Scope]time.Duration
 }
@@ -102,7 +104,7 @@ type Run struct {
 func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Run {
 	r := &Run{Requests: service.Of(h), history: h, timeline: t, quorums: t.Majorities(),
 		hindrances: t.Hindrances(), healthy: map[string]func() []interval{},
-		final: timeline.Phase(h, "final"), worked: map[string]bool{}, promises: promises,
+		finalReadsAt: timeline.Phase(h, "final"), everSucceeded: map[string]bool{}, promises: promises,
 		firstFinalRead: map[service.Scope]time.Duration{}, noStandby: t.WithoutStandby()}
 	r.calls, _ = h.Calls() // without calls there are no requests
 	r.latency = sync.OnceValue(func() time.Duration { return r.Requests.Quality().Latency })
@@ -113,7 +115,7 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 	if json.Unmarshal(promises.Config, &config) == nil {
 		r.opTimeout = config.Timeout
 	}
-	r.everywhere = r.BeforeFaults().Work().ServedEverywhere()
+	r.followersServe = r.BeforeFaults().Work().ServedEverywhere()
 	for _, node := range append([]string{""}, t.Nodes...) {
 		r.healthy[node] = sync.OnceValue(func() []interval { return t.Healthy(node) })
 	}
@@ -121,10 +123,10 @@ func New(h *history.History, promises *history.Header, t *timeline.Timeline) *Ru
 		if !req.Succeeded {
 			continue
 		}
-		r.worked[req.F], r.lastSuccess = true, req.From
+		r.everSucceeded[req.F], r.lastSuccess = true, req.From
 		r.wrote = r.wrote || req.Access == service.Writes
 		read := service.Scope{F: req.F, Key: req.Key}
-		if _, known := r.firstFinalRead[read]; !known && req.From >= r.final {
+		if _, known := r.firstFinalRead[read]; !known && req.From >= r.finalReadsAt {
 			r.firstFinalRead[read] = req.To
 		}
 	}
@@ -141,7 +143,8 @@ func (r *Run) BeforeFaults() service.Requests {
 	return r.Requests.Where(func(req service.Request) bool { return req.To < end })
 }
 
-// Healthy is [timeline.Timeline.Healthy], which is too slow to call for each gap.
+// Healthy returns the cached result of [timeline.Timeline.Healthy], which is too slow to call for
+// each gap.
 func (r *Run) Healthy(node string) []service.Interval {
 	if healthy, known := r.healthy[node]; known {
 		return healthy()
@@ -184,13 +187,13 @@ func (r *Run) OfNodesAndKeys(limit time.Duration) []Outage {
 	return slices.DeleteFunc(all, func(o Outage) bool { return o.IsCluster() })
 }
 
-// LostFunctions returns the outages of the cluster's functions that had worked, but never succeeded
-// from a time on. It leaves the exempt outages to [Run.OfCluster].
+// LostFunctions returns the outages of functions that succeeded earlier in the run, but never after
+// the time since. It omits exempt outages, which [Run.OfCluster] reports.
 func (r *Run) LostFunctions(since, limit time.Duration) (all []Outage) {
 	later := r.Requests.StartedIn(interval{From: since, To: history.Never})
 	for scope, requests := range later.GroupBy(byFunction) {
-		if r.worked[scope.F] && requests.FirstSuccess() == history.Never {
-			all = append(all, r.of(scope, requests, limit)...)
+		if r.everSucceeded[scope.F] && requests.FirstSuccess() == history.Never {
+			all = append(all, r.ofScope(scope, requests, limit)...)
 		}
 	}
 	return slices.DeleteFunc(all, func(o Outage) bool { return o.Verdict == Exempt })
@@ -211,18 +214,21 @@ func (r *Run) OfStatus(node string, silent service.Interval, limit time.Duration
 		failed := history.Op{F: Status, Node: node, Type: history.Info, Time: at}
 		polls = append(polls, converter.Request(&failed, at-pollInterval))
 	}
-	return r.of(service.Scope{Node: node, F: Status}, polls, limit)
+	return r.ofScope(service.Scope{Node: node, F: Status}, polls, limit)
 }
 
-// of returns the outages of the requests of a scope.
-func (r *Run) of(scope service.Scope, requests service.Requests, limit time.Duration) []Outage {
+// ofScope returns the outages of the requests of a scope.
+func (r *Run) ofScope(
+	scope service.Scope, requests service.Requests, limit time.Duration,
+) []Outage {
 	var all []Outage
 	for gap := range requests.Gaps() {
 		if limit == 0 || gap.Length() <= limit {
 			continue
 		}
-		o := r.examine(scope, gap, limit)
-		// Most keys and some functions are rarely used. A few failures, far apart, measure no gap.
+		o := r.applyExemptions(scope, gap, limit)
+		// Most keys and some functions are rarely used. An exempt gap with only a few requests is
+		// normal for them, and is not listed.
 		if scope.Key+scope.F == "" || o.Verdict != Exempt || len(gap.Requests()) >= minFailures {
 			all = append(all, o)
 		}
@@ -238,8 +244,8 @@ func (r *Run) find(
 	listed := map[string][]Outage{} // by place
 	for _, scopeOf := range groupings {
 		for scope, requests := range among.GroupBy(scopeOf) {
-			for _, o := range r.of(scope, requests, limit) {
-				if !slices.ContainsFunc(listed[scope.Place()], o.repeats) {
+			for _, o := range r.ofScope(scope, requests, limit) {
+				if !slices.ContainsFunc(listed[scope.Place()], o.duplicates) {
 					all, listed[scope.Place()] = append(all, o), append(listed[scope.Place()], o)
 				}
 			}
@@ -248,9 +254,9 @@ func (r *Run) find(
 	return all
 }
 
-// repeats reports whether o adds nothing to another outage of the same place: it is at most a limit
-// longer, and has a narrower scope or the same exemption.
-func (o *Outage) repeats(other Outage) bool {
+// duplicates reports whether o adds nothing to another outage of the same node, key or cluster: o
+// extends beyond it by at most the limit, and has a narrower scope or the same exemption.
+func (o *Outage) duplicates(other Outage) bool {
 	if o.Gap.Length()-o.Gap.Intersect(other.Gap).Length() > o.Limit {
 		return false
 	}
@@ -261,8 +267,8 @@ func (o *Outage) repeats(other Outage) bool {
 	return isNarrower && other.Verdict != Exempt && (o.Verdict != Proved || other.Verdict == Proved)
 }
 
-// Checked returns for how long clients worked, and for how much of that time the cluster had to
-// serve both reads and writes.
+// Checked returns the time in which the cluster had to serve both reads and writes, and the total
+// time in which clients worked.
 func (r *Run) Checked(limit time.Duration) (checked, worked time.Duration) {
 	work := r.Requests.Span()
 	if limit == 0 {

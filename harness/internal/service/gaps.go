@@ -59,8 +59,10 @@ func (rs Requests) Gaps() iter.Seq[Gap] {
 	}
 }
 
-// ForCluster returns the requests of h that show whether the cluster served. A passive run may end
-// with a node that is down, and then repeats only the final reads that other nodes have served.
+// ForCluster returns the requests that show whether the cluster as a whole served. It matters for a
+// passive run, in which another tool injects the faults and a node may still be down at the end.
+// The final reads keep failing on that node; they are dropped once another node has served the same
+// read.
 func (rs Requests) ForCluster(h *history.History) Requests {
 	if !h.Header.Attached.IsPassive() {
 		return rs

@@ -5,20 +5,20 @@ import (
 	"time"
 )
 
-// Monitor follows a period without faults while it happens, and says whether the service looks
-// worse than normal. It only decides whether to go on watching; checkers decide the rest from the
-// history.
+// Monitor measures a fault-free period of a run in progress, and reports whether the service looks
+// worse than the baseline. The harness uses it only to decide whether to extend the period. The
+// verdict comes from the checkers.
 type Monitor struct {
 	baselines map[Access]Baseline
 	window    time.Duration
 	nodes     map[Scope]*nodeService
-	// failures has, for the reads and the writes of each key, the latest failures in a row.
+	// failures holds the latest consecutive failures, by key and kind of access.
 	failures map[Scope]Requests
 	writes   int
 }
 
-// nodeService is the reads or the writes of a node, from their first success on. Failures before
-// that belong to an outage, or to a follower.
+// nodeService tracks either the reads or the writes of one node, from their first success on.
+// Earlier failures are not degraded service: the node was unavailable, or refused as a follower.
 type nodeService struct {
 	firstSuccess, lastSuccess time.Duration
 	recent                    Requests
@@ -45,7 +45,8 @@ func (m *Monitor) Add(r Request) {
 	if node == nil || r.From < node.firstSuccess {
 		return
 	}
-	if node.recent = appendRecent(node.recent, r); r.Access == Writes {
+	node.recent = appendRecent(node.recent, r)
+	if r.Access == Writes {
 		m.writes++
 	}
 	if !r.Served() && r.Key != "" && m.baselines[r.Access].servesEveryKey() {

@@ -55,8 +55,8 @@ func (rs Requests) Quality() Quality {
 // MinSample is the number of requests below which a [Quality] says nothing.
 const MinSample = 5
 
-// Baseline is the quality to expect of the reads or the writes of a node that serves. Nodes change
-// their roles, so each figure is that of the worst such node before the first fault.
+// Baseline is the expected quality of a node's reads or writes. Nodes change their roles during a
+// run, so each metric is the worst value of any serving node before the first fault.
 type Baseline struct {
 	Quality
 	// Everywhere says that several nodes were asked, and all of them served every key.
@@ -88,9 +88,10 @@ func Baselines(beforeFaults Requests) map[Access]Baseline {
 // lead.
 func (b Baseline) servesEveryKey() bool { return b.SuccessRate*SuccessRate.Suspicious >= 1 }
 
-// Serving returns the nodes that are compared with the baseline, in order. Unless every node served
-// in the baseline, those are the nodes that do nearly as well as the best: even a follower that
-// refuses writes may complete a few, such as a dequeue from an empty queue.
+// Serving returns the sorted names of the nodes that are compared with the baseline. If every node
+// served in the baseline, these are all nodes with a success. Otherwise a node's success rate must
+// be close to the best node's, since even a follower that refuses writes may complete a few, such
+// as a dequeue from an empty queue.
 func (b Baseline) Serving(nodes map[string]Quality) []string {
 	best := 0.0
 	for _, q := range nodes {
@@ -113,19 +114,20 @@ func (rs Requests) QualityByNode() map[string]Quality {
 	return nodes
 }
 
-// Metric compares one figure of a [Quality] with its normal value.
+// Metric compares one measurement of a [Quality] with its normal value.
 type Metric struct {
-	// TimesWorse returns how many times worse than normal the figure is.
+	// TimesWorse returns how many times worse than normal the measurement is.
 	TimesWorse func(now, normal Quality) float64
-	// From Suspicious times worse on, the store is watched and the report says so. From Severe on, it
-	// is a finding if it lasts.
+	// Suspicious and Severe are thresholds for TimesWorse. At Suspicious, the run keeps observing the
+	// store and the report gets a note. At Severe, lasting degradation is a finding.
 	Suspicious, Severe float64
 }
 
 const (
-	// latencyFloor replaces a lower normal latency: a scheduler or a shared disk can multiply that.
+	// latencyFloor is the lowest normal latency that comparisons use. Noise from the scheduler or a
+	// shared disk can multiply a lower latency.
 	latencyFloor = 4 * time.Millisecond
-	// meanDiscount allows for the single slow requests that raise a mean.
+	// meanDiscount divides the ratio of mean latencies, since a few slow requests can raise a mean.
 	meanDiscount = 3
 	// sizeFloor is the size in bytes up to which all values cost the same.
 	sizeFloor = 32

@@ -1,7 +1,7 @@
 // Package service measures how a store served its clients: the gaps between successes, the success
-// rate and the latency, for any selection of requests. It knows no faults and excuses nothing;
-// package outage does that. Checkers and reports measure a history with it, and the harness
-// measures a run in progress.
+// rate and the latency, for any selection of requests. It knows nothing about faults; package
+// outage decides which gaps they exempt. Checkers and reports use it on a history, and the harness
+// on a run in progress.
 package service
 
 import (
@@ -38,9 +38,12 @@ type attributes struct {
 
 // errorKind stands for the errors that differ only in numbers.
 type errorKind struct {
-	hitUnconditional bool
-	hitPlain         bool // a write, or a read without an argument
-	conflict         bool // see [Request.LostConflict]; the other fields stay false
+	// seenOnUnconditional is true if an unconditional request got this error; see [IsUnconditional].
+	seenOnUnconditional bool
+	// seenOnPlain is true if a plain request got this error: a "write", or a "read" without an
+	// argument.
+	seenOnPlain bool
+	conflict    bool // see [Request.LostConflict]; the other fields stay false
 }
 
 // Access says whether a request reads or writes. It is empty for a watch, which may succeed on a
@@ -57,18 +60,22 @@ const (
 // worked, some client would have got the lock or changed the value.
 const ManyDeclined = 50
 
-// Declined reports whether the store may have executed the request and responded no, for example
-// because a lock is held. A node that does not serve also fails requests. The errors tell the two
-// cases apart: an error that unconditional requests also get is not such a response, unless it
-// names a conflict.
+// Declined reports whether the store may have processed the request and rejected it on its merits,
+// for example because a lock is held. An unavailable node also fails requests, but it fails
+// unconditional requests with the same error. So a request counts as declined if it lost a
+// conflict, or if no unconditional request got its error.
 func (r Request) Declined() bool {
-	return r.LostConflict() || r.rejection != nil && !r.unconditional && !r.rejection.hitUnconditional
+	return r.LostConflict() ||
+		r.rejection != nil && !r.unconditional && !r.rejection.seenOnUnconditional
 }
 
 // Served reports whether the request succeeded, lost a conflict, or failed with an error that no
-// plain read or write gets. That is more lenient than [Request.Declined]: some append must succeed,
-// but any share of them may find its list changed, and a read may ask for a version that is gone.
-func (r Request) Served() bool { return r.Succeeded || r.rejection != nil && !r.rejection.hitPlain }
+// plain read or write gets. It is used for success rates, and accepts more failures than
+// [Request.Declined]. For example, any share of appends may fail because their list has changed,
+// and a read may ask for a version that no longer exists.
+func (r Request) Served() bool {
+	return r.Succeeded || r.rejection != nil && !r.rejection.seenOnPlain
+}
 
 // IsUnconditional reports whether a function can always be carried out, whatever the store holds.
 func IsUnconditional(f string) bool {
@@ -105,8 +112,8 @@ func (c *Converter) Request(done *history.Op, began time.Duration) Request {
 	} else if !a.Succeeded {
 		kind := c.kindOf(done.Error)
 		// Other tools may record no errors.
-		kind.hitUnconditional = kind.hitUnconditional || a.unconditional && done.Error != ""
-		kind.hitPlain = kind.hitPlain || done.F == "write" || done.F == "read" && done.Value == nil
+		kind.seenOnUnconditional = kind.seenOnUnconditional || a.unconditional && done.Error != ""
+		kind.seenOnPlain = kind.seenOnPlain || done.F == "write" || done.F == "read" && done.Value == nil
 		if done.Type == history.Fail {
 			a.rejection = kind
 		}

@@ -16,18 +16,21 @@ const (
 	longestShutdown = 30 * time.Second
 )
 
-// ExemptsAlarm reports whether a fault, or a restart during the boot, excuses a timed alarm that
-// was read from a node at a time.
+// ExemptsAlarm reports whether an alarm that a node logged at the given time is explained by a
+// fault, or by a restart during the boot. It applies to the kinds for which [alarm.Kind.Timed] is
+// true.
 func (t *Timeline) ExemptsAlarm(node string, kind alarm.Kind, at time.Duration) bool {
 	if restart := t.lastBootRestart(node); restart != nil && at < restart.Op.Time {
 		return true
 	}
-	return t.Lost != nil && at >= t.Lost.Op.Time-agentSlack || t.damaged(node, at) ||
-		kind == alarm.UnlessStopping && (t.attached.IsPassive() || t.stopping(node, at))
+	helperLost := t.Lost != nil && at >= t.Lost.Op.Time-agentSlack
+	return helperLost || t.wasDamaged(node, at) ||
+		kind == alarm.UnlessStopping && (t.attached.IsPassive() || t.wasStopping(node, at))
 }
 
-// ExemptsSignal reports whether a fault excuses an [alarm.FatalSignal]. Beyond the excuses of other
-// alarms, a custom fault that ends processes may end only a child, and with any signal.
+// ExemptsSignal reports whether a fault explains an [alarm.FatalSignal]. In addition to the
+// exemptions of other alarms, a custom fault that ends processes may send any signal to a child
+// process.
 func (t *Timeline) ExemptsSignal(node string, at time.Duration) bool {
 	return t.ExemptsAlarm(node, alarm.UnlessStopping, at) ||
 		slices.ContainsFunc(t.Faults, func(f history.Fault) bool {
@@ -38,7 +41,7 @@ func (t *Timeline) ExemptsSignal(node string, at time.Duration) bool {
 
 // lastBootRestart returns the last [alarm.BootRestart] of a node, or nil.
 func (t *Timeline) lastBootRestart(node string) *Observation {
-	for _, o := range slices.Backward(t.restarts) {
+	for _, o := range slices.Backward(t.bootRestarts) {
 		if o.Op.Node == node {
 			return &o
 		}
@@ -46,9 +49,10 @@ func (t *Timeline) lastBootRestart(node string) *Observation {
 	return nil
 }
 
-// damaged reports whether a node had wrong settings or little memory, or a process whose disk had
-// been broken. A process may hit the effects of a failed write long after its disk was healed.
-func (t *Timeline) damaged(node string, at time.Duration) bool {
+// wasDamaged reports whether, at the given time, a node had wrong settings or a memory limit, or
+// its current process had been exposed to a broken disk. A process may hit the effects of a failed
+// write long after its disk was healed.
+func (t *Timeline) wasDamaged(node string, at time.Duration) bool {
 	return slices.ContainsFunc(t.Faults, func(f history.Fault) bool {
 		if at < f.Asked || !slices.Contains(f.Nodes, node) {
 			return false
@@ -62,12 +66,13 @@ func (t *Timeline) damaged(node string, at time.Duration) bool {
 	})
 }
 
-// stopping reports whether a node was shutting down because of a fault, or was not a member. A
-// plain kill excuses nothing, since the process prints nothing more.
-func (t *Timeline) stopping(node string, at time.Duration) bool {
-	return slices.ContainsFunc(t.troubles[node], func(s Span) bool {
+// wasStopping reports whether a node was shutting down because of a fault, or was not a member. A
+// plain SIGKILL does not count, since the process cannot print anything in reaction to it.
+func (t *Timeline) wasStopping(node string, at time.Duration) bool {
+	wasOutside := slices.ContainsFunc(t.spans[node], func(s Span) bool {
 		return s.State == Outside && s.From <= at && at-logSlack <= s.To
-	}) || slices.ContainsFunc(t.Exits, func(x Exit) bool {
+	})
+	return wasOutside || slices.ContainsFunc(t.Exits, func(x Exit) bool {
 		if x.Op.Node != node || x.Cause == Itself || at-logSlack > x.Op.Time {
 			return false
 		}
@@ -80,10 +85,10 @@ func (t *Timeline) stopping(node string, at time.Duration) bool {
 	})
 }
 
-// ExemptsCrashState reports whether a node may fail to start on the state that its disk had at a
-// time. The excuses are those of a restart at that time: the node had wrong settings, or it was not
-// a member and only gave up. pattern is the alarm that it raised and code its exit code; either may
-// be nil.
+// ExemptsCrashState reports whether a node may fail to start on a crash state that was captured at
+// the given time. The rules are those for a restart at that time: the node had wrong settings, or
+// it was not a member and exited without crashing. pattern is the alarm that it logged and code its
+// exit code; either may be nil.
 func (t *Timeline) ExemptsCrashState(
 	node string, at time.Duration, pattern *alarm.Pattern, code *int,
 ) bool {
@@ -91,9 +96,10 @@ func (t *Timeline) ExemptsCrashState(
 		return false
 	}
 	gaveUp := (pattern == nil || pattern.Kind == alarm.UnlessStopping) && (code == nil || *code <= 1)
-	return gaveUp && slices.ContainsFunc(t.troubles[node], func(s Span) bool {
+	wasOutside := slices.ContainsFunc(t.spans[node], func(s Span) bool {
 		return s.State == Outside && s.covers(at)
-	}) || slices.ContainsFunc(t.Faults, func(f history.Fault) bool {
+	})
+	return gaveUp && wasOutside || slices.ContainsFunc(t.Faults, func(f history.Fault) bool {
 		return f.Harms.Any(history.Misconfigures) && slices.Contains(f.Nodes, node) &&
 			f.Asked <= at && at <= f.To
 	})

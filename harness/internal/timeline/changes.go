@@ -7,35 +7,37 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// change is a time at which the nemesis begins or ends an operation.
-type change struct {
+// nemesisState is the nemesis's view of the cluster from the time at until the next state. A new
+// state begins when the nemesis begins or ends an operation.
+type nemesisState struct {
 	at time.Duration
-	// majority says that a majority is up and can talk from here on, as far as the nemesis knows. It
-	// is false while the nemesis injects or heals a fault, unless that fault keeps a majority.
-	majority bool
-	// running says that the nemesis is injecting or healing a fault, and unclear that the history does
-	// not say which nodes that affected.
-	running, unclear bool
-	// unsettled says that a membership change had an unknown outcome, so that only the nemesis
-	// knows which nodes are a majority.
-	unsettled bool
-	// healed says that the nemesis has healed everything, as far as it could.
-	healed  bool
-	members []string // from here on, with the nodes that do not vote
+	// hasMajority is true if a majority is up and connected, as far as the nemesis knows. It is false
+	// during an injection or a heal, unless that fault preserves a majority.
+	hasMajority bool
+	// stepRunning is true during an injection or a heal. targetsUnknown is true if the history does
+	// not say which nodes that step affected.
+	stepRunning, targetsUnknown bool
+	// membersUncertain is true after a membership change with an unknown outcome. Only the nemesis
+	// then knows which nodes form a majority.
+	membersUncertain bool
+	// healedAll is true if the state begins with the end of the operation that heals all faults.
+	healedAll bool
+	members   []string // from here on, with the nodes that do not vote
 }
 
-// changes reads what the nemesis did. The first change is the beginning of the run.
-func changes(h *history.History) []change {
+// nemesisStates returns the states of the nemesis in order. The first begins with the run.
+func nemesisStates(h *history.History) []nemesisState {
 	type action struct {
 		step int
 		name string
 	}
-	running := map[action]int{} // the position of the change with which it began
+	// running maps each action in progress to the index of the state with which it began.
+	running := map[action]int{}
 	members := h.Header.Nodes
-	all := []change{{majority: true, members: members}}
-	unclear := func(since int) {
+	all := []nemesisState{{hasMajority: true, members: members}}
+	markTargetsUnknown := func(since int) {
 		for i := range all[since:] {
-			all[since+i].unclear = true
+			all[since+i].targetsUnknown = true
 		}
 	}
 	for op := range h.Ops.Others() {
@@ -45,12 +47,12 @@ func changes(h *history.History) []change {
 			continue
 		}
 		key := action{v.Step, v.Action}
-		c := change{at: op.Time, healed: op.F == "heal" && op.Type != history.Invoke}
+		c := nemesisState{at: op.Time, healedAll: op.F == "heal" && op.Type != history.Invoke}
 		began, known := running[key]
 		switch {
 		case op.Type != history.Invoke:
 			if known && v.Outcome == "skipped" && v.During != nil {
-				unclear(began)
+				markTargetsUnknown(began)
 			}
 			delete(running, key)
 		case v.Majority:
@@ -58,26 +60,27 @@ func changes(h *history.History) []change {
 		default:
 			running[key] = len(all)
 		}
-		if c.healed {
+		if c.healedAll {
 			delete(running, action{}) // its own invocation, which has no value
 			for _, began := range running {
-				unclear(began)
+				markTargetsUnknown(began)
 			}
 			clear(running)
 		}
-		c.unsettled = all[len(all)-1].unsettled && !c.healed
+		c.membersUncertain = all[len(all)-1].membersUncertain && !c.healedAll
 		if v.Harms.Any(history.ChangesMembers) {
-			c.unsettled = v.Outcome == "indeterminate" || c.unsettled && v.Outcome != "installed"
+			c.membersUncertain = v.Outcome == "indeterminate" ||
+				c.membersUncertain && v.Outcome != "installed"
 		}
 		if v.Members != nil {
 			members = h.Header.Kinds.WithNonVoters(v.Members)
 		}
-		c.running = len(running) > 0
-		c.majority, c.members = v.Majority && !c.running, members
+		c.stepRunning = len(running) > 0
+		c.hasMajority, c.members = v.Majority && !c.stepRunning, members
 		all = append(all, c)
 	}
 	for _, began := range running {
-		unclear(began)
+		markTargetsUnknown(began)
 	}
 	return all
 }
@@ -85,8 +88,8 @@ func changes(h *history.History) []change {
 // HealedAll returns when the nemesis first healed everything after a time, as far as it could, and
 // started nodes that had exited; [history.Never] if it did not.
 func (t *Timeline) HealedAll(after time.Duration) time.Duration {
-	for _, c := range t.changes {
-		if c.healed && c.at >= after {
+	for _, c := range t.nemesisStates {
+		if c.healedAll && c.at >= after {
 			return c.at
 		}
 	}
@@ -99,16 +102,16 @@ func (t *Timeline) Healed() (last time.Duration) {
 	for _, f := range t.Faults {
 		last = max(last, f.To)
 	}
-	for _, c := range t.changes {
-		if c.healed {
+	for _, c := range t.nemesisStates {
+		if c.healedAll {
 			last = max(last, c.at)
 		}
 	}
 	return last
 }
 
-// changeAt returns the last change up to a time.
-func (t *Timeline) changeAt(at time.Duration) *change {
-	later := sort.Search(len(t.changes), func(i int) bool { return t.changes[i].at > at })
-	return &t.changes[max(later-1, 0)]
+// nemesisStateAt returns the state of the nemesis at the given time.
+func (t *Timeline) nemesisStateAt(at time.Duration) *nemesisState {
+	later := sort.Search(len(t.nemesisStates), func(i int) bool { return t.nemesisStates[i].at > at })
+	return &t.nemesisStates[max(later-1, 0)]
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 )
 
-// CrashExemption says whether a fault excuses a crash.
+// CrashExemption says whether a crash report in a log is exempt, because a fault explains it.
 type CrashExemption uint8
 
 const (
-	// NotExempt: no process that may have crashed this way had an excuse.
+	// NotExempt: none of the processes that may have printed the report was allowed to crash.
 	NotExempt CrashExemption = iota
-	// PossiblyExempt: several processes may have crashed this way, and only some had an excuse.
+	// PossiblyExempt: several processes may have printed it, and only some were allowed to crash.
 	PossiblyExempt
 	// Exempt: the process had a broken disk, a custom fault made it crash, or it was allowed to exit
 	// during the boot.
@@ -24,53 +24,54 @@ const (
 // crashCode is the exit code of a Go program after a panic or a fatal error.
 const crashCode = 2
 
-// CrashExemptions says for each crash of a node whether it is excused. crashes are the lines of the
+// CrashExemptions returns the exemption of each crash of a node. crashes are the lines of the
 // node's log that report them, in order.
 func (t *Timeline) CrashExemptions(node string, crashes []string) []CrashExemption {
 	atBoot := 0
 	if restart := t.lastBootRestart(node); restart != nil {
 		atBoot = min(max(restart.Crashes, 0), len(crashes))
 	}
-	return append(slices.Repeat([]CrashExemption{Exempt}, atBoot), t.excuseByExits(node, crashes[atBoot:])...)
+	return append(slices.Repeat([]CrashExemption{Exempt}, atBoot),
+		t.exemptionsByExits(node, crashes[atBoot:])...)
 }
 
-// excuseByExits says for each crash whether the fault that was active at its time excuses it.
+// exemptionsByExits matches each crash with an exit of the node, and derives its exemption from the
+// cause of that exit.
 //
-// A log does not say which process printed a line. But each crash ended a process of its own, and
-// crashes and exits are in the same order. Crashes are matched with exits by the strongest evidence
-// that leaves an exit for every crash: first by the last lines of the process, then also by its
-// exit code, and finally by their order alone.
-func (t *Timeline) excuseByExits(node string, crashes []string) []CrashExemption {
+// A log does not say which process printed a line. But each crash ended a different process, and
+// crashes and exits are in the same order. The strongest rule that finds an exit for every crash is
+// used: first the last lines of the process, then also its exit code, and finally the order alone.
+func (t *Timeline) exemptionsByExits(node string, crashes []string) []CrashExemption {
 	exits := slices.DeleteFunc(slices.Clone(t.Exits), func(x Exit) bool { return x.Op.Node != node })
 	printed := func(x *Exit, crash string) bool {
 		return slices.ContainsFunc(x.Lines, func(line string) bool {
 			return strings.Contains(line, crash)
 		})
 	}
-	var owners [][]*Exit
+	var candidates [][]*Exit
 	for _, fits := range []func(x *Exit, crash string) bool{
 		printed,
 		func(x *Exit, crash string) bool { return printed(x, crash) || x.Code == crashCode },
 		func(*Exit, string) bool { return true },
 	} {
-		if owners = possibleExits(exits, crashes, fits); owners != nil {
+		if candidates = possibleExits(exits, crashes, fits); candidates != nil {
 			break
 		}
 	}
-	excuses := make([]CrashExemption, len(crashes))
-	if owners == nil { // there are more crashes than exits, so the last crashes have no excuse
-		copy(excuses, t.excuseByExits(node, crashes[:len(exits)]))
+	exemptions := make([]CrashExemption, len(crashes))
+	if candidates == nil { // there are more crashes than exits, so the last crashes are not exempt
+		copy(exemptions, t.exemptionsByExits(node, crashes[:len(exits)]))
 	}
-	for i, possible := range owners {
-		excused := func(x *Exit) bool { return t.excuses(x, crashes[i]) }
+	for i, possible := range candidates {
+		isExempt := func(x *Exit) bool { return t.allowsCrash(x, crashes[i]) }
 		switch {
-		case !slices.ContainsFunc(possible, func(x *Exit) bool { return !excused(x) }):
-			excuses[i] = Exempt
-		case slices.ContainsFunc(possible, excused):
-			excuses[i] = PossiblyExempt
+		case !slices.ContainsFunc(possible, func(x *Exit) bool { return !isExempt(x) }):
+			exemptions[i] = Exempt
+		case slices.ContainsFunc(possible, isExempt):
+			exemptions[i] = PossiblyExempt
 		}
 	}
-	return excuses
+	return exemptions
 }
 
 // possibleExits returns for each crash the exits that it may belong to, if each crash needs an exit
@@ -99,11 +100,11 @@ func possibleExits(exits []Exit, crashes []string, fits func(*Exit, string) bool
 	return possible
 }
 
-// excuses reports whether the process that ended with x was allowed to crash this way. A program
-// may give up when its disk is full or failed earlier, but it has read nothing wrong that could
-// lead to a runtime error.
-func (t *Timeline) excuses(x *Exit, crash string) bool {
+// allowsCrash reports whether the process that ended with x was allowed to print this crash report.
+// If its disk was full or had failed earlier, a deliberate panic is allowed but a Go runtime error
+// is not, since the process has read no corrupt data.
+func (t *Timeline) allowsCrash(x *Exit, crash string) bool {
 	full := x.Cause >= 0 && t.Faults[x.Cause].Harms.Any(history.FillsDisk)
 	return x.Provoked ||
-		x.BadDisk && (!full && !x.late || !strings.HasPrefix(crash, alarm.RuntimeError))
+		x.BadDisk && (!full && !x.diskHealed || !strings.HasPrefix(crash, alarm.RuntimeError))
 }

@@ -8,11 +8,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
-// This file decides what faults excuse, apart from outages, for which package outage has its table.
-// Checkers query it, since they cannot see what a fault does.
+// This file tells checkers which behaviour the faults of a run explain, so that checkers need not
+// know what each fault does. The exemptions for outages are in package outage.
 
-// mayHave reports whether a fault with any of the harms in h may have been active during s.
-func (t *Timeline) mayHave(h history.Harms, s Interval) bool {
+// mayHaveHarm reports whether a fault with any of the harms in h may have been active during s.
+func (t *Timeline) mayHaveHarm(h history.Harms, s Interval) bool {
 	for _, f := range t.During(s) {
 		if f.Harms.Any(h) {
 			return true
@@ -21,17 +21,17 @@ func (t *Timeline) mayHave(h history.Harms, s Interval) bool {
 	return false
 }
 
-// HadWrongClock reports whether the clock of a node may have been wrong at a moment of s.
+// HadWrongClock reports whether the clock of a node may have been wrong at some time in s.
 func (t *Timeline) HadWrongClock(s Interval) bool {
-	return t.attached.IsPassive() || t.mayHave(history.SetsWallClock|history.SetsMonotonicClock, s)
+	return t.attached.IsPassive() || t.mayHaveHarm(history.SetsWallClock|history.SetsMonotonicClock, s)
 }
 
-// MustChangeMembers reports whether nothing excuses a membership change that does not succeed
-// during s: the only fault, if any, is that change, and no process exited.
+// MustChangeMembers reports whether a membership change during s had to succeed: no fault other
+// than the change itself was active, and no process exited by itself.
 func (t *Timeline) MustChangeMembers(s Interval) bool {
 	faults := 0
 	for _, f := range t.During(s) {
-		if faults++; faults > 1 || !only(f.Harms, history.ChangesMembers) {
+		if faults++; faults > 1 || !hasOnly(f.Harms, history.ChangesMembers) {
 			return false
 		}
 	}
@@ -47,12 +47,12 @@ func (t *Timeline) EndedSince(node string, at time.Duration) bool {
 	})
 }
 
-// SlowMinorities returns the faults that should cost n voters nothing: they made only a
-// minority of followers slow or unavailable, and no other fault was active during them or in the
-// given time before.
-func (t *Timeline) SlowMinorities(n int, before time.Duration) []history.Fault {
+// SlowMinorities returns the faults that should not slow down a cluster of n voters. Such a fault
+// made only a minority of followers slow or unavailable, and no other fault was active during it or
+// within quietBefore of its start.
+func (t *Timeline) SlowMinorities(n int, quietBefore time.Duration) []history.Fault {
 	return slices.DeleteFunc(slices.Clone(t.Faults), func(f history.Fault) bool {
-		for _, other := range t.During(Interval{f.From - before, f.To}) {
+		for _, other := range t.During(Interval{f.From - quietBefore, f.To}) {
 			if other.Index != f.Index {
 				return true
 			}
@@ -61,7 +61,7 @@ func (t *Timeline) SlowMinorities(n int, before time.Duration) []history.Fault {
 		return !f.Installed || f.To == history.Never || len(f.Nodes) == 0 ||
 			len(t.kinds.Voting(f.Nodes)) < len(f.Nodes) ||
 			len(f.Nodes) > topology.Minority(n) || leader == "" || slices.Contains(f.Nodes, leader) ||
-			!only(f.Harms, history.EndsProcess|history.PausesProcess|history.SlowsNode|history.SlowsDisk)
+			!hasOnly(f.Harms, history.EndsProcess|history.PausesProcess|history.SlowsNode|history.SlowsDisk)
 	})
 }
 

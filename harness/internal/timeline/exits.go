@@ -12,7 +12,7 @@ import (
 // if they were recorded.
 type Exit struct {
 	Observation
-	// Cause is what led to it. It is [Itself] if nothing explains the exit but the node.
+	// Cause is the cause of the exit. It is [Itself] if neither a fault nor raftcheck explains it.
 	Cause Cause
 	// Killed says that raftcheck ended the process, or some of the node's processes. Otherwise it
 	// exited by itself, possibly because of a fault.
@@ -22,20 +22,21 @@ type Exit struct {
 	BadDisk bool
 	// Provoked says that a custom fault made the process exit, by other means than a signal.
 	Provoked bool
-	// Booting says that it had not answered since its start.
+	// Booting says that it had not responded since its start.
 	Booting bool
-	// Back is when the next process of the node answered, or ended; [history.Never] if none did.
+	// Back is when the next process of the node responded, or ended; [history.Never] if none did.
 	Back time.Duration
 
-	late bool // the disk of BadDisk had long been healed
+	// diskHealed qualifies BadDisk: the disk had already been healed when the process exited.
+	diskHealed bool
 }
 
 // The exit codes of processes that SIGABRT and SIGKILL ended.
 const abortedCode, killedCode = 128 + 6, 128 + 9
 
 const (
-	// agentSlack is the longest time between raftcheck noticing the exit of a node and the exit of its
-	// agent.
+	// agentSlack is the longest time between raftcheck noticing the exit of a node and the exit of
+	// its agent.
 	agentSlack = 5 * time.Second
 	// memorySlack is the longest time between an OOM kill and the memory limit that caused it.
 	memorySlack = time.Second
@@ -53,10 +54,10 @@ func (t *Timeline) exitAwaitingLines(node string) (found *Exit) {
 	return found
 }
 
-// addExits finds what ended each process, and when the next process answered. raftcheck records the
-// first status of a node that comes back.
+// addExits finds what ended each process, and when the next process responded. raftcheck records
+// the first status of a node that comes back.
 func (t *Timeline) addExits(h *history.History) {
-	away := map[string]int{} // by node, the exit after which it has not answered yet
+	pendingExit := map[string]int{} // by node, the exit after which it has not responded yet
 	for _, o := range Observed(h, "exit", "status", "final_status", history.LastWords) {
 		if o.Op.F == history.LastWords {
 			if x := t.exitAwaitingLines(o.Op.Node); x != nil {
@@ -64,13 +65,13 @@ func (t *Timeline) addExits(h *history.History) {
 			}
 			continue
 		}
-		i, silent := away[o.Op.Node]
+		i, silent := pendingExit[o.Op.Node]
 		if silent {
 			t.Exits[i].Back = o.Op.Time
-			delete(away, o.Op.Node)
+			delete(pendingExit, o.Op.Node)
 		}
 		if o.Op.F == "exit" {
-			away[o.Op.Node] = len(t.Exits)
+			pendingExit[o.Op.Node] = len(t.Exits)
 			t.Exits = append(t.Exits, Exit{Observation: o, Booting: silent, Back: history.Never})
 		}
 	}
@@ -79,7 +80,7 @@ func (t *Timeline) addExits(h *history.History) {
 		x := &t.Exits[i]
 		node, at := x.Op.Node, x.Op.Time
 		x.Booting = x.Booting || t.At(node, at-1).State == Booting
-		t.explain(x)
+		t.attributeExit(x)
 		state, restarted := Exited, t.HealedAll(at)
 		if x.Killed {
 			state, restarted = Stopped, at
@@ -93,7 +94,7 @@ func (t *Timeline) addExits(h *history.History) {
 			continue
 		}
 		t.add(node, Span{State: Booting, From: restarted, To: x.Back, Cause: x.Cause,
-			neverCameBack: x.Back == history.Never && lastServed(h)-t.reboot > restarted})
+			neverCameBack: x.Back == history.Never && lastServed(h)-t.rebootLimit > restarted})
 		t.addWarmUp(x, restarted, statuses)
 	}
 }
@@ -101,14 +102,17 @@ func (t *Timeline) addExits(h *history.History) {
 // addHiddenBoot gives a node behind a load balancer its whole time to boot, since its return cannot
 // be seen.
 func (t *Timeline) addHiddenBoot(x *Exit, restarted time.Duration) {
-	if x.Back = history.Never; restarted != history.Never {
-		t.add(x.Op.Node, Span{State: Unknown, From: restarted, To: restarted + t.reboot, Cause: x.Cause})
+	x.Back = history.Never
+	if restarted != history.Never {
+		t.add(x.Op.Node,
+			Span{State: Unknown, From: restarted, To: restarted + t.rebootLimit, Cause: x.Cause})
 	}
 }
 
-// addWarmUp prolongs the boot of a node that responds long before it is ready. As at the first
-// start, it is ready once it knows a leader; a store that names no leader gets the whole time. The
-// limits on outages already allow for the election.
+// addWarmUp extends the Booting state of a restarted node past its first response, since a node may
+// respond long before it is ready. As in the first boot, it is ready once it knows a leader. A node
+// that never reports a leader gets all of [Timeline.BootTime]. That excludes the election, for
+// which the outage limits already allow.
 func (t *Timeline) addWarmUp(x *Exit, restarted time.Duration, statuses []Observation) {
 	if restarted == history.Never || x.Back == history.Never {
 		return
@@ -120,7 +124,7 @@ func (t *Timeline) addWarmUp(x *Exit, restarted time.Duration, statuses []Observ
 		case o.Op.Time >= x.Back:
 			ready = min(ready, o.Op.Time)
 		case t.attached != nil: // the node will say when it is ready, so it may have the boot limit
-			ready = restarted + t.reboot
+			ready = restarted + t.rebootLimit
 		}
 	}
 	t.add(x.Op.Node, Span{State: Booting, From: x.Back, To: ready, Cause: x.Cause})
@@ -152,12 +156,13 @@ func (t *Timeline) LastExit(node string) *Exit {
 	return nil
 }
 
-// explain finds what led to an exit.
-func (t *Timeline) explain(x *Exit) {
+// attributeExit sets the cause of x, and the flags that describe the cause.
+func (t *Timeline) attributeExit(x *Exit) {
 	node, at := x.Op.Node, x.Op.Time
-	did := x.Actions
-	x.Killed = did.Killed || did.Terminated || x.Asked && (x.Terminated || x.Code == killedCode)
-	x.BadDisk = did.DiskBroken || x.Observation.BadDisk || x.Asked && !x.Killed
+	actions := x.Actions
+	x.Killed = actions.Killed || actions.Terminated ||
+		x.Asked && (x.Terminated || x.Code == killedCode)
+	x.BadDisk = actions.DiskBroken || x.Observation.BadDisk || x.Asked && !x.Killed
 	switch {
 	case x.Killed:
 		x.Cause = t.activeFault(node, at, stopsProcess|history.FailsDisk|history.LosesData)
@@ -165,7 +170,7 @@ func (t *Timeline) explain(x *Exit) {
 	case x.BadDisk:
 		x.Cause = t.activeFault(node, at, history.FailsDisk)
 		return
-	case did.MemoryLimited:
+	case actions.MemoryLimited:
 		x.Cause = t.activeFault(node, at, history.LimitsMemory)
 		return
 	case t.Lost != nil && x.Code == killedCode && (t.Lost.Op.Time-at).Abs() <= agentSlack:
@@ -174,35 +179,36 @@ func (t *Timeline) explain(x *Exit) {
 	}
 	x.Cause = Itself
 	for i, f := range t.Faults {
-		does := f.Harms
+		harms := f.Harms
 		if !slices.Contains(f.Nodes, node) {
 			continue
 		}
 		if f.Custom && f.Asked <= at && at <= f.To {
-			t.explainByCustom(x, Cause(i))
+			t.attributeToCustomFault(x, Cause(i))
 		}
 		// A launcher whose child was killed exits with a code of its own.
-		if does&^history.LosesData == history.EndsProcess && f.Asked <= at && at <= f.From {
+		if harms&^history.LosesData == history.EndsProcess && f.Asked <= at && at <= f.From {
 			x.Cause, x.Killed = Cause(i), true
 		}
-		if does.Any(history.Misconfigures) && f.Asked <= at && at <= f.To {
+		if harms.Any(history.Misconfigures) && f.Asked <= at && at <= f.To {
 			x.Cause = Cause(i)
 		}
-		if does == history.LimitsMemory && x.OOM &&
+		if harms == history.LimitsMemory && x.OOM &&
 			f.From-memorySlack <= at && at-memorySlack <= f.To {
 			x.Cause = Cause(i)
 		}
 	}
 	// Some stores exit when they are not members, and rely on being started again.
-	for _, s := range t.troubles[node] {
+	for _, s := range t.spans[node] {
 		if s.State == Outside && s.covers(at) && x.Code <= 1 && x.Cause == Itself {
 			x.Cause = s.Cause
 		}
 	}
-	// A store may keep the error of a file that it prepares, and give up when it needs that file.
-	gaveUp := x.Cause == Itself && (x.Code < 128 || x.Code == abortedCode || x.Code == 255)
-	if healed, ok := t.OutlivedDiskError(node, at); ok && gaveUp {
-		x.Cause, x.BadDisk, x.late = t.activeFault(node, healed, history.FailsDisk), true, true
+	// A disk error may take effect after the heal: a store may fail to preallocate a file, and exit
+	// only when it needs that file.
+	deliberate := x.Cause == Itself && (x.Code < 128 || x.Code == abortedCode || x.Code == 255)
+	if healed, ok := t.OutlivedDiskError(node, at); ok && deliberate {
+		x.Cause, x.BadDisk, x.diskHealed = t.activeFault(node, healed, history.FailsDisk), true, true
 	}
 }
 
@@ -219,10 +225,10 @@ func (t *Timeline) OutlivedDiskError(node string, at time.Duration) (time.Durati
 	return 0, false
 }
 
-// explainByCustom attributes an exit that raftcheck did not ask for to a custom fault that was
-// active on the node, if the harms of the fault explain the exit. Such a fault may act in ways that
-// raftcheck does not see, for example through a failpoint of the store.
-func (t *Timeline) explainByCustom(x *Exit, cause Cause) {
+// attributeToCustomFault attributes an exit that raftcheck did not ask for to a custom fault that
+// was active on the node, if the harms of the fault explain the exit. Such a fault may act in ways
+// that raftcheck does not see, for example through a failpoint of the store.
+func (t *Timeline) attributeToCustomFault(x *Exit, cause Cause) {
 	f := &t.Faults[cause]
 	switch {
 	case f.Harms.Any(breaksDisk):
@@ -230,8 +236,8 @@ func (t *Timeline) explainByCustom(x *Exit, cause Cause) {
 	case f.Harms.Any(history.LimitsMemory) && (x.OOM || x.Code == killedCode):
 		x.Cause = cause
 	case f.Harms.Any(stopsProcess):
-		// After the first exit that the fault caused, the store is to blame if it crashes while it
-		// starts, or if the fault has shown that it uses signals.
+		// The first exit is attributed to the fault. A later exit is attributed to it only if the first
+		// was provoked too, rather than caused by a signal, and the node had finished booting.
 		first := slices.IndexFunc(t.Exits, func(earlier Exit) bool {
 			return earlier.Op.Node == x.Op.Node && earlier.Op.Index < x.Op.Index && earlier.Cause == cause
 		})
@@ -241,14 +247,14 @@ func (t *Timeline) explainByCustom(x *Exit, cause Cause) {
 	}
 }
 
-// activeFault returns the last active fault on a node, preferring a fault with any of the harms in
-// some; [Raftcheck] if there was none.
-func (t *Timeline) activeFault(node string, at time.Duration, some history.Harms) Cause {
+// activeFault returns the latest fault that was active on a node at the given time, or [Raftcheck]
+// if there was none. A fault with any of the preferred harms takes precedence.
+func (t *Timeline) activeFault(node string, at time.Duration, preferred history.Harms) Cause {
 	last, likely := Raftcheck, Raftcheck
 	for cause, f := range t.During(Interval{at, at}) {
 		if slices.Contains(f.Nodes, node) && f.Harms != 0 {
 			last = cause
-			if f.Harms.Any(some) {
+			if f.Harms.Any(preferred) {
 				likely = cause
 			}
 		}

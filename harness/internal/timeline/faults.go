@@ -12,7 +12,7 @@ import (
 // FaultRecord is the value of an operation of the nemesis.
 type FaultRecord = faultrecord.Record[history.Harms, history.Effect]
 
-// During returns the faults that may have been active at some moment of s, as causes.
+// During yields the faults that may have been active at some time in s, each with its [Cause].
 func (t *Timeline) During(s Interval) iter.Seq2[Cause, history.Fault] {
 	return func(yield func(Cause, history.Fault) bool) {
 		for i, f := range t.Faults {
@@ -23,7 +23,7 @@ func (t *Timeline) During(s Interval) iter.Seq2[Cause, history.Fault] {
 	}
 }
 
-// addFaults notes what faults did to nodes while they were active.
+// addFaults adds a span for each node that a fault affected.
 func (t *Timeline) addFaults() {
 	for i := range t.Faults {
 		f := &t.Faults[i]
@@ -40,30 +40,31 @@ func (t *Timeline) addFaults() {
 // It falls back to the fault's harms for older histories, which list only the target nodes, and for
 // repeated faults, whose first effect does not describe them.
 func (t *Timeline) stateOf(f *history.Fault, node string) (State, []string) {
-	named := slices.Contains(f.Nodes, node)
+	isTarget := slices.Contains(f.Nodes, node)
 	e := f.Effects[node]
 	if f.Effects == nil || e.Repeated {
-		if named {
+		if isTarget {
 			return stateUnder(f.Harms), nil
 		}
 		return Serving, nil
 	}
-	// Nodes outside the target count as cut off only if they are left without a majority.
-	from := func(list func(history.Effect) []string) []string {
+	// affectedPeers returns the peers whose link to the node is in list, in either direction. For a
+	// node that the fault does not target, it returns nil unless the node is left without a majority.
+	affectedPeers := func(list func(history.Effect) []string) []string {
 		peers := slices.Clone(list(e))
 		for other, eff := range f.Effects {
 			if slices.Contains(list(eff), node) && !slices.Contains(peers, other) {
 				peers = append(peers, other)
 			}
 		}
-		if !named && len(t.kinds.Voting(peers)) <= topology.Minority(len(t.kinds.Voting(t.Nodes))) {
+		if !isTarget && len(t.kinds.Voting(peers)) <= topology.Minority(len(t.kinds.Voting(t.Nodes))) {
 			return nil
 		}
 		slices.Sort(peers)
 		return peers
 	}
-	cut := from(func(e history.Effect) []string { return e.CutFrom })
-	degraded := from(func(e history.Effect) []string { return e.DegradedFrom })
+	cut := affectedPeers(func(e history.Effect) []string { return e.CutFrom })
+	degraded := affectedPeers(func(e history.Effect) []string { return e.DegradedFrom })
 	switch {
 	case e.Process == "stopped":
 		return Stopped, nil
@@ -82,7 +83,7 @@ func (t *Timeline) stateOf(f *history.Fault, node string) (State, []string) {
 // stateUnder returns the state of a node under a fault with the harms h.
 func stateUnder(h history.Harms) State {
 	switch {
-	case only(h, history.RestartsProcess|history.ChangesMembers):
+	case hasOnly(h, history.RestartsProcess|history.ChangesMembers):
 		return Serving // the fault is over as soon as it has been seen
 	case h.Any(history.EndsProcess):
 		return Stopped

@@ -26,18 +26,18 @@ func faultsOf(h *history.History) []history.Fault {
 	return faults
 }
 
-// harmsOf returns the harms that a history declares for a fault or, if it declares none, the harms
-// of the released fault with that name. The result is zero if the fault excuses nothing.
+// harmsOf returns the harms of a fault: the effects that it is permitted to have. If the history
+// declares none, they are looked up by the fault's name. The result is zero for a harmless fault.
 func harmsOf(name string, declared history.Harms) history.Harms {
-	return cmp.Or(declared, releasedHarms(name)) &^ history.HarmsNothing
+	return cmp.Or(declared, legacyHarms(name)) &^ history.HarmsNothing
 }
 
-// only reports whether h has at least one of the allowed harms, and no other harm.
-func only(h, allowed history.Harms) bool { return h != 0 && h&^allowed == 0 }
+// hasOnly reports whether h has at least one of the allowed harms, and no other harm.
+func hasOnly(h, allowed history.Harms) bool { return h != 0 && h&^allowed == 0 }
 
-// releasedHarms returns the harms of a fault in a history that was written before faults declared
+// legacyHarms returns the harms of a fault in a history that was written before faults declared
 // their harms, or zero for any other name. New faults are not added here.
-func releasedHarms(name string) history.Harms {
+func legacyHarms(name string) history.Harms {
 	switch name {
 	case "partition-leader", "partition-minority", "partition-halves", "partition-majority",
 		"partition-ring", "partition-bridge", "partition-oneway", "partition-data",

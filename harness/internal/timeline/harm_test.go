@@ -32,7 +32,7 @@ func TestReleasedFaultsDeclareTheHarmsOfTheirNames(t *testing.T) {
 			t.Fatal(err)
 		}
 		got := f.(interface{ Harms() history.Harms }).Harms()
-		if want := releasedHarms(name); got != want || want == 0 {
+		if want := legacyHarms(name); got != want || want == 0 {
 			t.Errorf("%s declares: %v; its name means: %v", name, got, want)
 		}
 	}

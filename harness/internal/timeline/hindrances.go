@@ -7,8 +7,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// Hindrance is a time in which a fault hindered a node that all requests may depend on, without
-// deposing it: followers that still hear from their leader elect no other leader.
+// Hindrance is an interval in which a fault impaired a node on which all requests may depend,
+// usually the leader, without causing a failover. Followers that still hear from a slow leader do
+// not elect another.
 type Hindrance struct {
 	Interval
 	Node  string
@@ -28,23 +29,23 @@ func (t *Timeline) Hindrances() (all []Hindrance) {
 		times = append(times, r.From, r.To)
 	}
 	ended := 0 // all[:ended] have their end
-	t.sweep(t.Nodes, times, func(at time.Duration, now map[string][]Span) {
+	t.sweep(t.Nodes, times, func(at time.Duration, spans map[string][]Span) {
 		for ; ended < len(all); ended++ {
 			all[ended].To = at
 		}
 		leader := t.reign(at)
-		mayBeDeposed := leader.To <= at || t.isDown(now[leader.Node], at)
+		mayBeDeposed := leader.To <= at || t.isDown(spans[leader.Node], at)
 		for _, node := range t.Nodes {
-			for _, s := range now[node] {
-				if s.Cause < 0 || slices.Contains([]State{Paused, Stopped, Exited}, worst(now[node]).State) {
+			for _, s := range spans[node] {
+				if s.Cause < 0 || slices.Contains([]State{Paused, Stopped, Exited}, worst(spans[node]).State) {
 					continue
 				}
 				f := &t.Faults[s.Cause]
 				hidden := s.State == Cut && f.Effects[node].NoClients // its status cannot be seen
-				mayLead := leader.Node == node || leader.Node == "" || t.mayCarryAll(node) ||
+				mayLead := leader.Node == node || leader.Node == "" || t.mayBeOnEveryPath(node) ||
 					hidden && mayBeDeposed
-				// Without a quorum that avoids it, a follower's delay is part of every write, too.
-				if (mayLead || t.hasShortDelay(f) && !t.sufficeUndelayed(now, at)) &&
+				// A delayed follower also delays every write if the other nodes are not a quorum.
+				if (mayLead || t.hasShortDelay(f) && !t.hasFaultFreeQuorum(spans, at)) &&
 					(hidden || s.State == Slowed || s.State == BadDisk) {
 					all = append(all, Hindrance{Interval{at, history.Never}, node, f, leader.Node == node,
 						s.State == BadDisk, delayOf(f)})
@@ -55,11 +56,11 @@ func (t *Timeline) Hindrances() (all []Hindrance) {
 	return all
 }
 
-// sufficeUndelayed reports whether the members without any fault are a quorum.
-func (t *Timeline) sufficeUndelayed(now map[string][]Span, at time.Duration) bool {
-	members := t.changeAt(at).members
+// hasFaultFreeQuorum reports whether the members without any fault are a quorum.
+func (t *Timeline) hasFaultFreeQuorum(spans map[string][]Span, at time.Duration) bool {
+	members := t.nemesisStateAt(at).members
 	return t.Topology(members).Suffice(slices.DeleteFunc(slices.Clone(members), func(n string) bool {
-		return slices.ContainsFunc(now[n], func(s Span) bool { return s.State != Starved })
+		return slices.ContainsFunc(spans[n], func(s Span) bool { return s.State != Starved })
 	}))
 }
 
@@ -81,6 +82,7 @@ func (t *Timeline) hasShortDelay(f *history.Fault) bool {
 	return delay > 0 && delay <= t.shortDelay
 }
 
-// shortDelay returns an eighth of the election timeout, for which a limit on outages allows about
-// eight times. A longer limit than 10 s may be the user's choice, and says nothing about elections.
+// shortDelay returns the longest delay that counts as short: an eighth of the election timeout. It
+// estimates the election timeout as an eighth of the outage limit. The limit is capped at 10 s,
+// since a longer one may be the user's choice and unrelated to elections.
 func shortDelay(limit time.Duration) time.Duration { return min(limit, 10*time.Second) / 64 }

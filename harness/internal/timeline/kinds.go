@@ -14,9 +14,10 @@ func (t *Timeline) ServingNodes() []string { return t.kinds.Serving(t.Nodes) }
 // IsBehindGateways reports whether clients reach the voters only through other nodes.
 func (t *Timeline) IsBehindGateways() bool { return !t.kinds.VotersServe() }
 
-// mayCarryAll reports whether all requests may pass through a node that is not the leader. A node
-// that does not vote may be the primary of its kind, and all gateways may use the same voter. Such
-// a node counts like a leader: its loss costs a failover, and while it is slow, everything may be.
-func (t *Timeline) mayCarryAll(node string) bool {
+// mayBeOnEveryPath reports whether all requests may pass through the node even if it is not the
+// leader. That holds for a node that does not vote, which may be a primary, and for a voter behind
+// gateways, which may all use that voter. Such a node is treated like a leader: its loss requires a
+// failover, and if it is slow, all requests may be slow.
+func (t *Timeline) mayBeOnEveryPath(node string) bool {
 	return !t.kinds.Of(node).Votes || t.IsBehindGateways()
 }

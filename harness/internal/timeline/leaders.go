@@ -20,8 +20,8 @@ type Reign struct {
 	To   time.Duration `json:"to_ns"`
 }
 
-// reigns reads which nodes led when, in order of first observation. Several Raft groups have no
-// common leader.
+// reigns returns the reigns of the leaders, in order of first observation. It returns nil for a
+// sharded store, whose Raft groups have no common leader.
 func reigns(h *history.History) []Reign {
 	if h.Header.Sharded {
 		return nil
@@ -29,7 +29,8 @@ func reigns(h *history.History) []Reign {
 	return reignsBy(h, func(o *Observation) string { return o.Role })
 }
 
-// primaries reads which nodes were the primary when, if a node that does not vote serves alone.
+// primaries returns the reigns of the primaries. A primary is a node that does not vote and is the
+// only one to serve clients. The result is nil for a system without primaries.
 func primaries(h *history.History) []Reign {
 	if h.Header.Serves != topology.Leader || h.Header.Kinds.VotersServe() {
 		return nil
@@ -80,6 +81,7 @@ func (t *Timeline) ServingLeader(at time.Duration) string {
 	return lastReign(t.servingReigns(), at).Node
 }
 
+// lastReign returns the reign with the highest term among those that had begun by the given time.
 func lastReign(reigns []Reign, at time.Duration) (last Reign) {
 	var seen topology.Topology[string]
 	for _, r := range slices.Backward(reigns) { // within a term, the later reign counts
@@ -113,7 +115,8 @@ func elections(reigns []Reign, s Interval) (all []Reign) {
 	var last Reign
 	for i, r := range reigns {
 		if r.Term > last.Term || r.Term == last.Term && r.Node != last.Node {
-			if last = r; i > 0 && s.From <= r.From && r.From < s.To {
+			last = r
+			if i > 0 && s.From <= r.From && r.From < s.To {
 				all = append(all, r)
 			}
 		}

@@ -5,32 +5,33 @@ import (
 	"time"
 )
 
-// WaitedForDisk reports whether a part of [Timeline.MachineWait] was for raftcheck's disk.
+// WaitedForDisk reports whether a node waited between from and to for the file system with which
+// raftcheck injects disk faults.
 func (t *Timeline) WaitedForDisk(from, to time.Duration) bool {
 	return slices.ContainsFunc(t.waits, func(s Observation) bool {
 		return s.Disk && from < s.Op.Time && s.Op.Time-s.For < to
 	})
 }
 
-// MachineWait returns how long the cluster waited for the machine between from and to. Slowness
-// during that time is not the store's fault. At each moment the node that waited most counts, since
-// a request passes through several.
+// MachineWait returns how long the cluster waited for a CPU or a disk between from and to. Slowness
+// during that time is not the store's fault. Where the waits of several nodes overlap, the longest
+// counts, since a request passes through several nodes.
 func (t *Timeline) MachineWait(from, to time.Duration) (sum time.Duration) {
-	var cuts []time.Duration
+	var bounds []time.Duration
 	for _, s := range t.waits {
-		cuts = append(cuts, min(max(s.Op.Time-s.For, from), to), min(max(s.Op.Time, from), to))
+		bounds = append(bounds, min(max(s.Op.Time-s.For, from), to), min(max(s.Op.Time, from), to))
 	}
-	slices.Sort(cuts)
-	cuts = slices.Compact(cuts)
-	most := make([]time.Duration, len(cuts)) // from each cut to the next
+	slices.Sort(bounds)
+	bounds = slices.Compact(bounds)
+	maxWait := make([]time.Duration, len(bounds)) // from each cut to the next
 	for _, s := range t.waits {
-		i, _ := slices.BinarySearch(cuts, s.Op.Time-s.For)
-		for ; i+1 < len(cuts) && cuts[i+1] <= s.Op.Time; i++ {
+		i, _ := slices.BinarySearch(bounds, s.Op.Time-s.For)
+		for ; i+1 < len(bounds) && bounds[i+1] <= s.Op.Time; i++ {
 			share := min(float64(s.Waited)/float64(s.For), 1) // it may have waited since before
-			most[i] = max(most[i], time.Duration(share*float64(cuts[i+1]-cuts[i])))
+			maxWait[i] = max(maxWait[i], time.Duration(share*float64(bounds[i+1]-bounds[i])))
 		}
 	}
-	for _, waited := range most {
+	for _, waited := range maxWait {
 		sum += waited
 	}
 	return sum
@@ -49,8 +50,9 @@ func (t *Timeline) BusyTime(s Interval) time.Duration {
 	return sum
 }
 
-// machineWaits returns the observations in which nodes waited through no fault of their own. A node
-// that waited most of the time without being starved waited for the other nodes, as in a livelock.
+// machineWaits returns the observations in which nodes waited because of outside load. It drops the
+// [Busy] observations in which a node mostly waited: outside load would have been recorded as
+// starvation, so that node competed with the other nodes, as in a livelock.
 func machineWaits(busy []Observation) []Observation {
 	return slices.DeleteFunc(slices.Clone(busy), func(o Observation) bool {
 		return o.Op.F == Busy && o.Waited >= o.For/2

@@ -7,45 +7,48 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// place is the membership status of a node.
-type place struct {
-	member   bool
-	answered bool          // as a member
-	since    time.Duration // when it last stopped being a member that has answered
+// memberStatus is the membership status of a node.
+type memberStatus struct {
+	member    bool
+	responded bool // as a member
+	// outsideSince is when isActive last became false.
+	outsideSince time.Duration
 }
 
-func (p place) inside() bool { return p.member && p.answered }
+// isActive reports whether the node is a member, and has responded since it became one.
+func (p memberStatus) isActive() bool { return p.member && p.responded }
 
-// addOutsiders notes when nodes were not members: from the request to remove them on, or from the
-// beginning for a spare, until they first answered as members.
+// addOutsiders adds the [Outside] spans. Such a span begins with the request to remove a node, or
+// with the run for a spare node. It ends when the node first responds as a member.
 func (t *Timeline) addOutsiders(h *history.History) {
 	seen := Observed(h, "membership", "status")
 	for _, node := range t.kinds.Voting(t.Nodes) {
 		first := len(h.Header.Nodes) == 0 || slices.Contains(h.Header.Nodes, node)
-		now := place{member: first, answered: first}
+		now := memberStatus{member: first, responded: first}
 		before := now // the status before the last request
 		for _, o := range seen {
 			was, member := now, slices.Contains(o.Members, node)
 			switch {
 			case o.Op.F == "status":
-				now.answered = now.answered || now.member && o.Op.Node == node
+				now.responded = now.responded || now.member && o.Op.Node == node
 			case o.Change != "set-members":
 			case o.Type == "invoke":
-				if before = now; member != now.member {
-					now = place{member: member, since: o.Op.Time}
-					if !was.inside() {
-						now.since = was.since
+				before = now
+				if member != now.member {
+					now = memberStatus{member: member, outsideSince: o.Op.Time}
+					if !was.isActive() {
+						now.outsideSince = was.outsideSince
 					}
 				}
 			case o.Type == "fail" && before.member != now.member:
 				now = before
 			}
-			if now.inside() && !was.inside() {
-				t.addOutside(node, was.since, o.Op.Time)
+			if now.isActive() && !was.isActive() {
+				t.addOutside(node, was.outsideSince, o.Op.Time)
 			}
 		}
-		if !now.inside() {
-			t.addOutside(node, now.since, history.Never)
+		if !now.isActive() {
+			t.addOutside(node, now.outsideSince, history.Never)
 		}
 	}
 }
@@ -87,7 +90,7 @@ func openRequests(h *history.History) (all []openRequest) {
 func (t *Timeline) isUndecided(node string, at time.Duration) bool {
 	return slices.ContainsFunc(t.openRequests, func(r openRequest) bool {
 		return r.From <= at && at < r.To &&
-			slices.Contains(r.members, node) != slices.Contains(t.changeAt(at).members, node)
+			slices.Contains(r.members, node) != slices.Contains(t.nemesisStateAt(at).members, node)
 	})
 }
 
@@ -95,7 +98,7 @@ func (t *Timeline) isUndecided(node string, at time.Duration) bool {
 func (t *Timeline) undecidedTimes(node string) (all []Interval) {
 	for _, r := range t.openRequests {
 		until := history.Never
-		for _, c := range slices.Backward(t.changes) {
+		for _, c := range slices.Backward(t.nemesisStates) {
 			if s := r.Intersect(Interval{c.at, until}); s.Length() > 0 && t.isUndecided(node, s.From) {
 				all = append(all, s)
 			}
@@ -105,8 +108,9 @@ func (t *Timeline) undecidedTimes(node string) (all []Interval) {
 	return all
 }
 
-// requestedSuffice reports whether a quorum would be up if any open request took effect.
-func (t *Timeline) requestedSuffice(now map[string][]Span, at time.Duration) bool {
+// openRequestsHaveQuorum reports whether a quorum would be up no matter which open request took
+// effect.
+func (t *Timeline) openRequestsHaveQuorum(now map[string][]Span, at time.Duration) bool {
 	isDown := func(node string) bool {
 		return t.isDown(slices.DeleteFunc(slices.Clone(now[node]), func(s Span) bool {
 			return s.State == Outside

@@ -51,8 +51,9 @@ type Wait struct {
 	Length time.Duration `json:"length_ns"`
 }
 
-// Observation is something that raftcheck noted of a node, or of itself, without asking a client.
-// Only the fields of its kind, which is Op.F, are set. FORMAT.md of the history describes them.
+// Observation is an event that raftcheck itself recorded, such as the status or the exit of a node.
+// Op.F is its kind, and only the fields of that kind are set. FORMAT.md of package history
+// describes them.
 type Observation struct {
 	Op *history.Op `json:"-"`
 

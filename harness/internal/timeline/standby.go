@@ -15,23 +15,23 @@ func (t *Timeline) WithoutStandby() (all []Interval) {
 		return nil
 	}
 	standby, reigns := topology.Standby[string]{CatchUp: t.standbyTime}, t.servingReigns()
-	for _, m := range t.moments(func(time.Duration, map[string][]Span) bool { return true }) {
-		leader, out := lastReign(reigns, m.From), without(m.members, m.spared)
+	for _, seg := range t.segments(func(time.Duration, map[string][]Span) bool { return true }) {
+		leader, unavailable := lastReign(reigns, seg.From), without(seg.members, seg.unaffected)
 		if leader.Node != "" && leader != reigns[0] { // the first was elected during the boot
 			standby.Restart(leader.From)
 		}
-		hit := t.leaderHit(m.members, m.spared, m.From)
+		leaderDown := t.leaderWentDown(seg.members, seg.unaffected, seg.From)
 		if len(t.primaries) > 0 {
-			hit = slices.Contains(out, leader.Node)
+			leaderDown = slices.Contains(unavailable, leader.Node)
 		}
-		standby.Update(m.From, out, leader.To <= m.From || hit)
-		if standby.MayBeMissing() && m.From >= t.boot {
-			all = append(all, m.Interval)
+		standby.Update(seg.From, unavailable, leader.To <= seg.From || leaderDown)
+		if standby.MayBeMissing() && seg.From >= t.firstBoot {
+			all = append(all, seg.Interval)
 		}
 		// A node that takes too long to boot counts for a majority, but is no standby yet.
-		isBooting := func(node string) bool { return t.At(node, m.From).State == Booting }
-		if m.To != history.Never && slices.ContainsFunc(m.members, isBooting) {
-			standby.Restart(m.To)
+		isBooting := func(node string) bool { return t.At(node, seg.From).State == Booting }
+		if seg.To != history.Never && slices.ContainsFunc(seg.members, isBooting) {
+			standby.Restart(seg.To)
 		}
 	}
 	return all

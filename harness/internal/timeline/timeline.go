@@ -27,9 +27,9 @@ const (
 	Starved
 	// Cut: some nodes or clients cannot reach it.
 	Cut
-	// BadDisk: its disk answers with errors, is full, or has damaged files.
+	// BadDisk: its disk responds with errors, is full, or has damaged files.
 	BadDisk
-	// Booting: its process has started but not answered yet.
+	// Booting: its process has started but not responded yet.
 	Booting
 	// Paused: a fault suspends its process.
 	Paused
@@ -37,7 +37,7 @@ const (
 	Stopped
 	// Exited: its process ended by itself.
 	Exited
-	// Outside: it is not a member, or has just become a member and not answered since.
+	// Outside: it is not a member, or has just become a member and not responded since.
 	Outside
 	// Unknown: raftcheck lost one of its own processes and cannot observe the nodes, or a node behind
 	// a load balancer may still be booting.
@@ -54,9 +54,9 @@ func (s State) String() string { return stateNames[s] }
 type Cause int
 
 const (
-	// Itself is the node.
+	// Itself means that the node caused the state.
 	Itself Cause = -1 - iota
-	// Raftcheck is raftcheck, or the machine that it shares with the nodes.
+	// Raftcheck means that raftcheck caused the state, or the machine that it shares with the nodes.
 	Raftcheck
 )
 
@@ -68,7 +68,7 @@ type Span struct {
 	// Peers lists, for Cut, the nodes that cannot reach it; nil if that is not known.
 	Peers []string
 
-	// neverCameBack says, for Booting, that the node never answered again, although the other nodes
+	// neverCameBack says, for Booting, that the node never responded again, although the other nodes
 	// served clients after its time to boot was over. So it was not waiting for them.
 	neverCameBack bool
 }
@@ -77,8 +77,8 @@ func (s *Span) covers(at time.Duration) bool { return s.From <= at && at < s.To 
 
 // Timeline has the states of all nodes.
 type Timeline struct {
-	// Nodes are all nodes that ever were members. Faults, Exits of processes and Reigns of leaders are
-	// in order of time.
+	// Nodes are all nodes that ever were members. Faults, Exits of processes and Reigns of leaders
+	// are in order of time.
 	Nodes  []string
 	Faults []history.Fault
 	Exits  []Exit
@@ -87,47 +87,51 @@ type Timeline struct {
 	// observations say nothing about the nodes.
 	Lost *Observation
 
-	kinds        topology.Kinds[string]
-	sharded      bool
-	primaries    []Reign           // see [primaries]
-	troubles     map[string][]Span // by node, in order of From; spans may overlap
-	restarts     []Observation     // during the boot of the cluster
-	waits        []Observation     // see [machineWaits]
-	leftRunning  []Observation     // after errors of their disks
-	changes      []change
-	openRequests []openRequest
-	busy         []Observation
-	downtimes    map[string][]Interval // see [Timeline.Downtimes]
-	shortDelay   time.Duration         // see [Timeline.hasShortDelay]
-	electionTime time.Duration         // how long an election may take
-	standbyTime  time.Duration         // see [history.Header.StandbyTime]
-	unknown      time.Duration         // from when on the states of the nodes are not known
-	boot         time.Duration         // how long the cluster took to serve at the beginning
-	reboot       time.Duration         // how long a restarted node may boot
-	attached     *history.Attached     // nil if raftcheck started the nodes
-	recovery     time.Duration         // the recovery limit
-	final        time.Duration         // when the final reads began
-	end          time.Duration         // of the history
+	kinds     topology.Kinds[string]
+	sharded   bool
+	primaries []Reign // see [primaries]
+	// spans holds for each node its spans in states other than Serving, ordered by From. They may
+	// overlap.
+	spans        map[string][]Span
+	bootRestarts []Observation // during the boot of the cluster
+	waits        []Observation // see [machineWaits]
+	// leftRunning records the processes that were not restarted after errors of their disks.
+	leftRunning   []Observation
+	nemesisStates []nemesisState
+	openRequests  []openRequest
+	busy          []Observation
+	downtimes     map[string][]Interval // see [Timeline.Downtimes]
+	shortDelay    time.Duration         // see [Timeline.hasShortDelay]
+	electionTime  time.Duration         // how long an election may take
+	standbyTime   time.Duration         // see [history.Header.StandbyTime]
+	unknownSince  time.Duration         // from when on the states of the nodes are not known
+	firstBoot     time.Duration         // how long the cluster took to serve at the beginning
+	rebootLimit   time.Duration         // how long a restarted node may boot
+	attached      *history.Attached     // nil if raftcheck started the nodes
+	recoveryLimit time.Duration         // the recovery limit
+	finalReadsAt  time.Duration         // when the final reads began
+	end           time.Duration         // of the history
 }
 
 // New reads the timeline of a history.
 func New(h *history.History) *Timeline {
-	t := &Timeline{Faults: faultsOf(h), troubles: map[string][]Span{}, end: h.Ops.End(),
-		changes: changes(h), Reigns: reigns(h), primaries: primaries(h)}
+	t := &Timeline{Faults: faultsOf(h), spans: map[string][]Span{}, end: h.Ops.End(),
+		nemesisStates: nemesisStates(h), Reigns: reigns(h), primaries: primaries(h)}
 	t.kinds, t.sharded, t.standbyTime = h.Header.Kinds, h.Header.Sharded, h.Header.StandbyTime
 	t.leftRunning = Observed(h, "left_running")
-	t.restarts = Observed(h, alarm.BootRestart)
-	t.Nodes, t.final = t.nodes(h), Phase(h, "final")
-	if t.boot = Phase(h, "work"); t.boot == history.Never {
-		t.boot = 0
+	t.bootRestarts = Observed(h, alarm.BootRestart)
+	t.Nodes, t.finalReadsAt = t.nodes(h), Phase(h, "final")
+	if t.firstBoot = Phase(h, "work"); t.firstBoot == history.Never {
+		t.firstBoot = 0
 	}
 	t.openRequests, t.busy = openRequests(h), Observed(h, Busy, history.Starved)
 	t.waits = machineWaits(t.busy)
-	// The first start included an election, but perhaps also much one-time work.
-	t.electionTime = min(t.boot, cmp.Or(h.Header.AvailabilityLimit/2, t.boot))
-	t.reboot, t.attached, t.recovery = t.boot, h.Header.Attached, h.Header.RecoveryLimit
+	// The first boot included an election, so its length is an upper bound. It may also have included
+	// much one-time work, so the estimate is capped at half of the availability limit.
+	t.electionTime = min(t.firstBoot, cmp.Or(h.Header.AvailabilityLimit/2, t.firstBoot))
+	t.rebootLimit, t.attached, t.recoveryLimit = t.firstBoot, h.Header.Attached, h.Header.RecoveryLimit
 	if t.attached != nil { // the run has seen no boot
-		t.boot, t.reboot, t.electionTime = 0, t.attached.BootLimit, h.Header.AvailabilityLimit/2
+		t.firstBoot, t.rebootLimit, t.electionTime = 0, t.attached.BootLimit, h.Header.AvailabilityLimit/2
 	}
 	t.shortDelay = shortDelay(h.Header.AvailabilityLimit)
 	if lost := Observed(h, history.HelperLost); len(lost) > 0 {
@@ -139,19 +143,20 @@ func New(h *history.History) *Timeline {
 	for _, s := range Observed(h, history.Starved) {
 		t.add(s.Op.Node, Span{State: Starved, From: s.Op.Time - s.For, To: s.Op.Time, Cause: Raftcheck})
 	}
-	t.unknown, t.downtimes = t.unknownFrom(h), map[string][]Interval{}
+	t.unknownSince, t.downtimes = t.unknownFrom(h), map[string][]Interval{}
 	for _, n := range t.Nodes {
-		t.add(n, Span{State: Booting, To: t.boot, Cause: Raftcheck})
-		t.add(n, Span{State: Unknown, From: t.unknown, To: history.Never, Cause: Raftcheck})
-		slices.SortStableFunc(t.troubles[n], func(a, b Span) int { return cmp.Compare(a.From, b.From) })
+		t.add(n, Span{State: Booting, To: t.firstBoot, Cause: Raftcheck})
+		t.add(n, Span{State: Unknown, From: t.unknownSince, To: history.Never, Cause: Raftcheck})
+		slices.SortStableFunc(t.spans[n], func(a, b Span) int { return cmp.Compare(a.From, b.From) })
 		t.downtimes[n] = t.findDowntimes(n)
 	}
 	return t
 }
 
-// unknownFrom returns the time of the last success before raftcheck lost one of its processes: from
-// then on it may not have worked any more. A command that failed may have had any effect since its
-// step began.
+// unknownFrom returns the time from which the states of the nodes are unknown, because raftcheck
+// lost one of its own processes. That is the last successful operation before the loss, since the
+// process may have stopped working at any later time. For a failed command it is no later than the
+// start of the command's step, whose effects are unknown.
 func (t *Timeline) unknownFrom(h *history.History) (last time.Duration) {
 	if t.Lost == nil {
 		return history.Never
@@ -190,12 +195,12 @@ func (t *Timeline) nodes(h *history.History) []string {
 
 // add adds a span to a node. It extends the last span if that has the same state and cause.
 func (t *Timeline) add(node string, s Span) {
-	all := t.troubles[node]
+	all := t.spans[node]
 	if n := len(all) - 1; n >= 0 && all[n].State == s.State && all[n].Cause == s.Cause &&
 		all[n].From <= s.From && s.From <= all[n].To {
 		all[n].To, all[n].neverCameBack = max(all[n].To, s.To), s.neverCameBack
 	} else if s.From < s.To {
-		t.troubles[node] = append(all, s)
+		t.spans[node] = append(all, s)
 	}
 }
 
@@ -205,7 +210,7 @@ func (t *Timeline) sweep(
 	nodes []string, times []time.Duration, visit func(at time.Duration, now map[string][]Span),
 ) {
 	for _, n := range nodes {
-		for _, s := range t.troubles[n] {
+		for _, s := range t.spans[n] {
 			times = append(times, s.From, s.To, t.bootDeadline(&s))
 		}
 	}
@@ -217,7 +222,7 @@ func (t *Timeline) sweep(
 		}
 		for _, n := range nodes {
 			now[n] = slices.DeleteFunc(now[n], func(s Span) bool { return s.To <= at })
-			all := t.troubles[n]
+			all := t.spans[n]
 			for ; next[n] < len(all) && all[next[n]].From <= at; next[n]++ {
 				now[n] = append(now[n], all[next[n]])
 			}
@@ -266,12 +271,12 @@ func (t *Timeline) UpUntil(node string, s Interval) time.Duration {
 	return up
 }
 
-// Downtimes returns the times in which a node's responses say nothing about the cluster. A node
-// that may be a member can serve.
+// Downtimes returns the intervals in which a node could not serve, so that its errors say nothing
+// about the cluster. A node whose membership is uncertain counts as able to serve.
 func (t *Timeline) Downtimes(node string) []Interval { return t.downtimes[node] }
 
 func (t *Timeline) findDowntimes(node string) (all []Interval) {
-	for _, s := range t.troubles[node] {
+	for _, s := range t.spans[node] {
 		switch down := (Interval{s.From, t.downUntil(&s)}); s.State {
 		case Cut, BadDisk, Paused, Stopped, Exited:
 			all = append(all, down)
@@ -285,21 +290,21 @@ func (t *Timeline) findDowntimes(node string) (all []Interval) {
 // Affected returns the nodes that had a fault, had exited or were booting at some time of s.
 func (t *Timeline) Affected(s Interval) []string {
 	return slices.DeleteFunc(slices.Clone(t.Nodes), func(node string) bool {
-		return !slices.ContainsFunc(t.troubles[node], func(span Span) bool {
+		return !slices.ContainsFunc(t.spans[node], func(span Span) bool {
 			return span.State != Starved && span.State < Outside && s.Overlaps(Interval{span.From, span.To})
 		})
 	})
 }
 
 // BootTime returns how long a node may take to boot, beyond the election that limits allow for.
-func (t *Timeline) BootTime() time.Duration { return max(t.boot-t.electionTime, 0) }
+func (t *Timeline) BootTime() time.Duration { return max(t.firstBoot-t.electionTime, 0) }
 
 // Unobserved returns the time after raftcheck lost one of its own processes. It may be empty.
-func (t *Timeline) Unobserved() Interval { return Interval{t.unknown, history.Never} }
+func (t *Timeline) Unobserved() Interval { return Interval{t.unknownSince, history.Never} }
 
 // At returns the state of a node at a time.
 func (t *Timeline) At(node string, at time.Duration) Span {
-	return worst(slices.DeleteFunc(slices.Clone(t.troubles[node]), func(s Span) bool {
+	return worst(slices.DeleteFunc(slices.Clone(t.spans[node]), func(s Span) bool {
 		return !s.covers(at)
 	}))
 }

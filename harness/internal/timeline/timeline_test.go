@@ -347,7 +347,7 @@ func TestExitsUnderACustomFault(t *testing.T) {
 	}
 }
 
-func TestNoMajorityIsAssumedWhileTheMembersAreInDoubt(t *testing.T) {
+func TestNoMajorityIsAssumedWhileTheMembersAreUncertain(t *testing.T) {
 	for outcome, want := range map[string]bool{"skipped": false, "installed": true} {
 		got := false
 		for _, s := range read(t, "1 change indeterminate", "2 change "+outcome, "3 skip kill",

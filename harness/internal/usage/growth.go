@@ -9,19 +9,20 @@ import (
 
 const (
 	kib, mib = 1 << 10, 1 << 20
-	// leastLeakTime is how long a leak must last, even if the recovery limit is shorter.
-	leastLeakTime = 15 * time.Second
-	// longestWatch is how long a slow leak may take to prove itself, unless the recovery limit needs
-	// more.
+	// minLeakTime is how long a leak must last, even if the recovery limit is shorter.
+	minLeakTime = 15 * time.Second
+	// longestWatch bounds the time for which an idle node is observed to confirm a slow leak. A long
+	// recovery limit raises the bound; see [WatchLimit].
 	longestWatch = 90 * time.Second
-	// slowestStep is the longest time between two steps of a leak for which a run waits.
+	// slowestStep is the longest time that a run waits for the next increase of a resource that grows
+	// in steps.
 	slowestStep = 5 * time.Second
-	// catchUpRate is the traffic, in bytes per second, from which a node may be receiving data and not
-	// only heartbeats.
+	// catchUpRate is the traffic, in bytes per second, from which a node may be receiving data and
+	// not only heartbeats.
 	catchUpRate = 64 * kib
 	// floodRate is a growth of files, in bytes per second, that no idle store needs.
 	floodRate = 256 * kib
-	// largeData is the size of data whose compaction may take longer than leastLeakTime.
+	// largeData is the size of data whose compaction may take longer than minLeakTime.
 	largeData = 16 * mib
 	// smallHeap is the garbage that even a small program may have before its first collection.
 	smallHeap = 16 * mib
@@ -39,52 +40,55 @@ const (
 	Descriptors Resource = "file descriptors"
 )
 
-// resource has the rules for a [Resource].
-type resource struct {
+// leakRules holds the thresholds that tell a leak of a [Resource] from normal growth. In the
+// functions, work is the series while clients worked, and idle the series after they stopped.
+type leakRules struct {
 	name Resource
-	// of returns the amount in a sample, or nil if it was not measured.
-	of func(Sample) *int64
+	// amountIn returns the amount in a sample, or nil if it was not measured.
+	amountIn func(Sample) *int64
 	// holdsData says that the amount is in bytes, and grows with the data that the node receives.
 	holdsData bool
-	// leastRate is the slowest growth per second that counts.
-	leastRate float64
-	// leastNote is the least growth that is worth a note. Status requests alone make garbage.
-	leastNote float64
-	// jump is a growth that is suspicious in the first moment without clients.
-	jump float64
-	// isOdd reports whether steady growth during recent, the end of work, is suspicious.
-	isOdd func(work, recent series) bool
+	// minRate is the slowest growth per second that counts.
+	minRate float64
+	// minNoteGrowth is the smallest growth that gets a note in the report. Even an idle node
+	// allocates some memory, to respond to status requests.
+	minNoteGrowth float64
+	// suspiciousJump is the growth right after the clients stop that justifies further measurements.
+	suspiciousJump float64
+	// isSuspicious reports whether steady growth in recent, a suffix of work, may be a leak.
+	isSuspicious func(work, recent series) bool
 	// harmless returns how much a correct node may grow during idle.
 	harmless func(work, idle series) float64
 }
 
-var resources = [...]resource{
-	{name: Disk, of: func(s Sample) *int64 { return s.Disk },
-		holdsData: true, leastRate: 8 * kib, jump: 32 * kib, harmless: harmlessDisk,
-		isOdd: func(work, recent series) bool {
+var resources = [...]leakRules{
+	{name: Disk, amountIn: func(s Sample) *int64 { return s.Disk },
+		holdsData: true, minRate: 8 * kib, suspiciousJump: 32 * kib, harmless: harmlessDisk,
+		isSuspicious: func(work, recent series) bool {
 			return outgrowsTraffic(recent) ||
 				recent.growth() > recent.received() && outgrowsStart(work, recent)
 		}},
-	{name: Memory, of: func(s Sample) *int64 { return &s.Memory },
-		holdsData: true, leastRate: 64 * kib, jump: 512 * kib, harmless: harmlessMemory,
-		leastNote: smallHeap / 4,
-		isOdd: func(work, recent series) bool {
+	{name: Memory, amountIn: func(s Sample) *int64 { return &s.Memory },
+		holdsData: true, minRate: 64 * kib, suspiciousJump: 512 * kib, harmless: harmlessMemory,
+		minNoteGrowth: smallHeap / 4,
+		isSuspicious: func(work, recent series) bool {
 			return outgrowsTraffic(recent) && work.growth() > smallHeap/3 &&
 				(outgrowsStart(work, recent) || work.growth() > max(smallHeap, work[0].amount))
 		}},
 	{name: Descriptors,
-		of: func(s Sample) *int64 { return s.Descriptors }, leastRate: 0.2, jump: 2,
-		harmless: func(_, _ series) float64 { return sparePool },
-		isOdd:    func(work, _ series) bool { return work.growth() >= sparePool/2 }},
+		amountIn: func(s Sample) *int64 { return s.Descriptors }, minRate: 0.2, suspiciousJump: 2,
+		harmless:     func(_, _ series) float64 { return sparePool },
+		isSuspicious: func(work, _ series) bool { return work.growth() >= sparePool/2 }},
 }
 
-func outgrowsTraffic(s series) bool { return s.growth() > timesReceived*s.received() }
+// outgrowsTraffic reports whether s grew by much more than the node received over the network.
+func outgrowsTraffic(s series) bool { return s.growth() > trafficFactor*s.received() }
 
-// outgrowsStart reports whether s grows much faster than the node did when clients began. The start
-// is long enough to include one of the steps in which s grows.
+// outgrowsStart reports whether s grows much faster than the beginning of work. If s grows in
+// steps, the beginning is chosen long enough to include a step.
 func outgrowsStart(work, s series) bool {
-	step, _ := s.pauses()
-	return s.rate() > restlessFactor*work.head(step+time.Second/2).rate()
+	step, _ := s.plateaus()
+	return s.rate() > baselineFactor*work.head(step+time.Second/2).rate()
 }
 
 // harmlessDisk allows for a store that always writes a little, and for a compaction, which writes a
@@ -99,15 +103,16 @@ func harmlessDisk(work, idle series) float64 {
 	return 0
 }
 
-// harmlessMemory allows for garbage: a heap may return to its earlier peak, and then grow by its
-// live data. A node that grew as fast from the start gets more room. Filling a heap that was
-// already allocated, such as the young generation of a JVM, proves nothing.
+// harmlessMemory returns the growth that garbage may explain: a heap may return to its earlier
+// peak, and then grow by the size of its live data. The allowance is larger for a node that has
+// grown equally fast since its start. It is unlimited if the node only fills memory that was
+// already allocated, such as the young generation of a JVM.
 func harmlessMemory(work, idle series) float64 {
 	if idle.last().allocated-idle[0].allocated < (idle.growth()-smallHeap/2)/2 {
 		return math.Inf(1)
 	}
 	first := work[0].amount
-	garbage := max(smallHeap, min(work.peak(), first+timesReceived*work.received()))
+	garbage := max(smallHeap, min(work.peak(), first+trafficFactor*work.received()))
 	if !outgrowsStart(work, idle) {
 		garbage = max(garbage, 4*first)
 	}
@@ -116,7 +121,7 @@ func harmlessMemory(work, idle series) float64 {
 
 // trend is the use of a resource by one node. The last point of work is the first point of idle.
 type trend struct {
-	resource
+	leakRules
 	work, idle series
 }
 
@@ -126,7 +131,7 @@ func trends(all []Sample) (found []trend) {
 		var s series
 		working := 0
 		for _, sample := range all {
-			if amount := r.of(sample); amount != nil && sample.Memory > 0 {
+			if amount := r.amountIn(sample); amount != nil && sample.Memory > 0 {
 				s = append(s, point{sample.Time, float64(*amount), float64(sample.Received),
 					float64(sample.Allocated)})
 				if !sample.Idle {
@@ -141,12 +146,12 @@ func trends(all []Sample) (found []trend) {
 	return found
 }
 
-// steady returns the longest end of the idle time in which the resource grew steadily, if that
-// lasts long enough for a note.
-func (t trend) steady() (series, bool) {
+// steadyGrowth returns the longest suffix of t.idle in which the resource grew steadily. It returns
+// false if no such suffix lasts for noteAfter.
+func (t trend) steadyGrowth() (series, bool) {
 	for s := t.idle; s.length() >= noteAfter; s = s[1:] {
-		if s.isSteady(t.leastRate) {
-			return s.kept(), true
+		if s.isSteady(t.minRate) {
+			return s.retained(), true
 		}
 	}
 	return nil, false
@@ -163,24 +168,24 @@ func (t trend) allowance(s series) float64 {
 
 // leak returns the growth that proves a leak, if there is one.
 func (t trend) leak(limit time.Duration) (series, bool) {
-	s, ok := t.steady()
-	return s, ok && s.length() > max(limit, leastLeakTime) && s.growth() > t.allowance(s)
+	s, ok := t.steadyGrowth()
+	return s, ok && s.length() > max(limit, minLeakTime) && s.growth() > t.allowance(s)
 }
 
-// patience returns how long to wait for the next step of a growth; 0 if nothing is suspicious. The
-// first idle sample comes too soon to see a leak that grows in steps, so the end of the work counts
-// too.
-func (t trend) patience() time.Duration {
-	isSuspicious := func(s series) bool { return s.isSteady(t.leastRate) && t.isOdd(t.work, s) }
-	// A process grows after every restart, which says nothing about slow steps.
-	if s := t.work.sinceDrop().tail(3 * slowestStep); s.growth() >= 2*t.jump {
+// stepTimeout returns how long to wait for the next increase of the resource, or 0 if nothing
+// suggests a leak. It also examines the end of the work, since the first idle sample comes too soon
+// to show a leak that grows in steps.
+func (t trend) stepTimeout() time.Duration {
+	isSuspicious := func(s series) bool { return s.isSteady(t.minRate) && t.isSuspicious(t.work, s) }
+	// Only the time since the last drop counts, since every process grows after a restart.
+	if s := t.work.sinceDrop().tail(3 * slowestStep); s.growth() >= 2*t.suspiciousJump {
 		for _, recent := range []series{s.tail(s.length() / 2), s} {
 			if isSuspicious(recent) {
-				return min(recent.kept().stepTime(), slowestStep)
+				return min(recent.retained().stepTime(), slowestStep)
 			}
 		}
 	}
-	if isSuspicious(t.work.tail(3*time.Second)) || t.idle.growth() >= t.jump {
+	if isSuspicious(t.work.tail(3*time.Second)) || t.idle.growth() >= t.suspiciousJump {
 		return time.Second
 	}
 	return 0
@@ -191,19 +196,19 @@ func WatchLimit(limit time.Duration) time.Duration { return max(longestWatch, 2*
 
 // needsWatching reports whether samples after now may lead to a note or a leak.
 func (t trend) needsWatching(now, limit time.Duration) bool {
-	idle, patience := now-t.idle[0].time, t.patience()
+	idle, timeout := now-t.idle[0].time, t.stepTimeout()
 	longest := WatchLimit(limit)
-	if _, proved := t.leak(limit); proved || patience == 0 || idle >= longest {
+	if _, proved := t.leak(limit); proved || timeout == 0 || idle >= longest {
 		return false
 	}
-	if idle < patience {
+	if idle < timeout {
 		return true
 	}
-	window := max(patience+time.Second, idle/3)
-	if now-t.idle.last().time >= window || t.idle.tail(window).rate() < t.leastRate/2 {
+	window := max(timeout+time.Second, idle/3)
+	if now-t.idle.last().time >= window || t.idle.tail(window).rate() < t.minRate/2 {
 		return false // the node has exited, or the growth has stopped
 	}
-	return idle < noteAfter+2*patience ||
+	return idle < noteAfter+2*timeout ||
 		limit > 0 && t.idle.rate()*longest.Seconds() > t.allowance(t.idle)
 }
 
@@ -226,7 +231,7 @@ func (t trend) describe(s series) string {
 		t.name, change, amount(s.last().amount), s.seconds())
 }
 
-// Leak is a resource that an idle node keeps taking.
+// Leak is a resource whose use keeps growing on an idle node.
 type Leak struct {
 	Of Resource
 	// Text is a clause whose subject is the node.

@@ -29,7 +29,7 @@ func (s series) peak() (most float64) {
 	return most
 }
 
-// head returns the shortest start of s that lasts for d, or all of s.
+// head returns the shortest prefix of s that lasts for d, or all of s.
 func (s series) head(d time.Duration) series {
 	n := 1
 	for n < len(s) && s[:n].length() < d {
@@ -38,7 +38,7 @@ func (s series) head(d time.Duration) series {
 	return s[:n]
 }
 
-// tail returns the shortest end of s that lasts for d, or all of s.
+// tail returns the shortest suffix of s that lasts for d, or all of s.
 func (s series) tail(d time.Duration) series {
 	i := len(s) - 1
 	for i > 0 && s[i:].length() < d {
@@ -47,9 +47,9 @@ func (s series) tail(d time.Duration) series {
 	return s[i:]
 }
 
-// kept returns s without the amounts that were released later, as by a garbage collection or a
-// compaction. The result never falls.
-func (s series) kept() series {
+// retained returns s with each amount lowered to the minimum of all later amounts. That removes
+// what a garbage collection or a compaction later released, so the result never decreases.
+func (s series) retained() series {
 	s = slices.Clone(s)
 	for i := len(s) - 2; i >= 0; i-- {
 		s[i].amount = min(s[i].amount, s[i+1].amount)
@@ -68,32 +68,33 @@ func (s series) sinceDrop() series {
 
 // stepTime returns the longest time between two large rises of s, in whole seconds.
 func (s series) stepTime() time.Duration {
-	longest, rose := time.Second, s[0].time
+	longest, lastRise := time.Second, s[0].time
 	for i, p := range s[1:] {
 		if s[i:i+2].rate() >= s.rate()/2 {
-			longest, rose = max(longest, p.time-rose), p.time
+			longest, lastRise = max(longest, p.time-lastRise), p.time
 		}
 	}
 	return longest.Round(time.Second)
 }
 
-// pauses returns the longest time that s took to rise, and the time since it last rose.
-func (s series) pauses() (longest, final time.Duration) {
-	rose := s[0].time
+// plateaus returns the longest time between two increases of s, and the time since the last
+// increase.
+func (s series) plateaus() (longest, final time.Duration) {
+	lastRise := s[0].time
 	for i, p := range s[1:] {
 		if p.amount > s[i].amount {
-			longest, rose = max(longest, p.time-rose), p.time
+			longest, lastRise = max(longest, p.time-lastRise), p.time
 		}
 	}
-	return longest, s.last().time - rose
+	return longest, s.last().time - lastRise
 }
 
-// isSteady reports whether s grows by at least leastRate per second, has not stopped, and has at
+// isSteady reports whether s grows by at least minRate per second, has not stopped, and has at
 // least a sixth of its growth in each third. A single step, a sawtooth and a curve that levels off
 // are not steady.
-func (s series) isSteady(leastRate float64) bool {
-	s = s.kept()
-	if longest, final := s.pauses(); s.rate() < leastRate || final > longest+time.Second/2 {
+func (s series) isSteady(minRate float64) bool {
+	s = s.retained()
+	if longest, final := s.plateaus(); s.rate() < minRate || final > longest+time.Second/2 {
 		return false
 	}
 	n := len(s) - 1

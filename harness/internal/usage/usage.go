@@ -36,8 +36,8 @@ type Sample struct {
 	// descriptors; each is nil if it was not measured. See [cluster.Usage].
 	Disk        *int64 `json:"disk_bytes,omitempty"`
 	Descriptors *int64 `json:"file_descriptors,omitempty"`
-	// Written is the number of bytes written to its disk, Syncs how often the disk was synced; each is
-	// nil if it is not known.
+	// Written is the number of bytes written to its disk, Syncs how often the disk was synced; each
+	// is nil if it is not known.
 	Written *int64 `json:"written_bytes,omitempty"`
 	Syncs   *int64 `json:"syncs,omitempty"`
 	// DiskBusy is how long raftcheck's disk was busy with its calls, see [cluster.Usage].
@@ -66,24 +66,25 @@ func Read(r io.Reader) ([]Sample, error) {
 }
 
 const (
-	// growth is the growth of memory, in bytes per second, that shows work, if it is also more
-	// than timesReceived times what the node received meanwhile.
-	growth, timesReceived = 4 << 20, 4
-	// keptFactor is how many times its first file descriptors a node may keep without a note.
-	keptFactor = 5
+	// A node counts as busy if its memory grows by busyGrowthRate bytes per second, and by more than
+	// trafficFactor times the bytes that it received.
+	busyGrowthRate, trafficFactor = 4 << 20, 4
+	// descriptorFactor is the factor by which a node's file descriptors may grow during a run before
+	// the report gets a note.
+	descriptorFactor = 5
 	// noteAfter is how long an idle node must keep working or growing to get a note.
 	noteAfter = 4 * time.Second
-	// restlessFactor is the multiple of its baseline, its load while clients worked, that an idle node
-	// must exceed to count as restless.
-	restlessFactor = 2
+	// baselineFactor is the factor by which an idle node must exceed its rate at the beginning of the
+	// work to be reported.
+	baselineFactor = 2
 )
 
-// loads lists resources of which an idle node uses little. A node whose usage reaches least is
+// activityMetrics lists rates that are low on an idle node. A node that reaches a threshold is
 // measured again.
-var loads = [...]struct {
-	of    func(a, b Sample) float64
-	least float64
-	text  string
+var activityMetrics = [...]struct {
+	rate      func(a, b Sample) float64
+	threshold float64
+	text      string
 }{
 	{CPUsUsed, 0.25, "kept using %.1f CPUs"},
 	{func(a, b Sample) float64 { return float64(b.Sent-a.Sent) / (1 << 10) / seconds(a, b) }, 256,
@@ -145,38 +146,38 @@ func (l Load) Starved(a, b Sample) bool {
 // Busy reports whether an idle node went on working, or took more memory, between two samples. The
 // node may only have been finishing earlier work, so the caller should measure it again.
 func Busy(a, b Sample) bool {
-	for _, l := range loads {
-		if l.of(a, b) >= l.least {
+	for _, l := range activityMetrics {
+		if l.rate(a, b) >= l.threshold {
 			return true
 		}
 	}
-	return grows(a, b)
+	return memoryGrows(a, b)
 }
 
-// NeedsWatching reports whether samples of an idle node after the time now may lead to a result of
+// NeedsWatching reports whether further samples of an idle node may lead to a result of
 // [IdleActivity], [Leaks] or [Notes]. limit is the recovery limit.
 func NeedsWatching(all []Sample, now, limit time.Duration) bool {
-	return mayBeRestless(all, now, limit) || mayLeak(all, now, limit)
+	return mayHaveIdleActivity(all, now, limit) || mayLeak(all, now, limit)
 }
 
-func mayBeRestless(all []Sample, now, limit time.Duration) bool {
+func mayHaveIdleActivity(all []Sample, now, limit time.Duration) bool {
 	first := slices.IndexFunc(all, func(s Sample) bool { return s.Idle })
 	if first < 1 || now-all[first].Time >= max(noteAfter, limit)+time.Second {
 		return false
 	}
-	for _, l := range loads {
-		load := l.of(all[len(all)-2], all[len(all)-1])
-		if load >= l.least && load > restlessFactor*l.of(all[0], all[1]) {
+	for _, l := range activityMetrics {
+		load := l.rate(all[len(all)-2], all[len(all)-1])
+		if load >= l.threshold && load > baselineFactor*l.rate(all[0], all[1]) {
 			return true
 		}
 	}
 	return false
 }
 
-func grows(a, b Sample) bool {
+func memoryGrows(a, b Sample) bool {
 	more := b.Memory - a.Memory
-	return float64(more) >= growth*(b.Time-a.Time).Seconds() &&
-		more > timesReceived*(b.Received-a.Received)
+	return float64(more) >= busyGrowthRate*(b.Time-a.Time).Seconds() &&
+		more > trafficFactor*(b.Received-a.Received)
 }
 
 // CPUsUsed returns how many CPUs a node used on average between two samples.
@@ -187,23 +188,23 @@ func CPUsUsed(a, b Sample) float64 {
 	return float64(max(b.CPU-a.CPU, 0)) / float64(b.Time-a.Time)
 }
 
-// IdleActivity describes what a node kept doing, for at least the given time, after all faults were
-// healed and clients had stopped. A node that is always busy by design was busy from the beginning,
-// and is not restless.
-func IdleActivity(all []Sample, least time.Duration) (what []string) {
-	for _, l := range loads {
-		begin := 0.0
+// IdleActivity describes the work that a node kept doing, for at least minDuration, after all
+// faults were healed and the clients had stopped. It omits work that the node did at a similar rate
+// from the beginning, since some stores are always busy by design.
+func IdleActivity(all []Sample, minDuration time.Duration) (descriptions []string) {
+	for _, l := range activityMetrics {
+		initialRate := 0.0
 		if len(all) > 1 {
-			begin = l.of(all[0], all[1])
+			initialRate = l.rate(all[0], all[1])
 		}
-		a, b, lasts := finalIdlePeriod(all, func(a, b Sample) bool { return l.of(a, b) >= l.least })
-		if lasts && b.Time-a.Time >= least && l.of(a, b) > restlessFactor*begin {
-			what = append(what,
+		a, b, lasts := finalIdlePeriod(all, func(a, b Sample) bool { return l.rate(a, b) >= l.threshold })
+		if lasts && b.Time-a.Time >= minDuration && l.rate(a, b) > baselineFactor*initialRate {
+			descriptions = append(descriptions,
 				fmt.Sprintf(l.text+" for %.0f s with no faults or client load",
-					l.of(a, b), (b.Time-a.Time).Seconds()))
+					l.rate(a, b), (b.Time-a.Time).Seconds()))
 		}
 	}
-	return what
+	return descriptions
 }
 
 // Notes returns what is unusual about a node: that it went on working, or grew steadily, while it
@@ -211,10 +212,10 @@ func IdleActivity(all []Sample, least time.Duration) (what []string) {
 func Notes(all []Sample, clients int) []string {
 	notes := IdleActivity(all, noteAfter)
 	for _, t := range trends(all) {
-		if s, ok := t.steady(); ok && s.growth() >= t.leastNote {
+		if s, ok := t.steadyGrowth(); ok && s.growth() >= t.minNoteGrowth {
 			notes = append(notes, t.describe(s))
 		} else if first, last := t.work.head(time.Second).peak(), t.idle.last().amount; !t.holdsData &&
-			last > keptFactor*max(first, sparePool)+float64(clients) {
+			last > descriptorFactor*max(first, sparePool)+float64(clients) {
 			notes = append(notes, fmt.Sprintf("ended with %.0f %s, after %.0f at the start", last, t.name,
 				first))
 		}
@@ -224,13 +225,13 @@ func Notes(all []Sample, clients int) []string {
 
 // finalIdlePeriod returns the final period in which the node was idle and the predicate held for
 // every pair of consecutive samples.
-func finalIdlePeriod(all []Sample, is func(a, b Sample) bool) (from, to Sample, ok bool) {
+func finalIdlePeriod(all []Sample, holds func(a, b Sample) bool) (from, to Sample, ok bool) {
 	if len(all) == 0 {
 		return from, to, false
 	}
 	last := len(all) - 1
 	i := last
-	for i > 0 && all[i].Idle && is(all[i-1], all[i]) {
+	for i > 0 && all[i].Idle && holds(all[i-1], all[i]) {
 		i--
 	}
 	from, to = all[i], all[last]
