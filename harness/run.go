@@ -177,6 +177,12 @@ func (r *run) drive(ctx context.Context) error {
 	if err == nil && ctx.Err() == nil {
 		meter.watchIdle(ctx)
 	}
+	return r.finish(ctx, in, err)
+}
+
+// finish collects the logs and, if the run was complete, tests the crash states. err is the error
+// of the earlier phases, and is included in the result.
+func (r *run) finish(ctx context.Context, in *interpreter, err error) error {
 	r.Stopwatch.Begin("collect")
 	// If the time budget ended the run or the collection of its logs, the history must say so.
 	budgetEnded := timing.IsCut(ctx)
