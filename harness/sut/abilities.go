@@ -119,8 +119,8 @@ func Can(c Conn, a Ability) (ok bool) {
 
 // The errors of all methods below have the same meaning as those of [KV].
 
-// Doer carries out whole operations of a workload, in the way that suits the store: it may have
-// queues, for example, and no keys with values.
+// Doer carries out the operations of a workload natively, so that raftcheck does not build them
+// from get and put. A store may have queues, for example, but no keys with values.
 type Doer interface {
 	// Do carries out function f of a workload on the object named key. docs/CLIENTS.md lists the
 	// functions with their values and results, which are JSON; nil for none.
@@ -147,16 +147,16 @@ type Incrementer interface {
 
 // Ranger reads many keys.
 type Ranger interface {
-	// Range returns all keys that begin with prefix, in order. It may take several requests: each key
-	// is read at a moment during the call, but not all at the same one, unless the system is an
+	// Range returns all keys that begin with prefix, in order. It may take several requests. Each key
+	// is read at some time during the call, but the result is a snapshot only if the system is an
 	// [AtomicRanger].
 	Range(ctx context.Context, prefix string) ([]Item, error)
 }
 
 // AtomicRanger is a System whose range reads are snapshots, so that checkers can demand more of
-// them. Without AtomicRanger, a range read may see its keys at different moments.
+// them. Without AtomicRanger, a range read may see its keys at different times.
 type AtomicRanger interface {
-	// AtomicRanges reports whether a range read sees all its keys at one moment.
+	// AtomicRanges reports whether a range read sees all its keys at a single point in time.
 	AtomicRanges() bool
 }
 
@@ -246,17 +246,20 @@ type Guarder interface {
 // Retrier sends requests that the store deduplicates, for example in a client session, so that they
 // are safe to retry.
 type Retrier interface {
-	// Once returns a view of this connection, with the same abilities, whose first request has an
-	// identity: it may be sent any number of times, even after an error, but takes effect once, and
-	// always returns the first response. The view must be used for one request only, before the next
-	// call of Once. After an error there is no view, and nothing has happened.
+	// Once returns a view: a Conn that shares this connection and has the same methods, but attaches
+	// a fixed ID to its request. That request may be sent any number of times, even after an error.
+	// It takes effect once, and always returns the first response.
+	//
+	// The view must be used for one request only, before the next call of Once. If Once returns an
+	// error, nothing has happened.
 	Once(ctx context.Context) (Conn, error)
 }
 
 // Repeater is a [Retrier] whose requests may also be sent again much later, after the client has
 // sent other requests, and through any node. Without Repeater, a request is only repeated at once.
 type Repeater interface {
-	// Lasting returns a view as [Retrier.Once] does, and a name for the view's request.
+	// Lasting is like [Retrier.Once], and also returns a name with which Repeat can resend the view's
+	// request later.
 	Lasting(ctx context.Context) (view Conn, request string, err error)
 	// Repeat returns a view whose first request repeats the request with that name, whichever
 	// connection sent it before. If the store has forgotten the request, the view returns an error,

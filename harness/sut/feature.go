@@ -1,6 +1,6 @@
 package sut
 
-// Feature is something that faults need of a system. The text of a Feature is shown to users.
+// Feature is a capability of a system that some faults require. Its text is shown to users.
 type Feature string
 
 // The features.
@@ -16,9 +16,9 @@ const (
 	FeatureLeader      Feature = "a way to ask who leads"                        // [Leaderless]
 )
 
-// Described is a System that a file describes. One type serves all files, so it has the methods of
-// features that a file may leave out. Without Described, a system has the features whose interfaces
-// it implements.
+// Described is a System that is defined by a system file. One Go type implements all such systems,
+// so a type assertion cannot tell which features a particular file provides. A System that is not
+// Described has every feature whose interface it implements.
 type Described interface {
 	// KeysFor returns what the user must add to the file to get a feature, or "" if the file has it.
 	KeysFor(f Feature) string

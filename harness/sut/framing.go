@@ -19,10 +19,12 @@ type Framed interface {
 type Framing struct {
 	// Port is the port on which nodes listen for each other. With HTTP and gRPC, 0 means every port.
 	Port uint16
-	// Opening is the first bytes of a connection with messages. Other connections are left alone.
+	// Opening is the preamble with which a connection that carries messages begins. Connections that
+	// begin differently are left alone.
 	Opening string
-	// OpeningSize is the number of bytes before the first message, including Opening. They are
-	// followed by OpeningTexts texts, each a length byte and that many bytes.
+	// OpeningSize is the size in bytes of the fixed part of the handshake, including Opening.
+	// OpeningTexts is the number of strings between that part and the first message, each with a
+	// one-byte length prefix.
 	OpeningSize, OpeningTexts int
 	// HeaderSize is the number of header bytes of each message, which its length does not include.
 	HeaderSize int

@@ -28,8 +28,9 @@ type AlarmPattern struct {
 	Name string `json:"name"`
 	// Match is the expression for the lines.
 	Match string `json:"match"`
-	// Excusable says that a correct node may print such a line if its disk was broken, if it is short
-	// of memory, or if it was asked to shut down. Otherwise no fault excuses the line.
+	// Excusable exempts the line if the node's disk was broken, if the node was short of memory, or
+	// if it was asked to shut down, since a correct node may print it then. If Excusable is false,
+	// the line is a finding under every fault.
 	Excusable bool `json:"excusable,omitempty"`
 }
 

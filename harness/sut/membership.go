@@ -6,9 +6,9 @@ import "context"
 // that change the members are not available. Its methods may be called concurrently. They do not
 // retry: a node that is not the leader refuses.
 type Membership interface {
-	// Joining returns how self, which is not a member, joins the cluster of members. all includes
-	// every node of the run: the members, self, and those that may join later. members are the
-	// voting members, followed by the learners if [Joining.AddFirst] is set.
+	// Joining returns how to start self so that it joins the cluster. members lists the current
+	// voters, followed by the learners if [Joining.AddFirst] is set. all lists every node of the run,
+	// including self and the nodes that may join later.
 	Joining(self Node, members, all []Node) Joining
 	// Members asks n for the voting members that it knows. While a change is under way, it returns
 	// both the old and the new members.

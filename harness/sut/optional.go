@@ -29,7 +29,7 @@ type Timing interface {
 }
 
 // Leaderless is a System whose nodes may not report the leader. If they do not, a node is ready as
-// soon as its Status answers, no fault can target the leader, and leader changes cannot be seen.
+// soon as its Status succeeds, no fault can target the leader, and leader changes cannot be seen.
 // Without Leaderless, the cluster counts as started only when every [Status] names the same leader.
 type Leaderless interface {
 	// Leaderless reports whether the nodes leave [Status.Leader] empty.

@@ -8,36 +8,43 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
 )
 
-// ability declares how a file or a client program provides a [sut.Ability]: with all of the
-// operations, and by listing the feature. The keys of a file, the messages of a program and the
-// checks of both follow from these declarations.
-type ability struct {
+// capabilityDecl declares what a system file or a client program needs in order to provide a
+// [sut.Ability]: all of the operations, and the feature in its list "features". The valid keys of a
+// file and the valid messages of a program are derived from these declarations.
+type capabilityDecl struct {
 	name       sut.Ability // empty for a feature that package sut has no Ability for
 	operations []operation
 	feature    string   // an entry of the key "features", or empty
-	requires   []string // operations and features of other abilities
-	// conflictsWith is a workload that would mix its whole operations with this ability on the same
-	// keys.
+	requires   []string // operations and features of other capabilities
+	// conflictsWith names a native workload (see [nativeOperations]) that a file must not have
+	// together with this capability, because the two would use the same keys in different ways.
 	conflictsWith string
 }
 
-// operation is a request of a client. Its name is a key of a file, and the "f" of a message to a
-// program.
+// operation declares a kind of client request. Its name is the key of the request in a system file,
+// and the field "f" of a message to a client program.
 type operation struct {
 	name     string
 	readOnly bool
-	// no is the meaning of a negative response in a file, and flag is the field in which a program
-	// answers true or false. Without flag, the negative response of a program is the value null.
-	no   meaning
-	flag string
-	// results and optional name what a response holds: templates in a file, fields in a reply.
-	results, optional []string
-	compacts          bool   // the response may be that a version was compacted
-	streams           bool   // only a program can have the operation
-	empty             string // the JSON that a negative response stands for in a whole operation
+	// negativeMeaning is the meaning that a file's rules give to a negative response, such as "key not
+	// found". It is empty if the operation has no negative response.
+	negativeMeaning meaning
+	// successField is the boolean field of a program's reply that is false in a negative response. If
+	// there is no such field, a negative response has the value null.
+	successField string
+	// requiredResults and optionalResults name the values in a response. A file extracts each value
+	// with a template; a program returns it in a field of its reply.
+	requiredResults, optionalResults []string
+	// mayBeCompacted is set if the store may respond that the requested version was compacted.
+	mayBeCompacted bool
+	// needsProgram is set for streaming operations, which a file's requests cannot express.
+	needsProgram bool
+	// negativeResult is the JSON that an operation of a native workload returns after a negative
+	// response.
+	negativeResult string
 }
 
-// The features: what a store promises about its operations.
+// Entries of the key "features", each of which is a promise about the store's operations.
 const (
 	featureVersions      = "versions"
 	featureDeleteVersion = "delete_version"
@@ -47,80 +54,94 @@ const (
 
 // basicOperations returns the operations of [sut.AbleKV], which have keys of their own in a file.
 func basicOperations() []operation {
-	return []operation{{name: "get", readOnly: true, no: isAbsent}, {name: "put"},
-		{name: "cas", no: isOther, flag: "swapped"}}
+	return []operation{{name: "get", readOnly: true, negativeMeaning: meansAbsent}, {name: "put"},
+		{name: "cas", negativeMeaning: meansMismatch, successField: "swapped"}}
 }
 
-// abilities returns the abilities beyond get, put and cas.
-func abilities() []ability {
+// capabilities returns the capabilities beyond get, put and cas.
+func capabilities() []capabilityDecl {
 	type ops = []operation
 	type names = []string
 	value := names{"value", "version"}
 	list := names{"items", "item.key", "item.value"}
-	return []ability{
+	return []capabilityDecl{
 		{name: sut.AbleDelete, operations: ops{
-			{name: "delete", no: isAbsent, flag: "existed", optional: names{"version"}}}},
+			{name: "delete", negativeMeaning: meansAbsent, successField: "existed",
+				optionalResults: names{"version"}}}},
 		{name: sut.AbleAppend, operations: ops{{name: "append"}}},
 		{name: sut.AbleIncrement, conflictsWith: "counter", operations: ops{
-			{name: "increment", optional: names{"value"}}}},
-		{name: sut.AbleRange, operations: ops{{name: "range", readOnly: true, no: isAbsent,
-			results: list, optional: names{"more", "item.version"}}}},
+			{name: "increment", optionalResults: names{"value"}}}},
+		{name: sut.AbleRange, operations: ops{{name: "range", readOnly: true,
+			negativeMeaning: meansAbsent,
+			requiredResults: list, optionalResults: names{"more", "item.version"}}}},
 		{feature: featureAtomicRange, requires: names{"range"}},
 		{name: sut.AblePages, conflictsWith: "set", operations: ops{{name: "page", readOnly: true,
-			no: isAbsent, results: list, optional: names{"more", "item.version"}}}},
-		{name: sut.AbleTxn, operations: ops{{name: "txn", no: isOther, flag: "succeeded",
-			results: names{"items", "item.found", "item.value"}, optional: names{"item.version"}}}},
+			negativeMeaning: meansAbsent, requiredResults: list,
+			optionalResults: names{"more", "item.version"}}}},
+		{name: sut.AbleTxn, operations: ops{{name: "txn", negativeMeaning: meansMismatch,
+			successField:    "succeeded",
+			requiredResults: names{"items", "item.found", "item.value"},
+			optionalResults: names{"item.version"}}}},
 		{name: sut.AblePlainTxn, operations: ops{{name: "plain_txn",
-			results: names{"items", "item.found", "item.value"}, optional: names{"item.version"}}}},
+			requiredResults: names{"items", "item.found", "item.value"},
+			optionalResults: names{"item.version"}}}},
 		{name: sut.AbleTxnCount, feature: "txn_increment", requires: names{"txn"}},
 		{name: sut.AbleTxnFail, feature: "txn_fail", requires: names{"txn"}, conflictsWith: "append"},
-		{name: sut.AbleGuard, operations: ops{{name: "put_guarded", no: isOther, flag: "applied"}}},
+		{name: sut.AbleGuard, operations: ops{{name: "put_guarded", negativeMeaning: meansMismatch,
+			successField: "applied"}}},
 		{name: sut.AbleStale, operations: ops{
-			{name: "get_stale", readOnly: true, no: isAbsent, optional: value}}},
+			{name: "get_stale", readOnly: true, negativeMeaning: meansAbsent, optionalResults: value}}},
 		{name: sut.AbleVersions, feature: featureVersions},
 		{name: sut.AbleVersionedDelete, feature: featureDeleteVersion,
 			requires: names{"delete", featureVersions}},
 		{name: sut.AbleOldRead, requires: names{featureVersions}, operations: ops{
-			{name: "get_at", readOnly: true, no: isAbsent, compacts: true, optional: value}}},
+			{name: "get_at", readOnly: true, negativeMeaning: meansAbsent, mayBeCompacted: true,
+				optionalResults: value}}},
 		{name: sut.AbleWatch, requires: names{featureVersions}, operations: ops{
-			{name: "watch", streams: true, compacts: true},
-			{name: "events", streams: true, compacts: true}, {name: "unwatch", streams: true}}},
-		{name: sut.AbleLease, operations: ops{{name: "grant", results: names{"lease", "ttl_ms"}},
-			{name: "renew", no: isAbsent, flag: "existed"},
-			{name: "revoke", no: isAbsent, flag: "existed"}}},
-		{name: sut.AbleRetry, operations: ops{{name: "open_session", results: names{"session"}}}},
+			{name: "watch", needsProgram: true, mayBeCompacted: true},
+			{name: "events", needsProgram: true, mayBeCompacted: true},
+			{name: "unwatch", needsProgram: true}}},
+		{name: sut.AbleLease, operations: ops{{name: "grant", requiredResults: names{"lease", "ttl_ms"}},
+			{name: "renew", negativeMeaning: meansAbsent, successField: "existed"},
+			{name: "revoke", negativeMeaning: meansAbsent, successField: "existed"}}},
+		{name: sut.AbleRetry, operations: ops{{name: "open_session", requiredResults: names{"session"}}}},
 		{operations: ops{{name: "close_session"}}, requires: names{"open_session"}},
 		{feature: featureLateRetry, requires: names{"open_session"}},
 	}
 }
 
-// wholeOperations returns the operations of the workloads that a store can carry out in its own
-// way, by workload; see [sut.Doer].
-func wholeOperations() map[string][]operation {
+// nativeOperations returns the operations of each native workload. A workload is native if the
+// store implements its operations directly, for example with a queue type, so that raftcheck does
+// not build them from get and put; see [sut.Doer].
+func nativeOperations() map[string][]operation {
 	value := []string{"value"}
 	return map[string][]operation{
-		"append": {{name: "txn", optional: value}},
-		"counter": {{name: "add", optional: value},
-			{name: "read", readOnly: true, no: isAbsent, empty: "0", optional: value}},
-		"lease": {{name: "grant", results: []string{"lease", "ttl_ms"}},
-			{name: "renew", no: isAbsent, empty: "false"}, {name: "revoke", no: isAbsent, empty: "false"},
-			{name: "read", readOnly: true, no: isAbsent, empty: "false"}},
-		"queue": {{name: "enqueue"}, {name: "dequeue", no: isAbsent, empty: "null", optional: value}},
+		"append": {{name: "txn", optionalResults: value}},
+		"counter": {{name: "add", optionalResults: value},
+			{name: "read", readOnly: true, negativeMeaning: meansAbsent, negativeResult: "0",
+				optionalResults: value}},
+		"lease": {{name: "grant", requiredResults: []string{"lease", "ttl_ms"}},
+			{name: "renew", negativeMeaning: meansAbsent, negativeResult: "false"},
+			{name: "revoke", negativeMeaning: meansAbsent, negativeResult: "false"},
+			{name: "read", readOnly: true, negativeMeaning: meansAbsent, negativeResult: "false"}},
+		"queue": {{name: "enqueue"},
+			{name: "dequeue", negativeMeaning: meansAbsent, negativeResult: "null", optionalResults: value}},
 		"set": {{name: "add"},
-			{name: "read", readOnly: true, no: isAbsent, empty: "[]", optional: value}},
+			{name: "read", readOnly: true, negativeMeaning: meansAbsent, negativeResult: "[]",
+				optionalResults: value}},
 	}
 }
 
 // programWorkloads lists the workloads that a program can serve.
 func programWorkloads() []string {
-	all := append(slices.Collect(maps.Keys(wholeOperations())), registerWorkload)
+	all := append(slices.Collect(maps.Keys(nativeOperations())), registerWorkload)
 	slices.Sort(all)
 	return all
 }
 
-// furtherOperations returns the operations of all [abilities].
-func furtherOperations() (all []operation) {
-	for _, a := range abilities() {
+// extraOperations returns all operations beyond get, put and cas; see [capabilities].
+func extraOperations() (all []operation) {
+	for _, a := range capabilities() {
 		all = append(all, a.operations...)
 	}
 	return all
@@ -134,46 +155,47 @@ func operationNames(all []operation) (names []string) {
 	return names
 }
 
-// parts returns the names of the operations and of the feature that make up the ability.
-func (a ability) parts() []string {
+// parts returns the names of the operations and of the feature that make up the capability.
+func (a capabilityDecl) parts() []string {
 	if a.feature != "" {
 		return append(operationNames(a.operations), a.feature)
 	}
 	return operationNames(a.operations)
 }
 
-// means returns the meanings that the responses of a file may have besides ok, fail and unknown.
-func (o operation) means() (all []meaning) {
-	if o.no != "" {
-		all = append(all, o.no)
+// extraMeanings returns the meanings that a file's rules may give to a response to o, in addition
+// to ok, fail and unknown.
+func (o operation) extraMeanings() (all []meaning) {
+	if o.negativeMeaning != "" {
+		all = append(all, o.negativeMeaning)
 	}
-	if o.compacts {
-		all = append(all, isCompacted)
+	if o.mayBeCompacted {
+		all = append(all, meansCompacted)
 	}
 	return all
 }
 
-// isCompacted means that the store no longer has the version that was asked for.
-const isCompacted meaning = "compacted"
+// meansCompacted means that the store no longer has the version that was asked for.
+const meansCompacted meaning = "compacted"
 
 // Abilities implements [sut.Able].
 func (s *System) Abilities() (all []sut.Ability) {
 	if s.spec.sql() != nil {
-		return sqlclient.Abilities()
+		return sqlclient.Capabilities()
 	}
-	if s.spec.hasKeys() {
+	if s.spec.isKeyValue() {
 		all = append(all, sut.AbleKV)
 		if s.spec.Values == anyText {
 			all = append(all, sut.AbleText)
 		}
 	}
-	for _, a := range abilities() {
-		if a.name != "" && s.spec.has(a.parts()[0]) { // a valid file has all parts or none
+	for _, a := range capabilities() {
+		if a.name != "" && s.spec.supports(a.parts()[0]) { // a valid file has all parts or none
 			all = append(all, a.name)
 		}
 	}
-	for _, workload := range s.spec.wholeWorkloads() {
-		if s.spec.keysToConfine(workload) == "" {
+	for _, workload := range s.spec.nativeWorkloads() {
+		if s.spec.missingPrefixArgument(workload) == "" {
 			all = append(all, sut.AbleAll(workload))
 		}
 	}
@@ -181,4 +203,4 @@ func (s *System) Abilities() (all []sut.Ability) {
 }
 
 // AtomicRanges implements [sut.AtomicRanger].
-func (s *System) AtomicRanges() bool { return s.spec.has(featureAtomicRange) }
+func (s *System) AtomicRanges() bool { return s.spec.supports(featureAtomicRange) }

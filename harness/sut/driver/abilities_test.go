@@ -18,7 +18,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// exceptions lists, with reasons, the abilities and interfaces of package sut that a file or a
+// exceptions lists, with reasons, the capabilities and interfaces of package sut that a file or a
 // client program cannot provide. A key is "file: NAME", "program: NAME", or NAME for both.
 func exceptions() map[string]string {
 	return map[string]string{
@@ -68,11 +68,11 @@ func declared(t *testing.T) (all []sut.Ability, interfaces map[string][]string) 
 // requestFor returns the shortest request for op that is valid in a file with versions.
 func requestFor(op operation) string {
 	text, item := "method: POST, path: /, answers: [{is: ok}", ""
-	if op.no != "" {
-		text += ", {is: " + string(op.no) + "}"
+	if op.negativeMeaning != "" {
+		text += ", {is: " + string(op.negativeMeaning) + "}"
 	}
 	text += "]"
-	for _, name := range slices.Concat(op.results, op.optional) {
+	for _, name := range slices.Concat(op.requiredResults, op.optionalResults) {
 		if inner, ok := strings.CutPrefix(name, "item."); ok {
 			item += inner + ": x, "
 		} else {
@@ -85,12 +85,12 @@ func requestFor(op operation) string {
 // everything returns a file with all that the declarations offer to a file or to a program.
 func everything(program bool) string {
 	var features, requests []string
-	for _, a := range abilities() {
+	for _, a := range capabilities() {
 		if a.feature != "" {
 			features = append(features, a.feature)
 		}
 		for _, op := range a.operations {
-			if !op.streams {
+			if !op.needsProgram {
 				requests = append(requests, requestFor(op))
 			}
 		}
@@ -98,7 +98,7 @@ func everything(program bool) string {
 	text := "values: text\nfeatures: [" + strings.Join(features, ", ") + "]\n"
 	if program {
 		return text + "name: p\nprogram: {command: [x], maintenance: [compact], transfer: true, " +
-			"operations: [" + strings.Join(operationNames(furtherOperations()), ", ") + "]}\n"
+			"operations: [" + strings.Join(operationNames(extraOperations()), ", ") + "]}\n"
 	}
 	const request = "{method: POST, path: /, answers: [{is: ok}]}"
 	text += "maintenance: {compact: " + request + "}\ntransfer: " + request
@@ -141,7 +141,7 @@ func TestFilesAndProgramsProvideAllThatGoCan(t *testing.T) {
 }
 
 func TestFilesAndProgramsServeWholeWorkloads(t *testing.T) {
-	for name, ops := range wholeOperations() {
+	for name, ops := range nativeOperations() {
 		requests := ""
 		for _, op := range ops {
 			requests += requestFor(op)
@@ -174,7 +174,7 @@ func TestAConnectionOffersOnlyWhatTheFileHas(t *testing.T) {
 	}
 }
 
-func TestMistakesInAbilitiesAreRefused(t *testing.T) {
+func TestErrorsInAbilitiesAreRefused(t *testing.T) {
 	const ok = "method: POST, path: /, answers: [{is: ok}]"
 	const program = "name: p\nprogram: {command: [x], "
 	for _, c := range [][2]string{

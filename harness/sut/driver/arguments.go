@@ -6,8 +6,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// arguments are the arguments of [abilities], both as the data of templates and as the fields of a
-// message to a program.
+// arguments holds the arguments of the operations beyond get, put and cas. It serves both as
+// template data and as part of a message to a client program.
 type arguments struct {
 	Prefix    string `json:"prefix,omitempty"`
 	PrefixEnd string `json:"-"`               // the first key after all keys with the prefix
@@ -38,6 +38,7 @@ type txn struct {
 	Else []step      `json:"else"`
 }
 
+// condition is a [sut.Condition] in a [txn].
 type condition struct {
 	Key     string `json:"key"`
 	Is      string `json:"is"` // "absent", "present", "value" or "version"
@@ -45,6 +46,7 @@ type condition struct {
 	Version uint64 `json:"version"`
 }
 
+// step is a [sut.Step] in a [txn].
 type step struct {
 	Op    string `json:"op"`
 	Key   string `json:"key"`

@@ -8,32 +8,34 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// A load balancer is the last node of a running cluster, and the only node that serves. The nodes
-// before it vote. They are hidden if they have names but no endpoints.
+// The load balancer of a running cluster is modelled as an extra node. It comes last, and is the
+// only node that serves clients; the real nodes come before it and are voters. A real node is
+// called hidden if the file gives its name but no endpoint, so that only commands can reach it.
 
 // validateBalancer checks the key load_balancer.
-func (s *spec) validateBalancer(wrong *mistakes) {
+func (s *spec) validateBalancer(errs *validationErrors) {
 	a, from := s.Attach, s.Attach.From.At("load_balancer")
 	if !hasKey(a.From, "load_balancer") {
 		return
 	}
-	validateEndpoint(wrong, from, a.LoadBalancer)
-	wrong.add(slices.Contains(a.Endpoints, a.LoadBalancer), from,
+	validateEndpoint(errs, from, a.LoadBalancer)
+	errs.addIf(slices.Contains(a.Endpoints, a.LoadBalancer), from,
 		"it is also among the endpoints; list only nodes there")
 	commands, _ := s.attachCommands()
-	wrong.add(len(commands) > 0 && len(a.Names)+len(a.Endpoints) == 0, from,
+	errs.addIf(len(commands) > 0 && len(a.Names)+len(a.Endpoints) == 0, from,
 		`commands act on the nodes behind the load balancer; add "names", such as [db-0, db-1, db-2]`)
-	wrong.add(len(a.Names) > config.MaxNodes, a.From.At("names"), "want at most %d nodes",
+	errs.addIf(len(a.Names) > config.MaxNodes, a.From.At("names"), "want at most %d nodes",
 		config.MaxNodes)
-	wrong.add(len(s.Kinds) > 0, s.From.At("kinds"),
+	errs.addIf(len(s.Kinds) > 0, s.From.At("kinds"),
 		"remove this key: the nodes behind a load balancer must all be voters")
 	for _, action := range s.actions() {
-		wrong.add(action.Command == nil && a.hidesNodes(), action.From,
+		errs.addIf(action.Command == nil && a.hidesNodes(), action.From,
 			`want a command: a request to a certain node requires "endpoints"`)
 	}
 }
 
-// addBalancerKinds gives a valid file with a load balancer its kinds of node.
+// addBalancerKinds adds one kind of node for the load balancer, if there is one, and one kind for
+// the servers behind it. The file must have been validated.
 func (s *spec) addBalancerKinds() {
 	a := s.Attach
 	if a == nil || a.LoadBalancer == "" {
@@ -45,11 +47,11 @@ func (s *spec) addBalancerKinds() {
 	}
 	balancer := kindSpec{From: s.From, Name: "load-balancer", Count: 1, Votes: new(behind == 0),
 		Serves: new(true)}
-	if s.Status != nil && s.Status.Port == 0 { // it may not forward another port
+	if s.Status != nil && s.Status.Port == 0 { // a balancer may forward only its own port
 		balancer.Status = s.Status
 	}
 	s.Kinds = append(s.Kinds, balancer)
-	if len(a.Endpoints) == 0 { // these requests are meant for a certain node
+	if len(a.Endpoints) == 0 { // these requests need a specific node, and all nodes are hidden
 		s.Status, s.Maintenance, s.Transfer = nil, nil, nil
 		if p := s.Program; p != nil {
 			p.Maintenance, p.Transfer = nil, false
@@ -67,9 +69,9 @@ func (a *attachSpec) allEndpoints() []string {
 	return slices.Concat(all, []string{a.LoadBalancer})
 }
 
-// balancer returns the ID of the load balancer, or "". A single endpoint may be a load balancer
+// balancerID returns the ID of the load balancer, or "". A single endpoint may be a load balancer
 // too, unless the file has commands that treat it as a node.
-func (a *attachSpec) balancer() sut.NodeID {
+func (a *attachSpec) balancerID() sut.NodeID {
 	if a == nil || a.LoadBalancer == "" && (len(a.Endpoints) != 1 || a.injectsFaults()) {
 		return ""
 	}

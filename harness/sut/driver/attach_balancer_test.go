@@ -7,7 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-func TestMistakesWithALoadBalancer(t *testing.T) {
+func TestErrorsWithALoadBalancer(t *testing.T) {
 	for text, want := range map[string]string{
 		`{load_balancer: db}`:                                     "want one host and its port",
 		`{load_balancer: ""}`:                                     "want one host and its port",

@@ -9,9 +9,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
-// newCommand returns a client program or a command of a custom fault, which is killed when ctx
-// ends. For a running cluster, no pod contains the process: it runs in the directory of the file,
-// does not receive Ctrl-C, and is killed with its children.
+// newCommand prepares the process of a client program or of a custom fault's command. The process
+// is killed when ctx ends.
+//
+// With "attach", the process runs directly on the user's machine, where no sandbox cleans up after
+// it. It therefore runs in the directory of the system file, does not receive Ctrl-C, and is killed
+// together with its children.
 func (s *System) newCommand(ctx context.Context, argv []string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, s.executable(argv[0]), argv[1:]...)
 	cmd.WaitDelay = exitTimeout // its children may keep its streams open
@@ -22,7 +25,8 @@ func (s *System) newCommand(ctx context.Context, argv []string) *exec.Cmd {
 	return cmd
 }
 
-// executable returns the first word of a command as this process can look it up.
+// executable resolves the program name of a command. With "attach", a relative path starts at the
+// directory of the system file.
 func (s *System) executable(name string) string {
 	if s.spec.Attach != nil {
 		return attachspec.Executable(s.dir, name)
@@ -39,12 +43,12 @@ func (s *System) CloseIdle() {
 	s.mu.Unlock()
 	for _, c := range clients {
 		c.mu.Lock()
-		c.end()
+		c.stopProgram()
 		c.mu.Unlock()
 	}
 	for _, ofNode := range spares {
 		for _, p := range ofNode {
-			p.end()
+			p.stop()
 		}
 	}
 	s.db.statusClients.closeAll()

@@ -37,11 +37,11 @@ func TestProgramsOfARunningClusterEndWithTheRun(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Status(t.Context(), sut.Node{ID: "n1"}); !hasCode(err, unavailable) {
+		if _, err := s.Status(t.Context(), sut.Node{ID: "n1"}); !hasCode(err, codeUnavailable) {
 			t.Errorf("%s: got %v, want a refusal", program, err)
 		}
 		client := dial(t, s, sut.Node{ID: "n2"})
-		wantMeaning(t, client.Put(t.Context(), "k", "1"), isFail)
+		wantMeaning(t, client.Put(t.Context(), "k", "1"), meansFail)
 		_ = client.Close() // its program becomes a spare
 		s.CloseIdle()
 		_ = alive.SetReadDeadline(time.Now().Add(20 * time.Second))

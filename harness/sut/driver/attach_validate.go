@@ -16,21 +16,21 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
-// validateAttach checks the key attach. [System.checkAttachCommands] checks what the templates of
-// its commands yield.
-func (s *spec) validateAttach(wrong *mistakes) {
+// validateAttach checks the key "attach". The rendered commands are checked later, by
+// [System.checkAttachCommands].
+func (s *spec) validateAttach(errs *validationErrors) {
 	a := s.Attach
 	if a == nil {
-		wrong.add(hasKey(s.From, "attach"), s.From.At("attach"), `want "endpoints" under this key`)
+		errs.addIf(hasKey(s.From, "attach"), s.From.At("attach"), `want "endpoints" under this key`)
 		return
 	}
-	s.validateEndpoints(wrong)
-	s.validateBalancer(wrong)
-	s.validateAttachCommands(wrong)
-	wrong.add(a.Timeout < 0, a.From.At("timeout"), "want a duration such as 1m")
+	s.validateEndpoints(errs)
+	s.validateBalancer(errs)
+	s.validateAttachCommands(errs)
+	errs.addIf(a.Timeout < 0, a.From.At("timeout"), "want a duration such as 1m")
 	refuse := func(in document.Value, reason string, keys ...string) {
 		for _, key := range keys {
-			wrong.add(hasKey(in, key), in.At(key), `remove this key: with "attach", %s`, reason)
+			errs.addIf(hasKey(in, key), in.At(key), `remove this key: with "attach", %s`, reason)
 		}
 	}
 	for _, in := range append([]document.Value{s.From}, s.From.At("kinds").List()...) {
@@ -49,54 +49,58 @@ func hasKey(in document.Value, key string) bool {
 	return slices.ContainsFunc(values, func(v document.Value) bool { return v.Key == key })
 }
 
-// validateEndpoints checks the endpoints and what must agree with them.
-func (s *spec) validateEndpoints(wrong *mistakes) {
+// validateEndpoints checks the endpoints, and that the ports, names and kinds in the file are
+// consistent with them.
+func (s *spec) validateEndpoints(errs *validationErrors) {
 	a, at, nodes := s.Attach, s.Attach.From.At, len(s.Attach.Endpoints)
-	wrong.add(nodes == 0 && !hasKey(a.From, "load_balancer"), at("endpoints"),
+	errs.addIf(nodes == 0 && !hasKey(a.From, "load_balancer"), at("endpoints"),
 		"want a list such as [db1:2379, db2:2379, db3:2379]")
-	wrong.add(nodes > config.MaxNodes, at("endpoints"), "want at most %d nodes", config.MaxNodes)
+	errs.addIf(nodes > config.MaxNodes, at("endpoints"), "want at most %d nodes", config.MaxNodes)
 	seen, hosts := map[address]bool{}, map[string]bool{}
 	for i, from := range at("endpoints").List() {
-		validateEndpoint(wrong, from, a.Endpoints[i])
-		end := parseAddress(a.Endpoints[i])
-		wrong.add(seen[end], from, "%q is listed twice; want one endpoint for each node", a.Endpoints[i])
-		seen[end], hosts[end.host] = true, true
+		validateEndpoint(errs, from, a.Endpoints[i])
+		addr := parseAddress(a.Endpoints[i])
+		errs.addIf(seen[addr], from, "%q is listed twice; want one endpoint for each node",
+			a.Endpoints[i])
+		seen[addr], hosts[addr.host] = true, true
 	}
 	for _, r := range s.allRequests() {
-		wrong.add(r.Port != 0 && len(hosts) < len(seen), r.From.At("port"), "several endpoints share a "+
+		errs.addIf(r.Port != 0 && len(hosts) < len(seen), r.From.At("port"), "several endpoints share a "+
 			"host, where this port reaches only one node; remove this key, or give each node its own host")
 	}
-	wrong.add(nodes > 0 && a.Names != nil && len(a.Names) != nodes, at("names"),
+	errs.addIf(nodes > 0 && a.Names != nil && len(a.Names) != nodes, at("names"),
 		"want one name for each of the %d endpoints", nodes)
 	for i, from := range at("names").List() {
-		wrong.add(a.Names[i] == "" || slices.Contains(a.Names[:i], a.Names[i]), from,
+		errs.addIf(a.Names[i] == "" || slices.Contains(a.Names[:i], a.Names[i]), from,
 			"%q: want a different name for each node", a.Names[i])
 	}
 	counted := 0
 	for _, k := range s.Kinds {
 		counted += k.Count
 	}
-	wrong.add(len(s.Kinds) > 0 && counted != nodes, at("endpoints"),
+	errs.addIf(len(s.Kinds) > 0 && counted != nodes, at("endpoints"),
 		"the kinds have %d nodes; want an endpoint for each, in the order of the kinds", counted)
 }
 
 var hostName = regexp.MustCompile(`^\w[\w-]*(\.[\w-]+)*\.?$`)
 
-// validateEndpoint checks a host and a port. It does not quote a URL, which may have a password.
-func validateEndpoint(wrong *mistakes, from document.Value, endpoint string) {
+// validateEndpoint checks that endpoint has the form host:port. If it is a URL, the error does not
+// quote it, since a URL may contain a password.
+func validateEndpoint(errs *validationErrors, from document.Value, endpoint string) {
 	if strings.ContainsAny(endpoint, "/@") {
-		wrong.add(true, from, `want host:port instead of a URL; for TLS, add the key "tls: {}"`)
+		errs.addIf(true, from, `want host:port instead of a URL; for TLS, add the key "tls: {}"`)
 		return
 	}
 	host, port, _ := net.SplitHostPort(endpoint) // both are empty after an error
-	number, badPort := strconv.ParseUint(port, 10, 16)
-	_, notIP := netip.ParseAddr(host)
-	wrong.add(badPort != nil || number == 0 || notIP != nil && !hostName.MatchString(host), from,
+	number, portErr := strconv.ParseUint(port, 10, 16)
+	_, ipErr := netip.ParseAddr(host)
+	errs.addIf(portErr != nil || number == 0 || ipErr != nil && !hostName.MatchString(host), from,
 		`%q: want one host and its port, such as db1:2379 or "[fd00::1]:2379"`, endpoint)
 }
 
-// validateAttachCommands checks the pairs of commands, and the names in their templates.
-func (s *spec) validateAttachCommands(wrong *mistakes) {
+// validateAttachCommands checks that the commands which inject and heal a fault come in pairs, and
+// that their templates use only known names.
+func (s *spec) validateAttachCommands(errs *validationErrors) {
 	commands, undo := s.attachCommands()
 	keys, _ := s.Attach.From.Map() // it has been decoded
 	for _, from := range keys {
@@ -106,16 +110,16 @@ func (s *spec) validateAttachCommands(wrong *mistakes) {
 		}
 		heal, injects := undo[action]
 		heals := slices.Contains(slices.Collect(maps.Values(undo)), action)
-		wrong.add(len(commands[action]) == 0, from, "%w", errNoCommand)
-		wrong.add(injects && commands[heal] == nil, from, "add the command %q, which heals this fault",
+		errs.addIf(len(commands[action]) == 0, from, "%w", errNoCommand)
+		errs.addIf(injects && commands[heal] == nil, from, "add the command %q, which heals this fault",
 			heal)
-		wrong.add(!injects && !heals && action != attachspec.Log, from,
+		errs.addIf(!injects && !heals && action != attachspec.Log, from,
 			"add the command that injects the fault which this command heals, or remove this key")
-		s.validateTemplates(wrong, commandData(attachspec.Call{Action: action}, place{}, node{}),
+		s.validateTemplates(errs, commandData(attachspec.Call{Action: action}, nodeData{}, node{}),
 			commands[action]...)
 	}
 	for _, a := range s.actions() {
-		wrong.add(a.Command == nil && a.From.Key != "verify", a.From, `with "attach", want a command, `+
+		errs.addIf(a.Command == nil && a.From.Key != "verify", a.From, `with "attach", want a command, `+
 			`such as curl, instead of a request: "raftcheck cleanup" can only run commands`)
 	}
 }
@@ -123,10 +127,10 @@ func (s *spec) validateAttachCommands(wrong *mistakes) {
 var errNoCommand = errors.New(`want a list of a program and its arguments, such as ` +
 	`[docker, kill, "{{.Node.Name}}"]; commands run without a shell`)
 
-// checkAttachCommands fills in each command for all nodes, so that no mistake shows only after a
-// fault has been injected.
+// checkAttachCommands renders each command for every node, so that a broken command is found before
+// any fault has been injected.
 func (s *System) checkAttachCommands() error {
-	var wrong mistakes
+	var errs validationErrors
 	cluster := s.Attached()
 	commands, _ := s.spec.attachCommands()
 	for _, action := range slices.Sorted(maps.Keys(commands)) {
@@ -136,19 +140,19 @@ func (s *System) checkAttachCommands() error {
 			from = custom.From
 		}
 		for _, t := range commands[action] {
-			wrong.add(s.mayShowSecret(t), t.from, "a command must not use a secret option, since commands "+
+			errs.addIf(s.mayShowSecret(t), t.from, "a command must not use a secret option, since commands "+
 				"are shown and saved to disk; pass the secret in the environment, which commands inherit")
 		}
-		// A custom fault may act on the whole cluster.
-		wrong = append(wrong, checkCalls(cluster, action, from, custom == nil))
+		// A custom fault may act on the whole cluster, so its command may be the same for all nodes.
+		errs = append(errs, checkCalls(cluster, action, from, custom == nil))
 	}
-	return errors.Join(wrong...)
+	return errors.Join(errs...)
 }
 
 // mayShowSecret reports whether a template uses a secret option, or all options at once.
-func (s *System) mayShowSecret(t text) bool {
+func (s *System) mayShowSecret(t fileTemplate) bool {
 	for name := range s.Secrets() {
-		if used := t.options(); slices.Contains(used, name) ||
+		if used := t.usedOptions(); slices.Contains(used, name) ||
 			t.Template != nil && strings.Count(t.Root.String(), ".Options") > len(used) {
 			return true
 		}
@@ -156,8 +160,9 @@ func (s *System) mayShowSecret(t text) bool {
 	return false
 }
 
-// checkCalls checks the commands of an action on each node or link. If distinct is set, they must
-// differ: otherwise a fault or its heal would hit another node than the history says.
+// checkCalls renders the command of an action for each node or link. If distinct is set, the
+// commands must all differ: otherwise one of them would act on a different node than the history
+// records.
 func checkCalls(
 	c *attachspec.Cluster, action attachspec.Action, from document.Value, distinct bool,
 ) error {
@@ -165,6 +170,7 @@ func checkCalls(
 	targets := map[string]string{} // by command
 	for _, n := range c.Nodes {
 		for _, peer := range c.Nodes {
+			// A link action needs two different nodes. Any other action is checked once for each node.
 			if isLink == (n == peer) {
 				continue
 			}

@@ -7,7 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-func TestMistakesAboutARunningClusterHaveTheirLine(t *testing.T) {
+func TestErrorsAboutARunningClusterHaveTheirLine(t *testing.T) {
 	const (
 		two    = "  endpoints: ['h:1', 'h:2']\n"
 		start  = two + "  start: [up, '{{.Node.ID}}']\n"

@@ -12,34 +12,43 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
-// client is the [sut.Conn] of every file. It turns outcomes into the results of package sut, for
-// requests and for a client program alike.
+// client is the [sut.Conn] of a system file with requests or a client program. It passes each
+// operation to its backend, and converts the [outcome] to the result types of package sut.
+//
+// A view is a copy of a client that shares the connection and sends one retryable request; see
+// [client.Once].
 type client struct {
 	backend
-	spec       *spec
-	abilities  []sut.Ability
-	operations map[string]operation
+	spec         *spec
+	capabilities []sut.Ability
+	operations   map[string]operation
 
-	leader   *sut.NodeID      // named by the latest response; set by the backend
-	sessions *sessions        // shared with views
-	identity identity         // of the request of a view, see [client.Once]
-	first    *exchange.Origin // of the first response to that request
+	leader   *sut.NodeID // named by the latest response; set by the backend
+	sessions *sessions   // shared with views
+	// requestID identifies the request of a view. It is zero in other clients.
+	requestID requestID
+	// firstOrigin records where the first response to a view's request came from. It is nil until that
+	// response arrives.
+	firstOrigin *exchange.Origin
 }
 
-// backend carries operations to a node.
+// backend sends operations to a node, as the file's requests or through a client program.
 type backend interface {
 	sut.Conn
 	sut.Doer
-	call(ctx context.Context, op operation, q question) (outcome, error)
+	call(ctx context.Context, op operation, req requestData) (outcome, error)
 }
 
 // outcome is the response to an operation, or an element of a list in that response.
 type outcome interface {
 	// positive reports whether the key was found, the condition held, and so on.
 	positive() (bool, error)
-	// has reports whether the outcome is meant to have the result with the given name.
+	// has reports whether the named result is available: the file has a template for it, or the
+	// program's reply has the field.
 	has(name string) bool
+	// result returns the named result, such as "value" or "version", as text.
 	result(name string) (string, error)
+	// items returns the elements of the list in the response.
 	items() ([]outcome, error)
 }
 
@@ -56,16 +65,16 @@ func (s *System) programClient(program *programConn) *client {
 }
 
 func (s *System) newClient(b backend, leader *sut.NodeID) *client {
-	c := &client{backend: b, spec: s.spec, abilities: s.Abilities(),
+	c := &client{backend: b, spec: s.spec, capabilities: s.Abilities(),
 		operations: map[string]operation{}, leader: leader, sessions: &sessions{}}
 	if s.prefix != "" {
-		c.backend = prefixBackend{b, s, c.abilities}
+		c.backend = prefixBackend{b, s, c.capabilities}
 	}
 	// [System.probe] sends get and put even to a program whose workloads have no keys.
-	keys := s.spec.hasKeys() || s.spec.Program != nil
+	keys := s.spec.isKeyValue() || s.spec.Program != nil
 	basic := map[string]bool{"get": keys, "put": keys, "cas": !s.Lacks("cas")}
-	for _, op := range slices.Concat(basicOperations(), furtherOperations()) {
-		if basic[op.name] || s.spec.has(op.name) {
+	for _, op := range slices.Concat(basicOperations(), extraOperations()) {
+		if basic[op.name] || s.spec.supports(op.name) {
 			c.operations[op.name] = op
 		}
 	}
@@ -73,43 +82,45 @@ func (s *System) newClient(b backend, leader *sut.NodeID) *client {
 }
 
 // Offers implements [sut.Selective].
-func (c *client) Offers(a sut.Ability) bool { return slices.Contains(c.abilities, a) }
+func (c *client) Offers(a sut.Ability) bool { return slices.Contains(c.capabilities, a) }
 
 // Leader returns the leader that the node named if it refused the latest request, so that clients
 // can turn to that node.
 func (c *client) Leader() sut.NodeID { return *c.leader }
 
 // invoke carries out an operation, and returns its outcome and whether the outcome is positive.
-func (c *client) invoke(ctx context.Context, name string, q question) (outcome, bool, error) {
+func (c *client) invoke(ctx context.Context, name string, req requestData) (outcome, bool, error) {
 	op, ok := c.operations[name]
 	if !ok {
 		return nil, false, sut.Failed(fmt.Errorf("the system %s has no %s: %w", c.spec.Name, name,
 			errors.ErrUnsupported))
 	}
-	if id := c.identity; id.seq > 0 {
-		q.Session, q.Seq, q.Ack = id.session, id.seq, id.ack
+	if id := c.requestID; id.seq > 0 {
+		req.Session, req.Seq, req.Ack = id.session, id.seq, id.ack
 	}
-	if c.first != nil && c.first.Read {
+	// If a preliminary read decided the first attempt, the store never saw the write, and could not
+	// recognize a retry as a duplicate.
+	if c.firstOrigin != nil && c.firstOrigin.Read {
 		return nil, false, sut.Failed(errors.New("a change that was never sent cannot be repeated"))
 	}
 	attempt, origin := exchange.WithOrigin(ctx, "")
-	o, err := c.call(attempt, op, q)
+	o, err := c.call(attempt, op, req)
 	exchange.NoteRedirects(ctx, origin.Redirects...)
 	if err != nil {
 		return nil, false, err
 	}
-	if c.first == nil { // the history has the first response
+	if c.firstOrigin == nil { // the history records only the first response to a request
 		exchange.NoteOrigin(ctx, *origin)
-		if c.identity.seq > 0 {
-			c.first = origin
+		if c.requestID.seq > 0 {
+			c.firstOrigin = origin
 		}
 	}
 	positive, err := o.positive()
 	return o, positive, err
 }
 
-// parsed returns a result of an outcome, converted by parse.
-func parsed[T any](o outcome, name string, parse func(string) (T, error)) (v T, _ error) {
+// parseResult returns a result of an outcome, converted by parse.
+func parseResult[T any](o outcome, name string, parse func(string) (T, error)) (v T, _ error) {
 	s, err := o.result(name)
 	if err != nil {
 		return v, err
@@ -133,14 +144,14 @@ func parseID(s string) (string, error) {
 
 // version returns the version in an outcome, or zero if the system has no versions.
 func (c *client) version(o outcome) (uint64, error) {
-	if !c.spec.has(featureVersions) {
+	if !c.spec.supports(featureVersions) {
 		return 0, nil
 	}
-	return parsed(o, "version", parseUint)
+	return parseResult(o, "version", parseUint)
 }
 
-// value returns the value of a key that was found. The version is required unless o is an element
-// of a list.
+// value returns the value of a key that was found. Unless needsVersion is set, the outcome may lack
+// a version.
 func (c *client) value(o outcome, needsVersion bool) (v sut.Value, err error) {
 	if v.Data, err = o.result("value"); err == nil && (needsVersion || o.has("version")) {
 		v.Version, err = c.version(o)
@@ -149,8 +160,8 @@ func (c *client) value(o outcome, needsVersion bool) (v sut.Value, err error) {
 	return v, err
 }
 
-func (c *client) read(ctx context.Context, name string, q question) (sut.Value, error) {
-	o, found, err := c.invoke(ctx, name, q)
+func (c *client) read(ctx context.Context, name string, req requestData) (sut.Value, error) {
+	o, found, err := c.invoke(ctx, name, req)
 	if err != nil || !found {
 		return sut.Value{}, err
 	}
@@ -159,28 +170,28 @@ func (c *client) read(ctx context.Context, name string, q question) (sut.Value, 
 
 // Get implements [sut.KV].
 func (c *client) Get(ctx context.Context, key string) (sut.Value, error) {
-	return c.read(ctx, "get", question{Key: key})
+	return c.read(ctx, "get", requestData{Key: key})
 }
 
 // GetStale implements [sut.StaleReader].
 func (c *client) GetStale(ctx context.Context, key string) (sut.Value, error) {
-	return c.read(ctx, "get_stale", question{Key: key})
+	return c.read(ctx, "get_stale", requestData{Key: key})
 }
 
 // GetAt implements [sut.OldReader].
 func (c *client) GetAt(ctx context.Context, key string, version uint64) (sut.Value, error) {
-	return c.read(ctx, "get_at", question{Key: key, arguments: arguments{Version: version}})
+	return c.read(ctx, "get_at", requestData{Key: key, arguments: arguments{Version: version}})
 }
 
 // Put implements [sut.KV].
 func (c *client) Put(ctx context.Context, key, value string) error {
-	_, _, err := c.invoke(ctx, "put", question{Key: key, Value: value})
+	_, _, err := c.invoke(ctx, "put", requestData{Key: key, Value: value})
 	return err
 }
 
 // PutVersioned implements [sut.VersionedWriter].
 func (c *client) PutVersioned(ctx context.Context, key, value string) (uint64, error) {
-	o, _, err := c.invoke(ctx, "put", question{Key: key, Value: value})
+	o, _, err := c.invoke(ctx, "put", requestData{Key: key, Value: value})
 	if err != nil {
 		return 0, err
 	}
@@ -197,7 +208,7 @@ func (c *client) CAS(ctx context.Context, key, old, new string) (sut.CASResult, 
 func (c *client) CASVersioned(
 	ctx context.Context, key, old, new string,
 ) (sut.CASResult, uint64, error) {
-	o, swapped, err := c.invoke(ctx, "cas", question{Key: key, Old: old, New: new})
+	o, swapped, err := c.invoke(ctx, "cas", requestData{Key: key, Old: old, New: new})
 	switch {
 	case err != nil:
 		return sut.CASResult{}, 0, err
@@ -223,13 +234,13 @@ func (absentKey) items() ([]outcome, error)     { return nil, nil }
 
 // Delete implements [sut.Deleter].
 func (c *client) Delete(ctx context.Context, key string) (bool, error) {
-	_, existed, err := c.invoke(ctx, "delete", question{Key: key})
+	_, existed, err := c.invoke(ctx, "delete", requestData{Key: key})
 	return existed, err
 }
 
 // DeleteVersioned implements [sut.VersionedDeleter].
 func (c *client) DeleteVersioned(ctx context.Context, key string) (uint64, error) {
-	o, existed, err := c.invoke(ctx, "delete", question{Key: key})
+	o, existed, err := c.invoke(ctx, "delete", requestData{Key: key})
 	if err != nil || !existed {
 		return 0, err
 	}
@@ -238,23 +249,23 @@ func (c *client) DeleteVersioned(ctx context.Context, key string) (uint64, error
 
 // Append implements [sut.Appender].
 func (c *client) Append(ctx context.Context, key, text string) error {
-	_, _, err := c.invoke(ctx, "append", question{Key: key, Value: text})
+	_, _, err := c.invoke(ctx, "append", requestData{Key: key, Value: text})
 	return err
 }
 
 // Increment implements [sut.Incrementer].
 func (c *client) Increment(ctx context.Context, key string, delta int64) (int64, error) {
-	o, _, err := c.invoke(ctx, "increment", question{Key: key, arguments: arguments{Delta: delta}})
+	o, _, err := c.invoke(ctx, "increment", requestData{Key: key, arguments: arguments{Delta: delta}})
 	if err != nil {
 		return 0, err
 	}
-	return parsed(o, "value", parseInt)
+	return parseResult(o, "value", parseInt)
 }
 
 // PutGuarded implements [sut.Guarder].
 func (c *client) PutGuarded(ctx context.Context, prefix, key, value string) (bool, error) {
 	_, applied, err := c.invoke(ctx, "put_guarded",
-		question{Key: key, Value: value, arguments: prefixArguments(prefix)})
+		requestData{Key: key, Value: value, arguments: prefixArguments(prefix)})
 	return applied, err
 }
 
@@ -264,7 +275,7 @@ func (c *client) Txn(ctx context.Context, t sut.Txn) (sut.TxnResult, error) {
 	if !c.Offers(sut.AbleTxn) && len(t.If) == 0 {
 		name, args = "plain_txn", arguments{Steps: stepsOf(t.Then)}
 	}
-	o, succeeded, err := c.invoke(ctx, name, question{arguments: args})
+	o, succeeded, err := c.invoke(ctx, name, requestData{arguments: args})
 	if err != nil {
 		return sut.TxnResult{}, err
 	}
@@ -299,7 +310,7 @@ func (c *client) valueIfFound(item outcome) (sut.Value, error) {
 func (c *client) Grant(
 	ctx context.Context, key string, ttl time.Duration,
 ) (string, time.Duration, error) {
-	o, _, err := c.invoke(ctx, "grant", question{Key: key, arguments: ttlArguments(ttl)})
+	o, _, err := c.invoke(ctx, "grant", requestData{Key: key, arguments: ttlArguments(ttl)})
 	if err != nil {
 		return "", 0, err
 	}
@@ -314,20 +325,20 @@ type grant struct {
 }
 
 func grantOf(o outcome) (g grant, err error) {
-	if g.ID, err = parsed(o, "lease", parseID); err == nil {
-		g.Millis, err = parsed(o, "ttl_ms", parseInt)
+	if g.ID, err = parseResult(o, "lease", parseID); err == nil {
+		g.Millis, err = parseResult(o, "ttl_ms", parseInt)
 	}
 	return g, err
 }
 
 // Renew implements [sut.Leaser].
 func (c *client) Renew(ctx context.Context, id string) (bool, error) {
-	_, existed, err := c.invoke(ctx, "renew", question{arguments: arguments{Lease: id}})
+	_, existed, err := c.invoke(ctx, "renew", requestData{arguments: arguments{Lease: id}})
 	return existed, err
 }
 
 // Revoke implements [sut.Leaser].
 func (c *client) Revoke(ctx context.Context, id string) (bool, error) {
-	_, existed, err := c.invoke(ctx, "revoke", question{arguments: arguments{Lease: id}})
+	_, existed, err := c.invoke(ctx, "revoke", requestData{arguments: arguments{Lease: id}})
 	return existed, err
 }

@@ -13,52 +13,55 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// requestBackend carries out operations with the requests of a file.
+// requestBackend is the [backend] that sends the requests which a system file describes.
 type requestBackend struct {
 	*requestConn
+	// leader receives the leader hint of each response. It is shared with the [client].
 	leader *sut.NodeID
 }
 
-func (b requestBackend) call(ctx context.Context, op operation, q question) (outcome, error) {
-	request, further := b.spec.Operations[op.name]
-	if !further {
+func (b requestBackend) call(ctx context.Context, op operation, req requestData) (outcome, error) {
+	request, isExtra := b.spec.Operations[op.name]
+	if !isExtra {
 		basic := map[string]*opSpec{"get": b.spec.Get, "put": b.spec.Put, "cas": b.spec.CAS}
 		request = operationSpec{opSpec: *basic[op.name], Version: b.spec.Versions[op.name]}
 	}
-	q.readOnly = op.readOnly
-	return b.callRequest(ctx, op.name, &request, q)
+	req.readOnly = op.readOnly
+	return b.callRequest(ctx, op.name, &request, req)
 }
 
+// callRequest sends op, the request of the named operation, and returns its outcome.
 func (b requestBackend) callRequest(
-	ctx context.Context, name string, op *operationSpec, q question,
+	ctx context.Context, name string, op *operationSpec, req requestData,
 ) (outcome, error) {
-	a, is, err := b.do(ctx, &op.opSpec, q)
+	a, is, err := b.do(ctx, &op.opSpec, req)
 	*b.leader = ""
 	switch {
 	case err != nil:
-		hint, _ := b.spec.LeaderHint.fill(a) // most errors name no leader
-		*b.leader = b.system.leaderID(hint, b.at.all)
+		hint, _ := b.spec.LeaderHint.render(a) // most errors name no leader
+		*b.leader = b.system.leaderID(hint, b.nodeData.all)
 		return nil, err
-	case is == isAbsent:
+	case is == meansAbsent:
 		return absentKey{}, nil
-	case is == isOther && name == "cas":
+	case is == meansMismatch && name == "cas":
 		return failedCAS(op, a), nil
-	case is == isCompacted:
-		return nil, sut.CompactedError{Version: q.Version}
+	case is == meansCompacted:
+		return nil, sut.CompactedError{Version: req.Version}
 	}
-	return answerOutcome{answer: a, is: is, templates: op.templates()}, nil
+	return templateOutcome{response: a, meaning: is, templates: op.templates()}, nil
 }
 
-// failedCAS returns the outcome of a cas that found another value. The response need not have that
-// value, and may belong to a request before the cas, which the templates of the cas do not fit.
-func failedCAS(cas *operationSpec, a answer) outcome {
-	o := answerOutcome{answer: a, is: isOther}
+// failedCAS returns the outcome of a cas that found an unexpected value. The response may lack that
+// value. It may also be the response to a request under "before", in which case that request's
+// template extracts the value.
+func failedCAS(cas *operationSpec, a responseData) outcome {
+	o := templateOutcome{response: a, meaning: meansMismatch}
 	switch {
-	case a.noValue != nil:
+	case a.valueErr != nil:
 	case a.request == &cas.opSpec:
 		o.templates = cas.templates()
 	default:
-		o.templates = map[string]text{"value": a.request.Value}
+		o.templates = map[string]fileTemplate{"value": a.request.Value}
 	}
 	return o
 }
@@ -72,30 +75,31 @@ func (b requestBackend) Do(
 		return nil, sut.Failed(fmt.Errorf("the system %s has no %s in the workload %s: %w",
 			b.spec.Name, f, workload, errors.ErrUnsupported))
 	}
-	known := wholeOperations()[workload]
+	known := nativeOperations()[workload]
 	op := known[slices.Index(operationNames(known), f)]
-	q := question{Key: key, Value: string(value), readOnly: op.readOnly}
+	req := requestData{Key: key, Value: string(value), readOnly: op.readOnly}
+	// The argument of a lease operation is either a grant or the ID of a lease.
 	var g grant
 	switch {
 	case workload != "lease":
 	case json.Unmarshal(value, &g) == nil:
-		q.arguments = ttlArguments(time.Duration(g.Millis) * time.Millisecond)
+		req.arguments = ttlArguments(time.Duration(g.Millis) * time.Millisecond)
 	case json.Unmarshal(value, &g.ID) == nil:
-		q.Lease = g.ID
+		req.Lease = g.ID
 	}
-	o, err := b.callRequest(ctx, op.name, &request, q)
+	o, err := b.callRequest(ctx, op.name, &request, req)
 	switch {
 	case err != nil:
 		return nil, err
 	case o == absentKey{}:
-		return json.RawMessage(op.empty), nil
-	case slices.Contains(op.results, "lease"):
+		return json.RawMessage(op.negativeResult), nil
+	case slices.Contains(op.requiredResults, "lease"):
 		if g, err = grantOf(o); err != nil {
 			return nil, err
 		}
 		return json.Marshal(g)
-	case slices.Contains(op.optional, "value"):
-		return parsed(o, "value", parseJSON)
+	case slices.Contains(op.optionalResults, "value"):
+		return parseResult(o, "value", parseJSON)
 	}
 	return json.RawMessage("true"), nil
 }
@@ -109,40 +113,44 @@ func parseJSON(s string) (json.RawMessage, error) {
 	return json.RawMessage(s), nil
 }
 
-// answerOutcome finds results in a response with templates.
-type answerOutcome struct {
-	answer    answer
-	is        meaning
-	templates map[string]text
-	scope     string // "item." for an element of a list
+// templateOutcome is an [outcome] that extracts results from a response with the file's templates.
+type templateOutcome struct {
+	response  responseData
+	meaning   meaning
+	templates map[string]fileTemplate
+	// namePrefix precedes the name of a result in the keys of templates. It is "item." for an element
+	// of a list, and otherwise empty.
+	namePrefix string
 }
 
-func (o answerOutcome) positive() (bool, error) {
-	if o.scope != "" {
-		return parsed(o, "found", strconv.ParseBool)
+func (o templateOutcome) positive() (bool, error) {
+	if o.namePrefix != "" {
+		return parseResult(o, "found", strconv.ParseBool)
 	}
-	return o.is == isOK, nil
+	return o.meaning == meansOK, nil
 }
 
-func (o answerOutcome) has(name string) bool { return o.templates[o.scope+name].Template != nil }
+func (o templateOutcome) has(name string) bool {
+	return o.templates[o.namePrefix+name].Template != nil
+}
 
-func (o answerOutcome) result(name string) (string, error) {
-	if name == "value" && o.answer.noValue != nil {
-		return "", o.answer.noValue
+func (o templateOutcome) result(name string) (string, error) {
+	if name == "value" && o.response.valueErr != nil {
+		return "", o.response.valueErr
 	}
 	if name == "value" && !o.has(name) {
-		return o.answer.Body, nil
+		return o.response.Body, nil
 	}
-	s, err := o.templates[o.scope+name].fillResult(o.answer)
+	s, err := o.templates[o.namePrefix+name].renderResult(o.response)
 	if err != nil {
-		return "", fmt.Errorf("find the %s in %.100q: %w", o.scope+name, o.answer.Body, err)
+		return "", fmt.Errorf("find the %s in %.100q: %w", o.namePrefix+name, o.response.Body, err)
 	}
 	return s, nil
 }
 
-func (o answerOutcome) items() (all []outcome, _ error) {
-	list, err := parsed(o, "items", func(s string) ([]any, error) {
-		list, ok := decode([]byte(s)).([]any)
+func (o templateOutcome) items() (all []outcome, _ error) {
+	list, err := parseResult(o, "items", func(s string) ([]any, error) {
+		list, ok := decodeJSON([]byte(s)).([]any)
 		if !ok {
 			return nil, errMissing
 		}
@@ -150,7 +158,7 @@ func (o answerOutcome) items() (all []outcome, _ error) {
 	})
 	for _, element := range list {
 		item := o
-		item.scope, item.answer.Item = "item.", element
+		item.namePrefix, item.response.Item = "item.", element
 		all = append(all, item)
 	}
 	return all, err

@@ -30,7 +30,8 @@ func (c *client) Pages(ctx context.Context, prefix string, keys int) (all []sut.
 			return nil, err
 		}
 		all = append(all, items...)
-		if more != nil && !*more || more == nil && len(items) == 0 {
+		isLastPage := more != nil && !*more || more == nil && len(items) == 0
+		if isLastPage {
 			return all, nil
 		}
 		if len(items) == 0 || items[len(items)-1].Key < args.Start {
@@ -40,16 +41,17 @@ func (c *client) Pages(ctx context.Context, prefix string, keys int) (all []sut.
 	}
 }
 
-// list requests keys. more is nil if the response does not say whether more keys follow.
+// list sends the operation "range" or "page", and returns the items of the response. more is nil if
+// the response does not say whether more keys follow.
 func (c *client) list(
 	ctx context.Context, name string, args arguments,
 ) (all []sut.Item, more *bool, _ error) {
-	o, _, err := c.invoke(ctx, name, question{arguments: args})
+	o, _, err := c.invoke(ctx, name, requestData{arguments: args})
 	if err != nil {
 		return nil, nil, err
 	}
 	if o.has("more") {
-		follows, err := parsed(o, "more", strconv.ParseBool)
+		follows, err := parseResult(o, "more", strconv.ParseBool)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -66,44 +68,44 @@ func (c *client) list(
 }
 
 const (
-	// eventsPause is the time between two requests for the events of a watch.
-	eventsPause = 20 * time.Millisecond
+	// eventPollInterval is the time between two requests for the events of a watch.
+	eventPollInterval = 20 * time.Millisecond
 	// watchGrace is how long a program may take, after a watch is over, to hand over the last events
 	// and to end the watch.
 	watchGrace = 200 * time.Millisecond
 )
 
-// Watch implements [sut.Watcher]. The program collects the events, and is asked for them at short
-// intervals, so that each request has a single reply.
+// Watch implements [sut.Watcher]. The client program buffers the events and Watch polls for them,
+// because the protocol allows only one reply to each request.
 func (c *client) Watch(
 	ctx context.Context, prefix string, after uint64, ready func(), each func(sut.Event),
 ) error {
-	late, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	graceCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(watchGrace, cancel) })()
 	args := prefixArguments(prefix)
 	args.Version = after
-	if _, _, err := c.invoke(ctx, "watch", question{arguments: args}); err != nil {
+	if _, _, err := c.invoke(ctx, "watch", requestData{arguments: args}); err != nil {
 		return err
 	}
 	ready()
 	// An error does not matter: the next watch replaces this watch.
-	defer func() { _, _, _ = c.invoke(late, "unwatch", question{}) }()
+	defer func() { _, _, _ = c.invoke(graceCtx, "unwatch", requestData{}) }()
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
-		case <-time.After(eventsPause):
+		case <-time.After(eventPollInterval):
 		}
-		if err := c.events(late, each); err != nil {
+		if err := c.pollEvents(graceCtx, each); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// events calls each for the events that the program has received since the last call.
-func (c *client) events(ctx context.Context, each func(sut.Event)) error {
-	o, _, err := c.invoke(ctx, "events", question{})
+// pollEvents calls each for the events that the program has received since the last call.
+func (c *client) pollEvents(ctx context.Context, each func(sut.Event)) error {
+	o, _, err := c.invoke(ctx, "events", requestData{})
 	if err != nil {
 		return err
 	}
@@ -113,11 +115,11 @@ func (c *client) events(ctx context.Context, each func(sut.Event)) error {
 	}
 	for _, item := range items {
 		var e sut.Event
-		var bad [3]error
-		e.Key, bad[0] = item.result("key")
-		e.Value, bad[1] = c.valueIfFound(item)
-		e.Version, bad[2] = c.version(item)
-		if err := errors.Join(bad[:]...); err != nil {
+		var errs [3]error
+		e.Key, errs[0] = item.result("key")
+		e.Value, errs[1] = c.valueIfFound(item)
+		e.Version, errs[2] = c.version(item)
+		if err := errors.Join(errs[:]...); err != nil {
 			return err
 		}
 		each(e)

@@ -10,13 +10,14 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// programBackend carries out operations with messages to a client program.
+// programBackend is the [backend] that sends operations as messages to a client program.
 type programBackend struct {
 	*programConn
 	leader *sut.NodeID
 }
 
-// doWithHint sends a message, and keeps the leader that an error names.
+// doWithHint sends a message. If the reply is an error that names the leader, it stores that name
+// in b.leader; otherwise it clears b.leader.
 func (b programBackend) doWithHint(ctx context.Context, message request) (reply, error) {
 	r, err := b.do(ctx, message)
 	var hint struct{ Error struct{ Leader sut.NodeID } }
@@ -35,20 +36,20 @@ func (b programBackend) Do(
 	return r.Value, err
 }
 
-func (b programBackend) call(ctx context.Context, op operation, q question) (outcome, error) {
-	message := request{Function: op.name, Key: q.Key, arguments: q.arguments}
+func (b programBackend) call(ctx context.Context, op operation, req requestData) (outcome, error) {
+	message := request{Function: op.name, Key: req.Key, arguments: req.arguments}
 	switch op.name {
 	case "cas":
-		message.Old, message.New = &q.Old, &q.New
+		message.Old, message.New = &req.Old, &req.New
 	case "put", "append", "put_guarded":
-		message.Value, _ = json.Marshal(q.Value) // encoding a string never fails
+		message.Value, _ = json.Marshal(req.Value) // encoding a string never fails
 	}
 	r, err := b.doWithHint(ctx, message)
 	switch {
-	case hasCode(err, keyAbsent) && (op.no == isAbsent || op.name == "cas"):
+	case hasCode(err, codeKeyAbsent) && (op.negativeMeaning == meansAbsent || op.name == "cas"):
 		return absentKey{}, nil
-	case hasCode(err, preconditions) && op.name == "cas":
-		return replyOutcome{op: op, fields: replyFields{op.flag: json.RawMessage("false")}}, nil
+	case hasCode(err, codePreconditionFailed) && op.name == "cas":
+		return replyOutcome{op: op, fields: replyFields{op.successField: json.RawMessage("false")}}, nil
 	case err != nil:
 		return nil, err
 	}
@@ -56,33 +57,34 @@ func (b programBackend) call(ctx context.Context, op operation, q question) (out
 	if err := json.Unmarshal(r.line, &o.fields); err != nil {
 		return nil, sut.Unreadable(err)
 	}
-	// The names of the fields of a [reply] may be in any case, such as "Value".
+	// A program may spell these two fields in any case, such as "Value". Decoding into a struct
+	// ignores case and decoding into a map does not, so take them from the struct.
 	o.fields["value"] = r.Value
 	if r.Swapped != nil {
 		o.fields["swapped"] = strconv.AppendBool(nil, *r.Swapped)
 	}
-	if op.compacts && o.has("compacted") {
-		version, err := parsed(o, "compacted", parseUint)
+	if op.mayBeCompacted && o.has("compacted") {
+		version, err := parseResult(o, "compacted", parseUint)
 		if err != nil {
 			return nil, err
 		}
 		return nil, sut.CompactedError{Version: version}
 	}
-	if op.name == "cas" && string(o.fields[op.flag]) == "false" && o.isNull("value") {
+	if op.name == "cas" && string(o.fields[op.successField]) == "false" && o.isNull("value") {
 		return absentKey{}, nil
 	}
 	return o, nil
 }
 
-// askProgram sends a single message to a program of its own for n.
-func (s *System) askProgram(ctx context.Context, n sut.Node, message request) error {
-	c := s.privateProgram(n)
+// callProgramOnce starts a client program for n, sends it one message, and stops it.
+func (s *System) callProgramOnce(ctx context.Context, n sut.Node, message request) error {
+	c := s.newPrivateProgram(n)
 	defer c.Close()
 	_, err := c.do(ctx, message)
 	return err
 }
 
-// replyOutcome finds results in the fields of a program's reply.
+// replyOutcome is an [outcome] whose results are the fields of a program's reply.
 type replyOutcome struct {
 	op          operation
 	fields      replyFields
@@ -94,15 +96,15 @@ type replyFields = map[string]json.RawMessage
 func (o replyOutcome) isNull(name string) bool { return string(o.fields[name]) == "null" }
 
 func (o replyOutcome) positive() (bool, error) {
-	if o.op.flag != "" {
-		return parsed(o, o.op.flag, strconv.ParseBool)
+	if o.op.successField != "" {
+		return parseResult(o, o.op.successField, strconv.ParseBool)
 	}
 	return !o.isNull("value"), nil
 }
 
 func (o replyOutcome) has(name string) bool { return o.fields[name] != nil && !o.isNull(name) }
 
-// result returns a string without its quotes, and a number or a truth value as written.
+// result returns a field as text: a string without its quotes, a number or a boolean as written.
 func (o replyOutcome) result(name string) (s string, _ error) {
 	raw := o.fields[name]
 	switch {

@@ -10,48 +10,51 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
-// identity identifies a request that may be sent again; see [arguments].
-type identity struct {
+// requestID lets the store recognize a request that is sent again. seq numbers the requests of a
+// session from 1, and ack promises that no request with a lower number will be sent again.
+type requestID struct {
 	session  string
 	seq, ack uint64
 }
 
 // sessions holds the latest request in each of the two sessions of a client.
 type sessions struct {
-	once, lasting identity
-	short         bool // the session of lasting requests is a short session
+	once           requestID // for [client.Once]
+	lasting        requestID // for [client.Lasting]
+	lastingIsShort bool      // the current session of Lasting ends after shortSessionRequests
 }
 
-// A session is closed after sessionRequests requests. Every other session of lasting requests has
-// only fewRequests, so that some requests are repeated after their session was closed.
-const sessionRequests, fewRequests = 20, 2
+// A session is closed after sessionRequests requests. Every second session of [client.Lasting] is
+// closed after only shortSessionRequests, so that some requests are repeated after their session
+// has ended.
+const sessionRequests, shortSessionRequests = 20, 2
 
 // Once implements [sut.Retrier].
 func (c *client) Once(ctx context.Context) (sut.Conn, error) {
 	id := &c.sessions.once
-	if err := c.advance(ctx, id, sessionRequests); err != nil {
+	if err := c.nextRequestID(ctx, id, sessionRequests); err != nil {
 		return nil, err
 	}
-	return c.view(identity{id.session, id.seq, id.seq}), nil
+	return c.view(requestID{id.session, id.seq, id.seq}), nil
 }
 
-// Lasting implements [sut.Repeater]. Such requests have sessions of their own, in which no request
-// is acknowledged. Without the feature late_retry, a request gets no name and is never repeated
-// late.
+// Lasting implements [sut.Repeater]. Its requests may be repeated much later, so they use a
+// separate session that acknowledges nothing. Without the feature late_retry, Lasting acts like
+// Once and returns an empty request name.
 func (c *client) Lasting(ctx context.Context) (sut.Conn, string, error) {
-	if !c.spec.has(featureLateRetry) {
+	if !c.spec.supports(featureLateRetry) {
 		view, err := c.Once(ctx)
 		return view, "", err
 	}
 	id, limit := &c.sessions.lasting, uint64(sessionRequests)
-	if c.sessions.short {
-		limit = fewRequests
+	if c.sessions.lastingIsShort {
+		limit = shortSessionRequests
 	}
-	if err := c.advance(ctx, id, limit); err != nil {
+	if err := c.nextRequestID(ctx, id, limit); err != nil {
 		return nil, "", err
 	}
 	if id.seq == 1 {
-		c.sessions.short = !c.sessions.short
+		c.sessions.lastingIsShort = !c.sessions.lastingIsShort
 	}
 	return c.view(*id), fmt.Sprintf("%d/%s", id.seq, id.session), nil
 }
@@ -63,21 +66,22 @@ func (c *client) Repeat(request string) (sut.Conn, error) {
 	if err != nil || seq == 0 || session == "" {
 		return nil, fmt.Errorf("%q is not the name of a request", request)
 	}
-	return c.view(identity{session: session, seq: seq}), nil
+	return c.view(requestID{session: session, seq: seq}), nil
 }
 
-// advance moves id on to the next request, in a new session if its session has had limit requests.
-func (c *client) advance(ctx context.Context, id *identity, limit uint64) error {
-	ctx, _ = exchange.WithOrigin(ctx, "") // these responses are not the response to the operation
+// nextRequestID moves id on to the next request, in a new session if its session has had limit
+// requests.
+func (c *client) nextRequestID(ctx context.Context, id *requestID, limit uint64) error {
+	ctx, _ = exchange.WithOrigin(ctx, "") // keep session requests out of the operation's record
 	if id.seq >= limit {
 		// A session that stays open does no harm, so the response does not matter.
-		_, _, _ = c.invoke(ctx, "close_session", question{arguments: arguments{Session: id.session}})
-		*id = identity{}
+		_, _, _ = c.invoke(ctx, "close_session", requestData{arguments: arguments{Session: id.session}})
+		*id = requestID{}
 	}
 	if id.session == "" {
-		o, _, err := c.invoke(ctx, "open_session", question{})
+		o, _, err := c.invoke(ctx, "open_session", requestData{})
 		if err == nil {
-			id.session, err = parsed(o, "session", parseID)
+			id.session, err = parseResult(o, "session", parseID)
 		}
 		if err != nil {
 			return fmt.Errorf("open a session: %w", err)
@@ -87,9 +91,9 @@ func (c *client) advance(ctx context.Context, id *identity, limit uint64) error 
 	return nil
 }
 
-// view returns a client on the same connection whose requests have the identity.
-func (c *client) view(id identity) *client {
+// view returns a copy of c that shares its connection and sends id with each request.
+func (c *client) view(id requestID) *client {
 	view := *c
-	view.identity = id
+	view.requestID = id
 	return &view
 }

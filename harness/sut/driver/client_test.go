@@ -72,7 +72,7 @@ func ableProgram(t *testing.T, fields string) (*client, func() []string) {
 	s := open(t, fmt.Sprintf("name: p\nfeatures: [versions, delete_version, late_retry]\n"+
 		"program: {command: %s, operations: [%s], maintenance: [compact], transfer: true, "+
 		"leader_hint: true}",
-		command, strings.Join(operationNames(furtherOperations()), ", ")), nil)
+		command, strings.Join(operationNames(extraOperations()), ", ")), nil)
 	return dial(t, s, sut.Node{ID: "n1"}).(*client), func() []string {
 		text, _ := os.ReadFile(log) // without the file, no request matches
 		return strings.Split(strings.TrimSpace(string(text)), "\n")

@@ -15,22 +15,22 @@ import (
 // composeSpec names a Compose file and the services in it that form the cluster.
 type composeSpec struct {
 	From     document.Value
-	File     []string        `json:"file"`
-	Nodes    []string        `json:"nodes"`
-	Services []string        `json:"services"`
-	Profiles []string        `json:"profiles"`
-	Env      map[string]text `json:"env"`
+	File     []string                `json:"file"`
+	Nodes    []string                `json:"nodes"`
+	Services []string                `json:"services"`
+	Profiles []string                `json:"profiles"`
+	Env      map[string]fileTemplate `json:"env"`
 }
 
-func (s *spec) validateCompose(wrong *mistakes) {
+func (s *spec) validateCompose(errs *validationErrors) {
 	c := s.Compose
 	if c == nil {
 		return
 	}
-	wrong.add(len(c.File) == 0, c.From, "want the key \"file\" with the path of the Compose file")
-	wrong.add(len(c.Nodes) > 0 && len(s.Kinds) > 0, c.From.At("nodes"),
+	errs.addIf(len(c.File) == 0, c.From, "want the key \"file\" with the path of the Compose file")
+	errs.addIf(len(c.Nodes) > 0 && len(s.Kinds) > 0, c.From.At("nodes"),
 		"remove this key: the kinds name their services")
-	s.validateTemplates(wrong, optionsOnly{}, slices.Collect(maps.Values(c.Env))...)
+	s.validateTemplates(errs, optionData{}, slices.Collect(maps.Values(c.Env))...)
 }
 
 // ReadCompose reads the Compose file that the system names, if it names one. Only the process that
@@ -42,9 +42,9 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 	}
 	q := compose.Request{Services: c.Services, Profiles: c.Profiles}
 	for _, file := range c.File {
-		q.Files = append(q.Files, s.resolve(file))
+		q.Files = append(q.Files, s.resolvePath(file))
 	}
-	if q.Env, err = fillMap(c.Env, optionsOnly{s.options}); err != nil {
+	if q.Env, err = renderMap(c.Env, optionData{s.options}); err != nil {
 		return err
 	}
 	inferred := len(c.Nodes)+len(s.spec.Kinds) == 0
@@ -70,8 +70,8 @@ func (s *System) ReadCompose(ctx context.Context) (err error) {
 	return s.checkNodes()
 }
 
-// inferNodes sets the nodes as raftcheck init would, and also the services that prepare them,
-// unless the file lists services.
+// inferNodes sets c.Nodes to the services that "raftcheck init" would choose. Unless the file lists
+// c.Services, it sets them to the services that the nodes need.
 func (c *composeSpec) inferNodes(ctx context.Context, q compose.Request) error {
 	outlines, err := compose.Survey(ctx, q)
 	if err != nil {
@@ -86,17 +86,17 @@ func (c *composeSpec) inferNodes(ctx context.Context, q compose.Request) error {
 	return err
 }
 
-// composeKinds returns the services of each kind, with the paths of their data. The replicas of a
-// service are not known yet, so a template gives a path for each service.
+// composeKinds returns the services of each kind of node, with their data directories. The number
+// of replicas is not known yet, so the directory is rendered once for each service.
 func (s *System) composeKinds() (kinds []compose.Kind, err error) {
-	all, first := s.exampleNodes(0), 0
+	all, first := s.placeholderNodes(0), 0
 	for _, k := range s.spec.allKinds() {
 		kind, paths := compose.Kind{Services: k.Services}, k.Node.Data
 		if len(paths) == 1 {
 			paths = slices.Repeat(paths, len(k.Services))
 		}
 		for i, t := range paths {
-			path, err := t.fill(s.place(all[first+min(i, len(k.Services)-1)], all))
+			path, err := t.render(s.nodeDataIn(all[first+min(i, len(k.Services)-1)], all))
 			if err != nil {
 				return nil, t.from.Wrong(err)
 			}

@@ -12,10 +12,10 @@ import (
 // predicate is the template of a condition. As in the action "if" of Go's templates, false, 0, and
 // missing or empty values are false, and everything else is true.
 type predicate struct {
-	text
-	// otherwise lists the words that the template has beside the word "true", such as "no" in
-	// {{if .Null}}true{{else}}no{{end}}. They do not hold.
-	otherwise []string
+	fileTemplate
+	// falseLiterals lists outputs that count as false in this template. If a template has the literal
+	// "true", its other literals are false, such as "no" in {{if .Null}}true{{else}}no{{end}}.
+	falseLiterals []string
 }
 
 // falseOutput matches what templates print for values that are false. Several actions, or a range,
@@ -24,13 +24,13 @@ var falseOutput = regexp.MustCompile(`^(?i:false|0|null|<nil>|<no value>|""|\{\}
 
 // FromDocument implements [document.Decoder].
 func (c *predicate) FromDocument(v document.Value) error {
-	if err := c.text.FromDocument(v); err != nil {
+	if err := c.fileTemplate.FromDocument(v); err != nil {
 		return err
 	}
-	words, always := wordsOf(c.Root)
+	words, always := literalsOf(c.Root)
 	switch {
 	case slices.Contains(words, "true"):
-		c.otherwise = slices.DeleteFunc(words, func(word string) bool { return word == "true" })
+		c.falseLiterals = slices.DeleteFunc(words, func(word string) bool { return word == "true" })
 	case always:
 		return v.Errorf("the condition always holds, since it prints text such as %q: "+
 			"put all of it between {{ and }}, as in {{eq .Status 200}}", words[0])
@@ -38,15 +38,15 @@ func (c *predicate) FromDocument(v document.Value) error {
 	return nil
 }
 
-// wordsOf returns the texts between the actions of a template, except for texts that are false.
-// always reports whether every execution prints such a text.
-func wordsOf(list *syntax.ListNode) (words []string, always bool) {
+// literalsOf returns the literal texts between the actions of a template, leaving out texts that
+// match [falseOutput]. always reports whether every execution prints at least one of them.
+func literalsOf(list *syntax.ListNode) (words []string, always bool) {
 	if list == nil {
 		return nil, false
 	}
 	branch := func(b *syntax.BranchNode) {
-		first, inFirst := wordsOf(b.List)
-		second, inSecond := wordsOf(b.ElseList)
+		first, inFirst := literalsOf(b.List)
+		second, inSecond := literalsOf(b.ElseList)
 		words, always = append(append(words, first...), second...), always || inFirst && inSecond
 	}
 	for _, part := range list.Nodes {
@@ -67,7 +67,7 @@ func wordsOf(list *syntax.ListNode) (words []string, always bool) {
 }
 
 // holds reports whether the condition holds for a response. A condition that is not set holds.
-func (c predicate) holds(a answer) (bool, error) {
+func (c predicate) holds(a responseData) (bool, error) {
 	if c.Template == nil {
 		return true, nil
 	}
@@ -76,5 +76,5 @@ func (c predicate) holds(a answer) (bool, error) {
 		return false, err
 	}
 	printed := strings.TrimSpace(out.String())
-	return !falseOutput.MatchString(printed) && !slices.Contains(c.otherwise, printed), nil
+	return !falseOutput.MatchString(printed) && !slices.Contains(c.falseLiterals, printed), nil
 }

@@ -42,7 +42,7 @@ func TestConditions(t *testing.T) {
 		for want, all := range map[bool]values{true: c.holds, false: c.fails} {
 			for _, x := range all {
 				body := `{"x":` + x + `}`
-				got, err := condition.holds(answer{Body: body, JSON: decode([]byte(body))})
+				got, err := condition.holds(responseData{Body: body, JSON: decodeJSON([]byte(body))})
 				if got != want || err != nil {
 					t.Errorf("%s of %s: got %v, %v, want %v", when, body, got, err, want)
 				}
@@ -53,7 +53,7 @@ func TestConditions(t *testing.T) {
 
 func TestAConditionThatAlwaysPrintsTextIsRefused(t *testing.T) {
 	for _, when := range []string{".Null", "{{.Status}} == 200", "{{if .Null}}yes{{else}}no{{end}}"} {
-		wantMistake(t, withCondition(when), "the condition always holds")
+		wantValidationError(t, withCondition(when), "the condition always holds")
 	}
 }
 
@@ -68,16 +68,16 @@ func TestAValueWithADefaultKeepsAZero(t *testing.T) {
 }
 
 func TestTextThatBeginsWithANumberIsNotJSON(t *testing.T) {
-	if got := decode([]byte("404 not found")); got != nil {
+	if got := decodeJSON([]byte("404 not found")); got != nil {
 		t.Errorf("got %v", got)
 	}
 }
 
 func TestOnlyNumbersOfGRPCAreQuotedZeros(t *testing.T) {
 	const full = `{"all":[{"count":"0","text":"0"}]}`
-	message := markQuotedZeros(decode([]byte(full)), decode([]byte(`{"all":[{"text":"0"}]}`)))
+	message := markQuotedZeros(decodeJSON([]byte(full)), decodeJSON([]byte(`{"all":[{"text":"0"}]}`)))
 	s := open(t, withCondition(`{{range .JSON.all}}{{and .text (not .count)}}{{end}}`), nil)
-	if holds, err := s.spec.Put.Answers[0].When.holds(answer{JSON: message}); !holds {
+	if holds, err := s.spec.Put.Answers[0].When.holds(responseData{JSON: message}); !holds {
 		t.Errorf("the condition does not hold: %v", err)
 	}
 	if got, err := json.Marshal(message); string(got) != full {

@@ -29,8 +29,8 @@ program:
 `, nil)
 	all := twoNodes()
 	s.Acquaint(all)
-	c := s.program(all[1])
-	got, err := fillAll(c.spec.Command, c.at)
+	c := s.newProgramConn(all[1])
+	got, err := renderArgs(c.spec.Command, c.nodeData)
 	want := []string{"client", "--me=2", "--all=10.0.0.1,10.0.0.2"}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v\n%s", err, diff)
@@ -148,7 +148,7 @@ func TestAStatusThatOnlyTheLeaderHasIsEnough(t *testing.T) {
 	}
 }
 
-// TestBrokenProgramErrorIncludesItsOutput runs client programs with typical mistakes.
+// TestBrokenProgramErrorIncludesItsOutput runs client programs with typical bugs.
 func TestBrokenProgramErrorIncludesItsOutput(t *testing.T) {
 	for _, c := range []struct {
 		name, script string

@@ -22,8 +22,9 @@ func (s *spec) dialTimeout() time.Duration {
 	return httpclient.DialTimeout
 }
 
-// acceptsAnyCertificate reports whether a file with TLS does without verification. That is the
-// default only for nodes that raftcheck has started: a running cluster gets real credentials.
+// acceptsAnyCertificate reports whether certificates are not verified; s.TLS must be set. Skipping
+// verification is the default only for nodes that raftcheck starts, because clients send real
+// credentials to a cluster that was already running.
 func (s *spec) acceptsAnyCertificate() bool {
 	return s.TLS.SkipVerify || s.TLS.CA == "" && s.Attach == nil
 }
@@ -54,7 +55,8 @@ func parseAddress(s string) address {
 	return a
 }
 
-// qualifies reports whether the host of a is the host of short followed by a domain.
-func (a address) qualifies(short address) bool {
+// isQualifiedFormOf reports whether the host of a is the host of short followed by a domain, as
+// with db1.example.com and db1.
+func (a address) isQualifiedFormOf(short address) bool {
 	return strings.HasPrefix(a.host, short.host+".") && net.ParseIP(a.host) == nil
 }

@@ -59,7 +59,7 @@ func TestResponsesIdentifyTheNodesOfARunningCluster(t *testing.T) {
 	} {
 		s := open(t, "attach: {"+attach+"}"+redirectedRequests, nil)
 		for name, want := range names {
-			if got := s.findNode(name, s.placeOf(sut.Node{ID: "n1"}).all); got != want {
+			if got := s.findNode(name, s.nodeDataOf(sut.Node{ID: "n1"}).all); got != want {
 				t.Errorf("%s: %q has the index %d, want %d", attach, name, got, want)
 			}
 		}
@@ -69,9 +69,9 @@ func TestResponsesIdentifyTheNodesOfARunningCluster(t *testing.T) {
 func TestAnUnknownHostIsOurTrouble(t *testing.T) {
 	host := strings.Repeat("x", 64) // too long for DNS, so no server is asked
 	s, n := open(t, "attach: {endpoints: '"+host+":1'}"+redirectedRequests, nil), sut.Node{ID: "n1"}
-	wantMeaning(t, dial(t, s, n).Put(t.Context(), "k", "1"), isFail)
+	wantMeaning(t, dial(t, s, n).Put(t.Context(), "k", "1"), meansFail)
 	if _, err := s.Status(t.Context(), n); !sut.IsOwn(err) {
-		t.Errorf("got %v, want a mistake in the file", err)
+		t.Errorf("got %v, want an error in the file", err)
 	}
 }
 

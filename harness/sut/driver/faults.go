@@ -13,12 +13,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
-// faultKeys holds the keys of a file for the user's own faults.
+// faultKeys holds the keys of a system file that define custom faults.
 type faultKeys struct {
 	Faults map[string]*faultSpec `json:"faults"`
 }
 
-// faultSpec describes a fault of the user.
+// faultSpec describes a custom fault. Targets says which nodes it may be injected on, and Harms
+// which effects it is allowed to have on them.
 type faultSpec struct {
 	From    document.Value
 	Doc     string      `json:"doc"`
@@ -32,7 +33,7 @@ type faultSpec struct {
 // actionSpec is either a request to a node, or a command that runs where the clients run.
 type actionSpec struct {
 	opSpec
-	Command []text `json:"command"`
+	Command []fileTemplate `json:"command"`
 }
 
 // asRequest returns nil for a command, which is not a request.
@@ -46,10 +47,11 @@ func (a *actionSpec) asRequest() *opSpec {
 // Fault is a fault that the file defines.
 type Fault struct {
 	Name, Doc string
-	// Targets and Harms are as the file has them. The caller must check the names.
+	// Targets names the nodes that the fault may be injected on, and Harms the effects that it is
+	// allowed to have. Both are copied from the file; the caller must validate them.
 	Targets, Harms []string
-	// Inject, Verify and Undo are the tasks with which [System.Maintain] acts on a node. Verify is
-	// empty if the file has no such action.
+	// Inject, Verify and Undo are task names to pass to [System.Maintain]. Verify is empty if the
+	// file has no such action.
 	Inject, Verify, Undo string
 	// Wrong adds the position of the fault in the file to an error.
 	Wrong func(error) error
@@ -60,16 +62,17 @@ func (s *System) Faults() (all []Fault) {
 	for _, name := range slices.Sorted(maps.Keys(s.spec.Faults)) {
 		spec := s.spec.Faults[name]
 		f := Fault{Name: name, Doc: spec.Doc, Targets: spec.Targets, Harms: spec.Harms,
-			Inject: taskOf(name, "inject"), Undo: taskOf(name, "undo"), Wrong: spec.From.Wrong}
+			Inject: faultTask(name, "inject"), Undo: faultTask(name, "undo"), Wrong: spec.From.Wrong}
 		if spec.Verify != nil {
-			f.Verify = taskOf(name, "verify")
+			f.Verify = faultTask(name, "verify")
 		}
 		all = append(all, f)
 	}
 	return all
 }
 
-func taskOf(fault, action string) string { return "faults." + fault + "." + action }
+// faultTask returns the task name under which [System.Maintain] runs an action of a fault.
+func faultTask(fault, action string) string { return "faults." + fault + "." + action }
 
 // actions returns the actions of all faults by the names of their tasks.
 func (s *spec) actions() map[string]*actionSpec {
@@ -82,22 +85,23 @@ func (s *spec) actions() map[string]*actionSpec {
 			"inject": f.Inject, "verify": f.Verify, "undo": f.Undo,
 		} {
 			if a != nil {
-				all[taskOf(name, key)] = a
+				all[faultTask(name, key)] = a
 			}
 		}
 	}
 	return all
 }
 
-// act carries out an action on n. The error of a command is definite only if it did not start.
-func (s *System) act(ctx context.Context, n sut.Node, a *actionSpec) error {
+// runAction carries out an action on n. If the action is a command, the error is definite (see
+// [sut.Definite]) only if the command did not start.
+func (s *System) runAction(ctx context.Context, n sut.Node, a *actionSpec) error {
 	if a.Command == nil {
 		c := s.requestConn(n)
 		defer c.Close()
-		_, _, err := c.do(ctx, &a.opSpec, question{})
+		_, _, err := c.do(ctx, &a.opSpec, requestData{})
 		return err
 	}
-	argv, err := fillAll(a.Command, s.commandPlace(n))
+	argv, err := renderArgs(a.Command, s.commandNodeData(n))
 	if err == nil && len(argv) == 0 {
 		err = errors.New("it is empty")
 	}
@@ -116,31 +120,31 @@ func (s *System) act(ctx context.Context, n sut.Node, a *actionSpec) error {
 	return nil
 }
 
-// commandPlace returns the template data of a command on n, with the path of the client program.
-func (s *System) commandPlace(n sut.Node) place {
+// commandNodeData returns the template data of a command on n, with the path of the client program.
+func (s *System) commandNodeData(n sut.Node) nodeData {
 	if s.spec.Program != nil {
-		return s.program(n).at
+		return s.newProgramConn(n).nodeData
 	}
-	return s.placeOf(n)
+	return s.nodeDataOf(n)
 }
 
 // validateFaults checks the key faults.
-func (s *spec) validateFaults(wrong *mistakes) {
+func (s *spec) validateFaults(errs *validationErrors) {
 	for name, f := range s.Faults {
-		wrong.add(f == nil || f.Inject == nil || f.Undo == nil, s.From.At("faults").At(name),
+		errs.addIf(f == nil || f.Inject == nil || f.Undo == nil, s.From.At("faults").At(name),
 			"a fault needs the keys \"inject\" and \"undo\"")
 	}
 	for task, a := range s.actions() {
-		wrong.add(s.Maintenance[task] != nil, a.From, "the name %q is already used by a maintenance "+
+		errs.addIf(s.Maintenance[task] != nil, a.From, "the name %q is already used by a maintenance "+
 			"task; rename the task", task)
 		if a.Command == nil {
-			wrong.add(!s.hasPort() && a.Port == 0, a.From,
+			errs.addIf(!s.hasPort() && a.Port == 0, a.From,
 				"a request needs the port on which nodes serve clients")
-			s.validateRequest(wrong, &a.opSpec)
+			s.validateRequest(errs, &a.opSpec)
 			continue
 		}
-		wrong.add(len(a.Command) == 0 || len(a.protocols()) > 0 || a.Answers != nil, a.From,
+		errs.addIf(len(a.Command) == 0 || len(a.protocols()) > 0 || a.Answers != nil, a.From,
 			"want either a request or a command")
-		s.validateTemplates(wrong, place{}, a.Command...)
+		s.validateTemplates(errs, nodeData{}, a.Command...)
 	}
 }

@@ -42,13 +42,13 @@ func TestTheActionsOfAFault(t *testing.T) {
 	}
 }
 
-func TestMistakesInAFault(t *testing.T) {
+func TestErrorsInAFault(t *testing.T) {
 	for _, tc := range []struct{ old, new, want string }{
 		{"    undo:", "    #", `needs the keys "inject" and "undo"`},
 		{"{command: [/does", "{path: /, command: [/does", "want either a request or a command"},
 		{"/does/not/exist", `"{{.Key}}"`, "there is no .Key"},
 		{"[204], is: ok}]}", "[204], is: absent}]}", "want one of ok, fail, unknown"},
 	} {
-		wantMistake(t, strings.Replace(withFault, tc.old, tc.new, 1), tc.want)
+		wantValidationError(t, strings.Replace(withFault, tc.old, tc.new, 1), tc.want)
 	}
 }

@@ -62,8 +62,8 @@ func (s *System) keysForMembers(f sut.Feature) (keys string, ok bool) {
 			parts = append(parts, part)
 		}
 	}
-	needsLearners, hasSet := slices.Contains(changes, addLearner), m.has(setMembers)
-	if changes = slices.DeleteFunc(changes, m.has); len(changes) > 0 && !hasSet {
+	needsLearners, hasSet := slices.Contains(changes, addLearner), m.supports(setMembers)
+	if changes = slices.DeleteFunc(changes, m.supports); len(changes) > 0 && !hasSet {
 		add(true, s.spec.keysForChanges(changes))
 	}
 	add(hasSet && needsLearners && !m.Learners, "members.learners: true")
@@ -76,14 +76,15 @@ func (s *System) keysForMembers(f sut.Feature) (keys string, ok bool) {
 	return strings.Join(parts, ", and "), true
 }
 
-// keysForChanges returns the keys that add membership changes to the file.
+// keysForChanges returns a phrase that names the keys which the file needs for the given membership
+// changes.
 func (s *spec) keysForChanges(changes []string) string {
-	instead := ""
+	suffix := ""
 	if changes[0] == setMembers && s.Members != nil {
-		instead = " instead of the other changes"
+		suffix = " instead of the other changes"
 	}
 	if s.Program != nil {
-		return strings.Join(changes, " and ") + " in members.functions" + instead
+		return strings.Join(changes, " and ") + " in members.functions" + suffix
 	}
 	if slices.Contains(changes, addLearner) {
 		changes = append(changes, "list.learners")
@@ -91,16 +92,17 @@ func (s *spec) keysForChanges(changes []string) string {
 	if s.Members == nil {
 		changes = slices.Insert(changes, 0, "list")
 		if s.Compose != nil {
-			instead = ", and members.join if a new node needs other settings"
+			suffix = ", and members.join if a new node needs other settings"
 		}
 	}
 	last := len(changes) - 1
 	if last > 0 {
 		changes = []string{strings.Join(changes[:last], ", "), changes[last]}
 	}
-	return "members with " + strings.Join(changes, " and ") + instead
+	return "members with " + strings.Join(changes, " and ") + suffix
 }
 
+// The phrases below tell users what to add to a system file.
 const framingKeysToAdd = "\"framing\" with \"repeatable\", \"lines\" or \"header_size\""
 
 const programKeys = "a client program in place of the requests"
@@ -112,21 +114,21 @@ func (s *System) KeysForWorkload(name string, missing []sut.Ability) string {
 	if s.spec.sql() != nil {
 		return ""
 	}
-	if keys := s.spec.keysToConfine(name); keys != "" {
+	if keys := s.spec.missingPrefixArgument(name); keys != "" {
 		return keys
 	}
-	whole := ""
-	if wholeOperations()[name] != nil {
-		whole = "workloads." + name
+	nativeKeys := ""
+	if nativeOperations()[name] != nil {
+		nativeKeys = "workloads." + name
 		if s.spec.Program != nil {
-			whole = name + " in program.workloads"
+			nativeKeys = name + " in program.workloads"
 		}
 	}
 	var keys []string
 	for _, needed := range missing {
-		more := s.keysForAbility(needed)
+		more := s.keysForCapability(needed)
 		if more == nil {
-			return whole
+			return nativeKeys
 		}
 		for _, key := range more {
 			if !slices.Contains(keys, key) {
@@ -134,17 +136,17 @@ func (s *System) KeysForWorkload(name string, missing []sut.Ability) string {
 			}
 		}
 	}
-	if slices.Contains(keys, programKeys) { // a program has other keys than requests
+	if slices.Contains(keys, programKeys) { // the other keys do not apply to a program
 		keys = []string{programKeys}
 	}
-	if whole != "" {
-		return strings.Join(keys, " and ") + ", or " + whole
+	if nativeKeys != "" {
+		return strings.Join(keys, " and ") + ", or " + nativeKeys
 	}
 	return strings.Join(keys, " and ")
 }
 
-// keysForAbility returns the keys that add an ability to the file, or nil if no keys do.
-func (s *System) keysForAbility(needed sut.Ability) (keys []string) {
+// keysForCapability returns the keys that add a capability to the file, or nil if no keys do.
+func (s *System) keysForCapability(needed sut.Ability) (keys []string) {
 	isProgram := s.spec.Program != nil
 	switch {
 	case needed == sut.AbleText:
@@ -154,40 +156,41 @@ func (s *System) keysForAbility(needed sut.Ability) (keys []string) {
 	case needed == sut.AbleKV:
 		return []string{"get", "put"}
 	}
-	at := slices.IndexFunc(abilities(), func(a ability) bool { return a.name == needed })
+	at := slices.IndexFunc(capabilities(), func(a capabilityDecl) bool { return a.name == needed })
 	if at < 0 {
 		return nil
 	}
-	if !s.spec.hasKeys() {
-		keys = s.keysForAbility(sut.AbleKV)
+	if !s.spec.isKeyValue() {
+		keys = s.keysForCapability(sut.AbleKV)
 	}
-	return append(keys, s.spec.keysForParts(abilities()[at])...)
+	return append(keys, s.spec.missingKeys(capabilities()[at])...)
 }
 
-// keysForParts returns the keys of an ability, and of what it requires, that the file lacks.
-func (s *spec) keysForParts(a ability) (keys []string) {
+// missingKeys returns the keys that the file lacks for the capability a, including the keys for
+// the capabilities that a requires.
+func (s *spec) missingKeys(a capabilityDecl) (keys []string) {
 	for _, op := range a.operations {
 		switch {
-		case s.has(op.name):
+		case s.supports(op.name):
 		case s.Program != nil:
 			keys = append(keys, op.name+" in program.operations")
-		case op.streams:
+		case op.needsProgram:
 			keys = append(keys, programKeys)
 		default:
 			keys = append(keys, "operations."+op.name)
 		}
 	}
-	if a.feature != "" && !s.has(a.feature) {
+	if a.feature != "" && !s.supports(a.feature) {
 		keys = append(keys, a.feature+" in features")
 		if a.feature == featureVersions && s.Program == nil {
 			keys = append(keys, "templates under versions")
 		}
 	}
-	for _, other := range abilities() {
+	for _, other := range capabilities() {
 		if slices.ContainsFunc(other.parts(), func(p string) bool {
 			return slices.Contains(a.requires, p)
 		}) {
-			keys = append(keys, s.keysForParts(other)...)
+			keys = append(keys, s.missingKeys(other)...)
 		}
 	}
 	return keys

@@ -13,19 +13,20 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 )
 
-// maxFile is the largest file that the file of a system may refer to.
-const maxFile = 4 << 20
+// maxFileBytes limits the size of a .proto file or certificate that a system file refers to.
+const maxFileBytes = 4 << 20
 
 // Files returns the .proto files and certificates that the system has read, for [sut.Ref.Files].
 func (s *System) Files() map[string]string { return s.files }
 
-// loadFiles reads the files that the requests need: from saved, or from the disk if saved is empty.
+// loadFiles loads the certificates and .proto files. saved holds the copies that were stored with a
+// run, by name; if it is empty, the files are read from disk.
 func (s *System) loadFiles(saved map[string]string) error {
 	var mu sync.Mutex // guards s.files, since .proto files are read concurrently
 	read := func(name string) (text string, err error) {
 		text, found := saved[name]
 		if len(saved) == 0 {
-			text, err = readSmallFile(s.resolve(name))
+			text, err = readSmallFile(s.resolvePath(name))
 		} else if !found {
 			err = fmt.Errorf("%s was not saved with the run: %w", name, fs.ErrNotExist)
 		}
@@ -48,8 +49,8 @@ func readSmallFile(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if !info.Mode().IsRegular() || info.Size() > maxFile {
-		return "", fmt.Errorf("%s: want a regular file of at most %d MiB", path, maxFile>>20)
+	if !info.Mode().IsRegular() || info.Size() > maxFileBytes {
+		return "", fmt.Errorf("%s: want a regular file of at most %d MiB", path, maxFileBytes>>20)
 	}
 	raw, err := os.ReadFile(path)
 	return string(raw), err
@@ -65,7 +66,7 @@ func (s *System) loadCA(read func(name string) (string, error)) error {
 	s.ca = x509.NewCertPool()
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return at.Errorf("%w; %s", err, transport.WithoutCA)
+		return at.Errorf("%w; %s", err, transport.CAHint)
 	case err != nil:
 		return at.Wrong(err)
 	case strings.Contains(certificates, "PRIVATE KEY"):
@@ -105,8 +106,8 @@ func (s *System) loadSchema(read func(name string) (string, error)) (err error) 
 		if r.GRPC == "" {
 			continue
 		}
-		if wrong := s.schema.Check(r.GRPC); wrong != nil {
-			err = errors.Join(err, r.From.At("grpc").Wrong(wrong))
+		if methodErr := s.schema.Check(r.GRPC); methodErr != nil {
+			err = errors.Join(err, r.From.At("grpc").Wrong(methodErr))
 		}
 	}
 	return err

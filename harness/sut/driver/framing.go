@@ -11,7 +11,8 @@ import (
 
 var _ sut.Framed = (*System)(nil)
 
-// framingKeys holds the keys of a file for message faults.
+// framingKeys holds the keys of a system file that describe the messages between nodes, for faults
+// that drop, delay or duplicate single messages.
 type framingKeys struct {
 	Framing *framingSpec `json:"framing"`
 }
@@ -32,7 +33,8 @@ type framingSpec struct {
 	Unordered    []string `json:"unordered"`
 }
 
-// The largest header and opening that the agents accept, in bytes.
+// The largest message header and connection preamble ("opening") that the fault agents accept, in
+// bytes.
 const maxHeader, maxOpening = 1 << 10, 1 << 16
 
 // Framing implements [sut.Framed]. The result is zero if the file has no framing.
@@ -50,15 +52,16 @@ func (s *System) Framing() sut.Framing {
 }
 
 // validateFraming checks the key framing.
-func (s *spec) validateFraming(wrong *mistakes) {
+func (s *spec) validateFraming(errs *validationErrors) {
 	f := s.Framing
 	if f == nil {
 		return
 	}
 	at := f.From.At
 	checkPaths := func(key string, patterns []string) {
-		wrong.add(slices.ContainsFunc(patterns, isNoPathPattern), at(key), "want paths such as /raft/*")
-		wrong.add(len(patterns) > 0 && f.hasFrames(), at(key),
+		errs.addIf(slices.ContainsFunc(patterns, invalidPathPattern), at(key),
+			"want paths such as /raft/*")
+		errs.addIf(len(patterns) > 0 && f.hasFrames(), at(key),
 			"paths apply only to HTTP and gRPC, and cannot be combined with the keys for an opening, a "+
 				"header or line framing")
 	}
@@ -67,23 +70,23 @@ func (s *spec) validateFraming(wrong *mistakes) {
 	if !f.hasFrames() {
 		return
 	}
-	wrong.add(f.Port == 0, at("port"), "want the port on which nodes listen for each other")
+	errs.addIf(f.Port == 0, at("port"), "want the port on which nodes listen for each other")
 	if f.Lines {
-		wrong.add(f.hasHeader(), at("lines"), "line framing has no header; remove \"header_size\", "+
+		errs.addIf(f.hasHeader(), at("lines"), "line framing has no header; remove \"header_size\", "+
 			"\"length_at\", \"length_size\" and \"big_endian\"")
 	} else {
-		wrong.add(f.HeaderSize < 1 || f.HeaderSize > maxHeader, at("header_size"),
+		errs.addIf(f.HeaderSize < 1 || f.HeaderSize > maxHeader, at("header_size"),
 			"want the number of bytes before each message, from 1 to %d", maxHeader)
-		wrong.add(!slices.Contains([]int{1, 2, 4, 8}, f.LengthSize), at("length_size"),
+		errs.addIf(!slices.Contains([]int{1, 2, 4, 8}, f.LengthSize), at("length_size"),
 			"want 1, 2, 4 or 8 bytes")
-		wrong.add(f.LengthAt < 0 || f.LengthAt > f.HeaderSize-f.LengthSize, at("length_at"),
+		errs.addIf(f.LengthAt < 0 || f.LengthAt > f.HeaderSize-f.LengthSize, at("length_at"),
 			"a length of %d bytes at offset %d is not inside a header of %d bytes", f.LengthSize,
 			f.LengthAt, f.HeaderSize)
 	}
-	wrong.add(f.OpeningSize != 0 && f.OpeningSize < len(f.Opening) ||
+	errs.addIf(f.OpeningSize != 0 && f.OpeningSize < len(f.Opening) ||
 		max(f.OpeningSize, len(f.Opening)) > maxOpening, at("opening_size"),
 		"want at least %d bytes (the size of \"opening\") and at most %d", len(f.Opening), maxOpening)
-	wrong.add(f.OpeningTexts < 0, at("opening_texts"), "want a positive number")
+	errs.addIf(f.OpeningTexts < 0, at("opening_texts"), "want a positive number")
 }
 
 func (f *framingSpec) hasHeader() bool {
@@ -100,7 +103,7 @@ func (f *framingSpec) allowsDuplicates() bool {
 	return f != nil && (f.hasFrames() || len(f.Repeatable) > 0)
 }
 
-func isNoPathPattern(pattern string) bool {
+func invalidPathPattern(pattern string) bool {
 	_, err := path.Match(pattern, "")
 	return err != nil || !strings.HasPrefix(pattern, "/") || len(strings.Fields(pattern)) != 1
 }

@@ -36,7 +36,7 @@ func TestFramingsWithoutALength(t *testing.T) {
 	}
 }
 
-func TestMistakesInTheFraming(t *testing.T) {
+func TestErrorsInTheFraming(t *testing.T) {
 	for _, tc := range []struct{ old, new, want string }{
 		{"port: 71,", "", "want the port on which nodes listen"},
 		{"header_size: 6", "header_size: 2000", "from 1 to 1024"},
@@ -47,6 +47,6 @@ func TestMistakesInTheFraming(t *testing.T) {
 		{"port: 71", "port: 71, unordered: [raft]", "want paths such as"},
 		{"length_at: 2", "opening_size: 2", "want at least 3 bytes"},
 	} {
-		wantMistake(t, strings.Replace(framed, tc.old, tc.new, 1), tc.want)
+		wantValidationError(t, strings.Replace(framed, tc.old, tc.new, 1), tc.want)
 	}
 }

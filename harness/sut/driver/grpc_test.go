@@ -118,7 +118,7 @@ func describeGet(v sut.Value, err error) string {
 	return "=" + v.Data
 }
 
-func TestGRPCAnswersFollowTheRules(t *testing.T) {
+func TestGRPCResponsesFollowTheRules(t *testing.T) {
 	for _, c := range []struct{ name, code, answer, want string }{
 		{"a value", "0", field(2, "17"), "=17"},
 		{"a field with its default value", "0", "", "="},
@@ -243,7 +243,7 @@ func TestGRPCRequestIsNeverSentTwice(t *testing.T) {
 		})))
 		for sent := int32(1); sent <= 2; sent++ {
 			err := kv.Put(t.Context(), "k", "1")
-			if meaningOfError(err) != isUnknown || requests.Load() != sent {
+			if meaningOfError(err) != meansUnknown || requests.Load() != sent {
 				t.Errorf("%s: %v after %d requests, want unknown after %d", name, err, requests.Load(), sent)
 			}
 		}
@@ -278,7 +278,7 @@ func TestFilesTravelWithTheRef(t *testing.T) {
 	}
 }
 
-func TestMistakesInRequestsAreReported(t *testing.T) {
+func TestErrorsInRequestsAreReported(t *testing.T) {
 	base := grpcFile + "protos: kv.proto\n"
 	change := func(old, new string) string { return strings.Replace(base, old, new, 1) }
 	before := func(request string) string { return change("put:", "put:\n  before: ["+request+"]") }

@@ -59,23 +59,23 @@ func compress(format, text string) string {
 
 const okLine = "HTTP/1.1 200 OK\r\n"
 
-func encodedAnswer(coding, body string) string {
+func encodedResponse(coding, body string) string {
 	return fmt.Sprintf("%sContent-Encoding: %s\r\nContent-Length: %d\r\n\r\n%s", okLine, coding,
 		len(body), body)
 }
 
-func TestAnAnswerIsAValueOnlyInFull(t *testing.T) {
+func TestAResponseIsAValueOnlyInFull(t *testing.T) {
 	const value = "[17]"
 	const chunks = "1\r\n[\r\n3;x=y\r\n17]\r\n0\r\nA: b\r\n\r\n"
 	for name, raw := range map[string]string{
-		"a length":        encodedAnswer("identity", value),
+		"a length":        encodedResponse("identity", value),
 		"chunks":          okLine + "Transfer-Encoding: chunked\r\n\r\n" + chunks,
 		"no length":       "HTTP/1.0 200 OK\r\n\r\n" + value,
-		"early hints":     "HTTP/1.1 103 Early Hints\r\n\r\n" + encodedAnswer("", value),
+		"early hints":     "HTTP/1.1 103 Early Hints\r\n\r\n" + encodedResponse("", value),
 		"gzip, no length": okLine + "Content-Encoding: gzip\r\n\r\n" + compress("gzip", value),
 		"zstd, no length": okLine + "Content-Encoding: zstd\r\n\r\n" + compress("zstd", value),
-		"raw deflate":     encodedAnswer("deflate", compress("flate", value)),
-		"two codings":     encodedAnswer("deflate, X-GZIP", compress("gzip", compress("zlib", value))),
+		"raw deflate":     encodedResponse("deflate", compress("flate", value)),
+		"two codings":     encodedResponse("deflate, X-GZIP", compress("gzip", compress("zlib", value))),
 	} {
 		t.Run(name, func(t *testing.T) {
 			if v, err := getFrom(t, raw); v.Data != value {
@@ -90,14 +90,14 @@ func TestAnAnswerIsAValueOnlyInFull(t *testing.T) {
 	}
 }
 
-func TestAnAnswerThatCannotBeDecodedIsUnreadable(t *testing.T) {
+func TestAResponseThatCannotBeDecodedIsUnreadable(t *testing.T) {
 	mebibyte := compress("gzip", strings.Repeat("0", 1<<20))
 	for want, raw := range map[string]string{
-		`encoding "br"`:  encodedAnswer("br", "17"),
-		"invalid header": encodedAnswer("gzip", "text that is not compressed"),
-		"unexpected EOF": encodedAnswer("gzip", mebibyte[:100]),
-		"more than 64":   encodedAnswer("gzip", strings.Repeat(mebibyte, httpbody.Max>>20+1)),
-		"at most 4":      encodedAnswer(strings.Repeat("gzip,", 5), "17"),
+		`encoding "br"`:  encodedResponse("br", "17"),
+		"invalid header": encodedResponse("gzip", "text that is not compressed"),
+		"unexpected EOF": encodedResponse("gzip", mebibyte[:100]),
+		"more than 64":   encodedResponse("gzip", strings.Repeat(mebibyte, httpbody.MaxBytes>>20+1)),
+		"at most 4":      encodedResponse(strings.Repeat("gzip,", 5), "17"),
 		"in chunks":      "HTTP/1.0 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n17\r\n0\r\n\r\n",
 		"status 206":     "HTTP/1.1 206 \r\nContent-Range: bytes 0-0/2\r\nContent-Length: 1\r\n\r\n1",
 		"status 101":     "HTTP/1.1 101 \r\nConnection: upgrade\r\nUpgrade: x\r\n\r\n17",
@@ -139,7 +139,7 @@ workloads:
 	var requests atomic.Int32
 	// An http.Transport would repeat the second request, whose connection had been idle.
 	addr := listen(t, func(conn net.Conn) {
-		for _, raw := range []string{encodedAnswer("", "17"), ""} {
+		for _, raw := range []string{encodedResponse("", "17"), ""} {
 			if _, err := http.ReadRequest(bufio.NewReader(conn)); err != nil || requests.Add(1) == 2 {
 				return
 			}

@@ -86,7 +86,7 @@ func dial(t *testing.T, s *System, n sut.Node) sut.KV {
 	return conn.(sut.KV)
 }
 
-func TestARequestIsFilledInAndItsAnswerIsRead(t *testing.T) {
+func TestARequestIsFilledInAndItsResponseIsRead(t *testing.T) {
 	s := open(t, file, map[string]string{"mode": "quick"})
 	n, asked := serve(t, s, 200, `{"found":true,"value":12345678901234567890}`)
 	v, err := dial(t, s, n).Get(t.Context(), "a/b")

@@ -21,13 +21,13 @@ func (s *System) Kinds() (all []sut.Kind) {
 	for i, k := range s.spec.Kinds {
 		kind := sut.Kind{Name: k.Name, Count: s.counts[i], Votes: k.votes(), Serves: k.serves(),
 			Source: sut.Source{
-				Image: k.Image, Binary: s.resolve(k.Binary), Dockerfile: s.resolve(k.Dockerfile)}}
+				Image: k.Image, Binary: s.resolvePath(k.Binary), Dockerfile: s.resolvePath(k.Dockerfile)}}
 		if k.Needed != nil {
 			kind.Needed = *k.Needed
 		} else if !kind.Votes && !kind.Serves {
 			kind.Needed = max(kind.Count, 0)
 		} else if !kind.Votes && s.Promises().NeedsStandby &&
-			(s.spec.includesPrimary(k) || s.spec.asksAccess(k)) {
+			(s.spec.includesPrimary(k) || s.spec.queriesAccess(k)) {
 			kind.Needed = min(kind.Count, 2) // the primary and its standby
 		}
 		all = append(all, kind)
@@ -38,8 +38,8 @@ func (s *System) Kinds() (all []sut.Kind) {
 // Sharded implements [sut.Sharded].
 func (s *System) Sharded() bool { return s.spec.Sharded }
 
-// countNodes sets the names and the numbers of nodes. Until the Compose file has been read, each
-// service counts as one node.
+// countNodes sets s.counts and s.hosts, from ref if it has them. Until the Compose file has been
+// read, each service counts as one node.
 func (s *System) countNodes(ref sut.Ref) {
 	for _, k := range s.spec.allKinds() {
 		s.counts, s.hosts = append(s.counts, k.Count+len(k.Services)), append(s.hosts, k.Services...)
@@ -49,46 +49,49 @@ func (s *System) countNodes(ref sut.Ref) {
 	}
 }
 
-// nodeOf returns the template data of n, which is among all.
+// nodeOf returns the template data of n. Its position in all determines its number and its kind.
 func (s *System) nodeOf(n sut.Node, all []sut.Node) node {
 	number := 1 + slices.IndexFunc(all, func(m sut.Node) bool { return m.ID == n.ID })
-	of := node{ID: string(n.ID), Addr: n.Addr.String(), Name: string(n.ID), Number: number,
+	data := node{ID: string(n.ID), Addr: n.Addr.String(), Name: string(n.ID), Number: number,
 		NumberInKind: number}
 	if number >= 1 && number <= len(s.hosts) {
-		of.Name = s.hosts[number-1]
+		data.Name = s.hosts[number-1]
 	} else if number >= 1 && len(s.hosts) > 0 {
-		of.Name = deploy.SpareName(s.hosts[:s.counts[0]], number)
+		data.Name = deploy.SpareName(s.hosts[:s.counts[0]], number)
 	}
-	s.spec.Attach.locate(&of)
-	for ; of.kind < len(s.counts) && of.NumberInKind > s.counts[of.kind]; of.kind++ {
-		of.NumberInKind -= s.counts[of.kind]
+	s.spec.Attach.setAddress(&data)
+	// Nodes are numbered kind by kind, so skip the kinds that come before this node.
+	for data.kindIndex < len(s.counts) && data.NumberInKind > s.counts[data.kindIndex] {
+		data.NumberInKind -= s.counts[data.kindIndex]
+		data.kindIndex++
 	}
-	if of.kind == len(s.counts) { // the node joins later
-		of.kind, of.NumberInKind = 0, s.counts[0]+of.NumberInKind
+	if data.kindIndex == len(s.counts) { // a node that joins later is of the first kind
+		data.kindIndex, data.NumberInKind = 0, s.counts[0]+data.NumberInKind
 	}
 	if len(s.spec.Kinds) > 0 {
-		of.Kind = s.spec.Kinds[of.kind].Name
+		data.Kind = s.spec.Kinds[data.kindIndex].Name
 	}
-	return of
+	return data
 }
 
-func (s *System) nodesOf(some, all []sut.Node) []node {
+func (s *System) nodesOf(subset, all []sut.Node) []node {
 	nodes := []node{}
-	for _, n := range some {
+	for _, n := range subset {
 		nodes = append(nodes, s.nodeOf(n, all))
 	}
 	return nodes
 }
 
-// kindOf returns the kind of n, with what the kind inherits.
-func (s *spec) kindOf(n node) kindSpec { return s.allKinds()[n.kind] }
+// kindOf returns the kind of n, including the settings inherited from the top level of the file.
+func (s *spec) kindOf(n node) kindSpec { return s.allKinds()[n.kindIndex] }
 
 // votes reports whether the kind of n votes.
-func (s *spec) votes(n node) bool { return len(s.Kinds) == 0 || s.Kinds[n.kind].votes() }
+func (s *spec) votes(n node) bool { return len(s.Kinds) == 0 || s.Kinds[n.kindIndex].votes() }
 
 // portOf returns the port on which a node serves clients; 0 if it has none.
 func (s *spec) portOf(n node) uint16 {
 	ports := s.kindOf(n).Ports
+	// If the Compose nodes have consecutive ports, a joining node continues the sequence.
 	if count := len(ports); count > 1 && n.NumberInKind > count && s.Compose != nil &&
 		ports[count-1] == ports[count-2]+1 { // as in [deploy.Cluster.Spare]
 		return ports[count-1] + uint16(n.Number-count)
@@ -96,20 +99,21 @@ func (s *spec) portOf(n node) uint16 {
 	return cmp.Or(n.Port, valueFor(n, ports))
 }
 
-// valueFor returns the value for n in a list that has no value, a value for all nodes of a kind, or
-// a value for each node. A node that joins later gets the last value.
-func valueFor[T any](n node, list []T) (none T) {
+// valueFor returns the element of list that applies to n. The list is empty, has one element for
+// all nodes of the kind, or has one for each node. A node that joins later gets the last element.
+func valueFor[T any](n node, list []T) (zeroValue T) {
 	switch {
 	case len(list) == 0:
-		return none
+		return zeroValue
 	case n.NumberInKind >= 1 && n.NumberInKind <= len(list):
 		return list[n.NumberInKind-1]
 	}
 	return list[len(list)-1]
 }
 
-// exampleNodes returns the nodes of the smallest cluster, followed by spares. They have no address.
-func (s *System) exampleNodes(spares int) (all []sut.Node) {
+// placeholderNodes returns nodes without addresses, for rendering templates before a cluster
+// exists: the initial nodes (at least one), followed by the given number of nodes that join later.
+func (s *System) placeholderNodes(spares int) (all []sut.Node) {
 	total := 0
 	for _, count := range s.counts {
 		total += count
@@ -123,26 +127,27 @@ func (s *System) exampleNodes(spares int) (all []sut.Node) {
 // checkNodes checks everything that depends on the number of nodes: the kinds, the lists with a
 // value for each node, and the commands.
 func (s *System) checkNodes() error {
-	wrong := mistakes{capability.CheckKinds(s.Kinds(), func(i int, key string, err error) error {
+	withPosition := func(i int, key string, err error) error {
 		if key == "" {
 			return s.spec.Kinds[i].From.Wrong(err)
 		}
 		return s.spec.Kinds[i].From.At(key).Wrong(err)
-	})}
+	}
+	errs := validationErrors{capability.CheckKinds(s.Kinds(), withPosition)}
 	for i, k := range s.spec.allKinds() {
 		each := "each of the " + strconv.Itoa(s.counts[i]) + " nodes"
 		if s.counts[i] == 0 {
 			each = "each service in compose.nodes"
 		}
-		wrong.add(len(k.Ports) > 1 && len(k.Ports) != s.counts[i], k.From.At("port"),
+		errs.addIf(len(k.Ports) > 1 && len(k.Ports) != s.counts[i], k.From.At("port"),
 			"want one port, or one for %s", each)
-		wrong.add(len(k.Node.Data) > 1 && len(k.Node.Data) != s.counts[i],
+		errs.addIf(len(k.Node.Data) > 1 && len(k.Node.Data) != s.counts[i],
 			k.From.At("node").At("data"), "want one path, or one for %s", each)
 	}
-	if err := errors.Join(wrong...); err != nil {
+	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	all := s.exampleNodes(0)
+	all := s.placeholderNodes(0)
 	for _, n := range all {
 		if _, err := s.command(n, all); err != nil {
 			return err

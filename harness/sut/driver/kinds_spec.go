@@ -26,7 +26,7 @@ type kindSpec struct {
 	Serves   *bool    `json:"serves"`
 	Needed   *int     `json:"needed"`
 
-	// The fields below replace the keys of the file.
+	// The fields below override the top-level keys of the same names.
 	Image      string      `json:"image"`
 	Binary     string      `json:"binary"`
 	Dockerfile string      `json:"dockerfile"`
@@ -40,8 +40,8 @@ func (k kindSpec) serves() bool { return isTrue(k.Serves) }
 
 func isTrue(b *bool) bool { return b != nil && *b }
 
-// allKinds returns the kinds with what they inherit from the file. A file without kinds has a
-// single kind, which has no name.
+// allKinds returns the kinds, with unset keys inherited from the top level of the file. A file
+// without kinds has a single, unnamed kind.
 func (s *spec) allKinds() []kindSpec {
 	kinds := slices.Clone(s.Kinds)
 	if len(kinds) == 0 {
@@ -54,7 +54,7 @@ func (s *spec) allKinds() []kindSpec {
 	}
 	for i := range kinds {
 		k := &kinds[i]
-		k.Node, k.Ports = k.Node.over(s.Node), listOr(k.Ports, s.Ports)
+		k.Node, k.Ports = k.Node.withDefaults(s.Node), listOr(k.Ports, s.Ports)
 		if k.votes() && s.Program == nil {
 			k.Status = cmp.Or(k.Status, s.Status)
 		}
@@ -62,18 +62,18 @@ func (s *spec) allKinds() []kindSpec {
 	return kinds
 }
 
-// over returns n with the keys of base that n does not set. Variables and files add up.
-func (n nodeSpec) over(base nodeSpec) nodeSpec {
+// withDefaults returns n with its unset fields taken from base. Env and Files are merged by key.
+func (n nodeSpec) withDefaults(base nodeSpec) nodeSpec {
 	return nodeSpec{
 		Entrypoint: listOr(n.Entrypoint, base.Entrypoint), Args: listOr(n.Args, base.Args),
 		Data: listOr(n.Data, base.Data), Writable: listOr(n.Writable, base.Writable),
-		Env: merged(base.Env, n.Env), Files: merged(base.Files, n.Files),
+		Env: mergeMaps(base.Env, n.Env), Files: mergeMaps(base.Files, n.Files),
 		WorkDir: cmp.Or(n.WorkDir, base.WorkDir), User: cmp.Or(n.User, base.User),
 		Unconfined: cmp.Or(n.Unconfined, base.Unconfined),
 	}
 }
 
-// listOr returns list if the file sets it, even to an empty list, and otherwise base.
+// listOr returns list, or base if list is nil. An explicitly empty list thus overrides base.
 func listOr[T any](list, base []T) []T {
 	if list == nil {
 		return base
@@ -81,12 +81,12 @@ func listOr[T any](list, base []T) []T {
 	return list
 }
 
-func merged(base, over map[string]text) map[string]text {
-	if len(over) == 0 {
+func mergeMaps(base, overrides map[string]fileTemplate) map[string]fileTemplate {
+	if len(overrides) == 0 {
 		return base
 	}
 	all := maps.Collect(maps.All(base))
-	maps.Copy(all, over)
+	maps.Copy(all, overrides)
 	return all
 }
 
@@ -113,51 +113,51 @@ func (s *spec) hasPort() bool {
 
 func (k kindSpec) hasPort() bool { return len(k.Ports) > 0 && k.Ports[0] != 0 }
 
-// validateKinds checks how kinds are written. [System.checkNodes] checks what they mean, once the
-// number of nodes is known.
-func (s *spec) validateKinds(wrong *mistakes) {
-	s.validateNode(wrong, s.Node, s.From.At("node"))
+// validateKinds checks that each kind has the keys that it needs. The checks that depend on the
+// number of nodes are in [System.checkNodes].
+func (s *spec) validateKinds(errs *validationErrors) {
+	s.validateNode(errs, s.Node, s.From.At("node"))
 	if len(s.Kinds) == 0 {
 		return
 	}
-	wrong.add(s.MaxNodes != 0, s.From.At("max_nodes"), "remove this key: the kinds set the cluster "+
+	errs.addIf(s.MaxNodes != 0, s.From.At("max_nodes"), "remove this key: the kinds set the cluster "+
 		"size")
 	for _, v := range s.Variants {
-		wrong.add(v.Nodes != 0, v.From.At("nodes"), "remove this key: the kinds set the cluster size")
+		errs.addIf(v.Nodes != 0, v.From.At("nodes"), "remove this key: the kinds set the cluster size")
 	}
 	for i, k := range s.allKinds() {
 		from := s.From.At("kinds").List()[i]
-		wrong.add(k.Votes == nil, from, "want the key \"votes\": true if the nodes are Raft voters, "+
+		errs.addIf(k.Votes == nil, from, "want the key \"votes\": true if the nodes are Raft voters, "+
 			"otherwise false")
-		wrong.add(k.Serves == nil, from, "want the key \"serves\": true if clients talk to the "+
+		errs.addIf(k.Serves == nil, from, "want the key \"serves\": true if clients talk to the "+
 			"nodes, otherwise false")
 		if s.Compose == nil {
-			wrong.add(k.Services != nil, from.At("services"), "this key requires \"compose\"; without "+
+			errs.addIf(k.Services != nil, from.At("services"), "this key requires \"compose\"; without "+
 				"Compose, set \"count\" instead")
 		} else {
-			wrong.add(len(k.Services) == 0, from, "want the key \"services\" with the Compose services "+
+			errs.addIf(len(k.Services) == 0, from, "want the key \"services\" with the Compose services "+
 				"that run these nodes")
-			wrong.add(k.Count != 0, from.At("count"), "remove this key: the services set the count")
+			errs.addIf(k.Count != 0, from.At("count"), "remove this key: the services set the count")
 		}
-		isAsked := k.serves() && s.Program == nil || k.Status != nil && k.Status.Port == 0
-		wrong.add(isAsked && !k.hasPort() && s.hasPort() && s.Attach == nil, from,
+		getsRequests := k.serves() && s.Program == nil || k.Status != nil && k.Status.Port == 0
+		errs.addIf(getsRequests && !k.hasPort() && s.hasPort() && s.Attach == nil, from,
 			"want the port of these nodes")
-		s.validatePrimary(wrong, k, from)
-		s.validateNode(wrong, s.Kinds[i].Node, from.At("node"))
-		if st := s.Kinds[i].Status; st != nil && s.Program != nil { // or else validateHTTP checks it
-			s.validateStep(wrong, &st.opSpec, isFollows)
+		s.validatePrimary(errs, k, from)
+		s.validateNode(errs, s.Kinds[i].Node, from.At("node"))
+		if st := s.Kinds[i].Status; st != nil && s.Program != nil { // see also validateClientRequests
+			s.validateStep(errs, &st.opSpec, meansFollower)
 		}
 	}
 }
 
 // validateNode checks the keys that say how a node is started.
-func (s *spec) validateNode(wrong *mistakes, n nodeSpec, from document.Value) {
+func (s *spec) validateNode(errs *validationErrors, n nodeSpec, from document.Value) {
 	for at := range n.Files {
-		wrong.add(!path.IsAbs(at), from.At("files").At(at), "want an absolute path")
+		errs.addIf(!path.IsAbs(at), from.At("files").At(at), "want an absolute path")
 	}
 	for i, at := range n.Writable {
-		wrong.add(!path.IsAbs(at), from.At("writable").List()[i], "want an absolute path")
+		errs.addIf(!path.IsAbs(at), from.At("writable").List()[i], "want an absolute path")
 	}
-	s.validateTemplates(wrong, place{}, slices.Concat(n.Entrypoint, n.Args, n.Data,
+	s.validateTemplates(errs, nodeData{}, slices.Concat(n.Entrypoint, n.Args, n.Data,
 		slices.Collect(maps.Values(n.Env)), slices.Collect(maps.Values(n.Files)))...)
 }

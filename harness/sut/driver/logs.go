@@ -9,7 +9,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/logevent"
 )
 
-// logSpec says what the lines of the nodes' logs mean.
+// logSpec holds the keys of a system file with patterns for the nodes' logs. Alarms match lines
+// that report a bug, and Events match lines that report Raft events.
 type logSpec struct {
 	Alarms sut.Alarms    `json:"alarms"`
 	Events sut.LogEvents `json:"events"`
@@ -23,22 +24,22 @@ func (s *System) LogEvents() sut.LogEvents { return s.spec.Events }
 
 // validateLogs checks the patterns. It checks each entry alone, so that an error has the line of
 // the entry.
-func (s *spec) validateLogs(wrong *mistakes) {
-	s.validateAlarms(wrong)
+func (s *spec) validateLogs(errs *validationErrors) {
+	s.validateAlarms(errs)
 	at := s.From.At("events")
 	_, err := logevent.Compile(s.Events.Library, nil)
-	wrong.add(err != nil, at.At("library"), "%w", err)
+	errs.addIf(err != nil, at.At("library"), "%w", err)
 	for _, event := range slices.Sorted(maps.Keys(s.Events.Patterns)) {
 		_, err := logevent.Compile("", map[string]string{event: s.Events.Patterns[event]})
-		wrong.add(err != nil, at.At("patterns").At(event), "%w", err)
+		errs.addIf(err != nil, at.At("patterns").At(event), "%w", err)
 	}
 }
 
-func (s *spec) validateAlarms(wrong *mistakes) {
-	at, before := s.From.At("alarms"), len(*wrong)
+func (s *spec) validateAlarms(errs *validationErrors) {
+	at, before := s.From.At("alarms"), len(*errs)
 	check := func(key string, i int, entry sut.Alarms) {
 		_, err := alarm.New(entry)
-		wrong.add(err != nil, at.At(key).List()[i], "%w", err)
+		errs.addIf(err != nil, at.At(key).List()[i], "%w", err)
 	}
 	for i := range s.Alarms.Patterns {
 		check("patterns", i, sut.Alarms{Patterns: s.Alarms.Patterns[i : i+1]})
@@ -49,8 +50,9 @@ func (s *spec) validateAlarms(wrong *mistakes) {
 	for i := range s.Alarms.Ignore {
 		check("ignore", i, sut.Alarms{Ignore: s.Alarms.Ignore[i : i+1]})
 	}
-	if len(*wrong) == before {
+	// If each entry is valid by itself, check the entries together.
+	if len(*errs) == before {
 		_, err := alarm.New(s.Alarms)
-		wrong.add(err != nil, at, "%w", err)
+		errs.addIf(err != nil, at, "%w", err)
 	}
 }

@@ -37,7 +37,7 @@ func TestLogEventsOfAFile(t *testing.T) {
 	}
 }
 
-// TestWrongLogPatterns expects each mistake in the last line of the file.
+// TestWrongLogPatterns expects each error in the last line of the file.
 func TestWrongLogPatterns(t *testing.T) {
 	for text, want := range map[string]string{
 		"alarms:\n  off:\n  - asan\n  - java":                            "not a built-in pattern",

@@ -19,10 +19,10 @@ var (
 	_ sut.Conditional = (*System)(nil)
 )
 
-// withoutSet returns the faults that need the request set, which replaces all members at once, if
-// the file changes members without it.
-func (s *spec) withoutSet() []string {
-	if m := s.Members; m == nil || m.has(setMembers) {
+// faultsNeedingSet returns the faults that cannot run because the file changes members only one at
+// a time: they need the request "set", which replaces all members at once.
+func (s *spec) faultsNeedingSet() []string {
+	if m := s.Members; m == nil || m.supports(setMembers) {
 		return nil
 	}
 	return []string{faultname.MembershipSwap, faultname.ReactiveConfigKill}
@@ -47,8 +47,8 @@ func (s *System) SetMembers(ctx context.Context, n sut.Node, want []sut.Node) er
 	return s.ChangeMembers(ctx, n, want, nil)
 }
 
-// ChangeMembers implements [sut.Learning]. Without set, the wanted members must differ from the
-// list of n in at most one member.
+// ChangeMembers implements [sut.Learning]. Unless the file has the request "set", voters and
+// learners may differ in at most one node from the members that n reports.
 func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners []sut.Node) error {
 	m := s.spec.Members
 	switch {
@@ -60,7 +60,7 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 	all := s.knownNodes()
 	change := memberChange{Voters: s.nodesOf(voters, all),
 		Learners: s.nodesOf(learners, all)}
-	if m.has(setMembers) {
+	if m.supports(setMembers) {
 		return s.sendChange(ctx, n, setMembers, change)
 	}
 	list, err := s.listMembers(ctx, n)
@@ -73,7 +73,7 @@ func (s *System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners
 		return s.unsupported("changes one member at a time")
 	case len(steps) == 0:
 		return nil
-	case steps[0].change == demoteVoter && !m.has(demoteVoter):
+	case steps[0].change == demoteVoter && !m.supports(demoteVoter):
 		return s.unsupported("cannot make a voting member a learner")
 	}
 	step := steps[0]
@@ -107,13 +107,13 @@ type memberStep struct {
 // stepsTo returns the changes that turn list into voters and learners.
 func stepsTo(list []member, voters, learners []sut.Node) (steps []memberStep) {
 	for _, m := range list {
-		votes, learns := slices.Contains(voters, m.Node), slices.Contains(learners, m.Node)
+		votes, isLearner := slices.Contains(voters, m.Node), slices.Contains(learners, m.Node)
 		switch {
-		case !votes && !learns:
+		case !votes && !isLearner:
 			steps = append(steps, memberStep{removeMember, m})
 		case votes && m.learner:
 			steps = append(steps, memberStep{promoteLearner, m})
-		case learns && !m.learner:
+		case isLearner && !m.learner:
 			steps = append(steps, memberStep{demoteVoter, m})
 		}
 	}
@@ -133,11 +133,11 @@ func stepsTo(list []member, voters, learners []sut.Node) (steps []memberStep) {
 func (s *System) sendChange(ctx context.Context, n sut.Node, name string, c memberChange) error {
 	var err error
 	if s.spec.Program != nil {
-		_, err = s.askAboutMembers(ctx, n, name, c.forProgram())
+		_, err = s.callMembersFunction(ctx, n, name, c.forProgram())
 	} else {
 		conn := s.requestConn(n)
 		defer conn.Close()
-		op, q := s.spec.Members.requests()[name], question{memberChange: c}
+		op, q := s.spec.Members.requests()[name], requestData{memberChange: c}
 		if name == transferLeader {
 			op, q.To = s.spec.Transfer, c.Member
 		}
@@ -160,7 +160,7 @@ func (s *System) transferToMember(ctx context.Context, n, to sut.Node) error {
 		return sut.Failed(fmt.Errorf("%s is not a member", to.ID))
 	}
 	return s.sendChange(ctx, n, transferLeader,
-		memberChange{Member: s.placeOf(to).Node, MemberID: list[i].storeID})
+		memberChange{Member: s.nodeDataOf(to).Node, MemberID: list[i].storeID})
 }
 
 const (
@@ -171,19 +171,19 @@ const (
 	listInterval = 5 * time.Millisecond
 )
 
-// awaitMember waits until the members list a new member, if they can. A new node may ask any member
-// for its own identity, and exit if that member does not know the node yet.
+// awaitMember waits, for at most newMemberTimeout, until all members list the node id. A joining
+// node may ask any member for its own identity, and exit if that member does not know it yet.
 func (s *System) awaitMember(ctx context.Context, members []member, id sut.NodeID) {
 	ctx, cancel := context.WithTimeout(ctx, newMemberTimeout)
 	defer cancel()
-	var asking sync.WaitGroup
+	var wg sync.WaitGroup
 	for _, m := range members {
-		asking.Go(func() {
+		wg.Go(func() {
 			_ = wait.Until(ctx, listInterval, func() bool { // the change has taken effect in any case
 				list, _ := s.listMembers(ctx, m.Node)
 				return indexOf(list, id) >= 0
 			})
 		})
 	}
-	asking.Wait()
+	wg.Wait()
 }

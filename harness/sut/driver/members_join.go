@@ -9,13 +9,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
-// joinSpec says how the command of a node that joins differs from the command of a founder.
+// joinSpec says how the command of a joining node differs from the command of an initial node.
 type joinSpec struct {
-	Entrypoint []text          `json:"entrypoint"`
-	Args       []text          `json:"args"`
-	MoreArgs   []text          `json:"more_args"` // follow the other arguments
-	Env        map[string]text `json:"env"`
-	Files      map[string]text `json:"files"`
+	Entrypoint []fileTemplate          `json:"entrypoint"`
+	Args       []fileTemplate          `json:"args"`
+	MoreArgs   []fileTemplate          `json:"more_args"` // follow the other arguments
+	Env        map[string]fileTemplate `json:"env"`
+	Files      map[string]fileTemplate `json:"files"`
 }
 
 func (j joinSpec) node() nodeSpec {
@@ -37,18 +37,19 @@ func (s *System) joinCommand(self sut.Node, members, all []sut.Node) (sut.Comman
 	if m := s.spec.Members; m != nil {
 		join = m.Join
 	}
-	at := s.place(self, all)
-	at.joining = joining{Joining: true, Members: s.nodesOf(members, all)}
-	c, err := s.commandAt(at, join.node().over(s.spec.kindOf(at.Node).Node))
-	more, badMore := fillAll(join.MoreArgs, at)
+	at := s.nodeDataIn(self, all)
+	at.joinData = joinData{Joining: true, Members: s.nodesOf(members, all)}
+	c, err := s.commandAt(at, join.node().withDefaults(s.spec.kindOf(at.Node).Node))
+	more, moreErr := renderArgs(join.MoreArgs, at)
 	if service, ok := s.serviceOf(at.Node); ok && len(c.Args) == 0 && len(more) > 0 {
 		c.Args = service.Command
 	}
 	c.Args = slices.Concat(c.Args, more)
-	return c, errors.Join(err, badMore)
+	return c, errors.Join(err, moreErr)
 }
 
-// serviceOf returns the service of a node or a spare, if a Compose file has been read.
+// serviceOf returns the Compose service of n. For a joining node, it derives a service from the
+// existing ones. ok is false if there is no service, for example without a Compose file.
 func (s *System) serviceOf(n node) (service deploy.Service, ok bool) {
 	switch d := s.deployment; {
 	case d == nil || n.Number < 1:
@@ -72,28 +73,28 @@ func (s *System) checkJoining() error {
 		return from.Errorf("a new node is derived from the last two nodes of the Compose file: " +
 			"want at least two nodes that vote")
 	}
-	all := s.exampleNodes(1)
+	all := s.placeholderNodes(1)
 	_, err := s.joinCommand(all[len(all)-1], all[:1], all)
 	if err != nil || d == nil {
 		return err
 	}
-	var wrong mistakes
-	want := func(missing bool, what, key string) {
-		wrong.add(missing, from, "cannot derive a new node from %s and %s: they differ in %s by more "+
+	var errs validationErrors
+	requireKey := func(missing bool, what, key string) {
+		errs.addIf(missing, from, "cannot derive a new node from %s and %s: they differ in %s by more "+
 			"than their names and numbers; set members.join.%s", d.Nodes[d.Counts[0]-2].Name,
 			d.Nodes[d.Counts[0]-1].Name, what, key)
 	}
-	_, unclear := d.Spare(len(all), netip.Addr{})
-	set := s.spec.Members.Join.node().over(s.spec.allKinds()[0].Node)
-	want(unclear.Entrypoint && len(set.Entrypoint) == 0, "the entry point", "entrypoint")
-	want(unclear.Command && len(set.Args) == 0, "the command", "args")
-	for _, name := range unclear.Env {
-		_, has := set.Env[name]
-		want(!has, "the variable "+name, "env")
+	_, ambiguous := d.Spare(len(all), netip.Addr{})
+	overrides := s.spec.Members.Join.node().withDefaults(s.spec.allKinds()[0].Node)
+	requireKey(ambiguous.Entrypoint && len(overrides.Entrypoint) == 0, "the entry point", "entrypoint")
+	requireKey(ambiguous.Command && len(overrides.Args) == 0, "the command", "args")
+	for _, name := range ambiguous.Env {
+		_, has := overrides.Env[name]
+		requireKey(!has, "the variable "+name, "env")
 	}
-	for _, path := range unclear.Files {
-		_, has := set.Files[path]
-		want(!has, "the file "+path, "files")
+	for _, path := range ambiguous.Files {
+		_, has := overrides.Files[path]
+		requireKey(!has, "the file "+path, "files")
 	}
-	return errors.Join(wrong...)
+	return errors.Join(errs...)
 }

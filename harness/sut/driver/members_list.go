@@ -24,8 +24,9 @@ func indexOf(list []member, id sut.NodeID) int {
 	return slices.IndexFunc(list, func(m member) bool { return m.ID == id })
 }
 
-// memberWords has a word for each member, see [System.parseMember].
-type memberWords struct {
+// memberEntries is the unparsed member list, with one entry for each member; see
+// [System.parseMember] for the format.
+type memberEntries struct {
 	Voters   []string `json:"voters"`
 	Learners []string `json:"learners"`
 }
@@ -33,14 +34,14 @@ type memberWords struct {
 // listMembers asks n for the members. A node that is listed twice, as during a change, is returned
 // once, and votes if any of its entries does.
 func (s *System) listMembers(ctx context.Context, n sut.Node) (list []member, err error) {
-	words, err := s.askMembers(ctx, n)
-	if err == nil && len(words.Voters) == 0 {
+	entries, err := s.fetchMembers(ctx, n)
+	if err == nil && len(entries.Voters) == 0 {
 		err = errors.New("the answer names no voting member")
 	}
 	if err != nil {
 		return nil, fmt.Errorf("list the members on %s: %w", n.ID, err)
 	}
-	for i, word := range slices.Concat(words.Voters, words.Learners) {
+	for i, word := range slices.Concat(entries.Voters, entries.Learners) {
 		m, known := s.parseMember(word)
 		if !known {
 			return nil, fmt.Errorf("list the members on %s: %.100q is not the ID, number or address "+
@@ -49,31 +50,31 @@ func (s *System) listMembers(ctx context.Context, n sut.Node) (list []member, er
 		if !s.spec.votes(s.nodeOf(m.Node, s.knownNodes())) {
 			continue // a store may list its observers, which never join or leave
 		}
-		if m.learner = i >= len(words.Voters); indexOf(list, m.ID) < 0 {
+		if m.learner = i >= len(entries.Voters); indexOf(list, m.ID) < 0 {
 			list = append(list, m)
 		}
 	}
 	return list, nil
 }
 
-func (s *System) askMembers(ctx context.Context, n sut.Node) (words memberWords, err error) {
+func (s *System) fetchMembers(ctx context.Context, n sut.Node) (entries memberEntries, err error) {
 	if s.spec.Program != nil {
-		raw, err := s.askAboutMembers(ctx, n, "list", nil)
-		if err == nil && json.Unmarshal(raw, &words) != nil {
+		raw, err := s.callMembersFunction(ctx, n, "list", nil)
+		if err == nil && json.Unmarshal(raw, &entries) != nil {
 			err = fmt.Errorf("the client program answered %.100q: want a value with voters", raw)
 		}
-		return words, err
+		return entries, err
 	}
 	c, spec := s.requestConn(n), s.spec.Members.List
 	defer c.Close()
-	a, _, err := c.do(ctx, &spec.opSpec, question{})
+	a, _, err := c.do(ctx, &spec.opSpec, requestData{})
 	if err != nil {
-		return words, err
+		return entries, err
 	}
-	voters, badVoters := spec.Voters.fill(a)
-	learners, badLearners := spec.Learners.fill(a)
-	return memberWords{strings.Fields(voters), strings.Fields(learners)},
-		errors.Join(badVoters, badLearners)
+	voters, votersErr := spec.Voters.render(a)
+	learners, learnersErr := spec.Learners.render(a)
+	return memberEntries{strings.Fields(voters), strings.Fields(learners)},
+		errors.Join(votersErr, learnersErr)
 }
 
 // parseMember parses a word of the form NODE or NODE=ID. NODE is the ID, the number or the address
@@ -93,22 +94,22 @@ func (s *System) parseMember(word string) (m member, known bool) {
 	return member{}, false
 }
 
-// askAboutMembers sends a request about the members to a client program of n.
-func (s *System) askAboutMembers(
+// callMembersFunction sends a request about the members to a client program of n.
+func (s *System) callMembersFunction(
 	ctx context.Context, n sut.Node, function string, value map[string]any,
-) (answer json.RawMessage, err error) {
+) (response json.RawMessage, err error) {
 	var raw json.RawMessage
 	if value != nil {
 		if raw, err = json.Marshal(value); err != nil {
 			return nil, sut.Failed(err)
 		}
 	}
-	c := s.programClient(s.privateProgram(n))
+	c := s.programClient(s.newPrivateProgram(n))
 	defer c.Close()
 	return c.Do(ctx, "members", function, "", raw)
 }
 
-// forProgram returns the value of the request to a client program.
+// forProgram returns c as the field "value" of a request to a client program.
 func (c memberChange) forProgram() map[string]any {
 	object := func(n node) map[string]any {
 		return map[string]any{"id": n.ID, "addr": n.Addr, "number": n.Number}

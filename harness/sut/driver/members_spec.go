@@ -18,11 +18,12 @@ type membersSpec struct {
 
 	AddFirst bool `json:"add_first"` // see [sut.Joining]
 	Wipe     bool `json:"wipe"`      // see [sut.Joining]
-	Learners bool `json:"learners"`  // set can also set the learners
+	Learners bool `json:"learners"`  // the request "set" also accepts learners
 
 	Join joinSpec `json:"join"`
 
-	// A file has either the requests, or the functions of its client program.
+	// A file either has the requests below, or lists in Functions the changes that its client program
+	// supports.
 	List       *listSpec `json:"list"`
 	Add        *opSpec   `json:"add"`
 	AddLearner *opSpec   `json:"add_learner"`
@@ -33,12 +34,12 @@ type membersSpec struct {
 	Functions  []string  `json:"functions"`
 }
 
-// listSpec is the request for the members. Its templates print a word for each member, see
-// [System.parseMember].
+// listSpec is the request that lists the members. Its templates print one entry for each member,
+// separated by spaces; see [System.parseMember].
 type listSpec struct {
 	opSpec
-	Voters   text `json:"voters"`
-	Learners text `json:"learners"`
+	Voters   fileTemplate `json:"voters"`
+	Learners fileTemplate `json:"learners"`
 }
 
 // The changes, by their names in a file and in the requests to a client program.
@@ -52,8 +53,8 @@ const (
 	transferLeader = "transfer"
 )
 
-// joining is the template data for the command of a node.
-type joining struct {
+// joinData is the part of [nodeData] that tells a node's command whether the node joins a cluster.
+type joinData struct {
 	// Joining says that the node joins a running cluster.
 	Joining bool
 	// Members are the members that the node joins; all nodes if the node does not join.
@@ -64,7 +65,7 @@ type joining struct {
 type memberChange struct {
 	// Member is the node that is added, promoted, demoted or removed, or that becomes the leader.
 	Member node
-	// MemberID is the ID that the list of the members gives to Member.
+	// MemberID is the store's own ID for Member, taken from the member list.
 	MemberID string
 	// Voters and Learners are the members after the change.
 	Voters, Learners []node
@@ -78,60 +79,62 @@ func (m *membersSpec) requests() map[string]*opSpec {
 	}
 }
 
-// has reports whether a request or the client program makes a change. m may be nil.
-func (m *membersSpec) has(change string) bool {
+// supports reports whether the file supports the named change, by a request or through its client
+// program. m may be nil.
+func (m *membersSpec) supports(change string) bool {
 	return m != nil && (m.requests()[change] != nil || slices.Contains(m.Functions, change))
 }
 
 // validateMembers checks the key members.
-func (s *spec) validateMembers(wrong *mistakes) {
+func (s *spec) validateMembers(errs *validationErrors) {
 	m := s.Members
 	if m == nil {
 		return
 	}
-	at, single := m.From.At, m.has(addVoter) || m.has(removeMember) || m.has(addLearner)
-	wrong.add(!m.has(setMembers) && (!m.has(addVoter) || !m.has(removeMember)), m.From,
+	at := m.From.At
+	hasSingleChanges := m.supports(addVoter) || m.supports(removeMember) || m.supports(addLearner)
+	errs.addIf(!m.supports(setMembers) && (!m.supports(addVoter) || !m.supports(removeMember)), m.From,
 		"want either the keys \"add\" and \"remove\", or the key \"set\"")
-	wrong.add(m.has(setMembers) && single, m.From,
+	errs.addIf(m.supports(setMembers) && hasSingleChanges, m.From,
 		"\"set\" handles all membership changes: delete the keys \"add\", \"add_learner\", "+
 			"\"promote\" and \"remove\"")
-	wrong.add(m.has(addLearner) != m.has(promoteLearner), m.From, "want both \"add_learner\" and "+
-		"\"promote\", or neither")
-	wrong.add(m.has(demoteVoter) && !m.has(addLearner), m.From,
+	errs.addIf(m.supports(addLearner) != m.supports(promoteLearner), m.From,
+		"want both \"add_learner\" and \"promote\", or neither")
+	errs.addIf(m.supports(demoteVoter) && !m.supports(addLearner), m.From,
 		"\"demote\" requires \"add_learner\" and \"promote\"")
-	wrong.add(m.Learners && !m.has(setMembers), at("learners"),
+	errs.addIf(m.Learners && !m.supports(setMembers), at("learners"),
 		`this key requires the key "set"; without that key, use "add_learner" and "promote"`)
-	wrong.add(s.leaderless(), m.From, "membership changes go to the leader: \"status\" needs the "+
+	errs.addIf(s.leaderless(), m.From, "membership changes go to the leader: \"status\" needs the "+
 		"key \"role\" or \"leader\"")
-	s.validateNode(wrong, m.Join.node(), at("join"))
-	s.validateTemplates(wrong, place{}, m.Join.MoreArgs...)
-	wrong.add(s.Sharded, m.From, "raftcheck cannot change the members of several Raft groups yet; "+
+	s.validateNode(errs, m.Join.node(), at("join"))
+	s.validateTemplates(errs, nodeData{}, m.Join.MoreArgs...)
+	errs.addIf(s.Sharded, m.From, "raftcheck cannot change the members of several Raft groups yet; "+
 		"leave out members")
 	functions := []string{
 		addVoter, addLearner, promoteLearner, demoteVoter, removeMember, setMembers,
 	}
 	for i, f := range m.Functions {
-		wrong.add(!slices.Contains(functions, f), at("functions").List()[i], "%q: want %s", f,
+		errs.addIf(!slices.Contains(functions, f), at("functions").List()[i], "%q: want %s", f,
 			strings.Join(functions, ", "))
 	}
 	const noRequests = "requests cannot be combined with a client program: list the program's " +
 		"membership changes under \"functions\""
 	for name, op := range m.requests() {
-		wrong.add(op != nil && s.Program != nil, at(name), noRequests)
-		s.validateChange(wrong, op)
+		errs.addIf(op != nil && s.Program != nil, at(name), noRequests)
+		s.validateChange(errs, op)
 	}
 	if s.Program != nil {
-		wrong.add(m.List != nil, at("list"), noRequests)
+		errs.addIf(m.List != nil, at("list"), noRequests)
 		return
 	}
-	wrong.add(m.Functions != nil, at("functions"), "this key requires a client program")
-	wrong.add(m.List == nil, m.From, "want the key \"list\" with a request that lists the members")
+	errs.addIf(m.Functions != nil, at("functions"), "this key requires a client program")
+	errs.addIf(m.List == nil, m.From, "want the key \"list\" with a request that lists the members")
 	if l := m.List; l != nil {
-		s.validateRequest(wrong, &l.opSpec)
-		wrong.add(l.Voters.Template == nil, l.From, "want the key \"voters\" with a template for the "+
+		s.validateRequest(errs, &l.opSpec)
+		errs.addIf(l.Voters.Template == nil, l.From, "want the key \"voters\" with a template for the "+
 			"voting members")
-		wrong.add(m.has(addLearner) && l.Learners.Template == nil, l.From,
+		errs.addIf(m.supports(addLearner) && l.Learners.Template == nil, l.From,
 			"want the key \"learners\" with a template for the members that do not vote")
-		s.validateTemplates(wrong, answer{}, l.Voters, l.Learners)
+		s.validateTemplates(errs, responseData{}, l.Voters, l.Learners)
 	}
 }

@@ -139,7 +139,7 @@ func TestTheCommandOfAJoiningNode(t *testing.T) {
 	}
 	got := s.Joining(all[3], all[1:3], all)
 	if got.Args[0] != "--id=4" || got.Args[2] != "true n2,n3" || got.AddFirst || !got.Wipe {
-		t.Errorf("a newcomer: got %+v", got)
+		t.Errorf("a joining node: got %+v", got)
 	}
 }
 
@@ -174,8 +174,8 @@ program:
 	}
 }
 
-// wantMistake checks that the file is refused with a position and the text want.
-func wantMistake(t *testing.T, text, want string) {
+// wantValidationError checks that the file is refused with a position and the text want.
+func wantValidationError(t *testing.T, text, want string) {
 	t.Helper()
 	_, err := New(sut.Ref{Name: "store.yaml", Spec: text})
 	if err == nil || !strings.Contains(err.Error(), want) ||
@@ -184,7 +184,7 @@ func wantMistake(t *testing.T, text, want string) {
 	}
 }
 
-func TestMistakesInTheMembers(t *testing.T) {
+func TestErrorsInTheMembers(t *testing.T) {
 	const program = "name: p\nprogram: {command: [x]}\n"
 	changed := func(old, new string) string { return strings.Replace(file+singleChanges, old, new, 1) }
 	for text, want := range map[string]string{
@@ -200,7 +200,7 @@ func TestMistakesInTheMembers(t *testing.T) {
 		program + "members: {functions: [set, x]}": `"x": want add,`,
 		program + wholeChanges:                     "cannot be combined with a client program",
 	} {
-		wantMistake(t, text, want)
+		wantValidationError(t, text, want)
 	}
 }
 

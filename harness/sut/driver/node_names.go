@@ -7,7 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
-// topologyOf returns a topology with all names of nodes, in the same order.
+// topologyOf returns a topology that has the nodes in the given order, each with all of its names.
 func (s *System) topologyOf(nodes []node) *topology.Topology[sut.NodeID] {
 	var t topology.Topology[sut.NodeID]
 	for _, n := range nodes {
@@ -28,9 +28,12 @@ func (s *System) findNode(name string, nodes []node) int {
 	return s.topologyOf(nodes).Find(name)
 }
 
-// findAttached is [System.findNode] for a running cluster, whose nodes may share a host, and may
-// know each other by other names than their endpoints. The most specific match decides, and it must
-// be unique.
+// findAttached is [System.findNode] for a cluster that was already running. It cannot use
+// [topology.Topology.Find], which ignores ports and compares hosts exactly: these nodes may share a
+// host, and may know each other by longer or shorter names than their endpoints.
+//
+// The rules are tried from the most specific to the least. The first rule that matches decides, and
+// the result is -1 if it matches several nodes.
 func findAttached(name string, nodes []node) int {
 	want := parseAddress(name)
 	if want.host == "" {
@@ -41,7 +44,9 @@ func findAttached(name string, nodes []node) int {
 		func(_ node, known address) bool { return want.port != "" && known == want },
 		func(_ node, known address) bool { return known.host == want.host },
 		func(n node, _ address) bool { return n.ID == name },
-		func(_ node, known address) bool { return known.qualifies(want) || want.qualifies(known) },
+		func(_ node, known address) bool {
+			return known.isQualifiedFormOf(want) || want.isQualifiedFormOf(known)
+		},
 	} {
 		isNamed := func(n node) bool {
 			return matches(n, parseAddress(n.Name)) || matches(n, parseAddress(n.hostPort(n.Port)))

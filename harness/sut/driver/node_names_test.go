@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-func TestAnswersMayNameANodeByAnAlias(t *testing.T) {
+func TestResponsesMayNameANodeByAnAlias(t *testing.T) {
 	const text = `name: aliases
 port: 1
 leader_hint: "{{.Body}}"

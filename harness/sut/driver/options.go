@@ -9,11 +9,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/document"
 )
 
-// optionSpec holds the options of a file, and the limit that depends on them.
+// optionSpec holds the options that a system file declares, and the limit on the size of values,
+// which may depend on options.
 type optionSpec struct {
 	Listed        map[string]optionValues `json:"options"`
 	Options       map[string]string       `json:"-"` // the defaults, see [optionSpec.setDefaults]
-	MaxValueBytes text                    `json:"max_value_bytes"`
+	MaxValueBytes fileTemplate            `json:"max_value_bytes"`
 }
 
 // optionValues lists the values of an option, the default first. It is nil for a key without a
@@ -41,22 +42,22 @@ func (s *optionSpec) setDefaults() {
 	}
 }
 
-// validateOptions checks the keys that depend on options with each listed value, so that a mistake
-// does not show only in some runs of a search.
-func (s *spec) validateOptions(wrong *mistakes) {
-	before := len(*wrong)
-	s.validateTemplates(wrong, optionsOnly{}, s.MaxValueBytes)
+// validateOptions renders the keys that depend on options with every listed value. Otherwise an
+// error would show only in the runs that happen to choose the offending value.
+func (s *spec) validateOptions(errs *validationErrors) {
+	before := len(*errs)
+	s.validateTemplates(errs, optionData{}, s.MaxValueBytes)
 	check := func(options map[string]string) {
 		_, err := s.maxValueBytes(options)
-		wrong.add(err != nil && len(*wrong) == before, s.From.At("max_value_bytes"), "%w", err)
-		if _, err := s.sql().config(options); err != nil && len(*wrong) == 0 {
-			*wrong = append(*wrong, err)
+		errs.addIf(err != nil && len(*errs) == before, s.From.At("max_value_bytes"), "%w", err)
+		if _, err := s.sql().config(options); err != nil && len(*errs) == 0 {
+			*errs = append(*errs, err)
 		}
 	}
 	check(s.Options)
-	secret := append(s.credentials(), s.Secret...)
+	secret := append(s.credentialOptions(), s.Secret...)
 	for _, name := range slices.Sorted(maps.Keys(s.Listed)) {
-		wrong.add(len(s.Listed[name]) > 1 && slices.Contains(secret, name),
+		errs.addIf(len(s.Listed[name]) > 1 && slices.Contains(secret, name),
 			s.From.At("options").At(name), "a secret option must have exactly one value, because runs "+
 				"do not record it")
 		options := maps.Clone(s.Options)
@@ -85,7 +86,7 @@ func (s *System) MaxValueBytes() int {
 }
 
 func (s *spec) maxValueBytes(options map[string]string) (int, error) {
-	filled, err := s.MaxValueBytes.fill(optionsOnly{options})
+	filled, err := s.MaxValueBytes.render(optionData{options})
 	if err != nil || filled == "" {
 		return 0, err
 	}

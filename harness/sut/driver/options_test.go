@@ -25,7 +25,7 @@ func TestTheFirstListedValueIsTheDefault(t *testing.T) {
 	}
 }
 
-func TestMistakesInListsOfValues(t *testing.T) {
+func TestErrorsInListsOfValues(t *testing.T) {
 	for _, c := range []struct{ file, line, want string }{
 		{"options: {limit: []}", "4", "want a default"},
 		{"options: {limit: [1, [2]]}", "4", "want one value"},

@@ -9,8 +9,12 @@ import (
 // isDrained reports whether the other side has read all that was written to a pipe.
 func isDrained(pipe *os.File) (drained bool) {
 	conn, err := pipe.SyscallConn()
-	return err == nil && conn.Control(func(fd uintptr) {
+	if err != nil {
+		return false
+	}
+	err = conn.Control(func(fd uintptr) {
 		unread, err := unix.IoctlGetInt(int(fd), unix.TIOCINQ)
 		drained = err == nil && unread == 0
-	}) == nil && drained
+	})
+	return err == nil && drained
 }

@@ -31,7 +31,7 @@ func TestAProgramWhoseFirstRequestHangsIsReplaced(t *testing.T) {
 	if _, err := other.Get(t.Context(), "there"); err != nil {
 		t.Fatal(err)
 	}
-	c := s.program(sut.Node{ID: "n1"})
+	c := s.newProgramConn(sut.Node{ID: "n1"})
 	t.Cleanup(func() { _ = c.Close() })
 	hang := func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)

@@ -14,18 +14,19 @@ import (
 // prefixLetters is the number of random characters in a prefix. Each has five bits.
 const prefixLetters = 12
 
-// confine gives the clients of a running cluster keys or a table of their own. The prefix needs no
-// escaping in URLs, paths and SQL identifiers. It is random, so no input can select other data.
-func (s *System) confine() {
+// choosePrefix chooses a prefix for the keys or the SQL table of this run, so that clients leave
+// the other data in a running cluster alone. The prefix needs no escaping in URLs, paths and SQL
+// identifiers. It is random, so that no user input can make it match existing data.
+func (s *System) choosePrefix() {
 	s.prefix = "raftcheck_" + strings.ToLower(rand.Text()[:prefixLetters]) + "_"
 	if s.spec.sql() != nil {
-		s.db.config = s.db.config.WithTable(s.ownTable())
+		s.db.config = s.db.config.WithTable(s.runTable())
 	}
 }
 
-func (s *System) ownTable() string { return s.prefix + "kv" }
+func (s *System) runTable() string { return s.prefix + "kv" }
 
-// forRun is [attached.Cluster.ForRun].
+// forRun implements [attachspec.Cluster.ForRun]: it returns the same system with a new prefix.
 func (s *System) forRun(abort func(error)) (sut.System, error) {
 	fresh, err := New(s.ref)
 	if err != nil {
@@ -35,10 +36,10 @@ func (s *System) forRun(abort func(error)) (sut.System, error) {
 	return fresh, nil
 }
 
-// ownData is [attached.Cluster.OwnData].
-func (s *System) ownData() string {
+// describeRunData describes the data of this run to users; see [attachspec.Cluster.OwnData].
+func (s *System) describeRunData() string {
 	if s.spec.sql() != nil {
-		return "the table " + s.ownTable()
+		return "the table " + s.runTable()
 	}
 	return "the keys that begin with " + s.prefix
 }
@@ -47,26 +48,26 @@ func (s *System) ownData() string {
 // responses, so that workloads and histories have plain keys.
 type prefixBackend struct {
 	backend
-	system    *System
-	abilities []sut.Ability
+	system       *System
+	capabilities []sut.Ability
 }
 
-// Do implements [sut.Doer]. It refuses the operations of other workloads, such as a workload in Go,
-// since their values may contain keys.
+// Do implements [sut.Doer]. It refuses operations that are not in [nativeOperations], such as those
+// of a user's workload in Go, since their values may contain keys that it cannot prefix.
 func (b prefixBackend) Do(
 	ctx context.Context, workload, f, key string, value json.RawMessage,
 ) (_ json.RawMessage, err error) {
-	known := wholeOperations()[workload]
+	known := nativeOperations()[workload]
 	i := slices.Index(operationNames(known), f)
-	if i < 0 || !slices.Contains(b.abilities, sut.AbleAll(workload)) {
-		return nil, sut.Failed(b.system.unconfined(fmt.Errorf("the operation %s of the workload %s "+
+	if i < 0 || !slices.Contains(b.capabilities, sut.AbleAll(workload)) {
+		return nil, sut.Failed(b.system.abortUnsafeRun(fmt.Errorf("the operation %s of the workload %s "+
 			"could touch other data in the running cluster; choose another workload", f, workload)))
 	}
 	var written []string
 	switch {
 	case workload == "append":
 		if value, written, err = prefixSteps(b.system.prefix, value); err != nil {
-			return nil, sut.Failed(b.system.unconfined(err))
+			return nil, sut.Failed(b.system.abortUnsafeRun(err))
 		}
 	case workload != "lease" && !known[i].readOnly: // the key of a lease expires
 		written = []string{key}
@@ -80,8 +81,9 @@ func (b prefixBackend) Do(
 	return result, err
 }
 
-// prefixSteps adds a prefix to the keys in a transaction of the workload "append", which ignores
-// the keys in the response. It also returns the plain keys that the transaction writes.
+// prefixSteps adds a prefix to the keys in a transaction of the workload "append". It also returns
+// the written keys, without the prefix. The response needs no conversion, because the workload
+// ignores the keys in it.
 func prefixSteps(prefix string, txn json.RawMessage) (_ []byte, written []string, err error) {
 	var steps [][3]json.RawMessage // the function, the key and the value
 	err = json.Unmarshal(txn, &steps)
@@ -100,9 +102,9 @@ func prefixSteps(prefix string, txn json.RawMessage) (_ []byte, written []string
 	return txn, written, err
 }
 
-func (b prefixBackend) call(ctx context.Context, op operation, q question) (outcome, error) {
-	written := q.addPrefix(b.system.prefix, op)
-	o, err := b.backend.call(ctx, op, q)
+func (b prefixBackend) call(ctx context.Context, op operation, req requestData) (outcome, error) {
+	written := req.addPrefix(b.system.prefix, op)
+	o, err := b.backend.call(ctx, op, req)
 	if !op.readOnly && !sut.Definite(err) {
 		for _, key := range written {
 			b.system.created.Store(createdKey(key), nil)
@@ -113,34 +115,35 @@ func (b prefixBackend) call(ctx context.Context, op operation, q question) (outc
 	}
 	switch op.name {
 	case "open_session":
-		if id, err := parsed(o, "session", parseID); err == nil {
+		if id, err := parseResult(o, "session", parseID); err == nil {
 			b.system.created.Store(createdSession(id), nil)
 		}
 	case "close_session":
-		b.system.created.Delete(createdSession(q.Session))
+		b.system.created.Delete(createdSession(req.Session))
 	}
 	return prefixOutcome{o, b.system, op.name}, nil
 }
 
-// addPrefix puts a prefix before every key of q, without changing the slices that q had. It returns
-// the plain keys that op may write, unless op only reads.
-func (q *question) addPrefix(prefix string, op operation) (written []string) {
+// addPrefix puts a prefix before every key of req. It copies slices before it changes them. It
+// returns the keys that op may write, without the prefix; the caller must ignore them if op is
+// read-only.
+func (req *requestData) addPrefix(prefix string, op operation) (written []string) {
 	arguments := dataArguments("", op.name)
-	if slices.Contains(arguments, argKey) || q.Key != "" {
-		written, q.Key = append(written, q.Key), prefix+q.Key
+	if slices.Contains(arguments, argKey) || req.Key != "" {
+		written, req.Key = append(written, req.Key), prefix+req.Key
 	}
-	if slices.Contains(arguments, argPrefix) || q.Prefix != "" { // an empty prefix means all keys
-		q.Prefix = prefix + q.Prefix
-		q.PrefixEnd = prefixArguments(q.Prefix).PrefixEnd
+	if slices.Contains(arguments, argPrefix) || req.Prefix != "" { // an empty prefix means all keys
+		req.Prefix = prefix + req.Prefix
+		req.PrefixEnd = prefixArguments(req.Prefix).PrefixEnd
 	}
-	if op.name == "page" || q.Start != "" {
-		q.Start = prefix + q.Start
+	if op.name == "page" || req.Start != "" {
+		req.Start = prefix + req.Start
 	}
-	q.Txn.If = slices.Clone(q.Txn.If)
-	for i, c := range q.Txn.If {
-		q.Txn.If[i].Key = prefix + c.Key
+	req.Txn.If = slices.Clone(req.Txn.If)
+	for i, c := range req.Txn.If {
+		req.Txn.If[i].Key = prefix + c.Key
 	}
-	for _, steps := range []*[]step{&q.Steps, &q.Txn.Then, &q.Txn.Else} {
+	for _, steps := range []*[]step{&req.Steps, &req.Txn.Then, &req.Txn.Else} {
 		*steps = slices.Clone(*steps)
 		for i, s := range *steps {
 			written, (*steps)[i].Key = append(written, s.Key), prefix+s.Key
@@ -149,7 +152,8 @@ func (q *question) addPrefix(prefix string, op operation) (written []string) {
 	return written
 }
 
-// prefixOutcome is an outcome whose keys must have the prefix of the run.
+// prefixOutcome is an [outcome] that strips the run's prefix from keys. A key without the prefix
+// aborts the run.
 type prefixOutcome struct {
 	outcome
 	system    *System
@@ -169,20 +173,21 @@ func (o prefixOutcome) result(name string) (string, error) {
 	if err != nil || name != "key" {
 		return s, err
 	}
-	key, own := strings.CutPrefix(s, o.system.prefix)
-	if !own { // the key is not quoted, since the history records the error
+	key, hasPrefix := strings.CutPrefix(s, o.system.prefix)
+	if !hasPrefix { // leave the key out of the error: it is user data, and the history records errors
 		at := o.system.spec.Operations[o.operation].From
 		if program := o.system.spec.Program; program != nil {
 			at = program.From
 		}
-		return "", o.system.unconfined(at.Errorf("the response to %s has a key that does not belong to "+
-			"this run; ask the store only for keys with the given prefix", o.operation))
+		return "", o.system.abortUnsafeRun(at.Errorf("the response to %s has a key that does "+
+			"not belong to this run; ask the store only for keys with the given prefix", o.operation))
 	}
 	return key, nil
 }
 
-// unconfined ends the run because its clients could touch other data, and marks err as our own.
-func (s *System) unconfined(err error) error {
+// abortUnsafeRun aborts the run because its clients could touch data outside the run's prefix. It
+// returns err marked as a permanent error of raftcheck, so that no node is blamed.
+func (s *System) abortUnsafeRun(err error) error {
 	if s.abort != nil {
 		s.abort(err)
 	}

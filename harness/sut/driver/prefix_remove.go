@@ -13,10 +13,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/wait"
 )
 
-// What a run may have created in a store. These types are the keys of [System.created].
+// These types name the things that a run may have created in a running cluster. They are the key
+// types of [System.created].
 type (
 	createdKey     string // without the prefix
-	createdObject  string // of one of the [wholeOperations], such as a queue
+	createdObject  string // the name of an object of a native workload, such as a queue
 	createdSession string
 )
 
@@ -25,12 +26,12 @@ const (
 	requestRemovers, programRemovers = 32, 4
 	// removeTimeout limits an attempt at one node. It leaves time for a client program to start, and
 	// for a SQL server to end an idle transaction.
-	removeTimeout = 10 * time.Second
-	removePause   = 20 * time.Millisecond
+	removeTimeout       = 10 * time.Second
+	removeRetryInterval = 20 * time.Millisecond
 )
 
-// removeData is [attached.Cluster.RemoveData]. It deletes the keys that clients have tried to
-// write, and never a key that the store has listed. Leases expire by themselves.
+// removeData implements [attachspec.Cluster.RemoveData]. It deletes only keys that clients have
+// tried to write, and never relies on a listing from the store. Leases expire by themselves.
 func (s *System) removeData(ctx context.Context) error {
 	if s.spec.sql() != nil {
 		return s.dropTable(ctx)
@@ -44,8 +45,8 @@ func (s *System) removeData(ctx context.Context) error {
 		errs = errs[:programRemovers]
 	}
 	var wg sync.WaitGroup
-	for i, share := range slices.Collect(slices.Chunk(all, len(all)/len(errs)+1)) {
-		wg.Go(func() { errs[i] = s.removeAll(ctx, share) })
+	for i, chunk := range slices.Collect(slices.Chunk(all, len(all)/len(errs)+1)) {
+		wg.Go(func() { errs[i] = s.removeAll(ctx, chunk) })
 	}
 	wg.Wait()
 	return cmp.Or(errs...)
@@ -55,21 +56,22 @@ func (s *System) dropTable(ctx context.Context) error {
 	if !s.db.table.MayExist() {
 		return nil
 	}
-	return s.atAnyNode(ctx, s.servingNodes(), func(ctx context.Context, n sut.Node) error {
+	return s.tryNodes(ctx, s.servingNodes(), func(ctx context.Context, n sut.Node) error {
 		config, err := s.sqlConfig(n)
 		if err != nil {
 			return err
 		}
-		return s.db.table.Drop(ctx, config, s.ownTable())
+		return s.db.table.Drop(ctx, config, s.runTable())
 	})
 }
 
-// removeAll removes keys of [System.created], one after the other.
-func (s *System) removeAll(ctx context.Context, items []any) (left error) {
+// removeAll removes items, which are keys of [System.created], from the store. The error says why
+// some of them may remain.
+func (s *System) removeAll(ctx context.Context, items []any) (leftoverErr error) {
 	nodes, clients := s.servingNodes(), map[sut.Node]*client{}
 	for _, n := range nodes {
 		if clients[n] = s.requestClient(n); s.spec.Program != nil {
-			clients[n] = s.programClient(s.privateProgram(n))
+			clients[n] = s.programClient(s.newPrivateProgram(n))
 		}
 		defer clients[n].Close()
 	}
@@ -78,14 +80,14 @@ func (s *System) removeAll(ctx context.Context, items []any) (left error) {
 			closeSession(ctx, clients, string(id))
 			continue
 		}
-		if !s.spec.has("delete") {
-			left = errors.New(`the system file does not have the operation "delete"`)
+		if !s.spec.supports("delete") {
+			leftoverErr = errors.New(`the system file does not have the operation "delete"`)
 			continue
 		}
 		var existed bool
-		err := s.atAnyNode(ctx, nodes, func(ctx context.Context, n sut.Node) (err error) {
+		err := s.tryNodes(ctx, nodes, func(ctx context.Context, n sut.Node) (err error) {
 			existed, err = clients[n].Delete(ctx, fmt.Sprint(item))
-			if err != nil && n.ID == s.spec.Attach.balancer() {
+			if err != nil && n.ID == s.spec.Attach.balancerID() {
 				_ = clients[n].Close() // the next connection may reach the leader
 			}
 			return err
@@ -94,18 +96,19 @@ func (s *System) removeAll(ctx context.Context, items []any) (left error) {
 			return fmt.Errorf("delete %s%s: %w", s.prefix, item, err)
 		}
 		if _, isObject := item.(createdObject); isObject && !existed {
-			left = errors.New(`"delete" does not find the objects of the store's own workloads`)
+			leftoverErr = errors.New(`"delete" does not find the objects of the store's own workloads`)
 		}
 	}
-	return left
+	return leftoverErr
 }
 
-// closeSession tries each node only once, since an error may mean that the session has expired.
+// closeSession closes a session through the first node that accepts the request. It tries each node
+// only once, since an error may mean that the session has already expired.
 func closeSession(ctx context.Context, clients map[sut.Node]*client, id string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	for _, c := range clients {
-		_, _, err := c.invoke(ctx, "close_session", question{arguments: arguments{Session: id}})
+		_, _, err := c.invoke(ctx, "close_session", requestData{arguments: arguments{Session: id}})
 		if err == nil {
 			return
 		}
@@ -121,14 +124,15 @@ func (s *System) servingNodes() []sut.Node {
 	})
 }
 
-// atAnyNode calls do for one node after the other until it succeeds, and moves that node to the
-// front. It gives up once the cluster has had the time to elect a leader.
-func (s *System) atAnyNode(
+// tryNodes calls do for each node in turn until a call succeeds. It moves that node to the front
+// of nodes, so that the next call tries it first. It gives up once the cluster has had time to
+// elect a leader.
+func (s *System) tryNodes(
 	ctx context.Context, nodes []sut.Node, do func(context.Context, sut.Node) error,
 ) error {
 	err := errors.New("no node serves clients")
-	end := time.Now().Add(removeTimeout + s.ElectionTimeout())
-	_ = wait.Until(ctx, removePause, func() bool { // err says more than the end of ctx
+	deadline := time.Now().Add(removeTimeout + s.ElectionTimeout())
+	_ = wait.Until(ctx, removeRetryInterval, func() bool { // err is more useful than the error of ctx
 		for i, n := range nodes {
 			attempt, cancel := context.WithTimeout(ctx, removeTimeout)
 			err = do(attempt, n)
@@ -138,7 +142,7 @@ func (s *System) atAnyNode(
 				return true
 			}
 		}
-		return time.Now().After(end)
+		return time.Now().After(deadline)
 	})
 	return err
 }

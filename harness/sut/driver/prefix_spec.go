@@ -10,8 +10,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/sqlclient"
 )
 
-// The arguments that say which data an operation is about. Each is a list of fields, any of which
-// a template may use.
+// The template arguments that select the data on which an operation acts. In a running cluster they
+// carry the run's key prefix, so a request that ignores them could touch the user's data.
+// Alternatives are separated by " or ".
 const (
 	argKey     = ".Key"
 	argPrefix  = ".Prefix or .PrefixEnd"
@@ -22,8 +23,8 @@ const (
 	argSession = ".Session"
 )
 
-// dataArguments returns the arguments that confine an operation to the data of a run. workload is
-// empty unless the operation is one of the [wholeOperations].
+// dataArguments returns the arguments that an operation must use to stay within the run's data.
+// workload is empty unless the operation is in [nativeOperations].
 func dataArguments(workload, operation string) []string {
 	if workload == "append" {
 		return []string{argValue}
@@ -47,10 +48,11 @@ func dataArguments(workload, operation string) []string {
 	return []string{argKey}
 }
 
-// checkConfined returns an error for each part of the file that would touch other data in a running
-// cluster. Workloads with fixed objects are no error; they are only left out.
-func (s *spec) checkConfined() error {
-	var wrong mistakes
+// checkUsesPrefix returns an error for each part of the file that could touch the user's data in a
+// running cluster. Requests under "workloads" are not checked here: an unsafe workload is disabled
+// instead; see [spec.missingPrefixArgument].
+func (s *spec) checkUsesPrefix() error {
+	var errs validationErrors
 	requests := map[string]*opSpec{"get": s.Get, "put": s.Put, "cas": s.CAS}
 	for name, op := range s.Operations {
 		requests[name] = &op.opSpec
@@ -58,26 +60,27 @@ func (s *spec) checkConfined() error {
 	for _, name := range slices.Sorted(maps.Keys(requests)) {
 		if op := requests[name]; op != nil {
 			r, unused := s.unusedArgument(op, dataArguments("", name))
-			wrong.add(unused != "", r.From, "the request must use %s, or it could touch other data in "+
+			errs.addIf(unused != "", r.From, "the request must use %s, or it could touch other data in "+
 				"the running cluster", unused)
 		}
 	}
 	for _, step := range s.Init {
-		wrong.add(len(step.keptNames()) == 0 || len(step.symptoms()) == 0, step.From,
+		errs.addIf(len(step.keptNames()) == 0 || len(step.symptoms()) == 0, step.From,
 			`a running cluster is never initialised: remove this step, or, if it is a login, give it `+
 				`"keep" and "repeat_if"`)
 	}
 	if db := s.sql(); db != nil {
 		for _, t := range db.Table {
-			wrong.add(!sqlclient.NamesTable(t.source()), t.from, "in a running cluster, each statement "+
+			errs.addIf(!sqlclient.NamesTable(t.source()), t.from, "in a running cluster, each statement "+
 				"must name the table raftcheck, which every run renames; run other statements by hand")
 		}
 	}
-	return errors.Join(wrong...)
+	return errors.Join(errs...)
 }
 
-// keysToConfine returns what the requests of a workload lack for a running cluster, or "".
-func (s *spec) keysToConfine(workload string) string {
+// missingPrefixArgument returns a phrase that names the argument which a workload's request must
+// use to be safe in a running cluster. It returns "" if the workload is safe.
+func (s *spec) missingPrefixArgument(workload string) string {
 	if s.Attach == nil {
 		return ""
 	}
@@ -91,16 +94,17 @@ func (s *spec) keysToConfine(workload string) string {
 	return ""
 }
 
-// unusedArgument returns an argument that op does not send, or "", and the request that should send
-// it. The last request may rely on earlier requests, as a commit does.
+// unusedArgument returns a request of op and an argument that this request must use but does not.
+// The argument is "" if none is missing. The final request may leave an argument to the requests
+// under "before", as a commit does.
 func (s *spec) unusedArgument(op *opSpec, arguments []string) (*opSpec, string) {
 	for _, argument := range arguments {
-		used := s.sends(op, argument)
+		used := s.usesArgument(op, argument)
 		for _, r := range op.Before {
-			if !r.Prepares && !s.sends(r, arguments[0]) {
+			if !r.Prepares && !s.usesArgument(r, arguments[0]) {
 				return r, arguments[0] + ` (or "prepares: true", if it changes no data)`
 			}
-			used = used || s.sends(r, argument)
+			used = used || s.usesArgument(r, argument)
 		}
 		if !used {
 			return op, argument
@@ -109,17 +113,18 @@ func (s *spec) unusedArgument(op *opSpec, arguments []string) (*opSpec, string) 
 	return op, ""
 }
 
-// sends reports whether a template of the request r uses an argument.
-func (s *spec) sends(r *opSpec, argument string) bool {
+// usesArgument reports whether a template of the request r uses an argument.
+func (s *spec) usesArgument(r *opSpec, argument string) bool {
 	fields := strings.ReplaceAll(regexp.QuoteMeta(argument), " or ", "|")
 	inAction := regexp.MustCompile(`\{\{([^}]|\}[^}])*(` + fields + `)\b`)
-	sent := slices.Concat([]text{r.Path, r.Body, r.SQL}, r.RESP,
+	sent := slices.Concat([]fileTemplate{r.Path, r.Body, r.SQL}, r.RESP,
 		slices.Collect(maps.Values(r.Headers)), slices.Collect(maps.Values(s.Headers)))
-	return slices.ContainsFunc(sent, func(t text) bool { return inAction.MatchString(t.source()) })
+	return slices.ContainsFunc(sent,
+		func(t fileTemplate) bool { return inAction.MatchString(t.source()) })
 }
 
 // source returns the text of a template and of the templates that it defines, without comments.
-func (t text) source() string {
+func (t fileTemplate) source() string {
 	var all strings.Builder
 	if t.Template != nil {
 		for _, defined := range t.Templates() {

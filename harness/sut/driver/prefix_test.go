@@ -166,10 +166,10 @@ func TestAForeignKeyEndsTheRunAndIsNotQuoted(t *testing.T) {
 // recordingBackend keeps the latest request.
 type recordingBackend struct {
 	backend
-	question question
+	question requestData
 }
 
-func (b *recordingBackend) call(_ context.Context, _ operation, q question) (outcome, error) {
+func (b *recordingBackend) call(_ context.Context, _ operation, q requestData) (outcome, error) {
 	b.question = q
 	return absentKey{}, nil
 }
@@ -177,7 +177,7 @@ func (b *recordingBackend) call(_ context.Context, _ operation, q question) (out
 func (b *recordingBackend) Do(
 	_ context.Context, _, _, key string, value json.RawMessage,
 ) (json.RawMessage, error) {
-	b.question = question{Key: key, Value: string(value)}
+	b.question = requestData{Key: key, Value: string(value)}
 	return nil, nil
 }
 
@@ -204,8 +204,8 @@ func TestEveryKeyOfEveryOperationGetsThePrefix(t *testing.T) {
 		"plain_txn"}
 	var sent recordingBackend
 	b := prefixBackend{backend: &sent, system: &System{prefix: "own_"}}
-	for _, op := range slices.Concat(basicOperations(), furtherOperations()) {
-		var q question
+	for _, op := range slices.Concat(basicOperations(), extraOperations()) {
+		var q requestData
 		_, _ = b.call(t.Context(), op, q)
 		if (sent.question.Key+sent.question.Prefix == "") != slices.Contains(keyless, op.name) {
 			t.Errorf("%s with empty arguments: sent %+v", op.name, sent.question)
@@ -222,8 +222,8 @@ func TestEveryKeyOfEveryOperationGetsThePrefix(t *testing.T) {
 		})
 	}
 	const steps = `[["append","a1",5],["r","a2",null]]`
-	for workload, all := range wholeOperations() {
-		b.abilities = []sut.Ability{sut.AbleAll(workload)}
+	for workload, all := range nativeOperations() {
+		b.capabilities = []sut.Ability{sut.AbleAll(workload)}
 		want := steps
 		if workload == "append" {
 			want = `[["append","own_a1",5],["r","own_a2",null]]`
@@ -297,7 +297,7 @@ func TestARunHasItsOwnTable(t *testing.T) {
 	if err := c.Put(t.Context(), "k0", "own"); err != nil {
 		t.Fatal(err)
 	}
-	query("SELECT v FROM "+s.ownTable(), "[[own]]")
+	query("SELECT v FROM "+s.runTable(), "[[own]]")
 	if err := s.removeData(t.Context()); err != nil {
 		t.Error(err)
 	}

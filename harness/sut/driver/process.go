@@ -19,26 +19,31 @@ import (
 
 // clientProcess is a running client program.
 type clientProcess struct {
-	cmd      *exec.Cmd
-	kill     func()      // acts only once, since the process ID may be reused later
-	in       *os.File    // its standard input
-	results  chan result // its replies; closed when it has ended
-	errs     outputTail
-	since    time.Time
-	answered bool // it has sent a reply
-	// onlyRefused is set while all its replies say that its node is unavailable.
-	onlyRefused bool
-	secondHand  bool // another client has started it
+	cmd     *exec.Cmd
+	kill    func()            // acts only once, since the process ID may be reused later
+	stdin   *os.File          // its standard input
+	results chan replyOrError // its replies; closed when it has ended
+	// stderr keeps the end of its standard error.
+	stderr     outputTail
+	startedAt  time.Time
+	hasReplied bool // it has sent a reply
+	// alwaysRefused is true as long as every reply has said that the node is unavailable.
+	alwaysRefused bool
+	// reused is set once the client that started the program has left it as a spare.
+	reused bool
 	// stuck is set if the program has read its first request, and two operations have timed out
 	// waiting for the reply.
-	stuck    bool
-	busy     bool      // it has not replied to its latest request
-	asked    time.Time // when the latest request was sent
-	requests uint64
+	stuck        bool
+	replyPending bool      // it has not replied to its latest request
+	requestedAt  time.Time // when the latest request was sent
+	// lastID is the ID of the latest request. IDs count from 1.
+	lastID uint64
 }
 
-// isBusy reports whether the program may still reply to its latest request.
-func (p *clientProcess) isBusy() bool { return p.busy && time.Since(p.asked) < startTimeout }
+// mayStillReply reports whether the program may still reply to its latest request.
+func (p *clientProcess) mayStillReply() bool {
+	return p.replyPending && time.Since(p.requestedAt) < startTimeout
+}
 
 // isBroken reports whether an idle program has exited, or has replied without a request.
 func (p *clientProcess) isBroken() bool {
@@ -50,8 +55,8 @@ func (p *clientProcess) isBroken() bool {
 	}
 }
 
-// result is a reply, or the reason why there is none.
-type result struct {
+// replyOrError is a reply of the program, or the error that occurred while reading it.
+type replyOrError struct {
 	reply
 	err error
 }
@@ -65,11 +70,11 @@ const (
 )
 
 func (s *System) startProcess(argv []string) (*clientProcess, error) {
-	p := &clientProcess{cmd: s.newCommand(context.Background(), argv), results: make(chan result),
-		since: time.Now(), onlyRefused: true}
-	p.cmd.Stderr = &p.errs
+	p := &clientProcess{cmd: s.newCommand(context.Background(), argv),
+		results: make(chan replyOrError), startedAt: time.Now(), alwaysRefused: true}
+	p.cmd.Stderr = &p.stderr
 	if s.spec.Attach != nil { // our standard error is the user's terminal
-		p.cmd.Stderr = &p.errs.Buffer
+		p.cmd.Stderr = &p.stderr.Buffer
 	}
 	p.kill = sync.OnceFunc(func() { _ = p.cmd.Cancel() }) // it fails only if the process has exited
 	readEnd, writeEnd, err := os.Pipe()
@@ -77,7 +82,7 @@ func (s *System) startProcess(argv []string) (*clientProcess, error) {
 		return nil, err
 	}
 	defer readEnd.Close()
-	p.cmd.Stdin, p.in = readEnd, writeEnd
+	p.cmd.Stdin, p.stdin = readEnd, writeEnd
 	out, err := p.cmd.StdoutPipe()
 	if err == nil {
 		err = p.cmd.Start()
@@ -85,40 +90,40 @@ func (s *System) startProcess(argv []string) (*clientProcess, error) {
 	if err != nil {
 		return nil, errors.Join(err, writeEnd.Close())
 	}
-	go p.listen(bufio.NewReaderSize(out, 1<<16))
+	go p.readReplies(bufio.NewReaderSize(out, 1<<16))
 	return p, nil
 }
 
-// listen reads replies until a reply cannot be read, and then waits for the process to exit.
-func (p *clientProcess) listen(out *bufio.Reader) {
+// readReplies reads replies until a reply cannot be read, and then waits for the process to exit.
+func (p *clientProcess) readReplies(out *bufio.Reader) {
 	defer close(p.results)
 	for {
 		line, err := readLine(out)
 		if err != nil {
-			p.results <- result{err: p.ended(line)}
+			p.results <- replyOrError{err: p.waitForExit(line)}
 			return
 		}
-		t := result{reply: reply{line: line}}
-		if err := json.Unmarshal(line, &t.reply); err != nil {
-			t.err = protocolError{fmt.Errorf("it wrote %.200q, which is not an answer; other output "+
-				"belongs on its standard error%s", bytes.TrimSpace(line), p.errs.quoted())}
-			p.results <- t
+		res := replyOrError{reply: reply{line: line}}
+		if err := json.Unmarshal(line, &res.reply); err != nil {
+			res.err = protocolError{fmt.Errorf("it wrote %.200q, which is not an answer; other output "+
+				"belongs on its standard error%s", bytes.TrimSpace(line), p.stderr.errorSuffix())}
+			p.results <- res
 			p.kill()
 			_ = p.cmd.Wait() // the error is that it was killed
 			return
 		}
-		p.results <- t
+		p.results <- res
 	}
 }
 
-// maxAnswerLine bounds the memory for a program that writes without line feeds.
-const maxAnswerLine = 64 << 20
+// maxReplyBytes bounds the memory for a program that writes without line feeds.
+const maxReplyBytes = 64 << 20
 
-// readLine reads a line, or its beginning if it is longer than any response.
+// readLine reads a line. It returns early once it has read maxReplyBytes bytes.
 func readLine(out *bufio.Reader) (line []byte, _ error) {
-	for len(line) < maxAnswerLine {
-		piece, err := out.ReadSlice('\n')
-		if line = append(line, piece...); !errors.Is(err, bufio.ErrBufferFull) {
+	for len(line) < maxReplyBytes {
+		chunk, err := out.ReadSlice('\n')
+		if line = append(line, chunk...); !errors.Is(err, bufio.ErrBufferFull) {
 			return line, err
 		}
 	}
@@ -128,33 +133,34 @@ func readLine(out *bufio.Reader) (line []byte, _ error) {
 // protocolError is the error of a program that violates the protocol.
 type protocolError struct{ error }
 
-// ended waits for the process and returns how it ended; rest is its last output, without a line
-// feed.
-func (p *clientProcess) ended(rest []byte) error {
+// waitForExit waits for the process to exit, and returns an error that describes the exit. rest is
+// the incomplete last line of its output.
+func (p *clientProcess) waitForExit(rest []byte) error {
 	timer := time.AfterFunc(exitTimeout, p.kill)
 	defer timer.Stop()
 	defer p.kill() // it may have left children
-	how := "with exit code 0"
+	exitStatus := "with exit code 0"
 	if err := p.cmd.Wait(); err != nil {
-		how = "with " + strings.Replace(err.Error(), "exit status", "exit code", 1)
+		exitStatus = "with " + strings.Replace(err.Error(), "exit status", "exit code", 1)
 	}
-	text := "it ended " + how + p.errs.quoted()
+	text := "it ended " + exitStatus + p.stderr.errorSuffix()
 	if rest = bytes.TrimSpace(rest); len(rest) > 0 {
 		text += fmt.Sprintf("; on its standard output it wrote %.200q", rest)
 	}
 	return errors.New(text)
 }
 
-// end kills the process.
-func (p *clientProcess) end() {
-	_ = p.in.Close()
+// stop kills the process.
+func (p *clientProcess) stop() {
+	_ = p.stdin.Close()
 	p.kill()
 	for range p.results { // discard the remaining replies
 	}
 }
 
-// outputTail keeps the end of what a program writes to its standard error, and also forwards the
-// output to our standard error, where the harness looks for the last messages of a driver.
+// outputTail keeps the end of a program's standard error. It also forwards the output to the
+// standard error of this process, where the harness looks for the last messages of the client
+// driver.
 type outputTail struct{ tail.Buffer }
 
 // Write implements [io.Writer].
@@ -163,8 +169,8 @@ func (w *outputTail) Write(p []byte) (int, error) {
 	return w.Buffer.Write(p)
 }
 
-// quoted returns the output as the end of a sentence.
-func (w *outputTail) quoted() string {
+// errorSuffix returns the output in a form that can be appended to an error message, or "".
+func (w *outputTail) errorSuffix() string {
 	text := w.String()
 	if text == "" {
 		return ""
@@ -177,10 +183,10 @@ func (w *outputTail) quoted() string {
 }
 
 // programError wraps an error of a client program. As long as no client program of the system has
-// ever answered, the error is attributed to the program and not to a node.
+// ever replied, the error is attributed to the program and not to a node.
 func (s *System) programError(err error) error {
 	err = fmt.Errorf("the client program: %w", err)
-	if s.answered.Load() {
+	if s.programReplied.Load() {
 		return err
 	}
 	if _, ok := errors.AsType[protocolError](err); ok {

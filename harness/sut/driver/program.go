@@ -19,36 +19,39 @@ import (
 // ProgramPath is the path of a client executable in the container of the client driver.
 const ProgramPath = "/raftcheck-client"
 
-// programConn is a client of one node that uses a separate program, with one request at a time. If
-// the program does not respond in time, the next operation waits for the program or replaces the
-// program; see [System.mayReplace].
+// programConn is a client of one node that sends its requests, one at a time, through the user's
+// client program. If a request times out, the next operation either waits for the late reply or
+// restarts the program; see [System.mayReplace].
 type programConn struct {
-	system  *System
-	spec    *programSpec
-	program string // the executable, or empty
-	at      place
-	private bool // it neither takes nor leaves a spare program
+	system   *System
+	spec     *programSpec
+	program  string // the executable, or empty
+	nodeData nodeData
+	// private is set if the client shares no process with other clients; see
+	// [programConn.leaveSpare].
+	private bool
 
 	mu   sync.Mutex // guards proc, and is held during a request
 	proc *clientProcess
 }
 
-func (s *System) program(n sut.Node) *programConn {
-	c := &programConn{system: s, spec: s.spec.Program, at: s.placeOf(n)}
+func (s *System) newProgramConn(n sut.Node) *programConn {
+	c := &programConn{system: s, spec: s.spec.Program, nodeData: s.nodeDataOf(n)}
 	if c.spec.Binary != "" {
 		c.program = ProgramPath
 		if _, err := os.Stat(ProgramPath); err != nil { // not in the container of the client driver
-			c.program = s.resolve(c.spec.Binary)
+			c.program = s.resolvePath(c.spec.Binary)
 			if abs, err := filepath.Abs(c.program); err == nil {
 				c.program = abs
 			}
 		}
-		c.at.Program = c.program
+		c.nodeData.Program = c.program
 	}
 	return c
 }
 
-// request is a line to the program, reply a line from it.
+// A request is a line of JSON that is sent to the program, and a reply is a line that the program
+// sends back.
 type (
 	request struct {
 		ID uint64 `json:"id"`
@@ -80,18 +83,26 @@ type (
 	}
 )
 
-// The error codes are those of Maelstrom's protocol, which defines for each whether it is definite.
+// The error codes come from Maelstrom's protocol.
 const (
-	nodeNotFound  = 1
-	unavailable   = 11
-	keyAbsent     = 20
-	preconditions = 22
+	codeNodeNotFound       = 1
+	codeUnavailable        = 11
+	codeKeyAbsent          = 20
+	codePreconditionFailed = 22
 )
 
+// definiteCodes has the default text of each code which means that the operation certainly did not
+// happen.
 var definiteCodes = map[int]string{
-	nodeNotFound: "node not found", 10: "not supported", unavailable: "temporarily unavailable",
-	12: "malformed request", 14: "aborted", keyAbsent: "key does not exist",
-	21: "key already exists", preconditions: "precondition failed", 30: "transaction conflict",
+	codeNodeNotFound:       "node not found",
+	10:                     "not supported",
+	codeUnavailable:        "temporarily unavailable",
+	12:                     "malformed request",
+	14:                     "aborted",
+	codeKeyAbsent:          "key does not exist",
+	21:                     "key already exists",
+	codePreconditionFailed: "precondition failed",
+	30:                     "transaction conflict",
 }
 
 // Close implements [sut.Conn]. It kills the program, or leaves it to the next client of the node.
@@ -99,69 +110,72 @@ func (c *programConn) Close() error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.leaveSpare()
-	c.end()
+	c.stopProgram()
 	return nil
 }
 
-// replaceShare is the fraction of the time that may be spent on starting replacement programs.
-const replaceShare = 0.5
+// maxRestartFraction is the fraction of the time that may be spent on starting replacement
+// programs.
+const maxRestartFraction = 0.5
 
 // mayReplace reports whether a program that does not respond may be replaced now. If its node has
-// answered other programs since, the program itself is stuck. Otherwise replacements are
+// served other programs since, the program itself is stuck. Otherwise replacements are
 // rate-limited: a program can take a second of CPU time to start, and dozens of starts would keep a
 // node that is down from coming back.
 func (s *System) mayReplace(node string, p *clientProcess) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.lastAnswer[node].After(p.asked) {
+	if s.lastServed[node].After(p.requestedAt) {
 		return true
 	}
-	if time.Now().Before(s.nextReplaced) {
+	if time.Now().Before(s.nextReplacement) {
 		return false
 	}
-	s.nextReplaced = time.Now().Add(time.Duration(float64(s.startTime) / replaceShare))
+	s.nextReplacement = time.Now().Add(time.Duration(float64(s.programStartup) / maxRestartFraction))
 	return true
 }
 
-// sawAnswer records that a program answered, whether the node served the request, and how long a
-// new program took to start and to respond. The shortest such time counts, since the node may have
-// been slow.
-func (s *System) sawAnswer(node string, p *clientProcess, served bool) {
+// recordReply records a reply of the program p. served says that the node served the request. A
+// first reply also updates the estimate of a program's startup time. The estimate is the minimum
+// over all programs, since a slow node may have delayed some first replies.
+func (s *System) recordReply(node string, p *clientProcess, served bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if served {
-		s.lastAnswer[node] = time.Now()
+		s.lastServed[node] = time.Now()
 	}
-	if took := time.Since(p.since); !p.answered && (s.startTime == 0 || took < s.startTime) {
-		s.startTime = took
+	took := time.Since(p.startedAt)
+	if !p.hasReplied && (s.programStartup == 0 || took < s.programStartup) {
+		s.programStartup = took
 	}
 }
 
-// end stops the program. The caller holds mu.
-func (c *programConn) end() {
+// stopProgram stops the program. The caller holds mu.
+func (c *programConn) stopProgram() {
 	if c.proc != nil {
-		c.proc.end()
+		c.proc.stop()
 		c.proc = nil
 	}
 }
 
-// start starts the program unless it is running. The caller holds mu.
-func (c *programConn) start() error {
+// ensureStarted makes sure that c has a running program, and may replace a program that hangs. The
+// caller holds mu.
+func (c *programConn) ensureStarted() error {
 	c.takeSpare()
-	if c.proc != nil && c.proc.busy && (c.proc.answered || c.proc.stuck) &&
-		c.system.mayReplace(c.at.Node.ID, c.proc) {
-		c.end()
+	if c.proc != nil && c.proc.replyPending && (c.proc.hasReplied || c.proc.stuck) &&
+		c.system.mayReplace(c.nodeData.Node.ID, c.proc) {
+		c.stopProgram()
 	}
 	if c.proc != nil {
 		return nil
 	}
-	argv, err := fillAll(c.spec.Command, c.at)
+	argv, err := renderArgs(c.spec.Command, c.nodeData)
 	if err != nil {
 		return err
 	}
 	if len(argv) == 0 {
-		argv = []string{c.program, c.at.Node.Addr}
-		if port := c.at.Node.Port; port != 0 {
+		argv = []string{c.program, c.nodeData.Node.Addr}
+		if port := c.nodeData.Node.Port; port != 0 {
 			argv = append(argv, strconv.Itoa(int(port)))
 		}
 	}
@@ -169,84 +183,87 @@ func (c *programConn) start() error {
 	if name == c.program {
 		name = c.spec.Binary
 	}
-	if !c.system.answered.Load() {
+	if !c.system.programReplied.Load() {
 		if err := checkScript(name, path); err != nil {
 			return err
 		}
 	}
 	c.proc, err = c.system.startProcess(argv)
-	return explainStart(name, path, err)
+	return explainStartError(name, path, err)
 }
 
 // do sends a request and waits for its reply until ctx is done. The error is definite if nothing
 // was sent, or if the program says so.
-func (c *programConn) do(ctx context.Context, a request) (t reply, err error) {
+func (c *programConn) do(ctx context.Context, req request) (resp reply, err error) {
 	defer func() {
-		exchange.NoteOrigin(ctx, exchange.Origin{Read: t.FromRead && (t.Swapped == nil || !*t.Swapped)})
-		c.report(ctx, a, t, err)
+		swapped := resp.Swapped != nil && *resp.Swapped
+		exchange.NoteOrigin(ctx, exchange.Origin{Read: resp.FromRead && !swapped})
+		c.report(ctx, req, resp, err)
 	}()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if err := c.start(); err != nil {
+	if err := c.ensureStarted(); err != nil {
 		return reply{}, sut.Failed(sut.Hopeless(fmt.Errorf("start the client program: %w", err)))
 	}
-	if late := c.proc; late.busy {
-		if _, err := c.await(ctx); err != nil {
-			// A new program may be slow to start, or may never flush its output. If neither is the case, its
-			// first request hangs like any other request, and must not keep all later requests from the
-			// node.
-			late.stuck = c.system.answered.Load() && isDrained(late.in)
+	if previous := c.proc; previous.replyPending {
+		if _, err := c.awaitReply(ctx); err != nil {
+			// A new program that has not replied may still be starting, or may never flush its output. If
+			// it has read the request and other programs have replied, neither is the case. Mark it as
+			// stuck then, so that it can be replaced and does not block all later requests.
+			previous.stuck = c.system.programReplied.Load() && isDrained(previous.stdin)
 			return reply{}, sut.Failed(fmt.Errorf("the client program still has an earlier request: %w",
 				err))
 		}
 	}
 	proc := c.proc
-	proc.requests++
-	proc.busy, proc.asked = true, time.Now()
-	a.ID = proc.requests
-	// If writing fails, the program has exited, and listen reports that.
-	go func() { _ = json.NewEncoder(proc.in).Encode(a) }()
-	if t, err = c.await(ctx); err != nil {
+	proc.lastID++
+	proc.replyPending, proc.requestedAt = true, time.Now()
+	req.ID = proc.lastID
+	// If writing fails, the program has exited, and readReplies reports that.
+	go func() { _ = json.NewEncoder(proc.stdin).Encode(req) }()
+	if resp, err = c.awaitReply(ctx); err != nil {
 		return reply{}, err
 	}
-	return t, t.Error.err()
+	return resp, resp.Error.err()
 }
 
-// await waits for the reply to the latest request until ctx is done. The caller holds mu.
-func (c *programConn) await(ctx context.Context) (reply, error) {
+// awaitReply waits for the reply to the latest request until ctx is done. The caller holds mu.
+func (c *programConn) awaitReply(ctx context.Context) (reply, error) {
 	proc := c.proc
-	var t result
+	var resp replyOrError
 	select {
 	case <-ctx.Done():
-		return reply{}, c.timedOut(ctx)
-	case t = <-proc.results:
+		return reply{}, c.handleTimeout(ctx)
+	case resp = <-proc.results:
 	}
-	if t.err == nil && t.ID != proc.requests {
-		t.err = fmt.Errorf("it answered request %d instead of request %d", t.ID, proc.requests)
+	if resp.err == nil && resp.ID != proc.lastID {
+		resp.err = fmt.Errorf("it answered request %d instead of request %d", resp.ID, proc.lastID)
 	}
-	if t.err != nil {
-		c.end()
-		return reply{}, c.system.programError(t.err)
+	if resp.err != nil {
+		c.stopProgram()
+		return reply{}, c.system.programError(resp.err)
 	}
-	c.system.sawAnswer(c.at.Node.ID, proc, t.Error == nil)
-	proc.answered, proc.busy = true, false
-	proc.onlyRefused = proc.onlyRefused && hasCode(t.Error.err(), nodeNotFound, unavailable)
-	c.system.answered.Store(true)
-	return t.reply, nil
+	c.system.recordReply(c.nodeData.Node.ID, proc, resp.Error == nil)
+	proc.hasReplied, proc.replyPending = true, false
+	proc.alwaysRefused = proc.alwaysRefused &&
+		hasCode(resp.Error.err(), codeNodeNotFound, codeUnavailable)
+	c.system.programReplied.Store(true)
+	return resp.reply, nil
 }
 
-// timedOut returns the error of an operation that ran out of time. It stops a program that never
-// responded and has had enough time to start. The caller holds mu.
-func (c *programConn) timedOut(ctx context.Context) error {
-	if age := time.Since(c.proc.since); !c.proc.answered && age > startTimeout {
-		silent := fmt.Errorf("it was started %v ago and has not answered once: does it end each answer "+
-			"with a line feed, and flush it?%s", age.Round(time.Second), c.proc.errs.quoted())
-		c.end()
-		return c.system.programError(silent)
+// handleTimeout returns the error of an operation that ran out of time. It stops a program that
+// never responded and has had enough time to start. The caller holds mu.
+func (c *programConn) handleTimeout(ctx context.Context) error {
+	if age := time.Since(c.proc.startedAt); !c.proc.hasReplied && age > startTimeout {
+		noReplyErr := fmt.Errorf("it was started %v ago and has not answered once: does it end each "+
+			"answer with a line feed, and flush it?%s", age.Round(time.Second),
+			c.proc.stderr.errorSuffix())
+		c.stopProgram()
+		return c.system.programError(noReplyErr)
 	}
-	if !c.system.answered.Load() {
+	if !c.system.programReplied.Load() {
 		return c.system.programError(fmt.Errorf("it has not answered once: does it end each answer "+
-			"with a line feed, and flush it?%s: %w", c.proc.errs.quoted(), context.Cause(ctx)))
+			"with a line feed, and flush it?%s: %w", c.proc.stderr.errorSuffix(), context.Cause(ctx)))
 	}
 	return context.Cause(ctx)
 }
@@ -284,12 +301,12 @@ func hasCode(err error, codes ...int) bool {
 
 // status asks the program for the status of its node.
 func (c *programConn) status(ctx context.Context) (sut.Status, error) {
-	t, err := c.do(ctx, request{Function: "status"})
-	if err == nil && t.Status == nil {
+	resp, err := c.do(ctx, request{Function: "status"})
+	if err == nil && resp.Status == nil {
 		err = errors.New("the client program answered without a status")
 	}
 	if err != nil {
 		return sut.Status{}, err
 	}
-	return *t.Status, nil
+	return *resp.Status, nil
 }

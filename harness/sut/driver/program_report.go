@@ -9,31 +9,33 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
-// report passes a request to the program and its reply to the observer of ctx.
-func (c *programConn) report(ctx context.Context, r request, t reply, err error) {
+// report tells the observer of ctx, if there is one, about a request to the client program, its
+// reply, and the meaning of the reply.
+func (c *programConn) report(ctx context.Context, req request, resp reply, err error) {
 	observe := exchange.Observer(ctx)
 	if observe == nil {
 		return
 	}
-	seen := exchange.Exchange{
-		Operation: strings.TrimSpace(r.Workload + " " + r.Function), Node: c.at.Node.ID,
+	record := exchange.Exchange{
+		Operation: strings.TrimSpace(req.Workload + " " + req.Function), Node: c.nodeData.Node.ID,
 	}
-	line, _ := json.Marshal(r) // it was built from valid JSON
-	seen.Request, seen.Answer = string(line), strings.TrimRight(string(t.line), "\r\n")
-	is := meaningOfError(err)
+	line, _ := json.Marshal(req) // it was built from valid JSON
+	record.Request, record.Answer = string(line), strings.TrimRight(string(resp.line), "\r\n")
+	class := meaningOfError(err)
+	op, ok := record.Operation, class == meansOK
+	notSwapped := ok && resp.Swapped != nil && !*resp.Swapped
+	lacksResult := op == "get" && resp.Value == nil || op == "cas" && resp.Swapped == nil ||
+		op == "status" && resp.Status == nil
 	switch {
-	case seen.Operation == "get" &&
-		(hasCode(err, keyAbsent) || is == isOK && string(t.Value) == "null"):
-		is = isAbsent
-	case seen.Operation == "cas" &&
-		(hasCode(err, keyAbsent, preconditions) || is == isOK && t.Swapped != nil && !*t.Swapped):
-		is = isOther
-	case is == isOK && (seen.Operation == "get" && t.Value == nil ||
-		seen.Operation == "cas" && t.Swapped == nil || seen.Operation == "status" && t.Status == nil):
-		is, seen.Err = isUnknown, errors.New("the answer lacks the field with the result")
+	case op == "get" && (hasCode(err, codeKeyAbsent) || ok && string(resp.Value) == "null"):
+		class = meansAbsent
+	case op == "cas" && (hasCode(err, codeKeyAbsent, codePreconditionFailed) || notSwapped):
+		class = meansMismatch
+	case ok && lacksResult:
+		class, record.Err = meansUnknown, errors.New("the answer lacks the field with the result")
 	default:
-		seen.Err = err
+		record.Err = err
 	}
-	seen.Meaning = string(is)
-	observe(seen)
+	record.Meaning = string(class)
+	observe(record)
 }

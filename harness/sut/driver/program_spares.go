@@ -6,49 +6,51 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// privateProgram returns a client of n that starts its own program, and kills it when it closes.
-func (s *System) privateProgram(n sut.Node) *programConn {
-	c := s.program(n)
+// newPrivateProgram returns a client of n that uses no spare programs: it starts a new program, and
+// Close kills that program.
+func (s *System) newPrivateProgram(n sut.Node) *programConn {
+	c := s.newProgramConn(n)
 	c.private = true
 	return c
 }
 
-// leaveSpare leaves the program to the next client of the node if it is still busy with a request,
-// or if it has only been refused and so has carried out no operation. Otherwise clients on a busy
-// machine, or in search of the leader, would do nothing but start programs. The caller holds c.mu.
+// leaveSpare keeps the client's program running as a spare, which the next client of the same node
+// takes over. It does so if the program is still busy with a request, or if the node has refused
+// all of its requests so far. Without spares, clients that time out on a busy machine, or that
+// search for the leader, would spend all their time starting programs. The caller holds c.mu.
 func (c *programConn) leaveSpare() {
-	p, s, node := c.proc, c.system, c.at.Node.ID
+	p, s, node := c.proc, c.system, c.nodeData.Node.ID
 	if p == nil || c.private {
 		return
 	}
-	if p.isBusy() || !p.busy && p.onlyRefused {
+	if p.mayStillReply() || !p.replyPending && p.alwaysRefused {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		p.secondHand = true
+		p.reused = true
 		s.spares[node], c.proc = append(s.spares[node], p), nil
 	}
 }
 
-// takeSpare takes over a spare program if the client needs a program and there is one. The caller
+// takeSpare gives c a spare program, if c has no usable program and a spare exists. The caller
 // holds c.mu.
 func (c *programConn) takeSpare() {
 	if c.private {
 		return
 	}
 	for c.proc == nil || c.system.isUselessSpare(c.proc) {
-		c.end()
-		if c.proc = c.system.popSpare(c.at.Node.ID); c.proc == nil {
+		c.stopProgram()
+		if c.proc = c.system.popSpare(c.nodeData.Node.ID); c.proc == nil {
 			return
 		}
 	}
 }
 
-// isUselessSpare reports whether p was left by another client, and has exited or has been refused
-// for long. A program that never reconnects must not make its node look unavailable to one client
-// after the other.
+// isUselessSpare reports whether p is an idle spare that has exited, or whose requests have all
+// been refused for longer than an election timeout. Such a program may never reconnect, and would
+// make its node look unavailable to every client that takes it over.
 func (s *System) isUselessSpare(p *clientProcess) bool {
-	return p.secondHand && !p.busy && p.onlyRefused &&
-		(time.Since(p.since) > s.ElectionTimeout() || p.isBroken())
+	return p.reused && !p.replyPending && p.alwaysRefused &&
+		(time.Since(p.startedAt) > s.ElectionTimeout() || p.isBroken())
 }
 
 // popSpare removes and returns the oldest spare program of a node, or nil.

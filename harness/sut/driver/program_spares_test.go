@@ -15,7 +15,7 @@ func programAfterReads(t *testing.T, c *programConn, keys ...string) *clientProc
 			t.Fatalf("the program has ended at a read of %q: %v", key, err)
 		}
 	}
-	t.Cleanup(c.proc.end)
+	t.Cleanup(c.proc.stop)
 	return c.proc
 }
 
@@ -25,7 +25,7 @@ func systemWithSpare(t *testing.T, keys ...string) (*System, *clientProcess) {
 	t.Helper()
 	s, _ := programConnOf(t)
 	s.spec.ElectionTimeout = time.Hour
-	c := s.program(sut.Node{ID: "n1"})
+	c := s.newProgramConn(sut.Node{ID: "n1"})
 	defer c.Close()
 	return s, programAfterReads(t, c, keys...)
 }
@@ -44,7 +44,7 @@ func TestTheNextClientGetsAProgramThatWasOnlyRefused(t *testing.T) {
 		{"unknown outcome", []string{"unsure"}, "n1", false},
 	} {
 		s, first := systemWithSpare(t, c.keys...)
-		next := programAfterReads(t, s.program(sut.Node{ID: c.next}), "there")
+		next := programAfterReads(t, s.newProgramConn(sut.Node{ID: c.next}), "there")
 		if reused := next == first; reused != c.reused {
 			t.Errorf("%s: the program is reused: %v, want %v", c.name, reused, c.reused)
 		}
@@ -53,11 +53,11 @@ func TestTheNextClientGetsAProgramThatWasOnlyRefused(t *testing.T) {
 
 func TestASpareProgramThatStaysRefusedIsReplaced(t *testing.T) {
 	s, spare := systemWithSpare(t, "busy")
-	c := s.program(sut.Node{ID: "n1"})
+	c := s.newProgramConn(sut.Node{ID: "n1"})
 	if programAfterReads(t, c, "busy") != spare {
 		t.Fatal("the spare program was not taken")
 	}
-	spare.since = spare.since.Add(-2 * s.ElectionTimeout())
+	spare.startedAt = spare.startedAt.Add(-2 * s.ElectionTimeout())
 	if programAfterReads(t, c, "busy") == spare {
 		t.Error("the spare program is still in use after two election timeouts")
 	}
@@ -65,7 +65,7 @@ func TestASpareProgramThatStaysRefusedIsReplaced(t *testing.T) {
 
 func TestASpareProgramThatHasExitedGetsNoRequest(t *testing.T) {
 	s, spare := systemWithSpare(t, "busy")
-	spare.end()
+	spare.stop()
 	if v, err := dial(t, s, sut.Node{ID: "n1"}).Get(t.Context(), "there"); v.Data != "17" {
 		t.Errorf("got %v, %v, want 17", v, err)
 	}
@@ -73,9 +73,9 @@ func TestASpareProgramThatHasExitedGetsNoRequest(t *testing.T) {
 
 func TestAdministrativeRequestsHaveTheirOwnPrograms(t *testing.T) {
 	s, spare := systemWithSpare(t, "busy")
-	err := s.askProgram(t.Context(), sut.Node{ID: "n1"}, request{Key: "busy"})
-	if !hasCode(err, unavailable) || spare.requests != 1 || len(s.spares["n1"]) != 1 {
+	err := s.callProgramOnce(t.Context(), sut.Node{ID: "n1"}, request{Key: "busy"})
+	if !hasCode(err, codeUnavailable) || spare.lastID != 1 || len(s.spares["n1"]) != 1 {
 		t.Errorf("got %v, %d requests to the spare and %d spares; want a refusal, 1 and 1",
-			err, spare.requests, len(s.spares["n1"]))
+			err, spare.lastID, len(s.spares["n1"]))
 	}
 }

@@ -35,6 +35,7 @@ func checkScript(name, program string) error {
 	return nil
 }
 
+// notInstalled ends an error message about a missing program.
 const notInstalled = "which is missing; set program.image to an image that has it, or install " +
 	"it on this machine for --runtime local or a running cluster"
 
@@ -53,15 +54,15 @@ func firstLineOf(program string) string {
 	return string(line)
 }
 
-// explainStart returns the error of starting a program, with a remedy if there is one.
-func explainStart(name, program string, err error) error {
+// explainStartError returns the error of starting a program, with a remedy if there is one.
+func explainStartError(name, program string, err error) error {
 	if err == nil {
 		return nil
 	}
-	switch info, absent := os.Stat(program); {
+	switch info, statErr := os.Stat(program); {
 	case errors.Is(err, exec.ErrNotFound):
 		return fmt.Errorf("the command needs %s, %s", name, notInstalled)
-	case absent != nil:
+	case statErr != nil:
 	case errors.Is(err, fs.ErrPermission) && info.Mode()&0o111 == 0:
 		return fmt.Errorf("%s is not executable; run chmod +x on it", name)
 	case errors.Is(err, syscall.ENOEXEC):

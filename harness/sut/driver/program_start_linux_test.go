@@ -30,7 +30,7 @@ func TestAScriptThatCannotStartIsExplained(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = s.program(sut.Node{ID: "n1"}).status(t.Context())
+		_, err = s.newProgramConn(sut.Node{ID: "n1"}).status(t.Context())
 		if !sut.IsHopeless(err) || !strings.Contains(err.Error(), "client "+c.want) {
 			t.Errorf("%q: got %v, want %q", c.text, err, c.want)
 		}

@@ -29,10 +29,10 @@ func TestMain(m *testing.M) {
 
 // clientProgram answers depending on the key, or on the function if there is no key.
 func clientProgram() {
-	if gate, slow := strings.CutPrefix(os.Args[2], "after="); slow {
+	if readyFile, slow := strings.CutPrefix(os.Args[2], "after="); slow {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
-		exists := func() bool { _, err := os.Stat(gate); return err == nil }
+		exists := func() bool { _, err := os.Stat(readyFile); return err == nil }
 		if wait.Until(ctx, time.Millisecond, exists) != nil {
 			return
 		}
@@ -86,7 +86,7 @@ func programConnOf(t *testing.T) (*System, sut.KV) {
 	return s, dial(t, s, sut.Node{ID: "n1"})
 }
 
-func TestAProgramAnswersReadsAndSwaps(t *testing.T) {
+func TestAProgramServesReadsAndSwaps(t *testing.T) {
 	s, c := programConnOf(t)
 	for key, want := range map[string]sut.Value{
 		"there": {Data: "17", Present: true}, "empty": {Present: true}, "gone": {}, "null": {},
@@ -126,7 +126,7 @@ func TestProgramDecidesWhetherErrorIsDefinite(t *testing.T) {
 	}
 }
 
-func TestIncompleteAnswerIsAnError(t *testing.T) {
+func TestIncompleteResponseIsAnError(t *testing.T) {
 	_, c := programConnOf(t)
 	for key, want := range map[string]string{"mute": "without a value", "number": "not a string: 17"} {
 		if v, err := c.Get(t.Context(), key); err == nil || !strings.Contains(err.Error(), want) {
@@ -158,7 +158,7 @@ func TestAProgramThatHangsIsEndedAndAnotherStarted(t *testing.T) {
 	if !errors.Is(err, context.DeadlineExceeded) || sut.Definite(err) {
 		t.Errorf("got %v", err)
 	}
-	s.startTime = time.Hour // as if it were costly
+	s.programStartup = time.Hour // as if it were costly
 	if next, err := c.Get(t.Context(), "pid"); err != nil || next == first {
 		t.Errorf("after that: process %v, %v, want another than %v", next, err, first)
 	}
@@ -189,10 +189,11 @@ func slowProgram(t *testing.T) (s *System, ready func()) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	gate := filepath.Join(t.TempDir(), "ready")
-	s = open(t, "name: p\nprogram: {command: ["+self+", client-program, 'after="+gate+"']}\n", nil)
+	readyFile := filepath.Join(t.TempDir(), "ready")
+	s = open(t, "name: p\nprogram: {command: ["+self+", client-program, 'after="+readyFile+"']}\n",
+		nil)
 	return s, func() {
-		if err := os.WriteFile(gate, nil, 0o600); err != nil {
+		if err := os.WriteFile(readyFile, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -200,7 +201,7 @@ func slowProgram(t *testing.T) (s *System, ready func()) {
 
 func TestAProgramThatBeginsSlowlyIsWaitedFor(t *testing.T) {
 	s, ready := slowProgram(t)
-	c := s.program(sut.Node{ID: "n1"})
+	c := s.newProgramConn(sut.Node{ID: "n1"})
 	t.Cleanup(func() { _ = c.Close() })
 	var started *clientProcess
 	for i := range 5 {
@@ -227,7 +228,7 @@ func TestAProgramThatBeginsSlowlyIsWaitedFor(t *testing.T) {
 func TestTheNextClientGetsAProgramThatIsStillStarting(t *testing.T) {
 	s, ready := slowProgram(t)
 	n := sut.Node{ID: "n1"}
-	hasty := s.program(n)
+	hasty := s.newProgramConn(n)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 	defer cancel()
 	_, err := s.programClient(hasty).Get(ctx, "there")
@@ -237,7 +238,7 @@ func TestTheNextClientGetsAProgramThatIsStillStarting(t *testing.T) {
 	started := hasty.proc
 	_ = hasty.Close()
 	ready()
-	next := s.program(n)
+	next := s.newProgramConn(n)
 	t.Cleanup(func() { _ = next.Close() })
 	v, err := s.programClient(next).Get(t.Context(), "empty")
 	if err != nil || !v.Present || v.Data != "" {

@@ -10,19 +10,20 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 )
 
-// protocol is a way to send the requests of a file. A protocol consists of a file that implements
-// this interface, an element of [protocols], and its key in [opSpec].
+// protocol is a wire protocol for the requests of a system file. To add a protocol, implement this
+// interface, list the type in [protocols], and add its key to [opSpec].
 type protocol interface {
 	// key returns the key with which a request selects the protocol.
 	key() string
 	// selectedBy reports whether r has that key.
 	selectedBy(r *opSpec) bool
 	// validate checks a request that selects the protocol.
-	validate(s *spec, wrong *mistakes, r *opSpec)
+	validate(s *spec, errs *validationErrors, r *opSpec)
 	// newSender returns a sender for an endpoint of n. Its first request connects.
-	newSender(s *System, n node, end transport.Endpoint) sender
-	// wrongRequest reports whether a status that no rule matches suggests a mistake in the file.
-	wrongRequest(status int) bool
+	newSender(s *System, n node, endpoint transport.Endpoint) sender
+	// isBadRequest reports whether a status that no rule matches suggests that the request in the
+	// system file is wrong.
+	isBadRequest(status int) bool
 }
 
 func protocols() []protocol {
@@ -32,8 +33,8 @@ func protocols() []protocol {
 // sender sends requests to one endpoint, one at a time, and never sends a request twice.
 type sender interface {
 	// send fills in a request and sends it. It also returns the request as text. The error is
-	// definite only if the request was not sent; see also [notFilledIn].
-	send(ctx context.Context, r outgoing) (_ transport.Answer, request string, _ error)
+	// definite only if the request was not sent; see also [renderError].
+	send(ctx context.Context, r outgoingRequest) (_ transport.Response, request string, _ error)
 	// Close closes the connection. The next request connects again.
 	Close()
 }
@@ -46,10 +47,10 @@ type statefulSender interface {
 	Refresh()
 }
 
-// outgoing is a request with the data for its templates.
-type outgoing struct {
+// outgoingRequest is a request with the data for its templates.
+type outgoingRequest struct {
 	*opSpec
-	data         question
+	data         requestData
 	redirectPath string // the path that a redirect has named, or ""
 }
 
@@ -61,34 +62,34 @@ func (o *opSpec) protocols() []protocol {
 // protocol returns the protocol of a valid request.
 func (o *opSpec) protocol() protocol { return o.protocols()[0] }
 
-// notFilledIn returns the error of a request that was not sent because a template failed.
-func notFilledIn(err error) error {
+// renderError returns the error of a request that was not sent because a template failed.
+func renderError(err error) error {
 	return sut.Failed(sut.Own(fmt.Errorf("fill in the request: %w", err)))
 }
 
-func (s *spec) validateProtocol(wrong *mistakes, r *opSpec) {
+func (s *spec) validateProtocol(errs *validationErrors, r *opSpec) {
 	var keys []string
 	for _, p := range protocols() {
 		keys = append(keys, p.key())
 	}
 	selected, last := r.protocols(), len(keys)-1
-	wrong.add(len(selected) == 0, r.From, `a request needs the key "%s" or %q`,
+	errs.addIf(len(selected) == 0, r.From, `a request needs the key "%s" or %q`,
 		strings.Join(keys[:last], `", "`), keys[last])
-	wrong.add(len(selected) > 1, r.From, "%s: set only one of them", strings.Join(keys, ", "))
-	wrong.add(!s.hasPort() && r.Port == 0 && s.Get == nil, r.From,
+	errs.addIf(len(selected) > 1, r.From, "%s: set only one of them", strings.Join(keys, ", "))
+	errs.addIf(!s.hasPort() && r.Port == 0 && s.Get == nil, r.From,
 		"want \"port\" in this request or at the top level of the file")
 	for _, p := range selected {
-		wrong.add(p != httpProtocol{} && (r.Method != "" || r.Type != ""), r.From,
+		errs.addIf(p != httpProtocol{} && (r.Method != "" || r.Type != ""), r.From,
 			"\"method\" and \"type\" apply only to HTTP requests")
-		p.validate(s, wrong, r)
+		p.validate(s, errs, r)
 	}
 }
 
 // validateStatusRange checks that the rules of r name only statuses from lowest to highest.
-func validateStatusRange(wrong *mistakes, r *opSpec, lowest, highest int, want string) {
+func validateStatusRange(errs *validationErrors, r *opSpec, lowest, highest int, want string) {
 	for _, rule := range r.Answers {
 		for _, status := range rule.Status {
-			wrong.add(status < lowest || status > highest, rule.From.At("status"), "%d: want %s",
+			errs.addIf(status < lowest || status > highest, rule.From.At("status"), "%d: want %s",
 				status, want)
 		}
 	}

@@ -14,15 +14,15 @@ import (
 // httpProtocol is the [protocol] HTTP/1.1.
 type httpProtocol struct{}
 
-func (httpProtocol) key() string                        { return "path" }
-func (httpProtocol) selectedBy(r *opSpec) bool          { return r.Path.Template != nil }
-func (httpProtocol) validate(*spec, *mistakes, *opSpec) {}
+func (httpProtocol) key() string                                { return "path" }
+func (httpProtocol) selectedBy(r *opSpec) bool                  { return r.Path.Template != nil }
+func (httpProtocol) validate(*spec, *validationErrors, *opSpec) {}
 
-func (httpProtocol) newSender(s *System, _ node, end transport.Endpoint) sender {
-	return httpSender{transport.NewHTTP(end), s.spec.Headers}
+func (httpProtocol) newSender(s *System, _ node, endpoint transport.Endpoint) sender {
+	return httpSender{transport.NewHTTP(endpoint), s.spec.Headers}
 }
 
-func (httpProtocol) wrongRequest(status int) bool {
+func (httpProtocol) isBadRequest(status int) bool {
 	return status/100 == 3 || status/100 == 2 || slices.Contains([]int{http.StatusBadRequest,
 		http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed,
 		http.StatusUnsupportedMediaType}, status)
@@ -30,15 +30,17 @@ func (httpProtocol) wrongRequest(status int) bool {
 
 type httpSender struct {
 	*transport.HTTP
-	common headers
+	commonHeaders headers
 }
 
-func (c httpSender) send(ctx context.Context, r outgoing) (transport.Answer, string, error) {
-	path, badPath := r.Path.fill(r.data)
-	body, badBody := r.Body.fill(r.data)
-	headers, badHeaders := c.common.fill(r.Headers, r.data)
-	if err := errors.Join(badPath, badBody, badHeaders); err != nil {
-		return transport.Answer{}, "", notFilledIn(err)
+func (c httpSender) send(
+	ctx context.Context, r outgoingRequest,
+) (transport.Response, string, error) {
+	path, pathErr := r.Path.render(r.data)
+	body, bodyErr := r.Body.render(r.data)
+	headers, headersErr := c.commonHeaders.render(r.Headers, r.data)
+	if err := errors.Join(pathErr, bodyErr, headersErr); err != nil {
+		return transport.Response{}, "", renderError(err)
 	}
 	method, path := cmp.Or(r.Method, http.MethodGet), cmp.Or(r.redirectPath, path)
 	a, err := c.Do(ctx, transport.Request{

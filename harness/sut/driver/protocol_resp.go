@@ -14,29 +14,31 @@ type respProtocol struct{}
 
 func (respProtocol) key() string               { return "resp" }
 func (respProtocol) selectedBy(r *opSpec) bool { return len(r.RESP) > 0 }
-func (respProtocol) wrongRequest(int) bool     { return false }
+func (respProtocol) isBadRequest(int) bool     { return false }
 
-func (respProtocol) validate(s *spec, wrong *mistakes, r *opSpec) {
-	wrong.add(r.Body.Template != nil || r.Headers != nil, r.From,
+func (respProtocol) validate(s *spec, errs *validationErrors, r *opSpec) {
+	errs.addIf(r.Body.Template != nil || r.Headers != nil, r.From,
 		"RESP has no body and no headers; put the arguments into resp")
-	s.validateTemplates(wrong, question{}, r.RESP...)
-	validateStatusRange(wrong, r, transport.RESPNestedError, 0,
+	s.validateTemplates(errs, requestData{}, r.RESP...)
+	validateStatusRange(errs, r, transport.RESPNestedError, 0,
 		"0 for a reply, -1 for an error, or -2 for an array with an error")
 }
 
-func (respProtocol) newSender(_ *System, _ node, end transport.Endpoint) sender {
-	return respSender{transport.NewRESP(end)}
+func (respProtocol) newSender(_ *System, _ node, endpoint transport.Endpoint) sender {
+	return respSender{transport.NewRESP(endpoint)}
 }
 
 // respSender is a [statefulSender], because of commands such as WATCH and MULTI.
 type respSender struct{ *transport.RESP }
 
-func (c respSender) send(ctx context.Context, r outgoing) (transport.Answer, string, error) {
+func (c respSender) send(
+	ctx context.Context, r outgoingRequest,
+) (transport.Response, string, error) {
 	args := make([]string, len(r.RESP))
 	for i, t := range r.RESP { // unlike in a command line, an empty argument stays
 		var err error
-		if args[i], err = t.fill(r.data); err != nil {
-			return transport.Answer{}, "", notFilledIn(err)
+		if args[i], err = t.render(r.data); err != nil {
+			return transport.Response{}, "", renderError(err)
 		}
 	}
 	a, err := c.Do(ctx, args)

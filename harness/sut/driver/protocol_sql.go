@@ -10,29 +10,30 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 )
 
-// sqlProtocol is the [protocol] of the statements that a file writes itself, such as its status.
+// sqlProtocol is the [protocol] of SQL statements that are written in the system file, such as a
+// status query. The operations of workloads use package sqlclient directly.
 type sqlProtocol struct{}
 
 // The statuses of a statement that has failed.
 const (
-	sqlError   = -1
-	sqlMistake = -2 // see [sqlclient.SuggestsMistake]
+	sqlError        = -1
+	sqlBadStatement = -2 // see [sqlclient.IsConfigError]
 )
 
 func (sqlProtocol) key() string                  { return "sql" }
 func (sqlProtocol) selectedBy(r *opSpec) bool    { return r.SQL.Template != nil }
-func (sqlProtocol) wrongRequest(status int) bool { return status == sqlMistake }
+func (sqlProtocol) isBadRequest(status int) bool { return status == sqlBadStatement }
 
-func (sqlProtocol) validate(s *spec, wrong *mistakes, r *opSpec) {
-	wrong.add(s.sql() == nil, r.From.At("sql"), `this key requires "postgres" or "mysql"`)
-	wrong.add(r.Body.Template != nil || r.Headers != nil, r.From, "SQL has no body and no headers")
-	s.validateTemplates(wrong, question{}, r.SQL)
-	validateStatusRange(wrong, r, sqlMistake, 0,
+func (sqlProtocol) validate(s *spec, errs *validationErrors, r *opSpec) {
+	errs.addIf(s.sql() == nil, r.From.At("sql"), `this key requires "postgres" or "mysql"`)
+	errs.addIf(r.Body.Template != nil || r.Headers != nil, r.From, "SQL has no body and no headers")
+	s.validateTemplates(errs, requestData{}, r.SQL)
+	validateStatusRange(errs, r, sqlBadStatement, 0,
 		"0 for a result, -1 for an error, or -2 for a wrong statement; .JSON.code has the error's code")
 }
 
-func (sqlProtocol) newSender(s *System, n node, end transport.Endpoint) sender {
-	return sqlSender{sqlclient.New(s.db.configFor(n, end).ForSetup())}
+func (sqlProtocol) newSender(s *System, n node, endpoint transport.Endpoint) sender {
+	return sqlSender{sqlclient.New(s.db.configFor(n, endpoint).ForSetup())}
 }
 
 type sqlSender struct{ client *sqlclient.Client }
@@ -40,19 +41,21 @@ type sqlSender struct{ client *sqlclient.Client }
 func (c sqlSender) Close() { _ = c.client.Close() }
 
 // send returns the first row as a JSON object, or the code and the message of an error.
-func (c sqlSender) send(ctx context.Context, r outgoing) (a transport.Answer, _ string, _ error) {
-	statement, err := r.SQL.fill(r.data)
+func (c sqlSender) send(
+	ctx context.Context, r outgoingRequest,
+) (a transport.Response, _ string, _ error) {
+	statement, err := r.SQL.render(r.data)
 	if err != nil {
-		return a, "", notFilledIn(err)
+		return a, "", renderError(err)
 	}
 	fields := map[string]string{}
 	result, err := c.client.Query(ctx, statement)
 	switch e, responded := errors.AsType[*sqlclient.Error](err); {
-	case responded && !sut.Definite(err): // a definite error belongs to the login
+	case responded && !sut.Definite(err): // a definite error comes from connecting
 		fields["code"], fields["message"] = e.Code, e.Message
 		a.Error, a.Status, a.Body = true, sqlError, []byte(e.Error())
-		if sqlclient.SuggestsMistake(e) {
-			a.Status = sqlMistake
+		if sqlclient.IsConfigError(e) {
+			a.Status = sqlBadStatement
 		}
 	case err != nil:
 		return a, statement, err

@@ -12,20 +12,20 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
-// answerError is a response that means fail or unknown.
-type answerError struct {
+// responseError is the error for a response that the file's rules classify as fail or unknown.
+type responseError struct {
 	status int
 	body   string
-	// wrongRequest says that the request seems wrong for the store, rather than the node unable to
-	// serve.
-	wrongRequest bool
-	key          string // of the request in the file
+	// badRequest is set if the status suggests a wrong request in the file, and not an unavailable
+	// node.
+	badRequest bool
+	key        string // the key of the request in the file, such as "get"
 }
 
-func (e answerError) Error() string { return fmt.Sprintf("status %d: %.200q", e.status, e.body) }
+func (e responseError) Error() string { return fmt.Sprintf("status %d: %.200q", e.status, e.body) }
 
-// withLastRequest returns a context whose latest request is stored in last. Requests under this
-// context must not overlap.
+// withLastRequest returns a context that stores the text of each request in *last. Requests under
+// this context must not overlap.
 func withLastRequest(ctx context.Context, last *string) context.Context {
 	outer := exchange.Observer(ctx)
 	return exchange.WithObserver(ctx, func(e exchange.Exchange) {
@@ -35,8 +35,8 @@ func withLastRequest(ctx context.Context, last *string) context.Context {
 	})
 }
 
-// statusError returns the error of [System.Status], with the request that failed. A response that
-// does not fit the file is not the node's fault, unless the node has been ready before.
+// statusError wraps an error of [System.Status] with the request that failed. If the node has never
+// been ready, the system file may be at fault, so the error also says what to check.
 func (s *System) statusError(n sut.Node, kind kindSpec, request string, err error) error {
 	what := "status"
 	if !s.spec.hasStatus(kind) {
@@ -48,29 +48,30 @@ func (s *System) statusError(n sut.Node, kind kindSpec, request string, err erro
 	err = fmt.Errorf("%s of %s: %w", what, n.ID, err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.reported[n.ID] {
+	if s.everReady[n.ID] {
 		return err
 	}
-	return s.spec.explainAtBoot(err)
+	return s.spec.explainBootError(err)
 }
 
-// explainAtBoot adds what to check to the error of a node that has never been ready, and marks the
-// error if it suggests a mistake in the file.
-func (s *spec) explainAtBoot(err error) error {
+// explainBootError adds advice to the error of a node that has never been ready. If the error
+// suggests that the system file is wrong, it is marked with [sut.Own], so that the node is not
+// blamed.
+func (s *spec) explainBootError(err error) error {
 	if _, ok := errors.AsType[sqlclient.HandshakeError](err); ok && !sut.IsOwn(err) {
-		// This is not marked, since a server may open its port long before it responds.
+		// Do not blame the file, since a server may open its port long before it responds.
 		return fmt.Errorf("%w; the port is open, but the login got no proper response: check that "+
 			"the server speaks the protocol %q on this port", err, s.sql().From.Key)
 	}
 	if lookup, ok := errors.AsType[*net.DNSError](err); ok && lookup.IsNotFound {
 		return fmt.Errorf(`%w; check the hosts under "attach" in the system file`, sut.Own(err))
 	}
-	keys := sqlclient.KeysOf(err)
-	switch a, _ := errors.AsType[answerError](err); {
+	keys := sqlclient.KeysToCheck(err)
+	switch a, _ := errors.AsType[responseError](err); {
 	case sut.IsOwn(err):
-	case a.wrongRequest:
+	case a.badRequest:
 		keys, err = strconv.Quote(a.key), sut.Own(err)
-	case sqlclient.SuggestsMistake(err):
+	case sqlclient.IsConfigError(err):
 		err = sut.Own(err)
 	default:
 		return err

@@ -11,7 +11,7 @@ import (
 )
 
 // requestConn sends the requests of a file to one node, by any [protocol]. It talks to other
-// nodes only if a rule follows a redirect. An operation passes these methods:
+// nodes only if a rule follows a redirect. An operation goes through these methods:
 //
 //	do, doAt         follow redirects
 //	sendAndRepair    repeats steps of init, such as a login, if the response calls for them
@@ -19,9 +19,9 @@ import (
 //	sendAndClassify  applies the rules to the response to one request
 //	roundTrip        passes one request to the [sender] for its protocol and endpoint
 type requestConn struct {
-	system *System
-	spec   *spec
-	at     place
+	system   *System
+	spec     *spec
+	nodeData nodeData
 
 	mu      sync.Mutex // guards senders, and is held during an operation
 	senders map[route]sender
@@ -30,11 +30,12 @@ type requestConn struct {
 // route identifies a sender.
 type route struct {
 	protocol protocol
-	end      transport.Endpoint
+	endpoint transport.Endpoint
 }
 
 func (s *System) requestConn(n sut.Node) *requestConn {
-	return &requestConn{system: s, spec: s.spec, at: s.placeOf(n), senders: map[route]sender{}}
+	return &requestConn{system: s, spec: s.spec, nodeData: s.nodeDataOf(n),
+		senders: map[route]sender{}}
 }
 
 // Close implements [sut.Conn].
@@ -56,16 +57,17 @@ func (c *requestConn) eachStateful(f func(statefulSender)) {
 	}
 }
 
-// whyNoValue returns an error if no value can be taken from a response to r.
-func (s *spec) whyNoValue(r *opSpec, a transport.Answer) error {
+// checkHasValue returns an error if a response to r cannot hold a value, because it is null or may
+// have been truncated.
+func (s *spec) checkHasValue(r *opSpec, a transport.Response) error {
 	switch {
 	case a.Null:
 		return sut.Unreadable(errors.New(
 			`the reply is null; add the rule {when: "{{.Null}}", is: absent}`))
-	case s.has("append") || s.has("grant"): // queues and leases have empty values
+	case s.supports("append") || s.supports("grant"): // queues and leases have empty values
 	case a.EndsAtClose && len(a.Body) == 0:
 		// A node that is killed after it has sent the headers leaves such a response.
-		if value, _ := r.Value.fill(answer{Headers: a.Headers}); value == "" {
+		if value, _ := r.Value.render(responseData{Headers: a.Headers}); value == "" {
 			return errors.New("the response may be truncated: it states no length, and the connection " +
 				"closed after the headers")
 		}
@@ -75,19 +77,19 @@ func (s *spec) whyNoValue(r *opSpec, a transport.Answer) error {
 
 // status asks the node for its status.
 func (c *requestConn) status(ctx context.Context, spec *statusSpec) (st sut.Status, err error) {
-	a, is, err := c.do(ctx, &spec.opSpec, question{readOnly: true})
-	if err != nil || is == isFollows {
+	a, is, err := c.do(ctx, &spec.opSpec, requestData{readOnly: true})
+	if err != nil || is == meansFollower {
 		return sut.Status{Role: topology.Follower}, err
 	}
-	var bad [7]error
+	var errs [7]error
 	var leader string
-	leader, bad[0] = spec.Leader.fillOptional(a)
-	st.Leader = c.system.leaderID(leader, c.at.all)
-	st.Role, bad[1] = spec.Role.fillOptional(a)
-	st.Digest, bad[2] = spec.Digest.fillOptional(a)
-	st.Term, bad[3] = spec.Term.number(a)
-	st.Commit, bad[4] = spec.Commit.number(a)
-	st.Applied, bad[5] = spec.Applied.number(a)
-	st.Version, bad[6] = spec.Version.fillOptional(a)
-	return st, errors.Join(bad[:]...)
+	leader, errs[0] = spec.Leader.renderOptional(a)
+	st.Leader = c.system.leaderID(leader, c.nodeData.all)
+	st.Role, errs[1] = spec.Role.renderOptional(a)
+	st.Digest, errs[2] = spec.Digest.renderOptional(a)
+	st.Term, errs[3] = spec.Term.renderNumber(a)
+	st.Commit, errs[4] = spec.Commit.renderNumber(a)
+	st.Applied, errs[5] = spec.Applied.renderNumber(a)
+	st.Version, errs[6] = spec.Version.renderOptional(a)
+	return st, errors.Join(errs[:]...)
 }

@@ -18,12 +18,13 @@ type transportKeys struct {
 
 type tlsSpec struct {
 	From       document.Value
-	CA         string `json:"ca"`          // the path of a PEM file
-	ServerName text   `json:"server_name"` // the name in a node's certificate; empty for its address
-	SkipVerify bool   `json:"skip_verify"`
+	CA         string       `json:"ca"`          // the path of a PEM file
+	ServerName fileTemplate `json:"server_name"` // expected in certificates; default: the host
+	SkipVerify bool         `json:"skip_verify"`
 }
 
-// asRequest returns o, also for the types that embed an opSpec.
+// asRequest returns o. Types that embed an opSpec inherit the method, which is how
+// [spec.operations] finds them.
 func (o *opSpec) asRequest() *opSpec { return o }
 
 // operations returns every opSpec in the file, except for the requests under "before". It finds
@@ -31,7 +32,7 @@ func (o *opSpec) asRequest() *opSpec { return o }
 func (s *spec) operations() (all []*opSpec) {
 	var walk func(v reflect.Value)
 	walk = func(v reflect.Value) {
-		if !v.CanAddr() && v.CanInterface() { // a value in a map, whose copy is checked
+		if !v.CanAddr() && v.CanInterface() { // map values are not addressable, so use a copy
 			copied := reflect.New(v.Type()).Elem()
 			copied.Set(v)
 			v = copied
@@ -63,7 +64,7 @@ func (s *spec) operations() (all []*opSpec) {
 	return slices.DeleteFunc(all, func(op *opSpec) bool { return op == nil })
 }
 
-// allRequests returns the operations and the requests before them.
+// allRequests returns every request in the file, including the requests under "before".
 func (s *spec) allRequests() (all []*opSpec) {
 	for _, op := range s.operations() {
 		all = append(append(all, op.Before...), op)
@@ -73,99 +74,101 @@ func (s *spec) allRequests() (all []*opSpec) {
 
 // validateRequests checks what all requests have in common: the protocol, the requests before an
 // operation, and redirects.
-func (s *spec) validateRequests(wrong *mistakes) {
-	s.validateInit(wrong)
+func (s *spec) validateRequests(errs *validationErrors) {
+	s.validateInit(errs)
 	for _, op := range s.operations() {
-		s.validateSequence(wrong, op)
+		s.validateSequence(errs, op)
 	}
 	for _, r := range s.allRequests() {
-		s.validateProtocol(wrong, r)
-		s.validateTemplates(wrong, answer{}, slices.Collect(maps.Values(r.Keep))...)
+		s.validateProtocol(errs, r)
+		s.validateTemplates(errs, responseData{}, slices.Collect(maps.Values(r.Keep))...)
 		for _, rule := range r.Answers {
-			wrong.add(rule.Redirect.Template != nil && rule.Is != isFail, rule.From.At("redirect"),
+			errs.addIf(rule.Redirect.Template != nil && rule.Is != meansFail, rule.From.At("redirect"),
 				"a redirect rule needs \"is: fail\": the request is sent again, so the first attempt "+
 					"must have had no effect")
-			s.validateTemplates(wrong, answer{}, rule.Redirect)
+			s.validateTemplates(errs, responseData{}, rule.Redirect)
 		}
 	}
-	notFollowed := s.Errors
+	statusRules := s.Errors
 	for _, st := range s.statuses() {
 		for _, r := range append(slices.Clip(st.Before), &st.opSpec) {
 			if r != nil {
-				notFollowed = slices.Concat(notFollowed, r.Answers)
+				statusRules = slices.Concat(statusRules, r.Answers)
 			}
 		}
 	}
-	for _, rule := range notFollowed {
-		wrong.add(rule.Redirect.Template != nil, rule.From.At("redirect"),
+	for _, rule := range statusRules {
+		errs.addIf(rule.Redirect.Template != nil, rule.From.At("redirect"),
 			"this rule would redirect status requests, but a node must report its own status; move the "+
 				"rule to the \"answers\" of the other requests")
 	}
 	if t := s.TLS; t != nil {
-		s.validateTemplates(wrong, place{}, t.ServerName)
-		wrong.add(t.SkipVerify && t.CA != "", t.From, "ca, skip_verify: set at most one of them")
+		s.validateTemplates(errs, nodeData{}, t.ServerName)
+		errs.addIf(t.SkipVerify && t.CA != "", t.From, "ca, skip_verify: set at most one of them")
 	}
 }
 
 // validateSequence checks the requests before an operation.
-func (s *spec) validateSequence(wrong *mistakes, op *opSpec) {
-	wrong.add(op.Prepares, op.From.At("prepares"), "this key is allowed only in requests under "+
+func (s *spec) validateSequence(errs *validationErrors, op *opSpec) {
+	errs.addIf(op.Prepares, op.From.At("prepares"), "this key is allowed only in requests under "+
 		"\"before\"")
-	wrong.add(op.Keep != nil && !s.isStep(op), op.From.At("keep"),
+	errs.addIf(op.Keep != nil && !s.isInitStep(op), op.From.At("keep"),
 		"this key is allowed only in requests under \"init\" or \"before\"")
 	var results []meaning // the meanings with which an earlier request may end the operation
 	switch op {
 	case s.Get:
-		results = append(results, isAbsent)
+		results = append(results, meansAbsent)
 	case s.CAS:
-		results = append(results, isOther)
+		results = append(results, meansMismatch)
 	}
 	for _, rule := range op.Answers {
 		results = append(results, rule.Is)
 	}
 	for i, r := range op.Before {
 		if r == nil {
-			wrong.add(true, op.From.At("before").List()[i], "want a request")
+			errs.addIf(true, op.From.At("before").List()[i], "want a request")
 			continue
 		}
-		wrong.add(r.Before != nil, r.From.At("before"), "\"before\" cannot be nested; put all "+
+		errs.addIf(r.Before != nil, r.From.At("before"), "\"before\" cannot be nested; put all "+
 			"requests in one list, in order")
-		s.validateStep(wrong, r, results...)
+		s.validateStep(errs, r, results...)
 	}
 }
 
-// validateStep checks a step of init, or a request before an operation.
-func (s *spec) validateStep(wrong *mistakes, r *opSpec, results ...meaning) {
-	words := []string{string(isOK), string(isFail), string(isUnknown)}
+// validateStep checks the rules, headers and templates of one request. results lists the meanings
+// that its rules may use besides ok, fail and unknown.
+func (s *spec) validateStep(errs *validationErrors, r *opSpec, results ...meaning) {
+	words := []string{string(meansOK), string(meansFail), string(meansUnknown)}
 	for _, m := range results {
 		if !slices.Contains(words, string(m)) {
 			words = append(words, string(m))
 		}
 	}
-	wrong.add(len(r.Answers) == 0, r.From, "\"answers\" needs a rule with \"is: ok\"")
+	errs.addIf(len(r.Answers) == 0, r.From, "\"answers\" needs a rule with \"is: ok\"")
 	for _, rule := range r.Answers {
-		wrong.add(!slices.Contains(words, string(rule.Is)), rule.From.At("is"), "%q: want one of %s",
+		errs.addIf(!slices.Contains(words, string(rule.Is)), rule.From.At("is"), "%q: want one of %s",
 			rule.Is, strings.Join(words, ", "))
-		s.validateTemplates(wrong, answer{}, rule.When.text)
+		s.validateTemplates(errs, responseData{}, rule.When.fileTemplate)
 	}
 	for header, t := range r.Headers {
-		wrong.add(badHeader(header), r.From.At("headers").At(header), "want a name like If-Match")
-		s.validateTemplates(wrong, question{}, t)
+		errs.addIf(invalidHeaderName(header), r.From.At("headers").At(header),
+			"want a name like If-Match")
+		s.validateTemplates(errs, requestData{}, t)
 	}
-	s.validateTemplates(wrong, question{}, r.Path, r.Body)
-	s.validateTemplates(wrong, answer{}, r.Value)
+	s.validateTemplates(errs, requestData{}, r.Path, r.Body)
+	s.validateTemplates(errs, responseData{}, r.Value)
 }
 
 // validateTemplates checks the names in templates that are executed with data.
-func (s *spec) validateTemplates(wrong *mistakes, data any, all ...text) {
+func (s *spec) validateTemplates(errs *validationErrors, data any, all ...fileTemplate) {
 	options := map[string]string{}
 	maps.Copy(options, s.Options)
-	if _, answered := data.(answer); answered {
+	if _, isResponse := data.(responseData); isResponse {
 		options = nil // a missing option is an empty text in the template of a response
 	}
 	for _, t := range all {
 		if err := t.checkNames(data, options, s.kindNames()...); err != nil {
-			*wrong = append(*wrong, t.from.Wrong(err))
+			*errs = append(*errs, t.from.Wrong(err))
 		}
 	}
 }

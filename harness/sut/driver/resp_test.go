@@ -138,16 +138,16 @@ func TestSequenceFailsOnlyIfNothingCanHaveHappened(t *testing.T) {
 		name, file, last, reply string
 		want                    meaning
 	}{
-		{"all succeed", respFile, "EXEC", "*1\r\n+OK\r\n", isOK},
-		{"the read finds another value", respFile, "GET k", "+7\r\n", isOther},
-		{"a preparation gets no answer", respFile, "MULTI", "", isFail},
-		{"the last request is refused", respFile, "EXEC", "*-1\r\n", isFail},
-		{"the last request gets no answer", respFile, "EXEC", "", isUnknown},
-		{"a first change is refused", changing, "WATCH k", "-NOLEADER\r\n", isFail},
-		{"a first change gets no answer", changing, "WATCH k", "", isUnknown},
-		{"a refusal after a change", changing, "EXEC", "*-1\r\n", isUnknown},
-		{"no answer to a preparation after a change", changing, "MULTI", "", isUnknown},
-		{"another value after a change", changing, "GET k", "+7\r\n", isUnknown},
+		{"all succeed", respFile, "EXEC", "*1\r\n+OK\r\n", meansOK},
+		{"the read finds another value", respFile, "GET k", "+7\r\n", meansMismatch},
+		{"a preparation gets no answer", respFile, "MULTI", "", meansFail},
+		{"the last request is refused", respFile, "EXEC", "*-1\r\n", meansFail},
+		{"the last request gets no answer", respFile, "EXEC", "", meansUnknown},
+		{"a first change is refused", changing, "WATCH k", "-NOLEADER\r\n", meansFail},
+		{"a first change gets no answer", changing, "WATCH k", "", meansUnknown},
+		{"a refusal after a change", changing, "EXEC", "*-1\r\n", meansUnknown},
+		{"no answer to a preparation after a change", changing, "MULTI", "", meansUnknown},
+		{"another value after a change", changing, "GET k", "+7\r\n", meansUnknown},
 	} {
 		kv, log := serveRESP(t, open(t, c.file, nil), func(command string) string {
 			if command == c.last {
@@ -158,15 +158,15 @@ func TestSequenceFailsOnlyIfNothingCanHaveHappened(t *testing.T) {
 		result, err := kv.CAS(t.Context(), "k", "1", "2")
 		got := meaningOfError(err)
 		if result.Found != nil && result.Found.Data == "7" {
-			got = isOther
+			got = meansMismatch
 		}
 		// An operation that ends early must leave no WATCH or MULTI to the next operation.
 		want := "connect," + strings.Join(all[:slices.Index(all, c.last)+1], ",")
-		if c.want != isOK {
+		if c.want != meansOK {
 			want += ",connect"
 		}
 		_, _ = kv.Get(t.Context(), "next")
-		if want += ",GET next"; got != c.want || result.Swapped != (got == isOK) || log() != want {
+		if want += ",GET next"; got != c.want || result.Swapped != (got == meansOK) || log() != want {
 			t.Errorf("%s: got %s (%v) after %q, want %s after %q", c.name, got, err, log(), c.want, want)
 		}
 	}
@@ -175,10 +175,10 @@ func TestSequenceFailsOnlyIfNothingCanHaveHappened(t *testing.T) {
 func TestUnansweredPreparationIsNotARefusal(t *testing.T) {
 	s := open(t, "serves: leader"+strings.Replace(respFile, "get:",
 		"get:\n  before: {resp: AUTH, prepares: true, answers: [{is: ok}]}", 1), nil)
-	s.ready["n2"] = true
+	s.passedProbe["n2"] = true
 	for reply, serves := range map[string]bool{"-NOLEADER\r\n": true, "": false} {
 		kv, _ := serveRESP(t, s, func(string) string { return reply })
-		if _, err := kv.Get(t.Context(), "k"); (s.allowRefusal(err) == nil) != serves {
+		if _, err := kv.Get(t.Context(), "k"); (s.ignoreFollowerRefusal(err) == nil) != serves {
 			t.Errorf("%q: got %v, want it to count as a refusal: %v", reply, err, serves)
 		}
 	}

@@ -26,9 +26,9 @@ func TestSchemaHasAllOperations(t *testing.T) {
 				key, got, want)
 		}
 	}
-	expect(file, "operations", furtherOperations())
+	expect(file, "operations", extraOperations())
 	expect(file, "versions", basicOperations())
-	for name, operations := range wholeOperations() {
+	for name, operations := range nativeOperations() {
 		expect(file.Properties["workloads"], name, operations)
 	}
 }

@@ -9,7 +9,7 @@ import (
 // options used in credentials, and the options that the file lists.
 func (s *System) Secrets() map[string]string {
 	secrets := map[string]string{}
-	for _, name := range append(s.spec.credentials(), s.spec.Secret...) {
+	for _, name := range append(s.spec.credentialOptions(), s.spec.Secret...) {
 		secrets[name] = s.options[name]
 	}
 	return secrets
@@ -18,8 +18,8 @@ func (s *System) Secrets() map[string]string {
 // usedOption matches the options in a template.
 var usedOption = regexp.MustCompile(`\.Options(?:\.(\w+)| "([^"]+)")`)
 
-// options returns the options that a template uses.
-func (t text) options() (names []string) {
+// usedOptions returns the options that a template uses.
+func (t fileTemplate) usedOptions() (names []string) {
 	if t.Template == nil { // a key without a value
 		return nil
 	}
@@ -29,20 +29,20 @@ func (t text) options() (names []string) {
 	return names
 }
 
-// credentials returns the options used in a SQL password, or in headers with credentials.
-func (s *spec) credentials() (names []string) {
+// credentialOptions returns the options used in a SQL password, or in headers with credentials.
+func (s *spec) credentialOptions() (names []string) {
 	if db := s.sql(); db != nil {
-		names = db.Password.options()
+		names = db.Password.usedOptions()
 	}
 	all := []headers{s.Headers}
 	for _, r := range s.allRequests() {
 		all = append(all, r.Headers)
 	}
-	for _, of := range all {
-		for header, t := range of {
+	for _, group := range all {
+		for header, t := range group {
 			switch http.CanonicalHeaderKey(header) {
 			case "Authorization", "Proxy-Authorization", "Cookie":
-				names = append(names, t.options()...)
+				names = append(names, t.usedOptions()...)
 			}
 		}
 	}

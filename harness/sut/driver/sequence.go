@@ -18,36 +18,41 @@ const maxRedirects = 5
 // do carries out an operation: it sends the requests in op.Before and then op itself, and returns
 // the last response and its meaning. The error is definite if the operation certainly did not
 // happen.
-func (c *requestConn) do(ctx context.Context, op *opSpec, q question) (answer, meaning, error) {
-	o := c.doAt(ctx, op, q, c.at.Node)
-	return o.answer, o.is, o.err
+func (c *requestConn) do(
+	ctx context.Context, op *opSpec, req requestData,
+) (responseData, meaning, error) {
+	resp := c.doAt(ctx, op, req, c.nodeData.Node)
+	return resp.responseData, resp.meaning, resp.err
 }
 
-// doAt carries out an operation at a node. After a redirect it begins again at the other node.
-func (c *requestConn) doAt(ctx context.Context, op *opSpec, q question, at node) classifiedAnswer {
+// doAt is like do, but starts at the given node. After a redirect, it restarts the operation at the
+// node that the redirect names.
+func (c *requestConn) doAt(
+	ctx context.Context, op *opSpec, req requestData, target node,
+) classifiedResponse {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	q.place = c.at
+	req.nodeData = c.nodeData
 	paths := map[*opSpec]string{} // the paths that redirects have named
 	for redirects := 0; ; redirects++ {
-		o := c.sendAndRepair(ctx, op, q, at, paths)
-		if o.err == nil {
-			exchange.NoteOrigin(ctx, exchange.Origin{Node: at.ID, Read: o.request != op})
+		resp := c.sendAndRepair(ctx, op, req, target, paths)
+		if resp.err == nil {
+			exchange.NoteOrigin(ctx, exchange.Origin{Node: target.ID, Read: resp.request != op})
 		}
-		if o.is != isFail || o.rule.Redirect.Template == nil {
-			return o
+		if resp.meaning != meansFail || resp.rule.Redirect.Template == nil {
+			return resp
 		}
-		to, err := c.system.redirect(o, at, c.at.all)
+		to, err := c.system.redirectTarget(resp, target, c.nodeData.all)
 		if err == nil && redirects == maxRedirects {
 			err = fmt.Errorf("there were already %d redirects", redirects)
 		}
 		if err != nil {
-			o.err = fmt.Errorf("%w; not followed: %w", o.err, err)
-			return o
+			resp.err = fmt.Errorf("%w; not followed: %w", resp.err, err)
+			return resp
 		}
-		exchange.NoteRedirects(ctx, exchange.Redirect{From: at.ID, To: to.node.ID,
-			Error: fmt.Sprintf("%.200s", o.err)})
-		at, paths[o.request] = to.node, to.path
+		exchange.NoteRedirects(ctx, exchange.Redirect{From: target.ID, To: to.node.ID,
+			Error: fmt.Sprintf("%.200s", resp.err)})
+		target, paths[resp.request] = to.node, to.path
 	}
 }
 
@@ -59,14 +64,15 @@ func (c *requestConn) doAt(ctx context.Context, op *opSpec, q question, at node)
 //     definite, even a timeout.
 //  3. Otherwise the meaning of the response is the meaning of the operation.
 func (c *requestConn) sendSequence(
-	ctx context.Context, op *opSpec, q question, at node, paths map[*opSpec]string,
-) (o classifiedAnswer) {
+	ctx context.Context, op *opSpec, req requestData, target node, paths map[*opSpec]string,
+) (resp classifiedResponse) {
 	c.eachStateful(statefulSender.Refresh)
-	q.Kept = c.system.keptValues(at)
+	req.Kept = c.system.keptValues(target)
 	changed := false
 	for _, r := range append(slices.Clip(op.Before), op) {
-		if o = c.sendAndClassify(ctx, op.From.Key, r, q, destination{at, paths[r]}); o.is == isOK {
-			maps.Copy(q.Kept, o.kept)
+		resp = c.sendAndClassify(ctx, op.From.Key, r, req, destination{target, paths[r]})
+		if resp.meaning == meansOK {
+			maps.Copy(req.Kept, resp.kept)
 			changed = changed || !r.Prepares
 			continue
 		}
@@ -75,46 +81,52 @@ func (c *requestConn) sendSequence(
 		}
 		switch {
 		case changed:
-			return classifiedAnswer{answer: o.answer, is: isUnknown, err: partlyDone(o)}
-		case r.Prepares && o.is == isUnknown:
-			o.is, o.err = isFail, sut.Failed(unprepared{o.err})
+			return classifiedResponse{responseData: resp.responseData, meaning: meansUnknown,
+				err: partialWriteError(resp)}
+		case r.Prepares && resp.meaning == meansUnknown:
+			resp.meaning, resp.err = meansFail, sut.Failed(preparationError{resp.err})
 		}
-		return o
+		return resp
 	}
-	o.kept = q.Kept
-	return o
+	resp.kept = req.Kept
+	return resp
 }
 
-// unprepared marks the error of a preparation whose own outcome is unknown. The operation has
-// failed, but the node has not refused it, and may not even have responded.
-type unprepared struct{ error }
+// preparationError marks the error of a request with "prepares: true" whose outcome is unknown. The
+// operation as a whole has certainly failed, but the error is not a refusal: the node may not even
+// have responded.
+type preparationError struct{ error }
 
-func (u unprepared) Unwrap() error { return u.error }
+func (u preparationError) Unwrap() error { return u.error }
 
-// partlyDone returns the error of an operation that stopped after a request that changes something.
-// The error does not wrap o.err, which may be definite, but keeps its other marks.
-func partlyDone(o classifiedAnswer) error {
-	why := "the answer means " + string(o.is)
-	if o.err != nil {
-		why = o.err.Error()
+// partialWriteError returns the error of an operation that stopped after one of its requests had
+// changed something. The outcome is unknown, so the error must not wrap the last request's error,
+// which may be definite. It keeps the other marks of that error, such as [sut.Own].
+func partialWriteError(resp classifiedResponse) error {
+	why := "the answer means " + string(resp.meaning)
+	if resp.err != nil {
+		why = resp.err.Error()
 	}
 	err := fmt.Errorf("the operation may be partly done: an earlier request (not marked "+
 		"\"prepares\") succeeded, but a later request failed: %s", why)
 	switch {
-	case sut.IsHopeless(o.err):
+	case sut.IsHopeless(resp.err):
 		return sut.Hopeless(err)
-	case sut.IsOwn(o.err):
+	case sut.IsOwn(resp.err):
 		return sut.Own(err)
-	case sut.IsUnreadable(o.err):
+	case sut.IsUnreadable(resp.err):
 		return sut.Unreadable(err)
 	}
 	return err
 }
 
-// redirect returns the destination that the rule finds in a response of the node from. The
-// destination is always a node of the cluster, and a port in the response at most identifies it.
-func (s *System) redirect(o classifiedAnswer, from node, nodes []node) (destination, error) {
-	target, err := o.rule.Redirect.fillOptional(o.answer)
+// redirectTarget returns the destination of a redirect that the node from has sent. The destination
+// is always one of nodes. A port in the response is used only to identify the node, and is never
+// dialed.
+func (s *System) redirectTarget(
+	resp classifiedResponse, from node, nodes []node,
+) (destination, error) {
+	target, err := resp.rule.Redirect.renderOptional(resp.responseData)
 	if err != nil {
 		return destination{}, err
 	}
@@ -127,7 +139,7 @@ func (s *System) redirect(o classifiedAnswer, from node, nodes []node) (destinat
 			return to, nil
 		}
 	}
-	if from.ID == string(s.spec.Attach.balancer()) {
+	if from.ID == string(s.spec.Attach.balancerID()) {
 		nodes = []node{from} // clients never bypass a load balancer
 	}
 	if i := s.findNode(host, nodes); i >= 0 {

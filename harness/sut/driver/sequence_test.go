@@ -37,7 +37,7 @@ func record(t *testing.T, lines *[]string) context.Context {
 
 func TestInitLeavesOutNodesThatJoinLater(t *testing.T) {
 	s := open(t, file+"init: [{for: all, path: /unseal, answers: [{status: [200], is: ok}]}]\n", nil)
-	s.founders = 1
+	s.initialNodes = 1
 	nodes := serveNodes(t, s, func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, "{}")
 	})
@@ -129,13 +129,13 @@ func TestRedirectsStayInTheCluster(t *testing.T) {
 		want           string
 		is             meaning
 	}{
-		{rule, "http://n2:9/other?a=b", 1, "n1 /put,n2 /other?a=b", isOK},
-		{rule, "n2:9", 1, "n1 /put,n2 /put", isOK},
-		{rule, "/other", 1, "n1 /put,n1 /other", isOK},
-		{rule, "http://n3/put", 1, "n1 /put", isFail},
-		{rule, "", 1, "n1 /put", isFail},
-		{rule, "n2", 100, "n1 /put" + strings.Repeat(",n2 /put", maxRedirects), isFail},
-		{"", "/other", 1, "n1 /put", isUnknown},
+		{rule, "http://n2:9/other?a=b", 1, "n1 /put,n2 /other?a=b", meansOK},
+		{rule, "n2:9", 1, "n1 /put,n2 /put", meansOK},
+		{rule, "/other", 1, "n1 /put,n1 /other", meansOK},
+		{rule, "http://n3/put", 1, "n1 /put", meansFail},
+		{rule, "", 1, "n1 /put", meansFail},
+		{rule, "n2", 100, "n1 /put" + strings.Repeat(",n2 /put", maxRedirects), meansFail},
+		{"", "/other", 1, "n1 /put", meansUnknown},
 	} {
 		s := open(t, strings.Replace(file, "{status: [200, 204]", c.rule+"{status: [200]", 1), nil)
 		var requests atomic.Int32

@@ -10,11 +10,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// initSpec is a step of the setup of a cluster.
+// initSpec is a step under the key "init": a request that sets up a new cluster, or logs in.
 type initSpec struct {
 	opSpec
-	// For names the nodes that the step is done for, each of which is .Node in turn: "first" (the
-	// default), "others" or "all" of the voters, or the name of a kind.
+	// For selects the nodes for which the step runs: "first" (the default), "others" or "all" of the
+	// voters, or the name of a kind. Templates see each of these nodes in turn as .Node.
 	For string `json:"for"`
 	// At is "first" if the requests go to the first node instead of .Node.
 	At string `json:"at"`
@@ -24,7 +24,8 @@ type initSpec struct {
 
 func (step *initSpec) isForFirst() bool { return step.For == "" || step.For == firstNode }
 
-// keptNames returns the names of the values that the step keeps.
+// keptNames returns the names under the step's "keep" keys, which save values from a response, such
+// as a token, for later requests.
 func (step *initSpec) keptNames() (names []string) {
 	for _, r := range step.Before {
 		names = slices.AppendSeq(names, maps.Keys(r.Keep))
@@ -32,8 +33,8 @@ func (step *initSpec) keptNames() (names []string) {
 	return slices.AppendSeq(names, maps.Keys(step.Keep))
 }
 
-// isStep reports whether op is a step of init.
-func (s *spec) isStep(op *opSpec) bool {
+// isInitStep reports whether op is a step of init.
+func (s *spec) isInitStep(op *opSpec) bool {
 	return slices.ContainsFunc(s.Init, func(step *initSpec) bool {
 		return step != nil && &step.opSpec == op
 	})
@@ -44,23 +45,24 @@ const firstNode, otherNodes, allNodes = "first", "others", "all"
 
 // setupState is the progress of the steps in init.
 type setupState struct {
-	running bool // a call of initialise is sending requests
-	done    int  // the number of steps that have succeeded, counted once for each of their nodes
+	running   bool // a call of initialise is sending requests
+	stepsDone int  // the number of steps that have succeeded, counted once for each of their nodes
 
 	nodes  []sut.Node        // including the nodes that may join later
-	kept   map[string]string // the latest values
+	kept   map[string]string // the latest values saved by "keep", by name
 	byNode map[string]*nodeSetup
 }
 
-// nodeSetup is the state of the steps that can be repeated for a node.
+// nodeSetup is the state of init for one node. It differs between nodes because steps, such as a
+// login, can be repeated for a single node; see [System.repair].
 type nodeSetup struct {
 	kept      map[string]string // overrides [setupState.kept] in requests to the node
 	repairs   int               // how often steps have been repeated with success
-	repairing chan struct{}     // holds an element while steps are being repeated
+	repairing chan struct{}     // a lock that is held while steps are being repeated
 }
 
-// of returns the state of the node with the given ID.
-func (st *setupState) of(id string) *nodeSetup {
+// forNode returns the state of the node with the given ID.
+func (st *setupState) forNode(id string) *nodeSetup {
 	if st.byNode == nil {
 		st.byNode = map[string]*nodeSetup{}
 	}
@@ -70,9 +72,10 @@ func (st *setupState) of(id string) *nodeSetup {
 	return st.byNode[id]
 }
 
-// complete records that a step has succeeded for n, the ith of its nodes.
-func (st *setupState) complete(step *initSpec, i int, n sut.Node, values map[string]string) {
-	st.done++
+// recordSuccess records that a step has succeeded for n, and saves its values. i is the index of n
+// among the nodes for which the step runs.
+func (st *setupState) recordSuccess(step *initSpec, i int, n sut.Node, values map[string]string) {
+	st.stepsDone++
 	if st.kept == nil {
 		st.kept = map[string]string{}
 	}
@@ -84,7 +87,7 @@ func (st *setupState) complete(step *initSpec, i int, n sut.Node, values map[str
 			}
 		}
 		if len(step.symptoms()) > 0 {
-			st.of(string(n.ID)).kept[name] = values[name]
+			st.forNode(string(n.ID)).kept[name] = values[name]
 		}
 	}
 }
@@ -92,21 +95,21 @@ func (st *setupState) complete(step *initSpec, i int, n sut.Node, values map[str
 // nodesFor returns the nodes that a step is done for.
 func (s *System) nodesFor(step *initSpec, all []sut.Node) []sut.Node {
 	return slices.DeleteFunc(slices.Clone(all), func(n sut.Node) bool {
-		switch of := s.nodeOf(n, all); step.For {
+		switch data := s.nodeOf(n, all); step.For {
 		case "", firstNode:
 			return n != all[0]
 		case otherNodes:
-			return n == all[0] || !s.spec.votes(of)
+			return n == all[0] || !s.spec.votes(data)
 		case allNodes:
-			return !s.spec.votes(of)
+			return !s.spec.votes(data)
 		default:
-			return of.Kind != step.For
+			return data.Kind != step.For
 		}
 	})
 }
 
-// initialise continues the setup if n is the first node. A step that has succeeded is not sent
-// again: a store may refuse to be initialised twice, and hands out its keys only once.
+// initialise runs the remaining steps of init if n is the first node. A step that has succeeded is
+// not sent again: a store may refuse to be initialised twice, or return its credentials only once.
 func (s *System) initialise(ctx context.Context, n sut.Node) error {
 	s.mu.Lock()
 	nodes, state := s.nodes, s.setup
@@ -117,22 +120,22 @@ func (s *System) initialise(ctx context.Context, n sut.Node) error {
 		nodes = nodes[len(nodes)-1:] // the load balancer stands in for all nodes
 	}
 	s.setup.nodes = nodes
-	if s.founders > 0 { // the other nodes have no process yet
-		nodes = nodes[:min(s.founders, len(nodes))]
+	if s.initialNodes > 0 { // the other nodes have no process yet
+		nodes = nodes[:min(s.initialNodes, len(nodes))]
 	}
-	mine := len(s.spec.Init) > 0 && !s.begun && nodes[0] == n
-	s.setup.running = state.running || mine
+	shouldRun := len(s.spec.Init) > 0 && !s.initialised && nodes[0] == n
+	s.setup.running = state.running || shouldRun
 	s.mu.Unlock()
-	if !mine {
+	if !shouldRun {
 		return nil
 	}
 	if state.running {
 		return errors.New("the cluster is being initialised")
 	}
-	err := s.continueSetup(ctx, nodes, state.done)
+	err := s.continueSetup(ctx, nodes, state.stepsDone)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.setup.running, s.begun = false, err == nil
+	s.setup.running, s.initialised = false, err == nil
 	return err
 }
 
@@ -143,12 +146,13 @@ func (s *System) continueSetup(ctx context.Context, nodes []sut.Node, skip int) 
 			if skip--; skip >= 0 {
 				continue
 			}
-			o := s.sendStep(ctx, step, n, nodes)
-			if o.err != nil {
-				return fmt.Errorf("initialise the cluster: %s, for %s: %w", step.From.Position(), n.ID, o.err)
+			resp := s.sendStep(ctx, step, n, nodes)
+			if resp.err != nil {
+				return fmt.Errorf("initialise the cluster: %s, for %s: %w", step.From.Position(), n.ID,
+					resp.err)
 			}
 			s.mu.Lock()
-			s.setup.complete(step, i, n, o.kept)
+			s.setup.recordSuccess(step, i, n, resp.kept)
 			s.mu.Unlock()
 		}
 	}
@@ -158,14 +162,14 @@ func (s *System) continueSetup(ctx context.Context, nodes []sut.Node, skip int) 
 // sendStep carries out a step for n.
 func (s *System) sendStep(
 	ctx context.Context, step *initSpec, n sut.Node, all []sut.Node,
-) classifiedAnswer {
+) classifiedResponse {
 	c := s.requestConn(n)
 	defer c.Close()
-	at := c.at.Node
+	at := c.nodeData.Node
 	if step.At == firstNode {
-		at = s.placeOf(all[0]).Node
+		at = s.nodeDataOf(all[0]).Node
 	}
-	return c.doAt(ctx, &step.opSpec, question{}, at)
+	return c.doAt(ctx, &step.opSpec, requestData{}, at)
 }
 
 // keptValues returns a copy of the values that init keeps, for a request to n. A value is empty
@@ -179,7 +183,7 @@ func (s *System) keptValues(n node) map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.Copy(kept, s.setup.kept)
-	maps.Copy(kept, s.setup.of(n.ID).kept)
+	maps.Copy(kept, s.setup.forNode(n.ID).kept)
 	return kept
 }
 
@@ -192,20 +196,20 @@ func (s *spec) keptByInit() (names []string) {
 }
 
 // validateInit checks the steps of init.
-func (s *spec) validateInit(wrong *mistakes) {
+func (s *spec) validateInit(errs *validationErrors) {
 	for i, step := range s.Init {
 		if step == nil {
-			wrong.add(true, s.From.At("init").List()[i], "want a request")
+			errs.addIf(true, s.From.At("init").List()[i], "want a request")
 			continue
 		}
-		wrong.add(!slices.Contains(append(s.kindNames(), "", firstNode, otherNodes, allNodes), step.For),
+		errs.addIf(!slices.Contains(append(s.kindNames(), "", firstNode, otherNodes, allNodes), step.For),
 			step.From.At("for"), "%q: want first, others or all, or the name of a kind", step.For)
-		wrong.add(step.At != "" && step.At != firstNode, step.From.At("at"), "%q: want first", step.At)
-		s.validateStep(wrong, &step.opSpec)
-		for _, y := range step.RepeatIf {
-			wrong.add(len(y.Status) == 0 && y.When.Template == nil, y.From,
+		errs.addIf(step.At != "" && step.At != firstNode, step.From.At("at"), "%q: want first", step.At)
+		s.validateStep(errs, &step.opSpec)
+		for _, sym := range step.RepeatIf {
+			errs.addIf(len(sym.Status) == 0 && sym.When.Template == nil, sym.From,
 				`want "status" or "when", to match the responses of a node that needs this step again`)
-			s.validateTemplates(wrong, answer{}, y.When.text)
+			s.validateTemplates(errs, responseData{}, sym.When.fileTemplate)
 		}
 	}
 }

@@ -14,28 +14,30 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
-// symptom describes responses which show that a node needs a step of init again. Steps are repeated
-// by symptom, so that the cause does not matter: an expired token, a restart by anyone, a new node.
+// symptom is an entry of "repeat_if". It matches responses which show that a node needs a step of
+// "init" again; repeating such steps is called a repair. Reacting to responses covers every cause
+// alike: an expired token, a restart, or a new node.
 type symptom struct {
 	From   document.Value
 	Status []int     `json:"status"`
 	When   predicate `json:"when"`
 }
 
-func (y symptom) matches(a answer) bool {
-	if len(y.Status) > 0 && (a.request == nil || !slices.Contains(y.Status, a.Status)) {
+func (sym symptom) matches(a responseData) bool {
+	if len(sym.Status) > 0 && (a.request == nil || !slices.Contains(sym.Status, a.Status)) {
 		return false
 	}
-	holds, err := y.When.holds(a)
+	holds, err := sym.When.holds(a)
 	return holds && err == nil
 }
 
 // loginName matches the HTTP path or the gRPC method of a login.
 var loginName = regexp.MustCompile(`(?i)^[^?]*/(login|signin|authenticate)/?($|\?)`)
 
-// symptoms returns the responses after which the step is repeated. Only a login has a default. That
-// a step returns a token is not enough: a step that initialises a cluster may do so too, and would
-// form a second cluster on a node without data.
+// symptoms returns the conditions under which the step is repeated. Without "repeat_if", only a
+// step whose path or method looks like a login is repeated. Saving a token does not make a step a
+// login: a step that initialises the cluster may save one too, and repeating it on an empty node
+// would form a second cluster.
 func (step *initSpec) symptoms() []symptom {
 	if step.RepeatIf != nil || len(step.Keep) == 0 || len(step.Before) > 0 {
 		return step.RepeatIf
@@ -51,98 +53,102 @@ func (step *initSpec) symptoms() []symptom {
 }
 
 // stepsNeededAfter returns the steps of init whose symptoms match a response.
-func (s *spec) stepsNeededAfter(a answer) (steps []*initSpec) {
+func (s *spec) stepsNeededAfter(a responseData) (steps []*initSpec) {
 	for _, step := range s.Init {
-		if slices.ContainsFunc(step.symptoms(), func(y symptom) bool { return y.matches(a) }) {
+		if slices.ContainsFunc(step.symptoms(), func(sym symptom) bool { return sym.matches(a) }) {
 			steps = append(steps, step)
 		}
 	}
 	return steps
 }
 
-// maxRepairs is how often one operation makes steps repeat. A node may need to be unsealed, then
-// refuse the token of another node, and then need a login.
+// maxRepairs limits the repairs during one operation. Three may be needed: to unseal the node, to
+// try the token of another node, and to log in.
 const maxRepairs = 3
 
 // sendAndRepair is like [requestConn.sendSequence], but repeats the steps of init that the response
 // calls for. It then sends the operation again, if the operation has certainly had no effect.
 func (c *requestConn) sendAndRepair(
-	ctx context.Context, op *opSpec, q question, at node, paths map[*opSpec]string,
-) classifiedAnswer {
-	if len(c.spec.Init) == 0 || c.spec.isStep(op) {
-		return c.sendSequence(ctx, op, q, at, paths)
+	ctx context.Context, op *opSpec, req requestData, at node, paths map[*opSpec]string,
+) classifiedResponse {
+	if len(c.spec.Init) == 0 || c.spec.isInitStep(op) {
+		return c.sendSequence(ctx, op, req, at, paths)
 	}
 	for repairs := 0; ; repairs++ {
-		seen, begun := c.system.repairsOf(at)
-		o := c.sendSequence(ctx, op, q, at, paths)
-		if !begun || o.request == nil {
-			return o
+		seen, initialised := c.system.repairCount(at)
+		resp := c.sendSequence(ctx, op, req, at, paths)
+		if !initialised || resp.request == nil {
+			return resp
 		}
-		steps := c.spec.stepsNeededAfter(o.answer)
+		steps := c.spec.stepsNeededAfter(resp.responseData)
 		if len(steps) == 0 {
-			return c.spec.suggestRepeat(o)
+			return c.spec.suggestRepeat(resp)
 		}
 		if repairs == maxRepairs {
-			return o.withNote("repeating the steps of init did not help")
+			return resp.withNote("repeating the steps of init did not help")
 		}
 		if err := c.system.repair(ctx, at, steps, seen); err != nil {
-			return o.withNote(err.Error())
+			return resp.withNote(err.Error())
 		}
 		changes := func(r *opSpec) bool { return !r.Prepares }
-		if o.is != isFail && (!q.readOnly || slices.ContainsFunc(op.Before, changes)) {
-			return o
+		mayWrite := !req.readOnly || slices.ContainsFunc(op.Before, changes)
+		if resp.meaning != meansFail && mayWrite {
+			return resp
 		}
 	}
 }
 
-// withNote adds a note to the error of o, if there is one. The note is a text, because the definite
-// error of a step must not make the error of an operation definite.
-func (o classifiedAnswer) withNote(note string) classifiedAnswer {
-	if o.err != nil {
-		o.err = fmt.Errorf("%w; %s", o.err, note)
+// withNote appends a note to the error, if there is one. It takes a string because wrapping the
+// definite error of a step would make the operation's error definite too.
+func (resp classifiedResponse) withNote(note string) classifiedResponse {
+	if resp.err != nil {
+		resp.err = fmt.Errorf("%w; %s", resp.err, note)
 	}
-	return o
+	return resp
 }
 
-// suggestRepeat adds advice to a response that may have refused a token from init.
-func (s *spec) suggestRepeat(o classifiedAnswer) classifiedAnswer {
+// suggestRepeat adds advice about "repeat_if" to the error if the node may have rejected a token
+// from init.
+func (s *spec) suggestRepeat(resp classifiedResponse) classifiedResponse {
 	refusals := []int{http.StatusUnauthorized, http.StatusForbidden, grpcUnauthenticated}
-	if !slices.Contains(refusals, o.Status) || len(s.keptByInit()) == 0 {
-		return o
+	if !slices.Contains(refusals, resp.Status) || len(s.keptByInit()) == 0 {
+		return resp
 	}
-	return o.withNote(fmt.Sprintf(
-		"if a login under init has expired, give it \"repeat_if: {status: [%d]}\"", o.Status))
+	return resp.withNote(fmt.Sprintf(
+		"if a login under init has expired, give it \"repeat_if: {status: [%d]}\"", resp.Status))
 }
 
-// repairAfterError repeats the steps whose symptoms match the text of a status error that is not a
-// response, such as a refused connection or the error of a client program. It returns statusErr.
+// repairAfterError handles a status request that failed without a response, for example with a
+// refused connection or an error of the client program. It repeats the steps whose symptoms match
+// the text of statusErr, and returns statusErr.
 func (s *System) repairAfterError(ctx context.Context, n sut.Node, statusErr error) error {
-	at := s.placeOf(n)
-	seen, begun := s.repairsOf(at.Node)
-	if _, responded := errors.AsType[answerError](statusErr); responded || !begun {
+	at := s.nodeDataOf(n)
+	seen, initialised := s.repairCount(at.Node)
+	if _, responded := errors.AsType[responseError](statusErr); responded || !initialised {
 		return statusErr
 	}
-	steps := s.spec.stepsNeededAfter(answer{question: question{place: at}, Body: statusErr.Error()})
+	steps := s.spec.stepsNeededAfter(responseData{requestData: requestData{nodeData: at},
+		Body: statusErr.Error()})
 	if len(steps) > 0 {
 		if err := s.repair(ctx, at.Node, steps, seen); err != nil {
-			return classifiedAnswer{err: statusErr}.withNote(err.Error()).err
+			return classifiedResponse{err: statusErr}.withNote(err.Error()).err
 		}
 	}
 	return statusErr
 }
 
-// repairsOf returns the number of repairs of n, and whether init has finished.
-func (s *System) repairsOf(n node) (repairs int, begun bool) {
+// repairCount returns the number of repairs of n, and whether init has finished.
+func (s *System) repairCount(n node) (repairs int, initialised bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.setup.of(n.ID).repairs, s.begun
+	return s.setup.forNode(n.ID).repairs, s.initialised
 }
 
 // repair repeats steps for n. seen is the number of repairs of n before the request that showed the
 // symptom; if another client has repaired n since, repair does nothing.
 func (s *System) repair(ctx context.Context, n node, steps []*initSpec, seen int) error {
 	s.mu.Lock()
-	state := s.setup.of(n.ID)
+	state := s.setup.forNode(n.ID)
 	s.mu.Unlock()
 	select {
 	case state.repairing <- struct{}{}:
@@ -150,21 +156,21 @@ func (s *System) repair(ctx context.Context, n node, steps []*initSpec, seen int
 	case <-ctx.Done():
 		return fmt.Errorf("wait for a repeated step of init: %w", context.Cause(ctx))
 	}
-	if repairs, _ := s.repairsOf(n); repairs != seen {
+	if repairs, _ := s.repairCount(n); repairs != seen {
 		return nil
 	}
 	// The responses to the steps must not be taken for the response to the operation.
 	ctx, _ = exchange.WithOrigin(exchange.WithObserver(ctx, nil), "")
-	o := s.repeatSteps(ctx, n, steps)
-	if o.err != nil && o.request != nil { // a step may need another step first, such as a login
-		others := slices.DeleteFunc(s.spec.stepsNeededAfter(o.answer),
+	resp := s.repeatSteps(ctx, n, steps)
+	if resp.err != nil && resp.request != nil { // a step may need another step first, such as a login
+		others := slices.DeleteFunc(s.spec.stepsNeededAfter(resp.responseData),
 			func(step *initSpec) bool { return slices.Contains(steps, step) })
 		if len(others) > 0 {
-			o = s.repeatSteps(ctx, n, append(others, steps...))
+			resp = s.repeatSteps(ctx, n, append(others, steps...))
 		}
 	}
-	if o.err != nil {
-		return o.err
+	if resp.err != nil {
+		return resp.err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -173,7 +179,7 @@ func (s *System) repair(ctx context.Context, n node, steps []*initSpec, seen int
 }
 
 // repeatSteps repeats steps for n until a step fails, and returns the response to that step.
-func (s *System) repeatSteps(ctx context.Context, n node, steps []*initSpec) classifiedAnswer {
+func (s *System) repeatSteps(ctx context.Context, n node, steps []*initSpec) classifiedResponse {
 	s.mu.Lock()
 	all := s.setup.nodes
 	s.mu.Unlock()
@@ -186,26 +192,26 @@ func (s *System) repeatSteps(ctx context.Context, n node, steps []*initSpec) cla
 		if i < 0 && len(step.Keep) > 0 && len(targets) > 0 {
 			i = 0 // other nodes hand out the tokens for n
 		}
-		if i < 0 || step.isForFirst() && s.adoptLatest(n, step) {
+		if i < 0 || step.isForFirst() && s.adoptLatestValues(n, step) {
 			continue
 		}
-		o := s.sendStep(ctx, step, targets[i], all)
-		if o.err != nil {
-			o.err = fmt.Errorf("repeat the step of init at %s: %w", step.From.Position(), o.err)
-			return o
+		resp := s.sendStep(ctx, step, targets[i], all)
+		if resp.err != nil {
+			resp.err = fmt.Errorf("repeat the step of init at %s: %w", step.From.Position(), resp.err)
+			return resp
 		}
-		s.keepRepeated(n, step, o.kept, all)
+		s.saveRepeatedValues(n, step, resp.kept, all)
 	}
-	return classifiedAnswer{}
+	return classifiedResponse{}
 }
 
-// adoptLatest gives n the latest values of a step, and reports whether n had other values. They are
-// tried before a new login, since only the leader may accept logins, or a login may end the session
-// that the other nodes use.
-func (s *System) adoptLatest(n node, step *initSpec) (adopted bool) {
+// adoptLatestValues replaces the values that n has from a step, such as a token, with the latest
+// values of any node, and reports whether they differed. This is tried before a new login, since
+// only the leader may accept logins, or a login may end the session that other nodes use.
+func (s *System) adoptLatestValues(n node, step *initSpec) (adopted bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	own := s.setup.of(n.ID).kept
+	own := s.setup.forNode(n.ID).kept
 	for _, name := range step.keptNames() {
 		if value, has := own[name]; has && value != s.setup.kept[name] {
 			own[name], adopted = s.setup.kept[name], true
@@ -214,17 +220,19 @@ func (s *System) adoptLatest(n node, step *initSpec) (adopted bool) {
 	return adopted
 }
 
-// keepRepeated saves the values of a step that was repeated for n. The other nodes stay with their
-// values, since a token may be valid only at the node that has issued it.
-func (s *System) keepRepeated(n node, step *initSpec, values map[string]string, all []sut.Node) {
+// saveRepeatedValues saves the values of a step that was repeated for n. The other nodes keep their
+// current values, since a token may be valid only at the node that issued it.
+func (s *System) saveRepeatedValues(
+	n node, step *initSpec, values map[string]string, all []sut.Node,
+) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, other := range all {
-		state, kept := s.setup.of(string(other.ID)), maps.Clone(s.setup.kept)
+		state, kept := s.setup.forNode(string(other.ID)), maps.Clone(s.setup.kept)
 		maps.Copy(kept, state.kept)
 		state.kept = kept
 	}
 	for _, name := range step.keptNames() {
-		s.setup.kept[name], s.setup.of(n.ID).kept[name] = values[name], values[name]
+		s.setup.kept[name], s.setup.forNode(n.ID).kept[name] = values[name], values[name]
 	}
 }

@@ -68,7 +68,7 @@ get: {path: /get, answers: [{status: [200], is: ok}]}
 put: {method: PUT, path: /put, answers: [{status: [200], is: ok}, {status: [401], is: %s}]}
 status: {path: /status, answers: [{status: [200], is: ok}]}
 init: [%s]`, refusal, steps), nil)
-	s.founders = founders
+	s.initialNodes = founders
 	g := &guardedStore{tokens: map[string]string{}}
 	nodes := serveNodes(t, s, g.ServeHTTP)
 	if _, err := s.Status(t.Context(), nodes[0]); err != nil {
@@ -97,21 +97,21 @@ func TestRefusedTokens(t *testing.T) {
 		is          meaning // of the put at n2
 		note        string
 	}{
-		{"an unknown write is not sent again", loginStep, isUnknown, unchanged,
-			"n2/put n2/login n1/put", isUnknown, ""},
-		{"a failed write is sent again", loginStep, isFail, unchanged,
-			"n2/put n2/login n2/put n1/put", isOK, ""},
-		{"nodes share one session", loginStep, isFail, func(g *guardedStore) { g.oneSession = true },
-			"n2/put n2/login n2/put n1/put n1/put", isOK, ""},
-		{"a failed login does not make a write definite", loginStep, isUnknown,
+		{"an unknown write is not sent again", loginStep, meansUnknown, unchanged,
+			"n2/put n2/login n1/put", meansUnknown, ""},
+		{"a failed write is sent again", loginStep, meansFail, unchanged,
+			"n2/put n2/login n2/put n1/put", meansOK, ""},
+		{"nodes share one session", loginStep, meansFail, func(g *guardedStore) { g.oneSession = true },
+			"n2/put n2/login n2/put n1/put n1/put", meansOK, ""},
+		{"a failed login does not make a write definite", loginStep, meansUnknown,
 			func(g *guardedStore) { g.refuseLogins = true },
-			"n2/put n2/login n1/put", isUnknown, "repeat the step of init at"},
-		{"each node has its token from the start", "{for: all, " + loginStep[1:], isFail, unchanged,
-			"n2/put n1/put", isOK, ""},
-		{"a cluster is initialised once", "{path: /init, " + keepsToken + "}", isFail, unchanged,
-			"n2/put n1/put", isFail, "repeat_if: {status: [401]}"},
-		{"the default can be turned off", "{repeat_if: [], " + loginStep[1:], isFail, unchanged,
-			"n2/put n1/put", isFail, ""},
+			"n2/put n2/login n1/put", meansUnknown, "repeat the step of init at"},
+		{"each node has its token from the start", "{for: all, " + loginStep[1:], meansFail, unchanged,
+			"n2/put n1/put", meansOK, ""},
+		{"a cluster is initialised once", "{path: /init, " + keepsToken + "}", meansFail, unchanged,
+			"n2/put n1/put", meansFail, "repeat_if: {status: [401]}"},
+		{"the default can be turned off", "{repeat_if: [], " + loginStep[1:], meansFail, unchanged,
+			"n2/put n1/put", meansFail, ""},
 	} {
 		s, nodes, g := bootGuarded(t, c.steps, c.refusal, 0, c.change)
 		err := dial(t, s, nodes[1]).Put(t.Context(), "k", "1")
@@ -125,7 +125,8 @@ func TestRefusedTokens(t *testing.T) {
 }
 
 func TestClientsShareALogin(t *testing.T) {
-	s, nodes, g := bootGuarded(t, loginStep, isUnknown, 0, func(g *guardedStore) { clear(g.tokens) })
+	s, nodes, g := bootGuarded(t, loginStep, meansUnknown, 0,
+		func(g *guardedStore) { clear(g.tokens) })
 	var wg sync.WaitGroup
 	for range 8 {
 		kv := dial(t, s, nodes[0])
@@ -141,7 +142,7 @@ func TestClientsShareALogin(t *testing.T) {
 }
 
 func TestStatusUnsealsANodeThatJoins(t *testing.T) {
-	s, nodes, g := bootGuarded(t, initStep+","+loginStep+","+unsealStep, isUnknown, 1,
+	s, nodes, g := bootGuarded(t, initStep+","+loginStep+","+unsealStep, meansUnknown, 1,
 		func(g *guardedStore) { g.sealed = "n2" })
 	const want = "n2/status n2/unseal/k n2/login n2/unseal/k n2/status"
 	if _, err := s.Status(t.Context(), nodes[1]); err != nil || g.log() != want {

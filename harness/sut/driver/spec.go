@@ -12,7 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/document"
 )
 
-// spec is the file of a system; docs/SYSTEM_FILES.md describes each field.
+// spec is a decoded system file; docs/SYSTEM_FILES.md describes each key. Here and in the nested
+// types, the field From holds the source of the value, which gives errors their position. The names
+// of the nested types appear in schemas/system.json.
 type spec struct {
 	From document.Value
 
@@ -56,68 +58,73 @@ type spec struct {
 	memberKeys
 	framingKeys
 	faultKeys
-	abilitySpec
+	capabilityKeys
 	variantSpec
 	logSpec
 	promiseSpec
 }
 
+// nodeSpec says how a node is started; see [sut.Command].
 type nodeSpec struct {
-	Entrypoint []text          `json:"entrypoint"`
-	Args       []text          `json:"args"`
-	Env        map[string]text `json:"env"`
-	Data       []text          `json:"data"` // one for all nodes, or one for each
-	WorkDir    string          `json:"workdir"`
-	User       string          `json:"user"`
-	Files      map[string]text `json:"files"`
-	Writable   []string        `json:"writable"`
-	Unconfined *bool           `json:"unconfined"`
+	Entrypoint []fileTemplate          `json:"entrypoint"`
+	Args       []fileTemplate          `json:"args"`
+	Env        map[string]fileTemplate `json:"env"`
+	Data       []fileTemplate          `json:"data"` // one for all nodes, or one for each
+	WorkDir    string                  `json:"workdir"`
+	User       string                  `json:"user"`
+	Files      map[string]fileTemplate `json:"files"`
+	Writable   []string                `json:"writable"`
+	Unconfined *bool                   `json:"unconfined"`
 }
 
-// opSpec is a request with the meaning of its responses. It has the key of one [protocol].
+// opSpec describes a request, and in Answers the rules that classify its responses. Exactly one of
+// Path, GRPC, RESP and SQL is set, and selects the [protocol].
 type opSpec struct {
 	From    document.Value
-	Method  string  `json:"method"`
-	Path    text    `json:"path"`
-	Type    string  `json:"type"`
-	Headers headers `json:"headers"` // override the headers of all requests
-	Body    text    `json:"body"`
-	Answers []rule  `json:"answers"`
-	Value   text    `json:"value"` // the result of a get, or the value that a cas found
+	Method  string       `json:"method"`
+	Path    fileTemplate `json:"path"`
+	Type    string       `json:"type"`
+	Headers headers      `json:"headers"` // override the headers of all requests
+	Body    fileTemplate `json:"body"`
+	Answers []rule       `json:"answers"`
+	Value   fileTemplate `json:"value"` // the result of a get, or the value that a cas found
 
-	GRPC      string `json:"grpc"`      // the name of a method; Body is its message in JSON
-	RESP      []text `json:"resp"`      // a command and its arguments
-	SQL       text   `json:"sql"`       // a statement
-	Port      uint16 `json:"port"`      // overrides the port of the file
-	Plaintext bool   `json:"plaintext"` // the request does not use the file's TLS
+	GRPC      string         `json:"grpc"`      // the name of a method; Body is its message in JSON
+	RESP      []fileTemplate `json:"resp"`      // a command and its arguments
+	SQL       fileTemplate   `json:"sql"`       // a statement
+	Port      uint16         `json:"port"`      // overrides the port of the file
+	Plaintext bool           `json:"plaintext"` // the request does not use the file's TLS
 
 	// Before lists the requests that are sent first; see [requestConn.sendSequence].
 	Before []*opSpec `json:"before"`
 	// Keep names values of an ok response, which later requests find in .Kept.
-	Keep map[string]text `json:"keep"`
+	Keep map[string]fileTemplate `json:"keep"`
 	// Prepares says that the request by itself has no effect, like a read.
 	Prepares bool `json:"prepares"`
 }
 
 // headers are the headers of requests. A header whose template gives "" is not sent.
-type headers map[string]text
+type headers map[string]fileTemplate
 
+// statusSpec is the status request, with templates that extract the fields of [sut.Status].
 type statusSpec struct {
 	opSpec
-	Leader  text `json:"leader"`
-	Term    text `json:"term"`
-	Role    text `json:"role"`
-	Commit  text `json:"commit"`
-	Applied text `json:"applied"`
-	Digest  text `json:"digest"`
-	Version text `json:"version"`
+	Leader  fileTemplate `json:"leader"`
+	Term    fileTemplate `json:"term"`
+	Role    fileTemplate `json:"role"`
+	Commit  fileTemplate `json:"commit"`
+	Applied fileTemplate `json:"applied"`
+	Digest  fileTemplate `json:"digest"`
+	Version fileTemplate `json:"version"`
 }
 
+// programSpec describes a client program: a process that carries out operations, and talks to
+// raftcheck in JSON lines.
 type programSpec struct {
 	From    document.Value
-	Image   string `json:"image"`
-	Binary  string `json:"binary"`
-	Command []text `json:"command"`
+	Image   string         `json:"image"`
+	Binary  string         `json:"binary"`
+	Command []fileTemplate `json:"command"`
 	// Workloads lists the workloads whose operations the program carries out. If it is empty, the
 	// program serves only the register workload.
 	Workloads []string `json:"workloads"`
@@ -152,39 +159,40 @@ type rule struct {
 	When   predicate `json:"when"`
 	Is     meaning   `json:"is"`
 	// Redirect gives the node at which a failed operation is tried again.
-	Redirect text `json:"redirect"`
+	Redirect fileTemplate `json:"redirect"`
 }
 
-// meaning is the meaning of a response.
+// meaning classifies a response by what it says about the operation.
 type meaning string
 
 const (
-	isOK      meaning = "ok"
-	isAbsent  meaning = "absent"   // the key of a get does not exist
-	isOther   meaning = "other"    // a cas found another value
-	isFollows meaning = "follower" // the node is not the leader, as a response to status
-	isFail    meaning = "fail"     // the operation certainly did not happen
-	isUnknown meaning = "unknown"  // it may have happened; also if no rule matches
+	meansOK       meaning = "ok"
+	meansAbsent   meaning = "absent"   // the key of a get does not exist
+	meansMismatch meaning = "other"    // a cas found another value
+	meansFollower meaning = "follower" // the node is not the leader, as a response to status
+	meansFail     meaning = "fail"     // the operation certainly did not happen
+	meansUnknown  meaning = "unknown"  // it may have happened; also if no rule matches
 )
 
-// text is a template.
-type text struct {
+// fileTemplate is a template in a system file, with its position. Template is nil if the key is not
+// set.
+type fileTemplate struct {
 	*template.Template
 	from document.Value
 }
 
 // FromDocument implements [document.Decoder].
-func (t *text) FromDocument(v document.Value) error {
+func (t *fileTemplate) FromDocument(v document.Value) error {
 	var s string
 	if err := v.Decode(&s); err != nil {
 		return err
 	}
-	parsed, err := template.New("").Funcs(functions()).Parse(s)
+	parsed, err := template.New("").Funcs(templateFuncs()).Parse(s)
 	if err != nil {
 		why := strings.TrimPrefix(err.Error(), "template: :1: ")
 		return v.Errorf("%q: %s", s, why)
 	}
-	*t = text{parsed, v}
+	*t = fileTemplate{parsed, v}
 	return nil
 }
 
@@ -223,135 +231,139 @@ const anyText = "text"
 // followersReportOnlyRole reports whether followers may report nothing but their role.
 func (s *spec) followersReportOnlyRole(st *statusSpec) bool {
 	return s.Serves == onlyLeader || s.Program != nil || s.sql() != nil || st != nil &&
-		slices.ContainsFunc(st.Answers, func(r rule) bool { return r.Is == isFollows })
+		slices.ContainsFunc(st.Answers, func(r rule) bool { return r.Is == meansFollower })
 }
 
-// mistakes collects errors with their positions.
-type mistakes []error
+// validationErrors collects the errors in a system file, each with its position.
+type validationErrors []error
 
-func (m *mistakes) add(bad bool, at document.Value, format string, args ...any) {
-	if bad {
+// addIf records an error at the position of at if invalid is true.
+func (m *validationErrors) addIf(invalid bool, at document.Value, format string, args ...any) {
+	if invalid {
 		*m = append(*m, at.Errorf(format, args...))
 	}
 }
 
 func (s *spec) validate() error {
-	var wrong mistakes
+	var errs validationErrors
 	at := s.From.At
-	wrong.add(s.Name == "", at("name"), "want a name")
-	wrong.add(count(s.Image, s.Binary, s.Dockerfile) > 1, s.From,
+	errs.addIf(s.Name == "", at("name"), "want a name")
+	errs.addIf(countNonEmpty(s.Image, s.Binary, s.Dockerfile) > 1, s.From,
 		"image, binary, dockerfile: set at most one of them")
-	wrong.add(!slices.Contains([]string{"", "all", onlyLeader}, s.Serves), at("serves"),
+	errs.addIf(!slices.Contains([]string{"", "all", onlyLeader}, s.Serves), at("serves"),
 		"%q: want leader or all", s.Serves)
-	wrong.add(!slices.Contains([]string{"", "numbers", anyText}, s.Values), at("values"),
+	errs.addIf(!slices.Contains([]string{"", "numbers", anyText}, s.Values), at("values"),
 		"%q: want text or numbers", s.Values)
-	wrong.add(s.ElectionTimeout < 0, at("election_timeout"), "want a duration such as 1s")
-	http := s.Get != nil || s.Put != nil || s.CAS != nil || s.Workloads != nil
-	wrong.add(http && s.Program != nil, at("program"), "set either \"program\" or the requests "+
-		"\"get\", \"put\" and \"cas\"")
-	wrong.add(!http && s.Program == nil && s.sql() == nil, s.From,
+	errs.addIf(s.ElectionTimeout < 0, at("election_timeout"), "want a duration such as 1s")
+	hasRequests := s.Get != nil || s.Put != nil || s.CAS != nil || s.Workloads != nil
+	errs.addIf(hasRequests && s.Program != nil, at("program"),
+		"set either \"program\" or the requests \"get\", \"put\" and \"cas\"")
+	errs.addIf(!hasRequests && s.Program == nil && s.sql() == nil, s.From,
 		`want either the keys "get" and "put", or the key "program", "postgres" or "mysql"`)
 	for key, given := range map[string]bool{
 		"maintenance": s.Maintenance != nil, "transfer": s.Transfer != nil,
 	} {
-		wrong.add(s.Program != nil && given, at(key),
+		errs.addIf(s.Program != nil && given, at(key),
 			"with a client program, set this key under \"program\"; at the top level it requires "+
 				"\"get\" and \"put\"")
 	}
-	if http || s.sql() != nil {
-		s.validateHTTP(&wrong)
+	if hasRequests || s.sql() != nil {
+		s.validateClientRequests(&errs)
 	}
-	s.validateRequests(&wrong)
+	s.validateRequests(&errs)
 	if p := s.Program; p != nil {
-		wrong.add(len(p.Command) == 0 && p.Binary == "", p.From, "want a command")
+		errs.addIf(len(p.Command) == 0 && p.Binary == "", p.From, "want a command")
 		for i, w := range p.Workloads {
-			wrong.add(!slices.Contains(programWorkloads(), w), p.From.At("workloads").List()[i],
+			errs.addIf(!slices.Contains(programWorkloads(), w), p.From.At("workloads").List()[i],
 				"%q: want %s", w, strings.Join(programWorkloads(), ", "))
 		}
-		wrong.add(!p.serves(registerWorkload) && slices.Contains(p.Lacks, "status"), p.From.At("lacks"),
+		errs.addIf(!p.serves(registerWorkload) && slices.Contains(p.Lacks, "status"), p.From.At("lacks"),
 			"a program without the register workload must support \"status\", so that raftcheck can "+
 				"tell when a node is ready")
 	}
-	s.validateSQL(&wrong)
-	s.validateKinds(&wrong)
-	s.validateCompose(&wrong)
-	s.validateAttach(&wrong)
-	s.validatePromises(&wrong)
-	s.validateMembers(&wrong)
-	s.validateFraming(&wrong)
-	s.validateFaults(&wrong)
-	s.validateAbilities(&wrong)
-	s.validateOptions(&wrong)
-	s.validateVariants(&wrong)
-	s.validateLogs(&wrong)
-	wrong.add(s.MaxNodes < 0, at("max_nodes"), "want a positive number")
+	s.validateSQL(&errs)
+	s.validateKinds(&errs)
+	s.validateCompose(&errs)
+	s.validateAttach(&errs)
+	s.validatePromises(&errs)
+	s.validateMembers(&errs)
+	s.validateFraming(&errs)
+	s.validateFaults(&errs)
+	s.validateCapabilities(&errs)
+	s.validateOptions(&errs)
+	s.validateVariants(&errs)
+	s.validateLogs(&errs)
+	errs.addIf(s.MaxNodes < 0, at("max_nodes"), "want a positive number")
 	if err := s.checkOptions(s.Quick); err != nil {
-		wrong.add(true, at("quick"), "%w", err)
+		errs.addIf(true, at("quick"), "%w", err)
 	}
 	for i, name := range s.Secret {
 		_, known := s.Options[name]
-		wrong.add(!known, at("secret").List()[i], "%q is not among the options", name)
+		errs.addIf(!known, at("secret").List()[i], "%q is not among the options", name)
 	}
-	return errors.Join(append(wrong, s.checkNames()...)...)
+	s.validateTemplateNames(&errs)
+	return errors.Join(errs...)
 }
 
-// validateHTTP checks the requests.
-func (s *spec) validateHTTP(wrong *mistakes) {
-	wrong.add(!s.hasPort(), s.From.At("port"), "want the port on which nodes serve clients")
-	wrong.add(s.hasKeys() && s.sql() == nil && (s.Get == nil || s.Put == nil), s.From,
+// validateClientRequests checks the requests of a file that has no client program.
+func (s *spec) validateClientRequests(errs *validationErrors) {
+	errs.addIf(!s.hasPort(), s.From.At("port"), "want the port on which nodes serve clients")
+	errs.addIf(s.isKeyValue() && s.sql() == nil && (s.Get == nil || s.Put == nil), s.From,
 		"want both \"get\" and \"put\"")
-	answers := func(all []rule, means ...meaning) {
-		words := []string{string(isOK), string(isFail), string(isUnknown)}
-		for _, m := range means {
+	checkRules := func(all []rule, extraMeanings ...meaning) {
+		words := []string{string(meansOK), string(meansFail), string(meansUnknown)}
+		for _, m := range extraMeanings {
 			words = append(words, string(m))
 		}
 		for _, r := range all {
-			wrong.add(!slices.Contains(words, string(r.Is)), r.From.At("is"), "%q: want one of %s", r.Is,
+			errs.addIf(!slices.Contains(words, string(r.Is)), r.From.At("is"), "%q: want one of %s", r.Is,
 				strings.Join(words, ", "))
 		}
 	}
-	check := func(op *opSpec, means ...meaning) {
+	check := func(op *opSpec, extraMeanings ...meaning) {
 		if op == nil {
 			return
 		}
 		for header := range op.Headers {
-			wrong.add(badHeader(header), op.From.At("headers").At(header), "want a name like If-Match")
+			errs.addIf(invalidHeaderName(header), op.From.At("headers").At(header),
+				"want a name like If-Match")
 		}
-		wrong.add(len(op.Answers) == 0, op.From, "\"answers\" needs a rule with \"is: ok\"")
-		answers(op.Answers, means...)
+		errs.addIf(len(op.Answers) == 0, op.From, "\"answers\" needs a rule with \"is: ok\"")
+		checkRules(op.Answers, extraMeanings...)
 	}
-	for _, op := range append(s.furtherWrites(), s.Put, s.CAS) {
-		validateMethod(wrong, op)
+	for _, op := range append(s.extraWrites(), s.Put, s.CAS) {
+		validateMethod(errs, op)
 	}
-	check(s.Get, isAbsent)
+	check(s.Get, meansAbsent)
 	check(s.Put)
-	check(s.CAS, isOther, isAbsent)
-	for _, r := range s.furtherRequests() {
-		check(&r.opSpec, r.means()...)
+	check(s.CAS, meansMismatch, meansAbsent)
+	for _, r := range s.extraRequests() {
+		check(&r.opSpec, r.extraMeanings()...)
 	}
 	for _, st := range s.statuses() {
-		check(&st.opSpec, isFollows)
+		check(&st.opSpec, meansFollower)
 	}
 	check(s.Transfer)
 	for name, op := range s.Maintenance {
-		wrong.add(op == nil, s.From.At("maintenance").At(name), "want a request")
+		errs.addIf(op == nil, s.From.At("maintenance").At(name), "want a request")
 		check(op)
 	}
-	answers(s.Errors)
+	checkRules(s.Errors)
 	for header := range s.Headers {
-		wrong.add(badHeader(header), s.From.At("headers").At(header), "want a name like Authorization")
+		errs.addIf(invalidHeaderName(header), s.From.At("headers").At(header),
+			"want a name like Authorization")
 	}
 }
 
-// badHeader reports whether name is not a valid name of a header.
-func badHeader(name string) bool {
+// invalidHeaderName reports whether name is not a valid name of a header.
+func invalidHeaderName(name string) bool {
 	return name == "" || strings.ContainsFunc(name, func(c rune) bool {
 		return c <= ' ' || c >= 0x7f || strings.ContainsRune("()<>@,;:\\\"/[]?={}", c)
 	})
 }
 
-// count returns the number of non-empty strings.
-func count(all ...string) (n int) {
+// countNonEmpty returns the number of non-empty strings.
+func countNonEmpty(all ...string) (n int) {
 	for _, s := range all {
 		if s != "" {
 			n++

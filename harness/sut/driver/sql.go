@@ -9,9 +9,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/driver/internal/transport"
 )
 
-// database is what the SQL clients of a cluster share.
-type database struct {
-	config sqlclient.Config // without a node
+// sqlState is the state that all SQL clients of a cluster share.
+type sqlState struct {
+	config sqlclient.Config // Node and Endpoint are unset; see configFor
 	table  sqlclient.Table
 
 	// The connections that ask for the status stay open, because PostgreSQL starts a process for
@@ -21,20 +21,20 @@ type database struct {
 }
 
 // configFor returns the configuration of a client of an endpoint of n.
-func (db *database) configFor(n node, end transport.Endpoint) sqlclient.Config {
+func (db *sqlState) configFor(n node, endpoint transport.Endpoint) sqlclient.Config {
 	c := db.config
-	c.Node, c.Endpoint = n.ID, end
+	c.Node, c.Endpoint = n.ID, endpoint
 	return c
 }
 
 // sqlConfig returns the configuration of a client of n.
 func (s *System) sqlConfig(n sut.Node) (sqlclient.Config, error) {
 	c := s.requestConn(n)
-	end, err := c.endpoint(&opSpec{}, c.at.Node)
+	endpoint, err := c.endpoint(&opSpec{}, c.nodeData.Node)
 	if err != nil {
-		return sqlclient.Config{}, notFilledIn(err)
+		return sqlclient.Config{}, renderError(err)
 	}
-	return s.db.configFor(c.at.Node, end), nil
+	return s.db.configFor(c.nodeData.Node, endpoint), nil
 }
 
 // writable reports whether a SQL node accepts writes. It returns an error unless the node can read

@@ -22,13 +22,13 @@ type sqlKeys struct {
 // sqlSpec holds the settings of the SQL client; see docs/CLIENTS.md.
 type sqlSpec struct {
 	From      document.Value
-	User      text      `json:"user"`
-	Password  text      `json:"password"`
-	Database  text      `json:"database"`
-	Isolation text      `json:"isolation"`
-	Table     []text    `json:"table"`
-	Session   []text    `json:"session"`
-	Errors    []sqlRule `json:"errors"`
+	User      fileTemplate   `json:"user"`
+	Password  fileTemplate   `json:"password"`
+	Database  fileTemplate   `json:"database"`
+	Isolation fileTemplate   `json:"isolation"`
+	Table     []fileTemplate `json:"table"`
+	Session   []fileTemplate `json:"session"`
+	Errors    []sqlRule      `json:"errors"`
 
 	dialect *sqlclient.Dialect
 }
@@ -41,9 +41,9 @@ type sqlRule struct {
 	Is      string `json:"is"`
 }
 
-// defaultSQLElection is the default election timeout of a SQL database. Most of them fail over only
-// after a lease of 10 to 30 s has expired.
-const defaultSQLElection = 20 * time.Second
+// defaultSQLElectionTimeout is the default election timeout of a SQL database. Most of them fail
+// over only after a lease of 10 to 30 s has expired.
+const defaultSQLElectionTimeout = 20 * time.Second
 
 // sql returns the settings of the SQL client, or nil if the file does not use that client.
 func (k sqlKeys) sql() *sqlSpec { return cmp.Or(k.Postgres, k.MySQL) }
@@ -52,7 +52,7 @@ func (k sqlKeys) sql() *sqlSpec { return cmp.Or(k.Postgres, k.MySQL) }
 func (s *spec) setSQLDefaults() {
 	for _, r := range s.allRequests() {
 		if (sqlProtocol{}).selectedBy(r) && r.Answers == nil {
-			r.Answers = []rule{{From: r.From, Is: isOK}}
+			r.Answers = []rule{{From: r.From, Is: meansOK}}
 		}
 	}
 	keys, _ := s.From.Map() // it has been decoded
@@ -72,7 +72,7 @@ func (s *spec) setSQLDefaults() {
 	if db == s.MySQL {
 		db.dialect = sqlclient.MySQL()
 	}
-	s.ElectionTimeout = cmp.Or(s.ElectionTimeout, defaultSQLElection)
+	s.ElectionTimeout = cmp.Or(s.ElectionTimeout, defaultSQLElectionTimeout)
 	ports := listOr(s.Ports, []uint16{db.dialect.Port})
 	if len(s.Kinds) == 0 {
 		s.Ports = ports
@@ -82,7 +82,7 @@ func (s *spec) setSQLDefaults() {
 			s.Kinds[i].Ports = listOr(k.Ports, ports)
 		}
 	}
-	for _, name := range db.Password.options() {
+	for _, name := range db.Password.usedOptions() {
 		if _, declared := s.Options[name]; !declared {
 			s.Options[name] = ""
 		}
@@ -90,14 +90,14 @@ func (s *spec) setSQLDefaults() {
 }
 
 // validateSQL checks the keys postgres and mysql.
-func (s *spec) validateSQL(wrong *mistakes) {
+func (s *spec) validateSQL(errs *validationErrors) {
 	db, at := s.sql(), s.From.At
 	if db == nil {
 		return
 	}
-	wrong.add(s.Postgres != nil && s.MySQL != nil, at("mysql"), `set either "postgres" or "mysql"`)
+	errs.addIf(s.Postgres != nil && s.MySQL != nil, at("mysql"), `set either "postgres" or "mysql"`)
 	unused := func(key string, given bool) {
-		wrong.add(given, at(key), "remove this key: with %q, raftcheck supplies the operations",
+		errs.addIf(given, at(key), "remove this key: with %q, raftcheck supplies the operations",
 			db.From.Key)
 	}
 	unused("get", s.Get != nil)
@@ -107,48 +107,50 @@ func (s *spec) validateSQL(wrong *mistakes) {
 	unused("operations", s.Operations != nil)
 	unused("workloads", s.Workloads != nil)
 	unused("features", s.Features != nil)
-	s.validateTemplates(wrong, optionsOnly{},
-		slices.Concat([]text{db.User, db.Password, db.Database, db.Isolation}, db.Table, db.Session)...)
+	s.validateTemplates(errs, optionData{},
+		slices.Concat([]fileTemplate{db.User, db.Password, db.Database, db.Isolation}, db.Table,
+			db.Session)...)
 	code := regexp.MustCompile(db.dialect.CodePattern)
 	for _, r := range db.Errors {
-		wrong.add(!code.MatchString(r.Code), r.From.At("code"), "%q: want %s", r.Code,
+		errs.addIf(!code.MatchString(r.Code), r.From.At("code"), "%q: want %s", r.Code,
 			db.dialect.CodeExample)
-		wrong.add(meaning(r.Is) != isFail && meaning(r.Is) != isUnknown, r.From.At("is"),
+		errs.addIf(meaning(r.Is) != meansFail && meaning(r.Is) != meansUnknown, r.From.At("is"),
 			"%q: want fail or unknown", r.Is)
 	}
 }
 
-// config returns the configuration of all SQL clients, without their nodes. db may be nil.
+// config returns the configuration that all SQL clients share, with Node and Endpoint unset. If db
+// is nil, it returns the zero value.
 func (db *sqlSpec) config(options map[string]string) (c sqlclient.Config, err error) {
 	if db == nil {
 		return c, nil
 	}
-	fill := func(t text) string {
-		filled, bad := t.fill(optionsOnly{options})
-		if bad != nil && err == nil {
-			err = t.from.Wrong(bad)
+	render := func(t fileTemplate) string {
+		filled, renderErr := t.render(optionData{options})
+		if renderErr != nil && err == nil {
+			err = t.from.Wrong(renderErr)
 		}
 		return filled
 	}
-	statements := func(all []text) (filled []string) {
+	statements := func(all []fileTemplate) (filled []string) {
 		for _, t := range all {
-			if statement := fill(t); statement != "" {
+			if statement := render(t); statement != "" {
 				filled = append(filled, statement)
 			}
 		}
 		return filled
 	}
-	d, level := db.dialect, fill(db.Isolation)
+	d, level := db.dialect, render(db.Isolation)
 	withSpaces := strings.NewReplacer("-", " ", "_", " ")
 	c = sqlclient.Config{
-		Dialect: d, User: cmp.Or(fill(db.User), d.User), Password: fill(db.Password),
-		Database:  cmp.Or(fill(db.Database), d.Database),
+		Dialect: d, User: cmp.Or(render(db.User), d.User), Password: render(db.Password),
+		Database:  cmp.Or(render(db.Database), d.Database),
 		Isolation: cmp.Or(withSpaces.Replace(strings.ToUpper(level)), d.Isolation),
 		Session:   statements(db.Session), Table: listOr(statements(db.Table), []string{d.Table}),
 	}
 	for _, r := range db.Errors {
 		c.Rules = append(c.Rules, sqlclient.Rule{Code: r.Code, Message: r.Message,
-			Aborted: meaning(r.Is) == isFail, Position: r.From.Position()})
+			Aborted: meaning(r.Is) == meansFail, Position: r.From.Position()})
 	}
 	if _, known := d.Promises[c.Isolation]; !known && err == nil {
 		levels := strings.ToLower(strings.Join(slices.Sorted(maps.Keys(d.Promises)), ", "))

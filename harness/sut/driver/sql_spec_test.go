@@ -34,7 +34,7 @@ func TestTheOptionOfAPasswordIsSecretWithoutADeclaration(t *testing.T) {
 	}
 }
 
-func TestMistakesInSQLKeys(t *testing.T) {
+func TestErrorsInSQLKeys(t *testing.T) {
 	for _, c := range [][2]string{
 		{"postgres: {}\nmysql: {}", "set either"},
 		{"postgres: {}\nprogram: {binary: x}", "supplies the operations"},
@@ -45,7 +45,7 @@ func TestMistakesInSQLKeys(t *testing.T) {
 		{"mysql: {errors: [{code: 1213, is: ok}]}", "want fail or unknown"},
 		{file + "maintenance: {vacuum: {sql: VACUUM}}", `requires "postgres" or "mysql"`},
 	} {
-		wantMistake(t, c[0], c[1])
+		wantValidationError(t, c[0], c[1])
 	}
 	_, err := New(sut.Ref{Name: "store.yaml", Options: map[string]string{"l": "x"},
 		Spec: "options: {l: serializable}\nmysql: {isolation: '{{.Options.l}}'}"})

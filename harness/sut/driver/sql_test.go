@@ -93,7 +93,7 @@ func TestSQLOnRealServers(t *testing.T) {
 			t.Run("login", s.testLogin)
 			t.Run("standby", s.testStandby)
 			t.Run("lost table", s.testLostTable)
-			t.Run("mistakes", s.testMistakes) // it needs a database without the table
+			t.Run("configuration errors", s.testConfigErrors) // it needs a database without the table
 			t.Run("other protocol", s.testOtherProtocol)
 			t.Run("host name", s.testHostName)
 		})
@@ -103,7 +103,7 @@ func TestSQLOnRealServers(t *testing.T) {
 func (s sqlServer) testOperations(t *testing.T) {
 	c, ctx := s.open(t, "", "").client(t), t.Context()
 	text := strings.Repeat(`'); -- \ ? $1 é `, 30000)
-	wantMeaning(t, c.Put(ctx, "k'", text), isOK)
+	wantMeaning(t, c.Put(ctx, "k'", text), meansOK)
 	wantStored(t, c, "k'", text)
 	for _, old := range []string{strings.TrimSpace(text), text} {
 		ctx, origin := exchange.WithOrigin(ctx, "")
@@ -123,7 +123,7 @@ func (s sqlServer) testOperations(t *testing.T) {
 		}
 	}
 	for _, key := range []string{"s_/2", "s_/1", "s_/2", "s1/3"} {
-		wantMeaning(t, c.Append(ctx, key, "x "), isOK)
+		wantMeaning(t, c.Append(ctx, key, "x "), meansOK)
 	}
 	want := []sut.Item{{Key: "s_/1", Value: sut.Value{Data: "x ", Present: true}},
 		{Key: "s_/2", Value: sut.Value{Data: "x x ", Present: true}}}
@@ -136,7 +136,7 @@ func (s sqlServer) testRollback(t *testing.T) {
 	c := s.open(t, "", "").client(t)
 	_, err := c.Txn(t.Context(), sut.Txn{Then: []sut.Step{
 		{Do: sut.StepAppend, Key: "aborted", Value: "1 "}, {Do: sut.StepFail, Key: "aborted"}}})
-	wantMeaning(t, err, isFail)
+	wantMeaning(t, err, meansFail)
 	wantStored(t, c, "aborted", "")
 }
 
@@ -149,9 +149,9 @@ func (s sqlServer) testCutConnection(t *testing.T) {
 		want      meaning
 		stored    string
 	}{
-		{n.proxy.CutAfter, "cut0", isFail, ""}, // the key, as a parameter of the INSERT
-		{n.proxy.CutBefore, "COMMIT", isUnknown, ""},
-		{n.proxy.CutAfter, "COMMIT", isUnknown, "1"},
+		{n.proxy.CutAfter, "cut0", meansFail, ""}, // the key, as a parameter of the INSERT
+		{n.proxy.CutBefore, "COMMIT", meansUnknown, ""},
+		{n.proxy.CutAfter, "COMMIT", meansUnknown, "1"},
 	} {
 		key := fmt.Sprint("cut", i)
 		wantStored(t, c, key, "")
@@ -174,7 +174,7 @@ func (s sqlServer) testLostUpdate(t *testing.T) {
 	for _, level := range []string{"read committed", "repeatable read", "serializable"} {
 		n := s.open(t, "isolation: "+level, "")
 		first, second := n.client(t), n.client(t)
-		wantMeaning(t, first.Put(t.Context(), level, "0"), isOK)
+		wantMeaning(t, first.Put(t.Context(), level, "0"), meansOK)
 		var between error
 		ctx := afterRead(t, func() { between = second.Put(t.Context(), level, "2") })
 		_, err := first.Txn(ctx, sut.Txn{Then: []sut.Step{
@@ -189,10 +189,10 @@ func (s sqlServer) testLostUpdate(t *testing.T) {
 func (s sqlServer) testConditionOnAbsentKey(t *testing.T) {
 	n := s.open(t, "isolation: read committed", "")
 	first, second := n.client(t), n.client(t)
-	ctx := afterRead(t, func() { wantMeaning(t, second.Put(t.Context(), "new", "2"), isOK) })
+	ctx := afterRead(t, func() { wantMeaning(t, second.Put(t.Context(), "new", "2"), meansOK) })
 	_, err := first.Txn(ctx, sut.Txn{If: []sut.Condition{{Key: "new", Exists: new(false)}},
 		Then: []sut.Step{{Do: sut.StepPut, Key: "new", Value: "1"}}})
-	wantMeaning(t, err, isFail)
+	wantMeaning(t, err, meansFail)
 	wantStored(t, first, "new", "2")
 }
 
@@ -247,9 +247,9 @@ func (s sqlServer) testStandby(t *testing.T) {
 	execute(t, admin, setting+"on")
 	defer execute(t, admin, setting+"off")
 	before := n.proxy.Connections()
-	wantMeaning(t, c.Put(t.Context(), "standby", "1"), isFail)
+	wantMeaning(t, c.Put(t.Context(), "standby", "1"), meansFail)
 	_, err := c.Get(t.Context(), "standby")
-	wantMeaning(t, err, isFail)
+	wantMeaning(t, err, meansFail)
 	if added := n.proxy.Connections() - before; added != 1 {
 		t.Errorf("two refused operations opened %d connections, want 1", added)
 	}
@@ -267,7 +267,7 @@ func (s sqlServer) testLostTable(t *testing.T) {
 	}
 }
 
-func (s sqlServer) testMistakes(t *testing.T) {
+func (s sqlServer) testConfigErrors(t *testing.T) {
 	const columns = "must create the table raftcheck with the columns k and v"
 	stranger := s.open(t, "", "")
 	stranger.db.config.Password = "wrong"
@@ -284,7 +284,7 @@ func (s sqlServer) testMistakes(t *testing.T) {
 		_, err := c.Status(t.Context(), c.node)
 		if !sut.IsOwn(err) || sut.IsHopeless(err) != (c.want == columns) ||
 			!strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "{") {
-			t.Errorf("got %v, want a mistake that says %s", err, c.want)
+			t.Errorf("got %v, want an error that says %s", err, c.want)
 		}
 	}
 }
@@ -293,7 +293,7 @@ func (s sqlServer) testOtherProtocol(t *testing.T) {
 	other := map[string]string{"postgres": "mysql", "mysql": "postgres"}[s.key]
 	n := sqlServer{s.Server, other}.open(t, "", "")
 	for _, booted := range []bool{false, true} {
-		n.reported[n.node.ID] = booted
+		n.everReady[n.node.ID] = booted
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second) // both sides may wait
 		_, err := n.Status(ctx, n.node)
 		cancel()
@@ -318,9 +318,9 @@ const raisesAtCommit = `table: [
 func TestErrorsOfCommit(t *testing.T) {
 	c := sqlServer{sqltest.Postgres(t), "postgres"}.open(t, raisesAtCommit, "").client(t)
 	for response, want := range map[string]meaning{
-		"40001 conflict": isFail, "40001 expired": isUnknown, "40003 ambiguous": isUnknown,
-		"XX000 unlisted": isUnknown, "01000 warning": isUnknown,
-		"08006 aborted": isFail, "08006 other": isUnknown, "40P01 overridden": isUnknown,
+		"40001 conflict": meansFail, "40001 expired": meansUnknown, "40003 ambiguous": meansUnknown,
+		"XX000 unlisted": meansUnknown, "01000 warning": meansUnknown,
+		"08006 aborted": meansFail, "08006 other": meansUnknown, "40P01 overridden": meansUnknown,
 	} {
 		t.Run(response, func(t *testing.T) {
 			code, message, _ := strings.Cut(response, " ")

@@ -15,22 +15,23 @@ import (
 // returns a probe value that was written before. Any other node without a status is ready once its
 // port is open.
 func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
-	if a := s.spec.Attach; a.hidesNodes() { // a fault that waits for a node waits for the cluster
-		n = sut.Node{ID: a.balancer()}
+	// If only a load balancer is reachable, its status stands in for the status of every node.
+	if a := s.spec.Attach; a.hidesNodes() {
+		n = sut.Node{ID: a.balancerID()}
 	}
 	var st sut.Status
 	var request string
 	ctx = withLastRequest(ctx, &request)
-	self := s.placeOf(n).Node
+	self := s.nodeDataOf(n).Node
 	kind := s.spec.kindOf(self)
 	err := s.initialise(ctx, n)
 	switch {
 	case err != nil:
-	case s.spec.asksProgram(kind):
+	case s.spec.statusFromProgram(kind):
 		st, err = s.statusClient(n).status(ctx)
 	case kind.Status != nil:
-		st, err = s.askStatus(ctx, n, kind.Status)
-	case s.spec.asksAccess(kind):
+		st, err = s.requestStatus(ctx, n, kind.Status)
+	case s.spec.queriesAccess(kind): // withAccess queries the node below
 	case !s.spec.checksOnlyPort(kind):
 		err = s.probe(ctx, n)
 	default:
@@ -44,18 +45,20 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	st.ID, s.reported[n.ID] = n.ID, true
+	st.ID, s.everReady[n.ID] = n.ID, true
 	if !kind.votes() { // a gateway may pass on the status of a voter
 		return sut.Status{ID: n.ID, Version: st.Version, Access: st.Access}, nil
 	}
-	if s.spec.roleIsAccess(kind) && !s.spec.leaderless() {
+	if s.spec.roleFromAccess(kind) && !s.spec.leaderless() {
 		st.Role = topology.RoleByAccess(st.Access)
 	}
-	return s.complete(st, kind.Status), nil
+	return s.completeStatus(st, kind.Status), nil
 }
 
-// askStatus sends a status request to n.
-func (s *System) askStatus(ctx context.Context, n sut.Node, spec *statusSpec) (sut.Status, error) {
+// requestStatus sends a status request to n.
+func (s *System) requestStatus(
+	ctx context.Context, n sut.Node, spec *statusSpec,
+) (sut.Status, error) {
 	if spec.protocol() == (sqlProtocol{}) {
 		c := s.db.statusRequests.take(n, func() *requestConn { return s.requestConn(n) })
 		defer s.db.statusRequests.put(n, c)
@@ -68,15 +71,16 @@ func (s *System) askStatus(ctx context.Context, n sut.Node, spec *statusSpec) (s
 
 // hasStatus reports whether the nodes of a kind report their status.
 func (s *spec) hasStatus(k kindSpec) bool {
-	return k.Status != nil || s.asksProgram(k) || s.asksAccess(k)
+	return k.Status != nil || s.statusFromProgram(k) || s.queriesAccess(k)
 }
 
-// checksOnlyPort reports whether the nodes of a kind have neither a status nor a probe.
+// checksOnlyPort reports whether a node of the kind counts as ready as soon as its port is open,
+// because it gets neither a status request nor a [System.probe].
 func (s *spec) checksOnlyPort(k kindSpec) bool {
 	return !s.hasStatus(k) && (!k.serves() || s.hasStatus(s.allKinds()[0]))
 }
 
-// checkPort returns an error unless a port of n accepts a connection, or is 0.
+// checkPort returns an error if n does not accept a connection on port. Port 0 is not checked.
 func checkPort(ctx context.Context, n node, port uint16) error {
 	if port == 0 {
 		return nil
@@ -88,9 +92,10 @@ func checkPort(ctx context.Context, n node, port uint16) error {
 	return conn.Close()
 }
 
-// complete fills in fields of a status that follow from other fields. A node that only reports that
-// it does not lead follows the node that last reported being the leader. The caller holds s.mu.
-func (s *System) complete(st sut.Status, from *statusSpec) sut.Status {
+// completeStatus derives the role, leader and term that a status lacks. If a follower cannot name
+// its leader, it is assumed to follow the node that last reported being the leader. The caller
+// holds s.mu.
+func (s *System) completeStatus(st sut.Status, from *statusSpec) sut.Status {
 	if from.reportsOnlyRole() {
 		st.Role = cmp.Or(strings.ToLower(st.Role), topology.Follower)
 	}
@@ -98,14 +103,14 @@ func (s *System) complete(st sut.Status, from *statusSpec) sut.Status {
 	switch {
 	case topology.Leads(st.Role):
 		st.Leader = cmp.Or(st.Leader, st.ID)
-		s.leads = st
-	case st.ID == s.leads.ID:
-		s.leads = sut.Status{} // the leader has stepped down
-	case st.Term != 0 && s.leads.Term != 0 && st.Term != s.leads.Term:
+		s.lastLeader = st
+	case st.ID == s.lastLeader.ID:
+		s.lastLeader = sut.Status{} // the leader has stepped down
+	case st.Term != 0 && s.lastLeader.Term != 0 && st.Term != s.lastLeader.Term:
 		// The leader of one term says nothing about the leader of another term.
 	case st.Role == topology.Follower && st.Leader == "" && s.spec.followersReportOnlyRole(from),
 		st.Role != topology.Candidate && from.reportsOnlyRole():
-		st.Leader, st.Term = s.leads.Leader, cmp.Or(st.Term, s.leads.Term)
+		st.Leader, st.Term = s.lastLeader.Leader, cmp.Or(st.Term, s.lastLeader.Term)
 	}
 	return st
 }
@@ -118,7 +123,8 @@ func (s *statusSpec) reportsOnlyRole() bool {
 // probeKey is written once, before the clients start, if nodes do not report their status.
 const probeKey = "raftcheck_ready"
 
-// probe reads the probe key, and writes it if the node has never returned it.
+// probe checks that n serves reads. Until n has returned probeKey once, probe writes the key and
+// returns an error.
 func (s *System) probe(ctx context.Context, n sut.Node) error {
 	var kv sut.KV
 	if s.spec.Program != nil {
@@ -129,13 +135,13 @@ func (s *System) probe(ctx context.Context, n sut.Node) error {
 	}
 	v, err := kv.Get(ctx, probeKey)
 	if err != nil {
-		return s.allowRefusal(err)
+		return s.ignoreFollowerRefusal(err)
 	}
 	s.mu.Lock()
 	if v.Present {
-		s.ready[n.ID] = true
+		s.passedProbe[n.ID] = true
 	}
-	ready := s.ready[n.ID]
+	ready := s.passedProbe[n.ID]
 	s.mu.Unlock()
 	if ready {
 		return nil
@@ -146,13 +152,15 @@ func (s *System) probe(ctx context.Context, n sut.Node) error {
 	return errors.New("it does not return the probe value yet")
 }
 
-// allowRefusal ignores a refused read if only the leader serves clients and another node is ready.
-func (s *System) allowRefusal(err error) error {
+// ignoreFollowerRefusal returns nil if err is the refusal that a healthy follower sends: only the
+// leader serves clients, and some node has passed the probe. Otherwise it returns err.
+func (s *System) ignoreFollowerRefusal(err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_, unanswered := errors.AsType[unprepared](err)
-	if _, unreachable := errors.AsType[*net.OpError](err); unreachable || unanswered ||
-		s.spec.Serves != onlyLeader || !sut.Definite(err) || sut.IsOwn(err) || len(s.ready) == 0 {
+	_, noResponse := errors.AsType[preparationError](err)
+	_, unreachable := errors.AsType[*net.OpError](err)
+	refused := sut.Definite(err) && !sut.IsOwn(err) && !unreachable && !noResponse
+	if !refused || s.spec.Serves != onlyLeader || len(s.passedProbe) == 0 {
 		return err
 	}
 	return nil
@@ -161,7 +169,7 @@ func (s *System) allowRefusal(err error) error {
 // statusClient returns the program that reports the status of n. The program keeps running between
 // calls.
 func (s *System) statusClient(n sut.Node) *programConn {
-	fresh := s.program(n)
+	fresh := s.newProgramConn(n)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.statusClients[n.ID] == nil {

@@ -32,53 +32,54 @@ type System struct {
 	spec    *spec
 	dir     string // the directory of the file
 	options map[string]string
-	// founders is the number of nodes with which the cluster starts; 0 for all nodes.
-	founders   int
-	files      map[string]string // see [System.Files]
-	schema     *transport.Schema
-	ca         *x509.CertPool  // nil without tls.ca
-	deployment *deploy.Cluster // nil without a Compose file, and in the process of the clients
-	aliases    [][]string      // see [sut.Ref.Aliases]
-	hosts      []string        // see [sut.Ref.Hosts]
-	counts     []int           // the nodes of each kind; 0 if the settings choose the number
-	db         database        // used only by SQL clients
+	// initialNodes is the number of nodes with which the cluster starts; 0 for all nodes.
+	initialNodes int
+	files        map[string]string // see [System.Files]
+	schema       *transport.Schema
+	ca           *x509.CertPool  // nil without tls.ca
+	deployment   *deploy.Cluster // nil without a Compose file, and in the process of the clients
+	aliases      [][]string      // see [sut.Ref.Aliases]
+	hosts        []string        // see [sut.Ref.Hosts]
+	counts       []int           // the number of nodes of each kind; 0 if the file leaves it open
+	db           sqlState        // used only by SQL clients
 
-	running *attachspec.Cluster // nil if raftcheck starts the nodes
-	ref     sut.Ref             // the argument of New
-	prefix  string              // of all keys in a running cluster; see [System.confine]
-	abort   func(error)         // ends the run; nil before [System.forRun]
-	created sync.Map            // its keys are what [System.removeData] removes
+	attached *attachspec.Cluster // nil if raftcheck starts the nodes
+	ref      sut.Ref             // the argument of New
+	prefix   string              // the key prefix with "attach"; see [System.choosePrefix]
+	abort    func(error)         // ends the run; nil before [System.forRun]
+	created  sync.Map            // the set of items for [System.removeData] to remove
 
-	answered atomic.Bool // a client program has responded once
+	programReplied atomic.Bool // set by the first reply of any client program
 
 	mu            sync.Mutex                  // guards the fields below
 	nodes         []sut.Node                  // all nodes, after a call of Acquaint
-	ready         map[sut.NodeID]bool         // nodes that returned the value of the probe
-	reported      map[sut.NodeID]bool         // nodes whose status has been returned
+	passedProbe   map[sut.NodeID]bool         // nodes that returned the value of the probe
+	everReady     map[sut.NodeID]bool         // nodes whose status has been returned
 	statusClients map[sut.NodeID]*programConn // programs that report the status
 	// spares holds, by node, the programs that wait for their next client.
-	spares       map[string][]*clientProcess
-	lastAnswer   map[string]time.Time // when each node last answered a client program
-	startTime    time.Duration        // how long a client program takes to start
-	nextReplaced time.Time            // when the next program may be replaced
-	begun        bool                 // the cluster was initialised
-	setup        setupState           // how far the initialisation has come
-	leads        sut.Status           // the status of the last node that reported being the leader
+	spares          map[string][]*clientProcess
+	lastServed      map[string]time.Time // when each node last served a client program
+	programStartup  time.Duration        // how long a client program takes to start
+	nextReplacement time.Time            // when the next program may be replaced
+	initialised     bool                 // the cluster was initialised
+	setup           setupState           // how far the initialisation has come
+	lastLeader      sut.Status           // the status of the last node that reported being the leader
 }
 
-// New returns the system of ref, whose Spec is the text of the file and whose Name is its path:
-// relative paths in the file start there. Errors say what is wrong with the file or the options.
+// New returns the system that ref describes. ref.Spec is the text of the system file, and ref.Name
+// is its path; relative paths in the file start at its directory. Errors say what is wrong with the
+// file or the options.
 func New(ref sut.Ref) (*System, error) {
 	spec, err := parse(ref.Name, ref.Spec)
 	if err != nil {
 		return nil, err
 	}
 	s := &System{
-		ref: ref, founders: ref.Nodes, aliases: ref.Aliases,
+		ref: ref, initialNodes: ref.Nodes, aliases: ref.Aliases,
 		spec: spec, dir: filepath.Dir(ref.Name), options: maps.Clone(spec.Options),
-		ready: map[sut.NodeID]bool{}, statusClients: map[sut.NodeID]*programConn{},
-		reported: map[sut.NodeID]bool{},
-		spares:   map[string][]*clientProcess{}, lastAnswer: map[string]time.Time{},
+		passedProbe: map[sut.NodeID]bool{}, statusClients: map[sut.NodeID]*programConn{},
+		everReady: map[sut.NodeID]bool{},
+		spares:    map[string][]*clientProcess{}, lastServed: map[string]time.Time{},
 	}
 	if err := spec.checkOptions(ref.Options); err != nil {
 		return nil, err
@@ -94,10 +95,10 @@ func New(ref sut.Ref) (*System, error) {
 		return nil, err
 	}
 	if spec.Attach != nil {
-		if err := spec.checkConfined(); err != nil {
+		if err := spec.checkUsesPrefix(); err != nil {
 			return nil, err
 		}
-		s.confine()
+		s.choosePrefix()
 	}
 	s.countNodes(ref)
 	if spec.Compose == nil { // otherwise ReadCompose checks them
@@ -106,8 +107,8 @@ func New(ref sut.Ref) (*System, error) {
 		}
 	}
 	if spec.Attach != nil {
-		s.Acquaint(s.exampleNodes(0)) // a node's position selects its endpoint
-		s.running = s.describeRunning()
+		s.Acquaint(s.placeholderNodes(0)) // a node's position selects its endpoint
+		s.attached = s.newAttachedCluster()
 		if err := s.checkAttachCommands(); err != nil {
 			return nil, err
 		}
@@ -141,7 +142,8 @@ func (s *System) Name() string { return s.spec.Name }
 // Source implements [sut.Sourced].
 func (s *System) Source() sut.Source {
 	return sut.Source{
-		Image: s.spec.Image, Binary: s.resolve(s.spec.Binary), Dockerfile: s.resolve(s.spec.Dockerfile),
+		Image: s.spec.Image, Binary: s.resolvePath(s.spec.Binary),
+		Dockerfile: s.resolvePath(s.spec.Dockerfile),
 	}
 }
 
@@ -151,10 +153,11 @@ func (s *System) Program() sut.Source {
 	if s.spec.Program == nil {
 		return sut.Source{}
 	}
-	return sut.Source{Image: s.spec.Program.Image, Binary: s.resolve(s.spec.Program.Binary)}
+	return sut.Source{Image: s.spec.Program.Image, Binary: s.resolvePath(s.spec.Program.Binary)}
 }
 
-func (s *System) resolve(path string) string {
+// resolvePath interprets a relative path as relative to the system file.
+func (s *System) resolvePath(path string) string {
 	if path == "" || filepath.IsAbs(path) {
 		return path
 	}
@@ -163,33 +166,34 @@ func (s *System) resolve(path string) string {
 
 // ElectionTimeout implements [sut.Timing].
 func (s *System) ElectionTimeout() time.Duration {
-	return cmp.Or(s.spec.ElectionTimeout, defaultElection)
+	return cmp.Or(s.spec.ElectionTimeout, defaultElectionTimeout)
 }
 
-// defaultElection is an upper bound for the election timeout in the Raft paper and in most systems.
-const defaultElection = time.Second
+// defaultElectionTimeout is an upper bound for the election timeout in the Raft paper and in most
+// systems.
+const defaultElectionTimeout = time.Second
 
 // Leaderless implements [sut.Leaderless].
 func (s *System) Leaderless() bool { return s.spec.leaderless() }
 
 func (s *spec) leaderless() bool {
 	return slices.ContainsFunc(s.allKinds(), func(k kindSpec) bool {
-		return k.votes() && !s.reportsLeader(k) && !s.roleIsAccess(k)
+		return k.votes() && !s.reportsLeader(k) && !s.roleFromAccess(k)
 	})
 }
 
-// reportsLeader reports whether the status in the file, or of its program, says if a node leads.
+// reportsLeader reports whether the status of a node of the kind shows if the node is the leader.
 func (s *spec) reportsLeader(k kindSpec) bool {
-	if s.asksProgram(k) {
+	if s.statusFromProgram(k) {
 		return !slices.Contains(s.Program.Lacks, "leader")
 	}
 	return k.Status != nil && (k.Status.Leader.Template != nil || k.Status.Role.Template != nil)
 }
 
-// asksProgram reports whether the client program reports the status of the nodes of a kind. For
-// nodes that serve and have no port, nothing else shows that they are ready; nor does a port show
-// which node is the primary.
-func (s *spec) asksProgram(k kindSpec) bool {
+// statusFromProgram reports whether the nodes of a kind get their status from the client program.
+// Voters always need a status. Other nodes that serve clients need one if they have no port to show
+// that they are ready, or if raftcheck must find the primary among them.
+func (s *spec) statusFromProgram(k kindSpec) bool {
 	needed := k.votes() || k.serves() && (len(k.Ports) == 0 || s.Serves == onlyLeader)
 	return needed && k.Status == nil && s.Program != nil && !slices.Contains(s.Program.Lacks, "status")
 }
@@ -222,14 +226,14 @@ func (s *System) Acquaint(nodes []sut.Node) {
 	s.nodes = slices.Clone(nodes)
 }
 
-// placeOf returns the template data for a client of n.
-func (s *System) placeOf(n sut.Node) place {
+// nodeDataOf returns the template data for a client of n.
+func (s *System) nodeDataOf(n sut.Node) nodeData {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if slices.Contains(s.nodes, n) {
-		return s.place(n, s.nodes)
+		return s.nodeDataIn(n, s.nodes)
 	}
-	return s.place(n, []sut.Node{n}) // Acquaint was not called
+	return s.nodeDataIn(n, []sut.Node{n}) // Acquaint was not called
 }
 
 // Maintenance implements [sut.Maintained].
@@ -241,16 +245,16 @@ func (s *System) Maintenance() []string {
 }
 
 // Maintain implements [sut.Maintained]. It also carries out the tasks of a [Fault].
-func (s *System) Maintain(ctx context.Context, n sut.Node, work string) error {
-	if a := s.spec.actions()[work]; a != nil {
-		return s.act(ctx, n, a)
+func (s *System) Maintain(ctx context.Context, n sut.Node, task string) error {
+	if a := s.spec.actions()[task]; a != nil {
+		return s.runAction(ctx, n, a)
 	}
 	if s.spec.Program != nil {
-		return s.askProgram(ctx, n, request{Function: "maintain", Task: work})
+		return s.callProgramOnce(ctx, n, request{Function: "maintain", Task: task})
 	}
 	c := s.requestConn(n)
 	defer c.Close()
-	_, _, err := c.do(ctx, s.spec.Maintenance[work], question{})
+	_, _, err := c.do(ctx, s.spec.Maintenance[task], requestData{})
 	return err
 }
 
@@ -263,11 +267,11 @@ func (s *System) Transfer(ctx context.Context, n, to sut.Node) error {
 		return s.transferToMember(ctx, n, to)
 	}
 	if s.spec.Program != nil {
-		return s.askProgram(ctx, n, request{Function: "transfer", To: to})
+		return s.callProgramOnce(ctx, n, request{Function: "transfer", To: to})
 	}
 	c := s.requestConn(n)
 	defer c.Close()
-	_, _, err := c.do(ctx, s.spec.Transfer, question{To: s.placeOf(to).Node})
+	_, _, err := c.do(ctx, s.spec.Transfer, requestData{To: s.nodeDataOf(to).Node})
 	return err
 }
 
@@ -281,39 +285,40 @@ func (s *System) Command(self sut.Node, all []sut.Node) sut.Command {
 }
 
 func (s *System) command(self sut.Node, all []sut.Node) (sut.Command, error) {
-	at := s.place(self, all)
+	at := s.nodeDataIn(self, all)
 	return s.commandAt(at, s.spec.kindOf(at.Node).Node)
 }
 
-func (s *System) commandAt(at place, node nodeSpec) (c sut.Command, err error) {
+func (s *System) commandAt(at nodeData, node nodeSpec) (c sut.Command, err error) {
 	c = sut.Command{WorkDir: node.WorkDir, User: node.User, Writable: node.Writable,
 		Unconfined: isTrue(node.Unconfined)}
-	var bad [5]error
-	c.DataDir, bad[4] = s.dataOf(at)
-	c.Entrypoint, bad[0] = fillAll(node.Entrypoint, at)
-	c.Args, bad[1] = fillAll(node.Args, at)
-	c.Env, bad[2] = fillMap(node.Env, at)
+	var errs [5]error
+	c.DataDir, errs[4] = s.dataDirOf(at)
+	c.Entrypoint, errs[0] = renderArgs(node.Entrypoint, at)
+	c.Args, errs[1] = renderArgs(node.Args, at)
+	c.Env, errs[2] = renderMap(node.Env, at)
 	if len(node.Files) > 0 {
-		c.Files, bad[3] = fillMap(node.Files, at)
+		c.Files, errs[3] = renderMap(node.Files, at)
 	}
-	return c, errors.Join(bad[:]...)
+	return c, errors.Join(errs[:]...)
 }
 
-// dataOf returns the data directory of a node, or "" if it has none.
-func (s *System) dataOf(at place) (string, error) {
+// dataDirOf returns the data directory of a node, or "" if it has none.
+func (s *System) dataDirOf(at nodeData) (string, error) {
 	if service, ok := s.serviceOf(at.Node); ok {
 		return service.Data, nil
 	}
 	data := valueFor(at.Node, s.spec.kindOf(at.Node).Node.Data)
-	dir, err := data.fill(at)
+	dir, err := data.render(at)
 	if err != nil {
 		return "", data.from.Wrong(err)
 	}
 	return dir, nil
 }
 
-func (s *System) place(self sut.Node, all []sut.Node) place {
-	at := place{Node: s.nodeOf(self, all), Options: s.options, Kinds: map[string][]node{},
+// nodeDataIn returns the template data for self. all lists the nodes of its cluster.
+func (s *System) nodeDataIn(self sut.Node, all []sut.Node) nodeData {
+	at := nodeData{Node: s.nodeOf(self, all), Options: s.options, Kinds: map[string][]node{},
 		all: s.nodesOf(all, all)}
 	for _, n := range at.all {
 		at.Kinds[n.Kind] = append(at.Kinds[n.Kind], n)
@@ -328,7 +333,7 @@ func (s *System) place(self sut.Node, all []sut.Node) place {
 // Dial implements [sut.System]. The first operation connects, or starts the program.
 func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
 	if s.spec.Program != nil {
-		return s.programClient(s.program(n)), nil
+		return s.programClient(s.newProgramConn(n)), nil
 	}
 	if s.spec.sql() != nil {
 		config, err := s.sqlConfig(n)

@@ -12,8 +12,8 @@ import (
 	"text/template"
 )
 
-// place is the template data for a node: the node itself, all nodes, and the options.
-type place struct {
+// nodeData is the template data for a node: the node itself, all nodes, and the options.
+type nodeData struct {
 	Node    node
 	Nodes   []node            // the nodes that vote
 	Kinds   map[string][]node // the nodes of each kind
@@ -21,25 +21,25 @@ type place struct {
 	Options map[string]string
 	// Program is the path of the client program.
 	Program string
-	joining
+	joinData
 }
 
-// node is a node in templates; Number counts from 1. Name is its host name.
+// node is a node as templates see it. Number counts from 1, and Name is the host name.
 type node struct {
 	ID, Addr, Name string
 	Number         int
 	Port           uint16 // of its endpoint, in a running cluster
-	// Kind is the name of its kind, among whose nodes NumberInKind counts from 1.
+	// Kind is the name of the node's kind. NumberInKind counts from 1 within that kind.
 	Kind         string
 	NumberInKind int
-	kind         int // the index of its kind
+	kindIndex    int // the index of its kind
 }
 
-// question is the template data for a request.
-type question struct {
-	place
+// requestData is the template data for a request.
+type requestData struct {
+	nodeData
 	arguments
-	// Kept has the values that init and the earlier requests of the operation have kept.
+	// Kept holds the values saved by "keep" in init and in the earlier requests of the operation.
 	Kept map[string]string
 
 	Key, Value, Old, New string
@@ -49,9 +49,10 @@ type question struct {
 	readOnly bool // the operation has no effect, whatever its response
 }
 
-// answer is the template data for a response. JSON is the decoded body, or nil if it is not JSON.
-type answer struct {
-	question
+// responseData is the template data for a response. JSON is the decoded body, or nil if it is not
+// JSON.
+type responseData struct {
+	requestData
 	Status int
 	Body   string
 	JSON   any
@@ -59,13 +60,13 @@ type answer struct {
 	Headers map[string]string
 	Null    bool // the response is RESP's null reply
 
-	isError bool    // gRPC or RESP marks the response as an error
-	noValue error   // why no value can be taken from the response, or nil
-	request *opSpec // the request that was answered
+	isError  bool    // gRPC or RESP marks the response as an error
+	valueErr error   // why no value can be taken from the response, or nil
+	request  *opSpec // the request that was answered
 }
 
-// functions returns the template functions that add to Go's own, or replace them.
-func functions() template.FuncMap {
+// templateFuncs returns the template functions that add to Go's own, or replace them.
+func templateFuncs() template.FuncMap {
 	return template.FuncMap{
 		"eq": equality(), "ne": comparison("ne"), "lt": comparison("lt"), "le": comparison("le"),
 		"gt": comparison("gt"), "ge": comparison("ge"),
@@ -110,11 +111,11 @@ func findPattern(pattern string, in any) (string, error) {
 // or an option that the file does not declare.
 var errMissing = errors.New("the template uses a missing field or option")
 
-// missing is the text that Go's templates print for such a value.
-const missing = "<no value>"
+// noValueMarker is the text that Go's templates print for such a value.
+const noValueMarker = "<no value>"
 
-// fill executes the template. A template that was not set gives "".
-func (t text) fill(data any) (string, error) {
+// render executes the template. A template that was not set gives "".
+func (t fileTemplate) render(data any) (string, error) {
 	if t.Template == nil {
 		return "", nil
 	}
@@ -122,73 +123,75 @@ func (t text) fill(data any) (string, error) {
 	if err := t.Execute(&buf, data); err != nil {
 		return "", err
 	}
-	if !strings.Contains(buf.String(), missing) {
+	if !strings.Contains(buf.String(), noValueMarker) {
 		return buf.String(), nil
 	}
-	// The response itself may contain this text, possibly with escaped brackets.
-	if a, answered := data.(answer); answered && strings.Contains(a.Body, "no value") {
+	// The marker is not an error if it comes from the response itself, whose body may have the
+	// brackets escaped.
+	if a, isResponse := data.(responseData); isResponse && strings.Contains(a.Body, "no value") {
 		return buf.String(), nil
 	}
 	return "", errMissing
 }
 
-// fillOptional is like [text.fill], but gives "" if a value is missing.
-func (t text) fillOptional(data any) (string, error) {
-	s, err := t.fill(data)
+// renderOptional is like [fileTemplate.render], but gives "" if a value is missing.
+func (t fileTemplate) renderOptional(data any) (string, error) {
+	s, err := t.render(data)
 	if errors.Is(err, errMissing) {
 		return "", nil
 	}
 	return s, err
 }
 
-// fillAll executes the templates of a command's arguments. An argument whose template gives "" is
-// dropped, so that a flag can be limited to some nodes; an argument that is written as "" stays.
-func fillAll(all []text, data any) (filled []string, err error) {
+// renderArgs executes the templates of a command's arguments. An argument whose template gives ""
+// is dropped, so that a flag can be limited to some nodes; an argument that is written as "" stays.
+func renderArgs(all []fileTemplate, data any) (rendered []string, err error) {
 	for _, t := range all {
-		s, err := t.fill(data)
+		s, err := t.render(data)
 		if err != nil {
 			return nil, t.from.Wrong(err)
 		}
 		if s != "" || t.Template == nil || len(t.Root.Nodes) == 0 {
-			filled = append(filled, s)
+			rendered = append(rendered, s)
 		}
 	}
-	return filled, nil
+	return rendered, nil
 }
 
-// fillMap executes the templates of a map.
-func fillMap(all map[string]text, data any) (map[string]string, error) {
-	filled := map[string]string{}
+// renderMap executes the templates of a map.
+func renderMap(all map[string]fileTemplate, data any) (map[string]string, error) {
+	rendered := map[string]string{}
 	var errs []error
 	for name, t := range all {
 		var err error
-		if filled[name], err = t.fill(data); err != nil {
+		if rendered[name], err = t.render(data); err != nil {
 			errs = append(errs, t.from.Wrong(err))
 		}
 	}
-	return filled, errors.Join(errs...)
+	return rendered, errors.Join(errs...)
 }
 
-// fill executes the templates of the headers, which the headers of a request can override.
-func (h headers) fill(over headers, data any) (map[string]string, error) {
-	filled := map[string]string{}
-	for _, all := range []headers{h, over} {
+// render renders the headers h, and then the overriding headers of one request. It leaves out
+// headers whose value is empty.
+func (h headers) render(overrides headers, data any) (map[string]string, error) {
+	rendered := map[string]string{}
+	for _, all := range []headers{h, overrides} {
 		for name, t := range all {
-			s, err := t.fill(data)
+			s, err := t.render(data)
 			if err != nil {
 				return nil, fmt.Errorf("header %s: %w", name, err)
 			}
-			if filled[name] = s; s == "" {
-				delete(filled, name)
+			if rendered[name] = s; s == "" {
+				delete(rendered, name)
 			}
 		}
 	}
-	return filled, nil
+	return rendered, nil
 }
 
-// number executes a template that gives a number; an empty result is zero.
-func (t text) number(data any) (uint64, error) {
-	s, err := t.fillOptional(data)
+// renderNumber executes a template that gives a number; an empty result is zero.
+func (t fileTemplate) renderNumber(data any) (uint64, error) {
+	s, err := t.renderOptional(data)
 	if err != nil || s == "" {
 		return 0, err
 	}

@@ -13,7 +13,8 @@ import (
 // Numbers in responses stay text, so that no digit is lost. This file makes them behave as numbers
 // in templates all the same: 0 is false, and comparisons are numeric.
 
-// zero is the number 0 in a response. Its only value is "", which is false in templates.
+// zero represents the number 0 in a response. Its value is always the empty string, so that
+// templates treat it as false, but it prints as 0.
 type zero string
 
 func (zero) String() string { return "0" }
@@ -29,9 +30,10 @@ func (quotedZero) String() string { return "0" }
 // MarshalJSON implements [json.Marshaler].
 func (quotedZero) MarshalJSON() ([]byte, error) { return []byte(`"0"`), nil }
 
-// decode decodes a JSON body for templates. It returns nil if the body is not JSON. Only an object
-// or a list may be followed by more, as in JSON lines: "404 not found" is not a number.
-func decode(body []byte) any {
+// decodeJSON decodes a JSON body for templates, or returns nil if the body is not JSON. Trailing
+// data is allowed after an object or a list, as in JSON lines, but not after a scalar: "404 not
+// found" must not be read as a number.
+func decodeJSON(body []byte) any {
 	if len(body) == 0 {
 		return nil
 	}
@@ -80,9 +82,10 @@ func replaceScalars(v any, f func(any) any) any {
 	return f(v)
 }
 
-// markQuotedZeros replaces the 64-bit numbers 0 in a gRPC message by [quotedZero]. They differ from
-// the text "0" in that sparse, the same message without default values, lacks them. sparse is nil
-// for other responses.
+// markQuotedZeros replaces each 64-bit zero in a gRPC message with [quotedZero]. In JSON, such a
+// zero looks the same as the string "0". To tell them apart, it consults sparse, the same message
+// without default values, which has the string but not the number. sparse is nil for other
+// responses.
 func markQuotedZeros(message, sparse any) any {
 	switch sparse := sparse.(type) {
 	case []any:
@@ -100,15 +103,15 @@ func markQuotedZeros(message, sparse any) any {
 	return message
 }
 
-// fillResult is like [text.fill] for a result of an operation. There, {{or .JSON.value ""}} allows
-// for a missing field, and must not drop a 0. So a template that gives nothing is executed again
-// with numbers that are text.
-func (t text) fillResult(a answer) (string, error) {
-	if s, err := t.fill(a); s != "" {
+// renderResult is like [fileTemplate.render] for the result of an operation. Files write {{or
+// .JSON.value ""}} to allow for a missing field, but that also drops the number 0, which is false.
+// So if the output is empty, the template is executed again with all numbers converted to strings.
+func (t fileTemplate) renderResult(a responseData) (string, error) {
+	if s, err := t.render(a); s != "" {
 		return s, err
 	}
 	a.JSON, a.Item = replaceScalars(a.JSON, numberAsText), replaceScalars(a.Item, numberAsText)
-	return t.fill(a)
+	return t.render(a)
 }
 
 // numberAsText returns a number of a response as a string, and any other value as it is.

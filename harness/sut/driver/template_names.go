@@ -11,10 +11,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// checkNames returns an error if the template names a value that data of this type never has, such
-// as {{.Kee}}, or if it prints an option that is not among options, unless options is nil. Go's
-// templates detect such a name only when they execute the action.
-func (t text) checkNames(data any, options map[string]string, kinds ...string) error {
+// checkNames returns an error if the template uses a field that the type of data does not have,
+// such as {{.Kee}}. If options is not nil, printing an undeclared option is an error too. Go's
+// templates would detect such names only when they execute the action.
+func (t fileTemplate) checkNames(data any, options map[string]string, kinds ...string) error {
 	if t.Template == nil || t.Tree == nil {
 		return nil
 	}
@@ -31,41 +31,41 @@ type nameChecker struct {
 	err     error    // the error about the first unknown name
 }
 
-// walk checks a part of the template. top says whether the dot is the template's data, which it is
-// not inside the actions range and with.
-func (n *nameChecker) walk(part syntax.Node, top bool) {
+// walk checks a node of the parse tree. dotIsRoot says that the dot refers to the template's data;
+// it is false inside range and with.
+func (n *nameChecker) walk(part syntax.Node, dotIsRoot bool) {
 	switch p := part.(type) {
 	case *syntax.ListNode:
 		if p != nil {
 			for _, inner := range p.Nodes {
-				n.walk(inner, top)
+				n.walk(inner, dotIsRoot)
 			}
 		}
 	case *syntax.ActionNode:
-		n.walk(p.Pipe, top)
-		if top {
-			n.checkPrinted(p.Pipe)
+		n.walk(p.Pipe, dotIsRoot)
+		if dotIsRoot {
+			n.checkPrintedOption(p.Pipe)
 		}
 	case *syntax.TemplateNode:
-		n.walk(p.Pipe, top)
+		n.walk(p.Pipe, dotIsRoot)
 	case *syntax.IfNode:
-		n.branch(&p.BranchNode, top, top)
+		n.walkBranch(&p.BranchNode, dotIsRoot, dotIsRoot)
 	case *syntax.WithNode:
-		n.branch(&p.BranchNode, top, false)
+		n.walkBranch(&p.BranchNode, dotIsRoot, false)
 	case *syntax.RangeNode:
-		n.branch(&p.BranchNode, top, false)
+		n.walkBranch(&p.BranchNode, dotIsRoot, false)
 	case *syntax.PipeNode:
 		if p != nil {
 			for _, c := range p.Cmds {
 				for _, arg := range c.Args {
-					n.walk(arg, top)
+					n.walk(arg, dotIsRoot)
 				}
 			}
 		}
 	case *syntax.ChainNode:
-		n.walk(p.Node, top)
+		n.walk(p.Node, dotIsRoot)
 	case *syntax.FieldNode:
-		if top {
+		if dotIsRoot {
 			n.checkPath(p.Ident)
 		}
 	case *syntax.VariableNode:
@@ -75,39 +75,40 @@ func (n *nameChecker) walk(part syntax.Node, top bool) {
 	}
 }
 
-// branch checks a condition and what follows it.
-func (n *nameChecker) branch(b *syntax.BranchNode, top, inside bool) {
-	n.walk(b.Pipe, top)
+// walkBranch checks an if, with or range action. rootInBody is the value of dotIsRoot for its body.
+func (n *nameChecker) walkBranch(b *syntax.BranchNode, dotIsRoot, rootInBody bool) {
+	n.walk(b.Pipe, dotIsRoot)
 	options := n.options
 	n.options = nil // the branch may be for an option that the file no longer has
-	n.walk(b.List, inside)
-	n.walk(b.ElseList, top)
+	n.walk(b.List, rootInBody)
+	n.walk(b.ElseList, dotIsRoot)
 	n.options = options
 }
 
 // checkPath follows a path such as Node.Addr through the data, up to maps and decoded JSON, which
 // may have any name.
 func (n *nameChecker) checkPath(path []string) {
-	at := n.data
+	typ := n.data
 	for i, name := range path {
-		if at.Kind() != reflect.Struct || n.err != nil {
+		if typ.Kind() != reflect.Struct || n.err != nil {
 			return
 		}
-		field, ok := at.FieldByName(name)
+		field, ok := typ.FieldByName(name)
 		if !ok || !field.IsExported() {
 			n.err = fmt.Errorf("there is no .%s: want one of %s", strings.Join(path[:i+1], "."),
-				strings.Join(fieldsOf(at, path[:i]), ", "))
+				strings.Join(fieldsOf(typ, path[:i]), ", "))
 			return
 		}
-		at = field.Type
+		typ = field.Type
 		if name == "Kinds" && i+1 < len(path) && !slices.Contains(n.kinds, path[i+1]) {
 			n.err = fmt.Errorf("there is no kind %q%s", path[i+1], phrase.Suggest(path[i+1], n.kinds))
 		}
 	}
 }
 
-// checkPrinted checks {{.Options.name}}. Where an option is only compared, it may be missing.
-func (n *nameChecker) checkPrinted(p *syntax.PipeNode) {
+// checkPrintedOption checks that an action of the form {{.Options.name}} names a declared option.
+// Other uses, such as comparisons, may name undeclared options.
+func (n *nameChecker) checkPrintedOption(p *syntax.PipeNode) {
 	if n.options == nil || n.err != nil || len(p.Decl) > 0 || len(p.Cmds) != 1 ||
 		len(p.Cmds[0].Args) != 1 {
 		return
@@ -132,54 +133,39 @@ func fieldsOf(data reflect.Type, path []string) (all []string) {
 	return all
 }
 
-// checkNames checks the names in all templates of the file.
-func (s *spec) checkNames() (errs []error) {
-	options := s.Options
-	if options == nil {
-		options = map[string]string{}
-	}
-	check := func(data any, all ...text) {
-		printed := options
-		if _, answered := data.(answer); answered {
-			printed = nil // a missing option is an empty text in the template of a response
-		}
-		for _, t := range all {
-			if err := t.checkNames(data, printed, s.kindNames()...); err != nil {
-				errs = append(errs, t.from.Wrong(err))
-			}
-		}
-	}
+// validateTemplateNames checks the names in all templates of the file.
+func (s *spec) validateTemplateNames(errs *validationErrors) {
+	check := func(data any, all ...fileTemplate) { s.validateTemplates(errs, data, all...) }
 	request := func(op *opSpec) {
 		if op == nil {
 			return
 		}
-		check(question{}, op.Path, op.Body)
-		check(question{}, slices.Collect(maps.Values(op.Headers))...)
+		check(requestData{}, op.Path, op.Body)
+		check(requestData{}, slices.Collect(maps.Values(op.Headers))...)
 		for _, r := range op.Answers {
-			check(answer{}, r.When.text)
+			check(responseData{}, r.When.fileTemplate)
 		}
-		check(answer{}, op.Value)
+		check(responseData{}, op.Value)
 	}
-	check(question{}, slices.Collect(maps.Values(s.Headers))...)
+	check(requestData{}, slices.Collect(maps.Values(s.Headers))...)
 	for _, op := range []*opSpec{s.Get, s.Put, s.CAS, s.Transfer} {
 		request(op)
 	}
 	for _, op := range s.Maintenance {
 		request(op)
 	}
-	for _, r := range s.furtherRequests() {
+	for _, r := range s.extraRequests() {
 		request(&r.opSpec)
 	}
-	check(answer{}, s.resultTemplates()...)
+	check(responseData{}, s.resultTemplates()...)
 	for _, r := range s.Errors {
-		check(answer{}, r.When.text)
+		check(responseData{}, r.When.fileTemplate)
 	}
 	for _, st := range s.statuses() {
 		request(&st.opSpec)
-		check(answer{}, st.Leader, st.Term, st.Role, st.Commit, st.Applied, st.Digest, st.Version)
+		check(responseData{}, st.Leader, st.Term, st.Role, st.Commit, st.Applied, st.Digest, st.Version)
 	}
 	if s.Program != nil {
-		check(place{}, s.Program.Command...)
+		check(nodeData{}, s.Program.Command...)
 	}
-	return errs
 }

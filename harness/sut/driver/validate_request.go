@@ -1,23 +1,24 @@
 package driver
 
 // validateRequest checks a request whose responses mean ok, fail or unknown. op may be nil.
-func (s *spec) validateRequest(wrong *mistakes, op *opSpec) {
+func (s *spec) validateRequest(errs *validationErrors, op *opSpec) {
 	if op != nil {
-		s.validateStep(wrong, op)
+		s.validateStep(errs, op)
 	}
 }
 
 // validateChange is like [spec.validateRequest] for a request that changes something.
-func (s *spec) validateChange(wrong *mistakes, op *opSpec) {
-	s.validateRequest(wrong, op)
-	validateMethod(wrong, op)
+func (s *spec) validateChange(errs *validationErrors, op *opSpec) {
+	s.validateRequest(errs, op)
+	validateMethod(errs, op)
 }
 
-// validateMethod checks that a request which changes something names its method. If the method was
-// only forgotten, the store would answer a GET, and be blamed for a change that it never got.
-func validateMethod(wrong *mistakes, op *opSpec) {
+// validateMethod checks that an HTTP request which changes something names its method. A forgotten
+// method would default to GET, and the store would be blamed for losing a write that it never
+// received.
+func validateMethod(errs *validationErrors, op *opSpec) {
 	if op != nil && op.Path.Template != nil {
-		wrong.add(op.Method == "", op.From.At("method"),
+		errs.addIf(op.Method == "", op.From.At("method"),
 			"want the HTTP method of this request, such as POST, PUT or GET")
 	}
 }

@@ -8,49 +8,51 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/document"
 )
 
-// variantSpec holds the keys of a file that say which other options a search should try, and what
-// the store promises with its options.
+// variantSpec holds the keys of a system file that list other option sets for "raftcheck explore"
+// to try, and the faults to leave out.
 type variantSpec struct {
 	Variants []struct {
 		From    document.Value
 		Options map[string]string `json:"options"`
 		Nodes   int               `json:"nodes"` // 0 for any number
 	} `json:"variants"`
-	// Without gives the names of faults under which the store promises less.
-	Without []text `json:"without"`
+	// Without names the faults under which the store does not keep its promises; see
+	// [sut.Conditional].
+	Without []fileTemplate `json:"without"`
 }
 
-func (s *spec) validateVariants(wrong *mistakes) {
+func (s *spec) validateVariants(errs *validationErrors) {
 	for _, v := range s.Variants {
-		wrong.add(len(v.Options) == 0, v.From, "want the options of the variant")
-		wrong.add(v.Nodes < 0, v.From.At("nodes"), "want a positive number")
+		errs.addIf(len(v.Options) == 0, v.From, "want the options of the variant")
+		errs.addIf(v.Nodes < 0, v.From.At("nodes"), "want a positive number")
 		if err := s.checkOptions(v.Options); err != nil {
-			wrong.add(true, v.From.At("options"), "%w", err)
+			errs.addIf(true, v.From.At("options"), "%w", err)
 		}
 	}
 	for _, t := range s.Without {
-		err := t.checkNames(optionsOnly{}, s.Options)
+		err := t.checkNames(optionData{}, s.Options)
 		if err == nil {
-			_, err = t.fill(optionsOnly{s.Options})
+			_, err = t.render(optionData{s.Options})
 		}
-		wrong.add(err != nil, t.from, "%w", err)
+		errs.addIf(err != nil, t.from, "%w", err)
 	}
 }
 
-// optionsOnly is the template data for keys that concern the whole cluster.
-type optionsOnly struct{ Options map[string]string }
+// optionData is the template data for keys that concern the whole cluster.
+type optionData struct{ Options map[string]string }
 
 // Without implements [sut.Conditional].
-func (s *System) Without() []string { return s.spec.without(s.options) }
+func (s *System) Without() []string { return s.spec.excludedFaults(s.options) }
 
-func (s *spec) without(options map[string]string) []string {
-	faults := s.withoutSet()
-	if s.Compose != nil { // the names of the services would not follow a node to another address
+// excludedFaults returns the names of the faults to leave out with the given options.
+func (s *spec) excludedFaults(options map[string]string) []string {
+	faults := s.faultsNeedingSet()
+	if s.Compose != nil { // a service name would still resolve to the node's old address
 		faults = append(faults, faultname.StartElsewhere)
 	}
 	for _, t := range s.Without {
 		// The file was checked with its default options. A template that fails names no fault.
-		if name, _ := t.fill(optionsOnly{options}); name != "" {
+		if name, _ := t.render(optionData{options}); name != "" {
 			faults = append(faults, name)
 		}
 	}
@@ -68,7 +70,7 @@ func (s *System) Variants() (all []sut.Variant) {
 			maps.Copy(quick, v.Options)
 		}
 		all = append(all, sut.Variant{Options: v.Options, Quick: quick,
-			Without: s.spec.without(options), Nodes: v.Nodes})
+			Without: s.spec.excludedFaults(options), Nodes: v.Nodes})
 	}
 	return all
 }

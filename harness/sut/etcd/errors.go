@@ -21,8 +21,8 @@ const (
 	unauthenticated    = 16
 )
 
-// refusal is the body of a response that is not 200.
-type refusal struct {
+// errorResponse is the body of a response that is not 200.
+type errorResponse struct {
 	Code    int    `json:"code"`
 	Message string `json:"message"`
 	Error   string `json:"error"` // the message, in gateways of 3.5
@@ -40,11 +40,11 @@ var neverProposed = []string{
 	"etcdserver: unhealthy cluster",
 }
 
-// refused returns the error for a response with a status other than 200. The error is definite if
-// the request was invalid, or was rejected before it was proposed. After a timeout, a lost leader,
-// a server that stops, and any unknown error, the request may have been applied.
-func refused(status int, body []byte) error {
-	var r refusal
+// responseError returns the error for a response with a status other than 200. The error is
+// definite if the request was invalid, or was rejected before it was proposed. After a timeout, a
+// lost leader, a server that stops, and any unknown error, the request may have been applied.
+func responseError(status int, body []byte) error {
+	var r errorResponse
 	if json.Unmarshal(body, &r) != nil || (r.Code == 0 && r.Message == "" && r.Error == "") {
 		err := fmt.Errorf("status %d: %.100q", status, body)
 		if status == http.StatusNotFound { // the method does not exist
@@ -74,9 +74,9 @@ func refusedWith(err error, text string) bool {
 	return sut.Definite(err) && strings.HasSuffix(err.Error(), text)
 }
 
-// promotionError returns the error of a promotion. A node that is not the leader forwards the
-// request, and repeats it if no response comes (server/etcdserver: PromoteMember). So a refusal by
-// the leader may follow an attempt that was applied, or still will be.
+// promotionError makes the refusal of a promotion indefinite. A follower forwards the request to
+// the leader, and repeats it if no response comes (server/etcdserver: PromoteMember). So a refusal
+// may follow an earlier attempt that was applied, or still will be.
 func promotionError(err error) error {
 	for _, text := range []string{
 		"can only promote a learner member", "which is in sync with leader", "member not found",

@@ -53,14 +53,14 @@ type System struct {
 	retries      int
 	args         []string
 	env          map[string]string
-	options      map[string]string // see [System.set]
+	options      map[string]string // see [System.setOption]
 
 	mu sync.Mutex // guards the fields below
 	// addresses maps the peer URLs of known nodes to their names.
-	addresses map[string]sut.NodeID
-	names     map[number]sut.NodeID // by member id
-	applied   map[sut.NodeID]uint64 // by node, at the last status
-	led       map[sut.NodeID]number // by node, the last term in which it proved to be the leader
+	addresses     map[string]sut.NodeID
+	names         map[number]sut.NodeID // by member id
+	applied       map[sut.NodeID]uint64 // the applied index in each node's latest status
+	confirmedTerm map[sut.NodeID]number // by node, the last term in which it proved to be the leader
 }
 
 // New returns the system with some options, see [Options].
@@ -99,7 +99,7 @@ func New(options map[string]string) (sut.System, error) {
 			}
 			s.env = map[string]string{variable: text}
 		default:
-			if err := s.set(name, value); err != nil {
+			if err := s.setOption(name, value); err != nil {
 				return nil, err
 			}
 		}
@@ -198,25 +198,25 @@ type Conn struct {
 func (c *Conn) Close() error { return c.web.Close() }
 
 // call calls a method of etcd's API and decodes the response.
-func (c *Conn) call(ctx context.Context, path string, body, answer any) error {
+func (c *Conn) call(ctx context.Context, path string, body, response any) error {
 	raw, err := json.Marshal(body)
 	if err != nil {
 		return sut.Failed(fmt.Errorf("%s: %w", path, err))
 	}
-	err = c.once(ctx, path, raw, answer)
+	err = c.callOnce(ctx, path, raw, response)
 	for range c.retries { // 0 unless the option retries is set
 		if err == nil || sut.Definite(err) || ctx.Err() != nil {
 			break
 		}
-		if err = c.once(ctx, path, raw, answer); sut.Definite(err) {
+		if err = c.callOnce(ctx, path, raw, response); sut.Definite(err) {
 			err = fmt.Errorf("tried again: %w", errors.New(err.Error())) // attempt 1 may have happened
 		}
 	}
 	return err
 }
 
-// once sends one request.
-func (c *Conn) once(ctx context.Context, path string, body []byte, answer any) error {
+// callOnce sends one request.
+func (c *Conn) callOnce(ctx context.Context, path string, body []byte, response any) error {
 	if c.retries > 0 {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, retryTimeout)
@@ -229,9 +229,9 @@ func (c *Conn) once(ctx context.Context, path string, body []byte, answer any) e
 		return err
 	}
 	if status != 200 {
-		return refused(status, got)
+		return responseError(status, got)
 	}
-	if err := json.Unmarshal(got, answer); err != nil {
+	if err := json.Unmarshal(got, response); err != nil {
 		return fmt.Errorf("answer %.100q: %w", got, err)
 	}
 	return nil
@@ -248,5 +248,5 @@ func (n *number) UnmarshalJSON(raw []byte) error {
 	return err
 }
 
-// text encodes a key or a value for the gateway.
-func text(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }
+// toBase64 encodes a key or a value for the gateway.
+func toBase64(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }

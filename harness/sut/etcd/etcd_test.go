@@ -140,7 +140,7 @@ func TestRefusedConnectionIsDefiniteButTimeoutIsNot(t *testing.T) {
 	}
 }
 
-func TestGetAndCASAnswersAreParsed(t *testing.T) {
+func TestGetAndCASResponsesAreParsed(t *testing.T) {
 	one := `{"kvs":[{"key":"aw==","value":"MTc=","mod_revision":"9","version":"2"}],"count":"1"}`
 	conn, g := serve(t, &System{}, 0, map[string]string{"kv/range": one})
 	v, err := conn.Get(t.Context(), "k")

@@ -16,18 +16,18 @@ type keyValue struct {
 	ModRevision number `json:"mod_revision"`
 }
 
-type rangeAnswer struct {
+type rangeResponse struct {
 	KVs  []keyValue `json:"kvs"`
 	More bool       `json:"more"`
 }
 
 // value returns the result of a range over a single key. Its version is the revision of the whole
 // store at the last change of the key, which increases with each change of the key.
-func (a rangeAnswer) value() sut.Value {
-	if len(a.KVs) == 0 {
+func (resp rangeResponse) value() sut.Value {
+	if len(resp.KVs) == 0 {
 		return sut.Value{}
 	}
-	return a.KVs[0].item().Value
+	return resp.KVs[0].item().Value
 }
 
 func (kv keyValue) item() sut.Item {
@@ -38,22 +38,23 @@ func (kv keyValue) item() sut.Item {
 
 // Get implements [sut.KV].
 func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
-	var a rangeAnswer
-	err := c.call(ctx, "kv/range", object{"key": text(key), "serializable": c.serializable}, &a)
+	var resp rangeResponse
+	err := c.call(ctx, "kv/range", object{"key": toBase64(key), "serializable": c.serializable}, &resp)
 	if err != nil {
 		return sut.Value{}, err
 	}
-	return a.value(), nil
+	return resp.value(), nil
 }
 
 // GetAt implements [sut.OldReader].
 func (c *Conn) GetAt(ctx context.Context, key string, version uint64) (sut.Value, error) {
-	var a rangeAnswer
-	err := c.call(ctx, "kv/range", object{"key": text(key), "revision": fmt.Sprint(version)}, &a)
+	var resp rangeResponse
+	err := c.call(ctx, "kv/range", object{"key": toBase64(key), "revision": fmt.Sprint(version)},
+		&resp)
 	if refusedWith(err, "required revision has been compacted") {
 		err = sut.CompactedError{Version: version}
 	}
-	return a.value(), err
+	return resp.value(), err
 }
 
 // GetStale implements [sut.StaleReader].
@@ -75,29 +76,29 @@ func (c *Conn) Range(ctx context.Context, prefix string) ([]sut.Item, error) {
 func (c *Conn) Pages(
 	ctx context.Context, prefix string, keys int,
 ) (items []sut.Item, err error) {
-	from, end := prefix, text(prefixEnd(prefix))
+	from, end := prefix, toBase64(prefixEnd(prefix))
 	for {
-		var a rangeAnswer
+		var resp rangeResponse
 		err := c.call(ctx, "kv/range", object{
-			"key": text(from), "range_end": end, "limit": keys, "serializable": c.serializable,
-		}, &a)
+			"key": toBase64(from), "range_end": end, "limit": keys, "serializable": c.serializable,
+		}, &resp)
 		if err != nil {
 			return nil, err
 		}
-		for _, kv := range a.KVs {
+		for _, kv := range resp.KVs {
 			items = append(items, kv.item())
 		}
-		if !a.More || len(a.KVs) == 0 {
+		if !resp.More || len(resp.KVs) == 0 {
 			return items, nil
 		}
 		from = items[len(items)-1].Key + "\x00"
 	}
 }
 
-// writeAnswer is the response to a write.
-type writeAnswer struct {
-	Header  answerHeader `json:"header"`
-	Deleted number       `json:"deleted"`
+// writeResponse is the response to a write.
+type writeResponse struct {
+	Header  responseHeader `json:"header"`
+	Deleted number         `json:"deleted"`
 }
 
 // Put implements [sut.KV].
@@ -108,9 +109,9 @@ func (c *Conn) Put(ctx context.Context, key, value string) error {
 
 // PutVersioned implements [sut.VersionedWriter].
 func (c *Conn) PutVersioned(ctx context.Context, key, value string) (uint64, error) {
-	var a writeAnswer
-	err := c.call(ctx, "kv/put", object{"key": text(key), "value": text(value)}, &a)
-	return uint64(a.Header.Revision), err
+	var resp writeResponse
+	err := c.call(ctx, "kv/put", object{"key": toBase64(key), "value": toBase64(value)}, &resp)
+	return uint64(resp.Header.Revision), err
 }
 
 // Delete implements [sut.Deleter].
@@ -121,12 +122,12 @@ func (c *Conn) Delete(ctx context.Context, key string) (bool, error) {
 
 // DeleteVersioned implements [sut.VersionedDeleter].
 func (c *Conn) DeleteVersioned(ctx context.Context, key string) (uint64, error) {
-	var a writeAnswer
-	err := c.call(ctx, "kv/deleterange", object{"key": text(key)}, &a)
-	if a.Deleted == 0 {
+	var resp writeResponse
+	err := c.call(ctx, "kv/deleterange", object{"key": toBase64(key)}, &resp)
+	if resp.Deleted == 0 {
 		return 0, err
 	}
-	return uint64(a.Header.Revision), err
+	return uint64(resp.Header.Revision), err
 }
 
 // prefixEnd returns the end of the range of all keys with a non-empty prefix: the prefix with its

@@ -18,16 +18,16 @@ func (*System) Maintenance() []string { return []string{"compact", "defragment",
 // Maintain implements [sut.Maintained]. A compaction removes all history before the newest revision
 // that the node knows, and returns when that history is gone from the node's disk. Every health
 // check of etcd's own tool asks for the alarms, which adds an entry to the log.
-func (s *System) Maintain(ctx context.Context, n sut.Node, work string) error {
+func (s *System) Maintain(ctx context.Context, n sut.Node, task string) error {
 	c := s.conn(n)
 	defer c.Close()
-	switch work {
+	switch task {
 	case "defragment":
 		return c.call(ctx, "maintenance/defragment", object{}, &struct{}{})
 	case "alarms":
 		return c.call(ctx, "maintenance/alarm", object{"action": "GET"}, &struct{}{})
 	}
-	var now statusAnswer
+	var now statusResponse
 	if err := c.call(ctx, "maintenance/status", object{}, &now); err != nil {
 		return fmt.Errorf("ask for the revision: %w", err)
 	}

@@ -39,20 +39,20 @@ func (s Changing) Joining(self sut.Node, members, _ []sut.Node) sut.Joining {
 // Without implements [sut.Conditional]: etcd adds only one member at a time.
 func (Changing) Without() []string { return []string{faultname.MembershipSwap} }
 
-// list returns the members that the node knows.
-func (c *Conn) list(ctx context.Context) ([]member, error) {
-	var a struct {
+// listMembers returns the members that the node knows.
+func (c *Conn) listMembers(ctx context.Context) ([]member, error) {
+	var resp struct {
 		Members []member `json:"members"`
 	}
-	err := c.call(ctx, "cluster/member/list", object{"linearizable": false}, &a)
-	return a.Members, err
+	err := c.call(ctx, "cluster/member/list", object{"linearizable": false}, &resp)
+	return resp.Members, err
 }
 
 // Members implements [sut.Membership].
 func (s Changing) Members(ctx context.Context, n sut.Node) ([]sut.NodeID, error) {
 	c := s.conn(n)
 	defer c.Close()
-	list, err := c.list(ctx)
+	list, err := c.listMembers(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("list the members on %s: %w", n.ID, err)
 	}
@@ -105,38 +105,38 @@ func (s Changing) ChangeMembers(
 func (s *System) changeMembers(
 	ctx context.Context, c *Conn, voters, learners []sut.Node,
 ) error {
-	list, err := c.list(ctx)
+	list, err := c.listMembers(ctx)
 	if err != nil { // nothing has been changed
 		return sut.Failed(fmt.Errorf("ask for the members: %w", err))
 	}
 	var steps []func() error
-	step := func(do string, m member) {
+	step := func(action string, m member) {
 		steps = append(steps, func() error {
-			err := c.call(ctx, "cluster/member/"+do, object{"ID": fmt.Sprint(m.ID)}, &struct{}{})
-			if do == "promote" {
+			err := c.call(ctx, "cluster/member/"+action, object{"ID": fmt.Sprint(m.ID)}, &struct{}{})
+			if action == "promote" {
 				return promotionError(err)
 			}
 			return err
 		})
 	}
 	all := slices.Concat(voters, learners)
-	fresh := slices.Clone(all)
+	joining := slices.Clone(all)
 	for _, m := range list {
-		is := func(n sut.Node) bool { return n.ID == s.idOf(m) }
-		fresh = slices.DeleteFunc(fresh, is)
+		isMember := func(n sut.Node) bool { return n.ID == s.idOf(m) }
+		joining = slices.DeleteFunc(joining, isMember)
 		switch {
-		case !slices.ContainsFunc(all, is):
+		case !slices.ContainsFunc(all, isMember):
 			step("remove", m)
-		case m.Learner && slices.ContainsFunc(voters, is):
+		case m.Learner && slices.ContainsFunc(voters, isMember):
 			step("promote", m)
-		case !m.Learner && slices.ContainsFunc(learners, is):
+		case !m.Learner && slices.ContainsFunc(learners, isMember):
 			return sut.Failed(fmt.Errorf("etcd cannot make a voting member a learner: %w",
 				errors.ErrUnsupported))
 		}
 	}
-	for _, n := range fresh {
-		learns := slices.Contains(learners, n)
-		steps = append(steps, func() error { return s.addMember(ctx, c, n, learns, all) })
+	for _, n := range joining {
+		isLearner := slices.Contains(learners, n)
+		steps = append(steps, func() error { return s.addMember(ctx, c, n, isLearner, all) })
 	}
 	switch len(steps) {
 	case 0:
@@ -147,23 +147,23 @@ func (s *System) changeMembers(
 	return sut.Failed(fmt.Errorf("etcd changes one member at a time: %w", errors.ErrUnsupported))
 }
 
-// addMember adds a member, and waits until the other members know it, if they can. A new node asks
-// a member for its own identity, and exits if that member does not know it yet.
+// addMember adds a member, and waits for at most newMemberTimeout until the other members know it.
+// A joining node asks a member for its own identity, and exits if that member does not know it yet.
 func (s *System) addMember(
-	ctx context.Context, c *Conn, fresh sut.Node, learns bool, all []sut.Node,
+	ctx context.Context, c *Conn, joining sut.Node, isLearner bool, all []sut.Node,
 ) error {
-	var a struct {
+	var resp struct {
 		Member member `json:"member"`
 	}
-	args := object{"peerURLs": []string{peerURL(fresh)}, "isLearner": learns}
-	if err := c.call(ctx, "cluster/member/add", args, &a); err != nil {
+	args := object{"peerURLs": []string{peerURL(joining)}, "isLearner": isLearner}
+	if err := c.call(ctx, "cluster/member/add", args, &resp); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, newMemberTimeout)
 	defer cancel()
 	for _, n := range all {
-		if n.ID != fresh.ID {
-			s.awaitMember(ctx, n, a.Member.ID)
+		if n.ID != joining.ID {
+			s.awaitMember(ctx, n, resp.Member.ID)
 		}
 	}
 	return nil
@@ -174,7 +174,7 @@ func (s *System) awaitMember(ctx context.Context, n sut.Node, id number) {
 	c := s.conn(n)
 	defer c.Close()
 	for ctx.Err() == nil {
-		list, _ := c.list(ctx) // after an error, try again
+		list, _ := c.listMembers(ctx) // after an error, try again
 		if slices.ContainsFunc(list, func(m member) bool { return m.ID == id }) {
 			return
 		}
@@ -198,7 +198,7 @@ func (s *System) Transfer(ctx context.Context, n, to sut.Node) error {
 	s.rememberAddresses(n, to)
 	c := s.conn(n)
 	defer c.Close()
-	list, err := c.list(ctx)
+	list, err := c.listMembers(ctx)
 	if err != nil {
 		return sut.Failed(fmt.Errorf("ask for the members: %w", err))
 	}

@@ -16,12 +16,13 @@ import (
 // setting is a flag of etcd that has an option of its own.
 type setting struct {
 	flag string
-	// renamed says that the flag has the prefix "experimental-" in 3.5, and not in 3.7. etcd 3.6 takes
-	// either name, but refuses both together. Such a setting is passed in the environment, since etcd
-	// ignores a variable that it does not know, but rejects an unknown flag.
-	renamed bool
-	check   func(value string) error
-	// values are the values that a search chooses from. "" leaves the setting to etcd.
+	// wasExperimental says that the flag has the prefix "experimental-" in 3.5, and not in 3.7. etcd
+	// 3.6 takes either name, but refuses both together. Such a setting is passed in the environment,
+	// since etcd ignores a variable that it does not know, but rejects an unknown flag.
+	wasExperimental bool
+	check           func(value string) error
+	// values lists the values from which "raftcheck explore" samples; repeating a value makes it more
+	// likely. "" stands for etcd's default.
 	values []string
 }
 
@@ -29,30 +30,30 @@ type setting struct {
 func settings() map[string]setting {
 	return map[string]setting{
 		// Without a snapshot, a member that starts replays all membership changes.
-		"snapshot_count": {flag: "snapshot-count", check: isCount,
+		"snapshot_count": {flag: "snapshot-count", check: checkCount,
 			values: []string{"", "2", "10", "50", "200", "1000", "100000", "100000"}},
 		// By default, only a follower that has missed 5,000 entries gets a snapshot.
-		"catchup_entries": {flag: "snapshot-catchup-entries", renamed: true, check: isCount,
+		"catchup_entries": {flag: "snapshot-catchup-entries", wasExperimental: true, check: checkCount,
 			values: []string{"", "10", "10", "10", "100"}},
-		"compaction_batch": {flag: "compaction-batch-limit", renamed: true, check: isCount,
+		"compaction_batch": {flag: "compaction-batch-limit", wasExperimental: true, check: checkCount,
 			values: []string{"", "", "10", "100"}},
 		// With the check, etcd refuses membership changes until its peers have been connected for 5 s.
 		"strict_reconfig": {flag: "strict-reconfig-check", check: oneOf("true", "false"),
 			values: []string{"", "false", "false"}},
 		// The interval says how far the database on disk may be behind the log.
-		"batch_interval": {flag: "backend-batch-interval", check: isDuration,
+		"batch_interval": {flag: "backend-batch-interval", check: checkDuration,
 			values: []string{"", "", "10ms", "2s"}},
 	}
 }
 
-func isCount(value string) error {
+func checkCount(value string) error {
 	if n, err := strconv.Atoi(value); err != nil || n < 1 {
 		return errors.New("want a positive number")
 	}
 	return nil
 }
 
-func isDuration(value string) error {
+func checkDuration(value string) error {
 	if d, err := time.ParseDuration(value); err != nil || d <= 0 {
 		return errors.New("want a duration such as 100ms")
 	}
@@ -68,8 +69,8 @@ func oneOf(values ...string) func(string) error {
 	}
 }
 
-// set sets an option that only changes how nodes start.
-func (s *System) set(name, value string) error {
+// setOption sets an option that only changes how nodes start.
+func (s *System) setOption(name, value string) error {
 	check := settings()[name].check
 	switch {
 	case name == "timeouts":
@@ -98,7 +99,7 @@ func (s *System) flagsAndEnv() (flags []string, env map[string]string) {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		switch set, value := all[name], s.options[name]; {
 		case value == "" || s.userSets(set.flag): // etcd refuses a flag together with its variable
-		case !set.renamed:
+		case !set.wasExperimental:
 			flags = append(flags, "--"+set.flag+"="+value)
 		case s.options["names"] == "experimental":
 			env["ETCD_EXPERIMENTAL_"+variableOf(set.flag)] = value
@@ -123,7 +124,7 @@ func (s *System) OptionValues() map[string][]string {
 	all := map[string][]string{
 		"members": {"fixed", "change", "change", "change"},
 		"names":   {"current", "experimental"},
-		// Before 3.7 most runs with such transactions fail, which would hide other bugs.
+		// Before 3.7, most runs with txns=fail are invalid, which would hide other bugs.
 		"txns": append(slices.Repeat([]string{"succeed"}, 9), "fail"),
 	}
 	for name, set := range settings() {
@@ -148,7 +149,7 @@ func (s *System) Variants() []sut.Variant { return nil }
 
 const (
 	defaultRequestBytes = 1536 << 10
-	// requestOverhead is room for the parts of a request other than its values.
+	// requestOverhead is the space reserved for the parts of a request other than its values.
 	requestOverhead = 4 << 10
 )
 

@@ -12,26 +12,28 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
-type answerHeader struct {
+type responseHeader struct {
 	MemberID number `json:"member_id"`
 	Revision number `json:"revision"`
 }
 
-type statusAnswer struct {
-	Header       answerHeader `json:"header"`
-	Leader       number       `json:"leader"`
-	RaftIndex    number       `json:"raftIndex"`
-	RaftTerm     number       `json:"raftTerm"`
-	AppliedIndex number       `json:"raftAppliedIndex"`
-	Learner      bool         `json:"isLearner"`
-	Version      string       `json:"version"`
+type statusResponse struct {
+	Header       responseHeader `json:"header"`
+	Leader       number         `json:"leader"`
+	RaftIndex    number         `json:"raftIndex"`
+	RaftTerm     number         `json:"raftTerm"`
+	AppliedIndex number         `json:"raftAppliedIndex"`
+	Learner      bool           `json:"isLearner"`
+	Version      string         `json:"version"`
 }
 
-// Status implements [sut.System]. The digest is etcd's own hash of all keys and all their
-// revisions, with the revision that it belongs to. etcd's own check also compares hashes at equal
-// revisions, since the applied index of a node does not include the entries of a snapshot until the
-// next entry is applied. The hash is requested only if the node has applied nothing since the last
-// status, because etcd writes everything to disk before it computes the hash.
+// Status implements [sut.System]. The digest is etcd's hash of all keys and their revisions,
+// labelled with the revision at which it was computed. Like etcd's own check, raftcheck compares
+// hashes at equal revisions, because after a snapshot the applied index lags until the next entry
+// is applied.
+//
+// etcd writes everything to disk before it computes the hash, so the hash is requested only if the
+// node has applied nothing since the previous status.
 func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	c := s.conn(n)
 	defer c.Close()
@@ -39,20 +41,20 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 }
 
 func (s *System) status(ctx context.Context, n sut.Node, c *Conn) (sut.Status, error) {
-	var a statusAnswer
-	if err := c.call(ctx, "maintenance/status", object{}, &a); err != nil {
+	var resp statusResponse
+	if err := c.call(ctx, "maintenance/status", object{}, &resp); err != nil {
 		return sut.Status{}, fmt.Errorf("status of %s: %w", n.ID, err)
 	}
 	st := sut.Status{
-		ID: n.ID, Term: uint64(a.RaftTerm), Role: role(a),
-		Commit: uint64(a.RaftIndex), Applied: uint64(a.AppliedIndex),
-		Version: a.Version,
+		ID: n.ID, Term: uint64(resp.RaftTerm), Role: role(resp),
+		Commit: uint64(resp.RaftIndex), Applied: uint64(resp.AppliedIndex),
+		Version: resp.Version,
 	}
-	if topology.Leads(st.Role) && !s.leads(ctx, n.ID, c, a) {
+	if topology.Leads(st.Role) && !s.confirmLeader(ctx, n.ID, c, resp) {
 		st.Role = "candidate"
 	}
 	var err error
-	if st.Leader, err = s.nameOf(ctx, c, a.Leader); err != nil {
+	if st.Leader, err = s.nameOf(ctx, c, resp.Leader); err != nil {
 		return sut.Status{}, fmt.Errorf("list the members on %s: %w", n.ID, err)
 	}
 	if s.appliedNothing(n.ID, st.Applied) {
@@ -61,48 +63,50 @@ func (s *System) status(ctx context.Context, n sut.Node, c *Conn) (sut.Status, e
 	return st, nil
 }
 
-func role(a statusAnswer) string {
+func role(resp statusResponse) string {
 	switch {
-	case a.Learner:
+	case resp.Learner:
 		return "learner"
-	case a.Leader == 0:
+	case resp.Leader == 0:
 		return "candidate"
-	case a.Leader == a.Header.MemberID:
+	case resp.Leader == resp.Header.MemberID:
 		return "leader"
 	}
 	return "follower"
 }
 
-// leads reports whether the node that answered a, and claims to be the leader, leads in the term
-// that it named. etcd reports the term of the last entry that it has applied, so a new leader may
-// name an earlier term. To rule that out, the node must complete a linearizable read, for which a
-// leader needs an applied entry of its own term, and report the same status again. One such check
-// in each term is enough.
-func (s *System) leads(ctx context.Context, n sut.NodeID, c *Conn, a statusAnswer) bool {
+// confirmLeader reports whether a node whose status claims leadership really leads in the term of
+// that status. etcd reports the term of the last applied entry, so a new leader may report an
+// earlier term. To rule that out, the node must complete a linearizable read, which requires an
+// applied entry of its own term, and then report the same status again. One check in each term is
+// enough.
+func (s *System) confirmLeader(
+	ctx context.Context, n sut.NodeID, c *Conn, resp statusResponse,
+) bool {
 	s.mu.Lock()
-	known := s.led[n] == a.RaftTerm
+	known := s.confirmedTerm[n] == resp.RaftTerm
 	s.mu.Unlock()
 	if known {
 		return true
 	}
-	if !c.leads(ctx, a) {
+	if !c.confirmLeader(ctx, resp) {
 		return false
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.led == nil {
-		s.led = map[sut.NodeID]number{}
+	if s.confirmedTerm == nil {
+		s.confirmedTerm = map[sut.NodeID]number{}
 	}
-	s.led[n] = a.RaftTerm
+	s.confirmedTerm[n] = resp.RaftTerm
 	return true
 }
 
-func (c *Conn) leads(ctx context.Context, a statusAnswer) bool {
-	read := object{"key": text("\x00"), "count_only": true}
-	var after statusAnswer
+func (c *Conn) confirmLeader(ctx context.Context, resp statusResponse) bool {
+	read := object{"key": toBase64("\x00"), "count_only": true}
+	var after statusResponse
 	return c.call(ctx, "kv/range", read, &struct{}{}) == nil &&
 		c.call(ctx, "maintenance/status", object{}, &after) == nil &&
-		after.Leader == a.Leader && after.RaftTerm == a.RaftTerm
+		after.Leader == resp.Leader && after.RaftTerm == resp.RaftTerm
 }
 
 // appliedNothing records the applied index of n, and reports whether it is unchanged since the last
@@ -125,22 +129,23 @@ func digest(ctx context.Context, n sut.Node, c *Conn) string {
 	if err != nil || hash.Header.Revision == 0 {
 		return ""
 	}
-	of := fmt.Sprintf("%08x at revision %d", hash.Hash, hash.Header.Revision)
-	if up := hash.Compacted; up != "" && up != "0" && up != "-1" { // these mean no compaction
-		of += " compacted up to " + up.String()
+	labelled := fmt.Sprintf("%08x at revision %d", hash.Hash, hash.Header.Revision)
+	compacted := hash.Compacted
+	if compacted != "" && compacted != "0" && compacted != "-1" { // these mean no compaction
+		labelled += " compacted up to " + compacted.String()
 	}
-	return of
+	return labelled
 }
 
-type hashAnswer struct {
-	Header    answerHeader `json:"header"`
-	Hash      uint32       `json:"hash"`
-	Compacted json.Number  `json:"compact_revision"`
+type hashResponse struct {
+	Header    responseHeader `json:"header"`
+	Hash      uint32         `json:"hash"`
+	Compacted json.Number    `json:"compact_revision"`
 }
 
 // hashKV requests the hash. The gateway supports it since 3.6; before that, the hash is available
 // only at the peer port.
-func hashKV(ctx context.Context, n sut.Node, c *Conn) (hash hashAnswer, err error) {
+func hashKV(ctx context.Context, n sut.Node, c *Conn) (hash hashResponse, err error) {
 	if c.call(ctx, "maintenance/hashkv", object{}, &hash) == nil {
 		return hash, nil
 	}
@@ -154,7 +159,7 @@ func hashKV(ctx context.Context, n sut.Node, c *Conn) (hash hashAnswer, err erro
 		return hash, err
 	}
 	if status != http.StatusOK {
-		return hash, refused(status, body)
+		return hash, responseError(status, body)
 	}
 	err = json.Unmarshal(body, &hash)
 	return hash, err
@@ -172,7 +177,7 @@ func (s *System) nameOf(ctx context.Context, c *Conn, id number) (sut.NodeID, er
 	if known {
 		return name, nil
 	}
-	list, err := c.list(ctx)
+	list, err := c.listMembers(ctx)
 	if err != nil {
 		return "", err
 	}

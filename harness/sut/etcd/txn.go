@@ -8,11 +8,11 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-type txnAnswer struct {
-	Header    answerHeader `json:"header"`
-	Succeeded bool         `json:"succeeded"`
+type txnResponse struct {
+	Header    responseHeader `json:"header"`
+	Succeeded bool           `json:"succeeded"`
 	Responses []struct {
-		Range rangeAnswer `json:"response_range"`
+		Range rangeResponse `json:"response_range"`
 	} `json:"responses"`
 }
 
@@ -26,7 +26,7 @@ func (c *Conn) CAS(ctx context.Context, key, old, new string) (sut.CASResult, er
 func (c *Conn) CASVersioned(
 	ctx context.Context, key, old, new string,
 ) (sut.CASResult, uint64, error) {
-	a, err := c.txn(ctx, sut.Txn{
+	resp, err := c.txn(ctx, sut.Txn{
 		If:   []sut.Condition{{Key: key, Value: &old}},
 		Then: []sut.Step{{Do: sut.StepPut, Key: key, Value: new}},
 		Else: []sut.Step{{Do: sut.StepGet, Key: key}},
@@ -34,31 +34,31 @@ func (c *Conn) CASVersioned(
 	if err != nil {
 		return sut.CASResult{}, 0, err
 	}
-	if a.Succeeded {
-		return sut.CASResult{Swapped: true}, uint64(a.Header.Revision), nil
+	if resp.Succeeded {
+		return sut.CASResult{Swapped: true}, uint64(resp.Header.Revision), nil
 	}
-	found := a.Responses[0].Range.value()
+	found := resp.Responses[0].Range.value()
 	return sut.CASResult{Found: &found}, 0, nil
 }
 
 // Txn implements [sut.Transactor]. etcd rejects two writes of the same key with a definite error.
 func (c *Conn) Txn(ctx context.Context, t sut.Txn) (sut.TxnResult, error) {
-	a, err := c.txn(ctx, t)
+	resp, err := c.txn(ctx, t)
 	if err != nil {
 		return sut.TxnResult{}, err
 	}
-	res := sut.TxnResult{Succeeded: a.Succeeded}
-	for _, r := range a.Responses {
+	res := sut.TxnResult{Succeeded: resp.Succeeded}
+	for _, r := range resp.Responses {
 		res.Values = append(res.Values, r.Range.value())
 	}
-	if writes(t, a.Succeeded) {
-		res.Version = uint64(a.Header.Revision)
+	if hasWrites(t, resp.Succeeded) {
+		res.Version = uint64(resp.Header.Revision)
 	}
 	return res, nil
 }
 
-// writes reports whether the steps that ran change anything.
-func writes(t sut.Txn, succeeded bool) bool {
+// hasWrites reports whether the steps that ran change anything.
+func hasWrites(t sut.Txn, succeeded bool) bool {
 	steps := t.Else
 	if succeeded {
 		steps = t.Then
@@ -72,36 +72,36 @@ func writes(t sut.Txn, succeeded bool) bool {
 }
 
 // txn runs t, and checks that there is a response for each step that ran.
-func (c *Conn) txn(ctx context.Context, t sut.Txn) (a txnAnswer, err error) {
-	var bad [2]error
-	body := object{"compare": compares(t.If)}
-	body["success"], bad[0] = requests(t.Then)
-	body["failure"], bad[1] = requests(t.Else)
-	for _, err := range bad {
+func (c *Conn) txn(ctx context.Context, t sut.Txn) (resp txnResponse, err error) {
+	var errs [2]error
+	body := object{"compare": encodeConditions(t.If)}
+	body["success"], errs[0] = encodeSteps(t.Then)
+	body["failure"], errs[1] = encodeSteps(t.Else)
+	for _, err := range errs {
 		if err != nil {
-			return a, sut.Failed(err)
+			return resp, sut.Failed(err)
 		}
 	}
-	if err := c.call(ctx, "kv/txn", body, &a); err != nil {
-		return a, err
+	if err := c.call(ctx, "kv/txn", body, &resp); err != nil {
+		return resp, err
 	}
 	want := len(t.Else)
-	if a.Succeeded {
+	if resp.Succeeded {
 		want = len(t.Then)
 	}
-	if len(a.Responses) != want {
-		return a, fmt.Errorf("%d responses to %d steps", len(a.Responses), want)
+	if len(resp.Responses) != want {
+		return resp, fmt.Errorf("%d responses to %d steps", len(resp.Responses), want)
 	}
-	return a, nil
+	return resp, nil
 }
 
-func compares(all []sut.Condition) []object {
+func encodeConditions(all []sut.Condition) []object {
 	list := []object{}
 	for _, c := range all {
-		o := object{"key": text(c.Key), "result": "EQUAL"}
+		o := object{"key": toBase64(c.Key), "result": "EQUAL"}
 		switch {
 		case c.Value != nil: // false if the key is absent
-			o["target"], o["value"] = "VALUE", text(*c.Value)
+			o["target"], o["value"] = "VALUE", toBase64(*c.Value)
 		case c.Version != nil: // an absent key has 0
 			o["target"], o["mod_revision"] = "MOD", strconv.FormatUint(*c.Version, 10)
 		case c.Exists != nil:
@@ -115,10 +115,10 @@ func compares(all []sut.Condition) []object {
 	return list
 }
 
-func requests(all []sut.Step) ([]object, error) {
+func encodeSteps(all []sut.Step) ([]object, error) {
 	list := []object{}
 	for _, s := range all {
-		key := object{"key": text(s.Key)}
+		key := object{"key": toBase64(s.Key)}
 		switch s.Do {
 		case sut.StepGet:
 			list = append(list, object{"request_range": key})
@@ -126,7 +126,7 @@ func requests(all []sut.Step) ([]object, error) {
 			key["revision"] = "9223372036854775807" // there is no such revision yet
 			list = append(list, object{"request_range": key})
 		case sut.StepPut:
-			key["value"] = text(s.Value)
+			key["value"] = toBase64(s.Value)
 			list = append(list, object{"request_put": key})
 		case sut.StepDelete:
 			list = append(list, object{"request_delete_range": key})
@@ -137,25 +137,26 @@ func requests(all []sut.Step) ([]object, error) {
 	return list, nil
 }
 
-// guards is how often the condition on the prefix is repeated, so that it takes etcd noticeable
-// time.
-const guards = 4
+// guardRepeats is how often the condition on the prefix is repeated, so that it takes etcd
+// noticeable time.
+const guardRepeats = 4
 
-// PutGuarded implements [sut.Guarder]. The condition that every version is below the largest
-// possible one always holds. etcd compares key by key, between its decision to write and the write.
+// PutGuarded implements [sut.Guarder]. Its condition, that every version under the prefix is below
+// the maximum, always holds. etcd evaluates it key by key, which widens the gap between its
+// decision to write and the write.
 func (c *Conn) PutGuarded(ctx context.Context, prefix, key, value string) (bool, error) {
 	absent := false
-	compare := compares([]sut.Condition{{Key: key, Exists: &absent}})
-	for range guards {
+	compare := encodeConditions([]sut.Condition{{Key: key, Exists: &absent}})
+	for range guardRepeats {
 		compare = append(compare, object{
-			"key": text(prefix), "range_end": text(prefixEnd(prefix)),
+			"key": toBase64(prefix), "range_end": toBase64(prefixEnd(prefix)),
 			"target": "VERSION", "result": "LESS", "version": "9223372036854775807",
 		})
 	}
-	var a txnAnswer
+	var resp txnResponse
 	err := c.call(ctx, "kv/txn", object{
 		"compare": compare,
-		"success": []object{{"request_put": object{"key": text(key), "value": text(value)}}},
-	}, &a)
-	return a.Succeeded, err
+		"success": []object{{"request_put": object{"key": toBase64(key), "value": toBase64(value)}}},
+	}, &resp)
+	return resp.Succeeded, err
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/web"
 )
 
-type watchAnswer struct {
+type watchResponse struct {
 	Result struct {
 		Created      bool   `json:"created"`
 		Canceled     bool   `json:"canceled"`
@@ -28,7 +28,7 @@ func (c *Conn) Watch(
 	ctx context.Context, prefix string, after uint64, ready func(), each func(sut.Event),
 ) error {
 	body, err := json.Marshal(object{"create_request": object{
-		"key": text(prefix), "range_end": text(prefixEnd(prefix)),
+		"key": toBase64(prefix), "range_end": toBase64(prefixEnd(prefix)),
 		"start_revision": fmt.Sprint(int64(after + 1)), // etcd's revisions are signed
 	}})
 	if err != nil {
@@ -38,7 +38,7 @@ func (c *Conn) Watch(
 		Method: "POST", Path: "/v3/watch", Type: "application/json", Body: body,
 	})
 	if err != nil {
-		return ended(ctx, err)
+		return watchError(ctx, err)
 	}
 	defer stream.Close()
 	if status != 200 {
@@ -46,14 +46,14 @@ func (c *Conn) Watch(
 	}
 	dec := json.NewDecoder(stream)
 	for {
-		var a watchAnswer
-		if err := dec.Decode(&a); err != nil {
-			return ended(ctx, err)
+		var resp watchResponse
+		if err := dec.Decode(&resp); err != nil {
+			return watchError(ctx, err)
 		}
-		r := a.Result
+		r := resp.Result
 		switch {
-		case a.Error != nil:
-			return fmt.Errorf("watch: %.200s", a.Error)
+		case resp.Error != nil:
+			return fmt.Errorf("watch: %.200s", resp.Error)
 		case r.Compacted > 0:
 			// The change with this revision is the first that can still be watched.
 			return sut.CompactedError{Version: uint64(r.Compacted) - 1}
@@ -70,8 +70,8 @@ func (c *Conn) Watch(
 	}
 }
 
-// ended returns the error of a watch that has ended: nil if ctx is done, whatever err is.
-func ended(ctx context.Context, err error) error {
+// watchError returns the error of a watch that has ended: nil if ctx is done, whatever err is.
+func watchError(ctx context.Context, err error) error {
 	if ctx.Err() == nil {
 		return fmt.Errorf("watch: %w", err)
 	}

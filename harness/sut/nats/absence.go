@@ -5,35 +5,36 @@ import (
 	"time"
 )
 
-// NATS also answers "stream not found" for a short time while a server shuts down, or while a new
-// leader of JetStream applies its log. The bucket counts as gone only after a node has given no
-// other response for goneAfter, and to at least goneAnswers reads.
+// NATS responds "stream not found" if the bucket is lost, but also briefly while a server shuts
+// down or a new JetStream leader applies its log. So the bucket counts as lost only after a node
+// has given this response to at least lostAfterReads consecutive reads, over at least lostAfter.
 const (
-	goneAfter   = 10 * time.Second
-	goneAnswers = 5
+	lostAfter      = 10 * time.Second
+	lostAfterReads = 5
 )
 
-// absences tracks the nodes that say that the bucket does not exist. The zero value is ready to
+// lossDetector tracks the nodes that say that the bucket does not exist. The zero value is ready to
 // use, and its methods may be called concurrently.
-type absences struct {
+type lossDetector struct {
 	mu sync.Mutex
-	// byNode is a pointer so that [System] stays comparable, as it was released.
-	byNode *map[string]absence
+	// byNode is a pointer because a map field would make [System] incomparable, which would break the
+	// released API.
+	byNode *map[string]notFoundStreak
 }
 
-// absence is a series of responses that the bucket does not exist.
-type absence struct {
-	since   time.Time
-	answers int
+// notFoundStreak is a series of consecutive "stream not found" responses from one node.
+type notFoundStreak struct {
+	since time.Time
+	count int
 }
 
-// isGone records how a read on a node ended, and reports whether the bucket was already gone when
-// the read was sent.
-func (a *absences) isGone(node string, asked time.Time, err error) bool {
+// recordRead records err, the result of a read on a node, and reports whether the bucket already
+// counted as lost when the read was sent.
+func (a *lossDetector) recordRead(node string, sentAt time.Time, err error) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.byNode == nil {
-		a.byNode = &map[string]absence{}
+		a.byNode = &map[string]notFoundStreak{}
 	}
 	byNode := *a.byNode
 	if !hasCode(err, noStream) {
@@ -44,7 +45,7 @@ func (a *absences) isGone(node string, asked time.Time, err error) bool {
 	if !ok {
 		series.since = time.Now()
 	}
-	series.answers++
+	series.count++
 	byNode[node] = series
-	return series.answers >= goneAnswers && asked.Sub(series.since) >= goneAfter
+	return series.count >= lostAfterReads && sentAt.Sub(series.since) >= lostAfter
 }

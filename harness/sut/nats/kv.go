@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	bucket   = "KV_raftcheck"
-	prefix   = "$KV.raftcheck."
-	api      = "$JS.API."
-	expected = "Nats-Expected-Last-Subject-Sequence"
+	bucket            = "KV_raftcheck"
+	keyPrefix         = "$KV.raftcheck."
+	apiPrefix         = "$JS.API."
+	expectedSeqHeader = "Nats-Expected-Last-Subject-Sequence"
 )
 
 // apiError is an error from JetStream.
@@ -51,8 +51,8 @@ func hasCode(err error, codes ...int) bool {
 
 // call calls a method of JetStream's API, or sends a message to a stream, and decodes the response.
 // The error may be an [*apiError].
-func (c *Conn) call(ctx context.Context, m *nats.Msg, answer any) error {
-	reply, err := c.ask(ctx, m)
+func (c *Conn) call(ctx context.Context, m *nats.Msg, response any) error {
+	reply, err := c.request(ctx, m)
 	if err != nil {
 		return err
 	}
@@ -65,43 +65,45 @@ func (c *Conn) call(ctx context.Context, m *nats.Msg, answer any) error {
 	if failed.Error != nil {
 		return failed.Error
 	}
-	return json.Unmarshal(reply.Data, answer)
+	return json.Unmarshal(reply.Data, response)
 }
 
 // Get implements [sut.KV]: it reads from the leader of the bucket, or from any replica. If the
 // bucket is gone for good, the key does not exist either, since the bucket is created before the
 // first operation.
 func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
-	if c.direct {
+	if c.directReads {
 		return c.getDirect(ctx, key)
 	}
-	body, err := json.Marshal(map[string]string{"last_by_subj": prefix + key})
+	body, err := json.Marshal(map[string]string{"last_by_subj": keyPrefix + key})
 	if err != nil {
 		return sut.Value{}, sut.Failed(err)
 	}
-	var a struct {
+	var resp struct {
 		Message struct {
 			Sequence uint64 `json:"seq"`
 			Data     []byte `json:"data"`
 		} `json:"message"`
 	}
-	asked := time.Now()
-	err = c.call(ctx, &nats.Msg{Subject: api + "STREAM.MSG.GET." + bucket, Data: body}, &a)
-	// If the bucket is gone, its keys are lost. An error would look like a slow cluster.
-	if c.absences.isGone(c.url, asked, err) || hasCode(err, noMessage) {
+	sentAt := time.Now()
+	err = c.call(ctx, &nats.Msg{Subject: apiPrefix + "STREAM.MSG.GET." + bucket, Data: body}, &resp)
+	// Report the keys of a lost bucket as absent, so that the checker sees the data loss. An error
+	// would only look like a slow cluster.
+	if c.lossDetector.recordRead(c.url, sentAt, err) || hasCode(err, noMessage) {
 		return sut.Value{}, nil
 	}
 	if err != nil {
 		return sut.Value{}, err
 	}
 	return sut.Value{
-		Data: string(a.Message.Data), Present: true, Version: a.Message.Sequence,
+		Data: string(resp.Message.Data), Present: true, Version: resp.Message.Sequence,
 	}, nil
 }
 
 // getDirect reads from any replica. The response has its metadata in headers.
 func (c *Conn) getDirect(ctx context.Context, key string) (sut.Value, error) {
-	m, err := c.ask(ctx, &nats.Msg{Subject: api + "DIRECT.GET." + bucket + "." + prefix + key})
+	subject := apiPrefix + "DIRECT.GET." + bucket + "." + keyPrefix + key
+	m, err := c.request(ctx, &nats.Msg{Subject: subject})
 	if err != nil {
 		return sut.Value{}, err
 	}
@@ -126,7 +128,7 @@ func (c *Conn) Put(ctx context.Context, key, value string) error {
 
 // PutVersioned implements [sut.VersionedWriter].
 func (c *Conn) PutVersioned(ctx context.Context, key, value string) (uint64, error) {
-	return c.publish(ctx, &nats.Msg{Subject: prefix + key, Data: []byte(value)})
+	return c.publish(ctx, &nats.Msg{Subject: keyPrefix + key, Data: []byte(value)})
 }
 
 // publish appends a message to the bucket, and returns its sequence number. The error is definite
@@ -166,8 +168,8 @@ func (c *Conn) CASVersioned(
 		exchange.NoteOrigin(ctx, exchange.Origin{Read: true})
 		return sut.CASResult{Found: &found}, 0, nil
 	}
-	m := &nats.Msg{Subject: prefix + key, Data: []byte(new), Header: nats.Header{}}
-	m.Header.Set(expected, strconv.FormatUint(found.Version, 10))
+	m := &nats.Msg{Subject: keyPrefix + key, Data: []byte(new), Header: nats.Header{}}
+	m.Header.Set(expectedSeqHeader, strconv.FormatUint(found.Version, 10))
 	version, err := c.publish(ctx, m)
 	return sut.CASResult{Swapped: err == nil}, version, err
 }

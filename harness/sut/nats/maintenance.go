@@ -17,5 +17,5 @@ func (*System) Maintenance() []string { return []string{"step-down"} }
 func (*System) Maintain(ctx context.Context, n sut.Node, _ string) error {
 	c := &Conn{url: url(n, clientPort)}
 	defer c.Close()
-	return c.call(ctx, &nats.Msg{Subject: api + "STREAM.LEADER.STEPDOWN." + bucket}, &struct{}{})
+	return c.call(ctx, &nats.Msg{Subject: apiPrefix + "STREAM.LEADER.STEPDOWN." + bucket}, &struct{}{})
 }

@@ -38,12 +38,12 @@ const Options = "reads=leader|direct (any replica responds, as with NATS's own c
 
 // System is NATS JetStream. Use [New] to make one.
 type System struct {
-	direct   bool
-	replicas int
-	absences absences
+	directReads  bool
+	replicas     int
+	lossDetector lossDetector
 
-	mu   sync.Mutex // guards made
-	made bool       // the bucket has been created, which happens only once
+	mu            sync.Mutex // guards bucketCreated
+	bucketCreated bool       // the bucket has been created, which happens only once
 }
 
 // New returns the system with some options, see [Options].
@@ -54,7 +54,7 @@ func New(options map[string]string) (*System, error) {
 		switch name {
 		case "reads":
 			ok = value == "leader" || value == "direct"
-			s.direct = value == "direct"
+			s.directReads = value == "direct"
 		case "replicas":
 			var err error
 			s.replicas, err = strconv.Atoi(value)
@@ -103,16 +103,18 @@ func (s *System) Abilities() []sut.Ability {
 
 // Dial implements [sut.System]. The first operation connects.
 func (s *System) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
-	return &Conn{url: url(n, clientPort), direct: s.direct, absences: &s.absences}, nil
+	return &Conn{
+		url: url(n, clientPort), directReads: s.directReads, lossDetector: &s.lossDetector,
+	}, nil
 }
 
 // Conn is a client of one node. If the connection breaks, the next operation connects again.
 type Conn struct {
-	url    string
-	direct bool
-	nc     *nats.Conn
+	url         string
+	directReads bool
+	nc          *nats.Conn
 
-	absences *absences // shared by all clients; only reads need it
+	lossDetector *lossDetector // shared by all clients; only reads need it
 }
 
 // Close implements [sut.Conn].
@@ -135,9 +137,9 @@ func (c *Conn) connect() (err error) {
 	return err
 }
 
-// ask sends a request and waits for its response. The error is definite if there is no connection,
-// or if there is no responder, since the node has then dropped the request.
-func (c *Conn) ask(ctx context.Context, m *nats.Msg) (*nats.Msg, error) {
+// request sends a request and waits for its response. The error is definite if there is no
+// connection, or if there is no responder, since the node has then dropped the request.
+func (c *Conn) request(ctx context.Context, m *nats.Msg) (*nats.Msg, error) {
 	if err := c.connect(); err != nil {
 		return nil, sut.Failed(fmt.Errorf("connect to %s: %w", c.url, err))
 	}

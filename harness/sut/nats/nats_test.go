@@ -109,7 +109,8 @@ func (s *server) answer(conn net.Conn, subject, reply, sid string) bool {
 
 func (s *server) conn(t *testing.T, direct bool) *Conn {
 	t.Helper()
-	c := &Conn{url: "nats://" + s.listener.Addr().String(), direct: direct, absences: &absences{}}
+	c := &Conn{url: "nats://" + s.listener.Addr().String(), directReads: direct,
+		lossDetector: &lossDetector{}}
 	t.Cleanup(func() { _ = c.Close() })
 	return c
 }
@@ -136,7 +137,7 @@ func TestWhichErrorsOfNATSAreDefinite(t *testing.T) {
 		{"an empty acknowledgement", "{}", false},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := serve(t, map[string]string{prefix: c.answer})
+			s := serve(t, map[string]string{keyPrefix: c.answer})
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			if c.answer == silent {
@@ -160,7 +161,7 @@ func TestWhichErrorsOfNATSAreDefinite(t *testing.T) {
 
 const found = `{"message":{"subject":"$KV.raftcheck.k","seq":7,"data":"MTc="}}`
 
-func TestGetAnswersAreParsed(t *testing.T) {
+func TestGetResponsesAreParsed(t *testing.T) {
 	there := sut.Value{Data: "17", Present: true, Version: 7}
 	for _, c := range []struct {
 		name, answer string
@@ -173,7 +174,7 @@ func TestGetAnswersAreParsed(t *testing.T) {
 		{"absent on a replica", "NATS/1.0 404 Message Not Found\r\n\r\n", true, sut.Value{}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			conn := serve(t, map[string]string{api: c.answer}).conn(t, c.direct)
+			conn := serve(t, map[string]string{apiPrefix: c.answer}).conn(t, c.direct)
 			got, err := conn.Get(t.Context(), "k")
 			if err != nil || got != c.want {
 				t.Errorf("got %v, %v, want %v", got, err, c.want)
@@ -183,7 +184,7 @@ func TestGetAnswersAreParsed(t *testing.T) {
 }
 
 func TestMissingBucketIsAnError(t *testing.T) {
-	conn := serve(t, map[string]string{api: failed(10059)}).conn(t, false)
+	conn := serve(t, map[string]string{apiPrefix: failed(10059)}).conn(t, false)
 	if got, err := conn.Get(t.Context(), "k"); !hasCode(err, noStream) {
 		t.Errorf("get: got %v, %v, want the error", got, err)
 	}
@@ -209,13 +210,13 @@ func TestBucketIsGoneIfItStaysMissing(t *testing.T) {
 			false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			var a absences
+			var a lossDetector
 			got := false
 			for _, err := range c.answers {
 				time.Sleep(c.apart)
-				got = a.isGone("n1", time.Now(), err)
+				got = a.recordRead("n1", time.Now(), err)
 			}
-			if got != c.want || a.isGone("n2", time.Now(), missing) {
+			if got != c.want || a.recordRead("n2", time.Now(), missing) {
 				t.Errorf("%s: got %v, want %v, and only on that node", c.name, got, c.want)
 			}
 		})
@@ -223,13 +224,13 @@ func TestBucketIsGoneIfItStaysMissing(t *testing.T) {
 }
 
 func TestASwapIsAWriteOfTheVersionThatWasRead(t *testing.T) {
-	s := serve(t, map[string]string{api: found, prefix: `{"stream":"KV_raftcheck","seq":8}`})
+	s := serve(t, map[string]string{apiPrefix: found, keyPrefix: `{"stream":"KV_raftcheck","seq":8}`})
 	got, version, err := s.conn(t, false).CASVersioned(t.Context(), "k", "17", "18")
 	if err != nil || !got.Swapped || version != 8 {
 		t.Fatalf("got %v of version %d, %v", got, version, err)
 	}
 	<-s.asked // the read
-	if write := <-s.asked; !strings.Contains(write, expected+": 7") {
+	if write := <-s.asked; !strings.Contains(write, expectedSeqHeader+": 7") {
 		t.Errorf("wrote %q", write)
 	}
 	got, err = s.conn(t, false).CAS(t.Context(), "k", "5", "18")
@@ -237,7 +238,7 @@ func TestASwapIsAWriteOfTheVersionThatWasRead(t *testing.T) {
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Errorf("%v\n%s", err, diff)
 	}
-	s = serve(t, map[string]string{api: failed(10077)})
+	s = serve(t, map[string]string{apiPrefix: failed(10077)})
 	if _, err := s.conn(t, false).CAS(t.Context(), "k", "5", "18"); !sut.Definite(err) {
 		t.Errorf("a read that failed has written nothing: %v", err)
 	}
@@ -249,17 +250,18 @@ func TestTheBucketIsMadeOnceAndNeverAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := sut.Node{ID: "n1", Addr: netip.MustParseAddr("127.0.0.1")}
-	answers := map[string]string{api + "STREAM.INFO": failed(10059), api + "STREAM.CREATE": "{}"}
+	answers := map[string]string{apiPrefix + "STREAM.INFO": failed(10059),
+		apiPrefix + "STREAM.CREATE": "{}"}
 	node := serve(t, answers)
 	ask := func() (sut.Status, error) { return s.status(t.Context(), n, node.conn(t, false)) }
 	if _, err := ask(); err == nil || !strings.Contains(err.Error(), "just created") {
 		t.Errorf("at first: %v", err)
 	}
-	answers[api+"STREAM.INFO"] = `{"cluster":{"leader":"n1","replicas":[{"current":false}]}}`
+	answers[apiPrefix+"STREAM.INFO"] = `{"cluster":{"leader":"n1","replicas":[{"current":false}]}}`
 	if _, err := ask(); err == nil {
 		t.Error("ready with a replica that has not caught up")
 	}
-	answers[api+"STREAM.INFO"] = `{"cluster":{"leader":"n1","replicas":[{"current":true}]}}`
+	answers[apiPrefix+"STREAM.INFO"] = `{"cluster":{"leader":"n1","replicas":[{"current":true}]}}`
 	st, err := ask()
 	want := sut.Status{ID: "n1", Role: "leader", Leader: "n1", Version: "2.10.0"}
 	if err != nil || st != want {
@@ -268,7 +270,7 @@ func TestTheBucketIsMadeOnceAndNeverAgain(t *testing.T) {
 	for len(node.asked) > 0 {
 		<-node.asked
 	}
-	answers[api+"STREAM.INFO"] = failed(10059)
+	answers[apiPrefix+"STREAM.INFO"] = failed(10059)
 	if _, err := ask(); err == nil {
 		t.Error("a bucket that is gone has a status")
 	}
@@ -292,7 +294,7 @@ func TestOptionsOfNATSAreChecked(t *testing.T) {
 		}
 	}
 	if s, err := New(map[string]string{"reads": "direct", "replicas": "5"}); err != nil ||
-		!s.direct || s.replicas != 5 {
+		!s.directReads || s.replicas != 5 {
 		t.Errorf("got %+v, %v", s, err)
 	}
 }

@@ -34,9 +34,9 @@ func (s *System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 
 func (s *System) status(ctx context.Context, n sut.Node, c *Conn) (sut.Status, error) {
 	var info streamInfo
-	err := c.call(ctx, &nats.Msg{Subject: api + "STREAM.INFO." + bucket}, &info)
+	err := c.call(ctx, &nats.Msg{Subject: apiPrefix + "STREAM.INFO." + bucket}, &info)
 	if hasCode(err, noStream) && !s.wasCreated() {
-		return sut.Status{}, s.make(ctx, c)
+		return sut.Status{}, s.createBucket(ctx, c)
 	}
 	if err != nil {
 		return sut.Status{}, err
@@ -60,20 +60,20 @@ func (s *System) status(ctx context.Context, n sut.Node, c *Conn) (sut.Status, e
 func (s *System) wasCreated() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.made
+	return s.bucketCreated
 }
 
 func (s *System) setCreated() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.made = true
+	s.bucketCreated = true
 }
 
-// make creates the bucket, as NATS's own clients do. It always returns an error, since the bucket
-// is not ready yet.
-func (s *System) make(ctx context.Context, c *Conn) error {
+// createBucket creates the bucket, as NATS's own clients do. It always returns an error, since the
+// bucket is not ready yet.
+func (s *System) createBucket(ctx context.Context, c *Conn) error {
 	body, err := json.Marshal(map[string]any{
-		"name": bucket, "subjects": []string{prefix + ">"}, "num_replicas": s.replicas,
+		"name": bucket, "subjects": []string{keyPrefix + ">"}, "num_replicas": s.replicas,
 		"storage": "file", "retention": "limits", "discard": "new", "max_msgs_per_subject": 1,
 		"max_msgs": -1, "max_bytes": -1, "max_msg_size": -1, "max_consumers": -1,
 		"allow_rollup_hdrs": true, "deny_delete": true, "allow_direct": true,
@@ -81,7 +81,7 @@ func (s *System) make(ctx context.Context, c *Conn) error {
 	if err != nil {
 		return err
 	}
-	m := &nats.Msg{Subject: api + "STREAM.CREATE." + bucket, Data: body}
+	m := &nats.Msg{Subject: apiPrefix + "STREAM.CREATE." + bucket, Data: body}
 	if err := c.call(ctx, m, &struct{}{}); err != nil {
 		return fmt.Errorf("create the bucket: %w", err)
 	}

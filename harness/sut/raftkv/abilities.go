@@ -25,38 +25,38 @@ func (c *Conn) GetStale(ctx context.Context, key string) (sut.Value, error) {
 
 // PutVersioned implements [sut.VersionedWriter].
 func (c *Conn) PutVersioned(ctx context.Context, key, value string) (uint64, error) {
-	var a valueAnswer
-	err := c.post(ctx, "put", keyRequest{Key: key, Value: value}, &a)
-	return a.Version, err
+	var resp valueResponse
+	err := c.post(ctx, "put", keyRequest{Key: key, Value: value}, &resp)
+	return resp.Version, err
 }
 
 // CASVersioned implements [sut.VersionedWriter].
 func (c *Conn) CASVersioned(
 	ctx context.Context, key, old, new string,
 ) (sut.CASResult, uint64, error) {
-	var a valueAnswer
+	var resp valueResponse
 	req := struct {
 		Key string `json:"key"`
 		Old string `json:"old"`
 		New string `json:"new"`
 	}{key, old, new}
-	if err := c.post(ctx, "cas", req, &a); err != nil {
+	if err := c.post(ctx, "cas", req, &resp); err != nil {
 		return sut.CASResult{}, 0, err
 	}
-	if a.Swapped {
-		return sut.CASResult{Swapped: true}, a.Version, nil
+	if resp.Swapped {
+		return sut.CASResult{Swapped: true}, resp.Version, nil
 	}
-	found := a.value()
+	found := resp.value()
 	return sut.CASResult{Found: &found}, 0, nil
 }
 
 // Delete implements [sut.Deleter].
 func (c *Conn) Delete(ctx context.Context, key string) (bool, error) {
-	var a struct {
+	var resp struct {
 		Deleted bool `json:"deleted"`
 	}
-	err := c.post(ctx, "delete", keyRequest{Key: key}, &a)
-	return a.Deleted, err
+	err := c.post(ctx, "delete", keyRequest{Key: key}, &resp)
+	return resp.Deleted, err
 }
 
 // Append implements [sut.Appender].
@@ -70,14 +70,14 @@ func (c *Conn) Increment(ctx context.Context, key string, delta int64) (int64, e
 		Key   string `json:"key"`
 		Delta int64  `json:"delta"`
 	}{key, delta}
-	var a valueAnswer
-	if err := c.post(ctx, "increment", req, &a); err != nil {
+	var resp valueResponse
+	if err := c.post(ctx, "increment", req, &resp); err != nil {
 		return 0, err
 	}
-	n, err := strconv.ParseInt(a.Value, 10, 64)
+	n, err := strconv.ParseInt(resp.Value, 10, 64)
 	if err != nil {
 		return 0, sut.Unreadable(
-			fmt.Errorf("increment of %s: the node answers %.40q", key, a.Value))
+			fmt.Errorf("increment of %s: the node answers %.40q", key, resp.Value))
 	}
 	return n, nil
 }
@@ -107,7 +107,7 @@ func (c *Conn) list(
 		Limit  int    `json:"limit"`
 	}{Prefix: prefix, Start: start, Limit: keys}
 	for {
-		var a struct {
+		var resp struct {
 			Items []struct {
 				Key     string `json:"key"`
 				Value   string `json:"value"`
@@ -115,17 +115,17 @@ func (c *Conn) list(
 			} `json:"items"`
 			More bool `json:"more"`
 		}
-		if err := c.post(ctx, "list", req, &a); err != nil {
+		if err := c.post(ctx, "list", req, &resp); err != nil {
 			return nil, err
 		}
-		for _, it := range a.Items {
+		for _, it := range resp.Items {
 			v := sut.Value{Data: it.Value, Present: true, Version: it.Version}
 			items = append(items, sut.Item{Key: it.Key, Value: v})
 		}
-		if !a.More || len(a.Items) == 0 {
+		if !resp.More || len(resp.Items) == 0 {
 			return items, nil
 		}
-		req.Start = a.Items[len(a.Items)-1].Key + "\x00"
+		req.Start = resp.Items[len(resp.Items)-1].Key + "\x00"
 	}
 }
 
@@ -143,7 +143,7 @@ type step struct {
 	Value string       `json:"value,omitempty"`
 }
 
-func steps(from []sut.Step) []step {
+func encodeSteps(from []sut.Step) []step {
 	out := make([]step, len(from))
 	for i, s := range from {
 		if s.Do == sut.StepFail {
@@ -160,30 +160,30 @@ func (c *Conn) Txn(ctx context.Context, t sut.Txn) (res sut.TxnResult, err error
 		If   []condition `json:"compare"`
 		Then []step      `json:"then"`
 		Else []step      `json:"else"`
-	}{Then: steps(t.Then), Else: steps(t.Else)}
+	}{Then: encodeSteps(t.Then), Else: encodeSteps(t.Else)}
 	for _, w := range t.If {
 		if w.Version != nil && *w.Version == 0 {
 			w.Version, w.Exists = nil, new(bool)
 		}
 		req.If = append(req.If, condition(w))
 	}
-	var a struct {
-		Succeeded bool          `json:"succeeded"`
-		Results   []valueAnswer `json:"results"`
+	var resp struct {
+		Succeeded bool            `json:"succeeded"`
+		Results   []valueResponse `json:"results"`
 	}
-	if err := c.post(ctx, "txn", req, &a); err != nil {
+	if err := c.post(ctx, "txn", req, &resp); err != nil {
 		return res, err
 	}
 	done := t.Then
-	if !a.Succeeded {
+	if !resp.Succeeded {
 		done = t.Else
 	}
-	if len(a.Results) != len(done) {
+	if len(resp.Results) != len(done) {
 		return res, sut.Unreadable(fmt.Errorf("txn: the node answers %d results to %d steps",
-			len(a.Results), len(done)))
+			len(resp.Results), len(done)))
 	}
-	res.Succeeded = a.Succeeded
-	for i, r := range a.Results {
+	res.Succeeded = resp.Succeeded
+	for i, r := range resp.Results {
 		res.Values = append(res.Values, r.value())
 		if done[i].Do != sut.StepGet {
 			res.Version = max(res.Version, r.Version)

@@ -20,7 +20,7 @@ var (
 // rejoin under the same name.
 func (s System) Joining(self sut.Node, members, all []sut.Node) sut.Joining {
 	cmd := s.Command(self, all)
-	cmd.Args = append(cmd.Args, "--voters", names(members))
+	cmd.Args = append(cmd.Args, "--voters", joinIDs(members))
 	return sut.Joining{Command: cmd}
 }
 
@@ -56,7 +56,7 @@ func (s System) SetMembers(ctx context.Context, n sut.Node, want []sut.Node) err
 
 // ChangeMembers implements [sut.Learning].
 func (s System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners []sut.Node) error {
-	req := membersRequest{Wait: true, Timeout: millis(ctx)}
+	req := membersRequest{Wait: true, Timeout: timeoutMillis(ctx)}
 	for _, v := range voters {
 		req.Voters = append(req.Voters, v.ID)
 	}
@@ -66,7 +66,7 @@ func (s System) ChangeMembers(ctx context.Context, n sut.Node, voters, learners 
 	c := s.conn(n)
 	defer c.Close()
 	if err := c.post(ctx, "admin/members", req, &struct{}{}); err != nil {
-		return fmt.Errorf("make %s the members: %w", names(voters), err)
+		return fmt.Errorf("make %s the members: %w", joinIDs(voters), err)
 	}
 	return nil
 }
@@ -81,15 +81,16 @@ type transferRequest struct {
 func (s System) Transfer(ctx context.Context, n, to sut.Node) error {
 	c := s.conn(n)
 	defer c.Close()
-	req := transferRequest{To: to.ID, Wait: true, Timeout: millis(ctx)}
+	req := transferRequest{To: to.ID, Wait: true, Timeout: timeoutMillis(ctx)}
 	if err := c.post(ctx, "admin/transfer", req, &struct{}{}); err != nil {
 		return fmt.Errorf("transfer leadership to %s: %w", to.ID, err)
 	}
 	return nil
 }
 
-// millis returns 90 % of the remaining time, so that the node answers before ctx is done.
-func millis(ctx context.Context) int64 {
+// timeoutMillis returns the timeout to send to a node: 90 % of the time until the deadline of ctx,
+// so that the node responds before the client gives up.
+func timeoutMillis(ctx context.Context) int64 {
 	end, ok := ctx.Deadline()
 	if !ok {
 		return 0 // the node's default
@@ -97,7 +98,7 @@ func millis(ctx context.Context) int64 {
 	return max(1, (time.Until(end) * 9 / 10).Milliseconds())
 }
 
-func names(nodes []sut.Node) string {
+func joinIDs(nodes []sut.Node) string {
 	text := ""
 	for i, n := range nodes {
 		if i > 0 {

@@ -58,16 +58,18 @@ func flagsOf(name, value string) (string, error) {
 	return flags, nil
 }
 
-// OptionValues implements [sut.Tunable]. Some runs keep a longer log, from which nodes restart, or
-// large log files, so that a full disk affects their snapshots first.
+// OptionValues implements [sut.Tunable]. Some runs take snapshots rarely, so that nodes restart
+// from a long log. Others use large log files, so that a full disk affects snapshots before the
+// log.
 func (System) OptionValues() map[string][]string {
-	eighths := func(usual string, rare ...string) []string {
+	// The result has eight values, so each rare value is chosen in one run of eight.
+	weighted := func(usual string, rare ...string) []string {
 		return append(slices.Repeat([]string{usual}, 8-len(rare)), rare...)
 	}
 	return map[string][]string{
-		"lease_reads":      eighths("false", "true"),
+		"lease_reads":      weighted("false", "true"),
 		"snapshot_entries": {snapshotEntries, snapshotEntries, "1000", "10000"},
-		"segment_bytes":    eighths(segmentBytes, "1048576"),
+		"segment_bytes":    weighted(segmentBytes, "1048576"),
 	}
 }
 

@@ -108,17 +108,22 @@ func (s System) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	return st, err
 }
 
-// Conn is a client of one node.
+// Conn is a client of one node. A view is a copy of a Conn that sends one retryable request; see
+// [Conn.Once].
 type Conn struct {
 	base   string
 	client *httpclient.Client
 	shared bool        // client is shared with other connections
-	leader *sut.NodeID // shared with views
+	leader *sut.NodeID // see [Conn.Leader]; shared with views
 
-	session, seq uint64    // the open session, if it is not 0, and the last number used in it
-	lasting      identity  // the last request that may be sent again much later, see [Conn.Lasting]
-	once         *identity // the identity of the request of a view, see [Conn.Once]
-	companion    *identity // the identity of a request to send at the same time, or nil
+	// session is the open session of [Conn.Once], or 0. seq is the last sequence number used in it.
+	session, seq uint64
+	// lastingID identifies the latest request of [Conn.Lasting].
+	lastingID requestID
+	// viewID identifies the request of a view. It is nil in other connections.
+	viewID *requestID
+	// companionID identifies a request to send concurrently, or is nil; see [Conn.sendCompanion].
+	companionID *requestID
 
 	reads int // the number of reads
 	sent  int // the number of requests
@@ -156,15 +161,15 @@ type keyRequest struct {
 	Mode  string `json:"mode,omitempty"` // of a read
 }
 
-type valueAnswer struct {
+type valueResponse struct {
 	Found   bool   `json:"found"`
 	Value   string `json:"value"`
 	Version uint64 `json:"version"`
 	Swapped bool   `json:"swapped"`
 }
 
-func (a valueAnswer) value() sut.Value {
-	return sut.Value{Data: a.Value, Present: a.Found, Version: a.Version}
+func (resp valueResponse) value() sut.Value {
+	return sut.Value{Data: resp.Value, Present: resp.Found, Version: resp.Version}
 }
 
 // Get implements [sut.KV]: a linearizable read.
@@ -180,11 +185,11 @@ func (c *Conn) Get(ctx context.Context, key string) (sut.Value, error) {
 const logReadEvery = 10
 
 func (c *Conn) get(ctx context.Context, key, mode string) (sut.Value, error) {
-	var a valueAnswer
-	if err := c.post(ctx, "get", keyRequest{Key: key, Mode: mode}, &a); err != nil {
+	var resp valueResponse
+	if err := c.post(ctx, "get", keyRequest{Key: key, Mode: mode}, &resp); err != nil {
 		return sut.Value{}, err
 	}
-	return a.value(), nil
+	return resp.value(), nil
 }
 
 // Put implements [sut.KV].
@@ -205,17 +210,17 @@ const (
 	shortTimeoutMS    = 250
 )
 
-func (c *Conn) post(ctx context.Context, op string, body, answer any) error {
-	also := map[string]uint64{}
-	if id := c.once; id != nil {
-		also["session"], also["seq"], also["ack"] = id.Session, id.Seq, id.Ack
+func (c *Conn) post(ctx context.Context, op string, body, response any) error {
+	extraFields := map[string]uint64{}
+	if id := c.viewID; id != nil {
+		extraFields["session"], extraFields["seq"], extraFields["ack"] = id.Session, id.Seq, id.Ack
 	}
 	if c.sent++; c.sent%shortTimeoutEvery == 0 {
-		also["timeout_ms"] = shortTimeoutMS
+		extraFields["timeout_ms"] = shortTimeoutMS
 	}
 	raw, err := json.Marshal(body)
-	if err == nil && len(also) > 0 {
-		raw, err = join(raw, also)
+	if err == nil && len(extraFields) > 0 {
+		raw, err = addFields(raw, extraFields)
 	}
 	if err != nil {
 		return sut.Failed(fmt.Errorf("%s: %w", op, err))
@@ -227,11 +232,11 @@ func (c *Conn) post(ctx context.Context, op string, body, answer any) error {
 		return sut.Failed(fmt.Errorf("%s: %w", op, err))
 	}
 	c.sendCompanion(ctx)
-	return c.send(req, answer)
+	return c.send(req, response)
 }
 
-// refusal is the body of a response with a status other than 200.
-type refusal struct {
+// errorResponse is the body of a response with a status other than 200.
+type errorResponse struct {
 	Error    string     `json:"error"`
 	Code     string     `json:"code"`
 	Definite bool       `json:"definite"`
@@ -240,24 +245,24 @@ type refusal struct {
 
 // send sends a request and decodes the response. The error is definite if the node could not be
 // reached, or if the node says so; after any other error the operation may have happened.
-func (c *Conn) send(req *http.Request, answer any) error {
+func (c *Conn) send(req *http.Request, response any) error {
 	*c.leader = ""
 	resp, err := c.client.Do(req)
 	if err != nil {
 		return httpclient.StandardError(req, err)
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
 	if err != nil {
 		return fmt.Errorf("read the answer: %w", err)
 	}
 	if resp.StatusCode == http.StatusOK {
-		if err := json.Unmarshal(body, answer); err != nil {
+		if err := json.Unmarshal(body, response); err != nil {
 			return sut.Unreadable(fmt.Errorf("answer %.100q: %w", body, err))
 		}
 		return nil
 	}
-	var r refusal
+	var r errorResponse
 	if json.Unmarshal(body, &r) != nil || r.Code == "" {
 		return fmt.Errorf("status %d: %.100q", resp.StatusCode, body)
 	}
@@ -269,5 +274,5 @@ func (c *Conn) send(req *http.Request, answer any) error {
 	return err
 }
 
-// maxAnswer is the largest number of bytes that are read of a response.
-const maxAnswer = 16 << 20
+// maxResponseBytes is the largest number of bytes that are read of a response.
+const maxResponseBytes = 16 << 20

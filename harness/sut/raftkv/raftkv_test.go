@@ -152,7 +152,7 @@ func TestARedirectIsNotFollowed(t *testing.T) {
 	}
 }
 
-func TestAnswersAreUnderstood(t *testing.T) {
+func TestResponsesAreUnderstood(t *testing.T) {
 	conn := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/v1/get":

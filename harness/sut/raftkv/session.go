@@ -27,25 +27,25 @@ func (c *Conn) Once(ctx context.Context) (sut.Conn, error) {
 	}
 	c.seq++
 	view := *c
-	view.once = &identity{c.session, c.seq, c.seq}
+	view.viewID = &requestID{c.session, c.seq, c.seq}
 	if c.seq%companionEvery == 0 {
 		c.seq++
-		view.companion = &identity{c.session, c.seq, view.seq}
+		view.companionID = &requestID{c.session, c.seq, view.seq}
 	}
 	return &view, nil
 }
 
 func (c *Conn) openSession(ctx context.Context) (uint64, error) {
-	var a struct {
+	var resp struct {
 		Session uint64 `json:"session"`
 	}
-	if err := c.post(ctx, "session/open", struct{}{}, &a); err != nil {
+	if err := c.post(ctx, "session/open", struct{}{}, &resp); err != nil {
 		return 0, err
 	}
-	if a.Session == 0 {
+	if resp.Session == 0 {
 		return 0, fmt.Errorf("open a session: the answer has no session")
 	}
-	return a.Session, nil
+	return resp.Session, nil
 }
 
 // closeSession closes a session twice, like a client that got no response to the first request. The
@@ -56,69 +56,69 @@ func (c *Conn) closeSession(ctx context.Context, session uint64) {
 	}
 }
 
-// keptAnswers is the number of responses that a node keeps for a session, and fewRequests is the
-// number of requests in a short session.
-const keptAnswers, fewRequests = 64, 2
+// cachedResponses is the number of responses that a node keeps for a session, and
+// shortSessionRequests is the number of requests in a short session.
+const cachedResponses, shortSessionRequests = 64, 2
 
-// Lasting implements [sut.Repeater]. Such requests have sessions of their own, in which no request
-// is acknowledged, so that the node keeps all responses. Half of the sessions are short, so that
-// some requests are repeated after their session was closed.
+// Lasting implements [sut.Repeater]. Its requests use separate sessions that acknowledge nothing,
+// so that the node keeps all responses. Sessions with odd IDs are closed early, so that some
+// requests are repeated after their session has ended.
 func (c *Conn) Lasting(ctx context.Context) (sut.Conn, string, error) {
-	if c.lasting.Session%2 == 1 && c.lasting.Seq == fewRequests {
-		c.closeSession(ctx, c.lasting.Session)
-		c.lasting.Session = 0
+	if c.lastingID.Session%2 == 1 && c.lastingID.Seq == shortSessionRequests {
+		c.closeSession(ctx, c.lastingID.Session)
+		c.lastingID.Session = 0
 	}
-	if c.lasting.Session == 0 || c.lasting.Seq == keptAnswers {
+	if c.lastingID.Session == 0 || c.lastingID.Seq == cachedResponses {
 		session, err := c.openSession(ctx)
 		if err != nil {
 			return nil, "", err
 		}
-		c.lasting = identity{Session: session}
+		c.lastingID = requestID{Session: session}
 	}
-	c.lasting.Seq++
-	request := fmt.Sprintf("%d/%d", c.lasting.Session, c.lasting.Seq)
+	c.lastingID.Seq++
+	request := fmt.Sprintf("%d/%d", c.lastingID.Session, c.lastingID.Seq)
 	view, err := c.Repeat(request)
 	return view, request, err
 }
 
 // Repeat implements [sut.Repeater].
 func (c *Conn) Repeat(request string) (sut.Conn, error) {
-	id := &identity{}
+	id := &requestID{}
 	if _, err := fmt.Sscanf(request, "%d/%d", &id.Session, &id.Seq); err != nil {
 		return nil, fmt.Errorf("request %q: %w", request, err)
 	}
 	view := *c
-	view.once, view.companion = id, nil
+	view.viewID, view.companionID = id, nil
 	return &view, nil
 }
 
 // One in every companionEvery requests is sent together with another request of the same session.
 const companionEvery = 3
 
-// sendCompanion sends a request without effect at the same time as the request of a view. Both
-// belong to the same session, and the node may get either request first.
+// sendCompanion sends a no-op request concurrently with the request that [Conn.Once] prepared. Both
+// belong to the same session, so the node may receive the session's requests out of order.
 func (c *Conn) sendCompanion(ctx context.Context) {
-	if c.companion == nil {
+	if c.companionID == nil {
 		return
 	}
 	other := *c
-	other.leader, other.once, other.companion = new(sut.NodeID), c.companion, nil
-	c.companion = nil
+	other.leader, other.viewID, other.companionID = new(sut.NodeID), c.companionID, nil
+	c.companionID = nil
 	go func() { // ends with ctx, when the first request has ended
 		_ = other.post(ctx, "delete", keyRequest{Key: "nothing"}, &struct{}{})
 	}()
 }
 
-// identity identifies a request that may be sent again. Ack promises that no request with a lower
+// requestID identifies a request that may be sent again. Ack promises that no request with a lower
 // number will be sent again.
-type identity struct {
+type requestID struct {
 	Session uint64 `json:"session"`
 	Seq     uint64 `json:"seq"`
 	Ack     uint64 `json:"ack"`
 }
 
-// join adds numeric fields to a JSON request.
-func join(raw []byte, numbers map[string]uint64) ([]byte, error) {
+// addFields adds numeric fields to a JSON request.
+func addFields(raw []byte, numbers map[string]uint64) ([]byte, error) {
 	fields := map[string]json.RawMessage{}
 	if err := json.Unmarshal(raw, &fields); err != nil {
 		return nil, err

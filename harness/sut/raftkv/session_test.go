@@ -55,7 +55,7 @@ func TestALastingRequestIsSentAgainByAnotherConnection(t *testing.T) {
 	conn, asked := script(t, answers)
 	other, askedOther := script(t, answers)
 	var request string
-	for range keptAnswers + 1 {
+	for range cachedResponses + 1 {
 		view, name, err := conn.Lasting(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -67,8 +67,9 @@ func TestALastingRequestIsSentAgainByAnotherConnection(t *testing.T) {
 			request = name
 		}
 	}
-	if (*asked)[keptAnswers+1] != (*asked)[0] {
-		t.Errorf("got %s after %d requests, want a new session", (*asked)[keptAnswers+1], keptAnswers)
+	if (*asked)[cachedResponses+1] != (*asked)[0] {
+		t.Errorf("got %s after %d requests, want a new session", (*asked)[cachedResponses+1],
+			cachedResponses)
 	}
 	view, err := other.Repeat(request)
 	if err != nil {
@@ -125,7 +126,7 @@ func TestHalfOfTheLastingSessionsAreClosedSoon(t *testing.T) {
 		conn, asked := script(t, map[string]string{
 			"/v1/session/open": `{"session":` + session + `}`, "/v1/session/close": `{"ok":true}`,
 		})
-		for range fewRequests + 1 {
+		for range shortSessionRequests + 1 {
 			if _, _, err := conn.Lasting(t.Context()); err != nil {
 				t.Fatal(err)
 			}

@@ -63,7 +63,7 @@ func TestNoRedirectIsFollowed(t *testing.T) {
 	}
 }
 
-func TestACompressedAnswerIsDecoded(t *testing.T) {
+func TestACompressedResponseIsDecoded(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Encoding", "gzip")
 		packed := gzip.NewWriter(w)
@@ -86,9 +86,9 @@ func TestACompressedAnswerIsDecoded(t *testing.T) {
 	}
 }
 
-func TestAnAnswerIsNeverCutShort(t *testing.T) {
+func TestAResponseIsNeverCutShort(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = w.Write(make([]byte, httpbody.Max+1))
+		_, _ = w.Write(make([]byte, httpbody.MaxBytes+1))
 	}))
 	defer server.Close()
 	c := New(netip.MustParseAddrPort(server.Listener.Addr().String()))

@@ -25,18 +25,18 @@ import (
 )
 
 const (
-	// Max is the largest size of a response in bytes, both before and after it is decoded.
-	Max = 64 << 20
+	// MaxBytes is the largest size of a response in bytes, both before and after it is decoded.
+	MaxBytes = 64 << 20
 	// maxCodings bounds the memory for the decoders of a response.
 	maxCodings = 4
 )
 
-// ErrTooLarge is the error for a response of more than [Max] bytes.
-var ErrTooLarge = fmt.Errorf("the answer has more than %d MiB", Max>>20)
+// ErrTooLarge is the error for a response of more than [MaxBytes] bytes.
+var ErrTooLarge = fmt.Errorf("the answer has more than %d MiB", MaxBytes>>20)
 
-// AskForPlain asks for a response without a content coding. A request that does not say so accepts
-// every coding (RFC 9110, section 12.5.3).
-func AskForPlain(req *http.Request) { req.Header.Set("Accept-Encoding", "identity") }
+// DisableCompression asks for a response without a content coding. A request that does not say so
+// accepts every coding (RFC 9110, section 12.5.3).
+func DisableCompression(req *http.Request) { req.Header.Set("Accept-Encoding", "identity") }
 
 // EndsAtClose reports whether only the end of the connection marks the end of the body. If the
 // server dies, such a body is cut short without a sign (RFC 9112, section 6.3).
@@ -65,7 +65,7 @@ func Read(resp *http.Response) ([]byte, error) {
 	}
 	body, err = Decode(codingsOf(resp), body)
 	switch {
-	case unframed && (endedEarly(err) || isPartOfJSON(body)):
+	case unframed && (endedEarly(err) || isTruncatedJSON(body)):
 		return nil, fmt.Errorf("read the answer: %w", io.ErrUnexpectedEOF)
 	case resp.StatusCode/100 == 2:
 		return body, sut.Unreadable(err)
@@ -136,7 +136,7 @@ func decoders(codings string, r io.Reader) (_ io.Reader, err error) {
 		case "deflate":
 			r, err = inflate(bufio.NewReader(r))
 		case "zstd": // this decoder starts no goroutine, so it need not be closed
-			r, err = zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(Max))
+			r, err = zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(MaxBytes))
 		default:
 			err = errors.New("the encoding must be gzip, deflate, zstd or identity")
 		}
@@ -161,8 +161,8 @@ func inflate(r *bufio.Reader) (io.Reader, error) {
 }
 
 func readAll(r io.Reader) ([]byte, error) {
-	all, err := io.ReadAll(io.LimitReader(r, Max+1))
-	if len(all) > Max {
+	all, err := io.ReadAll(io.LimitReader(r, MaxBytes+1))
+	if len(all) > MaxBytes {
 		return nil, ErrTooLarge
 	}
 	return all, err
@@ -172,8 +172,8 @@ func endedEarly(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
-// isPartOfJSON reports whether body is a JSON object, list or string that lacks its end.
-func isPartOfJSON(body []byte) bool {
+// isTruncatedJSON reports whether body is a JSON object, list or string that lacks its end.
+func isTruncatedJSON(body []byte) bool {
 	body = bytes.TrimSpace(body)
 	return bytes.IndexAny(body, `{["`) == 0 &&
 		endedEarly(json.NewDecoder(bytes.NewReader(body)).Decode(new(json.RawMessage)))

@@ -55,7 +55,7 @@ func NewRequest(ctx context.Context, base string, r Request) (*http.Request, err
 	if err != nil {
 		return nil, err
 	}
-	httpbody.AskForPlain(req)
+	httpbody.DisableCompression(req)
 	if r.Type != "" {
 		req.Header.Set("Content-Type", r.Type)
 	}
@@ -85,9 +85,9 @@ func (c *Client) Do(req *http.Request) (*http.Response, error) {
 	return c.roundTrip(conn, req)
 }
 
-// StandardError words an error of [Client.Do] as an [http.Client] does. Findings quote the errors
-// of operations, and known issues match that text. A failure to connect stays definite, unless the
-// context of the request has ended.
+// StandardError formats an error of [Client.Do] as an [http.Client] would. The wording matters
+// because reports quote these errors, and users' known-issue files match on that text. A failure to
+// connect stays definite, unless the context of the request has ended.
 func StandardError(req *http.Request, err error) error {
 	switch cause := context.Cause(req.Context()); {
 	case err == nil, sut.Definite(err) && cause == nil:

@@ -22,7 +22,8 @@ const (
 
 // Dialect describes a family of databases.
 type Dialect struct {
-	// Port, User, Database, Isolation and Table are the defaults.
+	// Port, User, Database and Isolation are the defaults for [Config]. Table is the default CREATE
+	// TABLE statement.
 	Port                             uint16
 	User, Database, Isolation, Table string
 	// Promises maps each supported isolation level to what the family promises at that level.
@@ -32,17 +33,17 @@ type Dialect struct {
 
 	// connect logs in over a socket.
 	connect func(context.Context, net.Conn, *Config) (connection, error)
-	// isolate returns the statements that set an isolation level for a session, and the statement that
-	// begins a transaction.
-	isolate func(level string) (session []string, begin string)
+	// isolationStatements returns the statements that set an isolation level for a session, and the
+	// statement that begins a transaction.
+	isolationStatements func(level string) (session []string, begin string)
 	// createDatabase returns the statements that create and select a database. It is nil if the
 	// database must exist.
 	createDatabase func(name string) []string
 	// timeouts are session statements that a server may refuse. They release the locks of a client
 	// that was cut off, and end deadlocks quickly.
 	timeouts []string
-	// readOnly is a query that gives "off" or "0" on a node that accepts writes.
-	readOnly string
+	// readOnlyQuery is a query that gives "off" or "0" on a node that accepts writes.
+	readOnlyQuery string
 
 	// These statements take a key and a value.
 	insert, put, append, increment string

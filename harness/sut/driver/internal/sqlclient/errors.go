@@ -26,9 +26,9 @@ type Rule struct {
 	Position string
 }
 
-// commitRules returns the built-in rules. The first rule that matches applies. An error without a
-// rule is unknown; some such errors are listed because they look like aborts. docs/CLIENTS.md
-// gives the sources.
+// commitRules returns the built-in rules. The first rule that matches applies. After an error that
+// matches no rule, the outcome is unknown. The rules without Aborted document errors that look like
+// aborts but are not. docs/CLIENTS.md gives the sources.
 func commitRules() []Rule {
 	return []Rule{
 		{Code: "40001", Message: "expired"}, // YugabyteDB has lost track of the transaction
@@ -62,9 +62,9 @@ func ruleFor(err error, userRules []Rule) Rule {
 	return Rule{}
 }
 
-// SuggestsMistake reports whether err suggests a wrong login or statement, rather than a node that
+// IsConfigError reports whether err suggests a wrong login or statement, rather than a node that
 // is unable to serve.
-func SuggestsMistake(err error) bool {
+func IsConfigError(err error) bool {
 	e, ok := errors.AsType[*Error](err)
 	return ok && slices.Contains([]string{
 		"28000", "28P01", "1045", "1130", "1698", // the login was refused
@@ -75,12 +75,13 @@ func SuggestsMistake(err error) bool {
 	}, e.Code)
 }
 
-// HandshakeError is the error of a login that an open port has neither accepted nor refused.
+// HandshakeError reports that the port was open, but the server neither accepted nor refused the
+// login.
 type HandshakeError struct{ error }
 
 func (e HandshakeError) Unwrap() error { return e.error }
 
-// settingError is an error of a step that depends on some keys of a system file.
+// settingError annotates an error with the keys of the system file that the user should check.
 type settingError struct {
 	error
 	keys string
@@ -88,7 +89,8 @@ type settingError struct {
 
 func (e settingError) Unwrap() error { return e.error }
 
-// withKeys records the keys on which the step that returned err depends. err may be nil.
+// withKeys annotates err with keys, a phrase that names keys of the system file. It returns nil if
+// err is nil.
 func withKeys(err error, keys string) error {
 	if err == nil {
 		return nil
@@ -96,8 +98,9 @@ func withKeys(err error, keys string) error {
 	return settingError{err, keys}
 }
 
-// KeysOf returns a phrase that names the keys on which a failed step depends, or "".
-func KeysOf(err error) string {
+// KeysToCheck returns a phrase that names the keys of the system file which may have caused err, or
+// "".
+func KeysToCheck(err error) string {
 	e, _ := errors.AsType[settingError](err)
 	return e.keys
 }

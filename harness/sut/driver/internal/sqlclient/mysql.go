@@ -33,7 +33,7 @@ func MySQL() *Dialect {
 		CodePattern: `^[1-9][0-9]{0,4}$`, CodeExample: "an error number such as 1213",
 
 		connect: connectMySQL,
-		isolate: func(level string) ([]string, string) {
+		isolationStatements: func(level string) ([]string, string) {
 			return []string{"SET SESSION TRANSACTION ISOLATION LEVEL " + level}, "START TRANSACTION"
 		},
 		createDatabase: func(name string) []string {
@@ -44,7 +44,7 @@ func MySQL() *Dialect {
 			"SET SESSION idle_transaction_timeout = 5",
 			"SET SESSION innodb_lock_wait_timeout = 2",
 		},
-		readOnly: "SELECT @@global.read_only",
+		readOnlyQuery: "SELECT @@global.read_only",
 
 		insert:    insert,
 		put:       upsert + "VALUES(v)",

@@ -13,14 +13,14 @@ import (
 	"github.com/raftcheck/raftcheck/linearizability/txn"
 )
 
-// Abilities returns the abilities of a [Client].
-func Abilities() []sut.Ability {
+// Capabilities returns the capabilities of a [Client].
+func Capabilities() []sut.Ability {
 	return []sut.Ability{sut.AbleKV, sut.AbleText, sut.AbleDelete, sut.AbleAppend, sut.AbleIncrement,
 		sut.AbleRange, sut.AbleTxn, sut.AbleTxnFail}
 }
 
 // Offers implements [sut.Selective].
-func (*Client) Offers(a sut.Ability) bool { return slices.Contains(Abilities(), a) }
+func (*Client) Offers(a sut.Ability) bool { return slices.Contains(Capabilities(), a) }
 
 // read returns the value that a query finds for a key.
 func (c *Client) read(ctx context.Context, query, key string) (sut.Value, error) {
@@ -34,8 +34,8 @@ func (c *Client) read(ctx context.Context, query, key string) (sut.Value, error)
 	return sut.Value{Data: r.Rows[0][0], Present: true}, nil
 }
 
-// change runs one statement in a transaction, and reports whether the statement matched a row.
-func (c *Client) change(
+// execWrite runs one statement in a transaction, and reports whether the statement matched a row.
+func (c *Client) execWrite(
 	ctx context.Context, operation, statement string, args ...string,
 ) (matched bool, err error) {
 	err = c.transact(ctx, operation, func() error {
@@ -60,24 +60,24 @@ func (c *Client) Get(ctx context.Context, key string) (v sut.Value, err error) {
 
 // Put implements [sut.KV].
 func (c *Client) Put(ctx context.Context, key, value string) error {
-	_, err := c.change(ctx, "put", c.config.Dialect.put, key, value)
+	_, err := c.execWrite(ctx, "put", c.config.Dialect.put, key, value)
 	return err
 }
 
 // CAS implements [sut.KV].
 func (c *Client) CAS(ctx context.Context, key, old, new string) (sut.CASResult, error) {
-	swapped, err := c.change(ctx, "cas", c.config.Dialect.swap, new, key, old)
+	swapped, err := c.execWrite(ctx, "cas", c.config.Dialect.swap, new, key, old)
 	return sut.CASResult{Swapped: swapped}, err
 }
 
 // Delete implements [sut.Deleter].
 func (c *Client) Delete(ctx context.Context, key string) (bool, error) {
-	return c.change(ctx, "delete", c.config.Dialect.delete, key)
+	return c.execWrite(ctx, "delete", c.config.Dialect.delete, key)
 }
 
 // Append implements [sut.Appender].
 func (c *Client) Append(ctx context.Context, key, text string) error {
-	_, err := c.change(ctx, "append", c.config.Dialect.append, key, text)
+	_, err := c.execWrite(ctx, "append", c.config.Dialect.append, key, text)
 	return err
 }
 
@@ -120,7 +120,7 @@ func (c *Client) Range(ctx context.Context, prefix string) (items []sut.Item, er
 func (c *Client) Txn(ctx context.Context, t sut.Txn) (res sut.TxnResult, err error) {
 	err = c.transact(ctx, "txn", func() (err error) {
 		absent := map[string]bool{}
-		if res.Succeeded, err = c.hold(ctx, t.If, absent); err != nil {
+		if res.Succeeded, err = c.conditionsHold(ctx, t.If, absent); err != nil {
 			return err
 		}
 		steps := t.Else
@@ -129,7 +129,7 @@ func (c *Client) Txn(ctx context.Context, t sut.Txn) (res sut.TxnResult, err err
 		}
 		res.Values = make([]sut.Value, len(steps))
 		for i, s := range steps {
-			if res.Values[i], err = c.step(ctx, s, absent); err != nil {
+			if res.Values[i], err = c.runStep(ctx, s, absent); err != nil {
 				return err
 			}
 		}
@@ -138,10 +138,10 @@ func (c *Client) Txn(ctx context.Context, t sut.Txn) (res sut.TxnResult, err err
 	return res, err
 }
 
-// hold reports whether all conditions hold, and adds the keys that it does not find to absent. It
-// locks rows only if the isolation level allows lost updates, since locks would hide a bug in the
-// isolation.
-func (c *Client) hold(
+// conditionsHold reports whether all conditions hold, and adds the keys that it does not find to
+// absent. It locks rows only if the isolation level allows lost updates, since locks would hide a
+// bug in the isolation.
+func (c *Client) conditionsHold(
 	ctx context.Context, conditions []sut.Condition, absent map[string]bool,
 ) (bool, error) {
 	query := c.config.Dialect.get
@@ -165,9 +165,12 @@ func (c *Client) hold(
 	return true, nil
 }
 
-// step carries out a step of a transaction. The first write to a key that a condition found absent
-// is an INSERT, which fails if the key has been created since: an absent row cannot be locked.
-func (c *Client) step(ctx context.Context, s sut.Step, absent map[string]bool) (sut.Value, error) {
+// runStep carries out a step of a transaction. The first write to a key that a condition found
+// absent is an INSERT, which fails if the key has been created since: an absent row cannot be
+// locked.
+func (c *Client) runStep(
+	ctx context.Context, s sut.Step, absent map[string]bool,
+) (sut.Value, error) {
 	d := c.config.Dialect
 	var statement string
 	args := []string{s.Key, s.Value}

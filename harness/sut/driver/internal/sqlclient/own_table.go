@@ -34,7 +34,8 @@ func (t *Table) MayExist() bool {
 	return t.attempted
 }
 
-// Drop drops the table, which has the given name, if the node accepts writes.
+// Drop drops the table with the given name, after waiting for any attempt to create it. It fails on
+// a node that does not accept writes.
 func (t *Table) Drop(ctx context.Context, config Config, name string) error {
 	t.mu.Lock()
 	a := t.attempt

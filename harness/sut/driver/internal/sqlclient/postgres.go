@@ -29,13 +29,15 @@ func Postgres() *Dialect {
 		CodePattern: `^[0-9A-Z]{5}$`, CodeExample: `a SQLSTATE such as "40001"`,
 
 		connect: connectPostgres,
-		isolate: func(level string) ([]string, string) { return nil, "BEGIN ISOLATION LEVEL " + level },
+		isolationStatements: func(level string) ([]string, string) {
+			return nil, "BEGIN ISOLATION LEVEL " + level
+		},
 		timeouts: []string{
 			"SET idle_in_transaction_session_timeout = '5s'",
 			"SET lock_timeout = '2s'",
 			"SET deadlock_timeout = '20ms'",
 		},
-		readOnly: "SHOW transaction_read_only",
+		readOnlyQuery: "SHOW transaction_read_only",
 
 		insert:    insert,
 		put:       upsert + "excluded.v",

@@ -46,6 +46,7 @@ type Result struct {
 	Columns []string
 	Rows    [][]string
 
+	// matched is the number of rows that a write matched.
 	matched int64
 	tag     string // describes a response without rows
 	warning string
@@ -89,7 +90,8 @@ func (c *Client) Close() error {
 	return nil
 }
 
-// start begins an operation. Its error is definite.
+// start begins an operation, and connects if there is no connection. Its error is definite: the
+// operation has not happened.
 func (c *Client) start(ctx context.Context, operation string) error {
 	c.operation = operation
 	if c.conn != nil {
@@ -100,9 +102,10 @@ func (c *Client) start(ctx context.Context, operation string) error {
 		c.report(ctx, "log in as "+c.config.User, Result{}, err, "")
 		return err
 	}
-	isolate, _ := c.config.Dialect.isolate(c.config.Isolation)
+	isolate, _ := c.config.Dialect.isolationStatements(c.config.Isolation)
 	for _, statement := range c.config.Dialect.timeouts {
-		// They are not reported, since a refusal does no harm.
+		// The server may refuse these statements, so only a lost connection is an error, and the
+		// observer is not told about them.
 		if _, err := c.send(ctx, connection.query, statement, nil); c.conn == nil {
 			return sut.Failed(err)
 		}
@@ -134,14 +137,14 @@ func (c *Client) logIn(ctx context.Context) (err error) {
 	return withKeys(err, `"user", "password" and "database"`)
 }
 
-// method is a way to send a statement: connection.query or connection.exec.
-type method func(connection, context.Context, string, []string) (Result, error)
+// sendFunc is a way to send a statement: connection.query or connection.exec.
+type sendFunc func(connection, context.Context, string, []string) (Result, error)
 
 // send sends a statement. After an error, the connection may be closed.
 func (c *Client) send(
-	ctx context.Context, how method, statement string, args []string,
+	ctx context.Context, via sendFunc, statement string, args []string,
 ) (Result, error) {
-	r, err := how(c.conn, ctx, statement, args)
+	r, err := via(c.conn, ctx, statement, args)
 	if err != nil {
 		return Result{}, c.closeUnlessRefused(ctx, err)
 	}
@@ -164,9 +167,9 @@ func (c *Client) closeUnlessRefused(ctx context.Context, err error) error {
 // run sends and reports a statement that has no effect without a later COMMIT, so that every error
 // is definite.
 func (c *Client) run(
-	ctx context.Context, how method, statement string, args ...string,
+	ctx context.Context, via sendFunc, statement string, args ...string,
 ) (Result, error) {
-	r, err := c.send(ctx, how, statement, args)
+	r, err := c.send(ctx, via, statement, args)
 	err = sut.Failed(err)
 	c.report(ctx, statement, r, err, "", args...)
 	return r, err
@@ -189,20 +192,20 @@ func (c *Client) report(
 	if observe == nil {
 		return
 	}
-	seen := exchange.Exchange{Operation: c.operation, Node: c.config.Node, Request: statement,
+	record := exchange.Exchange{Operation: c.operation, Node: c.config.Node, Request: statement,
 		Answer: r.String(), Rule: rule, Meaning: "ok", Err: err}
 	if len(args) > 0 {
-		seen.Request += fmt.Sprintf(" -- %.200q", args)
+		record.Request += fmt.Sprintf(" -- %.200q", args)
 	}
 	if e, ok := errors.AsType[*Error](err); ok {
-		seen.Answer = e.Error()
+		record.Answer = e.Error()
 	}
 	if sut.Definite(err) {
-		seen.Meaning = "fail"
+		record.Meaning = "fail"
 	} else if err != nil {
-		seen.Meaning = "unknown"
+		record.Meaning = "unknown"
 	}
-	observe(seen)
+	observe(record)
 }
 
 // Query executes a statement outside a transaction, and reports it to no observer.
@@ -216,12 +219,13 @@ func (c *Client) Query(ctx context.Context, statement string) (Result, error) {
 // writable reports whether the node accepts writes. Trying a write would not tell, since MySQL lets
 // privileged users write to a standby.
 func (c *Client) writable(ctx context.Context) (bool, error) {
-	r, err := c.run(ctx, connection.query, c.config.Dialect.readOnly)
+	r, err := c.run(ctx, connection.query, c.config.Dialect.readOnlyQuery)
 	if err != nil {
 		return false, err
 	}
 	if len(r.Rows) != 1 || len(r.Columns) != 1 {
-		return false, sut.Failed(sut.Unreadable(fmt.Errorf("%s gave %v", c.config.Dialect.readOnly, r)))
+		return false, sut.Failed(sut.Unreadable(
+			fmt.Errorf("%s gave %v", c.config.Dialect.readOnlyQuery, r)))
 	}
 	return r.Rows[0][0] == "0" || strings.EqualFold(r.Rows[0][0], "off"), nil
 }

@@ -30,14 +30,14 @@ type Table struct {
 	mu        sync.Mutex // guards the fields below
 	created   bool
 	attempted bool
-	attempt   *attempt // nil unless an attempt is running, or nobody has received its result
+	attempt   *attempt // set from the start of an attempt until finish records its result
 }
 
 // attempt is an attempt to create the table. Its other fields are set when done is closed.
 type attempt struct {
-	done chan struct{}
-	seen []exchange.Exchange
-	err  error
+	done      chan struct{}
+	exchanges []exchange.Exchange
+	err       error
 }
 
 // createTimeout limits an attempt to create the table.
@@ -87,7 +87,8 @@ func (t *Table) begin() *attempt {
 	return t.attempt
 }
 
-// finish records the result of an attempt and reports its statements, unless that has been done.
+// finish records the result of an attempt, and passes its statements to observe. Only the first
+// call for an attempt has an effect.
 func (t *Table) finish(a *attempt, observe func(exchange.Exchange)) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -96,7 +97,7 @@ func (t *Table) finish(a *attempt, observe func(exchange.Exchange)) {
 	}
 	t.attempt, t.created = nil, a.err == nil
 	if observe != nil {
-		for _, e := range a.seen {
+		for _, e := range a.exchanges {
 			observe(e)
 		}
 	}
@@ -108,7 +109,8 @@ func (a *attempt) run(ctx context.Context, c *Client, config Config) {
 	defer c.Close()
 	ctx, cancel := context.WithTimeout(ctx, createTimeout)
 	defer cancel()
-	ctx = exchange.WithObserver(ctx, func(e exchange.Exchange) { a.seen = append(a.seen, e) })
+	ctx = exchange.WithObserver(ctx,
+		func(e exchange.Exchange) { a.exchanges = append(a.exchanges, e) })
 	a.err = c.createTable(ctx, config)
 }
 

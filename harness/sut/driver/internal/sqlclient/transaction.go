@@ -10,8 +10,9 @@ import (
 
 var errStandby = errors.New("the node is a read-only standby")
 
-// startOnPrimary is like [Client.start], but fails on a standby, whose reads promise nothing. The
-// connection stays open then, because a login costs the server far more than a statement.
+// startOnPrimary is like [Client.start], but fails on a standby, whose reads may be arbitrarily
+// stale. The connection stays open in that case, because a login costs the server far more than a
+// statement.
 func (c *Client) startOnPrimary(ctx context.Context, operation string) error {
 	if err := c.start(ctx, operation); err != nil {
 		return err
@@ -32,7 +33,7 @@ func (c *Client) transact(ctx context.Context, operation string, statements func
 	if err := c.prepareAll(ctx); err != nil {
 		return err
 	}
-	_, begin := c.config.Dialect.isolate(c.config.Isolation)
+	_, begin := c.config.Dialect.isolationStatements(c.config.Isolation)
 	_, err := c.run(ctx, connection.query, begin)
 	if err == nil {
 		err = sut.Failed(statements())

@@ -27,7 +27,8 @@ const (
 	MaxGRPCCode = 16
 )
 
-// prefixSize is the size of what precedes a message: a flag for compression, and the length.
+// prefixSize is the size of a message's header: one byte for the compression flag, and four for the
+// length.
 const prefixSize = 5
 
 // GRPC is a client for unary gRPC methods. The protocol is described in
@@ -49,16 +50,16 @@ func (c *GRPC) Close() { c.http.Close() }
 // response is a message in JSON, or the text of an error.
 func (c *GRPC) Call(
 	ctx context.Context, name string, metadata map[string]string, body []byte,
-) (Answer, error) {
+) (Response, error) {
 	m, err := c.schema.find(name, func(service string) (*descriptors, error) {
-		return c.reflect(ctx, service, metadata)
+		return c.fetchDescriptors(ctx, service, metadata)
 	})
 	if err != nil {
-		return Answer{}, sut.Failed(err) // the method was not called
+		return Response{}, sut.Failed(err) // the method was not called
 	}
 	message, err := m.encode(body)
 	if err != nil {
-		return Answer{}, sut.Failed(sut.Own(
+		return Response{}, sut.Failed(sut.Own(
 			fmt.Errorf("the body is not a valid %s: %w", m.Input().FullName(), err)))
 	}
 	a, err := c.call(ctx, name, metadata, message)
@@ -70,7 +71,7 @@ func (c *GRPC) Call(
 		a.Sparse, err = m.decode(wire, false)
 	}
 	if err != nil {
-		return Answer{}, sut.Unreadable(
+		return Response{}, sut.Unreadable(
 			fmt.Errorf("the answer is not a valid %s: %w", m.Output().FullName(), err))
 	}
 	a.JSON = a.Body
@@ -80,7 +81,7 @@ func (c *GRPC) Call(
 // call is like [GRPC.Call] for messages in the wire format.
 func (c *GRPC) call(
 	ctx context.Context, name string, metadata map[string]string, message []byte,
-) (Answer, error) {
+) (Response, error) {
 	headers := map[string]string{"TE": "trailers"}
 	maps.Copy(headers, metadata)
 	got, err := c.http.Do(ctx, Request{
@@ -88,18 +89,18 @@ func (c *GRPC) call(
 		Body: append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...),
 	})
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	code, err := strconv.ParseUint(got.Headers["grpc-status"], 10, 16)
 	if err != nil && got.Status != http.StatusOK { // from a proxy, or a server that is not gRPC
-		return Answer{Status: codeOfHTTP(got.Status), Error: true, Headers: got.Headers,
+		return Response{Status: codeOfHTTP(got.Status), Error: true, Headers: got.Headers,
 			Body: fmt.Appendf(nil, "HTTP status %d: %.200s", got.Status, got.Body)}, nil
 	}
 	if err != nil {
-		return Answer{}, fmt.Errorf("the answer has no gRPC status: HTTP status %d: %.200q",
+		return Response{}, fmt.Errorf("the answer has no gRPC status: HTTP status %d: %.200q",
 			got.Status, got.Body)
 	}
-	a := Answer{Status: int(code), Error: code != 0, Headers: got.Headers}
+	a := Response{Status: int(code), Error: code != 0, Headers: got.Headers}
 	if a.Error {
 		text := got.Headers["grpc-message"]
 		if plain, err := url.PathUnescape(text); err == nil {
@@ -110,14 +111,14 @@ func (c *GRPC) call(
 	}
 	if len(got.Body) < prefixSize || got.Body[0] > 1 ||
 		int(binary.BigEndian.Uint32(got.Body[1:])) != len(got.Body)-prefixSize {
-		return Answer{}, sut.Unreadable(errors.New("the answer is not exactly one message"))
+		return Response{}, sut.Unreadable(errors.New("the answer is not exactly one message"))
 	}
 	if a.Body = got.Body[prefixSize:]; got.Body[0] == 0 {
 		return a, nil
 	}
 	coding := got.Headers["grpc-encoding"]
 	if coding == "" || coding == "identity" {
-		return Answer{}, sut.Unreadable(errors.New("the answer is compressed, but names no encoding"))
+		return Response{}, sut.Unreadable(errors.New("the answer is compressed, but names no encoding"))
 	}
 	a.Body, err = httpbody.Decode(coding, a.Body)
 	return a, sut.Unreadable(err)

@@ -41,33 +41,33 @@ func newHTTP(to Endpoint, protocol string) *HTTP {
 type Request = httpclient.Request
 
 // Do sends a request and returns the response, whatever its status.
-func (c *HTTP) Do(ctx context.Context, r Request) (Answer, error) {
+func (c *HTTP) Do(ctx context.Context, r Request) (Response, error) {
 	req, err := httpclient.NewRequest(ctx, c.base, r)
 	if err != nil {
-		return Answer{}, sut.Failed(fmt.Errorf("%s %s: %w", r.Method, r.Path, err))
+		return Response{}, sut.Failed(fmt.Errorf("%s %s: %w", r.Method, r.Path, err))
 	}
 	a, err := c.roundTrip(req)
 	if err == nil || sut.Definite(err) {
 		return a, err
 	}
 	c.Close()
-	return Answer{}, fmt.Errorf("%s %s: %w", r.Method, req.URL, err)
+	return Response{}, fmt.Errorf("%s %s: %w", r.Method, req.URL, err)
 }
 
 // Close closes the connection. The next request connects again.
 func (c *HTTP) Close() { c.client.Close() }
 
-func (c *HTTP) roundTrip(req *http.Request) (Answer, error) {
+func (c *HTTP) roundTrip(req *http.Request) (Response, error) {
 	resp, err := c.client.Do(req)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	defer resp.Body.Close()
 	body, err := httpbody.Read(resp)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
-	a := Answer{Status: resp.StatusCode, Headers: map[string]string{}, Body: body, JSON: body,
+	a := Response{Status: resp.StatusCode, Headers: map[string]string{}, Body: body, JSON: body,
 		EndsAtClose: httpbody.EndsAtClose(resp)}
 	for _, all := range []http.Header{resp.Header, resp.Trailer} {
 		for name, values := range all {

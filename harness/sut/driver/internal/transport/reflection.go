@@ -23,8 +23,9 @@ const (
 // maxReflectedFiles limits the imports that a server can make the client ask for.
 const maxReflectedFiles = 1000
 
-// reflect asks the server for the file that declares a service, and for the imports of that file.
-func (c *GRPC) reflect(
+// fetchDescriptors asks the server for the file that declares a service, and for the imports of
+// that file.
+func (c *GRPC) fetchDescriptors(
 	ctx context.Context, service string, metadata map[string]string,
 ) (*descriptors, error) {
 	pending, err := c.reflectFiles(ctx, fileContainingSymbol, service, metadata)
@@ -71,7 +72,7 @@ func (c *GRPC) reflectFiles(
 	ctx context.Context, field protowire.Number, name string, metadata map[string]string,
 ) (files []*descriptorpb.FileDescriptorProto, err error) {
 	request := protowire.AppendString(protowire.AppendTag(nil, field, protowire.BytesType), name)
-	var a Answer
+	var a Response
 	for _, version := range []string{"v1", "v1alpha"} {
 		name := "grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo"
 		if a, err = c.call(ctx, name, metadata, request); err != nil {

@@ -22,7 +22,7 @@ const (
 	RESPNestedError = -2 // the reply is an array that contains an error, as EXEC may return
 )
 
-// Limits of a reply, in addition to [httpbody.Max].
+// Limits of a reply, in addition to [httpbody.MaxBytes].
 const (
 	maxDepth    = 32
 	maxElements = 1 << 20
@@ -31,19 +31,19 @@ const (
 // RESP is a client for version 2 of the Redis serialization protocol. It sends nothing but the
 // commands that it is given.
 type RESP struct {
-	to   Endpoint
-	conn net.Conn // nil before the first command and after an error
+	endpoint Endpoint
+	conn     net.Conn // nil before the first command and after an error
 	// replies carries the replies on conn. The reading goroutine closes it after an error.
 	replies chan respResult
 }
 
 type respResult struct {
-	Answer
+	Response
 	err error
 }
 
 // NewRESP returns a client. The first command connects.
-func NewRESP(to Endpoint) *RESP { return &RESP{to: to} }
+func NewRESP(to Endpoint) *RESP { return &RESP{endpoint: to} }
 
 // Refresh closes the connection if the server has closed it, or has sent a reply without a command.
 // [RESP.Do] does not check this, because a command may depend on the state that earlier commands
@@ -70,11 +70,11 @@ func (c *RESP) Close() {
 
 // Do sends a command and returns the reply. The body of the response is a string, a number or an
 // error as text, or an array as JSON.
-func (c *RESP) Do(ctx context.Context, args []string) (Answer, error) {
+func (c *RESP) Do(ctx context.Context, args []string) (Response, error) {
 	if c.conn == nil {
-		conn, err := c.to.dial(ctx)
+		conn, err := c.endpoint.dial(ctx)
 		if err != nil {
-			return Answer{}, sut.Failed(err)
+			return Response{}, sut.Failed(err)
 		}
 		c.conn, c.replies = conn, make(chan respResult, 1)
 		go readReplies(conn, c.replies)
@@ -97,9 +97,9 @@ func (c *RESP) Do(ctx context.Context, args []string) (Answer, error) {
 	}
 	if r.err != nil {
 		c.Close()
-		return Answer{}, fmt.Errorf("%.40s: %w", args[0], r.err)
+		return Response{}, fmt.Errorf("%.40s: %w", args[0], r.err)
 	}
-	return r.Answer, nil
+	return r.Response, nil
 }
 
 // readReplies reads replies until an error occurs, which is the last result.
@@ -119,14 +119,14 @@ type errorReply struct {
 	Text string `json:"error"`
 }
 
-func readReply(in *bufio.Reader) (a Answer, err error) {
+func readReply(in *bufio.Reader) (a Response, err error) {
 	p := replyParser{in: in}
 	value, err := p.value(0)
 	if err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	if a.JSON, err = json.Marshal(value); err != nil {
-		return Answer{}, err
+		return Response{}, err
 	}
 	if a.Error = p.sawError; a.Error {
 		a.Status = RESPNestedError
@@ -185,7 +185,7 @@ func (p *replyParser) line() (string, error) {
 		if more = errors.Is(err, bufio.ErrBufferFull); err != nil && !more {
 			return "", err
 		}
-		if p.size += len(part); p.size > httpbody.Max {
+		if p.size += len(part); p.size > httpbody.MaxBytes {
 			return "", httpbody.ErrTooLarge
 		}
 		raw = append(raw, part...)
@@ -202,7 +202,7 @@ func notRESP(text string) error {
 }
 
 func (p *replyParser) bulk(size int64) (string, error) {
-	if size > int64(httpbody.Max-p.size) {
+	if size > int64(httpbody.MaxBytes-p.size) {
 		return "", httpbody.ErrTooLarge
 	}
 	p.size += int(size)

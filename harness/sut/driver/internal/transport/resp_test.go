@@ -13,7 +13,7 @@ import (
 )
 
 // firstReply returns the first reply in text, and its length. It reads with a small buffer.
-func firstReply(text string) (Answer, int, error) {
+func firstReply(text string) (Response, int, error) {
 	source := strings.NewReader(text)
 	in := bufio.NewReaderSize(source, 16)
 	a, err := readReply(in)

@@ -19,8 +19,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// Schema describes gRPC methods. The zero Schema asks the nodes by reflection, and keeps what they
-// answer. Clients may share a Schema.
+// Schema describes gRPC methods. The zero Schema fetches the descriptions from the nodes by server
+// reflection, and caches them. Clients may share a Schema.
 type Schema struct {
 	compiled  *descriptors // nil for reflection
 	reflected sync.Map     // the *descriptors of each service, by its name
@@ -120,7 +120,8 @@ func (d *descriptors) method(name string) (method, error) {
 	m, ok := found.(protoreflect.MethodDescriptor)
 	switch {
 	case !ok:
-		return method{}, fmt.Errorf("there is no method %q%s", name, phrase.Suggest(name, d.methodNames()))
+		return method{}, fmt.Errorf("there is no method %q%s", name,
+			phrase.Suggest(name, d.methodNames()))
 	case m.IsStreamingClient() || m.IsStreamingServer():
 		return method{}, fmt.Errorf("the method %s uses a stream, which needs a client program", name)
 	}

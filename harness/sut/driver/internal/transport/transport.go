@@ -31,8 +31,8 @@ type Endpoint struct {
 	ServerName string
 }
 
-// Answer is the response to a request of any protocol.
-type Answer struct {
+// Response is the response to a request of any protocol.
+type Response struct {
 	// Status is an HTTP status, a gRPC code, or a status such as [RESPError].
 	Status int
 	// Error is set if gRPC or RESP marks the response as an error.
@@ -43,8 +43,8 @@ type Answer struct {
 	Headers map[string]string
 	// Body is the response as text. JSON is the response as JSON, if it has that form.
 	Body, JSON []byte
-	// Sparse is JSON without the fields that have their default values. It is set for gRPC messages
-	// that contain "0", where it tells a 64-bit number from a text.
+	// Sparse is the JSON without the fields that have their default values. It is set only for gRPC
+	// messages that contain "0", to tell a 64-bit zero, which Sparse omits, from the string "0".
 	Sparse []byte
 	// EndsAtClose is set if only the end of the connection marked the end of an HTTP body.
 	EndsAtClose bool
@@ -61,15 +61,15 @@ func (e Endpoint) TLSConfig() *tls.Config {
 	}
 }
 
-// WithoutCA is the advice for a CA file that is missing or out of date.
-const WithoutCA = "if the certificates are created at boot, remove tls.ca " +
+// CAHint is the advice for a CA file that is missing or out of date.
+const CAHint = "if the certificates are created at boot, remove tls.ca " +
 	`("tls: {skip_verify: true}" accepts any certificate)`
 
 // MarkRejectedCertificate marks err with [sut.Hopeless] if it says that the node's certificate was
 // rejected. It returns other errors, and nil, unchanged.
 func MarkRejectedCertificate(err error) error {
 	if _, rejected := errors.AsType[*tls.CertificateVerificationError](err); rejected {
-		return sut.Hopeless(fmt.Errorf("%w; check tls.ca and tls.server_name; %s", err, WithoutCA))
+		return sut.Hopeless(fmt.Errorf("%w; check tls.ca and tls.server_name; %s", err, CAHint))
 	}
 	return err
 }
