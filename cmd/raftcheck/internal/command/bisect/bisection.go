@@ -42,7 +42,7 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 	}
 	defer saved.Close()
 	asSaved := opts.Options
-	asSaved.Binary = "" // the plan says which of its builds the revisions replace
+	asSaved.Binary = "" // replaceBuild applies --binary, once it is known which build to replace
 	plan, err := campaign.OpenPlan(ctx, env, saved, ref, asSaved)
 	if err != nil {
 		return found, exit.With(exit.Usage, err)
@@ -53,7 +53,7 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 	if !plan.Failed() {
 		return found, campaign.NotInvalid(saved)
 	}
-	b := &commitSearch{Plan: plan, env: env, limit: opts.Runs, testsUpgrade: testsUpgrade(plan)}
+	b := &commitSearch{Plan: plan, env: env, maxRuns: opts.Runs, testsUpgrade: testsUpgrade(plan)}
 	plan.Cut(plan.Until)
 	if err := b.open(ctx, opts, plan.Name(saved)); err != nil {
 		if ctx.Err() != nil { // git was ended, so its failure means nothing
@@ -62,9 +62,9 @@ func Run(ctx context.Context, env run.Env, ref string, opts Options) (found Resu
 		return found, exit.With(exit.Usage, err)
 	}
 	defer func() {
-		if down := b.close(); down != nil {
+		if closeErr := b.close(); closeErr != nil {
 			code, why := exit.CodeOf(err)
-			err = exit.With(code, errors.Join(why, down))
+			err = exit.With(code, errors.Join(why, closeErr))
 		}
 	}()
 	if err := b.replaceBuild(ctx, opts.Binary); err != nil {
@@ -81,16 +81,17 @@ func testsUpgrade(p *campaign.Plan) bool {
 	return p.Config.UpgradeTo != "" && !p.Evidence.FailedBeforeUpgrade()
 }
 
-// executable returns the setting that names the build which the revisions replace.
-func (b *commitSearch) executable(cfg *config.Config) *string {
+// binarySetting returns the field of cfg that receives the program of each revision.
+func (b *commitSearch) binarySetting(cfg *config.Config) *string {
 	if b.testsUpgrade {
 		return &cfg.UpgradeTo
 	}
 	return &cfg.Binary
 }
 
-// replaceBuild makes the plan run what the user's command builds, and finds the other build of an
-// upgrade. given is the value of --binary; without it, the saved run chose the file.
+// replaceBuild makes the plan run the program that the build command creates. If the plan has an
+// upgrade, it also locates the other build, which stays the same for all revisions. given is the
+// value of --binary, or "" to use the path from the saved run.
 func (b *commitSearch) replaceBuild(ctx context.Context, given string) error {
 	if b.testsUpgrade {
 		b.Config.UpgradeTo = "" // no revision has been built yet

@@ -20,7 +20,7 @@ func TestRevisionsReplaceTheBuildThatFailed(t *testing.T) {
 			Properties: []check.Result{{Validity: check.Invalid,
 				Findings: []check.Finding{{Class: "node died", Time: at, Ops: []int64{8}}}}}}}.Evidence()
 		b := commitSearch{testsUpgrade: testsUpgrade(p)}
-		if got := *b.executable(&p.Config); got != want {
+		if got := *b.binarySetting(&p.Config); got != want {
 			t.Errorf("an exit at %v: the revisions replace %s, want %s", at, got, want)
 		}
 	}

@@ -32,17 +32,17 @@ type Builds struct {
 	cloneDirs []string // the directories that were created for clones
 }
 
-// NotBuilt says that a revision cannot be built. Log is the file with the command's output.
-type NotBuilt struct {
-	Why error
+// BuildError says that a revision cannot be built. Log is the file with the command's output.
+type BuildError struct {
+	Err error
 	Log string
 }
 
-func (e *NotBuilt) Error() string { return fmt.Sprintf("%v; see %s", e.Why, e.Log) }
-func (e *NotBuilt) Unwrap() error { return e.Why }
+func (e *BuildError) Error() string { return fmt.Sprintf("%v; see %s", e.Err, e.Log) }
+func (e *BuildError) Unwrap() error { return e.Err }
 
-// Build returns the path of the program of a commit. The error is a [NotBuilt] if the commit itself
-// does not build.
+// Build returns the path of the program of a commit. The error is a [BuildError] if the commit
+// itself does not build.
 func (b *Builds) Build(ctx context.Context, c Commit) (program string, err error) {
 	program = filepath.Join(b.Dir, c.Hash)
 	if _, err := os.Stat(program); err == nil {
@@ -61,14 +61,14 @@ func (b *Builds) Build(ctx context.Context, c Commit) (program string, err error
 			_ = runsdir.Record(b.Dir, name) // there may be no program
 		}
 	}()
-	failed, err := runShell(ctx, b.Command, b.clone.tree, b.Repo.env, log)
+	commandErr, err := runShell(ctx, b.Command, b.clone.tree, b.Repo.env, log)
 	switch {
 	case ctx.Err() != nil:
 		return "", context.Cause(ctx)
 	case err != nil:
 		return "", err
-	case failed != nil:
-		return "", buildError(c, failed, log)
+	case commandErr != nil:
+		return "", buildError(c, commandErr, log)
 	}
 	content, err := os.ReadFile(filepath.Join(b.clone.tree, b.Binary))
 	if err != nil {
@@ -80,13 +80,13 @@ func (b *Builds) Build(ctx context.Context, c Commit) (program string, err error
 	return program, os.Rename(program+".part", program)
 }
 
-// buildError returns the error for a build that failed: a [NotBuilt], unless a disk is full. A disk
-// counts as full if the end of the log says so, or if the log cannot grow.
+// buildError returns the error for a build that failed: a [BuildError], unless a disk is full. A
+// disk counts as full if the end of the log says so, or if the log cannot grow.
 func buildError(c Commit, why error, log *os.File) error {
 	tail := make([]byte, 64<<10)
 	size, err := log.Seek(0, io.SeekEnd)
 	if err == nil {
-		_, err = log.Write(tail)
+		_, err = log.Write(tail) // only to see whether the log can grow
 		err = errors.Join(err, log.Truncate(size))
 	}
 	n, _ := log.ReadAt(tail, max(size-int64(len(tail)), 0)) // a short log ends early
@@ -96,7 +96,7 @@ func buildError(c Commit, why error, log *os.File) error {
 	if err != nil {
 		return fmt.Errorf("build %.10s: %w; see %s", c.Hash, err, log.Name())
 	}
-	return &NotBuilt{why, log.Name()}
+	return &BuildError{why, log.Name()}
 }
 
 // checkOut checks out a commit. If the last build has left the clone unusable, for example with

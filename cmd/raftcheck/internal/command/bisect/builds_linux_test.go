@@ -75,7 +75,7 @@ func programs(t *testing.T, top, command, binary string) string {
 	var all []byte
 	for _, c := range commits {
 		path, err := b.Build(t.Context(), c)
-		if not, ok := errors.AsType[*NotBuilt](err); ok {
+		if not, ok := errors.AsType[*BuildError](err); ok {
 			log, _ := os.ReadFile(not.Log)
 			t.Fatalf("%v\n%s", err, log)
 		}
@@ -250,7 +250,7 @@ func TestAFullDiskIsNotBlamedOnTheCommit(t *testing.T) {
 	top := filepath.Join(prepare(t, ""), "repo")
 	b, commits := open(t, top, "LC_ALL=C cp version /dev/full", "out")
 	_, err := b.Build(t.Context(), commits[0])
-	if _, blamed := errors.AsType[*NotBuilt](err); blamed || !errors.Is(err, syscall.ENOSPC) {
+	if _, blamed := errors.AsType[*BuildError](err); blamed || !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("got %#v, want %v", err, syscall.ENOSPC)
 	}
 }

@@ -17,15 +17,15 @@ import (
 // clone is a repository of our own that reads the objects of the user's repository. The user's
 // repository does not know of the clone, and is not a remote of the clone.
 type clone struct {
-	from *Repository
-	tree string // absolute, without links
-	env  []string
-	subs map[string]*clone // the submodules that are checked out, by path
+	source *Repository
+	tree   string // the work tree: an absolute path without symbolic links
+	env    []string
+	subs   map[string]*clone // the submodules that are checked out, by path
 }
 
 // newClone creates a clone in the empty directory tree.
 func newClone(ctx context.Context, from *Repository, tree string) (*clone, error) {
-	c := &clone{from: from, tree: tree, env: from.env, subs: map[string]*clone{}}
+	c := &clone{source: from, tree: tree, env: from.env, subs: map[string]*clone{}}
 	args := []string{"init", "-q", "--template="}
 	if format, _ := from.read(ctx, "rev-parse", "--show-object-format"); format == "sha256" {
 		args = append(args, "--object-format=sha256")
@@ -51,8 +51,8 @@ func newClone(ctx context.Context, from *Repository, tree string) (*clone, error
 // shareObjects lets the clone read the user's objects, and copies the boundary of a shallow
 // history.
 func (c *clone) shareObjects(ctx context.Context) error {
-	objects, objectsErr := c.from.path(ctx, "objects")
-	shallow, shallowErr := c.from.path(ctx, "shallow")
+	objects, objectsErr := c.source.path(ctx, "objects")
+	shallow, shallowErr := c.source.path(ctx, "shallow")
 	if err := errors.Join(objectsErr, shallowErr); err != nil {
 		return err
 	}
@@ -74,8 +74,8 @@ const fetchSettings = `^(remote\..*\.(promisor|partialclonefilter)$|core\.sshcom
 	`(http|credential|url|filter\.lfs)\.|lfs\.url$)`
 
 // configure turns off hooks and background work, and copies the settings for fetching. These
-// settings may hold secrets, and the store may be published, so they are passed in the environment
-// and not written to a file.
+// settings may hold secrets, and the runs directory may be published, so they are passed in the
+// environment and not written to a file.
 func (c *clone) configure(ctx context.Context) error {
 	config, err := os.OpenFile(filepath.Join(c.tree, ".git", "config"), os.O_WRONLY|os.O_APPEND, 0)
 	if err != nil {
@@ -86,7 +86,7 @@ func (c *clone) configure(ctx context.Context) error {
 	if err := errors.Join(err, config.Close()); err != nil {
 		return err
 	}
-	if origin, err := c.from.read(ctx, "config", "remote.origin.url"); err == nil {
+	if origin, err := c.source.read(ctx, "config", "remote.origin.url"); err == nil {
 		if u, err := url.Parse(origin); err == nil && strings.HasPrefix(u.Scheme, "http") {
 			u.User = nil
 			origin = u.String()
@@ -95,7 +95,7 @@ func (c *clone) configure(ctx context.Context) error {
 			return err
 		}
 	}
-	found, _ := c.from.read(ctx, "config", "-z", "--local", "--includes", "--get-regexp",
+	found, _ := c.source.read(ctx, "config", "-z", "--local", "--includes", "--get-regexp",
 		fetchSettings) // it fails if there are none
 	n, _ := strconv.Atoi(os.Getenv("GIT_CONFIG_COUNT"))
 	for entry := range strings.SplitSeq(found, "\x00") {
@@ -111,7 +111,7 @@ func (c *clone) configure(ctx context.Context) error {
 // checkOut checks out a commit with its submodules. It removes the files of earlier builds, except
 // for ignored files, which may make the next build faster.
 func (c *clone) checkOut(ctx context.Context, commit string) error {
-	subs, err := c.from.submodules(ctx, commit)
+	subs, err := c.source.submodules(ctx, commit)
 	if err != nil {
 		return err
 	}

@@ -30,7 +30,7 @@ import (
 type commitSearch struct {
 	*campaign.Plan
 	env     run.Env
-	limit   int // maximum number of runs
+	maxRuns int // maximum number of runs
 	builds  Builds
 	lock    *flock.Flock // locks the directory of the builds
 	commits []Commit
@@ -53,7 +53,7 @@ func (b *commitSearch) open(ctx context.Context, opts Options, id string) error 
 	if b.builds.Repo, err = Find(ctx, "."); err != nil {
 		return err
 	}
-	b.builds.Binary, err = b.builds.Repo.BinaryPath(opts.Binary, *b.executable(&b.Config))
+	b.builds.Binary, err = b.builds.Repo.BinaryPath(opts.Binary, *b.binarySetting(&b.Config))
 	if err != nil {
 		return err
 	}
@@ -140,10 +140,10 @@ func (b *commitSearch) find(ctx context.Context) (found Result, err error) {
 	var fatal error // ends the search
 	c := b.Campaign(time.Time{})
 	c.Progress = b.env.Stderr
-	terminal.ProgressOf(ctx).ExpectRuns(b.limit)
+	terminal.ProgressOf(ctx).ExpectRuns(b.maxRuns)
 	err = c.Run(ctx, func() (*campaign.Job, error) {
 		_, _, p := b.search.Suspects()
-		if begun >= b.limit || fatal != nil || p >= confidence && b.anyFailed() {
+		if begun >= b.maxRuns || fatal != nil || p >= confidence && b.anyFailed() {
 			return nil, fatal
 		}
 		begun++
@@ -210,7 +210,7 @@ func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err err
 		stop := terminal.ProgressOf(ctx).Doing(fmt.Sprintf("building %.10s", c.Hash))
 		program, err := b.builds.Build(ctx, c)
 		stop()
-		if notBuilt, ok := errors.AsType[*NotBuilt](err); ok {
+		if notBuilt, ok := errors.AsType[*BuildError](err); ok {
 			if at == len(b.commits)-1 {
 				return 0, q, exit.With(exit.Usage, fmt.Errorf("the bad revision does not build: %w", notBuilt))
 			}
@@ -226,7 +226,7 @@ func (b *commitSearch) next(ctx context.Context) (at int, q run.Request, err err
 		}
 		cfg := b.Config
 		cfg.Store = b.builds.Dir // keeps "latest" pointing to the run under investigation
-		*b.executable(&cfg) = program
+		*b.binarySetting(&cfg) = program
 		if cfg.Runtime == "fake" { // its programs are lists of simulated bugs
 			bugs, err := os.ReadFile(program)
 			if err != nil {
@@ -273,7 +273,7 @@ func (b *commitSearch) result() (found Result, err error) {
 		return found, exit.With(exit.Unknown, nil)
 	case p < confidence:
 		found.Text = fmt.Sprintf("undecided after %d runs; run the same command to continue. Most "+
-			"likely (%.0f %% probability):", b.limit, 100*p)
+			"likely (%.0f %% probability):", b.maxRuns, 100*p)
 		err = exit.With(exit.Unknown, nil)
 	case from == to:
 		found = Result{fmt.Sprintf("the first bad commit (%.0f %% probability):", 100*p), suspects}

@@ -43,7 +43,8 @@ func (s Search) posterior() posterior {
 	post := posterior{make([]float64, n), make([]float64, n)}
 	logLikelihoods := make([][]float64, n)
 	highest := math.Inf(-1)
-	// Go backwards. If k is the first bad revision, the revisions before k are good.
+	// Assume in turn that k is the first bad revision, from the last revision backwards. good is the
+	// log likelihood of the revisions before k, and bad[j] that of the others at the rate rates[j].
 	bad := make([]float64, len(rates))
 	good := 0.0
 	for i := range n {
@@ -86,18 +87,19 @@ func (r *Revision) logLikelihood(rate float64) float64 {
 func (s Search) Next() int {
 	post := s.posterior()
 	next, highest := len(post.firstBad)-1, -1.0
-	// These values describe revision i. They are sums over the cases that the first bad revision is i
-	// or an earlier revision.
-	var isBad, fails, conditionalEntropy float64
+	// Revision i is bad if the first bad revision is i or an earlier revision, so these are running
+	// sums: the probability that i is bad, the probability that it is bad and its run fails, and the
+	// expected entropy of that run.
+	var pBad, pBadAndFails, conditionalEntropy float64
 	for i, p := range post.firstBad {
-		isBad += p
-		fails += p * post.rate[i]
+		pBad += p
+		pBadAndFails += p * post.rate[i]
 		conditionalEntropy += p * entropy(post.rate[i])
 		if s[i].Skipped {
 			continue
 		}
-		information := entropy(fails+(1-isBad)*falseAlarmRate) - conditionalEntropy -
-			(1-isBad)*entropy(falseAlarmRate)
+		information := entropy(pBadAndFails+(1-pBad)*falseAlarmRate) - conditionalEntropy -
+			(1-pBad)*entropy(falseAlarmRate)
 		if information > highest {
 			next, highest = i, information
 		}
@@ -113,9 +115,9 @@ func entropy(p float64) float64 {
 	return -p*math.Log(p) - (1-p)*math.Log1p(-p)
 }
 
-// Suspects returns the most likely first bad revision, to, and its probability. If the revisions
-// directly before to were skipped, any revision in the range from..to may be the first bad
-// revision, and the probability is that of the whole range.
+// Suspects returns the inclusive range of revisions that most likely has the first bad revision,
+// and its probability. The range is a single revision, plus any skipped revisions directly before
+// it, which no run can tell apart from it.
 func (s Search) Suspects() (from, to int, probability float64) {
 	post := s.posterior()
 	begin, sum := 0, 0.0

@@ -20,10 +20,10 @@ func (c Commit) Short() string { return fmt.Sprintf("%.10s %s", c.Hash, c.Subjec
 
 // Repository is a git repository of the user. This package never changes it.
 type Repository struct {
-	// Top is the top folder of its checkout.
+	// Top is the root directory of the work tree.
 	Top    string
 	gitDir string
-	env    []string // without the variables that select a repository
+	env    []string // the environment, without the variables that select a repository
 }
 
 // Find returns the repository that git would use in dir.
@@ -117,8 +117,9 @@ func (r *Repository) explainShallow(ctx context.Context, err error) error {
 	if !r.isShallow(ctx) {
 		return err
 	}
-	return exit.WithHint(fmt.Errorf("%w; the clone is shallow", err), "run git fetch --unshallow --tags; "+
-		"on GitHub set fetch-depth: 0 for actions/checkout, on GitLab GIT_DEPTH: 0")
+	return exit.WithHint(fmt.Errorf("%w; the clone is shallow", err),
+		"run git fetch --unshallow --tags; "+
+			"on GitHub set fetch-depth: 0 for actions/checkout, on GitLab GIT_DEPTH: 0")
 }
 
 // path returns the path of a file in the git directory, such as "objects". Work trees share some of

@@ -21,37 +21,39 @@ exec sh -c "$1" 3<&-`
 const gracePeriod = 5 * time.Second
 
 // runShell runs a shell command in a session of its own, and then kills its whole process group.
-// failed is a failure of the command, and err a failure of raftcheck.
+// commandErr is a failure of the command, and err a failure of raftcheck.
 func runShell(
 	ctx context.Context, command, dir string, env []string, log *os.File,
-) (failed, err error) {
-	watch, alive, err := os.Pipe()
+) (commandErr, err error) {
+	watchdogReader, watchdogWriter, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	defer watch.Close()
-	defer alive.Close()
-	ended, running, err := os.Pipe() // all processes of the build inherit running
+	defer watchdogReader.Close()
+	defer watchdogWriter.Close()
+	// All processes of the build inherit exitWriter, so exitReader reads EOF once they have all
+	// exited.
+	exitReader, exitWriter, err := os.Pipe()
 	if err != nil {
 		return nil, err
 	}
-	defer ended.Close()
+	defer exitReader.Close()
 	cmd := exec.CommandContext(ctx, "sh", "-c", watchdogScript, "sh", command)
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = dir, env, log, log
-	cmd.ExtraFiles = []*os.File{watch, running}
+	cmd.ExtraFiles = []*os.File{watchdogReader, exitWriter}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	signal := func(s syscall.Signal) error { return syscall.Kill(-cmd.Process.Pid, s) }
 	cmd.Cancel = func() error { return signal(syscall.SIGTERM) }
 	cmd.WaitDelay = gracePeriod
 	err = cmd.Start()
-	running.Close()
+	exitWriter.Close()
 	if err != nil {
 		return nil, err
 	}
-	failed = cmd.Wait()
-	if ctx.Err() != nil && ended.SetReadDeadline(time.Now().Add(gracePeriod)) == nil {
-		_, _ = io.Copy(io.Discard, ended) // until all have ended, or the time is up
+	commandErr = cmd.Wait()
+	if ctx.Err() != nil && exitReader.SetReadDeadline(time.Now().Add(gracePeriod)) == nil {
+		_, _ = io.Copy(io.Discard, exitReader) // until all have ended, or the time is up
 	}
 	_ = signal(syscall.SIGKILL) // it fails if the group has ended
-	return failed, nil
+	return commandErr, nil
 }

@@ -24,7 +24,7 @@ func (r *Repository) submodules(ctx context.Context, commit string) (all []submo
 		return nil, err
 	}
 	for entry := range strings.SplitSeq(out, "\x00") {
-		rest, ok := strings.CutPrefix(entry, "160000 commit ")
+		rest, ok := strings.CutPrefix(entry, "160000 commit ") // git's file mode for a submodule
 		if !ok {
 			continue
 		}

@@ -12,16 +12,16 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// writeText writes the answer for a terminal.
-func (a *answer) writeText(out io.Writer) {
+// writeText writes the result for a terminal.
+func (a *gateResult) writeText(out io.Writer) {
 	line := func(format string, args ...any) { printLine(out, format, args...) }
 	line("%s", a.Answer)
 	line("")
 	line("Evidence: %s.", a.Evidence)
 	a.writeBuilds(out)
 	line("seed: %d", a.Seed)
-	if a.stopped != "" {
-		line("%s", a.stopped)
+	if a.stopReason != "" {
+		line("%s", a.stopReason)
 	}
 	for _, part := range a.parts {
 		if !strings.HasPrefix(part.Name, "failure: ") {
@@ -39,8 +39,8 @@ func (a *answer) writeText(out io.Writer) {
 		line("%s", text)
 	}
 	a.writeFailures(line)
-	if len(a.Figures) > 0 {
-		t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}, Rows: a.figureRows()}
+	if len(a.Metrics) > 0 {
+		t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}, Rows: a.metricRows()}
 		fmt.Fprintf(out, "\n%s", t.Text())
 		if a.Pairs > 0 {
 			line("Throughput and latency were measured in runs without faults.")
@@ -49,10 +49,10 @@ func (a *answer) writeText(out io.Writer) {
 }
 
 // writeFailures writes the failures of each plan together, and the entries for known issues.
-func (a *answer) writeFailures(line func(format string, args ...any)) {
+func (a *gateResult) writeFailures(line func(format string, args ...any)) {
 	entries, written := "", map[string]bool{}
 	for _, first := range a.Failures {
-		for _, item := range strings.Split("\n"+first.Entry, "\n  - ")[1:] {
+		for _, item := range strings.Split("\n"+first.KnownEntry, "\n  - ")[1:] {
 			// The entries of two failures may share a symptom.
 			if item = "  - " + strings.TrimSuffix(item, "\n") + "\n"; !strings.Contains(entries, item) {
 				entries += item
@@ -66,7 +66,7 @@ func (a *answer) writeFailures(line func(format string, args ...any)) {
 		for _, f := range a.Failures {
 			if f.Run == first.Run {
 				line("%s", a.failureText(f))
-				if f.Headline != "" && !f.isReason {
+				if f.Headline != "" && !f.isNoVerdictReason {
 					line("  %s", f.Headline)
 				}
 			}
@@ -75,8 +75,8 @@ func (a *answer) writeFailures(line func(format string, args ...any)) {
 			line("  report:          %s", first.Page)
 			line("  replay:          %s", first.Replay)
 		}
-		if first.Keep != "" {
-			line("  regression file: %s", first.Keep)
+		if first.KeepCommand != "" {
+			line("  regression file: %s", first.KeepCommand)
 		}
 	}
 	if entries != "" {
@@ -89,23 +89,24 @@ func (a *answer) writeFailures(line func(format string, args ...any)) {
 	}
 }
 
-// failureText says where a failure comes from, and what shows that.
-func (a *answer) failureText(f failureChange) string {
+// failureText says which builds have a failure, and in how many pairs each build showed it.
+func (a *gateResult) failureText(f failureChange) string {
 	evidence := "no pair of runs was conclusive"
 	if f.NewRuns > 0 {
 		evidence = fmt.Sprintf("NEW in %d of %s, OLD in %d", f.NewShown,
 			phrase.Count(f.NewRuns, "pair"), f.OldShown)
 	}
-	if evidence += f.remark(); f.Origin == tooRare && f.whyOpen == "" && a.Verdict != worse {
+	if evidence += f.remark(); f.Origin == tooRare && f.whyUndecided == "" && a.Verdict != worse {
 		evidence += "; a larger --budget allows more pairs"
 	}
 	return fmt.Sprintf("%s: %s (%s)", f.status, f.title(), evidence)
 }
 
-// title returns the name of the failure, with the circumstances of its example.
+// title returns the name of the failure. It also says if the example run had no verdict, or had an
+// upgrade.
 func (f failureChange) title() string {
 	name := f.DisplayName
-	if f.isReason {
+	if f.isNoVerdictReason {
 		name = "no verdict, " + name
 	}
 	if f.Upgrade {
@@ -114,7 +115,7 @@ func (f failureChange) title() string {
 	return name
 }
 
-// remark returns the end of a sentence about the counts of a failure, or "".
+// remark returns a clause that qualifies the counts of a failure and begins with "; ", or "".
 func (f failureChange) remark() string {
 	switch {
 	case f.status == moreFrequent && f.OldShown == 0:
@@ -124,7 +125,7 @@ func (f failureChange) remark() string {
 	case f.Worse:
 		return ""
 	}
-	return f.whyOpen
+	return f.whyUndecided
 }
 
 // text says how many runs had a verdict.
@@ -146,8 +147,8 @@ func (f *regressionFile) text() string {
 	return fmt.Sprintf("%s (%d of %s)", text, f.Passed, phrase.Count(f.Needed, "run"))
 }
 
-// evidence lists the runs with a verdict on which the answer rests.
-func (a *answer) evidence() string {
+// evidence says how many runs with a verdict each part of the gate had.
+func (a *gateResult) evidence() string {
 	all := []string{phrase.Count(a.Search.Decided, "run") + " of the search",
 		phrase.Count(a.Upgrades.Decided, "upgrade"), "speed in " + phrase.Count(a.Pairs, "pair")}
 	if a.Upgrades.Decided == 0 {
@@ -174,21 +175,19 @@ func (a *answer) evidence() string {
 	return strings.Join(all, ", ")
 }
 
-// writeMarkdown writes the answer for the summary of a job.
-func (a *answer) writeMarkdown(w io.Writer) error {
+// writeMarkdown writes the result for the summary of a CI job.
+func (a *gateResult) writeMarkdown(w io.Writer) error {
 	var text strings.Builder
 	a.writeText(&text)
-	// As code, names from users cannot become markup.
+	// The heading is formatted as code, so that names from users cannot become markup.
 	first, rest, _ := strings.Cut(text.String(), "\n\n")
 	return writeSummary(w, "`"+strings.ReplaceAll(first, "`", "'")+"`", rest)
 }
 
-// writeJUnit writes a test case for each part, and one for the answer.
-func (a *answer) writeJUnit(w io.Writer) error {
-	outcomes := map[string]report.Outcome{noWorse: report.RunValid, worse: report.RunInvalid,
-		tooFew: report.RunUnknown}
+// writeJUnit writes a test case for each part, and one for the result.
+func (a *gateResult) writeJUnit(w io.Writer) error {
 	return report.WriteCases(w, "raftcheck compare", append(slices.Clone(a.parts),
-		report.Case{Name: "NEW is no worse than OLD", Outcome: outcomes[a.Verdict],
+		report.Case{Name: "NEW is no worse than OLD", Outcome: outcomeOfVerdict[a.Verdict],
 			Text: a.Answer + ". Evidence: " + a.Evidence + "."}))
 }
 

@@ -23,17 +23,20 @@ import (
 type build struct {
 	name string
 	cfg  config.Config
-	// from has the settings that the file of the build sets.
-	from settings.Positions
-	// identity is what the first run of the build has recorded about its program.
+	// positions has the settings that the build's settings file sets, with their places in the file.
+	// It is empty if the build was given as an executable or an image.
+	positions settings.Positions
+	// identity has the version and the digest of the program. It is zero until a run has recorded
+	// them.
 	identity history.Build
 }
 
-// readBuilds parses the arguments that name OLD and NEW. common has the settings that they share.
+// readBuilds parses the arguments that name OLD and NEW. common has the settings that they share,
+// and fake is [Options.Fake].
 func readBuilds(names []string, common config.Config, fake string) (sides [2]build, err error) {
-	if sides[0], err = readBuild(names[0], common); err == nil {
+	if sides[oldSide], err = readBuild(names[0], common); err == nil {
 		common.Fake = fake
-		sides[1], err = readBuild(names[1], common)
+		sides[newSide], err = readBuild(names[1], common)
 	}
 	return sides, err
 }
@@ -43,7 +46,7 @@ func readBuild(name string, common config.Config) (s build, err error) {
 	s = build{name: name, cfg: common}
 	s.cfg.SystemOptions = maps.Clone(common.SystemOptions)
 	if ext := filepath.Ext(name); ext == ".yaml" || ext == ".yml" {
-		if s.from, err = settings.Read(name, settings.Flags(&s.cfg)); err != nil {
+		if s.positions, err = settings.Read(name, settings.Flags(&s.cfg)); err != nil {
 			return s, err
 		}
 	} else {
@@ -53,17 +56,17 @@ func readBuild(name string, common config.Config) (s build, err error) {
 		}
 		s.cfg.Binary, s.cfg.Image = src.Binary, src.Image
 	}
-	return s, s.from.Locate(s.cfg.Validate())
+	return s, s.positions.Locate(s.cfg.Validate())
 }
 
 // program returns the executable or the image of the build; "" if its settings name neither.
 func (b build) program() string { return cmp.Or(b.cfg.Binary, b.cfg.Image) }
 
-// identify records the program of a build from one of its runs.
-func (c *comparer) identify(side int, p plan, res run.Result) {
+// recordIdentity sets [build.identity] from the report of a run, unless it is already known.
+func (c *comparer) recordIdentity(side int, p plan, res run.Result) {
 	at := 0
 	if side == newSide && c.isUpgrade(p) {
-		at = 1
+		at = 1 // the report of an upgrade lists the old build first
 	}
 	b := &c.sides[side].identity
 	if b.Digest == "" && res.Report != nil && at < len(res.Report.Run.Builds) {
@@ -103,19 +106,21 @@ func (c *comparer) shareLimits(specs [2]run.Spec) {
 			specs[newSide].Capabilities.ElectionTimeout})
 }
 
-// onOld returns the settings with which OLD repeats a run of NEW.
-func (c *comparer) onOld(cfg config.Config) config.Config {
+// settingsForOld returns the settings with which OLD repeats a run of NEW that had the settings
+// cfg. Each field in which the two builds differ gets the value of OLD.
+func (c *comparer) settingsForOld(cfg config.Config) config.Config {
 	from, to := c.sides[newSide].cfg, c.sides[oldSide].cfg
 	old := cfg
 	for field, value := range reflect.ValueOf(to).Fields() {
-		if !reflect.DeepEqual(value.Interface(), reflect.ValueOf(from).FieldByIndex(field.Index).
-			Interface()) {
+		valueOfNew := reflect.ValueOf(from).FieldByIndex(field.Index)
+		if !reflect.DeepEqual(value.Interface(), valueOfNew.Interface()) {
 			reflect.ValueOf(&old).Elem().FieldByIndex(field.Index).Set(value)
 		}
 	}
-	if old.Seed = cfg.Seed; c.opts.Search { // without a search, each build keeps its own settings
+	old.Seed = cfg.Seed
+	if c.opts.Search { // without a search, each build keeps its own settings
 		old = settings.Take(old, cfg, settings.Planning)
-		old.TimeLimit = cfg.TimeLimit // the steps must fit
+		old.TimeLimit = cfg.TimeLimit // the steps of the plan must fit into the run
 	}
 	old.SystemOptions = changeOptions(cfg.SystemOptions, from.SystemOptions, to.SystemOptions)
 	if from.System != to.System {
@@ -124,16 +129,17 @@ func (c *comparer) onOld(cfg config.Config) config.Config {
 	return old
 }
 
-// changeOptions returns options with the changes that turn the options from into the options to.
-func changeOptions(options, from, to map[string]string) map[string]string {
+// changeOptions returns a copy of options in which each option that differs between source and
+// target has the value of target, or is absent if target lacks it.
+func changeOptions(options, source, target map[string]string) map[string]string {
 	changed := map[string]string{}
 	for name, value := range options {
-		if from[name] == to[name] {
+		if source[name] == target[name] {
 			changed[name] = value
 		}
 	}
-	for name, value := range to {
-		if from[name] != value {
+	for name, value := range target {
+		if source[name] != value {
 			changed[name] = value
 		}
 	}

@@ -2,6 +2,10 @@
 // worse: whether it breaks a promise that OLD keeps, breaks a promise more often, is slower, or
 // fails over more slowly. With [Options.Search] it is a release gate, whose plans come from a
 // search of NEW.
+//
+// The unit of evidence is a pair: two runs of the same plan, one on each build. Random pairs
+// measure speed, failover pairs measure outages, and replays repeat a plan with which NEW has
+// failed.
 package compare
 
 import (
@@ -30,7 +34,7 @@ import (
 type Options struct {
 	// Pairs is the maximum number of random plans, each of which runs on both builds.
 	Pairs int
-	// AllPairs runs all pairs, even if speed is settled earlier.
+	// AllPairs runs all pairs, even if speed is decided earlier.
 	AllPairs bool
 	// Budget is the time after which runs are cut; 0 means no limit.
 	Budget time.Duration
@@ -46,7 +50,8 @@ type Options struct {
 	Arguments     []string
 	SystemOptions map[string]string
 
-	// Search searches NEW for failures, which requires a Budget. The fields below belong to it.
+	// Search searches NEW for failures, which requires a Budget. The fields below apply only to a
+	// search.
 	Search bool
 	// Known is the file of known issues, or "". Regressions are regression files or their directories.
 	Known       string
@@ -56,7 +61,7 @@ type Options struct {
 }
 
 // The defaults of [Options]. With the usual noise between runs, an hour cannot show that equal
-// builds differ by less than DefaultTolerance.
+// builds differ by less than DefaultTolerance, so DefaultMargin is wider.
 const (
 	DefaultPairs                    = 60
 	DefaultTolerance, DefaultMargin = 0.1, 0.25
@@ -72,42 +77,45 @@ const resultsDir = "compare"
 // that raftcheck did not write has the name of a result.
 func Retract(storeDir string) error {
 	dir := filepath.Join(storeDir, resultsDir)
-	return cmp.Or(resultfiles.Retract(dir, resultfiles.ComparisonFile, resultfiles.JUnitFile, resultfiles.SummaryFile,
+	return cmp.Or(resultfiles.Retract(dir, resultfiles.ComparisonFile, resultfiles.JUnitFile,
+		resultfiles.SummaryFile,
 		resultfiles.PageFile), coverage.Remove(dir))
 }
 
 // comparer runs pairs, and counts what they show. Random pairs measure speed, and replays decide
-// where the failures of NEW come from.
+// whether OLD has the failures of NEW too.
 type comparer struct {
 	env   run.Env
 	opts  Options
 	sides [2]build
 	// command repeats the comparison, but lacks --budget and --pairs.
 	command string
-	// request returns a run. judge returns what a run has shown, with the known issues applied.
-	// pairEnded receives each pair after it was counted.
-	request   func(config.Config, *nemesis.Schedule) (run.Request, error)
-	judge     func(run.Result) failure.Run
+	// request builds the request for a run from its settings and its plan, which may be nil.
+	request func(config.Config, *nemesis.Schedule) (run.Request, error)
+	// evaluate returns the failures that a run has shown, with the known issues applied.
+	evaluate func(run.Result) failure.Run
+	// pairEnded is called with each pair after it was counted.
 	pairEnded func(*pair)
 	// campaign makes the runs; the comparer sets how many it makes at once.
 	campaign *campaign.Campaign
 
-	// drawnSettings are those of the first random pair on NEW; each further pair adds 1 to the seed.
-	drawnSettings config.Config
-	// drawn are the random pairs that have ended. drawnBegun and replays count the pairs that have
-	// begun.
-	drawn               []*pair
-	drawnBegun, replays int
-	inProgress          []*pair // the pairs that have not been counted, the oldest first
-	findings            findings
-	failover            failoverPairs
+	// randomPairSettings are the settings of NEW in the first random pair. Each further pair adds 1 to
+	// the seed.
+	randomPairSettings config.Config
+	// randomPairs are the random pairs that have ended.
+	randomPairs []*pair
+	// randomPairsBegun and replaysBegun count the random pairs and the replays that have begun.
+	randomPairsBegun, replaysBegun int
+	inProgress                     []*pair // the pairs that have not been counted, the oldest first
+	findings                       findings
+	failover                       failoverPairs
 
-	startErr    error // why there can be no random pairs
-	outOfBudget bool  // a random pair did not fit into the budget
-	notes       []string
+	startErr    error    // set if a build cannot run at all; no further pair is measured
+	outOfBudget bool     // a random pair did not fit into the budget
+	notes       []string // sentences for the report
 }
 
-// isComplete reports whether a run had a verdict, and worked for all of its time.
+// isComplete reports whether a run had a verdict, and its clients worked until the time limit.
 func isComplete(r run.Result) bool {
 	return r.Outcome().HasVerdict() && !r.Cut && r.EndedBy == "" && r.Boot == nil
 }
@@ -125,7 +133,7 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 	if opts.Search {
 		return runGate(ctx, env, sides, cfg.Store, opts)
 	}
-	c, within := newPlain(env, sides, opts), ""
+	c, within := newPlainComparer(env, sides, opts), ""
 	if err := c.prepare(ctx); err != nil {
 		return exit.With(exit.Usage, err)
 	}
@@ -145,20 +153,22 @@ func Run(ctx context.Context, env run.Env, builds []string, cfg config.Config, o
 		return exit.With(exit.Interrupted, nil)
 	case err != nil:
 		return err
-	case r.Verdict == tooFew && c.failed():
+	case r.Verdict == tooFew && c.hadHarnessError():
 		return exit.With(exit.Failure, nil)
 	}
 	return exit.With(r.exitCode(), nil)
 }
 
-// fits reports whether a run whose clients work for limit would end within the budget.
-func (c *comparer) fits(limit time.Duration) bool { return c.campaign.Fits(limit) }
+// fitsBudget reports whether a run whose clients work for limit would end within the budget.
+func (c *comparer) fitsBudget(limit time.Duration) bool { return c.campaign.Fits(limit) }
 
-// note adds a sentence to the report, once.
-func (c *comparer) note(text string) { c.notes = collect.AppendUnique(c.notes, text) }
+// addNote adds a sentence to the report, once.
+func (c *comparer) addNote(text string) { c.notes = collect.AppendUnique(c.notes, text) }
 
-// say prints a line of progress.
-func (c *comparer) say(format string, args ...any) { printLine(c.env.Stderr, format, args...) }
+// printProgress prints a line of progress.
+func (c *comparer) printProgress(format string, args ...any) {
+	printLine(c.env.Stderr, format, args...)
+}
 
 // document is a result in all its formats.
 type document interface {

@@ -60,9 +60,9 @@ func TestComparisonWithoutSearch(t *testing.T) {
 	}
 }
 
-// TestComparisonFiguresAreConsistent has pairs whose medians differ from the medians of their
+// TestComparisonMetricsAreConsistent has pairs whose medians differ from the medians of their
 // changes.
-func TestComparisonFiguresAreConsistent(t *testing.T) {
+func TestComparisonMetricsAreConsistent(t *testing.T) {
 	pairs := [][2]time.Duration{{100, 95}, {200, 214}, {835, 890}, {840, 831}, {900, 963}, {910, 900},
 		{50, 53}}
 	s := simulationOf(func(side int, q run.Request) runtest.Run {

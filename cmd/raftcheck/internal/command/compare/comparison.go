@@ -6,13 +6,19 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/exit"
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/run"
 	"github.com/raftcheck/raftcheck/harness/history"
+	"github.com/raftcheck/raftcheck/harness/report"
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
 // The verdicts of a comparison.
 const noWorse, worse, tooFew = "no worse", "worse", "too few runs"
 
-// significanceLevel is the accepted probability of a false alarm, for all figures together.
+// outcomeOfVerdict maps each verdict to the outcome of a JUnit case.
+var outcomeOfVerdict = map[string]report.Outcome{
+	noWorse: report.RunValid, worse: report.RunInvalid, tooFew: report.RunUnknown,
+}
+
+// significanceLevel is the accepted probability of a false alarm, for all metrics together.
 const significanceLevel = 0.05
 
 // comparison is the result of comparing two builds. docs/RELEASE_GATE.md describes its JSON.
@@ -26,19 +32,20 @@ type comparison struct {
 	// Decision is the verdict as people read it, and Reason the sentence that explains it.
 	Decision string `json:"decision"`
 	Reason   string `json:"reason"`
-	// Pairs counts the plans for which both runs had a verdict, and Undecided the other plans. Needed
-	// is the least number of pairs that can settle speed.
-	Pairs     int `json:"pairs"`
-	Needed    int `json:"needed"`
-	Undecided int `json:"undecided"`
-	// Early reports that the answer was clear before all pairs ran.
-	Early     bool    `json:"early,omitempty"`
-	Tolerance float64 `json:"tolerance"`
-	Margin    float64 `json:"margin"`
-	// Planned is the maximum number of pairs. OutOfBudget reports that Budget left no time for a run.
-	Planned     int           `json:"planned"`
-	Budget      time.Duration `json:"budget_ns,omitempty"`
-	OutOfBudget bool          `json:"out_of_budget,omitempty"`
+	// Pairs counts the plans for which both runs had a verdict, and Undecided the other plans.
+	// PairsNeeded is the least number of pairs that can decide speed.
+	Pairs       int `json:"pairs"`
+	PairsNeeded int `json:"needed"`
+	Undecided   int `json:"undecided"`
+	// EndedEarly reports that the result was clear before all pairs ran.
+	EndedEarly bool    `json:"early,omitempty"`
+	Tolerance  float64 `json:"tolerance"`
+	Margin     float64 `json:"margin"`
+	// PairsPlanned is the maximum number of pairs. OutOfBudget reports that Budget left no time for a
+	// run.
+	PairsPlanned int           `json:"planned"`
+	Budget       time.Duration `json:"budget_ns,omitempty"`
+	OutOfBudget  bool          `json:"out_of_budget,omitempty"`
 	// Worse lists what NEW does worse, and Open why the evidence is not enough. Verdict is "no worse",
 	// "worse" or "too few runs".
 	Verdict  string          `json:"verdict"`
@@ -46,12 +53,12 @@ type comparison struct {
 	Open     []string        `json:"open,omitempty"`
 	Failures []failureChange `json:"failures,omitempty"`
 	Promises []promiseChange `json:"promises"`
-	Figures  []figureChange  `json:"figures"`
+	Metrics  []metricChange  `json:"figures"`
 	Failover *failoverResult `json:"failover"`
 
-	objections  []objection
-	underFaults bool   // the pairs that measured speed had faults
-	command     string // see [comparer.command]
+	objections  []objection // why NEW is not cleared, the most important first
+	underFaults bool        // the pairs that measured speed had faults
+	command     string      // see [comparer.command]
 }
 
 // failureChange says in how many runs of each build a failure occurred. One failure may break
@@ -73,24 +80,26 @@ type failureChange struct {
 	Replay      string `json:"replay,omitempty"`
 
 	// The other fields are set after a search, where the counts above are those of replays. Found
-	// counts the other runs that showed the failure, and Undecided the replays that were no evidence.
+	// counts the other runs that showed the failure, and Undecided the replays that could not have
+	// shown it. Origin is [finding.origin].
 	Origin    string `json:"origin,omitempty"`
 	Found     int    `json:"found,omitempty"`
 	Undecided int    `json:"undecided,omitempty"`
 	// Run is the directory of Page, and Upgrade reports that the run has an upgrade.
 	Run     string `json:"run,omitempty"`
 	Upgrade bool   `json:"upgrade,omitempty"`
-	// Keep is the command that makes a regression file, and Entry the entry for the known issues.
-	Keep  string `json:"keep,omitempty"`
-	Entry string `json:"known_entry,omitempty"`
+	// KeepCommand is the command that makes a regression file of the failure. KnownEntry is the YAML
+	// that accepts the failure as a known issue.
+	KeepCommand string `json:"keep,omitempty"`
+	KnownEntry  string `json:"known_entry,omitempty"`
 
-	isReason, inUpgrade bool   // see [finding]
-	status              string // see [finding.status]
-	whyOpen             string // see [finding.whyOpen]
+	isNoVerdictReason, inUpgrade bool   // see [finding]
+	status                       string // see [finding.status]
+	whyUndecided                 string // see [finding.whyUndecided]
 }
 
-// setExample records the run in dir, in which p shows the failure. dir is empty if the run was not
-// kept.
+// setExample makes the run in dir the example of the failure. p is the problem that the run
+// reported. dir is empty if the run was not kept.
 func (f *failureChange) setExample(p failure.Problem, dir string) {
 	if f.Headline = headlineOf(p); p.Failure() == f.Name {
 		f.DisplayName = failure.DisplayName(&p)
@@ -101,25 +110,25 @@ func (f *failureChange) setExample(p failure.Problem, dir string) {
 }
 
 // promiseChange says in how many runs of each build a promise was broken, and in how many runs the
-// promise was checked. Chance is the p-value of Fisher's exact test.
+// promise was checked. PValue comes from Fisher's exact test.
 type promiseChange struct {
-	Property  string  `json:"property"`
-	OldBroken int     `json:"old_broken"`
-	OldJudged int     `json:"old_judged"`
-	NewBroken int     `json:"new_broken"`
-	NewJudged int     `json:"new_judged"`
-	Chance    float64 `json:"chance"`
-	Worse     bool    `json:"worse"`
+	Property   string  `json:"property"`
+	OldBroken  int     `json:"old_broken"`
+	OldChecked int     `json:"old_judged"`
+	NewBroken  int     `json:"new_broken"`
+	NewChecked int     `json:"new_judged"`
+	PValue     float64 `json:"chance"`
+	Worse      bool    `json:"worse"`
 	// Runs has the directory of a run that broke the promise, if possible a run of NEW.
 	Runs []string `json:"runs,omitempty"`
 }
 
 // addFailover adds the comparison of failover to that of speed.
 func (r *comparison) addFailover(f *failoverResult) {
-	r.Failover, r.Figures = f, append(r.Figures, f.figures...)
+	r.Failover, r.Metrics = f, append(r.Metrics, f.metrics...)
 }
 
-// conclude sets the verdict from what is worse, and what is open.
+// conclude sets Verdict from the lists Worse and Open.
 func (r *comparison) conclude() {
 	switch {
 	case len(r.Worse) > 0:
@@ -129,7 +138,7 @@ func (r *comparison) conclude() {
 	default:
 		r.Verdict = noWorse
 	}
-	r.Worse = append([]string{}, r.Worse...) // a list in JSON
+	r.Worse = append([]string{}, r.Worse...) // never nil, so that JSON has [] and not null
 }
 
 // exitCode returns the exit code for the verdict.

@@ -11,9 +11,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// gateCoverage adds up the coverage of the gate's runs. Its methods may be called concurrently.
+// gateCoverage adds up the code coverage of the release gate's runs. Its methods may be called
+// concurrently.
 type gateCoverage struct {
-	newBuild config.Config
+	newBuild config.Config // identifies the runs of NEW
 
 	mu sync.Mutex // guards the fields below
 	// ofNew and ofOld have the runs of a single build, and upgrades the runs with both.
@@ -34,23 +35,24 @@ func (c *gateCoverage) add(cfg config.Config, set *coverage.Set) {
 	}
 }
 
-// newCoverage is the coverage of NEW, for the answer of the gate.
-type newCoverage struct {
+// coverageOfNew is the coverage of NEW, for the result of the gate.
+type coverageOfNew struct {
 	*coverage.Summary
 	// HasOld says that the functions of OLD are known. Untested then lists the functions that are new
 	// in NEW, and never ran.
 	HasOld   bool                       `json:"has_old"`
 	Untested []coverage.FunctionSummary `json:"untested,omitempty"`
 
-	dir string
+	dir string // where the coverage was saved
 }
 
 // save writes the coverage of NEW to dir, and returns its description, or nil if there is none. It
 // is called once, after the last run.
-func (c *gateCoverage) save(dir string) *newCoverage {
+func (c *gateCoverage) save(dir string) *coverageOfNew {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	old := slices.Clone(c.ofOld.Programs)
+	// An upgrade runs both builds. A program that no run of NEW alone has executed belongs to OLD.
 	for _, p := range c.upgrades.Programs {
 		if c.ofNew.Find(p.Meta.ID) == nil {
 			old = append(old, p)
@@ -58,7 +60,8 @@ func (c *gateCoverage) save(dir string) *newCoverage {
 			c.ofNew.Join(&coverage.Set{Programs: []*coverage.Program{p}})
 		}
 	}
-	n := &newCoverage{Summary: resultfiles.SaveCoverage(dir, &c.ofNew), HasOld: len(old) > 0, dir: dir}
+	n := &coverageOfNew{Summary: resultfiles.SaveCoverage(dir, &c.ofNew), HasOld: len(old) > 0,
+		dir: dir}
 	if n.Summary == nil {
 		return nil
 	}
@@ -71,7 +74,7 @@ func (c *gateCoverage) save(dir string) *newCoverage {
 }
 
 // lines describes the coverage for a terminal. n may be nil.
-func (n *newCoverage) lines() (lines []string) {
+func (n *coverageOfNew) lines() (lines []string) {
 	if n == nil {
 		return nil
 	}

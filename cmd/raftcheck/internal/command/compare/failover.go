@@ -12,10 +12,12 @@ import (
 )
 
 const (
-	// minFailoverPairs is the least number of pairs that can settle failover.
+	// minFailoverPairs is the least number of pairs that can decide failover.
 	minFailoverPairs = 4
-	minSamples       = minFailoverPairs * rounds
-	// shortestOutage is what shorter outages count as. They are ordinary gaps between two writes.
+	// minSamples is the least number of measured outages for each disruption.
+	minSamples = minFailoverPairs * rounds
+	// Outages below shortestOutage are rounded up to it, since they are only the ordinary gaps between
+	// two writes.
 	shortestOutage = 50 * time.Millisecond
 	// notCompared is the verdict on failover if no disruption is possible.
 	notCompared = "not compared"
@@ -28,94 +30,98 @@ type failoverPairs struct {
 	ended []*pair
 }
 
-// failoverResult is what these pairs have shown. docs/REPORT_JSON.md describes its JSON.
+// failoverResult is the result of the [failoverPairs]. docs/REPORT_JSON.md describes its JSON.
 type failoverResult struct {
 	Verdict string `json:"verdict"`
 	Pairs   int    `json:"pairs"`
-	// NotCompared names each figure that is left out, with the reason.
+	// NotCompared names each metric that is left out, with the reason.
 	NotCompared []string `json:"not_compared,omitempty"`
 
-	figures []figureChange
-	skipped []string // NotCompared as people read it
-	whyOpen string   // why the verdict is "too few runs"
-	text    string   // the verdict with its reason
-	futile  bool     // most faults give no measurement, so more pairs would not help
+	metrics      []metricChange
+	skipped      []string // NotCompared, with labels in place of the names
+	whyUndecided string   // why the verdict is "too few runs"
+	text         string   // the verdict with its reason
+	futile       bool     // most faults give no measurement, so more pairs would not help
 }
 
 // nextForFailover returns the first run of a pair that measures failover, or nil if none is needed
 // or there is no time.
 func (c *comparer) nextForFailover() *campaign.Job {
 	f := &c.failover
-	if c.startErr != nil || f.begun >= c.opts.Pairs || !c.fits(f.length) {
+	if c.startErr != nil || f.begun >= c.opts.Pairs || !c.fitsBudget(f.length) {
 		return nil
 	}
 	if r := f.result(c.opts); r.Verdict != tooFew || r.futile {
 		return nil
 	}
-	p := &pair{plan: plan{cfg: f.settings(c.drawnSettings), schedule: f.schedule}}
+	p := &pair{plan: plan{cfg: f.settings(c.randomPairSettings), schedule: f.schedule}}
 	p.cfg.Seed += uint64(f.begun)
 	f.begun++
 	c.inProgress = append(c.inProgress, p)
 	return c.job(p)
 }
 
-// owns reports whether p is the plan that measures failover.
-func (f *failoverPairs) owns(p plan) bool { return p.schedule != nil && p.schedule == f.schedule }
+// isFailoverPlan reports whether p is the plan that measures failover.
+func (f *failoverPairs) isFailoverPlan(p plan) bool {
+	return p.schedule != nil && p.schedule == f.schedule
+}
 
 // result compares the outages after each disruption.
 func (f *failoverPairs) result(opts Options) *failoverResult {
 	r := &failoverResult{Verdict: notCompared, Pairs: len(f.ended)}
 	for _, d := range f.skipped {
-		r.skip(d, d.obstacle)
+		r.skip(d, d.skipReason)
 	}
 	if f.schedule == nil {
 		return r
 	}
-	level := levelAtLook(significanceLevel/2/float64(len(f.disruptions)), minFailoverPairs, r.Pairs)
-	most := 0.0
+	// Failover is tested at half of the significance level, divided among the disruptions.
+	level := repeatedTestLevel(significanceLevel/2/float64(len(f.disruptions)), minFailoverPairs,
+		r.Pairs)
+	largestSlowdown := 0.0
 	for _, d := range f.disruptions {
-		samples, change := f.samples(d), figureChange{}
-		if len(samples) < minSamples && f.roundsLostToOld(d) >= minSamples {
+		samples, change := f.samples(d), metricChange{}
+		if len(samples) < minSamples && f.roundsUnmeasuredOnOld(d) >= minSamples {
 			r.skip(d, "OLD fails before it can be measured")
 			continue
 		}
 		if len(samples) > 0 {
-			fig := figure{name: d.figure, label: d.label, format: formatOutage, bound: d.bound}
-			change = fig.compare(samples, opts.Tolerance, d.bound.margin(opts.Margin), level)
+			outage := metric{name: d.metricName, label: d.label, format: formatOutage, limit: d.limit}
+			change = outage.compare(samples, opts.Tolerance, d.limit.margin(opts.Margin), level)
 			if len(samples) < minSamples {
-				change.Worse, change.Open = false, d.bound != unbounded
+				change.Worse, change.Undecided = false, d.limit != unbounded
 			}
-			change.ToTell = (change.ToTell + rounds - 1) / rounds // from samples to pairs
-			r.figures = append(r.figures, change)
+			change.PairsToDecide = (change.PairsToDecide + rounds - 1) / rounds // from samples to pairs
+			r.metrics = append(r.metrics, change)
 		}
 		switch {
-		case d.bound == unbounded, change.Worse:
+		case d.limit == unbounded, change.Worse:
 		case r.Pairs < minFailoverPairs:
-			r.whyOpen = fmt.Sprintf("it was measured in %s of runs, but at least %d pairs are needed",
+			r.whyUndecided = fmt.Sprintf("it was measured in %s of runs, but at least %d pairs are needed",
 				phrase.Count(r.Pairs, "pair"), minFailoverPairs)
 		case len(samples) < minSamples:
-			r.whyOpen = fmt.Sprintf("the %s was measured %s, but %d measurements are needed", d.label,
+			r.whyUndecided = fmt.Sprintf("the %s was measured %s, but %d measurements are needed", d.label,
 				phrase.Count(len(samples), "time"), minSamples)
 			r.futile = r.futile || 2*len(samples) < r.Pairs
-		case change.Open:
-			r.whyOpen = change.whyOpen()
+		case change.Undecided:
+			r.whyUndecided = change.whyUndecided()
 		default:
-			most = max(most, *change.AtMost)
+			largestSlowdown = max(largestSlowdown, *change.SlowerAtMost)
 		}
 	}
-	switch longer := (&comparison{Figures: r.figures}).whatIsWorse(); {
+	switch longer := (&comparison{Metrics: r.metrics}).whatIsWorse(); {
 	case longer != "":
 		r.Verdict, r.text = worse, "slower failover: "+longer
-	case r.whyOpen != "":
-		r.Verdict, r.text = tooFew, fmt.Sprintf("failover is undecided: %s (%s)", r.whyOpen,
+	case r.whyUndecided != "":
+		r.Verdict, r.text = tooFew, fmt.Sprintf("failover is undecided: %s (%s)", r.whyUndecided,
 			r.remedy(opts))
-	case len(r.figures) > 0:
-		r.Verdict, r.text = noWorse, "failover: "+boundText(most, r.Pairs)
+	case len(r.metrics) > 0:
+		r.Verdict, r.text = noWorse, "failover: "+boundText(largestSlowdown, r.Pairs)
 	}
 	return r
 }
 
-// remedy says what would settle failover.
+// remedy says what would decide failover.
 func (r *failoverResult) remedy(opts Options) string {
 	switch {
 	case r.futile:
@@ -127,8 +133,9 @@ func (r *failoverResult) remedy(opts Options) string {
 	return "use a larger --budget"
 }
 
-// needs is [failoverResult.remedy] as values of flags.
-func (r *failoverResult) needs(opts Options) effort {
+// requiredEffort returns the --budget or --pairs that may decide failover, or zero if more pairs
+// would not help.
+func (r *failoverResult) requiredEffort(opts Options) effort {
 	switch {
 	case r.futile, r.Pairs >= MaxPairs:
 		return effort{}
@@ -140,7 +147,7 @@ func (r *failoverResult) needs(opts Options) effort {
 
 // skip records why the outage after a disruption is not compared.
 func (r *failoverResult) skip(d disruption, why string) {
-	r.NotCompared = append(r.NotCompared, d.figure+": "+why)
+	r.NotCompared = append(r.NotCompared, d.metricName+": "+why)
 	r.skipped = append(r.skipped, d.label+": "+why)
 }
 
@@ -151,7 +158,7 @@ func (f *failoverPairs) samples(d disruption) (all []sample) {
 	for _, p := range f.ended {
 		for round := range rounds {
 			onOld, onNew := d.outage(p.runs[oldSide], round), d.outage(p.runs[newSide], round)
-			if least := min(onOld, onNew); least > 0 && (!d.deposes || least < f.hold) {
+			if least := min(onOld, onNew); least > 0 && (!d.forcesFailover || least < f.holdLimit) {
 				all = append(all, sample{onOld.Seconds(), onNew.Seconds(),
 					[]string{p.runs[oldSide].Report.Run.Dir, p.runs[newSide].Report.Run.Dir}})
 			}
@@ -160,8 +167,9 @@ func (f *failoverPairs) samples(d disruption) (all []sample) {
 	return all
 }
 
-// roundsLostToOld counts the rounds that only a valid run of NEW measured, since OLD had failed.
-func (f *failoverPairs) roundsLostToOld(d disruption) (n int) {
+// roundsUnmeasuredOnOld counts the rounds that have a measurement from a valid run of NEW, but none
+// from OLD, whose run was invalid.
+func (f *failoverPairs) roundsUnmeasuredOnOld(d disruption) (n int) {
 	for _, p := range f.ended {
 		onOld, onNew := p.runs[oldSide], p.runs[newSide]
 		if onOld.Outcome() != report.RunInvalid || onNew.Outcome() != report.RunValid {
@@ -195,7 +203,7 @@ func formatOutage(seconds float64) string {
 	return time.Duration(seconds * 1e9).Round(time.Millisecond).String()
 }
 
-// writeSkipped writes a line for each figure that was not compared.
+// writeSkipped writes a line for each metric that was not compared.
 func (r *failoverResult) writeSkipped(out io.Writer) {
 	for _, text := range r.skipped {
 		printLine(out, "Not compared: %s.", text)

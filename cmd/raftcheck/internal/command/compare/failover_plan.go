@@ -30,49 +30,52 @@ const (
 
 // disruption is a fault after which the time until writes succeed again is compared.
 type disruption struct {
-	// figure and label are the name and the label of its [figure].
-	figure, label, fault string
+	// metricName and label become [metric.name] and [metric.label] of the outage.
+	metricName, label string
+	// fault is the name of the fault to inject.
+	fault string
 	// targets are hit one after another, and the longest outage counts.
 	targets []nemesis.Target
-	// deposes says that the other nodes must take over while the fault lasts.
-	deposes bool
-	bound   bound
-	// obstacle says why the cluster cannot have this disruption, or is "".
-	obstacle string
+	// forcesFailover says that the other nodes must take over while the fault lasts.
+	forcesFailover bool
+	limit          slowdownLimit
+	// skipReason says why the cluster cannot have this disruption, or is "".
+	skipReason string
 }
 
 // disruptionsOf returns the disruptions for a cluster.
 func disruptionsOf(s *run.Spec) []disruption {
 	const outageAfter = "write outage after "
 	leader := []nemesis.Target{nemesis.Leader}
-	kill := disruption{figure: "write outage, leader killed", fault: faultname.Kill,
-		targets: leader, deposes: true, bound: withinDouble}
-	isolate := disruption{figure: "write outage, leader isolated", fault: faultname.PartitionLeader,
-		targets: leader, deposes: true, bound: withinDouble}
-	restart := disruption{figure: "write outage, node restarted", fault: faultname.Kill,
+	kill := disruption{metricName: "write outage, leader killed", fault: faultname.Kill,
+		targets: leader, forcesFailover: true, limit: withinDouble}
+	isolate := disruption{metricName: "write outage, leader isolated",
+		fault:   faultname.PartitionLeader,
+		targets: leader, forcesFailover: true, limit: withinDouble}
+	restart := disruption{metricName: "write outage, node restarted", fault: faultname.Kill,
 		targets: []nemesis.Target{nemesis.Follower}}
 	kill.label, isolate.label = outageAfter+"killing the leader", outageAfter+"isolating the leader"
 	restart.label = outageAfter + "restarting a node"
 	switch {
 	case s.Capabilities.Sharded:
 		const why = "writes to other shards hide the failover of a shard"
-		kill.obstacle, isolate.obstacle, restart.obstacle = why, why, why
+		kill.skipReason, isolate.skipReason, restart.skipReason = why, why, why
 	case s.Capabilities.HasPrimary(): // clients need not notice the loss of the voters' leader
 		primary := []nemesis.Target{nemesis.Primary}
 		kill.targets, isolate.targets, isolate.fault = primary, primary, faultname.PartitionHalves
 		kill.label = outageAfter + "killing the primary"
 		isolate.label = outageAfter + "isolating the primary"
-		restart.obstacle = "no fault can target only the standbys of a primary"
+		restart.skipReason = "no fault can target only the standbys of a primary"
 	case topology.Minority(s.Config.Nodes) == 0:
 		const why = "failover needs at least three nodes"
-		kill.obstacle, isolate.obstacle = why, why
-		restart.targets, restart.bound = voters(s)[:1], withinDouble
+		kill.skipReason, isolate.skipReason = why, why
+		restart.targets, restart.limit = voters(s)[:1], withinDouble
 		if s.Config.KeepMajority {
-			restart.obstacle = "--keep-majority allows no restart"
+			restart.skipReason = "--keep-majority allows no restart"
 		}
 	case s.Capabilities.Leaderless:
 		const why = "the nodes do not report their leader"
-		isolate.obstacle, restart.obstacle = why, why
+		isolate.skipReason, restart.skipReason = why, why
 		kill.targets = voters(s) // if there is a leader, it is one of them
 		kill.label = outageAfter + "killing each voter in turn"
 	}
@@ -99,12 +102,13 @@ func (d disruption) scenario(round int) string {
 // each waits until the cluster has recovered from the previous step. The nemesis heals a fault only
 // when clients are served again, so the same plan suits a fast and a slow build.
 type failoverPlan struct {
-	// disruptions are those in schedule, which is nil if there are none. skipped are the others.
+	// disruptions are the disruptions that schedule injects, and skipped the impossible disruptions.
 	disruptions, skipped []disruption
-	schedule             *nemesis.Schedule
-	length, election     time.Duration
-	// hold is the time after which the nemesis may heal a fault although clients are not served.
-	hold time.Duration
+	schedule             *nemesis.Schedule // nil if no disruption is possible
+	length               time.Duration     // the time limit that schedule needs
+	electionTimeout      time.Duration     // of OLD
+	// holdLimit is the time after which the nemesis may heal a fault although clients are not served.
+	holdLimit time.Duration
 }
 
 // planFailover makes the plan with the disruptions that both builds allow. It uses only the
@@ -112,19 +116,19 @@ type failoverPlan struct {
 func (c *comparer) planFailover(specs [2]run.Spec) {
 	var limits timing.Settings
 	limits.Recovery, limits.Availability = settings.Limits(&c.sides[oldSide].cfg)
-	p := failoverPlan{election: specs[oldSide].Capabilities.ElectionTimeout, length: warmUp}
-	p.hold = timing.New(limits, timing.Store{Election: p.election}).Faults.Hold
+	p := failoverPlan{electionTimeout: specs[oldSide].Capabilities.ElectionTimeout, length: warmUp}
+	p.holdLimit = timing.New(limits, timing.Store{Election: p.electionTimeout}).Faults.Hold
 	onOld := disruptionsOf(&specs[oldSide])
 	for i, d := range disruptionsOf(&specs[newSide]) {
 		lacksFault := func(s run.Spec) bool {
 			return !slices.ContainsFunc(s.Faults, func(f nemesis.Fault) bool { return f.Name() == d.fault })
 		}
 		switch {
-		case d.obstacle != "":
-		case onOld[i].obstacle != "" || !slices.Equal(onOld[i].targets, d.targets):
-			d.obstacle = "the clusters of OLD and NEW differ"
+		case d.skipReason != "":
+		case onOld[i].skipReason != "" || !slices.Equal(onOld[i].targets, d.targets):
+			d.skipReason = "the clusters of OLD and NEW differ"
 		case slices.ContainsFunc(specs[:], lacksFault):
-			d.obstacle = "the fault " + d.fault + " is not selected or not supported"
+			d.skipReason = "the fault " + d.fault + " is not selected or not supported"
 		default:
 			p.disruptions = append(p.disruptions, d)
 			continue
@@ -142,8 +146,8 @@ func (p *failoverPlan) addSteps() {
 	for _, d := range p.disruptions {
 		for round := range rounds {
 			lasts := restartTime
-			if d.deposes {
-				lasts = max(lasts, p.election)
+			if d.forcesFailover {
+				lasts = max(lasts, p.electionTimeout)
 			}
 			for _, target := range d.targets {
 				steps = append(steps, nemesis.Step{Fault: d.fault, Target: target, At: p.length, For: lasts,
@@ -174,8 +178,8 @@ func (p *failoverPlan) settings(cfg config.Config) config.Config {
 	if clients, _ := cfg.Clients(); clients < needed { // the settings have been validated
 		cfg.Concurrency = enough.Concurrency
 	}
-	if p.election > 0 && cfg.OpTimeout == config.Default().OpTimeout {
-		cfg.OpTimeout = min(cfg.OpTimeout, max(p.election/4, minOpTimeout))
+	if p.electionTimeout > 0 && cfg.OpTimeout == config.Default().OpTimeout {
+		cfg.OpTimeout = min(cfg.OpTimeout, max(p.electionTimeout/4, minOpTimeout))
 	}
 	return cfg
 }

@@ -80,7 +80,7 @@ func TestFailoverIsComparedWithAndWithoutSearch(t *testing.T) {
 
 func TestClientsOfFailoverRunsKeepWritingToEveryNode(t *testing.T) {
 	sim := simulationOf(nil)
-	c := newPlain(sim.env(), testBuilds(), sim.opts)
+	c := newPlainComparer(sim.env(), testBuilds(), sim.opts)
 	sim.cluster = func(s *run.Spec) { s.Capabilities.ElectionTimeout = 2 * time.Second }
 	c.planFailover(sim.specs(t))
 	old := &c.sides[oldSide].cfg

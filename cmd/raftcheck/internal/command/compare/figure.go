@@ -14,23 +14,24 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// figure is a measure of performance that each run has, such as throughput.
-type figure struct {
-	// name identifies the figure in JSON and JUnit. People see label.
+// metric is a measure of performance that each run has, such as throughput.
+type metric struct {
+	// name identifies the metric in JSON and JUnit. People see label.
 	name, label    string
 	higherIsBetter bool
-	measure        func(*report.Report) float64 // returns 0 if the run has no such figure
+	measure        func(*report.Report) float64 // returns 0 if the run has no such metric
 	format         func(float64) string
-	bound          bound
+	limit          slowdownLimit
 }
 
-// bound is the limit below which a figure of NEW must be shown to stay. Any figure can show that
-// NEW is worse.
-type bound int
+// slowdownLimit says how small the slowdown of a metric must be proved to be for NEW to pass.
+// Whatever its limit, a metric rejects NEW if the slowdown is proved to exceed the tolerance.
+type slowdownLimit int
 
 const (
-	// unbounded figures come from a single moment of a run, and vary too much for a bound.
-	unbounded bound = iota
+	// unbounded is for metrics that come from a single event of a run, and so vary too much for a
+	// limit.
+	unbounded slowdownLimit = iota
 	// withinMargin is [Options.Margin].
 	withinMargin
 	// withinDouble is twice the value of OLD, or the margin if that is larger.
@@ -38,12 +39,12 @@ const (
 )
 
 // margin returns the largest slowdown that NEW may have, given [Options.Margin].
-func (b bound) margin(margin float64) float64 {
+func (b slowdownLimit) margin(margin float64) float64 {
 	return [...]float64{unbounded: math.Inf(1), withinMargin: margin, withinDouble: max(margin, 1)}[b]
 }
 
-// figures returns the figures of speed, for runs with or without faults.
-func figures(underFaults bool) []figure {
+// speedMetrics returns the metrics of speed, for runs with or without faults.
+func speedMetrics(underFaults bool) []metric {
 	gap := "longest stall in a run without faults"
 	if underFaults {
 		gap = "longest outage in a run with faults"
@@ -58,7 +59,7 @@ func figures(underFaults bool) []figure {
 		}
 		return time.Duration(x * 1e9).Round(10 * time.Microsecond).String()
 	}
-	return []figure{
+	return []metric{
 		{"throughput", "throughput", true, func(r *report.Report) float64 { return r.Figures.Rate },
 			perSecond, withinMargin},
 		{"latency, median", "median latency", false, inSeconds(func(r *report.Report) time.Duration {
@@ -89,8 +90,8 @@ func recoveryTime(r *report.Report) time.Duration {
 	return 0
 }
 
-// figureChange compares a figure over the pairs. Changes are relative: 0.1 is 10 % more.
-type figureChange struct {
+// metricChange compares a metric over the pairs. Changes are relative: 0.1 is 10 % more.
+type metricChange struct {
 	Name   string  `json:"figure"`
 	Old    float64 `json:"old_median"`
 	New    float64 `json:"new_median"`
@@ -101,28 +102,30 @@ type figureChange struct {
 	// Low and High are the 95 % confidence interval of the change; nil if there are too few pairs.
 	Low  *float64 `json:"low,omitempty"`
 	High *float64 `json:"high,omitempty"`
-	// Chance is the p-value: the probability of such pairs if NEW is slower by no more than the
-	// tolerance.
-	Chance float64 `json:"chance"`
+	// PValue is the probability of pairs at least this unfavourable if NEW is slower by no more than
+	// the tolerance.
+	PValue float64 `json:"chance"`
 	Worse  bool    `json:"worse"`
-	// AtMost is how much slower NEW is at most, with 95 % confidence; nil if there are too few pairs.
-	// Open reports that this bound is required, and not low enough.
-	AtMost *float64 `json:"slower_at_most,omitempty"`
-	Open   bool     `json:"open,omitempty"`
-	// ToTell estimates how many pairs would be conclusive, if the figure is open or seems too slow.
-	ToTell int `json:"pairs_to_tell,omitempty"`
+	// SlowerAtMost is the upper bound of the slowdown, with 95 % confidence; nil if there are too few
+	// pairs.
+	SlowerAtMost *float64 `json:"slower_at_most,omitempty"`
+	// Undecided reports that the metric has a margin, and that SlowerAtMost is not yet within it.
+	Undecided bool `json:"open,omitempty"`
+	// PairsToDecide estimates how many pairs would be conclusive. It is set if the metric is
+	// undecided, or if NEW seems slower but that is not proved.
+	PairsToDecide int `json:"pairs_to_tell,omitempty"`
 	// Runs are the directories of the pair in which NEW did worst, with the run of OLD first.
 	Runs []string `json:"runs,omitempty"`
 
-	figure
-	measured []sample
-	margin   float64 // see [bound.margin]
+	metric
+	measurements []sample
+	margin       float64 // see [slowdownLimit.margin]
 }
 
-func (f *figureChange) hasMargin() bool { return !math.IsInf(f.margin, 0) }
+func (f *metricChange) hasMargin() bool { return !math.IsInf(f.margin, 0) }
 
-// worstPair returns the reports of [figureChange.Runs].
-func (f *figureChange) worstPair() (links []link) {
+// worstPair returns the reports of [metricChange.Runs].
+func (f *metricChange) worstPair() (links []link) {
 	for side, dir := range f.Runs {
 		links = append(links, link{"Open the run of " + sideNames[side], failure.PageOf(dir)})
 	}
@@ -135,8 +138,8 @@ type sample struct {
 	runs         []string
 }
 
-// samples returns a sample for each pair in which both runs have the figure.
-func (f figure) samples(pairs [][2]*report.Report) (all []sample) {
+// samples returns a sample for each pair in which both runs have the metric.
+func (f metric) samples(pairs [][2]*report.Report) (all []sample) {
 	for _, p := range pairs {
 		if a, b := f.measure(p[oldSide]), f.measure(p[newSide]); a > 0 && b > 0 {
 			all = append(all, sample{a, b, []string{p[oldSide].Run.Dir, p[newSide].Run.Dir}})
@@ -145,11 +148,11 @@ func (f figure) samples(pairs [][2]*report.Report) (all []sample) {
 	return all
 }
 
-// compare tests whether a figure got worse by more than the tolerance. It compares the ratios of
+// compare tests whether a metric got worse by more than the tolerance. It compares the ratios of
 // the pairs, so that slow and fast plans have equal weight. levelPerFigure is the significance
 // level of this test.
-func (f figure) compare(samples []sample, tolerance, margin, levelPerFigure float64) figureChange {
-	var olds, news, changes, slower []float64
+func (f metric) compare(samples []sample, tolerance, margin, levelPerMetric float64) metricChange {
+	var olds, news, changes, logExcess []float64
 	var worst []string
 	for _, s := range samples {
 		a, b := s.onOld, s.onNew
@@ -159,61 +162,65 @@ func (f figure) compare(samples []sample, tolerance, margin, levelPerFigure floa
 		if f.higherIsBetter {
 			change = -change
 		}
-		if len(slower) == 0 || change-math.Log1p(tolerance) > slices.Max(slower) {
+		if len(logExcess) == 0 || change-math.Log1p(tolerance) > slices.Max(logExcess) {
 			worst = s.runs
 		}
-		slower = append(slower, change-math.Log1p(tolerance))
+		logExcess = append(logExcess, change-math.Log1p(tolerance))
 	}
 	shift, low, high := stats.Shift(changes, 0.95)
-	c := figureChange{Name: f.name, Old: median(olds), New: median(news), Change: math.Expm1(shift),
-		Chance: stats.SignedRank(slower), Runs: worst, figure: f, measured: samples, margin: margin}
+	c := metricChange{Name: f.name, Old: median(olds), New: median(news), Change: math.Expm1(shift),
+		PValue: stats.SignedRank(logExcess), Runs: worst, metric: f, measurements: samples,
+		margin: margin}
 	c.Paired = c.Old * (1 + c.Change)
 	if !math.IsInf(low, 0) {
 		c.Low, c.High = new(math.Expm1(low)), new(math.Expm1(high))
 	}
-	c.Worse = c.Chance < levelPerFigure
+	c.Worse = c.PValue < levelPerMetric
 	if !c.Worse {
-		c.ToTell = stats.PairsToTell(slower, levelPerFigure)
-		c.setBound(slower, math.Log1p(tolerance), margin)
+		c.PairsToDecide = stats.PairsToTell(logExcess, levelPerMetric)
+		c.setUpperBound(logExcess, math.Log1p(tolerance), margin)
 	}
 	return c
 }
 
-// marginFor returns the largest slowdown that NEW may have for the figure, or infinity if there is
+// marginFor returns the largest slowdown that NEW may have for the metric, or infinity if there is
 // no limit. In runs with random faults, tail latency depends on where a fault happens to hit.
-func (f figure) marginFor(underFaults bool, margin float64) float64 {
-	if f.bound == withinDouble && underFaults {
+func (f metric) marginFor(underFaults bool, margin float64) float64 {
+	if f.limit == withinDouble && underFaults {
 		return math.Inf(1)
 	}
-	return f.bound.margin(margin)
+	return f.limit.margin(margin)
 }
 
-// setBound sets the upper bound of the figure. slower has the logarithms of how much slower NEW
-// was, less offset. The bound is for their mean, so a few runs that are far slower count in full,
-// which they would not in a test by ranks.
-func (f *figureChange) setBound(slower []float64, offset, margin float64) {
-	n := float64(len(slower))
-	if f.Open = !math.IsInf(margin, 0); n < 2 {
+// setUpperBound sets SlowerAtMost and Undecided. For each pair, logExcess has the logarithm of the
+// factor by which NEW was slower, minus logTolerance. The bound is a confidence bound for the mean,
+// so a few runs that are far slower count in full. A rank test would hide them.
+func (f *metricChange) setUpperBound(logExcess []float64, logTolerance, margin float64) {
+	n := float64(len(logExcess))
+	f.Undecided = !math.IsInf(margin, 0)
+	if n < 2 {
 		return
 	}
-	mean, squares := offset, 0.0
-	for _, x := range slower {
+	mean, squares := logTolerance, 0.0
+	for _, x := range logExcess {
 		mean += x / n
 	}
-	for _, x := range slower {
-		squares += (x + offset - mean) * (x + offset - mean)
+	for _, x := range logExcess {
+		squares += (x + logTolerance - mean) * (x + logTolerance - mean)
 	}
 	spread := strictQuantile(n-1) * math.Sqrt(squares/(n-1))
-	f.AtMost = new(math.Expm1(min(mean+spread/math.Sqrt(n), math.Log(math.MaxFloat32))))
-	f.Open = *f.AtMost > margin
-	if room := math.Log1p(margin) - mean; f.Open && room > 0 {
-		f.ToTell = max(f.ToTell, int(min(math.Ceil(spread*spread/(room*room)), campaign.MaxRuns)))
+	f.SlowerAtMost = new(math.Expm1(min(mean+spread/math.Sqrt(n), math.Log(math.MaxFloat32))))
+	f.Undecided = *f.SlowerAtMost > margin
+	if distance := math.Log1p(margin) - mean; f.Undecided && distance > 0 {
+		f.PairsToDecide = max(f.PairsToDecide,
+			int(min(math.Ceil(spread*spread/(distance*distance)), campaign.MaxRuns)))
 	}
 }
 
 // strictQuantile returns the 99.5th percentile of Student's t distribution, by the expansion of
-// Fisher and Cornish (Abramowitz and Stegun, 26.7.5). The bound is looked at after each pair, and
-// with that percentile it is too low at any look in about 5 % of comparisons.
+// Fisher and Cornish (Abramowitz and Stegun, 26.7.5). The percentile is so high because the upper
+// bound is tested again after each pair. With it, the chance that the bound is too low in any of
+// these tests is about 5 %.
 func strictQuantile(degrees float64) float64 {
 	const z = 2.5758
 	const g1, g2 = (z*z*z + z) / 4, (5*z*z*z*z*z + 16*z*z*z + 3*z) / 96

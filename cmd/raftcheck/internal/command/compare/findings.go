@@ -16,7 +16,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// The origins of a failure.
+// The origins of a failure, which say which builds have it.
 const (
 	newInBuild   = "new in this build"
 	moreFrequent = "more frequent in this build"
@@ -25,32 +25,36 @@ const (
 	tooRare      = "too rare to tell"
 )
 
-// finding is a failure that a build has shown and that is no known issue, or a reason for no
-// verdict that keeps recurring on NEW.
+// finding is a problem whose frequency on the two builds is compared. It is either a failure that
+// is not a known issue, or a recurring reason why runs of NEW end without a verdict.
 type finding struct {
 	// name identifies the finding, and may be a pattern. People see displayName.
 	name, displayName string
-	// isReason reports that the finding is a reason for no verdict.
-	isReason bool
-	pairs    failure.Pairs
-	// found counts the runs of NEW that showed it, without replays.
-	found int
-	// plans are the plans with which NEW showed it; none if only OLD has.
+	// isNoVerdictReason reports that the finding is a reason for no verdict, and not a failure.
+	isNoVerdictReason bool
+	// pairs counts on which builds the finding occurred, in the pairs that could have shown it.
+	pairs failure.Pairs
+	// timesFound counts the runs of NEW that showed the finding, without replays.
+	timesFound int
+	// plans are the plans with which NEW showed the finding. It is empty if only OLD has shown it.
 	plans []*failingPlan
-	// inUpgrade reports that a run with both builds showed it, and inNewAlone that a run with only
-	// NEW did.
+	// inUpgrade reports that the finding occurred in an upgrade from OLD to NEW, and inNewAlone that
+	// it occurred in a run with only NEW.
 	inUpgrade, inNewAlone bool
-	// inOld is a run of OLD that showed it, or nil.
-	inOld *report.Report
-	// inconclusive counts its replays in which a run could not have shown it, and why has the reason
-	// of the last such run.
-	inconclusive int
-	why          string
+	// oldReport is the report of a run of OLD that showed the finding, or nil.
+	oldReport *report.Report
+	// inconclusive counts the replays in which a run could not have shown the finding, and
+	// inconclusiveReason explains the last such run.
+	inconclusive       int
+	inconclusiveReason string
 }
 
-// belongsToOld reports whether the nodes that still ran OLD explain why upgrades showed the
-// finding: it came before the upgrades began, or OLD shows it about as often by itself. Replays
-// go on until the latter is proved, and come before the runs that NEW needs in order to ship.
+// belongsToOld reports whether a finding that NEW showed only in upgrades is due to the nodes that
+// still ran OLD. That is so if it occurred before any node was upgraded, or if OLD alone shows it
+// about as often.
+//
+// Equal counts so far are enough for the second case. Replays continue until they prove it, and
+// take priority over the runs that NEW needs in order to ship.
 func (f *finding) belongsToOld() bool {
 	asOften := f.pairs.IsNoWorse() || f.pairs.Old().Failed >= max(f.pairs.New().Failed, 1)
 	return f.inUpgrade && !f.inNewAlone && (len(f.plans) == 0 || asOften)
@@ -59,12 +63,12 @@ func (f *finding) belongsToOld() bool {
 // isInNew reports whether NEW has shown the finding.
 func (f *finding) isInNew() bool { return len(f.plans) > 0 && !f.belongsToOld() }
 
-// origin returns what the pairs so far say about the finding.
+// origin returns which builds have the finding, according to the pairs so far.
 func (f *finding) origin() string {
 	switch {
 	case f.belongsToOld(), len(f.plans) == 0 && f.pairs.IsNoWorse():
 		return onlyInOld
-	case f.pairs.IsWorse() && f.inOld != nil:
+	case f.pairs.IsWorse() && f.oldReport != nil:
 		return moreFrequent
 	case f.pairs.IsWorse():
 		return newInBuild
@@ -74,14 +78,15 @@ func (f *finding) origin() string {
 	return tooRare
 }
 
-// status is [finding.origin] as people read it. A failure may be undecided although it is frequent.
+// status returns the origin for display. It words tooRare more precisely, since a frequent failure
+// is also undecided after only a few pairs.
 func (f *finding) status() string {
 	switch origin := f.origin(); {
 	case origin != tooRare:
 		return origin
 	case len(f.plans) == 0 && !f.inNewAlone:
 		return onlyInOld
-	case f.pairs.LooksWorse() && f.inOld == nil:
+	case f.pairs.LooksWorse() && f.oldReport == nil:
 		return "probably new"
 	case f.pairs.LooksWorse():
 		return "probably more frequent"
@@ -91,7 +96,8 @@ func (f *finding) status() string {
 	return tooRare
 }
 
-// problemOf returns the problem by which a run shows a finding, if possible not as a mere symptom.
+// problemOf returns the problem of a run that matches target. It prefers a problem with the
+// target's name to a problem that is only a symptom of the target.
 func problemOf(evidence failure.Run, target failure.Target) (found failure.Problem) {
 	for _, p := range evidence.Problems {
 		if slices.Contains(target.Names, p.Failure()) {
@@ -112,22 +118,26 @@ func headlineOf(p failure.Problem) string {
 
 // plan has everything that is needed to repeat a run. schedule is nil if the settings generate it.
 type plan struct {
-	cfg      config.Config
-	schedule *nemesis.Schedule
-	doubted  []string // see [run.Request.Doubted]
+	cfg            config.Config
+	schedule       *nemesis.Schedule
+	requiredFaults []string // see [run.Request.RequiredFaults]
 }
 
 // failingPlan is a plan with which NEW has shown a finding.
 type failingPlan struct {
 	plan
+	// target decides whether a replay could have shown the finding.
 	target failure.Target
 	// example is a run of NEW that showed the finding. Its Dir is empty if it was not kept.
 	example run.Result
 	// problem is how example, or else the first run with the plan, showed the finding.
 	problem failure.Problem
-	// begun and inProgress count its replays on both builds. inOld and inNew count those in which each
-	// build showed the finding, and inconclusive those in which a run could not have shown it.
-	begun, inProgress, inOld, inNew, inconclusive int
+	// begun and inProgress count the replays of the plan. Each replay is a pair of runs.
+	begun, inProgress int
+	// failuresOnOld and failuresOnNew count the replays in which that build showed the finding.
+	failuresOnOld, failuresOnNew int
+	// inconclusive counts the replays in which a run could not have shown the finding.
+	inconclusive int
 }
 
 const (
@@ -141,7 +151,8 @@ const (
 	maxPairsAtOnce = 3
 )
 
-// addPlan records a run of NEW that showed the finding, and reports whether the run is needed.
+// addPlan records a run of NEW that showed the finding, and reports whether to keep the run as an
+// example.
 func (f *finding) addPlan(p plan, res run.Result, evidence failure.Run) (keep bool) {
 	untried := 0
 	for _, other := range f.plans {
@@ -161,38 +172,39 @@ func (f *finding) addPlan(p plan, res run.Result, evidence failure.Run) (keep bo
 	return keep
 }
 
-// isSuspect reports whether a plan may tell the builds apart even if other plans do not: it has not
-// been replayed, or only NEW has failed in its replays. A second bug can have the same symptom.
-func (p *failingPlan) isSuspect() bool {
-	return p.inProgress == 0 && (p.begun == 0 || p.inOld == 0 && 2*p.inNew >= p.begun)
+// mayShowNewBug reports whether a plan may tell the builds apart even if other plans do not: it has
+// not been replayed, or only NEW has failed in its replays. Such a plan matters because a new bug
+// can have the same symptom as a bug of both builds.
+func (p *failingPlan) mayShowNewBug() bool {
+	return p.inProgress == 0 && (p.begun == 0 || p.failuresOnOld == 0 && 2*p.failuresOnNew >= p.begun)
 }
 
 // priority is highest for the plan that should be replayed next. Plans that fail often get most
 // replays, and every plan gets some.
 func (p *failingPlan) priority() float64 {
-	if p.isSuspect() {
+	if p.mayShowNewBug() {
 		return math.Inf(1)
 	}
-	return float64(p.inOld+p.inNew+1) / math.Pow(float64(p.begun+1), 1.5)
+	return float64(p.failuresOnOld+p.failuresOnNew+1) / math.Pow(float64(p.begun+1), 1.5)
 }
 
 // nextPlan returns the plan whose replay would be most informative, or nil if the finding needs no
-// replay now. fits reports whether a run that works for a time would end within the budget.
+// replay now. fits reports whether a run with a given time limit would end within the budget.
 func (f *finding) nextPlan(fits func(time.Duration) bool) *failingPlan {
 	if f.pairs.IsWorse() {
 		return nil
 	}
 	wanted := slices.DeleteFunc(slices.Clone(f.plans), func(p *failingPlan) bool {
-		fruitless := p.begun >= maxFruitlessPairs*(p.inOld+p.inNew+1) ||
+		fruitless := p.begun >= maxFruitlessPairs*(p.failuresOnOld+p.failuresOnNew+1) ||
 			failure.IsFutile(p.inconclusive, p.begun-p.inconclusive-p.inProgress)
-		return f.pairs.IsNoWorse() && !p.isSuspect() || fruitless || p.inProgress >= maxPairsAtOnce ||
-			!fits(p.cfg.TimeLimit)
+		decided := f.pairs.IsNoWorse() && !p.mayShowNewBug()
+		return decided || fruitless || p.inProgress >= maxPairsAtOnce || !fits(p.cfg.TimeLimit)
 	})
 	if len(wanted) == 0 {
 		return nil
 	}
 	return slices.MaxFunc(wanted, func(a, b *failingPlan) int {
-		return cmp.Or(cmp.Compare(a.priority(), b.priority()), a.inNew-b.inNew)
+		return cmp.Or(cmp.Compare(a.priority(), b.priority()), a.failuresOnNew-b.failuresOnNew)
 	})
 }
 
@@ -208,22 +220,23 @@ func (f *finding) replays() (n int) {
 func (f *finding) bestExample() *failingPlan {
 	return slices.MaxFunc(f.plans, func(a, b *failingPlan) int {
 		return cmp.Or(min(len(a.example.Dir), 1)-min(len(b.example.Dir), 1),
-			(a.inNew-a.inOld)-(b.inNew-b.inOld))
+			(a.failuresOnNew-a.failuresOnOld)-(b.failuresOnNew-b.failuresOnOld))
 	})
 }
 
 // findings are in the order in which they first showed, on either build.
 type findings []*finding
 
-// named returns the finding with this name, which it adds if needed. evidence shows it.
-func (fs *findings) named(name string, evidence failure.Run) *finding {
+// findOrAdd returns the finding with this name, which it adds if needed. evidence is a run that
+// shows the finding.
+func (fs *findings) findOrAdd(name string, evidence failure.Run) *finding {
 	fresh := &finding{name: name, pairs: failure.Pairs{Number: len(*fs) + 1},
 		displayName: failure.DisplayName(new(problemOf(evidence, failure.Named(name))))}
 	return *collect.FindOrAdd((*[]*finding)(fs), fresh,
 		func(f *finding) bool { return f.name == name })
 }
 
-// inNew returns the findings that NEW has shown.
+// failuresOnNew returns the findings that NEW has shown.
 func (fs findings) inNew() findings {
 	return slices.DeleteFunc(slices.Clone(fs), func(f *finding) bool { return !f.isInNew() })
 }
@@ -231,15 +244,16 @@ func (fs findings) inNew() findings {
 // isWorse reports whether NEW is shown to have a failure more often than OLD.
 func (fs findings) isWorse() bool {
 	return slices.ContainsFunc(fs, func(f *finding) bool {
-		return f.isInNew() && !f.isReason && f.pairs.IsWorse()
+		return f.isInNew() && !f.isNoVerdictReason && f.pairs.IsWorse()
 	})
 }
 
-// whyOpen returns the end of a sentence about replays that were no evidence, or "".
-func (f *finding) whyOpen() string {
+// whyUndecided returns a clause that begins with "; " if most replays could not have shown the
+// finding, and otherwise "".
+func (f *finding) whyUndecided() string {
 	if f.inconclusive <= f.pairs.Count() {
 		return ""
 	}
 	return fmt.Sprintf("; %s could not have shown the failure: %s",
-		phrase.Count(f.inconclusive, "replay"), f.why)
+		phrase.Count(f.inconclusive, "replay"), f.inconclusiveReason)
 }

@@ -36,15 +36,18 @@ type gate struct {
 	upgrades                upgrades
 	reasons                 map[string]int // counts the runs without a verdict by their reasons
 
-	// trouble is the first error of a run or of raftcheck, and failedRuns counts the runs with one.
-	trouble    error
+	// firstErr is the first error that kept raftcheck from completing a run or other work. failedRuns
+	// counts the runs with such an error.
+	firstErr   error
 	failedRuns int
 
-	// comparesSpeed reports that the comparison of speed has begun.
-	comparesSpeed bool
-	// speedTook is the time that comparing speed has taken. pairOverhead estimates from the search
-	// what a pair of runs takes in addition to the work of its clients.
-	speedTook, pairOverhead time.Duration
+	// speedBegun reports that the comparison of speed has begun.
+	speedBegun bool
+	// speedTook is the time that comparing speed has taken so far.
+	speedTook time.Duration
+	// pairOverhead estimates how long a pair takes beyond its time limits, to start and to be checked.
+	// It comes from the fastest run of the search.
+	pairOverhead time.Duration
 }
 
 // runCount counts runs, and those of them that had a verdict.
@@ -66,12 +69,12 @@ func runGate(ctx context.Context, env run.Env, sides [2]build, store string, opt
 		return exit.With(exit.Usage, err)
 	}
 	err := g.run(ctx)
-	g.trouble = cmp.Or(g.trouble, err)
-	if g.searched().Decided() > 0 {
-		g.trouble = cmp.Or(g.trouble, g.search.Save())
+	g.firstErr = cmp.Or(g.firstErr, err)
+	if g.searchOutcomes().Decided() > 0 {
+		g.firstErr = cmp.Or(g.firstErr, g.search.Save())
 	}
 	if text := g.search.CrashStates.Untestable(); text != "" {
-		g.note("In the search, " + text)
+		g.addNote("In the search, " + text)
 	}
 	r := g.result(ctx.Err() != nil)
 	r.Coverage = g.coverage.save(filepath.Join(store, resultsDir))
@@ -80,8 +83,8 @@ func runGate(ctx context.Context, env run.Env, sides [2]build, store string, opt
 	switch {
 	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
-	case err != nil || r.Verdict == tooFew && g.trouble != nil:
-		return exit.With(exit.Failure, errors.Join(g.trouble, err))
+	case err != nil || r.Verdict == tooFew && g.firstErr != nil:
+		return exit.With(exit.Failure, errors.Join(g.firstErr, err))
 	}
 	return exit.With(r.exitCode(), nil)
 }
@@ -91,10 +94,10 @@ func newGate(env run.Env, sides [2]build, opts Options) *gate {
 		upgrades: upgrades{Skipped: whyNoUpgrade(sides[oldSide], sides[newSide])}}
 	g.coverage.newBuild, env.Coverage = sides[newSide].cfg, g.coverage.add
 	g.search = &explore.Search{Request: explore.Requests(env), Ended: g.searchEnded,
-		Interrupted: g.cut, Scenarios: explore.Scenarios{Share: explore.ScenarioShare},
+		Interrupted: g.discardCutRun, Scenarios: explore.Scenarios{Share: explore.ScenarioShare},
 		Campaign: campaign.Campaign{AtOnce: campaign.MaxClusters(explore.Nodes), Progress: env.Stderr,
 			Until: time.Now().Add(opts.Budget)}}
-	g.comparer = comparer{env: env, opts: opts, sides: sides, judge: g.evidenceOf,
+	g.comparer = comparer{env: env, opts: opts, sides: sides, evaluate: g.evidenceOf,
 		pairEnded: g.endPair,
 		campaign:  &g.search.Campaign,
 		request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
@@ -103,21 +106,23 @@ func newGate(env run.Env, sides [2]build, opts Options) *gate {
 	return g
 }
 
-// searched counts the runs of the search by outcome.
-func (g *gate) searched() failure.Tally { return g.search.Outcomes }
+// searchOutcomes counts the runs of the search by outcome.
+func (g *gate) searchOutcomes() failure.Tally { return g.search.Outcomes }
 
 // neededRuns returns how many runs of the search must have a verdict. Runs that ended early do not
 // count: NEW may ship with a failure that OLD has too, and the rest of their plans was not tested.
 func (g *gate) neededRuns() int { return failure.MinRuns + g.search.EndedEarly }
 
-// isFixed reports whether the user has set a flag, for both builds or in the file of one.
-func (g *gate) isFixed(flag string) bool {
-	_, inOld := g.sides[0].from[flag]
-	_, inNew := g.sides[1].from[flag]
+// isSetByUser reports whether the user has set a flag, for both builds or in the settings file of
+// either build.
+func (g *gate) isSetByUser(flag string) bool {
+	_, inOld := g.sides[oldSide].positions[flag]
+	_, inNew := g.sides[newSide].positions[flag]
 	return inOld || inNew || g.opts.Changed(flag)
 }
 
-// prepare reads the files, and finds what the search can vary. Every error is about the arguments.
+// prepare reads the known issues and the regression files, and finds what the search can vary.
+// Every error is a usage error.
 func (g *gate) prepare(ctx context.Context) (err error) {
 	s := g.search
 	var specs [2]run.Spec
@@ -128,7 +133,7 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 	}
 	g.shareLimits(specs)
 	g.setCommand(specs)
-	if s.Space, err = explore.SpaceOf(g.env.Catalog, g.sides[newSide].cfg, g.isFixed); err != nil {
+	if s.Space, err = explore.SpaceOf(g.env.Catalog, g.sides[newSide].cfg, g.isSetByUser); err != nil {
 		return err
 	}
 	s.System, s.Space.Budget = s.Space.Base.System, g.opts.Budget
@@ -136,7 +141,7 @@ func (g *gate) prepare(ctx context.Context) (err error) {
 	if err = errors.Join(err, g.readRegressions()); err != nil {
 		return err
 	}
-	g.say("searching NEW for %v, up to %d clusters at once, seed %d", g.opts.Budget,
+	g.printProgress("searching NEW for %v, up to %d clusters at once, seed %d", g.opts.Budget,
 		s.Campaign.AtOnce, s.Space.Base.Seed)
 	ctx, cancel := campaign.WithBudget(ctx, s.Campaign.Until)
 	defer cancel()
@@ -155,9 +160,9 @@ func (g *gate) resolve(b build) (run.Spec, error) {
 		return run.Spec{}, exit.WithHint(errors.New("--search generates its own plans and upgrades"),
 			"remove --plan, --upgrade-to and --faults external; --regressions runs saved plans")
 	}
-	space, err := explore.SpaceOf(g.env.Catalog, b.cfg, g.isFixed)
+	space, err := explore.SpaceOf(g.env.Catalog, b.cfg, g.isSetByUser)
 	if err != nil {
-		return run.Spec{}, b.from.Locate(err)
+		return run.Spec{}, b.positions.Locate(err)
 	}
 	spec, err := space.Spec()
 	spec.Config.Nodes = usualNodes(space)
@@ -175,22 +180,22 @@ func usualNodes(space explore.Space) int {
 // searchEnded records a random run.
 func (g *gate) searchEnded(r explore.Run) {
 	if r.Refused != "" { // a failure, unless OLD does not start with these settings either
-		g.note("NEW did not start with " + r.Refused)
+		g.addNote("NEW did not start with " + r.Refused)
 	}
 	if overhead := 2 * (r.Took - r.Config.TimeLimit); isComplete(r.Result) && overhead > 0 {
 		g.pairOverhead = min(cmp.Or(g.pairOverhead, overhead), overhead)
 	}
 	p := plan{r.Config, r.Plan, r.RequiredFaults}
-	g.identify(newSide, p, r.Result)
-	if !g.trackReason(p, r.Result, r.Evidence) {
-		g.ended(p, r.Result, r.Evidence)
+	g.recordIdentity(newSide, p, r.Result)
+	if !g.recordNoVerdict(p, r.Result, r.Evidence) {
+		g.recordSingleRun(p, r.Result, r.Evidence)
 	}
 }
 
-// trackReason counts a run that has no verdict, unless its reason is a known issue, and reports
-// whether it did. A reason that keeps recurring becomes a finding, so that its plan is replayed on
-// OLD.
-func (g *gate) trackReason(p plan, res run.Result, evidence failure.Run) bool {
+// recordNoVerdict records a run that has no verdict. It does nothing and returns false if the run
+// has a verdict, or if its reason is a known issue. A reason that keeps recurring becomes a
+// finding, so that its plan is replayed on OLD.
+func (g *gate) recordNoVerdict(p plan, res run.Result, evidence failure.Run) bool {
 	name := failure.Reason(evidence.Problems)
 	if name == "" || evidence.Problems[0].Known != "" {
 		return false
@@ -198,9 +203,9 @@ func (g *gate) trackReason(p plan, res run.Result, evidence failure.Run) bool {
 	g.reasons[name]++
 	keep := false
 	if g.recurs(name) {
-		f := g.findings.named(name, evidence)
-		f.isReason = true
-		keep = g.found(f, p, res, evidence)
+		f := g.findings.findOrAdd(name, evidence)
+		f.isNoVerdictReason = true
+		keep = g.recordOccurrence(f, p, res, evidence)
 	}
 	if !keep {
 		campaign.RemoveRun(res)
@@ -210,63 +215,65 @@ func (g *gate) trackReason(p plan, res run.Result, evidence failure.Run) bool {
 
 // recurs reports whether a reason for no verdict is too frequent in the search to be bad luck.
 func (g *gate) recurs(reason string) bool {
-	return failure.Rate{Failed: g.reasons[reason], Runs: g.searched().Made()}.Recurs()
+	return failure.Rate{Failed: g.reasons[reason], Runs: g.searchOutcomes().Made()}.Recurs()
 }
 
-// ended records a run of NEW that belongs to no pair, and removes the run unless it is needed.
-func (g *gate) ended(p plan, res run.Result, evidence failure.Run) {
-	keep := g.noteTrouble(res)
+// recordSingleRun records a run of NEW that belongs to no pair, and removes the run unless it is an
+// example of a failure or an error.
+func (g *gate) recordSingleRun(p plan, res run.Result, evidence failure.Run) {
+	keep := g.recordError(res)
 	for _, name := range evidence.Failures() {
-		keep = g.found(g.findings.named(name, evidence), p, res, evidence) || keep
+		keep = g.recordOccurrence(g.findings.findOrAdd(name, evidence), p, res, evidence) || keep
 	}
 	if !keep {
 		campaign.RemoveRun(res)
 	}
 }
 
-// endPair removes the runs of a replay that are not needed. Runs of [gate.measured] stay until the
-// figures are known.
+// endPair removes the runs of a replay that are not needed. The runs of [gate.measuredPairs] stay
+// until the metrics are known.
 func (g *gate) endPair(p *pair) {
 	for side, res := range p.runs {
-		if p.keep && side == newSide || g.noteTrouble(res) {
+		if p.keepNewRun && side == newSide || g.recordError(res) {
 			p.runs[side].Dir = "" // so that nothing removes it
-		} else if !slices.Contains(g.measured(), p) {
+		} else if !slices.Contains(g.measuredPairs(), p) {
 			campaign.RemoveRun(res)
 		}
 	}
 }
 
-// measured returns the pairs that have measured speed or failover.
-func (g *gate) measured() []*pair { return slices.Concat(g.drawn, g.failover.ended) }
+// measuredPairs returns the pairs that have measured speed or failover.
+func (g *gate) measuredPairs() []*pair { return slices.Concat(g.randomPairs, g.failover.ended) }
 
-// removeMeasuredRuns removes the runs of [gate.measured], except for those that the answer names.
-func (g *gate) removeMeasuredRuns(a *answer) {
-	for _, p := range g.measured() {
+// removeMeasuredRuns removes the runs of [gate.measuredPairs], except for those that the result
+// names.
+func (g *gate) removeMeasuredRuns(a *gateResult) {
+	for _, p := range g.measuredPairs() {
 		for _, res := range p.runs {
-			if !slices.ContainsFunc(a.Figures,
-				func(f figureChange) bool { return slices.Contains(f.Runs, res.Dir) }) {
+			if !slices.ContainsFunc(a.Metrics,
+				func(f metricChange) bool { return slices.Contains(f.Runs, res.Dir) }) {
 				campaign.RemoveRun(res)
 			}
 		}
 	}
 }
 
-// noteTrouble records a run that raftcheck could not complete, and reports whether to keep the run.
-func (g *gate) noteTrouble(res run.Result) (keep bool) {
+// recordError records a run that raftcheck could not complete, and reports whether to keep the run.
+func (g *gate) recordError(res run.Result) (keep bool) {
 	if res.Outcome() != failure.Failed {
 		return false
 	}
 	g.failedRuns++
-	g.trouble = cmp.Or(g.trouble, res.Failure)
-	g.say("failed %s", withoutLog(res.Failure))
-	return g.failedRuns <= patience
+	g.firstErr = cmp.Or(g.firstErr, res.Failure)
+	g.printProgress("failed %s", withoutLog(res.Failure))
+	return g.failedRuns <= retryLimit
 }
 
-// cut removes a run that did not end in time. If no run has had a verdict, cut notes what this run
-// was waiting for.
-func (g *gate) cut(res run.Result) {
-	if res.CutWhile != "" && g.searched().Decided() == 0 {
-		g.note("The budget ran out while a run was " + res.CutWhile)
+// discardCutRun removes a run that did not end in time. If no run has had a verdict, it adds a note
+// on what this run was waiting for.
+func (g *gate) discardCutRun(res run.Result) {
+	if res.CutWhile != "" && g.searchOutcomes().Decided() == 0 {
+		g.addNote("The budget ran out while a run was " + res.CutWhile)
 	}
 	campaign.RemoveRun(res)
 }

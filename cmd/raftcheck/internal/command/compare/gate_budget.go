@@ -11,22 +11,24 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// run makes all runs. It ends at half of the budget if the answer is no by then.
+// run makes all runs. It ends at half of the budget if NEW is rejected by then.
 func (g *gate) run(ctx context.Context) error {
 	c := g.campaign
 	half := c.Until.Add(-g.opts.Budget / 2)
-	err := c.Run(ctx, g.while(func() bool { return time.Now().Before(half) }, g.nextInTurn))
-	// Speed pauses when its runs show a failure, and goes on when that is settled.
-	for begun := -1; err == nil && begun < g.drawnBegun+g.failover.begun && !g.isWorse(); {
-		begun = g.drawnBegun + g.failover.begun
-		if err = c.Run(ctx, g.while(g.isOpen, g.nextForSafety)); err == nil && !g.isWorse() {
+	err := c.Run(ctx, g.runsWhile(func() bool { return time.Now().Before(half) }, g.nextInFirstHalf))
+	// compareSpeed returns early when one of its runs shows a failure, which must be replayed first.
+	// So alternate between replays and measuring, until a round starts no new pair.
+	for begun := -1; err == nil && begun < g.randomPairsBegun+g.failover.begun && !g.isWorse(); {
+		begun = g.randomPairsBegun + g.failover.begun
+		if err = c.Run(ctx, g.runsWhile(g.mayStillShip, g.nextRequiredRun)); err == nil && !g.isWorse() {
 			err = g.compareSpeed(ctx)
 		}
 	}
-	if err != nil || g.speed().Verdict == worse || g.failover.result(g.opts).Verdict == worse {
+	if err != nil || g.speedComparison().Verdict == worse ||
+		g.failover.result(g.opts).Verdict == worse {
 		return err
 	}
-	return c.Run(ctx, g.while(g.isOpen, func() (*campaign.Job, error) {
+	return c.Run(ctx, g.runsWhile(g.mayStillShip, func() (*campaign.Job, error) {
 		if job := g.nextReplay(); job != nil {
 			return job, nil
 		}
@@ -34,56 +36,59 @@ func (g *gate) run(ctx context.Context) error {
 	}))
 }
 
-// patience is the number of runs with errors that end a search in which no run has had a verdict.
-const patience = 5
+// retryLimit is how many unproductive runs the gate tolerates. The gate ends after this many runs
+// with errors if no run has had a verdict, and gives up on upgrades if this many ended before any
+// node was upgraded.
+const retryLimit = 5
 
-// while returns a function for [campaign.Campaign.Run] that takes runs from next as long as goOn
-// returns true. It completes the pairs that have begun in any case.
-func (g *gate) while(
-	goOn func() bool, next func() (*campaign.Job, error),
+// runsWhile returns a function for [campaign.Campaign.Run] that takes runs from next as long as
+// shouldContinue returns true. A pair that has begun always gets its second run.
+func (g *gate) runsWhile(
+	shouldContinue func() bool, next func() (*campaign.Job, error),
 ) func() (*campaign.Job, error) {
 	return func() (*campaign.Job, error) {
-		if g.failedRuns >= patience && g.searched().Decided() == 0 {
-			return nil, g.trouble
+		if g.failedRuns >= retryLimit && g.searchOutcomes().Decided() == 0 {
+			return nil, g.firstErr
 		}
-		if job := g.secondRun(); job != nil || !goOn() {
+		if job := g.secondRun(); job != nil || !shouldContinue() {
 			return job, nil
 		}
 		return next()
 	}
 }
 
-// isWorse reports whether a failure has already made the answer no.
+// isWorse reports whether a failure has already rejected NEW.
 func (g *gate) isWorse() bool {
 	return g.findings.isWorse() ||
 		slices.ContainsFunc(g.files, func(f *regressionFile) bool { return f.Result == fileFailed })
 }
 
-func (g *gate) isOpen() bool { return !g.isWorse() }
+func (g *gate) mayStillShip() bool { return !g.isWorse() }
 
-// headStart is the number of replayed runs and runs of regression files that may precede the
-// search.
-const headStart = 12
+// maxLeadOverSearch is by how many runs the replays and the regression files together may be ahead
+// of the search.
+const maxLeadOverSearch = 12
 
-// nextInTurn returns a run of the first half, in which the search makes about half of the runs.
-func (g *gate) nextInTurn() (*campaign.Job, error) {
-	if g.otherBegun < g.searchBegun+headStart {
-		if job := g.nextOther(); job != nil {
+// nextInFirstHalf returns a run for the first half of the budget, in which the search makes about
+// half of the runs.
+func (g *gate) nextInFirstHalf() (*campaign.Job, error) {
+	if g.otherBegun < g.searchBegun+maxLeadOverSearch {
+		if job := g.nextReplayOrRegression(); job != nil {
 			return job, nil
 		}
 	}
 	job, err := g.nextOfSearch()
 	if job == nil && err == nil { // the search has ended early
-		job = g.nextOther()
+		job = g.nextReplayOrRegression()
 	}
 	return job, err
 }
 
-// nextOther returns a replay or a run of a regression file, or nil. A suspected failure comes
-// first.
-func (g *gate) nextOther() *campaign.Job {
+// nextReplayOrRegression returns a replay or a run of a regression file, or nil. A suspected
+// failure comes first.
+func (g *gate) nextReplayOrRegression() *campaign.Job {
 	if job := g.nextReplay(); job != nil {
-		g.otherBegun += 2
+		g.otherBegun += 2 // a run on each build
 		return job
 	}
 	job := g.nextRegression()
@@ -93,16 +98,17 @@ func (g *gate) nextOther() *campaign.Job {
 	return job
 }
 
-// nextForSafety returns a run that NEW needs in order to ship, regardless of its speed, or nil.
-func (g *gate) nextForSafety() (*campaign.Job, error) {
-	searched := g.searched()
+// nextRequiredRun returns a run that NEW needs in order to ship, regardless of its speed, or nil.
+func (g *gate) nextRequiredRun() (*campaign.Job, error) {
+	searched := g.searchOutcomes()
 	lacksUpgrade := g.upgrades.Skipped == "" && (g.upgrades.begun == 0 || g.upgrades.needsRetry())
-	if searched.Decided() < g.neededRuns() && searched.Made() < 2*g.neededRuns() || lacksUpgrade {
+	lacksRuns := searched.Decided() < g.neededRuns() && searched.Made() < 2*g.neededRuns()
+	if lacksRuns || lacksUpgrade {
 		if job, err := g.nextOfSearch(); job != nil || err != nil {
 			return job, err
 		}
 	}
-	return g.nextOther(), nil
+	return g.nextReplayOrRegression(), nil
 }
 
 // nextOfSearch returns an upgrade if one is due, or else a random run, or nil.
@@ -117,35 +123,37 @@ func (g *gate) nextOfSearch() (*campaign.Job, error) {
 	return job, err
 }
 
-// speedLimit returns how long clients work in a run that measures speed.
-func speedLimit(budget time.Duration) time.Duration {
+// speedRunTime returns how long clients work in a run that measures speed: 10 s for a budget of an
+// hour or more, and less for a smaller budget.
+func speedRunTime(budget time.Duration) time.Duration {
 	return min(max(budget/360, time.Second), 10*time.Second).Round(time.Second)
 }
 
 // compareSpeed runs short pairs without faults and pairs that measure failover, while nothing else
-// runs. It returns when both are settled, or when a failure needs replays.
+// runs. It returns when both are decided, or when a failure needs replays.
 func (g *gate) compareSpeed(ctx context.Context) error {
-	if !g.comparesSpeed {
-		g.comparesSpeed = true
-		g.say("comparing speed and failover, each in at most %s of runs",
+	if !g.speedBegun {
+		g.speedBegun = true
+		g.printProgress("comparing speed and failover, each in at most %s of runs",
 			phrase.Count(g.opts.Pairs, "pair"))
 		cfg := g.search.Space.Base
 		cfg.Faults, cfg.OnEvents, cfg.Event, cfg.LongFault = []string{"none"}, 0, "", 0
-		cfg.TimeLimit, cfg.Paced = speedLimit(g.opts.Budget), false
+		cfg.TimeLimit, cfg.Paced = speedRunTime(g.opts.Budget), false
 		cfg.CrashStates = ""                 // capturing them takes a slower disk
 		cfg.Load = g.sides[newSide].cfg.Load // without the watches and leases of a search
 		cfg.Nodes = usualNodes(g.search.Space)
-		g.drawnSettings = cfg
+		g.randomPairSettings = cfg
 	}
 	c := g.campaign
 	defer func(atOnce int) { c.AtOnce = atOnce }(c.AtOnce)
 	c.AtOnce = min(c.AtOnce, maxAtOnce())
-	goOn := func() bool {
+	shouldContinue := func() bool {
 		f, _ := g.wantedReplay()
-		return f == nil && g.hasRoomForPair() && g.isOpen()
+		return f == nil && g.hasCapacityForPair() && g.mayStillShip()
 	}
 	began := time.Now()
-	err := c.Run(ctx, g.while(goOn, func() (*campaign.Job, error) { return g.nextForFigures(), nil }))
+	err := c.Run(ctx, g.runsWhile(shouldContinue,
+		func() (*campaign.Job, error) { return g.nextForMetrics(), nil }))
 	g.speedTook += time.Since(began)
 	return cmp.Or(err, g.startErr)
 }
@@ -155,29 +163,32 @@ func (g *gate) compareSpeed(ctx context.Context) error {
 func budgetForSpeed(budget time.Duration, pairs int, overhead time.Duration) time.Duration {
 	for {
 		budget = (budget * 5 / 4).Truncate(time.Minute) + time.Minute
-		if budget*2/5 >= time.Duration(pairs)*(speedLimit(budget)+overhead) {
+		// Measuring gets at most the second half of the budget, so count on two fifths.
+		if budget*2/5 >= time.Duration(pairs)*(speedRunTime(budget)+overhead) {
 			return budget
 		}
 	}
 }
 
-// speedAdvice says what would settle speed, in words and as values of flags.
+// speedAdvice says what would decide speed, in words and as values of flags.
 func (g *gate) speedAdvice(r *comparison) (string, effort) {
-	pairs := r.pairsToSettle()
+	pairs := r.pairsToDecide()
 	if !r.OutOfBudget || pairs > MaxPairs {
-		return r.remedy(), r.speedNeeds(0)
+		return r.remedy(), r.effortToDecideSpeed(0)
 	}
 	overhead := g.pairOverhead
 	if r.Pairs > 0 {
-		overhead = g.speedTook/time.Duration(r.Pairs) - g.drawnSettings.TimeLimit
+		overhead = g.speedTook/time.Duration(r.Pairs) - g.randomPairSettings.TimeLimit
 	}
-	if f := &g.failover; f.schedule != nil && len(f.ended) == 0 { // speedTook lacks these pairs
+	// Each pair for speed alternates with a pair for failover. Add an estimate for the latter if
+	// speedTook includes none.
+	if f := &g.failover; f.schedule != nil && len(f.ended) == 0 {
 		overhead += overhead + f.length
 	}
 	budget := budgetForSpeed(g.opts.Budget, pairs, overhead)
 	advice := fmt.Sprintf("--budget %.0fm", budget.Minutes())
-	if pairs > r.Planned {
+	if pairs > r.PairsPlanned {
 		advice += fmt.Sprintf(" --pairs %d", pairs)
 	}
-	return advice + " should be enough", r.speedNeeds(budget)
+	return advice + " should be enough", r.effortToDecideSpeed(budget)
 }

@@ -92,8 +92,8 @@ func TestGateFindsTheOriginOfAFailure(t *testing.T) {
 			t.Errorf("%s: the first line is cut: %s", c.why, a.Answer)
 		}
 		for _, f := range a.Failures {
-			if f.Entry != "" && f.Worse || f.Entry == "" && f.Origin == inBoth {
-				t.Errorf("%s: %s has the entry %q", c.why, f.Origin, f.Entry)
+			if f.KnownEntry != "" && f.Worse || f.KnownEntry == "" && f.Origin == inBoth {
+				t.Errorf("%s: %s has the entry %q", c.why, f.Origin, f.KnownEntry)
 			}
 		}
 	}
@@ -155,7 +155,7 @@ func TestUpgradeIsRetriedIfOldFailsFirst(t *testing.T) {
 		if q.Config.UpgradeTo == "" {
 			return showing()
 		}
-		if upgrades++; upgrades < patience {
+		if upgrades++; upgrades < retryLimit {
 			return runtest.Run{Findings: []string{"node died"}, FaultsMissed: true}
 		}
 		return showing("lost write")
@@ -208,7 +208,8 @@ func TestOldRepeatsThePlanWithItsOwnSettings(t *testing.T) {
 		{cfg: config.Config{Image: "new"}}}, Options{Search: true})
 	g.sides[0].cfg.System, g.sides[0].cfg.SystemOptions = "1.yaml", map[string]string{"a": "1"}
 	g.sides[1].cfg.System, g.sides[1].cfg.SystemOptions = "2.yaml", map[string]string{"b": "2"}
-	got := g.onOld(config.Config{Image: "new", System: "2.yaml", SystemSpec: "of NEW", Rate: 5,
+	got := g.settingsForOld(config.Config{Image: "new", System: "2.yaml", SystemSpec: "of NEW",
+		Rate:          5,
 		SystemOptions: map[string]string{"b": "2", "drawn": "3"}})
 	want := config.Config{Image: "old", System: "1.yaml", Rate: 5,
 		SystemOptions: map[string]string{"a": "1", "drawn": "3"}}

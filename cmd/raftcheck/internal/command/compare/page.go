@@ -31,7 +31,7 @@ type page struct {
 	Overview        []overviewRow
 	Failures        []failureCard
 	Files           []fileRow
-	Sections        []figureSection
+	Sections        []metricSection
 	Notes, Coverage []string
 	// Searched reports that the counts of failures are those of a search and its replays.
 	Searched bool
@@ -48,30 +48,34 @@ func (b badge) Mark() string {
 	return map[string]string{green: "✓", red: "✗", amber: "?", grey: "–"}[b.Tone]
 }
 
+// buildRow identifies a build. Side is "OLD" or "NEW", and Name the user's argument.
 type buildRow struct {
 	Side, Name string
 	history.Build
 }
 
+// failureCard shows a failure with its rates on both builds.
 type failureCard struct {
 	failureChange
 	Badge         badge
 	Title, Remark string
 }
 
+// fileRow shows the result of a regression file. Page and Replay are set if the file failed.
 type fileRow struct {
 	Badge                    badge
 	File, Text, Page, Replay string
 }
 
-// figureSection has the figures of speed or of failover.
-type figureSection struct {
+// metricSection has the metrics of speed or of failover.
+type metricSection struct {
 	Title, About string
-	Figures      []figureCard
+	Metrics      []metricCard
 	Skipped      []string
 }
 
-type figureCard struct {
+// metricCard shows a metric with its two plots.
+type metricCard struct {
 	Badge          badge
 	Title, Summary string
 	Pairs          pairsPlot
@@ -86,7 +90,7 @@ func (r *comparison) page(opts Options) *page {
 			r.Decision},
 		Builds: [2]buildRow{{"OLD", r.Old, r.OldBuild}, {"NEW", r.New, r.NewBuild}}}
 	p.Advice, p.Command = r.nextStep(opts)
-	for i, o := range r.decisive() {
+	for i, o := range r.decisiveObjections() {
 		if i == 0 {
 			p.Example, p.Links = o.example, o.pages
 		} else {
@@ -102,11 +106,11 @@ func (r *comparison) page(opts Options) *page {
 		}
 	}
 	speed, failover := r.speedSection(), r.failoverSection()
-	p.Sections = slices.DeleteFunc([]figureSection{speed, failover},
-		func(s figureSection) bool { return len(s.Figures)+len(s.Skipped) == 0 })
+	p.Sections = slices.DeleteFunc([]metricSection{speed, failover},
+		func(s metricSection) bool { return len(s.Metrics)+len(s.Skipped) == 0 })
 	const needsSearch = "only a comparison with --search tests them"
 	p.Overview = []overviewRow{
-		failuresRow: r.failuresOverview(r.Pairs >= r.Needed,
+		failuresRow: r.failuresOverview(r.Pairs >= r.PairsNeeded,
 			phrase.Count(r.Pairs, "pair")+" of runs "+r.faultsText()+" had a verdict"),
 		filesRow:    {"Regression files", badge{grey, "not tested"}, needsSearch},
 		upgradesRow: {"Upgrades", badge{grey, "not tested"}, needsSearch},
@@ -115,14 +119,14 @@ func (r *comparison) page(opts Options) *page {
 }
 
 // page returns the page of a comparison with a search.
-func (a *answer) page(opts Options) *page {
+func (a *gateResult) page(opts Options) *page {
 	p := a.comparison.page(opts)
 	p.Searched, p.Coverage, p.Notes = true, a.Coverage.lines(), nil
 	for _, name := range a.Known {
 		p.Notes = append(p.Notes, "A known issue occurred, and its rates were not compared: "+name+".")
 	}
-	if a.stopped != "" {
-		p.Notes = append(p.Notes, phrase.Capitalize(a.stopped)+".")
+	if a.stopReason != "" {
+		p.Notes = append(p.Notes, phrase.Capitalize(a.stopReason)+".")
 	}
 	for _, text := range a.Notes {
 		p.Notes = append(p.Notes, text+".")
@@ -140,7 +144,7 @@ func (a *answer) page(opts Options) *page {
 
 func (f failureChange) badge() badge {
 	switch {
-	case f.Worse && !f.isReason:
+	case f.Worse && !f.isNoVerdictReason:
 		return badge{red, f.status}
 	case f.status == inBoth:
 		return badge{grey, "in both builds"}
@@ -174,39 +178,39 @@ func (r *comparison) faultsText() string {
 	return "without faults"
 }
 
-func (r *comparison) speedSection() figureSection {
-	s := figureSection{Title: "Speed", About: fmt.Sprintf("Measured in %s of runs %s. Each line "+
+func (r *comparison) speedSection() metricSection {
+	s := metricSection{Title: "Speed", About: fmt.Sprintf("Measured in %s of runs %s. Each line "+
 		"joins the two runs of a pair.", phrase.Count(r.Pairs, "pair"), r.faultsText())}
-	for _, f := range r.Figures[:len(r.Figures)-len(r.Failover.figures)] {
-		s.Figures = append(s.Figures, f.card(r.Tolerance, r.Pairs >= r.Needed))
+	// The metrics of failover are at the end of the list.
+	for _, f := range r.Metrics[:len(r.Metrics)-len(r.Failover.metrics)] {
+		s.Metrics = append(s.Metrics, f.card(r.Tolerance, r.Pairs >= r.PairsNeeded))
 	}
 	return s
 }
 
-func (r *comparison) failoverSection() figureSection {
-	s := figureSection{Title: "Failover", Skipped: r.Failover.skipped,
+func (r *comparison) failoverSection() metricSection {
+	s := metricSection{Title: "Failover", Skipped: r.Failover.skipped,
 		About: fmt.Sprintf("How long writes stopped after a fault, in %s of runs. Each line joins the "+
 			"same fault on both builds. Outages below %v count as %[2]v.",
 			phrase.Count(r.Failover.Pairs, "pair"), shortestOutage)}
-	for _, f := range r.Failover.figures {
-		s.Figures = append(s.Figures, f.card(r.Tolerance, len(f.measured) >= minSamples))
+	for _, f := range r.Failover.metrics {
+		s.Metrics = append(s.Metrics, f.card(r.Tolerance, len(f.measurements) >= minSamples))
 	}
 	return s
 }
 
-// card returns the figure with its plots. enough reports that it has the samples that it needs in
-// order to pass.
-func (f *figureChange) card(tolerance float64, enough bool) figureCard {
-	c := figureCard{Title: f.label, Pairs: plotPairs(f), Ratio: plotRatio(f, tolerance),
+// card returns the metric with its plots. A metric without enough samples cannot pass.
+func (f *metricChange) card(tolerance float64, hasEnoughSamples bool) metricCard {
+	c := metricCard{Title: f.label, Pairs: plotPairs(f), Ratio: plotRatio(f, tolerance),
 		Summary: fmt.Sprintf("%s → %s (%+.1f %%)", f.format(f.Old), f.format(f.Paired), 100*f.Change)}
 	switch {
 	case f.Worse:
 		c.Badge, c.Links = badge{red, "worse"}, f.worstPair()
-	case !enough:
+	case !hasEnoughSamples:
 		c.Badge = badge{amber, "too few pairs"}
 	case !f.hasMargin():
 		c.Badge = badge{grey, "not shown to be worse"}
-	case f.Open:
+	case f.Undecided:
 		c.Badge = badge{amber, "undecided"}
 	default:
 		c.Badge = badge{green, "within the margin"}

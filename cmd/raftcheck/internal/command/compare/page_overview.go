@@ -16,7 +16,7 @@ type overviewRow struct {
 	Text  string
 }
 
-// The rows of the overview that depend on whether there was a search.
+// The indexes of the rows of the overview that depend on whether there was a search.
 const failuresRow, filesRow, upgradesRow = 0, 1, 2
 
 // worst returns the badge that needs the most attention. There must be at least one badge.
@@ -46,20 +46,21 @@ func (row *overviewRow) describeFailures(failures []failureChange) {
 	row.Text = strings.Join(names, "; ")
 }
 
-// failuresOverview describes the failures of NEW, or else the runs that showed none.
-func (r *comparison) failuresOverview(enoughRuns bool, runs string) overviewRow {
-	row := overviewRow{"Failures", badge{green, "none in NEW"}, runs}
+// failuresOverview returns the row for the failures of NEW. If there are none, the row shows
+// runsText, which says how many runs were made.
+func (r *comparison) failuresOverview(enoughRuns bool, runsText string) overviewRow {
+	row := overviewRow{"Failures", badge{green, "none in NEW"}, runsText}
 	if failures := r.failuresOfNew(); len(failures) > 0 {
 		row.describeFailures(failures)
 	} else if !enoughRuns {
 		row.Badge = badge{amber, "too few runs"}
-		row.Text = "no new failure so far; " + runs
+		row.Text = "no new failure so far; " + runsText
 	}
 	return row
 }
 
-func (a *answer) searchOverview() overviewRow {
-	row := a.failuresOverview(a.search.Outcome == report.RunValid, a.search.Text)
+func (a *gateResult) searchOverview() overviewRow {
+	row := a.failuresOverview(a.searchPart.Outcome == report.RunValid, a.searchPart.Text)
 	switch {
 	case row.Badge.Tone != green:
 	case len(a.Known) > 0:
@@ -86,11 +87,11 @@ func (row *overviewRow) describeFiles(files []fileRow) {
 	row.Text = fmt.Sprintf("%d of %s passed", passed, phrase.Count(len(files), "file"))
 }
 
-func (row *overviewRow) describeUpgrades(a *answer) {
+func (row *overviewRow) describeUpgrades(a *gateResult) {
 	u := a.Upgrades
 	failures := slices.DeleteFunc(slices.Clone(a.Failures),
 		func(f failureChange) bool { return !f.inUpgrade })
-	runs := phrase.Count(u.Runs, "run") + " with an upgrade from OLD to NEW"
+	runsText := phrase.Count(u.Runs, "run") + " with an upgrade from OLD to NEW"
 	switch {
 	case len(failures) > 0:
 		row.describeFailures(failures)
@@ -99,20 +100,21 @@ func (row *overviewRow) describeUpgrades(a *answer) {
 		row.Text = u.Skipped
 	case u.Runs == 0:
 		row.Text = "the comparison ended before an upgrade was finished"
-	case a.upgrade.Outcome != report.RunValid:
-		row.Badge, row.Text = badge{amber, "undecided"}, a.upgrade.Text
+	case a.upgradePart.Outcome != report.RunValid:
+		row.Badge, row.Text = badge{amber, "undecided"}, a.upgradePart.Text
 	case u.passed < u.Decided:
 		row.Badge.Text = "no new failure"
 		row.Text = fmt.Sprintf("%d of %s showed a known issue or a failure of OLD, which may hide "+
-			"other failures", u.Decided-u.passed, runs)
+			"other failures", u.Decided-u.passed, runsText)
 	default:
-		row.Badge, row.Text = badge{green, "passed"}, fmt.Sprintf("%d of %s passed", u.passed, runs)
+		row.Badge, row.Text = badge{green, "passed"}, fmt.Sprintf("%d of %s passed", u.passed, runsText)
 	}
 }
 
-// with returns the figures whose badges have a tone, with their values.
-func (s figureSection) with(tone string) (all []string) {
-	for _, f := range s.Figures {
+// summariesWithTone returns the title and the summary of each metric whose badge has the given
+// tone.
+func (s metricSection) summariesWithTone(tone string) (all []string) {
+	for _, f := range s.Metrics {
 		if f.Badge.Tone == tone {
 			all = append(all, f.Title+": "+f.Summary)
 		}
@@ -120,35 +122,35 @@ func (s figureSection) with(tone string) (all []string) {
 	return all
 }
 
-// notNeeded says why a comparison that rejects NEW lacks some figures.
-const notNeeded = "NEW was rejected before this was measured"
+// notMeasuredText says why a comparison that rejects NEW lacks some metrics.
+const notMeasuredText = "NEW was rejected before this was measured"
 
-func (r *comparison) speedOverview(s figureSection) overviewRow {
+func (r *comparison) speedOverview(s metricSection) overviewRow {
 	switch {
-	case s.with(red) != nil:
-		return overviewRow{s.Title, badge{red, "slower"}, strings.Join(s.with(red), "; ")}
-	case len(s.Figures) == 0 && r.Verdict == worse:
-		return overviewRow{s.Title, badge{grey, notCompared}, notNeeded}
-	case s.with(amber) != nil || s.with(green) == nil:
-		return overviewRow{s.Title, badge{amber, "undecided"}, r.whySpeedIsOpen()}
+	case s.summariesWithTone(red) != nil:
+		return overviewRow{s.Title, badge{red, "slower"}, strings.Join(s.summariesWithTone(red), "; ")}
+	case len(s.Metrics) == 0 && r.Verdict == worse:
+		return overviewRow{s.Title, badge{grey, notCompared}, notMeasuredText}
+	case s.summariesWithTone(amber) != nil || s.summariesWithTone(green) == nil:
+		return overviewRow{s.Title, badge{amber, "undecided"}, r.whySpeedIsUndecided()}
 	}
 	return overviewRow{s.Title, badge{green, "passed"},
 		"by throughput and median latency, NEW was " + r.speedText() + " of runs " + r.faultsText()}
 }
 
-func (r *comparison) failoverOverview(s figureSection) overviewRow {
+func (r *comparison) failoverOverview(s metricSection) overviewRow {
 	switch f := r.Failover; {
 	case f.Verdict == worse:
-		return overviewRow{s.Title, badge{red, "slower"}, strings.Join(s.with(red), "; ")}
+		return overviewRow{s.Title, badge{red, "slower"}, strings.Join(s.summariesWithTone(red), "; ")}
 	case f.Verdict == tooFew && f.Pairs == 0 && r.Verdict == worse:
-		return overviewRow{s.Title, badge{grey, notCompared}, notNeeded}
+		return overviewRow{s.Title, badge{grey, notCompared}, notMeasuredText}
 	case f.Verdict == tooFew:
-		return overviewRow{s.Title, badge{amber, "undecided"}, f.whyOpen}
-	case s.with(green) == nil:
+		return overviewRow{s.Title, badge{amber, "undecided"}, f.whyUndecided}
+	case s.summariesWithTone(green) == nil:
 		return overviewRow{s.Title, badge{grey, notCompared}, "see below for the reasons"}
 	case len(s.Skipped) > 0:
 		return overviewRow{s.Title, badge{grey, "partly compared"}, fmt.Sprintf("%s; %s not compared",
-			strings.Join(s.with(green), "; "), phrase.Count(len(s.Skipped), "other fault"))}
+			strings.Join(s.summariesWithTone(green), "; "), phrase.Count(len(s.Skipped), "other fault"))}
 	}
-	return overviewRow{s.Title, badge{green, "passed"}, strings.Join(s.with(green), "; ")}
+	return overviewRow{s.Title, badge{green, "passed"}, strings.Join(s.summariesWithTone(green), "; ")}
 }

@@ -77,7 +77,7 @@ func TestRejectionAdvisesNoBudget(t *testing.T) {
 	s.opts.Budget = 6 * time.Minute
 	a := s.gate(t)
 	text := textOf(a)
-	if a.Verdict != worse || a.search.Outcome != report.RunUnknown ||
+	if a.Verdict != worse || a.searchPart.Outcome != report.RunUnknown ||
 		strings.Contains(text+htmlOf(t, a.page(s.opts)), "--budget") {
 		t.Errorf("want a rejection after a short search, and no advice on the budget, got\n%s", text)
 	}
@@ -96,21 +96,21 @@ func TestFrequentFailureIsNotCalledRare(t *testing.T) {
 func TestFindingsShowAnExampleInsteadOfTheirPattern(t *testing.T) {
 	p := failure.Problem{Outcome: failure.Invalid, Class: "node panicked", Message: "index #",
 		Quote: "index 7"}
-	f := new(findings).named(p.Failure(), failure.Run{Problems: []failure.Problem{p}})
+	f := new(findings).findOrAdd(p.Failure(), failure.Run{Problems: []failure.Problem{p}})
 	if !strings.HasSuffix(f.name, "#") || !strings.HasSuffix(f.displayName, ": index 7") {
 		t.Errorf("%q is shown as %q", f.name, f.displayName)
 	}
 }
 
 func TestEveryFormatNamesTheDigests(t *testing.T) {
-	c := newPlain(run.Env{}, testBuilds(), Options{Search: true})
+	c := newPlainComparer(run.Env{}, testBuilds(), Options{Search: true})
 	res := run.Result{Report: new(report.Report)}
 	res.Report.Run.Builds = []history.Build{{Digest: "sha256:aaaa"}, {Digest: "sha256:bbbb"}}
 	for side := range sideNames {
-		c.identify(side, plan{cfg: config.Config{UpgradeTo: "new"}}, res)
+		c.recordIdentity(side, plan{cfg: config.Config{UpgradeTo: "new"}}, res)
 	}
 	r := c.result(false)
-	for _, d := range []document{r, &answer{comparison: r}} {
+	for _, d := range []document{r, &gateResult{comparison: r}} {
 		var markdown strings.Builder
 		data, err := json.Marshal(d)
 		if err != nil || d.writeMarkdown(&markdown) != nil {
@@ -142,7 +142,7 @@ func TestLowerThroughputIsPlottedAsSlower(t *testing.T) {
 	for i := range 10 {
 		samples = append(samples, sample{onOld: 100, onNew: float64(45 + i)})
 	}
-	p := plotRatio(new(figures(false)[0].compare(samples, 0.1, 0.25, 0.05)), 0.1)
+	p := plotRatio(new(speedMetrics(false)[0].compare(samples, 0.1, 0.25, 0.05)), 0.1)
 	last := ratioLeft
 	for _, mark := range []tick{p.Same, p.Tolerance, *p.Margin, *p.Low, p.Ratio, *p.High} {
 		if mark.At <= last {

@@ -18,13 +18,14 @@ type pair struct {
 	plan
 	// owner and replayed are the finding and the plan that a replay is made for. Both are nil for a
 	// pair that measures speed or failover.
-	owner    *finding
-	replayed *failingPlan
+	owner        *finding
+	replayedPlan *failingPlan
 
+	// runs and evidence have the results, indexed by oldSide and newSide.
 	runs         [2]run.Result
 	evidence     [2]failure.Run
-	begun, ended int
-	keep         bool // the run of NEW is an example of a finding
+	begun, ended int  // numbers of runs, 0 to 2; OLD begins first
+	keepNewRun   bool // the run of NEW is an example of a finding
 }
 
 // secondRun returns the run on NEW of a pair whose run on OLD has begun, or nil.
@@ -35,22 +36,30 @@ func (c *comparer) secondRun() *campaign.Job {
 	return nil
 }
 
-// nextDrawn returns the first run of the next random pair, or nil if a build cannot run it.
-func (c *comparer) nextDrawn() *campaign.Job {
-	p := &pair{plan: plan{cfg: c.drawnSettings}}
-	p.cfg.Seed += uint64(c.drawnBegun)
-	c.drawnBegun++
+// nextRandomPair returns the first run of the next random pair, or nil if a build cannot run it.
+func (c *comparer) nextRandomPair() *campaign.Job {
+	p := &pair{plan: plan{cfg: c.randomPairSettings}}
+	p.cfg.Seed += uint64(c.randomPairsBegun)
+	c.randomPairsBegun++
 	c.inProgress = append(c.inProgress, p)
 	return c.job(p)
 }
 
-// wantedReplay returns the finding that has had the fewest replays among those that need one, with
-// its plan. Failures come before reasons for no verdict. It returns nil if there is none.
+// isMoreUrgentThan reports whether f should be replayed before other. Failures come before reasons
+// for no verdict, and then the finding with fewer replays comes first.
+func (f *finding) isMoreUrgentThan(other *finding) bool {
+	if f.isNoVerdictReason != other.isNoVerdictReason {
+		return other.isNoVerdictReason
+	}
+	return f.replays() < other.replays()
+}
+
+// wantedReplay returns the most urgent finding that needs a replay, and the plan to replay. Both
+// are nil if no finding needs a replay.
 func (c *comparer) wantedReplay() (next *finding, plan *failingPlan) {
 	for _, f := range c.findings {
-		p := f.nextPlan(c.fits)
-		if p != nil && (next == nil || next.isReason && !f.isReason ||
-			next.isReason == f.isReason && f.replays() < next.replays()) {
+		p := f.nextPlan(c.fitsBudget)
+		if p != nil && (next == nil || f.isMoreUrgentThan(next)) {
 			next, plan = f, p
 		}
 	}
@@ -62,8 +71,8 @@ func (c *comparer) nextReplay() *campaign.Job {
 	for f, failing := c.wantedReplay(); f != nil; f, failing = c.wantedReplay() {
 		failing.begun++
 		failing.inProgress++
-		c.replays++
-		p := &pair{plan: failing.plan, owner: f, replayed: failing}
+		c.replaysBegun++
+		p := &pair{plan: failing.plan, owner: f, replayedPlan: failing}
 		c.inProgress = append(c.inProgress, p)
 		if job := c.job(p); job != nil {
 			return job
@@ -78,12 +87,12 @@ func (c *comparer) job(p *pair) *campaign.Job {
 	side := p.begun
 	q, err := c.requestOn(side, p.plan)
 	if err != nil {
-		if p.replayed == nil {
+		if p.replayedPlan == nil {
 			c.startErr = cmp.Or(c.startErr, fmt.Errorf("%s: %w", c.sides[side].name, err))
 		} else {
-			c.note(fmt.Sprintf("%s cannot replay a failing plan: %v", sideNames[side], err))
+			c.addNote(fmt.Sprintf("%s cannot replay a failing plan: %v", sideNames[side], err))
 		}
-		p.begun, p.ended = 2, p.ended+2-p.begun
+		p.begun, p.ended = 2, p.ended+2-p.begun // the runs that never began count as ended
 		c.countPairs()
 		return nil
 	}
@@ -98,25 +107,25 @@ func (c *comparer) requestOn(side int, p plan) (run.Request, error) {
 		if p.cfg.UpgradeTo != "" && p.schedule != nil {
 			p = c.withoutUpgrade(p)
 		}
-		if p.cfg = c.onOld(p.cfg); c.failover.owns(p) {
+		if p.cfg = c.settingsForOld(p.cfg); c.failover.isFailoverPlan(p) {
 			p.cfg = c.failover.settings(p.cfg)
 		}
 	}
 	q, err := c.request(p.cfg, p.schedule)
-	q.RequiredFaults = p.doubted
+	q.RequiredFaults = p.requiredFaults
 	return q, err
 }
 
 // runEnded records a run of a pair.
 func (c *comparer) runEnded(p *pair, side int, res run.Result) {
-	p.runs[side], p.evidence[side] = res, c.judge(res)
-	c.identify(side, p.plan, res)
+	p.runs[side], p.evidence[side] = res, c.evaluate(res)
+	c.recordIdentity(side, p.plan, res)
 	if side == oldSide && p.cfg.UpgradeTo != "" {
 		countRestartsAsUpgrade(p.evidence[side])
 	}
 	p.ended++
-	c.outOfBudget = c.outOfBudget || res.Cut && p.replayed == nil
-	switch first := p.replayed == nil && len(c.drawn) == 0; {
+	c.outOfBudget = c.outOfBudget || res.Cut && p.replayedPlan == nil
+	switch first := p.replayedPlan == nil && len(c.randomPairs) == 0; {
 	case first && res.Boot != nil && side == oldSide: // there is nothing to compare NEW with
 		c.startErr = cmp.Or(c.startErr, fmt.Errorf("%s does not start: %w", c.sides[side].name, res.Boot))
 	case first && res.Report == nil && res.Outcome() == failure.Failed:
@@ -126,52 +135,54 @@ func (c *comparer) runEnded(p *pair, side int, res run.Result) {
 }
 
 // countPairs counts the pairs that have ended. It does so in the order in which the pairs began,
-// since the time that a run takes depends on whether it fails.
+// since the time that a run takes depends on whether it fails: counting the quickest pairs first
+// would bias the result.
 func (c *comparer) countPairs() {
 	for ; len(c.inProgress) > 0 && c.inProgress[0].ended == 2; c.inProgress = c.inProgress[1:] {
 		p := c.inProgress[0]
 		switch {
-		case p.replayed != nil:
-			p.replayed.inProgress--
+		case p.replayedPlan != nil:
+			p.replayedPlan.inProgress--
 		case p.runs[oldSide].Cut || p.runs[newSide].Cut:
-		case c.failover.owns(p.plan):
+		case c.failover.isFailoverPlan(p.plan):
 			c.failover.ended = append(c.failover.ended, p)
 		default:
-			c.drawn = append(c.drawn, p)
+			c.randomPairs = append(c.randomPairs, p)
 		}
 		for _, evidence := range slices.Backward(p.evidence[:]) { // NEW first
 			for _, name := range evidence.Failures() {
-				c.findings.named(name, evidence)
+				c.findings.findOrAdd(name, evidence)
 			}
 		}
 		for _, f := range c.findings {
 			before := f.origin()
-			if c.count(p, f); f.origin() != before {
-				c.say("%s: %s", f.status(), f.displayName)
+			if c.countPair(p, f); f.origin() != before {
+				c.printProgress("%s: %s", f.status(), f.displayName)
 			}
 		}
 		c.pairEnded(p)
 	}
 }
 
-// count adds a pair to the evidence about a finding, if both runs could have shown it.
-func (c *comparer) count(p *pair, f *finding) {
+// countPair adds a pair to the evidence about a finding, if both runs could have shown it.
+func (c *comparer) countPair(p *pair, f *finding) {
 	target, isReplay := failure.Named(f.name), p.owner == f
 	inOld, inNew := target.ShowsIn(p.evidence[oldSide]), target.ShowsIn(p.evidence[newSide])
 	if inOld {
-		f.inOld = p.runs[oldSide].Report
+		f.oldReport = p.runs[oldSide].Report
 	}
 	if inNew {
-		c.noteBuilds(f, p.plan)
+		c.recordBuilds(f, p.plan)
 	}
 	switch {
 	case isReplay:
-		p.replayed.learn(p, inOld, inNew)
-		target = p.replayed.target
+		p.replayedPlan.recordReplay(p, inOld, inNew)
+		target = p.replayedPlan.target
 	case inNew:
 		target = failure.TargetOf(p.evidence[newSide], f.name)
-		if p.replayed == nil || len(f.plans) == 0 { // do not add a plan that is already being replayed
-			p.keep = c.found(f, p.plan, p.runs[newSide], p.evidence[newSide]) || p.keep
+		if p.replayedPlan == nil || len(f.plans) == 0 { // do not add a plan that is already being replayed
+			p.keepNewRun = c.recordOccurrence(f, p.plan, p.runs[newSide], p.evidence[newSide]) ||
+				p.keepNewRun
 		}
 	case inOld:
 		target = failure.TargetOf(p.evidence[oldSide], f.name)
@@ -179,12 +190,13 @@ func (c *comparer) count(p *pair, f *finding) {
 		return
 	}
 	for side, evidence := range p.evidence {
-		// A run that was cut could only count as a failure, and the other run is cut, too.
+		// Skip a pair that the budget has cut short. Its runs can show a failure but cannot pass, which
+		// would bias the counts.
 		o, why := target.ObserveBeside(evidence, p.evidence[1-side])
 		if o == failure.Inconclusive || evidence.Cut {
 			if isReplay && !evidence.Cut {
-				p.replayed.inconclusive++
-				f.inconclusive, f.why = f.inconclusive+1, sideNames[side]+": "+why
+				p.replayedPlan.inconclusive++
+				f.inconclusive, f.inconclusiveReason = f.inconclusive+1, sideNames[side]+": "+why
 			}
 			return
 		}
@@ -192,31 +204,36 @@ func (c *comparer) count(p *pair, f *finding) {
 	f.pairs.Add(inOld, inNew)
 }
 
-// learn records what a replay of the plan has shown.
-func (p *failingPlan) learn(replay *pair, inOld, inNew bool) {
+// recordReplay records what a replay of the plan has shown.
+func (p *failingPlan) recordReplay(replay *pair, inOld, inNew bool) {
 	for _, evidence := range replay.evidence {
 		p.target.Narrow(evidence)
 	}
 	if inOld {
-		p.inOld++
+		p.failuresOnOld++
 	}
 	if inNew {
-		p.inNew++
+		p.failuresOnNew++
 	}
-	const telling = 3 // replays in which only NEW failed
-	if inNew && p.inOld == 0 && p.inNew == telling && p.example.Dir == "" {
-		p.example, replay.keep = replay.runs[newSide], true
+	// Once only NEW has failed this often, the plan is a good example, so keep one of its runs.
+	const failuresForExample = 3
+	if inNew && p.failuresOnOld == 0 && p.failuresOnNew == failuresForExample && p.example.Dir == "" {
+		p.example, replay.keepNewRun = replay.runs[newSide], true
 		p.problem = problemOf(replay.evidence[newSide], failure.Named(replay.owner.name))
 	}
 }
 
-// found records a run of NEW that showed a finding, and reports whether the run is needed.
-func (c *comparer) found(f *finding, p plan, res run.Result, evidence failure.Run) (keep bool) {
-	if c.noteBuilds(f, p); c.isUpgrade(p) && evidence.PrecedesUpgrade(f.name) {
+// recordOccurrence records a run of NEW that showed a finding, and reports whether to keep the run
+// as an example.
+func (c *comparer) recordOccurrence(
+	f *finding, p plan, res run.Result, evidence failure.Run,
+) (keep bool) {
+	c.recordBuilds(f, p)
+	if c.isUpgrade(p) && evidence.PrecedesUpgrade(f.name) {
 		return false
 	}
-	if f.found++; f.found == 1 {
-		c.say("found  %s  %s", f.displayName, res.Dir)
+	if f.timesFound++; f.timesFound == 1 {
+		c.printProgress("found  %s  %s", f.displayName, res.Dir)
 	}
 	return f.addPlan(p, res, evidence)
 }

@@ -18,23 +18,23 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// plain is a comparison without a search. It keeps all runs.
-type plain struct {
+// plainComparer is a comparison without a search. It keeps all runs.
+type plainComparer struct {
 	comparer
-	all []*pair // the pairs that have ended
+	endedPairs []*pair // the pairs that have ended
 }
 
 // maxReplays bounds the replays of a comparison without a search, which may have no budget.
 const maxReplays = 30
 
-func newPlain(env run.Env, sides [2]build, opts Options) *plain {
-	c, common := &plain{}, &provision.Cache{}
+func newPlainComparer(env run.Env, sides [2]build, opts Options) *plainComparer {
+	c, buildCache := &plainComparer{}, &provision.Cache{}
 	c.comparer = comparer{env: env, opts: opts, sides: sides,
-		judge: run.Result.Evidence, pairEnded: c.ended,
+		evaluate: run.Result.Evidence, pairEnded: c.recordPair,
 		campaign: &campaign.Campaign{AtOnce: maxAtOnce(), Progress: env.Stderr},
 		request: func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
 			q, err := env.Request(cfg, plan) // a new request: a fake runtime serves one run
-			q.BuildCache, q.MustServe = common, true
+			q.BuildCache, q.MustServe = buildCache, true
 			return q, err
 		}}
 	if opts.Budget > 0 {
@@ -44,13 +44,13 @@ func newPlain(env run.Env, sides [2]build, opts Options) *plain {
 }
 
 // prepare checks the settings of both builds, and plans the pairs that measure failover.
-func (c *plain) prepare(ctx context.Context) (err error) {
+func (c *plainComparer) prepare(ctx context.Context) (err error) {
 	var specs [2]run.Spec
 	for side := range c.sides {
 		b := &c.sides[side]
 		b.cfg.Paced = false // a slow build must not get more time than the other build
 		if specs[side], err = run.Resolve(c.env.Catalog, b.cfg, nil); err != nil {
-			return b.from.Locate(err)
+			return b.positions.Locate(err)
 		}
 	}
 	c.shareLimits(specs)
@@ -60,34 +60,36 @@ func (c *plain) prepare(ctx context.Context) (err error) {
 	return nil
 }
 
-// run makes pairs until the answer is clear, or there may be no more pairs.
-func (c *plain) run(ctx context.Context) error {
-	c.drawnSettings = c.sides[newSide].cfg
+// run makes pairs until the result is clear, or --pairs or --budget is used up.
+func (c *plainComparer) run(ctx context.Context) error {
+	c.randomPairSettings = c.sides[newSide].cfg
 	return cmp.Or(c.campaign.Run(ctx, c.next), c.startErr)
 }
 
-// next returns the next run, or nil if no run is needed now. A failure comes before speed.
-func (c *plain) next() (*campaign.Job, error) {
-	if job := c.secondRun(); job != nil || c.findings.isWorse() || !c.hasRoomForPair() {
+// next returns the next run, or nil if no run is needed now. Replays of failures take priority over
+// measuring speed.
+func (c *plainComparer) next() (*campaign.Job, error) {
+	if job := c.secondRun(); job != nil || c.findings.isWorse() || !c.hasCapacityForPair() {
 		return job, nil
 	}
 	if c.startErr != nil {
 		return nil, c.startErr
 	}
-	if c.replays < maxReplays {
+	if c.replaysBegun < maxReplays {
 		if job := c.nextReplay(); job != nil {
 			return job, nil
 		}
 	}
-	return c.nextForFigures(), nil
+	return c.nextForMetrics(), nil
 }
 
-func (c *plain) ended(p *pair) {
-	c.all = append(c.all, p)
-	label := fmt.Sprintf("%3d of %d", len(c.drawn), c.opts.Pairs)
-	if p.replayed != nil {
+// recordPair keeps a pair that has ended, and prints a line for each of its runs.
+func (c *plainComparer) recordPair(p *pair) {
+	c.endedPairs = append(c.endedPairs, p)
+	label := fmt.Sprintf("%3d of %d", len(c.randomPairs), c.opts.Pairs)
+	if p.replayedPlan != nil {
 		label = fmt.Sprintf("%*s", len(label), "replay")
-	} else if c.failover.owns(p.plan) {
+	} else if c.failover.isFailoverPlan(p.plan) {
 		label = fmt.Sprintf("%*s", len(label), "failover")
 	}
 	for side, res := range p.runs {
@@ -97,21 +99,21 @@ func (c *plain) ended(p *pair) {
 	}
 }
 
-// failed reports whether raftcheck itself failed in a run.
-func (c *plain) failed() bool {
-	return slices.ContainsFunc(c.all, func(p *pair) bool {
+// hadHarnessError reports whether raftcheck itself failed in a run.
+func (c *plainComparer) hadHarnessError() bool {
+	return slices.ContainsFunc(c.endedPairs, func(p *pair) bool {
 		return p.evidence[oldSide].Outcome == failure.Failed ||
 			p.evidence[newSide].Outcome == failure.Failed
 	})
 }
 
 // result evaluates the runs.
-func (c *plain) result(interrupted bool) *comparison {
-	r := c.speed()
+func (c *plainComparer) result(interrupted bool) *comparison {
+	r := c.speedComparison()
 	if interrupted {
-		r.object(interruption(c.opts))
+		r.addObjection(interruptObjection(c.opts))
 	}
-	r.Early = !r.OutOfBudget && c.drawnBegun < c.opts.Pairs &&
+	r.EndedEarly = !r.OutOfBudget && c.randomPairsBegun < c.opts.Pairs &&
 		(r.Verdict != tooFew || c.findings.isWorse())
 	r.Promises = c.promises()
 	var broken []string
@@ -126,20 +128,22 @@ func (c *plain) result(interrupted bool) *comparison {
 	}
 	for _, f := range c.findings {
 		change := c.describe(f)
-		if r.Failures = append(r.Failures, change); len(f.plans) > 0 && f.origin() == tooRare {
+		r.Failures = append(r.Failures, change)
+		if len(f.plans) > 0 && f.origin() == tooRare {
 			r.Open = append(r.Open,
-				change.DisplayName+" "+change.counts()+" may or may not be new"+f.whyOpen())
-			r.object(change.objection(c.opts))
+				change.DisplayName+" "+change.counts()+" may or may not be new"+f.whyUndecided())
+			r.addObjection(change.objection(c.opts))
 		} else if change.Worse {
-			r.object(change.objection(c.opts))
+			r.addObjection(change.objection(c.opts))
 		}
 	}
 	failover := c.failover.result(c.opts)
-	r.objectToFigures(r.Verdict, r.speedNeeds(c.budgetFor(r)), failover, c.opts)
+	r.addMetricObjections(r.Verdict, r.effortToDecideSpeed(c.budgetFor(r)), failover, c.opts)
 	if r.Verdict == tooFew {
-		r.Open = append(r.Open, r.whySpeedIsOpen()+"; "+r.remedy())
+		r.Open = append(r.Open, r.whySpeedIsUndecided()+"; "+r.remedy())
 	}
-	switch r.addFailover(failover); r.Failover.Verdict {
+	r.addFailover(failover)
+	switch r.Failover.Verdict {
 	case worse:
 		r.Worse = append(r.Worse, r.Failover.text)
 	case tooFew:
@@ -147,27 +151,27 @@ func (c *plain) result(interrupted bool) *comparison {
 	}
 	r.Worse = append(broken, r.Worse...)
 	r.conclude()
-	r.explain(map[string]string{worse: "NEW is WORSE", tooFew: "TOO FEW RUNS to tell",
+	r.setDecision(map[string]string{worse: "NEW is WORSE", tooFew: "TOO FEW RUNS to tell",
 		noWorse: "NEW is no worse"})
 	return r
 }
 
-// budgetFor returns a budget that should have time for the pairs that settle speed.
-func (c *plain) budgetFor(r *comparison) time.Duration {
+// budgetFor returns a budget that should have time for the pairs that decide speed.
+func (c *plainComparer) budgetFor(r *comparison) time.Duration {
 	if r.Pairs == 0 { // estimate a pair from its plans
-		return failure.BudgetFor(max(r.Budget, 2*(c.drawnSettings.TimeLimit+c.failover.length)), 1,
-			r.pairsToSettle())
+		return failure.BudgetFor(max(r.Budget, 2*(c.randomPairSettings.TimeLimit+c.failover.length)), 1,
+			r.pairsToDecide())
 	}
-	return failure.BudgetFor(r.Budget, r.Pairs, r.pairsToSettle())
+	return failure.BudgetFor(r.Budget, r.Pairs, r.pairsToDecide())
 }
 
 // describe says in how many runs of each build a failure occurred.
-func (c *plain) describe(f *finding) failureChange {
+func (c *plainComparer) describe(f *finding) failureChange {
 	target, shown, decided := failure.Named(f.name), [2]int{}, [2]int{}
 	change := failureChange{Name: f.name, DisplayName: f.displayName, Worse: f.pairs.IsWorse(),
-		status: f.status(), whyOpen: f.whyOpen()}
-	for side := range sideNames { // so that the page is of NEW, if possible
-		for _, p := range c.all {
+		status: f.status(), whyUndecided: f.whyUndecided()}
+	for side := range sideNames { // NEW comes last, so its example replaces that of OLD
+		for _, p := range c.endedPairs {
 			evidence := p.evidence[side]
 			if evidence.Outcome.HasVerdict() {
 				decided[side]++
@@ -187,12 +191,12 @@ func (c *plain) describe(f *finding) failureChange {
 	return change
 }
 
-// promises compares how often each promise was broken. A promise is worse if one of its failures
-// is.
-func (c *plain) promises() []promiseChange {
+// promises compares how often each promise was broken. A promise is worse if a failure that breaks
+// it is more frequent in NEW.
+func (c *plainComparer) promises() []promiseChange {
 	all := []promiseChange{}
 	for side := range sideNames {
-		for _, p := range c.all {
+		for _, p := range c.endedPairs {
 			for _, row := range p.evidence[side].Results {
 				change := collect.FindOrAdd(&all, promiseChange{Property: row.Property},
 					func(o promiseChange) bool { return o.Property == row.Property })
@@ -203,13 +207,13 @@ func (c *plain) promises() []promiseChange {
 	}
 	for i := range all {
 		p := &all[i]
-		p.Chance = stats.Fisher(p.OldBroken, p.OldJudged, p.NewBroken, p.NewJudged)
+		p.PValue = stats.Fisher(p.OldBroken, p.OldChecked, p.NewBroken, p.NewChecked)
 	}
 	return all
 }
 
 // showsWorse reports whether the result of a checker has a failure that NEW shows more often.
-func (c *plain) showsWorse(evidence failure.Run, row check.Result) bool {
+func (c *plainComparer) showsWorse(evidence failure.Run, row check.Result) bool {
 	return row.Validity == check.Invalid && slices.ContainsFunc(c.findings, func(f *finding) bool {
 		return f.pairs.IsWorse() && slices.Contains(failure.TargetOf(evidence, f.name).Checkers,
 			row.Checker)
@@ -218,16 +222,16 @@ func (c *plain) showsWorse(evidence failure.Run, row check.Result) bool {
 
 // add counts the result of a checker for a run of one build.
 func (p *promiseChange) add(side int, row check.Result, res run.Result) {
-	broken, judged := &p.OldBroken, &p.OldJudged
+	broken, checked := &p.OldBroken, &p.OldChecked
 	if side == newSide {
-		broken, judged = &p.NewBroken, &p.NewJudged
+		broken, checked = &p.NewBroken, &p.NewChecked
 	}
 	if row.Validity == check.Invalid {
-		if *broken++; *broken == 1 { // the runs of NEW come last
+		if *broken++; *broken == 1 { // NEW is counted last, so its run replaces that of OLD
 			p.Runs = []string{res.Dir}
 		}
 	}
 	if row.Validity == check.Invalid || row.Validity == check.Valid && !res.Cut {
-		*judged++
+		*checked++
 	}
 }

@@ -23,22 +23,23 @@ type pairsPlot struct {
 	Ticks []tick
 }
 
+// pairLine has the y coordinates of a sample on both builds, and the text of its tooltip.
 type pairLine struct {
 	Old, New float64
 	Hint     string
 }
 
 // plotPairs draws the samples on an axis that begins at zero, so that small changes look small.
-func plotPairs(f *figureChange) (p pairsPlot) {
+func plotPairs(f *metricChange) (p pairsPlot) {
 	top := 0.0
-	for _, s := range f.measured {
+	for _, s := range f.measurements {
 		top = max(top, s.onOld, s.onNew)
 	}
 	step := math.Pow(10, math.Floor(math.Log10(top/2)))
 	top = math.Ceil(top/step) * step
 	y := func(value float64) float64 { return position(value/top, pairsBottom, pairsTop) }
 	p.Ticks = []tick{{y(0), "0"}, {y(top / 2), f.format(top / 2)}, {y(top), f.format(top)}}
-	for _, s := range f.measured {
+	for _, s := range f.measurements {
 		p.Lines = append(p.Lines, pairLine{y(s.onOld), y(s.onNew),
 			fmt.Sprintf("OLD %s, NEW %s", f.format(s.onOld), f.format(s.onNew))})
 	}
@@ -48,12 +49,15 @@ func plotPairs(f *figureChange) (p pairsPlot) {
 // ratioPlot shows by which factor NEW is slower, on a logarithmic axis. Worse is always to the
 // right. A nil field is not drawn.
 type ratioPlot struct {
-	Ratio, Same, Tolerance   tick
+	// Ratio is the estimated factor, Same the factor 1, and Tolerance the factor of --tolerance.
+	Ratio, Same, Tolerance tick
+	// Margin is the largest factor that passes. Low and High are the 95 % confidence interval, and
+	// Bound is the upper bound that must stay below Margin.
 	Margin, Low, High, Bound *tick
 	Caption                  string
 }
 
-func plotRatio(f *figureChange, tolerance float64) ratioPlot {
+func plotRatio(f *metricChange, tolerance float64) ratioPlot {
 	ratio, exponent, quotient := 1+f.Change, 1.0, "NEW ÷ OLD"
 	if f.higherIsBetter {
 		ratio, exponent, quotient = 1/ratio, -1, "OLD ÷ NEW"
@@ -66,40 +70,41 @@ func plotRatio(f *figureChange, tolerance float64) ratioPlot {
 	if f.hasMargin() {
 		margin = 1 + f.margin
 	}
-	hasBound := f.hasMargin() && f.AtMost != nil
+	hasBound := f.hasMargin() && f.SlowerAtMost != nil
 	if hasBound {
-		bound = 1 + *f.AtMost
+		bound = 1 + *f.SlowerAtMost
 	}
 	// The bound of a few pairs can be huge. It then stays at the edge, so that the rest is legible.
 	from, to := math.Log(min(low, 0.8)), math.Log(max(high, margin, 1.25, min(bound, 2*margin)))
-	room := (to - from) * 0.4 // for the labels
-	from, to = from-room, to+room
+	padding := (to - from) * 0.4 // for the labels
+	from, to = from-padding, to+padding
 	at := func(x float64) tick {
-		return tick{position((math.Log(x)-from)/(to-from), ratioLeft, ratioRight), factor(x)}
+		return tick{position((math.Log(x)-from)/(to-from), ratioLeft, ratioRight), formatFactor(x)}
 	}
 	p := ratioPlot{Ratio: at(ratio), Same: at(1), Tolerance: at(1 + tolerance),
-		Caption: quotient + " = " + factor(ratio) + "; too few pairs for an interval"}
+		Caption: quotient + " = " + formatFactor(ratio) + "; too few pairs for an interval"}
 	if f.Low != nil {
 		p.Low, p.High = new(at(low)), new(at(high))
-		p.Caption = fmt.Sprintf("%s = %s; 95 %% interval %s to %s", quotient, factor(ratio),
-			factor(low), factor(high))
+		p.Caption = fmt.Sprintf("%s = %s; 95 %% interval %s to %s", quotient, formatFactor(ratio),
+			formatFactor(low), formatFactor(high))
 	}
 	if f.hasMargin() {
 		p.Margin = new(at(margin))
 	}
 	if hasBound {
 		p.Bound = new(at(bound))
-		p.Caption += "; upper bound " + factor(bound)
+		p.Caption += "; upper bound " + formatFactor(bound)
 	}
 	return p
 }
 
-// position returns the point at a share of the way between two ends, and never beyond them.
+// position interpolates between two coordinates, to one decimal place. share is clamped to the
+// range from 0 to 1.
 func position(share, from, to float64) float64 {
 	return math.Round(10*(from+min(max(share, 0), 1)*(to-from))) / 10
 }
 
-func factor(x float64) string {
+func formatFactor(x float64) string {
 	if x > 1000 {
 		return "over 1000×"
 	}

@@ -33,7 +33,7 @@ type regressionFile struct {
 	// Headline describes the failure in that run.
 	Headline string `json:"headline,omitempty"`
 
-	trial *trial.Trial
+	trial *trial.Trial // makes and counts the runs of the file
 }
 
 // page returns the report of the run in which the failure is back.
@@ -53,7 +53,7 @@ func (g *gate) readRegressions() error {
 }
 
 func (g *gate) readRegression(path string) error {
-	cfg := g.sides[1].cfg
+	cfg := g.sides[newSide].cfg
 	t, err := regression.Read(path)
 	if err != nil {
 		return err
@@ -63,7 +63,7 @@ func (g *gate) readRegression(path string) error {
 			"regression files", path,
 			t.Config.System, cfg.System)
 	}
-	t.Config.SystemOptions = changeOptions(t.Config.SystemOptions, g.sides[0].cfg.SystemOptions,
+	t.Config.SystemOptions = changeOptions(t.Config.SystemOptions, g.sides[oldSide].cfg.SystemOptions,
 		cfg.SystemOptions)
 	if err := t.Prepare(g.env.Catalog, campaign.OptionsFor(cfg)); err != nil {
 		return err
@@ -75,12 +75,12 @@ func (g *gate) readRegression(path string) error {
 // addRegression adds the trial of a regression file.
 func (g *gate) addRegression(file string, t *trial.Trial) {
 	f := &regressionFile{File: file, Result: fileUnfinished, Needed: t.Needed, trial: t}
-	t.Row.System, t.Known, t.Interrupted = g.search.System, g.search.Known, g.cut
+	t.Row.System, t.Known, t.Interrupted = g.search.System, g.search.Known, g.discardCutRun
 	t.Ended = func(r trial.Run) { g.regressionEnded(f, r) }
 	g.files = append(g.files, f)
 }
 
-// nextRegression returns a run of the regression file that has had the fewest, or nil.
+// nextRegression returns a run of the regression file that has had the fewest runs, or nil.
 func (g *gate) nextRegression() *campaign.Job {
 	var all []*trial.Trial
 	for _, f := range g.files {
@@ -88,32 +88,32 @@ func (g *gate) nextRegression() *campaign.Job {
 	}
 	job := trial.Next(g.campaign, all...)
 	for _, t := range all {
-		g.trouble = cmp.Or(g.trouble, t.Err)
+		g.firstErr = cmp.Or(g.firstErr, t.Err)
 	}
 	return job
 }
 
-// regressionEnded records a run of a regression file. Other failures than that of the file are
-// replayed like those of the search.
+// regressionEnded records a run of a regression file. If the run shows a failure that the file is
+// not about, that failure is replayed as if the search had found it.
 func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
 	f.Passed = f.trial.Passes()
 	p := plan{cfg: r.Request.Config, schedule: r.Request.Plan}
-	g.identify(newSide, p, r.Result)
+	g.recordIdentity(newSide, p, r.Result)
 	switch shown := r.Row.Observed == failure.Shown; {
 	case shown && f.Result == fileFailed:
 		campaign.RemoveRun(r.Result)
 		return
 	case shown && g.isUpgrade(p) && r.Evidence.FailedBeforeUpgrade():
-		g.note(f.File + " cannot test NEW, since the build that it begins with fails before the upgrade")
+		g.addNote(f.File + " cannot test NEW, since the build that it begins with fails before the upgrade")
 	case shown && !f.trial.Target.IsKnownIn(r.Evidence):
 		problem := problemOf(r.Evidence, f.trial.Target)
 		f.Result, f.Run, f.Headline = fileFailed, r.Dir, headlineOf(problem)
-		g.say("found  %s  %s", cmp.Or(failure.DisplayName(&problem), f.File), r.Dir)
+		g.printProgress("found  %s  %s", cmp.Or(failure.DisplayName(&problem), f.File), r.Dir)
 		return
 	case shown:
 		f.Result = fileKnown
 	case f.trial.IsRuledOut():
 		f.Result = filePassed
 	}
-	g.ended(p, r.Result, r.Evidence)
+	g.recordSingleRun(p, r.Result, r.Evidence)
 }

@@ -89,12 +89,12 @@ func (s *simulation) specs(t *testing.T) [2]run.Spec {
 }
 
 // gate runs a release gate.
-func (s *simulation) gate(t *testing.T) (a *answer) {
+func (s *simulation) gate(t *testing.T) (a *gateResult) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		s.opts.Search = true
 		g := newGate(s.env(), testBuilds(), s.opts)
-		space, err := explore.SpaceOf(g.env.Catalog, g.sides[newSide].cfg, g.isFixed)
+		space, err := explore.SpaceOf(g.env.Catalog, g.sides[newSide].cfg, g.isSetByUser)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -121,7 +121,7 @@ func (s *simulation) gate(t *testing.T) (a *answer) {
 func (s *simulation) plain(t *testing.T) (r *comparison) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		c := newPlain(s.env(), testBuilds(), s.opts)
+		c := newPlainComparer(s.env(), testBuilds(), s.opts)
 		c.request, c.campaign.AtOnce = s.request, 1
 		c.planFailover(s.specs(t))
 		if err := c.run(t.Context()); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// writeText writes the comparison for a terminal: the answer, its figures, and where to look.
+// writeText writes the comparison for a terminal: the result, its metrics, and where to look.
 func (r *comparison) writeText(out io.Writer) {
 	t := report.Table{Head: []string{"", "OLD", "NEW", "change", "", "report"}}
 	for _, f := range r.Failures {
@@ -18,10 +18,10 @@ func (r *comparison) writeText(out io.Writer) {
 			fmt.Sprintf("in %d of %d", f.OldShown, f.OldRuns),
 			fmt.Sprintf("in %d of %d", f.NewShown, f.NewRuns), "", worseMark(f.Worse), f.Page})
 	}
-	t.Rows = append(t.Rows, r.figureRows()...)
+	t.Rows = append(t.Rows, r.metricRows()...)
 	kept := 0
 	for _, p := range r.Promises {
-		if p.OldBroken+p.NewBroken == 0 && p.OldJudged > 0 && p.NewJudged > 0 {
+		if p.OldBroken+p.NewBroken == 0 && p.OldChecked > 0 && p.NewChecked > 0 {
 			kept++
 		}
 	}
@@ -43,9 +43,9 @@ func (r *comparison) writeText(out io.Writer) {
 
 // remarks returns sentences about the pairs that were not made, or not counted.
 func (r *comparison) remarks() (all []string) {
-	if r.Early && r.Verdict == worse { // which ends a comparison even with --pairs
+	if r.EndedEarly && r.Verdict == worse { // this verdict ends a comparison even with --pairs
 		all = append(all, "The other pairs were skipped, because the result was clear.")
-	} else if r.Early {
+	} else if r.EndedEarly {
 		all = append(all, "The other pairs were skipped, because the result was clear; pass --pairs "+
 			"to run all of them.")
 	}
@@ -59,9 +59,9 @@ func (r *comparison) remarks() (all []string) {
 	return all
 }
 
-// figureRows returns a row of the table for each figure.
-func (r *comparison) figureRows() (rows [][]string) {
-	for _, f := range r.Figures {
+// metricRows returns a row of the table for each metric.
+func (r *comparison) metricRows() (rows [][]string) {
+	for _, f := range r.Metrics {
 		runs := ""
 		for _, dir := range f.Runs {
 			if f.Worse && dir != "" {
@@ -77,40 +77,40 @@ func (r *comparison) figureRows() (rows [][]string) {
 // budgetNote says how many pairs were made before the budget ended the comparison.
 func (r *comparison) budgetNote() string {
 	return fmt.Sprintf("The budget of %v left time for %d of %d pairs.", r.Budget, r.Pairs+r.Undecided,
-		r.Planned)
+		r.PairsPlanned)
 }
 
-// remedy returns the flags that give a comparison with too few runs enough of them.
+// remedy says what the user should change so that a comparison has enough pairs to decide speed.
 func (r *comparison) remedy() string {
-	switch pairs := r.pairsToSettle(); {
+	switch pairs := r.pairsToDecide(); {
 	case r.Undecided > r.Pairs && !r.OutOfBudget:
 		return "find out why most pairs had no verdict"
 	case pairs > MaxPairs:
 		return "use a quieter machine, or a larger --tolerance"
 	case !r.OutOfBudget:
 		return fmt.Sprintf("use --pairs %d", pairs)
-	case r.Planned < pairs:
+	case r.PairsPlanned < pairs:
 		return fmt.Sprintf("use --pairs %d, and a larger --budget or a shorter --time-limit", pairs)
 	}
 	return "use a larger --budget or a shorter --time-limit"
 }
 
 // remark returns the note beside a change in the table; "" if the change is within the tolerance.
-func (f *figureChange) remark(tolerance float64) string {
+func (f *metricChange) remark(tolerance float64) string {
 	slower := f.Change
 	if f.higherIsBetter {
 		slower = -slower
 	}
 	switch {
-	case f.Open && f.AtMost != nil:
-		return fmt.Sprintf("may be up to %.0f %% worse", 100**f.AtMost)
+	case f.Undecided && f.SlowerAtMost != nil:
+		return fmt.Sprintf("may be up to %.0f %% worse", 100**f.SlowerAtMost)
 	case !f.Worse && slower > tolerance:
 		return "may be chance"
 	}
 	return worseMark(f.Worse)
 }
 
-// conclusion returns the answer in one sentence.
+// conclusion returns the result in one sentence.
 func (r *comparison) conclusion() string {
 	switch r.Verdict {
 	case worse:
@@ -127,7 +127,7 @@ func (f failureChange) counts() string {
 		f.OldRuns)
 }
 
-// whatIsWorse names the failures that occur only or more often in NEW, and the figures that are
+// whatIsWorse names the failures that occur only or more often in NEW, and the metrics that are
 // worse.
 func (r *comparison) whatIsWorse() string {
 	var all []string
@@ -136,7 +136,7 @@ func (r *comparison) whatIsWorse() string {
 			all = append(all, f.DisplayName+" "+f.counts())
 		}
 	}
-	for _, f := range r.Figures {
+	for _, f := range r.Metrics {
 		if f.Worse {
 			all = append(all, fmt.Sprintf("%s from %s to %s (%+.0f %%)", f.label, f.format(f.Old),
 				f.format(f.Paired), 100*f.Change))
@@ -153,7 +153,7 @@ func worseMark(isWorse bool) string {
 	return ""
 }
 
-// writeMarkdown writes the comparison for the summary of a job.
+// writeMarkdown writes the comparison for the summary of a CI job.
 func (r *comparison) writeMarkdown(w io.Writer) error {
 	var text strings.Builder
 	r.writeText(&text)
@@ -168,7 +168,7 @@ func writeSummary(w io.Writer, heading, text string) error {
 	return err
 }
 
-// writeJUnit writes a test case for each promise and figure, and one for the conclusion.
+// writeJUnit writes a test case for each promise and metric, and one for the conclusion.
 func (r *comparison) writeJUnit(w io.Writer) error {
 	var all []report.Case
 	add := func(name string, isWorse bool, text string) {
@@ -180,9 +180,9 @@ func (r *comparison) writeJUnit(w io.Writer) error {
 	}
 	for _, p := range r.Promises {
 		add(p.Property, p.Worse, fmt.Sprintf("broken by OLD in %d of %d runs, by NEW in %d of %d",
-			p.OldBroken, p.OldJudged, p.NewBroken, p.NewJudged))
+			p.OldBroken, p.OldChecked, p.NewBroken, p.NewChecked))
 	}
-	for _, f := range r.Figures {
+	for _, f := range r.Metrics {
 		add(f.Name, f.Worse, fmt.Sprintf("%s, then %s: %+.1f %%", f.format(f.Old), f.format(f.Paired),
 			100*f.Change))
 	}

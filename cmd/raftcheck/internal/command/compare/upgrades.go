@@ -19,23 +19,25 @@ type upgrades struct {
 	// Skipped says why there are no such runs.
 	Skipped string `json:"skipped,omitempty"`
 
-	// passed counts the valid runs.
-	begun, drawn, passed int
-	// reached reports that some run got as far as its upgrade.
-	reached bool
+	begun     int // runs that have begun
+	generated int // random settings so far, including unusable settings
+	passed    int // valid runs
+	// reachedUpgrade reports that some run got as far as its upgrade.
+	reachedUpgrade bool
 }
 
-// needsRetry reports whether the runs so far have ended with verdicts that are only about OLD, and
-// another run may get further.
+// needsRetry reports whether to try another upgrade because every run so far ended before a node
+// was upgraded, and so tested only OLD.
 func (u *upgrades) needsRetry() bool {
-	return !u.reached && u.Decided > 0 && u.Runs == u.begun && u.Runs < patience
+	return !u.reachedUpgrade && u.Decided > 0 && u.Runs == u.begun && u.Runs < retryLimit
 }
 
-// result returns the upgrades as the answer reports them.
+// result returns the upgrades for the report. If no run got as far as its upgrade, no run counts as
+// decided.
 func (u *upgrades) result() upgrades {
 	r := *u
-	if u.Decided > 0 && !u.reached {
-		if r.Decided = 0; u.Runs >= patience {
+	if u.Decided > 0 && !u.reachedUpgrade {
+		if r.Decided = 0; u.Runs >= retryLimit {
 			r.Skipped = "OLD failed before any node was upgraded"
 		}
 	}
@@ -45,8 +47,8 @@ func (u *upgrades) result() upgrades {
 // isUpgrade reports whether a plan for NEW begins on an earlier build.
 func (c *comparer) isUpgrade(p plan) bool { return c.opts.Search && p.cfg.UpgradeTo != "" }
 
-// noteBuilds records which builds took part when a plan for NEW showed a finding.
-func (c *comparer) noteBuilds(f *finding, p plan) {
+// recordBuilds records which builds took part when a plan for NEW showed a finding.
+func (c *comparer) recordBuilds(f *finding, p plan) {
 	if c.isUpgrade(p) {
 		f.inUpgrade = true
 	} else {
@@ -85,24 +87,25 @@ func whyNoUpgrade(from, to build) string {
 const (
 	// upgradePeriod is the number of runs of the search for each upgrade.
 	upgradePeriod = 10
-	// maxRedraws bounds how many random settings in a row may have no room for an upgrade.
-	maxRedraws = 100
+	// maxUnusableSettings bounds how many random settings in a row may be unusable for an upgrade.
+	maxUnusableSettings = 100
 )
 
 // nextUpgrade returns a run with an upgrade if one is due, or else nil.
 func (g *gate) nextUpgrade() *campaign.Job {
 	u, space := &g.upgrades, g.search.Space
-	if !g.isFixed("time-limit") {
+	if !g.isSetByUser("time-limit") {
 		space.Base.TimeLimit *= 2 // for faults before, between and after the steps of an upgrade
 	}
+	// The first upgrade is due after two runs of the search.
 	isDue := g.searchBegun >= u.begun*upgradePeriod+2 ||
 		u.needsRetry() && g.searchBegun >= failure.MinRuns
 	if u.Skipped != "" || !isDue || !g.search.Campaign.Fits(space.Base.TimeLimit) {
 		return nil
 	}
-	space.Base.Seed = ^space.Base.Seed
-	space.Base.Binary, space.Base.Image = g.sides[0].cfg.Binary, g.sides[0].cfg.Image
-	space.Base.UpgradeTo = g.sides[1].program()
+	space.Base.Seed = ^space.Base.Seed // so that the plans differ from those of the search
+	space.Base.Binary, space.Base.Image = g.sides[oldSide].cfg.Binary, g.sides[oldSide].cfg.Image
+	space.Base.UpgradeTo = g.sides[newSide].program()
 	// OLD may not start with all options and sizes of NEW.
 	space.Options = explore.Options{}
 	space.Base.Nodes = usualNodes(space)
@@ -110,13 +113,13 @@ func (g *gate) nextUpgrade() *campaign.Job {
 		return setting == "time-limit" || setting == "nodes" || g.search.Space.Fixed(setting)
 	}
 	var err error
-	for range maxRedraws {
-		u.drawn++
+	for range maxUnusableSettings {
+		u.generated++
 		var q run.Request
-		if q, err = g.search.Request(space.Generate(u.drawn)); err == nil {
+		if q, err = g.search.Request(space.Generate(u.generated)); err == nil {
 			u.begun++
-			return &campaign.Job{Request: q, Interrupted: g.cut, Ended: func(res run.Result) {
-				u.reached = u.reached || reachedUpgrade(res)
+			return &campaign.Job{Request: q, Interrupted: g.discardCutRun, Ended: func(res run.Result) {
+				u.reachedUpgrade = u.reachedUpgrade || reachedUpgrade(res)
 				if u.add(res); !res.Outcome().HasVerdict() && hasOneBuild(res) {
 					u.Skipped = sameProgram
 				}
@@ -124,8 +127,8 @@ func (g *gate) nextUpgrade() *campaign.Job {
 					u.passed++
 				}
 				p := plan{cfg: res.WithFailedCrashPoints(q.Config), schedule: q.Plan}
-				g.identify(oldSide, p, res)
-				g.ended(p, res, g.judge(res))
+				g.recordIdentity(oldSide, p, res)
+				g.recordSingleRun(p, res, g.evaluate(res))
 			}}
 		}
 	}
@@ -153,8 +156,10 @@ func hasOneBuild(res run.Result) bool {
 // restartFault takes the place of an upgrade in the runs of OLD.
 const restartFault = faultname.RollingRestart
 
-// countRestartsAsUpgrade lets a run of [comparer.withoutUpgrade] be evidence about a failure that
-// may need the upgrade. Its restart is skipped if the nodes are down, but they then restart anyway.
+// countRestartsAsUpgrade records the restarts of a run of OLD as an upgrade, see
+// [comparer.withoutUpgrade]. Otherwise the run would be inconclusive for any failure that may need
+// the upgrade fault. A restart is skipped if its nodes are down, but these nodes restart anyway
+// when their fault is healed.
 func countRestartsAsUpgrade(r failure.Run) {
 	if len(r.Faults) > 0 {
 		r.Faults[nemesis.UpgradeFault] = r.Faults[restartFault]
@@ -172,7 +177,7 @@ func (c *comparer) withoutUpgrade(p plan) plan {
 		}
 	}
 	p.cfg.UpgradeTo, p.cfg.Faults = "", nil
-	p.cfg.Binary, p.cfg.Image = c.sides[0].cfg.Binary, c.sides[0].cfg.Image
+	p.cfg.Binary, p.cfg.Image = c.sides[oldSide].cfg.Binary, c.sides[oldSide].cfg.Image
 	p.schedule = &schedule
 	return p
 }

@@ -28,8 +28,9 @@ type Setup struct {
 	// System is the name of the system in its suite.
 	System string
 	Config config.Config
-	// Given reports whether the user has set a flag, and may be nil. Places has the flags from files.
-	Given  func(flag string) bool
+	// Given reports whether the user has set a flag. It may be nil.
+	Given func(flag string) bool
+	// Places has the file and the line of each flag that was set in a file.
 	Places settings.Positions
 	// Workloads and Faults name all workloads and kinds of fault of the user's night. They are nil if
 	// the settings are those of a single test.
@@ -43,13 +44,14 @@ type Options struct {
 	Until time.Time
 	// Jobs is the number of clusters at once; 0 means as many as the machine can run.
 	Jobs int
-	// Out is the directory in which links start; without it there are no links.
+	// Out is the directory to which the links to runs are relative. If it is empty, there are no
+	// links.
 	Out string
 }
 
 // Names returns the names of all controls.
 func Names() (names []string) {
-	for _, c := range table() {
+	for _, c := range allControls() {
 		names = append(names, c.name)
 	}
 	return names
@@ -68,7 +70,7 @@ func Run(
 	if err != nil {
 		return nil, setup.Places.Locate(err)
 	}
-	r := &runner{env: env, setup: setup, user: user, out: opts.Out, total: len(names),
+	r := &runner{env: env, setup: setup, userSpec: user, out: opts.Out, total: len(names),
 		store:    filepath.Join(setup.Config.Store, "controls"),
 		campaign: campaign.Options{Jobs: opts.Jobs}.Campaign(user.Config.Nodes, opts.Until)}
 	r.campaign.Progress, r.campaign.MaxErrors, r.campaign.InOrder = env.Stderr, 0, false
@@ -81,9 +83,9 @@ func Run(
 		}
 		rows[i] = report.Control{System: setup.System, Name: name, Ran: time.Now(),
 			Result: report.ControlUndecided, Text: "the control was stopped before it finished"}
-		r.waiting = append(r.waiting, &series{control: table()[at], row: &rows[i]})
+		r.waiting = append(r.waiting, &controlSeries{control: allControls()[at], row: &rows[i]})
 	}
-	if r.campaign.AtOnce > 1 { // the last controls take longest, and mostly wait
+	if r.campaign.AtOnce > 1 { // start the slow controls first: they mostly wait
 		slices.Reverse(r.waiting)
 	}
 	all := slices.Clone(r.waiting)
@@ -91,7 +93,7 @@ func Run(
 	defer cancel()
 	err = r.campaign.Run(ctx, func() (*campaign.Job, error) { return r.next(ctx), nil })
 	if err == nil && (ctx.Err() == nil || campaign.IsCut(ctx)) {
-		r.finishLate(all)
+		r.finishOutOfTime(all)
 	}
 	return rows, errors.Join(err, r.firstErr, prune(r.store))
 }
@@ -100,20 +102,21 @@ func Run(
 type runner struct {
 	env             run.Env
 	setup           Setup
-	user            run.Spec
-	store, out      string
+	userSpec        run.Spec // the user's settings, resolved
+	store           string   // the directory for the runs of controls
+	out             string   // see [Options.Out]
 	campaign        campaign.Campaign
-	common          provision.Cache
-	waiting         []*series
-	finished, total int   // controls
-	firstErr        error // the first error
+	buildCache      provision.Cache
+	waiting         []*controlSeries // the controls that need another run, in order
+	finished, total int              // numbers of controls, for the progress lines
+	firstErr        error
 }
 
-// series is the runs of one control.
-type series struct {
+// controlSeries is the runs of one control.
+type controlSeries struct {
 	control
 	row        *report.Control
-	trials     []*trial
+	attempts   []*attempt
 	isFinished bool
 }
 
@@ -134,10 +137,11 @@ func (r *runner) next(ctx context.Context) *campaign.Job {
 }
 
 // job returns the next run of a control, or nil if it needs none or has no time.
-func (r *runner) job(ctx context.Context, s *series) (*campaign.Job, error) {
-	t := &trial{env: r.env, setup: r.setup, user: r.user, earlier: s.trials, cfg: r.setup.Config}
+func (r *runner) job(ctx context.Context, s *controlSeries) (*campaign.Job, error) {
+	t := &attempt{env: r.env, setup: r.setup, userSpec: r.userSpec, earlierAttempts: s.attempts,
+		cfg: r.setup.Config}
 	t.cfg.Control, t.cfg.Store, t.cfg.Keep, t.cfg.UpgradeTo = s.name, r.store, false, ""
-	t.cfg.Seed += uint64(len(s.trials)*len(Names()) + slices.Index(Names(), s.name))
+	t.cfg.Seed += uint64(len(s.attempts)*len(Names()) + slices.Index(Names(), s.name))
 	o, err := s.prepare(ctx, t)
 	switch {
 	case err != nil:
@@ -146,23 +150,24 @@ func (r *runner) job(ctx context.Context, s *series) (*campaign.Job, error) {
 		r.finish(s, o)
 		return nil, nil
 	case !r.campaign.Until.IsZero() && time.Until(r.campaign.Until) < t.cfg.TimeLimit:
-		// Campaign.Fits would expect each control to build the images or to recover from an outage.
+		// Campaign.Fits is too cautious here. It estimates from earlier runs, so it would expect each
+		// control to build the images or to recover from an outage.
 		return nil, nil
 	}
 	q, err := r.env.Request(t.cfg, t.plan)
 	if err != nil {
 		return nil, err
 	}
-	q.BuildCache = &r.common
+	q.BuildCache = &r.buildCache
 	fmt.Fprintf(r.env.Stderr, "control %s: run %d, workload %s, %v\n",
-		s.name, len(s.trials)+1, q.Workload.Name(), t.cfg.TimeLimit)
+		s.name, len(s.attempts)+1, q.Workload.Name(), t.cfg.TimeLimit)
 	return &campaign.Job{Request: q, Interrupted: campaign.RemoveRun, Ended: func(res run.Result) {
-		t.res, s.trials = res, append(s.trials, t)
+		t.res, s.attempts = res, append(s.attempts, t)
 		o, err := s.outcomeOfRun(ctx, t)
-		switch t.checked = o; {
+		switch t.outcome = o; {
 		case err != nil:
 			r.fail(s, err)
-		case o.again && len(s.trials) < s.runs:
+		case o.retry && len(s.attempts) < s.maxRuns:
 			r.waiting = append(r.waiting, s)
 		default:
 			r.finish(s, o)
@@ -170,34 +175,34 @@ func (r *runner) job(ctx context.Context, s *series) (*campaign.Job, error) {
 	}}, nil
 }
 
-func (r *runner) fail(s *series, err error) {
+func (r *runner) fail(s *controlSeries, err error) {
 	if r.firstErr == nil {
 		r.firstErr = fmt.Errorf("control %s: %w", s.name, err)
 	}
 	r.finish(s, undecided("%s", phrase.FirstLine(err.Error())))
 }
 
-// finishLate finishes the controls for which the budget was too short.
-func (r *runner) finishLate(all []*series) {
+// finishOutOfTime finishes the controls for which the budget was too short.
+func (r *runner) finishOutOfTime(all []*controlSeries) {
 	for _, s := range all {
 		if s.isFinished {
 			continue
 		}
 		o := outOfTime()
-		if n := len(s.trials); n > 0 {
-			o.text += fmt.Sprintf(" (run %d: %s)", n, s.trials[n-1].checked.text)
+		if n := len(s.attempts); n > 0 {
+			o.text += fmt.Sprintf(" (run %d: %s)", n, s.attempts[n-1].outcome.text)
 		}
 		r.finish(s, o)
 	}
 }
 
 // finish fills in the row of a control, and keeps only the run that decides it.
-func (r *runner) finish(s *series, o outcome) {
-	deciding := len(s.trials) - 1
-	for i, t := range slices.Backward(s.trials) {
-		// A run in which nothing could be injected does not excuse a miss.
-		if o.result == report.ControlNotPossible && t.checked.result == report.ControlMissed {
-			o, deciding = t.checked, i
+func (r *runner) finish(s *controlSeries, o outcome) {
+	deciding := len(s.attempts) - 1
+	for i, t := range slices.Backward(s.attempts) {
+		// If an earlier run missed the bug, report that miss, even if the last run could inject nothing.
+		if o.result == report.ControlNotPossible && t.outcome.result == report.ControlMissed {
+			o, deciding = t.outcome, i
 		}
 	}
 	s.row.Result, s.row.Text, s.row.Advice, s.row.Ran = o.result, o.text, o.advice, time.Now()
@@ -207,7 +212,7 @@ func (r *runner) finish(s *series, o outcome) {
 		status += ": " + strings.TrimSuffix(o.text+"; "+o.advice, "; ")
 	}
 	fmt.Fprintln(r.env.Stderr, report.Printable(status))
-	for i, t := range s.trials {
+	for i, t := range s.attempts {
 		if i != deciding {
 			campaign.RemoveRun(t.res)
 		} else if s.row.Dir = t.res.Dir; t.res.Report != nil && r.out != "" {

@@ -34,23 +34,25 @@ const (
 
 // missingFsync is the control in which the disks ignore fsync, and then the power fails everywhere.
 func missingFsync() control {
-	return control{name: plant.MissingFsync, runs: 3, prepare: prepareFsync, examine: examineFsync}
+	return control{name: plant.MissingFsync, maxRuns: 3, prepare: prepareFsync, examine: examineFsync}
 }
 
-func prepareFsync(ctx context.Context, t *trial) (outcome, error) {
-	if t.user.InMemory() {
+func prepareFsync(ctx context.Context, t *attempt) (outcome, error) {
+	if t.userSpec.InMemory() {
 		return outcome{result: report.ControlNotPossible, text: "the fake runtime has no disks"}, nil
 	}
-	limit := fsyncRun << len(t.earlier)
-	// XFS keeps unsynced names as long as unsynced contents. So each disk returns to a state that it
-	// once had, from which a node can start.
+	limit := fsyncRun << len(t.earlierAttempts)
+	// The model of XFS loses unsynced directory entries together with unsynced file contents. So each
+	// disk returns to a state that it once had, from which a node can start.
 	t.setPlan(limit, powerFault, nemesis.Step{Fault: powerFault, Target: nemesis.All,
 		At: limit / 2, For: powerOffFor, Seed: t.cfg.Seed, Params: nemesis.Params{"fs": wire.XFS}})
-	if len(t.earlier) > 0 {
+	if len(t.earlierAttempts) > 0 {
 		return outcome{}, nil
 	}
+	// Before the first run, check that this machine can inject disk faults. Probe looks only at faults
+	// that were selected as a group, so ask for the whole group.
 	probe := t.cfg
-	probe.Faults, probe.TimeLimit = []string{"disk"}, time.Hour // only groups are probed
+	probe.Faults, probe.TimeLimit = []string{"disk"}, time.Hour
 	q, err := t.env.Request(probe, nil)
 	if err != nil {
 		return outcome{}, err
@@ -62,28 +64,28 @@ func prepareFsync(ctx context.Context, t *trial) (outcome, error) {
 	return t.whyNoPowerFailure(), nil
 }
 
-// whyNoPowerFailure returns the zero outcome if the user's own runs can make a majority of the
-// nodes lose unsynced data.
-func (t *trial) whyNoPowerFailure() outcome {
-	what, faults := "the night", t.userFaults()
+// whyNoPowerFailure explains why the user's own runs never make a majority of the nodes lose
+// unsynced data, and so cannot find a missing fsync. It returns the zero outcome if they can.
+func (t *attempt) whyNoPowerFailure() outcome {
+	subject, faults := "the night", t.userFaults()
 	if t.setup.Faults == nil {
-		what = "the test"
+		subject = "the test"
 	}
 	change := t.placeOf("faults") + ": add " + powerFault + ":target=all to the faults"
 	if plan := t.setup.Config.Plan; plan != "" {
 		change = plan + ": add a step with fault: " + powerFault + " and target: all"
 	}
 	o := outcome{result: report.ControlMissed}
-	switch has := slices.ContainsFunc(faults, cutsPower); {
-	case !has && slices.Contains(t.user.Capabilities.Without, powerFault):
+	switch hasPowerFault := slices.ContainsFunc(faults, cutsPower); {
+	case !hasPowerFault && slices.Contains(t.userSpec.Capabilities.Without, powerFault):
 		o.result = report.ControlAllowed
 		o.text = "the store does not promise to survive a power failure (without: " + powerFault + ")"
 	case t.dataDir() == "":
 		o.text, o.advice = "no data directory is set, so a power failure loses nothing", t.dataAdvice()
-	case !has:
-		o.text, o.advice = what+" has no power failure", change
+	case !hasPowerFault:
+		o.text, o.advice = subject+" has no power failure", change
 	case t.setup.Config.KeepMajority:
-		o.text = what + " keeps a healthy quorum, so the power never fails on all nodes"
+		o.text = subject + " keeps a healthy quorum, so the power never fails on all nodes"
 		o.advice = t.placeOf("keep-majority") + ": remove the setting"
 	case t.setup.Faults == nil && !t.cutsPowerOfMajority():
 		o.text, o.advice = "the power never fails on a majority of the nodes", change
@@ -98,42 +100,42 @@ func cutsPower(fault string) bool {
 }
 
 // cutsPowerOfMajority reports whether a power failure of the user's test may hit a majority.
-func (t *trial) cutsPowerOfMajority() bool {
-	wide := func(target nemesis.Target) bool {
-		for _, k := range t.user.Capabilities.Kinds {
+func (t *attempt) cutsPowerOfMajority() bool {
+	hitsMajority := func(target nemesis.Target) bool {
+		for _, k := range t.userSpec.Capabilities.Kinds {
 			if string(target) == "all-"+k.Name {
-				return k.Votes && len(k.Nodes) >= topology.Majority(t.user.Config.Nodes)
+				return k.Votes && len(k.Nodes) >= topology.Majority(t.userSpec.Config.Nodes)
 			}
 		}
 		return target == nemesis.All || target == nemesis.Majority ||
-			topology.Minority(t.user.Config.Nodes) == 0
+			topology.Minority(t.userSpec.Config.Nodes) == 0
 	}
-	if plan := t.user.Plan; plan != nil {
+	if plan := t.userSpec.Plan; plan != nil {
 		return slices.ContainsFunc(plan.Steps,
-			func(s nemesis.Step) bool { return cutsPower(s.Fault) && wide(s.Target) })
+			func(s nemesis.Step) bool { return cutsPower(s.Fault) && hitsMajority(s.Target) })
 	}
-	return slices.ContainsFunc(t.user.Faults, func(f nemesis.Fault) bool {
-		return cutsPower(f.Name()) && slices.ContainsFunc(f.Targets(), wide)
+	return slices.ContainsFunc(t.userSpec.Faults, func(f nemesis.Fault) bool {
+		return cutsPower(f.Name()) && slices.ContainsFunc(f.Targets(), hitsMajority)
 	})
 }
 
 // dataDir names the directories that disk faults affect, or returns "" if there are none.
-func (t *trial) dataDir() string {
-	nodes := make([]sut.Node, t.user.AllNodes())
+func (t *attempt) dataDir() string {
+	nodes := make([]sut.Node, t.userSpec.AllNodes())
 	for i := range nodes {
 		nodes[i] = sut.Node{ID: sut.NodeID(fmt.Sprint("n", i+1)), Addr: netip.IPv4Unspecified()}
 	}
 	var dirs []string
 	for _, n := range nodes {
-		if dir := t.user.System.Command(n, nodes).DataDir; dir != "" && !slices.Contains(dirs, dir) {
+		if dir := t.userSpec.System.Command(n, nodes).DataDir; dir != "" && !slices.Contains(dirs, dir) {
 			dirs = append(dirs, dir)
 		}
 	}
 	return strings.Join(dirs, " or ")
 }
 
-func (t *trial) dataAdvice() string {
-	if len(t.user.Capabilities.Kinds) > 0 {
+func (t *attempt) dataAdvice() string {
+	if len(t.userSpec.Capabilities.Kinds) > 0 {
 		return t.placeInSystem("kinds") +
 			": set node.data of each kind to the directory in which it keeps its data"
 	}
@@ -141,45 +143,46 @@ func (t *trial) dataAdvice() string {
 		": set node.data to the directory in which the store keeps its data"
 }
 
-func examineFsync(_ context.Context, t *trial) (evidence, error) {
-	var did plant.Incident
-	if err := t.readJSON(plant.IncidentFile, &did); err != nil || len(did.Nodes) == 0 {
+func examineFsync(_ context.Context, t *attempt) (injectedBug, error) {
+	var incident plant.Incident
+	if err := t.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
 		return noIncident(), err
 	}
 	o := outcome{result: report.ControlMissed, advice: t.dataAdvice()}
-	if did.Writes == 0 && did.Syncs == 0 {
+	if incident.Writes == 0 && incident.Syncs == 0 {
 		o.text = "no node wrote below " + t.dataDir() + " while clients worked"
-		return noEvidence(o), nil
+		return withFixedOutcome(o), nil
 	}
 	h, err := history.ReadFile(filepath.Join(t.res.Dir, store.HistoryFile))
 	if err != nil {
-		return evidence{}, err
+		return injectedBug{}, err
 	}
 	faults := h.Faults()
 	at := slices.IndexFunc(faults, func(f history.Fault) bool { return f.Installed })
 	switch {
 	case at < 0:
-		return noEvidence(tryAgain(undecided("the power failure did not take effect"))), nil
+		return withFixedOutcome(tryAgain(undecided("the power failure did not take effect"))), nil
 	case t.res.Verdict == check.Invalid:
 		o = undecided("the run failed, but not because writes were lost")
 	case !wroteBefore(h, faults[at].From):
 		o = undecided("no write succeeded before the power failure, so there was nothing to lose")
-	case did.Syncs == 0:
+	case incident.Syncs == 0:
 		o.text = "no node synced a file below " + t.dataDir() + ", and no checker found a lost write"
 	default:
 		o.text = fmt.Sprintf("all nodes lost their writes below %s from the last %v, but no checker "+
-			"found a lost write", t.dataDir(), (did.To - did.From).Round(time.Second))
+			"found a lost write", t.dataDir(), (incident.To - incident.From).Round(time.Second))
 		o.advice += "; if the directory is correct, choose a workload that reads its writes (" +
 			t.placeOf("workload") + ")"
 	}
-	return evidence{otherwise: tryAgain(o), concerns: func(row check.Result, f check.Finding) bool {
-		return check.KindOf(row.Checker) == check.Safety && showsLoss(f, faults[at])
-	}}, nil
+	return injectedBug{ifUnnoticed: tryAgain(o),
+		concerns: func(row check.Result, f check.Finding) bool {
+			return check.KindOf(row.Checker) == check.Safety && showsLoss(f, faults[at])
+		}}, nil
 }
 
 // wroteBefore reports whether a write had succeeded by a time.
 func wroteBefore(h *history.History, at time.Duration) bool {
-	calls, _ := h.Calls() // the run was checked
+	calls, _ := h.Calls() // the checkers have already parsed this history
 	return slices.ContainsFunc(calls, func(c history.Call) bool {
 		op := h.Invocation(&c)
 		return c.Outcome == history.Ok && c.To < at && !op.OnlyReads()

@@ -21,61 +21,66 @@ import (
 
 // crash is the control in which a node dies.
 func crash() control {
-	return control{name: plant.Crash, runs: 2, prepare: faultless, examine: examineCrash}
+	return control{name: plant.Crash, maxRuns: 2, prepare: prepareWithoutFaults, examine: examineCrash}
 }
 
 // outage is the control in which all nodes stop responding for some time.
 func outage() control {
-	return control{name: plant.Outage, runs: 2, prepare: faultless, examine: examineOutage}
+	return control{name: plant.Outage, maxRuns: 2, prepare: prepareWithoutFaults,
+		examine: examineOutage}
 }
 
-// faultless prepares a run without faults, which could excuse the incident.
-func faultless(_ context.Context, t *trial) (outcome, error) {
-	t.setPlan(plant.WorkFor(t.cfg.Control, t.user.System), "none")
+// prepareWithoutFaults prepares a run without faults. Under a fault, the checkers might accept the
+// injected crash or outage as an effect of that fault.
+func prepareWithoutFaults(_ context.Context, t *attempt) (outcome, error) {
+	t.setPlan(plant.WorkFor(t.cfg.Control, t.userSpec.System), "none")
 	return outcome{}, nil
 }
 
-// setPlan replaces the user's time limit and faults. They are the same for a slow store.
-func (t *trial) setPlan(limit time.Duration, fault string, steps ...nemesis.Step) {
+// setPlan replaces the user's time limit and faults. The new times are not scaled for a store that
+// starts slowly.
+func (t *attempt) setPlan(limit time.Duration, fault string, steps ...nemesis.Step) {
 	t.cfg.TimeLimit, t.cfg.Faults, t.cfg.Plan, t.cfg.LongFault = limit, []string{fault}, "", 0
 	t.plan, t.cfg.Paced = new(nemesis.Schedule{Steps: steps}.Number()), false
 }
 
-func examineCrash(_ context.Context, t *trial) (evidence, error) {
-	var did plant.Incident
-	if err := t.readJSON(plant.IncidentFile, &did); err != nil || len(did.Nodes) == 0 {
+func examineCrash(_ context.Context, t *attempt) (injectedBug, error) {
+	var incident plant.Incident
+	if err := t.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
 		return noIncident(), err
 	}
-	return evidence{
+	return injectedBug{
 		concerns: func(_ check.Result, f check.Finding) bool {
-			return f.Class == string(class.NodeDied) && f.Time >= did.From &&
-				slices.Contains(did.Nodes, sut.NodeID(f.Node))
+			return f.Class == string(class.NodeDied) && f.Time >= incident.From &&
+				slices.Contains(incident.Nodes, sut.NodeID(f.Node))
 		},
-		// No setting excuses an exit, so only the runtime can have missed it.
-		otherwise: tryAgain(undecided("%s was killed, but its exit was not reported", did.Nodes[0])),
+		// No setting exempts an exit, so only the runtime can have missed it.
+		ifUnnoticed: tryAgain(undecided("%s was killed, but its exit was not reported",
+			incident.Nodes[0])),
 	}, nil
 }
 
-func examineOutage(_ context.Context, t *trial) (evidence, error) {
-	var did plant.Incident
-	if err := t.readJSON(plant.IncidentFile, &did); err != nil || len(did.Nodes) == 0 {
+func examineOutage(_ context.Context, t *attempt) (injectedBug, error) {
+	var incident plant.Incident
+	if err := t.readJSON(plant.IncidentFile, &incident); err != nil || len(incident.Nodes) == 0 {
 		return noIncident(), err
 	}
 	var times timing.Saved
 	if err := t.readJSON(timing.File, &times); err != nil {
-		return evidence{}, err
+		return injectedBug{}, err
 	}
-	return evidence{
+	return injectedBug{
 		concerns: func(_ check.Result, f check.Finding) bool {
-			return f.Class == string(class.Unavailable) && f.Time < did.To && f.Until > did.From
+			return f.Class == string(class.Unavailable) && f.Time < incident.To && f.Until > incident.From
 		},
-		otherwise: t.whyOutagePassed((did.To - did.From).Round(time.Second), times.AvailabilityLimit),
+		ifUnnoticed: t.whyOutagePassed((incident.To - incident.From).Round(time.Second),
+			times.AvailabilityLimit),
 	}, nil
 }
 
 // whyOutagePassed returns the outcome of an outage that led to no finding.
-func (t *trial) whyOutagePassed(length, limit time.Duration) outcome {
-	what := fmt.Sprintf("no node responded for %v", length)
+func (t *attempt) whyOutagePassed(length, limit time.Duration) outcome {
+	description := fmt.Sprintf("no node responded for %v", length)
 	o := outcome{result: report.ControlMissed,
 		advice: t.placeOf("availability-limit") + ": remove the setting, or set it to auto"}
 	var row check.Result
@@ -86,39 +91,40 @@ func (t *trial) whyOutagePassed(length, limit time.Duration) outcome {
 	}
 	switch {
 	case limit == 0:
-		o.text = what + ", and the availability limit is off"
+		o.text = description + ", and the availability limit is off"
 	case limit >= length:
-		o.text = fmt.Sprintf("%s, and the availability limit allows %v", what, limit.Round(time.Second))
+		o.text = fmt.Sprintf("%s, and the availability limit allows %v", description,
+			limit.Round(time.Second))
 		if _, availability := settings.Limits(&t.cfg); availability.Auto {
 			o.advice = t.placeInSystem("election_timeout") +
 				": lower election_timeout, which determines the limit"
 		}
 	case row.Validity == check.Valid:
-		o.text, o.again = what+", but "+row.Summary, true
+		o.text, o.retry = description+", but "+row.Summary, true
 		o.advice = t.placeInSystem("errors") + ": a request without a response must not count as served"
 	default:
-		return tryAgain(undecided("%s, but the outage was not proved: %s", what, row.Reason))
+		return tryAgain(undecided("%s, but the outage was not proved: %s", description, row.Reason))
 	}
 	return o
 }
 
-// noIncident is the evidence of a run in which nothing was done to the nodes.
-func noIncident() evidence {
-	return noEvidence(tryAgain(undecided("the nodes exited or the run ended before the injection")))
+// noIncident describes a run that ended before anything was injected.
+func noIncident() injectedBug {
+	return withFixedOutcome(tryAgain(undecided("the nodes exited or the run ended before the injection")))
 }
 
-// noEvidence is the evidence of a run whose outcome is o, whatever was found.
-func noEvidence(o outcome) evidence {
-	return evidence{concerns: func(check.Result, check.Finding) bool { return false }, otherwise: o}
+// withFixedOutcome describes a run whose outcome is o, whatever the checkers have found.
+func withFixedOutcome(o outcome) injectedBug {
+	return injectedBug{concerns: concernsNothing, ifUnnoticed: o}
 }
 
 func tryAgain(o outcome) outcome {
-	o.again = true
+	o.retry = true
 	return o
 }
 
 // readJSON decodes a file of the run.
-func (t *trial) readJSON(name string, v any) error {
+func (t *attempt) readJSON(name string, v any) error {
 	data, err := os.ReadFile(filepath.Join(t.res.Dir, name))
 	if err != nil {
 		return err

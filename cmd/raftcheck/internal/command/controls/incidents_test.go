@@ -71,10 +71,10 @@ func TestWhyNoPowerFailure(t *testing.T) {
 		"no data directory": edit("  data: /data\n", ""),
 		"does not promise":  edit("without:", "without:\n  - disk-power"),
 	} {
-		tr := trial{setup: Setup{Config: config.Default()}}
+		tr := attempt{setup: Setup{Config: config.Default()}}
 		tr.setup.Config.Faults = []string{run.DefaultFaults}
 		change(&tr.setup)
-		if tr.user, err = run.Resolve(catalog.Catalog{}, tr.setup.Config, nil); err != nil {
+		if tr.userSpec, err = run.Resolve(catalog.Catalog{}, tr.setup.Config, nil); err != nil {
 			t.Fatal(err)
 		}
 		got := tr.whyNoPowerFailure().text

@@ -15,42 +15,44 @@ import (
 )
 
 // outcomeOfRun returns the outcome of a run. The control is noticed if a finding concerns the
-// injected bug, and neither a waiver nor a known issue excuses that finding.
-func (c control) outcomeOfRun(ctx context.Context, t *trial) (outcome, error) {
+// injected bug, and neither a waiver nor a known issue exempts that finding.
+func (c control) outcomeOfRun(ctx context.Context, t *attempt) (outcome, error) {
 	if t.res.Report == nil {
 		return outcome{}, cmp.Or(t.res.Failure, errors.New("the run was not checked"))
 	}
-	planted, err := c.examine(ctx, t)
+	bug, err := c.examine(ctx, t)
 	if err != nil {
 		return outcome{}, cmp.Or(t.res.Failure, err)
 	}
-	var excused outcome
+	var exempted outcome
 	for _, row := range t.res.Report.Properties {
 		for _, f := range row.Findings {
-			if !isBroken(row) || !planted.concerns(row, f) {
+			if !isBroken(row) || !bug.concerns(row, f) {
 				continue
 			}
-			o := t.outcomeOf(row, f)
+			o := t.outcomeOfFinding(row, f)
 			if o.result == report.ControlNoticed {
 				return o, nil
 			}
-			if excused = cmp.Or(excused, o); !strings.Contains(excused.advice, o.advice) {
-				excused.advice += "; " + o.advice
+			if exempted = cmp.Or(exempted, o); !strings.Contains(exempted.advice, o.advice) {
+				exempted.advice += "; " + o.advice
 			}
 		}
 	}
 	if t.res.Cut {
 		return outOfTime(), t.res.Failure
 	}
-	return cmp.Or(excused, planted.otherwise), t.res.Failure
+	return cmp.Or(exempted, bug.ifUnnoticed), t.res.Failure
 }
 
+// isBroken reports whether a checker found a violation, even if the promise is waived.
 func isBroken(row check.Result) bool {
 	return row.Validity == check.Invalid || row.Waived == "broken"
 }
 
-// outcomeOf returns what follows from f, a finding of row that concerns the injected bug.
-func (t *trial) outcomeOf(row check.Result, f check.Finding) outcome {
+// outcomeOfFinding returns the outcome for f, a finding of row that concerns the injected bug:
+// missed if a waiver or a known issue hides f, and otherwise noticed.
+func (t *attempt) outcomeOfFinding(row check.Result, f check.Finding) outcome {
 	found := cause.KindDisplayName(f.Class)
 	if f.Node != "" {
 		found += " on " + f.Node
@@ -58,7 +60,7 @@ func (t *trial) outcomeOf(row check.Result, f check.Finding) outcome {
 	found += " [" + row.Checker + "]"
 	if row.Waived != "" {
 		name := row.Checker
-		if !slices.Contains(t.user.Promises.Waive, name) {
+		if !slices.Contains(t.userSpec.Promises.Waive, name) {
 			name = string(check.KindOf(name))
 		}
 		place := t.placeOf("waive")
@@ -74,8 +76,8 @@ func (t *trial) outcomeOf(row check.Result, f check.Finding) outcome {
 			text:   fmt.Sprintf("the known issue %q hides the finding: %s", name, found),
 			advice: fmt.Sprintf("%s: narrow the entry %q, or remove it", place, name)}
 	}
-	if len(t.earlier) > 0 {
-		found += fmt.Sprintf(", in run %d", len(t.earlier)+1)
+	if len(t.earlierAttempts) > 0 {
+		found += fmt.Sprintf(", in run %d", len(t.earlierAttempts)+1)
 	}
 	if t.cfg.Workload != t.setup.Config.Workload {
 		found += ", with the workload " + t.cfg.Workload
@@ -84,18 +86,18 @@ func (t *trial) outcomeOf(row check.Result, f check.Finding) outcome {
 }
 
 // placeOf returns the "file:line" at which the user has set a flag, or else the flag itself.
-func (t *trial) placeOf(flag string) string {
+func (t *attempt) placeOf(flag string) string {
 	return cmp.Or(t.setup.Places[flag].Position(), "--"+flag)
 }
 
 // placeInSystem returns the "file:line" of a key of the system file, or else the system's name.
-func (t *trial) placeInSystem(key string) string {
-	return cmp.Or(t.systemDocument().At(key).Position(), "the options of "+t.user.System.Name())
+func (t *attempt) placeInSystem(key string) string {
+	return cmp.Or(t.systemDocument().At(key).Position(), "the options of "+t.userSpec.System.Name())
 }
 
 // systemDocument returns the file of the system, which is empty for a system with an adapter.
-func (t *trial) systemDocument() (file document.Value) {
-	if cfg := t.user.Config; cfg.SystemSpec != "" {
+func (t *attempt) systemDocument() (file document.Value) {
+	if cfg := t.userSpec.Config; cfg.SystemSpec != "" {
 		file, _ = document.Parse(t.setup.Config.System, cfg.SystemSpec) // Resolve has parsed it
 	}
 	return file

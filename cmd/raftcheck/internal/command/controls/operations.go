@@ -17,33 +17,35 @@ import (
 )
 
 const (
-	// opsRuns bounds the runs of a control of operations. If each planted operation leaves evidence
-	// one time in three, all runs miss it less than once in 100,000 times.
-	opsRuns = 3
-	// opsWork is how long clients work in the first run, unless their rate is low.
-	opsWork = 6 * time.Second
-	// timePerFault is the work that a run needs for each kind of fault.
+	// maxOpsRuns bounds the runs of a control that makes client operations misbehave. If each such
+	// operation leaves evidence one time in three, the chance that all runs miss the bug is below 1 in
+	// 100,000.
+	maxOpsRuns = 3
+	// firstOpsRunTime is how long clients work in the first run, unless their rate is low.
+	firstOpsRunTime = 6 * time.Second
+	// timePerFault is the time that a run needs for each kind of fault.
 	timePerFault = 3 * time.Second
 )
 
-// onOperations returns a control that [plant.Wrap] injects.
-func onOperations(name string, examine func(*opsRun, context.Context) evidence) control {
-	return control{name: name, runs: opsRuns, prepare: prepareOperations,
-		examine: func(ctx context.Context, t *trial) (evidence, error) {
+// operationControl returns a control that [plant.Wrap] injects.
+func operationControl(name string, examine func(*opsRun, context.Context) injectedBug) control {
+	return control{name: name, maxRuns: maxOpsRuns, prepare: prepareOperations,
+		examine: func(ctx context.Context, t *attempt) (injectedBug, error) {
 			r, err := readOpsRun(t)
 			if err != nil {
-				return evidence{}, fmt.Errorf("read the injected operations: %w", err)
+				return injectedBug{}, fmt.Errorf("read the injected operations: %w", err)
 			}
 			return examine(r, ctx), nil
 		}}
 }
 
-// prepareOperations shortens the user's run. Each further run is twice as long, but none is longer
-// than the user's own, and it has the next workload of the night.
-func prepareOperations(_ context.Context, t *trial) (outcome, error) {
-	cfg, n := &t.cfg, len(t.earlier)
-	enough := time.Duration(2 * plant.MaxOps * plant.Rarity / cfg.Rate * float64(time.Second))
-	cfg.TimeLimit = min(cfg.TimeLimit, max(opsWork<<n, enough))
+// prepareOperations shortens the user's run. Each further run has the next workload of the night
+// and is twice as long, up to the user's own time limit.
+func prepareOperations(_ context.Context, t *attempt) (outcome, error) {
+	cfg, n := &t.cfg, len(t.earlierAttempts)
+	// At a low rate, allow twice the time in which plant.MaxOps operations are expected to misbehave.
+	timeForInjections := time.Duration(2 * plant.MaxOps * plant.Rarity / cfg.Rate * float64(time.Second))
+	cfg.TimeLimit = min(cfg.TimeLimit, max(firstOpsRunTime<<n, timeForInjections))
 	names := t.nightWorkloads()
 	cfg.Workload = names[n%len(names)]
 	cfg.Faults = t.lightFaults(int(cfg.TimeLimit / timePerFault))
@@ -55,18 +57,20 @@ func prepareOperations(_ context.Context, t *trial) (outcome, error) {
 }
 
 // postponesFaults reports whether this run leaves the user's faults to a later run, since one
-// failover would take longer than the rest of the control. Only refusals may need a fault to show.
-func (t *trial) postponesFaults() bool {
-	runs := opsRuns - 1
+// failover would take longer than the rest of the control. The control for refused writes gets
+// faults from its second run on, since a healthy store may refuse nothing. The other controls get
+// them only in their last run.
+func (t *attempt) postponesFaults() bool {
+	runs := maxOpsRuns - 1
 	if t.cfg.Control == plant.RefusedButDone {
 		runs = 1
 	}
-	return t.user.Capabilities.ElectionTimeout > timePerFault && len(t.earlier) < runs
+	return t.userSpec.Capabilities.ElectionTimeout > timePerFault && len(t.earlierAttempts) < runs
 }
 
 // nightWorkloads returns the user's workload, and those of the night that the system can run. The
 // general workloads come first, since every bug can be injected into them.
-func (t *trial) nightWorkloads() []string {
+func (t *attempt) nightWorkloads() []string {
 	cfg := t.setup.Config
 	names := []string{cfg.Workload}
 	for _, name := range append([]string{"mixed", "register", "counter"}, t.setup.Workloads...) {
@@ -87,18 +91,18 @@ func (t *trial) nightWorkloads() []string {
 }
 
 // userFaults returns the kinds of fault of the user's night or test.
-func (t *trial) userFaults() (names []string) {
+func (t *attempt) userFaults() (names []string) {
 	if t.setup.Faults != nil {
 		return t.setup.Faults
 	}
-	for _, f := range t.user.Faults {
+	for _, f := range t.userSpec.Faults {
 		names = append(names, f.Name())
 	}
 	return names
 }
 
 // lightFaults returns at most n of the user's faults, from which a cluster recovers quickly.
-func (t *trial) lightFaults(n int) (names []string) {
+func (t *attempt) lightFaults(n int) (names []string) {
 	used := t.userFaults()
 	for _, name := range []string{
 		faultname.PartitionLeader, faultname.Kill, faultname.PartitionHalves, faultname.Pause,
@@ -118,28 +122,28 @@ func (t *trial) lightFaults(n int) (names []string) {
 	return names
 }
 
-// opsRun is a run in which operations were to misbehave.
+// opsRun is a finished run of a control that makes client operations misbehave.
 type opsRun struct {
-	*trial
+	*attempt
 	workload workloads.Workload
 	history  *history.History
 	calls    []history.Call
-	planted  []plantedCall
+	injected []injectedCall
 }
 
-// plantedCall is an operation that has misbehaved, with the keys that it has used.
-type plantedCall struct {
+// injectedCall is an operation that has misbehaved, with the keys that it has used.
+type injectedCall struct {
 	begin, end history.Op
 	keys       []string
 }
 
-func readOpsRun(t *trial) (*opsRun, error) {
+func readOpsRun(t *attempt) (*opsRun, error) {
 	var ops []plant.Op
 	err := t.readJSON(plant.OpsFile, &ops)
 	if err != nil {
 		return nil, err
 	}
-	r := &opsRun{trial: t}
+	r := &opsRun{attempt: t}
 	if r.history, err = history.ReadFile(filepath.Join(t.res.Dir, store.HistoryFile)); err != nil {
 		return nil, err
 	}
@@ -153,7 +157,7 @@ func readOpsRun(t *trial) (*opsRun, error) {
 		begin, end := r.history.Invocation(&r.calls[i]), r.history.Completion(&r.calls[i])
 		if slices.Contains(ops,
 			plant.Op{Process: begin.Process, Time: begin.Time, F: begin.F, Key: begin.Key}) {
-			r.planted = append(r.planted, plantedCall{begin, end, keysOf(r.workload, begin, end)})
+			r.injected = append(r.injected, injectedCall{begin, end, keysOf(r.workload, begin, end)})
 		}
 	}
 	return r, nil
@@ -171,13 +175,14 @@ func keysOf(w workloads.Workload, begin, end history.Op) []string {
 	return keys
 }
 
-// concerns reports whether a violation of safety has a planted operation in its proof, or is about
-// the key of such an operation and was not proven before it.
+// concerns reports whether f is a violation of safety that an injected operation may have caused.
+// Either the operation is part of the proof of f, or f is about one of its keys and the proof does
+// not end before the operation began.
 func (r *opsRun) concerns(row check.Result, f check.Finding) bool {
 	if kind := check.KindOf(row.Checker); kind == check.Liveness || kind == check.Conduct {
 		return false
 	}
-	return slices.ContainsFunc(r.planted, func(p plantedCall) bool {
+	return slices.ContainsFunc(r.injected, func(p injectedCall) bool {
 		return slices.Contains(f.Ops, p.begin.Index) || slices.Contains(f.Ops, p.end.Index) ||
 			f.Key != "" && slices.Contains(p.keys, f.Key) &&
 				(len(f.Ops) == 0 || slices.Max(f.Ops) > p.begin.Index)

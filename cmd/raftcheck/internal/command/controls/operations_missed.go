@@ -15,24 +15,28 @@ import (
 	"github.com/raftcheck/raftcheck/workloads"
 )
 
-func (r *opsRun) lostWrite(context.Context) evidence {
-	return evidence{r.concerns, r.unnoticed("write whose response can be faked without the store")}
+// examineLostWrite examines a run in which some acknowledged writes never reached the store.
+func (r *opsRun) examineLostWrite(context.Context) injectedBug {
+	return injectedBug{r.concerns,
+		r.whyUnnoticed("write whose response can be faked without the store")}
 }
 
-func (r *opsRun) staleRead(ctx context.Context) evidence {
-	reads, level := r.user.Promises.Reads, txn.Consistency(r.user.Promises.Consistency)
+// examineStaleRead examines a run in which some reads returned old values. The result is "allowed"
+// if the store declares that its reads may be stale.
+func (r *opsRun) examineStaleRead(ctx context.Context) injectedBug {
+	reads, level := r.userSpec.Promises.Reads, txn.Consistency(r.userSpec.Promises.Consistency)
 	switch r.workload.(type) {
 	case workloads.Append, workloads.Bank:
 		if !level.IsStrict() {
-			return evidence{concernsNothing, outcome{result: report.ControlAllowed,
+			return injectedBug{concernsNothing, outcome{result: report.ControlAllowed,
 				text: fmt.Sprintf("transactions are declared %s, so the reads of the workload %s may be "+
 					"stale", level, r.workload.Name()),
 				advice: "set consistency to strict-serializable if the store promises that",
-				again:  !reads.MayBeStale() && len(r.earlier)+1 < len(r.nightWorkloads())}}
+				retry:  !reads.MayBeStale() && len(r.earlierAttempts)+1 < len(r.nightWorkloads())}}
 		}
 	}
 	if !reads.MayBeStale() {
-		return evidence{r.concerns, r.unnoticed("read whose result changes")}
+		return injectedBug{r.concerns, r.whyUnnoticed("read whose result changes")}
 	}
 	place := r.placeOf("reads")
 	if r.setup.Config.Reads == "" {
@@ -50,18 +54,18 @@ func (r *opsRun) staleRead(ctx context.Context) evidence {
 		o.text += "; the real reads of this run were not linearizable either"
 	default:
 	}
-	// Sequential reads forbid a few stale responses. Finding the forbidden ones says nothing about
-	// other stale reads.
-	return evidence{concernsNothing, o}
+	// No finding counts as noticing the bug. Even sequential reads forbid a few stale responses, but
+	// finding these does not show that the setup would find stale reads in general.
+	return injectedBug{concernsNothing, o}
 }
 
 func concernsNothing(check.Result, check.Finding) bool { return false }
 
-// checkRealReads checks the history without the planted reads, as if reads were linearizable.
+// checkRealReads checks the history without the injected reads, as if reads were linearizable.
 func (r *opsRun) checkRealReads(ctx context.Context) check.Validity {
 	h, err := r.history.Part(func(begin *history.Op) bool {
-		return !slices.ContainsFunc(r.planted,
-			func(p plantedCall) bool { return p.begin.Index == begin.Index })
+		return !slices.ContainsFunc(r.injected,
+			func(p injectedCall) bool { return p.begin.Index == begin.Index })
 	})
 	if err != nil {
 		return check.Unknown
@@ -73,71 +77,72 @@ func (r *opsRun) checkRealReads(ctx context.Context) check.Validity {
 	return check.Judge(ctx, in, workloads.CheckersFor(r.workload, sut.Linearizable)).Validity
 }
 
-func (r *opsRun) appliedTwice(context.Context) evidence {
-	o := r.unnoticed("write that the store would apply again")
-	onlyOverwrites := !slices.ContainsFunc(r.planted, func(p plantedCall) bool {
+// examineAppliedTwice examines a run in which some writes were applied a second time.
+func (r *opsRun) examineAppliedTwice(context.Context) injectedBug {
+	o := r.whyUnnoticed("write that the store would apply again")
+	onlyOverwrites := !slices.ContainsFunc(r.injected, func(p injectedCall) bool {
 		addsElement := p.begin.F == "add" && len(p.begin.Value) > 0
 		return p.begin.F != "write" && p.begin.F != "delete" && !addsElement
 	})
-	switch reads := r.user.Promises.Reads; {
-	case len(r.planted) == 0 || o.result != report.ControlMissed:
+	switch reads := r.userSpec.Promises.Reads; {
+	case len(r.injected) == 0 || o.result != report.ControlMissed:
 	case r.workload.Name() == workloads.Set{}.Name():
 		o = r.impossible("adding an element to a set twice changes nothing")
 	case reads.MayBeStale() && onlyOverwrites:
 		o = r.impossible(fmt.Sprintf("a duplicated write only restores an old value, which %s reads "+
 			"may return anyway", reads))
-		o.again = o.again || !r.user.Capabilities.Lacks("cas") // which may find the old value
+		o.retry = o.retry || !r.userSpec.Capabilities.Lacks("cas") // a cas may reveal the old value
 	}
-	return evidence{r.concerns, o}
+	return injectedBug{r.concerns, o}
 }
 
 // impossible returns the outcome for a bug that this workload cannot show. Another workload may
 // show it.
 func (r *opsRun) impossible(why string) outcome {
 	return outcome{result: report.ControlNotPossible, text: why,
-		again: len(r.earlier)+1 < len(r.nightWorkloads())}
+		retry: len(r.earlierAttempts)+1 < len(r.nightWorkloads())}
 }
 
-// unnoticed says why no finding concerns the planted operations. needed describes the operation
+// whyUnnoticed says why no finding concerns the injected operations. needed describes the operation
 // that the control requires.
-func (r *opsRun) unnoticed(needed string) outcome {
-	o := outcome{result: report.ControlMissed, again: true}
+func (r *opsRun) whyUnnoticed(needed string) outcome {
+	o := outcome{result: report.ControlMissed, retry: true}
 	reads, writes := r.successes()
-	unsure := r.safetyRow(func(row check.Result) bool {
+	undecidedRow := r.safetyRow(func(row check.Result) bool {
 		return row.Validity == check.Unknown || row.Waived == "undecided"
 	})
-	few := len(r.planted) < plant.MaxOps/2
+	fewInjected := len(r.injected) < plant.MaxOps/2
 	switch broken := r.safetyRow(isBroken); {
 	case broken != nil:
 		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the run broke a promise for another "+
 			"reason, which may hide the injected bug: %s [%s]",
 			phrase.FirstLine(broken.Reason), broken.Checker)
-	case few && reads+writes < plant.MaxOps*plant.Rarity:
+	case fewInjected && reads+writes < plant.MaxOps*plant.Rarity:
 		o.text = fmt.Sprintf("too few operations for a rare bug: %d succeeded in %v, and the "+
 			"injected bug affected %d",
-			reads+writes, r.cfg.TimeLimit, len(r.planted))
+			reads+writes, r.cfg.TimeLimit, len(r.injected))
 		o.advice = fmt.Sprintf("%s: raise the rate; or %s: raise the time limit",
 			r.placeOf("rate"), r.placeOf("time-limit"))
-	case few && min(reads, writes) < plant.Rarity && (r.cfg.Load.Reads != 0 || writes == 0):
+	case fewInjected && min(reads, writes) < plant.Rarity && (r.cfg.Load.Reads != 0 || writes == 0):
 		o.text = fmt.Sprintf("too few reads or writes succeeded (reads: %d, writes: %d)", reads, writes)
 		o.advice = r.loadAdvice()
-	case len(r.planted) == 0 && r.cfg.Load.Keys > writes:
+	case len(r.injected) == 0 && r.cfg.Load.Keys > writes:
 		o.text, o.advice = "there are so many keys that none is used often enough", r.loadAdvice()
-	case len(r.planted) == 0:
+	case len(r.injected) == 0:
 		return r.impossible(fmt.Sprintf("the workload %s has no %s", r.workload.Name(), needed))
-	case unsure != nil:
+	case undecidedRow != nil:
 		o.result, o.text = report.ControlUndecided, fmt.Sprintf("the checker %s did not decide: %s",
-			unsure.Checker, phrase.FirstLine(unsure.Reason))
+			undecidedRow.Checker, phrase.FirstLine(undecidedRow.Reason))
 	default:
 		o.text = fmt.Sprintf("the workload %s left no evidence of the injected bug: in run %d, the "+
 			"bug affected %d operations, and later writes overwrote the keys of %d of them",
-			r.workload.Name(), len(r.earlier)+1, len(r.planted), r.overwritten())
+			r.workload.Name(), len(r.earlierAttempts)+1, len(r.injected), r.countOverwritten())
 		o.advice = r.loadAdvice()
 	}
 	return o
 }
 
-// safetyRow returns the first promise of safety that matches, or nil.
+// safetyRow returns the first result of a safety checker that matches, or nil.
 func (r *opsRun) safetyRow(matches func(check.Result) bool) *check.Result {
 	for _, row := range r.res.Report.Properties {
 		if row.Kind == check.Safety && matches(row) {
@@ -161,9 +166,9 @@ func (r *opsRun) successes() (reads, writes int) {
 	return reads, writes
 }
 
-// overwritten counts the planted operations whose key was written later.
-func (r *opsRun) overwritten() (n int) {
-	for _, p := range r.planted {
+// countOverwritten counts the injected operations whose key was written later.
+func (r *opsRun) countOverwritten() (n int) {
+	for _, p := range r.injected {
 		if slices.ContainsFunc(r.calls, func(c history.Call) bool {
 			op := r.history.Invocation(&c)
 			return c.Outcome == history.Ok && op.Index > p.end.Index && op.Key == p.begin.Key &&

@@ -123,7 +123,7 @@ func TestABroadKnownIssueIsNamedAndNotCounted(t *testing.T) {
 }
 
 func TestABugOfTheStoreDoesNotCountForAnOperation(t *testing.T) {
-	r := &opsRun{planted: []plantedCall{
+	r := &opsRun{injected: []injectedCall{
 		{history.Op{Index: 10}, history.Op{Index: 12}, []string{"k1"}},
 	}}
 	for _, c := range []struct {
@@ -156,9 +156,9 @@ func TestASlowStoreGetsFaultsOnlyInLaterRuns(t *testing.T) {
 		{plant.RefusedButDone, 20 * time.Second, 0, false},
 		{plant.RefusedButDone, 20 * time.Second, 1, true},
 	} {
-		tr := &trial{setup: Setup{Config: config.Default(), Faults: []string{"kill"}},
-			cfg: config.Default(), earlier: make([]*trial, c.earlier)}
-		tr.cfg.Control, tr.user.Capabilities.ElectionTimeout = c.control, c.election
+		tr := &attempt{setup: Setup{Config: config.Default(), Faults: []string{"kill"}},
+			cfg: config.Default(), earlierAttempts: make([]*attempt, c.earlier)}
+		tr.cfg.Control, tr.userSpec.Capabilities.ElectionTimeout = c.control, c.election
 		_, err := prepareOperations(t.Context(), tr)
 		if err != nil || (tr.cfg.Faults[0] == "kill") != c.faults {
 			t.Errorf("%+v: got the faults %v, %v", c, tr.cfg.Faults, err)

@@ -16,22 +16,24 @@ import (
 var (
 	// storeResponse matches the errors that are responses from a store or a client program.
 	storeResponse = regexp.MustCompile(`\b(status|code) -?\d+: |\berror [0-9A-Z]{4,5}: `)
-	// indefinite matches responses that leave open whether a write will happen.
-	indefinite = regexp.MustCompile(`(?i)time.?out|timed out|deadline|unknown|indetermin|ambiguous|` +
+	// ambiguousResponse matches responses that leave open whether a write will happen.
+	ambiguousResponse = regexp.MustCompile(`(?i)time.?out|timed out|deadline|unknown|indetermin|ambiguous|` +
 		`cancel|lost|changed|status 50[24]`)
-	// refusing matches responses that explicitly refuse a write.
-	refusing = regexp.MustCompile(`(?i)\bnot?.?(the )?leader|refus|reject|read.?only`)
+	// refusalResponse matches responses that explicitly refuse a write.
+	refusalResponse = regexp.MustCompile(`(?i)\bnot?.?(the )?leader|refus|reject|read.?only`)
 )
 
 // ReadsLikeRefusal reports whether a response seems to say that its request had no effect. Only the
 // store's maintainer knows whether that is so.
 func ReadsLikeRefusal(response string) bool {
-	return !indefinite.MatchString(response) && refusing.MatchString(response)
+	return !ambiguousResponse.MatchString(response) && refusalResponse.MatchString(response)
 }
 
-// refusedButDone counts the planted refusals only if a real refusal would count as a failure too.
-func (r *opsRun) refusedButDone(context.Context) evidence {
-	cfg := r.user.Config
+// examineRefusedButDone examines a run in which some writes took effect but were reported as
+// refused. The injected refusals bypass the error rules of the system file. So a finding counts
+// only if those rules would also treat a real refusal as a definite failure, and not as unknown.
+func (r *opsRun) examineRefusedButDone(context.Context) injectedBug {
+	cfg := r.userSpec.Config
 	cfg.System = r.setup.Config.System
 	rules := plant.RefusalRulesOf(cfg)
 	failed, unknown := r.errorsOfWrites()
@@ -42,25 +44,25 @@ func (r *opsRun) refusedButDone(context.Context) evidence {
 	case cfg.SystemSpec != "" && rules.CanFail && !failed && r.postponesFaults():
 		o = tryAgain(undecided("no write failed in a run without faults"))
 	case cfg.SystemSpec == "" || rules.CanFail && (failed || refusal < 0):
-		return evidence{r.concerns, r.unnoticed("write that changes the store")}
+		return injectedBug{r.concerns, r.whyUnnoticed("write that changes the store")}
 	case rules.CatchAll != "":
 		o.text = "a rule maps every error to \"unknown\", so a refused write never counts as failed"
 		o.advice = rules.CatchAll + fix + ", and remove this rule"
 	case refusal >= 0:
 		o.text = "a refused write never counts as failed: every error response to a write is treated " +
 			"as \"unknown\", even " + phrase.FirstLine(unknown[refusal])
-		o.advice, o.again = r.placeOfRules()+fix, rules.CanFail
+		o.advice, o.retry = r.placeOfRules()+fix, rules.CanFail
 		if r.systemDocument().At("program").IsMap() {
 			o.advice = r.placeInSystem("program") +
 				`: make the program report refusals with "definite": true`
 		}
 	default:
-		o.result, o.again = report.ControlNotPossible, len(r.earlier) == 0
+		o.result, o.retry = report.ControlNotPossible, len(r.earlierAttempts) == 0
 		o.text = `the store seems to have no definite refusals: no rule for put says "is: fail", ` +
 			"and no response to a write looks like a refusal"
 		o.advice = r.placeOfRules() + fix + ", if there are any"
 	}
-	return evidence{concernsNothing, o}
+	return injectedBug{concernsNothing, o}
 }
 
 // placeOfRules returns where the system file says what the errors of writes mean.
@@ -80,7 +82,8 @@ func (r *opsRun) errorsOfWrites() (failed bool, unknown []string) {
 		case c.Outcome == history.Info:
 			unknown = append(unknown, end.Error)
 		case r.workload.Name() != "mixed" || end.F == "write" && strings.HasPrefix(end.Key, "k"):
-			// The other writes of mixed may fail in a request that prepares them, whatever the rules say.
+			// In the workload mixed, only writes of registers (keys k...) count. Its other writes may fail
+			// in a request that prepares them, whatever the rules say.
 			failed = true
 		}
 	}

@@ -28,11 +28,11 @@ func TestRulesAreBlamedOnlyIfTheyHideRefusals(t *testing.T) {
 			report.ControlNotPossible, "s.yaml:1:"},
 	} {
 		cfg := config.Config{System: "s.yaml", SystemSpec: put + c.rules}
-		r := &opsRun{workload: workloads.Register{}, trial: &trial{
-			setup: Setup{Config: cfg}, user: run.Spec{Config: cfg, System: fake.New(fake.Behaviour{})},
+		r := &opsRun{workload: workloads.Register{}, attempt: &attempt{
+			setup: Setup{Config: cfg}, userSpec: run.Spec{Config: cfg, System: fake.New(fake.Behaviour{})},
 		}}
 		r.history, r.calls = unknownWrite(t, c.response)
-		got := r.refusedButDone(t.Context()).otherwise
+		got := r.examineRefusedButDone(t.Context()).ifUnnoticed
 		if got.result != c.result || !strings.HasPrefix(got.advice, c.place) {
 			t.Errorf("%s: got %+v, want %s at %s", c.name, got, c.result, c.place)
 		}

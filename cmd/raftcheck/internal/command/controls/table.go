@@ -13,59 +13,61 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// control is one kind of misbehaviour.
+// control is a positive control: a bug that is injected on purpose, to see whether the user's setup
+// notices it.
 type control struct {
 	name string
-	// runs is the largest number of runs; 0 means 1.
-	runs int
+	// maxRuns is the largest number of runs; 0 means 1.
+	maxRuns int
 	// prepare sets the settings and the plan of a run. It returns the zero outcome, or the outcome of
 	// the control if that needs no run.
-	prepare func(ctx context.Context, t *trial) (outcome, error)
+	prepare func(ctx context.Context, t *attempt) (outcome, error)
 	// examine reads what was injected into a checked run.
-	examine func(ctx context.Context, t *trial) (evidence, error)
+	examine func(ctx context.Context, t *attempt) (injectedBug, error)
 }
 
-// table returns all controls, in the order of their rows.
-func table() []control {
+// allControls returns all controls, in the order of their rows.
+func allControls() []control {
 	return []control{
-		onOperations(plant.LostWrite, (*opsRun).lostWrite),
-		onOperations(plant.StaleRead, (*opsRun).staleRead),
-		onOperations(plant.RefusedButDone, (*opsRun).refusedButDone),
-		onOperations(plant.AppliedTwice, (*opsRun).appliedTwice),
+		operationControl(plant.LostWrite, (*opsRun).examineLostWrite),
+		operationControl(plant.StaleRead, (*opsRun).examineStaleRead),
+		operationControl(plant.RefusedButDone, (*opsRun).examineRefusedButDone),
+		operationControl(plant.AppliedTwice, (*opsRun).examineAppliedTwice),
 		missingFsync(), crash(), outage()}
 }
 
-// trial is one run of a control.
-type trial struct {
+// attempt is one run of a control.
+type attempt struct {
 	env   run.Env
 	setup Setup
-	// user is what the user's settings mean.
-	user run.Spec
-	// earlier are the runs of the control before this one.
-	earlier []*trial
+	// userSpec has the user's settings, resolved to a system, a workload and faults.
+	userSpec run.Spec
+	// earlierAttempts are the runs of the control before this one.
+	earlierAttempts []*attempt
 	// cfg and plan describe the run. cfg begins as the user's settings, with the name of the control,
 	// a seed and the store of the controls. If plan is nil, it is chosen at random.
 	cfg  config.Config
 	plan *nemesis.Schedule
-	// res is set once the run has ended, and checked is set once the run has been examined.
+	// res is set once the run has ended, and outcome once the run has been examined.
 	res     run.Result
-	checked outcome
+	outcome outcome
 }
 
-// evidence describes the bug that was injected into a run.
-type evidence struct {
+// injectedBug describes the bug that was injected into a run.
+type injectedBug struct {
 	// concerns reports whether f, a finding of row, concerns the injected bug.
 	concerns func(row check.Result, f check.Finding) bool
-	// otherwise is the outcome if no finding does.
-	otherwise outcome
+	// ifUnnoticed is the outcome if no finding concerns the bug.
+	ifUnnoticed outcome
 }
 
-// outcome is the result of a control, its finding, reason or cause, and the line to change.
+// outcome is the result of a control, with its explanation.
 type outcome struct {
-	result       report.ControlResult
+	result report.ControlResult
+	// text names the finding, or says why there is none. advice says which setting to change.
 	text, advice string
-	// again says that another run may have a better result.
-	again bool
+	// retry says that another run may have a better result.
+	retry bool
 }
 
 func undecided(format string, args ...any) outcome {

@@ -20,7 +20,7 @@ func (t *SystemCheck) WriteAdvice(w io.Writer) {
 	}
 }
 
-// statusAndBody matches the answer to a request of a system file.
+// statusAndBody matches the response to a request of a system file.
 var statusAndBody = regexp.MustCompile(`(?s)^(-?\d+) (.+)`)
 
 // adviceOn returns the change to the system file that an exchange suggests, or "".

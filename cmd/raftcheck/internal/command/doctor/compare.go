@@ -16,16 +16,18 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
-// comparison compares the nodes of one kind with the system file.
+// comparison compares what the nodes of one kind did with what the system file says about them:
+// their IDs, data directories and ports.
 type comparison struct {
 	kind  topology.Kind[sut.NodeID] // without a name if the file has no kinds
 	nodes []node
 	// keys is the path of the kind in the file, and section is the value at that path.
-	keys          []string
-	section, file document.Value
+	keys    []string
+	section document.Value
+	file    document.Value // the whole system file
 
-	remarks []string
-	edits   []edit
+	remarks []string // sentences for the user
+	edits   []edit   // suggested corrections of the file
 }
 
 // bootResult is how the boot of a cluster ended.
@@ -53,29 +55,30 @@ func compare(
 			c.keys, c.section = []string{"kinds", strconv.Itoa(i)}, sections[i]
 		}
 		order := c.compareIDs()
-		if boot != nodesExited { // or else the store may have written only its configuration
-			c.correct(order, c.compareData, "node", "data")
+		if boot != nodesExited { // nodes that exited may have written only their configuration
+			c.suggestEdit(order, c.compareData, "node", "data")
 		}
-		c.correct(order, func(i int) (string, string) { return c.comparePort(i, boot) }, "port")
+		c.suggestEdit(order, func(i int) (string, string) { return c.comparePort(i, boot) }, "port")
 		all = append(all, c)
 	}
 	return all
 }
 
-func (c *comparison) remark(format string, args ...any) {
+func (c *comparison) addRemark(format string, args ...any) {
 	if text := fmt.Sprintf(format, args...); !slices.Contains(c.remarks, text) {
 		c.remarks = append(c.remarks, text)
 	}
 }
 
-// correct adds an edit of a key that has a value for each node, if a value is wrong or must move
-// with its node. order has the indexes of the nodes in their right order.
-func (c *comparison) correct(order []int, values func(i int) (has, want string), keys ...string) {
-	has, want := make([]string, len(order)), make([]string, len(order))
+// suggestEdit adds an edit for a key that has a value for each node, if a value is wrong or the
+// nodes must be reordered. order has the indexes of the nodes in their right order. values returns
+// the current and the right value for node i, and keys is the path of the key within the kind.
+func (c *comparison) suggestEdit(order []int, values func(i int) (current, want string), keys ...string) {
+	current, want := make([]string, len(order)), make([]string, len(order))
 	for to, from := range order {
-		has[from], want[to] = values(from)
+		current[from], want[to] = values(from)
 	}
-	if slices.Equal(has, want) || slices.Contains(want, "") {
+	if slices.Equal(current, want) || slices.Contains(want, "") {
 		return
 	}
 	value := yamlList(want)
@@ -85,13 +88,15 @@ func (c *comparison) correct(order []int, values func(i int) (has, want string),
 	c.edits = append(c.edits, edit{slices.Concat(c.keys, keys), value})
 }
 
-// compareIDs returns the indexes of the nodes in the order of the store's IDs. It keeps the order
-// unless the store uses raftcheck's IDs, and another order of services would make both agree.
+// compareIDs returns the indexes of the nodes in the order that the file should have. That is the
+// current order, unless the store also calls its nodes n1, n2 and so on, and reordering the Compose
+// services would give each node the same ID in the store and in raftcheck. In that case it adds an
+// edit too.
 func (c *comparison) compareIDs() []int {
-	var same, order []int
+	var unchanged, order []int
 	var services []string
 	for i, n := range c.nodes {
-		same = append(same, i)
+		unchanged = append(unchanged, i)
 		j := slices.IndexFunc(c.nodes, func(m node) bool { return m.storeID == string(n.ID) })
 		if j >= 0 {
 			order = append(order, j)
@@ -99,12 +104,12 @@ func (c *comparison) compareIDs() []int {
 				services = append(services, s)
 			}
 			if j != i {
-				c.remark("The store numbers its nodes in a different order than raftcheck does.")
+				c.addRemark("The store numbers its nodes in a different order than raftcheck does.")
 			}
 		}
 	}
-	if len(services) < len(same) || slices.Equal(order, same) {
-		return same
+	if len(services) < len(unchanged) || slices.Equal(order, unchanged) {
+		return unchanged
 	}
 	keys := []string{"compose", "nodes"}
 	if c.keys != nil {
@@ -114,52 +119,55 @@ func (c *comparison) compareIDs() []int {
 	return order
 }
 
-// noData matches the directories that by convention have no data.
-var noData = regexp.MustCompile(
+// nonDataDir matches the directories that by convention have no data.
+var nonDataDir = regexp.MustCompile(
 	`^/(etc|run|var/(run|log|cache))(/|$)|/(logs|conf|config|\.\w+|__pycache__|hsperfdata_\w*)(/|$)`)
 
 // compareData returns the data directory of a node, and the directory that it should have.
-func (c *comparison) compareData(i int) (has, want string) {
+func (c *comparison) compareData(i int) (current, want string) {
 	n := c.nodes[i]
+	// inside is the configured data directory. outside is the most likely other place for data: the
+	// largest directory, preferably one that is not shared.
 	var inside, outside footprint.Directory
 	for _, d := range n.Written {
 		switch {
-		case d.Path == path.Clean(n.data):
+		case d.Path == path.Clean(n.dataDir):
 			inside = d
-		case noData.MatchString(d.Path):
+		case nonDataDir.MatchString(d.Path):
 		case outside.Files == 0, outside.Shared && !d.Shared,
 			outside.Shared == d.Shared && d.Bytes > outside.Bytes:
 			outside = d
 		}
 	}
 	neverSynced := n.syncs != nil && *n.syncs == 0
+	dataIsElsewhere := neverSynced && outside.Files > 0 && nonDataDir.MatchString(n.dataDir)
 	switch {
-	case inside.Files > 0 && (!neverSynced || outside.Files == 0 || !noData.MatchString(n.data)):
+	case inside.Files > 0 && !dataIsElsewhere:
 		if neverSynced {
-			c.remark("No file in %s was synced, so a power failure may lose them all.", n.data)
+			c.addRemark("No file in %s was synced, so a power failure may lose them all.", n.dataDir)
 		}
 		if outside.Files > 0 {
-			c.remark("Disk faults do not affect %s. If it holds data, make the store keep that data "+
+			c.addRemark("Disk faults do not affect %s. If it holds data, make the store keep that data "+
 				"under %s.",
-				outside.Path, n.data)
+				outside.Path, n.dataDir)
 		}
-	case n.Unseen != "", n.data == "" && !c.kind.Votes && (outside.Files == 0 || outside.Shared):
+	case n.Unseen != "", n.dataDir == "" && !c.kind.Votes && (outside.Files == 0 || outside.Shared):
 	case outside.Files == 0:
-		c.remark("No data was written. Unless the store writes later, disk faults test nothing.")
+		c.addRemark("No data was written. Unless the store writes later, disk faults test nothing.")
 	case outside.Shared:
-		c.remark("The store writes to %s, which disk faults do not affect. If the store can start with "+
+		c.addRemark("The store writes to %s, which disk faults do not affect. If the store can start with "+
 			"that directory empty, set node.data to the directory; otherwise make the store write to %s.",
 			outside.Path,
-			cmp.Or(n.data, "a directory of its own"))
+			cmp.Or(n.dataDir, "a directory of its own"))
 	default:
-		c.remark("The store writes its data outside of node.data, where disk faults do not affect it.")
-		return n.data, outside.Path
+		c.addRemark("The store writes its data outside of node.data, where disk faults do not affect it.")
+		return n.dataDir, outside.Path
 	}
-	return n.data, n.data
+	return n.dataDir, n.dataDir
 }
 
 // comparePort returns the port of a node in the file, and the port that it should have.
-func (c *comparison) comparePort(i int, boot bootResult) (has, want string) {
+func (c *comparison) comparePort(i int, boot bootResult) (current, want string) {
 	n, given := c.nodes[i], c.section.At("port").List()
 	if len(given) == 0 {
 		given = c.file.At("port").List()
@@ -169,10 +177,11 @@ func (c *comparison) comparePort(i int, boot bootResult) (has, want string) {
 	}
 	var port uint16
 	_ = given[i%len(given)].Decode(&port) // the system was opened from this file
-	has = fmt.Sprint(port)
+	current = fmt.Sprint(port)
 	if boot == served {
-		return has, has
+		return current, current
 	}
+	// The client port is probably not one that the nodes use among themselves.
 	ports := n.ports()
 	if free := slices.DeleteFunc(n.ports(), c.peersUse); len(free) > 0 {
 		ports = free
@@ -180,32 +189,33 @@ func (c *comparison) comparePort(i int, boot bootResult) (has, want string) {
 	switch {
 	case boot == nodesExited && slices.Contains(n.ports(), port):
 	case slices.Contains(ports, port):
-		c.remark("The port is open. If the nodes did not respond as expected, correct the requests.")
+		c.addRemark("The port is open. If the nodes did not respond as expected, correct the requests.")
 	case slices.Contains(n.ports(), port):
-		c.remark("The nodes use port %d to talk to each other. If clients use a different "+
+		c.addRemark("The nodes use port %d to talk to each other. If clients use a different "+
 			"port, try %s.", port,
 			joinPorts(ports))
 	case slices.ContainsFunc(n.Listens, func(l netip.AddrPort) bool { return l.Port() == port }):
-		c.remark("Port %d is open only on the loopback address; make the store listen on 0.0.0.0.", port)
+		c.addRemark("Port %d is open only on the loopback address; make the store listen on 0.0.0.0.",
+			port)
 	case len(ports) == 0:
 	case boot == nodesExited: // the open ports may be those of a supervisor
-		c.remark("Port %d is not open. Find out why nodes exited before you change it.", port)
+		c.addRemark("Port %d is not open. Find out why nodes exited before you change it.", port)
 	case len(given) == 1 && slices.ContainsFunc(c.nodes, func(m node) bool {
 		return slices.Contains(m.ports(), port) && len(m.ports()) > len(n.ports())
 	}):
-		c.remark("%s has not opened port %d, unlike other nodes; see its log.", n.ID, port)
-	case slices.Contains(n.exposed, int(port)):
-		c.remark("Nothing listens on port %d, although the Compose file names it. Unless clients use "+
+		c.addRemark("%s has not opened port %d, unlike other nodes; see its log.", n.ID, port)
+	case slices.Contains(n.exposedPorts, int(port)):
+		c.addRemark("Nothing listens on port %d, although the Compose file names it. Unless clients use "+
 			"another port, the store has not finished starting; see its log.", port)
 	default:
-		c.remark("Nothing listens on port %d. If that port is right, keep it and read the log.", port)
+		c.addRemark("Nothing listens on port %d. If that port is right, keep it and read the log.", port)
 		if len(ports) > 1 {
-			c.remark("The client port could be any of %s; the suggested correction uses the first.",
+			c.addRemark("The client port could be any of %s; the suggested correction uses the first.",
 				joinPorts(ports))
 		}
-		return has, fmt.Sprint(ports[0])
+		return current, fmt.Sprint(ports[0])
 	}
-	return has, has
+	return current, current
 }
 
 // peersUse reports whether a node of the kind is connected to this port of another such node.

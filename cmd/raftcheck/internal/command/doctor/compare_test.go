@@ -40,7 +40,7 @@ func TestCompare(t *testing.T) {
 			n.Listens = listen("[::]:70", "[::]:80")[:i+1]
 		}, "[]", "n1 has not opened"},
 		{"a port of the Compose file is no wrong port", func(_ int, n *node) {
-			n.Listens, n.exposed = listen("[::]:70"), []int{70, 80}
+			n.Listens, n.exposedPorts = listen("[::]:70"), []int{70, 80}
 		}, "[]", "not finished starting"},
 		{"logs are no data", func(i int, n *node) {
 			n.Written = []footprint.Directory{{Path: "/var/log/s", Files: 9, Bytes: 9},
@@ -53,8 +53,8 @@ func TestCompare(t *testing.T) {
 			n.syncs, n.Written = new(uint64), append(n.Written, footprint.Directory{Path: "/x", Files: 1})
 		}, "[]", "No file in /data was synced"},
 		{"the paths move with their nodes", func(i int, n *node) {
-			n.storeID, n.data = fmt.Sprint("n", 2-i), "/"+n.service
-			n.Written[0].Path = n.data
+			n.storeID, n.dataDir = fmt.Sprint("n", 2-i), "/"+n.service
+			n.Written[0].Path = n.dataDir
 		}, "[{[compose nodes] [b, a]} {[node data] [/b, /a]}]", "different order"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -62,7 +62,7 @@ func TestCompare(t *testing.T) {
 			for i := range nodes {
 				n := &nodes[i]
 				n.ID, n.Addr = sut.NodeID(fmt.Sprint("n", i+1)), netip.AddrFrom4([4]byte{10, 0, 0, byte(i)})
-				n.data, n.Listens = "/data", listen("[::]:80")
+				n.dataDir, n.Listens = "/data", listen("[::]:80")
 				n.Written = []footprint.Directory{{Path: "/data", Files: 1}}
 				c.change(i, n)
 			}

@@ -19,6 +19,7 @@ type edit struct {
 	value string   // as YAML
 }
 
+// plainText matches the strings that need no quotes in YAML.
 var plainText = regexp.MustCompile(`^[\w/][\w./-]*$`)
 
 func yamlText(text string) string {
@@ -37,7 +38,8 @@ func yamlList(texts []string) string {
 	return "[" + strings.Join(all, ", ") + "]"
 }
 
-// keyAndValue matches a key with a text or a list of texts, and a TODO that the edit settles.
+// keyAndValue matches a key with its value: a block list, a flow list or a scalar. It includes a
+// TODO comment after the value, which the edit makes obsolete.
 var keyAndValue = regexp.MustCompile(`^["']?\w+["']?:(?:` +
 	`(?:(?:\s*#.*)*\s*\n *- +[^\s:]+(?m: *(?:#.*)?$))+|` +
 	`\s*(?:\[[^\]]*\]|"[^"]*"|'[^']*'|(?:\{\{.*?\}\}|[^\s,}])+))(?: *# TODO.*)?`)
@@ -79,8 +81,9 @@ func (e edit) apply(text string) (string, bool) {
 	return before + entry + after, true
 }
 
-// innermostMap follows keys to the map that has the last key or lacks a key, and returns that map
-// with the remaining keys. It returns nil if an anchor, an alias or a merge is in the way.
+// innermostMap follows the path keys as far as the file has it. It returns the map in which a key
+// must be replaced or added, and the rest of the path from that key on. It returns nil if an
+// anchor, an alias or a merge is in the way.
 func innermostMap(at ast.Node, keys []string) (*ast.MappingNode, []string) {
 	switch n := at.(type) {
 	case *ast.SequenceNode:
@@ -105,7 +108,7 @@ func indexOfKey(m *ast.MappingNode, key string) int {
 	})
 }
 
-// replacement says that lines replace the lines from first to last, which count from 1.
+// replacement has the new text for the lines from first to last, inclusive. Lines count from 1.
 type replacement struct {
 	first, last int
 	lines       []string
@@ -128,8 +131,8 @@ func replacements(old, corrected string) (all []replacement) {
 	return all
 }
 
-// nextCommonLine returns the indexes of the nearest line that a and b have after their first lines,
-// or else their lengths.
+// nextCommonLine returns the nearest indexes i, j > 0 with a[i] == b[j], or the lengths of a and b
+// if there are none.
 func nextCommonLine(a, b []string) (i, j int) {
 	for sum := 2; sum < len(a)+len(b); sum++ {
 		for i := max(1, sum-len(b)+1); i < min(sum, len(a)); i++ {

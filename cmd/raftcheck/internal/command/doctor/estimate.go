@@ -22,9 +22,9 @@ type estimate struct {
 	boot, plan, ending time.Duration
 	cpus               float64
 	memoryBytes        int64
-	// clusters is the number of runs at once, and scarce is the resource that limits it.
-	clusters int
-	scarce   string
+	// clusters is the number of runs at once, and bottleneck is the resource that limits it.
+	clusters   int
+	bottleneck string
 }
 
 // WriteEstimate says how many runs a search of space would make in an hour on this machine, and
@@ -47,9 +47,9 @@ func (t *SystemCheck) WriteEstimate(w io.Writer, space explore.Space) {
 	}
 }
 
-// estimate scales what the trial measured to the plans and the cluster sizes of space.
+// estimate scales what the short run measured to the plans and the cluster sizes of space.
 func (t *SystemCheck) estimate(space explore.Space) (e estimate) {
-	var size float64 // relative to the cluster of the trial
+	var size float64 // relative to the cluster of the short run
 	for n := range sampledRuns {
 		cfg, plan := space.Generate(n)
 		length := cfg.TimeLimit
@@ -62,7 +62,7 @@ func (t *SystemCheck) estimate(space explore.Space) (e estimate) {
 	boot, bootCPU := t.costOf("boot")
 	work, workCPU := t.costOf("work")
 	end, endCPU := t.costOf("final reads", "final status", "idle", "collect", "judge")
-	// Unlike the trial, a run has to recover from a restart or an election, while clients work.
+	// Unlike the short run, a run has to recover from a restart or an election, while clients work.
 	recovery := max(boot, t.spec.Capabilities.ElectionTimeout)
 	e.boot, e.ending = boot, recovery+end
 	cpu := (bootCPU + endCPU).Seconds() + (e.plan+recovery).Seconds()*workCPU.Seconds()/work.Seconds()
@@ -71,16 +71,16 @@ func (t *SystemCheck) estimate(space explore.Space) (e estimate) {
 		e.memoryBytes += int64(size * float64(u.MostMemory))
 	}
 	byCPU := min(campaign.Clusters(e.cpus, 0), campaign.MaxClusters(explore.Nodes))
-	e.clusters, e.scarce = min(campaign.Clusters(e.cpus, e.memoryBytes), byCPU), "CPUs"
+	e.clusters, e.bottleneck = min(campaign.Clusters(e.cpus, e.memoryBytes), byCPU), "CPUs"
 	if e.clusters < byCPU {
-		e.scarce = "memory"
+		e.bottleneck = "memory"
 	}
 	return e
 }
 
 func (e estimate) length() time.Duration { return e.boot + e.plan + e.ending }
 
-// costOf returns the time and the CPU time of some phases of the trial.
+// costOf returns the time and the CPU time of some phases of the short run.
 func (t *SystemCheck) costOf(phases ...string) (took, cpu time.Duration) {
 	for _, p := range t.Phases {
 		if slices.Contains(phases, p.Name) {
@@ -92,18 +92,19 @@ func (t *SystemCheck) costOf(phases ...string) (took, cpu time.Duration) {
 
 // adviceForMoreRuns returns the changes that fit this system and this machine.
 func (t *SystemCheck) adviceForMoreRuns(e estimate) (all []string) {
-	has, cfg := t.spec.Capabilities, t.spec.Config
-	if t.isFile {
+	capabilities, cfg := t.spec.Capabilities, t.spec.Config
+	if t.hasSystemFile {
 		file, _ := document.Parse(cfg.System, cfg.SystemSpec) // the system was opened from this text
 		switch {
 		case len(file.At("election_timeout").List()) == 0:
 			all = append(all, fmt.Sprintf("set election_timeout, which determines the length of faults; "+
-				"raftcheck assumes %v", has.ElectionTimeout))
-		case has.ElectionTimeout > max(2*e.boot, time.Second):
+				"raftcheck assumes %v", capabilities.ElectionTimeout))
+		case capabilities.ElectionTimeout > max(2*e.boot, time.Second):
 			all = append(all, fmt.Sprintf("election_timeout is %v, but the new cluster served after "+
-				"%.1f s; lower it if a failover is also faster", has.ElectionTimeout, e.boot.Seconds()))
+				"%.1f s; lower it if a failover is also faster", capabilities.ElectionTimeout,
+				e.boot.Seconds()))
 		}
-		if len(has.Quick) == 0 && has.ElectionTimeout >= time.Second {
+		if len(capabilities.Quick) == 0 && capabilities.ElectionTimeout >= time.Second {
 			all = append(all, `if the store's timeouts can be shorter, set those options under "quick"; `+
 				"runs with them have shorter faults")
 		}
@@ -111,10 +112,10 @@ func (t *SystemCheck) adviceForMoreRuns(e estimate) (all []string) {
 	if 2*e.boot > e.plan {
 		all = append(all, "starts take much of each run; move one-time setup into the image")
 	}
-	return append(all, "a machine with more "+e.scarce+" would run more clusters at once")
+	return append(all, "a machine with more "+e.bottleneck+" would run more clusters at once")
 }
 
-// roundToOneDigit rounds n to one significant digit, which is all that an estimate has.
+// roundToOneDigit rounds n to one significant digit, since an estimate is no more precise.
 func roundToOneDigit(n float64) float64 {
 	unit := math.Pow(10, math.Floor(math.Log10(n)))
 	return math.Round(n/unit) * unit

@@ -19,15 +19,15 @@ func TestAnEstimateFollowsTheMeasurements(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	trial := &SystemCheck{}
-	trial.spec.Config = cfg
-	trial.Report = &report.Report{Usage: []report.NodeUsage{{MostMemory: 1<<20 + 100}}}
+	check := &SystemCheck{}
+	check.spec.Config = cfg
+	check.Report = &report.Report{Usage: []report.NodeUsage{{MostMemory: 1<<20 + 100}}}
 	busy := func(name string, d time.Duration) timing.Phase {
 		return timing.Phase{Name: name, Took: d, CPU: cputime.Times{cputime.Nodes: 10000 * d}}
 	}
-	trial.Phases = []timing.Phase{busy("boot", 10*time.Minute), busy("work", time.Second)}
+	check.Phases = []timing.Phase{busy("boot", 10*time.Minute), busy("work", time.Second)}
 	var out strings.Builder
-	trial.WriteEstimate(&out, space)
+	check.WriteEstimate(&out, space)
 	for _, want := range []string{"about 3 runs per hour", "600 s to start",
 		"10000.0 CPUs and 1 MiB, so the machine runs 1 at once", "one-time setup", "more CPUs"} {
 		if !strings.Contains(out.String(), want) {
@@ -50,11 +50,11 @@ func TestAdviceForMoreRunsFitsTheFile(t *testing.T) {
 		{"election_timeout: 5s", 5 * time.Second, quick, "more memory"},
 		{"election_timeout: 100ms", time.Second / 10, nil, "more memory"},
 	} {
-		trial := &SystemCheck{isFile: true}
-		trial.spec.Config.SystemSpec = c.file
-		trial.spec.Capabilities.ElectionTimeout, trial.spec.Capabilities.Quick = c.election, c.quick
-		e := estimate{boot: 5 * time.Second, plan: time.Minute, scarce: "memory"}
-		if got := trial.adviceForMoreRuns(e); !strings.Contains(got[0], c.want) {
+		check := &SystemCheck{hasSystemFile: true}
+		check.spec.Config.SystemSpec = c.file
+		check.spec.Capabilities.ElectionTimeout, check.spec.Capabilities.Quick = c.election, c.quick
+		e := estimate{boot: 5 * time.Second, plan: time.Minute, bottleneck: "memory"}
+		if got := check.adviceForMoreRuns(e); !strings.Contains(got[0], c.want) {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}

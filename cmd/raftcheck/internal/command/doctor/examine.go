@@ -55,7 +55,7 @@ func dockerFindings(ctx context.Context, log *slog.Logger) []docker.Finding {
 func localFindings(ctx context.Context, log *slog.Logger) []docker.Finding {
 	cfg := provision.LocalConfig(log)
 	cfg.Guardian = nil
-	abilities, err := local.New(cfg).Probe(ctx)
+	capabilities, err := local.New(cfg).Probe(ctx)
 	f := docker.Finding{Name: "namespaces", OK: err == nil, Detail: "can be created, as root"}
 	if os.Geteuid() != 0 {
 		f.Detail = "can be created, in a user namespace"
@@ -64,7 +64,7 @@ func localFindings(ctx context.Context, log *slog.Logger) []docker.Finding {
 		f.Detail, f.Hint = err.Error(), exit.HintOf(err)
 	}
 	all := []docker.Finding{f}
-	for _, a := range abilities {
+	for _, a := range capabilities {
 		all = append(all, docker.OfAbility(a))
 	}
 	return all
@@ -105,14 +105,14 @@ func printFaults(w io.Writer, findings []docker.Finding) {
 		var lines strings.Builder
 		for ; n < len(all) && all[n].Family() == family; n++ {
 			f := all[n]
-			var lacks []string
+			var unmetNeeds []string
 			for _, found := range findings {
 				if !found.OK && slices.Contains(nemesis.Needs(f), found.Name) {
-					lacks = append(lacks, found.Name)
+					unmetNeeds = append(unmetNeeds, found.Name)
 				}
 			}
-			if lacks != nil {
-				why := "needs: " + strings.Join(lacks, ", ")
+			if unmetNeeds != nil {
+				why := "needs: " + strings.Join(unmetNeeds, ", ")
 				missing = append(missing, why)
 				fmt.Fprintf(&lines, findingLine, "no", f.Name(), why)
 			}

@@ -16,12 +16,12 @@ import (
 // idField matches a field of JSON in which a node may give its own ID.
 var idField = regexp.MustCompile(`(?i)"((?:node|member|server|raft)?_?id)":\s*"?([^",}\s]+)`)
 
-// withoutEchoedIDs removes the IDs that an answer repeats from its request, such as the request
+// withoutEchoedIDs removes the IDs that a response repeats from its request, such as the request
 // numbers of client programs and of JSON-RPC.
-func withoutEchoedIDs(request, answer string) string {
+func withoutEchoedIDs(request, response string) string {
 	compact := strings.Join(strings.Fields(request), "")
 	sent := idField.FindAllString(compact, -1)
-	return idField.ReplaceAllStringFunc(answer, func(field string) string {
+	return idField.ReplaceAllStringFunc(response, func(field string) string {
 		if slices.Contains(sent, strings.Join(strings.Fields(field), "")) {
 			return ""
 		}
@@ -30,13 +30,13 @@ func withoutEchoedIDs(request, answer string) string {
 }
 
 // findStoreIDs sets the IDs that nodes give themselves in their traces in the run's directory, or
-// else in the answers to status. A field of an answer counts only if no other node has the same
-// value there, since an answer may also name the leader or list all members.
-func findStoreIDs(nodes []node, dir string, answers map[string]string) {
+// else in the responses to status. A field of a response counts only if no other node has the same
+// value there, since a response may also name the leader or list all members.
+func findStoreIDs(nodes []node, dir string, responses map[string]string) {
 	count := map[string]int{}
-	for _, answer := range answers {
+	for _, response := range responses {
 		for _, field := range slices.Compact(slices.Sorted(
-			slices.Values(idField.FindAllString(answer, -1)))) {
+			slices.Values(idField.FindAllString(response, -1)))) {
 			count[field]++
 		}
 	}
@@ -44,8 +44,8 @@ func findStoreIDs(nodes []node, dir string, answers map[string]string) {
 		if dir != "" {
 			nodes[i].storeID = idInTrace(filepath.Join(dir, store.NodesDir, string(n.ID)+".log"))
 		}
-		for _, m := range idField.FindAllStringSubmatch(answers[string(n.ID)], -1) {
-			if nodes[i].storeID == "" && len(answers) > 1 && count[m[0]] == 1 {
+		for _, m := range idField.FindAllStringSubmatch(responses[string(n.ID)], -1) {
+			if nodes[i].storeID == "" && len(responses) > 1 && count[m[0]] == 1 {
 				nodes[i].storeID = m[2]
 			}
 		}

@@ -14,18 +14,18 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/deploy"
 )
 
-// inspectLimit bounds the last look at the nodes.
+// inspectLimit bounds the inspection of the nodes at the end of a run.
 const inspectLimit = 30 * time.Second
 
 // node holds the results of inspecting a node.
 type node struct {
 	sut.Node
 	footprint.Footprint
-	service string  // in the Compose file, or ""
-	exposed []int   // the ports that the Compose file names
-	data    string  // the directory that disk faults affect, or ""
-	syncs   *uint64 // in data; nil if they cannot be counted here
-	storeID string  // what the node calls itself, or ""
+	service      string  // in the Compose file, or ""
+	exposedPorts []int   // the ports that the Compose file names
+	dataDir      string  // the directory that disk faults affect, or ""
+	syncs        *uint64 // the number of fsyncs in dataDir; nil if they cannot be counted
+	storeID      string  // what the node calls itself, or ""
 }
 
 // ports returns, in order, the ports that other containers can reach.
@@ -39,30 +39,36 @@ func (n node) ports() (ports []uint16) {
 	return slices.Compact(ports)
 }
 
-// inspect looks at all nodes. If elsewhere is set, each node has a separate file system, which can
-// be searched.
-func inspect(ctx context.Context, c cluster.Cluster, system sut.System, elsewhere bool) []node {
+// inspect returns the ports and the written files of all nodes. With searchElsewhere it also looks
+// for files outside the data directories, which requires a separate file system for each node.
+func inspect(
+	ctx context.Context, c cluster.Cluster, system sut.System, searchElsewhere bool,
+) []node {
 	ctx, cancel := context.WithTimeout(ctx, inspectLimit)
 	defer cancel()
 	all := c.Nodes()
 	nodes := make([]node, len(all))
-	var looks sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, self := range all {
 		n := &nodes[i]
-		n.Node, n.data = self, system.Command(self, all).DataDir
+		n.Node, n.dataDir = self, system.Command(self, all).DataDir
 		if d := deploy.Of(system); d != nil {
-			n.service, n.data, n.exposed = d.Nodes[i].Origin, d.Nodes[i].Data, d.Nodes[i].Ports
+			n.service, n.dataDir, n.exposedPorts = d.Nodes[i].Origin, d.Nodes[i].Data, d.Nodes[i].Ports
 		}
-		looks.Go(func() {
-			n.syncs = n.look(ctx, c.Host(n.ID), footprint.Args{Data: n.data, Elsewhere: elsewhere}).Syncs
+		wg.Go(func() {
+			n.syncs = n.readFootprint(ctx, c.Host(n.ID),
+				footprint.Args{Data: n.dataDir, Elsewhere: searchElsewhere}).Syncs
 		})
 	}
-	looks.Wait()
+	wg.Wait()
 	return nodes
 }
 
-// look sets the footprint of a node, and returns its usage.
-func (n *node) look(ctx context.Context, host cluster.Host, args footprint.Args) (u cluster.Usage) {
+// readFootprint records the ports and the written files of a node, and returns its resource usage.
+// If that fails, it records the reason in the footprint.
+func (n *node) readFootprint(
+	ctx context.Context, host cluster.Host, args footprint.Args,
+) (u cluster.Usage) {
 	h, ok := host.(interface {
 		footprint.Host
 		cluster.Metered
@@ -81,34 +87,35 @@ func (n *node) look(ctx context.Context, host cluster.Host, args footprint.Args)
 	return u
 }
 
-// awaitStall waits until the nodes have ports, and for a whole period have opened no other port and
-// have not worked. It returns false if ctx ends first.
+// awaitStall waits until the boot has stalled: some node listens on a port, and for a whole period
+// no port has changed and no node was busy. It returns false if ctx ends first.
 func awaitStall(ctx context.Context, c cluster.Cluster, period time.Duration) bool {
 	var (
-		since time.Time
-		ports string                           // at that time
-		used  = map[sut.NodeID]cluster.Usage{} // likewise
+		idleSince time.Time
+		ports     string                           // the open ports at idleSince
+		used      = map[sut.NodeID]cluster.Usage{} // the usage at idleSince
 	)
 	for ; ctx.Err() == nil; wait.Sleep(ctx, period/10) {
 		portsNow, usedNow, listens, busy := "", map[sut.NodeID]cluster.Usage{}, false, false
 		for _, self := range c.Nodes() {
 			var n node
-			usedNow[self.ID] = n.look(ctx, c.Host(self.ID), footprint.Args{})
+			usedNow[self.ID] = n.readFootprint(ctx, c.Host(self.ID), footprint.Args{})
 			portsNow += fmt.Sprint(n.ports())
 			listens = listens || len(n.ports()) > 0
 			busy = busy || hasWorked(used[self.ID], usedNow[self.ID], period)
 		}
 		if !listens || busy || portsNow != ports {
-			since, ports, used = time.Now(), portsNow, usedNow
-		} else if time.Since(since) >= period {
+			idleSince, ports, used = time.Now(), portsNow, usedNow
+		} else if time.Since(idleSince) >= period {
 			return ctx.Err() == nil
 		}
 	}
 	return false
 }
 
-// hasWorked reports whether a node did enough between two samples to be busy for a period. On a
-// busy machine it gets little CPU time, and mostly waits for a CPU or for its disk.
+// hasWorked reports whether a node did enough between two samples to be busy for a period. Waiting
+// counts too, since on a busy machine a node gets little CPU time, and mostly waits for a CPU or
+// for its disk.
 func hasWorked(a, b cluster.Usage, period time.Duration) bool {
 	return b.CPU-a.CPU > period/10 || b.Waited-a.Waited+b.DiskBusy-a.DiskBusy > period/2
 }

@@ -39,9 +39,9 @@ type MeasureOptions struct {
 
 // faultTimings has the measurements of a fault on a runtime.
 type faultTimings struct {
-	seen, heal []time.Duration // time to install and to heal, for each installed attempt
-	failure    string          // why the latest failed attempt was not installed or healed
-	evidence   string          // of the latest installed attempt
+	install, heal []time.Duration // time to install and to heal, for each installed attempt
+	failure       string          // why the latest failed attempt was not installed or healed
+	evidence      string          // of the latest installed attempt
 }
 
 // Measure makes a run on each runtime, and prints how long each fault took.
@@ -58,8 +58,8 @@ func Measure(ctx context.Context, env run.Env, opts MeasureOptions) error {
 	for _, f := range opts.Faults {
 		for i, name := range opts.Runtimes {
 			res := cmp.Or(all[i][f.Name()], &faultTimings{failure: "the budget ran out"})
-			t.Rows = append(t.Rows, []string{f.Name(), name, res.outcome(), strconv.Itoa(len(res.seen)),
-				formatDuration(stats.Median(res.seen)), formatDuration(stats.Median(res.heal)),
+			t.Rows = append(t.Rows, []string{f.Name(), name, res.outcome(), strconv.Itoa(len(res.install)),
+				formatDuration(stats.Median(res.install)), formatDuration(stats.Median(res.heal)),
 				oneLine(res.evidence)})
 		}
 	}
@@ -134,7 +134,7 @@ func timingsOf(h *history.History) map[string]*faultTimings {
 		took := op.Time - began[v.Step]
 		switch {
 		case v.Outcome == nemesis.Installed:
-			installed[v.Step], f.seen = true, append(f.seen, took)
+			installed[v.Step], f.install = true, append(f.install, took)
 			evidence, _ := json.Marshal(v.Evidence) // it was read from JSON
 			f.evidence = string(evidence)
 		case v.Outcome != nemesis.Healed:
@@ -149,9 +149,9 @@ func timingsOf(h *history.History) map[string]*faultTimings {
 // outcome returns the text for the column "outcome" of the table.
 func (f *faultTimings) outcome() string {
 	switch {
-	case len(f.seen) > 0 && f.failure == "":
+	case len(f.install) > 0 && f.failure == "":
 		return "installed"
-	case len(f.seen) > 0:
+	case len(f.install) > 0:
 		return "installed; last failed attempt: " + oneLine(f.failure)
 	}
 	return "not installed: " + oneLine(f.failure)

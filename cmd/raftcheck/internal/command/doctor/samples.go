@@ -12,17 +12,18 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/exchange"
 )
 
-// samples keeps an example of each variant of an exchange, together with the other exchanges of
-// the same call, such as the statements of a transaction. The zero value is empty.
+// samples keeps an example of each variant of an exchange (a request and its response), together
+// with the other exchanges of the same call, such as the statements of a transaction. The zero
+// value is empty.
 type samples struct {
-	latest  map[variant][]exchange.Exchange
-	pending map[uint64][]exchange.Exchange // the calls with more exchanges to come
+	latest  map[variant][]exchange.Exchange // the latest call with each variant
+	pending map[uint64][]exchange.Exchange  // the calls with more exchanges to come
 }
 
 // variant is a kind of request, and the way in which its response was understood.
 type variant struct {
 	operation, statement, rule, meaning string
-	answered, templateFailed            bool
+	hasResponse, templateFailed         bool
 }
 
 // statement matches what does not vary in a request: its words up to the first number, quoted
@@ -62,18 +63,18 @@ func (s *samples) add(e exchange.Exchange) {
 }
 
 // write shows enough calls to show each variant. Requests without a response count only for an
-// operation that never got one, since nodes that are still starting do not answer.
+// operation that never got one, since nodes that are still starting do not respond.
 func (s *samples) write(w io.Writer) {
-	answered, shown := map[string]bool{}, map[variant]bool{}
+	hasResponse, shown := map[string]bool{}, map[variant]bool{}
 	for v := range s.latest {
-		answered[v.operation] = answered[v.operation] || v.answered
+		hasResponse[v.operation] = hasResponse[v.operation] || v.hasResponse
 	}
 	for _, v := range slices.SortedFunc(maps.Keys(s.latest), func(a, b variant) int {
 		return cmp.Or(cmp.Compare(a.operation, b.operation), len(s.latest[b])-len(s.latest[a]),
 			cmp.Compare(a.rule, b.rule), cmp.Compare(a.meaning, b.meaning),
 			cmp.Compare(a.statement, b.statement))
 	}) {
-		if shown[v] || answered[v.operation] && !v.answered {
+		if shown[v] || hasResponse[v.operation] && !v.hasResponse {
 			continue
 		}
 		call := s.latest[v]
@@ -87,8 +88,9 @@ func (s *samples) write(w io.Writer) {
 	}
 }
 
-// writeExchange writes a bare "ok" only if the exchange is the result of its call, which a ROLLBACK
-// is not.
+// writeExchange writes a request, its response and the meaning of the response. A plain "ok" is
+// written only if isResult says that the exchange is the result of its call: "ok" after a ROLLBACK
+// would suggest that the transaction succeeded.
 func writeExchange(w io.Writer, e exchange.Exchange, isResult bool) {
 	writeField(w, "request", e.Request)
 	writeField(w, "response", e.Answer)
@@ -110,7 +112,8 @@ func writeExchange(w io.Writer, e exchange.Exchange, isResult bool) {
 // maxField is how many characters of a request or a response are shown.
 const maxField = 1000
 
-// writeField writes a text with its own spaces and lines, since rules must match those.
+// writeField writes a text without changing its spaces and line breaks, since the user's rules must
+// match the exact text.
 func writeField(w io.Writer, label, text string) {
 	if all := []rune(text); len(all) > maxField {
 		text = fmt.Sprintf("%s... (cut after %d characters)", string(all[:maxField]), maxField)

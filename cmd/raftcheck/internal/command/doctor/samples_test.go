@@ -10,8 +10,8 @@ import (
 
 func TestSamplesShowWholeTransactions(t *testing.T) {
 	var s samples
-	add := func(call uint64, request, answer string, err error) {
-		e := exchange.Exchange{Operation: "txn", Node: "n1", Request: request, Answer: answer,
+	add := func(call uint64, request, response string, err error) {
+		e := exchange.Exchange{Operation: "txn", Node: "n1", Request: request, Answer: response,
 			Meaning: "ok", Err: err, Call: call, More: call > 1 && request != "COMMIT" &&
 				request != "ROLLBACK"}
 		if err != nil {
@@ -50,17 +50,17 @@ txn on n1
 }
 
 func TestARequestNumberIsNoNodeID(t *testing.T) {
-	trial := &SystemCheck{statuses: map[string]string{}}
+	check := &SystemCheck{statuses: map[string]string{}}
 	for _, e := range []exchange.Exchange{
 		{Node: "n1", Request: `{"id":178}`, Answer: `{"id": 178, "status": {}}`},
 		{Node: "n2", Request: `{"id":7}`, Answer: `{"id": 7, "status": {"id": "7"}}`},
 	} {
 		e.Operation, e.Meaning = "status", "ok"
-		trial.observe(e)
+		check.observe(e)
 	}
 	nodes := make([]node, 2)
 	nodes[0].ID, nodes[1].ID = "n1", "n2"
-	if findStoreIDs(nodes, "", trial.statuses); nodes[0].storeID != "" || nodes[1].storeID != "7" {
+	if findStoreIDs(nodes, "", check.statuses); nodes[0].storeID != "" || nodes[1].storeID != "7" {
 		t.Errorf("got the IDs %q and %q, want none and 7", nodes[0].storeID, nodes[1].storeID)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // WriteNodes shows the observed behaviour of the nodes, and the corrections that the system file
 // needs to match it. It reports whether the file needs corrections.
-func (t *SystemCheck) WriteNodes(w io.Writer) (wrong bool) {
+func (t *SystemCheck) WriteNodes(w io.Writer) (needsCorrections bool) {
 	if len(t.nodes) == 0 {
 		return false
 	}
@@ -66,7 +66,7 @@ func (c *comparison) write(w io.Writer) {
 			if d.Files > 1 {
 				text += fmt.Sprintf(" and %d more", d.Files-1)
 			}
-			if n.syncs != nil && d.Path == path.Clean(n.data) {
+			if n.syncs != nil && d.Path == path.Clean(n.dataDir) {
 				text += fmt.Sprintf("; syncs: %d", *n.syncs)
 			}
 			writeLine(w, "    wrote    %s: %s", d.Path, text)

@@ -25,7 +25,7 @@ import (
 )
 
 // AdminFaults returns the faults that a system supports and that send it requests other than those
-// of clients. A trial includes them, so that these requests are shown too.
+// of clients. A [SystemCheck] includes them, so that these requests are shown too.
 func AdminFaults(s sut.System) (names []string) {
 	if attachspec.Of(s) != nil { // doctor does not disturb a running cluster
 		return nil
@@ -42,37 +42,40 @@ func AdminFaults(s sut.System) (names []string) {
 // SystemCheck is a short run of a system, with samples of its requests.
 type SystemCheck struct {
 	run.Result
-	isFile bool // the system is described by a file
-	spec   run.Spec
-	nodes  []node // at the end of the run, if isFile
+	hasSystemFile bool // the system is described by a file
+	spec          run.Spec
+	nodes         []node // at the end of the run, if hasSystemFile
 
 	mu sync.Mutex // guards the fields below
-	// statuses has, by node, the latest answer to status.
+	// statuses has, by node, the latest response to status.
 	statuses map[string]string
 	samples  samples
 	// advice is the latest result of [adviceOn] that was not empty.
 	advice string
 }
 
-// CheckSystem makes a run, samples the requests that the system sends to its nodes, and looks at the nodes
-// of a system file. Unless patience is 0, it ends a boot in which the nodes idle for that long.
-func CheckSystem(ctx context.Context, q run.Request, patience time.Duration) *SystemCheck {
-	t := &SystemCheck{isFile: q.Config.SystemSpec != "", spec: q.Spec, statuses: map[string]string{}}
+// CheckSystem makes a run, samples the requests that the system sends to its nodes, and, for a
+// system file, inspects the nodes. Unless stallTimeout is 0, it aborts a boot in which the nodes
+// idle for that long.
+func CheckSystem(ctx context.Context, q run.Request, stallTimeout time.Duration) *SystemCheck {
+	t := &SystemCheck{hasSystemFile: q.Config.SystemSpec != "", spec: q.Spec,
+		statuses: map[string]string{}}
 	running, giveUp := context.WithCancelCause(ctx)
 	defer giveUp(nil)
 	booting, endBoot := context.WithCancel(ctx)
 	defer endBoot()
 	progress := q.Watch.Progress
 	q.Watch.Progress = func(p harness.Progress) {
-		if endBoot(); progress != nil {
+		endBoot() // progress is reported only after the boot
+		if progress != nil {
 			progress(p)
 		}
 	}
-	if t.isFile && !q.Attaches() {
+	if t.hasSystemFile && !q.Attaches() {
 		q.Inspect = func(c cluster.Cluster, runtime string) func() {
 			var watch sync.WaitGroup
 			watch.Go(func() {
-				if patience > 0 && awaitStall(booting, c, patience) {
+				if stallTimeout > 0 && awaitStall(booting, c, stallTimeout) {
 					giveUp(timing.ErrStalled)
 				}
 			})
@@ -115,7 +118,7 @@ func (t *SystemCheck) observe(e exchange.Exchange) {
 func (t *SystemCheck) WriteRequests(w io.Writer) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if len(t.samples.latest) == 0 && !t.isFile {
+	if len(t.samples.latest) == 0 && !t.hasSystemFile {
 		fmt.Fprintln(w, "no requests were recorded; doctor can show only the requests of a system file")
 	}
 	t.samples.write(w)
@@ -128,26 +131,27 @@ func (t *SystemCheck) WritePromises(w io.Writer) {
 		return
 	}
 	var reasons []string
-	unseen := map[string][]string{} // by reason, the checkers
+	unchecked := map[string][]string{} // by reason, the checkers
 	fmt.Fprintln(w, "\npromises that were checked")
 	for _, row := range t.Report.Properties {
 		if row.Validity != check.NotObservable {
 			fmt.Fprintln(w, terminal.Sanitize(fmt.Sprintf("  %-8s %s", row.Validity, row.Property)))
 			continue
 		}
-		if unseen[row.Reason] = append(unseen[row.Reason], row.Checker); len(unseen[row.Reason]) == 1 {
+		if unchecked[row.Reason] = append(unchecked[row.Reason],
+			row.Checker); len(unchecked[row.Reason]) == 1 {
 			reasons = append(reasons, row.Reason)
 		}
 	}
 	fmt.Fprintln(w, "\npromises that this short run could not check")
 	for _, reason := range reasons {
-		who := unseen[reason][0]
-		if more := len(unseen[reason]) - 1; more > 0 {
-			who += fmt.Sprintf(" and %d more", more)
+		checkers := unchecked[reason][0]
+		if more := len(unchecked[reason]) - 1; more > 0 {
+			checkers += fmt.Sprintf(" and %d more", more)
 		}
-		fmt.Fprintln(w, terminal.Sanitize("  "+who+": "+reason))
-		for _, checker := range unseen[reason] {
-			if remedy := remedies[checker]; remedy != "" && t.isFile &&
+		fmt.Fprintln(w, terminal.Sanitize("  "+checkers+": "+reason))
+		for _, checker := range unchecked[reason] {
+			if remedy := remedies[checker]; remedy != "" && t.hasSystemFile &&
 				(checker != "trace-elections" || !t.spec.Attaches()) {
 				fmt.Fprintln(w, "    "+remedy)
 			}

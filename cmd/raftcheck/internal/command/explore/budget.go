@@ -5,19 +5,20 @@ import (
 	"time"
 )
 
-// NightBudget is how long a night with a search takes if neither its file nor a flag says so.
+// NightBudget is the duration of a night (a run of a suite) with a search, unless the suite file or
+// a flag sets another.
 const NightBudget = time.Hour
 
 const (
 	// runsPerBudget is the least number of runs that fit into a budget one after the other.
 	runsPerBudget = 15
-	// A run needs minRunTime and minRunElections however small the budget is: it has to see a
-	// failover, and a recovery.
+	// However small the budget is, a run may take minRunTime, and minRunElections election timeouts:
+	// it has to see a failover, and a recovery.
 	minRunTime      = 15 * time.Second
 	minRunElections = 4
 	// usualRunElections is how long even a short plan takes with its failovers, in election timeouts.
 	usualRunElections = 8
-	// fullEndingElections is the least run time, in election timeouts, that has room for a
+	// fullEndingElections is the least run time, in election timeouts, that is long enough for a
 	// [leaderRotation].
 	fullEndingElections = 15
 	// electionsPerScenario is the run time that each scenario needs, in election timeouts.
@@ -25,13 +26,14 @@ const (
 )
 
 // runTime returns how long the clients of a run should work at most.
-func (d *draft) runTime() time.Duration {
-	return max(cmp.Or(d.Budget, NightBudget)/runsPerBudget, minRunTime, minRunElections*d.election())
+func (d *runBuilder) runTime() time.Duration {
+	return max(cmp.Or(d.Budget, NightBudget)/runsPerBudget, minRunTime,
+		minRunElections*d.electionTimeout())
 }
 
-// planTime returns the part of [draft.runTime] that faults may fill. The rest is for waiting until
-// the cluster has recovered.
-func (d *draft) planTime() time.Duration { return d.runTime() / 2 }
+// planTime returns the part of [runBuilder.runTime] that faults may fill. The rest is for waiting
+// until the cluster has recovered.
+func (d *runBuilder) planTime() time.Duration { return d.runTime() / 2 }
 
 // longestTimeout bounds the timeouts of a store other than its election timeout, such as those of
 // connections and snapshots.
@@ -39,6 +41,6 @@ const longestTimeout = 30 * time.Second
 
 // longestWait returns the longest duration of a fault or a request. It outlasts a failover, and the
 // store's other timeouts, since some bugs show only after all of them have expired.
-func (d *draft) longestWait() time.Duration {
-	return max(2*d.election(), min(20*d.election(), longestTimeout))
+func (d *runBuilder) longestWait() time.Duration {
+	return max(2*d.electionTimeout(), min(20*d.electionTimeout(), longestTimeout))
 }

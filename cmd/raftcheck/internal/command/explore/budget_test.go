@@ -18,10 +18,10 @@ func TestRunsOfASlowStoreTakeASmallShareOfTheBudget(t *testing.T) {
 		s, scenarios := testSpace(), Scenarios{}
 		s.System, s.Options, s.Budget = slowStore{}, Options{}, budget
 		s.Base.Paced = true
-		runs := drawRuns(t, s, 100)
+		runs := generateRuns(t, s, 100)
 		for range 20 {
-			cfg, r := scenarios.draw(s)
-			runs = append(runs, drawnRun{cfg, r.Plan.Steps})
+			cfg, r := scenarios.generate(s)
+			runs = append(runs, generatedRun{cfg, r.Plan.Steps})
 		}
 		var longest time.Duration
 		for _, r := range runs {
@@ -35,7 +35,7 @@ func TestRunsOfASlowStoreTakeASmallShareOfTheBudget(t *testing.T) {
 			}
 			isLate := func(step nemesis.Step) bool { return step.At+step.For > r.TimeLimit }
 			if r.TimeLimit > budget/8 || r.Paced || windows > mostScenarios || r.any(isLate) {
-				t.Fatalf("with %v, a run takes %v (may be stretched: %t) for %+v", budget, r.TimeLimit,
+				t.Fatalf("with %v, a run takes %v (may be scaled: %t) for %+v", budget, r.TimeLimit,
 					r.Paced, r.steps)
 			}
 		}
@@ -45,10 +45,10 @@ func TestRunsOfASlowStoreTakeASmallShareOfTheBudget(t *testing.T) {
 	}
 }
 
-func TestAShortPlanMayBeStretchedForASlowBoot(t *testing.T) {
+func TestAShortPlanMayBeScaledForASlowBoot(t *testing.T) {
 	s := testSpace()
 	s.Base.Paced = true
 	if cfg, _ := s.Generate(1); !cfg.Paced {
-		t.Errorf("a plan of %v may not be stretched in a night of an hour", cfg.TimeLimit)
+		t.Errorf("a plan of %v may not be scaled in a night of an hour", cfg.TimeLimit)
 	}
 }

@@ -12,8 +12,9 @@ import (
 const (
 	// Among the runs with at most maxBulkNodes nodes, one in bulkOneIn has a bulk load.
 	maxBulkNodes, bulkOneIn = 5, 8
-	// At bulkRate, the clients write about 64 MiB in fillTime, which is a common size of log files.
-	// Then the faults begin, and the large values go on until they add up to bulkVolume.
+	// At bulkRate operations per second, the clients write about 64 MiB in fillTime, which is a common
+	// size of log files. Then the faults begin, and the clients keep writing large values until these
+	// add up to bulkVolume bytes.
 	bulkRate   = 250
 	fillTime   = 5 * time.Second
 	bulkVolume = 128 << 20
@@ -23,26 +24,26 @@ const (
 	bulkReads = 0.1
 )
 
-// allowsBulkLoad reports whether the system and the user's settings allow [draft.setBulkLoad].
-func (d *draft) allowsBulkLoad() bool {
+// allowsBulkLoad reports whether the system and the user's settings allow [runBuilder.setBulkLoad].
+func (d *runBuilder) allowsBulkLoad() bool {
 	settings := []string{"workload", "concurrency", "load", "rate", "time-limit"}
-	return d.cfg.Nodes <= maxBulkNodes && !slices.ContainsFunc(settings, d.fixed) &&
+	return d.cfg.Nodes <= maxBulkNodes && !slices.ContainsFunc(settings, d.isFixed) &&
 		slices.Contains(d.Workloads, workloads.Register{}.Name()) &&
 		len(sut.Missing(d.System, []sut.Ability{sut.AbleText})) == 0
 }
 
 // setBulkLoad lets the clients write a large volume. Only then does a store start new log files and
-// remove old files, send snapshots in several pieces, and reach its limits for data in flight.
+// remove old files, send snapshots in several chunks, and reach its limits for data in flight.
 // Independent random choices of the workload, the size of values and the rate never come near such
 // a volume. A cluster under faults accepts too few writes, so the faults of plan are postponed.
-func (d *draft) setBulkLoad(plan *nemesis.Schedule) {
+func (d *runBuilder) setBulkLoad(plan *nemesis.Schedule) {
 	c := &d.cfg
 	c.Workload, c.Rate = workloads.Register{}.Name(), bulkRate
-	c.Concurrency = "2n" // so few clients cannot overload a store, since they wait for its responses
+	c.Concurrency = "2n" // too few to overload a store, since each client waits for its response
 	c.Load.Keys, c.Load.Reads = bulkKeys, bulkReads
 	// With larger values there would be few entries, and most stores count entries to take snapshots.
 	c.Load.ValueBytes = min(d.largestValue(), largeValue)
-	c.Load.Volume = int(min(bulkVolume, d.roomInTrace()/2)) // a compare-and-set has two values
+	c.Load.Volume = int(min(bulkVolume, d.traceCapacity()/2)) // a compare-and-set has two values
 	c.TimeLimit += fillTime
 	for i := range plan.Steps {
 		plan.Steps[i].At += fillTime

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	// minOperations is the least number of operations that a random rate leaves to a run, which needs
-	// evidence for a verdict. maxOperations keeps long runs about as cheap as short runs.
+	// A random rate gives a run at least minOperations operations, so that it has enough evidence for
+	// a verdict, and at most maxOperations, so that long runs are about as cheap as short runs.
 	minOperations, maxOperations = 150, 4000
 	// largeValue is the largest value for a store that states no limit.
 	largeValue = 64 << 10
@@ -29,10 +29,12 @@ const (
 	sparseRate = 60.0
 )
 
-// drawWorkload mostly keeps the default workload, which does some of everything.
-func (d *draft) drawWorkload(membersChange bool) {
+// chooseWorkload chooses a random workload for one run in three. The other runs keep the default
+// workload, which has all kinds of operation. If the plan changes no members, a workload that
+// depends on such changes is replaced by its counterpart.
+func (d *runBuilder) chooseWorkload(membersChange bool) {
 	c := &d.cfg
-	if d.fixed("workload") {
+	if d.isFixed("workload") {
 		return
 	}
 	if oneIn(d.rng, 3) || !slices.Contains(d.Workloads, c.Workload) {
@@ -45,63 +47,65 @@ func (d *draft) drawWorkload(membersChange bool) {
 	}
 }
 
-// drawClients randomly chooses the number, the timeout and the load of the clients of a run that
+// chooseClients randomly chooses the number, the timeout and the load of the clients of a run that
 // takes about the given time.
-func (d *draft) drawClients(takes time.Duration) {
-	c, election := &d.cfg, d.election()
-	if !d.fixed("concurrency") {
+func (d *runBuilder) chooseClients(duration time.Duration) {
+	c, election := &d.cfg, d.electionTimeout()
+	if !d.isFixed("concurrency") {
 		// A single client shows a node that responds to a request only when the next request comes. With
 		// many clients, a leader that is cut off has many entries that no other node has.
-		most := 100
+		maxPerNode := 100
 		if capability.Of(d.System).ClientsAreProcesses {
-			most = 10
+			maxPerNode = 10
 		}
-		some := strconv.Itoa(logUniform(d.rng, 1, most)) + "n"
+		randomCount := strconv.Itoa(logUniform(d.rng, 1, maxPerNode)) + "n"
 		fewest := "1"
 		if d.omitted[sparseLoad] {
 			fewest = "1n"
 		}
-		c.Concurrency = oneOf(d.rng, fewest, "2n", "2n", "10n", "10n", some, some, some)
+		c.Concurrency = oneOf(d.rng, fewest, "2n", "2n", "10n", "10n", randomCount, randomCount,
+			randomCount)
 	}
-	alone := c.Concurrency == "1"
-	if !d.fixed("op-timeout") {
-		c.OpTimeout = millis(usualOr(d.rng, c.OpTimeout, 2*election, d.longestWait()))
-		if alone { // the run sees nothing while its client waits
+	singleClient := c.Concurrency == "1"
+	if !d.isFixed("op-timeout") {
+		c.OpTimeout = roundToMillis(usualOr(d.rng, c.OpTimeout, 2*election, d.longestWait()))
+		if singleClient { // while the only client waits, nothing tests the cluster
 			c.OpTimeout = 2 * election
 		}
 	}
-	if !d.fixed("load") {
-		if d.drawLoad(); alone {
+	if !d.isFixed("load") {
+		if d.chooseLoad(); singleClient {
 			c.Load.Clients = string(harness.RoamAll)
 		}
 	}
-	if !d.fixed("rate") {
-		d.drawRate(takes)
+	if !d.isFixed("rate") {
+		d.chooseRate(duration)
 	}
-	for !d.fixed("load") && float64(c.Load.ValueBytes)*c.Rate > d.bytesPerSecond(takes) {
+	for !d.isFixed("load") && float64(c.Load.ValueBytes)*c.Rate > d.bytesPerSecond(duration) {
 		c.Load.ValueBytes /= 2
 	}
 }
 
-// drawRate randomly chooses the rate of a run that takes about the given time.
-func (d *draft) drawRate(takes time.Duration) {
+// chooseRate randomly chooses the rate of a run that takes about the given time.
+func (d *runBuilder) chooseRate(duration time.Duration) {
 	c, lowest, highest := &d.cfg, 5.0, 1000.0
-	fitsValues := d.bytesPerSecond(takes) / float64(max(c.Load.ValueBytes, 1))
-	if d.omitted[sparseLoad] && !d.fixed("load") { // the values get smaller instead
-		lowest, fitsValues = sparseRate, max(fitsValues, sparseRate)
+	maxRateForValues := d.bytesPerSecond(duration) / float64(max(c.Load.ValueBytes, 1))
+	if d.omitted[sparseLoad] && !d.isFixed("load") { // chooseClients shrinks values instead
+		lowest, maxRateForValues = sparseRate, max(maxRateForValues, sparseRate)
 	}
 	if d.omitted[heavyLoad] {
 		highest = usualRate
 	}
-	c.Rate = min(usualOr(d.rng, usualRate, lowest, highest), maxOperations/takes.Seconds(), fitsValues)
+	c.Rate = min(usualOr(d.rng, usualRate, lowest, highest), maxOperations/duration.Seconds(),
+		maxRateForValues)
 	c.Rate = max(math.Floor(c.Rate), math.Ceil(minOperations/c.TimeLimit.Seconds()))
 }
 
-// drawLoad gives each property of the load an unusual value in some runs.
-func (d *draft) drawLoad() {
+// chooseLoad gives each property of the load an unusual value in some runs.
+func (d *runBuilder) chooseLoad() {
 	l, rng := &d.cfg.Load, d.rng
 	period := func() time.Duration {
-		return millis(logUniform(rng, d.cfg.TimeLimit/20, d.cfg.TimeLimit/3))
+		return roundToMillis(logUniform(rng, d.cfg.TimeLimit/20, d.cfg.TimeLimit/3))
 	}
 	l.Keys = oneOf(rng, 0, usualOr(rng, 3, 1, 30))
 	largest := d.largestValue()
@@ -123,18 +127,18 @@ func (d *draft) drawLoad() {
 	}
 }
 
-func (d *draft) largestValue() int {
+func (d *runBuilder) largestValue() int {
 	return cmp.Or(capability.Of(d.System).MaxValueBytes, largeValue)
 }
 
 // bytesPerSecond returns how much the clients of a run that takes the given time may write.
-func (d *draft) bytesPerSecond(takes time.Duration) float64 {
-	return min(maxThroughput/float64(d.cfg.Nodes), d.roomInTrace()/takes.Seconds())
+func (d *runBuilder) bytesPerSecond(duration time.Duration) float64 {
+	return min(maxThroughput/float64(d.cfg.Nodes), d.traceCapacity()/duration.Seconds())
 }
 
-// roomInTrace returns how many bytes clients may write in total. A trace may print them, and must
+// traceCapacity returns how many bytes clients may write in total. A trace may print them, and must
 // fit into a node's log, since a run whose trace is cut has no verdict.
-func (d *draft) roomInTrace() float64 {
+func (d *runBuilder) traceCapacity() float64 {
 	if !capability.Of(d.System).Traced || d.cfg.NodeLogLimit == 0 {
 		return math.Inf(1)
 	}

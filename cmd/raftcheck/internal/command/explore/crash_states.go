@@ -17,24 +17,26 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// drawCrashStates gives a run the states of those crashes that its faults may cause. disk-slow
-// stands for any disk that crashfs can serve.
-func (d *draft) drawCrashStates() {
+// chooseCrashStates decides which crash states a run tests. A crash state is what a node's disk
+// could hold after a crash. The run tests the states after a power failure if its faults may
+// include one, and otherwise the states after a kill. Both need a disk that crashfs serves, which
+// is so wherever disk-slow is available.
+func (d *runBuilder) chooseCrashStates() {
 	waived := slices.Concat(d.cfg.Waive, capability.Of(d.System).Promises.Waive)
 	switch {
 	case d.cfg.CrashStates != "" || d.cfg.Keep:
 	case slices.ContainsFunc([]string{string(check.Liveness), check.NodeHealth{}.Name(),
 		check.CrashStates{}.Name()}, func(name string) bool { return slices.Contains(waived, name) }):
-	case d.has(faultname.DiskPower):
+	case d.hasFault(faultname.DiskPower):
 		d.cfg.CrashStates = "all"
-	case d.has(faultname.Kill) && d.has(faultname.DiskSlow):
+	case d.hasFault(faultname.Kill) && d.hasFault(faultname.DiskSlow):
 		d.cfg.CrashStates = "kill"
 	}
 }
 
 const (
-	// Crash states may take newStatesShare of the cost of a search while they are all new to it, and
-	// oldStatesShare when they only repeat what it has tested.
+	// Testing crash states may take newStatesShare of the cost of a search while all states are new.
+	// The share falls to oldStatesShare as more states repeat earlier states.
 	newStatesShare, oldStatesShare = 0.2, 0.02
 	// maxUntestableRuns is the number of runs in which no node could be tested, after which a search
 	// that has never tested a state gives up.
@@ -47,23 +49,26 @@ type CrashStates struct {
 	// Recovered counts the states on which a node has started.
 	Recovered int
 
-	// all includes the counts of earlier searches, and own has those of this search.
-	all, own crashstate.Tried
-	// credit is what crash states may still cost; each run adds their share of its cost.
+	// triedEver counts how often all searches have tested each state, and triedNow how often this
+	// search has.
+	triedEver, triedNow crashstate.Tried
+	// credit is the cost that may still be spent on crash states. Each run adds a share of its cost,
+	// and testing states subtracts from it.
 	credit time.Duration
-	// repeated is the share of the latest run's keys that this search had tested before.
-	repeated float64
-	// untestable counts the runs in which no node could be tested, and why has the last reason.
-	untestable int
-	why        string
+	// repeatedShare is the share of the latest run's states that this search had tested before.
+	repeatedShare float64
+	// untestableRuns counts the runs in which no node could be tested, and untestableReason explains
+	// the last such run.
+	untestableRuns   int
+	untestableReason string
 }
 
 // Untestable says why the search has given up on crash states, or returns "".
 func (c *CrashStates) Untestable() string {
-	if c.Recovered > 0 || c.untestable < maxUntestableRuns {
+	if c.Recovered > 0 || c.untestableRuns < maxUntestableRuns {
 		return ""
 	}
-	return "crash states were skipped, since a node of this store cannot be tested alone; " + c.why
+	return "crash states were skipped, since a node of this store cannot be tested alone; " + c.untestableReason
 }
 
 // isDue reports whether the next run should test crash states.
@@ -75,7 +80,7 @@ func (c *CrashStates) isDue() bool {
 func (c *CrashStates) add(res run.Result, cost func(...timing.Phase) time.Duration) {
 	r := res.CrashStates
 	c.Recovered += r.Recovered
-	share := newStatesShare - c.repeated*(newStatesShare-oldStatesShare)
+	share := newStatesShare - c.repeatedShare*(newStatesShare-oldStatesShare)
 	c.credit += time.Duration(share * float64(cost(res.Phases...)))
 	for _, p := range res.Phases {
 		if p.Name == timing.CrashStatesPhase {
@@ -83,39 +88,39 @@ func (c *CrashStates) add(res run.Result, cost func(...timing.Phase) time.Durati
 		}
 	}
 	if r.Untestable != "" && len(r.Keys) == 0 {
-		c.untestable, c.why = c.untestable+1, r.Untestable
+		c.untestableRuns, c.untestableReason = c.untestableRuns+1, r.Untestable
 	}
 	tried, repeated := crashstate.Tried{}, 0
 	for _, key := range r.Keys {
 		tried[key]++
-		repeated += min(c.own[key], 1)
+		repeated += min(c.triedNow[key], 1)
 	}
 	if len(r.Keys) > 0 {
-		c.repeated = float64(repeated) / float64(len(r.Keys))
+		c.repeatedShare = float64(repeated) / float64(len(r.Keys))
 	}
-	c.all, c.own = plus(c.all, tried), plus(c.own, tried)
+	c.triedEver, c.triedNow = sumOfCounts(c.triedEver, tried), sumOfCounts(c.triedNow, tried)
 }
 
-// plus returns the sum of two counts in a new map, since runs that are in progress read the first.
-func plus(a, b crashstate.Tried) crashstate.Tried {
+// sumOfCounts returns a + b in a new map. It must not change a, which runs in progress still read.
+func sumOfCounts(a, b crashstate.Tried) crashstate.Tried {
 	sum := crashstate.Tried{}
 	maps.Copy(sum, a)
 	sum.Add(b)
 	return sum
 }
 
-// crashStatesFile is the file in the runs directory that holds a [crashStateMemory], and
+// crashStatesFile is the file in the runs directory that holds a [savedCrashStates], and
 // crashStatesSchema is the version of its format.
 const crashStatesFile, crashStatesSchema = "crash-states.json", 1
 
-// crashStateMemory holds the counts of all earlier searches, by the name of the system.
-type crashStateMemory struct {
+// savedCrashStates holds the counts of all earlier searches, by the name of the system.
+type savedCrashStates struct {
 	Schema  int                         `json:"schema"`
 	Systems map[string]crashstate.Tried `json:"systems"`
 }
 
-func readCrashStates(store string) (crashStateMemory, error) {
-	path, m := filepath.Join(store, crashStatesFile), crashStateMemory{Schema: crashStatesSchema}
+func readCrashStates(store string) (savedCrashStates, error) {
+	path, m := filepath.Join(store, crashStatesFile), savedCrashStates{Schema: crashStatesSchema}
 	err := output.ReadState(path, &m)
 	if err == nil && m.Schema != crashStatesSchema {
 		err = exit.WithHint(fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
@@ -127,14 +132,14 @@ func readCrashStates(store string) (crashStateMemory, error) {
 // load reads what earlier searches of a system have tested from the runs directory.
 func (c *CrashStates) load(store, system string) error {
 	m, err := readCrashStates(store)
-	c.all = plus(nil, m.Systems[system])
+	c.triedEver = sumOfCounts(nil, m.Systems[system])
 	return err
 }
 
 // save adds the counts of this search to the runs directory. It reads the file again, since
 // another search may have ended meanwhile.
 func (c *CrashStates) save(store, system string) error {
-	if len(c.own) == 0 {
+	if len(c.triedNow) == 0 {
 		return nil
 	}
 	m, err := readCrashStates(store)
@@ -144,6 +149,6 @@ func (c *CrashStates) save(store, system string) error {
 	if m.Systems == nil {
 		m.Systems = map[string]crashstate.Tried{}
 	}
-	m.Systems[system] = plus(m.Systems[system], c.own)
+	m.Systems[system] = sumOfCounts(m.Systems[system], c.triedNow)
 	return output.SaveState(filepath.Join(store, crashStatesFile), m)
 }

@@ -82,8 +82,8 @@ func TestLaterSearchesKnowWhichStatesWereTested(t *testing.T) {
 	store := t.TempDir()
 	for earlier := range 3 {
 		var c CrashStates
-		if err := c.load(store, "etcd"); err != nil || c.all[7] != earlier {
-			t.Fatalf("after %d searches: got %v, %v", earlier, c.all, err)
+		if err := c.load(store, "etcd"); err != nil || c.triedEver[7] != earlier {
+			t.Fatalf("after %d searches: got %v, %v", earlier, c.triedEver, err)
 		}
 		c.add(runWith(crashresult.Summary{Keys: []crashstate.Key{7}}))
 		if err := c.save(store, "etcd"); err != nil {

@@ -7,18 +7,21 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// earlyEnds remembers which failures have ended runs of a search early.
+// earlyEnds remembers which failures have ended runs of a search early. A run ends early when a
+// check of its history so far finds a failure.
 type earlyEnds struct {
 	// EndedEarly counts the generated runs that ended early and are invalid.
 	EndedEarly int
 
-	// confirmed has all failures of those runs. refuted has the failures that ended a run in
-	// vain, for example because only its final check showed that they follow from a known issue.
-	confirmed, refuted []string
+	// confirmed has all failures of the runs that EndedEarly counts.
+	confirmed []string
+	// refuted has the failures that ended a run which then was not invalid, for example because the
+	// final check showed that they follow from a known issue. They end no further run.
+	refuted []string
 }
 
-// noteEarlyEnd records the outcome of a generated run, with the known issues applied.
-func (e *earlyEnds) noteEarlyEnd(r *Run) {
+// recordEarlyEnd records the outcome of a generated run, with the known issues applied.
+func (e *earlyEnds) recordEarlyEnd(r *Run) {
 	switch {
 	case r.EndedBy == "":
 	case r.Row.Outcome == report.RunInvalid:
@@ -42,11 +45,12 @@ func (s *Search) endsEarlyFor(seed uint64) func(*report.Report) []report.Problem
 	if seed%2 == 0 {
 		ignored = append(ignored, s.confirmed...)
 	}
-	return s.unexplained(func(name string) bool { return !slices.Contains(ignored, name) })
+	return s.endOnFailures(func(name string) bool { return !slices.Contains(ignored, name) })
 }
 
-// unexplained returns a [run.Request.EndsEarlyFor] for the wanted failures, without known issues.
-func (s *Search) unexplained(wanted func(name string) bool) func(*report.Report) []report.Problem {
+// endOnFailures returns a [run.Request.EndsEarlyFor] that ends a run at any failure for which
+// wanted returns true, unless the failure is a known issue.
+func (s *Search) endOnFailures(wanted func(name string) bool) func(*report.Report) []report.Problem {
 	return func(soFar *report.Report) []report.Problem {
 		return slices.DeleteFunc(s.Known.Unexplained(s.System, soFar),
 			func(p report.Problem) bool { return !wanted(p.Failure()) })

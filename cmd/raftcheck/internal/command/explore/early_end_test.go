@@ -94,7 +94,8 @@ func TestAStaleReadMayBeAKnownLoss(t *testing.T) {
 
 func TestAFailureEndsOnlyOneRunInVain(t *testing.T) {
 	s := Search{Ended: func(Run) {}}
-	s.ended(FoundFailure{}, Run{Result: run.Result{EndedBy: "stale read", Report: &report.Report{}}})
+	s.recordRun(FoundFailure{}, Run{Result: run.Result{EndedBy: "stale read",
+		Report: &report.Report{}}})
 	if got := s.endsEarlyFor(1)(invalidRun("linearizability", "stale read").Report); len(got) > 0 {
 		t.Errorf("the next run ends for %+v", got)
 	}

@@ -21,9 +21,11 @@ type exampleRuns struct {
 	kept     map[string]int      // by failure, the runs that had a new variant
 }
 
-// IsExample counts a run, and reports whether it is among the first with its set of failures, or
-// the first with a variant of a failure. A finding that is nearer to the cause may explain the
-// others, but they may also be all that a rare bug ever shows.
+// IsExample counts a run, and reports whether to keep it: the run is among the first with its set
+// of failures, or the first with a variant of a failure (see [failure.Run.Variants]).
+//
+// The whole set matters, and not only the failure that is nearest to the cause. The other failures
+// of a run may be mere effects, but they may also be the only sign of a rare bug.
 func (e *exampleRuns) IsExample(row *report.SuiteRun, evidence failure.Run) bool {
 	if e.sets == nil {
 		*e = exampleRuns{map[string]int{}, map[string][]string{}, map[string]int{}}
@@ -33,7 +35,8 @@ func (e *exampleRuns) IsExample(row *report.SuiteRun, evidence failure.Run) bool
 	return e.addVariants(evidence) || row.Outcome != report.RunValid && e.sets[set] <= maxExamples
 }
 
-// addVariants reports whether a run has a new variant of a failure that is no effect of another.
+// addVariants records the variants of a run's failures, and reports whether any is new. It ignores
+// failures that are effects of other failures.
 func (e *exampleRuns) addVariants(r failure.Run) (isNew bool) {
 	for _, p := range failure.Causes(r.Problems) {
 		name := p.Failure()

@@ -42,9 +42,11 @@ func classOf(f nemesis.Fault) string {
 	}
 }
 
-// drawFaultClasses returns one of the usual faults, which find most bugs, and one to four fault
-// classes. A run has no other faults: some bugs show only if no other fault cures or hides them.
-func (d *draft) drawFaultClasses(faults []nemesis.Fault) (drawn []faultClass) {
+// chooseFaultClasses returns the fault classes of a run: a class with a single usual fault, since
+// these faults find most bugs; in half of the runs the failpoint class; and one to four random
+// classes. A run has no other faults, since some bugs show only if no other fault cures or hides
+// them.
+func (d *runBuilder) chooseFaultClasses(faults []nemesis.Fault) (chosen []faultClass) {
 	all, usual := map[string]faultClass{}, faultClass{}
 	for _, f := range faults {
 		all[classOf(f)] = append(all[classOf(f)], f)
@@ -53,16 +55,16 @@ func (d *draft) drawFaultClasses(faults []nemesis.Fault) (drawn []faultClass) {
 		}
 	}
 	if len(usual) > 0 {
-		drawn = append(drawn, faultClass{oneOf(d.rng, usual...)})
+		chosen = append(chosen, faultClass{oneOf(d.rng, usual...)})
 	}
 	if points := all[failpointClass]; len(points) > 0 && oneIn(d.rng, 2) {
-		drawn = append(drawn, points)
+		chosen = append(chosen, points)
 	}
 	names := slices.Sorted(maps.Keys(all))
 	for _, i := range d.rng.Perm(len(names))[:min(1+d.rng.IntN(4), len(names))] {
-		drawn = append(drawn, all[names[i]])
+		chosen = append(chosen, all[names[i]])
 	}
-	return drawn
+	return chosen
 }
 
 func harmsOf(f nemesis.Fault) history.Harms {

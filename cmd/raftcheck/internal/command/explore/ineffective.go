@@ -9,36 +9,38 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// maxIneffectiveRuns is the number of runs in which a kind of fault may fail by chance.
+// maxIneffectiveRuns is the number of runs without an effect from which a kind of fault is
+// suspected never to work.
 const maxIneffectiveRuns = 3
 
 // Effects records which kinds of fault take effect in a search. A single run does not need all of
 // its faults, so only the search can tell that a kind never works. The zero value is ready to use.
 type Effects struct {
-	seen map[string]bool
+	tookEffect map[string]bool // by the name of the fault
 	// failures has, for each kind that was never seen to take effect, a reason from each run.
 	failures map[string][]string
 }
 
 // add records the faults of a run.
 func (e *Effects) add(faults []report.Fault) {
-	if e.seen == nil {
-		e.seen, e.failures = map[string]bool{}, map[string][]string{}
+	if e.tookEffect == nil {
+		e.tookEffect, e.failures = map[string]bool{}, map[string][]string{}
 	}
 	reasons := map[string]string{}
 	for _, f := range faults {
-		e.seen[f.Name] = e.seen[f.Name] || f.Outcome == report.Installed
+		e.tookEffect[f.Name] = e.tookEffect[f.Name] || f.Outcome == report.Installed
 		reasons[f.Name] = f.Reason
 	}
 	for name, why := range reasons {
-		if e.failures[name] = append(e.failures[name], why); e.seen[name] {
+		if e.failures[name] = append(e.failures[name], why); e.tookEffect[name] {
 			delete(e.failures, name)
 		}
 	}
 }
 
-// doubted lists the kinds that have failed too often to be explained by chance.
-func (e *Effects) doubted() []string {
+// suspectedIneffective lists the kinds of fault that have had no effect too often for chance. Later
+// runs require them to take effect, see [run.Request.RequiredFaults].
+func (e *Effects) suspectedIneffective() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(e.failures)),
 		func(name string) bool { return len(e.failures[name]) < maxIneffectiveRuns })
 }

@@ -17,7 +17,7 @@ type ingredients struct {
 	upgrade     bool
 	// percent is the least share of the runs that must have the ingredients.
 	percent float64
-	in      func(r drawnRun) bool
+	in      func(r generatedRun) bool
 }
 
 const examples = "../../../../../examples/"
@@ -25,29 +25,29 @@ const examples = "../../../../../examples/"
 func ingredientsOfEtcd() []ingredients {
 	return []ingredients{
 		// No run has such values: a steady load of them overwhelms any cluster.
-		{"etcd#14025", "etcd", false, 0, func(r drawnRun) bool {
+		{"etcd#14025", "etcd", false, 0, func(r generatedRun) bool {
 			return r.Load.ValueBytes > 10<<20 && r.runs("register") && r.any(restartsAll)
 		}},
-		{"etcd#14382", "etcd", false, 2, func(r drawnRun) bool {
+		{"etcd#14382", "etcd", false, 2, func(r generatedRun) bool {
 			count, err := strconv.Atoi(r.SystemOptions["snapshot_count"])
 			fewWrites := r.Load.Lull > 0 || r.Rate <= 30 || r.Load.Reads >= 0.9
 			return err == nil && count <= 10 && fewWrites &&
 				r.overlap(is("maintenance"), is("kill", "kill-all", "kill-loop", "disk-power", "disk-torn"))
 		}},
-		{"etcd#15247", "etcd", false, 0.5, func(r drawnRun) bool {
+		{"etcd#15247", "etcd", false, 0.5, func(r generatedRun) bool {
 			return r.Nodes >= 3 && r.runs("lease") && r.any(func(s nemesis.Step) bool {
 				return is("disk-stall", "disk-point-hang")(s) && s.Target == nemesis.Leader &&
 					s.For >= 3*time.Second
 			})
 		}},
-		{"etcd#18810", "etcd", false, 3, func(r drawnRun) bool {
+		{"etcd#18810", "etcd", false, 3, func(r generatedRun) bool {
 			return r.overlap(is("maintenance"), is("disk-full", "disk-point-fail"))
 		}},
-		{"etcd#19557", "etcd", true, 8, func(r drawnRun) bool {
+		{"etcd#19557", "etcd", true, 8, func(r generatedRun) bool {
 			before, _, _ := strings.Cut(r.walk(), "upgrade")
 			return strings.Count(before, "promote") >= 2
 		}},
-		{"etcd#20221", "etcd", false, 1, func(r drawnRun) bool {
+		{"etcd#20221", "etcd", false, 1, func(r generatedRun) bool {
 			count, err := strconv.Atoi(r.SystemOptions["snapshot_count"])
 			return err == nil && count <= 200 && r.SystemOptions["catchup_entries"] != "" &&
 				r.SystemOptions["names"] == "experimental" && r.Nodes >= 3 && r.runs("watch") &&
@@ -55,13 +55,13 @@ func ingredientsOfEtcd() []ingredients {
 					return isolates(s) && s.For >= time.Second && s.For < r.OpTimeout
 				})
 		}},
-		{"etcd#20340", "etcd", false, 2, func(r drawnRun) bool {
+		{"etcd#20340", "etcd", false, 2, func(r generatedRun) bool {
 			count, err := strconv.Atoi(r.SystemOptions["snapshot_count"])
 			_, after, _ := strings.Cut(r.walk(), "promote")
 			return (err != nil || count > 1000) && strings.Contains(after, "remove ") &&
 				strings.Contains(after, "add-learner") && r.any(restartsAll)
 		}},
-		{"etcd#20418", "etcd", false, 0.01, func(r drawnRun) bool {
+		{"etcd#20418", "etcd", false, 0.01, func(r generatedRun) bool {
 			clients, _ := r.Clients()
 			return r.Nodes >= 3 && clients >= 30 && r.overlap(func(s nemesis.Step) bool {
 				delay, _ := time.ParseDuration(s.Params["delay"])
@@ -76,50 +76,50 @@ func ingredientsOfEtcd() []ingredients {
 
 func ingredientsOfOtherStores() []ingredients {
 	return []ingredients{
-		{"raft#696", "hashicorp", false, 2, func(r drawnRun) bool {
+		{"raft#696", "hashicorp", false, 2, func(r generatedRun) bool {
 			transfers := is("membership-transfer")
 			return r.Nodes >= 3 && r.overlap(hangs, transfers) && r.overlap(isolates, transfers)
 		}},
-		{"ZOOKEEPER-4712", examples + "zookeeper.yaml", false, 5, func(r drawnRun) bool {
+		{"ZOOKEEPER-4712", examples + "zookeeper.yaml", false, 5, func(r generatedRun) bool {
 			return r.Nodes >= 3 && r.any(restartsAll) &&
 				r.overlap(is("disk-slow"), func(s nemesis.Step) bool {
 					return strings.HasPrefix(string(s.Target), "leader") &&
 						(is("kill", "stop")(s) || (hangs(s) || isolates(s)) && s.For >= 2*time.Second)
 				})
 		}},
-		{"zookeeper snapshot", examples + "zookeeper.yaml", false, 5, func(r drawnRun) bool {
+		{"zookeeper snapshot", examples + "zookeeper.yaml", false, 5, func(r generatedRun) bool {
 			return r.SystemOptions["trust_empty"] == "false" &&
 				r.any(func(s nemesis.Step) bool { return losesPower(s) && s.At < 25*time.Second })
 		}},
-		{"galera flush", examples + "galera.yaml", false, 20, func(r drawnRun) bool {
+		{"galera flush", examples + "galera.yaml", false, 20, func(r generatedRun) bool {
 			return r.SystemOptions["flush"] == "0" && r.any(restartsAll)
 		}},
-		{"go-dqlite", examples + "dqlite.yaml", false, 5, func(r drawnRun) bool {
+		{"go-dqlite", examples + "dqlite.yaml", false, 5, func(r generatedRun) bool {
 			return r.Nodes == 3 &&
 				r.any(func(s nemesis.Step) bool { return hangs(s) && s.For > 12*time.Second })
 		}},
-		{"PySyncObj#84", examples + "pysyncobj.yaml", false, 20, func(r drawnRun) bool {
+		{"PySyncObj#84", examples + "pysyncobj.yaml", false, 20, func(r generatedRun) bool {
 			return r.any(func(s nemesis.Step) bool { return losesPower(s) && s.Target == nemesis.All })
 		}},
 	}
 }
 
-// drawnRun is what [Space.Draw] returns.
-type drawnRun struct {
+// generatedRun is what [Space.Draw] returns.
+type generatedRun struct {
 	config.Config
 	steps []nemesis.Step
 }
 
-func (r drawnRun) runs(workload string) bool {
+func (r generatedRun) runs(workload string) bool {
 	return r.Workload == workload || r.Workload == "mixed"
 }
 
-func (r drawnRun) any(match func(nemesis.Step) bool) bool {
+func (r generatedRun) any(match func(nemesis.Step) bool) bool {
 	return slices.ContainsFunc(r.steps, match)
 }
 
 // overlap reports whether two steps that match are active at the same time.
-func (r drawnRun) overlap(first, second func(nemesis.Step) bool) bool {
+func (r generatedRun) overlap(first, second func(nemesis.Step) bool) bool {
 	return r.any(func(a nemesis.Step) bool {
 		return first(a) && r.any(func(b nemesis.Step) bool {
 			return second(b) && a.At < b.At+b.For && b.At < a.At+a.For
@@ -128,7 +128,7 @@ func (r drawnRun) overlap(first, second func(nemesis.Step) bool) bool {
 }
 
 // walk returns the membership changes and the upgrades in order, each followed by a space.
-func (r drawnRun) walk() string {
+func (r generatedRun) walk() string {
 	var words strings.Builder
 	for _, s := range r.steps {
 		switch s.Fault {

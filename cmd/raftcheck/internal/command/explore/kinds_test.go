@@ -24,7 +24,7 @@ func TestSearchHitsEveryKindOfNode(t *testing.T) {
 	var scenarios Scenarios
 	for n := range 60 {
 		_, random := s.Generate(n)
-		_, constructed := scenarios.draw(s)
+		_, constructed := scenarios.generate(s)
 		for _, step := range append(random.Steps, constructed.Plan.Steps...) {
 			part := "lane"
 			switch {
@@ -47,7 +47,7 @@ func TestSearchHitsEveryKindOfNode(t *testing.T) {
 		"ending all-gateway": false, "ending one-storage": false, "ending all-storage": false,
 	} {
 		if seen[what] != want {
-			t.Errorf("%s: drawn is %v, want %v", what, seen[what], want)
+			t.Errorf("%s: generated is %v, want %v", what, seen[what], want)
 		}
 	}
 }

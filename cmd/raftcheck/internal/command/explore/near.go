@@ -11,7 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// SimilarPlans generates plans similar to that of a run, with settings that make failures more likely.
+// SimilarPlans generates plans similar to that of a run, with settings that make failures more
+// likely.
 type SimilarPlans struct {
 	// Config and Plan are the settings and the plan of the original run.
 	Config config.Config
@@ -22,9 +23,9 @@ type SimilarPlans struct {
 	System sut.System
 }
 
-// Generate returns the settings of the nth run, and its plan. For an odd n, the plan is the original
-// plan with other seeds, and may have more frequent faults. For an even n, it is a new plan with
-// faults of the same kinds.
+// Generate returns the settings of the nth run, and its plan. For an odd n, the plan is the
+// original plan with other seeds, and may have more frequent faults. For an even n, it is a new
+// plan with faults of the same kinds.
 func (s SimilarPlans) Generate(n int) (config.Config, *nemesis.Schedule) {
 	options := Options{base: s.Config.SystemOptions, quick: capability.Of(s.System).Quick}
 	if n%2 == 0 {
@@ -40,7 +41,7 @@ func (s SimilarPlans) Generate(n int) (config.Config, *nemesis.Schedule) {
 	rng := rand.New(rand.NewPCG(s.Config.Seed, uint64(n)))
 	c := s.Config
 	c.Seed = uint64(rng.Uint32())
-	c.SystemOptions = options.draw(rng).values
+	c.SystemOptions = options.choose(rng).values
 	factor := []float64{1, 0.7, 0.5}[rng.IntN(3)]
 	shorten := func(d time.Duration) time.Duration {
 		return time.Duration(factor * float64(d)).Round(time.Millisecond)

@@ -64,7 +64,7 @@ func TestNearPlansKeepTheFaultsAndTimeLimit(t *testing.T) {
 		ShortTimeLimit: 5 * time.Second, System: raftkv.System{}}
 	near.Config.TimeLimit, near.Config.Workload = 8*time.Second, "bank"
 	near.Config.SystemOptions = map[string]string{"members": "change"}
-	redrawn, denser, quick := 0, 0, 0
+	regenerated, denser, quick := 0, 0, 0
 	for n := range 100 {
 		c, plan := near.Generate(n)
 		if err := c.Validate(); err != nil {
@@ -80,7 +80,7 @@ func TestNearPlansKeepTheFaultsAndTimeLimit(t *testing.T) {
 			quick++
 		}
 		if c.TimeLimit == near.ShortTimeLimit {
-			redrawn++
+			regenerated++
 			for _, name := range c.Faults {
 				if name != "kill" && name != "pause" {
 					t.Errorf("plan %d has the fault %s", n, name)
@@ -92,8 +92,8 @@ func TestNearPlansKeepTheFaultsAndTimeLimit(t *testing.T) {
 			denser++
 		}
 	}
-	if redrawn != 50 || denser < 10 || quick < 20 {
-		t.Errorf("%d plans redrawn, %d denser, %d with quick settings", redrawn, denser, quick)
+	if regenerated != 50 || denser < 10 || quick < 20 {
+		t.Errorf("%d plans regenerated, %d denser, %d with quick settings", regenerated, denser, quick)
 	}
 	if steps[1].At != 4*time.Second {
 		t.Error("the plan of the run was changed")

@@ -16,17 +16,18 @@ import (
 type Options struct {
 	base     map[string]string   // the options that all runs share
 	lists    map[string][]string // see [sut.Tunable]
-	quick    map[string]string
-	variants []sut.Variant
-	// starts is true for the values with which nodes have started, and false for the values that are
-	// blamed for a failed start. The map is replaced, and never changed.
-	starts map[optionValue]bool
+	quick    map[string]string   // the options that shorten the store's timeouts
+	variants []sut.Variant       // sets of options that work only together
+	// startResults is true for the values with which nodes have started, and false for the values that
+	// are blamed for a failed start. The map is replaced and never changed, since copies of Options
+	// share it.
+	startResults map[optionValue]bool
 }
 
 type optionValue struct{ name, value string }
 
-// drawnOptions are the options of one run.
-type drawnOptions struct {
+// chosenOptions are the options of one run.
+type chosenOptions struct {
 	values map[string]string // for Config.SystemOptions; an option that is missing has its default
 	quick  bool              // they include the options for short timeouts
 	nodes  int               // the size of the cluster; 0 for any
@@ -65,32 +66,33 @@ func OptionsOf(spec run.Spec, given map[string]string) Options {
 	return o
 }
 
-// draw returns the options of a run. If several choices set the same option, the variant comes
+// choose returns the options of a run. If several choices set the same option, the variant comes
 // first, then a listed value other than the default, and then the quick value.
-func (o Options) draw(rng *rand.Rand) drawnOptions {
+func (o Options) choose(rng *rand.Rand) chosenOptions {
 	v := sut.Variant{Quick: o.quick}
 	if len(o.variants) > 0 && rng.IntN(2) == 0 {
-		if drawn := o.variants[rng.IntN(len(o.variants))]; o.allows(drawn.Options) {
-			v = drawn
+		if chosen := o.variants[rng.IntN(len(o.variants))]; o.allows(chosen.Options) {
+			v = chosen
 		}
 	}
-	d := drawnOptions{values: withOptions(o.base, v.Options), nodes: v.Nodes}
+	d := chosenOptions{values: withOptions(o.base, v.Options), nodes: v.Nodes}
 	// Some bugs show only with the default timeouts.
 	if len(v.Quick) > 0 && rng.IntN(2) == 0 && o.allows(v.Quick) {
 		d.values, d.quick = withOptions(d.values, v.Quick), true
 	}
 	for _, name := range slices.Sorted(maps.Keys(o.lists)) {
 		list := o.lists[name]
-		one := map[string]string{name: list[rng.IntN(len(list))]}
-		if _, set := v.Options[name]; !set && one[name] != list[0] && o.allows(one) {
-			d.values = withOptions(d.values, one)
+		option := map[string]string{name: list[rng.IntN(len(list))]}
+		if _, set := v.Options[name]; !set && option[name] != list[0] && o.allows(option) {
+			d.values = withOptions(d.values, option)
 		}
 	}
 	return d
 }
 
-// each returns the base options, and then each single deviation from them that may still be chosen.
-func (o Options) each() []map[string]string {
+// singleChanges returns the base options, and then the base options with one change each: the quick
+// options, a variant, or a listed value. It leaves out changes that are blamed for a failed start.
+func (o Options) singleChanges() []map[string]string {
 	changes := []map[string]string{nil, o.quick}
 	for _, v := range o.variants {
 		changes = append(changes, v.Options)
@@ -113,33 +115,35 @@ func (o Options) each() []map[string]string {
 	return all
 }
 
-// started records that nodes started with these values. Values that were refused are chosen again.
-func (o *Options) started(values map[string]string) { o.record(values, true) }
+// recordStart records that nodes started with these values, which clears them of any earlier blame.
+func (o *Options) recordStart(values map[string]string) { o.record(values, true) }
 
-// refuse records that nodes did not start with these values: the build under test may not know one
-// of them. Values with which nodes have never started are not chosen again. It returns
-// false if there is no such value.
-func (o *Options) refuse(values map[string]string) bool { return o.record(values, false) }
+// blameForFailedStart records that nodes did not start with these values: the build under test may
+// not know one of them. It blames the values with which nodes have never started, so that they are
+// not chosen again, and reports whether there is any such value.
+func (o *Options) blameForFailedStart(values map[string]string) bool {
+	return o.record(values, false)
+}
 
 // record saves the outcome of a start for the random values with which nodes have never started,
 // and reports whether there are any.
 func (o *Options) record(values map[string]string, started bool) (found bool) {
 	starts := map[optionValue]bool{}
-	maps.Copy(starts, o.starts)
+	maps.Copy(starts, o.startResults)
 	for name, value := range values {
 		base, shared := o.base[name]
 		if v := (optionValue{name, value}); !starts[v] && (!shared || value != base) {
 			starts[v], found = started, true
 		}
 	}
-	o.starts = starts
+	o.startResults = starts
 	return found
 }
 
-// allows reports whether none of the values was refused.
+// allows reports whether none of the values is blamed for a failed start.
 func (o Options) allows(values map[string]string) bool {
 	for name, value := range values {
-		if starts, known := o.starts[optionValue{name, value}]; known && !starts {
+		if starts, known := o.startResults[optionValue{name, value}]; known && !starts {
 			return false
 		}
 	}

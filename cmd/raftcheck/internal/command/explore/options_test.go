@@ -32,12 +32,12 @@ func optionsOfFile(t *testing.T, keys string, given map[string]string) Options {
 		SystemSpec: "name: s\nprogram: {command: [x]}\n" + keys})
 }
 
-// drawnEighths returns the shares of the runs in eighths, by their values of the
+// chosenEighths returns the shares of the runs in eighths, by their values of the
 // options a and b.
-func drawnEighths(o Options) map[string]int {
+func chosenEighths(o Options) map[string]int {
 	shares, rng := map[string]int{}, rand.New(rand.NewPCG(1, 2))
 	for range 8000 {
-		d := o.draw(rng)
+		d := o.choose(rng)
 		key := d.values["a"] + "," + d.values["b"]
 		if d.quick {
 			key += " quick"
@@ -53,7 +53,7 @@ func drawnEighths(o Options) map[string]int {
 	return shares
 }
 
-func TestSharesOfDrawnOptions(t *testing.T) {
+func TestSharesOfRandomOptions(t *testing.T) {
 	const lists = "options: {a: [0, 1], b: [0, 1, 1, 1]}\n"
 	const bundles = "quick: {a: q, b: q}\nvariants: [{options: {a: v}, nodes: 1}]\n"
 	for name, c := range map[string]struct {
@@ -71,11 +71,11 @@ func TestSharesOfDrawnOptions(t *testing.T) {
 			map[string]string{"a": "password"},
 			map[string]int{"env:RAFTCHECK_OPTION_A,": 4, "env:RAFTCHECK_OPTION_A,1": 4}},
 	} {
-		if diff := cmp.Diff(drawnEighths(optionsOfFile(t, c.keys, c.given)), c.want); diff != "" {
+		if diff := cmp.Diff(chosenEighths(optionsOfFile(t, c.keys, c.given)), c.want); diff != "" {
 			t.Errorf("%s: %s", name, diff)
 		}
 	}
-	if diff := cmp.Diff(drawnEighths(Options{}), map[string]int{",": 8}); diff != "" {
+	if diff := cmp.Diff(chosenEighths(Options{}), map[string]int{",": 8}); diff != "" {
 		t.Errorf("the zero value: %s", diff)
 	}
 }
@@ -84,19 +84,19 @@ func TestOnlyValuesThatNeverStartedAreRefused(t *testing.T) {
 	base := map[string]string{"c": "u"}
 	a, b := map[string]string{"a": "1", "c": "u"}, map[string]string{"b": "1", "c": "u"}
 	o := optionsOfFile(t, "options: {a: [0, 1], b: [0, 1, 1], c: 0}", base)
-	if o.refuse(base) {
+	if o.blameForFailedStart(base) {
 		t.Error("the user's option is refused")
 	}
-	o.started(a)
+	o.recordStart(a)
 	before := o
-	if o.refuse(a) || !o.refuse(withOptions(a, b)) {
+	if o.blameForFailedStart(a) || !o.blameForFailedStart(withOptions(a, b)) {
 		t.Error("want a refusal of b, and none of a")
 	}
-	diff := cmp.Diff(drawnEighths(o), map[string]int{",": 4, "1,": 4}) +
-		cmp.Diff(o.each(), []map[string]string{base, a}) +
-		cmp.Diff(before.each(), []map[string]string{base, a, b})
-	o.started(b)
-	if diff += cmp.Diff(o.each(), before.each()); diff != "" {
+	diff := cmp.Diff(chosenEighths(o), map[string]int{",": 4, "1,": 4}) +
+		cmp.Diff(o.singleChanges(), []map[string]string{base, a}) +
+		cmp.Diff(before.singleChanges(), []map[string]string{base, a, b})
+	o.recordStart(b)
+	if diff += cmp.Diff(o.singleChanges(), before.singleChanges()); diff != "" {
 		t.Error(diff)
 	}
 }
@@ -110,7 +110,7 @@ func TestSystemsAcceptTheValuesThatTheyList(t *testing.T) {
 		if slices.Contains([]string{"kubernetes.yaml", "compose.yaml"}, filepath.Base(system)) {
 			continue // not a system, and a system without lists
 		}
-		for _, values := range optionsOfSystem(t, config.Config{System: system}).each() {
+		for _, values := range optionsOfSystem(t, config.Config{System: system}).singleChanges() {
 			o := optionsOfSystem(t, config.Config{System: system, SystemOptions: values})
 			if !maps.Equal(o.base, values) {
 				t.Errorf("%s has the options %v, want %v", system, o.base, values)

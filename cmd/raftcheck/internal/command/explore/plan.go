@@ -19,48 +19,50 @@ import (
 const OnEvents = 0.3
 
 // Every outagePeriod-th run has an outage, in which no node reaches another. It finds nodes whose
-// backoff grows so far that they still wait afterwards. Backoffs count seconds, not elections, and
-// most of them double, so the durations cover one doubling.
+// backoff grows so far that they still wait afterwards. The outage lasts from shortestOutage to
+// twice as long: backoffs do not depend on the election timeout, and most of them double, so this
+// range ends at every phase of a backoff.
 const (
 	outagePeriod   = 16
 	shortestOutage = 20 * time.Second
 )
 
-// tempo has the times of a random plan.
-type tempo struct {
+// faultTiming says when the faults of a random plan may occur, and how long they last.
+type faultTiming struct {
 	// from is when the first fault begins, and to is when the liveness phase begins.
 	from, to time.Duration
 	// shortest and longest bound the duration of a fault.
 	shortest, longest time.Duration
 }
 
-// drawPlan randomly chooses the time limit and the plan of the nth random run: lanes of faults that
-// come and go, and the liveness phase. Half of the runs also have a fault in the background, and
-// half have random membership changes.
-func (d *draft) drawPlan(n int, covered *EventCoverage) nemesis.Schedule {
-	t := d.drawTempo()
+// generatePlan randomly chooses the time limit and the plan of the nth random run: one or more
+// lanes, which are sequences of faults that run side by side, and the liveness phase of
+// [scenario.End]. Half of the runs also have a fault in the background, and half have random
+// membership changes.
+func (d *runBuilder) generatePlan(n int, covered *EventCoverage) nemesis.Schedule {
+	t := d.chooseFaultTiming()
 	d.prefersLeader = oneIn(d.rng, 3)
-	steps := d.drawBackground(t)
+	steps := d.generateBackground(t)
 	upgrades := d.cfg.UpgradeTo != ""
-	walks := upgrades || oneIn(d.rng, 2)
-	if walks {
-		k := walk.Cluster{Nodes: d.cfg.Nodes, System: d.System, Has: d.has, Upgrade: upgrades}
+	hasWalk := upgrades || oneIn(d.rng, 2)
+	if hasWalk {
+		k := walk.Cluster{Nodes: d.cfg.Nodes, System: d.System, Has: d.hasFault, Upgrade: upgrades}
 		steps = append(steps, walk.Generate(k, t.from, t.to, d.rng)...)
 	}
 	var inLanes []nemesis.Fault
 	for _, f := range d.Faults {
 		switch {
 		case f.Name() == nemesis.UpgradeFault:
-		case !d.fixed("faults") && (walk.Replaces(f) || walks && changesMembers(f)):
-		case d.fixed("faults") && strings.Contains(nemesis.Spec(f), ":when="):
-			steps = append(steps, d.once(f, t))
+		case !d.isFixed("faults") && (walk.Replaces(f) || hasWalk && changesMembers(f)):
+		case d.isFixed("faults") && strings.Contains(nemesis.Spec(f), ":when="):
+			steps = append(steps, d.singleStep(f, t))
 		default:
 			inLanes = append(inLanes, f)
 		}
 	}
-	steps = append(steps, d.drawLanes(d.drawFaultClasses(inLanes), t, covered)...)
+	steps = append(steps, d.generateLanes(d.chooseFaultClasses(inLanes), t, covered)...)
 	if n%outagePeriod == outagePeriod/4 { // early enough for a short search
-		steps = append(steps, d.drawOutage(t)...)
+		steps = append(steps, d.generateOutage(t)...)
 	}
 	for i := range steps {
 		steps[i].KeepMajority = d.cfg.KeepMajority
@@ -69,43 +71,45 @@ func (d *draft) drawPlan(n int, covered *EventCoverage) nemesis.Schedule {
 	return scenario.End(nemesis.Schedule{Steps: steps}, d.cluster(), d.rng)
 }
 
-// drawTempo randomly chooses the time limit and the tempo. Faults last from a tenth of an election
-// timeout to [draft.longestWait]. Half of the runs are dense instead, with faults of at most two
-// election timeouts, since races need many tries.
-func (d *draft) drawTempo() tempo {
-	c, election := &d.cfg, d.election()
-	t, span := tempo{shortest: election / 10, longest: d.longestWait()}, d.longestWait()*5/4
+// chooseFaultTiming randomly chooses the time limit and the timing of faults. Faults last from a
+// tenth of an election timeout to [runBuilder.longestWait]. Half of the runs are dense instead,
+// with faults of at most two election timeouts, since races need many tries.
+func (d *runBuilder) chooseFaultTiming() faultTiming {
+	c, election := &d.cfg, d.electionTimeout()
+	t, span := faultTiming{shortest: election / 10, longest: d.longestWait()}, d.longestWait()*5/4
 	if oneIn(d.rng, 2) {
 		t.longest, span = 2*election, min(span, 10*election)
 	}
-	if !d.fixed("time-limit") {
+	if !d.isFixed("time-limit") {
 		span = min(logUniform(d.rng, span*2/3, span), d.planTime()).Round(100 * time.Millisecond)
 		c.TimeLimit = max(c.TimeLimit, span+scenario.EndingTime)
 	}
-	t.from = millis(min(c.Quiet, c.TimeLimit/8))
+	t.from = roundToMillis(min(c.Quiet, c.TimeLimit/8))
 	t.to = max(c.TimeLimit-scenario.EndingTime, c.TimeLimit/2)
 	return t
 }
 
-// drawLanes randomly chooses one to three sequences of faults that run side by side. The fault
+// generateLanes randomly chooses one to three sequences of faults that run side by side. The fault
 // classes take turns.
-func (d *draft) drawLanes(classes []faultClass, t tempo, covered *EventCoverage) []nemesis.Step {
+func (d *runBuilder) generateLanes(
+	classes []faultClass, t faultTiming, covered *EventCoverage,
+) []nemesis.Step {
 	c := &d.cfg
-	if !d.fixed("max-concurrent-faults") {
+	if !d.isFixed("max-concurrent-faults") {
 		c.Overlap = oneOf(d.rng, 1, 2, 2, 3, 3, 3)
 	}
 	var plan nemesis.Schedule
-	var round []int
+	var round []int // the indexes of the classes that have not had their turn
 	lanes := time.Duration(max(c.Overlap, 1))
 	for lane := range lanes {
-		_, interval := d.drawTimes(t)
+		_, interval := d.chooseStepTimes(t)
 		for at := t.from + interval*lane/lanes; at < t.to && len(classes) > 0; at += interval {
 			if len(round) == 0 {
 				round = d.rng.Perm(len(classes))
 			}
-			var lasts time.Duration
-			lasts, interval = d.drawTimes(t)
-			step := d.step(oneOf(d.rng, classes[round[0]]...), at, min(lasts, t.to-at))
+			var duration time.Duration
+			duration, interval = d.chooseStepTimes(t)
+			step := d.generateStep(oneOf(d.rng, classes[round[0]]...), at, min(duration, t.to-at))
 			if len(plan.Steps) == 0 && c.LongFault > 0 {
 				step.For = c.LongFault
 			} else {
@@ -115,8 +119,9 @@ func (d *draft) drawLanes(classes []faultClass, t tempo, covered *EventCoverage)
 		}
 	}
 	share, events := c.OnEvents, d.events()
-	if !d.fixed("on-events") {
-		if share = 0; lanes > 1 && oneIn(d.rng, 2) { // most events need another fault that causes them
+	if !d.isFixed("on-events") {
+		share = 0
+		if lanes > 1 && oneIn(d.rng, 2) { // most events need another fault that causes them
 			share = OnEvents
 		}
 	}
@@ -126,22 +131,24 @@ func (d *draft) drawLanes(classes []faultClass, t tempo, covered *EventCoverage)
 	return plan.Steps
 }
 
-// drawTimes returns the duration of a fault, and the time from its start to the next in its lane.
-func (d *draft) drawTimes(t tempo) (lasts, interval time.Duration) {
-	lasts = logUniform(d.rng, t.shortest, t.longest)
-	if d.fixed("fault-duration") {
-		lasts = d.cfg.FaultDuration
+// chooseStepTimes returns the duration of a fault, and the time from its start to the next in its
+// lane.
+func (d *runBuilder) chooseStepTimes(t faultTiming) (duration, interval time.Duration) {
+	duration = logUniform(d.rng, t.shortest, t.longest)
+	if d.isFixed("fault-duration") {
+		duration = d.cfg.FaultDuration
 	}
-	if d.fixed("fault-interval") {
-		return min(lasts, d.cfg.FaultInterval*9/10), d.cfg.FaultInterval
+	if d.isFixed("fault-interval") {
+		return min(duration, d.cfg.FaultInterval*9/10), d.cfg.FaultInterval
 	}
-	return lasts, lasts + logUniform(d.rng, t.shortest, 2*d.election())
+	return duration, duration + logUniform(d.rng, t.shortest, 2*d.electionTimeout())
 }
 
-// drawBackground returns faults that go on throughout a run, and under which a store still serves.
-// Such a fault overlaps every other fault, so the overlap does not depend on chance.
-func (d *draft) drawBackground(t tempo) (steps []nemesis.Step) {
-	delay := millis(logUniform(d.rng, 2*time.Millisecond, min(d.election()/8, time.Second)))
+// generateBackground returns faults that go on throughout a run, and under which a store still
+// serves. Such a fault overlaps every other fault, so the overlap does not depend on chance.
+func (d *runBuilder) generateBackground(t faultTiming) (steps []nemesis.Step) {
+	delay := roundToMillis(logUniform(d.rng, 2*time.Millisecond,
+		min(d.electionTimeout()/8, time.Second)))
 	for _, b := range []struct {
 		fault  string
 		oneIn  int
@@ -151,7 +158,7 @@ func (d *draft) drawBackground(t tempo) (steps []nemesis.Step) {
 		{faultname.DiskSlow, 4, nemesis.Params{"when": "throughout", "delay": delay.String()}},
 	} {
 		if f := d.fault(b.fault); f != nil && oneIn(d.rng, b.oneIn) {
-			step := d.step(f, t.from, t.to-t.from)
+			step := d.generateStep(f, t.from, t.to-t.from)
 			step.Target, step.Params = oneOf(d.rng, nemesis.All, step.Target), b.params
 			steps = append(steps, step)
 		}
@@ -159,53 +166,54 @@ func (d *draft) drawBackground(t tempo) (steps []nemesis.Step) {
 	return steps
 }
 
-// drawOutage returns an outage to follow the other faults, and extends the time limit.
-func (d *draft) drawOutage(t tempo) []nemesis.Step {
+// generateOutage returns an outage to follow the other faults, and extends the time limit.
+func (d *runBuilder) generateOutage(t faultTiming) []nemesis.Step {
 	f := d.fault(faultname.PartitionAll)
-	if f == nil || d.fixed("time-limit") || d.fixed("fault-duration") || d.runTime() < shortestOutage {
+	if f == nil || d.isFixed("time-limit") || d.isFixed("fault-duration") ||
+		d.runTime() < shortestOutage {
 		return nil
 	}
-	lasts := millis(logUniform(d.rng, shortestOutage, 2*shortestOutage))
-	d.cfg.TimeLimit += lasts
-	return []nemesis.Step{d.step(f, t.to, lasts)}
+	duration := roundToMillis(logUniform(d.rng, shortestOutage, 2*shortestOutage))
+	d.cfg.TimeLimit += duration
+	return []nemesis.Step{d.generateStep(f, t.to, duration)}
 }
 
-// once returns the only step of a fault to which the user has given the parameter "when".
-func (d *draft) once(f nemesis.Fault, t tempo) nemesis.Step {
-	if step := d.step(f, t.from, t.to-t.from); step.Params["when"] == "throughout" {
+// singleStep returns the only step of a fault to which the user has given the parameter "when".
+func (d *runBuilder) singleStep(f nemesis.Fault, t faultTiming) nemesis.Step {
+	if step := d.generateStep(f, t.from, t.to-t.from); step.Params["when"] == "throughout" {
 		return step
 	}
-	return d.step(f, max(t.to-t.shortest, t.from), t.shortest)
+	return d.generateStep(f, max(t.to-t.shortest, t.from), t.shortest)
 }
 
 // leaderTries bounds the attempts to generate a step that should hit the leader, since not every
 // fault can.
 const leaderTries = 10
 
-// step randomly chooses the target and the parameters of a fault.
-func (d *draft) step(f nemesis.Fault, at, lasts time.Duration) nemesis.Step {
+// generateStep randomly chooses the target and the parameters of a fault.
+func (d *runBuilder) generateStep(f nemesis.Fault, at, duration time.Duration) nemesis.Step {
 	wishes := nemesis.Wishes{Nodes: d.cfg.Nodes, System: d.System, KeepMajority: d.cfg.KeepMajority,
 		Leaderless: capability.Of(d.System).Leaderless}
-	step := wishes.Step(f, millis(lasts), d.rng)
+	step := wishes.Step(f, roundToMillis(duration), d.rng)
 	for try := 0; d.prefersLeader && step.Target != nemesis.Leader && try < leaderTries; try++ {
-		step = wishes.Step(f, millis(lasts), d.rng)
+		step = wishes.Step(f, roundToMillis(duration), d.rng)
 	}
-	step.At = millis(at)
+	step.At = roundToMillis(at)
 	if oneIn(d.rng, 2) {
 		return step
 	}
-	// The other steps get values that a fault never chooses by itself.
-	delay := min(logUniform(d.rng, d.election()/10, 4*d.election()), time.Minute)
-	wider := map[string]nemesis.Params{
-		"network":    {"way": oneOf(d.rng, "hear", "speak"), "delay": millis(delay).String()},
-		"disk":       {"survivor": "restart"}, // which shows what an error has left in the files
+	// Half of the steps get parameters outside the range from which a fault chooses by itself.
+	delay := min(logUniform(d.rng, d.electionTimeout()/10, 4*d.electionTimeout()), time.Minute)
+	unusualParams := map[string]nemesis.Params{
+		"network":    {"way": oneOf(d.rng, "hear", "speak"), "delay": roundToMillis(delay).String()},
+		"disk":       {"survivor": "restart"}, // a restart reads what the error left on disk
 		"membership": {"race": "yes"},
 	}[f.Family()]
 	params := nemesis.Params{}
 	maps.Copy(params, step.Params)
 	for _, p := range nemesis.ParamsOf(f) {
 		isGiven := strings.Contains(nemesis.Spec(f), ":"+p.Key+"=")
-		if value, ok := wider[p.Key]; ok && !isGiven {
+		if value, ok := unusualParams[p.Key]; ok && !isGiven {
 			params[p.Key] = value
 		}
 	}

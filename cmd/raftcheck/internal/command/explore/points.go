@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// FailpointCoverage counts how often a search has tried each fault at each disk failpoint, see package
-// [diskpoint]. The zero value is ready for use. Calls must not overlap.
+// FailpointCoverage counts how often a search has tried each fault at each disk failpoint, see
+// package [failpoint]. The zero value is ready for use. Calls must not overlap.
 type FailpointCoverage struct {
 	tried map[string]map[string]int // by fault and failpoint
 }
@@ -21,10 +21,10 @@ type FailpointCoverage struct {
 // only at the start of a step's wait, such as during a node's recovery, would be tried only once.
 const forgetOneIn = 8
 
-// aim tells the steps of plan that hit a failpoint which failpoints were tried so far. The counts
-// become a choice of the step, which [nemesis.Schedule.Repeat] replaces by the failpoint that was
-// hit.
-func (p *FailpointCoverage) aim(plan *nemesis.Schedule) {
+// preferUntried passes the counts so far to the steps of plan that hit a failpoint, so that they
+// can prefer untried failpoints. The counts go into [nemesis.Step.Chosen]. For a replay,
+// [nemesis.Schedule.Repeat] replaces them by the failpoint that was hit.
+func (p *FailpointCoverage) preferUntried(plan *nemesis.Schedule) {
 	plan.Steps = slices.Clone(plan.Steps)
 	for i, step := range plan.Steps {
 		tried := maps.Clone(p.tried[step.Fault])

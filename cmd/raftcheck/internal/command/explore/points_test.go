@@ -16,7 +16,7 @@ func TestStepsLearnWhichPointsTheirFaultHasTried(t *testing.T) {
 	for seed := range uint64(100) {
 		steps := []nemesis.Step{{Fault: failed.Name, Seed: seed}, {Fault: "kill"}}
 		plan := nemesis.Schedule{Steps: steps}
-		p.aim(&plan)
+		p.preferUntried(&plan)
 		if steps[0].Chosen != nil || plan.Steps[1].Chosen != nil {
 			t.Fatalf("other steps have changed: %v, %v", steps, plan.Steps)
 		}

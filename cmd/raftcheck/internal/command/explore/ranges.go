@@ -28,7 +28,7 @@ func oneIn(rng *rand.Rand, n int) bool { return rng.IntN(n) == 0 }
 
 func oneOf[T any](rng *rand.Rand, all ...T) T { return all[rng.IntN(len(all))] }
 
-// millis rounds a random duration, for plans that people read.
-func millis(d time.Duration) time.Duration {
+// roundToMillis rounds a random duration, for plans that people read.
+func roundToMillis(d time.Duration) time.Duration {
 	return max(d.Round(time.Millisecond), time.Millisecond)
 }

@@ -14,12 +14,12 @@ import (
 )
 
 // TestKnownBugsAreWithinReach counts the runs that have the ingredients of each real bug that a
-// search hardly finds. It stops when it has seen enough of them, or after 100,000 draws. With
-// RAFTCHECK_LONG=1, RAFTCHECK_DRAWS=100000 and -v, it makes all draws and prints the shares.
+// search hardly finds. It stops when it has seen enough of them, or after 100,000 runs. With
+// RAFTCHECK_LONG=1, RAFTCHECK_DRAWS=100000 and -v, it generates all runs and prints the shares.
 func TestKnownBugsAreWithinReach(t *testing.T) {
 	testenv.SkipUnlessLong(t)
-	const mostDraws = 100_000
-	leastDraws, err := strconv.Atoi(cmp.Or(os.Getenv("RAFTCHECK_DRAWS"), "1000"))
+	const maxRuns = 100_000
+	minRuns, err := strconv.Atoi(cmp.Or(os.Getenv("RAFTCHECK_DRAWS"), "1000"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,19 +29,22 @@ func TestKnownBugsAreWithinReach(t *testing.T) {
 		bySearch[search] = append(bySearch[search], b)
 	}
 	for _, bugs := range bySearch {
-		space, draws, hits := defaultSpace(t, bugs[0].system, bugs[0].upgrade), 0, map[string]int{}
-		percent := func(b ingredients) float64 { return 100 * float64(hits[b.bug]) / float64(draws) }
+		space, runs, hits := defaultSpace(t, bugs[0].system, bugs[0].upgrade), 0, map[string]int{}
+		percent := func(b ingredients) float64 { return 100 * float64(hits[b.bug]) / float64(runs) }
 		isRare := func(b ingredients) bool { return percent(b) < b.percent }
-		for ; draws < leastDraws || draws < mostDraws && slices.ContainsFunc(bugs, isRare); draws++ {
-			cfg, plan := space.Generate(draws)
+		needsMore := func() bool {
+			return runs < minRuns || runs < maxRuns && slices.ContainsFunc(bugs, isRare)
+		}
+		for ; needsMore(); runs++ {
+			cfg, plan := space.Generate(runs)
 			for _, b := range bugs {
-				if b.in(drawnRun{cfg, plan.Steps}) {
+				if b.in(generatedRun{cfg, plan.Steps}) {
 					hits[b.bug]++
 				}
 			}
 		}
 		for _, b := range bugs {
-			t.Logf("%-20s %6.3f %% of %d runs", b.bug, percent(b), draws)
+			t.Logf("%-20s %6.3f %% of %d runs", b.bug, percent(b), runs)
 			if isRare(b) {
 				t.Errorf("%s: want its ingredients in at least %v %% of the runs", b.bug, b.percent)
 			}
@@ -61,8 +64,8 @@ func defaultSpace(t *testing.T, system string, upgrade bool) Space {
 	if err != nil {
 		t.Fatal(err)
 	}
-	configure, resolved := space.configure, map[string]configured{}
-	space.configure = func(options map[string]string) (configured, error) {
+	configure, resolved := space.configure, map[string]configuredSystem{}
+	space.configure = func(options map[string]string) (configuredSystem, error) {
 		key := fmt.Sprint(options)
 		if resolved[key].system == nil {
 			if resolved[key], err = configure(options); err != nil {

@@ -8,7 +8,7 @@ import (
 )
 
 // Requests returns a function for [Search.Request]. The requests that the function returns share
-// the preparation of the system.
+// a cache, so that the system is built only once.
 func Requests(env run.Env) func(config.Config, *nemesis.Schedule) (run.Request, error) {
 	common := &provision.Cache{}
 	return func(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {

@@ -22,7 +22,7 @@ func TestScenariosGetTheirShareOfTheTime(t *testing.T) {
 				inScenarios += took
 			}
 			all += took
-			s.began(r, TimeLimit)(run.Result{Took: took})
+			s.trackRun(r, TimeLimit)(run.Result{Took: took})
 		}
 		if got := inScenarios.Seconds() / all.Seconds(); math.Abs(got-share) > 0.02 {
 			t.Errorf("scenarios got %.2f of the time, want %v", got, share)
@@ -33,7 +33,7 @@ func TestScenariosGetTheirShareOfTheTime(t *testing.T) {
 func TestRunsWithScenariosAreValid(t *testing.T) {
 	s := Scenarios{}
 	for n := range 40 {
-		c, r := s.draw(testSpace())
+		c, r := s.generate(testSpace())
 		if err := c.Validate(); err != nil || r == nil {
 			t.Fatalf("run %d: %v, scenarios %v", n, err, r)
 		}
@@ -55,7 +55,7 @@ func TestSettingsThatRuleOutScenariosAreNamed(t *testing.T) {
 	} {
 		space, s := testSpace(), Scenarios{}
 		change(&space)
-		if _, r := s.draw(space); r != nil {
+		if _, r := s.generate(space); r != nil {
 			t.Errorf("%s: got the plan %+v", want, r.Plan)
 		}
 		var reasons []string

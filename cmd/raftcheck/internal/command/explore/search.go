@@ -27,14 +27,14 @@ const TimeLimit = 5 * time.Second
 // Search makes runs until its time is up, and repeats each run that fails in a new way.
 type Search struct {
 	Space Space
-	// Generate returns the settings of the nth run and its plan. If Draw is nil, they are generated from
-	// Space.
+	// Generate returns the settings of the nth run and its plan. If Generate is nil, they are
+	// generated from Space.
 	Generate func(n int) (config.Config, *nemesis.Schedule)
 	// Scenarios gives a share of the runs that are generated from Space a plan of scenarios.
 	Scenarios Scenarios
-	// Only is the only failure that is looked for. If it is nil, every failure counts. Otherwise each
-	// plan that fails is repeated, and the search ends when a plan has failed again: a plan that fails
-	// once may never fail again, and then does not help to find the cause.
+	// Only, unless it is nil, is the single failure to look for. Each plan that shows it is then
+	// repeated, and the search ends when a plan has failed a second time: a plan that fails once may
+	// never fail again, and then does not help to find the cause.
 	Only *failure.Target
 	// Campaign makes the runs, and has the time limit of the whole search.
 	Campaign campaign.Campaign
@@ -51,7 +51,7 @@ type Search struct {
 	// FailFast starts no new run after a failure. Without Replays it also interrupts the current
 	// runs.
 	FailFast bool
-	// Reserve is the time that is left unused at the end. Ended may change it.
+	// Reserve is the time that is left unused at the end. The function Ended may change it.
 	Reserve time.Duration
 	// Ended is called with each run after it was counted.
 	Ended func(Run)
@@ -74,13 +74,13 @@ type Search struct {
 	CrashStates CrashStates
 
 	exampleRuns
-	expenses expenses
+	costs costTracker
 	earlyEnds
-	random      int             // how many settings of random runs were generated
-	toReplay    []*FoundFailure // each failure as often as its first run is still to be repeated
-	seen        []string        // the failures of all runs, known issues too
-	failedBoots int             // how many of the latest runs did not start
-	stop        func()          // interrupts all runs
+	randomRuns   int             // how many settings of random runs were generated
+	toReplay     []*FoundFailure // a queue with an entry for each pending replay
+	seenFailures []string        // the failures of all runs, known issues too
+	failedBoots  int             // how many clusters in a row did not start
+	stop         func()          // interrupts all runs
 }
 
 // FoundFailure is a failure that the search has found.
@@ -93,14 +93,14 @@ type FoundFailure struct {
 	Number int
 	Config config.Config
 	Plan   *nemesis.Schedule
-	// Tried counts the repetitions of First. Rate leaves out those that could not have shown the
+	// Tried counts the replays of First. Rate counts only the replays that could have shown the
 	// failure.
 	Tried int
 	Rate  failure.Rate
-	// Reuse divides Rate by the kind of containers.
+	// Reuse has separate rates for the replays in reused containers and in new containers.
 	Reuse failure.ReuseCheck
 
-	target failure.Target
+	target failure.Target // decides whether a replay shows the failure
 }
 
 // Name returns the name of the failure. It does not depend on the checker that found it.
@@ -112,7 +112,7 @@ type Run struct {
 	// Config and Plan are the arguments of [Search.Request] that repeat the run.
 	Config config.Config
 	Plan   *nemesis.Schedule
-	// RequiredFaults is [run.Request.Doubted] of a generated run.
+	// RequiredFaults is [run.Request.RequiredFaults] of a generated run.
 	RequiredFaults []string
 	// Row and Evidence describe a generated run, with the known issues applied.
 	Row      report.SuiteRun
@@ -157,36 +157,37 @@ func (s *Search) Next() (*campaign.Job, error) {
 		s.toReplay = s.toReplay[1:]
 		q, err := s.Request(f.Config, f.Plan)
 		q.NewContainers = q.NewContainers || f.Reuse.WantsNewContainers()
-		q.EndsEarlyFor = s.unexplained(func(name string) bool {
+		q.EndsEarlyFor = s.endOnFailures(func(name string) bool {
 			return slices.Contains(f.target.Names, name)
 		})
 		return &campaign.Job{Request: q, Interrupted: s.Interrupted,
-			Ended: func(res run.Result) { s.replayed(f, res) }}, err
+			Ended: func(res run.Result) { s.recordReplay(f, res) }}, err
 	}
 	if !s.hasTime() || s.failedBoots >= maxFailedBoots || s.FailFast && len(s.Failures) > 0 {
 		return nil, nil
 	}
-	q, scenarios, err := s.draw()
-	q.RequiredFaults, q.TriedCrashStates = s.Effects.doubted(), s.CrashStates.all
+	q, scenarios, err := s.generateRequest()
+	q.RequiredFaults, q.TriedCrashStates = s.Effects.suspectedIneffective(), s.CrashStates.triedEver
 	q.EndsEarlyFor = s.endsEarlyFor(q.Config.Seed)
-	counted := s.Scenarios.began(scenarios, q.Config.TimeLimit)
-	paid := s.expenses.began(s.affordable().ingredientsOf(q.Config, q.Plan))
+	recordScenarios := s.Scenarios.trackRun(scenarios, q.Config.TimeLimit)
+	recordCost := s.costs.trackRun(s.affordableSpace().featuresOf(q.Config, q.Plan))
 	f := FoundFailure{Number: s.Generated, Config: q.Config, Plan: q.Plan} // used if the run shows a new failure
 	return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 		Ended: func(res run.Result) {
 			e := res.Evidence()
-			if e.IsUnfinishedLoss(s.seen) {
+			if e.IsUnfinishedLoss(s.seenFailures) {
 				campaign.RemoveRun(res)
 				return
 			}
 			for _, name := range e.Failures() {
-				s.seen = collect.AppendUnique(s.seen, name)
+				s.seenFailures = collect.AppendUnique(s.seenFailures, name)
 			}
-			counted(res)
-			paid(s.cost(res.Phases...))
+			recordScenarios(res)
+			recordCost(s.cost(res.Phases...))
 			s.CrashStates.add(res, s.cost)
 			f.Config = res.WithFailedCrashPoints(q.Config)
-			s.ended(f, Run{Result: res, Config: f.Config, Plan: q.Plan, RequiredFaults: q.RequiredFaults})
+			s.recordRun(f, Run{Result: res, Config: f.Config, Plan: q.Plan,
+				RequiredFaults: q.RequiredFaults})
 		}}, err
 }
 
@@ -199,13 +200,14 @@ func (s *Search) hasTime() bool {
 	return s.Generated == 0 || s.Reserve == 0 || s.Campaign.Fits(s.Space.Base.TimeLimit+s.Reserve)
 }
 
-// maxRedraws bounds how many random settings in a row may be unusable.
-const maxRedraws = 100
+// maxUnusableSettings bounds how many random settings in a row may be unusable.
+const maxUnusableSettings = 100
 
-// draw returns the request for a new run, and its scenarios, which are nil for a random run.
-func (s *Search) draw() (run.Request, *scenario.Run, error) {
+// generateRequest returns the request for a new run, and its scenarios, which are nil for a random
+// run.
+func (s *Search) generateRequest() (run.Request, *scenario.Run, error) {
 	if s.Scenarios.isDue() {
-		if cfg, r := s.Scenarios.draw(s.affordable()); r != nil {
+		if cfg, r := s.Scenarios.generate(s.affordableSpace()); r != nil {
 			if q, err := s.request(cfg, &r.Plan); err == nil {
 				s.Generated++
 				return q, r, nil
@@ -213,19 +215,19 @@ func (s *Search) draw() (run.Request, *scenario.Run, error) {
 			s.Scenarios.End(*r, nil) // the random settings conflict with the fixed settings
 		}
 	}
-	q, err := s.drawRandom()
+	q, err := s.randomRequest()
 	return q, nil, err
 }
 
-// drawRandom returns the request for a random run. It tries other settings if the settings are
+// randomRequest returns the request for a random run. It tries other settings if the settings are
 // unusable.
-func (s *Search) drawRandom() (q run.Request, err error) {
-	for try := range maxRedraws {
+func (s *Search) randomRequest() (q run.Request, err error) {
+	for try := range maxUnusableSettings {
 		s.Generated++
-		s.random++
-		cfg, plan := s.drawNth(s.random, try >= maxRedraws/2)
+		s.randomRuns++
+		cfg, plan := s.nthRandomRun(s.randomRuns, try >= maxUnusableSettings/2)
 		if cfg.TimeLimit > s.Space.Base.TimeLimit && !s.Campaign.Fits(2*cfg.TimeLimit+s.Reserve) {
-			continue // the run waits for the cluster, too, and may end too late
+			continue // with its waits for recovery, the run might outlast the budget
 		}
 		if q, err = s.request(cfg, plan); err == nil {
 			break
@@ -234,25 +236,25 @@ func (s *Search) drawRandom() (q run.Request, err error) {
 	return q, err
 }
 
-// drawNth returns the nth random run. A short run keeps the least time limit, however slow the
-// store.
-func (s *Search) drawNth(n int, short bool) (config.Config, *nemesis.Schedule) {
+// nthRandomRun returns the nth random run. If short is set, the run keeps the time limit of the
+// base settings, even if the store is slow.
+func (s *Search) nthRandomRun(n int, short bool) (config.Config, *nemesis.Schedule) {
 	if s.Generate != nil {
 		return s.Generate(n)
 	}
-	space := s.affordable()
+	space := s.affordableSpace()
 	space.Fixed = func(setting string) bool {
-		return short && setting == "time-limit" || s.Space.fixed(setting)
+		return short && setting == "time-limit" || s.Space.isFixed(setting)
 	}
-	cfg, plan := space.draw(n, &s.EventCoverage)
-	s.FailpointCoverage.aim(plan)
+	cfg, plan := space.generate(n, &s.EventCoverage)
+	s.FailpointCoverage.preferUntried(plan)
 	return cfg, plan
 }
 
 // request returns the request for a generated run.
 func (s *Search) request(cfg config.Config, plan *nemesis.Schedule) (run.Request, error) {
-	if s.triesSize(cfg) && !s.Space.fixed("boot-limit") {
-		cfg.BootLimit = min(cfg.BootLimit, trialBootLimit)
+	if s.hasUnprovenSize(cfg) && !s.Space.isFixed("boot-limit") {
+		cfg.BootLimit = min(cfg.BootLimit, unprovenBootLimit)
 	}
 	if s.Space.Base.CrashStates == "" && !s.CrashStates.isDue() {
 		cfg.CrashStates = ""
@@ -260,9 +262,10 @@ func (s *Search) request(cfg config.Config, plan *nemesis.Schedule) (run.Request
 	return s.Request(cfg, plan)
 }
 
-// triesSize reports whether the store may not allow the random size of a cluster.
-func (s *Search) triesSize(cfg config.Config) bool {
-	return cfg.Nodes != s.Space.Base.Nodes && s.Space.sizes.isOnTrial(cfg.Nodes)
+// hasUnprovenSize reports whether cfg has a random cluster size with which no cluster has started
+// yet. The store may not support that size.
+func (s *Search) hasUnprovenSize(cfg config.Config) bool {
+	return cfg.Nodes != s.Space.Base.Nodes && s.Space.sizes.isUnproven(cfg.Nodes)
 }
 
 // learnFromStart records whether the cluster of a run has started. If a random setting may have
@@ -273,11 +276,12 @@ func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused stri
 	case !failed && res.Failure == nil:
 		s.failedBoots = 0
 		s.Space.sizes[cfg.Nodes].started = true
-		s.Space.Options.started(cfg.SystemOptions)
-	case failed && s.triesSize(cfg):
-		s.Space.sizes[cfg.Nodes].failures++
+		s.Space.Options.recordStart(cfg.SystemOptions)
+	case failed && s.hasUnprovenSize(cfg):
+		s.Space.sizes[cfg.Nodes].failedStarts++
 		return "--nodes " + strconv.Itoa(cfg.Nodes)
-	case failed && boot.Ended && s.Generate == nil && s.Space.Options.refuse(cfg.SystemOptions):
+	case failed && boot.Ended && s.Generate == nil &&
+		s.Space.Options.blameForFailedStart(cfg.SystemOptions):
 		return "the options " + settings.Options(cfg.SystemOptions)
 	case failed:
 		s.failedBoots++
@@ -285,9 +289,9 @@ func (s *Search) learnFromStart(cfg config.Config, res run.Result) (refused stri
 	return ""
 }
 
-// ended records the result of a generated run. If the run shows a new failure, f is added to the
-// finds.
-func (s *Search) ended(f FoundFailure, r Run) {
+// recordRun records the result of a generated run. If the run shows a new failure, f is added to
+// s.Failures.
+func (s *Search) recordRun(f FoundFailure, r Run) {
 	res := r.Result
 	if r.Refused = s.learnFromStart(f.Config, res); r.Refused != "" {
 		r.Evidence = res.Evidence()
@@ -301,11 +305,11 @@ func (s *Search) ended(f FoundFailure, r Run) {
 		Seed: f.Config.Seed}
 	r.Evidence = resultfiles.FillRow(&r.Row, res, s.Out, s.Known)
 	s.Outcomes[r.Row.Outcome]++
-	s.noteEarlyEnd(&r)
+	s.recordEarlyEnd(&r)
 	r.Keep = s.IsExample(&r.Row, r.Evidence)
 	s.countFaults(res.Report)
 	if cause, ok := s.causeOf(&r.Row); ok && (s.Only == nil || s.Only.ShowsIn(r.Evidence)) {
-		if r.Find = s.find(cause); r.Find == nil || s.Only != nil {
+		if r.Find = s.lookUpFailure(cause); r.Find == nil || s.Only != nil {
 			f.Problem, f.First, f.target = cause, res, failure.TargetOf(r.Evidence, cause.Failure())
 			if s.Only != nil {
 				f.target = failure.TargetOf(r.Evidence, s.Only.Names...)
@@ -321,8 +325,8 @@ func (s *Search) ended(f FoundFailure, r Run) {
 	s.Ended(r)
 }
 
-// replayed records the result of a repeated run.
-func (s *Search) replayed(f *FoundFailure, res run.Result) {
+// recordReplay records the result of a repeated run.
+func (s *Search) recordReplay(f *FoundFailure, res run.Result) {
 	f.Tried++
 	evidence := res.Evidence()
 	observed, _ := f.target.Observe(evidence)
@@ -334,8 +338,8 @@ func (s *Search) replayed(f *FoundFailure, res run.Result) {
 	}
 }
 
-// find returns the failure that the search has found for a problem, or nil.
-func (s *Search) find(p report.Problem) *FoundFailure {
+// lookUpFailure returns the failure that the search has found for a problem, or nil.
+func (s *Search) lookUpFailure(p report.Problem) *FoundFailure {
 	for _, f := range s.Failures {
 		if f.Name() == p.Failure() {
 			return f
@@ -353,7 +357,7 @@ func (s *Search) causeOf(row *report.SuiteRun) (cause report.Problem, ok bool) {
 	if len(causes) == 0 {
 		return cause, false
 	}
-	isNew := func(p report.Problem) bool { return s.find(p) == nil }
+	isNew := func(p report.Problem) bool { return s.lookUpFailure(p) == nil }
 	return causes[max(slices.IndexFunc(causes, isNew), 0)], true
 }
 

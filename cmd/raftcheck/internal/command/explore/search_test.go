@@ -35,7 +35,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 		invalidRun("set", "lost element"),
 		invalidRun("linearizability", "non-monotonic read"),
 		{Verdict: check.Valid, Report: &report.Report{}}} {
-		s.ended(FoundFailure{}, Run{Result: res})
+		s.recordRun(FoundFailure{}, Run{Result: res})
 	}
 	if diff := cmp.Diff([]string{"stale read", "lost update"}, fresh); diff != "" {
 		t.Error(diff)
@@ -45,7 +45,7 @@ func TestFailuresAreGroupedByCause(t *testing.T) {
 	}
 	for _, res := range []run.Result{invalidRun("linearizability", "version went back"),
 		invalidRun("linearizability", "phantom value")} {
-		s.replayed(s.Failures[0], res)
+		s.recordReplay(s.Failures[0], res)
 	}
 	if f := s.Failures[0]; f.Tried != 2 || f.Rate != (failure.Rate{Failed: 1, Runs: 1}) {
 		t.Errorf("%d runs had the rate %v, want 1 of 1: another failure is no evidence", f.Tried, f.Rate)
@@ -60,7 +60,7 @@ func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 	both.Report.Properties = append(both.Report.Properties,
 		invalidRun("linearizability", "stale read").Report.Properties...)
 	for _, res := range []run.Result{crash, both, crash} {
-		s.ended(FoundFailure{}, Run{Result: res})
+		s.recordRun(FoundFailure{}, Run{Result: res})
 	}
 	var names []string
 	for _, f := range s.Failures {
@@ -71,7 +71,7 @@ func TestACrashDoesNotHideAnotherFailure(t *testing.T) {
 	}
 }
 
-func TestFailFastDrawsNothingAfterAFind(t *testing.T) {
+func TestFailFastGeneratesNothingAfterAFailure(t *testing.T) {
 	s := Search{Space: testSpace(), Replays: 1, FailFast: true, Outcomes: map[report.Outcome]int{},
 		Ended: func(Run) {},
 		Request: func(cfg config.Config, _ *nemesis.Schedule) (run.Request, error) {
@@ -86,14 +86,14 @@ func TestFailFastDrawsNothingAfterAFind(t *testing.T) {
 		return job != nil
 	}
 	if !next() {
-		t.Error("nothing was drawn before there was a find")
+		t.Error("nothing was generated before there was a find")
 	}
-	s.ended(FoundFailure{}, Run{Result: invalidRun("linearizability", "stale read")})
+	s.recordRun(FoundFailure{}, Run{Result: invalidRun("linearizability", "stale read")})
 	if !next() {
 		t.Error("the failure was not repeated")
 	}
 	if next() {
-		t.Error("a run was drawn after the find")
+		t.Error("a run was generated after the find")
 	}
 }
 
@@ -111,7 +111,7 @@ func TestFailFastWithoutReplaysInterruptsTheOtherRuns(t *testing.T) {
 		stopped := false
 		s := Search{Replays: c.replays, FailFast: true, Outcomes: map[report.Outcome]int{},
 			Ended: func(Run) {}, stop: func() { stopped = true }}
-		s.ended(FoundFailure{}, Run{Result: c.found})
+		s.recordRun(FoundFailure{}, Run{Result: c.found})
 		if stopped != c.want {
 			t.Errorf("%s: stopped: got %v", c.why, stopped)
 		}
@@ -134,20 +134,20 @@ func TestSettingsThatPreventBootAreDropped(t *testing.T) {
 		{2, nil, silent, "--nodes 2"}, {2, nil, nil, ""}, {2, nil, silent, ""},
 		{3, fast, exited, "the options args=--fast"},
 	} {
-		s.ended(FoundFailure{Config: config.Config{Nodes: c.nodes, SystemOptions: c.options}},
+		s.recordRun(FoundFailure{Config: config.Config{Nodes: c.nodes, SystemOptions: c.options}},
 			Run{Result: run.Result{Boot: c.boot}})
 		if refused != c.want {
 			t.Errorf("run %d: refused %q, want %q", i, refused, c.want)
 		}
 	}
 	seen := map[int]bool{}
-	for _, r := range drawRuns(t, s.Space, 200) {
+	for _, r := range generateRuns(t, s.Space, 200) {
 		if seen[r.Nodes] = true; len(r.SystemOptions) > 0 {
-			t.Fatalf("drew the options %v", r.SystemOptions)
+			t.Fatalf("chose the options %v", r.SystemOptions)
 		}
 	}
 	if seen[1] || !seen[2] || failure.Tally(s.Outcomes).Made() != 4 {
-		t.Errorf("drew the sizes %v, and counted %v", seen, s.Outcomes)
+		t.Errorf("chose the sizes %v, and counted %v", seen, s.Outcomes)
 	}
 }
 
@@ -158,7 +158,7 @@ func TestAFrequentFailureDoesNotHideARareSymptom(t *testing.T) {
 	both.Report.Properties = append(both.Report.Properties,
 		invalidRun("set", "lost element").Report.Properties...)
 	for _, res := range []run.Result{frequent, frequent, frequent, frequent, both} {
-		s.ended(FoundFailure{}, Run{Result: res})
+		s.recordRun(FoundFailure{}, Run{Result: res})
 	}
 	if len(s.Failures) != 1 {
 		t.Fatalf("got %d failures, want two leaders to explain the loss", len(s.Failures))
@@ -188,7 +188,7 @@ func TestFirstReplayOfAFailureGetsNewContainers(t *testing.T) {
 		}}
 	failed := invalidRun("linearizability", "stale read")
 	failed.Report.Run.ReusedContainers = true
-	s.ended(FoundFailure{}, Run{Result: failed})
+	s.recordRun(FoundFailure{}, Run{Result: failed})
 	passed := run.Result{Verdict: check.Valid, Report: &report.Report{Verdict: check.Valid,
 		Properties: []check.Result{{Checker: "linearizability", Validity: check.Valid}}}}
 	for i, res := range []run.Result{passed, failed} {

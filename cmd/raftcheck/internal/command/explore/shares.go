@@ -10,35 +10,36 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// ingredient is something that makes a run expensive, and that only some bugs need.
-type ingredient int
+// costlyFeature is a property that makes a run expensive, and that only some bugs need. A search
+// limits the share of its cost that goes to each feature.
+type costlyFeature int
 
 const (
-	faultyDisks ingredient = iota // every call to the disk goes through crashfs
+	faultyDisks costlyFeature = iota // every call to the disk goes through crashfs
 	largeCluster
 	heavyLoad
 	sparseLoad     // the run waits long for evidence, and its faults meet few requests
 	leaderRotation // the liveness phase changes the leader several times
-	ingredientCount
+	featureCount
 )
 
-// ingredientSet says for each ingredient whether it is in the set.
-type ingredientSet [ingredientCount]bool
+// featureSet says for each feature whether it is in the set.
+type featureSet [featureCount]bool
 
-// shareOf bounds the share of a search's cost that goes to the runs with an ingredient.
-var shareOf = [ingredientCount]float64{
+// maxCostShare bounds the share of a search's cost that goes to the runs with a feature.
+var maxCostShare = [featureCount]float64{
 	faultyDisks: 0.6, largeCluster: 0.3, heavyLoad: 0.3, sparseLoad: 0.1, leaderRotation: 0.25,
 }
 
-// ingredientsOf returns the ingredients of a run that was generated from s. An omitted ingredient
+// featuresOf returns the features of a run that was generated from s. An omitted feature
 // does not count, even if the user's settings put it into the run. Otherwise --crash-states, for
 // example, would use up the share of disk faults for good.
-func (s Space) ingredientsOf(cfg config.Config, plan *nemesis.Schedule) ingredientSet {
+func (s Space) featuresOf(cfg config.Config, plan *nemesis.Schedule) featureSet {
 	spec := run.Spec{Config: cfg, Plan: plan}
 	if plan != nil {
 		spec.Faults = plan.Faults()
 	}
-	set := ingredientSet{
+	set := featureSet{
 		faultyDisks:    spec.NeedsDisks(),
 		largeCluster:   cfg.Nodes > Nodes,
 		heavyLoad:      cfg.Rate > usualRate || cfg.Load.ValueBytes > smallValue,
@@ -51,8 +52,9 @@ func (s Space) ingredientsOf(cfg config.Config, plan *nemesis.Schedule) ingredie
 	return set
 }
 
-// cost returns how much of the machine some phases of a run have taken. That is their CPU time,
-// unless the run has mostly waited: meanwhile it has kept another run from starting.
+// cost returns how much of the machine some phases of a run have used. That is their CPU time, or
+// the CPU time that was reserved for the run if that is more: a run that mostly waits still keeps
+// another run from starting.
 func (s *Search) cost(phases ...timing.Phase) time.Duration {
 	var took time.Duration
 	for _, p := range phases {
@@ -62,31 +64,31 @@ func (s *Search) cost(phases ...timing.Phase) time.Duration {
 	return max(timing.CPU(phases).Total(), time.Duration(float64(took)*cpusPerRun))
 }
 
-// affordable returns the space without the ingredients that have had more than their share.
-func (s *Search) affordable() Space {
+// affordableSpace returns the space without the features that have had more than their share.
+func (s *Search) affordableSpace() Space {
 	space := s.Space
-	space.omitted = s.expenses.exhausted()
+	space.omitted = s.costs.exhausted()
 	return space
 }
 
-// expenses adds up the cost of the runs of a search. The zero value is ready for use.
-type expenses struct {
-	runs  int
-	total time.Duration
-	with  [ingredientCount]time.Duration
+// costTracker adds up the cost of the runs of a search. The zero value is ready for use.
+type costTracker struct {
+	runs      int
+	total     time.Duration
+	byFeature [featureCount]time.Duration // the cost of the runs that have each feature
 }
 
-// exhausted returns the ingredients that have had more than their share.
-func (e *expenses) exhausted() (set ingredientSet) {
-	for i, spent := range e.with {
-		set[i] = spent.Seconds() > shareOf[i]*e.total.Seconds()
+// exhausted returns the features that have had more than their share.
+func (e *costTracker) exhausted() (set featureSet) {
+	for i, spent := range e.byFeature {
+		set[i] = spent.Seconds() > maxCostShare[i]*e.total.Seconds()
 	}
 	return set
 }
 
-// began records the start of a run, and returns the function that records its cost. Until then the
-// run counts as an average run, so that concurrent runs do not all get the same ingredients.
-func (e *expenses) began(set ingredientSet) (ended func(cost time.Duration)) {
+// trackRun records the start of a run, and returns the function that records its cost. Until then
+// the run counts as an average run, so that concurrent runs do not all get the same features.
+func (e *costTracker) trackRun(set featureSet) (ended func(cost time.Duration)) {
 	estimate := TimeLimit
 	if e.runs > 0 {
 		estimate = e.total / time.Duration(e.runs)
@@ -96,11 +98,11 @@ func (e *expenses) began(set ingredientSet) (ended func(cost time.Duration)) {
 	return func(cost time.Duration) { e.add(set, cost-estimate) }
 }
 
-func (e *expenses) add(set ingredientSet, cost time.Duration) {
+func (e *costTracker) add(set featureSet, cost time.Duration) {
 	e.total += cost
 	for i, has := range set {
 		if has {
-			e.with[i] += cost
+			e.byFeature[i] += cost
 		}
 	}
 }

@@ -15,10 +15,10 @@ import (
 func TestExpensiveIngredientsKeepToTheirShares(t *testing.T) {
 	s := Search{Space: testSpace()}
 	var total float64
-	var with [ingredientCount]float64
+	var with [featureCount]float64
 	var inProgress []func()
 	for n := range 400 {
-		set, cost := s.affordable().ingredientsOf(s.drawNth(n, false)), time.Second
+		set, cost := s.affordableSpace().featuresOf(s.nthRandomRun(n, false)), time.Second
 		for _, has := range set {
 			if has {
 				cost *= 2
@@ -30,13 +30,13 @@ func TestExpensiveIngredientsKeepToTheirShares(t *testing.T) {
 			}
 		}
 		total += cost.Seconds()
-		ended := s.expenses.began(set)
+		ended := s.costs.trackRun(set)
 		if inProgress = append(inProgress, func() { ended(cost) }); len(inProgress) > 5 {
 			inProgress[0]()
 			inProgress = inProgress[1:]
 		}
 	}
-	for i, want := range shareOf {
+	for i, want := range maxCostShare {
 		if got := with[i] / total; got < want-0.05 || got > want+0.05 {
 			t.Errorf("ingredient %d got %.2f of the cost, want %v", i, got, want)
 		}
@@ -45,17 +45,17 @@ func TestExpensiveIngredientsKeepToTheirShares(t *testing.T) {
 
 func TestOmittedIngredientsAreLeftOutUnlessTheUserAsksForThem(t *testing.T) {
 	s := testSpace()
-	s.omitted = ingredientSet{faultyDisks: true, largeCluster: true, heavyLoad: true, sparseLoad: true}
-	expect := func(want ingredientSet) {
+	s.omitted = featureSet{faultyDisks: true, largeCluster: true, heavyLoad: true, sparseLoad: true}
+	expect := func(want featureSet) {
 		t.Helper()
 		want[leaderRotation] = true
 		for n := range 50 {
-			if got := new(Space).ingredientsOf(s.Generate(n)); got != want {
+			if got := new(Space).featuresOf(s.Generate(n)); got != want {
 				t.Fatalf("run %d has the ingredients %v, want %v", n, got, want)
 			}
 		}
 	}
-	expect(ingredientSet{})
+	expect(featureSet{})
 	s.Faults = slices.DeleteFunc(s.Faults, func(f nemesis.Fault) bool { return !run.BreaksDisks(f) })
 	s.Base.Nodes, s.Base.Rate, s.Base.Concurrency = 5, 500, "1"
 	s.Fixed = fixing("faults", "nodes", "rate", "concurrency")
@@ -66,8 +66,8 @@ func TestCrashStatesInEveryRunDoNotDisplaceDiskFaults(t *testing.T) {
 	s, withDiskFaults := Search{Space: testSpace()}, 0
 	s.Space.Base.CrashStates = "all"
 	for n := range 100 {
-		cfg, plan := s.drawNth(n, false)
-		s.expenses.began(s.affordable().ingredientsOf(cfg, plan))(time.Second)
+		cfg, plan := s.nthRandomRun(n, false)
+		s.costs.trackRun(s.affordableSpace().featuresOf(cfg, plan))(time.Second)
 		if slices.ContainsFunc(plan.Faults(), run.BreaksDisks) {
 			withDiskFaults++
 		}
@@ -81,7 +81,7 @@ func TestARunThatWaitsForASyncPaysForItsDisks(t *testing.T) {
 	s := testSpace()
 	for event, want := range map[string]bool{"disk_sync": true, "become_leader": false} {
 		plan := &nemesis.Schedule{Steps: []nemesis.Step{{Fault: "kill", On: event}}}
-		if got := s.ingredientsOf(s.Base, plan)[faultyDisks]; got != want {
+		if got := s.featuresOf(s.Base, plan)[faultyDisks]; got != want {
 			t.Errorf("a kill on %s counts as faulty disks: %v, want %v", event, got, want)
 		}
 	}

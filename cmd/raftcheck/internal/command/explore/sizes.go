@@ -11,24 +11,24 @@ import (
 // Nodes is the size of most clusters.
 const Nodes = 3
 
-// sizes randomly chooses the sizes of clusters, and learns which of them the store allows: its
-// command may expect three nodes or more, without saying so.
-type sizes [config.MaxNodes + 1]struct {
-	started  bool
-	failures int // of starts
+// clusterSizes randomly chooses the sizes of clusters, and learns which of them the store allows:
+// its command may expect three nodes or more, without saying so. The index is the number of nodes.
+type clusterSizes [config.MaxNodes + 1]struct {
+	started      bool // a cluster of this size has started
+	failedStarts int
 }
 
 const (
 	// maxFailedStarts is the number of failed starts after which a size is no longer chosen. A single
 	// failure may be due to a random option.
 	maxFailedStarts = 2
-	// trialBootLimit replaces the boot limit for a size that is on trial.
-	trialBootLimit = time.Minute
+	// unprovenBootLimit caps the boot limit for a size with which no cluster has started yet.
+	unprovenBootLimit = time.Minute
 )
 
-// draw returns a size of at most limit; 0 is no limit. Large clusters are rare, since they take the
-// time of several small clusters.
-func (s *sizes) draw(limit int, rng *rand.Rand) int {
+// choose returns a size of at most limit; 0 is no limit. Large clusters are rare, since they take
+// the time of several small clusters.
+func (s *clusterSizes) choose(limit int, rng *rand.Rand) int {
 	limit = min(cmp.Or(limit, config.MaxNodes), config.MaxNodes)
 	n := Nodes
 	if oneIn(rng, 2) {
@@ -37,11 +37,11 @@ func (s *sizes) draw(limit int, rng *rand.Rand) int {
 			n++
 		}
 	}
-	if n > limit || s.isOnTrial(n) && s[n].failures >= maxFailedStarts {
+	if n > limit || s.isUnproven(n) && s[n].failedStarts >= maxFailedStarts {
 		return min(Nodes, limit)
 	}
 	return n
 }
 
-// isOnTrial reports whether it is not known yet that the store allows n nodes.
-func (s *sizes) isOnTrial(n int) bool { return n != Nodes && !s[n].started }
+// isUnproven reports whether it is not known yet that the store allows n nodes.
+func (s *clusterSizes) isUnproven(n int) bool { return n != Nodes && !s[n].started }

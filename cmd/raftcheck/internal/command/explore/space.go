@@ -3,8 +3,8 @@
 // explore and the release gate all search with it.
 //
 // Some runs go through a table of [Scenarios]. The other runs are random: earlier runs decide only
-// which events and failpoints their faults wait for, see [EventCoverage] and [Points], and which
-// expensive ingredients they go without.
+// which events and failpoints their faults wait for, see [EventCoverage] and [FailpointCoverage],
+// and which costly features they go without.
 package explore
 
 import (
@@ -24,8 +24,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// RandomizedSettings returns the names of the flags whose values a search randomly chooses unless they
-// are fixed.
+// RandomizedSettings returns the names of the flags whose values a search randomly chooses unless
+// they are fixed.
 func RandomizedSettings() []string {
 	return []string{"nodes", "workload", "time-limit", "rate", "concurrency", "load", "op-timeout",
 		"fault-interval", "fault-duration", "max-concurrent-faults", "on-events", "event"}
@@ -42,88 +42,93 @@ type Space struct {
 	Faults            []nemesis.Fault
 	Workloads, Events []string
 	Options           Options
-	// System is the system with the options of Base. Lacks says, by the name of a fault, why the
-	// system or the machine does not support the fault.
+	// System is the system with the options of Base. UnsupportedFaults says, by the name of a fault,
+	// why the system or the machine does not support the fault.
 	System            sut.System
 	UnsupportedFaults map[string]string
-	// Catalog has the Workloads.
+	// Catalog resolves the names of workloads and systems.
 	Catalog catalog.Catalog
 	// Budget is the time of the whole search, of which a run takes a small share; 0 is [NightBudget].
 	Budget time.Duration
 
-	sizes sizes
-	// omitted has the ingredients that the next run goes without, unless the user has asked for them.
-	omitted ingredientSet
+	sizes clusterSizes
+	// omitted has the features that the next run goes without, unless the user has asked for them.
+	omitted featureSet
 	// configure returns the system with other options. If it is nil, options do not affect the other
 	// random choices.
-	configure func(options map[string]string) (configured, error)
+	configure func(options map[string]string) (configuredSystem, error)
 }
 
-// configured is a system with certain options.
-type configured struct {
+// configuredSystem is a system with certain options.
+type configuredSystem struct {
 	system sut.System
 	faults map[string]bool // the names of the faults that it supports
 }
 
-// Generate returns the settings and the plan of the nth random run. The same space always returns the
-// same run.
-func (s Space) Generate(n int) (config.Config, *nemesis.Schedule) { return s.draw(n, &EventCoverage{}) }
-
-// draw is [Space.Draw] for a search that has covered some events.
-func (s Space) draw(n int, covered *EventCoverage) (config.Config, *nemesis.Schedule) {
-	d := s.newDraft(rand.New(rand.NewPCG(s.Base.Seed, uint64(n))), s.Base.KeepMajority)
-	plan := d.drawPlan(n, covered)
-	return d.complete(&plan, d.cfg.TimeLimit), &plan
+// Generate returns the settings and the plan of the nth random run. The same space always returns
+// the same run.
+func (s Space) Generate(n int) (config.Config, *nemesis.Schedule) {
+	return s.generate(n, &EventCoverage{})
 }
 
-// draft is a run that is being generated. Its Space has only the system and the faults of this run.
-type draft struct {
+// generate is [Space.Generate] for a search that has covered some events.
+func (s Space) generate(n int, covered *EventCoverage) (config.Config, *nemesis.Schedule) {
+	d := s.newRunBuilder(rand.New(rand.NewPCG(s.Base.Seed, uint64(n))), s.Base.KeepMajority)
+	plan := d.generatePlan(n, covered)
+	return d.completeSettings(&plan, d.cfg.TimeLimit), &plan
+}
+
+// runBuilder is a run that is being generated. Its Space has only the system and the faults of this
+// run.
+type runBuilder struct {
 	Space
 	cfg config.Config
 	rng *rand.Rand
 	// quick says that the nodes have short timeouts.
 	quick bool
-	// prefersLeader says that faults aim at the leader if they can, so that they meet on one node.
+	// prefersLeader says that faults aim at the leader if they can, so that several faults hit the
+	// same node.
 	prefersLeader bool
 }
 
-// newDraft randomly chooses the cluster of a run. With canLoseNode it is large enough to lose a
-// node.
-func (s Space) newDraft(rng *rand.Rand, canLoseNode bool) *draft {
-	d := &draft{Space: s, cfg: s.Base, rng: rng}
+// newRunBuilder randomly chooses the cluster of a run. If canLoseNode is set, the cluster is large
+// enough to keep a majority without one of its nodes.
+func (s Space) newRunBuilder(rng *rand.Rand, canLoseNode bool) *runBuilder {
+	d := &runBuilder{Space: s, cfg: s.Base, rng: rng}
 	d.cfg.Seed = uint64(rng.Uint32()) // short enough to type
-	options := s.Options.draw(rng)
-	if !s.fixed("nodes") {
-		most := capability.Of(s.System).MaxNodes
+	options := s.Options.choose(rng)
+	if !s.isFixed("nodes") {
+		maxNodes := capability.Of(s.System).MaxNodes
 		if s.omitted[largeCluster] {
-			most = min(cmp.Or(most, Nodes), Nodes)
+			maxNodes = min(cmp.Or(maxNodes, Nodes), Nodes)
 		}
-		d.cfg.Nodes = cmp.Or(options.nodes, s.sizes.draw(most, rng))
+		d.cfg.Nodes = cmp.Or(options.nodes, s.sizes.choose(maxNodes, rng))
 		if canLoseNode && options.nodes == 0 {
 			d.cfg.Nodes = max(d.cfg.Nodes, min(Nodes, s.Base.Nodes))
 		}
 	}
 	d.cfg.SystemOptions, d.quick = withOptions(s.Base.SystemOptions, options.values), options.quick
-	var with configured
+	var variant configuredSystem
 	if s.configure != nil {
-		with, _ = s.configure(d.cfg.SystemOptions) // the request for the run reports the error
+		variant, _ = s.configure(d.cfg.SystemOptions) // the request for the run reports the error
 	}
-	if with.system != nil {
-		d.System = with.system
+	if variant.system != nil {
+		d.System = variant.system
 	}
 	d.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
-		return with.system != nil && !with.faults[f.Name()] ||
-			s.omitted[faultyDisks] && run.BreaksDisks(f) && !s.fixed("faults")
+		return variant.system != nil && !variant.faults[f.Name()] ||
+			s.omitted[faultyDisks] && run.BreaksDisks(f) && !s.isFixed("faults")
 	})
-	if !slices.ContainsFunc(d.Faults, d.fits) { // the user has chosen faults for a larger cluster
+	if !slices.ContainsFunc(d.Faults, d.fitsCluster) { // the user has chosen faults for a larger cluster
 		d.cfg.Nodes = s.Base.Nodes
 	}
-	d.Faults = slices.DeleteFunc(d.Faults, func(f nemesis.Fault) bool { return !d.fits(f) })
+	d.Faults = slices.DeleteFunc(d.Faults, func(f nemesis.Fault) bool { return !d.fitsCluster(f) })
 	return d
 }
 
-// fits reports whether the cluster is large enough for f, and for the nodes that its target names.
-func (d *draft) fits(f nemesis.Fault) bool {
+// fitsCluster reports whether the cluster is large enough for f, and for the nodes that its target
+// names.
+func (d *runBuilder) fitsCluster(f nemesis.Fault) bool {
 	if nemesis.Spec(f) == f.Name() {
 		return nemesis.Fits(f, d.cfg.Nodes)
 	}
@@ -132,11 +137,13 @@ func (d *draft) fits(f nemesis.Fault) bool {
 	return w.Check() == nil
 }
 
-// complete randomly chooses the clients for a plan that takes about the given time, and returns all
-// settings. It may postpone the steps of the plan.
-func (d *draft) complete(plan *nemesis.Schedule, takes time.Duration) config.Config {
+// completeSettings randomly chooses the clients for a plan that takes about the given time, and
+// returns all settings. It may postpone the steps of the plan.
+func (d *runBuilder) completeSettings(
+	plan *nemesis.Schedule, duration time.Duration,
+) config.Config {
 	faults := plan.Faults()
-	d.cfg.Faults, d.cfg.OnEvents, d.cfg.Event = nil, 0, "" // the plan has the events
+	d.cfg.Faults, d.cfg.OnEvents, d.cfg.Event = nil, 0, "" // the steps already name their events
 	for _, f := range faults {
 		d.cfg.Faults = append(d.cfg.Faults, f.Name())
 	}
@@ -146,18 +153,19 @@ func (d *draft) complete(plan *nemesis.Schedule, takes time.Duration) config.Con
 	if d.allowsBulkLoad() && !d.omitted[heavyLoad] && oneIn(d.rng, bulkOneIn) {
 		d.setBulkLoad(plan)
 	} else {
-		d.drawWorkload(slices.ContainsFunc(faults, changesMembers))
-		d.drawClients(max(takes, usualRunElections*d.election()))
+		d.chooseWorkload(slices.ContainsFunc(faults, changesMembers))
+		d.chooseClients(max(duration, usualRunElections*d.electionTimeout()))
 	}
-	// A slow boot may stretch only a plan that still fits afterwards.
+	// Paced scales the times of the plan up if the store starts slowly. Allow that only if the plan
+	// fits into the run even at the largest scale.
 	d.cfg.Paced = d.cfg.Paced && timing.MaxTimeScale*d.cfg.TimeLimit <= d.planTime()
-	d.drawCrashStates()
+	d.chooseCrashStates()
 	return d.cfg
 }
 
-// election returns the election timeout of the nodes, which is the unit of all random times. A
-// system does not say how much its quick options shorten it; they are taken to halve it.
-func (d *draft) election() time.Duration {
+// electionTimeout returns the election timeout of the nodes, which is the unit of all random times.
+// A system does not say how much its quick options shorten it; they are taken to halve it.
+func (d *runBuilder) electionTimeout() time.Duration {
 	timeout := cmp.Or(capability.Of(d.System).ElectionTimeout, time.Second)
 	if d.quick {
 		return timeout / 2
@@ -167,16 +175,16 @@ func (d *draft) election() time.Duration {
 
 // DropFaults removes the faults for which drop reports that the machine cannot inject them.
 func (s *Space) DropFaults(drop func(nemesis.Fault) bool) {
-	lacks := map[string]string{}
-	maps.Copy(lacks, s.UnsupportedFaults)
+	unsupported := map[string]string{}
+	maps.Copy(unsupported, s.UnsupportedFaults)
 	s.Faults = slices.DeleteFunc(slices.Clone(s.Faults), func(f nemesis.Fault) bool {
 		dropped := drop(f)
 		if dropped {
-			lacks[f.Name()] = "this machine cannot inject " + f.Name() + " into these nodes"
+			unsupported[f.Name()] = "this machine cannot inject " + f.Name() + " into these nodes"
 		}
 		return dropped
 	})
-	s.UnsupportedFaults = lacks
+	s.UnsupportedFaults = unsupported
 }
 
 // events returns the events that faults can wait for. Syncs can be seen only on disks that can be
@@ -197,6 +205,7 @@ func (s Space) fault(name string) nemesis.Fault {
 	return nil
 }
 
-func (s Space) has(fault string) bool { return s.fault(fault) != nil }
+func (s Space) hasFault(fault string) bool { return s.fault(fault) != nil }
 
-func (s Space) fixed(setting string) bool { return s.Fixed != nil && s.Fixed(setting) }
+// isFixed reports whether a setting keeps its value from Base, usually because the user has set it.
+func (s Space) isFixed(setting string) bool { return s.Fixed != nil && s.Fixed(setting) }

@@ -29,31 +29,31 @@ func fixing(settings ...string) func(string) bool {
 	return func(setting string) bool { return slices.Contains(settings, setting) }
 }
 
-// drawRuns returns the first n runs of a space, and checks that their settings are valid.
-func drawRuns(t *testing.T, s Space, n int) (runs []drawnRun) {
+// generateRuns returns the first n runs of a space, and checks that their settings are valid.
+func generateRuns(t *testing.T, s Space, n int) (runs []generatedRun) {
 	t.Helper()
 	for i := range n {
 		cfg, plan := s.Generate(i)
 		if err := cfg.Validate(); err != nil {
 			t.Fatalf("run %d: %v", i, err)
 		}
-		runs = append(runs, drawnRun{cfg, plan.Steps})
+		runs = append(runs, generatedRun{cfg, plan.Steps})
 	}
 	return runs
 }
 
-func TestTheSameSpaceDrawsTheSameRuns(t *testing.T) {
-	first, second := drawRuns(t, testSpace(), 50), drawRuns(t, testSpace(), 50)
-	if diff := cmp.Diff(first, second, cmp.AllowUnexported(drawnRun{})); diff != "" {
+func TestTheSameSpaceGeneratesTheSameRuns(t *testing.T) {
+	first, second := generateRuns(t, testSpace(), 50), generateRuns(t, testSpace(), 50)
+	if diff := cmp.Diff(first, second, cmp.AllowUnexported(generatedRun{})); diff != "" {
 		t.Error(diff)
 	}
 }
 
 // Otherwise a failure could not be saved as a regression file.
-func TestDrawnPlansCanBeWrittenAndRead(t *testing.T) {
+func TestGeneratedPlansCanBeWrittenAndRead(t *testing.T) {
 	for _, system := range []string{"raftkv", "etcd", examples + "galera.yaml"} {
 		s := defaultSpace(t, system, system == "etcd")
-		for _, r := range drawRuns(t, s, 150) {
+		for _, r := range generateRuns(t, s, 150) {
 			var text bytes.Buffer
 			if err := (nemesis.Schedule{Steps: r.steps}).WritePlan(&text); err != nil {
 				t.Fatal(err)
@@ -71,18 +71,18 @@ func TestDrawnPlansCanBeWrittenAndRead(t *testing.T) {
 
 func TestRangesHaveNoHoles(t *testing.T) {
 	s := defaultSpace(t, "raftkv", false)
-	has := func(match func(nemesis.Step) bool) func(drawnRun) bool {
-		return func(r drawnRun) bool { return r.any(match) }
+	has := func(match func(nemesis.Step) bool) func(generatedRun) bool {
+		return func(r generatedRun) bool { return r.any(match) }
 	}
-	wanted := map[string]func(drawnRun) bool{
-		"one client":       func(r drawnRun) bool { return r.Concurrency == "1" },
-		"300 clients":      func(r drawnRun) bool { n, _ := r.Clients(); return n >= 300 },
-		"a low rate":       func(r drawnRun) bool { return r.Rate < 20 },
-		"a high rate":      func(r drawnRun) bool { return r.Rate > 700 },
-		"mostly reads":     func(r drawnRun) bool { return r.Load.Reads > 0.9 },
-		"bursts and lulls": func(r drawnRun) bool { return r.Load.Burst > 0 && r.Load.Lull > 0 },
-		"patient clients":  func(r drawnRun) bool { return r.OpTimeout > 10*time.Second },
-		"a bulk load":      func(r drawnRun) bool { return r.Load.Volume > 0 },
+	wanted := map[string]func(generatedRun) bool{
+		"one client":       func(r generatedRun) bool { return r.Concurrency == "1" },
+		"300 clients":      func(r generatedRun) bool { n, _ := r.Clients(); return n >= 300 },
+		"a low rate":       func(r generatedRun) bool { return r.Rate < 20 },
+		"a high rate":      func(r generatedRun) bool { return r.Rate > 700 },
+		"mostly reads":     func(r generatedRun) bool { return r.Load.Reads > 0.9 },
+		"bursts and lulls": func(r generatedRun) bool { return r.Load.Burst > 0 && r.Load.Lull > 0 },
+		"patient clients":  func(r generatedRun) bool { return r.OpTimeout > 10*time.Second },
+		"a bulk load":      func(r generatedRun) bool { return r.Load.Volume > 0 },
 		"racing transfers": has(func(s nemesis.Step) bool { return s.Params["race"] == "yes" }),
 		"an event":         has(func(s nemesis.Step) bool { return s.On != "" }),
 		"an outage":        has(func(s nemesis.Step) bool { return s.For >= shortestOutage }),
@@ -92,12 +92,12 @@ func TestRangesHaveNoHoles(t *testing.T) {
 		}),
 	}
 	for n := 1; n <= 9; n++ {
-		wanted[fmt.Sprint(n, " nodes")] = func(r drawnRun) bool { return r.Nodes == n }
+		wanted[fmt.Sprint(n, " nodes")] = func(r generatedRun) bool { return r.Nodes == n }
 	}
 	for _, f := range slices.DeleteFunc(slices.Clone(s.Faults), walk.Replaces) {
 		wanted[f.Name()] = has(is(f.Name()))
 	}
-	runs := drawRuns(t, s, 1000)
+	runs := generateRuns(t, s, 1000)
 	for what, match := range wanted {
 		if !slices.ContainsFunc(runs, match) {
 			t.Errorf("no run has %s", what)
@@ -109,7 +109,7 @@ func TestDurationsFollowTheStore(t *testing.T) {
 	timeouts := map[string]time.Duration{"etcd": time.Second, "nats": 9 * time.Second}
 	for system, election := range timeouts {
 		var elections []float64
-		for _, r := range drawRuns(t, defaultSpace(t, system, false), 300) {
+		for _, r := range generateRuns(t, defaultSpace(t, system, false), 300) {
 			for _, s := range r.steps {
 				if hangs(s) && s.Scenario == "" {
 					elections = append(elections, float64(s.For)/float64(election))
@@ -129,7 +129,7 @@ func TestMembershipFaultsUseTheMembershipWorkload(t *testing.T) {
 	s := testSpace()
 	s.Workloads = []string{"membership"}
 	seen := map[string]int{}
-	for _, r := range drawRuns(t, s, 200) {
+	for _, r := range generateRuns(t, s, 200) {
 		changes := slices.ContainsFunc(nemesis.Schedule{Steps: r.steps}.Faults(), changesMembers)
 		if changes != (r.Workload == "membership") {
 			t.Errorf("%s under %v", r.Workload, r.Faults)
@@ -137,7 +137,7 @@ func TestMembershipFaultsUseTheMembershipWorkload(t *testing.T) {
 		seen[r.Workload]++
 	}
 	if seen["membership"] == 0 || seen["register"] == 0 {
-		t.Errorf("drawn: %v", seen)
+		t.Errorf("generated: %v", seen)
 	}
 }
 
@@ -147,7 +147,7 @@ func TestFixedSettingsAreKept(t *testing.T) {
 	s.Base.FaultInterval, s.Base.FaultDuration = 700*time.Millisecond, 200*time.Millisecond
 	s.Faults, _ = nemesis.Select([]string{"network-slow:delay=7ms"}, 7)
 	s.Options, s.Fixed = Options{}, func(string) bool { return true }
-	for _, r := range drawRuns(t, s, 100) {
+	for _, r := range generateRuns(t, s, 100) {
 		want := s.Base
 		want.Seed, want.Faults, want.OnEvents = r.Seed, []string{"network-slow"}, 0
 		if diff := cmp.Diff(want, r.Config); diff != "" {
@@ -162,7 +162,7 @@ func TestFixedSettingsAreKept(t *testing.T) {
 
 func TestLargeValuesFitIntoTheLogOfATracedNode(t *testing.T) {
 	most := 0.0
-	for _, r := range drawRuns(t, testSpace(), 200) {
+	for _, r := range generateRuns(t, testSpace(), 200) {
 		written := float64(r.Load.ValueBytes) * r.Rate * r.TimeLimit.Seconds()
 		if r.Load.Volume > 0 {
 			written = 2 * float64(r.Load.Volume) // a compare-and-set has two values
@@ -175,8 +175,8 @@ func TestLargeValuesFitIntoTheLogOfATracedNode(t *testing.T) {
 }
 
 func TestABulkLoadFillsALogFileBeforeTheFirstFault(t *testing.T) {
-	runs := slices.DeleteFunc(drawRuns(t, defaultSpace(t, "etcd", false), 100),
-		func(r drawnRun) bool { return r.Load.Volume == 0 })
+	runs := slices.DeleteFunc(generateRuns(t, defaultSpace(t, "etcd", false), 100),
+		func(r generatedRun) bool { return r.Load.Volume == 0 })
 	if len(runs) == 0 {
 		t.Fatal("no run has a bulk load")
 	}
@@ -190,11 +190,11 @@ func TestABulkLoadFillsALogFileBeforeTheFirstFault(t *testing.T) {
 	}
 }
 
-func TestDroppedFaultsAreNotDrawn(t *testing.T) {
+func TestDroppedFaultsAreNotChosen(t *testing.T) {
 	for kept, want := range map[string]string{"kill": "kill", "": "none"} {
 		s := testSpace()
 		s.DropFaults(func(f nemesis.Fault) bool { return f.Name() != kept })
-		for _, r := range drawRuns(t, s, 100) {
+		for _, r := range generateRuns(t, s, 100) {
 			if !slices.Equal(r.Faults, []string{want}) {
 				t.Fatalf("a run has the faults %q, want %s", r.Faults, want)
 			}
@@ -205,7 +205,7 @@ func TestDroppedFaultsAreNotDrawn(t *testing.T) {
 func TestRunsOfASearchThatKeepsAMajorityKeepIt(t *testing.T) {
 	s := testSpace()
 	s.Base.KeepMajority = true
-	for _, r := range drawRuns(t, s, 100) {
+	for _, r := range generateRuns(t, s, 100) {
 		if r.Nodes < 3 || r.any(func(s nemesis.Step) bool { return !s.KeepMajority }) {
 			t.Fatalf("%d nodes have the plan %+v", r.Nodes, r.steps)
 		}
@@ -225,7 +225,7 @@ func TestNoFaultWaitsForSyncsThatCannotBeSeen(t *testing.T) {
 }
 
 func TestRunsDoNotOverwhelmTheMachine(t *testing.T) {
-	for _, r := range drawRuns(t, defaultSpace(t, examples+"zookeeper.yaml", false), 200) {
+	for _, r := range generateRuns(t, defaultSpace(t, examples+"zookeeper.yaml", false), 200) {
 		clients, _ := r.Clients()
 		isBounded := r.Load.Volume > 0 && r.Load.Volume <= 128<<20 && clients <= 2*r.Nodes ||
 			float64(r.Load.ValueBytes*r.Nodes)*r.Rate <= maxThroughput
@@ -237,7 +237,7 @@ func TestRunsDoNotOverwhelmTheMachine(t *testing.T) {
 }
 
 func TestNoStepWaitsForALeaderThatTheStoreLacks(t *testing.T) {
-	for _, r := range drawRuns(t, defaultSpace(t, examples+"galera.yaml", false), 100) {
+	for _, r := range generateRuns(t, defaultSpace(t, examples+"galera.yaml", false), 100) {
 		for _, s := range r.steps {
 			if s.Target == nemesis.Leader || s.Target == nemesis.Follower {
 				t.Fatalf("%d nodes have the step %+v", r.Nodes, s)

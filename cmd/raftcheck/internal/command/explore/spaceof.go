@@ -23,7 +23,7 @@ const ampleTimeLimit = time.Hour
 // Defaults returns cfg with the defaults in which a search differs from a single run.
 func Defaults(cfg config.Config) config.Config {
 	cfg.TimeLimit, cfg.Faults = TimeLimit, []string{"all"}
-	cfg.OnEvents = OnEvents // so that an event can be set without it
+	cfg.OnEvents = OnEvents // so that --event works without --on-events
 	return cfg
 }
 
@@ -57,29 +57,31 @@ func SpaceOf(
 	}
 	options := OptionsOf(spec, cfg.SystemOptions)
 	cfg.SystemOptions, cfg.Secrets = spec.Config.SystemOptions, spec.Config.Secrets
-	if deploy.Of(spec.System) != nil || len(spec.Capabilities.Kinds) > 0 { // they fix the size
+	// A Compose file or a list of node kinds determines the size of the cluster.
+	if deploy.Of(spec.System) != nil || len(spec.Capabilities.Kinds) > 0 {
 		given := changed
 		changed = func(flag string) bool { return flag == "nodes" || given(flag) }
 		cfg.Nodes = spec.Config.Nodes
 	}
 	space := Space{Base: cfg, Fixed: changed, Options: options, Events: nemesis.EventsOf(spec.System),
 		Workloads: catalog.Names(workloadsOf(c, spec)), Catalog: c,
-		System: spec.System, UnsupportedFaults: lacking(spec)}
+		System: spec.System, UnsupportedFaults: unsupportedFaults(spec)}
 	all.Secrets = cfg.Secrets
 	resolve := func(options map[string]string) (run.Spec, error) {
-		with := all
-		with.SystemOptions = options
-		return run.Resolve(c, with, nil)
+		withOptions := all
+		withOptions.SystemOptions = options
+		return run.Resolve(c, withOptions, nil)
 	}
-	space.configure = func(options map[string]string) (configured, error) {
+	space.configure = func(options map[string]string) (configuredSystem, error) {
 		other, err := resolve(options)
 		if err != nil {
-			return configured{}, err
+			return configuredSystem{}, err
 		}
-		return configured{other.System, allowedFaults(spec, other)}, nil
+		return configuredSystem{other.System, allowedFaults(spec, other)}, nil
 	}
+	// The space has every fault that the system supports with at least one choice of options.
 	listed := map[string]bool{}
-	for _, values := range options.each() {
+	for _, values := range options.singleChanges() {
 		other, err := resolve(values)
 		if err != nil && !changed("faults") { // these options may rule out a fault that the user names
 			return Space{}, err
@@ -93,13 +95,15 @@ func SpaceOf(
 	return space, nil
 }
 
-// allowedFaults returns the names of the faults of a run with random options. A fault under which
-// these options promise less than the user's options is left out, even if the user has named it.
-func allowedFaults(given, drawn run.Spec) map[string]bool {
+// allowedFaults returns the names of the faults that a run with random options may have. given has
+// the user's options, and chosen the random options. A fault is ruled out, even if the user has
+// named it, if the store promises to survive it with the given options but not with the chosen
+// options.
+func allowedFaults(given, chosen run.Spec) map[string]bool {
 	names := map[string]bool{}
-	for _, f := range drawn.Faults {
+	for _, f := range chosen.Faults {
 		name := f.Name()
-		names[name] = !slices.Contains(drawn.Capabilities.Without, name) ||
+		names[name] = !slices.Contains(chosen.Capabilities.Without, name) ||
 			slices.Contains(given.Capabilities.Without, name)
 	}
 	return names
@@ -129,7 +133,7 @@ func (s *Space) DropUnsupported(ctx context.Context, env run.Env) error {
 	return nil
 }
 
-// workloadsOf returns the workloads of a search, each as often as it is to be chosen.
+// workloadsOf returns the workloads of a search, each repeated according to its weight.
 func workloadsOf(c catalog.Catalog, spec run.Spec) (all []workloads.Workload) {
 	for _, w := range c.WorkloadsFor(spec.System) {
 		traits := workloads.TraitsOf(w)

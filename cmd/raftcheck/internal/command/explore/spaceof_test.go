@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut/etcd"
 )
 
-func TestSearchesDrawNoWorkloadThatMustFail(t *testing.T) {
+func TestSearchesChooseNoWorkloadThatMustFail(t *testing.T) {
 	system, err := etcd.New(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +39,7 @@ func TestNoClusterIsLargerThanTheSystemAllows(t *testing.T) {
 	}
 }
 
-func TestDrawnOptionsKeepTheUsersOptionsAndTheStoresPromises(t *testing.T) {
+func TestRandomOptionsKeepTheUsersOptionsAndTheStoresPromises(t *testing.T) {
 	cfg := Defaults(config.Default())
 	cfg.System, cfg.SystemOptions = "store.yaml", map[string]string{"user": "me"}
 	cfg.Faults = []string{"clock-rate", "kill"}
@@ -51,7 +51,7 @@ func TestDrawnOptionsKeepTheUsersOptionsAndTheStoresPromises(t *testing.T) {
 		t.Fatal(err)
 	}
 	skewed := map[string]bool{} // by the value of the option reads
-	for _, r := range drawRuns(t, space, 30) {
+	for _, r := range generateRuns(t, space, 30) {
 		reads := r.SystemOptions["reads"]
 		skewed[reads] = skewed[reads] || r.any(is("clock-rate"))
 		if r.SystemOptions["user"] != "me" {

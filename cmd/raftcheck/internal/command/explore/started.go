@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// The beginnings of the items of [Space.Started].
+// The prefixes of the items of [Space.Started].
 const nodesSetting, optionSetting = "nodes ", "option "
 
 // Started lists the random sizes and values of options with which a cluster has started.
@@ -16,7 +16,7 @@ func (s *Space) Started() (all []string) {
 			all = append(all, nodesSetting+strconv.Itoa(n))
 		}
 	}
-	for v, started := range s.Options.starts {
+	for v, started := range s.Options.startResults {
 		if started {
 			all = append(all, optionSetting+v.name+"="+v.value)
 		}
@@ -25,13 +25,14 @@ func (s *Space) Started() (all []string) {
 	return all
 }
 
-// RememberStarted takes a list of [Space.Started] from an earlier search. If a cluster does not
-// start with those settings, the settings are not blamed.
+// RememberStarted takes the result of [Space.Started] from an earlier search. These sizes and
+// options are known to work, so a failed start with them counts as a failure of the build, and not
+// as an unsupported setting.
 func (s *Space) RememberStarted(all []string) {
 	for _, text := range all {
 		if option, ok := strings.CutPrefix(text, optionSetting); ok {
 			name, value, _ := strings.Cut(option, "=")
-			s.Options.started(map[string]string{name: value})
+			s.Options.recordStart(map[string]string{name: value})
 		}
 		n, err := strconv.Atoi(strings.TrimPrefix(text, nodesSetting))
 		if err == nil && n > 0 && n < len(s.sizes) {

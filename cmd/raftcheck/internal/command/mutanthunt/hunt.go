@@ -1,5 +1,5 @@
-// Package mutanthunt tests raftcheck against the bugs that node/mutants plants in raftnode. [Score] makes
-// one run for each bug, and [Run] measures how long a search takes to find each bug.
+// Package mutanthunt tests raftcheck against the bugs that node/mutants injects into raftnode.
+// [Score] makes one run for each bug, and [Run] measures how long a search takes to find each bug.
 package mutanthunt
 
 import (
@@ -38,7 +38,7 @@ type Options struct {
 	Seed     uint64        // of the first search for a bug
 }
 
-// hunter is the state of a hunt.
+// hunter is the state of [Run].
 type hunter struct {
 	Options
 	env run.Env
@@ -146,12 +146,12 @@ func (h *hunter) hunt(ctx context.Context, m *mutants.Mutant) (finished []search
 			}
 		}
 		finished = append(finished, s)
-		how := "not found"
+		result := "not found"
 		if s.Found != "" {
-			how = "found by " + failure.DisplayNameOf(s.Found)
+			result = "found by " + failure.DisplayNameOf(s.Found)
 		}
 		fmt.Fprintf(h.env.Stderr, "%s, search %d of %d: %s after %v\n", name, i+1, h.Searches,
-			how, s.Took.Round(time.Second))
+			result, s.Took.Round(time.Second))
 	}
 	return finished, nil
 }
@@ -216,9 +216,9 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 	defer stop()
 	began := time.Now()
 	s.Took = h.Budget
-	recordFind := func(what string) {
+	recordFind := func(failureName string) {
 		if s.Found == "" {
-			s.Took, s.Found = min(time.Since(began), h.Budget), what
+			s.Took, s.Found = min(time.Since(began), h.Budget), failureName
 			stop()
 		}
 	}
@@ -233,8 +233,8 @@ func (h *hunter) search(ctx context.Context, s *searchResult) error {
 	return search.Run(ctx)
 }
 
-// printTotals prints how many searches found their bug within 1, 5 and 15 minutes, as far as the
-// budget reaches.
+// printTotals prints how many searches found their bug within 1, 5 and 15 minutes, up to the first
+// of these times that covers the budget.
 func (h *hunter) printTotals(out io.Writer) {
 	fmt.Fprintln(out)
 	for _, within := range []time.Duration{time.Minute, 5 * time.Minute, 15 * time.Minute} {

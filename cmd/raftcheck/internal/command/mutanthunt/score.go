@@ -28,13 +28,13 @@ func Score(
 	}
 	fmt.Fprint(env.Stdout, "| mutant | the mistake | found by |\n|---|---|---|\n")
 	terminal.ProgressOf(ctx).ExpectRuns(len(all))
-	left, missed := all, 0
+	remaining, missed := all, 0
 	err = new(campaign.Campaign).Run(ctx, func() (*campaign.Job, error) {
-		if len(left) == 0 {
+		if len(remaining) == 0 {
 			return nil, nil
 		}
-		m := left[0]
-		left = left[1:]
+		m := remaining[0]
+		remaining = remaining[1:]
 		image, err := Build(ctx, Name(m), runtime)
 		if err != nil {
 			return nil, err
@@ -67,12 +67,12 @@ func printScore(env run.Env, m *mutants.Mutant, res run.Result) (found bool) {
 			}
 		}
 	}
-	how := cmp.Or(strings.Join(foundBy, ", "), "–")
+	result := cmp.Or(strings.Join(foundBy, ", "), "–")
 	if res.Outcome() == report.RunFailed {
 		// A node that does not start proves nothing, and should not stop the other mutants.
 		fmt.Fprintf(env.Stderr, "mutant %s: %v\n", Name(m), res.Failure)
-		how = "– (the run did not start)"
+		result = "– (the run did not start)"
 	}
-	fmt.Fprintf(env.Stdout, "| %s | %s | %s |\n", m.ID, m.Title, how)
+	fmt.Fprintf(env.Stdout, "| %s | %s | %s |\n", m.ID, m.Title, result)
 	return len(foundBy) > 0 && res.Outcome() != report.RunFailed
 }

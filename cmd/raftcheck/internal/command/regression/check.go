@@ -33,7 +33,9 @@ func Check(
 	if err != nil {
 		return exit.With(exit.Usage, err)
 	}
-	// The user has asked for regression files, unless their directory has the name of a history.
+	// Regression files may start programs, and are trusted because the user has asked to run them. A
+	// directory that is named like a history file is not trusted: the user may have taken it for mere
+	// data.
 	trusted := !slices.ContainsFunc(paths, func(path string) bool {
 		return !isYAML(path) && campaign.NamesHistory(path)
 	})
@@ -62,8 +64,8 @@ func Check(
 		outcome, text := r.conclusion()
 		outcomes[outcome]++
 		lines = append(lines, fmt.Sprintf("%-8s %s: %s", outcome, shell.Quote(t.Path), text))
-		if r.failed != nil {
-			dirs = append(dirs, r.failed.Dir)
+		if r.invalidRun != nil {
+			dirs = append(dirs, r.invalidRun.Dir)
 		}
 		if err = cmp.Or(err, r.err); campaign.IsFatal(r.err) {
 			break
@@ -77,7 +79,7 @@ func Check(
 		errors.Join(err, campaign.MarkLatest(opts.Store, dirs...)))
 }
 
-// prepareAll reads and prepares the files that paths name. The error has the mistakes of all files.
+// prepareAll reads and prepares the files that paths name. It joins the errors of all files.
 func prepareAll(env run.Env, paths []string, opts campaign.Options) (tests []*Test, err error) {
 	files, err := Find(paths...)
 	if err != nil {
@@ -100,10 +102,10 @@ func prepareAll(env run.Env, paths []string, opts campaign.Options) (tests []*Te
 // result is what the runs of a test have shown.
 type result struct {
 	*Test
-	proof  *failure.Proof
-	build  string     // of the runs that passed
-	failed *trial.Run // the first invalid run
-	err    error      // why raftcheck could not go on
+	proof      *failure.Proof
+	build      string     // of the runs that passed
+	invalidRun *trial.Run // the first invalid run
+	err        error      // why raftcheck could not go on
 }
 
 // runTest makes the runs of a test's trial. Any broken promise ends it.
@@ -114,8 +116,8 @@ func runTest(
 	runs.Ended = func(res trial.Run) {
 		ended++
 		res.Print(out, fmt.Sprintf("%5d", ended))
-		if res.Row.Outcome == failure.Invalid && r.failed == nil {
-			r.failed = &res
+		if res.Row.Outcome == failure.Invalid && r.invalidRun == nil {
+			r.invalidRun = &res
 			runs.Stop()
 		} else if res.Row.Observed == failure.Passed {
 			r.build = buildOf(res.Result)
@@ -137,18 +139,18 @@ func buildOf(res run.Result) string {
 // conclusion returns the outcome of the test, and a sentence about it.
 func (r *result) conclusion() (report.Outcome, string) {
 	switch {
-	case r.failed != nil:
+	case r.invalidRun != nil:
 		what := "a promise is broken"
 		switch name := r.DisplayName(); {
 		case name == "":
-		case r.failed.Row.Observed == failure.Shown:
+		case r.invalidRun.Row.Observed == failure.Shown:
 			what = fmt.Sprintf("the failure %q is back", name)
 		default:
 			what += fmt.Sprintf(", but the failure is not the saved %q; it may still be the same bug",
 				name)
 		}
 		return report.RunInvalid, fmt.Sprintf("%s%s\n         raftcheck show %s", what,
-			buildOf(r.failed.Result), shell.Quote(r.failed.Dir))
+			buildOf(r.invalidRun.Result), shell.Quote(r.invalidRun.Dir))
 	case r.err != nil:
 		return report.RunFailed, "raftcheck could not complete its runs"
 	case !r.proof.IsRuledOut():

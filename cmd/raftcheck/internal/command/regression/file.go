@@ -46,12 +46,15 @@ type Test struct {
 	Repeat int
 	Period time.Duration
 
-	system sut.System     // set by [Test.Prepare]
-	steps  config.Setting // has no key if the file has no steps
-	repeat config.Setting // has no key if the file repeats nothing
-	places settings.Positions
-	// optional are the kinds of fault that the failure does not need; nil if the file does not say.
-	optional []string
+	system sut.System // set by [Test.Prepare]
+	// stepsSetting and repeatSetting are the entries of the file, for decoding and for the positions
+	// of errors. Their Key is empty if the file has no such entry.
+	stepsSetting  config.Setting
+	repeatSetting config.Setting
+	positions     settings.Positions // where the file sets each setting of a run
+	// optionalFaults are the kinds of fault that the failure does not need; nil if the file does not
+	// say.
+	optionalFaults []string
 }
 
 // OwnKeys are the keys of a regression file that are not settings of a run.
@@ -72,7 +75,7 @@ func Read(path string) (*Test, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Test{Path: path, Config: config.Default(), Repeat: 1, places: settings.Positions{}}
+	t := &Test{Path: path, Config: config.Default(), Repeat: 1, positions: settings.Positions{}}
 	flags := settings.Flags(&t.Config)
 	var errs []error
 	for _, s := range all {
@@ -82,24 +85,24 @@ func Read(path string) (*Test, error) {
 		case flag == nil:
 			errs = append(errs, settings.Unknown(s, flags, OwnKeys...))
 		default:
-			t.places[flag.Name] = s
+			t.positions[flag.Name] = s
 			errs = append(errs, settings.Set(flag, s))
 		}
 	}
 	for _, name := range []string{"faults", "plan"} {
-		if s, ok := t.places[name]; ok && t.steps.Key != "" {
+		if s, ok := t.positions[name]; ok && t.stepsSetting.Key != "" {
 			errs = append(errs, s.Errorf("this key conflicts with \"steps\"; keep only one of the "+
 				"two keys"))
 		}
 	}
-	if t.repeat.Key != "" && t.steps.Key == "" {
-		errs = append(errs, t.repeat.Errorf("there are no steps to repeat"))
+	if t.repeatSetting.Key != "" && t.stepsSetting.Key == "" {
+		errs = append(errs, t.repeatSetting.Errorf("there are no steps to repeat"))
 	}
 	if len(all) == 0 {
 		errs = append(errs, fmt.Errorf("%s: it has no keys", path))
 	}
 	settings.Derive(&t.Config, flags)
-	t.Config.Paced = t.Config.Paced && t.steps.Key == "" // steps have their own times
+	t.Config.Paced = t.Config.Paced && t.stepsSetting.Key == "" // explicit steps are not scaled
 	t.resolvePaths()
 	t.Runs = cmp.Or(t.Runs, t.Rate.PassesNeeded(), defaultRuns)
 	return t, errors.Join(errs...)
@@ -119,20 +122,21 @@ func (t *Test) readOwnKey(s config.Setting) (err error) {
 		t.Target.Alarms = &sut.Alarms{}
 		err = s.Decode(t.Target.Alarms)
 	case "optional_faults":
-		err = s.Decode(&t.optional)
-		t.optional = append([]string{}, t.optional...)
+		err = s.Decode(&t.optionalFaults)
+		t.optionalFaults = append([]string{}, t.optionalFaults...) // not nil, even if empty
 	case "failure_rate":
 		t.Rate, err = readRate(s)
 	case "runs":
 		err = readCount(s, &t.Runs)
 	case "repeat":
-		t.repeat, err = s, readCount(s, &t.Repeat)
+		t.repeatSetting, err = s, readCount(s, &t.Repeat)
 	case "repeat_every":
-		if t.repeat, err = s, s.Decode(&t.Period); err == nil && (t.Period <= 0 || t.Period > maxTime) {
+		if t.repeatSetting, err = s,
+			s.Decode(&t.Period); err == nil && (t.Period <= 0 || t.Period > maxTime) {
 			err = s.Errorf("%v: want a positive duration of at most %v", t.Period, maxTime)
 		}
 	case "steps":
-		if t.steps = s; len(s.List()) == 0 {
+		if t.stepsSetting = s; len(s.List()) == 0 {
 			err = s.Errorf("the list is empty; write faults: none for runs without faults")
 		}
 	}
@@ -187,7 +191,7 @@ func exists(path string) bool {
 // files describe the same system if they give it the same name. A test that names no system is for
 // every system.
 func (t *Test) IsFor(system string) bool {
-	return !t.sets("system") || nameOf(t.Config.System) == nameOf(system)
+	return !t.hasSetting("system") || nameOf(t.Config.System) == nameOf(system)
 }
 
 // nameOf returns the name in the file of a system, or else system itself.
@@ -204,9 +208,9 @@ func nameOf(system string) string {
 	return system
 }
 
-// sets reports whether the file has the setting with this flag name.
-func (t *Test) sets(flag string) bool {
-	_, ok := t.places[flag]
+// hasSetting reports whether the file has the setting with this flag name.
+func (t *Test) hasSetting(flag string) bool {
+	_, ok := t.positions[flag]
 	return ok
 }
 
@@ -221,18 +225,18 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 		return t.locate(err)
 	}
 	var plan *nemesis.Schedule
-	if t.steps.Key != "" {
+	if t.stepsSetting.Key != "" {
 		plan = &nemesis.Schedule{}
 	}
 	spec, err := run.Resolve(c, t.Config, plan)
-	if err == nil && t.sets("nodes") {
+	if err == nil && t.hasSetting("nodes") {
 		err = spec.CheckNodeCount(t.Config.Nodes)
 	}
 	if err != nil {
 		return t.locate(err)
 	}
 	if slices.Contains(spec.Config.Faults, run.ExternalFaults) {
-		return t.places["faults"].Errorf("a regression file cannot use external faults")
+		return t.positions["faults"].Errorf("a regression file cannot use external faults")
 	}
 	if t.Config, t.system = spec.Config, spec.System; plan != nil {
 		err = t.readSteps(spec)
@@ -245,18 +249,20 @@ func (t *Test) Prepare(c catalog.Catalog, opts campaign.Options) error {
 }
 
 // neededFaults returns the kinds of fault that must take effect in a run that passes. Unless the
-// file says otherwise, these are all kinds but those of the ending, which a search adds to any
-// plan.
+// file says otherwise, these are all kinds but those of the final liveness phase, which a search
+// adds to any plan.
 func (t *Test) neededFaults(steps []nemesis.Step) []string {
 	return campaign.KindsOf(slices.DeleteFunc(slices.Clone(steps), func(s nemesis.Step) bool {
-		return slices.Contains(t.optional, s.Fault) || t.optional == nil && s.Scenario == timing.Ending
+		return slices.Contains(t.optionalFaults, s.Fault) ||
+			t.optionalFaults == nil && s.Scenario == timing.Ending
 	}))
 }
 
 // Failure returns the name of the failure that the test guards against, or "".
 func (t *Test) Failure() string { return strings.Join(t.Target.Names, ", ") }
 
-// Trial returns the trial of a prepared test, whose runs request makes.
+// Trial returns the series of runs that checks a prepared test. request builds the request for each
+// run.
 func (t *Test) Trial(
 	request func(config.Config, *nemesis.Schedule) (run.Request, error),
 ) *trial.Trial {
@@ -267,40 +273,40 @@ func (t *Test) Trial(
 
 // readSteps reads the steps for a run, and gives them enough time unless the file has a limit.
 func (t *Test) readSteps(spec run.Spec) error {
-	if !t.sets("time-limit") {
+	if !t.hasSetting("time-limit") {
 		spec.Config.TimeLimit = maxTime
 	}
-	if err := spec.ReadSteps(t.steps); err != nil {
+	if err := spec.ReadSteps(t.stepsSetting); err != nil {
 		return err
 	}
 	t.Steps = spec.Plan.Steps
 	t.Period = cmp.Or(t.Period, campaign.End(t.Steps))
-	later := time.Duration(t.Repeat-1) * t.Period
+	lastRoundStart := time.Duration(t.Repeat-1) * t.Period
 	for _, step := range t.Steps {
-		if end := later + step.At + step.For; end > spec.Config.TimeLimit {
-			return t.repeat.Errorf("the last fault ends at %v, after the time limit of %v", end,
+		if end := lastRoundStart + step.At + step.For; end > spec.Config.TimeLimit {
+			return t.repeatSetting.Errorf("the last fault ends at %v, after the time limit of %v", end,
 				spec.Config.TimeLimit)
 		}
 	}
-	if !t.sets("time-limit") {
-		t.Config.TimeLimit = later + campaign.End(t.Steps) + campaign.AfterFaults
+	if !t.hasSetting("time-limit") {
+		t.Config.TimeLimit = lastRoundStart + campaign.End(t.Steps) + campaign.AfterFaults
 	}
 	return nil
 }
 
 // locate adds the line of the setting that an error is about, or else the name of the file.
 func (t *Test) locate(err error) error {
-	if located := t.places.Locate(err); located.Error() != err.Error() {
+	if located := t.positions.Locate(err); located.Error() != err.Error() {
 		return located
 	}
 	return fmt.Errorf("%s: %w", t.Path, err)
 }
 
-// NthRun returns the settings and the plan of the nth run of a prepared test. The plan is nil if the
-// settings give it. The seed is n, unless the file has a seed.
+// NthRun returns the settings and the plan of the nth run of a prepared test. The plan is nil if
+// the settings give it. The seed is n, unless the file has a seed.
 func (t *Test) NthRun(n int) (config.Config, *nemesis.Schedule) {
 	cfg := t.Config
-	if !t.sets("seed") {
+	if !t.hasSetting("seed") {
 		cfg.Seed = uint64(n)
 	}
 	if t.Steps == nil {

@@ -58,8 +58,8 @@ func isYAML(path string) bool {
 	return slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(path)))
 }
 
-// IsRegressionPath reports whether path is meant to name regression files: it is a YAML file, or a directory
-// that is neither a run nor a store of runs.
+// IsRegressionPath reports whether path is meant to name regression files: it is a YAML file, or a
+// directory that is neither a run nor a store of runs.
 func IsRegressionPath(path string) bool {
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		return isYAML(path)

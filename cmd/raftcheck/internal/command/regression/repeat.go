@@ -18,14 +18,17 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// PrepareSaved is [Test.Prepare] for the saved plan of an open failure. Such a plan comes from a
-// cache, so it supplies only the experiment, and tonight supplies all other settings. The error
-// says why tonight's settings and faults do not allow that experiment.
+// PrepareSaved is [Test.Prepare] for a plan that an earlier night saved for a failure that is not
+// yet fixed. tonight has the settings of the current night.
+//
+// Such a plan comes from a cache and is not trusted. So it supplies only its steps and the
+// [settings.Experiment] settings, and tonight supplies the rest. The error says why tonight's
+// settings and faults do not allow the plan.
 func (t *Test) PrepareSaved(c catalog.Catalog, tonight run.Spec) (err error) {
 	saved := t.Config
 	cfg := settings.Take(tonight.Config, saved, settings.Experiment)
 	cfg = settings.Take(cfg, config.Default(), settings.Planning)
-	cfg.Faults = []string{"none"} // the steps say it all
+	cfg.Faults = []string{"none"} // the steps name their faults
 	if saved.UpgradeTo == "" {
 		cfg.UpgradeTo = ""
 	} else if cfg.UpgradeTo == "" {
@@ -45,12 +48,13 @@ func (t *Test) PrepareSaved(c catalog.Catalog, tonight run.Spec) (err error) {
 	if err := t.Prepare(c, campaign.OptionsFor(cfg)); err != nil {
 		return err
 	}
-	// Only plans of earlier releases have an automatic limit on which their failure depends.
+	// If a failure depends on a limit, [Test.Write] saves the value of the limit. Earlier releases
+	// left the limit automatic, so compute its value here.
 	election := capability.Of(t.system).ElectionTimeout
 	recovery, availability := settings.Limits(&saved)
 	t.Target.RequireLimits(failure.Limits{Boot: saved.BootLimit, Recovery: recovery.For(election),
 		Availability: availability.For(election)})
-	return t.keepOnly(tonight.Faults)
+	return t.restrictFaults(tonight.Faults)
 }
 
 // allowedOptions returns the saved options with tonight's secrets. An option may name a program, so
@@ -79,8 +83,8 @@ func allowedOptions(saved map[string]string, tonight run.Spec) (map[string]strin
 	return all, nil
 }
 
-// allowedCrashStates returns the crash states of the test, unless tonight's setting rules them out.
-// That is an error if they showed the failure.
+// allowedCrashStates returns the setting crash_states for the plan: the saved value if tonight's
+// value allows it, and otherwise tonight's value. It fails if the failure needs the saved value.
 func (t *Test) allowedCrashStates(tonight string) (string, error) {
 	switch saved := t.Config.CrashStates; {
 	case !run.TestsCrashStates(t.Config) || slices.Contains([]string{"", "all", saved}, tonight):
@@ -98,9 +102,9 @@ func mayPromiseLess(cfg, other config.Config) bool {
 		slices.ContainsFunc(cfg.Waive, isNew)
 }
 
-// keepOnly removes the steps with other faults than these from a prepared test. It fails if the
+// restrictFaults removes each step of a prepared test whose fault is not in faults. It fails if the
 // failure may need such a step.
-func (t *Test) keepOnly(faults []nemesis.Fault) error {
+func (t *Test) restrictFaults(faults []nemesis.Fault) error {
 	allowed := func(kind string) bool {
 		return slices.ContainsFunc(faults, func(f nemesis.Fault) bool { return f.Name() == kind })
 	}

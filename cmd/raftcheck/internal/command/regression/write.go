@@ -63,7 +63,7 @@ func (t *Test) Write(comments ...string) (restored string, err error) {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
-	cfg, base := t.essentials(), dir
+	cfg, base := t.settingsToSave(), dir
 	if t.Movable {
 		base = "."
 	}
@@ -125,9 +125,9 @@ func (t *Test) targetKeys() string {
 	return text
 }
 
-// essentials returns the settings that the file records: the experiment, how strictly it is
+// settingsToSave returns the settings that the file records: the experiment, how strictly it is
 // checked, and the system.
-func (t *Test) essentials() config.Config {
+func (t *Test) settingsToSave() config.Config {
 	cfg := settings.Take(config.Default(), t.Config, settings.Experiment, settings.Strictness)
 	if t.Config.UpgradeTo != "" { // an upgrade keeps the build from which it starts
 		cfg = settings.Take(cfg, t.Config, settings.Build)

@@ -13,42 +13,44 @@ import (
 // candidate is a plan that may reproduce a failure.
 type candidate struct {
 	steps []nemesis.Step
-	// fill is the time that rounds of the steps fill; 0 for a single round. Each round is another
-	// chance for a rare failure, and costs less than another run.
-	fill time.Duration
+	// repeatFor is the time for which the plan repeats its steps; 0 for no repetition. Each
+	// repetition, called a round, is another chance for a rare failure, and costs less than another
+	// run.
+	repeatFor time.Duration
 	// shortValues drops the padding of values, which makes runs slow and which few bugs need.
 	shortValues bool
 	// asSaved keeps the times and the time limit of the saved run.
 	asSaved bool
 }
 
-// with returns the candidate with other steps.
-func (c candidate) with(steps []nemesis.Step) candidate {
+// withSteps returns the candidate with other steps.
+func (c candidate) withSteps(steps []nemesis.Step) candidate {
 	c.steps = steps
 	return c
 }
 
-// filling returns the candidate with another time for its rounds.
-func (c candidate) filling(fill time.Duration) candidate {
-	c.fill = fill
+// repeatedFor returns a copy of the candidate that repeats its steps for the given time.
+func (c candidate) repeatedFor(d time.Duration) candidate {
+	c.repeatFor = d
 	return c
 }
 
 // maxRounds bounds how often a plan repeats its steps.
 const maxRounds = 20
 
-// pause returns the time without faults between two rounds, in which the cluster recovers.
-func pause(cfg config.Config) time.Duration {
+// pauseBetweenRounds returns the time without faults between two rounds, in which the cluster
+// recovers.
+func pauseBetweenRounds(cfg config.Config) time.Duration {
 	return min(max(cfg.FaultInterval-cfg.FaultDuration, 300*time.Millisecond), 2*time.Second)
 }
 
 // rounds returns how often the plan has the steps, and the time between the starts of two rounds.
 func (c candidate) rounds(cfg config.Config) (n int, period time.Duration) {
-	period = (campaign.End(moved(c.steps, 0)) + pause(cfg)).Round(time.Millisecond)
+	period = (campaign.End(shiftSteps(c.steps, 0)) + pauseBetweenRounds(cfg)).Round(time.Millisecond)
 	if len(c.steps) == 0 || (nemesis.Schedule{Steps: c.steps}).Uses(nemesis.UpgradeFault) {
 		return 1, period // nodes are upgraded only once
 	}
-	return min(max(int(c.fill/period), 1), maxRounds), period
+	return min(max(int(c.repeatFor/period), 1), maxRounds), period
 }
 
 // firstRound returns the steps, moved to the beginning of the run. They are not moved if the
@@ -61,7 +63,7 @@ func (c candidate) firstRound(cfg config.Config) []nemesis.Step {
 	for _, step := range c.steps {
 		start = min(start, step.At)
 	}
-	return moved(c.steps, start)
+	return shiftSteps(c.steps, start)
 }
 
 // plan returns all rounds of the candidate, and the settings for a run that ends soon after them.
@@ -72,7 +74,9 @@ func (c candidate) plan(cfg config.Config) (config.Config, nemesis.Schedule) {
 	limit := max(end+campaign.AfterFaults, 3*campaign.AfterFaults).Round(time.Second)
 	if c.asSaved {
 		limit = max(cfg.TimeLimit, end)
-	} else if n == 1 { // the run may have been cut during a long fault, which a plan must not outlast
+	} else if n == 1 {
+		// Stay within the saved time limit. But the saved run may have been cut during a long fault, and
+		// the limit must cover all steps.
 		limit = min(limit, max(cfg.TimeLimit.Round(time.Millisecond), end))
 	}
 	cfg.TimeLimit, cfg.LongFault = limit, 0
@@ -85,8 +89,9 @@ func (c candidate) plan(cfg config.Config) (config.Config, nemesis.Schedule) {
 	return cfg, plan
 }
 
-// moved returns the steps with the first step at start, and with their times in milliseconds.
-func moved(steps []nemesis.Step, start time.Duration) []nemesis.Step {
+// shiftSteps returns a copy of the steps in which the first step begins at start. Times are rounded
+// to milliseconds.
+func shiftSteps(steps []nemesis.Step, start time.Duration) []nemesis.Step {
 	steps = slices.Clone(steps)
 	first := time.Duration(math.MaxInt64)
 	for _, step := range steps {

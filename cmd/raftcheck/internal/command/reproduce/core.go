@@ -35,12 +35,12 @@ func BrokenByCause(rows []check.Result) (broken []check.Result) {
 
 // coreWithin is [Core] with a time limit, after which it returns the smallest proof so far.
 func coreWithin(
-	ctx context.Context, progress io.Writer, j *run.CheckedRun, limit time.Duration,
+	ctx context.Context, progress io.Writer, checked *run.CheckedRun, limit time.Duration,
 ) (*history.History, check.Result, error) {
 	ctx, cancel := timing.WithBudget(ctx, time.Now().Add(limit))
 	defer cancel()
 	stop := terminal.ProgressOf(ctx).Doing("shrinking the history")
-	core, row, err := Core(ctx, j)
+	core, row, err := Core(ctx, checked)
 	stop()
 	switch {
 	case !timing.IsCut(ctx):
@@ -57,26 +57,26 @@ func coreWithin(
 // finding of the run. If the operations of clients alone do not prove that finding, Core tries the
 // first finding of the next checker. It also returns the checker's result for the counterexample,
 // with the headline finding first.
-func Core(ctx context.Context, j *run.CheckedRun) (*history.History, check.Result, error) {
-	checkers, err := j.Checkers()
+func Core(ctx context.Context, checked *run.CheckedRun) (*history.History, check.Result, error) {
+	checkers, err := checked.Checkers()
 	if err != nil {
 		return nil, check.Result{}, err
 	}
 	lastErr := errors.New("no finding refers to client operations, so the history cannot be shrunk")
-	for _, row := range BrokenByCause(j.Verdict.Results) {
+	for _, row := range BrokenByCause(checked.Verdict.Results) {
 		if len(row.Findings) == 0 || len(row.Findings[0].Ops) == 0 {
 			continue
 		}
 		c := checkers[slices.IndexFunc(checkers, func(c check.Checker) bool {
 			return c.Name() == row.Checker
 		})]
-		core, err := check.Core(ctx, j.History, c, row.Findings[0])
+		core, err := check.Core(ctx, checked.History, c, row.Findings[0])
 		if err != nil {
 			lastErr = err
 			continue
 		}
-		if j.Model != "" {
-			core.Header.Workload, core.Header.Model = "", j.Model
+		if checked.Model != "" {
+			core.Header.Workload, core.Header.Model = "", checked.Model
 		}
 		rechecked := recheck(ctx, c, core)
 		if rechecked.Validity != check.Invalid {

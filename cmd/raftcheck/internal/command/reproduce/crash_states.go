@@ -31,8 +31,8 @@ func crashStatesRow(results []check.Result) check.Result {
 	return check.Result{}
 }
 
-// savedStates reads the crash states that are findings of the saved run. The error names those that
-// cannot be read.
+// savedStates reads the crash states (the contents of a disk after a simulated crash) that failed
+// in the saved run. It returns the readable states, and an error that names the others.
 func (r *replay) savedStates(saved *store.Run) (all []crashstate.Saved, err error) {
 	found := crashStatesRow(r.Evidence.Results).Findings
 	for _, f := range crashresult.Read(r.History).Failures {
@@ -61,13 +61,13 @@ func readArchive(saved *store.Run, name string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	// The agent refuses an archive that is cut short.
+	// Truncating an oversized archive is safe, since the agent refuses an incomplete archive.
 	return io.ReadAll(io.LimitReader(f, crashstate.MaxArchive))
 }
 
 // runSavedStates starts the nodes on the crash states that failed in the saved run, and prints the
-// result. It reports whether that shows the failure again. On another build it never does, since a
-// fix may change what is written, and rightly refuse the old files.
+// result. It reports whether that shows the failure again. A failure on another build does not
+// count, since a fix may change what is written, and rightly refuse the old files.
 func (r *replay) runSavedStates(ctx context.Context, saved *store.Run) (shown bool, _ error) {
 	if r.Attaches() {
 		return false, nil

@@ -21,14 +21,15 @@ import (
 )
 
 // finish measures the failure rate of the reduced candidate, and writes its files. If the reduction
-// has made the failure much rarer, it measures the winner of the race, too, and keeps the better
-// plan. It writes the files even after an error, since the failure has been reproduced.
+// has made the failure much rarer, it measures best, the unreduced winner of the [tournament], too,
+// and keeps the better plan. It writes the files even after an error, since the failure has been
+// reproduced.
 func (s *planShrinker) finish(ctx context.Context, best *entrant, reduced candidate) error {
-	m := s.measure(ctx, s.unmeasured(reduced))
-	winner := s.unmeasured(best.candidate)
+	m := s.measure(ctx, s.newMeasurement(reduced))
+	winner := s.newMeasurement(best.candidate)
 	if reflect.DeepEqual(reduced, best.candidate) {
 		winner = m
-	} else if m.Runs > 0 && m.Share() < best.evidence()/2 {
+	} else if m.Runs > 0 && m.Share() < best.cautiousRate()/2 {
 		fmt.Fprintln(s.env.Stdout, "the smallest plan fails rarely; measuring a larger plan")
 		if winner = s.measure(ctx, winner); winner.Share() > m.Share() {
 			m = winner
@@ -37,7 +38,7 @@ func (s *planShrinker) finish(ctx context.Context, best *entrant, reduced candid
 	if m.Failed == 0 {
 		best.ended += winner.Runs
 		best.sample.AddAll(winner.sample)
-		m = s.lastRace.fallback()
+		m = s.lastTournament.fallback()
 	}
 	if s.outOfTime {
 		fmt.Fprintln(s.env.Stdout, "The time ran out; a larger --budget may give a smaller plan.")
@@ -58,33 +59,36 @@ func (s *planShrinker) finish(ctx context.Context, best *entrant, reduced candid
 	return s.err
 }
 
-// fallback returns the best entrant with its rate in the race, for a shrinker whose later runs have
-// not failed. At worst that is the whole plan.
-func (r *race) fallback() measured {
+// fallback returns the best entrant, which may be the whole plan, with its rate in the tournament.
+// It is used if none of the runs that should measure the rate has failed.
+func (r *tournament) fallback() measurement {
 	e := r.best()
-	m := measured{candidate: e.candidate, sample: e.sample, Rate: e.sample.Rate(), biased: true}
+	m := measurement{candidate: e.candidate, sample: e.sample, Rate: e.sample.Rate(), biased: true}
 	if m.Failed == 0 { // its only failure was in a run that the budget cut
 		m.Failed, m.Runs = 1, m.Runs+1
 	}
 	return m
 }
 
-// measured is a candidate with the results of runs that played no part in choosing it.
-type measured struct {
+// measurement is a candidate with its failure rate. The rate comes from new runs, since the runs
+// that selected the candidate would overstate it.
+type measurement struct {
 	candidate
 	failure.Rate
 	sample failure.Sample // the runs of Rate, except for earlier replays
 	build  string         // describes the build and the runtime of the runs
-	biased bool           // no such run failed, so the rate includes the runs that chose the candidate
+	// biased reports that no new run failed, so that Rate includes the runs that selected the
+	// candidate.
+	biased bool
 }
 
-// biasedRate is the caveat for [measured.biased].
+// biasedRate is the caveat for [measurement.biased].
 const biasedRate = "The failure rate includes the runs that were used to select this plan, so it " +
 	"may be too high."
 
-// unmeasured returns a candidate without runs.
-func (s *planShrinker) unmeasured(c candidate) measured {
-	return measured{candidate: c, sample: s.newSample(c)}
+// newMeasurement returns a candidate without runs.
+func (s *planShrinker) newMeasurement(c candidate) measurement {
+	return measurement{candidate: c, sample: s.newSample(c)}
 }
 
 const (
@@ -96,8 +100,8 @@ const (
 )
 
 // measure returns m with as many further runs as its file needs, and as the time allows.
-func (s *planShrinker) measure(ctx context.Context, m measured) measured {
-	s.sample(ctx, &m, func(begun int) bool {
+func (s *planShrinker) measure(ctx context.Context, m measurement) measurement {
+	s.addRuns(ctx, &m, func(begun int) bool {
 		if s.opts.KeepAs == "" {
 			return begun < planRuns
 		}
@@ -106,13 +110,13 @@ func (s *planShrinker) measure(ctx context.Context, m measured) measured {
 	return m
 }
 
-// sample adds runs to m while there is time and more returns true. Runs that could not have
+// addRuns adds runs to m while there is time and needsMore returns true. Runs that could not have
 // shown the failure do not count, just as they do not count when a regression file is run.
-func (s *planShrinker) sample(ctx context.Context, m *measured, more func(begun int) bool) {
+func (s *planShrinker) addRuns(ctx context.Context, m *measurement, needsMore func(begun int) bool) {
 	begun := m.Runs
 	cfg, _ := m.plan(s.replay.Config)
 	s.runAll(ctx, &s.reuse, func() (*candidate, func(run.Result)) {
-		if !more(begun) || !s.campaign.Fits(cfg.TimeLimit) {
+		if !needsMore(begun) || !s.campaign.Fits(cfg.TimeLimit) {
 			return nil, nil
 		}
 		begun++
@@ -149,7 +153,7 @@ func (s *planShrinker) describe(c candidate) string {
 }
 
 // writePlan writes the plan to a file for raftcheck test --plan, and prints that command.
-func (s *planShrinker) writePlan(m measured) error {
+func (s *planShrinker) writePlan(m measurement) error {
 	cfg, plan := m.plan(s.replay.Config)
 	low, high := m.Interval()
 	rateText := fmt.Sprintf("it broke the promise in %v runs (rate between %.0f and %.0f %%)",
@@ -171,11 +175,11 @@ func (s *planShrinker) writePlan(m measured) error {
 }
 
 // writeRegression writes the regression file, and prints how to use it.
-func (s *planShrinker) writeRegression(m measured) error {
+func (s *planShrinker) writeRegression(m measurement) error {
 	cfg, _ := m.plan(s.replay.Config)
-	if named := s.replay.named; cfg.UpgradeTo != "" { // name the builds, and not their copies
-		cfg.Image, cfg.Binary, cfg.Dockerfile = named.Image, named.Binary, named.Dockerfile
-		cfg.UpgradeTo = named.UpgradeTo
+	if original := s.replay.originalConfig; cfg.UpgradeTo != "" { // name the builds, and not their copies
+		cfg.Image, cfg.Binary, cfg.Dockerfile = original.Image, original.Binary, original.Dockerfile
+		cfg.UpgradeTo = original.UpgradeTo
 	}
 	cfg.SystemOptions = catalog.EffectiveOptions(cfg, s.replay.System) // defaults may change
 	t := regression.Test{Path: s.opts.KeepAs, Target: m.sample.Target, Rate: m.Rate,

@@ -19,12 +19,12 @@ type KeepOptions struct {
 	campaign.Options
 	// Failure names a failure of the run. Path is the file to write.
 	Failure, Path string
-	// Replayed counts the replays that the plan of the run has had already, and Reuse divides them
-	// by the kind of containers.
+	// Replayed counts the replays that the plan of the run has had already. Reuse has the same counts
+	// separately for reused and for new containers.
 	Replayed failure.Rate
 	Reuse    failure.ReuseCheck
-	// OneIn says that one in so many runs of any plan showed the failure. A plan that never fails
-	// again is not taken to do better.
+	// OneIn says that one in this many runs of the search showed the failure. If no replay fails, the
+	// estimated failure rate of the plan is no higher than that.
 	OneIn int
 	// Until is the deadline. If it has passed or is zero, no run is made.
 	Until time.Time
@@ -32,10 +32,11 @@ type KeepOptions struct {
 
 // Kept describes the regression file that [Keep] wrote.
 type Kept struct {
-	// Replayed counts the new runs of the written plan; there may be none. Rate is what the file
-	// says: the same, or an estimate if no new run failed.
+	// Replayed counts the new runs of the written plan; there may be none. Rate is the rate in the
+	// file. It equals Replayed, or is an estimate if no new run failed.
 	Replayed, Rate failure.Rate
-	// Reuse counts the runs of the saved plan and of the written plan by the kind of containers.
+	// Reuse counts the runs of the saved plan and of the written plan separately for reused and for
+	// new containers.
 	Reuse failure.ReuseCheck
 	// Shrunk reports that the plan has fewer faults than the saved run.
 	Shrunk bool
@@ -58,14 +59,15 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 		return Kept{}, err
 	}
 	env.Stdout = io.Discard
-	s := newPlanShrinker(&replay{Plan: plan, env: env, named: plan.Config}, opts.Failure, opts.Until,
+	s := newPlanShrinker(&replay{Plan: plan, env: env, originalConfig: plan.Config}, opts.Failure,
+		opts.Until,
 		ShrinkOptions{Options: opts.Options, KeepAs: opts.Path, OutPlan: saved.Path(corePlanFile)})
 	s.movable, s.reuse = true, opts.Reuse
-	m := s.unmeasured(candidate{steps: plan.Schedule.Steps, asSaved: true})
+	m := s.newMeasurement(candidate{steps: plan.Schedule.Steps, asSaved: true})
 	m.Rate = opts.Replayed
 	if time.Until(opts.Until) > plan.Config.TimeLimit {
 		s.saveCore(ctx, saved)
-		if m, err = s.improve(ctx, m); err != nil && ctx.Err() == nil {
+		if m, err = s.measureAndShrink(ctx, m); err != nil && ctx.Err() == nil {
 			terminal.PrintNotes(env.Stderr, []string{terminal.Sanitize(
 				fmt.Sprintf("the replays of %s ended early: %v", runDir, err))})
 		}
@@ -88,47 +90,49 @@ func Keep(ctx context.Context, env run.Env, runDir string, opts KeepOptions) (Ke
 func (s *planShrinker) saveCore(ctx context.Context, saved *store.Run) {
 	ctx, cancel := context.WithTimeout(ctx, s.budget/10)
 	defer cancel()
-	j, err := run.Check(ctx, saved,
+	checked, err := run.Check(ctx, saved,
 		run.CheckOptions{Catalog: s.env.Catalog, Limit: s.replay.Config.CheckLimit})
 	if err != nil {
 		return
 	}
-	if core, row, err := Core(ctx, j); err == nil {
-		_ = writeCore(io.Discard, j, core, row, saved.Path(coreFile))
+	if core, row, err := Core(ctx, checked); err == nil {
+		_ = writeCore(io.Discard, checked, core, row, saved.Path(coreFile))
 	}
 }
 
 // firstReplays is the number of runs that the saved plan gets before any smaller plan.
 const firstReplays = 3
 
-// improve returns the saved plan with its rate, or a smaller plan whose rate is not much lower. The
-// result is usable even with an error.
-func (s *planShrinker) improve(ctx context.Context, own measured) (measured, error) {
+// measureAndShrink returns the saved plan with its rate, or a smaller plan whose rate is not much
+// lower. The result is usable even with an error.
+func (s *planShrinker) measureAndShrink(
+	ctx context.Context, original measurement,
+) (measurement, error) {
 	limited, cancel := campaign.WithBudget(ctx, s.campaign.Until)
 	defer cancel()
 	if err := s.replay.FindBuild(limited, io.Discard); err != nil {
-		return own, err
+		return original, err
 	}
 	dir, remove, err := scratch.Dir("keep")
 	if err != nil {
-		return own, err
+		return original, err
 	}
 	defer remove()
 	s.replay.Config.Store = dir
 	defer func() { s.replay.Config.Store = s.opts.Store }()
-	s.sample(ctx, &own, func(begun int) bool { return begun < firstReplays })
+	s.addRuns(ctx, &original, func(begun int) bool { return begun < firstReplays })
 	// A few runs are unlikely to shrink a rare failure, and are better spent on its rate.
 	limit := s.replay.Config.TimeLimit
-	if len(own.steps) > 0 && (own.Failed > 0 || s.campaign.Fits(minRuns*limit)) {
-		// The reserve must suffice for a run even if the last run of the race ends late.
+	if len(original.steps) > 0 && (original.Failed > 0 || s.campaign.Fits(minRuns*limit)) {
+		// The reserve must suffice for a run even if the last run of the tournament ends late.
 		s.reserve = max(s.reserve, 2*limit)
-		if best := s.raceParts(ctx); best != nil {
-			small := s.measure(ctx, s.unmeasured(s.reduce(ctx, best)))
-			if small.Failed > 0 && small.Share() >= own.Share()/2 {
+		if best := s.findBestPart(ctx); best != nil {
+			small := s.measure(ctx, s.newMeasurement(s.reduce(ctx, best)))
+			if small.Failed > 0 && small.Share() >= original.Share()/2 {
 				return small, s.err
 			}
 		}
 	}
-	own = s.measure(ctx, own)
-	return own, s.err
+	original = s.measure(ctx, original)
+	return original, s.err
 }

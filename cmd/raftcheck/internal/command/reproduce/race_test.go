@@ -8,7 +8,7 @@ import (
 )
 
 func TestPartsRunSoonAlthoughTheWholePlanFails(t *testing.T) {
-	var r race
+	var r tournament
 	for _, n := range []int{20, 1, 2, 3} {
 		r.add(candidate{steps: make([]nemesis.Step, n)})
 	}

@@ -15,9 +15,9 @@ import (
 // ratesFile is the file in a saved run that holds the failure rate from its longest replay.
 const ratesFile = "replays.json"
 
-// rate is the content of ratesFile. It counts the runs of a plan that showed the failure, and those
-// that passed.
-type rate struct {
+// savedRate is the content of ratesFile. It counts the runs of a plan that showed the failure, and
+// those that passed.
+type savedRate struct {
 	Invalid int `json:"invalid"`
 	Valid   int `json:"valid"`
 	// Until is the time at which the plan was cut; zero means that the whole plan was run.
@@ -26,25 +26,27 @@ type rate struct {
 	Optional []string `json:"optional_faults,omitempty"`
 }
 
-func rateOf(r failure.Rate) rate { return rate{Invalid: r.Failed, Valid: r.Runs - r.Failed} }
+func rateOf(r failure.Rate) savedRate {
+	return savedRate{Invalid: r.Failed, Valid: r.Runs - r.Failed}
+}
 
-func (r rate) counts() failure.Rate {
+func (r savedRate) counts() failure.Rate {
 	return failure.Rate{Failed: r.Invalid, Runs: r.Invalid + r.Valid}
 }
 
-// rateInStore returns the file in the store for the rate of a run that cannot keep it: an archive,
-// a single history file, or a read-only directory.
-func (r *replay) rateInStore(saved *store.Run) string {
+// fallbackRatePath returns a path in the runs directory for the rate of a run to which ratesFile
+// cannot be added: an archive, a single history file, or a read-only directory.
+func (r *replay) fallbackRatePath(saved *store.Run) string {
 	return filepath.Join(r.Options.Store, "replays", r.Name(saved)+".json")
 }
 
 // saveRate saves the failure rate of the run's own build, for a later replay of another build.
-func (r *replay) saveRate(saved *store.Run, measured rate) error {
+func (r *replay) saveRate(saved *store.Run, measured savedRate) error {
 	if !saved.Packed() && !r.OnlyHistory && !runsdir.IsEdited(saved.Dir(), ratesFile) &&
 		saved.WriteJSON(ratesFile, measured) == nil {
 		return nil
 	}
-	path := r.rateInStore(saved)
+	path := r.fallbackRatePath(saved)
 	if err := output.SaveState(path, measured); err != nil {
 		return err
 	}
@@ -53,12 +55,12 @@ func (r *replay) saveRate(saved *store.Run, measured rate) error {
 
 // readRate returns the rate from the run or from the store, whichever rests on more runs. It is
 // zero if no rate was saved.
-func (r *replay) readRate(saved *store.Run) (rate, error) {
-	var own, stored rate
+func (r *replay) readRate(saved *store.Run) (savedRate, error) {
+	var own, stored savedRate
 	if err := saved.ReadJSON(ratesFile, &own); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return own, err
 	}
-	if err := output.ReadState(r.rateInStore(saved), &stored); err != nil {
+	if err := output.ReadState(r.fallbackRatePath(saved), &stored); err != nil {
 		return own, err
 	}
 	if stored.counts().Runs > own.counts().Runs {

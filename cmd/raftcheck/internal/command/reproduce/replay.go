@@ -25,9 +25,10 @@ import (
 // ReplayOptions are the options of [Replay].
 type ReplayOptions struct {
 	campaign.Options
-	// Runs is the maximum number of runs that are evidence. With UntilProved, another build gets as
-	// many runs as it takes to show a fix instead, if that number is known.
-	Runs        int
+	// Runs is the maximum number of conclusive runs, which are runs that could have shown the failure.
+	Runs int
+	// UntilProved applies to a build other than that of the saved run. It replaces Runs by the number
+	// of passes that prove a fix, if that number is known.
 	UntilProved bool
 	// Search is the time limit of the search for another plan, if the saved plan does not fail again.
 	// Zero means no search.
@@ -52,7 +53,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	if opts.ExactTargets {
 		r.Schedule = r.Schedule.Exactly(r.History)
 	}
-	r.all = opts.All
+	r.runAll = opts.All
 	if r.Config.Control != "" {
 		// There is no fix to prove and no plan to search for. The plan is not cut, since a shorter run
 		// may end before the misbehaviour is injected.
@@ -65,7 +66,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 		return exit.With(exit.Usage, err)
 	}
 	if r.Attaches() || r.History.Header.Attached != nil {
-		baseline = r.baselineWithoutBuilds(baseline)
+		baseline = r.baselineForAttached(baseline)
 	}
 	stateFails, err := r.runSavedStates(ctx, saved)
 	if err != nil {
@@ -77,7 +78,7 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 	}
 	runs, err := r.run(ctx, opts.Runs)
 	measured := runs.sample.Rate()
-	if !r.OtherBuild && measured.Runs >= max(r.baseline.Runs, 1) { // keep the better rate
+	if !r.OtherBuild && measured.Runs >= max(r.baseline.Runs, 1) { // more runs, better estimate
 		better := rateOf(measured)
 		better.Until, better.Optional = until, without(r.Target.Faults, runs.sample.Target.Faults)
 		better.Optional = append(better.Optional, baseline.Optional...)
@@ -102,11 +103,13 @@ func Replay(ctx context.Context, env run.Env, ref string, opts ReplayOptions) er
 // replay is a saved run whose plan runs again.
 type replay struct {
 	*campaign.Plan
-	env      run.Env
-	named    config.Config // the settings before copies replaced the builds that they name
-	lastDir  string        // directory of the run that ended last
-	all      bool          // do not end early
-	baseline failure.Rate  // failure rate of the saved run's build, from its longest replay
+	env run.Env
+	// originalConfig names the builds as the user did. In Config, saved copies of the builds may have
+	// replaced these names.
+	originalConfig config.Config
+	lastDir        string       // directory of the run that ended last
+	runAll         bool         // do not end early
+	baseline       failure.Rate // failure rate of the saved run's build, from its longest replay
 }
 
 // openReplay opens the plan of a saved run, finds its builds, and says what its runs start. The
@@ -118,7 +121,7 @@ func openReplay(
 	if err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
-	r := &replay{Plan: plan, env: env, named: plan.Config}
+	r := &replay{Plan: plan, env: env, originalConfig: plan.Config}
 	if err := plan.FindBuild(ctx, env.Stderr); err != nil {
 		return nil, exit.With(exit.Usage, err)
 	}
@@ -132,22 +135,22 @@ func (r *replay) Campaign(until time.Time) campaign.Campaign {
 	return c
 }
 
-// baselineWithoutBuilds returns the baseline if the saved run or the replay tests a running
-// cluster, which may be redeployed at any time. The first replay that shows the failure measures
-// its rate, and later replays test for a fix.
-func (r *replay) baselineWithoutBuilds(saved rate) rate {
+// baselineForAttached returns the baseline for the case that the saved run or the replay attaches
+// to a running cluster. Its build is unknown, since it may be redeployed at any time. So the first
+// replay that shows the failure measures the rate, and later replays are taken to test a fix.
+func (r *replay) baselineForAttached(saved savedRate) savedRate {
 	terminal.PrintNotes(r.env.Stderr, []string{"raftcheck cannot tell which build a running cluster " +
 		"has, so it may differ from the build of the saved run"})
 	if r.OtherBuild || saved.Invalid == 0 { // a rate from another kind of cluster proves nothing
-		return rate{}
+		return savedRate{}
 	}
 	r.OtherBuild = true
 	return saved
 }
 
-// useBaseline takes over what the longest replay on the run's own build has measured, and cuts the
-// plan. It returns the time of the cut.
-func (r *replay) useBaseline(saved rate) (until time.Duration) {
+// useBaseline adopts the rate and the optional faults from the longest replay on the original
+// build. It also cuts off the end of the plan, and returns the time of the cut.
+func (r *replay) useBaseline(saved savedRate) (until time.Duration) {
 	r.baseline, until = saved.counts(), r.Until
 	r.Target.Faults = without(r.Target.Faults, saved.Optional)
 	if r.OtherBuild && r.baseline.Failed == 0 {
@@ -166,16 +169,16 @@ func without(names, others []string) []string {
 		func(name string) bool { return slices.Contains(others, name) })
 }
 
-// replayed is what the runs of a replay have shown.
-type replayed struct {
+// replayResults is what the runs of a replay have shown.
+type replayResults struct {
 	sample   failure.Sample
 	outcomes failure.Tally
 	proof    *failure.Proof
 }
 
-// outcome returns the outcome of the replay. A run that is no evidence does not matter, unless too
-// few runs could take its place.
-func (p *replayed) outcome() failure.Outcome {
+// outcome returns the outcome of the replay. Inconclusive runs are ignored, unless they were so
+// frequent that the replay gave up.
+func (p *replayResults) outcome() failure.Outcome {
 	switch worst := p.outcomes.Worst(); {
 	case worst == failure.Invalid, worst == failure.Failed:
 		return worst
@@ -185,8 +188,8 @@ func (p *replayed) outcome() failure.Outcome {
 	return failure.Valid
 }
 
-// run runs the plan until n runs were evidence, and prints the rate.
-func (r *replay) run(ctx context.Context, n int) (*replayed, error) {
+// run runs the plan until n runs were conclusive, and prints the rate.
+func (r *replay) run(ctx context.Context, n int) (*replayResults, error) {
 	out, stopReason := r.env.Stdout, ""
 	var reuse failure.ReuseCheck
 	t := &trial.Trial{Proof: failure.Proof{Target: r.Target, Needed: n}, Measure: true,
@@ -195,7 +198,7 @@ func (r *replay) run(ctx context.Context, n int) (*replayed, error) {
 			q.NewContainers = q.NewContainers || reuse.WantsNewContainers()
 			return q, err
 		}}
-	p := &replayed{sample: failure.Sample{Target: r.Target}, outcomes: failure.Tally{},
+	p := &replayResults{sample: failure.Sample{Target: r.Target}, outcomes: failure.Tally{},
 		proof: &t.Proof}
 	t.Ended = func(res trial.Run) {
 		r.lastDir = cmp.Or(res.Dir, r.lastDir)
@@ -204,7 +207,7 @@ func (r *replay) run(ctx context.Context, n int) (*replayed, error) {
 		reuse.Add(res.Evidence, res.Row.Observed)
 		t.Target = p.sample.Target
 		res.Print(out, fmt.Sprintf("%3d of %d", p.outcomes.Made(), n+t.Inconclusive))
-		if stopReason == "" && !r.all {
+		if stopReason == "" && !r.runAll {
 			if stopReason = r.reasonToStop(t.Rate, p.outcomes); stopReason != "" {
 				t.Stop()
 			}
@@ -254,7 +257,7 @@ func (r *replay) reasonToStop(rate failure.Rate, outcomes failure.Tally) string 
 }
 
 // printRate prints the failure rate, and how many passes would show that the bug is fixed.
-func (r *replay) printRate(out io.Writer, p *replayed) {
+func (r *replay) printRate(out io.Writer, p *replayResults) {
 	rate, invalid := p.sample.Rate(), p.outcomes[failure.Invalid]
 	fmt.Fprintf(out, "\n%d of %d runs broke a promise", invalid, p.outcomes.Made())
 	if invalid > rate.Failed {

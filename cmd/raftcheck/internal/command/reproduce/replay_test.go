@@ -7,7 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-func TestAReplayEndsWhenMoreRunsWouldNotChangeTheAnswer(t *testing.T) {
+func TestAReplayEndsWhenMoreRunsWouldNotChangeTheResult(t *testing.T) {
 	other := func(baseline failure.Rate) replay {
 		return replay{Plan: &campaign.Plan{OtherBuild: true}, baseline: baseline}
 	}
@@ -49,7 +49,7 @@ func TestTheOutcomeOfAReplay(t *testing.T) {
 		{failure.Tally{invalid: 1, unknown: 1, failed: 1}, invalid},
 	} {
 		proof := failure.Proof{Rate: failure.Rate{Runs: c.runs.Decided()}, Inconclusive: c.runs[unknown]}
-		if got := (&replayed{outcomes: c.runs, proof: &proof}).outcome(); got != c.want {
+		if got := (&replayResults{outcomes: c.runs, proof: &proof}).outcome(); got != c.want {
 			t.Errorf("%v: %v, want %v", c.runs, got, c.want)
 		}
 	}

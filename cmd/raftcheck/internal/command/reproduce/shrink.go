@@ -42,17 +42,17 @@ type ShrinkOptions struct {
 // opts.KeepAs, its plan to the faults that the failure needs. It writes both to files. The error
 // carries the exit code. ref is how the user named the run.
 func Shrink(
-	ctx context.Context, env run.Env, j *run.CheckedRun, ref string, opts ShrinkOptions,
+	ctx context.Context, env run.Env, checked *run.CheckedRun, ref string, opts ShrinkOptions,
 ) (err error) {
-	if notice := j.History.Header.Planted; notice != "" && (opts.Faults || opts.KeepAs != "") {
+	if notice := checked.History.Header.Planted; notice != "" && (opts.Faults || opts.KeepAs != "") {
 		return campaign.RefuseControl(ref, notice)
 	}
-	campaign.PrintNotice(env.Stdout, j.History.Header.Planted)
-	terminal.PrintNotes(env.Stderr, j.Notes)
-	if j.Verdict.Validity != check.Invalid {
-		return campaign.NotInvalid(j.Run)
+	campaign.PrintNotice(env.Stdout, checked.History.Header.Planted)
+	terminal.PrintNotes(env.Stderr, checked.Notes)
+	if checked.Verdict.Validity != check.Invalid {
+		return campaign.NotInvalid(checked.Run)
 	}
-	if err := opts.choosePaths(j.Run); err != nil {
+	if err := opts.choosePaths(checked.Run); err != nil {
 		return err
 	}
 	if opts.Began.IsZero() {
@@ -62,19 +62,19 @@ func Shrink(
 	if opts.Faults || opts.KeepAs != "" {
 		limited, cancel := campaign.WithBudget(ctx, opts.Began.Add(opts.Budget))
 		defer cancel()
-		r, err = openReplay(limited, env, j.Run, ref, opts.Options)
+		r, err = openReplay(limited, env, checked.Run, ref, opts.Options)
 		if limited.Err() != nil && ctx.Err() == nil {
 			return noTimeForRun(opts.Budget)
 		} else if err != nil {
 			return err
 		}
 	}
-	broken := BrokenByCause(j.Verdict.Results)
+	broken := BrokenByCause(checked.Verdict.Results)
 	left := time.Until(opts.Began.Add(opts.Budget))
 	if r != nil {
 		left /= 4 // runs need most of the time
 	}
-	core, row, err := coreWithin(ctx, env.Stderr, j, left)
+	core, row, err := coreWithin(ctx, env.Stderr, checked, left)
 	switch {
 	case ctx.Err() != nil:
 		return exit.With(exit.Interrupted, nil)
@@ -83,17 +83,18 @@ func Shrink(
 	case err != nil:
 		fmt.Fprintf(env.Stdout, "could not shrink the history: %v\n", err)
 	default:
-		if err := writeCore(env.Stdout, j, core, row, opts.Out); err != nil || r == nil {
+		if err := writeCore(env.Stdout, checked, core, row, opts.Out); err != nil || r == nil {
 			return err
 		}
 	}
-	// A plan file goes with the counterexample. A regression file is for the headline, which is the
+	// Choose the failure that the shrunk plan must reproduce. For a plan file, it is the failure that
+	// the counterexample proves. For a regression file, it is the run's first finding, which is the
 	// symptom that most runs show.
 	at := slices.IndexFunc(broken, func(b check.Result) bool { return b.Checker == row.Checker })
 	if at < 0 || opts.KeepAs != "" {
 		at = 0
 	}
-	return shrinkPlan(ctx, r, j.Run.Dir(), broken[at], opts)
+	return shrinkPlan(ctx, r, checked.Run.Dir(), broken[at], opts)
 }
 
 // noTimeForRun returns the error for a budget in which no run ended. It carries the exit code.
@@ -128,13 +129,13 @@ func (opts *ShrinkOptions) choosePaths(saved *store.Run) error {
 
 // writeCore writes the minimal counterexample of a history to path, and prints its finding.
 func writeCore(
-	out io.Writer, j *run.CheckedRun, core *history.History, row check.Result, path string,
+	out io.Writer, checked *run.CheckedRun, core *history.History, row check.Result, path string,
 ) error {
 	err := output.Write(path, func(w io.Writer) error { return output.WriteHistory(w, core) })
 	if err != nil {
 		return err
 	}
-	if first := BrokenByCause(j.Verdict.Results)[0]; row.Checker != first.Checker {
+	if first := BrokenByCause(checked.Verdict.Results)[0]; row.Checker != first.Checker {
 		fmt.Fprintf(out, "client operations alone do not prove the run's first finding (%s); showing "+
 			"the next finding\n\n", first.Checker)
 	}
@@ -142,7 +143,7 @@ func writeCore(
 	text := cause.Title(f.Class, f.Node, f.Summary()) + ". " + strings.ReplaceAll(f.Text, "\n", "\n  ")
 	fmt.Fprintf(out, "%s\n\n", terminal.Sanitize(text))
 	fmt.Fprintf(out, "%d of %d operations prove it: raftcheck check %s\n", countOperations(core),
-		countOperations(j.History), path)
+		countOperations(checked.History), path)
 	return nil
 }
 

@@ -35,12 +35,12 @@ type planShrinker struct {
 
 	reuse failure.ReuseCheck // counts the runs that measure a rate
 
-	outOfTime   bool   // a smaller plan did not get its runs
-	tries       int    // maximum number of runs for a smaller plan
-	lastFailure string // directory of the latest run that showed the failure
-	runs        int    // number of runs so far
-	lastRace    *race  // the race that chose the plan
-	err         error  // the error that ends the search
+	outOfTime      bool        // the budget ended before a smaller plan was decided
+	tries          int         // maximum number of runs for a smaller plan
+	lastFailure    string      // directory of the latest run that showed the failure
+	runs           int         // number of runs so far
+	lastTournament *tournament // the tournament that chose the plan
+	err            error       // the error that ends the search
 }
 
 func newPlanShrinker(r *replay, name string, until time.Time, opts ShrinkOptions) *planShrinker {
@@ -53,7 +53,7 @@ func newPlanShrinker(r *replay, name string, until time.Time, opts ShrinkOptions
 }
 
 // shrinkPlan reduces the plan of a run to the fewest and shortest faults that still cause the
-// failure in broken. It has three phases: a race finds a plan that fails often, that plan is
+// failure in broken. It has three phases: a tournament finds a plan that fails often, that plan is
 // reduced, and new runs measure the failure rate of the result.
 func shrinkPlan(
 	ctx context.Context, r *replay, savedDir string, broken check.Result, opts ShrinkOptions,
@@ -72,14 +72,14 @@ func shrinkPlan(
 	fmt.Fprintf(out, "\nshrinking the plan for up to %v, with up to %d clusters at once; a plan "+
 		"fails\nif a run shows %q again\n\nrun  faults  rounds\n", s.budget.Round(time.Second),
 		s.campaign.AtOnce, failure.DisplayNameOf(s.target.Names[0]))
-	best := s.race(ctx, s.budget/2)
+	best := s.findBestCandidate(ctx, s.budget/2)
 	if best == nil && s.findOtherPlan(ctx) {
-		// That plan has just failed, so it is worth measuring even if no time is left for a race.
+		// That plan has just failed, so it is worth measuring even if no time is left for a tournament.
 		found := &entrant{candidate: candidate{steps: s.replay.Schedule.Steps}, ended: 1, reproduced: 1}
 		found.sample = s.newSample(found.candidate)
 		found.sample.Add(s.replay.Evidence)
-		if best = s.race(ctx, s.budget/4); best == nil {
-			best, s.lastRace = found, &race{entrants: []*entrant{found}}
+		if best = s.findBestCandidate(ctx, s.budget/4); best == nil {
+			best, s.lastTournament = found, &tournament{entrants: []*entrant{found}}
 		}
 	}
 	switch {
@@ -96,8 +96,9 @@ func shrinkPlan(
 	return s.finish(ctx, best, s.reduce(ctx, best))
 }
 
-// failureOf returns the name of the most frequent failure in a result. A rare failure may not occur
-// in the next run: a stale read looks like a lost write if only nodes that were behind were read.
+// failureOf returns the name of the most frequent failure in a result. A rarer failure may be an
+// accident of this run, and not occur again. For example, a stale read looks like a lost write if
+// all later reads happen to go to lagging nodes.
 func failureOf(broken check.Result) string {
 	if len(broken.Findings) == 0 {
 		return broken.Checker
@@ -141,7 +142,7 @@ func (s *planShrinker) findOtherPlan(ctx context.Context) bool {
 	if s.err = err; err != nil {
 		return false
 	}
-	r.named, s.replay = s.replay.named, r
+	r.originalConfig, s.replay = s.replay.originalConfig, r
 	fmt.Fprintf(s.env.Stdout, "shrinking that plan instead, which has %d faults\n",
 		len(r.Schedule.Steps))
 	return true
@@ -165,8 +166,8 @@ func (s *planShrinker) roundsOf(c candidate) int {
 	return n
 }
 
-// reduce returns the winner of a race with short values, fewer faults, fewer rounds and shorter
-// faults.
+// reduce returns the winner of a tournament with short values, fewer faults, fewer rounds and
+// shorter faults.
 func (s *planShrinker) reduce(ctx context.Context, best *entrant) candidate {
 	const minDuration, minTries, maxTries = 500 * time.Millisecond, 3, 8
 	const twice = 2 // one failure may be luck
@@ -174,15 +175,16 @@ func (s *planShrinker) reduce(ctx context.Context, best *entrant) candidate {
 	s.tries = int(math.Round(2.5 * float64(best.ended) / float64(best.reproduced)))
 	s.tries = min(max(s.tries, minTries), maxTries)
 	c := best.candidate
-	if short := (candidate{steps: c.steps, fill: c.fill, shortValues: true}); !c.shortValues &&
+	if short := (candidate{steps: c.steps, repeatFor: c.repeatFor,
+		shortValues: true}); !c.shortValues &&
 		s.replay.Config.Load.ValueBytes > 0 && s.stillFails(ctx, short, twice) {
 		c = short
 	}
 	c.steps = check.Fewest(c.steps, func(steps []nemesis.Step) bool {
-		return s.stillFails(ctx, c.with(steps), twice)
+		return s.stillFails(ctx, c.withSteps(steps), twice)
 	})
 	// Fewer rounds always make a failure rarer, so they are only for a plan that fails every time.
-	for _, fewer := range []candidate{c.filling(0), c.filling(c.fill / 2)} {
+	for _, fewer := range []candidate{c.repeatedFor(0), c.repeatedFor(c.repeatFor / 2)} {
 		if s.roundsOf(fewer) < s.roundsOf(c) && s.stillFails(ctx, fewer, s.tries) {
 			c = fewer
 		}
@@ -191,7 +193,7 @@ func (s *planShrinker) reduce(ctx context.Context, best *entrant) candidate {
 		for c.steps[i].For/2 >= minDuration {
 			shorter := slices.Clone(c.steps)
 			shorter[i].For = (shorter[i].For / 2).Round(10 * time.Millisecond)
-			if !s.stillFails(ctx, c.with(shorter), twice) {
+			if !s.stillFails(ctx, c.withSteps(shorter), twice) {
 				break
 			}
 			c.steps = shorter
@@ -200,7 +202,7 @@ func (s *planShrinker) reduce(ctx context.Context, best *entrant) candidate {
 	return c
 }
 
-// stillFails reports whether a candidate fails needed times in s.tries runs. It starts no run
+// stillFails reports whether at least needed of s.tries runs of a candidate fail. It starts no run
 // once only the time for measuring the result is left.
 func (s *planShrinker) stillFails(ctx context.Context, c candidate, needed int) bool {
 	cfg, _ := c.plan(s.replay.Config)

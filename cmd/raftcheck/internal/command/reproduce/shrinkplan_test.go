@@ -87,7 +87,7 @@ func summary(steps []nemesis.Step) (lines []string) {
 }
 
 func TestRoundsBeginEarlyAndFillTheirTime(t *testing.T) {
-	cfg, plan := candidate{fill: 10 * time.Second, steps: []nemesis.Step{
+	cfg, plan := candidate{repeatFor: 10 * time.Second, steps: []nemesis.Step{
 		{Fault: "pause", At: 20000 * ms, For: 1000 * ms},
 		{Fault: "kill-all", At: 21000 * ms, For: 1000 * ms, Params: nemesis.Params{"when": "last"}},
 	}}.plan(config.Default())
@@ -95,7 +95,7 @@ func TestRoundsBeginEarlyAndFillTheirTime(t *testing.T) {
 	if d := cmp.Diff(want, summary(plan.Steps)); d != "" || cfg.TimeLimit != 10*time.Second {
 		t.Errorf("the time limit is %v; steps (-want +got)\n%s", cfg.TimeLimit, d)
 	}
-	upgrade := candidate{fill: time.Minute, steps: []nemesis.Step{{Fault: "upgrade", For: ms}}}
+	upgrade := candidate{repeatFor: time.Minute, steps: []nemesis.Step{{Fault: "upgrade", For: ms}}}
 	if n, _ := upgrade.rounds(cfg); n != 1 {
 		t.Errorf("nodes are upgraded %d times", n)
 	}
@@ -139,7 +139,7 @@ func TestARaceFindsTheCandidateThatFailsOften(t *testing.T) {
 	for want, everyNth := range map[string]map[string]int{
 		"c": {"a": 10, "b": 0, "c": 1}, "b": {"a": 8, "b": 3, "c": 0}, "": {"a": 0, "b": 0, "c": 0},
 	} {
-		r := &race{}
+		r := &tournament{}
 		for _, fault := range []string{"a", "b", "b", "c"} {
 			r.add(candidate{steps: []nemesis.Step{{Fault: fault}}})
 		}

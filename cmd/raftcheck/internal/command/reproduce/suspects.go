@@ -15,10 +15,13 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// suspects returns parts of the plan of a failed run that may have caused the failure, the most
-// likely first: each scenario, the last faults before the failure, the same faults tied to an
-// election that they followed by chance, the last fault of each kind, and the last of each kind and
-// target. Their times are those of the run.
+// suspects returns parts of the plan of a failed run that may have caused the failure. The steps
+// have the times at which they really ran. The most likely parts come first:
+//
+//   - each scenario;
+//   - the last few faults before the failure;
+//   - the last faults, changed to wait for an election if they happened to follow one;
+//   - the last fault of each kind, and then of each combination of kind and target.
 func suspects(
 	h *history.History, plan nemesis.Schedule, rows []check.Result,
 ) (all [][]nemesis.Step) {
@@ -28,7 +31,8 @@ func suspects(
 		steps = slices.DeleteFunc(steps, func(s nemesis.Step) bool { return s.At >= at-began })
 	}
 	all = lastScenarios(steps)
-	// The ending mostly reveals what the faults before it have done.
+	// The final liveness phase mostly reveals damage from earlier faults. So take the last faults
+	// before that phase, and append the phase to them.
 	end := slices.IndexFunc(steps, func(s nemesis.Step) bool { return s.Scenario == timing.Ending })
 	if end < 0 {
 		end = len(steps)
@@ -47,7 +51,8 @@ func suspects(
 	for _, byTarget := range []bool{false, true} {
 		for _, step := range slices.Backward(steps) {
 			kind, aimed := step.Fault, step.Fault+" "+string(step.Target)
-			// An event or a window needs the fault that causes it.
+			// A step that waits for an event or a window cannot stand alone: another fault must cause what
+			// it waits for.
 			if step.On == "" && step.During == "" && !seen[aimed] && (byTarget || !seen[kind]) {
 				seen[kind], seen[aimed] = true, true
 				all = append(all, []nemesis.Step{step})

@@ -35,7 +35,8 @@ type draft struct {
 }
 
 // Write writes a system file for source, which is a path or the name of an image. Paths in the
-// file are relative to the current directory. Every error but one of w is about source.
+// file are relative to the current directory. Unless writing to w fails, an error means that source
+// is unusable.
 func Write(ctx context.Context, w io.Writer, source string) error {
 	d, err := examine(ctx, source)
 	if err != nil {
@@ -55,12 +56,15 @@ func Write(ctx context.Context, w io.Writer, source string) error {
 }
 
 // imageName matches valid image names, and fileName matches arguments that look like paths.
+// fromLine matches the FROM instruction of a Dockerfile.
 var (
 	imageName = regexp.MustCompile(`^[a-z0-9][\w.:/@-]*$`)
 	fileName  = regexp.MustCompile(`(?i)\.ya?ml$|(docker|container)file`)
 	fromLine  = regexp.MustCompile(`(?im)^\s*FROM\s`)
 )
 
+// examine finds out whether source is an image, an executable, a Dockerfile or a Compose file, and
+// returns the data for the template. In a directory, it looks for a Compose file or a Dockerfile.
 func examine(ctx context.Context, source string) (d draft, err error) {
 	d.Source = source
 	info, err := os.Stat(source)
@@ -94,7 +98,8 @@ func examine(ctx context.Context, source string) (d draft, err error) {
 		return d, err
 	}
 	d.Name, d.Key = infer.Name(filepath.Base(filepath.Dir(abs))), "dockerfile"
-	if fromLine.MatchString(text) && !strings.Contains(filepath.Ext(source), "ml") {
+	isYAML := strings.Contains(filepath.Ext(source), "ml") // .yaml or .yml
+	if fromLine.MatchString(text) && !isYAML {
 		return d, nil
 	}
 	d.Key, d.Files = "compose", compose.WithOverride(source)

@@ -76,7 +76,8 @@ func (b *builder) system() *jsonschema.Schema {
 
 func (b *builder) settings() *jsonschema.Schema { return b.withSettings(closedObject()) }
 
-// The types below have the keys that their readers decode separately. Tests compare the keys.
+// The readers of these files decode them key by key, and have no struct from which to derive a
+// schema. The types below stand in for such structs. Tests check that they have the readers' keys.
 type (
 	planFile struct {
 		KeepMajority bool           `json:"keep_majority"`

@@ -199,7 +199,7 @@ func TestWrittenFilesNameTheirSchemaAndAreValid(t *testing.T) {
 }
 
 // Each case is a valid file, and a replacement that makes the file invalid.
-func TestOneMistakeMakesAFileInvalid(t *testing.T) {
+func TestOneErrorMakesAFileInvalid(t *testing.T) {
 	schemas := compileAll(t)
 	for _, c := range []struct{ kind, text, right, wrong string }{
 		{"system", `{name: 1.10, node: {args: -v, env: null}}`, "args", "arg"},

@@ -35,10 +35,11 @@ func newBuilder() (*builder, error) {
 // object returns the schema of what [document.Value.Decode] accepts for a struct type, and defines
 // the types that the struct refers to.
 func (b *builder) object(t reflect.Type) *jsonschema.Schema {
-	r := jsonschema.Reflector{Anonymous: true, RequiredFromJSONSchemaTags: true, Mapper: b.special}
+	r := jsonschema.Reflector{Anonymous: true, RequiredFromJSONSchemaTags: true,
+		Mapper: b.customSchema}
 	root := r.ReflectFromType(t)
 	for name, s := range root.Definitions {
-		b.definitions[name] = b.relax(name, s)
+		b.definitions[name] = b.toYAMLSchema(name, s)
 	}
 	name := strings.TrimPrefix(root.Ref, definitionPrefix)
 	s := b.definitions[name]
@@ -49,8 +50,9 @@ func (b *builder) object(t reflect.Type) *jsonschema.Schema {
 // positionType marks a field that receives the position of its struct, and is not a key.
 const positionType = "position"
 
-// special returns the schema of a type that is not written as its Go definition suggests, or nil.
-func (b *builder) special(t reflect.Type) *jsonschema.Schema {
+// customSchema returns the schema of a type that is not written as its Go definition suggests, or
+// nil.
+func (b *builder) customSchema(t reflect.Type) *jsonschema.Schema {
 	switch t {
 	case reflect.TypeFor[document.Value]():
 		return &jsonschema.Schema{Type: positionType}
@@ -68,20 +70,21 @@ func (b *builder) special(t reflect.Type) *jsonschema.Schema {
 	return nil
 }
 
-// relax turns the schema of a type's JSON into the schema of its YAML, by the rules of
+// toYAMLSchema turns the schema of a type's JSON into the schema of its YAML, by the rules of
 // [document.Value.Decode], and adds the descriptions of a section.
-func (b *builder) relax(section string, s *jsonschema.Schema) *jsonschema.Schema {
+func (b *builder) toYAMLSchema(section string, s *jsonschema.Schema) *jsonschema.Schema {
 	switch s.Type {
 	case "": // a reference, or any value
 		return s
 	case "array":
-		return oneOrList(b.relax(section, s.Items))
+		return oneOrList(b.toYAMLSchema(section, s.Items))
 	case "object":
-		return b.relaxObject(section, s)
+		return b.objectToYAMLSchema(section, s)
 	}
 	if b.descriptions[section] == nil {
 		return b.nullable(s.Type)
 	}
+	// A scalar with a section of its own is an enumeration, whose values the section describes.
 	var values []any
 	var meanings []string
 	for _, value := range slices.Sorted(maps.Keys(b.descriptions[section])) {
@@ -91,11 +94,12 @@ func (b *builder) relax(section string, s *jsonschema.Schema) *jsonschema.Schema
 		Extras: map[string]any{"enumDescriptions": meanings}}
 }
 
-func (b *builder) relaxObject(section string, s *jsonschema.Schema) *jsonschema.Schema {
+// objectToYAMLSchema is [builder.toYAMLSchema] for a struct or a map.
+func (b *builder) objectToYAMLSchema(section string, s *jsonschema.Schema) *jsonschema.Schema {
 	out := closedObject()
 	out.Type, out.Extras, out.Required = "", types("object", "null"), s.Required
 	add := func(key string, value *jsonschema.Schema) {
-		out.Properties.Set(key, b.relax(section+"."+key, new(*value)))
+		out.Properties.Set(key, b.toYAMLSchema(section+"."+key, new(*value)))
 	}
 	switch {
 	case s.Properties != nil: // a struct
@@ -113,7 +117,7 @@ func (b *builder) relaxObject(section string, s *jsonschema.Schema) *jsonschema.
 			add(key, s.AdditionalProperties)
 		}
 	default:
-		out.Properties, out.AdditionalProperties = nil, b.relax("", s.AdditionalProperties)
+		out.Properties, out.AdditionalProperties = nil, b.toYAMLSchema("", s.AdditionalProperties)
 		return out
 	}
 	b.describe(section, out)

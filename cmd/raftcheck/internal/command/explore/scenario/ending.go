@@ -17,8 +17,8 @@ const (
 	finishTime = 600 * time.Millisecond
 	// headStart is how long before the last heals the nodes outside the minimal quorum are broken.
 	headStart = 50 * time.Millisecond
-	// demand describes [builder.leaveMinimalQuorum] in the table of scenarios.
-	demand = "a minimal quorum that includes the subject must be available"
+	// demandText describes [builder.leaveMinimalQuorum] in the table of scenarios.
+	demandText = "a minimal quorum that includes the subject must be available"
 )
 
 // End appends the liveness phase, which ends every run of a search, to plan, and numbers the steps.
@@ -33,19 +33,19 @@ const (
 // the liveness phase. The time limit of the run must leave [EndingTime] after plan.
 func End(plan nemesis.Schedule, k Cluster, rng *rand.Rand) nemesis.Schedule {
 	b := builder{Cluster: k, rng: rng, steps: slices.Clone(plan.Steps), scenario: timing.Ending}
-	lastHeal, lastStart := quiet, time.Duration(0)
+	lastHeal, lastStart := baselineTime, time.Duration(0)
 	for _, s := range plan.Steps {
 		lastHeal, lastStart = max(lastHeal, s.At+s.For), max(lastStart, s.At)
 		b.KeepMajority = b.KeepMajority || s.KeepMajority
 	}
 	// A node that has missed a membership change may not know the rest of the majority, so the
 	// whole cluster recovers first.
-	changed := b.uses("membership")
+	membersChanged := b.usesFamily("membership")
 	b.now = lastHeal + gap
-	if !changed && !b.KeepMajority {
+	if !membersChanged && !b.KeepMajority {
 		b.now = max(lastHeal-headStart, lastStart+time.Millisecond)
 	}
-	if k.Nodes >= 3 || changed {
+	if k.Nodes >= 3 || membersChanged {
 		// The quorum usually includes the node that was hit last.
 		b.leaveMinimalQuorum([]nemesis.Target{others, others, others, nemesis.Minority}[rng.IntN(4)])
 	}
@@ -55,12 +55,12 @@ func End(plan nemesis.Schedule, k Cluster, rng *rand.Rand) nemesis.Schedule {
 	return plan.Number()
 }
 
-// leaveMinimalQuorum breaks the outsiders, and then heals the steps that are still active. The
-// nemesis heals the outsiders only when clients are served. They may include nodes that do not vote
-// and that the cluster claims not to need.
+// leaveMinimalQuorum injects a fault into the outsiders, the nodes outside a minimal quorum, and
+// then heals the active steps. The nemesis heals the outsiders only when clients are served, so the
+// quorum must serve alone. The fault may also hit non-voters that the cluster claims not to need.
 func (b *builder) leaveMinimalQuorum(outsiders nemesis.Target, active ...step) {
 	var broken []step
-	if fault, ok := b.oneOf(kill, kill, pause, cut); ok {
+	if fault, ok := b.chooseFault(kill, kill, pause, partition); ok {
 		if spare, ok := b.nonVoter(fault, true); ok {
 			outsiders += "+" + spare
 		}
@@ -80,10 +80,12 @@ func (b *builder) finish() {
 	if !b.has(killAll) {
 		restarts = []string{kill}
 	}
-	if b.uses("disk") { // otherwise the run does without the slower disk that can fail
+	// A power loss needs crashfs, which is slower, so it is only for plans that already use disk
+	// faults.
+	if b.usesFamily("disk") {
 		restarts = append(restarts, powerLoss)
 	}
-	if fault, ok := b.oneOf(restarts...); ok && !b.KeepMajority {
+	if fault, ok := b.chooseFault(restarts...); ok && !b.KeepMajority {
 		b.end(b.begin(fault, nemesis.All))
 	}
 }
@@ -96,8 +98,8 @@ func (b *builder) changeLeaders() {
 		b.wait(50*time.Millisecond, 100*time.Millisecond)
 		b.end(s)
 	}
-	turn := func(target nemesis.Target, faults ...string) {
-		if fault, ok := b.oneOf(faults...); ok {
+	changeLeader := func(target nemesis.Target, faults ...string) {
+		if fault, ok := b.chooseFault(faults...); ok {
 			endSoon(b.begin(fault, target))
 		}
 	}
@@ -106,35 +108,35 @@ func (b *builder) changeLeaders() {
 			slices.Contains(b.NonVoters(fault, true), nemesis.Primary)
 	}
 	switch {
-	case hitsPrimary(cut) || hitsPrimary(pause):
-		turn(nemesis.Primary, cut, cut, pause)
+	case hitsPrimary(partition) || hitsPrimary(pause):
+		changeLeader(nemesis.Primary, partition, partition, pause)
 	case b.Leaderless:
-	case b.ShortEnding && b.Nodes >= 3 && (b.has(cut) || b.has(pause)):
-		turn(nemesis.Leader, cut, cut, pause)
+	case b.ShortEnding && b.Nodes >= 3 && (b.has(partition) || b.has(pause)):
+		changeLeader(nemesis.Leader, partition, partition, pause)
 	case b.Nodes >= 2 && b.has(transfer):
-		turn(subject, transfer)
-		turn(nemesis.Leader, cut)
-		turn(subject, transfer)
+		changeLeader(subject, transfer)
+		changeLeader(nemesis.Leader, partition)
+		changeLeader(subject, transfer)
 		endSoon(b.begin(transfer, nemesis.Follower, "race", []string{"no", "yes"}[b.rng.IntN(2)]))
 	case b.Nodes >= 3: // each turn costs an election
-		turn(nemesis.Leader, pause, cut)
-		turn(nemesis.Leader, cut)
+		changeLeader(nemesis.Leader, pause, partition)
+		changeLeader(nemesis.Leader, partition)
 	}
 }
 
-// oneOf randomly chooses one of the faults that the cluster has; ok is false if it has none of
-// them.
-func (b *builder) oneOf(faults ...string) (fault string, ok bool) {
+// chooseFault randomly chooses one of the faults that the cluster has; ok is false if it has none
+// of them.
+func (b *builder) chooseFault(faults ...string) (fault string, ok bool) {
 	faults = slices.DeleteFunc(faults,
-		func(f string) bool { return !b.has(f) || f == cut && b.Nodes < 3 })
+		func(f string) bool { return !b.has(f) || f == partition && b.Nodes < 3 })
 	if len(faults) == 0 {
 		return "", false
 	}
 	return faults[b.rng.IntN(len(faults))], true
 }
 
-// uses reports whether the steps have a fault of a family, other than a leadership transfer.
-func (b *builder) uses(family string) bool {
+// usesFamily reports whether the steps have a fault of a family, other than a leadership transfer.
+func (b *builder) usesFamily(family string) bool {
 	return slices.ContainsFunc(nemesis.Schedule{Steps: b.steps}.Faults(),
 		func(f nemesis.Fault) bool { return f.Family() == family && f.Name() != transfer })
 }

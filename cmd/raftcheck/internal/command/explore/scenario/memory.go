@@ -11,36 +11,37 @@ import (
 	"github.com/raftcheck/raftcheck/cmd/raftcheck/internal/cli/output"
 )
 
-// memoryFile is the file in the runs directory that holds a [memory].
-const memoryFile = "scenarios.json"
+// countsFile is the file in the runs directory that holds a [savedCounts].
+const countsFile = "scenarios.json"
 
-// memorySchema is the version of the format of memoryFile.
-const memorySchema = 1
+// countsSchema is the version of the format of countsFile.
+const countsSchema = 1
 
-// memory holds the counts of all earlier searches, by the names of the system and of the cell.
-type memory struct {
+// savedCounts holds the counts of all earlier searches, by the names of the system and of the cell.
+type savedCounts struct {
 	Schema  int                         `json:"schema"`
 	Systems map[string]map[string]Count `json:"systems"`
 }
 
-func readMemory(store string) (memory, error) {
-	path, m := filepath.Join(store, memoryFile), memory{Schema: memorySchema}
+func readCounts(store string) (savedCounts, error) {
+	path, m := filepath.Join(store, countsFile), savedCounts{Schema: countsSchema}
 	if err := output.ReadState(path, &m); err != nil {
 		return m, err
 	}
-	if m.Schema != memorySchema {
+	if m.Schema != countsSchema {
 		return m, exit.WithHint(fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
-			path, m.Schema, memorySchema), "remove the file to start over")
+			path, m.Schema, countsSchema), "remove the file to start over")
 	}
 	for _, counts := range m.Systems {
-		mergeDemands(counts)
+		migrateCellNames(counts)
 	}
 	return m, nil
 }
 
-// mergeDemands converts the counts of earlier releases, in which the name of a cell has one of four
-// demands as its fourth part.
-func mergeDemands(counts map[string]Count) {
+// migrateCellNames converts the counts of earlier releases. There the name of a cell has a fourth
+// part, which says what the cluster must do after the fault. Counts that differ only in that part
+// are added up.
+func migrateCellNames(counts map[string]Count) {
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		if parts := strings.Split(name, "/"); len(parts) == 4 {
 			cell := strings.Join(parts[:3], "/")
@@ -52,7 +53,7 @@ func mergeDemands(counts map[string]Count) {
 
 // Load reads what earlier searches of a system have tried from the runs directory.
 func (p *Progress) Load(store, system string) error {
-	m, err := readMemory(store)
+	m, err := readCounts(store)
 	p.earlier = m.Systems[system]
 	return err
 }
@@ -63,7 +64,7 @@ func (p *Progress) Save(store, system string) error {
 	if len(p.current) == 0 {
 		return nil
 	}
-	m, err := readMemory(store)
+	m, err := readCounts(store)
 	if err != nil {
 		return err
 	}
@@ -76,5 +77,5 @@ func (p *Progress) Save(store, system string) error {
 	for name, count := range p.current {
 		m.Systems[system][name] = m.Systems[system][name].plus(count)
 	}
-	return output.SaveState(filepath.Join(store, memoryFile), m)
+	return output.SaveState(filepath.Join(store, countsFile), m)
 }

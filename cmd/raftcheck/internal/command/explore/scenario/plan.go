@@ -10,15 +10,15 @@ import (
 )
 
 const (
-	// quiet is the time before the first scenario, in which a run measures the cluster's normal
+	// baselineTime is the time before the first scenario, in which a run measures the cluster's normal
 	// service.
-	quiet = 600 * time.Millisecond
+	baselineTime = 600 * time.Millisecond
 	// gap is the planned time between two actions of which the second waits for the first. The run
 	// takes as much longer as the actions do.
 	gap = 20 * time.Millisecond
-	// windowElections is the number of election timeouts for which a fault waits for its window, in
-	// addition to windowWait, in which a node can start. promptWait replaces both for a window that
-	// opens at once or never.
+	// A fault waits for its window to open for windowWait, which lets a node start, plus
+	// windowElections election timeouts. If the window opens at once or never, the fault waits only
+	// for promptWait.
 	windowElections        = 2
 	windowWait, promptWait = 2 * time.Second, 500 * time.Millisecond
 )
@@ -26,45 +26,46 @@ const (
 // builder writes scenarios as the steps of a plan, in the order of their actions.
 type builder struct {
 	Cluster
-	rng      *rand.Rand
-	steps    []nemesis.Step
-	now      time.Duration // time of the next action
-	longest  time.Duration // bounds an outage, so that a scenario fits into the run
-	scenario string        // name of the current scenario
+	rng       *rand.Rand
+	steps     []nemesis.Step
+	now       time.Duration // time of the next action
+	maxOutage time.Duration // bounds an outage, so that a scenario fits into the run
+	scenario  string        // name of the current scenario
 }
 
 // step is an index into the steps of a builder.
 type step int
 
-// add plans a scenario.
+// add plans a scenario: it opens the window, injects the main fault, and then leaves a minimal
+// quorum that needs the subject.
 func (b *builder) add(c Cell) {
 	b.scenario = c.Name()
 	o := c.window.open(b)
-	strike := b.begin(c.strike.fault, c.aim)
-	if c.strike.fault == failingDisk { // a restart would cure a node that is stuck
-		b.steps[strike].Params = nemesis.Params{"survivor": "leave"}
+	mainStep := b.begin(c.mainFault.fault, c.target)
+	if c.mainFault.fault == failingDisk { // a restart would cure a node that is stuck
+		b.steps[mainStep].Params = nemesis.Params{"survivor": "leave"}
 	}
-	b.steps[strike].During = c.window.during
-	b.steps[strike].Within = windowWait + windowElections*b.Election
-	if c.window.prompt {
-		b.steps[strike].Within = promptWait
+	b.steps[mainStep].During = c.window.during
+	b.steps[mainStep].Within = windowWait + windowElections*b.ElectionTimeout
+	if c.window.opensAtOnce {
+		b.steps[mainStep].Within = promptWait
 	}
 	b.end(o.holds...)
-	var beside []step
-	if target, ok := b.nonVoter(c.strike.fault, b.KeepMajority); ok {
-		beside = append(beside, b.begin(c.strike.fault, target))
+	var onNonVoters []step
+	if target, ok := b.nonVoter(c.mainFault.fault, b.KeepMajority); ok {
+		onNonVoters = append(onNonVoters, b.begin(c.mainFault.fault, target))
 	}
-	b.outage(50 * time.Millisecond)
-	b.end(beside...)
-	struck := append([]step{strike}, o.requests...)
+	b.waitForOutage(50 * time.Millisecond)
+	b.end(onNonVoters...)
+	active := append([]step{mainStep}, o.requests...)
 	// Requests and membership changes need a majority to end.
-	needsMajority := len(o.requests)+len(o.newcomers) > 0 || c.strike.fault == remove
-	if c.aim != subject || needsMajority || b.KeepMajority {
-		b.end(struck...)
-		struck = nil
+	needsMajority := len(o.requests)+len(o.joins) > 0 || c.mainFault.fault == remove
+	if c.target != subject || needsMajority || b.KeepMajority {
+		b.end(active...)
+		active = nil
 	}
-	b.leaveMinimalQuorum(others, struck...)
-	b.end(o.newcomers...)
+	b.leaveMinimalQuorum(others, active...)
+	b.end(o.joins...)
 }
 
 // begin plans the injection of a fault. params alternates keys and values.
@@ -81,9 +82,9 @@ func (b *builder) begin(fault string, target nemesis.Target, params ...string) s
 	return step(len(b.steps) - 1)
 }
 
-// hold is begin for a fault that a scenario can do without. It returns no step if the cluster lacks
-// the fault.
-func (b *builder) hold(fault string, target nemesis.Target, params ...string) []step {
+// beginIfSupported is like begin, for a fault that a scenario can do without. It returns no step if
+// the cluster lacks the fault.
+func (b *builder) beginIfSupported(fault string, target nemesis.Target, params ...string) []step {
 	if !b.has(fault) {
 		return nil
 	}
@@ -97,19 +98,19 @@ func (b *builder) end(steps ...step) {
 	}
 }
 
-// together makes the next action begin at the same time as the previous action.
-func (b *builder) together() { b.now -= gap }
+// removeGap makes the next action begin at the same time as the previous action.
+func (b *builder) removeGap() { b.now -= gap }
 
 // wait plans a pause of a random length.
-func (b *builder) wait(least, most time.Duration) {
-	b.now += (least + time.Duration(b.rng.Int64N(int64(most-least)))).Round(time.Millisecond)
+func (b *builder) wait(minimum, maximum time.Duration) {
+	b.now += (minimum + time.Duration(b.rng.Int64N(int64(maximum-minimum)))).Round(time.Millisecond)
 }
 
-// outage plans the time for which a node stays away: a tenth of an election timeout to two, with a
-// log-uniform distribution, and no less than least.
-func (b *builder) outage(least time.Duration) {
-	d := time.Duration(float64(b.Election) / 10 * math.Pow(20, b.rng.Float64()))
-	b.now += max(least, min(d, b.longest)).Round(time.Millisecond)
+// waitForOutage plans the time for which a node stays away. The time is log-uniform between 0.1 and
+// 2 election timeouts, but at least minimum.
+func (b *builder) waitForOutage(minimum time.Duration) {
+	d := time.Duration(float64(b.ElectionTimeout) / 10 * math.Pow(20, b.rng.Float64()))
+	b.now += max(minimum, min(d, b.maxOutage)).Round(time.Millisecond)
 }
 
 // anyRole returns the leader or a follower.

@@ -10,11 +10,12 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// Count says how often a cell was tried, and how often its fault was injected inside its window.
+// Count says how often a [Cell] (a scenario) was tried, and how often its fault was injected inside
+// its window.
 type Count struct {
 	Tried int `json:"tried"`
 	Hit   int `json:"hit"`
-	// Missed says why the latest miss was outside the window.
+	// Missed says why the latest unsuccessful attempt missed the window.
 	Missed string `json:"missed,omitempty"`
 }
 
@@ -23,7 +24,8 @@ func (c Count) plus(later Count) Count {
 	return Count{c.Tried + later.Tried, c.Hit + later.Hit, cmp.Or(later.Missed, c.Missed)}
 }
 
-// Progress is how far a search has come through the table. The zero value has tried nothing.
+// Progress is how far a search has come through the table of [Cells]. The zero value has tried
+// nothing.
 type Progress struct {
 	// earlier holds the counts of earlier searches and current the counts of this search, by the name
 	// of the cell.
@@ -43,18 +45,21 @@ type Run struct {
 // Next returns a run with the least tried cells that are possible in a cluster, as many as fit into
 // a time limit; ok is false if there is no such cell. The caller passes the run to [Progress.End].
 func (p *Progress) Next(k Cluster, limit time.Duration, rng *rand.Rand) (r Run, ok bool) {
-	left := slices.DeleteFunc(Cells(), func(c Cell) bool { return c.Obstacle(k) != "" })
-	rng.Shuffle(len(left), func(i, j int) { left[i], left[j] = left[j], left[i] })
-	b := builder{Cluster: k, rng: rng, now: quiet, longest: limit / 5}
-	for len(left) > 0 && (k.MaxScenarios == 0 || len(r.cells) < k.MaxScenarios) {
-		next, longer := p.leastTried(left), b
+	remaining := slices.DeleteFunc(Cells(), func(c Cell) bool { return c.Obstacle(k) != "" })
+	rng.Shuffle(len(remaining), func(i, j int) {
+		remaining[i], remaining[j] = remaining[j],
+			remaining[i]
+	})
+	b := builder{Cluster: k, rng: rng, now: baselineTime, maxOutage: limit / 5}
+	for len(remaining) > 0 && (k.MaxScenarios == 0 || len(r.cells) < k.MaxScenarios) {
+		next, longer := p.leastTried(remaining), b
 		longer.add(next)
 		if longer.now+finishTime > limit {
 			break
 		}
 		b = longer
 		r.cells, p.running = append(r.cells, next), append(p.running, next)
-		left = slices.DeleteFunc(left, func(c Cell) bool { return c == next })
+		remaining = slices.DeleteFunc(remaining, func(c Cell) bool { return c == next })
 	}
 	r.TimeLimit = b.now + finishTime
 	b.finish()
@@ -62,13 +67,13 @@ func (p *Progress) Next(k Cluster, limit time.Duration, rng *rand.Rand) (r Run, 
 	return r, len(r.cells) > 0
 }
 
-// leastTried returns the cell that was tried least often. Among such cells it prefers a strike that
-// hits the subject, and then the least tried window and strike, so that a short search sees some of
-// everything.
+// leastTried returns the cell that was tried least often. Among such cells it prefers a main fault
+// that hits the subject, and then the least tried window and main fault, so that a short search
+// sees some of everything.
 func (p *Progress) leastTried(cells []Cell) Cell {
 	// A cell with some parts left out stands for all cells that have the other parts.
 	groups := func(c Cell) []Cell {
-		return []Cell{c, {window: c.window}, {strike: c.strike}}
+		return []Cell{c, {window: c.window}, {mainFault: c.mainFault}}
 	}
 	tried := map[Cell]int{}
 	for _, c := range Cells() {
@@ -81,17 +86,18 @@ func (p *Progress) leastTried(cells []Cell) Cell {
 			tried[g]++
 		}
 	}
+	// The second element is 0 if the fault hits the subject, and otherwise 1.
 	rank := func(c Cell) []int {
 		g := groups(c)
-		return []int{tried[g[0]], min(slices.Index(aims, c.aim), 1), tried[g[1]], tried[g[2]]}
+		return []int{tried[g[0]], min(slices.Index(mainTargets, c.target), 1), tried[g[1]], tried[g[2]]}
 	}
 	return slices.MinFunc(cells, func(a, b Cell) int { return slices.Compare(rank(a), rank(b)) })
 }
 
 func (p *Progress) total(c Cell) Count { return p.earlier[c.Name()].plus(p.current[c.Name()]) }
 
-// End counts the scenarios of a run by the faults in its report. A scenario whose strike the run
-// did not reach is not counted.
+// End counts the scenarios of a run by the faults in its report. A scenario whose main fault the
+// run did not reach is not counted.
 func (p *Progress) End(r Run, faults []report.Fault) {
 	if p.current == nil {
 		p.current = map[string]Count{}
@@ -107,13 +113,13 @@ func (p *Progress) End(r Run, faults []report.Fault) {
 	}
 }
 
-// countOf returns the count of a single strike.
-func countOf(strike report.Fault) Count {
+// countOf returns the count of a single main fault.
+func countOf(f report.Fault) Count {
 	switch {
-	case strike.Outcome != report.Installed:
-		return Count{Tried: 1, Missed: "the fault was " + strike.Outcome + ": " + strike.Reason}
-	case strike.Missed != "":
-		return Count{Tried: 1, Missed: strike.Missed}
+	case f.Outcome != report.Installed:
+		return Count{Tried: 1, Missed: "the fault was " + f.Outcome + ": " + f.Reason}
+	case f.Missed != "":
+		return Count{Tried: 1, Missed: f.Missed}
 	}
 	return Count{Tried: 1, Hit: 1}
 }
@@ -122,8 +128,8 @@ func countOf(strike report.Fault) Count {
 func (p *Progress) Table(k Cluster) (table []report.Scenario) {
 	for _, c := range Cells() {
 		n := p.total(c)
-		cell := report.Scenario{Name: c.Name(), Window: c.window.title, Strike: c.strike.name,
-			Aim: string(c.aim), Demand: demand, Tried: n.Tried, Hit: n.Hit, Missed: n.Missed}
+		cell := report.Scenario{Name: c.Name(), Window: c.window.title, Strike: c.mainFault.name,
+			Aim: string(c.target), Demand: demandText, Tried: n.Tried, Hit: n.Hit, Missed: n.Missed}
 		cell.NotPossible = c.Obstacle(k)
 		table = append(table, cell)
 	}

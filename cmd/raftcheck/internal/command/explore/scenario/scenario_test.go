@@ -20,8 +20,8 @@ const limit = 5 * time.Second
 
 // clusterWith returns a cluster that has the given faults, or all faults if none is given.
 func clusterWith(faults ...string) Cluster {
-	return Cluster{Nodes: 3, Snapshots: true, Election: time.Second,
-		Lacks: func(fault string) string {
+	return Cluster{Nodes: 3, Snapshots: true, ElectionTimeout: time.Second,
+		WhyUnsupported: func(fault string) string {
 			if len(faults) > 0 && !slices.Contains(faults, fault) {
 				return "no " + fault
 			}
@@ -42,7 +42,7 @@ func next(t *testing.T, p *Progress, k Cluster, rng *rand.Rand) Run {
 	return r
 }
 
-// faultsOf returns the faults of a run in which all strikes came inside their windows.
+// faultsOf returns the faults of a run in which all main faults came inside their windows.
 func faultsOf(r Run) (faults []report.Fault) {
 	for _, s := range r.Plan.Steps {
 		faults = append(faults,
@@ -67,7 +67,7 @@ func TestEveryScenarioIsAValidPlanOfTheFaultsThatTheClusterHas(t *testing.T) {
 			}
 			for _, s := range r.Plan.Steps {
 				if s.Fault == failingDisk && s.During != "" && s.Params["survivor"] != "leave" {
-					t.Fatalf("%s restarts the node that it strikes, which cures the node", s.Scenario)
+					t.Fatalf("%s restarts the node that it hits, which cures the node", s.Scenario)
 				}
 				if !k.has(s.Fault) {
 					t.Fatalf("%s has the fault %s, which the cluster lacks", s.Scenario, s.Fault)
@@ -81,16 +81,16 @@ func TestEveryScenarioIsAValidPlanOfTheFaultsThatTheClusterHas(t *testing.T) {
 func TestFormerLeadersAreCutOffOrPausedAndMayNeedASnapshot(t *testing.T) {
 	seen, rng := map[string]bool{}, rand.New(rand.NewPCG(1, 2))
 	for range 50 {
-		b := builder{Cluster: clusterWith(), rng: rng, longest: time.Second}
+		b := builder{Cluster: clusterWith(), rng: rng, maxOutage: time.Second}
 		b.depose()
 		way := b.steps[0].Fault
-		if b.uses("maintenance") {
+		if b.usesFamily("maintenance") {
 			way += " and a snapshot"
 		}
 		seen[way] = true
 	}
-	want := map[string]bool{cut: true, pause: true,
-		cut + " and a snapshot": true, pause + " and a snapshot": true}
+	want := map[string]bool{partition: true, pause: true,
+		partition + " and a snapshot": true, pause + " and a snapshot": true}
 	if diff := cmp.Diff(want, seen); diff != "" {
 		t.Error(diff)
 	}
@@ -123,7 +123,7 @@ func TestTableSaysWhatHappened(t *testing.T) {
 		{Scenario: name(0), Window: "w", Outcome: report.Installed},
 		{Scenario: name(1), Window: "w", Outcome: report.Installed, Missed: "too late"},
 		{Scenario: name(2), Window: "w", Outcome: report.Skipped, Reason: "no leader"},
-		{Scenario: name(3), Outcome: report.Installed}, // the run ended before the strike
+		{Scenario: name(3), Outcome: report.Installed}, // the run ended before the main fault
 	})
 	got := map[string]report.Scenario{}
 	for _, s := range p.Table(clusterWith(kill, pause, powerLoss)) {
@@ -177,7 +177,7 @@ func TestTheNextSearchBeginsWithOtherScenarios(t *testing.T) {
 func TestAMemoryThatCannotBeReadIsReportedAndKept(t *testing.T) {
 	for text, want := range map[string]string{`{"schema":2}`: "schema version 2", `{"sch`: "unexpected end"} {
 		store := t.TempDir()
-		path := filepath.Join(store, memoryFile)
+		path := filepath.Join(store, countsFile)
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -199,7 +199,7 @@ func TestTheCountsOfFourDemandsAreAddedUp(t *testing.T) {
 		"catch-up/kill/subject/leads":{"tried":3,"hit":3}},
 		"b":{"catch-up/kill/subject/restarts":{"tried":1,"hit":0}}}}`
 	store := t.TempDir()
-	if err := os.WriteFile(filepath.Join(store, memoryFile), []byte(old), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(store, countsFile), []byte(old), 0o644); err != nil {
 		t.Fatal(err)
 	}
 	p := Progress{current: map[string]Count{cell: {Tried: 1}}}

@@ -1,10 +1,10 @@
 // Package scenario builds plans for combinations of faults that a random search rarely produces. A
 // scenario opens a window, a short state of one node (the subject) in which Raft bugs are likely.
-// It injects a fault (the strike) during the window, and then makes the cluster depend on the
+// It injects its main fault during the window, and then makes the cluster depend on the
 // subject. [End] adds a similar liveness phase to any plan.
 //
 // [Cells] lists all scenarios. [Progress] chooses the least tried cells, writes them as an ordinary
-// plan, and reads from the report of the run whether each strike came inside its window.
+// plan, and reads from the report of the run whether each main fault came inside its window.
 package scenario
 
 import (
@@ -16,11 +16,11 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis"
 )
 
-// The roles that plans have for scenarios.
+// The targets that refer to the nodes of a scenario.
 const (
-	subject nemesis.Target = "subject"
-	third   nemesis.Target = "third"
-	others  nemesis.Target = "others"
+	subject nemesis.Target = "subject" // the node whose window is open
+	third   nemesis.Target = "third"   // a node that is neither the subject nor the leader
+	others  nemesis.Target = "others"  // the nodes outside a minimal quorum with the subject
 )
 
 // The faults that scenarios consist of.
@@ -28,7 +28,7 @@ const (
 	kill        = faultname.Kill
 	killAll     = faultname.KillAll
 	pause       = faultname.Pause
-	cut         = faultname.PartitionHalves // cuts off its target
+	partition   = faultname.PartitionHalves // cuts off its target
 	slowLinks   = faultname.NetworkSlow
 	powerLoss   = faultname.DiskPower
 	tornWrite   = faultname.DiskTorn
@@ -40,30 +40,31 @@ const (
 	maintenance = faultname.Maintenance
 )
 
-// strike is the fault that comes during a window.
-type strike struct{ name, fault string }
+// mainFault is the fault that a scenario injects during its window. name is its part of
+// [Cell.Name].
+type mainFault struct{ name, fault string }
 
-var strikes = []strike{
-	{"kill", kill}, {"power", powerLoss}, {"pause", pause}, {"cut", cut}, {"disk", failingDisk},
+var mainFaults = []mainFault{
+	{"kill", kill}, {"power", powerLoss}, {"pause", pause}, {"cut", partition}, {"disk", failingDisk},
 	{"change", remove},
 }
 
-// aims are the nodes that a strike can hit.
-var aims = []nemesis.Target{subject, nemesis.Leader, third}
+// mainTargets are the nodes that a main fault can hit.
+var mainTargets = []nemesis.Target{subject, nemesis.Leader, third}
 
-// Cell is a scenario.
+// Cell is a scenario: a cell in the table of all windows, main faults and targets.
 type Cell struct {
-	window *window
-	strike strike
-	aim    nemesis.Target
+	window    *window
+	mainFault mainFault
+	target    nemesis.Target
 }
 
 // Cells returns all scenarios, including the scenarios that no store allows.
 func Cells() (all []Cell) {
 	for _, w := range windows {
-		for _, aim := range aims {
-			for _, s := range strikes {
-				all = append(all, Cell{w, s, aim})
+		for _, target := range mainTargets {
+			for _, s := range mainFaults {
+				all = append(all, Cell{w, s, target})
 			}
 		}
 	}
@@ -72,7 +73,7 @@ func Cells() (all []Cell) {
 
 // Name returns the name that the cell has in plans, histories and the runs directory.
 func (c Cell) Name() string {
-	return strings.Join([]string{c.window.name, c.strike.name, string(c.aim)}, "/")
+	return strings.Join([]string{c.window.name, c.mainFault.name, string(c.target)}, "/")
 }
 
 // Cluster says what the cluster of a run allows.
@@ -82,16 +83,16 @@ type Cluster struct {
 	// NonVoters returns the targets with which a fault hits nodes that do not vote; with keepService,
 	// only nodes that the cluster can lose. It may be nil.
 	NonVoters func(fault string, keepService bool) []nemesis.Target
-	// Lacks returns why the run cannot have a fault, or "" if it can.
-	Lacks func(fault string) string
+	// WhyUnsupported returns why the run cannot have a fault, or "" if it can.
+	WhyUnsupported func(fault string) string
 	// Leaderless says that the nodes do not report the leader.
 	Leaderless bool
 	// Snapshots says that the nodes report when a follower gets a snapshot.
 	Snapshots bool
 	// Quick says that the nodes have short timeouts.
 	Quick bool
-	// Election is the election timeout of the store. It is never 0.
-	Election time.Duration
+	// ElectionTimeout is the election timeout of the store. It is never 0.
+	ElectionTimeout time.Duration
 	// KeepMajority says that a majority must keep working.
 	KeepMajority bool
 	// ShortEnding says that the liveness phase changes the leader only once.
@@ -100,7 +101,7 @@ type Cluster struct {
 	MaxScenarios int
 }
 
-func (k Cluster) has(fault string) bool { return k.Lacks(fault) == "" }
+func (k Cluster) has(fault string) bool { return k.WhyUnsupported(fault) == "" }
 
 // Obstacle returns why the scenario is not possible in a cluster, or "" if it is possible.
 func (c Cell) Obstacle(k Cluster) string {
@@ -118,8 +119,8 @@ func (c Cell) Obstacle(k Cluster) string {
 		return "the nodes do not report snapshots: the system has no log pattern for the event " +
 			"installing or snapshot_sent"
 	}
-	for _, fault := range slices.Concat(c.window.needs, []string{c.strike.fault}) {
-		if why := k.Lacks(fault); why != "" {
+	for _, fault := range slices.Concat(c.window.requiredFaults, []string{c.mainFault.fault}) {
+		if why := k.WhyUnsupported(fault); why != "" {
 			return why
 		}
 	}

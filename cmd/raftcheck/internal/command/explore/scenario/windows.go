@@ -9,15 +9,16 @@ import (
 // window is a short-lived state of the subject, and the way to bring it about.
 type window struct {
 	name, title string
-	// during is what the strike waits for, see [nemesis.Step.During].
+	// during is what the main fault waits for, see [nemesis.Step.During].
 	during string
-	// prompt says that the window opens at once or never, so that the strike does not wait for long.
-	prompt bool
-	// needs lists the faults without which the window does not open. Faults that only hold it open
-	// are left out where a cluster lacks them.
-	needs          []string
+	// opensAtOnce says that the window opens at once or never, so that the main fault does not wait
+	// for long.
+	opensAtOnce bool
+	// requiredFaults lists the faults without which the window does not open. Faults that only hold it
+	// open are left out where a cluster lacks them.
+	requiredFaults []string
 	needsSnapshots bool
-	// open plans everything up to the strike.
+	// open plans everything up to the main fault.
 	open func(b *builder) opening
 	// excludes returns why a cell makes no sense with this window, or "". It may be nil.
 	excludes func(Cell) string
@@ -25,57 +26,61 @@ type window struct {
 
 // opening lists the steps that are still active when a window has opened, by when they end.
 type opening struct {
-	// holds end as soon as the strike is active.
+	// holds keep the window open. They end as soon as the main fault is active.
 	holds []step
-	// requests may be waiting for the struck node, and end after the strike.
+	// requests are operator actions, such as a leadership transfer. They may be waiting for the node
+	// that the main fault hits, and so end after that fault.
 	requests []step
-	// newcomers leave after the minimal quorum has served.
-	newcomers []step
+	// joins add nodes, which leave again after the minimal quorum has served.
+	joins []step
 }
 
 var windows = []*window{
-	{name: "catch-up", title: "a follower catches up", during: "catch_up", needs: []string{kill},
-		open: func(b *builder) opening { return b.leaveBehind(false) }},
+	{name: "catch-up", title: "a follower catches up", during: "catch_up",
+		requiredFaults: []string{kill},
+		open:           func(b *builder) opening { return b.leaveBehind(false) }},
 	{name: "snapshot", title: "a follower receives a snapshot", during: "snapshot_transfer",
-		needs: []string{kill}, needsSnapshots: true,
+		requiredFaults: []string{kill}, needsSnapshots: true,
 		open: func(b *builder) opening { return b.leaveBehind(true) }},
 	{name: "deposed", title: "a former leader replaces the end of its log", during: "catch_up",
-		needs: []string{cut}, open: (*builder).depose},
-	{name: "joining", title: "a node is being added", during: "joining", needs: []string{add},
-		open: (*builder).addMember, excludes: secondChange},
-	{name: "leaving", title: "a member is being removed", during: "leaving", needs: []string{remove},
-		open: (*builder).removeMember, excludes: secondChange},
+		requiredFaults: []string{partition}, open: (*builder).depose},
+	{name: "joining", title: "a node is being added", during: "joining", requiredFaults: []string{add},
+		open: (*builder).addMember, excludes: excludeSecondChange},
+	{name: "leaving", title: "a member is being removed", during: "leaving",
+		requiredFaults: []string{remove},
+		open:           (*builder).removeMember, excludes: excludeSecondChange},
 	{name: "unheard-change", title: "a node has missed a membership change",
-		during: "unheard_change", needs: []string{cut, add},
-		open: (*builder).hideChange, excludes: cutTwice},
+		during: "unheard_change", requiredFaults: []string{partition, add},
+		open: (*builder).hideChange, excludes: excludeSecondPartition},
 	{name: "new-leader", title: "a new leader has not committed yet", during: "new_leader",
-		needs: []string{kill}, open: (*builder).forceElection, excludes: leaderTwice},
+		requiredFaults: []string{kill}, open: (*builder).forceElection, excludes: excludeLeaderTarget},
 	{name: "transfer", title: "a leadership transfer is pending", during: "transfer",
-		prompt: true, needs: []string{transfer}, open: (*builder).beginTransfer},
+		opensAtOnce: true, requiredFaults: []string{transfer}, open: (*builder).beginTransfer},
 	recovery("after-crash", "a crash", kill),
 	recovery("after-torn-write", "a torn write", tornWrite),
 	recovery("after-failed-disk", "a failed disk", failingDisk, "survivor", "restart"),
 	{name: "maintenance", title: "a node compacts its log or does other maintenance work",
-		during: "maintenance", prompt: true, needs: []string{maintenance}, open: (*builder).maintain},
+		during: "maintenance", opensAtOnce: true, requiredFaults: []string{maintenance},
+		open: (*builder).maintain},
 }
 
-func secondChange(c Cell) string {
-	if c.strike.fault == remove {
+func excludeSecondChange(c Cell) string {
+	if c.mainFault.fault == remove {
 		return "a scenario requests one membership change at a time; " +
 			"the fault membership-race requests two at once"
 	}
 	return ""
 }
 
-func cutTwice(c Cell) string {
-	if c.strike.fault == cut && c.aim == subject {
+func excludeSecondPartition(c Cell) string {
+	if c.mainFault.fault == partition && c.target == subject {
 		return "the subject is already cut off"
 	}
 	return ""
 }
 
-func leaderTwice(c Cell) string {
-	if c.aim == nemesis.Leader {
+func excludeLeaderTarget(c Cell) string {
+	if c.target == nemesis.Leader {
 		return "the leader is the subject"
 	}
 	return ""
@@ -84,9 +89,9 @@ func leaderTwice(c Cell) string {
 // recovery returns the window after a node has recovered from a fault.
 func recovery(name, from, fault string, params ...string) *window {
 	return &window{name: name, title: "a node has just recovered from " + from, during: "recovery",
-		needs: []string{fault}, open: func(b *builder) opening {
+		requiredFaults: []string{fault}, open: func(b *builder) opening {
 			down := b.begin(fault, b.anyRole(), params...)
-			b.outage(100 * time.Millisecond)
+			b.waitForOutage(100 * time.Millisecond)
 			b.end(down)
 			return opening{}
 		}}
@@ -94,21 +99,21 @@ func recovery(name, from, fault string, params ...string) *window {
 
 // leaveBehind keeps a follower away while the log grows, and brings it back over a slow link. If
 // the follower is to need a snapshot, it stays away for longer, and the leader compacts its log.
-func (b *builder) leaveBehind(far bool) opening {
+func (b *builder) leaveBehind(needsSnapshot bool) opening {
 	holds := b.delayIncoming(nemesis.Follower)
-	away := b.begin(b.killOr(cut), sameNode(holds, nemesis.Follower))
-	b.outage(300 * time.Millisecond)
-	if far {
+	away := b.begin(b.killOr(partition), sameNode(holds, nemesis.Follower))
+	b.waitForOutage(300 * time.Millisecond)
+	if needsSnapshot {
 		b.outgrowLog()
 	}
 	b.end(away)
-	b.together()
+	b.removeGap()
 	return opening{holds: holds}
 }
 
 // outgrowLog keeps the subject away until it is likely to need a snapshot.
 func (b *builder) outgrowLog() {
-	compacting := b.hold(maintenance, third)
+	compacting := b.beginIfSupported(maintenance, third)
 	b.wait(600*time.Millisecond, 900*time.Millisecond)
 	b.end(compacting...)
 }
@@ -117,41 +122,42 @@ func (b *builder) outgrowLog() {
 // link. A paused leader wakes up to the requests of clients and the messages of its successor at
 // once. Half of the former leaders need a snapshot, which replaces entries that clients wait for.
 func (b *builder) depose() opening {
-	fault, _ := b.oneOf(cut, pause) // the window needs a cut
+	fault, _ := b.chooseFault(partition, pause) // the window needs a cut
 	away := b.begin(fault, nemesis.Leader)
 	holds := b.delayIncoming(subject)
-	b.outage(min(b.Election*3/2, b.longest))
+	b.waitForOutage(min(b.ElectionTimeout*3/2, b.maxOutage))
 	if b.Snapshots && b.rng.IntN(2) == 0 {
 		b.outgrowLog()
 	}
 	b.end(away)
-	b.together()
+	b.removeGap()
 	return opening{holds: holds}
 }
 
 func (b *builder) addMember() opening {
-	o := opening{holds: b.slowCommits(nemesis.Leader), newcomers: []step{b.begin(add, nemesis.All)}}
-	b.together()
+	o := opening{holds: b.slowCommits(nemesis.Leader), joins: []step{b.begin(add, nemesis.All)}}
+	b.removeGap()
 	return o
 }
 
 func (b *builder) removeMember() opening {
 	o := opening{holds: b.slowCommits(nemesis.Leader), requests: []step{b.begin(remove, b.anyRole())}}
-	b.together()
+	b.removeGap()
 	return o
 }
 
 // hideChange adds a member while a follower is cut off.
 func (b *builder) hideChange() opening {
-	o := opening{holds: []step{b.begin(cut, nemesis.Follower)},
-		newcomers: []step{b.begin(add, nemesis.All)}}
-	b.together()
+	o := opening{holds: []step{b.begin(partition, nemesis.Follower)},
+		joins: []step{b.begin(add, nemesis.All)}}
+	b.removeGap()
 	return o
 }
 
 func (b *builder) forceElection() opening {
-	o := opening{holds: append(b.slowCommits(nemesis.All), b.begin(b.killOr(cut), nemesis.Leader))}
-	b.together()
+	o := opening{holds: append(b.slowCommits(nemesis.All),
+		b.begin(b.killOr(partition), nemesis.Leader))}
+	b.removeGap()
 	return o
 }
 
@@ -159,20 +165,20 @@ func (b *builder) beginTransfer() opening {
 	holds := b.delayIncoming(nemesis.Follower)
 	successor := sameNode(holds, nemesis.Follower)
 	o := opening{holds: holds, requests: []step{b.begin(transfer, successor)}}
-	b.together()
+	b.removeGap()
 	return o
 }
 
 func (b *builder) maintain() opening {
 	role := b.anyRole()
-	holds := b.hold(slowDisk, role, "delay", "100ms")
+	holds := b.beginIfSupported(slowDisk, role, "delay", "100ms")
 	return opening{holds: holds, requests: []step{b.begin(maintenance, sameNode(holds, role))}}
 }
 
 // delayIncoming delays the packets that the target receives, by less than the shortest usual
 // election timeout.
 func (b *builder) delayIncoming(target nemesis.Target) []step {
-	return b.hold(slowLinks, target, "delay", "100ms", "jitter", "0s", "way", "hear")
+	return b.beginIfSupported(slowLinks, target, "delay", "100ms", "jitter", "0s", "way", "hear")
 }
 
 // slowCommits delays the packets of the target so little that elections still succeed.
@@ -181,11 +187,11 @@ func (b *builder) slowCommits(target nemesis.Target) []step {
 	if b.Quick {
 		delay = "10ms"
 	}
-	return b.hold(slowLinks, target, "delay", delay, "jitter", "0s")
+	return b.beginIfSupported(slowLinks, target, "delay", delay, "jitter", "0s")
 }
 
-// sameNode returns the target of a step that must hit the same node as holds. Without holds that
-// is any node with the role.
+// sameNode returns the target of a step that must hit the same node as the steps in holds, which
+// have made that node the subject. If holds is empty, the step may hit any node with the role.
 func sameNode(holds []step, role nemesis.Target) nemesis.Target {
 	if len(holds) > 0 {
 		return subject

@@ -21,7 +21,8 @@ const (
 	maintenance = faultname.Maintenance
 )
 
-// members is the model of a cluster. It has no names, since only the run knows which node leads.
+// members counts the members of a cluster during a walk. It does not name nodes, since the leader
+// is not known until the plan runs.
 type members struct{ voters, learners int }
 
 // move is a kind of step.
@@ -29,20 +30,21 @@ type move struct {
 	fault   string
 	params  nemesis.Params
 	targets []nemesis.Target
-	// like is the fault that a system must support for the move.
-	like string
-	// adds is how the move changes the numbers of members.
-	adds   members
-	weight float64
+	// requiredFault is the fault that a system must support for the move.
+	requiredFault string
+	// delta is how the move changes the numbers of members.
+	delta  members
+	weight float64 // the relative probability of the move
 }
 
 // moves returns the moves that k allows. Each walk has its own weights, so that some walks repeat a
-// few moves many times. The way through a learner weighs more, since it takes two steps.
+// few moves many times. Adding and promoting a learner have larger weights, since it takes both
+// moves to add a voter.
 func (k Cluster) moves(rng *rand.Rand) (allowed []move) {
 	do := func(what string) nemesis.Params { return nemesis.Params{"do": what} }
 	all, one := []nemesis.Target{nemesis.All}, []nemesis.Target{nemesis.Leader, nemesis.Follower}
 	follower := []nemesis.Target{nemesis.Follower}
-	faults, has := nemesis.Faults(), capability.Of(k.System)
+	faults, capabilities := nemesis.Faults(), capability.Of(k.System)
 	for _, m := range []move{
 		{change, do("add"), all, add, members{1, 0}, 2},
 		{change, do("add-learner"), all, learner, members{0, 1}, 5},
@@ -54,10 +56,10 @@ func (k Cluster) moves(rng *rand.Rand) (allowed []move) {
 		{transfer, nemesis.Params{"race": "yes"}, follower, transfer, members{}, 1},
 		{maintenance, nemesis.Params{"off": "1h"}, append(one, nemesis.All), maintenance, members{}, 1},
 	} {
-		if !k.allows(m, faults, has.Without) {
+		if !k.allows(m, faults, capabilities.Without) {
 			continue
 		}
-		if k.Nodes == 1 && m.fault == maintenance || has.Leaderless {
+		if k.Nodes == 1 && m.fault == maintenance || capabilities.Leaderless {
 			m.targets = all
 		}
 		m.weight *= 0.1 + rng.Float64()
@@ -71,8 +73,9 @@ func (k Cluster) allows(m move, faults []nemesis.Fault, without []string) bool {
 	named := func(name string) nemesis.Fault {
 		return faults[slices.IndexFunc(faults, func(f nemesis.Fault) bool { return f.Name() == name })]
 	}
-	return nemesis.Fits(named(m.fault), k.Nodes) && nemesis.Suits(named(m.like), k.System) == nil &&
-		!slices.Contains(without, m.like) && !slices.Contains(without, m.fault) &&
+	return nemesis.Fits(named(m.fault), k.Nodes) &&
+		nemesis.Suits(named(m.requiredFault), k.System) == nil &&
+		!slices.Contains(without, m.requiredFault) && !slices.Contains(without, m.fault) &&
 		(k.Has(m.fault) || m.fault == change && k.Has(add))
 }
 
@@ -83,28 +86,29 @@ func (m move) step(rng *rand.Rand) nemesis.Step {
 }
 
 func (c members) after(m move) members {
-	return members{c.voters + m.adds.voters, c.learners + m.adds.learners}
+	return members{c.voters + m.delta.voters, c.learners + m.delta.learners}
 }
 
 // maxSpares bounds the growth of a cluster, since each spare node costs a container.
 const maxSpares = 2
 
-// next draws a move for a cluster that began with the given number of nodes. It returns false if no
-// move is possible.
-func (c members) next(moves []move, nodes int, rng *rand.Rand) (drawn move, ok bool) {
+// next randomly chooses a move for a cluster that began with the given number of nodes. It returns
+// false if no move is possible.
+func (c members) next(moves []move, nodes int, rng *rand.Rand) (chosen move, ok bool) {
 	sum := 0.0
 	for _, m := range moves {
-		then, weight := c.after(m), m.weight
+		result, weight := c.after(m), m.weight
 		switch {
-		case then.learners < 0, then.voters+then.learners > nodes+maxSpares,
-			then.voters < 2 && m.adds.voters < 0:
+		case result.learners < 0, result.voters+result.learners > nodes+maxSpares,
+			result.voters < 2 && m.delta.voters < 0:
 			continue
-		case m.adds.learners > 0 && c.learners > 0:
+		case m.delta.learners > 0 && c.learners > 0:
 			weight /= 10 // some stores refuse a second learner
 		}
+		// Weighted reservoir sampling: each move replaces the choice with the probability weight/sum.
 		if sum += weight; rng.Float64()*sum < weight {
-			drawn, ok = m, true
+			chosen, ok = m, true
 		}
 	}
-	return drawn, ok
+	return chosen, ok
 }

@@ -18,8 +18,8 @@ import (
 type Cluster struct {
 	Nodes  int // the number of voters
 	System sut.System
-	// Has reports whether the run may inject a fault. Since membership-step is in no group of faults,
-	// membership-add allows it, too.
+	// Has reports whether the run may inject a fault. The steps of a walk use membership-step, which
+	// no group of faults includes, so they are also allowed if the run may inject membership-add.
 	Has func(fault string) bool
 	// Upgrade says that the run has a build to upgrade to.
 	Upgrade bool
@@ -57,9 +57,10 @@ func Generate(k Cluster, from, to time.Duration, rng *rand.Rand) []nemesis.Step 
 	return steps
 }
 
-// withUpgrades inserts upgrades of single nodes, and then one of all remaining members, whose names
-// only the run knows. In half of the walks the old build takes all other steps first. Some nodes
-// that do not vote are upgraded in between, so that they meet older and newer voters.
+// withUpgrades inserts steps that upgrade single nodes, and then a step that upgrades all remaining
+// members, whose names are not known until the plan runs. In half of the walks, all upgrades come
+// after the other steps. Some non-voters are upgraded between the voters, so that they meet older
+// and newer voters.
 func (k Cluster) withUpgrades(steps []nemesis.Step, rng *rand.Rand) []nemesis.Step {
 	var targets []nemesis.Target
 	for _, i := range rng.Perm(k.Nodes)[1:] {
@@ -82,7 +83,7 @@ func (k Cluster) withUpgrades(steps []nemesis.Step, rng *rand.Rand) []nemesis.St
 	return steps
 }
 
-// Replaces reports whether walks cover f, so that a search need not draw it.
+// Replaces reports whether walks cover f, so that a search need not add it to a plan separately.
 func Replaces(f nemesis.Fault) bool {
 	return slices.Contains([]string{change, add, remove, learner, demote,
 		faultname.MembershipRotate,

@@ -16,14 +16,14 @@ import (
 
 func anyFault(string) bool { return true }
 
-func drawWith(k Cluster, seed int) []nemesis.Step {
+func generateWith(k Cluster, seed int) []nemesis.Step {
 	return Generate(k, time.Second, 9*time.Second, rand.New(rand.NewPCG(uint64(seed), 0)))
 }
 
 func TestEachStepIsPossible(t *testing.T) {
 	for seed := range 280 {
 		k := Cluster{Nodes: 1 + seed%7, System: raftkv.System{}, Has: anyFault, Upgrade: seed%2 == 0}
-		steps, did, at, upgraded := drawWith(k, seed), map[string]int{}, time.Second, false
+		steps, did, at, upgraded := generateWith(k, seed), map[string]int{}, time.Second, false
 		for _, s := range steps {
 			did[s.Params["do"]]++
 			voters := k.Nodes + did["add"] + did["promote"] - did["demote"] - did["remove"]
@@ -47,11 +47,11 @@ func TestAClusterWithoutStepsIsOnlyUpgraded(t *testing.T) {
 		{Nodes: 3, System: struct{ sut.System }{raftkv.System{}}, Has: anyFault},
 		{Nodes: 3, System: raftkv.System{}, Has: func(string) bool { return false }},
 	} {
-		if got := drawWith(k, 1); got != nil {
+		if got := generateWith(k, 1); got != nil {
 			t.Errorf("got %v, want no walk", got)
 		}
-		if k.Upgrade = true; len(drawWith(k, 1)) != 3 {
-			t.Errorf("got %v, want three upgrades", drawWith(k, 1))
+		if k.Upgrade = true; len(generateWith(k, 1)) != 3 {
+			t.Errorf("got %v, want three upgrades", generateWith(k, 1))
 		}
 	}
 }
@@ -60,7 +60,7 @@ func TestWalksReachLongSequences(t *testing.T) {
 	k := Cluster{Nodes: 3, System: etcd.Changing{System: &etcd.System{}}, Has: anyFault, Upgrade: true}
 	var walks strings.Builder
 	for seed := range 1000 {
-		for _, s := range drawWith(k, seed) {
+		for _, s := range generateWith(k, seed) {
 			walks.WriteString(cmp.Or(s.Params["do"], strings.ToUpper(s.Fault)) + " ")
 		}
 		walks.WriteString("\n")
