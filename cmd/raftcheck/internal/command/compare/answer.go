@@ -54,7 +54,8 @@ func (g *gate) result(interrupted bool) *gateResult {
 		a.addObjection(interruptObjection(g.opts))
 	} else if g.firstErr != nil {
 		a.stopReason = withoutLog(g.firstErr)
-		a.addObjection(objection{reason: "An error kept raftcheck from completing its work: " + a.stopReason,
+		a.addObjection(objection{
+			reason: "An error kept raftcheck from completing its work: " + a.stopReason,
 			advice: "Correct the error, then compare the builds again."})
 	}
 	if a.stopReason != "" {

@@ -149,7 +149,7 @@ func (f metric) samples(pairs [][2]*report.Report) (all []sample) {
 }
 
 // compare tests whether a metric got worse by more than the tolerance. It compares the ratios of
-// the pairs, so that slow and fast plans have equal weight. levelPerFigure is the significance
+// the pairs, so that slow and fast plans have equal weight. levelPerMetric is the significance
 // level of this test.
 func (f metric) compare(samples []sample, tolerance, margin, levelPerMetric float64) metricChange {
 	var olds, news, changes, logExcess []float64

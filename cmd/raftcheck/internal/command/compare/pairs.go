@@ -180,7 +180,8 @@ func (c *comparer) countPair(p *pair, f *finding) {
 		target = p.replayedPlan.target
 	case inNew:
 		target = failure.TargetOf(p.evidence[newSide], f.name)
-		if p.replayedPlan == nil || len(f.plans) == 0 { // do not add a plan that is already being replayed
+		// Do not add a plan that is already being replayed.
+		if p.replayedPlan == nil || len(f.plans) == 0 {
 			p.keepNewRun = c.recordOccurrence(f, p.plan, p.runs[newSide], p.evidence[newSide]) ||
 				p.keepNewRun
 		}

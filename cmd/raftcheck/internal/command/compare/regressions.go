@@ -104,7 +104,8 @@ func (g *gate) regressionEnded(f *regressionFile, r trial.Run) {
 		campaign.RemoveRun(r.Result)
 		return
 	case shown && g.isUpgrade(p) && r.Evidence.FailedBeforeUpgrade():
-		g.addNote(f.File + " cannot test NEW, since the build that it begins with fails before the upgrade")
+		g.addNote(f.File + " cannot test NEW, since the build that it begins with fails " +
+			"before the upgrade")
 	case shown && !f.trial.Target.IsKnownIn(r.Evidence):
 		problem := problemOf(r.Evidence, f.trial.Target)
 		f.Result, f.Run, f.Headline = fileFailed, r.Dir, headlineOf(problem)

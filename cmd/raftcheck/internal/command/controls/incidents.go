@@ -110,7 +110,8 @@ func (t *attempt) whyOutagePassed(length, limit time.Duration) outcome {
 
 // noIncident describes a run that ended before anything was injected.
 func noIncident() injectedBug {
-	return withFixedOutcome(tryAgain(undecided("the nodes exited or the run ended before the injection")))
+	return withFixedOutcome(
+		tryAgain(undecided("the nodes exited or the run ended before the injection")))
 }
 
 // withFixedOutcome describes a run whose outcome is o, whatever the checkers have found.

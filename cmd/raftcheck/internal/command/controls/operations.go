@@ -44,7 +44,8 @@ func operationControl(name string, examine func(*opsRun, context.Context) inject
 func prepareOperations(_ context.Context, t *attempt) (outcome, error) {
 	cfg, n := &t.cfg, len(t.earlierAttempts)
 	// At a low rate, allow twice the time in which plant.MaxOps operations are expected to misbehave.
-	timeForInjections := time.Duration(2 * plant.MaxOps * plant.Rarity / cfg.Rate * float64(time.Second))
+	seconds := 2 * plant.MaxOps * plant.Rarity / cfg.Rate
+	timeForInjections := time.Duration(seconds * float64(time.Second))
 	cfg.TimeLimit = min(cfg.TimeLimit, max(firstOpsRunTime<<n, timeForInjections))
 	names := t.nightWorkloads()
 	cfg.Workload = names[n%len(names)]

@@ -17,8 +17,8 @@ var (
 	// storeResponse matches the errors that are responses from a store or a client program.
 	storeResponse = regexp.MustCompile(`\b(status|code) -?\d+: |\berror [0-9A-Z]{4,5}: `)
 	// ambiguousResponse matches responses that leave open whether a write will happen.
-	ambiguousResponse = regexp.MustCompile(`(?i)time.?out|timed out|deadline|unknown|indetermin|ambiguous|` +
-		`cancel|lost|changed|status 50[24]`)
+	ambiguousResponse = regexp.MustCompile(`(?i)time.?out|timed out|deadline|unknown|indetermin|` +
+		`ambiguous|cancel|lost|changed|status 50[24]`)
 	// refusalResponse matches responses that explicitly refuse a write.
 	refusalResponse = regexp.MustCompile(`(?i)\bnot?.?(the )?leader|refus|reject|read.?only`)
 )

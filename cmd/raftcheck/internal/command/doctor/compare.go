@@ -56,7 +56,8 @@ func compare(
 		}
 		order := c.compareIDs()
 		if boot != nodesExited { // nodes that exited may have written only their configuration
-			c.suggestEdit(order, c.compareData, "node", "data")
+			c.suggestEdit(
+				order, c.compareData, "node", "data")
 		}
 		c.suggestEdit(order, func(i int) (string, string) { return c.comparePort(i, boot) }, "port")
 		all = append(all, c)
@@ -73,7 +74,8 @@ func (c *comparison) addRemark(format string, args ...any) {
 // suggestEdit adds an edit for a key that has a value for each node, if a value is wrong or the
 // nodes must be reordered. order has the indexes of the nodes in their right order. values returns
 // the current and the right value for node i, and keys is the path of the key within the kind.
-func (c *comparison) suggestEdit(order []int, values func(i int) (current, want string), keys ...string) {
+func (c *comparison) suggestEdit(order []int, values func(i int) (current, want string), keys ...string,
+) {
 	current, want := make([]string, len(order)), make([]string, len(order))
 	for to, from := range order {
 		current[from], want[to] = values(from)
@@ -155,10 +157,9 @@ func (c *comparison) compareData(i int) (current, want string) {
 	case outside.Files == 0:
 		c.addRemark("No data was written. Unless the store writes later, disk faults test nothing.")
 	case outside.Shared:
-		c.addRemark("The store writes to %s, which disk faults do not affect. If the store can start with "+
-			"that directory empty, set node.data to the directory; otherwise make the store write to %s.",
-			outside.Path,
-			cmp.Or(n.dataDir, "a directory of its own"))
+		c.addRemark("The store writes to %s, which disk faults do not affect. If the store can "+
+			"start with that directory empty, set node.data to the directory; otherwise make the store "+
+			"write to %s.", outside.Path, cmp.Or(n.dataDir, "a directory of its own"))
 	default:
 		c.addRemark("The store writes its data outside of node.data, where disk faults do not affect it.")
 		return n.dataDir, outside.Path

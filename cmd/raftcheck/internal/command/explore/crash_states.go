@@ -68,7 +68,8 @@ func (c *CrashStates) Untestable() string {
 	if c.Recovered > 0 || c.untestableRuns < maxUntestableRuns {
 		return ""
 	}
-	return "crash states were skipped, since a node of this store cannot be tested alone; " + c.untestableReason
+	return "crash states were skipped, since a node of this store cannot be tested alone; " +
+		c.untestableReason
 }
 
 // isDue reports whether the next run should test crash states.

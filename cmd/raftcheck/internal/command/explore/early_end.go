@@ -50,7 +50,9 @@ func (s *Search) endsEarlyFor(seed uint64) func(*report.Report) []report.Problem
 
 // endOnFailures returns a [run.Request.EndsEarlyFor] that ends a run at any failure for which
 // wanted returns true, unless the failure is a known issue.
-func (s *Search) endOnFailures(wanted func(name string) bool) func(*report.Report) []report.Problem {
+func (s *Search) endOnFailures(
+	wanted func(name string) bool,
+) func(*report.Report) []report.Problem {
 	return func(soFar *report.Report) []report.Problem {
 		return slices.DeleteFunc(s.Known.Unexplained(s.System, soFar),
 			func(p report.Problem) bool { return !wanted(p.Failure()) })

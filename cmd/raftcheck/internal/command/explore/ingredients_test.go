@@ -104,7 +104,7 @@ func ingredientsOfOtherStores() []ingredients {
 	}
 }
 
-// generatedRun is what [Space.Draw] returns.
+// generatedRun is what [Space.Generate] returns.
 type generatedRun struct {
 	config.Config
 	steps []nemesis.Step

@@ -171,7 +171,8 @@ func (s *Search) Next() (*campaign.Job, error) {
 	q.EndsEarlyFor = s.endsEarlyFor(q.Config.Seed)
 	recordScenarios := s.Scenarios.trackRun(scenarios, q.Config.TimeLimit)
 	recordCost := s.costs.trackRun(s.affordableSpace().featuresOf(q.Config, q.Plan))
-	f := FoundFailure{Number: s.Generated, Config: q.Config, Plan: q.Plan} // used if the run shows a new failure
+	// f is used only if the run shows a new failure.
+	f := FoundFailure{Number: s.Generated, Config: q.Config, Plan: q.Plan}
 	return &campaign.Job{Request: q, Interrupted: s.Interrupted,
 		Ended: func(res run.Result) {
 			e := res.Evidence()

@@ -119,7 +119,8 @@ func (s Space) newRunBuilder(rng *rand.Rand, canLoseNode bool) *runBuilder {
 		return variant.system != nil && !variant.faults[f.Name()] ||
 			s.omitted[faultyDisks] && run.BreaksDisks(f) && !s.isFixed("faults")
 	})
-	if !slices.ContainsFunc(d.Faults, d.fitsCluster) { // the user has chosen faults for a larger cluster
+	// If no fault fits, the user has chosen faults for a larger cluster.
+	if !slices.ContainsFunc(d.Faults, d.fitsCluster) {
 		d.cfg.Nodes = s.Base.Nodes
 	}
 	d.Faults = slices.DeleteFunc(d.Faults, func(f nemesis.Fault) bool { return !d.fitsCluster(f) })

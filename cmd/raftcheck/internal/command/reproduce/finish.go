@@ -112,7 +112,9 @@ func (s *planShrinker) measure(ctx context.Context, m measurement) measurement {
 
 // addRuns adds runs to m while there is time and needsMore returns true. Runs that could not have
 // shown the failure do not count, just as they do not count when a regression file is run.
-func (s *planShrinker) addRuns(ctx context.Context, m *measurement, needsMore func(begun int) bool) {
+func (s *planShrinker) addRuns(
+	ctx context.Context, m *measurement, needsMore func(begun int) bool,
+) {
 	begun := m.Runs
 	cfg, _ := m.plan(s.replay.Config)
 	s.runAll(ctx, &s.reuse, func() (*candidate, func(run.Result)) {
@@ -177,7 +179,8 @@ func (s *planShrinker) writePlan(m measurement) error {
 // writeRegression writes the regression file, and prints how to use it.
 func (s *planShrinker) writeRegression(m measurement) error {
 	cfg, _ := m.plan(s.replay.Config)
-	if original := s.replay.originalConfig; cfg.UpgradeTo != "" { // name the builds, and not their copies
+	// The file must name the user's builds, and not their copies.
+	if original := s.replay.originalConfig; cfg.UpgradeTo != "" {
 		cfg.Image, cfg.Binary, cfg.Dockerfile = original.Image, original.Binary, original.Dockerfile
 		cfg.UpgradeTo = original.UpgradeTo
 	}

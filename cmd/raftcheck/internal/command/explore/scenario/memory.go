@@ -29,7 +29,8 @@ func readCounts(store string) (savedCounts, error) {
 		return m, err
 	}
 	if m.Schema != countsSchema {
-		return m, exit.WithHint(fmt.Errorf("%s has schema version %d, but this raftcheck reads version %d",
+		return m, exit.WithHint(fmt.Errorf(
+			"%s has schema version %d, but this raftcheck reads version %d",
 			path, m.Schema, countsSchema), "remove the file to start over")
 	}
 	for _, counts := range m.Systems {
