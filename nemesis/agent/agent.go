@@ -2,11 +2,13 @@
 // node's namespaces: it cuts links, stops and kills processes, and checks each time that the fault
 // is in effect. The node's own container needs no privileges, no shell and no tools for this.
 //
-// In a container the agent is process 1 of the pod: it owns the network and process namespaces, and
-// the node joins them. What the agent installs therefore outlives the node, and the node cannot
-// signal the agent. It speaks the protocol of package [wire] over its standard streams. Each family
-// of faults offers its ops as an [op.Family]. Processes and disks are in this package, clocks and
-// networks in packages below internal.
+// In a container, the agent is process 1 of the pod: it owns the network and PID namespaces, and
+// the node joins them. Injected faults therefore outlive the node, and the node cannot signal the
+// agent.
+//
+// The agent speaks the protocol of package [wire] over its standard streams. Each request names an
+// operation, or op, and related ops form an [op.Family]. Process and disk faults are in this
+// package; clock and network faults are in its internal packages.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -36,17 +38,18 @@ type Options struct {
 	// Stay keeps the agent running after the end of its input, until ctx ends. Process 1 of a pod
 	// needs this: the node's namespaces exist only as long as the agent runs.
 	Stay bool
-	// Log receives what the agent does; nil discards it.
+	// Log receives the agent's log records. If it is nil, they are discarded.
 	Log *slog.Logger
 }
 
 // maxInFlight bounds how many requests are served at once.
 const maxInFlight = 32
 
-// Run serves requests from in and writes replies to out until ctx ends; without [Options.Stay]
-// also until in ends. It undoes its own changes before it returns. An unreadable request ends it.
+// Run reads requests from in and writes replies to out. It returns when ctx ends, when a request is
+// malformed, or, unless [Options.Stay] is set, at the end of the input. It undoes its faults before
+// it returns.
 //
-// In a pod that serves many runs, it uses the socket of the harness instead of in and out.
+// If the pod is reused for many runs, Run connects to the harness's socket and ignores in and out.
 func Run(ctx context.Context, in io.Reader, out io.Writer, opt Options) error {
 	if opt.Log == nil {
 		opt.Log = slog.New(slog.DiscardHandler)
@@ -96,7 +99,7 @@ func (s *server) close() (err error) {
 	return err
 }
 
-// hangUp ends the ops that wait without a limit.
+// hangUp ends the ops that have no timeout, so that serve can return.
 func (s *server) hangUp() {
 	for _, f := range s.families {
 		if f.HangUp != nil {
@@ -127,7 +130,7 @@ func (s *server) serve(ctx context.Context, in io.Reader) error {
 			slots <- struct{}{}
 			wg.Go(func() {
 				defer func() { <-slots }()
-				s.answer(s.handle(ctx, req))
+				s.writeReply(s.handle(ctx, req))
 			})
 		}
 	}
@@ -187,8 +190,9 @@ func asWireError(err error) *wire.Error {
 	return &wire.Error{Kind: wire.Unverified, Text: err.Error()}
 }
 
-// answer writes one line. If the harness is gone nobody can receive an error, so it is only logged.
-func (s *server) answer(rep wire.Reply) {
+// writeReply writes rep as one line. Errors are only logged, because they cannot be sent to the
+// harness.
+func (s *server) writeReply(rep wire.Reply) {
 	line, err := json.Marshal(rep)
 	if err != nil {
 		s.log.Error("encode reply", "err", err)
@@ -210,11 +214,11 @@ func (s *server) ping(context.Context, json.RawMessage) (any, error) {
 func (s *server) probe(context.Context, json.RawMessage) (any, error) {
 	res := wire.ProbeResult{Abilities: []wire.Ability{}}
 	for _, f := range s.families {
-		if f.Ability == "" {
+		if f.Capability == "" {
 			continue
 		}
-		a := wire.Ability{Name: f.Ability, Needs: f.Needs}
-		if err := f.Try(); err != nil {
+		a := wire.Ability{Name: f.Capability, Needs: f.Needs}
+		if err := f.Probe(); err != nil {
 			a.Missing = err.Error()
 		}
 		res.Abilities = append(res.Abilities, a)

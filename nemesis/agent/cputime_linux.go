@@ -12,21 +12,23 @@ import (
 
 // cpuAccount measures the CPU time that a pod uses for a run.
 //
-// The kernel adds the time of a process to the parent that reaps it, so even the shortest process
-// counts. Only the time of a root, a process whose parent is outside the pod, must be read before
-// it ends. In a reused container the root is the gate, which stays alive. Elsewhere it is the
-// node's first process, which is read with each usage sample and before it is killed.
+// When a parent reaps a child, the kernel adds the child's CPU time to the parent's, so even
+// short-lived processes are counted. The exception is a root process, whose parent is outside the
+// pod: its time is lost unless it is read before the process exits.
+//
+// In a reused container the root process is the launcher, which never exits. Otherwise it is the
+// node's first process, whose time is read with each usage sample and before each kill.
 type cpuAccount struct {
 	processes *procfs.Table
-	before    cputime.Times // the reading when the run began
+	atStart   cputime.Times // the reading when the run began
 
 	mu    sync.Mutex                   // guards roots
-	roots map[procfs.Key]time.Duration // including those that have ended
+	roots map[procfs.Key]time.Duration // CPU time of each root process, living or not
 }
 
 func newCPUAccount(processes *procfs.Table) *cpuAccount {
 	a := &cpuAccount{processes: processes, roots: map[procfs.Key]time.Duration{}}
-	a.before, _ = a.read() // each measurement reports the error
+	a.atStart, _ = a.read() // a lasting error is reported by times
 	return a
 }
 
@@ -41,19 +43,20 @@ func (a *cpuAccount) read() (cputime.Times, error) {
 	}
 	self, _ := cputime.Self()
 	return cputime.Times{
-		cputime.Nodes:  reaped + a.sum(all) - a.before[cputime.Nodes],
-		cputime.Agents: self - a.before[cputime.Agents],
+		cputime.Nodes:  reaped + a.sum(all) - a.atStart[cputime.Nodes],
+		cputime.Agents: self - a.atStart[cputime.Agents],
 	}, nil
 }
 
-// saveRoots reads the time of roots that may end.
+// saveRoots records the CPU time of the root processes, in case they exit before the next read.
 func (a *cpuAccount) saveRoots() {
-	if a.processes.Gate() == 0 {
-		_, _ = a.read() // each measurement reports the error
+	if a.processes.Launcher() == 0 {
+		_, _ = a.read() // a lasting error is reported by times
 	}
 }
 
-// sum returns the time of the processes, of those that they have reaped, and of earlier roots.
+// sum returns the total CPU time of the given processes, their reaped children, and the root
+// processes that have exited.
 func (a *cpuAccount) sum(all []procfs.Stat) (sum time.Duration) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -13,15 +13,17 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// crashStates returns the ops of package [crashstate].
-func (d *disks) crashStates() op.Family {
+// crashStateFamily returns the ops of package [crashstate]. A crash state is the set of files that
+// a crash would have left on the disk. States are captured during the run; afterwards the harness
+// loads them one by one and checks that the node recovers from each.
+func (d *disks) crashStateFamily() op.Family {
 	return op.Family{Ops: map[string]op.Handler{
-		crashstate.OpRecord: op.Takes(d.record),
+		crashstate.OpRecord: op.WithArgs(d.startRecording),
 		crashstate.OpMark: withRecorder(d, func(r *crashfs.Recorder, m crashstate.Mark) (any, error) {
 			r.Mark(m)
 			return nil, nil
 		}),
-		crashstate.OpLoad: withRecorder(d, d.load),
+		crashstate.OpLoad: withRecorder(d, d.loadState),
 		crashstate.OpExport: withRecorder(d, func(r *crashfs.Recorder, s crashstate.Source) (any, error) {
 			return r.Export(s)
 		}),
@@ -29,14 +31,15 @@ func (d *disks) crashStates() op.Family {
 			d.hasImported.Store(true)
 			return nil, r.Import(s)
 		}),
-		crashstate.OpAwaitIdle: op.Takes(d.awaitIdle),
+		crashstate.OpAwaitIdle: op.WithArgs(d.awaitIdle),
 	}}
 }
 
-func (d *disks) record(_ context.Context, o crashstate.Options) (any, error) {
+// startRecording handles [crashstate.OpRecord].
+func (d *disks) startRecording(_ context.Context, o crashstate.Options) (any, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.recording = &o
+	d.recordOptions = &o
 	d.outside.begin()
 	d.addRecorder()
 	return nil, nil
@@ -44,29 +47,29 @@ func (d *disks) record(_ context.Context, o crashstate.Options) (any, error) {
 
 // addRecorder gives a new disk its recorder, if states are captured. The caller holds mu.
 func (d *disks) addRecorder() {
-	if d.disk != nil && d.recording != nil {
-		rng := rand.New(rand.NewPCG(d.recording.Seed, 2))
-		d.states = d.disk.RecordStates(*d.recording,
-			func(offset int64, size int) int { return tornAt(offset, size, rng) })
+	if d.disk != nil && d.recordOptions != nil {
+		rng := rand.New(rand.NewPCG(d.recordOptions.Seed, 2))
+		d.stateRecorder = d.disk.RecordStates(*d.recordOptions,
+			func(offset int64, size int) int { return tornWriteLength(offset, size, rng) })
 	}
 }
 
 // recorder returns the recorder of the disk.
 func (d *disks) recorder() (*crashfs.Recorder, error) {
-	if _, err := d.opened(); err != nil {
+	if _, err := d.currentDisk(); err != nil {
 		return nil, err
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.states == nil {
+	if d.stateRecorder == nil {
 		return nil, wire.Errorf(wire.Unable, "no crash states of the node's disk were captured")
 	}
-	return d.states, nil
+	return d.stateRecorder, nil
 }
 
-// withRecorder returns a handler that needs the recorder of the disk.
+// withRecorder returns a handler that calls do with the disk's recorder and the op's arguments.
 func withRecorder[Args any](d *disks, do func(*crashfs.Recorder, Args) (any, error)) op.Handler {
-	return op.Takes(func(_ context.Context, args Args) (any, error) {
+	return op.WithArgs(func(_ context.Context, args Args) (any, error) {
 		r, err := d.recorder()
 		if err != nil {
 			return nil, err
@@ -75,8 +78,10 @@ func withRecorder[Args any](d *disks, do func(*crashfs.Recorder, Args) (any, err
 	})
 }
 
-func (d *disks) load(r *crashfs.Recorder, source crashstate.Source) (any, error) {
-	if err := d.mustBeGone(); err != nil {
+// loadState handles [crashstate.OpLoad]. It skips a state if the node changed data outside its disk
+// after the state was captured, because the state would not match that data.
+func (d *disks) loadState(r *crashfs.Recorder, source crashstate.Source) (any, error) {
+	if err := d.checkNodeExited(); err != nil {
 		return nil, err
 	}
 	if source != crashstate.AsItIs {
@@ -103,12 +108,14 @@ func (d *disks) load(r *crashfs.Recorder, source crashstate.Source) (any, error)
 }
 
 const (
-	// A node is idle if it uses less than one part in idleShare of a CPU for idleWindow, does not use
-	// its disk meanwhile, and has no thread then that waits for a CPU or a disk.
-	idleWindow = 20 * time.Millisecond
-	idleShare  = 10
+	// A node is idle if, for idleWindow, it uses less than 1/idleCPUDivisor of a CPU and makes no disk
+	// calls, and if none of its threads is then running or waiting for a CPU or a disk.
+	idleWindow     = 20 * time.Millisecond
+	idleCPUDivisor = 10
 )
 
+// awaitIdle handles [crashstate.OpAwaitIdle]. It returns when the node is idle or has exited, or
+// when limit has passed.
 func (d *disks) awaitIdle(ctx context.Context, limit time.Duration) (any, error) {
 	r, err := d.recorder()
 	if err = cmp.Or(err, d.outside.check()); err != nil {
@@ -125,7 +132,7 @@ func (d *disks) awaitIdle(ctx context.Context, limit time.Duration) (any, error)
 		cpuBefore, callsBefore := a.CPU, calls
 		a.CPU, calls = procfs.ExactCPU(living), r.Calls()
 		a.UsedDisk = int64(calls) > d.callsAtLoad.Load()
-		a.Idle = calls == callsBefore && (a.CPU-cpuBefore).Abs() < idleWindow/idleShare &&
+		a.Idle = calls == callsBefore && (a.CPU-cpuBefore).Abs() < idleWindow/idleCPUDivisor &&
 			!procfs.HasBusyThread(living)
 		if a.Idle || !procfs.Sleep(ctx, idleWindow) {
 			return a, nil

@@ -31,36 +31,42 @@ import (
 type disks struct {
 	processes *processes
 
-	mounting  sync.Mutex // one mount at a time; guards mountedAt
-	mountedAt string     // in the container of a gate that stays alive; empty for nowhere
+	mountMu sync.Mutex // one mount at a time; guards mountedAt
+	// mountedAt is the disk's mount point in a reused container, where the mount outlives the node and
+	// must be removed explicitly. It is empty if there is no such mount.
+	mountedAt string
 
-	syncfs atomic.Pointer[synccalls.Counter] // of the latest mount
-	// callsAtLoad is the number of calls to the disk before it got the files of a crash state.
+	syncfs atomic.Pointer[synccalls.Counter] // counts sync and syncfs calls on the latest mount
+	// callsAtLoad is the number of calls that the disk had served when the last crash state was
+	// loaded.
 	callsAtLoad atomic.Int64
 	outside     outsideData
-	// hasImported says that the crash states come from an earlier run.
+	// hasImported is set if the crash states were imported from an earlier run.
 	hasImported atomic.Bool
 
-	mu      sync.Mutex // guards the fields below
-	disk    *crashfs.Disk
-	missing error          // why disk is nil
-	plain   string         // the backing directory, for when disk is nil
-	former  crashfs.Counts // counts of the previous disks
-	gate    *net.UnixListener
-	// recording is nil unless crash states are captured. states captures those of disk.
-	recording *crashstate.Options
-	states    *crashfs.Recorder
+	mu         sync.Mutex // guards the fields below
+	disk       *crashfs.Disk
+	mountErr   error          // why this machine cannot mount a disk, if it cannot
+	backingDir string         // holds the files; used directly if disk is nil
+	pastCounts crashfs.Counts // the sum over all discarded disks
+	// launcherListener accepts the launcher, which waits for the mount before it starts the node.
+	launcherListener *net.UnixListener
+	// recordOptions and stateRecorder are nil unless crash states are captured. Each new disk gets a
+	// new recorder with the same options.
+	recordOptions *crashstate.Options
+	stateRecorder *crashfs.Recorder
 }
 
 func (d *disks) family() op.Family {
-	return op.Family{Ability: wire.BreakDisks,
+	return op.Family{Capability: wire.BreakDisks,
 		Needs: crashfs.Device + ", fsopen and move_mount (Linux 5.2), CAP_SYS_ADMIN",
-		Try:   tryMount, Close: d.close,
+		Probe: tryMount, Close: d.close,
 		Ops: map[string]op.Handler{
-			wire.OpDiskOpen: op.Takes(d.open), wire.OpDiskMount: op.Takes(d.mount),
-			wire.OpDiskSet: op.Takes(d.set), wire.OpDisk: d.look,
-			wire.OpDiskCrash: op.Takes(d.crash), wire.OpDiskDamage: op.Takes(d.damage),
-			wire.OpDiskRestore: d.restore, wire.OpDiskCopy: d.copy, failpoint.Op: op.Takes(d.trap),
+			wire.OpDiskOpen: op.WithArgs(d.open), wire.OpDiskMount: op.WithArgs(d.mount),
+			wire.OpDiskSet: op.WithArgs(d.setFaults), wire.OpDisk: d.status,
+			wire.OpDiskCrash: op.WithArgs(d.crash), wire.OpDiskDamage: op.WithArgs(d.damage),
+			wire.OpDiskRestore: d.restore, wire.OpDiskCopy: d.copy,
+			failpoint.Op: op.WithArgs(d.setFailpoint),
 		}}
 }
 
@@ -80,10 +86,10 @@ func (d *disks) close() error {
 	if d.disk != nil {
 		d.disk.Set(crashfs.Faults{})
 	}
-	if d.gate == nil {
+	if d.launcherListener == nil {
 		return nil
 	}
-	return d.gate.Close()
+	return d.launcherListener.Close()
 }
 
 // counts returns the bytes, the syncs and the busy time of all disks so far. ok is false if there
@@ -94,25 +100,26 @@ func (d *disks) counts() (sum crashfs.Counts, ok bool) {
 	if d.disk == nil {
 		return sum, false
 	}
-	return plus(d.former, d.disk.Counts()), true
+	return addCounts(d.pastCounts, d.disk.Counts()), true
 }
 
 // backing returns the directory that holds the files of the disk. ok is false if there is no disk.
 func (d *disks) backing() (dir string, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.plain, d.disk != nil
+	return d.backingDir, d.disk != nil
 }
 
-func plus(a, b crashfs.Counts) crashfs.Counts {
+func addCounts(a, b crashfs.Counts) crashfs.Counts {
 	return crashfs.Counts{Bytes: a.Bytes + b.Bytes, Syncs: a.Syncs + b.Syncs, Busy: a.Busy + b.Busy}
 }
 
-func (d *disks) opened() (*crashfs.Disk, error) {
+// currentDisk returns the disk, or an error that explains why there is none.
+func (d *disks) currentDisk() (*crashfs.Disk, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.missing != nil {
-		return nil, wire.Errorf(wire.Unable, "disk faults are not supported here: %v", d.missing)
+	if d.mountErr != nil {
+		return nil, wire.Errorf(wire.Unable, "disk faults are not supported here: %v", d.mountErr)
 	}
 	if d.disk == nil {
 		return nil, wire.Errorf(wire.Unable, "the node's disk does not support faults")
@@ -120,8 +127,8 @@ func (d *disks) opened() (*crashfs.Disk, error) {
 	return d.disk, nil
 }
 
-// open creates the disk and, unless the node shares the agent's mount namespace or has a gate,
-// copies this program next to it as the gate.
+// open handles [wire.OpDiskOpen]: it creates the disk. If the node runs in a container that has no
+// launcher yet, open also copies this program into the backing directory to serve as the launcher.
 func (d *disks) open(_ context.Context, args wire.DiskArgs) (any, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -134,17 +141,17 @@ func (d *disks) open(_ context.Context, args wire.DiskArgs) (any, error) {
 		}
 	}
 	if !args.Here {
-		if err := d.listen(); err != nil {
+		if err := d.listenForLauncher(); err != nil {
 			return nil, fmt.Errorf("open the gate: %w", err)
 		}
 	}
 	if !args.Here && !args.HasGate {
-		if err := copyGate(args.Backing, args.Libraries); err != nil {
+		if err := copyLauncher(args.Backing, args.Libraries); err != nil {
 			return nil, fmt.Errorf("copy the node's launcher to %s: %w", args.Backing, err)
 		}
 	}
-	d.plain, d.missing = args.Backing, tryMount()
-	if d.missing != nil {
+	d.backingDir, d.mountErr = args.Backing, tryMount()
+	if d.mountErr != nil {
 		return struct{}{}, nil
 	}
 	disk, err := crashfs.Open(args.Backing)
@@ -163,11 +170,11 @@ func (d *disks) discard() error {
 	if _, err := d.disk.Recover(); err != nil {
 		return fmt.Errorf("discard the previous disk: %w", err)
 	}
-	d.former, d.disk, d.states = plus(d.former, d.disk.Counts()), nil, nil
+	d.pastCounts, d.disk, d.stateRecorder = addCounts(d.pastCounts, d.disk.Counts()), nil, nil
 	return nil
 }
 
-// remove unmounts and drops the disk of a node without processes.
+// remove unmounts and discards the disk. The node must not be running.
 func (d *disks) remove() error {
 	err := d.unmount()
 	d.replaceSyncfs(nil)
@@ -176,11 +183,12 @@ func (d *disks) remove() error {
 	return errors.Join(err, d.discard())
 }
 
-// listen opens the gate's socket and keeps it open, so that a node that arrives early can wait. The
-// caller holds mu.
-func (d *disks) listen() (err error) {
-	if d.gate == nil {
-		d.gate, err = net.ListenUnix("unix", &net.UnixAddr{Name: wire.GateSocket, Net: "unix"})
+// listenForLauncher opens the socket that the launcher connects to. The socket stays open, so that
+// a launcher can connect before the mount is requested. The caller holds mu.
+func (d *disks) listenForLauncher() (err error) {
+	if d.launcherListener == nil {
+		d.launcherListener, err = net.ListenUnix("unix",
+			&net.UnixAddr{Name: wire.GateSocket, Net: "unix"})
 	}
 	return err
 }
@@ -193,50 +201,50 @@ func wipe(dir string) error {
 	return err
 }
 
-// copyGate copies this program into the node's data directory, with its loader and libraries if it
-// is not static; see [wire.DiskArgs].
-func copyGate(backing, libraries string) (err error) {
+// copyLauncher copies this program into the node's data directory, with its loader and libraries if
+// it is not static; see [wire.DiskArgs].
+func copyLauncher(backing, libraries string) (err error) {
 	for name, source := range launcher.Files("/proc/self/exe", filepath.SplitList(libraries)) {
 		err = errors.Join(err, launcher.CopyProgram(filepath.Join(backing, name), source))
 	}
 	return err
 }
 
-func result(disk *crashfs.Disk) wire.DiskResult {
+func diskResult(disk *crashfs.Disk) wire.DiskResult {
 	c := disk.Counts()
 	return wire.DiskResult{Ills: disk.Ills(), Writes: c.Writes, Syncs: c.Syncs,
 		Errors: c.Errors, Delayed: c.Delayed}
 }
 
-func (d *disks) set(_ context.Context, args wire.DiskFaults) (any, error) {
-	disk, err := d.opened()
+func (d *disks) setFaults(_ context.Context, args wire.DiskFaults) (any, error) {
+	disk, err := d.currentDisk()
 	if err != nil {
 		return nil, err
 	}
 	disk.Set(args)
-	return result(disk), nil
+	return diskResult(disk), nil
 }
 
-func (d *disks) trap(_ context.Context, args failpoint.Trap) (any, error) {
-	disk, err := d.opened()
+func (d *disks) setFailpoint(_ context.Context, args failpoint.Trap) (any, error) {
+	disk, err := d.currentDisk()
 	if err != nil {
 		return nil, err
 	}
 	return disk.Trap(args), nil
 }
 
-func (d *disks) look(context.Context, json.RawMessage) (any, error) {
-	disk, err := d.opened()
+func (d *disks) status(context.Context, json.RawMessage) (any, error) {
+	disk, err := d.currentDisk()
 	if err != nil {
 		return nil, err
 	}
-	return result(disk), nil
+	return diskResult(disk), nil
 }
 
 // crash cuts the power, kills the node while its calls wait, and then undoes everything that was
 // not synced.
 func (d *disks) crash(ctx context.Context, args wire.CrashArgs) (any, error) {
-	disk, err := d.opened()
+	disk, err := d.currentDisk()
 	if err != nil {
 		return nil, err
 	}
@@ -247,7 +255,7 @@ func (d *disks) crash(ctx context.Context, args wire.CrashArgs) (any, error) {
 		FileSystem: args.FileSystem}
 	if args.Torn {
 		rng := rand.New(rand.NewPCG(args.Seed, 1))
-		when.Tear = func(offset int64, size int) int { return tornAt(offset, size, rng) }
+		when.Tear = func(offset int64, size int) int { return tornWriteLength(offset, size, rng) }
 	}
 	if err := disk.FailAt(ctx, args.Patience, when); err != nil {
 		return nil, err
@@ -257,7 +265,9 @@ func (d *disks) crash(ctx context.Context, args wire.CrashArgs) (any, error) {
 	defer d.processes.Mu.Unlock()
 	syncfs := d.syncfs.Load()
 	if syncfs != nil && syncfs.Count() > 0 {
-		// A process writes its mapped pages when it is killed. They must not pass for those of a call.
+		// Killing a process flushes its mapped pages. Soon after a syncfs call, the disk would attribute
+		// these writes to the call and make them durable. So stop the node first, and wait until the
+		// writeback of its last call is over.
 		_, _ = d.processes.send(unix.SIGSTOP, map[procfs.Key]wire.Process{}) // the kill reports errors
 		time.Sleep(synccalls.WritebackTime)
 	}
@@ -265,30 +275,30 @@ func (d *disks) crash(ctx context.Context, args wire.CrashArgs) (any, error) {
 	_, err = d.processes.send(unix.SIGKILL, killed)
 	disk.Release() // killed processes can end only when their calls return
 	if err == nil {
-		_, err = d.processes.until(ctx, unix.SIGKILL, wire.Gone)
+		_, err = d.processes.signalUntil(ctx, unix.SIGKILL, wire.Gone)
 	}
-	lost, undone := disk.Recover()
+	lost, recoverErr := disk.Recover()
 	return wire.CrashResult{Bytes: lost.Bytes, Files: lost.Files, Entries: lost.Entries,
 		Torn: lost.Torn, Killed: len(killed), Took: time.Since(begin),
-		SyncfsUnseen: syncfs != nil && syncfs.Err() != nil}, errors.Join(err, undone)
+		SyncfsUnseen: syncfs != nil && syncfs.Err() != nil}, errors.Join(err, recoverErr)
 }
 
-// sector is the size that a disk writes atomically, in bytes.
-const sector = 512
+// sectorSize is the size that a disk writes atomically, in bytes.
+const sectorSize = 512
 
-// tornAt returns how many bytes of a write reach the disk when it is torn between two sectors. It
-// returns 0 if the write fits into one sector.
-func tornAt(offset int64, size int, rng *rand.Rand) int {
-	first := sector - int(offset%sector) // bytes written to the first sector
+// tornWriteLength chooses a random sector boundary within a write, and returns the number of bytes
+// before it, which reach the disk. It returns 0 if the write fits into one sector.
+func tornWriteLength(offset int64, size int, rng *rand.Rand) int {
+	first := sectorSize - int(offset%sectorSize) // bytes written to the first sector
 	if first >= size {
 		return 0
 	}
-	return first + sector*rng.IntN((size-first+sector-1)/sector)
+	return first + sectorSize*rng.IntN((size-first+sectorSize-1)/sectorSize)
 }
 
-// mustBeGone returns an error if the node is still running.
-func (d *disks) mustBeGone() error {
-	n, err := d.processes.look()
+// checkNodeExited returns an error if the node is still running.
+func (d *disks) checkNodeExited() error {
+	n, err := d.processes.nodeState()
 	if err == nil && n.State != wire.Gone {
 		err = wire.Errorf(wire.Refused,
 			"the node is %s; its files can be damaged only after it has exited", n.State)
@@ -297,9 +307,9 @@ func (d *disks) mustBeGone() error {
 }
 
 func (d *disks) damage(_ context.Context, args wire.DamageArgs) (any, error) {
-	disk, err := d.opened()
+	disk, err := d.currentDisk()
 	if err == nil {
-		err = d.mustBeGone()
+		err = d.checkNodeExited()
 	}
 	if err != nil {
 		return nil, err
@@ -317,7 +327,7 @@ func (d *disks) damage(_ context.Context, args wire.DamageArgs) (any, error) {
 }
 
 func (d *disks) copy(context.Context, json.RawMessage) (any, error) {
-	disk, err := d.opened()
+	disk, err := d.currentDisk()
 	if err != nil {
 		return nil, err
 	}
@@ -330,12 +340,12 @@ func (d *disks) copy(context.Context, json.RawMessage) (any, error) {
 }
 
 func (d *disks) restore(context.Context, json.RawMessage) (any, error) {
-	disk, err := d.opened()
+	disk, err := d.currentDisk()
 	if err == nil {
-		err = d.mustBeGone()
+		err = d.checkNodeExited()
 	}
 	if err != nil {
 		return nil, err
 	}
-	return result(disk), disk.Restore()
+	return diskResult(disk), disk.Restore()
 }

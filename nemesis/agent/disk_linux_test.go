@@ -41,7 +41,7 @@ func TestLetInWaitsForTheNodesProgram(t *testing.T) {
 	t.Cleanup(func() { _ = cmd.Wait() }) // killed when the test's context ended
 	theirs.Close()
 	nothing := func(int) error { return nil }
-	if _, err := releaseFromGate(t.Context(), conn.(*net.UnixConn), nothing); err != nil {
+	if _, err := releaseLauncher(t.Context(), conn.(*net.UnixConn), nothing); err != nil {
 		t.Fatal(err)
 	}
 	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", cmd.Process.Pid))

@@ -32,11 +32,11 @@ func (m *meter) diskUse(pid int, args wire.UsageArgs) *uint64 {
 		return nil
 	}
 	root := fmt.Sprintf("/proc/%d/root", pid)
-	data, hasFaults := m.disks.backing() // through its mount, the walk would be hit by the faults
+	data, hasFaults := m.disks.backing() // bypass the mount, which injects faults
 	if !hasFaults {
 		data = filepath.Join(root, args.Data)
 	}
-	w := diskWalk{end: time.Now().Add(maxWalkTime), linked: map[[2]uint64]bool{}}
+	w := diskWalk{deadline: time.Now().Add(maxWalkTime), linked: map[[2]uint64]bool{}}
 	err := w.addDir(data, false)
 	for _, dir := range args.Volumes {
 		err = errors.Join(err, w.addDir(filepath.Join(root, dir), logName.MatchString(dir)))
@@ -50,16 +50,16 @@ func (m *meter) diskUse(pid int, args wire.UsageArgs) *uint64 {
 
 // diskWalk adds up the space that files take, without text logs. It follows no symbolic links.
 type diskWalk struct {
-	end     time.Time
-	entries int
-	size    uint64
-	linked  map[[2]uint64]bool // the device and inode of files with several names
+	deadline time.Time
+	entries  int
+	size     uint64
+	linked   map[[2]uint64]bool // hard-linked files already counted, by device and inode
 }
 
 // logName matches the names of files and directories that may have diagnostic output.
 var logName = regexp.MustCompile(`(?i)log|trace|std(out|err)|\.(out|err|txt|jsonl)\b`)
 
-// addDir adds the files below dir. inLogs says that the path of dir suggests logs.
+// addDir adds the files below dir. inLogs is true if dir or one of its parents matches logName.
 func (w *diskWalk) addDir(dir string, inLogs bool) error {
 	f, err := os.OpenFile(dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
 	if errors.Is(err, syscall.ENOTDIR) { // a volume may be a single file
@@ -75,7 +75,7 @@ func (w *diskWalk) addDir(dir string, inLogs bool) error {
 		} else if err != nil {
 			return err
 		}
-		if w.entries += len(batch); w.entries > maxEntries || time.Now().After(w.end) {
+		if w.entries += len(batch); w.entries > maxEntries || time.Now().After(w.deadline) {
 			return errors.New("too many files")
 		}
 		for _, info := range batch {
@@ -110,12 +110,13 @@ func (w *diskWalk) add(path string, info fs.FileInfo, mayBeLog bool) error {
 // as a text log, but is binary.
 func isText(path string) bool {
 	const flags = os.O_RDONLY | syscall.O_NONBLOCK | syscall.O_NOFOLLOW
-	f, err := os.OpenFile(path, flags|syscall.O_NOATIME, 0) // see [wasRead]
-	if errors.Is(err, syscall.EPERM) {                      // an agent without a disk lacks CAP_FOWNER
+	// Leave the access time unchanged, because [wasRead] depends on it.
+	f, err := os.OpenFile(path, flags|syscall.O_NOATIME, 0)
+	if errors.Is(err, syscall.EPERM) { // an agent without a disk lacks CAP_FOWNER
 		f, err = os.OpenFile(path, flags, 0)
 	}
 	if err != nil {
-		return true // in doubt, the file does not count
+		return true // an unreadable file is assumed to be a log
 	}
 	defer f.Close()
 	var head [256]byte

@@ -27,7 +27,7 @@ func TestDiskUseCountsOnlyData(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w := diskWalk{end: time.Now().Add(time.Hour), linked: map[[2]uint64]bool{}}
+	w := diskWalk{deadline: time.Now().Add(time.Hour), linked: map[[2]uint64]bool{}}
 	if err := w.addDir(dir, false); err != nil || w.size != 4*blockSize {
 		t.Errorf("got %d bytes, %v, want %d", w.size, err, 4*blockSize)
 	}

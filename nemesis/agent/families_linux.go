@@ -24,23 +24,29 @@ func newFamilies() []op.Family { return familiesOf(&disks{processes: newProcesse
 
 func newProcesses() *processes { return &processes{Table: procfs.Table{Self: os.Getpid()}} }
 
-// familiesOf returns the families for the node with these disks.
+// familiesOf returns every family of ops for the node that d belongs to.
 func familiesOf(d *disks) []op.Family {
 	p := d.processes
 	m := &meter{disks: d, began: time.Now(), cpu: newCPUAccount(&p.Table)}
-	m.received, m.sent, _ = network.Bytes() // each measurement reports the error
-	measuring := op.Family{
-		Ops: map[string]op.Handler{wire.OpUsage: m.usage, wire.OpObserve: op.Takes(m.observe),
-			footprint.Op: op.Takes(m.footprint), cputime.Op: m.cpu.times}}
-	covering := covreader.New(coverage.Dir, p.Living)
-	twin := &second{processes: p}
-	watcher := children.New(&p.Table, twin.wanted.Load)
-	p.beforeEnd = func() { covering.Sample(); m.cpu.saveRoots(); watcher.Dismiss() }
-	return slices.Concat([]op.Family{p.family(), twin.family(), watcher.Family()},
-		network.Families(), []op.Family{clock.Family(&p.Table), d.family(), d.crashStates(), measuring,
-			covering.Family()})
+	// An error is ignored here, because every later measurement reports it.
+	m.receivedBefore, m.sentBefore, _ = network.Bytes()
+	measurements := op.Family{
+		Ops: map[string]op.Handler{wire.OpUsage: m.usage, wire.OpObserve: op.WithArgs(m.observe),
+			footprint.Op: op.WithArgs(m.footprint), cputime.Op: m.cpu.times}}
+	collector := covreader.New(coverage.Dir, p.Living)
+	second := &secondProcess{processes: p}
+	watcher := children.New(&p.Table, second.active.Load)
+	p.beforeKill = func() { // collect the data that would be lost with the processes
+		collector.Sample()
+		m.cpu.saveRoots()
+		watcher.IgnoreCurrent()
+	}
+	return slices.Concat([]op.Family{p.family(), second.family(), watcher.Family()},
+		network.Families(), []op.Family{clock.Family(&p.Table), d.family(), d.crashStateFamily(),
+			measurements, collector.Family()})
 }
 
+// hello returns the platform-specific part of the reply to a ping.
 func hello() wire.Hello {
 	h := wire.Hello{PID: os.Getpid()}
 	var u unix.Utsname

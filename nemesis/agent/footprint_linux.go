@@ -10,8 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/network"
 )
 
-// scanLimit bounds the search for written files.
-const scanLimit = 15 * time.Second
+// scanTimeout bounds the search for written files.
+const scanTimeout = 15 * time.Second
 
 // footprint returns the node's ports, and the files that it has written since the run began.
 func (m *meter) footprint(ctx context.Context, args footprint.Args) (any, error) {
@@ -26,7 +26,7 @@ func (m *meter) footprint(ctx context.Context, args footprint.Args) (any, error)
 	if f.Listens, f.Remotes, err = network.Sockets(); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, scanLimit)
+	ctx, cancel := context.WithTimeout(ctx, scanTimeout)
 	defer cancel()
 	f.Scan(ctx, os.DirFS(fmt.Sprintf("/proc/%d/root", living[0].PID)), m.began, args)
 	return f, nil

@@ -16,10 +16,13 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Gate takes the harness's pipes if it offers any, waits until the agent has mounted the node's
-// disk, and then executes the program args. A node's container starts it instead of the node's own
-// program; on success it does not return. In a container that serves many runs it stays alive
-// instead, and starts the node's program whenever the harness asks for that.
+// Gate is the main function of the launcher, which a node's container starts in place of the node's
+// program. The launcher redirects its standard streams to the harness's pipes, if there are any,
+// waits until the agent has mounted the node's disk, and then executes the command args. On success
+// it does not return.
+//
+// In a container that is reused for many runs, the launcher is resident: it stays alive, and starts
+// the node's program whenever the harness requests it.
 func Gate(args []string) error {
 	if slices.Equal(args, []string{launcher.ResidentFlag}) {
 		return launcher.Serve(launcher.ControlSocket)
@@ -45,7 +48,9 @@ func Gate(args []string) error {
 	if err != nil {
 		return fmt.Errorf("connect the node's launcher to the fault agent: %w", err)
 	}
-	defer runtime.KeepAlive(conn) // its end tells the agent that the program has started
+	// The connection must stay open until exec closes it, which tells the agent that the node's
+	// program has started.
+	defer runtime.KeepAlive(conn)
 	if _, err := bufio.NewReader(conn).ReadString('\n'); err != nil {
 		return fmt.Errorf("wait for the fault agent to mount the disk: %w", err)
 	}
@@ -55,7 +60,7 @@ func Gate(args []string) error {
 	return execute(args)
 }
 
-// execute replaces this program. It returns only if that fails.
+// execute replaces this process with the command args. It returns only on failure.
 func execute(args []string) error {
 	path, err := exec.LookPath(args[0])
 	if err != nil {

@@ -17,14 +17,18 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// mount mounts the disk for the next start of the node.
+// mount handles [wire.OpDiskMount]: it mounts the disk for the next start of the node. The mount
+// goes into the mount namespace of the resident launcher if the container is reused, of the agent
+// if args.Here is set, and otherwise of the next launcher that connects.
 func (d *disks) mount(ctx context.Context, args wire.DiskArgs) (any, error) {
 	d.mu.Lock()
-	disk, plain := d.disk, d.plain
+	disk, backingDir := d.disk, d.backingDir
 	d.mu.Unlock()
-	d.mounting.Lock()
-	defer d.mounting.Unlock()
-	attach := func(int) error { return nil } // a node at the gate sees the plain directory already
+	d.mountMu.Lock()
+	defer d.mountMu.Unlock()
+	// attach makes the data directory visible to a process. If there is no disk, a node in a container
+	// needs nothing, because it already sees the backing directory.
+	attach := func(int) error { return nil }
 	if disk != nil {
 		m, err := disk.Mount()
 		if err != nil {
@@ -32,24 +36,24 @@ func (d *disks) mount(ctx context.Context, args wire.DiskArgs) (any, error) {
 		}
 		defer m.Close()
 		attach = func(pid int) error {
-			d.outside.beforeStart(func(s *dataScan) error { return s.addNode(pid, plain) })
+			d.outside.beforeStart(func(s *dataScan) error { return s.addNode(pid, backingDir) })
 			return m.Attach(pid, args.Target)
 		}
-		calls := synccalls.New(d.livingIDs, "fuse")
+		calls := synccalls.New(d.livingPIDs, "fuse")
 		disk.FollowSyncfs(calls.Count)
 		d.replaceSyncfs(calls)
 	} else if args.Here {
-		attach = func(int) error { return unix.Mount(plain, args.Target, "", unix.MS_BIND, "") }
+		attach = func(int) error { return unix.Mount(backingDir, args.Target, "", unix.MS_BIND, "") }
 	}
-	if gate := d.processes.Gate(); gate != 0 {
-		err := attach(gate)
+	if launcherPID := d.processes.Launcher(); launcherPID != 0 {
+		err := attach(launcherPID)
 		if err == nil && disk != nil {
 			d.mountedAt = args.Target
 		}
 		return struct{}{}, err
 	}
 	if !args.Here {
-		return struct{}{}, d.atGate(ctx, attach)
+		return struct{}{}, d.withLauncher(ctx, attach)
 	}
 	if err := os.MkdirAll(args.Target, 0o755); err != nil {
 		return nil, err
@@ -61,8 +65,8 @@ func (d *disks) mount(ctx context.Context, args wire.DiskArgs) (any, error) {
 	return struct{}{}, attach(os.Getpid())
 }
 
-// livingIDs returns the IDs of the node's processes.
-func (d *disks) livingIDs() (pids []int) {
+// livingPIDs returns the IDs of the node's processes.
+func (d *disks) livingPIDs() (pids []int) {
 	all, _ := d.processes.Living() // the counter asks again if there are none
 	for _, p := range all {
 		pids = append(pids, p.PID)
@@ -70,38 +74,41 @@ func (d *disks) livingIDs() (pids []int) {
 	return pids
 }
 
-// replaceSyncfs closes the counter of the previous mount, and keeps next, which may be nil.
+// replaceSyncfs closes the syncfs counter of the previous mount and stores next, which may be nil.
 func (d *disks) replaceSyncfs(next *synccalls.Counter) {
 	if old := d.syncfs.Swap(next); old != nil {
 		old.Close()
 	}
 }
 
-// atGate waits until the node connects to the gate, calls do, and lets the node continue.
-func (d *disks) atGate(ctx context.Context, do func(pid int) error) error {
-	ctx, cancel := context.WithTimeout(ctx, procfs.StartLimit)
+// withLauncher waits until a launcher connects, calls do with its PID, and then lets it start the
+// node.
+func (d *disks) withLauncher(ctx context.Context, do func(pid int) error) error {
+	ctx, cancel := context.WithTimeout(ctx, procfs.StartTimeout)
 	defer cancel()
-	if err := d.gate.SetDeadline(time.Time{}); err != nil {
+	if err := d.launcherListener.SetDeadline(time.Time{}); err != nil {
 		return err
 	}
-	stop := context.AfterFunc(ctx, func() { _ = d.gate.SetDeadline(time.Unix(1, 0)) })
+	stop := context.AfterFunc(ctx, func() { _ = d.launcherListener.SetDeadline(time.Unix(1, 0)) })
 	defer stop()
 	for {
-		conn, err := d.gate.AcceptUnix()
+		conn, err := d.launcherListener.AcceptUnix()
 		if err != nil {
 			return fmt.Errorf("wait for the node's launcher to connect: %w", err)
 		}
-		pid, err := releaseFromGate(ctx, conn, do)
+		pid, err := releaseLauncher(ctx, conn, do)
 		if err == nil || unix.Kill(pid, 0) == nil {
 			return err
-		} // the process was killed while it waited
+		}
+		// This launcher was killed while it waited, so accept the next connection.
 	}
 }
 
-// releaseFromGate calls do for the process at the other end and lets it continue. It returns when
-// the process has executed the node's program: anything done to the process before that would be
-// lost, and it briefly looks as if it had ended.
-func releaseFromGate(
+// releaseLauncher calls do with the PID of the launcher at the other end of conn, and then lets the
+// launcher continue. It waits until the launcher has executed the node's program, because the exec
+// would discard changes made to the process, and briefly makes the process look as if it had
+// exited.
+func releaseLauncher(
 	ctx context.Context, conn *net.UnixConn, do func(pid int) error,
 ) (pid int, err error) {
 	defer conn.Close()
@@ -110,11 +117,11 @@ func releaseFromGate(
 		return 0, err
 	}
 	var peer *unix.Ucred
-	var asked error
+	var sockoptErr error
 	err = sys.Control(func(fd uintptr) {
-		peer, asked = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
+		peer, sockoptErr = unix.GetsockoptUcred(int(fd), unix.SOL_SOCKET, unix.SO_PEERCRED)
 	})
-	if err := errors.Join(err, asked); err != nil {
+	if err := errors.Join(err, sockoptErr); err != nil {
 		return 0, fmt.Errorf("get the PID of the node's launcher: %w", err)
 	}
 	pid = int(peer.Pid)
@@ -132,22 +139,22 @@ func releaseFromGate(
 	return pid, fmt.Errorf("wait until the node's program starts: %w", err)
 }
 
-// unmount removes the disk from a container whose gate stays alive. Any other mount disappears with
-// the node's last process.
+// unmount unmounts the disk from a reused container, where the resident launcher keeps the mount
+// namespace alive. Any other mount disappears with the node's last process.
 func (d *disks) unmount() error {
-	d.mounting.Lock()
-	defer d.mounting.Unlock()
+	d.mountMu.Lock()
+	defer d.mountMu.Unlock()
 	at := d.mountedAt
 	if d.mountedAt = ""; at == "" {
 		return nil
 	}
 	err := thread.Discard(func() error {
-		if err := thread.Enter(d.processes.Gate(), "mnt"); err != nil {
+		if err := thread.Enter(d.processes.Launcher(), "mnt"); err != nil {
 			return err
 		}
 		return unix.Unmount(at, unix.MNT_DETACH)
 	})
-	if err != nil && !procfs.Gone(err) { // or else the mount has disappeared with the gate
+	if err != nil && !procfs.Gone(err) { // if the launcher has exited, the mount is gone too
 		return fmt.Errorf("unmount %s: %w", at, err)
 	}
 	return nil

@@ -9,14 +9,14 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// observePause is the time between two checks.
-const observePause = 2 * time.Millisecond
+// observeInterval is how often observe polls for its event.
+const observeInterval = 2 * time.Millisecond
 
 // observe waits for an event that can be seen from outside the node, whatever store it runs. It
 // returns when the event has happened, or args.Within is over.
 func (m *meter) observe(ctx context.Context, args wire.ObserveArgs) (any, error) {
 	var happened func() (bool, error)
-	pause := observePause
+	pause := observeInterval
 	switch args.Event {
 	case wire.DiskSync:
 		happened = m.diskSync()
@@ -59,16 +59,17 @@ func (m *meter) diskSync() func() (bool, error) {
 const (
 	// transferWindow is the time over which received bytes are added up.
 	transferWindow = 20 * time.Millisecond
-	// largeBytes and timesUsual: a transfer is large if at least largeBytes arrive within a window,
-	// and at least timesUsual times as many bytes as in the average earlier window.
-	largeBytes, timesUsual = 4096, 8
+	// A transfer is large if at least minLargeBytes arrive within one window, at a rate of at least
+	// minRateFactor times the average of the earlier windows.
+	minLargeBytes, minRateFactor = 4096, 8
 )
 
-// largeTransfer returns a function that reports whether the node receives much more than it did
-// since the first call. received returns the total number of bytes received.
+// largeTransfer returns a function that reports whether the window that just ended had a large
+// transfer. The first call starts the first window. received returns the total number of bytes that
+// the node has received.
 func largeTransfer(now func() time.Time, received func() (uint64, error)) func() (bool, error) {
-	var began, opened time.Time // the first window and the current window
-	var first, last uint64      // received by then
+	var began, windowStart time.Time // the start of the first and of the current window
+	var first, last uint64           // the total bytes received at these two times
 	return func() (bool, error) {
 		total, err := received()
 		at := now()
@@ -76,15 +77,15 @@ func largeTransfer(now func() time.Time, received func() (uint64, error)) func()
 		case err != nil:
 			return false, err
 		case began.IsZero():
-			began, opened, first, last = at, at, total, total
+			began, windowStart, first, last = at, at, total, total
 			return false, nil
-		case at.Sub(opened) < transferWindow:
+		case at.Sub(windowStart) < transferWindow:
 			return false, nil
 		}
-		rate := float64(total-last) / at.Sub(opened).Seconds()
-		large := opened.After(began) && total-last >= largeBytes &&
-			rate >= timesUsual*float64(last-first)/opened.Sub(began).Seconds()
-		opened, last = at, total
+		rate := float64(total-last) / at.Sub(windowStart).Seconds()
+		large := windowStart.After(began) && total-last >= minLargeBytes &&
+			rate >= minRateFactor*float64(last-first)/windowStart.Sub(began).Seconds()
+		windowStart, last = at, total
 		return large, nil
 	}
 }

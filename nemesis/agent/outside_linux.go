@@ -24,11 +24,11 @@ import (
 // disk, so it is valid only while that data is as it was at the time of the state. Its methods may
 // be called concurrently.
 type outsideData struct {
-	mu    sync.Mutex // guards the fields below
-	since time.Time  // before the node's first start
-	isDue bool       // the next start is on restored files
-	atEnd *dataScan  // what the run left; nil before the first such start
-	err   error      // why no state is valid any more
+	mu        sync.Mutex // guards the fields below
+	since     time.Time  // a time just before the node's first start
+	needsScan bool       // a crash state was loaded since the last scan
+	afterRun  *dataScan  // the data at the end of the run; nil before the first scan
+	err       error      // if set, no further crash state can be tested
 }
 
 // begin notes that the node is about to start for the first time.
@@ -42,62 +42,66 @@ func (o *outsideData) begin() {
 func (o *outsideData) diskRestored() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.isDue = true
+	o.needsScan = true
 }
 
-// beforeStart compares the data with what the run left. A container's files can be seen only from
-// its launcher, so that cannot be done when the state is loaded.
+// beforeStart scans the data if the node is about to start on a crash state. The first scan records
+// the data at the end of the run, and later scans must match it. The scan cannot be done when the
+// state is loaded, because a container's files are visible only while its launcher runs.
 func (o *outsideData) beforeStart(scan func(*dataScan) error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if !o.isDue || o.err != nil {
+	if !o.needsScan || o.err != nil {
 		return
 	}
-	o.isDue = false
-	s := &dataScan{since: o.since, end: time.Now().Add(scanLimit), files: map[string]string{}}
+	o.needsScan = false
+	s := &dataScan{since: o.since, deadline: time.Now().Add(scanTimeout), files: map[string]string{}}
 	if err := scan(s); err != nil {
 		o.err = wire.Errorf(wire.Unable, "cannot tell whether it has data outside node.data: %v", err)
-	} else if o.atEnd == nil {
-		o.atEnd = s
-	} else if name := s.firstDifference(o.atEnd); name != "" {
+	} else if o.afterRun == nil {
+		o.afterRun = s
+	} else if name := s.firstDifference(o.afterRun); name != "" {
 		o.err = wire.Errorf(wire.Unable, "%s", crashstate.DescribeOutside(name))
 	}
 }
 
-// check returns an error if a start since the end of the run may have changed the data.
+// check returns an error if the node may have changed the data since the end of the run.
 func (o *outsideData) check() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.err
 }
 
-// changedAfter returns a path that the run changed after a time, or "".
+// changedAfter returns a path that the node changed between at and the end of the run, or "" if
+// there is none.
 func (o *outsideData) changedAfter(at time.Time) string {
-	const tick = 10 * time.Millisecond // by which the clock of files may lag
+	const tick = 10 * time.Millisecond // file timestamps may lag by this much
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.atEnd == nil || at.After(o.atEnd.latest.Add(tick)) {
+	if o.afterRun == nil || at.After(o.afterRun.latestChange.Add(tick)) {
 		return ""
 	}
-	return o.atEnd.latestPath
+	return o.afterRun.latestPath
 }
 
-// dataScan finds the data that was written since a time. Logs and scratch files are not data.
+// dataScan finds the data files that a node has written. Logs and scratch files are not data.
 type dataScan struct {
-	since, end  time.Time
-	root        string   // the node's root directory, as the agent sees it
-	mountPoints []string // where a walk ends
+	since       time.Time // older files are ignored
+	deadline    time.Time // the scan fails if it is not done by then
+	root        string    // the node's root directory, as the agent sees it
+	mountPoints []string  // the scan does not descend into these
 
-	files      map[string]string // a digest of each file, by its path
-	scratch    int               // counts the written files that are not data
-	latest     time.Time         // of the last change
-	latestPath string
+	files        map[string]string // a digest of each file, by its path
+	scratchFiles int               // counts the written files that are not data
+	latestChange time.Time         // when data last changed, at latestPath
+	latestPath   string
 }
 
 var (
 	// scratchName matches files that programs and their runtimes write anew at each start.
 	scratchName = regexp.MustCompile(`(?i)[./](pid|lock|lck|so|pyc)$|/(hsperfdata_[^/]*|\.cache)/`)
-	// tempDirs are the only directories beside its data to which a node in namespaces can write.
+	// tempDirs are the only directories, other than its data directory, that a node without a
+	// container can write to.
 	tempDirs = []string{"/tmp", "/dev/shm"}
 )
 
@@ -120,15 +124,15 @@ func (s *dataScan) add(name string, inVolume bool) error {
 	info, err := os.Lstat(s.root + name)
 	switch {
 	case err != nil:
-	case time.Now().After(s.end):
+	case time.Now().After(s.deadline):
 		err = errors.New("it has too many files")
 	case info.IsDir():
 		err = s.addDir(name, info, inVolume)
 	case !s.isWritten(info):
 	case s.isScratch(name, info):
-		s.scratch++
+		s.scratchFiles++
 	default:
-		s.noteChange(name, info)
+		s.recordChange(name, info)
 		s.files[name], err = digestOf(s.root+name, info)
 	}
 	if errors.Is(err, fs.ErrNotExist) { // another service has removed it
@@ -138,19 +142,20 @@ func (s *dataScan) add(name string, inVolume bool) error {
 }
 
 func (s *dataScan) addDir(dir string, info fs.FileInfo, inVolume bool) error {
-	files, scratch := len(s.files), s.scratch
+	files, scratch := len(s.files), s.scratchFiles
 	entries, err := os.ReadDir(s.root + dir)
 	for _, e := range entries {
 		if name := path.Join(dir, e.Name()); err == nil && !slices.Contains(s.mountPoints, name) {
 			err = s.add(name, inVolume)
 		}
 	}
-	// Only the time of a directory shows that data was removed or renamed. But the engine, logs and
-	// temporary files change that time too.
+	// If data was removed or renamed, only the directory's modification time shows it. But the
+	// container engine, logs and temporary files change that time too, so it counts only for
+	// directories that seem to hold data.
 	isForData := len(s.files) > files ||
-		inVolume && s.scratch == scratch && !slices.Contains(tempDirs, dir)
+		inVolume && s.scratchFiles == scratch && !slices.Contains(tempDirs, dir)
 	if isForData && s.isWritten(info) {
-		s.noteChange(dir, info)
+		s.recordChange(dir, info)
 	}
 	return err
 }
@@ -178,25 +183,25 @@ func wasRead(name string) bool {
 	var st unix.Statx_t
 	err := unix.Statx(unix.AT_FDCWD, name, unix.AT_SYMLINK_NOFOLLOW, times, &st)
 	timeOf := func(t unix.StatxTimestamp) time.Time { return time.Unix(t.Sec, int64(t.Nsec)) }
-	// touch sets the time of access too, but to the time of the change.
+	// touch(1) also updates the access time, but sets it equal to the modification time.
 	return err == nil && st.Mask&times == times && timeOf(st.Atime).After(timeOf(st.Btime)) &&
 		st.Atime != st.Mtime
 }
 
-func (s *dataScan) noteChange(name string, info fs.FileInfo) {
-	if info.ModTime().After(s.latest) {
-		s.latest, s.latestPath = info.ModTime(), name
+func (s *dataScan) recordChange(name string, info fs.FileInfo) {
+	if info.ModTime().After(s.latestChange) {
+		s.latestChange, s.latestPath = info.ModTime(), name
 	}
 }
 
-// digestOf returns a text that changes with a file or a symbolic link. It stays the same if a start
-// script writes the same settings again.
+// digestOf returns a string that changes when a file or symbolic link changes. Small files are
+// hashed, so that their digest stays the same if a start script rewrites the same configuration.
 func digestOf(name string, info fs.FileInfo) (string, error) {
-	const largestSettings = 1 << 20
+	const maxHashedSize = 1 << 20
 	switch {
 	case !info.Mode().IsRegular():
 		return os.Readlink(name)
-	case info.Size() > largestSettings:
+	case info.Size() > maxHashedSize:
 		return info.ModTime().String(), nil
 	}
 	content, err := os.ReadFile(name)

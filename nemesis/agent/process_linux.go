@@ -15,12 +15,12 @@ import (
 )
 
 // processes stops, continues and kills all processes of the namespace except the agent. A node may
-// consist of several processes (a launcher and its children), and any process left running would
-// keep talking to its peers.
+// consist of several processes (a start script and its children), and any process left running
+// would keep talking to its peers.
 type processes struct {
 	procfs.Table
-	// beforeEnd is called before the processes get a signal that ends them. It may be nil.
-	beforeEnd func()
+	// beforeKill is called before SIGKILL or SIGTERM is sent. It may be nil.
+	beforeKill func()
 }
 
 // signalTimeout bounds the wait until a signal takes effect. A process in an uninterruptible sleep
@@ -28,21 +28,21 @@ type processes struct {
 const signalTimeout = 5 * time.Second
 
 func (p *processes) family() op.Family {
-	return op.Family{Ability: wire.SignalProcesses, Needs: "/proc, CAP_KILL", Try: p.try,
-		Ops: map[string]op.Handler{wire.OpState: p.state, wire.OpSignal: op.Takes(p.signal)}}
+	return op.Family{Capability: wire.SignalProcesses, Needs: "/proc, CAP_KILL", Probe: p.probe,
+		Ops: map[string]op.Handler{wire.OpState: p.state, wire.OpSignal: op.WithArgs(p.signal)}}
 }
 
-func (p *processes) try() error {
-	_, err := p.look()
+func (p *processes) probe() error {
+	_, err := p.nodeState()
 	return err
 }
 
 func (p *processes) state(context.Context, json.RawMessage) (any, error) {
-	return p.look()
+	return p.nodeState()
 }
 
-// look returns the node's current state.
-func (p *processes) look() (wire.Node, error) {
+// nodeState returns the node's current state.
+func (p *processes) nodeState() (wire.Node, error) {
 	all, err := p.Living()
 	if err != nil {
 		return wire.Node{}, err
@@ -81,51 +81,53 @@ func (p *processes) signal(ctx context.Context, args wire.SignalArgs) (any, erro
 	defer cancel()
 	switch args.Signal {
 	case "stop":
-		return p.until(ctx, unix.SIGSTOP, wire.Stopped)
+		return p.signalUntil(ctx, unix.SIGSTOP, wire.Stopped)
 	case "cont":
-		return p.until(ctx, unix.SIGCONT, wire.Running)
+		return p.signalUntil(ctx, unix.SIGCONT, wire.Running)
 	case "kill":
-		return p.until(ctx, unix.SIGKILL, wire.Gone)
+		return p.signalUntil(ctx, unix.SIGKILL, wire.Gone)
 	}
 	return nil, wire.Errorf(wire.Refused, "signal %q: want stop, cont, term or kill", args.Signal)
 }
 
 // terminate sends SIGTERM to all processes, as an operator who restarts a node does, and kills the
-// processes that are still running after patience. It returns the processes that were running.
-func (p *processes) terminate(ctx context.Context, patience time.Duration) (wire.Node, error) {
-	before, err := p.look()
+// processes that are still running after grace. It returns the processes that were running.
+func (p *processes) terminate(ctx context.Context, grace time.Duration) (wire.Node, error) {
+	before, err := p.nodeState()
 	if err != nil {
 		return before, err
 	}
-	asked, cancel := context.WithTimeout(ctx, patience)
+	termCtx, cancel := context.WithTimeout(ctx, grace)
 	defer cancel()
-	n, err := p.until(asked, unix.SIGTERM, wire.Gone)
-	if err != nil && asked.Err() != nil {
-		killing, cancel := context.WithTimeout(ctx, signalTimeout)
+	n, err := p.signalUntil(termCtx, unix.SIGTERM, wire.Gone)
+	if err != nil && termCtx.Err() != nil {
+		killCtx, cancel := context.WithTimeout(ctx, signalTimeout)
 		defer cancel()
-		n, err = p.until(killing, unix.SIGKILL, wire.Gone)
+		n, err = p.signalUntil(killCtx, unix.SIGKILL, wire.Gone)
 	}
 	n.Processes = before.Processes
 	return n, err
 }
 
-// until sends sig to all processes, including new processes, until the node is in the wanted state.
-// If the node is gone there is nothing to stop or continue: that is a result, not an error. It then
-// returns the processes that got the signal.
-func (p *processes) until(ctx context.Context, sig unix.Signal, want string) (wire.Node, error) {
+// signalUntil sends sig once to every process, including any that start meanwhile, until the node
+// is in the state want. If the node is gone, signalUntil succeeds whatever want is, and returns the
+// processes that it signalled.
+func (p *processes) signalUntil(
+	ctx context.Context, sig unix.Signal, want string,
+) (wire.Node, error) {
 	sent := map[procfs.Key]wire.Process{}
 	var n wire.Node
 	for wait := 20 * time.Microsecond; ; wait = min(2*wait, 5*time.Millisecond) {
-		sending, err := p.send(sig, sent)
-		// With nothing left to send, no process has started since the state was read.
-		if err != nil || n.State == want && !sending {
+		foundNew, err := p.send(sig, sent)
+		// If every process had the signal already, none has started since n was read, so n is valid.
+		if err != nil || n.State == want && !foundNew {
 			return n, err
 		}
 		if !procfs.Sleep(ctx, wait) {
 			return n, wire.Errorf(wire.Unverified, "%s was sent, but the node is still not %s: %+v",
 				unix.SignalName(sig), want, n.Processes)
 		}
-		if n, err = p.look(); err != nil || n.State == wire.Gone {
+		if n, err = p.nodeState(); err != nil || n.State == wire.Gone {
 			n.Processes = slices.Collect(maps.Values(sent))
 			return n, err
 		}
@@ -137,23 +139,25 @@ func (p *processes) until(ctx context.Context, sig unix.Signal, want string) (wi
 // exec cannot stop before that, and a stopped child would never exec.
 func (p *processes) send(
 	sig unix.Signal, sent map[procfs.Key]wire.Process,
-) (some bool, err error) {
-	if len(sent) == 0 && (sig == unix.SIGKILL || sig == unix.SIGTERM) && p.beforeEnd != nil {
-		p.beforeEnd()
+) (foundNew bool, err error) {
+	if len(sent) == 0 && (sig == unix.SIGKILL || sig == unix.SIGTERM) && p.beforeKill != nil {
+		p.beforeKill()
 	}
 	alive, err := p.Living()
 	if err != nil {
 		return false, err
 	}
-	each := sig
-	// A process that is in fork completes it before it stops, and its child is not yet in /proc. The
-	// kernel passes a signal on to that child only if the signal is for many processes. For process
-	// 1, the PID -1 means all other processes of its pod, parents first.
+	perProcessSig := sig
+	// A process in the middle of fork completes the call before it stops, and its child is not yet in
+	// /proc. The kernel passes a signal on to that child only if the signal was sent to a group of
+	// processes. So broadcast it: if the agent is process 1, PID -1 means all other processes of the
+	// pod, parents first.
 	if len(sent) == 0 && p.Self == 1 && (sig == unix.SIGSTOP || sig == unix.SIGCONT) &&
 		unix.Kill(-1, sig) == nil {
-		each = 0 // only finds the processes that the agent may not signal
-		if gate := p.Gate(); gate != 0 {
-			_ = unix.Kill(gate, unix.SIGCONT) // it must report the node's exit, unless it has ended
+		perProcessSig = 0 // the loop below then only checks that each process may be signalled
+		if launcherPID := p.Launcher(); launcherPID != 0 {
+			// The launcher must keep running to report the node's exit. An error means that it is gone.
+			_ = unix.Kill(launcherPID, unix.SIGCONT)
 		}
 	}
 	for _, st := range alive {
@@ -161,8 +165,8 @@ func (p *processes) send(
 		if _, got := sent[key]; got {
 			continue
 		}
-		some = true
-		if each == unix.SIGSTOP && slices.ContainsFunc(alive, func(other procfs.Stat) bool {
+		foundNew = true
+		if perProcessSig == unix.SIGSTOP && slices.ContainsFunc(alive, func(other procfs.Stat) bool {
 			if other.PID != st.Parent {
 				return false
 			}
@@ -171,11 +175,11 @@ func (p *processes) send(
 		}) {
 			continue
 		}
-		if err := unix.Kill(st.PID, each); err != nil && !procfs.Gone(err) {
-			return some, wire.Errorf(wire.Unable, "send %s to process %d (%s): %v",
+		if err := unix.Kill(st.PID, perProcessSig); err != nil && !procfs.Gone(err) {
+			return foundNew, wire.Errorf(wire.Unable, "send %s to process %d (%s): %v",
 				unix.SignalName(sig), st.PID, st.Name, err)
 		}
 		sent[key] = st.Process
 	}
-	return some, nil
+	return foundNew, nil
 }

@@ -22,15 +22,15 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// reusedPod is what the agent of a pod that serves many runs keeps from one run to the next; see
-// package [resident]. Everything else belongs to the families, which each run gets anew.
+// reusedPod is the state that the agent keeps from one run to the next when its pod is reused; see
+// package [launcher]. All other state belongs to the op families, which are created for each run.
 type reusedPod struct {
 	processes *processes
-	nameFiles string // see [readNameFiles]
+	nameFiles string // the result of [readNameFiles] when the agent started
 	undoErr   error  // why the faults of an earlier run could not be undone
 
 	mu        sync.Mutex          // one op at a time; guards container
-	container *baseline.Container // nil before the first gate
+	container *baseline.Container // nil until a launcher has started
 }
 
 // serveRuns serves one run on each connection to the harness, until the harness no longer listens.
@@ -57,15 +57,16 @@ func (p *reusedPod) serveRun(ctx context.Context, conn net.Conn, log *slog.Logge
 	if err := s.serve(requests, cancelAtEnd{conn, cancel}); !errors.Is(err, unix.ECONNRESET) {
 		p.undoErr = errors.Join(p.undoErr, err)
 	}
-	// A killed process may end only when its disk is healed, and a disk can be removed only after
-	// that.
+	// The order matters. A killed process may be unable to exit until close has healed its disk, and
+	// the disk can be removed only after all processes have exited.
 	_, killErr := p.kill(ctx, nil)
 	closeErr := s.close()
 	_, waitErr := p.processes.signal(ctx, wire.SignalArgs{Signal: "kill"})
 	p.undoErr = errors.Join(p.undoErr, killErr, closeErr, waitErr, d.remove())
 }
 
-// cancelAtEnd calls cancel when the input has ended, so that no request keeps waiting for an event.
+// cancelAtEnd is a reader that calls cancel when its input ends, so that pending requests stop
+// waiting.
 type cancelAtEnd struct {
 	io.Reader
 	cancel func()
@@ -82,10 +83,10 @@ func (r cancelAtEnd) Read(p []byte) (int, error) {
 func (p *reusedPod) family(d *disks) op.Family {
 	return op.Family{Ops: map[string]op.Handler{
 		launcher.OpKill: p.kill, launcher.OpResetNetwork: p.resetNetwork,
-		launcher.OpAdopt: op.Takes(func(_ context.Context, args launcher.AdoptArgs) (any, error) {
+		launcher.OpAdopt: op.WithArgs(func(_ context.Context, args launcher.AdoptArgs) (any, error) {
 			return nil, p.adopt(d, args)
 		}),
-		launcher.OpRestore: op.Takes(func(_ context.Context, args launcher.RestoreArgs) (any, error) {
+		launcher.OpRestore: op.WithArgs(func(_ context.Context, args launcher.RestoreArgs) (any, error) {
 			return p.restore(d, args)
 		}),
 		launcher.OpEmptyData: func(context.Context, json.RawMessage) (any, error) {
@@ -95,17 +96,19 @@ func (p *reusedPod) family(d *disks) op.Family {
 	}}
 }
 
+// adopt registers a new resident launcher, and records the state of its container for restore.
 func (p *reusedPod) adopt(d *disks, args launcher.AdoptArgs) (err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := d.unmount(); err != nil { // from the container of the previous gate
+	if err := d.unmount(); err != nil { // from the container of the previous launcher
 		return err
 	}
-	p.processes.SetGate(args.PID)
+	p.processes.SetLauncher(args.PID)
 	p.container, err = baseline.Record(args.PID, launcher.DataVolume, args.Save)
 	return err
 }
 
+// kill sends SIGKILL to the node's processes. It does not wait for them to exit.
 func (p *reusedPod) kill(context.Context, json.RawMessage) (any, error) {
 	p.processes.Mu.Lock()
 	defer p.processes.Mu.Unlock()
@@ -113,13 +116,15 @@ func (p *reusedPod) kill(context.Context, json.RawMessage) (any, error) {
 	return nil, err
 }
 
+// restore returns the container to the state that adopt recorded. Its result lists the paths that
+// could not be restored.
 func (p *reusedPod) restore(d *disks, args launcher.RestoreArgs) (any, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.container == nil {
 		return nil, wire.Errorf(wire.Refused, "the node was not started through raftcheck's launcher")
 	}
-	err := errors.Join(d.mustBeGone(), d.unmount())
+	err := errors.Join(d.checkNodeExited(), d.unmount())
 	if err == nil && args.All {
 		err = d.remove()
 	}
@@ -128,10 +133,13 @@ func (p *reusedPod) restore(d *disks, args launcher.RestoreArgs) (any, error) {
 	}
 	reapZombies() // to a script that checks a PID file, a zombie looks alive
 	changed, err := p.container.Restore(args.All, args.Except)
-	const most = 100 // a message is bounded, and a container with more is hardly worth saving
-	return launcher.RestoreResult{Changed: changed[:min(len(changed), most)]}, err
+	// A reply has a size limit, and a container with more changed paths is hardly worth reusing.
+	const maxPaths = 100
+	return launcher.RestoreResult{Changed: changed[:min(len(changed), maxPaths)]}, err
 }
 
+// resetNetwork removes the previous run's connections. It returns an error if that run has left
+// changes that make the pod unfit for reuse.
 func (p *reusedPod) resetNetwork(context.Context, json.RawMessage) (any, error) {
 	if readNameFiles() != p.nameFiles {
 		return nil, errors.New("/etc/hosts, /etc/hostname or /etc/resolv.conf has changed")
@@ -139,8 +147,8 @@ func (p *reusedPod) resetNetwork(context.Context, json.RawMessage) (any, error) 
 	return nil, errors.Join(p.undoErr, network.RemoveLeftovers())
 }
 
-// readNameFiles returns the content of [baseline.NameFiles], which outlive a node's container that
-// is replaced.
+// readNameFiles returns the concatenated contents of /etc/hosts and the other [baseline.NameFiles].
+// They belong to the pod, so replacing the node's container does not reset them.
 func readNameFiles() (all string) {
 	for _, name := range baseline.NameFiles() {
 		text, _ := os.ReadFile(name) // a missing file stays missing

@@ -22,38 +22,39 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// second starts the node's program once more beside the node, as operators sometimes do by mistake:
-// with the same arguments, environment, files and addresses.
-type second struct {
+// secondProcess starts a second instance of the node's program while the node runs, as operators
+// sometimes do by accident. It has the same arguments, environment, files and addresses.
+type secondProcess struct {
 	processes *processes
-	wanted    atomic.Bool // true from before the process starts until it is stopped
+	active    atomic.Bool // true from before the process starts until it is stopped
 
-	mu    sync.Mutex // guards the fields below
-	cmd   *exec.Cmd  // nil if there is none
-	ended chan struct{}
-	said  *tail.Buffer
+	mu     sync.Mutex    // guards the fields below
+	cmd    *exec.Cmd     // nil if no second process is started
+	exited chan struct{} // closed when cmd has exited
+	output *tail.Buffer  // the end of cmd's stdout and stderr
 }
 
-// family returns no ability: a program can be started wherever its processes can be signalled.
-func (s *second) family() op.Family {
-	return op.Family{Ops: map[string]op.Handler{wire.OpSecond: op.Takes(s.set)}, Close: s.close}
+// family returns the op. It declares no capability, because it works wherever the node's processes
+// can be signalled.
+func (s *secondProcess) family() op.Family {
+	return op.Family{Ops: map[string]op.Handler{wire.OpSecond: op.WithArgs(s.set)}, Close: s.close}
 }
 
-func (s *second) close() error {
+func (s *secondProcess) close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stop()
 	return nil
 }
 
-// set starts the second process, or ends it, and returns whether the process still runs, and the
-// end of its output.
-func (s *second) set(_ context.Context, args wire.SecondArgs) (any, error) {
+// set handles [wire.OpSecond]: it starts or kills the second process. The result tells whether the
+// process was still running, and has the end of its output.
+func (s *secondProcess) set(_ context.Context, args wire.SecondArgs) (any, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	defer func() { s.wanted.Store(s.cmd != nil) }()
+	defer func() { s.active.Store(s.cmd != nil) }()
 	if args.Run && s.cmd == nil {
-		s.wanted.Store(true)
+		s.active.Store(true)
 		if err := s.start(); err != nil {
 			return nil, err
 		}
@@ -61,11 +62,11 @@ func (s *second) set(_ context.Context, args wire.SecondArgs) (any, error) {
 	var res wire.SecondResult
 	if s.cmd != nil {
 		select {
-		case <-s.ended:
+		case <-s.exited:
 		default:
 			res.Runs = true
 		}
-		res.Said = s.said.String()
+		res.Said = s.output.String()
 	}
 	if !args.Run {
 		s.stop()
@@ -73,16 +74,16 @@ func (s *second) set(_ context.Context, args wire.SecondArgs) (any, error) {
 	return res, nil
 }
 
-func (s *second) stop() {
+func (s *secondProcess) stop() {
 	if s.cmd == nil {
 		return
 	}
 	_ = unix.Kill(-s.cmd.Process.Pid, unix.SIGKILL) // an error means that its group has ended
-	<-s.ended
+	<-s.exited
 	s.cmd = nil
 }
 
-func (s *second) start() error {
+func (s *secondProcess) start() error {
 	s.processes.Mu.Lock() // the node must not be killed meanwhile
 	defer s.processes.Mu.Unlock()
 	all, err := s.processes.Living()
@@ -101,7 +102,8 @@ func (s *second) start() error {
 	if err != nil {
 		return err
 	}
-	// Some SDKs truncate their file when they start, which would delete the node's assertions.
+	// Some Antithesis SDKs truncate their output file at startup, which would delete the node's
+	// assertions. So the second process gets a file of its own.
 	env = append(env, antithesis.OutputVariable+"="+path.Join(coverage.Dir, "second-process.jsonl"))
 	cwd, err := os.Readlink(dir + "cwd")
 	if err != nil {
@@ -122,10 +124,10 @@ func (s *second) start() error {
 		return err
 	}
 	defer in.Close()
-	s.said, s.ended = &tail.Buffer{Size: 500}, make(chan struct{})
-	s.cmd = &exec.Cmd{Path: openFile(program), Args: args, Env: env, Dir: cwd, Stdin: in,
-		Stdout: s.said, Stderr: s.said, WaitDelay: time.Second,
-		SysProcAttr: &syscall.SysProcAttr{Setsid: true, Chroot: openFile(root)}}
+	s.output, s.exited = &tail.Buffer{Size: 500}, make(chan struct{})
+	s.cmd = &exec.Cmd{Path: procFDPath(program), Args: args, Env: env, Dir: cwd, Stdin: in,
+		Stdout: s.output, Stderr: s.output, WaitDelay: time.Second,
+		SysProcAttr: &syscall.SysProcAttr{Setsid: true, Chroot: procFDPath(root)}}
 	err = thread.Discard(func() error {
 		if err := dropPrivileges(); err != nil {
 			return err
@@ -138,30 +140,30 @@ func (s *second) start() error {
 	}
 	go func() {
 		_ = s.cmd.Wait() // its exit status does not matter
-		close(s.ended)
+		close(s.exited)
 	}()
 	return nil
 }
 
-// openFile returns a path that leads to an open file, whatever the root directory is.
-func openFile(f *os.File) string { return fmt.Sprintf("/proc/self/fd/%d", f.Fd()) }
+// procFDPath returns a path that leads to an open file, whatever the root directory is.
+func procFDPath(f *os.File) string { return fmt.Sprintf("/proc/self/fd/%d", f.Fd()) }
 
-// dropPrivileges removes all privileges from what this thread starts, except for the privilege to
-// change its root directory.
+// dropPrivileges drops all capabilities except CAP_SYS_CHROOT, for this thread and the processes
+// that it starts.
 func dropPrivileges() error {
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return fmt.Errorf("disable new privileges: %w", err)
 	}
-	left := [2]unix.CapUserData{{Effective: 1 << unix.CAP_SYS_CHROOT,
+	kept := [2]unix.CapUserData{{Effective: 1 << unix.CAP_SYS_CHROOT,
 		Permitted: 1 << unix.CAP_SYS_CHROOT}}
 	header := unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}
-	if err := unix.Capset(&header, &left[0]); err != nil {
+	if err := unix.Capset(&header, &kept[0]); err != nil {
 		return fmt.Errorf("drop privileges: %w", err)
 	}
 	return nil
 }
 
-// readStrings reads a file with strings that end with a zero byte.
+// readStrings reads a file of NUL-terminated strings, such as /proc/PID/cmdline.
 func readStrings(file string) ([]string, error) {
 	text, err := os.ReadFile(file)
 	if err != nil {

@@ -25,26 +25,27 @@ type meter struct {
 	disks *disks
 	cpu   *cpuAccount
 	began time.Time // when the run began
-	// received and sent are the bytes of earlier runs in this network namespace.
-	received, sent uint64
+	// receivedBefore and sentBefore are the network byte counts when the run began. In a reused pod
+	// they include the traffic of earlier runs.
+	receivedBefore, sentBefore uint64
 
-	mu       sync.Mutex           // guards the fields below
-	seen     map[procfs.Key]spent // usage at the last call, by process
-	gone     time.Duration        // CPU time of processes that have ended
-	waited   time.Duration        // see [wire.UsageResult]
-	nextWalk time.Time            // when the files may be measured again
+	mu         sync.Mutex                  // guards the fields below
+	lastSample map[procfs.Key]processUsage // usage at the last call, by process
+	exitedCPU  time.Duration               // CPU time of processes that have ended
+	waited     time.Duration               // see [wire.UsageResult]
+	nextWalk   time.Time                   // when the files may be measured again
 }
 
-// spent holds the resources that a process has used.
-type spent struct {
+// processUsage holds the resources that a process has used.
+type processUsage struct {
 	cpu       time.Duration
 	waited    map[string]time.Duration // time spent waiting for a CPU, by thread
 	memory    uint64                   // in use now, in bytes
 	allocated uint64                   // see [wire.UsageResult]
 }
 
-// usage returns the total usage since the run began. What a process used between the last call
-// and its exit is missing.
+// usage handles [wire.OpUsage]: it returns the total usage since the run began. The total misses
+// the resources that a process used between its last sample and its exit.
 func (m *meter) usage(_ context.Context, raw json.RawMessage) (any, error) {
 	var args wire.UsageArgs
 	if err := json.Unmarshal(raw, &args); len(raw) > 0 && err != nil {
@@ -53,24 +54,24 @@ func (m *meter) usage(_ context.Context, raw json.RawMessage) (any, error) {
 	m.cpu.saveRoots()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	now, err := m.look()
+	now, err := m.sample()
 	if err != nil {
 		return nil, err
 	}
-	for key, s := range m.seen {
+	for key, s := range m.lastSample {
 		if _, lives := now[key]; !lives {
-			m.gone += s.cpu
+			m.exitedCPU += s.cpu
 		}
 	}
-	m.waited += longestWait(m.seen, now)
-	m.seen = now
-	res := wire.UsageResult{CPU: m.gone, Waited: m.waited, Processors: runtime.NumCPU()}
+	m.waited += longestWait(m.lastSample, now)
+	m.lastSample = now
+	res := wire.UsageResult{CPU: m.exitedCPU, Waited: m.waited, Processors: runtime.NumCPU()}
 	for _, s := range now {
 		res.CPU += s.cpu
 		res.Memory += s.memory
 		res.Allocated += s.allocated
 	}
-	if living, _ := m.disks.processes.Living(); len(living) > 0 { // look has reported any error
+	if living, _ := m.disks.processes.Living(); len(living) > 0 { // sample has reported any error
 		res.Disk, res.Descriptors = m.diskUse(living[0].PID, args), countDescriptors(living)
 	}
 	// The kernel's count of written bytes is useless here: for one byte it can count the whole
@@ -79,17 +80,17 @@ func (m *meter) usage(_ context.Context, raw json.RawMessage) (any, error) {
 		res.Written, res.Syncs, res.DiskBusy = &c.Bytes, &c.Syncs, c.Busy
 	}
 	res.Received, res.Sent, err = network.Bytes()
-	res.Received, res.Sent = res.Received-m.received, res.Sent-m.sent
+	res.Received, res.Sent = res.Received-m.receivedBefore, res.Sent-m.sentBefore
 	return res, err
 }
 
-// look returns the current usage of each process.
-func (m *meter) look() (map[procfs.Key]spent, error) {
+// sample returns the current usage of each process.
+func (m *meter) sample() (map[procfs.Key]processUsage, error) {
 	all, err := m.disks.processes.All()
 	if err != nil {
 		return nil, err
 	}
-	now := map[procfs.Key]spent{}
+	now := map[procfs.Key]processUsage{}
 	for _, st := range all {
 		memory, allocated, err := memoryOf(fmt.Sprintf("/proc/%d/", st.PID))
 		if procfs.Gone(err) {
@@ -98,7 +99,7 @@ func (m *meter) look() (map[procfs.Key]spent, error) {
 		if err != nil {
 			return nil, fmt.Errorf("read the memory of process %d: %w", st.PID, err)
 		}
-		now[st.Key()] = spent{st.CPU, waitedBy(st.PID), memory, allocated}
+		now[st.Key()] = processUsage{st.CPU, cpuWaitByThread(st.PID), memory, allocated}
 	}
 	return now, nil
 }
@@ -106,7 +107,7 @@ func (m *meter) look() (map[procfs.Key]spent, error) {
 // longestWait returns the longest time that any one thread waited for a CPU between two
 // measurements. The threads' times are not added up: they wait at the same time, while the node
 // makes progress in the threads that run.
-func longestWait(before, now map[procfs.Key]spent) (longest time.Duration) {
+func longestWait(before, now map[procfs.Key]processUsage) (longest time.Duration) {
 	for key, s := range now {
 		for thread, waited := range s.waited {
 			longest = max(longest, waited-before[key].waited[thread])
@@ -115,8 +116,8 @@ func longestWait(before, now map[procfs.Key]spent) (longest time.Duration) {
 	return longest
 }
 
-// waitedBy returns how long each thread of a process has waited for a CPU.
-func waitedBy(pid int) map[string]time.Duration {
+// cpuWaitByThread returns how long each thread of a process has waited for a CPU.
+func cpuWaitByThread(pid int) map[string]time.Duration {
 	tasks := fmt.Sprintf("/proc/%d/task/", pid)
 	threads, _ := os.ReadDir(tasks) // the process may have ended
 	all := make(map[string]time.Duration, len(threads))

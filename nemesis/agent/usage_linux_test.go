@@ -68,15 +68,15 @@ func TestUsageOutlivesNode(t *testing.T) {
 // TestLongestWait: on a busy machine many threads wait for a short time each; their waits must not
 // be added up.
 func TestLongestWait(t *testing.T) {
-	at := func(waited ...time.Duration) map[procfs.Key]spent {
+	at := func(waited ...time.Duration) map[procfs.Key]processUsage {
 		threads := map[string]time.Duration{}
 		for i, d := range waited {
 			threads[strconv.Itoa(i)] = d * time.Millisecond
 		}
-		return map[procfs.Key]spent{{PID: 1}: {waited: threads}, {PID: 2}: {waited: threads}}
+		return map[procfs.Key]processUsage{{PID: 1}: {waited: threads}, {PID: 2}: {waited: threads}}
 	}
 	for _, c := range []struct {
-		before, now map[procfs.Key]spent
+		before, now map[procfs.Key]processUsage
 		want        time.Duration
 	}{
 		{nil, at(30, 20), 30},

@@ -11,9 +11,10 @@ import (
 	"strings"
 )
 
-// IsGo reports whether a file is a Go program in which only Go code waits until a time. Such a
-// program computes its timeouts from the clocks that it reads; others may wait in the kernel for an
-// absolute time of a clock that is not skewed. If the file cannot be read, IsGo returns false.
+// IsGo reports whether the file at path is a Go program that leaves all timed waits to the Go
+// runtime. The monotonic clock of such a program can be skewed, because it passes only relative
+// timeouts to the kernel. Other programs may pass absolute deadlines, which the kernel compares
+// with its own, unskewed clock. If the file cannot be read, IsGo returns false.
 func IsGo(path string) bool {
 	if _, err := buildinfo.ReadFile(path); err != nil {
 		return false
@@ -34,7 +35,7 @@ func IsGo(path string) bool {
 	}
 	symbols, err := f.ImportedSymbols()
 	return err == nil && !slices.ContainsFunc(symbols, func(s elf.ImportedSymbol) bool {
-		return mayWaitUntil(s.Name)
+		return mayWaitForDeadline(s.Name)
 	})
 }
 
@@ -45,9 +46,10 @@ func isLibC(lib string) bool {
 		"ld-linux-aarch64"}, name)
 }
 
-// mayWaitUntil reports whether a function of the C library can wait until a time, or can call one
-// that does: pthread_cond_timedwait, clock_nanosleep, timerfd_settime, dlopen.
-func mayWaitUntil(function string) bool {
+// mayWaitForDeadline reports whether a C library function can wait for an absolute deadline, like
+// pthread_cond_timedwait, clock_nanosleep and timerfd_settime, or gives access to such functions,
+// like dlopen.
+func mayWaitForDeadline(function string) bool {
 	return function == "syscall" || strings.HasPrefix(function, "dlopen") ||
 		strings.HasPrefix(function, "timer") || function == "clock_nanosleep" ||
 		strings.Contains(function, "_timed") || strings.Contains(function, "_clockwait") ||

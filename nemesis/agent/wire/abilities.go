@@ -1,8 +1,8 @@
 package wire
 
-// The names of the capabilities that faults need, see [Ability]. The agent provides most of them;
-// the last two depend on the runtime, and SkewMonotonic also on the node's program, see package
-// program.
+// The names of the capabilities that faults need; see [Ability]. The agent provides most of them.
+// FreezeProcesses and LimitNodes depend on the runtime. SkewMonotonic also requires that the node
+// is a Go program; see package program.
 const (
 	SignalProcesses = "pause and kill processes"
 	CutLinks        = "cut links"

@@ -12,9 +12,8 @@ import (
 	"time"
 )
 
-// MaxMessage bounds the length of one line of the protocol, in bytes. A longer line ends the
-// stream.
-// The longest lines hold a [DiskCopy].
+// MaxMessage is the maximum length of one line of the protocol, in bytes. A longer line ends the
+// stream. The limit is large enough for a [DiskCopy].
 const MaxMessage = 32 << 20
 
 // ErrClosed is returned by calls after the stream to the agent has ended.
@@ -25,11 +24,11 @@ var ErrClosed = errors.New("the stream to the agent has ended")
 type Client struct {
 	w io.Writer
 
-	wmu sync.Mutex // guards writes to w, so that lines stay whole
+	writeMu sync.Mutex // guards writes to w, so that lines stay whole
 
 	mu      sync.Mutex // guards the fields below
-	next    uint64
-	waiting map[uint64]chan Reply
+	lastID  uint64
+	pending map[uint64]chan Reply
 	err     error // why the stream ended
 
 	done chan struct{} // closed when the reader has ended
@@ -38,7 +37,7 @@ type Client struct {
 // NewClient returns a client for an agent that reads from w and writes to r. The client reads r
 // until its end; the caller closes the stream, which ends all pending calls.
 func NewClient(r io.Reader, w io.Writer) *Client {
-	c := &Client{w: w, waiting: map[uint64]chan Reply{}, done: make(chan struct{})}
+	c := &Client{w: w, pending: map[uint64]chan Reply{}, done: make(chan struct{})}
 	go c.read(r)
 	return c
 }
@@ -80,8 +79,8 @@ func (c *Client) read(r io.Reader) {
 
 func (c *Client) deliver(rep Reply) {
 	c.mu.Lock()
-	ch := c.waiting[rep.ID]
-	delete(c.waiting, rep.ID)
+	ch := c.pending[rep.ID]
+	delete(c.pending, rep.ID)
 	c.mu.Unlock()
 	if ch != nil { // nil if the caller gave up
 		ch <- rep
@@ -97,9 +96,9 @@ func (c *Client) Call(ctx context.Context, op string, args, out any) error {
 		return fmt.Errorf("%s: %w", op, err)
 	}
 	defer c.forget(id)
-	c.wmu.Lock()
+	c.writeMu.Lock()
 	_, err = c.w.Write(line)
-	c.wmu.Unlock()
+	c.writeMu.Unlock()
 	if err != nil {
 		return fmt.Errorf("%s: %w: %w", op, ErrClosed, err)
 	}
@@ -124,6 +123,8 @@ func call[Result any](ctx context.Context, c *Client, op string, args any) (res 
 	return res, err
 }
 
+// prepare registers a new request. It returns the request's ID, the channel for its reply, and the
+// encoded line.
 func (c *Client) prepare(op string, args any) (uint64, chan Reply, []byte, error) {
 	req := Request{Op: op}
 	if args != nil {
@@ -135,9 +136,9 @@ func (c *Client) prepare(op string, args any) (uint64, chan Reply, []byte, error
 	}
 	ch := make(chan Reply, 1) // so that deliver never waits
 	c.mu.Lock()
-	c.next++
-	req.ID = c.next
-	c.waiting[req.ID] = ch
+	c.lastID++
+	req.ID = c.lastID
+	c.pending[req.ID] = ch
 	c.mu.Unlock()
 	line, err := json.Marshal(req)
 	return req.ID, ch, append(line, '\n'), err
@@ -145,7 +146,7 @@ func (c *Client) prepare(op string, args any) (uint64, chan Reply, []byte, error
 
 func (c *Client) forget(id uint64) {
 	c.mu.Lock()
-	delete(c.waiting, id)
+	delete(c.pending, id)
 	c.mu.Unlock()
 }
 
@@ -173,7 +174,7 @@ func (c *Client) Ping(ctx context.Context) (Hello, error) {
 	return h, err
 }
 
-// Probe returns which abilities are available to the agent.
+// Probe returns which capabilities are available to the agent.
 func (c *Client) Probe(ctx context.Context) ([]Ability, error) {
 	var res ProbeResult
 	err := c.Call(ctx, OpProbe, nil, &res)
@@ -195,9 +196,9 @@ func (c *Client) Signal(ctx context.Context, sig string) (Node, error) {
 	return call[Node](ctx, c, OpSignal, SignalArgs{Signal: sig})
 }
 
-// Terminate sends "term" to the node, and kills the processes that still run after patience.
-func (c *Client) Terminate(ctx context.Context, patience time.Duration) (Node, error) {
-	return call[Node](ctx, c, OpSignal, SignalArgs{Signal: "term", Patience: patience})
+// Terminate sends SIGTERM to the node, and kills the processes that still run after timeout.
+func (c *Client) Terminate(ctx context.Context, timeout time.Duration) (Node, error) {
+	return call[Node](ctx, c, OpSignal, SignalArgs{Signal: "term", Patience: timeout})
 }
 
 // Second starts the node's program a second time beside the first, or ends that process.

@@ -2,7 +2,7 @@ package wire
 
 import "context"
 
-// MaxLine was the bound of earlier releases.
+// MaxLine is the maximum line length of earlier releases.
 //
 // Deprecated: use [MaxMessage].
 const MaxLine = 1 << 20

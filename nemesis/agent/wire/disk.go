@@ -8,19 +8,21 @@ import (
 	"github.com/raftcheck/raftcheck/internal/launcher"
 )
 
-// GateSocket is an abstract socket in the network namespace that a node shares with its agent. A
-// node that is about to start connects to it and waits for its disk.
+// GateSocket is an abstract socket in the network namespace that a node shares with its agent. The
+// launcher, a program that runs before the node's own, connects to it and waits until the disk is
+// mounted. In the names of this package, "gate" means that launcher.
 const GateSocket = "@raftcheck-gate"
 
-// GateFile is the path of the gate in the node's data directory, until the mounted disk hides it.
-// If the gate is not a static program, GateFile is its loader, and GateProgram is the gate.
+// GateFile is the path of the launcher in the node's data directory, until the mounted disk hides
+// it. If the launcher is dynamically linked, GateFile is its loader and GateProgram is the launcher
+// itself.
 const (
 	GateFile    = launcher.EntryFile
 	GateProgram = launcher.ProgramFile
 )
 
-// GateCommand returns the command with which a node's container starts the gate. libraries lists
-// the agent's libraries if the agent is not a static program.
+// GateCommand returns the command with which a node's container starts the launcher. libraries
+// lists the agent's libraries if the agent is not a static program.
 func GateCommand(dataDir string, libraries []string) []string {
 	gate := path.Join(dataDir, GateFile)
 	if len(libraries) == 0 {
@@ -35,15 +37,17 @@ type DiskArgs struct {
 	Backing string `json:"backing,omitempty"`
 	// Wipe empties Backing first.
 	Wipe bool `json:"wipe,omitempty"`
-	// Libraries lists the agent's own loader and then its libraries, separated by colons, for the
-	// gate: the node's file system may have others or none. Empty if the agent is a static program.
+	// Libraries lists the agent's loader and then its libraries, separated by colons. They are copied
+	// with the launcher, because the node's file system may have other versions or none. Libraries is
+	// empty if the agent is statically linked.
 	Libraries string `json:"libraries,omitempty"`
 	// Target is the data directory, as the node sees it.
 	Target string `json:"target,omitempty"`
 	// Here mounts the disk in the agent's own mount namespace, for a node that starts in a copy of
-	// it. Otherwise the node has its own mount namespace and waits at the gate.
+	// it. Otherwise the node has its own mount namespace and its launcher waits on [GateSocket].
 	Here bool `json:"here,omitempty"`
-	// HasGate says that the node's container has the gate already, so that Backing needs no copy.
+	// HasGate is set if the node's container already has the launcher, so that it need not be copied
+	// into Backing.
 	HasGate bool `json:"has_gate,omitempty"`
 }
 
@@ -59,7 +63,7 @@ type DiskFaults struct {
 	// as on copy-on-write file systems.
 	Full   bool `json:"full,omitempty"`
 	Copies bool `json:"copies,omitempty"`
-	// Reverts undoes the changes that a failed sync did not write at once; otherwise they can still
+	// Reverts makes a failed sync discard the unwritten changes immediately. Otherwise they can still
 	// be read until the power fails.
 	Reverts bool `json:"reverts,omitempty"`
 	// SyncDelay is added to the duration of each fsync; see also [Stall].
@@ -74,11 +78,13 @@ const Stall = 24 * time.Hour
 
 // DiskResult is the state of a disk. Its counts only grow.
 type DiskResult struct {
-	Ills    DiskFaults `json:"ills"`
-	Writes  uint64     `json:"writes"`
-	Syncs   uint64     `json:"syncs"`
-	Errors  uint64     `json:"errors"`
-	Delayed uint64     `json:"delayed"`
+	// Ills holds the active faults.
+	Ills DiskFaults `json:"ills"`
+	// The numbers of writes, syncs, injected errors and delayed syncs.
+	Writes  uint64 `json:"writes"`
+	Syncs   uint64 `json:"syncs"`
+	Errors  uint64 `json:"errors"`
+	Delayed uint64 `json:"delayed"`
 }
 
 // The file systems that a disk can imitate when the power fails.
@@ -93,7 +99,8 @@ func FileSystems() []string { return []string{Ext4, XFS, Btrfs} }
 
 // CrashArgs describe when and how the power fails.
 type CrashArgs struct {
-	// Patience is how long to wait for unsynced changes, so that there is something to lose.
+	// Patience is the timeout of the wait for unsynced changes, which gives the power failure
+	// something to lose. When it expires, the power fails anyway.
 	Patience time.Duration `json:"patience_ns"`
 	// Torn waits for a write instead; only a part of it, chosen from Seed, reaches the disk.
 	Torn bool   `json:"torn,omitempty"`
@@ -122,11 +129,12 @@ type CrashResult struct {
 	Killed int `json:"killed"`
 	// Took is the time from the power failure until the disk was ready again.
 	Took time.Duration `json:"took_ns"`
-	// SyncfsUnseen says that calls of sync and syncfs could not be seen, and so saved nothing.
+	// SyncfsUnseen is set if the agent could not observe calls of sync and syncfs, so that such calls
+	// made nothing durable.
 	SyncfsUnseen bool `json:"syncfs_unseen,omitempty"`
 }
 
-// DiskCopy is a copy of all files of a node at one moment, packed by the agent.
+// DiskCopy is a point-in-time copy of all files of a node, in the agent's own format.
 type DiskCopy struct {
 	Packed []byte `json:"packed"`
 }
@@ -134,8 +142,9 @@ type DiskCopy struct {
 // MaxCopy bounds the length of Packed, so that it fits into a line.
 const MaxCopy = MaxMessage / 2
 
-// DamageArgs choose a kind of damage, "flip", "truncate" or "empty", and the seed for its position;
-// or "replace", which replaces all files by the files of Copy.
+// DamageArgs describe how to damage a node's files. Kind is "flip" (one bit), "truncate" (one
+// file), "empty" (remove all files) or "replace" (with the files in Copy). Seed chooses the file
+// and the offset.
 type DamageArgs struct {
 	Kind string    `json:"kind"`
 	Seed uint64    `json:"seed"`
@@ -150,15 +159,15 @@ type DamageResult struct {
 	Size   int64  `json:"size_bytes"`
 }
 
-// DiskOpen creates a disk on top of the backing directory, and copies the gate there. If the
+// DiskOpen creates a disk on top of the backing directory, and copies the launcher there. If the
 // machine does not support disk faults, the node uses the plain directory, and later calls that
 // inject disk faults return the reason.
 func (c *Client) DiskOpen(ctx context.Context, args DiskArgs) error {
 	return c.Call(ctx, OpDiskOpen, args, nil)
 }
 
-// DiskMount mounts the disk at the node's data directory, for its next start or while it waits at
-// the gate. If the machine does not support disk faults, the node sees the plain directory.
+// DiskMount mounts the disk at the node's data directory, for its next start or while its launcher
+// waits. If the machine does not support disk faults, the node sees the plain directory.
 func (c *Client) DiskMount(ctx context.Context, args DiskArgs) error {
 	return c.Call(ctx, OpDiskMount, args, nil)
 }
@@ -178,7 +187,7 @@ func (c *Client) DiskCrash(ctx context.Context, args CrashArgs) (CrashResult, er
 	return call[CrashResult](ctx, c, OpDiskCrash, args)
 }
 
-// DiskCopy copies all files of a node, which may run.
+// DiskCopy copies all files of a node, which may be running.
 func (c *Client) DiskCopy(ctx context.Context) (DiskCopy, error) {
 	return call[DiskCopy](ctx, c, OpDiskCopy, nil)
 }

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// The ops for faults of single messages.
+// The ops that set message faults and read their counts.
 const (
 	OpMail   = "mail"   // [MessageArgs] -> [MessageResult]
 	OpMailed = "mailed" // -> [MessageResult]
@@ -18,23 +18,24 @@ const (
 type Framing struct {
 	// Port is the port on which nodes listen for each other. With HTTP and gRPC, 0 means every port.
 	Port uint16 `json:"port"`
-	// Opening is the text at the start of a connection with messages; other connections are not
-	// changed.
+	// Opening is the preamble that identifies a connection with messages. Connections that start
+	// differently are passed through unchanged.
 	Opening string `json:"opening,omitempty"`
-	// OpeningSize is the number of bytes before the first message. OpeningTexts texts follow them,
-	// each a length byte and that many bytes.
+	// OpeningSize is the size of the fixed part of the preamble, including Opening. OpeningTexts is
+	// the number of strings that follow it before the first message, each prefixed by a length byte.
 	OpeningSize  int `json:"opening_size,omitempty"`
 	OpeningTexts int `json:"opening_texts,omitempty"`
-	// HeaderSize is the size of each message's header. The LengthSize bytes at offset LengthAt are
-	// the number of bytes after the header; with a LengthSize of 0 there are none.
+	// HeaderSize is the size of each message's header. The header has a field of LengthSize bytes at
+	// offset LengthAt, which gives the length of the body. If LengthSize is 0, messages have no body.
 	HeaderSize int  `json:"header_size"`
 	LengthAt   int  `json:"length_at,omitempty"`
 	LengthSize int  `json:"length_size,omitempty"`
 	BigEndian  bool `json:"big_endian,omitempty"`
 	// Lines says that each message ends with a line feed.
 	Lines bool `json:"lines,omitempty"`
-	// Repeatable lists the paths whose requests may be duplicated, and Unordered the paths of the gRPC
-	// streams that may have gaps and any order, as patterns of [path.Match] with spaces between them.
+	// Repeatable and Unordered are space-separated [path.Match] patterns of URL paths. Requests that
+	// match Repeatable may be duplicated. In gRPC streams that match Unordered, messages may be
+	// dropped or reordered.
 	Repeatable string `json:"repeatable,omitempty"`
 	Unordered  string `json:"unordered,omitempty"`
 }
@@ -75,8 +76,8 @@ type MessageCount struct {
 	Unsplit uint64 `json:"unsplit,omitempty"`
 }
 
-// MessageResult lists the peers whose messages pass through the agent, as read back from the
-// kernel, and the counts of all peers for which they ever did.
+// MessageResult lists the peers whose messages the agent relays, as read back from the kernel.
+// Counts also covers peers that are no longer relayed.
 type MessageResult struct {
 	Installed []netip.Addr                `json:"installed"`
 	Counts    map[netip.Addr]MessageCount `json:"counts"`

@@ -15,14 +15,15 @@ type UsageArgs struct {
 type UsageResult struct {
 	// CPU is the CPU time.
 	CPU time.Duration `json:"cpu_ns"`
-	// Waited is how long a thread that was ready to run waited for a CPU: the sum of the
-	// longest wait of any thread between two calls. 0 if the kernel does not count it.
+	// Waited estimates how long the node waited for a CPU. Each measurement adds the longest time that
+	// any one thread has waited since the previous measurement. It is 0 if the kernel does not count
+	// waits.
 	Waited time.Duration `json:"waited_ns"`
 	// Processors is the number of CPUs of the node's machine; 0 if it is not known.
 	Processors int `json:"processors,omitempty"`
 	// Memory is the current memory of the processes in bytes, without mapped files.
 	Memory uint64 `json:"memory_bytes"`
-	// Allocated is the private writable memory that they have mapped in bytes, used or not.
+	// Allocated is the private writable memory that the processes have mapped, in bytes, used or not.
 	Allocated uint64 `json:"allocated_bytes,omitempty"`
 	// Disk is the space that the node's files take now in bytes, without text logs. It is absent if
 	// the node does not run, or has too many files to measure them on every call.

@@ -9,8 +9,8 @@
 // evidence. For an unknown op it returns an error with kind [Unknown], so that a newer harness can
 // tell what an older agent does not support.
 //
-// Custom faults, see package nemesis, name the capabilities that they need with constants such as
-// [CutLinks]. These constants are an exception to the next paragraph.
+// Custom faults (see package nemesis) may use the capability constants, such as [CutLinks], to
+// declare what they need. The note below applies to all other names.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -118,13 +118,13 @@ type Hello struct {
 type Ability struct {
 	// Name is one of the constants, for instance [CutLinks].
 	Name string `json:"name"`
-	// Needs lists what the ability requires: a kernel feature, a privilege, a device.
+	// Needs lists what the capability requires: a kernel feature, a privilege, a device.
 	Needs string `json:"needs"`
-	// Missing says why the ability is not available; empty if it is.
+	// Missing says why the capability is not available; empty if it is.
 	Missing string `json:"missing,omitempty"`
 }
 
-// ProbeResult lists the abilities. The agent has tried each of them and cleaned up afterwards.
+// ProbeResult lists the capabilities. The agent has tried each of them and cleaned up afterwards.
 type ProbeResult struct {
 	Abilities []Ability `json:"abilities"`
 }
@@ -159,11 +159,12 @@ type SecondArgs struct {
 	Run bool `json:"run"`
 }
 
-// SecondResult describes the second process, before it was ended by the op.
+// SecondResult describes the second process. If the op killed the process, it describes the state
+// just before.
 type SecondResult struct {
-	// Runs says that it has not exited by itself.
+	// Runs is true if the process has not exited by itself.
 	Runs bool `json:"runs"`
-	// Said is the end of its output.
+	// Said is the end of the process's output.
 	Said string `json:"said,omitempty"`
 }
 
@@ -177,7 +178,7 @@ type MoveArgs struct {
 type SignalArgs struct {
 	// Signal is "stop", "cont", "term" or "kill".
 	Signal string `json:"signal"`
-	// Patience is how long processes may take to exit after "term", before they are killed.
+	// Patience is the timeout for "term": processes that have not exited by then are killed.
 	Patience time.Duration `json:"patience_ns,omitzero"`
 }
 
@@ -297,7 +298,7 @@ type Clocks struct {
 	Realtime  time.Duration `json:"realtime_ns"`
 	Monotonic time.Duration `json:"monotonic_ns"`
 	Read      bool          `json:"read"`
-	// Held is how long the threads of the process were stopped for this.
+	// Held is how long the op kept the threads of the process stopped.
 	Held time.Duration `json:"held_ns"`
 }
 

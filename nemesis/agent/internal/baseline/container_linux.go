@@ -22,20 +22,21 @@ type Container struct {
 	data   *volume // nil if the container has no data
 }
 
-// Record records the container of a process. data is the agent's own mount of the node's data
-// volume. save lists the files whose content it keeps.
+// Record records the state of the container in which process pid runs. data is the path of the
+// node's data volume in the agent's container. save lists the files whose contents are saved, so
+// that changes to them can be undone.
 func Record(pid int, data string, save []string) (*Container, error) {
 	c := &Container{pid: pid}
 	dataInfo, err := os.Stat(data)
 	if err != nil {
 		return nil, err
 	}
-	var dataAt string
+	var dataMount string
 	err = c.enter(func(mounts []*mountinfo.Info) (err error) {
 		var all, changeable []string
 		for _, m := range mounts {
-			if all = append(all, m.Mountpoint); dataAt == "" && isSame(m.Mountpoint, dataInfo) {
-				dataAt = m.Mountpoint
+			if all = append(all, m.Mountpoint); dataMount == "" && isSameFile(m.Mountpoint, dataInfo) {
+				dataMount = m.Mountpoint
 			} else if canChange(m) {
 				changeable = append(changeable, m.Mountpoint)
 			}
@@ -44,14 +45,15 @@ func Record(pid int, data string, save []string) (*Container, error) {
 		c.trees, err = recordTrees(changeable, all, append(NameFiles(), save...))
 		return err
 	})
-	if err == nil && dataAt != "" {
-		c.data, err = recordVolume(data, dataAt, save)
+	if err == nil && dataMount != "" {
+		c.data, err = recordVolume(data, dataMount, save)
 	}
 	return c, err
 }
 
-// Storage returns the mount points in the container of a process whose files can be written and
-// survive a restart, except those of the directory data. It also returns all mount points.
+// Storage returns the mount points of the container in which process pid runs. all has every mount
+// point. storage has the writable mounts that survive a restart, except mounts of the directory
+// data.
 func Storage(pid int, data string) (storage, all []string, err error) {
 	dataInfo, err := os.Stat(data)
 	if err != nil {
@@ -60,7 +62,7 @@ func Storage(pid int, data string) (storage, all []string, err error) {
 	err = (&Container{pid: pid}).enter(func(mounts []*mountinfo.Info) error {
 		for _, m := range mounts {
 			all = append(all, m.Mountpoint)
-			if canChange(m) && !isReadOnly(m) && !isTemporary(m) && !isSame(m.Mountpoint, dataInfo) {
+			if canChange(m) && !isReadOnly(m) && !isTemporary(m) && !isSameFile(m.Mountpoint, dataInfo) {
 				storage = append(storage, m.Mountpoint)
 			}
 		}
@@ -69,7 +71,7 @@ func Storage(pid int, data string) (storage, all []string, err error) {
 	return storage, all, err
 }
 
-func isSame(name string, other os.FileInfo) bool {
+func isSameFile(name string, other os.FileInfo) bool {
 	info, err := os.Stat(name)
 	return err == nil && os.SameFile(info, other)
 }
@@ -88,35 +90,38 @@ func canChange(m *mountinfo.Info) bool {
 		func(prefix string) bool { return strings.HasPrefix(m.Mountpoint+"/", prefix) })
 }
 
-// isTemporary reports whether a restart of the container would undo the changes of a mount. A
-// volume is a directory below the root of its file system, which may be a tmpfs too.
+// isTemporary reports whether a restart of the container would undo changes to a mount. A volume on
+// a tmpfs is not temporary; it is recognized by mounting a subdirectory and not the file system's
+// root.
 func isTemporary(m *mountinfo.Info) bool {
 	return (m.FSType == "tmpfs" || m.FSType == "mqueue") && m.Root == "/" ||
 		slices.Contains(NameFiles(), m.Mountpoint)
 }
 
-// NameFiles returns the files that the engine mounts in all containers of a pod.
+// NameFiles returns the name resolution files, which the container engine shares among all
+// containers of a pod.
 func NameFiles() []string { return []string{"/etc/hosts", "/etc/hostname", "/etc/resolv.conf"} }
 
-// Restore undoes what a restart of the container would undo. With all, it also undoes the changes
-// to the root file system and the volumes, except those mounted at except. It returns the paths
-// that it could not restore. No process may use the container meanwhile.
-func (c *Container) Restore(all bool, except []string) (changed []string, err error) {
+// Restore resets the state that a restart of the container would reset: temporary mounts and IPC
+// objects. If all is set, it also restores the root file system and the volumes, apart from the
+// mount points in except. It returns the paths that it could not restore. No process may use the
+// container meanwhile.
+func (c *Container) Restore(all bool, except []string) (unrestored []string, err error) {
 	err = c.enter(func(mounts []*mountinfo.Info) error {
 		if !slices.EqualFunc(mounts, c.mounts, func(a, b *mountinfo.Info) bool { return *a == *b }) {
 			return errors.New("its mounts have changed")
 		}
 		for _, m := range mounts {
 			if isTemporary(m) || all && !slices.Contains(except, m.Mountpoint) {
-				changed = append(changed, c.trees.restore(m.Mountpoint)...)
+				unrestored = append(unrestored, c.trees.restore(m.Mountpoint)...)
 			}
 		}
 		return removeIPC()
 	})
 	if err == nil && all && c.data != nil && !slices.Contains(except, c.data.mountPoint) {
-		changed = append(changed, c.data.restore()...)
+		unrestored = append(unrestored, c.data.restore()...)
 	}
-	return changed, err
+	return unrestored, err
 }
 
 // enter calls do with the container's mounts, on a thread in its mount and IPC namespaces. So no

@@ -2,9 +2,9 @@ package baseline
 
 import "strings"
 
-// volume is the recorded state of a node's data volume, as the agent's own mount shows it. In the
-// container, other mounts may hide parts of the volume, to which the node still writes when a disk
-// for faults covers those mounts.
+// volume is the recorded state of a node's data volume. It is read through the agent's own mount,
+// because other mounts may hide parts of the volume in the node's container. The node can still
+// write to these parts when the fault-injecting disk is mounted on top.
 type volume struct {
 	dir        string // in the agent's container
 	mountPoint string // in the node's container
@@ -20,7 +20,7 @@ func recordVolume(dir, mountPoint string, save []string) (*volume, error) {
 // restore restores the volume, and returns the paths in the node's container for which that failed.
 func (v *volume) restore() []string { return rebase(v.trees.restore(v.dir), v.dir, v.mountPoint) }
 
-// rebase returns the paths that are in the directory from, as paths in the directory to.
+// rebase replaces the directory prefix from with to in each path. It drops paths outside from.
 func rebase(paths []string, from, to string) (moved []string) {
 	for _, p := range paths {
 		if strings.HasPrefix(p+"/", from+"/") {

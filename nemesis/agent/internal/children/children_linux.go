@@ -21,17 +21,18 @@ import (
 const (
 	// scanInterval is the time between two scans for new and ended processes.
 	scanInterval = 100 * time.Millisecond
-	// renameEvery is the number of scans after which names are read again, since exec changes them.
-	renameEvery = 10
+	// scansPerNameRefresh is the number of scans after which names are read again, since exec changes
+	// them.
+	scansPerNameRefresh = 10
 )
 
-// Watcher watches the processes of a pod while a [childcrash.Op] waits. Its methods may be called
-// concurrently.
+// Watcher detects crashes of a node's child processes. It scans /proc while a [childcrash.Op]
+// request is pending. Its methods may be called concurrently.
 type Watcher struct {
-	table      *procfs.Table
-	secondRuns func() bool
-	found      chan struct{} // wakes the op; holds one value
-	hungUp     chan struct{} // closed when no response is wanted any more
+	table            *procfs.Table
+	hasSecondProcess func() bool
+	crashFound       chan struct{} // wakes await; has capacity 1
+	hungUp           chan struct{} // closed when the harness has disconnected
 
 	mu      sync.Mutex // guards the fields below
 	known   map[int]*process
@@ -46,19 +47,22 @@ type process struct {
 	role  role
 }
 
+// role determines whether the crash of a process is reported.
 type role int
 
 const (
-	ignored role = iota // not the store's, or about to be killed; its children are ignored too
-	first               // its end is the exit of the node, which the runtime reports
-	child
+	// roleIgnored is a process that does not belong to the store, or is about to be killed. Its
+	// children are ignored too.
+	roleIgnored role = iota
+	roleMain         // the node's first process, whose exit the runtime reports
+	roleChild        // any other process of the node; the watcher reports its crash
 )
 
-// New returns a watcher for the processes of a table. secondRuns reports whether the agent has
-// started a process of its own.
-func New(table *procfs.Table, secondRuns func() bool) *Watcher {
-	return &Watcher{table: table, secondRuns: secondRuns, known: map[int]*process{},
-		found: make(chan struct{}, 1), hungUp: make(chan struct{})}
+// New returns a watcher for the processes in table. hasSecondProcess reports whether the agent is
+// running a second instance of the node's program, which must not be watched.
+func New(table *procfs.Table, hasSecondProcess func() bool) *Watcher {
+	return &Watcher{table: table, hasSecondProcess: hasSecondProcess, known: map[int]*process{},
+		crashFound: make(chan struct{}, 1), hungUp: make(chan struct{})}
 }
 
 // Family returns the op of the watcher.
@@ -67,22 +71,23 @@ func (w *Watcher) Family() op.Family {
 		HangUp: sync.OnceFunc(func() { close(w.hungUp) }), Close: w.close}
 }
 
-// Dismiss reports the crashes so far, and ignores the current processes from now on. It is called
-// before they are ended: a child may abort when it loses its parent.
-func (w *Watcher) Dismiss() {
+// IgnoreCurrent reports the crashes so far, and ignores the current processes from now on. Call it
+// before the node is killed: a child may abort when it loses its parent, which is not a bug.
+func (w *Watcher) IgnoreCurrent() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.scans > 0 {
-		_ = w.scan() // the op reports an error that lasts
+		_ = w.scan() // await reports the error if it persists
 	}
 	for _, p := range w.known {
-		p.role = ignored
+		p.role = roleIgnored
 	}
-	if len(w.crashes) > 0 && len(w.found) == 0 {
-		w.found <- struct{}{}
+	if len(w.crashes) > 0 && len(w.crashFound) == 0 {
+		w.crashFound <- struct{}{}
 	}
 }
 
+// await handles [childcrash.Op]: it waits for at least one crash, and returns the new crashes.
 func (w *Watcher) await(ctx context.Context, _ json.RawMessage) (any, error) {
 	if w.table.Self != 1 {
 		return nil, wire.Errorf(wire.Unable, "the node has no process namespace of its own")
@@ -91,14 +96,14 @@ func (w *Watcher) await(ctx context.Context, _ json.RawMessage) (any, error) {
 		return nil, wire.Errorf(wire.Unable, "%v", err)
 	}
 	for tick := time.Tick(scanInterval); ; {
-		if crashes, err := w.take(); len(crashes) > 0 {
+		if crashes, err := w.takeCrashes(); len(crashes) > 0 {
 			return crashes, nil
 		} else if err != nil {
 			return nil, err
 		}
 		select {
 		case <-tick:
-		case <-w.found:
+		case <-w.crashFound:
 		case <-w.hungUp:
 			return nil, errors.New("the harness has disconnected")
 		case <-ctx.Done():
@@ -107,8 +112,8 @@ func (w *Watcher) await(ctx context.Context, _ json.RawMessage) (any, error) {
 	}
 }
 
-// take returns the crashes since its last call.
-func (w *Watcher) take() (crashes []childcrash.Crash, err error) {
+// takeCrashes returns the crashes since its last call.
+func (w *Watcher) takeCrashes() (crashes []childcrash.Crash, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	err = w.scan()
@@ -136,11 +141,11 @@ func (w *Watcher) scan() error {
 
 // check notes whether a process has crashed, and removes it once /proc no longer lists it.
 func (w *Watcher) check(pid int, p *process, listed bool) {
-	if p.role == child {
+	if p.role == roleChild {
 		status, ended := exitStatus(pid, p.pidfd)
 		if !ended {
-			if w.scans%renameEvery == 0 {
-				if st, err := procfs.ReadProcess(dirOf(pid)); err == nil {
+			if w.scans%scansPerNameRefresh == 0 {
+				if st, err := procfs.ReadProcess(procDir(pid)); err == nil {
 					p.name = st.Name
 				}
 			}
@@ -149,7 +154,7 @@ func (w *Watcher) check(pid int, p *process, listed bool) {
 		if signal := childcrash.Signal(strconv.Itoa(int(status.Signal()))); signal != "" {
 			w.crashes = append(w.crashes, childcrash.Crash{PID: pid, Name: p.name, Signal: signal})
 		}
-		p.role = ignored
+		p.role = roleIgnored
 	}
 	if !listed {
 		_ = unix.Close(p.pidfd)
@@ -162,9 +167,9 @@ func (w *Watcher) add(pid int) error {
 	if pid == w.table.Self || w.known[pid] != nil {
 		return nil
 	}
-	st, err := procfs.ReadProcess(dirOf(pid))
+	st, err := procfs.ReadProcess(procDir(pid))
 	if err != nil {
-		return unlessGone(err)
+		return ignoreGone(err)
 	}
 	role, ok := w.roleOf(st)
 	if !ok {
@@ -172,7 +177,7 @@ func (w *Watcher) add(pid int) error {
 	}
 	pidfd, err := unix.PidfdOpen(pid, 0)
 	if err != nil {
-		return unlessGone(err)
+		return ignoreGone(err)
 	}
 	w.known[pid] = &process{pidfd: pidfd, name: st.Name, role: role}
 	return nil
@@ -180,25 +185,25 @@ func (w *Watcher) add(pid int) error {
 
 // roleOf returns the role of a new process, or false if its parent is not known.
 func (w *Watcher) roleOf(st procfs.Stat) (role, bool) {
-	gate, parent := w.table.Gate(), w.known[st.Parent]
+	launcherPID, parent := w.table.Launcher(), w.known[st.Parent]
 	switch {
-	case st.Parent == gate && (gate != 0 || !w.hasFirst()):
-		return first, true
-	case st.Parent == 0: // started from outside, such as the gate or a health check
-		return ignored, true
-	case st.Parent == w.table.Self && w.secondRuns():
-		return ignored, true
-	case st.Parent == w.table.Self: // a daemon
-		return child, true
-	case parent == nil || parent.role == ignored:
-		return ignored, parent != nil
+	case st.Parent == launcherPID && (launcherPID != 0 || !w.hasMainProcess()):
+		return roleMain, true
+	case st.Parent == 0: // started from outside, such as the launcher or a health check
+		return roleIgnored, true
+	case st.Parent == w.table.Self && w.hasSecondProcess():
+		return roleIgnored, true
+	case st.Parent == w.table.Self: // an orphan that the agent has adopted, such as a daemon
+		return roleChild, true
+	case parent == nil || parent.role == roleIgnored:
+		return roleIgnored, parent != nil
 	}
-	return child, true
+	return roleChild, true
 }
 
-func (w *Watcher) hasFirst() bool {
+func (w *Watcher) hasMainProcess() bool {
 	for _, p := range w.known {
-		if p.role == first {
+		if p.role == roleMain {
 			return true
 		}
 	}

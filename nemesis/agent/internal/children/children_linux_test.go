@@ -41,7 +41,7 @@ func TestCrashes(t *testing.T) {
 			pid := cmd.Process.Pid
 			must(w.add(pid))
 			if c.dismissed {
-				w.Dismiss()
+				w.IgnoreCurrent()
 			}
 			must(in.Close())
 			if c.zombie {
@@ -65,7 +65,7 @@ func TestCrashes(t *testing.T) {
 
 func TestRoles(t *testing.T) {
 	const agent, gate, node, healthCheck = 1, 2, 3, 4
-	running := map[int]*process{node: {role: first}, healthCheck: {role: ignored}}
+	running := map[int]*process{node: {role: roleMain}, healthCheck: {role: roleIgnored}}
 	for _, c := range []struct {
 		name         string
 		known        map[int]*process
@@ -73,18 +73,19 @@ func TestRoles(t *testing.T) {
 		second       bool
 		want         role
 	}{
-		{name: "the first process", want: first},
-		{name: "the first process behind a gate", gate: gate, parent: gate, want: first},
-		{name: "a worker", known: running, parent: node, want: child},
-		{name: "a daemon", known: running, parent: agent, want: child},
-		{name: "a health check", known: running, want: ignored},
-		{name: "a health check beside a gate", gate: gate, want: ignored},
-		{name: "a child of a health check", known: running, parent: healthCheck, want: ignored},
-		{name: "the process of start-twice", known: running, parent: agent, second: true, want: ignored},
+		{name: "the first process", want: roleMain},
+		{name: "the first process behind a gate", gate: gate, parent: gate, want: roleMain},
+		{name: "a worker", known: running, parent: node, want: roleChild},
+		{name: "a daemon", known: running, parent: agent, want: roleChild},
+		{name: "a health check", known: running, want: roleIgnored},
+		{name: "a health check beside a gate", gate: gate, want: roleIgnored},
+		{name: "a child of a health check", known: running, parent: healthCheck, want: roleIgnored},
+		{name: "the process of start-twice", known: running, parent: agent, second: true,
+			want: roleIgnored},
 	} {
 		w := New(&procfs.Table{Self: agent}, func() bool { return c.second })
 		w.known = c.known
-		w.table.SetGate(c.gate)
+		w.table.SetLauncher(c.gate)
 		if got, ok := w.roleOf(procfs.Stat{Parent: c.parent}); got != c.want || !ok {
 			t.Errorf("%s: got the role %d, %t; want %d", c.name, got, ok, c.want)
 		}

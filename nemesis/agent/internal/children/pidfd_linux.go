@@ -40,22 +40,22 @@ func exitStatus(pid, pidfd int) (unix.WaitStatus, bool) {
 	if unix.IoctlPidfdInfo(pidfd, &info) == nil && info.Mask&unix.PIDFD_INFO_EXIT != 0 {
 		return unix.WaitStatus(info.Exit_code), true
 	}
-	// Its parent has not reaped it, and may never do so.
+	// The process is a zombie, and its parent may never reap it. Read the status from /proc.
 	const exitCode = 49 // field 52 of proc(5), counted from the end of the name
-	stat, _ := procfs.ReadFile(dirOf(pid) + "/stat")
+	stat, _ := procfs.ReadFile(procDir(pid) + "/stat")
 	fields := strings.Fields(stat[strings.LastIndexByte(stat, ')')+1:])
 	if len(fields) <= exitCode {
 		return 0, false
 	}
 	status, _ := strconv.Atoi(fields[exitCode])
-	return unix.WaitStatus(status), status != 0 // 0 may mean that the agent may not read it
+	return unix.WaitStatus(status), status != 0 // /proc also shows 0 if access is denied
 }
 
-func dirOf(pid int) string { return "/proc/" + strconv.Itoa(pid) }
+func procDir(pid int) string { return "/proc/" + strconv.Itoa(pid) }
 
-// unlessGone returns err, unless it means that a process has ended. Some kernels return EINVAL for
+// ignoreGone returns err, unless it means that a process has ended. Some kernels return EINVAL for
 // the pidfd of a process that is being reaped.
-func unlessGone(err error) error {
+func ignoreGone(err error) error {
 	if procfs.Gone(err) || errors.Is(err, unix.EINVAL) {
 		return nil
 	}

@@ -24,7 +24,7 @@ func (c *clocks) boot(ctx context.Context, args wire.BootArgs) (any, error) {
 	if err := checkSkew(args.SkewArgs); err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, procfs.StartLimit)
+	ctx, cancel := context.WithTimeout(ctx, procfs.StartTimeout)
 	defer cancel()
 	c.replaceBoot(cancel)
 	pr, err := c.firstProcess(ctx, args.Held)

@@ -43,9 +43,9 @@ type clocks struct {
 }
 
 func (c *clocks) family() op.Family {
-	return op.Family{Ability: wire.SkewClocks, Needs: clocksNeed,
-		Try: tryClocks, Close: c.close,
-		Ops: map[string]op.Handler{wire.OpSkew: op.Takes(c.skew), wire.OpBoot: op.Takes(c.boot),
+	return op.Family{Capability: wire.SkewClocks, Needs: clocksNeed,
+		Probe: tryClocks, Close: c.close,
+		Ops: map[string]op.Handler{wire.OpSkew: op.WithArgs(c.skew), wire.OpBoot: op.WithArgs(c.boot),
 			wire.OpClocks: c.read}}
 }
 

@@ -19,7 +19,7 @@ func (c *clocks) family() op.Family {
 	err := wire.Errorf(wire.Unable, "clocks can be skewed on amd64 and arm64 only, this is %s",
 		runtime.GOARCH)
 	no := func(context.Context, json.RawMessage) (any, error) { return nil, err }
-	return op.Family{Ability: wire.SkewClocks, Needs: clocksNeed,
-		Try: func() error { return err },
-		Ops: map[string]op.Handler{wire.OpSkew: no, wire.OpBoot: no, wire.OpClocks: no}}
+	return op.Family{Capability: wire.SkewClocks, Needs: clocksNeed,
+		Probe: func() error { return err },
+		Ops:   map[string]op.Handler{wire.OpSkew: no, wire.OpBoot: no, wire.OpClocks: no}}
 }

@@ -15,35 +15,37 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// assertions follows the file to which an SDK of Antithesis writes.
+// assertions incrementally reads the file to which the node's Antithesis SDK writes one JSON line
+// for each evaluated assertion.
 type assertions struct {
 	path string
 
 	mu     sync.Mutex // guards the fields below
 	offset int64      // how much of the file has been read
 	goals  coverage.Goals
-	failed []byte // the result of the latest poll
+	failed []byte // the lines of failed assertions that the latest poll returned
 	// problems say why assertions may be missing.
 	problems []string
-	// created says that there has been a file, and written that it has had a line. unfinished says
-	// that the current file ends within a line.
-	created, written, unfinished bool
+	// sawFile and sawLine are set once the file has existed and once a line has been read. endsMidLine
+	// is true while the file's last line is incomplete.
+	sawFile, sawLine, endsMidLine bool
 }
 
-// maxFailedBytes bounds the lines that one poll returns. The first is enough for a finding.
+// maxFailedBytes limits the size of the lines that one poll returns. Dropping the rest is harmless,
+// because one failed assertion is enough for a finding.
 const maxFailedBytes = 64 << 10
 
-// The problems of a file that can be opened.
+// Warnings about a file that is readable but may be incomplete.
 const (
-	notFlushed = "failed assertions may be missing: the file of the Antithesis SDK was empty or " +
+	warnNotFlushed = "failed assertions may be missing: the file of the Antithesis SDK was empty or " +
 		"ended within a line; use an SDK that flushes each line"
-	overwritten = "failed assertions may be missing: the file of the Antithesis SDK was truncated " +
-		"or had a damaged line; if several processes write it, use an SDK that appends"
+	warnOverwritten = "failed assertions may be missing: the file of the Antithesis SDK was " +
+		"truncated or had a damaged line; if several processes write it, use an SDK that appends"
 )
 
-// poll reads the new lines, and returns [coverage.PollResult.Failed]. exists says that there has
-// been a file. After the end of a process it removes the file, which the next process would
-// overwrite from its start.
+// poll reads the new lines and returns the failed assertions; see [coverage.PollResult.Failed].
+// exists reports whether the file has ever existed. If the node has exited, poll removes the file,
+// because the next process would overwrite it from the beginning.
 func (a *assertions) poll(args coverage.PollArgs) (failed []byte, exists bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -52,17 +54,17 @@ func (a *assertions) poll(args coverage.PollArgs) (failed []byte, exists bool) {
 	}
 	if err := a.read(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		if text := antithesis.Unreadable + err.Error(); !slices.Contains(a.problems, text) {
-			a.note(text)
+			a.addProblem(text)
 			a.failed = append(a.failed, text+"\n"...)
 		}
 	}
 	if args.Ended && os.Remove(a.path) == nil {
-		if a.unfinished {
-			a.note(notFlushed)
+		if a.endsMidLine {
+			a.addProblem(warnNotFlushed)
 		}
-		a.offset, a.unfinished = 0, false
+		a.offset, a.endsMidLine = 0, false
 	}
-	return a.failed, a.created
+	return a.failed, a.sawFile
 }
 
 // read records the new lines.
@@ -71,9 +73,9 @@ func (a *assertions) read() error {
 	if err != nil {
 		return err
 	}
-	if a.created = true; info.Size() < a.offset {
+	if a.sawFile = true; info.Size() < a.offset {
 		a.offset = 0
-		a.note(overwritten)
+		a.addProblem(warnOverwritten)
 	}
 	for a.offset < info.Size() {
 		text, err := readFile(a.path, a.offset, coverage.ChunkBytes)
@@ -82,8 +84,9 @@ func (a *assertions) read() error {
 		}
 		for line := range bytes.Lines(text) {
 			// An incomplete line is read again, unless it is too long.
-			a.unfinished = line[len(line)-1] != '\n' && len(line) < coverage.ChunkBytes && !json.Valid(line)
-			if !a.unfinished {
+			a.endsMidLine = line[len(line)-1] != '\n' && len(line) < coverage.ChunkBytes &&
+				!json.Valid(line)
+			if !a.endsMidLine {
 				a.offset += int64(len(line))
 				a.record(line)
 			} else if len(text) < coverage.ChunkBytes {
@@ -97,9 +100,9 @@ func (a *assertions) read() error {
 // record records a line. Zero bytes precede it if another process has truncated the file.
 func (a *assertions) record(line []byte) {
 	hole := bytes.LastIndexByte(line, 0) + 1
-	line, a.written = bytes.TrimSpace(line[hole:]), true
+	line, a.sawLine = bytes.TrimSpace(line[hole:]), true
 	if hole > 0 || len(line) > 0 && !json.Valid(line) {
-		a.note(overwritten)
+		a.addProblem(warnOverwritten)
 	}
 	assertion := antithesis.Parse(line)
 	if a.goals.Record(assertion); assertion.Failed() && len(a.failed) < maxFailedBytes {
@@ -107,14 +110,16 @@ func (a *assertions) record(line []byte) {
 	}
 }
 
-func (a *assertions) note(problem string) { a.problems = collect.AppendUnique(a.problems, problem) }
+func (a *assertions) addProblem(problem string) {
+	a.problems = collect.AppendUnique(a.problems, problem)
+}
 
 // addTo adds the goals and the problems to a report.
 func (a *assertions) addTo(r *coverage.Report) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.unfinished || a.created && !a.written && a.problems == nil {
-		a.note(notFlushed)
+	if a.endsMidLine || a.sawFile && !a.sawLine && a.problems == nil {
+		a.addProblem(warnNotFlushed)
 	}
 	r.Goals, r.Problems = maps.Clone(a.goals), append(r.Problems, a.problems...)
 }

@@ -21,13 +21,13 @@ type Collector struct {
 	living     func() ([]procfs.Stat, error)
 	assertions assertions
 
-	turn     chan struct{} // has a value while programs is in use
+	lock     chan struct{} // guards programs; a channel, so that locking can time out
 	programs programs
 }
 
 // New returns a collector for the files in dir, and for the processes that living returns.
 func New(dir string, living func() ([]procfs.Stat, error)) *Collector {
-	return &Collector{dir: dir, living: living, turn: make(chan struct{}, 1),
+	return &Collector{dir: dir, living: living, lock: make(chan struct{}, 1),
 		assertions: assertions{path: filepath.Join(dir, coverage.AssertionsFile)},
 		programs: programs{dir: dir, executables: map[fileID]*executable{},
 			byID: map[string]*program{}}}
@@ -36,8 +36,8 @@ func New(dir string, living func() ([]procfs.Stat, error)) *Collector {
 // Family returns the ops of package [coverage].
 func (c *Collector) Family() op.Family {
 	return op.Family{Ops: map[string]op.Handler{
-		coverage.OpPrepare: c.prepare, coverage.OpPoll: op.Takes(c.poll),
-		coverage.OpReport: c.report, coverage.OpRead: op.Takes(c.read),
+		coverage.OpPrepare: c.prepare, coverage.OpPoll: op.WithArgs(c.poll),
+		coverage.OpReport: c.report, coverage.OpRead: op.WithArgs(c.read),
 	}}
 }
 
@@ -49,10 +49,10 @@ func (c *Collector) prepare(context.Context, json.RawMessage) (any, error) {
 	return nil, errors.Join(err, os.Chmod(c.dir, 0o777))
 }
 
-// The limits for reading the memory of the node's processes.
+// Timeouts for reading the memory of the node's processes.
 const (
-	sampleLimit = 100 * time.Millisecond
-	reportLimit = 2 * time.Second
+	sampleTimeout = 100 * time.Millisecond
+	reportTimeout = 2 * time.Second
 )
 
 // withPrograms reads the counters of the living processes, and returns the result of do. It returns
@@ -61,10 +61,10 @@ const (
 func withPrograms[T any](c *Collector, limit time.Duration, do func(*programs) T) (_ T, ok bool) {
 	result, timeout := make(chan T, 1), time.After(limit)
 	select {
-	case c.turn <- struct{}{}:
+	case c.lock <- struct{}{}:
 		go func() {
-			defer func() { <-c.turn }()
-			living, _ := c.living() // the faults report that error
+			defer func() { <-c.lock }()
+			living, _ := c.living() // other ops report this error
 			for _, process := range living {
 				c.programs.sample(process)
 			}
@@ -80,10 +80,11 @@ func withPrograms[T any](c *Collector, limit time.Duration, do func(*programs) T
 	return *new(T), false
 }
 
-// Sample reads the counters of the living processes. It reports whether any process has had some.
+// Sample reads the coverage counters of the living processes. It reports whether counters have been
+// found in any process so far.
 func (c *Collector) Sample() bool {
-	some, _ := withPrograms(c, sampleLimit, func(p *programs) bool { return len(p.byID) > 0 })
-	return some
+	found, _ := withPrograms(c, sampleTimeout, func(p *programs) bool { return len(p.byID) > 0 })
+	return found
 }
 
 func (c *Collector) poll(_ context.Context, args coverage.PollArgs) (any, error) {
@@ -93,7 +94,7 @@ func (c *Collector) poll(_ context.Context, args coverage.PollArgs) (any, error)
 }
 
 func (c *Collector) report(context.Context, json.RawMessage) (any, error) {
-	r, ok := withPrograms(c, reportLimit, (*programs).report)
+	r, ok := withPrograms(c, reportTimeout, (*programs).report)
 	if !ok {
 		return nil, errors.New("the memory of the node's processes cannot be read in time")
 	}
@@ -121,7 +122,7 @@ func readFile(path string, offset, limit int64) ([]byte, error) {
 	return io.ReadAll(io.NewSectionReader(f, offset, limit))
 }
 
-// filesIn returns the names of the files in dir that are not empty, and begin and end as given.
+// filesIn returns the names of the non-empty files in dir that have the given prefix and suffix.
 func filesIn(dir, prefix, suffix string) (names []string) {
 	files, _ := os.ReadDir(dir) // without the directory there is no coverage
 	for _, f := range files {

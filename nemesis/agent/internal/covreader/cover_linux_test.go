@@ -238,10 +238,10 @@ func TestMissingAssertionsAreReported(t *testing.T) {
 	declared := strings.Replace(failed, "true", "false", 1)
 	held := strings.Replace(failed, "false", "true", 1)
 	for _, c := range []struct{ name, file, failed, says string }{
-		{"a hole precedes the line", "\x00\x00" + failed, failed, overwritten},
-		{"a line is damaged", failed[9:], "", overwritten},
-		{"nothing was flushed", "", "", notFlushed},
-		{"half a line was flushed", held + failed[:30], "", notFlushed},
+		{"a hole precedes the line", "\x00\x00" + failed, failed, warnOverwritten},
+		{"a line is damaged", failed[9:], "", warnOverwritten},
+		{"nothing was flushed", "", "", warnNotFlushed},
+		{"half a line was flushed", held + failed[:30], "", warnNotFlushed},
 		{"only the newline is missing", strings.TrimSpace(failed), failed, `always "m"`},
 		{"an always is never evaluated", declared, "", `0 of 1 assertions held at least once; never: always "m"`},
 		{"it is evaluated", declared + held, "", "1 of 1 assertions held at least once"},

@@ -21,7 +21,7 @@ import (
 // fileID identifies a file.
 type fileID struct{ device, inode uint64 }
 
-// span is a range of addresses, as they are in an executable file.
+// span is a range of link-time addresses in an executable.
 type span struct{ start, size uint64 }
 
 // executable is a file that a process of the node runs.
@@ -32,21 +32,23 @@ type executable struct {
 	// The fields below are about Go programs.
 
 	goVersion string // empty for other programs
-	// recordsCover says that its build settings have -cover. Older versions of Go do not record that.
-	recordsCover bool
-	// isMovable says that it is position-independent, and base is its lowest address.
-	isMovable bool
-	base      uint64
+	// hasCoverFlag is true if the build settings include -cover. Older versions of Go do not record
+	// the flag, so a program may have counters without it.
+	hasCoverFlag bool
+	// isPIE is true for a position-independent executable. base is the lowest link-time address.
+	isPIE bool
+	base  uint64
 	// bss is the section with the counters. One of the spans in data has the runtime's moduledata.
 	bss  span
 	data []span
 
 	meta     *coverage.Meta // nil until it is known
 	counters span           // zero until it is known
-	wasRead  bool
-	err      error // the latest error from reading its counters
+	wasRead  bool           // the counters have been read at least once
+	err      error          // the latest error from reading its counters
 
-	process   procfs.Key // its latest process
+	// process is the latest process that ran the executable. It was first sampled at seenSince.
+	process   procfs.Key
 	seenSince time.Time
 }
 
@@ -73,7 +75,7 @@ func inspect(pid int) (*executable, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &executable{id: fileID{st.Dev, st.Ino}, isMovable: file.Type == elf.ET_DYN,
+	e := &executable{id: fileID{st.Dev, st.Ino}, isPIE: file.Type == elf.ET_DYN,
 		hasLLVMCounters: file.Section("__llvm_prf_cnts") != nil}
 	bss := file.Section(".noptrbss")
 	if bss == nil {
@@ -81,7 +83,7 @@ func inspect(pid int) (*executable, error) {
 	}
 	if info, err := buildinfo.Read(f); err == nil {
 		e.goVersion, e.bss = info.GoVersion, span{bss.Addr, bss.Size}
-		e.recordsCover = slices.Contains(info.Settings, debug.BuildSetting{Key: "-cover", Value: "true"})
+		e.hasCoverFlag = slices.Contains(info.Settings, debug.BuildSetting{Key: "-cover", Value: "true"})
 	}
 	for _, name := range []string{".go.module", ".noptrdata"} { // since and before Go 1.26
 		if s := file.Section(name); s != nil {
@@ -106,7 +108,9 @@ func (e *executable) findCounters(m memory) (span, error) {
 			return span{}, err
 		}
 		for ; len(data) >= 4*wordBytes; data = data[wordBytes:] {
-			address := func(i int) uint64 { return binary.NativeEndian.Uint64(data[i*wordBytes:]) - m.shift }
+			address := func(i int) uint64 {
+				return binary.NativeEndian.Uint64(data[i*wordBytes:]) - m.loadBias
+			}
 			if address(0) == start && address(1) == end &&
 				start <= address(2) && address(2) < address(3) && address(3) <= end {
 				return span{address(2), address(3) - address(2)}, nil
@@ -116,16 +120,17 @@ func (e *executable) findCounters(m memory) (span, error) {
 	return span{}, errors.New("raftcheck cannot find the coverage counters in the program's memory")
 }
 
-// memory is the memory of a process. shift is the distance by which its executable was moved.
+// memory reads the memory of a process. loadBias is the difference between the run-time and
+// link-time addresses of its executable.
 type memory struct {
-	pid   int
-	shift uint64
+	pid      int
+	loadBias uint64
 }
 
 // memoryOf returns the memory of a process that runs e.
 func (e *executable) memoryOf(pid int) (memory, error) {
 	m := memory{pid: pid}
-	if !e.isMovable {
+	if !e.isPIE {
 		return m, nil
 	}
 	name, err := os.Readlink(executablePath(pid))
@@ -138,8 +143,8 @@ func (e *executable) memoryOf(pid int) (memory, error) {
 	}
 	for line := range strings.Lines(string(mappings)) {
 		if strings.HasSuffix(line, " "+name+"\n") {
-			_, err := fmt.Sscanf(line, "%x-", &m.shift)
-			m.shift -= e.base
+			_, err := fmt.Sscanf(line, "%x-", &m.loadBias)
+			m.loadBias -= e.base
 			return m, err
 		}
 	}
@@ -153,7 +158,7 @@ func (m memory) read(s span) ([]byte, error) {
 		return data, nil
 	}
 	n, err := unix.ProcessVMReadv(m.pid, []unix.Iovec{{Base: &data[0], Len: s.size}},
-		[]unix.RemoteIovec{{Base: uintptr(s.start + m.shift), Len: len(data)}}, 0)
+		[]unix.RemoteIovec{{Base: uintptr(s.start + m.loadBias), Len: len(data)}}, 0)
 	if err == nil && n < len(data) {
 		err = unix.EFAULT
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 
-// programs has what the node's programs have executed.
+// programs accumulates the coverage of the programs that the node runs.
 type programs struct {
 	dir         string
 	executables map[fileID]*executable
@@ -44,7 +44,7 @@ func (p *programs) sample(process procfs.Stat) {
 		return
 	}
 	p.executables[e.id] = e
-	if e.goVersion == "" || !e.recordsCover && filesIn(p.dir, coverage.GoMetaPrefix, "") == nil {
+	if e.goVersion == "" || !e.hasCoverFlag && filesIn(p.dir, coverage.GoMetaPrefix, "") == nil {
 		return
 	}
 	if e.process != process.Key() {
@@ -55,7 +55,7 @@ func (p *programs) sample(process procfs.Stat) {
 	err = p.readCounters(e, process.PID)
 	switch {
 	case err == nil, procfs.Gone(err):
-	case e.meta == nil && !e.recordsCover: // it may have no counters
+	case e.meta == nil && !e.hasCoverFlag: // it may have no counters
 	case errors.Is(err, errNoMeta) && time.Since(e.seenSince) < startTime:
 	default:
 		e.err = err
@@ -90,7 +90,7 @@ func (p *programs) readCounters(e *executable, pid int) (err error) {
 		return fmt.Errorf("the program's coverage counters do not match its metadata: %w", err)
 	}
 	if id, err := executableID(pid); err != nil || id != e.id {
-		return err // the memory may be that of another program
+		return err // the process has exited or called exec, so discard the counters
 	}
 	if p.byID[e.meta.ID] == nil {
 		p.byID[e.meta.ID] = &program{e.meta, e.meta.NewBlocks()}
@@ -100,8 +100,9 @@ func (p *programs) readCounters(e *executable, pid int) (err error) {
 	return nil
 }
 
-// metaOf returns the metadata of a process. The directory may have files of several programs, but a
-// process keeps the ID of its own file in a small variable, and the linker puts those first.
+// metaOf returns the coverage metadata of a process. The directory may hold the metadata files of
+// several programs, so metaOf searches the process's memory for each file's ID. The ID is in a
+// small variable, and the linker puts small variables at the start of the section.
 func (p *programs) metaOf(e *executable, m memory) (*coverage.Meta, error) {
 	const smallVariableBytes = 256 << 10
 	variables, err := m.read(span{e.bss.start, min(e.bss.size, smallVariableBytes)})
@@ -122,8 +123,9 @@ func (p *programs) metaOf(e *executable, m memory) (*coverage.Meta, error) {
 	return nil, errNoMeta
 }
 
-// report adds the counters that processes wrote at their exits, and returns all results. It leaves
-// out a program whose memory was never read, since most of its processes were killed.
+// report merges the counter files that processes wrote when they exited, and returns all results.
+// It omits a program whose memory was never read: killed processes write no files, so the files
+// alone would miss most of its coverage.
 func (p *programs) report() coverage.Report {
 	r := coverage.Report{Programs: map[string]coverage.Blocks{},
 		RawProfiles: filesIn(p.dir, "", coverage.RawProfileSuffix)}
@@ -164,7 +166,7 @@ func (p *program) addFile(path string) error {
 	return err
 }
 
-// withoutPath removes the path from an error. It has a process ID, which would make the same
+// withoutPath removes the path from an error. The path contains a PID, which would make the same
 // problem look new in each run.
 func withoutPath(err error) error {
 	if e, ok := errors.AsType[*fs.PathError](err); ok {

@@ -49,9 +49,10 @@ type firewall struct {
 }
 
 func (f *firewall) family() op.Family {
-	return op.Family{Ability: wire.CutLinks, Needs: "nf_tables with sets and counters, CAP_NET_ADMIN",
-		Try: f.try, Close: f.close,
-		Ops: map[string]op.Handler{wire.OpCut: op.Takes(f.setCut), wire.OpDropped: f.dropped}}
+	return op.Family{Capability: wire.CutLinks,
+		Needs: "nf_tables with sets and counters, CAP_NET_ADMIN",
+		Probe: f.try, Close: f.close,
+		Ops: map[string]op.Handler{wire.OpCut: op.WithArgs(f.setCut), wire.OpDropped: f.dropped}}
 }
 
 func (f *firewall) setCut(_ context.Context, args wire.CutArgs) (any, error) {

@@ -44,10 +44,10 @@ type relay struct {
 const relayMark = 0x5250
 
 func (r *relay) family() op.Family {
-	return op.Family{Ability: wire.RelayMessages,
+	return op.Family{Capability: wire.RelayMessages,
 		Needs: "nf_tables with nat and redirect, INET_DIAG_DESTROY, CAP_NET_ADMIN",
-		Try:   r.try, Close: r.close,
-		Ops: map[string]op.Handler{wire.OpMail: op.Takes(r.setFaults), wire.OpMailed: r.counts}}
+		Probe: r.try, Close: r.close,
+		Ops: map[string]op.Handler{wire.OpMail: op.WithArgs(r.setFaults), wire.OpMailed: r.counts}}
 }
 
 // try creates the table. Its empty set redirects nothing.

@@ -32,8 +32,8 @@ func connected(state uint8) bool {
 }
 
 func (r *resetter) family() op.Family {
-	return op.Family{Ability: wire.ResetLinks, Needs: "INET_DIAG_DESTROY, CAP_NET_ADMIN",
-		Try: tryReset, Ops: map[string]op.Handler{wire.OpReset: op.Takes(r.reset)}}
+	return op.Family{Capability: wire.ResetLinks, Needs: "INET_DIAG_DESTROY, CAP_NET_ADMIN",
+		Probe: tryReset, Ops: map[string]op.Handler{wire.OpReset: op.WithArgs(r.reset)}}
 }
 
 // tryReset resets a connection that does not exist. The kernel returns ENOENT, or another error if

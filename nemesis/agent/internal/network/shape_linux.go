@@ -44,9 +44,9 @@ const (
 )
 
 func (s *shaper) family() op.Family {
-	return op.Family{Ability: wire.ShapeLinks,
-		Needs: "/dev/net/tun, policy routing, CAP_NET_ADMIN, CAP_NET_RAW", Try: s.try, Close: s.close,
-		Ops: map[string]op.Handler{wire.OpShape: op.Takes(s.shape), wire.OpShaped: s.counts}}
+	return op.Family{Capability: wire.ShapeLinks,
+		Needs: "/dev/net/tun, policy routing, CAP_NET_ADMIN, CAP_NET_RAW", Probe: s.try, Close: s.close,
+		Ops: map[string]op.Handler{wire.OpShape: op.WithArgs(s.shape), wire.OpShaped: s.counts}}
 }
 
 // try creates the device. No packet is routed to it.

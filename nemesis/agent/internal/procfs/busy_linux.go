@@ -11,9 +11,10 @@ import (
 // ExactCPU returns the CPU time of processes. [Stat.CPU] counts only whole clock ticks.
 func ExactCPU(processes []Stat) (sum time.Duration) {
 	for _, p := range processes {
-		const schedulerClock = 2 // see clock_getcpuclockid(3)
+		// The ID of a process's CPU clock encodes its PID and the clock type; see clock_getcpuclockid(3).
+		const schedulerClock = 2
 		var t unix.Timespec
-		if unix.ClockGettime(int32(^p.PID<<3|schedulerClock), &t) == nil { // or else it has ended
+		if unix.ClockGettime(int32(^p.PID<<3|schedulerClock), &t) == nil { // fails after an exit
 			sum += time.Duration(t.Nano())
 		}
 	}

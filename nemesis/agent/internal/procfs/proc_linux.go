@@ -131,7 +131,7 @@ func Gone(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ESRCH)
 }
 
-// List returns all processes of the namespace except some, oldest first.
+// List returns the processes of the PID namespace, oldest first, omitting the PIDs in except.
 func List(except ...int) ([]Stat, error) {
 	pids, err := IDs("/proc")
 	if err != nil {
@@ -155,17 +155,18 @@ func List(except ...int) ([]Stat, error) {
 	return all, nil
 }
 
-// byAge orders a process before the processes that it started. Killed in that order, no process
-// sees another process die: otherwise a launcher could exit with an exit code of its own, as if it
-// had not been killed.
+// byAge orders processes by start time, so that parents come before their children. If they are
+// killed in this order, no parent sees its child die. Otherwise a start script could exit with a
+// code of its own, as if it had not been killed.
 func byAge(a, b Stat) int {
 	return cmp.Or(cmp.Compare(a.Started, b.Started), cmp.Compare(a.PID, b.PID))
 }
 
 // AllThreadsStopped reports whether no thread of the process can run an instruction of its program.
 //
-// Once SIGSTOP is pending or has stopped one thread, the kernel stops each other thread before it
-// returns to its program. Such a thread can still look as if it slept, waited for a disk or ran.
+// It is enough that SIGSTOP is pending or has stopped one thread: the kernel then stops every other
+// thread before it returns to user space, even if /proc still shows the thread as running or
+// sleeping.
 func AllThreadsStopped(pid int) (bool, error) {
 	if pending, err := stopPending(pid); pending || err != nil {
 		return pending, err
@@ -173,11 +174,11 @@ func AllThreadsStopped(pid int) (bool, error) {
 	return signalStopped(pid) // last, since a thread may handle the signal at any time
 }
 
-// signalStopped reports whether SIGSTOP has stopped a thread of the process, or whether no thread
-// is left that could run: debuggers hold them, or they have ended.
+// signalStopped reports whether SIGSTOP has stopped a thread of the process, or all threads are
+// inactive, that is, stopped by ptrace or exited.
 func signalStopped(pid int) (bool, error) {
 	tasks := fmt.Sprintf("/proc/%d/task/", pid)
-	held := map[int]bool{}
+	inactive := map[int]bool{}
 	for {
 		threads, err := IDs(tasks)
 		if Gone(err) {
@@ -186,9 +187,9 @@ func signalStopped(pid int) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		before, runs := len(held), false
+		before, anyActive := len(inactive), false
 		for _, t := range threads {
-			if held[t] {
+			if inactive[t] {
 				continue
 			}
 			st, err := readStat(tasks + strconv.Itoa(t))
@@ -198,14 +199,15 @@ func signalStopped(pid int) (bool, error) {
 			case err == nil && st.State == "T":
 				return true, nil
 			case err == nil && !strings.Contains("tZX", st.State):
-				runs = true
+				anyActive = true
 			default:
-				held[t] = true
+				inactive[t] = true
 			}
 		}
-		// A thread may have started another before it was held.
-		if runs || len(held) == before {
-			return !runs, nil
+		// A thread may have started another before it became inactive, so repeat until a pass finds no
+		// new thread.
+		if anyActive || len(inactive) == before {
+			return !anyActive, nil
 		}
 	}
 }
@@ -223,7 +225,7 @@ func stopPending(pid int) (bool, error) {
 // Killed reports whether a thread will end as soon as its system call returns: its process was
 // killed, or another of its threads has exited the process.
 func Killed(tid int) bool {
-	status, _ := ReadFile(fmt.Sprintf("/proc/%d/status", tid)) // if in doubt, assume that it is alive
+	status, _ := ReadFile(fmt.Sprintf("/proc/%d/status", tid)) // on error, assume that it is alive
 	return hasSignal(status, "SigPnd:", unix.SIGKILL) || hasSignal(status, "ShdPnd:", unix.SIGKILL)
 }
 

@@ -8,22 +8,22 @@ import (
 	"time"
 )
 
-// Table is the processes of a node: all processes of the namespace except the agent, and a gate
-// that stays alive.
+// Table lists the processes of a node: all processes of the PID namespace except the agent and the
+// resident launcher, which starts the node in a reused container.
 type Table struct {
 	// Self is the PID of the agent.
 	Self int
 	// Mu is held while processes are signalled, traced or started, so that these do not race.
 	Mu sync.Mutex
 
-	gate atomic.Int64
+	launcherPID atomic.Int64
 }
 
-// SetGate sets the PID of the gate that starts the node's processes.
-func (t *Table) SetGate(pid int) { t.gate.Store(int64(pid)) }
+// SetLauncher records the PID of the resident launcher.
+func (t *Table) SetLauncher(pid int) { t.launcherPID.Store(int64(pid)) }
 
-// Gate returns the PID of that gate, or 0 if there is none.
-func (t *Table) Gate() int { return int(t.gate.Load()) }
+// Launcher returns the PID of the resident launcher, or 0 if there is none.
+func (t *Table) Launcher() int { return int(t.launcherPID.Load()) }
 
 // Key identifies a process even if its PID is reused.
 type Key struct {
@@ -31,30 +31,30 @@ type Key struct {
 	Started uint64
 }
 
-// All returns the processes, oldest first. The first process of a node has the parent 0, whichever
-// process started it.
+// All returns the node's processes, oldest first. The node's first process always has Parent 0,
+// even if the resident launcher started it.
 func (t *Table) All() ([]Stat, error) {
-	gate := t.Gate()
-	all, err := List(t.Self, gate)
+	launcherPID := t.Launcher()
+	all, err := List(t.Self, launcherPID)
 	if err != nil {
 		return nil, fmt.Errorf("list the node's processes: %w", err)
 	}
 	for i := range all {
-		if all[i].Parent == gate {
+		if all[i].Parent == launcherPID {
 			all[i].Parent = 0
 		}
 	}
 	return all, nil
 }
 
-// Living returns the processes that have a thread left.
+// Living returns the node's processes, without zombies.
 func (t *Table) Living() ([]Stat, error) {
 	all, err := t.All()
 	return slices.DeleteFunc(all, Stat.Dead), err
 }
 
-// StartLimit bounds the wait for a node to start.
-const StartLimit = 20 * time.Second
+// StartTimeout bounds the wait for a node to start.
+const StartTimeout = 20 * time.Second
 
 // Key returns the key of the process.
 func (st Stat) Key() Key { return Key{st.PID, st.Started} }

@@ -15,15 +15,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sampler finds out which file systems were synced. A tracepoint has only the number of a file
-// descriptor, which is looked up later. So it also follows close(2), after which the number may
-// belong to another file.
+// sampler records the arguments of sync calls, to find out which file systems were synced. The
+// syncfs tracepoint provides only a descriptor number, which the sampler resolves later. By then
+// the number may refer to another file, so the sampler records close(2) too.
 type sampler struct {
-	syncID, syncfsID, closeID uint64
+	syncID, syncfsID, closeID uint64 // tracepoint IDs
 
-	events []int
+	events []int  // perf event descriptors
 	rings  []ring // by CPU: Linux has no common buffer for events that threads inherit
-	// calls have been read from the rings, and not been examined. lost says that some are missing.
+	// calls holds the calls that were read from the rings but not yet examined. lost is set if the
+	// kernel may have dropped records.
 	calls map[call]bool
 	lost  bool
 }
@@ -40,18 +41,19 @@ func newSampler(processes func() []int) (*sampler, error) {
 		return nil, err
 	}
 	s := &sampler{syncID: ids[0], syncfsID: ids[1], closeID: ids[2], calls: map[call]bool{}}
-	if err := eachThread(processes, s.follow); err != nil {
+	if err := eachThread(processes, s.watchThread); err != nil {
 		s.close()
 		return nil, err
 	}
 	return s, nil
 }
 
-// maxEvents bounds the file descriptors of a sampler, since the file system needs some too.
+// maxEvents limits the perf events of a sampler. Each takes a file descriptor, and the FUSE server
+// in this process needs descriptors too.
 const maxEvents = 8192
 
-// follow opens the events of a thread on each CPU.
-func (s *sampler) follow(tid int) error {
+// watchThread opens the events of a thread on each CPU.
+func (s *sampler) watchThread(tid int) error {
 	for cpu := 0; len(s.events) < maxEvents; cpu++ {
 		for _, id := range []uint64{s.syncID, s.syncfsID, s.closeID} {
 			fd, err := openEvent(unix.PerfEventAttr{Config: id, Sample: 1,
@@ -95,9 +97,9 @@ func (s *sampler) close() {
 	closeAll(s.events)
 }
 
-// synced reports whether a new call may have synced a file system of a type, and whether all calls
-// were recorded.
-func (s *sampler) synced(fsType string) (found, complete bool) {
+// checkNewCalls examines the calls since the previous check. found reports whether any of them may
+// have synced a file system of type fsType. complete is false if records may have been dropped.
+func (s *sampler) checkNewCalls(fsType string) (found, complete bool) {
 	s.drain()
 	calls, lost := s.calls, s.lost
 	s.calls, s.lost = map[call]bool{}, false
@@ -105,7 +107,8 @@ func (s *sampler) synced(fsType string) (found, complete bool) {
 		if c.tracepoint == s.syncfsID && !found {
 			actual, closed := fileSystemOf(c.pid, c.fd), call{s.closeID, c.pid, c.fd}
 			s.drain() // the descriptor may have been closed just now
-			found = actual == fsType || actual == "" || calls[closed] || s.calls[closed] || lost || s.lost
+			uncertain := actual == "" || calls[closed] || s.calls[closed] || lost || s.lost
+			found = actual == fsType || uncertain
 		}
 		found = found || c.tracepoint == s.syncID
 	}
@@ -140,8 +143,8 @@ type ring struct {
 	memory []byte
 }
 
-// take removes all records. full says that the kernel may have dropped others, which it reports
-// only with the next record.
+// take removes and returns all records. full is true if the ring was so full that records may have
+// been dropped; the kernel itself reports a loss only with the next record.
 func (r ring) take() (records []byte, full bool) {
 	header := (*unix.PerfEventMmapPage)(unsafe.Pointer(&r.memory[0]))
 	data := r.memory[os.Getpagesize():]

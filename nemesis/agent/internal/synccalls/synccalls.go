@@ -28,53 +28,54 @@ import (
 // WritebackTime is how long the pages of mapped files may take to reach a FUSE server after a call.
 const WritebackTime = 300 * time.Millisecond
 
-// Counter counts calls. It needs CAP_SYS_ADMIN outside of a user namespace, and a kernel with the
-// tracepoints. Its methods may be called concurrently.
+// Counter counts sync and syncfs calls. It needs CAP_SYS_ADMIN in the initial user namespace, and a
+// kernel with system call tracepoints. Its methods may be called concurrently.
 type Counter struct {
 	processes func() []int
 	fsType    string
 
-	mu      sync.Mutex // guards the fields below
-	events  []int      // file descriptors, for each thread and tracepoint
-	all     uint64     // the calls on any file system
-	last    uint64     // the result of Count
-	samples *sampler   // nil before the first call
-	closed  bool
-	err     error
+	mu         sync.Mutex // guards the fields below
+	events     []int      // file descriptors, for each thread and tracepoint
+	totalCalls uint64     // the calls on any file system
+	lastCount  uint64     // the result of Count
+	sampler    *sampler   // nil until the first sync call has been counted
+	closed     bool
+	err        error
 }
 
-// New returns a counter for the processes whose IDs the function lists, and for file systems of a
-// type. It begins to count at the first call of [Counter.Count] at which there are processes. The
-// counter must be closed.
+// New returns a counter for calls that sync a file system of type fsType. processes returns the
+// PIDs to watch. Counting starts with the first [Counter.Count] that finds a process. The caller
+// must close the counter.
 func New(processes func() []int, fsType string) *Counter {
 	return &Counter{processes: processes, fsType: fsType}
 }
 
-// Count returns a number that has grown if a call has begun since the last Count. It leaves out
-// calls that certainly synced another type of file system. Few stores make any call, so it looks at
-// their arguments only after it has counted the first.
+// Count returns a number that increases whenever a sync or syncfs call has begun since the previous
+// Count. It ignores calls that are known to have synced another type of file system. Few stores
+// make these calls at all, so Count inspects their arguments only after the first call, which
+// always counts.
 func (c *Counter) Count() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.closed || c.err != nil {
-		return c.last
+		return c.lastCount
 	}
 	if len(c.events) == 0 {
 		c.err = c.open()
 	}
-	before := c.all
-	c.all = c.read()
-	synced := c.all > before
-	if c.samples != nil {
-		found, complete := c.samples.synced(c.fsType)
+	before := c.totalCalls
+	c.totalCalls = c.read()
+	synced := c.totalCalls > before
+	if c.sampler != nil {
+		found, complete := c.sampler.checkNewCalls(c.fsType)
 		synced = found || !complete && c.read() > before
 	} else if synced && before == 0 {
-		c.samples, _ = newSampler(c.processes) // without it, every call counts
+		c.sampler, _ = newSampler(c.processes) // without it, every call counts
 	}
 	if synced {
-		c.last++
+		c.lastCount++
 	}
-	return c.last
+	return c.lastCount
 }
 
 // open opens the counters.
@@ -118,8 +119,8 @@ func (c *Counter) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	closeAll(c.events)
-	c.samples.close()
-	c.events, c.samples, c.closed = nil, nil, true
+	c.sampler.close()
+	c.events, c.sampler, c.closed = nil, nil, true
 }
 
 func closeAll(events []int) {
@@ -139,7 +140,7 @@ func eachThread(processes func() []int, open func(tid int) error) error {
 			if seen[tid] {
 				continue
 			}
-			if err := open(tid); err != nil && !errors.Is(err, unix.ESRCH) { // or the thread has ended
+			if err := open(tid); err != nil && !errors.Is(err, unix.ESRCH) { // ESRCH: the thread has exited
 				return err
 			}
 			seen[tid] = true
@@ -165,7 +166,8 @@ func openEvent(attr unix.PerfEventAttr, tid, cpu int) (int, error) {
 	return fd, os.NewSyscallError("perf_event_open", err)
 }
 
-// tracepointIDs reads the tracepoints of system calls from a mount of tracefs that no process sees.
+// tracepointIDs returns the IDs of the entry tracepoints of the named system calls. It reads them
+// from a detached tracefs mount, which no other process can see.
 func tracepointIDs(calls ...string) (ids []uint64, err error) {
 	config, err := unix.Fsopen("tracefs", unix.FSOPEN_CLOEXEC)
 	if err != nil {
