@@ -161,7 +161,7 @@ func recordFinalMembers(ctx context.Context, in *interpreter, limit time.Duratio
 		var err error
 		began := in.now()
 		in.stopwatch.Doing(timing.Waiting(limit, node+" to list the current members"))
-		_ = wait.Until(limited, wait.Usual, func() bool { // a checker examines the last response
+		_ = wait.Until(limited, wait.Interval, func() bool { // a checker examines the last response
 			have, err = fetchVoters(ctx, in.clients, node)
 			return err != nil || slices.Equal(have, want)
 		})

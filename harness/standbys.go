@@ -15,10 +15,10 @@ import (
 func bootAgreement(
 	all map[sut.NodeID]sut.Status, n int, system capability.Set,
 ) (_ capability.Set, agree bool) {
-	system = system.Decide(len(withAccess(all, topology.ReadOnly)) > 0)
+	system = system.AfterBoot(len(withAccess(all, topology.ReadOnly)) > 0)
 	meaningful := map[sut.NodeID]sut.Status{}
 	for id, st := range all {
-		meaningful[id] = system.Meaningful(id, st)
+		meaningful[id] = system.FilterStatus(id, st)
 	}
 	agree, _ = agreement(meaningful, n, &system)
 	return system, agree && accessProblem(all, &system) == ""

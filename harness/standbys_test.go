@@ -43,8 +43,8 @@ func TestTheBootDecidesWhichNodesServe(t *testing.T) {
 		{"a primary", "vrw", kinds, outcome{booted: true, onlyOne: true, primary: true}},
 		{"no primary yet", "vrr", kinds, outcome{}},
 		{"gateways", "vww", kinds, outcome{booted: true}},
-		{"a split brain changes no decision", "www", alike.Decide(true), outcome{}},
-		{"nor does a read-only node", "wrr", alike.Decide(false),
+		{"a split brain changes no decision", "www", alike.AfterBoot(true), outcome{}},
+		{"nor does a read-only node", "wrr", alike.AfterBoot(false),
 			outcome{booted: true, leaderless: true}},
 	} {
 		var got outcome

@@ -253,7 +253,7 @@ func (w *watcher) poll(ctx context.Context, id sut.NodeID) (sut.Status, error) {
 	requestCtx, cancel := context.WithTimeout(ctx, timing.StatusTimeout+w.extraTimeout)
 	defer cancel()
 	st, err := w.clients.Status(requestCtx, id)
-	st = w.system.Meaningful(id, st)
+	st = w.system.FilterStatus(id, st)
 	if err == nil && !w.system.Sharded {
 		w.applied.observe(id, st.Applied, w.now())
 	}
@@ -332,7 +332,7 @@ func (w *watcher) await(
 	ctx context.Context, done func(map[sut.NodeID]sut.Status) bool,
 ) (map[sut.NodeID]sut.Status, bool) {
 	var last map[sut.NodeID]sut.Status
-	err := wait.Until(ctx, wait.Usual, func() bool {
+	err := wait.Until(ctx, wait.Interval, func() bool {
 		all := w.pollAll(ctx)
 		ok := done(all)
 		if ok || ctx.Err() == nil { // otherwise the round was cut short

@@ -84,7 +84,7 @@ func (e *Env) watchExits(
 	var watching sync.WaitGroup
 	for _, id := range target {
 		watching.Go(func() {
-			for ; !c.HidesNodes() && ctx.Err() == nil; wait.Sleep(ctx, wait.Usual) {
+			for ; !c.HidesNodes() && ctx.Err() == nil; wait.Sleep(ctx, wait.Interval) {
 				if at := time.Now(); !e.respondsWithin(ctx, id, minSilence) && ctx.Err() == nil {
 					report(id, at)
 					return
@@ -116,7 +116,7 @@ func (e *Env) awaitSilence(ctx context.Context, c *attachspec.Cluster, id sut.No
 	} else if sig == cluster.Term {
 		action, limit = attachspec.Stop, c.Timeout
 	}
-	for began := time.Now(); e.respondsWithin(ctx, id, minSilence); wait.Sleep(ctx, wait.Usual) {
+	for began := time.Now(); e.respondsWithin(ctx, id, minSilence); wait.Sleep(ctx, wait.Interval) {
 		isLate := time.Since(began) >= limit
 		if isProbedByPort(c, id) && (isLate || action == attachspec.Pause) {
 			break
@@ -139,6 +139,6 @@ func (e *Env) awaitSilence(ctx context.Context, c *attachspec.Cluster, id sut.No
 func (e *Env) respondsWithin(ctx context.Context, id sut.NodeID, limit time.Duration) (ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	_ = wait.Until(ctx, wait.Usual, func() bool { _, ok = e.status(ctx, id); return ok })
+	_ = wait.Until(ctx, wait.Interval, func() bool { _, ok = e.status(ctx, id); return ok })
 	return ok && ctx.Err() == nil
 }

@@ -74,7 +74,7 @@ func (e *Env) leaveRunning(ctx context.Context, id sut.NodeID) error {
 		}
 		limited, cancel := context.WithTimeout(ctx, shutdownWait)
 		defer cancel()
-		_ = wait.Until(limited, wait.Usual, isGone) // a timeout is not an error here
+		_ = wait.Until(limited, wait.Interval, isGone) // a timeout is not an error here
 	}
 	return e.StartExited(ctx, []sut.NodeID{id})
 }

@@ -51,7 +51,7 @@ func TestInABrowser(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b.T = t
 			part(b)
-			for _, c := range b.TakeComplaints() {
+			for _, c := range b.TakeErrors() {
 				t.Error(c)
 			}
 		})

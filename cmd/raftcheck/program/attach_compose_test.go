@@ -126,7 +126,7 @@ func (c composeCluster) post(t *testing.T, path, body string) (response []byte) 
 	ctx, cancel := context.WithTimeout(t.Context(), toolTimeout)
 	defer cancel()
 	attempts := 0
-	if err := wait.Until(ctx, wait.Usual, func() bool {
+	if err := wait.Until(ctx, wait.Interval, func() bool {
 		endpoint := c.endpoints[attempts%len(c.endpoints)]
 		attempts++
 		req, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+endpoint+path,

@@ -142,7 +142,7 @@ func (a attachTest) killDuring(t *testing.T, faults, args []string) {
 		output <- out
 		kill() // ends the wait if raftcheck exits by itself
 	}()
-	err := wait.Until(ctx, wait.Usual, func() bool {
+	err := wait.Until(ctx, wait.Interval, func() bool {
 		return slices.Equal(a.cluster.faults(t), faults)
 	})
 	kill()

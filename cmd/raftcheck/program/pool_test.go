@@ -41,7 +41,7 @@ func (c command) killSearch(t *testing.T) {
 			return strings.Contains(r.Owner, fmt.Sprintf(":%d:", cmd.Process.Pid))
 		})
 	}
-	err = wait.Until(ctx, wait.Usual, func() bool {
+	err = wait.Until(ctx, wait.Interval, func() bool {
 		found, _ := filepath.Glob(filepath.Join(store, "2*", "history.jsonl"))
 		return slices.ContainsFunc(found, isReused)
 	})

@@ -47,7 +47,7 @@ func serveMarked(t *testing.T) *atomic.Int64 {
 	var values sync.Map
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		requests.Add(1)
-		if wait.Until(r.Context(), wait.Usual, func() bool {
+		if wait.Until(r.Context(), wait.Interval, func() bool {
 			_, err := os.Stat("paused")
 			return err != nil
 		}) != nil {
@@ -196,7 +196,7 @@ func TestAFailedHealComesFirst(t *testing.T) {
 			if c.code == exit.Interrupted {
 				user.Go(func() {
 					defer interrupt()
-					_ = wait.Until(ctx, wait.Usual, func() bool { return os.Remove("marker") == nil })
+					_ = wait.Until(ctx, wait.Interval, func() bool { return os.Remove("marker") == nil })
 				})
 			}
 			code, out := executeLine(ctx, c.line)

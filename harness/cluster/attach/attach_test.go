@@ -76,7 +76,7 @@ func (s scripted) await(t *testing.T, name, text string) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	hasText := func() bool { return strings.Contains(s.read(name), text) }
-	if wait.Until(ctx, wait.Usual, hasText) != nil {
+	if wait.Until(ctx, wait.Interval, hasText) != nil {
 		t.Fatalf("%s has %q, want %q", name, s.read(name), text)
 	}
 }

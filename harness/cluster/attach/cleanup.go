@@ -39,7 +39,7 @@ func (j *journal) endOrphans(ctx context.Context) error {
 	for _, p := range j.Processes {
 		// Without a PID, raftcheck was killed just as it started the command.
 		isOver := func() bool { return time.Since(p.Started).Abs() > p.Limit || p.PID != 0 && !p.runs() }
-		if err := wait.Until(ctx, wait.Usual, isOver); err != nil {
+		if err := wait.Until(ctx, wait.Interval, isOver); err != nil {
 			return err
 		}
 		if p.runs() {

@@ -73,7 +73,7 @@ func openJournal(ctx context.Context, path string) (*journal, error) {
 	defer cancel()
 	var locked bool
 	var err error
-	if wait.Until(ctx, wait.Usual, func() bool {
+	if wait.Until(ctx, wait.Interval, func() bool {
 		locked, err = j.lock.TryLock()
 		return locked || err != nil
 	}) != nil {

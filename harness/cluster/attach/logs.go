@@ -124,7 +124,7 @@ func (s *logStream) Write(lines []byte) (int, error) {
 // awaitConnection waits until the command works: a log that ends early could hide an alarm. After
 // a failure, the next command works once it has run for much longer than the failure took.
 func (s *logStream) awaitConnection(ctx context.Context) (last error) {
-	_ = wait.Until(ctx, wait.Usual, func() bool { // last says why ctx ended first
+	_ = wait.Until(ctx, wait.Interval, func() bool { // last says why ctx ended first
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		enough := min(2*s.lasted+3*connectTime, slowestFailure)

@@ -88,7 +88,7 @@ func seen(t *testing.T, starts int, log func() string) []string {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	var reports []string
-	if wait.Until(ctx, wait.Usual, func() bool {
+	if wait.Until(ctx, wait.Interval, func() bool {
 		reports = strings.Split(log(), "sees no more")
 		return len(reports) > starts
 	}) != nil {

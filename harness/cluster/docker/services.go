@@ -117,7 +117,7 @@ func (c *dockerCluster) remapText(text string) string {
 	if d := deploy.Of(c.spec.System); d != nil {
 		text = deploy.ReplaceSubnets(text, d.Subnets, c.subnet)
 	}
-	return deploy.Replace(text, c.addresses)
+	return deploy.ReplaceAddrs(text, c.addresses)
 }
 
 func (c *dockerCluster) remapAll(words []string) []string {
@@ -322,7 +322,7 @@ func (e *Engine) exec(ctx context.Context, id string, command []string, env map[
 		return 0, err
 	}
 	var state dockercontainer.ExecInspect
-	ended := wait.Until(ctx, wait.Usual, func() bool {
+	ended := wait.Until(ctx, wait.Interval, func() bool {
 		state, err = e.cli.ContainerExecInspect(ctx, made.ID)
 		return err != nil || !state.Running && (state.Pid != 0 || state.ExitCode != 0)
 	})

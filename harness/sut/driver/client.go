@@ -105,12 +105,12 @@ func (c *client) invoke(ctx context.Context, name string, req requestData) (outc
 	}
 	attempt, origin := exchange.WithOrigin(ctx, "")
 	o, err := c.call(attempt, op, req)
-	exchange.NoteRedirects(ctx, origin.Redirects...)
+	exchange.RecordRedirects(ctx, origin.Redirects...)
 	if err != nil {
 		return nil, false, err
 	}
 	if c.firstOrigin == nil { // the history records only the first response to a request
-		exchange.NoteOrigin(ctx, *origin)
+		exchange.RecordOrigin(ctx, *origin)
 		if c.requestID.seq > 0 {
 			c.firstOrigin = origin
 		}

@@ -43,7 +43,7 @@ func TestAProgramWhoseFirstRequestHangsIsReplaced(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), startTimeout/2)
 	defer cancel()
-	err := wait.Until(ctx, wait.Usual, func() bool { return sut.Definite(hang()) && c.proc.stuck })
+	err := wait.Until(ctx, wait.Interval, func() bool { return sut.Definite(hang()) && c.proc.stuck })
 	if err != nil {
 		t.Fatalf("the program still counts as starting: %v", err)
 	}

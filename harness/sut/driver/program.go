@@ -197,7 +197,7 @@ func (c *programConn) ensureStarted() error {
 func (c *programConn) do(ctx context.Context, req request) (resp reply, err error) {
 	defer func() {
 		swapped := resp.Swapped != nil && *resp.Swapped
-		exchange.NoteOrigin(ctx, exchange.Origin{Read: resp.FromRead && !swapped})
+		exchange.RecordOrigin(ctx, exchange.Origin{Read: resp.FromRead && !swapped})
 		c.report(ctx, req, resp, err)
 	}()
 	c.mu.Lock()

@@ -37,7 +37,7 @@ func (c *requestConn) doAt(
 	for redirects := 0; ; redirects++ {
 		resp := c.sendAndRepair(ctx, op, req, target, paths)
 		if resp.err == nil {
-			exchange.NoteOrigin(ctx, exchange.Origin{Node: target.ID, Read: resp.request != op})
+			exchange.RecordOrigin(ctx, exchange.Origin{Node: target.ID, Read: resp.request != op})
 		}
 		if resp.meaning != meansFail || resp.rule.Redirect.Template == nil {
 			return resp
@@ -50,7 +50,7 @@ func (c *requestConn) doAt(
 			resp.err = fmt.Errorf("%w; not followed: %w", resp.err, err)
 			return resp
 		}
-		exchange.NoteRedirects(ctx, exchange.Redirect{From: target.ID, To: to.node.ID,
+		exchange.RecordRedirects(ctx, exchange.Redirect{From: target.ID, To: to.node.ID,
 			Error: fmt.Sprintf("%.200s", resp.err)})
 		target, paths[resp.request] = to.node, to.path
 	}

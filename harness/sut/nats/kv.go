@@ -165,7 +165,7 @@ func (c *Conn) CASVersioned(
 		return sut.CASResult{}, 0, sut.Failed(err)
 	}
 	if !found.Present || found.Data != old {
-		exchange.NoteOrigin(ctx, exchange.Origin{Read: true})
+		exchange.RecordOrigin(ctx, exchange.Origin{Read: true})
 		return sut.CASResult{Found: &found}, 0, nil
 	}
 	m := &nats.Msg{Subject: keyPrefix + key, Data: []byte(new), Header: nats.Header{}}

@@ -23,9 +23,9 @@ var (
 	runNames = regexp.MustCompile(runPattern)
 )
 
-// Began returns the start of the run with that name, to the second. It reports false for a name
+// StartTime returns the start of the run with that name, to the second. It reports false for a name
 // that raftcheck gives to no run.
-func Began(name string) (time.Time, bool) {
+func StartTime(name string) (time.Time, bool) {
 	if !runName.MatchString(name) {
 		return time.Time{}, false
 	}

@@ -35,8 +35,8 @@ type collector struct {
 	changed bool // some answer was not decided by a read
 }
 
-// NoteOrigin records the origin of an answer. Calls for the same operation must not overlap.
-func NoteOrigin(ctx context.Context, o Origin) {
+// RecordOrigin records the origin of an answer. Calls for the same operation must not overlap.
+func RecordOrigin(ctx context.Context, o Origin) {
 	c, ok := ctx.Value(originKey{}).(*collector)
 	if !ok {
 		return
@@ -48,8 +48,8 @@ func NoteOrigin(ctx context.Context, o Origin) {
 	c.Read = !c.changed
 }
 
-// NoteRedirects records that the client followed redirects.
-func NoteRedirects(ctx context.Context, all ...Redirect) {
+// RecordRedirects records that the client followed redirects.
+func RecordRedirects(ctx context.Context, all ...Redirect) {
 	if c, ok := ctx.Value(originKey{}).(*collector); ok {
 		c.Redirects = append(c.Redirects, all[:min(len(all), maxRedirects-len(c.Redirects))]...)
 	}

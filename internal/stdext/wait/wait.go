@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// Usual is the longest pause between two polls during the first second of a wait.
-const Usual = 20 * time.Millisecond
+// Interval is the longest pause between two polls during the first second of a wait.
+const Interval = 20 * time.Millisecond
 
 // Until calls done until it returns true, and returns an error if ctx ends first. The pause between
-// two calls doubles from first up to [Usual], or up to a fiftieth of the wait so far: requests to a
+// two calls doubles from first up to [Interval], or up to a fiftieth of the wait so far: requests to a
 // node that boots for a minute take processor time from that node.
 func Until(ctx context.Context, first time.Duration, done func() bool) error {
 	began := time.Now()
-	for pause := first; !done(); pause = min(2*pause, max(Usual, time.Since(began)/50)) {
+	for pause := first; !done(); pause = min(2*pause, max(Interval, time.Since(began)/50)) {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)

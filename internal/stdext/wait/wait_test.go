@@ -13,7 +13,7 @@ func TestALongWaitAsksRarelyAndEndsSoon(t *testing.T) {
 		for _, c := range []struct {
 			takes, late time.Duration
 			calls       int
-		}{{3 * time.Millisecond, 0, 3}, {time.Second, Usual, 60}, {time.Minute, 1200e6, 300}} {
+		}{{3 * time.Millisecond, 0, 3}, {time.Second, Interval, 60}, {time.Minute, 1200e6, 300}} {
 			began, calls := time.Now(), 0
 			err := Until(t.Context(), time.Millisecond, func() bool {
 				calls++

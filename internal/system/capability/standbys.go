@@ -9,9 +9,9 @@ type standbyFinder interface {
 	FindsStandbys() (finds, rolesByAccess bool)
 }
 
-// Decide returns the capabilities of a cluster that has booted with read-only standbys, or without.
+// AfterBoot returns the capabilities of a cluster that has booted with read-only standbys, or without.
 // It returns c unless [Set.FindsStandbys] is set.
-func (c Set) Decide(standbys bool) Set {
+func (c Set) AfterBoot(standbys bool) Set {
 	if c.FindsStandbys {
 		c.FindsStandbys, c.OnlyLeader = false, standbys
 		c.Leaderless = c.Leaderless || c.RolesByAccess && !standbys
@@ -25,10 +25,10 @@ func (c Set) HasPrimary() bool {
 	return (c.OnlyLeader || c.FindsStandbys) && !c.Kinds.VotersServe()
 }
 
-// Meaningful returns the status of a node without the fields that say nothing in this cluster. A
+// FilterStatus returns the status of a node without the fields that say nothing in this cluster. A
 // gateway may pass on the status of any voter, and where all nodes accept writes, doing so makes
 // no node a leader or a primary.
-func (c Set) Meaningful(id sut.NodeID, st sut.Status) sut.Status {
+func (c Set) FilterStatus(id sut.NodeID, st sut.Status) sut.Status {
 	if !c.FindsStandbys && !c.HasPrimary() || !c.Kinds.Of(id).Serves {
 		st.Access = ""
 	}

@@ -76,7 +76,7 @@ type Service struct {
 	Hostname, Domain string
 	// Aliases are all names under which other services find this service.
 	Aliases []string
-	// Addrs are the fixed addresses that the file gives the service; see [Replace].
+	// Addrs are the fixed addresses that the file gives the service; see [ReplaceAddrs].
 	Addrs []netip.Addr
 	// Hosts are further lines for /etc/hosts, as "name:address".
 	Hosts []string
@@ -197,9 +197,9 @@ type Health struct {
 // addresses matches IPv4 addresses in text.
 var addresses = regexp.MustCompile(`\d+\.\d+\.\d+\.\d+`)
 
-// Replace returns text with other IPv4 addresses. An engine gives a subnet to only one network, so
+// ReplaceAddrs returns text with other IPv4 addresses. An engine gives a subnet to only one network, so
 // runs that are made at once cannot use the fixed addresses of a Compose file.
-func Replace(text string, with map[netip.Addr]netip.Addr) string {
+func ReplaceAddrs(text string, with map[netip.Addr]netip.Addr) string {
 	if len(with) == 0 {
 		return text
 	}

@@ -140,8 +140,8 @@ func (b *Browser) complain(text string) {
 	b.complaints = append(b.complaints, text)
 }
 
-// TakeComplaints returns the complaints since the last call.
-func (b *Browser) TakeComplaints() (all []string) {
+// TakeErrors returns the complaints since the last call.
+func (b *Browser) TakeErrors() (all []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	all, b.complaints = b.complaints, nil

@@ -109,7 +109,7 @@ func (s *Server) serve(tb testing.TB, cmd *exec.Cmd, ready string, stop os.Signa
 		must(tb, err)
 		return string(text)
 	}
-	if wait.Until(ctx, wait.Usual, func() bool { return strings.Contains(logged(), ready) }) != nil {
+	if wait.Until(ctx, wait.Interval, func() bool { return strings.Contains(logged(), ready) }) != nil {
 		tb.Fatalf("%s exited, or was not ready within %v:\n%s", cmd.Path, bootLimit, logged())
 	}
 }

@@ -55,7 +55,7 @@ func secondAddress(first netip.Addr) (other netip.Addr, ok bool) {
 // withAddress returns cmd with the address to in place of from.
 func withAddress(cmd sut.Command, from, to netip.Addr) sut.Command {
 	replace := func(text string) string {
-		return deploy.Replace(text, map[netip.Addr]netip.Addr{from: to})
+		return deploy.ReplaceAddrs(text, map[netip.Addr]netip.Addr{from: to})
 	}
 	cmd.Args, cmd.Entrypoint = slices.Clone(cmd.Args), slices.Clone(cmd.Entrypoint)
 	for _, words := range [][]string{cmd.Args, cmd.Entrypoint} {

@@ -24,7 +24,7 @@ func TestTheCopyButtonInABrowser(t *testing.T) {
 	if got := b.CopyCommand(); got != want || !strings.Contains(got, "--budget") {
 		t.Errorf("the clipboard has %q, want %q with a budget", got, want)
 	}
-	for _, c := range b.TakeComplaints() {
+	for _, c := range b.TakeErrors() {
 		t.Error(c)
 	}
 }

@@ -44,7 +44,7 @@ func (c *Client) execWrite(
 		return err
 	})
 	if err == nil { // a transaction that changes nothing is not replicated, so it may be stale
-		exchange.NoteOrigin(ctx, exchange.Origin{Read: !matched})
+		exchange.RecordOrigin(ctx, exchange.Origin{Read: !matched})
 	}
 	return matched, err
 }

@@ -106,7 +106,7 @@ var errInUse = errors.New("in use")
 // itemsOf returns what may be removed from a runs directory, the oldest first.
 func itemsOf(runsDir string) (all []item) {
 	add := func(path, run string, remove func(string) error) {
-		began, ok := runsdir.Began(run) // unlike the time of a file, a name survives an archive
+		began, ok := runsdir.StartTime(run) // unlike the time of a file, a name survives an archive
 		if !ok {
 			began = modTime(path)
 		}
