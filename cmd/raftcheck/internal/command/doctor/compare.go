@@ -56,8 +56,7 @@ func compare(
 		}
 		order := c.compareIDs()
 		if boot != nodesExited { // nodes that exited may have written only their configuration
-			c.suggestEdit(
-				order, c.compareData, "node", "data")
+			c.suggestEdit(order, c.compareData, "node", "data")
 		}
 		c.suggestEdit(order, func(i int) (string, string) { return c.comparePort(i, boot) }, "port")
 		all = append(all, c)
@@ -74,7 +73,8 @@ func (c *comparison) addRemark(format string, args ...any) {
 // suggestEdit adds an edit for a key that has a value for each node, if a value is wrong or the
 // nodes must be reordered. order has the indexes of the nodes in their right order. values returns
 // the current and the right value for node i, and keys is the path of the key within the kind.
-func (c *comparison) suggestEdit(order []int, values func(i int) (current, want string), keys ...string,
+func (c *comparison) suggestEdit(
+	order []int, values func(i int) (current, want string), keys ...string,
 ) {
 	current, want := make([]string, len(order)), make([]string, len(order))
 	for to, from := range order {
