@@ -307,9 +307,9 @@ func TestRequests(t *testing.T) {
 	if err != nil || h.PID != 1 || !slices.Contains(h.Ops, wire.OpCut) || h.Kernel == "" {
 		t.Errorf("ping: got %+v, %v", h, err)
 	}
-	abilities, err := c.Probe(t.Context())
-	if err != nil || len(abilities) == 0 {
-		t.Errorf("probe: got %v, %v", abilities, err)
+	capabilities, err := c.Probe(t.Context())
+	if err != nil || len(capabilities) == 0 {
+		t.Errorf("probe: got %v, %v", capabilities, err)
 	}
 }
 

@@ -12,13 +12,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// runGuest waits at the gate like [Gate], and then calls exec after a delay.
+// runGuest waits for the agent as the launcher does, and then calls exec after a delay.
 func runGuest() error {
 	unix.CloseOnExec(3)
-	if _, err := os.NewFile(3, "gate").Read(make([]byte, 3)); err != nil {
+	if _, err := os.NewFile(3, "agent").Read(make([]byte, 3)); err != nil {
 		return err
 	}
-	time.Sleep(50 * time.Millisecond) // so that the test fails if letIn does not wait for exec
+	time.Sleep(50 * time.Millisecond) // so that the test fails if releaseLauncher does not wait for exec
 	return unix.Exec("/proc/self/exe", []string{"guest", "leaf"}, os.Environ())
 }
 

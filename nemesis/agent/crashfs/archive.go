@@ -19,9 +19,9 @@ import (
 )
 
 const (
-	// maxArchivedSize bounds the size of the files in an archive, with their zeros.
+	// maxArchivedSize limits the total size of the files in an archive, including holes.
 	maxArchivedSize = 4 << 30
-	// maxArchivedFiles bounds the entries of an archive that is read.
+	// maxArchivedFiles limits the number of entries that unpack accepts.
 	maxArchivedFiles = 100_000
 )
 
@@ -66,9 +66,9 @@ func (e entry) writeTo(out *tar.Writer) error {
 		return err
 	}
 	parts := slices.SortedFunc(slices.Values(e.Parts),
-		func(a, b part) int { return cmp.Compare(a.Offset, b.Offset) })
+		func(a, b extent) int { return cmp.Compare(a.Offset, b.Offset) })
 	var end int64
-	for _, p := range append(parts, part{Offset: e.Size}) {
+	for _, p := range append(parts, extent{Offset: e.Size}) {
 		data := io.MultiReader(io.LimitReader(zeros{}, p.Offset-end), bytes.NewReader(p.Data))
 		if _, err := io.Copy(out, data); err != nil {
 			return err
@@ -86,8 +86,9 @@ func (zeros) Read(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// unpack returns the files in a result of [pack]. The archive may come from anyone, so every name
-// must be in a directory of the archive itself.
+// unpack returns the files in an archive written by [pack]. The archive is untrusted, so the parent
+// of each entry must be a directory that appeared earlier in the archive. That keeps names and
+// symbolic links from leading outside the disk.
 func unpack(packed []byte) (files []entry, err error) {
 	zip, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
@@ -104,9 +105,10 @@ func unpack(packed []byte) (files []entry, err error) {
 		}
 		e := entry{Name: path.Clean(h.Name), Mode: fs.FileMode(h.Mode).Perm(), UID: h.Uid, GID: h.Gid,
 			Modified: h.ModTime}
-		switch size += min(h.Size, maxArchivedSize+1); {
+		size += min(h.Size, maxArchivedSize+1) // min prevents an overflow
+		switch {
 		case size > maxArchivedSize || len(files) > maxArchivedFiles:
-			return nil, errTooMuch
+			return nil, errTooLarge
 		case !fs.ValidPath(e.Name) || e.Name == Hidden || types[e.Name] != 0 ||
 			types[path.Dir(e.Name)] != tar.TypeDir:
 			return nil, fmt.Errorf(
@@ -137,10 +139,10 @@ func (e *entry) readFrom(in io.Reader, size int64, kept *int64) error {
 			return err
 		}
 		if data := trimZeros(buf[:n]); len(data) > 0 {
-			e.Parts, *kept = append(e.Parts, part{e.Size, bytes.Clone(data)}), *kept+int64(len(data))
+			e.Parts, *kept = append(e.Parts, extent{e.Size, bytes.Clone(data)}), *kept+int64(len(data))
 		}
 		if e.Size += int64(n); *kept > maxCopied {
-			return errTooMuch
+			return errTooLarge
 		}
 	}
 	return nil

@@ -8,28 +8,28 @@ import (
 	"slices"
 )
 
-// backupMemory is how many bytes the backups of a disk keep in memory together.
+// backupMemory is the number of bytes that all backups of a disk may keep in memory.
 const backupMemory = 16 << 20
 
 // backupSpace is where the backups of a disk keep their data.
 type backupSpace struct {
-	dir  string // for what does not fit into memory
-	free int64  // bytes of memory
+	dir        string // holds the spill files, for data that does not fit into memory
+	freeMemory int64  // the unused part of backupMemory
 }
 
-// backup holds the synced contents of the blocks of a file that have changed since. Its cost
-// depends on the data in these blocks: holes take neither time nor space.
+// backup holds the old contents of those blocks of a file that have changed since its last sync.
+// Holes take neither time nor space.
 type backup struct {
 	space *backupSpace
-	// saved is the set of the changed blocks. Saved data that is neither in memory nor in file was
-	// zeros.
-	saved  spans
-	memory []part
-	file   *os.File // unnamed; has the data at its own offsets; nil until memory is full
+	// saved is the set of blocks in the backup. Bytes of these blocks that are in neither memory nor
+	// spillFile are zeros.
+	saved     spans
+	memory    []extent
+	spillFile *os.File // unlinked; has the data at its original offsets; nil until memory is full
 }
 
-// part is some data of a file.
-type part struct {
+// extent is a contiguous run of a file's data.
+type extent struct {
 	Offset int64
 	Data   []byte
 }
@@ -38,7 +38,7 @@ type part struct {
 func (b *backup) save(f *os.File, s span, size int64) error {
 	for _, gap := range b.saved.missing(s.blocks()) {
 		for c := range chunks(f, span{gap.from, min(gap.to, size)}) {
-			if c.size() > b.space.free {
+			if c.size() > b.space.freeMemory {
 				if err := b.spill(f, span{c.from, min(gap.to, size)}); err != nil {
 					return err
 				}
@@ -48,29 +48,29 @@ func (b *backup) save(f *os.File, s span, size int64) error {
 			if err != nil {
 				return err
 			}
-			b.remember(part{c.from, data})
+			b.keepInMemory(extent{c.from, data})
 		}
 		b.saved.add(gap)
 	}
 	return nil
 }
 
-func (b *backup) remember(p part) {
+func (b *backup) keepInMemory(p extent) {
 	b.memory = append(b.memory, p)
-	b.space.free -= int64(len(p.Data))
+	b.space.freeMemory -= int64(len(p.Data))
 }
 
-// spill saves s in the backup's file.
+// spill copies the bytes s of f to the spill file, which it creates if necessary.
 func (b *backup) spill(f *os.File, s span) (err error) {
-	if b.file == nil {
-		if b.file, err = os.CreateTemp(b.space.dir, "backup"); err != nil {
+	if b.spillFile == nil {
+		if b.spillFile, err = os.CreateTemp(b.space.dir, "backup"); err != nil {
 			return err
 		}
-		if err := os.Remove(b.file.Name()); err != nil {
+		if err := os.Remove(b.spillFile.Name()); err != nil {
 			return err
 		}
 	}
-	return copyData(b.file, f, s)
+	return copyData(b.spillFile, f, s)
 }
 
 // restore writes the saved contents to f, which must have its synced size.
@@ -85,28 +85,28 @@ func (b *backup) restore(f *os.File, size int64) error {
 	for _, s := range zeros {
 		s.to = min(s.to, size)
 		errs = append(errs, erase(f, s))
-		if b.file != nil {
-			errs = append(errs, copyData(f, b.file, s))
+		if b.spillFile != nil {
+			errs = append(errs, copyData(f, b.spillFile, s))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// keepOnly forgets all blocks except the given blocks, and all data from size on.
+// keepOnly drops all saved data that is outside blocks or at an offset of size or more.
 func (b *backup) keepOnly(blocks spans, size int64) error {
-	memory, file, dropped := b.memory, b.file, blocks.missing(span{0, size})
+	memory, file, dropped := b.memory, b.spillFile, blocks.missing(span{0, size})
 	b.memory, b.saved = nil, slices.Clone(blocks)
 	for _, p := range memory {
-		b.space.free += int64(len(p.Data))
+		b.space.freeMemory += int64(len(p.Data))
 		for _, s := range dropped.missing(span{p.Offset, min(p.Offset+int64(len(p.Data)), size)}) {
-			b.remember(part{s.from, slices.Clone(p.Data[s.from-p.Offset : s.to-p.Offset])})
+			b.keepInMemory(extent{s.from, slices.Clone(p.Data[s.from-p.Offset : s.to-p.Offset])})
 		}
 	}
 	if file == nil {
 		return nil
 	}
 	if len(blocks) == 0 {
-		b.file = nil
+		b.spillFile = nil
 		return file.Close()
 	}
 	errs := []error{file.Truncate(size)}

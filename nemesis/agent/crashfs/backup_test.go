@@ -59,7 +59,7 @@ func spaceOf(t *testing.T, path string) int64 {
 	t.Helper()
 	st, err := os.Stat(path)
 	do(t, err)
-	return room(st) * statBlock
+	return allocatedBlocks(st) * statBlock
 }
 
 func fallocate(t *testing.T, path string, mode uint32, offset, size int64) {
@@ -97,7 +97,7 @@ func TestHolesCostNothing(t *testing.T) {
 			packed, err := d.Copy()
 			do(t, err)
 			_, err = d.Replace(packed)
-			do(t, errors.Join(err, d.undo.forget())) // the copy stays
+			do(t, errors.Join(err, d.undo.checkpoint())) // the copy stays
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -124,7 +124,7 @@ func TestHolesCostNothing(t *testing.T) {
 
 func TestLargeBackupIsNotInMemory(t *testing.T) {
 	d, at := mounted(t)
-	d.undo.space.free = 1 << 20
+	d.undo.space.freeMemory = 1 << 20
 	text := strings.Repeat("0123456789abcde", 1<<20)
 	put(t, at+"/a", 0, text, true)
 	got := allocated(func() { do(t, os.Truncate(at+"/a", 1)); crash(t, d, at) })
@@ -142,7 +142,7 @@ func TestPreallocatedSpace(t *testing.T) {
 	d, at := mounted(t)
 	put(t, at+"/a", 0, "kept", true)
 	fallocate(t, at+"/a", 0, 0, 1<<20)
-	if d.undo.space.free != backupMemory {
+	if d.undo.space.freeMemory != backupMemory {
 		t.Error("preallocation saved contents")
 	}
 	do(t, syncPath(at+"/a"))
@@ -162,7 +162,7 @@ func TestDeletedFilesAreForgotten(t *testing.T) {
 	syncDir(t, at)
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	kept, err := os.ReadDir(d.undo.side)
+	kept, err := os.ReadDir(d.undo.stashDir)
 	if len(d.undo.files) > 0 || len(kept) > 0 || err != nil {
 		t.Errorf("%d files are open and %d kept aside, %v", len(d.undo.files), len(kept), err)
 	}
@@ -246,7 +246,7 @@ func TestRandomContents(t *testing.T) {
 	for _, memory := range []int64{0, 20 * blockSize, backupMemory} {
 		t.Run(fmt.Sprint(memory), func(t *testing.T) {
 			d := opened(t)
-			d.undo.space.free = memory
+			d.undo.space.freeMemory = memory
 			f, err := os.Create(d.dir + "/a")
 			do(t, err)
 			defer f.Close()
@@ -262,8 +262,8 @@ func TestRandomContents(t *testing.T) {
 				if got, err := os.ReadFile(f.Name()); err != nil || !bytes.Equal(got, m.disk) {
 					t.Fatalf("round %d: the file differs from the model; %v", round, err)
 				}
-				if d.undo.space.free != memory {
-					t.Fatalf("round %d: %d bytes are free, want %d", round, d.undo.space.free, memory)
+				if d.undo.space.freeMemory != memory {
+					t.Fatalf("round %d: %d bytes are free, want %d", round, d.undo.space.freeMemory, memory)
 				}
 			}
 		})

@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 
-// callerOf returns the thread that makes a call; 0 if the kernel makes it, as it does to write
-// the pages of a mapped file.
+// callerOf returns the ID of the thread that made a FUSE request. It returns 0 for the kernel's own
+// requests, such as the writeback of a mapped file.
 func callerOf(ctx context.Context) int {
 	if caller, ok := fuse.FromContext(ctx); ok {
 		return int(caller.Pid)
@@ -21,19 +21,20 @@ func callerOf(ctx context.Context) int {
 	return 0
 }
 
-// killPoll is how often a blocked call looks whether its process is ending. The kernel reports
-// only the first signal during a call, which may be any signal.
-const killPoll = 10 * time.Millisecond
+// killPollInterval is how often a blocked call checks whether its process is exiting. Polling is
+// necessary because FUSE reports only the first signal during a call, which may not be the fatal
+// one.
+const killPollInterval = 10 * time.Millisecond
 
-// block lets a call wait for over or timeout. Like a call to a real disk it ignores signals. But a
-// process cannot end before its calls have returned, so block returns an error if the process is
-// killed or exits. The program never sees that error.
-func block(ctx context.Context, over <-chan struct{}, timeout <-chan time.Time) syscall.Errno {
-	tick := time.NewTicker(killPoll)
+// blockCall blocks a file system call until done is closed or timeout fires. Like a call to a real
+// disk, it ignores signals. But a process cannot exit until its calls have returned, so blockCall
+// returns EIO if the process is killed or exiting. The program never sees that error.
+func blockCall(ctx context.Context, done <-chan struct{}, timeout <-chan time.Time) syscall.Errno {
+	tick := time.NewTicker(killPollInterval)
 	defer tick.Stop()
 	for {
 		select {
-		case <-over:
+		case <-done:
 			return 0
 		case <-timeout:
 			return 0

@@ -19,19 +19,19 @@ import (
 
 // entry is a file, a directory or a symbolic link on a disk.
 type entry struct {
-	Name     string // below the backing directory
+	Name     string // the path relative to the backing directory
 	Mode     fs.FileMode
 	UID, GID int
 	Size     int64
 	Modified time.Time
-	Target   string // of a symbolic link
-	SameAs   string // the earlier name of a file with several names; only crash states have it
-	Parts    []part // set by Copy; bytes outside these extents are zero
-	written  int64  // the size of a file without the zeros at its end
+	Target   string   // of a symbolic link
+	SameAs   string   // for a hard link, the Name of an earlier entry; only set in crash states
+	Parts    []extent // set by Copy; bytes outside these extents are zero
+	dataEnd  int64    // the size of a file without the zeros at its end
 }
 
 // isDamageable reports whether e is a file with something written to it.
-func (e entry) isDamageable() bool { return e.written > 0 }
+func (e entry) isDamageable() bool { return e.dataEnd > 0 }
 
 // list returns everything on the disk, sorted by name, except for sockets and the like. It calls
 // read for each file. The caller holds mu.
@@ -64,26 +64,27 @@ func (d *Disk) list(read func(*entry, *os.File) error) (all []entry, err error) 
 	return all, err
 }
 
-// findWritten sets e.written.
-func (e *entry) findWritten(f *os.File) (err error) {
+// findDataEnd sets e.dataEnd from the contents of f.
+func (e *entry) findDataEnd(f *os.File) (err error) {
 	var buf []byte
 	for _, c := range slices.Backward(slices.Collect(chunks(f, span{0, e.Size}))) {
 		if buf, err = readSpan(f, c, buf); err != nil {
 			return err
 		}
 		if data := trimZeros(buf); len(data) > 0 {
-			e.written = c.from + int64(len(data))
+			e.dataEnd = c.from + int64(len(data))
 			break
 		}
 	}
 	return nil
 }
 
-// maxCopied bounds the bytes that [Disk.Copy] holds in memory, and so how long the node waits.
+// maxCopied limits the bytes that [Disk.Copy] holds in memory, and thus how long it blocks the
+// node.
 const maxCopied = 256 << 20
 
-// Copy returns a copy of all files as they are at one moment, synced or not. A node that is killed
-// at that moment finds the same files, so it must be able to start on the copy.
+// Copy returns a point-in-time copy of all files, including unsynced changes. A node that was
+// killed at that time would find the same files, so it must be able to start from the copy.
 func (d *Disk) Copy() ([]byte, error) { return d.copyAtMost(maxCopied) }
 
 func (d *Disk) copyAtMost(limit int) ([]byte, error) {
@@ -101,7 +102,7 @@ func (d *Disk) copyAtMost(limit int) ([]byte, error) {
 					"the node's files are too large to copy: they have more than %d MiB of data", limit>>20)
 			}
 			if len(data) > 0 {
-				e.Parts = append(e.Parts, part{c.from, bytes.Clone(data)})
+				e.Parts = append(e.Parts, extent{c.from, bytes.Clone(data)})
 			}
 		}
 		return nil
@@ -116,9 +117,10 @@ func (d *Disk) copyAtMost(limit int) ([]byte, error) {
 	return packed.Bytes(), err
 }
 
-// Replace replaces all files with the files in a result of [Disk.Copy] on any disk. With nil, it
-// empties the disk. As with [Disk.Damage], the node must not be running.
-func (d *Disk) Replace(packed []byte) (what Damaged, err error) {
+// Replace replaces all files with those in packed, which [Disk.Copy] returned for this disk or
+// another. If packed is nil, it empties the disk. As with [Disk.Damage], the node must not be
+// running.
+func (d *Disk) Replace(packed []byte) (damage Damaged, err error) {
 	var all []entry
 	if packed != nil {
 		zip, err := gzip.NewReader(bytes.NewReader(packed))
@@ -126,26 +128,27 @@ func (d *Disk) Replace(packed []byte) (what Damaged, err error) {
 			err = gob.NewDecoder(zip).Decode(&all)
 		}
 		if err != nil {
-			return what, fmt.Errorf("read the copy of a disk: %w", err)
+			return damage, fmt.Errorf("read the copy of a disk: %w", err)
 		}
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	files, err := d.beginDamage()
 	if err != nil {
-		return what, err
+		return damage, err
 	}
-	what = Damaged{File: ".", Offset: sizeOf(all), Size: sizeOf(files)}
+	damage = Damaged{File: ".", Offset: sizeOf(all), Size: sizeOf(files)}
 	if err := d.undo.removeAll(d.dir); err != nil {
-		return what, err
+		return damage, err
 	}
 	for _, e := range all {
-		err := errors.Join(e.addTo(d.dir), d.undo.made(filepath.Split(filepath.Join(d.dir, e.Name))))
+		dir, name := filepath.Split(filepath.Join(d.dir, e.Name))
+		err := errors.Join(e.addTo(d.dir), d.undo.recordCreate(dir, name))
 		if err != nil {
-			return what, err
+			return damage, err
 		}
 	}
-	return what, nil
+	return damage, nil
 }
 
 // sizeOf returns the size of all files.

@@ -317,7 +317,7 @@ func TestTornWrite(t *testing.T) {
 	}()
 	for armed := false; !armed; {
 		d.mu.Lock()
-		armed = d.cut != nil
+		armed = d.pendingCut != nil
 		d.mu.Unlock()
 	}
 	wrote := make(chan error, 1)
@@ -404,29 +404,29 @@ func TestFaults(t *testing.T) {
 // it, synced or not. Preallocated space is not damaged.
 func TestDamage(t *testing.T) {
 	d, at := mounted(t)
-	room := string(make([]byte, 4096))
+	padding := string(make([]byte, 4096))
 	const written = "a file of the node"
-	put(t, at+"/a", 0, written+room, true)
-	put(t, at+"/b", 0, room, true)
+	put(t, at+"/a", 0, written+padding, true)
+	put(t, at+"/b", 0, padding, true)
 	for seed := range uint64(6) {
 		what, err := d.Damage([]string{Flip, Truncate}[seed%2], seed)
 		do(t, err)
 		remount(t, d, at)
 		got, err := os.ReadFile(at + "/a")
 		do(t, err)
-		if what.File != "a" || what.Size != int64(len(written+room)) ||
+		if what.File != "a" || what.Size != int64(len(written+padding)) ||
 			strings.HasPrefix(string(got), written) {
 			t.Errorf("seed %d: got %.20q in %+v, want it damaged", seed, got, what)
 		}
 		put(t, at+"/c", 0, "a new file", true)
 		letTimePass(d, dirtyInterval)
-		put(t, at+"/b", 0, "longer than before"+room, true)
+		put(t, at+"/b", 0, "longer than before"+padding, true)
 		do(t, os.Rename(at+"/b", at+"/a"))
 		syncDir(t, at)
 		do(t, d.Restore())
 		remount(t, d, at)
-		wants(t, at+"/a", written+room)
-		wants(t, at+"/b", room)
+		wants(t, at+"/a", written+padding)
+		wants(t, at+"/b", padding)
 		if _, err := os.Stat(at + "/c"); !os.IsNotExist(err) {
 			t.Errorf("seed %d: a file that was created after the damage: got %v, want none", seed, err)
 		}
@@ -533,7 +533,7 @@ func TestPowerFailureDuringSync(t *testing.T) {
 func awaitCut(d *Disk) {
 	for armed := false; !armed; {
 		d.mu.Lock()
-		armed = d.cut != nil
+		armed = d.pendingCut != nil
 		d.mu.Unlock()
 	}
 }

@@ -26,10 +26,11 @@ type Damaged struct {
 	Size   int64  // before the damage
 }
 
-// Damage damages one file, chosen by seed, or removes all files. From then on every change can be
-// undone, synced or not: see [Disk.Restore]. It damages only written parts: many stores preallocate
-// their logs, which then end in zeros. The node must not run.
-func (d *Disk) Damage(kind string, seed uint64) (what Damaged, err error) {
+// Damage damages one file, chosen by seed, or removes all files. It never picks an offset in the
+// zeros at the end of a file, because many stores preallocate their logs and ignore that part.
+// [Disk.Restore] undoes the damage and every later change, synced or not. The node must not be
+// running.
+func (d *Disk) Damage(kind string, seed uint64) (damage Damaged, err error) {
 	if kind == Empty {
 		return d.Replace(nil)
 	}
@@ -37,63 +38,63 @@ func (d *Disk) Damage(kind string, seed uint64) (what Damaged, err error) {
 	defer d.mu.Unlock()
 	files, err := d.beginDamage()
 	if err != nil {
-		return what, err
+		return damage, err
 	}
 	files = slices.DeleteFunc(files, func(f entry) bool { return !f.isDamageable() })
 	rng := rand.New(rand.NewPCG(seed, 0))
-	hit := files[rng.IntN(len(files))]
-	what.File, what.Size, what.Offset = hit.Name, hit.Size, rng.Int64N(hit.written)
-	path := filepath.Join(d.dir, what.File)
+	target := files[rng.IntN(len(files))]
+	damage.File, damage.Size, damage.Offset = target.Name, target.Size, rng.Int64N(target.dataEnd)
+	path := filepath.Join(d.dir, damage.File)
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
-		return what, err
+		return damage, err
 	}
 	defer func() { err = errors.Join(err, f.Close()) }()
-	file, err := d.undo.touch(inodeOf(path), f)
+	file, err := d.undo.markDirty(inodeOf(path), f)
 	changed := int64(1)
 	if kind == Truncate {
-		changed = what.Size - what.Offset
+		changed = damage.Size - damage.Offset
 	}
 	if err == nil {
-		err = file.keep(what.Offset, changed)
+		err = file.backUp(damage.Offset, changed)
 	}
 	if err != nil {
-		return what, err
+		return damage, err
 	}
 	if kind == Truncate {
-		return what, f.Truncate(what.Offset)
+		return damage, f.Truncate(damage.Offset)
 	}
 	one := make([]byte, 1)
-	if _, err := f.ReadAt(one, what.Offset); err != nil {
-		return what, err
+	if _, err := f.ReadAt(one, damage.Offset); err != nil {
+		return damage, err
 	}
 	one[0] ^= 1 << rng.IntN(8)
-	_, err = f.WriteAt(one, what.Offset)
-	return what, err
+	_, err = f.WriteAt(one, damage.Offset)
+	return damage, err
 }
 
 // beginDamage lets [Disk.Restore] undo every later change, and returns what is on the disk. The
 // caller holds mu.
 func (d *Disk) beginDamage() ([]entry, error) {
-	if d.undo.all {
+	if d.undo.keepAll {
 		return nil, errors.New("the disk is already damaged")
 	}
-	files, err := d.list((*entry).findWritten)
+	files, err := d.list((*entry).findDataEnd)
 	if err != nil {
 		return nil, err
 	}
 	if !slices.ContainsFunc(files, entry.isDamageable) {
 		return nil, errors.New("there is no file to damage")
 	}
-	if err := d.undo.forget(); err != nil {
+	if err := d.undo.checkpoint(); err != nil {
 		return nil, err
 	}
-	d.undo.all = true
+	d.undo.keepAll = true
 	return files, nil
 }
 
 // removeAll removes everything in dir except our own directory.
-func (n *names) removeAll(dir string) error {
+func (n *nameLog) removeAll(dir string) error {
 	entries, err := os.ReadDir(dir)
 	for _, e := range entries {
 		switch {
@@ -115,10 +116,10 @@ func (n *names) removeAll(dir string) error {
 func (d *Disk) Restore() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if !d.undo.all {
+	if !d.undo.keepAll {
 		return nil
 	}
 	_, err := d.undo.rollBack(wire.Ext4)
-	d.undo.all = err != nil
+	d.undo.keepAll = err != nil
 	return err
 }

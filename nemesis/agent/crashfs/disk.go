@@ -1,14 +1,15 @@
 //go:build linux
 
-// Package crashfs is a file system that simulates power failures: it passes all calls through to a
-// backing directory, and can undo everything that was not synced. It can also return errors, be
-// full, be slow to sync, and catch a single call, see [Disk.Trap]. It can capture the states that
-// crashes would leave, see [Disk.RecordStates].
+// Package crashfs is a FUSE file system that simulates power failures: it passes all calls through
+// to a backing directory, and can undo everything that was not synced. It can also return I/O
+// errors, run out of space, delay syncs, and fail or block a single call at a failpoint; see
+// [Disk.Trap]. With [Disk.RecordStates] it captures crash states: the files that a crash would
+// leave.
 //
 // After a crash the disk contains only what Linux file systems guarantee: the synced contents of
 // files, and the names that a sync has made durable. On ext4 and XFS these are usually all names
 // that were created, changed or removed before the sync, on Btrfs only the names of the synced file
-// or directory. Some files are written without a sync, see [undo.close] and [undo.rename].
+// or directory. Some files are written without a sync, see [undoLog.close] and [undoLog.rename].
 // Everything else is undone. A sync does not reach the real disk, since the real disk does not
 // fail.
 //
@@ -58,141 +59,146 @@ type Lost struct {
 // fails during it; 0 if that write cannot be torn.
 type Tear func(offset int64, size int) int
 
-// Moment says when the power fails. The zero value means as soon as there are unsynced changes.
+// Moment is the trigger of a power failure. With the zero value, the power fails as soon as there
+// are unsynced changes.
 type Moment struct {
-	Tear Tear // if set, during the first write that it tears
+	Tear Tear // if set, the power fails during the first write for which Tear returns more than 0
 	// Names waits until a name was created, changed or removed, and then for After more calls that
 	// change or sync something. Programs that replace files must make these calls in the right order.
 	Names bool
 	After int
-	// Sync waits for a sync, which then takes that long and never succeeds: the power fails at its
-	// end. Until then the node runs on, so that it may rely on data that is not on the disk.
+	// Sync, if positive, makes the power fail during the next sync, after blocking it for this long.
+	// The node's other threads run meanwhile, which exposes a node that relies on data before its sync
+	// has returned.
 	Sync time.Duration
 	// FileSystem is one of [wire.FileSystems], and decides which names are lost. Empty for ext4.
 	FileSystem string
 }
 
-// cut is a pending power failure.
-type cut struct {
+// powerCut is a power failure that waits for its trigger.
+type powerCut struct {
 	Moment
-	begun   bool          // a name has changed, or a sync has begun
-	reached chan struct{} // closed when the power was cut
+	begun bool          // the name change or sync that the trigger waits for has begun
+	done  chan struct{} // closed when the power was cut
 }
 
 // Disk is a backing directory with a record of its unsynced changes. It outlives its mounts. Its
 // methods may be called concurrently.
 type Disk struct {
-	dir    string
-	faults atomic.Pointer[failing]
-	traps  traps
-	states *Recorder // nil unless states are captured; set before the first mount
+	dir        string
+	faults     atomic.Pointer[activeFaults]
+	failpoints failpoints
+	recorder   *Recorder // nil unless states are captured; set before the first mount
 
 	writes, syncs, errors, delayed, bytes atomic.Uint64
 
-	mu    timedMutex // guards the fields below, and serializes changes of the backing directory
-	undo  undo
-	whole wholeSyncs
-	// dead is closed when a power failure is over; it is nil while the power is on. Calls wait for
-	// it, so that the node, which is killed meanwhile, never sees an error.
-	dead chan struct{}
-	cut  *cut // nil if no power failure is pending
-	torn int
+	mu     timedMutex // guards the fields below, and serializes changes of the backing directory
+	undo   undoLog
+	syncfs syncfsTracker
+	// powerOff is nil while the power is on. During a power failure, calls block until [Disk.Release]
+	// closes it. The node has been killed by then, so it never sees an error.
+	powerOff   chan struct{}
+	pendingCut *powerCut // nil if no power failure is pending
+	// tornBytes is the value of [Lost.Torn] for the current power failure.
+	tornBytes int
 	// fileSystem is the file system of the last power failure.
 	fileSystem string
 }
 
-// failing is the current set of faults. over is closed when it is replaced.
-type failing struct {
+// activeFaults is the current set of faults. replaced is closed when [Disk.Set] installs another
+// set, which wakes delayed syncs.
+type activeFaults struct {
 	Faults
-	over chan struct{}
+	replaced chan struct{}
 }
 
 // Open returns a disk for a directory. It removes the undo files of an earlier disk.
 func Open(dir string) (*Disk, error) {
-	side := filepath.Join(dir, Hidden, "undo")
-	if err := os.RemoveAll(side); err != nil {
+	stashDir := filepath.Join(dir, Hidden, "undo")
+	if err := os.RemoveAll(stashDir); err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(side, 0o755); err != nil {
+	if err := os.MkdirAll(stashDir, 0o755); err != nil {
 		return nil, err
 	}
 	d := At(dir)
-	d.undo.side, d.undo.space = side, backupSpace{dir: side, free: backupMemory}
+	d.undo.stashDir, d.undo.space = stashDir, backupSpace{dir: stashDir, freeMemory: backupMemory}
 	return d, nil
 }
 
-// At returns a disk that must not be changed. It serves to test whether a disk can be mounted.
+// At returns a disk for dir that has no undo directory, and so must not be written to. Use it to
+// test whether a disk can be mounted.
 func At(dir string) *Disk {
-	d := &Disk{dir: dir, undo: undo{names: newNames(), files: map[uint64]*dirty{},
-		reserved: map[uint64]bool{}, changed: map[uint64]bool{}, cache: contentCache{}}}
-	d.undo.released = d.undo.dropIfDeleted
-	d.faults.Store(&failing{over: make(chan struct{})})
+	d := &Disk{dir: dir, undo: undoLog{nameLog: newNameLog(), files: map[uint64]*dirtyFile{},
+		preallocated: map[uint64]bool{}, changed: map[uint64]bool{}, cache: contentCache{}}}
+	d.undo.onRelease = d.undo.dropIfDeleted
+	d.faults.Store(&activeFaults{replaced: make(chan struct{})})
 	return d
 }
 
 // Set replaces the faults. Delayed syncs return at once. A disk that begins to ignore syncs first
 // saves all earlier changes, so that a power failure loses only what follows.
-func (d *Disk) Set(i Faults) {
-	if i.IgnoresSync {
+func (d *Disk) Set(faults Faults) {
+	if faults.IgnoresSync {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		if d.honoursSyncs() {
-			d.undo.syncedAll()
+			d.undo.markAllSynced()
 		}
 	}
-	close(d.faults.Swap(&failing{i, make(chan struct{})}).over)
+	close(d.faults.Swap(&activeFaults{faults, make(chan struct{})}).replaced)
 }
 
-// Ills returns the current faults.
+// Ills returns the active faults, as installed by [Disk.Set].
 func (d *Disk) Ills() Faults { return d.faults.Load().Faults }
 
 // Counts returns the current counts.
 func (d *Disk) Counts() Counts {
 	return Counts{Writes: d.writes.Load(), Syncs: d.syncs.Load(), Errors: d.errors.Load(),
-		Delayed: d.delayed.Load(), Bytes: d.bytes.Load(), Busy: d.mu.used()}
+		Delayed: d.delayed.Load(), Bytes: d.bytes.Load(), Busy: d.mu.busyTime()}
 }
 
 // Fail is [Disk.FailAt] for a [Moment] with only a Tear, which may be nil.
-func (d *Disk) Fail(ctx context.Context, patience time.Duration, tear Tear) error {
-	return d.FailAt(ctx, patience, Moment{Tear: tear})
+func (d *Disk) Fail(ctx context.Context, timeout time.Duration, tear Tear) error {
+	return d.FailAt(ctx, timeout, Moment{Tear: tear})
 }
 
-// FailAt cuts the power at the given moment, or when patience has passed. After that nothing
-// changes any more and every call waits. The caller must then kill the node and call
-// [Disk.Recover].
-func (d *Disk) FailAt(ctx context.Context, patience time.Duration, when Moment) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// FailAt cuts the power when the trigger occurs, or at the latest after timeout. From then on the
+// files do not change, and calls block. The caller must then kill the node, and call [Disk.Release]
+// and [Disk.Recover].
+func (d *Disk) FailAt(ctx context.Context, timeout time.Duration, trigger Moment) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.dead != nil || d.cut != nil {
+	if d.powerOff != nil || d.pendingCut != nil {
 		return fmt.Errorf("the power is off already or about to fail")
 	}
-	c := &cut{Moment: when, reached: make(chan struct{})}
-	d.cut, d.torn, d.fileSystem = c, 0, cmp.Or(when.FileSystem, wire.Ext4)
+	c := &powerCut{Moment: trigger, done: make(chan struct{})}
+	d.pendingCut, d.tornBytes, d.fileSystem = c, 0, cmp.Or(trigger.FileSystem, wire.Ext4)
 	d.applySyncfs(true)
-	d.undo.saveOld()
+	d.undo.commitExpired()
 	unsynced := len(d.undo.files)+len(d.undo.journals[d.fileSystem].dirs) > 0
-	if when.Tear == nil && !when.Names && when.Sync == 0 && unsynced {
-		d.now()
+	if trigger.Tear == nil && !trigger.Names && trigger.Sync == 0 && unsynced {
+		d.cutPower()
 		return nil
 	}
 	d.mu.Unlock()
 	select {
-	case <-c.reached:
+	case <-c.done:
 	case <-ctx.Done():
 	}
 	d.mu.Lock()
-	if d.cut == c {
-		d.now()
+	if d.pendingCut == c {
+		d.cutPower()
 	}
 	return nil
 }
 
-// now cuts the power. The caller holds mu.
-func (d *Disk) now() {
-	close(d.cut.reached)
-	d.cut, d.dead = nil, make(chan struct{})
+// cutPower cuts the power. The caller holds mu.
+func (d *Disk) cutPower() {
+	close(d.pendingCut.done)
+	d.pendingCut, d.powerOff = nil, make(chan struct{})
 }
 
 // Release makes all waiting calls return EIO. Their processes must have been killed: a killed
@@ -200,8 +206,8 @@ func (d *Disk) now() {
 func (d *Disk) Release() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.dead != nil {
-		close(d.dead)
+	if d.powerOff != nil {
+		close(d.powerOff)
 	}
 }
 
@@ -210,41 +216,43 @@ func (d *Disk) Release() {
 func (d *Disk) Recover() (Lost, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	// A call of syncfs does not wait like the others while the power is off. If it came after the
-	// cut, the node may have acknowledged its data until it was killed.
+	// Unlike other calls, syncfs does not block while the power is off. If the node called it after
+	// the power cut, the node may have acknowledged the data before it was killed, so the call must
+	// count.
 	d.applySyncfs(true)
 	lost, err := d.undo.rollBack(cmp.Or(d.fileSystem, wire.Ext4))
-	lost.Torn, d.torn = d.torn, 0
-	d.dead = nil
+	lost.Torn, d.tornBytes = d.tornBytes, 0
+	d.powerOff = nil
 	return lost, err
 }
 
-// lock locks the mutex. If the power is off, it waits for [Disk.Release] and returns EIO instead.
-func (d *Disk) lock() syscall.Errno {
+// lockForChange locks mu, and first records what syncfs and background writeback have made durable.
+// If the power is off, it waits for [Disk.Release] and returns EIO with mu unlocked.
+func (d *Disk) lockForChange() syscall.Errno {
 	d.mu.Lock()
-	e := d.powered()
+	e := d.checkPower()
 	if e == 0 {
 		d.applySyncfs(false)
-		d.undo.saveOld()
+		d.undo.commitExpired()
 	}
 	return e
 }
 
-// powered returns 0 if the power is on. Otherwise it unlocks the mutex, waits for [Disk.Release],
-// and returns EIO.
-func (d *Disk) powered() syscall.Errno {
-	if d.dead == nil {
+// checkPower returns 0 if the power is on. Otherwise it unlocks mu, which the caller holds, waits
+// for [Disk.Release], and returns EIO.
+func (d *Disk) checkPower() syscall.Errno {
+	if d.powerOff == nil {
 		return 0
 	}
-	dead := d.dead
+	powerOff := d.powerOff
 	d.mu.Unlock()
-	<-dead
+	<-powerOff
 	return syscall.EIO
 }
 
-// syncAndFail lets a sync take as long as c says, and then cuts the power. Other syncs wait for
-// that, too. The caller holds mu; syncAndFail unlocks it.
-func (d *Disk) syncAndFail(c *cut) syscall.Errno {
+// cutPowerDuringSync blocks a sync for c.Sync and then cuts the power. Syncs that begin meanwhile
+// block until the same cut. The caller holds mu; cutPowerDuringSync unlocks it.
+func (d *Disk) cutPowerDuringSync(c *powerCut) syscall.Errno {
 	first := !c.begun
 	c.begun = true
 	d.mu.Unlock()
@@ -254,45 +262,46 @@ func (d *Disk) syncAndFail(c *cut) syscall.Errno {
 	}
 	select {
 	case <-end:
-	case <-c.reached:
+	case <-c.done:
 	}
 	d.mu.Lock()
-	if d.cut == c {
-		d.now()
+	if d.pendingCut == c {
+		d.cutPower()
 	}
-	return d.powered()
+	return d.checkPower()
 }
 
-// call is the kind of a call to the disk.
-type call int
+// callKind is the kind of a call to the disk.
+type callKind int
 
 const (
-	changesFile call = iota
-	changesName
-	syncs
+	fileChangeCall callKind = iota
+	nameChangeCall
+	syncCall
 )
 
-// afterCall cuts the power if the call that was just made is the moment for it.
-func (d *Disk) afterCall(what call) {
-	switch c := d.cut; {
+// afterCall cuts the power if the call that just completed triggers the pending power failure. The
+// caller holds mu.
+func (d *Disk) afterCall(kind callKind) {
+	switch c := d.pendingCut; {
 	case c == nil || c.Tear != nil || c.Sync > 0:
 	case !c.Names:
-		if what != syncs {
-			d.now()
+		if kind != syncCall {
+			d.cutPower()
 		}
 	case c.begun:
 		if c.After--; c.After <= 0 {
-			d.now()
+			d.cutPower()
 		}
-	case what == changesName:
+	case kind == nameChangeCall:
 		if c.begun = true; c.After == 0 {
-			d.now()
+			d.cutPower()
 		}
 	}
 }
 
-// fault counts an injected error and returns it.
-func (d *Disk) fault(e syscall.Errno) syscall.Errno {
+// injectError counts an injected error and returns it.
+func (d *Disk) injectError(e syscall.Errno) syscall.Errno {
 	d.errors.Add(1)
 	return e
 }
@@ -301,49 +310,49 @@ func (d *Disk) fault(e syscall.Errno) syscall.Errno {
 func (d *Disk) write(ino uint64, f *os.File, data []byte, offset int64) (int, syscall.Errno) {
 	switch faults := d.Ills(); {
 	case faults.Write:
-		return 0, d.fault(syscall.EIO)
-	case faults.Full && (faults.Copies || !hasRoom(f, offset, offset+int64(len(data)))):
-		return 0, d.fault(syscall.ENOSPC)
+		return 0, d.injectError(syscall.EIO)
+	case faults.Full && (faults.Copies || !isAllocated(f, offset, offset+int64(len(data)))):
+		return 0, d.injectError(syscall.ENOSPC)
 	}
-	if e := d.lock(); e != 0 {
+	if e := d.lockForChange(); e != 0 {
 		return 0, e
 	}
 	file, err := d.beforeWrite(ino, f, offset, len(data))
-	if err == nil && d.cut != nil && d.cut.Tear != nil {
-		if left := d.cut.Tear(offset, len(data)); left > 0 {
-			return 0, d.tearWrite(ino, f, data[:left], offset)
+	if err == nil && d.pendingCut != nil && d.pendingCut.Tear != nil {
+		if prefixLen := d.pendingCut.Tear(offset, len(data)); prefixLen > 0 {
+			return 0, d.tearWrite(ino, f, data[:prefixLen], offset)
 		}
 	}
 	n := 0
 	if err == nil {
 		n, err = f.WriteAt(data, offset)
-		file.bytes += int64(n)
+		file.unsyncedBytes += int64(n)
 		d.bytes.Add(uint64(n))
-		d.afterCall(changesFile)
+		d.afterCall(fileChangeCall)
 	}
 	d.mu.Unlock()
 	return n, errno(err)
 }
 
 // beforeWrite records what is needed to undo a write of n bytes. The caller holds mu.
-func (d *Disk) beforeWrite(ino uint64, f *os.File, offset int64, n int) (*dirty, error) {
+func (d *Disk) beforeWrite(ino uint64, f *os.File, offset int64, n int) (*dirtyFile, error) {
 	end := offset + int64(n)
 	d.writes.Add(1)
-	d.undo.cache.changed(ino, span{offset, end})
-	file, err := d.undo.touch(ino, f)
+	d.undo.cache.invalidate(ino, span{offset, end})
+	file, err := d.undo.markDirty(ino, f)
 	if err == nil {
-		err = file.write(offset, int64(n))
-		if file.grown == 0 && end > file.size {
-			file.grown = d.undo.journals[wire.Ext4].commits + 1
+		err = file.backUpForWrite(offset, int64(n))
+		if file.sizeCommit == 0 && end > file.syncedSize {
+			file.sizeCommit = d.undo.journals[wire.Ext4].commits + 1
 		}
 	}
 	return file, err
 }
 
-// hasRoom reports whether a file already has space on the disk from one offset to another: in a
-// file without holes, or where it has been written. In a file with holes, space that was allocated
-// and never written counts as a hole.
-func hasRoom(f *os.File, from, to int64) bool {
+// isAllocated reports whether the bytes [from, to) of f already have disk space, so that writing
+// them succeeds on a full disk. If the file has holes, space that was preallocated but never
+// written counts as unallocated.
+func isAllocated(f *os.File, from, to int64) bool {
 	var st syscall.Stat_t
 	if syscall.Fstat(int(f.Fd()), &st) == nil && st.Blocks*statBlock >= max(to, st.Size) {
 		return true
@@ -356,33 +365,33 @@ func hasRoom(f *os.File, from, to int64) bool {
 func (d *Disk) tearWrite(ino uint64, f *os.File, data []byte, offset int64) syscall.Errno {
 	n, err := f.WriteAt(data, offset)
 	// Everything written to the file before has reached the disk.
-	err = errors.Join(err, d.undo.synced(ino, false))
-	d.now()
+	err = errors.Join(err, d.undo.markSynced(ino, false))
+	d.cutPower()
 	if err == nil {
-		d.torn = n
+		d.tornBytes = n
 	}
-	return d.powered()
+	return d.checkPower()
 }
 
 // resize first saves the n bytes at the offset from, or everything after from if n is negative.
 // Then it calls do, which truncates the file or allocates space.
 func (d *Disk) resize(ino uint64, f *os.File, from, n int64, do func() error) syscall.Errno {
-	if e := d.lock(); e != 0 {
+	if e := d.lockForChange(); e != 0 {
 		return e
 	}
 	defer d.mu.Unlock()
-	file, err := d.undo.touch(ino, f)
+	file, err := d.undo.markDirty(ino, f)
 	if err == nil {
 		changed := span{from, from + n}
 		if n < 0 {
-			n, changed.to = max(file.size-from, 0), everything.to
+			n, changed.to = max(file.syncedSize-from, 0), wholeFile.to
 		}
-		d.undo.cache.changed(ino, changed)
-		err = file.keep(from, n)
+		d.undo.cache.invalidate(ino, changed)
+		err = file.backUp(from, n)
 	}
 	if err == nil {
 		err = do()
-		d.afterCall(changesFile)
+		d.afterCall(fileChangeCall)
 	}
 	return errno(err)
 }
@@ -393,30 +402,30 @@ func (d *Disk) sync(ctx context.Context, ino uint64, dir, dataOnly bool) syscall
 	d.syncs.Add(1)
 	if faults.SyncDelay > 0 {
 		d.delayed.Add(1)
-		if e := block(ctx, faults.over, time.After(faults.SyncDelay)); e != 0 {
+		if e := blockCall(ctx, faults.replaced, time.After(faults.SyncDelay)); e != 0 {
 			return e
 		}
 	}
-	if e := d.lock(); e != 0 {
+	if e := d.lockForChange(); e != 0 {
 		return e
 	}
-	if c := d.cut; c != nil && c.Sync > 0 {
-		return d.syncAndFail(c)
+	if c := d.pendingCut; c != nil && c.Sync > 0 {
+		return d.cutPowerDuringSync(c)
 	}
 	defer d.mu.Unlock()
-	defer d.afterCall(syncs)
+	defer d.afterCall(syncCall)
 	switch {
 	case faults.Sync && dir:
-		return d.fault(syscall.EIO)
+		return d.injectError(syscall.EIO)
 	case faults.Sync:
-		if had, err := d.undo.failed(ino, faults.Reverts); had || err != nil {
-			return d.fault(syscall.EIO)
+		if hadChanges, err := d.undo.markSyncFailed(ino, faults.Reverts); hadChanges || err != nil {
+			return d.injectError(syscall.EIO)
 		}
-	case d.undo.all, faults.IgnoresSync:
+	case d.undo.keepAll, faults.IgnoresSync:
 	case dir:
-		d.undo.names.synced(ino, syncing{dir: true})
+		d.undo.nameLog.markSynced(ino, syncInfo{dir: true})
 	default:
-		return errno(d.undo.synced(ino, dataOnly))
+		return errno(d.undo.markSynced(ino, dataOnly))
 	}
 	return 0
 }

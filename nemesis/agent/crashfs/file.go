@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// file is an open file. It does not embed the loopback file of go-fuse, whose other methods would
-// bypass the disk, above all by passing the file descriptor to the kernel.
+// file is an open file. It does not embed go-fuse's loopback file, because the inherited methods
+// would bypass [Disk]; in particular, passthrough would hand the backing descriptor to the kernel.
 type file struct {
 	disk  *Disk
 	f     *os.File
@@ -63,7 +63,7 @@ func (d *Disk) newFile(f *os.File, flags uint32) *file {
 
 func (h *file) Read(_ context.Context, buf []byte, offset int64) (fuse.ReadResult, syscall.Errno) {
 	if h.disk.Ills().Read {
-		return nil, h.disk.fault(syscall.EIO)
+		return nil, h.disk.injectError(syscall.EIO)
 	}
 	return fuse.ReadResultFd(h.f.Fd(), offset, len(buf)), 0
 }
@@ -75,7 +75,7 @@ func (h *file) Write(ctx context.Context, data []byte, offset int64) (uint32, sy
 		}
 	}
 	n, e := h.disk.write(h.ino, h.f, data, offset)
-	if e == 0 && h.flags&syscall.O_DSYNC != 0 { // O_SYNC is that and one bit more
+	if e == 0 && h.flags&syscall.O_DSYNC != 0 { // O_SYNC includes the O_DSYNC bit
 		e = h.disk.sync(ctx, h.ino, false, h.flags&syscall.O_SYNC != syscall.O_SYNC)
 	}
 	return uint32(n), e
@@ -85,12 +85,12 @@ func (h *file) Fsync(ctx context.Context, flags uint32) syscall.Errno {
 	return h.disk.sync(ctx, h.ino, false, flags&fsyncData != 0)
 }
 
-// Flush is called when a program closes the file. That does not sync it. After a power failure,
-// which ends the program, it changes nothing.
+// Flush is called when a program closes the file. It does not sync the file, but may start its
+// writeback. While the power is off it does nothing, because the close comes from killing the node.
 func (h *file) Flush(context.Context) syscall.Errno {
 	h.disk.mu.Lock()
 	defer h.disk.mu.Unlock()
-	if h.disk.dead == nil {
+	if h.disk.powerOff == nil {
 		h.disk.undo.close(h.ino)
 	}
 	return 0
@@ -126,9 +126,10 @@ func (h *file) truncate(size int64) syscall.Errno {
 
 func (h *file) Allocate(_ context.Context, offset, size uint64, mode uint32) syscall.Errno {
 	if h.disk.Ills().Full {
-		return h.disk.fault(syscall.ENOSPC)
+		return h.disk.injectError(syscall.ENOSPC)
 	}
-	var n int64 // preallocation changes no contents
+	// n is the number of bytes whose contents change. It is 0 for plain preallocation.
+	var n int64
 	switch {
 	case mode&(unix.FALLOC_FL_COLLAPSE_RANGE|unix.FALLOC_FL_INSERT_RANGE) != 0:
 		n = -1 // everything after offset moves
@@ -136,7 +137,7 @@ func (h *file) Allocate(_ context.Context, offset, size uint64, mode uint32) sys
 		n = int64(size)
 	}
 	return h.disk.resize(h.ino, h.f, int64(offset), n, func() error {
-		h.disk.undo.reserved[h.ino] = true
+		h.disk.undo.preallocated[h.ino] = true
 		return unix.Fallocate(int(h.f.Fd()), mode, int64(offset), int64(size))
 	})
 }

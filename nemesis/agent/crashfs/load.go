@@ -12,28 +12,31 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Load implements [crashstate.OpLoad]. The node must not run.
+// Load implements [crashstate.OpLoad]: it replaces the disk's files with the crash state that
+// source selects. The node must not be running.
 func (r *Recorder) Load(source crashstate.Source) (loaded crashstate.Loaded, err error) {
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()
-	r.alone, r.origin, r.events, r.recent, r.shape = true, nil, nil, nil, ""
-	var c *captured
+	r.runEnded, r.recoveringFrom = true, nil
+	r.marks, r.recentPoints, r.shape = nil, nil, ""
+	var c *capturedState
 	switch source {
 	case crashstate.Next:
 		c, loaded.Keys = r.takeNext()
 	case crashstate.AsItIs:
-		// No run depends on the time now, and the bytes replace those of the previous call.
-		kept := r.kept
-		r.current, r.failure = r.captureAtMost(&moment{}, "", everything.to, kept+maxKeptBytes)
-		r.kept, c = kept, r.current
+		// The run is over, so this capture may read without limit. It replaces the previous capture of
+		// its kind, so its bytes do not count against the memory limit.
+		kept := r.keptBytes
+		r.current, r.captureErr = r.captureAtMost(&crashPoint{}, "", wholeFile.to, kept+maxKeptBytes)
+		r.keptBytes, c = kept, r.current
 	case crashstate.Empty:
 		c = r.initial
 	default:
-		c = r.named(source)
+		c = r.stateFor(source)
 	}
 	if c == nil {
-		if r.failure != nil {
-			loaded.Why = r.failure.Error()
+		if r.captureErr != nil {
+			loaded.Why = r.captureErr.Error()
 		}
 		return loaded, nil
 	}
@@ -43,9 +46,9 @@ func (r *Recorder) Load(source crashstate.Source) (loaded crashstate.Loaded, err
 	return loaded, r.disk.overwrite(c.files)
 }
 
-// takeNext makes the best state the current state, and returns it with its keys; nil if there is
-// none.
-func (r *Recorder) takeNext() (*captured, []crashstate.Key) {
+// takeNext makes the chooser's highest-ranked state the current state, and returns it with its
+// keys. It returns nil if no state is left.
+func (r *Recorder) takeNext() (*capturedState, []crashstate.Key) {
 	for {
 		c, x, ok := r.chooser.Take()
 		if !ok {
@@ -55,32 +58,33 @@ func (r *Recorder) takeNext() (*captured, []crashstate.Key) {
 			continue
 		}
 		if r.current = c; c.Earlier == nil && !r.imported {
-			r.origin = c
+			r.recoveringFrom = c
 		}
 		return c, []crashstate.Key{x.Coarse, x.Fine}
 	}
 }
 
-// named returns the baseline or the current state, or nil if there is none.
-func (r *Recorder) named(source crashstate.Source) *captured {
-	return map[crashstate.Source]*captured{
+// stateFor returns the baseline or the current state, or nil if there is none.
+func (r *Recorder) stateFor(source crashstate.Source) *capturedState {
+	return map[crashstate.Source]*capturedState{
 		crashstate.Baseline: r.baseline, crashstate.Current: r.current}[source]
 }
 
-// overwrite replaces all files for good, and counts the new files as synced. The caller holds mu.
+// overwrite replaces all files irreversibly, and counts the new files as synced. The caller holds
+// mu.
 func (d *Disk) overwrite(files []entry) error {
-	if d.undo.all || d.dead != nil {
+	if d.undo.keepAll || d.powerOff != nil {
 		return wire.Errorf(wire.Unable, "a fault on the node's disk was not healed")
 	}
 	old, err := os.ReadDir(d.dir)
-	err = errors.Join(err, d.undo.forget())
+	err = errors.Join(err, d.undo.checkpoint())
 	for _, e := range old {
 		if e.Name() != Hidden {
 			err = errors.Join(err, os.RemoveAll(filepath.Join(d.dir, e.Name())))
 		}
 	}
 	clear(d.undo.cache)
-	clear(d.undo.reserved)
+	clear(d.undo.preallocated)
 	for _, e := range files {
 		if err == nil {
 			err = e.addTo(d.dir)
@@ -95,7 +99,7 @@ func (d *Disk) overwrite(files []entry) error {
 // Export implements [crashstate.OpExport].
 func (r *Recorder) Export(source crashstate.Source) ([]byte, error) {
 	r.disk.mu.Lock()
-	c := r.named(source)
+	c := r.stateFor(source)
 	r.disk.mu.Unlock()
 	if c == nil {
 		return nil, wire.Errorf(wire.Refused, "there is no crash state %q", source)
@@ -115,10 +119,10 @@ func (r *Recorder) Import(saved crashstate.Import) error {
 	}
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()
-	r.baseline, r.imported = &captured{files: baseline}, true
-	r.chooser = crashstate.NewChooser[*captured](nil, 0)
-	r.chooser.Offer(crashstate.Candidate{}, func() (*captured, bool) {
-		return &captured{State: saved.State, files: files}, true
+	r.baseline, r.imported = &capturedState{files: baseline}, true
+	r.chooser = crashstate.NewChooser[*capturedState](nil, 0)
+	r.chooser.Offer(crashstate.Candidate{}, func() (*capturedState, bool) {
+		return &capturedState{State: saved.State, files: files}, true
 	})
 	return nil
 }

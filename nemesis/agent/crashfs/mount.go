@@ -29,7 +29,7 @@ type Detached struct {
 // to clean up if that is never called. The kernel caches what it sees through a mount: after any
 // other change of the backing directory, such as [Disk.Recover], use a new mount.
 func (d *Disk) Mount() (*Detached, error) {
-	if r := d.states; r != nil {
+	if r := d.recorder; r != nil {
 		r.firstMount.Do(r.captureInitial)
 	}
 	top, err := d.newRoot()
@@ -40,17 +40,17 @@ func (d *Disk) Mount() (*Detached, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", Device, err)
 	}
-	fd, err := detached(dev)
+	fd, err := newDetachedMount(dev)
 	if err != nil {
 		_ = unix.Close(dev)
 		return nil, err
 	}
 	// A FUSE request costs far more than the same system call on a plain disk, so the kernel may cache
 	// entries and attributes. Only a failed sync changes files without the kernel's knowledge; see
-	// [node.Fsync].
-	keep := time.Hour
-	raw := fs.NewNodeFS(top, &fs.Options{NullPermissions: true, EntryTimeout: &keep,
-		AttrTimeout: &keep, NegativeTimeout: &keep})
+	// [fuseNode.Fsync].
+	cacheTime := time.Hour
+	raw := fs.NewNodeFS(top, &fs.Options{NullPermissions: true, EntryTimeout: &cacheTime,
+		AttrTimeout: &cacheTime, NegativeTimeout: &cacheTime})
 	server, err := fuse.NewServer(raw, "/dev/fd/"+strconv.Itoa(dev),
 		&fuse.MountOptions{MaxWrite: 1 << 20, DisableXAttrs: true, ExplicitDataCacheControl: true})
 	if err != nil {
@@ -61,8 +61,8 @@ func (d *Disk) Mount() (*Detached, error) {
 	return &Detached{fd: fd}, nil
 }
 
-// detached creates a mount that is not attached to any path.
-func detached(dev int) (int, error) {
+// newDetachedMount creates a mount that is not attached to any path.
+func newDetachedMount(dev int) (int, error) {
 	ctx, err := unix.Fsopen("fuse", unix.FSOPEN_CLOEXEC)
 	if err != nil {
 		return -1, fmt.Errorf("fsopen: %w", err)
@@ -111,7 +111,8 @@ func (m *Detached) attach(pid int, path string) error {
 	return nil
 }
 
-// Close closes the mount. If it is attached, it exists as long as its mount namespace.
+// Close releases the mount's descriptor. An attached mount lives on until it is unmounted or its
+// mount namespace ends.
 func (m *Detached) Close() error {
 	var err error
 	m.once.Do(func() { err = unix.Close(m.fd) })

@@ -17,7 +17,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// names holds what is needed to return the names of files to their synced state.
+// nameLog is the undo log for names, that is, directory entries. It can return them to their synced
+// state.
 //
 // File systems differ in which names a sync makes durable. There is a journal for each kind, and a
 // crash undoes what the journal of the chosen kind has recorded. TestRealFileSystems compares them
@@ -25,39 +26,42 @@ import (
 //
 //  1. A journal holds, for each directory, the names that refer to another inode than on the disk.
 //     All other names are unchanged.
-//  2. The inode that such a name referred to is kept: under another name, or in side, with its
+//  2. The inode that such a name referred to is kept: under another name, or in stashDir, with its
 //     number as the name. So its number cannot be reused.
-type names struct {
-	side     string
-	journals map[string]*journal // by file system
-	clock    func() time.Time
-	released func(ino uint64) // called when an inode is no longer kept
+type nameLog struct {
+	// stashDir is a hidden directory for inodes that a crash may have to bring back.
+	stashDir  string
+	journals  map[string]*journal // by file system
+	clock     func() time.Time
+	onRelease func(ino uint64) // called when an inode is no longer kept
 }
 
 // journal holds the changes of names that a crash undoes on one kind of file system.
 type journal struct {
-	// save records what a sync of an inode makes durable.
-	save func(j *journal, ino uint64, s syncing)
-	// interval is how long the file system keeps a change of a name in memory at the most.
-	interval time.Duration
-	dirs     map[uint64]*directoryChanges // by inode
-	since    time.Time                    // the first change in dirs
-	// before and now count the changes in dirs by their inodes, so that no call has to read them all.
-	before, now counts
-	// freed lists the inodes that a change no longer needs; see [names.release].
+	// onSync removes the changes that a sync of the inode makes durable on this file system.
+	onSync func(j *journal, ino uint64, s syncInfo)
+	// commitInterval is the time after which the file system makes a change durable without a sync.
+	commitInterval time.Duration
+	dirs           map[uint64]*directoryChanges // by inode
+	dirtySince     time.Time                    // when dirs last became non-empty
+	// oldRefs and newRefs count how often each inode is the oldIno or the newIno of a change in dirs.
+	// They spare lookups a scan of all changes.
+	oldRefs, newRefs refCounts
+	// freed lists the old inodes of removed changes. [nameLog.release] deletes them from the stash.
 	freed []uint64
 	// commits counts how often a sync made all names durable. Only ext4 needs it.
 	commits int
-	// synced says when an inode was last written by a sync, and moved has the inodes that were renamed
-	// soon after. Only Btrfs needs them.
-	synced map[uint64]time.Time
-	moved  map[uint64]bool
+	// lastSync is when a sync last wrote each inode. renamedAfterSync has the inodes that were renamed
+	// within commitInterval after a sync of themselves or their directory. Only Btrfs needs these
+	// fields.
+	lastSync         map[uint64]time.Time
+	renamedAfterSync map[uint64]bool
 }
 
-// counts counts inodes. It has no entries that are zero.
-type counts map[uint64]int
+// refCounts counts references to inodes. Entries that drop to zero are deleted.
+type refCounts map[uint64]int
 
-func (c counts) add(ino uint64, n int) {
+func (c refCounts) add(ino uint64, n int) {
 	if c[ino] += n; c[ino] == 0 {
 		delete(c, ino)
 	}
@@ -71,139 +75,141 @@ const (
 	dirtyInterval = 30 * time.Second // contents; vm.dirty_expire_centisecs
 )
 
-// syncing describes a successful sync of a file or a directory.
-type syncing struct {
+// syncInfo describes a successful sync of a file or a directory.
+type syncInfo struct {
 	dir      bool
 	dataOnly bool // fdatasync
 	changed  bool // contents or attributes have changed since the last sync
-	resized  bool // so has the size, or the space on the disk
+	resized  bool // the size or the allocated space has changed too
 	at       time.Time
 }
 
-func newNames() names {
-	return names{clock: time.Now, journals: map[string]*journal{
+func newNameLog() nameLog {
+	return nameLog{clock: time.Now, journals: map[string]*journal{
 		// ext4 and XFS write their journals in order. So a sync makes all names durable if it has to
 		// write the journal at all.
-		wire.Ext4: newJournal(ext4Interval, func(j *journal, ino uint64, s syncing) {
+		wire.Ext4: newJournal(ext4Interval, func(j *journal, ino uint64, s syncInfo) {
 			if s.dir || s.resized || !s.dataOnly && (s.changed || j.involves(ino)) {
 				j.commits++
-				j.saveAll()
+				j.commitAll()
 			}
 		}),
-		wire.XFS: newJournal(xfsInterval, func(j *journal, ino uint64, s syncing) {
+		wire.XFS: newJournal(xfsInterval, func(j *journal, ino uint64, s syncInfo) {
 			if s.resized || j.involves(ino) || !s.dataOnly && s.changed {
-				j.saveAll()
+				j.commitAll()
 			}
 		}),
 		// Btrfs writes only what belongs to the synced file or directory, and the new names of files that
 		// it has written before, or whose directory it has written.
-		wire.Btrfs: newJournal(btrfsInterval, (*journal).saveRelated),
+		wire.Btrfs: newJournal(btrfsInterval, (*journal).commitRelated),
 	}}
 }
 
-func newJournal(interval time.Duration, save func(*journal, uint64, syncing)) *journal {
-	return &journal{save: save, interval: interval, dirs: map[uint64]*directoryChanges{},
-		before: counts{}, now: counts{}, synced: map[uint64]time.Time{}, moved: map[uint64]bool{}}
+func newJournal(interval time.Duration, onSync func(*journal, uint64, syncInfo)) *journal {
+	return &journal{onSync: onSync, commitInterval: interval, dirs: map[uint64]*directoryChanges{},
+		oldRefs: refCounts{}, newRefs: refCounts{},
+		lastSync: map[uint64]time.Time{}, renamedAfterSync: map[uint64]bool{}}
 }
 
 // directoryChanges holds the changed names of one directory, which may itself have been renamed or
 // removed.
 type directoryChanges struct {
 	dir     *os.File
-	by      map[string]*change
-	removed bool // the directory itself
+	byName  map[string]*nameChange
+	removed bool // the directory itself has been removed
 }
 
-// change is an unsynced change of a name.
-type change struct {
-	before, now uint64 // inodes; 0 for nothing
+// nameChange is an unsynced change of a name.
+type nameChange struct {
+	oldIno, newIno uint64 // the name's durable and current inodes; 0 if the name does not exist
 }
 
-// aside returns the path under which an inode is kept after it has lost its name.
-func (n *names) aside(ino uint64) string {
-	return filepath.Join(n.side, strconv.FormatUint(ino, 10))
+// stashPath returns the path under which an inode is kept after it has lost its name.
+func (n *nameLog) stashPath(ino uint64) string {
+	return filepath.Join(n.stashDir, strconv.FormatUint(ino, 10))
 }
 
-// keep links a file into side, so that it still exists after path is removed or replaced.
-func (n *names) keep(path string, ino uint64) error {
-	err := os.Link(path, n.aside(ino))
+// stash links a file into stashDir, so that it still exists after path is removed or replaced.
+func (n *nameLog) stash(path string, ino uint64) error {
+	err := os.Link(path, n.stashPath(ino))
 	if errors.Is(err, os.ErrExist) {
 		return nil
 	}
 	return err
 }
 
-// release deletes the kept inodes in inos and the inodes that the journals have freed, unless a
-// change of a name may still have to be undone with them.
-func (n *names) release(inos ...uint64) {
+// release deletes inodes from the stash unless a journal still needs them to undo a change. It
+// considers inos and the inodes that the journals have freed.
+func (n *nameLog) release(inos ...uint64) {
 	for _, j := range n.journals {
 		inos, j.freed = append(inos, j.freed...), nil
 	}
 	slices.Sort(inos)
 	for _, ino := range slices.Compact(inos) {
-		wanted := ino == 0
+		needed := ino == 0
 		for _, j := range n.journals {
-			wanted = wanted || j.before[ino] > 0
+			needed = needed || j.oldRefs[ino] > 0
 		}
-		if !wanted {
-			_ = os.RemoveAll(n.aside(ino)) // the directory is hidden, and emptied later in any case
-			n.released(ino)
+		if !needed {
+			_ = os.RemoveAll(n.stashPath(ino)) // the directory is hidden, and emptied later in any case
+			n.onRelease(ino)
 		}
 	}
 }
 
-// set records that name, in the directory dir, referred to the inode was and now refers to now.
-func (n *names) set(dir, name string, was, now uint64) error {
+// recordChange records in every journal that the entry name of dir has changed from oldIno to
+// newIno.
+func (n *nameLog) recordChange(dir, name string, oldIno, newIno uint64) error {
 	ino := inodeOf(dir)
 	for _, j := range n.journals {
 		if len(j.dirs) == 0 {
-			j.since = n.clock()
+			j.dirtySince = n.clock()
 		}
-		if err := j.set(ino, dir, name, was, now); err != nil {
+		if err := j.recordChange(ino, dir, name, oldIno, newIno); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (j *journal) set(ino uint64, dir, name string, was, now uint64) error {
+func (j *journal) recordChange(ino uint64, dir, name string, oldIno, newIno uint64) error {
 	d := j.dirs[ino]
 	if d == nil {
 		fd, err := unix.Open(dir, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 		if err != nil {
 			return err
 		}
-		d = &directoryChanges{dir: os.NewFile(uintptr(fd), dir), by: map[string]*change{}}
+		d = &directoryChanges{dir: os.NewFile(uintptr(fd), dir), byName: map[string]*nameChange{}}
 		j.dirs[ino] = d
 	}
-	c := d.by[name]
+	c := d.byName[name]
 	if c == nil {
-		c = &change{before: was}
-		d.by[name] = c
-		j.count(c, 1)
+		c = &nameChange{oldIno: oldIno}
+		d.byName[name] = c
+		j.adjustRefs(c, 1)
 	}
-	j.now.add(c.now, -1)
-	j.now.add(now, 1)
-	if c.now = now; c.now == c.before {
+	j.newRefs.add(c.newIno, -1)
+	j.newRefs.add(newIno, 1)
+	if c.newIno = newIno; c.newIno == c.oldIno {
 		j.forget(ino, name)
 	}
 	return nil
 }
 
-// count counts a change that is added to the journal (n is 1) or removed from it (-1).
-func (j *journal) count(c *change, n int) {
-	j.before.add(c.before, n)
-	j.now.add(c.now, n)
-	if n < 0 && c.before != 0 {
-		j.freed = append(j.freed, c.before)
+// adjustRefs counts a change that is added to the journal (n is 1) or removed from it (-1).
+func (j *journal) adjustRefs(c *nameChange, n int) {
+	j.oldRefs.add(c.oldIno, n)
+	j.newRefs.add(c.newIno, n)
+	if n < 0 && c.oldIno != 0 {
+		j.freed = append(j.freed, c.oldIno)
 	}
 }
 
 // forget removes the change of a name in the directory with the inode ino.
 func (j *journal) forget(ino uint64, name string) {
 	d := j.dirs[ino]
-	j.count(d.by[name], -1)
-	if delete(d.by, name); len(d.by) == 0 {
+	j.adjustRefs(d.byName[name], -1)
+	if delete(d.byName, name); len(d.byName) == 0 {
 		_ = d.dir.Close()
 		delete(j.dirs, ino)
 	}
@@ -211,60 +217,60 @@ func (j *journal) forget(ino uint64, name string) {
 
 // involves reports whether a name in the directory ino, or a name of the file ino, has changed.
 func (j *journal) involves(ino uint64) bool {
-	return j.dirs[ino] != nil || j.before[ino] > 0 || j.now[ino] > 0
+	return j.dirs[ino] != nil || j.oldRefs[ino] > 0 || j.newRefs[ino] > 0
 }
 
-// saveAll records that all names are durable.
-func (j *journal) saveAll() {
+// commitAll records that all names are durable.
+func (j *journal) commitAll() {
 	for ino, d := range j.dirs {
-		for name := range d.by {
+		for name := range d.byName {
 			j.forget(ino, name)
 		}
 	}
-	clear(j.synced)
-	clear(j.moved)
+	clear(j.lastSync)
+	clear(j.renamedAfterSync)
 }
 
-// saveOld records the names that the file systems write although nobody asks for it.
-func (n *names) saveOld() {
+// commitExpired simulates the periodic commits, which make names durable without a sync.
+func (n *nameLog) commitExpired() {
 	now := n.clock()
 	for _, j := range n.journals {
-		if len(j.dirs) > 0 && now.Sub(j.since) >= j.interval {
-			j.saveAll()
+		if len(j.dirs) > 0 && now.Sub(j.dirtySince) >= j.commitInterval {
+			j.commitAll()
 		}
 	}
 	n.release()
 }
 
-// renamed records that a file or directory, which was in dir, has another name.
-func (j *journal) renamed(dir, ino uint64, now time.Time) {
-	if now.Sub(j.synced[dir]) < j.interval || now.Sub(j.synced[ino]) < j.interval {
-		j.moved[ino] = true
+// recordRename records that a file or directory, which was in dir, has another name.
+func (j *journal) recordRename(dir, ino uint64, now time.Time) {
+	if now.Sub(j.lastSync[dir]) < j.commitInterval || now.Sub(j.lastSync[ino]) < j.commitInterval {
+		j.renamedAfterSync[ino] = true
 	}
 }
 
-// saveRelated records that the names of a file, or the names in a directory, are durable, and with
-// them everything that they depend on: a new directory around them, the new name of a file that was
-// replaced, and that a removed directory was emptied. The names of the files that were moved are
-// durable, too.
-func (j *journal) saveRelated(ino uint64, s syncing) {
+// commitRelated simulates a sync on Btrfs. It makes durable the names of the synced file, or the
+// names in the synced directory, and the names of the inodes in renamedAfterSync. It then
+// repeatedly adds the changes that these depend on: the creation of a parent directory, the new
+// name of a replaced file, and the emptying of a removed directory.
+func (j *journal) commitRelated(ino uint64, s syncInfo) {
 	if !s.dir && !s.changed && !j.involves(ino) {
 		return // nothing is written
 	}
-	j.synced[ino] = s.at
-	if len(j.moved) == 0 && !j.involves(ino) {
+	j.lastSync[ino] = s.at
+	if len(j.renamedAfterSync) == 0 && !j.involves(ino) {
 		return
 	}
-	with := maps.Clone(j.moved)
-	with[ino] = true
-	clear(j.moved)
+	related := maps.Clone(j.renamedAfterSync)
+	related[ino] = true
+	clear(j.renamedAfterSync)
 	for grown := true; grown; {
 		grown = false
 		for dir, d := range j.dirs {
-			for name, c := range d.by {
-				if dir == ino || d.removed && with[dir] || with[c.before] || with[c.now] {
-					for _, other := range []uint64{dir, c.before, c.now} {
-						with[other] = other != 0
+			for name, c := range d.byName {
+				if dir == ino || d.removed && related[dir] || related[c.oldIno] || related[c.newIno] {
+					for _, other := range []uint64{dir, c.oldIno, c.newIno} {
+						related[other] = other != 0
 					}
 					j.forget(dir, name)
 					grown = true
@@ -274,52 +280,52 @@ func (j *journal) saveRelated(ino uint64, s syncing) {
 	}
 }
 
-// has reports whether an inode has an unsynced name.
-func (n *names) has(ino uint64) bool { return n.journals[wire.Ext4].now[ino] > 0 }
+// hasUnsyncedName reports whether an inode has an unsynced name.
+func (n *nameLog) hasUnsyncedName(ino uint64) bool { return n.journals[wire.Ext4].newRefs[ino] > 0 }
 
-// synced records which names a sync has made durable.
-func (n *names) synced(ino uint64, s syncing) {
+// markSynced records which names a sync has made durable.
+func (n *nameLog) markSynced(ino uint64, s syncInfo) {
 	s.at = n.clock()
 	for _, j := range n.journals {
-		j.save(j, ino, s)
+		j.onSync(j, ino, s)
 	}
 	n.release()
 }
 
-// made records that name was just created.
-func (n *names) made(dir, name string) error {
-	return n.set(dir, name, 0, inodeOf(filepath.Join(dir, name)))
+// recordCreate records that name was just created.
+func (n *nameLog) recordCreate(dir, name string) error {
+	return n.recordChange(dir, name, 0, inodeOf(filepath.Join(dir, name)))
 }
 
 // unlink removes the name of a file that is not a directory.
-func (n *names) unlink(dir, name string) error {
+func (n *nameLog) unlink(dir, name string) error {
 	path := filepath.Join(dir, name)
 	ino := inodeOf(path)
 	if ino == 0 {
 		return syscall.ENOENT
 	}
 	defer n.release(ino)
-	if err := n.keep(path, ino); err != nil {
+	if err := n.stash(path, ino); err != nil {
 		return err
 	}
 	if err := syscall.Unlink(path); err != nil {
 		return err
 	}
-	return n.set(dir, name, ino, 0)
+	return n.recordChange(dir, name, ino, 0)
 }
 
 // rmdir removes an empty directory.
-func (n *names) rmdir(dir, name string) error {
+func (n *nameLog) rmdir(dir, name string) error {
 	ino := inodeOf(filepath.Join(dir, name))
-	if err := n.moveAside(filepath.Join(dir, name), ino); err != nil {
+	if err := n.stashEmptyDir(filepath.Join(dir, name), ino); err != nil {
 		return err
 	}
 	defer n.release(ino)
-	return n.set(dir, name, ino, 0)
+	return n.recordChange(dir, name, ino, 0)
 }
 
-// moveAside moves an empty directory into side.
-func (n *names) moveAside(path string, ino uint64) error {
+// stashEmptyDir moves an empty directory into stashDir.
+func (n *nameLog) stashEmptyDir(path string, ino uint64) error {
 	entries, err := os.ReadDir(path)
 	if err != nil {
 		return err
@@ -332,61 +338,62 @@ func (n *names) moveAside(path string, ino uint64) error {
 			d.removed = true
 		}
 	}
-	return syscall.Rename(path, n.aside(ino))
+	return syscall.Rename(path, n.stashPath(ino))
 }
 
 // rename renames a file or a directory, and keeps the inode that it replaces.
-func (n *names) rename(fromDir, from, toDir, to string) error {
-	p1, p2 := filepath.Join(fromDir, from), filepath.Join(toDir, to)
-	st, err := os.Lstat(p1)
+func (n *nameLog) rename(fromDir, from, toDir, to string) error {
+	fromPath, toPath := filepath.Join(fromDir, from), filepath.Join(toDir, to)
+	st, err := os.Lstat(fromPath)
 	if err != nil {
 		return err
 	}
-	ino, replaced := inodeOf(p1), inodeOf(p2)
+	ino, replaced := inodeOf(fromPath), inodeOf(toPath)
 	defer n.release(ino, replaced)
 	switch {
 	case !st.IsDir():
-		err = n.keep(p1, ino)
+		err = n.stash(fromPath, ino)
 		if err == nil && replaced != 0 {
-			err = n.keep(p2, replaced)
+			err = n.stash(toPath, replaced)
 		}
 	case replaced != 0:
-		err = n.moveAside(p2, replaced)
+		err = n.stashEmptyDir(toPath, replaced)
 	}
 	if err != nil {
 		return err
 	}
-	if err := syscall.Rename(p1, p2); err != nil {
+	if err := syscall.Rename(fromPath, toPath); err != nil {
 		if st.IsDir() && replaced != 0 {
-			err = errors.Join(err, syscall.Rename(n.aside(replaced), p2))
+			err = errors.Join(err, syscall.Rename(n.stashPath(replaced), toPath))
 		}
 		return err
 	}
 	dir := inodeOf(fromDir)
 	for _, j := range n.journals {
-		j.renamed(dir, ino, n.clock())
+		j.recordRename(dir, ino, n.clock())
 	}
-	return errors.Join(n.set(fromDir, from, ino, 0), n.set(toDir, to, replaced, ino))
+	return errors.Join(n.recordChange(fromDir, from, ino, 0), n.recordChange(toDir, to, replaced, ino))
 }
 
 // rollBack undoes all changes of names that are lost on the given file system, and returns how many
 // there were.
-func (n *names) rollBack(fileSystem string) (changed int, err error) {
+func (n *nameLog) rollBack(fileSystem string) (changed int, err error) {
 	var errs []error
-	each := func(do func(fd int, name string, c *change) error) {
+	each := func(do func(fd int, name string, c *nameChange) error) {
 		for _, d := range n.journals[fileSystem].dirs {
-			for name, c := range d.by {
+			for name, c := range d.byName {
 				errs = append(errs, do(int(d.dir.Fd()), name, c))
 			}
 		}
 	}
-	// Move everything aside first: a name may have to refer to the inode of another changed name.
-	each(func(fd int, name string, c *change) error {
+	// Stash all current inodes first, because one name's current inode may be another name's old
+	// inode.
+	each(func(fd int, name string, c *nameChange) error {
 		changed++
-		if c.now == 0 {
+		if c.newIno == 0 {
 			return nil
 		}
-		if err := unix.Renameat(fd, name, unix.AT_FDCWD, n.aside(c.now)); err != nil {
+		if err := unix.Renameat(fd, name, unix.AT_FDCWD, n.stashPath(c.newIno)); err != nil {
 			return err
 		}
 		// If the inode was already kept there, rename does nothing and leaves both names.
@@ -395,13 +402,13 @@ func (n *names) rollBack(fileSystem string) (changed int, err error) {
 		}
 		return nil
 	})
-	each(func(fd int, name string, c *change) error {
-		if c.before == 0 {
+	each(func(fd int, name string, c *nameChange) error {
+		if c.oldIno == 0 {
 			return nil
 		}
-		err := unix.Linkat(unix.AT_FDCWD, n.aside(c.before), fd, name, 0)
+		err := unix.Linkat(unix.AT_FDCWD, n.stashPath(c.oldIno), fd, name, 0)
 		if errors.Is(err, unix.EPERM) { // directories cannot be linked
-			err = unix.Renameat(unix.AT_FDCWD, n.aside(c.before), fd, name)
+			err = unix.Renameat(unix.AT_FDCWD, n.stashPath(c.oldIno), fd, name)
 		}
 		return err
 	})

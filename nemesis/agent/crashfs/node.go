@@ -16,16 +16,17 @@ import (
 	"github.com/raftcheck/raftcheck/internal/faultinfo/failpoint"
 )
 
-// node is a file or a directory. Calls that it does not implement go to the backing directory.
-type node struct {
+// fuseNode is a file or a directory of a mount. Calls that it does not implement go to the backing
+// directory.
+type fuseNode struct {
 	fs.LoopbackNode
 	disk *Disk
-	// latest saves computing the same pattern for each write.
-	latest atomic.Pointer[patternOf]
+	// lastPattern caches the result of patternOf, which each write needs.
+	lastPattern atomic.Pointer[pathPattern]
 }
 
-// patternOf is a path and its [failpoint.Pattern].
-type patternOf struct{ path, pattern string }
+// pathPattern is a path and its [failpoint.Pattern].
+type pathPattern struct{ path, pattern string }
 
 func (d *Disk) newRoot() (fs.InodeEmbedder, error) {
 	var st syscall.Stat_t
@@ -35,84 +36,88 @@ func (d *Disk) newRoot() (fs.InodeEmbedder, error) {
 	root := &fs.LoopbackRoot{Path: d.dir, Dev: st.Dev}
 	//nolint:staticcheck // NodeWrapChilder wraps finished nodes, which have no disk
 	root.NewNode = func(*fs.LoopbackRoot, *fs.Inode, string, *syscall.Stat_t) fs.InodeEmbedder {
-		return &node{LoopbackNode: fs.LoopbackNode{RootData: root}, disk: d}
+		return &fuseNode{LoopbackNode: fs.LoopbackNode{RootData: root}, disk: d}
 	}
-	top := &node{LoopbackNode: fs.LoopbackNode{RootData: root}, disk: d}
+	top := &fuseNode{LoopbackNode: fs.LoopbackNode{RootData: root}, disk: d}
 	root.RootNode = top
 	return top, nil
 }
 
 // path returns the path of the node in the backing directory.
-func (n *node) path() string {
+func (n *fuseNode) path() string {
 	return filepath.Join(n.RootData.Path, n.Path(n.Root()))
 }
 
-// ours reports whether name is our hidden directory.
-func (n *node) ours(name string) bool { return name == Hidden && n.IsRoot() }
+// isHidden reports whether name is our hidden directory.
+func (n *fuseNode) isHidden(name string) bool { return name == Hidden && n.IsRoot() }
 
-// patternOf returns the path of the entry name, or of n itself if name is empty, with its pattern.
-func (n *node) patternOf(name string) *patternOf {
+// patternOf returns the path of the entry name, or of n itself if name is empty, with its
+// pattern.
+func (n *fuseNode) patternOf(name string) *pathPattern {
 	path := filepath.Join(n.Path(n.Root()), name)
-	known := n.latest.Load()
+	known := n.lastPattern.Load()
 	if known == nil || known.path != path {
-		known = &patternOf{path, failpoint.Pattern(path)}
-		n.latest.Store(known)
+		known = &pathPattern{path, failpoint.Pattern(path)}
+		n.lastPattern.Store(known)
 	}
 	return known
 }
 
-// reach is [traps.reach] for a call on the entry name, or on n itself if name is empty. The
-// kernel's own calls do not come from the node's code, so they have no failpoints.
-func (n *node) reach(ctx context.Context, call, name string) syscall.Errno {
+// checkFailpoint calls [failpoints.check] for a call on the entry name, or on n itself if name is
+// empty. The kernel's own requests do not come from the store's code, so they have no failpoints.
+func (n *fuseNode) checkFailpoint(ctx context.Context, call, name string) syscall.Errno {
 	if callerOf(ctx) == 0 {
 		return 0
 	}
-	return n.disk.traps.reach(ctx, call, n.patternOf(name).pattern)
+	return n.disk.failpoints.check(ctx, call, n.patternOf(name).pattern)
 }
 
-// at is [node.reach] for a call that changes or syncs something, which do carries out. If that
-// succeeds, the state that it leaves may be captured.
-func (n *node) at(ctx context.Context, call, name string, do func() syscall.Errno) syscall.Errno {
-	e := n.reach(ctx, call, name)
+// intercept wraps do, a call that changes or syncs a file. It checks the call's failpoint first. If
+// do succeeds, it lets the recorder capture the resulting crash states.
+func (n *fuseNode) intercept(
+	ctx context.Context, call, name string, do func() syscall.Errno,
+) syscall.Errno {
+	e := n.checkFailpoint(ctx, call, name)
 	if e == 0 {
 		e = do()
 	}
-	if r := n.disk.states; e == 0 && r != nil && callerOf(ctx) != 0 {
+	if r := n.disk.recorder; e == 0 && r != nil && callerOf(ctx) != 0 {
 		r.afterCall(call, n.patternOf(name))
 	}
 	return e
 }
 
-// room returns an error if the disk is full or cannot be written.
-func (n *node) room() syscall.Errno {
+// checkWritable returns an error if the disk is full or cannot be written.
+func (n *fuseNode) checkWritable() syscall.Errno {
 	switch faults := n.disk.Ills(); {
 	case faults.Full:
-		return n.disk.fault(syscall.ENOSPC)
+		return n.disk.injectError(syscall.ENOSPC)
 	case faults.Write:
-		return n.disk.fault(syscall.EIO)
+		return n.disk.injectError(syscall.EIO)
 	}
 	return 0
 }
 
-func (n *node) Lookup(ctx context.Context, name string, out *fuse.EntryOut,
+func (n *fuseNode) Lookup(ctx context.Context, name string, out *fuse.EntryOut,
 ) (*fs.Inode, syscall.Errno) {
-	if n.ours(name) {
+	if n.isHidden(name) {
 		return nil, syscall.ENOENT
 	}
 	return n.LoopbackNode.Lookup(ctx, name, out)
 }
 
-// make calls do, which creates the entry name, and records the new name.
-func (n *node) make(ctx context.Context, name string, do func() (*fs.Inode, syscall.Errno),
+// createEntry calls do, which creates the entry name, and records the new name.
+func (n *fuseNode) createEntry(
+	ctx context.Context, name string, do func() (*fs.Inode, syscall.Errno),
 ) (made *fs.Inode, _ syscall.Errno) {
-	if n.ours(name) {
+	if n.isHidden(name) {
 		return nil, syscall.EPERM
 	}
-	e := n.at(ctx, failpoint.Create, name, func() (e syscall.Errno) {
-		if e := n.room(); e != 0 {
+	e := n.intercept(ctx, failpoint.Create, name, func() (e syscall.Errno) {
+		if e := n.checkWritable(); e != 0 {
 			return e
 		}
-		if e := n.disk.lock(); e != 0 {
+		if e := n.disk.lockForChange(); e != 0 {
 			return e
 		}
 		defer n.disk.mu.Unlock()
@@ -122,44 +127,45 @@ func (n *node) make(ctx context.Context, name string, do func() (*fs.Inode, sysc
 		if cache := n.disk.undo.cache; len(cache) > 0 { // the inode may have been another file's
 			delete(cache, inodeOf(filepath.Join(n.path(), name)))
 		}
-		defer n.disk.afterCall(changesName)
-		return errno(n.disk.undo.made(n.path(), name))
+		defer n.disk.afterCall(nameChangeCall)
+		return errno(n.disk.undo.recordCreate(n.path(), name))
 	})
 	return made, e
 }
 
-func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut,
+func (n *fuseNode) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut,
 ) (*fs.Inode, syscall.Errno) {
-	return n.make(ctx, name, func() (*fs.Inode, syscall.Errno) {
+	return n.createEntry(ctx, name, func() (*fs.Inode, syscall.Errno) {
 		return n.LoopbackNode.Mkdir(ctx, name, mode, out)
 	})
 }
 
-func (n *node) Mknod(ctx context.Context, name string, mode, dev uint32, out *fuse.EntryOut,
+func (n *fuseNode) Mknod(ctx context.Context, name string, mode, dev uint32, out *fuse.EntryOut,
 ) (*fs.Inode, syscall.Errno) {
-	return n.make(ctx, name, func() (*fs.Inode, syscall.Errno) {
+	return n.createEntry(ctx, name, func() (*fs.Inode, syscall.Errno) {
 		return n.LoopbackNode.Mknod(ctx, name, mode, dev, out)
 	})
 }
 
-func (n *node) Symlink(ctx context.Context, target, name string, out *fuse.EntryOut,
+func (n *fuseNode) Symlink(ctx context.Context, target, name string, out *fuse.EntryOut,
 ) (*fs.Inode, syscall.Errno) {
-	return n.make(ctx, name, func() (*fs.Inode, syscall.Errno) {
+	return n.createEntry(ctx, name, func() (*fs.Inode, syscall.Errno) {
 		return n.LoopbackNode.Symlink(ctx, target, name, out)
 	})
 }
 
-func (n *node) Link(ctx context.Context, target fs.InodeEmbedder, name string, out *fuse.EntryOut,
+func (n *fuseNode) Link(
+	ctx context.Context, target fs.InodeEmbedder, name string, out *fuse.EntryOut,
 ) (*fs.Inode, syscall.Errno) {
-	return n.make(ctx, name, func() (*fs.Inode, syscall.Errno) {
+	return n.createEntry(ctx, name, func() (*fs.Inode, syscall.Errno) {
 		return n.LoopbackNode.Link(ctx, target, name, out)
 	})
 }
 
-func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out *fuse.EntryOut,
+func (n *fuseNode) Create(ctx context.Context, name string, flags, mode uint32, out *fuse.EntryOut,
 ) (inode *fs.Inode, fh fs.FileHandle, fuseFlags uint32, e syscall.Errno) {
 	var f *os.File
-	inode, e = n.make(ctx, name, func() (*fs.Inode, syscall.Errno) {
+	inode, e = n.createEntry(ctx, name, func() (*fs.Inode, syscall.Errno) {
 		made, h, _, e := n.LoopbackNode.Create(ctx, name, syscall.O_RDWR|syscall.O_EXCL, mode, out)
 		if e != 0 {
 			return nil, e
@@ -177,20 +183,20 @@ func (n *node) Create(ctx context.Context, name string, flags, mode uint32, out 
 	return inode, n.disk.newFile(f, flags), 0, 0
 }
 
-func (n *node) Write(ctx context.Context, f fs.FileHandle, data []byte, offset int64,
+func (n *fuseNode) Write(ctx context.Context, f fs.FileHandle, data []byte, offset int64,
 ) (uint32, syscall.Errno) {
 	h, ok := f.(*file)
 	if !ok {
 		return 0, syscall.EBADF
 	}
 	var written uint32
-	e := n.at(ctx, failpoint.Write, "", func() (e syscall.Errno) {
-		switch r := n.disk.states; {
+	e := n.intercept(ctx, failpoint.Write, "", func() (e syscall.Errno) {
+		switch r := n.disk.recorder; {
 		case r == nil:
 		case callerOf(ctx) == 0:
 			r.hasMappedFiles.Store(true)
 		default:
-			r.beforeWrite(n.patternOf(""), h.ino, part{offset, data})
+			r.beforeWrite(n.patternOf(""), h.ino, extent{offset, data})
 		}
 		written, e = h.Write(ctx, data, offset)
 		return e
@@ -198,24 +204,24 @@ func (n *node) Write(ctx context.Context, f fs.FileHandle, data []byte, offset i
 	return written, e
 }
 
-func (n *node) Allocate(ctx context.Context, f fs.FileHandle, offset, size uint64, mode uint32,
+func (n *fuseNode) Allocate(ctx context.Context, f fs.FileHandle, offset, size uint64, mode uint32,
 ) syscall.Errno {
 	h, ok := f.(*file)
 	if !ok {
 		return syscall.EBADF
 	}
-	return n.at(ctx, failpoint.Allocate, "", func() syscall.Errno {
+	return n.intercept(ctx, failpoint.Allocate, "", func() syscall.Errno {
 		return h.Allocate(ctx, offset, size, mode)
 	})
 }
 
 // Fsync syncs the file. If a failed sync has reverted the file, it also drops the kernel's cache.
-func (n *node) Fsync(ctx context.Context, f fs.FileHandle, flags uint32) syscall.Errno {
+func (n *fuseNode) Fsync(ctx context.Context, f fs.FileHandle, flags uint32) syscall.Errno {
 	h, ok := f.(fs.FileFsyncer)
 	if !ok {
 		return syscall.EBADF
 	}
-	return n.at(ctx, failpoint.Sync, "", func() syscall.Errno {
+	return n.intercept(ctx, failpoint.Sync, "", func() syscall.Errno {
 		e := h.Fsync(ctx, flags)
 		if e != 0 && n.disk.Ills().Reverts {
 			_ = n.NotifyContent(0, 0) // fails if nothing is cached
@@ -225,73 +231,75 @@ func (n *node) Fsync(ctx context.Context, f fs.FileHandle, flags uint32) syscall
 }
 
 // Tmpfile returns an error: programs that use it have a fallback.
-func (n *node) Tmpfile(context.Context, uint32, uint32, *fuse.EntryOut,
+func (n *fuseNode) Tmpfile(context.Context, uint32, uint32, *fuse.EntryOut,
 ) (*fs.Inode, fs.FileHandle, uint32, syscall.Errno) {
 	return nil, nil, 0, syscall.EOPNOTSUPP
 }
 
 // CopyFileRange returns an error, so that the kernel reads and writes instead.
-func (n *node) CopyFileRange(context.Context, fs.FileHandle, uint64, *fs.Inode, fs.FileHandle,
+func (n *fuseNode) CopyFileRange(context.Context, fs.FileHandle, uint64, *fs.Inode, fs.FileHandle,
 	uint64, uint64, uint64) (uint32, syscall.Errno) {
 	return 0, syscall.ENOSYS
 }
 
 // Statx returns an error, so that the kernel calls Getattr instead.
-func (n *node) Statx(context.Context, fs.FileHandle, uint32, uint32, *fuse.StatxOut) syscall.Errno {
+func (n *fuseNode) Statx(
+	context.Context, fs.FileHandle, uint32, uint32, *fuse.StatxOut,
+) syscall.Errno {
 	return syscall.ENOSYS
 }
 
-func (n *node) Unlink(ctx context.Context, name string) syscall.Errno {
+func (n *fuseNode) Unlink(ctx context.Context, name string) syscall.Errno {
 	return n.remove(ctx, name, n.disk.undo.unlink)
 }
 
-func (n *node) Rmdir(ctx context.Context, name string) syscall.Errno {
+func (n *fuseNode) Rmdir(ctx context.Context, name string) syscall.Errno {
 	return n.remove(ctx, name, n.disk.undo.rmdir)
 }
 
 // remove calls do, which removes the entry name.
-func (n *node) remove(ctx context.Context, name string, do func(dir, name string) error,
+func (n *fuseNode) remove(ctx context.Context, name string, do func(dir, name string) error,
 ) syscall.Errno {
-	if n.ours(name) {
+	if n.isHidden(name) {
 		return syscall.EPERM
 	}
-	return n.at(ctx, failpoint.Remove, name, func() syscall.Errno {
-		if e := n.disk.lock(); e != 0 {
+	return n.intercept(ctx, failpoint.Remove, name, func() syscall.Errno {
+		if e := n.disk.lockForChange(); e != 0 {
 			return e
 		}
 		defer n.disk.mu.Unlock()
-		defer n.disk.afterCall(changesName)
+		defer n.disk.afterCall(nameChangeCall)
 		return errno(do(n.path(), name))
 	})
 }
 
-func (n *node) Rename(ctx context.Context, name string, parent fs.InodeEmbedder, newName string,
+func (n *fuseNode) Rename(ctx context.Context, name string, parent fs.InodeEmbedder, newName string,
 	flags uint32) syscall.Errno {
-	to, ok := parent.(*node)
-	if !ok || n.ours(name) || to.ours(newName) {
+	to, ok := parent.(*fuseNode)
+	if !ok || n.isHidden(name) || to.isHidden(newName) {
 		return syscall.EPERM
 	}
 	if flags&^unix.RENAME_NOREPLACE != 0 {
 		return syscall.EINVAL
 	}
-	return n.at(ctx, failpoint.Rename, name, func() syscall.Errno {
-		if e := n.room(); e != 0 {
+	return n.intercept(ctx, failpoint.Rename, name, func() syscall.Errno {
+		if e := n.checkWritable(); e != 0 {
 			return e
 		}
-		if e := n.disk.lock(); e != 0 {
+		if e := n.disk.lockForChange(); e != 0 {
 			return e
 		}
 		defer n.disk.mu.Unlock()
 		if flags != 0 && inodeOf(filepath.Join(to.path(), newName)) != 0 {
 			return syscall.EEXIST
 		}
-		defer n.disk.afterCall(changesName)
+		defer n.disk.afterCall(nameChangeCall)
 		return errno(n.disk.undo.rename(n.path(), name, to.path(), newName))
 	})
 }
 
-func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
-	if e := n.reach(ctx, failpoint.Open, ""); e != 0 {
+func (n *fuseNode) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
+	if e := n.checkFailpoint(ctx, failpoint.Open, ""); e != 0 {
 		return nil, 0, e
 	}
 	mode := os.O_RDWR
@@ -308,7 +316,7 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 			_ = f.Close()
 			return nil, 0, e
 		}
-		if r := n.disk.states; r != nil {
+		if r := n.disk.recorder; r != nil {
 			r.afterCall(failpoint.Truncate, n.patternOf(""))
 		}
 	}
@@ -316,10 +324,13 @@ func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, s
 }
 
 // Setattr sets the size itself, and leaves the other attributes to the loopback node.
-func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut,
+func (n *fuseNode) Setattr(
+	ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut,
 ) syscall.Errno {
 	if size, ok := in.GetSize(); ok {
-		e := n.at(ctx, failpoint.Truncate, "", func() syscall.Errno { return n.truncate(f, int64(size)) })
+		e := n.intercept(ctx, failpoint.Truncate, "", func() syscall.Errno {
+			return n.truncate(f, int64(size))
+		})
 		if e != 0 {
 			return e
 		}
@@ -328,7 +339,7 @@ func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn,
 	if h, ok := f.(*file); ok && in.Valid&^(fuse.FATTR_FH|fuse.FATTR_LOCKOWNER) == 0 {
 		return h.Getattr(ctx, out)
 	}
-	if e := n.disk.lock(); e != 0 {
+	if e := n.disk.lockForChange(); e != 0 {
 		return e
 	}
 	defer n.disk.mu.Unlock()
@@ -336,8 +347,8 @@ func (n *node) Setattr(ctx context.Context, f fs.FileHandle, in *fuse.SetAttrIn,
 	return n.LoopbackNode.Setattr(ctx, f, in, out)
 }
 
-// truncate sets the size of the file. f is nil unless the node has opened the file for that.
-func (n *node) truncate(f fs.FileHandle, size int64) syscall.Errno {
+// truncate sets the size of the file. f is the open file for ftruncate, and nil for truncate.
+func (n *fuseNode) truncate(f fs.FileHandle, size int64) syscall.Errno {
 	if h, isOpen := f.(*file); isOpen {
 		return h.truncate(size)
 	}
@@ -349,7 +360,7 @@ func (n *node) truncate(f fs.FileHandle, size int64) syscall.Errno {
 	return n.disk.newFile(opened, 0).truncate(size)
 }
 
-func (n *node) OpendirHandle(context.Context, uint32) (fs.FileHandle, uint32, syscall.Errno) {
+func (n *fuseNode) OpendirHandle(context.Context, uint32) (fs.FileHandle, uint32, syscall.Errno) {
 	stream, e := fs.NewLoopbackDirStream(n.path())
 	if e != 0 {
 		return nil, 0, e
@@ -367,20 +378,20 @@ type dirStream interface {
 // directory is an open directory.
 type directory struct {
 	dirStream
-	node *node
+	node *fuseNode
 }
 
 func (d *directory) Readdirent(ctx context.Context) (*fuse.DirEntry, syscall.Errno) {
 	for {
 		entry, e := d.dirStream.Readdirent(ctx)
-		if e != 0 || entry == nil || !d.node.ours(entry.Name) {
+		if e != 0 || entry == nil || !d.node.isHidden(entry.Name) {
 			return entry, e
 		}
 	}
 }
 
 func (d *directory) Fsyncdir(ctx context.Context, _ uint32) syscall.Errno {
-	return d.node.at(ctx, failpoint.Sync, "", func() syscall.Errno {
+	return d.node.intercept(ctx, failpoint.Sync, "", func() syscall.Errno {
 		return d.node.disk.sync(ctx, inodeOf(d.node.path()), true, false)
 	})
 }

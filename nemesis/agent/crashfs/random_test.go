@@ -82,14 +82,14 @@ func (m *promises) sure(p string) {
 // step performs a random operation on the disk at dir and on the model. If the disk returns an
 // error, the model does not change.
 func (m *promises) step(rng *rand.Rand, dir, text string) string {
-	draw := func() string {
+	randomPath := func() string {
 		p := "/" + string("abc"[rng.IntN(3)])
 		for m.now[p] != nil && m.now[p].dir && rng.IntN(3) > 0 && strings.Count(p, "/") < 3 {
 			p += "/" + string("abc"[rng.IntN(3)])
 		}
 		return p
 	}
-	p, q := draw(), draw()
+	p, q := randomPath(), randomPath()
 	x := m.now[p]
 	switch rng.IntN(10) {
 	case 0, 8:
@@ -215,7 +215,7 @@ func TestRandomCrashes(t *testing.T) {
 				t.Fatalf("seed %d, crash %d: %v\n%s\nafter\n%s", seed, crash, err,
 					strings.Join(broken, "\n"), strings.Join(did, "\n"))
 			}
-			if kept, err := os.ReadDir(d.undo.side); err != nil || len(kept) > 0 {
+			if kept, err := os.ReadDir(d.undo.stashDir); err != nil || len(kept) > 0 {
 				t.Errorf("seed %d: %d things are kept aside, %v", seed, len(kept), err)
 			}
 		}

@@ -19,58 +19,64 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// A node waits while a state is captured. These limits keep that from changing its run.
+// The node is blocked while a state is captured. These limits keep captures from distorting the
+// run.
 const (
-	// Captures take at most firstCaptures, and one part in captureShare of the time since then.
-	firstCaptures, captureShare = 50 * time.Millisecond, 50
+	// All captures together may take initialBudget, plus 1/budgetDivisor of the elapsed time.
+	initialBudget, budgetDivisor = 50 * time.Millisecond, 50
 	// maxReadAtOnce bounds the bytes that one capture reads.
 	maxReadAtOnce = 16 << 20
 	// maxKeptBytes bounds the bytes that all captures of a disk put into memory.
 	maxKeptBytes = 64 << 20
 )
 
-// Recorder captures crash states of a disk, and puts them on that disk after the run. It is for
-// raftcheck's agent. Its methods may be called concurrently.
+// Recorder captures crash states during a run, and loads them onto the disk afterwards. A crash
+// state is the set of files that a kill or a power failure at some call would leave. The recorder
+// offers each possible state to a [crashstate.Chooser], and captures only those that the chooser
+// accepts. Its methods may be called concurrently.
 type Recorder struct {
 	disk    *Disk
 	options crashstate.Options
 	tear    Tear
-	// hasMappedFiles says that the kernel has written pages of a mapped file. A kill keeps such pages
-	// even if the disk has not seen them yet, so the states of kills are not known.
+	// hasMappedFiles is set once the kernel has written back pages of a mapped file. Dirty pages
+	// survive a kill even if the disk has not seen them, so the state after a kill is then unknown.
 	hasMappedFiles atomic.Bool
 
 	// The mutex of the disk guards the fields below.
 
-	chooser *crashstate.Chooser[*captured]
-	rng     *rand.Rand
-	recent  []string // the last failpoints, the latest last; a failpoint that repeats counts once
-	shape   string   // see [tree.shape]; empty if it is not known
-	events  []event  // marks that wait for their state
-	latest  string   // the name of the latest mark
+	chooser      *crashstate.Chooser[*capturedState]
+	rng          *rand.Rand
+	recentPoints []string      // the failpoints of the last calls, oldest first, without repeats
+	shape        string        // see [tree.shape]; empty if it is not known
+	marks        []pendingMark // marks whose state has not been offered yet
+	lastMark     string        // the name of the latest mark
 
-	began   time.Time
-	spent   time.Duration // on captures
-	kept    int64         // bytes in memory
-	failure error         // of the latest capture that failed
+	began      time.Time
+	timeSpent  time.Duration // the total time of all captures
+	keptBytes  int64         // the memory that captures have used
+	captureErr error         // of the latest capture that failed
 
-	firstMount        sync.Once
-	initial           *captured // see [crashstate.Empty]
-	baseline, current *captured
-	imported          bool // the baseline and the states come from an earlier run
-	// alone says that the run is over. From then on states are captured only while the node recovers
-	// from the state origin, which is nil otherwise.
-	alone  bool
-	origin *captured
+	firstMount sync.Once
+	initial    *capturedState // see [crashstate.Empty]
+	baseline   *capturedState // see [crashstate.Baseline]
+	current    *capturedState // the state under test
+	imported   bool           // the baseline and the states come from an earlier run
+	// runEnded is set by the first Load. From then on, states are captured only while the node
+	// recovers from a loaded state, to test a second crash during recovery. recoveringFrom is that
+	// state, or nil.
+	runEnded       bool
+	recoveringFrom *capturedState
 }
 
-// captured is a crash state with its files.
-type captured struct {
+// capturedState is a crash state with its files.
+type capturedState struct {
 	crashstate.State
 	files []entry
 }
 
-// event is a mark, which asks for the first state after the time due.
-type event struct {
+// pendingMark is an event of the run that the harness has reported with [Recorder.Mark]. It
+// requests the states of the first call after due. previous names the mark before it.
+type pendingMark struct {
 	name, previous string
 	due            time.Time
 }
@@ -78,43 +84,45 @@ type event struct {
 // RecordStates makes the disk capture crash states. Call it before the disk is mounted. tear says
 // where a write is torn; the disk never calls it twice at once.
 func (d *Disk) RecordStates(o crashstate.Options, tear Tear) *Recorder {
-	d.states = &Recorder{disk: d, options: o, tear: tear, began: time.Now(),
-		chooser: crashstate.NewChooser[*captured](o.Tried, o.Seed),
+	d.recorder = &Recorder{disk: d, options: o, tear: tear, began: time.Now(),
+		chooser: crashstate.NewChooser[*capturedState](o.Tried, o.Seed),
 		rng:     rand.New(rand.NewPCG(o.Seed, 1))}
-	return d.states
+	return d.recorder
 }
 
-// captureInitial captures the files that the node begins with. No node waits for that, so it does
-// not count against the limits of captures.
+// captureInitial captures the files that the node starts with. The node is not running yet, so this
+// does not count against the capture limits.
 func (r *Recorder) captureInitial() {
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()
-	r.initial, r.failure = r.captureAtMost(&moment{}, "", maxCopied, maxKeptBytes)
-	r.kept = 0
+	r.initial, r.captureErr = r.captureAtMost(&crashPoint{}, "", maxCopied, maxKeptBytes)
+	r.keptBytes = 0
 }
 
 // Calls returns how many calls the node has made at disk failpoints.
 func (r *Recorder) Calls() int {
-	r.disk.traps.mu.Lock()
-	defer r.disk.traps.mu.Unlock()
-	return r.disk.traps.total
+	r.disk.failpoints.mu.Lock()
+	defer r.disk.failpoints.mu.Unlock()
+	return r.disk.failpoints.totalCalls
 }
 
-// Mark implements [crashstate.OpMark].
-func (r *Recorder) Mark(m crashstate.Mark) {
+// Mark implements [crashstate.OpMark]. It schedules a capture at a random time soon after the
+// event. It also captures the baseline if there is none yet and the node is a member of the
+// cluster.
+func (r *Recorder) Mark(cp crashstate.Mark) {
 	const longestDelay, maxEvents = time.Second, 8
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()
-	if len(r.events) < maxEvents {
+	if len(r.marks) < maxEvents {
 		delay := time.Duration(r.rng.Int64N(int64(longestDelay)))
-		r.events = append(r.events, event{m.Event, r.latest, time.Now().Add(delay)})
+		r.marks = append(r.marks, pendingMark{cp.Event, r.lastMark, time.Now().Add(delay)})
 	}
-	if r.latest = m.Event; r.baseline != nil || !m.IsMember || !r.disk.isIntact() {
+	if r.lastMark = cp.Event; r.baseline != nil || !cp.IsMember || !r.disk.isIntact() {
 		return
 	}
 	// No state can be tested without a baseline, so it is worth a longer wait.
 	r.timed(func() (err error) {
-		r.baseline, err = r.captureAtMost(&moment{}, "", maxCopied, r.kept+maxKeptBytes)
+		r.baseline, err = r.captureAtMost(&crashPoint{}, "", maxCopied, r.keptBytes+maxKeptBytes)
 		return err
 	})
 }
@@ -123,7 +131,7 @@ func (r *Recorder) Mark(m crashstate.Mark) {
 // caller holds mu.
 func (d *Disk) isIntact() bool {
 	faults := d.Ills()
-	if faults.SyncDelay = 0; faults != (Faults{}) || d.dead != nil || d.undo.all {
+	if faults.SyncDelay = 0; faults != (Faults{}) || d.powerOff != nil || d.undo.keepAll {
 		return false
 	}
 	for _, f := range d.undo.files {
@@ -134,53 +142,56 @@ func (d *Disk) isIntact() bool {
 	return true
 }
 
-// mayCapture reports whether states are captured now, and whether there is time for that.
+// mayCapture reports whether capturing is enabled, the disk is intact, and time is left in the
+// budget.
 func (r *Recorder) mayCapture() bool {
-	return (!r.alone || r.origin != nil) && r.disk.isIntact() &&
-		r.spent < firstCaptures+time.Since(r.began)/captureShare
+	return (!r.runEnded || r.recoveringFrom != nil) && r.disk.isIntact() &&
+		r.timeSpent < initialBudget+time.Since(r.began)/budgetDivisor
 }
 
-// moment is a call at which states may be captured. They share the work of reading the directory.
-type moment struct {
-	call, point string
-	torn        *tornWrite // nil unless the power fails during the call
+// crashPoint is a file system call at which crash states may be captured. All its states share one
+// listing of the backing directory.
+type crashPoint struct {
+	call  string     // the call and its path, such as "sync wal/12.log"
+	point string     // the call's failpoint, such as "sync wal/*.log"
+	torn  *tornWrite // nil unless the power fails during the call
 
 	tree tree // nil until it is needed
 	root uint64
 }
 
-func newMoment(call string, file *patternOf) *moment {
-	return &moment{call: call + " " + path.Clean(file.path), point: call + " " + file.pattern}
+func newCrashPoint(call string, file *pathPattern) *crashPoint {
+	return &crashPoint{call: call + " " + path.Clean(file.path), point: call + " " + file.pattern}
 }
 
 // beforeWrite offers the state that a power failure during a write leaves.
-func (r *Recorder) beforeWrite(file *patternOf, ino uint64, write part) {
+func (r *Recorder) beforeWrite(file *pathPattern, ino uint64, write extent) {
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()
-	if write.Offset == 0 { // the file may have been empty
+	if write.Offset == 0 { // the shape changes if the file was empty
 		defer func() { r.shape = "" }()
 	}
 	if left := r.tear(write.Offset, len(write.Data)); left > 0 && r.options.Power && r.mayCapture() {
-		m := newMoment(failpoint.Write, file)
-		m.torn = &tornWrite{ino, part{write.Offset, write.Data[:left]}, len(write.Data)}
-		r.offer(m, wire.Ext4, string(crashstate.Torn), nil)
+		cp := newCrashPoint(failpoint.Write, file)
+		cp.torn = &tornWrite{ino, extent{write.Offset, write.Data[:left]}, len(write.Data)}
+		r.offer(cp, wire.Ext4, string(crashstate.Torn), nil)
 	}
 }
 
 // afterCall offers the states that crashes after a call leave.
-func (r *Recorder) afterCall(call string, file *patternOf) {
+func (r *Recorder) afterCall(call string, file *pathPattern) {
 	const contextLength = 2
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()
-	m := newMoment(call, file)
-	if changesShape(m.point) {
+	cp := newCrashPoint(call, file)
+	if changesShape(cp.point) {
 		r.shape = ""
 	}
 	if r.mayCapture() {
-		r.offerAll(m)
+		r.offerAll(cp)
 	}
-	if n := len(r.recent); n == 0 || r.recent[n-1] != m.point {
-		r.recent = append(slices.Clone(r.recent[max(n+1-contextLength, 0):]), m.point)
+	if n := len(r.recentPoints); n == 0 || r.recentPoints[n-1] != cp.point {
+		r.recentPoints = append(slices.Clone(r.recentPoints[max(n+1-contextLength, 0):]), cp.point)
 	}
 }
 
@@ -190,17 +201,18 @@ func changesShape(point string) bool {
 	return call != failpoint.Write && call != failpoint.Sync
 }
 
-// offerAll offers the state of a kill, and the state of a power failure on each file system that
-// would lose something else.
-func (r *Recorder) offerAll(m *moment) {
-	var due *event
-	if i := slices.IndexFunc(r.events, func(e event) bool { return time.Now().After(e.due) }); i >= 0 {
-		due = new(r.events[i])
-		r.events = slices.Delete(r.events, i, i+1)
+// offerAll offers the state after a kill, and the state after a power failure on each file system.
+// Of file systems that would lose the same number of names, it offers only the first.
+func (r *Recorder) offerAll(cp *crashPoint) {
+	var due *pendingMark
+	isDue := func(m pendingMark) bool { return time.Now().After(m.due) }
+	if i := slices.IndexFunc(r.marks, isDue); i >= 0 {
+		due = new(r.marks[i])
+		r.marks = slices.Delete(r.marks, i, i+1)
 	}
 	u, isMapped := &r.disk.undo, r.hasMappedFiles.Load()
 	if !isMapped {
-		r.offer(m, "", string(crashstate.Kill), due)
+		r.offer(cp, "", string(crashstate.Kill), due)
 	}
 	if !r.options.Power {
 		return
@@ -209,69 +221,72 @@ func (r *Recorder) offerAll(m *moment) {
 	for _, fileSystem := range wire.FileSystems() {
 		names := 0
 		for _, dir := range u.journals[fileSystem].dirs {
-			names += len(dir.by)
+			names += len(dir.byName)
 		}
 		if (names > 0 || len(u.files) > 0 || isMapped) && !slices.Contains(offered, names) {
 			const many = 3
 			offered = append(offered, names)
-			r.offer(m, fileSystem, "power, names lost: "+strconv.Itoa(min(names, many)), due)
+			r.offer(cp, fileSystem, "power, names lost: "+strconv.Itoa(min(names, many)), due)
 		}
 	}
 }
 
-// offer offers one state to the chooser. fileSystem is empty for a kill, and crash names the kind
-// of crash for the keys. after may be nil.
-func (r *Recorder) offer(m *moment, fileSystem, crash string, after *event) {
+// offer offers one state to the chooser, with a coarse and a fine key by which the chooser
+// recognizes similar states. fileSystem is empty for a kill. crash describes the kind of crash for
+// the keys. mark is the mark that requested the state, or nil.
+func (r *Recorder) offer(cp *crashPoint, fileSystem, crash string, mark *pendingMark) {
 	if r.shape == "" {
 		r.timed(func() error {
-			err := r.readTree(m)
-			r.shape = m.tree.shape(m.root)
+			err := r.readTree(cp)
+			r.shape = cp.tree.shape(cp.root)
 			return err
 		})
 	}
-	what, context := []string{m.point, crash}, append([]string{r.shape}, r.recent...)
-	if n := len(r.recent); n > 0 && changesShape(r.recent[n-1]) {
-		what = append(what, r.recent[n-1]) // a file's first write comes from different code
+	coarse, detail := []string{cp.point, crash}, append([]string{r.shape}, r.recentPoints...)
+	if n := len(r.recentPoints); n > 0 && changesShape(r.recentPoints[n-1]) {
+		coarse = append(coarse, r.recentPoints[n-1]) // a file's first write comes from different code
 	}
-	if after != nil {
-		what, context = []string{"after", after.name, crash}, []string{after.previous, m.point}
+	if mark != nil {
+		coarse, detail = []string{"after", mark.name, crash}, []string{mark.previous, cp.point}
 	}
-	x := crashstate.Candidate{Preferred: slices.Contains(r.options.Points, m.point)}
-	if r.origin != nil {
-		what = append(what, "in recovery")
+	candidate := crashstate.Candidate{Preferred: slices.Contains(r.options.Points, cp.point)}
+	if r.recoveringFrom != nil {
+		coarse = append(coarse, "in recovery")
 	}
-	x.Coarse, x.Fine = crashstate.KeyOf(what...), crashstate.KeyOf(append(what, context...)...)
-	r.chooser.Offer(x, func() (*captured, bool) { return r.capture(m, fileSystem) })
+	candidate.Coarse = crashstate.KeyOf(coarse...)
+	candidate.Fine = crashstate.KeyOf(append(coarse, detail...)...)
+	r.chooser.Offer(candidate, func() (*capturedState, bool) { return r.capture(cp, fileSystem) })
 }
 
 // timed calls do, adds its time to the time of captures, and reports whether it succeeded.
 func (r *Recorder) timed(do func() error) bool {
 	began := time.Now()
 	err := do()
-	if r.spent += time.Since(began); err != nil {
-		r.failure = err
+	if r.timeSpent += time.Since(began); err != nil {
+		r.captureErr = err
 	}
 	return err == nil
 }
 
-// readTree sets the tree of a moment, unless it has one.
-func (r *Recorder) readTree(m *moment) (err error) {
-	if m.tree != nil {
+// readTree lists the backing directory into cp.tree, unless that has been done. It also drops
+// deleted files from the content cache.
+func (r *Recorder) readTree(cp *crashPoint) (err error) {
+	if cp.tree != nil {
 		return nil
 	}
 	t := tree{}
-	if m.root, err = t.add(r.disk.dir); err != nil {
+	if cp.root, err = t.add(r.disk.dir); err != nil {
 		return err
 	}
 	maps.DeleteFunc(r.disk.undo.cache, func(ino uint64, _ *cachedFile) bool {
-		return t[ino] == nil && inodeOf(r.disk.undo.aside(ino)) == 0
+		return t[ino] == nil && inodeOf(r.disk.undo.stashPath(ino)) == 0
 	})
-	m.tree = t
+	cp.tree = t
 	return nil
 }
 
-// shape describes a directory by the patterns of its names, by whether each pattern has one, two or
-// more files, and by which files are empty.
+// shape returns a fingerprint of the directory's layout: the patterns of its paths, whether each
+// pattern matches one, two or more files, and which files are empty.
 func (t tree) shape(root uint64) string {
 	const many = 3
 	counts := map[string]int{}
@@ -285,49 +300,51 @@ func (t tree) shape(root uint64) string {
 	return strconv.Itoa(int(crashstate.KeyOf(fmt.Sprint(counts)))) // fmt sorts maps
 }
 
-// capture returns the state that a crash leaves at a moment. fileSystem is empty for a kill.
-func (r *Recorder) capture(m *moment, fileSystem string) (c *captured, ok bool) {
+// capture returns the state that a crash at cp leaves. fileSystem is empty for a kill.
+func (r *Recorder) capture(cp *crashPoint, fileSystem string) (c *capturedState, ok bool) {
 	ok = r.timed(func() (err error) {
-		c, err = r.captureAtMost(m, fileSystem, maxReadAtOnce, maxKeptBytes)
+		c, err = r.captureAtMost(cp, fileSystem, maxReadAtOnce, maxKeptBytes)
 		return err
 	})
 	return c, ok
 }
 
-// captureAtMost is [Recorder.capture] with limits for the bytes that it reads, and for r.kept.
+// captureAtMost is like [Recorder.capture], but fails if it would read more than maxRead bytes, or
+// if r.keptBytes reaches maxKept.
 func (r *Recorder) captureAtMost(
-	m *moment, fileSystem string, mayRead, mayKeep int64,
-) (*captured, error) {
+	cp *crashPoint, fileSystem string, maxRead, maxKept int64,
+) (*capturedState, error) {
 	u := &r.disk.undo
-	if err := r.readTree(m); err != nil {
+	if err := r.readTree(cp); err != nil {
 		return nil, err
 	}
-	c := &captured{State: crashstate.State{Crash: crashstate.Kill, Call: m.call, Point: m.point,
-		Before: r.recent, FileSystem: fileSystem, At: time.Now()}}
-	v := view{undo: u, tree: m.tree, fileSystem: fileSystem, read: func(ino uint64) ([]part, error) {
-		return u.cache.read(ino, m.tree[ino], func(n int64) bool {
-			mayRead -= n
-			return mayRead >= 0 && r.kept < mayKeep
-		}, func(n int64) { r.kept += n })
-	}}
+	c := &capturedState{State: crashstate.State{Crash: crashstate.Kill, Call: cp.call, Point: cp.point,
+		Before: r.recentPoints, FileSystem: fileSystem, At: time.Now()}}
+	v := crashView{undo: u, tree: cp.tree, fileSystem: fileSystem}
+	v.read = func(ino uint64) ([]extent, error) {
+		return u.cache.read(ino, cp.tree[ino], func(n int64) bool {
+			maxRead -= n
+			return maxRead >= 0 && r.keptBytes < maxKept
+		}, func(n int64) { r.keptBytes += n })
+	}
 	if fileSystem != "" {
 		c.Crash = crashstate.Power
 		r.disk.applySyncfs(true)
-		u.saveOld()
+		u.commitExpired()
 	}
-	if m.torn != nil { // the kernel reuses the buffer of the write
-		c.Crash, v.torn = crashstate.Torn, new(*m.torn)
-		v.torn.left.Data = slices.Clone(v.torn.left.Data)
+	if cp.torn != nil { // the kernel reuses the buffer of the write
+		c.Crash, v.torn = crashstate.Torn, new(*cp.torn)
+		v.torn.prefix.Data = slices.Clone(v.torn.prefix.Data)
 	}
-	if err := v.list(m.root); err != nil {
+	if err := v.list(cp.root); err != nil {
 		return nil, err
 	}
 	const maxLost = 6
 	if c.files, c.Lost = v.files, v.lost; len(c.Lost) > maxLost {
 		c.Lost = append(c.Lost[:maxLost], fmt.Sprintf("and %d more", len(v.lost)-maxLost))
 	}
-	if r.origin != nil {
-		c.Earlier = &r.origin.State
+	if r.recoveringFrom != nil {
+		c.Earlier = &r.recoveringFrom.State
 	}
 	return c, nil
 }

@@ -32,7 +32,7 @@ func recorded(t *testing.T, o crashstate.Options) (*Recorder, string) {
 	t.Helper()
 	d, at := opened(t), t.TempDir()
 	r := d.RecordStates(o, tearAt512)
-	r.spent = -time.Hour
+	r.timeSpent = -time.Hour
 	remount(t, d, at)
 	return r, at
 }
@@ -109,11 +109,11 @@ func TestACapturedStateIsWhatTheCrashLeaves(t *testing.T) {
 			}
 			before, fileSystem := contentsOf(t, d.dir), wire.FileSystems()[rng.IntN(3)]
 			d.mu.Lock()
-			killed, _ := r.capture(&moment{}, "")
-			lost, ok := r.capture(&moment{}, fileSystem)
+			killed, _ := r.capture(&crashPoint{}, "")
+			lost, ok := r.capture(&crashPoint{}, fileSystem)
 			d.mu.Unlock()
 			if !ok {
-				t.Fatalf("seed %d: %v", seed, r.failure)
+				t.Fatalf("seed %d: %v", seed, r.captureErr)
 			}
 			do(t, d.FailAt(t.Context(), 0, Moment{FileSystem: fileSystem}))
 			_, err := d.Recover()
@@ -211,8 +211,8 @@ func TestCapturesShareTheirBytesAndSkipPreallocatedSpace(t *testing.T) {
 	}
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()
-	if r.failure != nil || r.kept < written || r.kept > written+100 {
-		t.Errorf("%d bytes are kept, want about %d; error %v", r.kept, written, r.failure)
+	if r.captureErr != nil || r.keptBytes < written || r.keptBytes > written+100 {
+		t.Errorf("%d bytes are kept, want about %d; error %v", r.keptBytes, written, r.captureErr)
 	}
 }
 
@@ -220,7 +220,7 @@ func TestCrashesDuringARecoveryGiveFurtherStates(t *testing.T) {
 	r, at := recorded(t, crashstate.Options{})
 	do(t, os.Mkdir(at+"/first", 0o755))
 	r.Mark(crashstate.Mark{Event: "boot", IsMember: true})
-	r.events = nil
+	r.marks = nil
 	_, err := r.Load(crashstate.Next)
 	do(t, err)
 	remount(t, r.disk, at)

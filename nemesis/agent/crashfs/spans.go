@@ -7,7 +7,7 @@ import (
 	"sort"
 )
 
-// span is the bytes of a file from one offset up to, but not including, another.
+// span is the byte range [from, to) of a file.
 type span struct{ from, to int64 }
 
 func (s span) size() int64 { return s.to - s.from }
@@ -23,7 +23,7 @@ func (s span) blocks() span {
 // spans is a set of bytes. Its spans are sorted, not empty, and do not touch each other.
 type spans []span
 
-// touching returns the range of the spans that overlap s or are next to it.
+// touching returns the indexes [first, end) of the spans that overlap or adjoin s.
 func (set spans) touching(s span) (first, end int) {
 	first = sort.Search(len(set), func(i int) bool { return set[i].to >= s.from })
 	end = sort.Search(len(set), func(i int) bool { return set[i].from > s.to })

@@ -23,8 +23,8 @@ var chunkBuffers = sync.Pool{New: func() any { return new([chunkSize]byte) }}
 var zeroChunk = [chunkSize]byte{}
 
 // chunks returns the parts of s in which f may have data, in order, each of at most chunkSize
-// bytes. It skips holes and preallocated space, of which some stores have gigabytes. The parts
-// begin and end at blocks if s does.
+// bytes. It skips holes and preallocated space, of which some stores have gigabytes. The parts are
+// block-aligned if s is.
 func chunks(f *os.File, s span) iter.Seq[span] {
 	return func(yield func(span) bool) {
 		for from := s.from; from < s.to; {
@@ -32,11 +32,11 @@ func chunks(f *os.File, s span) iter.Seq[span] {
 			if errors.Is(err, unix.ENXIO) { // nothing but holes follows
 				return
 			}
-			if err == nil { // otherwise the file system does not know
+			if err == nil { // without SEEK_DATA, treat everything as data
 				from = max(from, data/blockSize*blockSize)
 			}
 			to := s.to
-			if to-from > chunkSize { // the search may take as long as the file is large
+			if to-from > chunkSize { // SEEK_HOLE may scan the whole file, so skip it for short spans
 				if hole, err := unix.Seek(int(f.Fd()), data, unix.SEEK_HOLE); err == nil && hole > from {
 					to = min(to, span{from, hole}.blocks().to)
 				}
@@ -62,8 +62,8 @@ func readSpan(f *os.File, s span, buf []byte) ([]byte, error) {
 	return buf[:n], err
 }
 
-// readChunk returns the contents of a chunk, which must not be modified. Zeros take no memory: a
-// preallocated log has little else.
+// readChunk returns the contents of a chunk, which the caller must not modify. All-zero chunks,
+// which make up most of a preallocated log, share one buffer.
 func readChunk(f *os.File, c span) ([]byte, error) {
 	buf := chunkBuffers.Get().(*[chunkSize]byte)
 	defer chunkBuffers.Put(buf)

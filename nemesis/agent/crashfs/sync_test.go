@@ -184,7 +184,7 @@ func letNamesPass(d *Disk) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, j := range d.undo.journals {
-		j.since = j.since.Add(-j.interval)
+		j.dirtySince = j.dirtySince.Add(-j.commitInterval)
 	}
 }
 
@@ -230,7 +230,7 @@ func TestSyncfsSavesMappedPagesThatArriveLater(t *testing.T) {
 	d.FollowSyncfs(func() uint64 { return 1 })
 	writeBack(0)
 	d.mu.Lock()
-	d.whole.seen = d.whole.seen.Add(-time.Minute)
+	d.syncfs.lastCall = d.syncfs.lastCall.Add(-time.Minute)
 	d.mu.Unlock()
 	writeBack(4)
 	crash(t, d, at)

@@ -9,57 +9,60 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/synccalls"
 )
 
-// syncfsPoll is the least time between two checks for the first call of sync or syncfs. Few stores
-// make such calls, and other stores should not pay for a check before each write.
-const syncfsPoll = 10 * time.Millisecond
+// syncfsPollInterval is the minimum time between checks until the first sync or syncfs call is
+// seen. Few stores make such calls, and the others should not pay for a check before each write.
+const syncfsPollInterval = 10 * time.Millisecond
 
-// wholeSyncs follows the calls that sync the whole file system.
-type wholeSyncs struct {
-	count  func() uint64 // nil if the calls cannot be seen
-	last   uint64
-	seen   time.Time // when the latest call was noticed
-	looked time.Time
+// syncfsTracker follows the calls that sync the whole file system.
+type syncfsTracker struct {
+	count     func() uint64 // nil if the calls cannot be seen
+	lastCount uint64        // the result of count at the latest check
+	lastCall  time.Time     // when the latest call was noticed
+	lastCheck time.Time
 }
 
-// FollowSyncfs makes the calls of sync(2) and syncfs(2) effective, which Linux does not pass to a
-// FUSE server. They take no time and never fail. count returns how many such calls have begun since
-// it was first called, which is before the next change of the disk. It replaces an earlier
-// function.
+// FollowSyncfs makes sync(2) and syncfs(2) take effect on the disk. Linux does not pass these calls
+// to a FUSE server, so the disk polls count, which must increase whenever such a call begins. The
+// first poll precedes the next change of the disk. The calls are never delayed and never fail.
+// count replaces any function that was set before.
 func (d *Disk) FollowSyncfs(count func() uint64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.applySyncfs(true)
-	d.whole = wholeSyncs{count: count}
+	d.syncfs = syncfsTracker{count: count}
 }
 
-// applySyncfs makes all changes durable if the file system was synced since the last check. A late
-// check also saves the changes in between, which a real disk may do at any time. Unless now is set,
-// the check may be postponed. The caller holds mu.
-func (d *Disk) applySyncfs(now bool) {
-	w := &d.whole
-	if w.count == nil || !now && w.seen.IsZero() && time.Since(w.looked) < syncfsPoll {
+// applySyncfs makes all changes durable if the node has called sync or syncfs since the last check.
+// Changes made between that call and this check become durable too, which is safe: a real disk may
+// write them at any time. Unless force is set, the check may be skipped. The caller holds mu.
+func (d *Disk) applySyncfs(force bool) {
+	w := &d.syncfs
+	if w.count == nil ||
+		!force && w.lastCall.IsZero() && time.Since(w.lastCheck) < syncfsPollInterval {
 		return
 	}
 	calls := w.count()
-	if w.looked = time.Now(); calls == w.last {
+	if w.lastCheck = time.Now(); calls == w.lastCount {
 		return
 	}
 	d.syncs.Add(1)
-	if w.last, w.seen = calls, w.looked; d.honoursSyncs() {
-		d.undo.syncedAll()
+	if w.lastCount, w.lastCall = calls, w.lastCheck; d.honoursSyncs() {
+		d.undo.markAllSynced()
 	}
 }
 
-func (d *Disk) honoursSyncs() bool { return !d.undo.all && !d.Ills().IgnoresSync }
+// honoursSyncs reports whether a sync currently makes changes durable. The caller holds mu.
+func (d *Disk) honoursSyncs() bool { return !d.undo.keepAll && !d.Ills().IgnoresSync }
 
-// writeForSyncfs writes pages of a mapped file durably if a recent call of sync or syncfs may have
-// sent them, and reports whether it did. The call need not wait for them, so the node may have
-// acknowledged their data already. They are therefore saved even if the power is off.
+// writeForSyncfs handles the kernel's writeback of a mapped file. If a recent sync or syncfs call
+// may have caused it, writeForSyncfs writes data durably and returns true. Such a call may return
+// before the writeback, so the node may already have acknowledged the data. It is therefore written
+// even if the power is off.
 func (d *Disk) writeForSyncfs(ino uint64, f *os.File, data []byte, offset int64) (bool, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.applySyncfs(true)
-	if w := d.whole; w.seen.IsZero() || w.looked.Sub(w.seen) > synccalls.WritebackTime ||
+	if w := d.syncfs; w.lastCall.IsZero() || w.lastCheck.Sub(w.lastCall) > synccalls.WritebackTime ||
 		!d.honoursSyncs() {
 		return false, nil
 	}
@@ -70,17 +73,18 @@ func (d *Disk) writeForSyncfs(ino uint64, f *os.File, data []byte, offset int64)
 	if d.bytes.Add(uint64(n)); err != nil {
 		return true, err
 	}
-	return true, d.undo.synced(ino, false)
+	return true, d.undo.markSynced(ino, false)
 }
 
-// syncedAll records that all contents and names are on the disk. What an earlier sync has lost
-// stays lost.
-func (u *undo) syncedAll() {
+// markAllSynced makes all contents and names durable, except the blocks that a failed sync has
+// lost.
+func (u *undoLog) markAllSynced() {
 	for ino := range u.files {
-		_ = u.synced(ino, false) // the record stays, and the next change of the file reports the error
+		// After an error the file stays dirty, and its next change reports the error.
+		_ = u.markSynced(ino, false)
 	}
 	for _, j := range u.journals {
-		j.saveAll()
+		j.commitAll()
 	}
 	u.release()
 }

@@ -17,133 +17,140 @@ import (
 )
 
 const (
-	// maxPoints bounds the number of failpoints, since a store may name its files after its keys.
-	// Further paths have the pattern otherPaths.
+	// maxPoints limits the number of distinct failpoints, since a store may name its files after its
+	// keys. Beyond the limit, new paths share the pattern otherPaths.
 	maxPoints  = 256
 	otherPaths = "..."
-	// rareCalls is the number of calls below which a failpoint counts as one that was never seen.
+	// rareCalls is the number of calls below which a failpoint is not delayed for being frequent; see
+	// [failpoints.delayFor].
 	rareCalls = 8
 )
 
-// traps counts the calls at the disk failpoints, and catches them. The zero value has no traps.
-type traps struct {
-	mu     sync.Mutex     // guards the fields below, and the traps
-	calls  map[string]int // by failpoint
-	most   int            // the largest number in calls
-	total  int            // the sum of calls
-	caught map[failpoint.Action][]string
-	set    []*trap
+// failpoints counts the calls at each failpoint, such as "sync wal/*.log", and fails or blocks the
+// calls that hit an armed failpoint. The zero value is ready to use.
+type failpoints struct {
+	mu         sync.Mutex     // guards the fields below, and the elements of armed
+	calls      map[string]int // by failpoint
+	maxCalls   int            // the largest number in calls
+	totalCalls int            // the sum of calls
+	// pastHits lists the failpoints that have been hit on this disk, by action.
+	pastHits map[failpoint.Action][]string
+	armed    []*armedFailpoint
 }
 
-// trap is a trap that is set. Its Tried includes what earlier traps of the disk have caught.
-type trap struct {
+// armedFailpoint is an active request to fail or block one call. Its Tried counts include the
+// earlier hits on this disk.
+type armedFailpoint struct {
 	failpoint.Trap
-	since   time.Time
-	levels  []int // 0 and the distinct numbers in Tried, in ascending order
-	hit     failpoint.Hit
-	removed chan struct{}
+	armedAt  time.Time
+	levels   []int         // 0 and the distinct numbers in Tried, in ascending order
+	hit      failpoint.Hit // zero until a call hits it
+	disarmed chan struct{} // closed to release the blocked calls
 }
 
-// Trap sets or removes a trap, and returns what it has caught.
+// Trap arms a failpoint, or disarms it if want.Action is empty. If want.ID is already armed, Trap
+// updates its point and returns the call that has hit it, if any.
 func (d *Disk) Trap(want failpoint.Trap) failpoint.Hit {
-	ts := &d.traps
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
-	at := slices.IndexFunc(ts.set, func(t *trap) bool { return t.ID == want.ID })
+	fp := &d.failpoints
+	fp.mu.Lock()
+	defer fp.mu.Unlock()
+	at := slices.IndexFunc(fp.armed, func(t *armedFailpoint) bool { return t.ID == want.ID })
 	if at < 0 {
 		if want.Action != "" {
-			ts.set = append(ts.set, newTrap(want, ts.caught[want.Action]))
+			fp.armed = append(fp.armed, newArmedFailpoint(want, fp.pastHits[want.Action]))
 		}
 		return failpoint.Hit{}
 	}
-	t := ts.set[at]
+	t := fp.armed[at]
 	if t.Point = want.Point; want.Action == "" {
-		close(t.removed)
-		ts.set = slices.Delete(ts.set, at, at+1)
+		close(t.disarmed)
+		fp.armed = slices.Delete(fp.armed, at, at+1)
 	}
 	return t.hit
 }
 
-func newTrap(want failpoint.Trap, caught []string) *trap {
+func newArmedFailpoint(want failpoint.Trap, pastHits []string) *armedFailpoint {
 	tried := map[string]int{}
 	maps.Copy(tried, want.Tried)
-	for _, point := range caught {
+	for _, point := range pastHits {
 		tried[point]++
 	}
 	want.Tried = tried
 	levels := slices.AppendSeq([]int{0}, maps.Values(tried))
 	slices.Sort(levels)
-	return &trap{Trap: want, since: time.Now(), levels: slices.Compact(levels),
-		removed: make(chan struct{})}
+	return &armedFailpoint{Trap: want, armedAt: time.Now(), levels: slices.Compact(levels),
+		disarmed: make(chan struct{})}
 }
 
-// reach is called before a call on a path with the given pattern. If it returns an error, the call
-// must fail without any effect.
-func (ts *traps) reach(ctx context.Context, call, pattern string) syscall.Errno {
-	switch t := ts.catch(call, pattern); {
+// check is called before each call on a path with the given pattern. It blocks if an armed
+// failpoint says so. If it returns an error, the call must fail without any effect.
+func (fp *failpoints) check(ctx context.Context, call, pattern string) syscall.Errno {
+	switch t := fp.match(call, pattern); {
 	case t == nil:
 		return 0
 	case t.Action == failpoint.Fail:
 		return t.errno(call)
 	default:
-		return block(ctx, t.removed, nil)
+		return blockCall(ctx, t.disarmed, nil)
 	}
 }
 
-// catch counts a call, and returns the trap that catches it, or nil.
-func (ts *traps) catch(call, pattern string) *trap {
-	ts.mu.Lock()
-	defer ts.mu.Unlock()
-	if ts.calls == nil {
-		ts.calls, ts.caught = map[string]int{}, map[failpoint.Action][]string{}
+// match counts a call, and returns the armed failpoint that it hits, or nil. Each is hit only once,
+// except that a [failpoint.Halt] also blocks all later calls.
+func (fp *failpoints) match(call, pattern string) *armedFailpoint {
+	fp.mu.Lock()
+	defer fp.mu.Unlock()
+	if fp.calls == nil {
+		fp.calls, fp.pastHits = map[string]int{}, map[failpoint.Action][]string{}
 	}
 	exact := call + " " + pattern
 	point := exact
-	if ts.calls[point] == 0 && len(ts.calls) >= maxPoints {
+	if fp.calls[point] == 0 && len(fp.calls) >= maxPoints {
 		point = call + " " + otherPaths
 	}
-	ts.calls[point]++
-	ts.total++
-	ts.most = max(ts.most, ts.calls[point])
-	for _, t := range ts.set {
+	fp.calls[point]++
+	fp.totalCalls++
+	fp.maxCalls = max(fp.maxCalls, fp.calls[point])
+	for _, t := range fp.armed {
 		if t.Action == failpoint.Halt && t.hit.Point != "" {
 			return t
 		}
 	}
-	for _, t := range ts.set {
+	for _, t := range fp.armed {
 		if t.hit.Point != "" || t.Point != "" && t.Point != point && t.Point != exact {
 			continue
 		}
 		hit := failpoint.Hit{Point: t.Point, Wait: t.Wait}
 		if t.Point == "" {
-			hit = failpoint.Hit{Point: point, Wait: ts.waitFor(t, point)}
+			hit = failpoint.Hit{Point: point, Wait: fp.delayFor(t, point)}
 		}
-		if time.Since(t.since) < hit.Wait {
+		if time.Since(t.armedAt) < hit.Wait {
 			continue
 		}
 		if t.Action == failpoint.Fail {
 			hit.Error = unix.ErrnoName(t.errno(call))
 		}
-		t.hit, ts.caught[t.Action] = hit, append(ts.caught[t.Action], hit.Point)
+		t.hit, fp.pastHits[t.Action] = hit, append(fp.pastHits[t.Action], hit.Point)
 		return t
 	}
 	return nil
 }
 
-// waitFor returns after how long t accepts a failpoint: an untried failpoint at once, the least
-// tried failpoints after half of its wait, the next after three quarters, and so on. A frequent
-// failpoint comes up to one such level later, or it would always be caught before the rare
-// failpoints of its level.
-func (ts *traps) waitFor(t *trap, point string) time.Duration {
+// delayFor returns how long t, which names no point, must have been armed before a call at point
+// can hit it. The delay favours points that were tried less often: it is 0 for untried points, half
+// of t.Wait for the least tried, three quarters for the next level, and so on. A point with many
+// calls is delayed by up to one more level, or it would always be hit before the rare points of its
+// level.
+func (fp *failpoints) delayFor(t *armedFailpoint, point string) time.Duration {
 	level, _ := slices.BinarySearch(t.levels, t.Tried[point])
-	frequency := math.Log1p(float64(ts.calls[point]/rareCalls)) /
-		math.Log1p(float64(ts.most/rareCalls+1))
+	frequency := math.Log1p(float64(fp.calls[point]/rareCalls)) /
+		math.Log1p(float64(fp.maxCalls/rareCalls+1))
 	share := 1 - math.Exp2(-float64(level)-frequency)
 	return time.Duration(share * float64(t.Wait)).Truncate(time.Millisecond)
 }
 
 // errno returns the error with which t fails a call.
-func (t *trap) errno(call string) syscall.Errno {
+func (t *armedFailpoint) errno(call string) syscall.Errno {
 	needsSpace := []string{failpoint.Create, failpoint.Write, failpoint.Allocate, failpoint.Rename}
 	if t.NoSpace && slices.Contains(needsSpace, call) {
 		return syscall.ENOSPC

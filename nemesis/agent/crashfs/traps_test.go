@@ -47,20 +47,20 @@ func TestEachCallFailsOnceAtItsPoint(t *testing.T) {
 	}
 }
 
-// The node writes its log all the time, and takes a snapshot 200 ms after the trap was set.
-func TestTrapsTakeRarePointsInTurnAndThenAFrequentOne(t *testing.T) {
+// The node writes its log all the time, and takes a snapshot 200 ms after the failpoint was armed.
+func TestFailpointsTakeRarePointsInTurnAndThenAFrequentOne(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := At("/")
 		for range 1000 {
-			d.traps.catch("write", "log")
+			d.failpoints.match("write", "log")
 		}
 		for _, want := range []string{"sync snap", "rename snap", "write log", "write log"} {
 			d.Trap(failpoint.Trap{Action: failpoint.Fail, Wait: time.Second,
 				Tried: map[string]int{"create snap": 1, "open vote": 7}})
 			for ms := range 1001 {
-				if d.traps.catch("write", "log"); ms == 200 {
+				if d.failpoints.match("write", "log"); ms == 200 {
 					for _, call := range []string{"create", "sync", "rename"} {
-						d.traps.catch(call, "snap")
+						d.failpoints.match(call, "snap")
 					}
 				}
 				time.Sleep(time.Millisecond)
@@ -73,9 +73,9 @@ func TestTrapsTakeRarePointsInTurnAndThenAFrequentOne(t *testing.T) {
 }
 
 func TestPointsAreBounded(t *testing.T) {
-	var ts traps
+	var ts failpoints
 	for i := range 2 * maxPoints {
-		ts.catch("create", fmt.Sprint(i))
+		ts.match("create", fmt.Sprint(i))
 	}
 	if len(ts.calls) != maxPoints+1 {
 		t.Errorf("got %d points, want %d", len(ts.calls), maxPoints+1)
@@ -86,21 +86,21 @@ func TestOnlyAHaltCatchesLaterCalls(t *testing.T) {
 	for _, action := range []failpoint.Action{failpoint.Halt, failpoint.Hang} {
 		d := At("/")
 		d.Trap(failpoint.Trap{Action: action, Point: "sync log"})
-		d.traps.catch("sync", "log")
-		if caught := d.traps.catch("write", "db") != nil; caught != (action == failpoint.Halt) {
+		d.failpoints.match("sync", "log")
+		if caught := d.failpoints.match("write", "db") != nil; caught != (action == failpoint.Halt) {
 			t.Errorf("%s: a later call was caught: %v", action, caught)
 		}
 	}
 }
 
-func TestHangingCallEndsWithItsTrapOrItsProcess(t *testing.T) {
+func TestHangingCallEndsWithItsFailpointOrItsProcess(t *testing.T) {
 	for _, killed := range []bool{false, true} {
 		d, dir := mounted(t)
-		trap := failpoint.Trap{Action: failpoint.Hang, Point: "create snap"}
-		d.Trap(trap)
+		arm := failpoint.Trap{Action: failpoint.Hang, Point: "create snap"}
+		d.Trap(arm)
 		cmd := exec.Command("mkdir", dir+"/snap")
 		do(t, cmd.Start())
-		do(t, wait.Until(t.Context(), time.Millisecond, func() bool { return d.Trap(trap).Point != "" }))
+		do(t, wait.Until(t.Context(), time.Millisecond, func() bool { return d.Trap(arm).Point != "" }))
 		if killed {
 			do(t, cmd.Process.Kill())
 		} else {

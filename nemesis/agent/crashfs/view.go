@@ -15,12 +15,12 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// inode is a file, a directory or a symbolic link in the backing directory. Its entry has no name
-// and no data.
+// inode is a file, a directory or a symbolic link in the backing directory. The Name and Parts of
+// its entry are not set.
 type inode struct {
 	entry
 	path  string
-	names map[string]uint64 // of a directory
+	names map[string]uint64 // for a directory, the inodes of its entries
 }
 
 // tree is the inodes in a backing directory, by number.
@@ -53,43 +53,44 @@ func (t tree) add(at string) (uint64, error) {
 
 // tornWrite is a write during which the power fails.
 type tornWrite struct {
-	ino  uint64
-	left part // reaches the disk
-	size int  // of the whole write
+	ino    uint64
+	prefix extent // the part that reaches the disk
+	size   int    // of the whole write
 }
 
-// view lists the files that a crash would leave, and changes nothing. It must agree with
-// [undo.rollBack], which carries the crash out.
-type view struct {
-	undo *undo
+// crashView computes the files that a crash would leave, without changing them. It must agree with
+// [undoLog.rollBack], which performs the crash.
+type crashView struct {
+	undo *undoLog
 	tree tree
-	read func(ino uint64) ([]part, error)
+	read func(ino uint64) ([]extent, error)
 	// fileSystem is empty for a kill. torn may be nil.
 	fileSystem string
 	torn       *tornWrite
 
-	journal *journal // has the names that are lost
-	files   []entry  // each directory comes before its contents
-	lost    []string
+	journal *journal          // has the names that are lost
+	files   []entry           // each directory comes before its contents
+	lost    []string          // describes each lost change, for the report
 	listed  map[uint64]string // the first name of each inode
 }
 
 // list sets v.files and v.lost, given the inode of the backing directory.
-func (v *view) list(root uint64) error {
+func (v *crashView) list(root uint64) error {
 	v.listed, v.journal = map[uint64]string{}, v.undo.journals[v.fileSystem]
-	if v.fileSystem == "" || v.torn != nil { // see [Disk.tearWrite], which commits the journal
+	if v.fileSystem == "" || v.torn != nil {
+		// A kill loses no names. Nor does a torn write, since [Disk.tearWrite] commits the journal.
 		v.journal = &journal{commits: v.undo.journals[wire.Ext4].commits + 1}
 	}
 	return v.listDirectory(root, "")
 }
 
 // listDirectory lists everything below a directory that has the name dir.
-func (v *view) listDirectory(ino uint64, dir string) error {
+func (v *crashView) listDirectory(ino uint64, dir string) error {
 	names := maps.Clone(v.tree[ino].names)
 	if changes := v.journal.dirs[ino]; changes != nil {
-		for _, name := range slices.Sorted(maps.Keys(changes.by)) {
-			c := changes.by[name]
-			names[name] = c.before
+		for _, name := range slices.Sorted(maps.Keys(changes.byName)) {
+			c := changes.byName[name]
+			names[name] = c.oldIno
 			v.lost = append(v.lost, fmt.Sprintf("the %s of %.200q", c.noun(), path.Join(dir, name)))
 		}
 	}
@@ -104,21 +105,21 @@ func (v *view) listDirectory(ino uint64, dir string) error {
 	return nil
 }
 
-// noun names a change for a reader.
-func (c *change) noun() string {
+// noun returns the kind of the change, for messages.
+func (c *nameChange) noun() string {
 	switch {
-	case c.before == 0:
+	case c.oldIno == 0:
 		return "creation"
-	case c.now == 0:
+	case c.newIno == 0:
 		return "removal"
 	}
 	return "replacement"
 }
 
 // listInode lists an inode under a name, with everything below it.
-func (v *view) listInode(ino uint64, name string) (err error) {
+func (v *crashView) listInode(ino uint64, name string) (err error) {
 	if v.tree[ino] == nil { // it has lost its name, or is a socket
-		if ino, err = v.tree.add(v.undo.aside(ino)); ino == 0 {
+		if ino, err = v.tree.add(v.undo.stashPath(ino)); ino == 0 {
 			return err
 		}
 	}
@@ -142,15 +143,16 @@ func (v *view) listInode(ino uint64, name string) (err error) {
 }
 
 // setContents sets the data and the size of a file.
-func (v *view) setContents(ino uint64, e *entry) (err error) {
+func (v *crashView) setContents(ino uint64, e *entry) (err error) {
 	if e.Parts, err = v.read(ino); err != nil {
 		return err
 	}
 	if t := v.torn; t != nil && t.ino == ino {
-		end := t.left.Offset + int64(len(t.left.Data))
-		e.Parts, e.Size = append(without(e.Parts, spans{{t.left.Offset, end}}), t.left), max(e.Size, end)
+		end := t.prefix.Offset + int64(len(t.prefix.Data))
+		e.Parts = append(without(e.Parts, spans{{t.prefix.Offset, end}}), t.prefix)
+		e.Size = max(e.Size, end)
 		v.lost = append(v.lost, fmt.Sprintf("the last %d of the %d bytes of that write, at offset %d",
-			t.size-len(t.left.Data), t.size, end))
+			t.size-len(t.prefix.Data), t.size, end))
 		return nil
 	}
 	d := v.undo.files[ino]
@@ -160,23 +162,23 @@ func (v *view) setContents(ino uint64, e *entry) (err error) {
 	if err := v.undo.writeBack(d); err != nil {
 		return err
 	}
-	if !d.moved || d.isWritten(ino, v.journal, v.fileSystem) {
+	if !d.modified || d.survivesWithoutSync(ino, v.journal, v.fileSystem) {
 		return nil
 	}
-	if d.old.file != nil {
-		return errTooMuch
+	if d.backup.spillFile != nil {
+		return errTooLarge
 	}
-	changed := slices.Clone(d.old.saved)
-	changed.add(span{d.size, everything.to})
+	changed := slices.Clone(d.backup.saved)
+	changed.add(span{d.syncedSize, wholeFile.to})
 	size := d.sizeAfterLoss(e.Size, v.journal, v.fileSystem)
 	switch {
 	case size != e.Size:
 		v.lost = append(v.lost, fmt.Sprintf("the unsynced changes of %.200q, which has %d bytes instead "+
 			"of %d", e.Name, size, e.Size))
-	case len(d.old.saved) > 0:
-		v.lost = append(v.lost, fmt.Sprintf("%d unsynced bytes of %.200q", d.bytes, e.Name))
+	case len(d.backup.saved) > 0:
+		v.lost = append(v.lost, fmt.Sprintf("%d unsynced bytes of %.200q", d.unsyncedBytes, e.Name))
 	}
-	e.Parts, e.Size = append(without(e.Parts, changed), d.old.memory...), size
+	e.Parts, e.Size = append(without(e.Parts, changed), d.backup.memory...), size
 	return nil
 }
 

@@ -24,11 +24,11 @@ const (
 // GateCommand returns the command with which a node's container starts the launcher. libraries
 // lists the agent's libraries if the agent is not a static program.
 func GateCommand(dataDir string, libraries []string) []string {
-	gate := path.Join(dataDir, GateFile)
+	entry := path.Join(dataDir, GateFile)
 	if len(libraries) == 0 {
-		return []string{gate}
+		return []string{entry}
 	}
-	return []string{gate, "--library-path", path.Dir(gate), path.Join(dataDir, GateProgram)}
+	return []string{entry, "--library-path", path.Dir(entry), path.Join(dataDir, GateProgram)}
 }
 
 // DiskArgs are the arguments of OpDiskOpen and OpDiskMount.

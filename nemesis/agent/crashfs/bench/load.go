@@ -27,7 +27,7 @@ var loads = map[string]load{
 // storeArgument is the first argument of a process that uses a store.
 const storeArgument = "store"
 
-// The phases of a trial.
+// The phases of a benchmark.
 const (
 	writing  = "write"
 	counting = "count"

@@ -7,9 +7,9 @@
 //
 //	go run . -rounds 5 -stores badger,sqlite -loads synced
 //
-// For each store and load it prints the median times, their ratio, how much of the time on crashfs
-// a run would count as raftcheck's own, the longest time that a power failure took afterwards, and
-// the largest memory of this process, which serves crashfs.
+// For each store and load it prints the median times, their ratio, the time that raftcheck would
+// report as its own overhead, the longest time to simulate a power failure afterwards, and the peak
+// memory of this process, which serves crashfs.
 package main
 
 import (
@@ -78,7 +78,7 @@ func run(ctx context.Context) error {
 	fmt.Println("|---|---|---|---|---|---|---|---|")
 	for _, store := range chosenStores {
 		for _, load := range chosenLoads {
-			if err := compare(ctx, trial{store, load, *dir}, *rounds); err != nil {
+			if err := compare(ctx, benchmark{store, load, *dir}, *rounds); err != nil {
 				return fmt.Errorf("%s, %s: %w", store, load, err)
 			}
 		}
@@ -100,14 +100,14 @@ func choose[T any](flag, list string, m map[string]T) ([]string, error) {
 	return chosen, nil
 }
 
-// compare measures t on both disks, and prints a row of the table.
-func compare(ctx context.Context, t trial, rounds int) error {
+// compare runs b on both disks, and prints a row of the table.
+func compare(ctx context.Context, b benchmark, rounds int) error {
 	var worst result
 	var busy []time.Duration
 	took := map[bool][]time.Duration{}
 	for round := range rounds {
 		for _, onCrashfs := range []bool{round%2 == 1, round%2 == 0} {
-			r, err := t.measure(ctx, onCrashfs)
+			r, err := b.measure(ctx, onCrashfs)
 			if err != nil {
 				return err
 			}
@@ -115,13 +115,13 @@ func compare(ctx context.Context, t trial, rounds int) error {
 			if onCrashfs {
 				busy = append(busy, r.busy)
 			}
-			worst.power, worst.memory = max(worst.power, r.power), max(worst.memory, r.memory)
+			worst.rollback, worst.memory = max(worst.rollback, r.rollback), max(worst.memory, r.memory)
 		}
 	}
 	plain, ours := median(took[false]), median(took[true])
-	fmt.Printf("| %s | %s | %d ms | %d ms | %.1f | %d ms | %d ms | %d MiB |\n", t.store, t.load,
+	fmt.Printf("| %s | %s | %d ms | %d ms | %.1f | %d ms | %d ms | %d MiB |\n", b.store, b.load,
 		plain.Milliseconds(), ours.Milliseconds(), float64(ours)/float64(plain),
-		median(busy).Milliseconds(), worst.power.Milliseconds(), worst.memory>>20)
+		median(busy).Milliseconds(), worst.rollback.Milliseconds(), worst.memory>>20)
 	return nil
 }
 

@@ -123,7 +123,7 @@ func (s boltStore) count() (keys int, err error) {
 	return keys, err
 }
 
-// sqliteStore is the program sqlite3, which spares compiling SQLite.
+// sqliteStore drives the sqlite3 command, so that SQLite need not be compiled in.
 type sqliteStore struct {
 	in  io.Writer
 	out *bufio.Reader

@@ -18,37 +18,37 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/crashfs"
 )
 
-// trial is a store with a load, in a new directory below dir.
-type trial struct{ store, load, dir string }
+// benchmark is one combination of a store and a load. It runs in a new directory below dir.
+type benchmark struct{ store, load, dir string }
 
-// result is what a trial cost. Only took is set on the plain disk.
+// result holds the measurements of one benchmark run. On the plain disk, only took is set.
 type result struct {
-	took   time.Duration // to open, write, kill and open again
-	busy   time.Duration // the part of that which a run would count as raftcheck's
-	power  time.Duration // to undo unsynced changes afterwards
-	memory int64         // the peak of this process, in bytes
+	took     time.Duration // to open, write, kill and open again
+	busy     time.Duration // the part of took that raftcheck would report as its own overhead
+	rollback time.Duration // to undo unsynced changes afterwards
+	memory   int64         // the peak of this process, in bytes
 }
 
-// measure runs the trial once.
-func (t trial) measure(ctx context.Context, onCrashfs bool) (r result, err error) {
-	dir, err := os.MkdirTemp(t.dir, "crashfs-bench")
+// measure runs the benchmark once.
+func (b benchmark) measure(ctx context.Context, onCrashfs bool) (r result, err error) {
+	dir, err := os.MkdirTemp(b.dir, "crashfs-bench")
 	if err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if onCrashfs {
-		return t.onCrashfs(ctx, dir)
+		return b.onCrashfs(ctx, dir)
 	}
 	begin := time.Now()
 	for _, phase := range []string{writing, counting} {
-		if err := t.runAndKill(ctx, phase, dir); err != nil {
+		if err := b.runAndKill(ctx, phase, dir); err != nil {
 			return r, err
 		}
 	}
 	return result{took: time.Since(begin)}, nil
 }
 
-func (t trial) onCrashfs(ctx context.Context, dir string) (r result, err error) {
+func (b benchmark) onCrashfs(ctx context.Context, dir string) (r result, err error) {
 	disk, err := crashfs.Open(filepath.Join(dir, "backing"))
 	at := filepath.Join(dir, "mount")
 	if err = errors.Join(err, os.Mkdir(at, 0o755), resetPeakMemory()); err != nil {
@@ -63,7 +63,7 @@ func (t trial) onCrashfs(ctx context.Context, dir string) (r result, err error) 
 		if err := errors.Join(m.Attach(os.Getpid(), at), m.Close()); err != nil {
 			return r, err
 		}
-		err = t.runAndKill(ctx, phase, at)
+		err = b.runAndKill(ctx, phase, at)
 		if err := errors.Join(err, syscall.Unmount(at, syscall.MNT_DETACH)); err != nil {
 			return r, err
 		}
@@ -76,17 +76,17 @@ func (t trial) onCrashfs(ctx context.Context, dir string) (r result, err error) 
 	if _, err := disk.Recover(); err != nil {
 		return r, err
 	}
-	r.power = time.Since(begin)
+	r.rollback = time.Since(begin)
 	r.memory, err = peakMemory()
 	return r, err
 }
 
-// runAndKill runs a phase in a new process, which it kills as soon as that has counted or written
-// all keys.
-func (t trial) runAndKill(ctx context.Context, phase, dir string) error {
-	cmd := exec.CommandContext(ctx, "/proc/self/exe", storeArgument, t.store, t.load, phase, dir)
+// runAndKill runs a phase in a new process, which it kills as soon as the process has counted or
+// written all keys.
+func (b benchmark) runAndKill(ctx context.Context, phase, dir string) error {
+	cmd := exec.CommandContext(ctx, "/proc/self/exe", storeArgument, b.store, b.load, phase, dir)
 	cmd.Stderr = os.Stderr
-	_, inErr := cmd.StdinPipe() // the process waits for its end
+	_, inErr := cmd.StdinPipe() // the process blocks on its stdin until it is killed
 	out, outErr := cmd.StdoutPipe()
 	if err := errors.Join(inErr, outErr); err != nil {
 		return err
@@ -96,7 +96,7 @@ func (t trial) runAndKill(ctx context.Context, phase, dir string) error {
 	}
 	line, err := bufio.NewReader(out).ReadString('\n')
 	_, _ = cmd.Process.Kill(), cmd.Wait() // the line says whether it succeeded
-	if want := fmt.Sprintln(loads[t.load].keys()); line != want {
+	if want := fmt.Sprintln(loads[b.load].keys()); line != want {
 		return errors.Join(fmt.Errorf("%s: got %q keys, want %q", phase, line, want), err, ctx.Err())
 	}
 	return nil

@@ -64,28 +64,28 @@ func TestCrashes(t *testing.T) {
 }
 
 func TestRoles(t *testing.T) {
-	const agent, gate, node, healthCheck = 1, 2, 3, 4
+	const agent, launcher, node, healthCheck = 1, 2, 3, 4
 	running := map[int]*process{node: {role: roleMain}, healthCheck: {role: roleIgnored}}
 	for _, c := range []struct {
-		name         string
-		known        map[int]*process
-		gate, parent int
-		second       bool
-		want         role
+		name             string
+		known            map[int]*process
+		launcher, parent int
+		second           bool
+		want             role
 	}{
 		{name: "the first process", want: roleMain},
-		{name: "the first process behind a gate", gate: gate, parent: gate, want: roleMain},
+		{name: "the first process behind a launcher", launcher: launcher, parent: launcher, want: roleMain},
 		{name: "a worker", known: running, parent: node, want: roleChild},
 		{name: "a daemon", known: running, parent: agent, want: roleChild},
 		{name: "a health check", known: running, want: roleIgnored},
-		{name: "a health check beside a gate", gate: gate, want: roleIgnored},
+		{name: "a health check beside a launcher", launcher: launcher, want: roleIgnored},
 		{name: "a child of a health check", known: running, parent: healthCheck, want: roleIgnored},
 		{name: "the process of start-twice", known: running, parent: agent, second: true,
 			want: roleIgnored},
 	} {
 		w := New(&procfs.Table{Self: agent}, func() bool { return c.second })
 		w.known = c.known
-		w.table.SetLauncher(c.gate)
+		w.table.SetLauncher(c.launcher)
 		if got, ok := w.roleOf(procfs.Stat{Parent: c.parent}); got != c.want || !ok {
 			t.Errorf("%s: got the role %d, %t; want %d", c.name, got, ok, c.want)
 		}

@@ -16,9 +16,9 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// boot skews the clocks of a process that is being started, before its first instruction. Either
-// the process is already stopped there (args.Held); or boot traces it from the moment it appears in
-// the node's namespace, where the container runtime prepares it, until it executes the node's
+// boot handles [wire.OpBoot]: it skews the clocks of a starting process before its first
+// instruction. If args.Held is set, the process is already stopped there. Otherwise boot traces it
+// from when the container runtime creates it in the node's namespace until it executes the node's
 // program.
 func (c *clocks) boot(ctx context.Context, args wire.BootArgs) (any, error) {
 	if err := checkSkew(args.SkewArgs); err != nil {
@@ -31,13 +31,13 @@ func (c *clocks) boot(ctx context.Context, args wire.BootArgs) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	seen := wire.Clocks{PID: pr.PID}
-	toProgram := func(h *held) error { return h.untilProgram(ctx) }
+	result := wire.Clocks{PID: pr.PID}
+	toProgram := func(t *tracee) error { return t.runUntilProgram(ctx) }
 	if args.Held { // the signal takes effect when the process is released
-		toProgram = func(*held) error { return unix.Kill(pr.PID, unix.SIGCONT) }
+		toProgram = func(*tracee) error { return unix.Kill(pr.PID, unix.SIGCONT) }
 	}
-	seen.Held, err = hold(ctx, pr.PID, false, toProgram, func(h *held) error {
-		return c.skewAtStart(h, pr, args.SkewArgs, &seen)
+	result.Held, err = withTracee(ctx, pr.PID, false, toProgram, func(t *tracee) error {
+		return c.skewAtStart(t, pr, args.SkewArgs, &result)
 	})
 	if args.Held && err != nil { // do not leave it stopped
 		err = errors.Join(err, unix.Kill(pr.PID, unix.SIGCONT))
@@ -45,14 +45,14 @@ func (c *clocks) boot(ctx context.Context, args wire.BootArgs) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("clocks of process %d, which was just started: %w", pr.PID, err)
 	}
-	return wire.ClocksResult{Processes: []wire.Clocks{seen}}, nil
+	return wire.ClocksResult{Processes: []wire.Clocks{result}}, nil
 }
 
-// replaceBoot cancels the previous boot if it still waits for a process, and stores cancel to
-// cancel the next boot.
+// replaceBoot cancels the previous boot if it is still waiting for a process, and stores cancel for
+// the next call.
 func (c *clocks) replaceBoot(cancel context.CancelFunc) {
-	c.waiting.Lock()
-	defer c.waiting.Unlock()
+	c.bootMu.Lock()
+	defer c.bootMu.Unlock()
 	if c.cancelBoot != nil {
 		c.cancelBoot()
 	}
@@ -80,44 +80,45 @@ func (c *clocks) firstProcess(ctx context.Context, stopped bool) (procfs.Stat, e
 
 // skewAtStart skews the clocks of a process that has not run any instruction of its program.
 func (c *clocks) skewAtStart(
-	h *held, pr procfs.Stat, args wire.SkewArgs, seen *wire.Clocks,
+	t *tracee, pr procfs.Stat, args wire.SkewArgs, result *wire.Clocks,
 ) error {
 	c.processes.Mu.Lock()
 	defer c.processes.Mu.Unlock()
 	key := pr.Key()
 	if args.Monotonic != nil && !isGo(pr.PID) { // it may start a Go program later
-		c.skip(key, programOf(pr.PID))
+		c.skip(key, programID(pr.PID))
 		c.follow(args)
 		return nil
 	}
-	p, err := h.skew(nil, args, seen)
+	p, err := t.skew(nil, args, result)
 	if err != nil {
 		return err
 	}
-	seen.Patched = true
+	result.Patched = true
 	c.setPatch(key, p)
 	c.follow(args)
 	return nil
 }
 
-// untilProgram runs a process until it executes the node's program, and holds it there.
-func (h *held) untilProgram(ctx context.Context) error {
+// runUntilProgram resumes the process until it executes a program other than the launcher, and
+// stops it there.
+func (t *tracee) runUntilProgram(ctx context.Context) error {
 	for {
-		for _, tid := range h.threads {
+		for _, tid := range t.threads {
 			err := unix.PtraceSetOptions(tid, unix.PTRACE_O_TRACEEXEC|unix.PTRACE_O_TRACECLONE)
 			if err == nil {
-				err = unix.PtraceCont(tid, int(h.signals[tid]))
+				err = unix.PtraceCont(tid, int(t.signals[tid]))
 			}
 			if err != nil && !procfs.Gone(err) {
 				return err
 			}
-			delete(h.signals, tid)
+			delete(t.signals, tid)
 		}
-		h.threads = nil
-		if err := h.untilExec(ctx); err != nil {
+		t.threads = nil
+		if err := t.waitForExec(ctx); err != nil {
 			return err
 		}
-		line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", h.pid))
+		line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", t.pid))
 		if err != nil {
 			return err
 		}
@@ -128,15 +129,15 @@ func (h *held) untilProgram(ctx context.Context) error {
 	}
 }
 
-// untilExec waits until the process has called exec, and holds it before the first instruction of
+// waitForExec waits until the process has called exec, and holds it before the first instruction of
 // the new program.
-func (h *held) untilExec(ctx context.Context) error {
+func (t *tracee) waitForExec(ctx context.Context) error {
 	const noThread = 0x20000000 // __WNOTHREAD: only processes that this thread traces
 	for {
 		var ws unix.WaitStatus
 		tid, err := unix.Wait4(-1, &ws, unix.WALL|unix.WNOHANG|noThread, nil)
 		switch {
-		case errors.Is(err, unix.ECHILD), err == nil && tid == h.pid && !ws.Stopped():
+		case errors.Is(err, unix.ECHILD), err == nil && tid == t.pid && !ws.Stopped():
 			return unix.ESRCH
 		case err != nil && !errors.Is(err, unix.EINTR):
 			return err
@@ -151,7 +152,7 @@ func (h *held) untilExec(ctx context.Context) error {
 		signal := 0
 		switch int(ws) >> 16 { // the event, 0 for a signal
 		case unix.PTRACE_EVENT_EXEC:
-			return h.finishExec()
+			return t.finishExec()
 		case 0:
 			signal = int(ws.StopSignal())
 		}
@@ -163,20 +164,20 @@ func (h *held) untilExec(ctx context.Context) error {
 
 // finishExec runs a process from inside execve, which still has to change its registers, to the
 // first instruction of the new program.
-func (h *held) finishExec() error {
-	h.until = time.Now().Add(holdTimeout)
-	err := unix.PtraceInterrupt(h.pid)
+func (t *tracee) finishExec() error {
+	t.deadline = time.Now().Add(stopTimeout)
+	err := unix.PtraceInterrupt(t.pid)
 	if err == nil {
-		err = unix.PtraceCont(h.pid, 0)
+		err = unix.PtraceCont(t.pid, 0)
 	}
 	for err == nil {
 		var ws unix.WaitStatus
-		if ws, err = h.wait(h.pid); err == nil && isInterrupt(ws) {
-			h.threads = []int{h.pid}
+		if ws, err = t.wait(t.pid); err == nil && isInterrupt(ws) {
+			t.threads = []int{t.pid}
 			return nil
 		}
 		if err == nil {
-			err = unix.PtraceCont(h.pid, int(ws.StopSignal()))
+			err = unix.PtraceCont(t.pid, int(ws.StopSignal()))
 		}
 	}
 	return err

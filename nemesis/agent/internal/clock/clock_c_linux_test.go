@@ -50,7 +50,7 @@ func TestWallClockOfDynamicCProgram(t *testing.T) {
 	for _, offset := range []time.Duration{0, -time.Hour, time.Hour, 0, 24 * time.Hour, 0} {
 		v.skew(wire.SkewArgs{Realtime: &wire.Skew{Offset: offset}})
 		// The function time may read the coarse clock, which lags behind the precise clock.
-		coarse, err := realTime(unix.CLOCK_REALTIME_COARSE)
+		coarse, err := trueTime(unix.CLOCK_REALTIME_COARSE)
 		if err != nil {
 			t.Fatal(err)
 		}

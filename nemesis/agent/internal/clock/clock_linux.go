@@ -21,9 +21,9 @@ import (
 
 // clocks skews the clocks of running processes, even of static programs. A process reads its clocks
 // through the vDSO, code that the kernel maps into it. The agent patches the vDSO to jump to our
-// code, which computes the skewed time from a [clockLine]. The first change stops the process for
-// about a millisecond, later changes only write new lines. A monotonic clock changes its speed
-// [bendAhead] later.
+// code, which applies a [transform] to the true time. The first change stops the process for about
+// a millisecond; later changes only write new transforms. A monotonic clock changes its rate after
+// [rateChangeDelay].
 //
 // The kernel still measures timeouts in true time. A Go program computes its timeouts from the
 // clocks that it reads, so it works with any rate. Other programs may wait for an absolute time:
@@ -32,18 +32,19 @@ import (
 type clocks struct {
 	processes *procfs.Table // its mutex guards the fields below, and delays signals during a change
 	patches   map[procfs.Key]*patch
-	// skipped maps each process whose clocks were not changed to the program that it ran then, or
-	// to "" if the process has called exec since its clocks were skewed.
+	// skipped records the processes whose clocks are left unskewed. The value is the [programID] at
+	// that time, so that an exec leads to a new attempt. It is "" if an exec has removed the process's
+	// patch.
 	skipped       map[procfs.Key]string
 	stopFollowing context.CancelFunc // stops follow; nil if it never started
 	follower      sync.WaitGroup
 
-	waiting    sync.Mutex         // guards cancelBoot
+	bootMu     sync.Mutex         // guards cancelBoot
 	cancelBoot context.CancelFunc // ends boot's wait for a process; nil if it never waited
 }
 
 func (c *clocks) family() op.Family {
-	return op.Family{Capability: wire.SkewClocks, Needs: clocksNeed,
+	return op.Family{Capability: wire.SkewClocks, Needs: requirements,
 		Probe: tryClocks, Close: c.close,
 		Ops: map[string]op.Handler{wire.OpSkew: op.WithArgs(c.skew), wire.OpBoot: op.WithArgs(c.boot),
 			wire.OpClocks: c.read}}
@@ -64,7 +65,7 @@ func tryVDSO() error {
 		return err
 	}
 	defer func() { _ = mem.Close() }()
-	v, err := (&held{pid: os.Getpid(), mem: mem}).findVDSO()
+	v, err := (&tracee{pid: os.Getpid(), mem: mem}).findVDSO()
 	if err == nil {
 		_, _, err = v.entries()
 	}
@@ -89,7 +90,7 @@ func (c *clocks) close() error {
 	if len(c.patches) == 0 {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), holdTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	_, err := c.apply(ctx, wire.SkewArgs{})
 	return err
@@ -102,7 +103,7 @@ func (c *clocks) skew(ctx context.Context, args wire.SkewArgs) (any, error) {
 	c.replaceBoot(func() {})
 	c.processes.Mu.Lock()
 	defer c.processes.Mu.Unlock()
-	c.follow(wire.SkewArgs{}) // stop until it is known that the new skew works
+	c.follow(wire.SkewArgs{}) // skew no new programs until the new skew is known to work
 	res, err := c.apply(ctx, args)
 	if err == nil {
 		c.follow(args)
@@ -130,22 +131,22 @@ func checkSkew(args wire.SkewArgs) error {
 // apply changes the clocks of all processes.
 func (c *clocks) apply(ctx context.Context, args wire.SkewArgs) (wire.ClocksResult, error) {
 	res := wire.ClocksResult{Processes: []wire.Clocks{}}
-	alive, err := c.programs()
+	alive, err := c.refreshProcesses()
 	if err != nil {
 		return res, err
 	}
 	for _, pr := range alive {
 		if args.Monotonic != nil && hasChild(pr, alive) && !isGo(pr.PID) {
-			continue // only the clocks of the program that it started matter
+			continue // a wrapper such as a shell; only its child's clocks matter
 		}
-		seen, err := c.applyTo(ctx, pr.Process, args)
+		result, err := c.applyTo(ctx, pr.Process, args)
 		if err != nil && endsSoon(ctx, pr.Process) {
-			continue // a process that is exiting cannot be held
+			continue // a process that is exiting cannot be traced
 		}
 		if err != nil {
 			return res, fmt.Errorf("clocks of process %d (%s): %w", pr.PID, pr.Name, err)
 		}
-		res.Processes = append(res.Processes, seen)
+		res.Processes = append(res.Processes, result)
 	}
 	return res, nil
 }
@@ -177,90 +178,92 @@ var errMonotonic = wire.Errorf(wire.Refused, "its monotonic clock cannot be skew
 
 func (c *clocks) applyTo(ctx context.Context, pr wire.Process, args wire.SkewArgs,
 ) (wire.Clocks, error) {
-	seen := wire.Clocks{PID: pr.PID, Name: pr.Name}
+	result := wire.Clocks{PID: pr.PID, Name: pr.Name}
 	if args.Monotonic != nil && !isGo(pr.PID) {
-		return seen, errMonotonic
+		return result, errMonotonic
 	}
 	key := procfs.Key{PID: pr.PID, Started: pr.Started}
-	err := c.retryAfterExec(key, func() error { return c.set(ctx, key, args, &seen) })
+	err := c.retryAfterExec(key, func() error { return c.set(ctx, key, args, &result) })
 	if err != nil {
-		return seen, err
+		return result, err
 	}
-	if p := c.patches[key]; p != nil && p.diverted && !seen.Read {
-		seen.Patched = true
-		seen.Realtime, seen.Monotonic = ahead(p.lines)
+	if p := c.patches[key]; p != nil && p.diverted && !result.Read {
+		result.Patched = true
+		result.Realtime, result.Monotonic = currentOffsets(p.transforms)
 	}
-	return seen, nil
+	return result, nil
 }
 
 // set changes the clocks of one process, in the least disruptive way.
-func (c *clocks) set(ctx context.Context, key procfs.Key, args wire.SkewArgs, seen *wire.Clocks,
+func (c *clocks) set(ctx context.Context, key procfs.Key, args wire.SkewArgs, result *wire.Clocks,
 ) error {
 	p := c.patches[key]
 	diverted := p != nil && p.diverted
-	var old clockLines
+	var old clockTransforms
 	if diverted {
-		old = p.lines
+		old = p.transforms
 	}
-	lines, err := newLines(old, args)
-	if err == nil && lines[monotonic] != old[monotonic] {
-		if err = waitForBend(ctx, old[monotonic]); err == nil {
-			lines, err = newLines(old, args)
+	transforms, err := newTransforms(old, args)
+	if err == nil && transforms[monotonic] != old[monotonic] {
+		if err = waitForRateChange(ctx, old[monotonic]); err == nil {
+			transforms, err = newTransforms(old, args)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	unskewed := lines == clockLines{}
+	unskewed := transforms == clockTransforms{}
 	switch {
 	case !diverted && unskewed:
 		return nil
 	case !diverted:
-		return c.install(ctx, key, args, seen)
+		return c.install(ctx, key, args, result)
 	case unskewed:
-		return c.remove(ctx, key, seen)
+		return c.remove(ctx, key, result)
 	}
-	if err := c.write(key, lines); err != nil || lines[monotonic] == old[monotonic] {
+	if err := c.write(key, transforms); err != nil || transforms[monotonic] == old[monotonic] {
 		return err
 	}
-	return checkBend(lines[monotonic])
+	return checkSlowdownInTime(transforms[monotonic])
 }
 
 // install patches a process and makes it read its clocks, to verify the patch.
 func (c *clocks) install(ctx context.Context, key procfs.Key, args wire.SkewArgs,
-	seen *wire.Clocks) error {
+	result *wire.Clocks) error {
 	if err := c.checkRunning(key.PID); err != nil {
 		return err
 	}
 	p := c.patches[key] // the pages may exist from an earlier skew
 	var err error
-	seen.Held, err = holdPatched(ctx, key.PID, p, false, func(h *held) (err error) {
-		p, err = h.skew(p, args, seen)
+	result.Held, err = withPatchedTracee(ctx, key.PID, p, false, func(t *tracee) (err error) {
+		p, err = t.skew(p, args, result)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	seen.Patched = true
+	result.Patched = true
 	c.setPatch(key, p)
-	return checkBend(p.lines[monotonic])
+	return checkSlowdownInTime(p.transforms[monotonic])
 }
 
-// skew diverts the clocks of a held process and makes the process read them. It maps our pages
+// skew diverts the clocks of the stopped process and makes the process read them. It maps our pages
 // first if p is nil.
-func (h *held) skew(p *patch, args wire.SkewArgs, seen *wire.Clocks) (*patch, error) {
+func (t *tracee) skew(p *patch, args wire.SkewArgs, result *wire.Clocks) (*patch, error) {
 	if p == nil {
 		var err error
-		if p, err = h.install(); err != nil {
+		if p, err = t.install(); err != nil {
 			return nil, err
 		}
 	}
-	err := h.divert(p, func() (clockLines, error) { return newLines(clockLines{}, args) })
+	err := t.divert(p, func() (clockTransforms, error) {
+		return newTransforms(clockTransforms{}, args)
+	})
 	if err != nil {
 		return p, err
 	}
-	if err := verifyInProcess(h, p, seen); err != nil {
-		return p, errors.Join(err, h.remove(p))
+	if err := verifyInProcess(t, p, result); err != nil {
+		return p, errors.Join(err, t.remove(p))
 	}
 	return p, nil
 }
@@ -283,66 +286,67 @@ func (c *clocks) checkRunning(pid int) error {
 }
 
 // verifyInProcess makes the process read its clocks, and returns an error if they do not match its
-// lines.
-func verifyInProcess(h *held, p *patch, seen *wire.Clocks) error {
+// transforms.
+func verifyInProcess(t *tracee, p *patch, result *wire.Clocks) error {
 	for _, clock := range []struct {
 		id  int
 		out *time.Duration
-	}{{realtime, &seen.Realtime}, {monotonic, &seen.Monotonic}} {
-		before, err1 := realTime(clock.id)
-		shown, err2 := h.readClock(p, uint64(clock.id))
-		after, err3 := realTime(clock.id)
+	}{{realtime, &result.Realtime}, {monotonic, &result.Monotonic}} {
+		before, err1 := trueTime(clock.id)
+		shown, err2 := t.readClock(p, uint64(clock.id))
+		after, err3 := trueTime(clock.id)
 		if err := errors.Join(err1, err2, err3); err != nil {
 			return fmt.Errorf("make the process read clock %d: %w", clock.id, err)
 		}
-		l := p.lines[clock.id]
-		if shown < l.at(before) || shown > l.at(after) {
+		tr := p.transforms[clock.id]
+		if shown < tr.at(before) || shown > tr.at(after) {
 			return wire.Errorf(wire.Unverified, "the skew did not take effect: clock %d shows %d, "+
-				"want %d to %d", clock.id, shown, l.at(before), l.at(after))
+				"want %d to %d", clock.id, shown, tr.at(before), tr.at(after))
 		}
 		// The clock was read at some time between the two.
 		*clock.out = time.Duration(shown - before - (after-before)/2)
 	}
-	seen.Read = true
+	result.Read = true
 	return nil
 }
 
-// write replaces the lines of a process without stopping it.
-func (c *clocks) write(key procfs.Key, lines clockLines) error {
+// write replaces the transforms of a process without stopping it.
+func (c *clocks) write(key procfs.Key, transforms clockTransforms) error {
 	mem, err := os.OpenFile(fmt.Sprintf("/proc/%d/mem", key.PID), os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = mem.Close() }()
-	return c.patches[key].change(mem, lines)
+	return c.patches[key].setTransforms(mem, transforms)
 }
 
-// waitForBend waits until a monotonic clock has changed its speed, if a change is pending.
-func waitForBend(ctx context.Context, l clockLine) error {
-	now, err := realTime(monotonic)
-	if err != nil || l.mult == 0 || l.base <= now {
+// waitForRateChange waits until a monotonic clock has changed its speed, if a change is pending.
+func waitForRateChange(ctx context.Context, tr transform) error {
+	now, err := trueTime(monotonic)
+	if err != nil || tr.rateAfter == 0 || tr.trueBase <= now {
 		return err
 	}
-	if !procfs.Sleep(ctx, time.Duration(l.base-now)) {
+	if !procfs.Sleep(ctx, time.Duration(tr.trueBase-now)) {
 		return context.Cause(ctx)
 	}
 	return nil
 }
 
-// checkBend returns an error if a slower line took effect only after its bend.
-func checkBend(l clockLine) error {
-	now, err := realTime(monotonic)
-	if err == nil && l.mult < l.before && now > l.base {
+// checkSlowdownInTime returns an error if tr slows the clock down and was installed after its rate
+// change was due. The process may then have seen the clock go back.
+func checkSlowdownInTime(tr transform) error {
+	now, err := trueTime(monotonic)
+	if err == nil && tr.rateAfter < tr.rateBefore && now > tr.trueBase {
 		err = wire.Errorf(wire.Unverified, "the slowdown of the monotonic clock took effect %v late: "+
-			"the process may have seen time go back", time.Duration(now-l.base))
+			"the process may have seen time go back", time.Duration(now-tr.trueBase))
 	}
 	return err
 }
 
-// remove removes the skew and then the patch. A process that cannot be held keeps the patch, with
-// clocks that show true time.
-func (c *clocks) remove(ctx context.Context, key procfs.Key, seen *wire.Clocks) error {
-	if err := c.write(key, clockLines{}); err != nil {
+// remove removes the skew and then the patch. A process that cannot be traced now keeps the patch,
+// with clocks that show true time.
+func (c *clocks) remove(ctx context.Context, key procfs.Key, result *wire.Clocks) error {
+	if err := c.write(key, clockTransforms{}); err != nil {
 		return err
 	}
 	stopped, err := procfs.AllThreadsStopped(key.PID)
@@ -350,45 +354,47 @@ func (c *clocks) remove(ctx context.Context, key procfs.Key, seen *wire.Clocks) 
 		return err
 	}
 	p := c.patches[key]
-	seen.Held, err = holdPatched(ctx, key.PID, p, false, func(h *held) error { return h.remove(p) })
+	result.Held, err = withPatchedTracee(ctx, key.PID, p, false, func(t *tracee) error {
+		return t.remove(p)
+	})
 	if errors.Is(err, errNotStopping) {
 		return nil
 	}
 	return err
 }
 
-// read makes every process read its clocks. It holds one thread of each process meanwhile.
+// read makes every process read its clocks. It stops one thread of each process meanwhile.
 func (c *clocks) read(ctx context.Context, _ json.RawMessage) (any, error) {
 	c.processes.Mu.Lock()
 	defer c.processes.Mu.Unlock()
-	alive, err := c.programs()
+	alive, err := c.refreshProcesses()
 	if err != nil {
 		return nil, err
 	}
 	res := wire.ClocksResult{Processes: []wire.Clocks{}}
 	for _, pr := range alive {
-		seen := wire.Clocks{PID: pr.PID, Name: pr.Name}
+		result := wire.Clocks{PID: pr.PID, Name: pr.Name}
 		key := pr.Key()
 		if p := c.patches[key]; p != nil && p.diverted {
-			err := c.retryAfterExec(key, func() error { return c.readOne(ctx, key, &seen) })
+			err := c.retryAfterExec(key, func() error { return c.readOne(ctx, key, &result) })
 			if err != nil {
 				return res, fmt.Errorf("clocks of process %d (%s): %w", pr.PID, pr.Name, err)
 			}
 		}
-		res.Processes = append(res.Processes, seen)
+		res.Processes = append(res.Processes, result)
 	}
 	return res, nil
 }
 
-func (c *clocks) readOne(ctx context.Context, key procfs.Key, seen *wire.Clocks) error {
+func (c *clocks) readOne(ctx context.Context, key procfs.Key, result *wire.Clocks) error {
 	p := c.patches[key]
-	if seen.Patched = p != nil && p.diverted; !seen.Patched {
+	if result.Patched = p != nil && p.diverted; !result.Patched {
 		return nil
 	}
 	err := c.checkRunning(key.PID)
 	if err == nil {
-		seen.Held, err = holdPatched(ctx, key.PID, p, true, func(h *held) error {
-			return verifyInProcess(h, p, seen)
+		result.Held, err = withPatchedTracee(ctx, key.PID, p, true, func(t *tracee) error {
+			return verifyInProcess(t, p, result)
 		})
 	}
 	return err

@@ -9,8 +9,8 @@
 #define END  BYTE $0x0f; BYTE $0x0b; BYTE $0x72; BYTE $0x63; BYTE $0x65; BYTE $0x6e; BYTE $0x64; BYTE $0x0b
 
 // int clock_gettime(clockid_t clock, struct timespec *ts): reads the true clock, and
-// then applies the line that the page has for this clock, if any. It reads the generation before
-// and after the true time, so that it never applies a new line to a time read before the change:
+// then applies the transform that the page has for this clock, if any. It reads the generation before
+// and after the true time, so that it never applies a new transform to a time read before the change:
 // the clock could go back.
 TEXT ·fakeClockGettime(SB), NOSPLIT|NOFRAME, $0-0
 	PUSHQ BX
@@ -38,7 +38,7 @@ again:
 	LEAQ  0x100(R13)(R8*1), R8
 	MOVL  R12, DX
 	SHLQ  $5, DX
-	ADDQ  DX, R8                // its line: true time, shown time, rate from then on, and before
+	ADDQ  DX, R8                // its transform: true time, shown time, rate from then on, and before
 	MOVQ  16(R8), R9
 	TESTQ R9, R9
 	JEQ   right
@@ -54,7 +54,7 @@ bent:
 	ADDQ  8(R8), AX
 	MOVBLZX (R13), DX
 	CMPL  DX, CX
-	JNE   again                 // changed meanwhile: either line may be wrong for this time
+	JNE   again                 // changed meanwhile: either transform may be wrong for this time
 	CQO
 	MOVQ  $1000000000, CX
 	IDIVQ CX

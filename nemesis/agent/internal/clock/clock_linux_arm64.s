@@ -13,16 +13,16 @@
 #define END  WORD $0x63720b0f; WORD $0x0b646e65
 
 // XPACLRI strips the signature that the first instruction of the original may have added to the
-// return address. It does nothing on a processor without pointer authentication.
+// return address. It does nothing on a CPU without pointer authentication.
 #define XPACLRI HINT $7
 
 #define ISHLD $0x9
 #define ISHST $0xa
 
 // int clock_gettime(clockid_t clock, struct timespec *ts): reads the true clock, and
-// then applies the line that the page has for this clock, if any. It reads the generation before
-// and after the true time and the line, so that it never applies a new line to a time read before
-// the change, or a line that is being overwritten. Barriers keep the loads in this order.
+// then applies the transform that the page has for this clock, if any. It reads the generation before
+// and after the true time and the transform, so that it never applies a new transform to a time read before
+// the change, or a transform that is being overwritten. Barriers keep the loads in this order.
 TEXT ·fakeClockGettime(SB), NOSPLIT|NOFRAME, $0-0
 	XPACLRI
 	SUB   $48, RSP
@@ -46,13 +46,13 @@ again:
 	AND   $1, R10, R3
 	ADD   R3<<9, R9, R3
 	ADD   R2<<5, R3, R3
-	LDP   0x100(R3), (R4, R5)   // its line: true time and shown time,
+	LDP   0x100(R3), (R4, R5)   // its transform: true time and shown time,
 	LDP   0x110(R3), (R6, R7)   // rate from then on, and before
 	LDP   (R1), (R11, R12)
 	DMB   ISHLD
 	MOVBU (R9), R13
 	CMP   R10, R13
-	BNE   again                 // changed meanwhile: either line may be wrong for this time
+	BNE   again                 // changed meanwhile: either transform may be wrong for this time
 	CBZ   R6, out
 	MOVD  $0xca00, R13
 	MOVK  $(0x3b9a<<16), R13    // 1e9

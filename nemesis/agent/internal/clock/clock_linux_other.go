@@ -19,7 +19,7 @@ func (c *clocks) family() op.Family {
 	err := wire.Errorf(wire.Unable, "clocks can be skewed on amd64 and arm64 only, this is %s",
 		runtime.GOARCH)
 	no := func(context.Context, json.RawMessage) (any, error) { return nil, err }
-	return op.Family{Capability: wire.SkewClocks, Needs: clocksNeed,
+	return op.Family{Capability: wire.SkewClocks, Needs: requirements,
 		Probe: func() error { return err },
 		Ops:   map[string]op.Handler{wire.OpSkew: no, wire.OpBoot: no, wire.OpClocks: no}}
 }

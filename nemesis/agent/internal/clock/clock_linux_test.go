@@ -161,7 +161,7 @@ func TestMonotonicRate(t *testing.T) {
 	// measure returns the time that passed on the clock, the number of ticks, and a lower and an
 	// upper bound of the true time.
 	measure := func() (clock time.Duration, ticks int, least, most time.Duration) {
-		time.Sleep(bendAhead + 10*time.Millisecond)
+		time.Sleep(rateChangeDelay + 10*time.Millisecond)
 		t0 := time.Now()
 		_, m1, n1 := v.look()
 		t1 := time.Now()
@@ -170,7 +170,7 @@ func TestMonotonicRate(t *testing.T) {
 		_, m2, n2 := v.look()
 		return m2 - m1, n2 - n1, t2.Sub(t1), time.Since(t0)
 	}
-	room := func(rate float64, most time.Duration) int { // for ticks
+	maxTicks := func(rate float64, most time.Duration) int {
 		return int(rate*float64(most)/float64(tickTime)) + 2
 	}
 	for _, rate := range []float64{1, 2, 0.5, 1} {
@@ -179,7 +179,7 @@ func TestMonotonicRate(t *testing.T) {
 		if c := float64(clock); c < rate*float64(least) || c > rate*float64(most) {
 			t.Errorf("rate %v: the clock advanced %v in %v to %v", rate, clock, least, most)
 		}
-		if ticks > room(rate, most) {
+		if ticks > maxTicks(rate, most) {
 			t.Errorf("rate %v: %d ticks in %v", rate, ticks, most)
 		}
 		t.Logf("rate %v: the ticker ticked %d times in %v", rate, ticks,
@@ -187,13 +187,13 @@ func TestMonotonicRate(t *testing.T) {
 	}
 	// A busy machine loses ticks, but never adds any.
 	v.skew(wire.SkewArgs{Monotonic: &wire.Skew{Rate: 2}})
-	until(t, "more ticks than true time has room for", func() (bool, error) {
+	until(t, "more ticks than true time allows", func() (bool, error) {
 		_, ticks, _, most := measure()
-		return ticks > room(1, most), nil
+		return ticks > maxTicks(1, most), nil
 	})
 	v.skew(wire.SkewArgs{})
 	_, ticks, least, most := measure()
-	if ticks > room(1, most) {
+	if ticks > maxTicks(1, most) {
 		t.Errorf("healed: %d ticks in %v", ticks, most)
 	}
 	t.Logf("healed: it ticked %d times in %v", ticks, least.Round(time.Millisecond))
@@ -238,7 +238,7 @@ func TestManySkews(t *testing.T) {
 
 func TestGapNear(t *testing.T) {
 	const mib, stack, limit = 1 << 20, 0x7ffc00000000, addressEnd
-	var belowStack uint64 // the stack keeps room to grow, so the jump may not reach that far
+	var belowStack uint64 // the stack keeps space to grow, so the jump may not reach that far
 	if jumpReach > 600*mib {
 		belowStack = stack - mib - 512*mib - 4*pageSize
 	}
@@ -253,7 +253,7 @@ func TestGapNear(t *testing.T) {
 		{"right above", []region{heap, grown, vdso(stack + mib)}, stack + mib + 3*pageSize},
 		{"right below", []region{heap, grown, vdso(stack + mib), {stack + mib + 2*pageSize, limit, ""}},
 			stack + mib - 4*pageSize},
-		{"no room between stack and vDSO", []region{heap, grown, vdso(stack + 4*pageSize)},
+		{"no space between stack and vDSO", []region{heap, grown, vdso(stack + 4*pageSize)},
 			stack + 7*pageSize},
 		{"nor above", []region{heap, grown, vdso(stack), {stack + 2*pageSize, limit, ""}},
 			belowStack},

@@ -19,6 +19,7 @@ const (
 	insnAlign   = 1 // instructions start at multiples of it
 )
 
+// codeAddrs returns the addresses of the replacement functions. It is implemented in assembly.
 func codeAddrs() (clockGettime, gettimeofday, time uintptr)
 
 // replacements returns the functions of clock_linux_amd64.s, clock_gettime first.
@@ -31,15 +32,16 @@ func replacements() []replacement {
 	}
 }
 
-// trapPage returns a code page that is filled with traps.
-func trapPage() []byte { return bytes.Repeat([]byte{0xcc}, usedSize) }
+// breakpointPage returns a code page that is filled with INT3 instructions.
+func breakpointPage() []byte { return bytes.Repeat([]byte{0xcc}, usedSize) }
 
 // storeBarrier does nothing: other CPUs see the stores of an amd64 CPU in order.
 func storeBarrier() {}
 
-// findSite returns the place for a jump in the function that code starts with.
-func findSite(code []byte) (site, error) {
-	var s site
+// findJumpSlot returns where to patch a jump into the function at the start of code. A leading
+// ENDBR64 stays, because indirect calls must land on it.
+func findJumpSlot(code []byte) (jumpSlot, error) {
+	var s jumpSlot
 	if endbr := []byte{0xf3, 0x0f, 0x1e, 0xfa}; bytes.HasPrefix(code, endbr) {
 		s.skip = len(endbr)
 	}

@@ -15,8 +15,8 @@ const (
 	// pageSize is a multiple of every size that a kernel may use: 4, 16 or 64 KiB.
 	pageSize   = 0x10000
 	addressEnd = 1 << 48 // end of the address space of a process, at most
-	// jumpReach is how far from the vDSO our pages may be: the 128 MiB of a branch, less room for the
-	// size of both.
+	// jumpReach is the maximum distance between the vDSO and our pages: the 128 MiB range of a branch,
+	// minus a margin for their sizes.
 	jumpReach   = 127 << 20
 	syscallInsn = "\x01\x00\x00\xd4" // svc #0
 	insnAlign   = 4                  // instructions start at multiples of it
@@ -37,6 +37,7 @@ const (
 	insnSVC     = 0xd4000001
 )
 
+// codeAddrs returns the addresses of the replacement functions. It is implemented in assembly.
 func codeAddrs() (clockGettime, gettimeofday uintptr)
 
 // storeBarrier makes other CPUs see earlier stores before later stores. That includes the
@@ -53,24 +54,24 @@ func replacements() []replacement {
 	}
 }
 
-// trapPage returns a code page that is filled with traps, except for the call before offTrap that
-// [held.prepareCall] uses.
-func trapPage() []byte {
+// breakpointPage returns a code page that is filled with breakpoints, except for the call before
+// offBreakpoint that [tracee.prepareCall] uses.
+func breakpointPage() []byte {
 	page := bytes.Repeat(encode(insnBRK), usedSize/insnAlign)
-	copy(page[offTrap-insnAlign:], encode(insnBLRX16))
+	copy(page[offBreakpoint-insnAlign:], encode(insnBLRX16))
 	return page
 }
 
-// findSite returns the place for a jump in the function that code starts with.
+// findJumpSlot returns where to patch a jump into the function at the start of code.
 //
 // With branch target identification, an indirect call must land on BTI or on an instruction that
 // signs the return address, so that instruction stays. Our functions strip the signature, and the
 // displaced code signs the address again, since the original authenticates it before it returns.
-func findSite(code []byte) (site, error) {
+func findJumpSlot(code []byte) (jumpSlot, error) {
 	if len(code) < 2*insnAlign {
-		return site{}, errors.New("the function's code is truncated")
+		return jumpSlot{}, errors.New("the function's code is truncated")
 	}
-	s := site{size: jumpSize}
+	s := jumpSlot{size: jumpSize}
 	switch first := binary.LittleEndian.Uint32(code); first {
 	case insnBTIC, insnBTIJC:
 		s.skip = insnAlign

@@ -44,7 +44,7 @@ func TestStartsOfClockGettime(t *testing.T) {
 				insns[i] |= uint32((original-at)/4-uint64(i)) & (1<<26 - 1)
 				return encode(insns...)
 			})
-			s, err := findSite(encode(c.insns...))
+			s, err := findJumpSlot(encode(c.insns...))
 			if err != nil || bytes.Equal(s.displaced, syscallClockGettime()) != c.asksKernel {
 				t.Errorf("got %+v, %v, want a system call %v", s, err, c.asksKernel)
 			}
@@ -66,13 +66,13 @@ func (v *victim) wrapClockGettime(function func(at, original uint64) []byte) uin
 		v.t.Fatal(err)
 	}
 	defer mem.Close()
-	h := &held{pid: v.key.PID, mem: mem}
+	h := &tracee{pid: v.key.PID, mem: mem}
 	vdso, err := h.findVDSO()
 	if err != nil {
 		v.t.Fatal(err)
 	}
-	const room = 32
-	if !bytes.HasSuffix(vdso.image, make([]byte, 2*room)) {
+	const space = 32
+	if !bytes.HasSuffix(vdso.image, make([]byte, 2*space)) {
 		v.t.Skip("the vDSO has no unused end")
 	}
 	file, err := elf.NewFile(bytes.NewReader(vdso.image))
@@ -85,7 +85,7 @@ func (v *victim) wrapClockGettime(function func(at, original uint64) []byte) uin
 	}
 	i := slices.IndexFunc(symbols, func(s elf.Symbol) bool { return s.Name == replacements()[0].name })
 	value := file.SectionByType(elf.SHT_DYNSYM).Offset + uint64(i+1)*elf.Sym64Size + 8 // st_value
-	at, original := uint64(len(vdso.image)-room), symbols[i].Value
+	at, original := uint64(len(vdso.image)-space), symbols[i].Value
 	v.t.Logf("the kernel's function starts with % x", vdso.image[original:][:8])
 	if err := h.write(vdso.base+at, function(at, original)); err != nil {
 		v.t.Fatal(err)

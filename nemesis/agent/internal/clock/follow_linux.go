@@ -20,11 +20,11 @@ import (
 // a shell script ends with exec, or starts the server and waits for it. So the agent looks for new
 // programs while clocks are skewed, and checks that a patch still exists before it uses it.
 
-// followPause is the longest pause between two searches for new programs.
-const followPause = 20 * time.Millisecond
+// followInterval is the longest pause between two searches for new programs.
+const followInterval = 20 * time.Millisecond
 
-// follow skews the clocks of programs that start later, too, until it is called again. The caller
-// holds the mutex of the processes.
+// follow starts a goroutine that applies args to programs that start later. It stops the previous
+// goroutine first; with zero args it starts none. The caller holds c.processes.Mu.
 func (c *clocks) follow(args wire.SkewArgs) {
 	if c.stopFollowing != nil {
 		c.stopFollowing()
@@ -35,30 +35,32 @@ func (c *clocks) follow(args wire.SkewArgs) {
 	ctx, cancel := context.WithCancel(context.Background())
 	c.stopFollowing = cancel
 	c.follower.Go(func() {
-		for pause := time.Millisecond; procfs.Sleep(ctx, pause); pause = min(2*pause, followPause) {
-			c.catchUp(ctx, args)
+		for pause := time.Millisecond; procfs.Sleep(ctx, pause); pause = min(2*pause, followInterval) {
+			c.skewNewPrograms(ctx, args)
 		}
 	})
 }
 
-// catchUp skews the clocks of programs that have started since the last call. It ignores a new
-// process without a parent in this namespace: that is a node that is being started, which
+// skewNewPrograms skews the clocks of programs that have started since the last call. It ignores a
+// new process without a parent in this namespace: that is a node that is being started, which
 // [clocks.boot] handles.
-func (c *clocks) catchUp(ctx context.Context, args wire.SkewArgs) {
+func (c *clocks) skewNewPrograms(ctx context.Context, args wire.SkewArgs) {
 	c.processes.Mu.Lock()
 	defer c.processes.Mu.Unlock()
-	alive, err := c.programs()
+	alive, err := c.refreshProcesses()
 	if err != nil || ctx.Err() != nil {
 		return // the next call may succeed
 	}
-	ctx, cancel := context.WithTimeout(ctx, 10*followPause) // signals are delayed meanwhile
+	ctx, cancel := context.WithTimeout(ctx, 10*followInterval) // signals are delayed meanwhile
 	defer cancel()
 	for _, pr := range alive {
 		key := pr.Key()
 		skipped, known := c.skipped[key]
-		p, program := c.patches[key], programOf(pr.PID)
-		if p != nil && p.diverted || p == nil && !known && pr.Parent == 0 ||
-			known && program == skipped {
+		p, program := c.patches[key], programID(pr.PID)
+		isSkewed := p != nil && p.diverted
+		isBooting := p == nil && !known && pr.Parent == 0
+		isSkipped := known && program == skipped
+		if isSkewed || isBooting || isSkipped {
 			continue
 		}
 		if stopped, err := procfs.AllThreadsStopped(pr.PID); err != nil || stopped {
@@ -80,37 +82,37 @@ func (c *clocks) skip(key procfs.Key, program string) {
 	c.skipped[key] = program
 }
 
-// programs returns the node's processes, parents after the processes without children, and updates
-// the records of their patches.
-func (c *clocks) programs() ([]procfs.Stat, error) {
+// refreshProcesses returns the node's processes, those without children first. It also updates
+// their recorded patches, and forgets processes that have exited.
+func (c *clocks) refreshProcesses() ([]procfs.Stat, error) {
 	alive, err := c.processes.Living()
 	if err != nil {
 		return nil, err
 	}
-	here := map[procfs.Key]bool{}
+	isAlive := map[procfs.Key]bool{}
 	for _, pr := range alive {
 		key := pr.Key()
-		here[key] = true
-		c.refresh(key)
+		isAlive[key] = true
+		c.refreshPatch(key)
 	}
 	for key := range c.patches {
-		if !here[key] {
+		if !isAlive[key] {
 			delete(c.patches, key)
 		}
 	}
 	for key := range c.skipped {
-		if !here[key] {
+		if !isAlive[key] {
 			delete(c.skipped, key)
 		}
 	}
-	last := func(pr procfs.Stat) int {
+	rank := func(pr procfs.Stat) int {
 		if hasChild(pr, alive) {
 			return 1
 		}
 		return 0
 	}
 	sorted := slices.Clone(alive)
-	slices.SortStableFunc(sorted, func(a, b procfs.Stat) int { return last(a) - last(b) })
+	slices.SortStableFunc(sorted, func(a, b procfs.Stat) int { return rank(a) - rank(b) })
 	return sorted, nil
 }
 
@@ -119,9 +121,9 @@ func hasChild(pr procfs.Stat, alive []procfs.Stat) bool {
 	return slices.ContainsFunc(alive, func(o procfs.Stat) bool { return o.Parent == pr.PID })
 }
 
-// programOf returns an identifier that changes when the process calls exec: its auxiliary vector,
+// programID returns an identifier that changes when the process calls exec: its auxiliary vector,
 // which contains random addresses. It returns "" if the vector cannot be read.
-func programOf(pid int) string {
+func programID(pid int) string {
 	vector, err := os.ReadFile(fmt.Sprintf("/proc/%d/auxv", pid))
 	if err != nil {
 		return ""
@@ -134,11 +136,11 @@ func programOf(pid int) string {
 func (c *clocks) retryAfterExec(key procfs.Key, do func() error) error {
 	const attempts = 5
 	for n := 1; ; n++ {
-		program := programOf(key.PID)
-		c.refresh(key)
+		program := programID(key.PID)
+		c.refreshPatch(key)
 		err := do()
 		// An exec ends the other threads before the program changes.
-		execed := procfs.Gone(err) || errors.Is(err, errPatchLost) || program != programOf(key.PID)
+		execed := procfs.Gone(err) || errors.Is(err, errPatchLost) || program != programID(key.PID)
 		if err == nil || !execed || n == attempts {
 			return err
 		}
@@ -147,21 +149,23 @@ func (c *clocks) retryAfterExec(key procfs.Key, do func() error) error {
 
 var errPatchLost = errors.New("the process has called exec")
 
-// holdPatched is like [hold], but returns errPatchLost if the process no longer has the pages of p:
-// it may call exec until it is held. p is nil if it has no pages yet.
-func holdPatched(ctx context.Context, pid int, p *patch, onlyOne bool, do func(*held) error,
+// withPatchedTracee is like [withTracee], but returns errPatchLost if the process no longer has the
+// pages of p, because it called exec before it was stopped. p is nil if no pages have been mapped
+// yet.
+func withPatchedTracee(
+	ctx context.Context, pid int, p *patch, oneThread bool, do func(*tracee) error,
 ) (time.Duration, error) {
-	return hold(ctx, pid, onlyOne, nil, func(h *held) error {
-		if p != nil && !p.isIn(h.mem) {
+	return withTracee(ctx, pid, oneThread, nil, func(t *tracee) error {
+		if p != nil && !p.isMappedIn(t.mem) {
 			return errPatchLost
 		}
-		return do(h)
+		return do(t)
 	})
 }
 
-// refresh updates the recorded patch of a process. A process that has called exec has lost its
+// refreshPatch updates the recorded patch of a process. A process that has called exec has lost its
 // patch; a new process has the patch that its parent had at the fork.
-func (c *clocks) refresh(key procfs.Key) {
+func (c *clocks) refreshPatch(key procfs.Key) {
 	p := c.patches[key]
 	if p == nil && len(c.patches) == 0 {
 		return
@@ -171,7 +175,7 @@ func (c *clocks) refresh(key procfs.Key) {
 		return // it is exiting, or may not be read
 	}
 	defer func() { _ = mem.Close() }()
-	if p != nil && p.isIn(mem) {
+	if p != nil && p.isMappedIn(mem) {
 		return
 	}
 	if p != nil {
@@ -179,7 +183,7 @@ func (c *clocks) refresh(key procfs.Key) {
 		c.skip(key, "") // it runs another program now
 	}
 	for _, other := range c.patches {
-		if other.isIn(mem) {
+		if other.isMappedIn(mem) {
 			if own, err := other.inherited(mem); err == nil {
 				c.patches[key] = own
 			}
@@ -188,8 +192,8 @@ func (c *clocks) refresh(key procfs.Key) {
 	}
 }
 
-// isIn reports whether the pages of p are in the memory of a process.
-func (p *patch) isIn(mem io.ReaderAt) bool {
+// isMappedIn reports whether the pages of p are in the memory of a process.
+func (p *patch) isMappedIn(mem io.ReaderAt) bool {
 	got := make([]byte, 8)
 	_, err := mem.ReadAt(got, int64(p.base+offCodeAddr))
 	return err == nil && binary.LittleEndian.Uint64(got) == p.base
@@ -205,12 +209,12 @@ func (p *patch) inherited(mem io.ReaderAt) (*patch, error) {
 	if _, err := mem.ReadAt(code, int64(p.entries[0].addr)); err != nil {
 		return nil, err
 	}
-	lines := make([]byte, numClocks*lineSize)
+	encoded := make([]byte, numClocks*transformSize)
 	block := p.base + offBlocks + uint64(gen[0]&1)*blockSize
-	if _, err := mem.ReadAt(lines, int64(block)); err != nil {
+	if _, err := mem.ReadAt(encoded, int64(block)); err != nil {
 		return nil, err
 	}
-	own.gen, own.lines = gen[0], decodeLines(lines)
+	own.gen, own.transforms = gen[0], decodeTransforms(encoded)
 	own.diverted = string(code) != string(p.entries[0].old)
 	return &own, nil
 }

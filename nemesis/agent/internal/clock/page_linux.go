@@ -14,44 +14,46 @@ import (
 //
 //	code  0x000 fakeClockGettime   0x200 fakeGettimeofday   0x300 fakeTime (amd64)
 //	      0x400 the displaced first instructions of clock_gettime, and a jump back
-//	      0x500 a trap
+//	      0x500 a breakpoint
 //	data  0x000 generation, one byte: block generation&1 is in use
 //	      0x008 address of code+0x400    0x010 address of code+0x000
-//	      0x100 block 0   0x300 block 1: a line of four words for each clock ID
+//	      0x100 block 0   0x300 block 1: a transform of four words for each clock ID
 //	      0xe00 a struct timespec
 const (
-	imagePages   = 3
-	usedSize     = 0x1000 // of the code page and of the data page
-	offTimeOfDay = 0x200
-	offTime      = 0x300
-	offDisplaced = 0x400
-	offTrap      = 0x500
-	offBlocks    = pageSize + 0x100
-	blockSize    = 0x200
-	offCodeAddr  = pageSize + 0x10
-	offTimespec  = pageSize + 0xe00
-	numClocks    = 12
+	imagePages    = 3
+	usedSize      = 0x1000 // of the code page and of the data page
+	offTimeOfDay  = 0x200
+	offTime       = 0x300
+	offDisplaced  = 0x400
+	offBreakpoint = 0x500
+	offBlocks     = pageSize + 0x100
+	blockSize     = 0x200
+	offCodeAddr   = pageSize + 0x10
+	offTimespec   = pageSize + 0xe00
+	numClocks     = 12
 )
 
-// clockLines holds the lines of all clocks, by clock ID.
-type clockLines [numClocks]clockLine
+// clockTransforms holds the transforms of all clocks, by clock ID.
+type clockTransforms [numClocks]transform
 
 // pageMark is a placeholder in the code for the address of the data page.
 const pageMark = 0x7261667463686b01
 
+// codeEnd marks the end of each assembly function; see END in the assembly files.
 var codeEnd = [...]byte{0x0f, 0x0b, 0x72, 0x63, 0x65, 0x6e, 0x64, 0x0b}
 
 // replacement is a function of the vDSO and the function in assembly that replaces it.
 type replacement struct {
-	name      string  // the symbol in the vDSO
-	code      uintptr // address of our function in the agent
-	off, room int     // its place in the code page
+	name         string  // the symbol in the vDSO
+	code         uintptr // address of our function in the agent
+	off, maxSize int     // its offset in the code page, and the space available there
 }
 
-// copyCode returns a copy of a function in assembly that uses the data page at the address data.
-func copyCode(addr uintptr, data uint64, room int) ([]byte, error) {
+// copyCode returns a copy of the assembly function at addr, with pageMark replaced by data, the
+// address of the data page.
+func copyCode(addr uintptr, data uint64, maxSize int) ([]byte, error) {
 	p := *(*unsafe.Pointer)(unsafe.Pointer(&addr)) // code does not move
-	code := unsafe.Slice((*byte)(p), room)
+	code := unsafe.Slice((*byte)(p), maxSize)
 	end := bytes.Index(code, codeEnd[:])
 	if end < 0 {
 		return nil, errors.New("the end of the code that replaces a vDSO function is missing")
@@ -64,19 +66,20 @@ func copyCode(addr uintptr, data uint64, room int) ([]byte, error) {
 	return bytes.Replace(code, mark, binary.LittleEndian.AppendUint64(nil, data), 1), nil
 }
 
-// buildCode returns the code page for an address. displaced does the work of the instructions of
-// clock_gettime that the jump overwrites, and rest is the address of the instruction after them.
-func buildCode(at uint64, displaced []byte, rest uint64) ([]byte, error) {
-	page := trapPage()
+// buildCode returns the code page that will be mapped at base. displaced is equivalent to the
+// instructions of clock_gettime that the jump overwrites, and resume is the address of the
+// instruction after them.
+func buildCode(base uint64, displaced []byte, resume uint64) ([]byte, error) {
+	page := breakpointPage()
 	for _, f := range replacements() {
-		code, err := copyCode(f.code, at+pageSize, f.room)
+		code, err := copyCode(f.code, base+pageSize, f.maxSize)
 		if err != nil {
 			return nil, err
 		}
 		copy(page[f.off:], code)
 	}
 	n := copy(page[offDisplaced:], displaced)
-	jump, err := jumpTo(at+offDisplaced+uint64(n), rest)
+	jump, err := jumpTo(base+offDisplaced+uint64(n), resume)
 	if err != nil {
 		return nil, err
 	}
@@ -85,33 +88,33 @@ func buildCode(at uint64, displaced []byte, rest uint64) ([]byte, error) {
 }
 
 // buildData returns the data page, without any skew.
-func buildData(at uint64) []byte {
+func buildData(base uint64) []byte {
 	page := make([]byte, usedSize)
-	binary.LittleEndian.PutUint64(page[0x08:], at+offDisplaced)
-	binary.LittleEndian.PutUint64(page[0x10:], at)
+	binary.LittleEndian.PutUint64(page[0x08:], base+offDisplaced)
+	binary.LittleEndian.PutUint64(page[0x10:], base)
 	return page
 }
 
-func encodeLines(lines clockLines) []byte {
+func encodeTransforms(transforms clockTransforms) []byte {
 	var b []byte
-	for _, l := range lines {
-		b = binary.LittleEndian.AppendUint64(b, uint64(l.base))
-		b = binary.LittleEndian.AppendUint64(b, uint64(l.shown))
-		b = binary.LittleEndian.AppendUint64(b, l.mult)
-		b = binary.LittleEndian.AppendUint64(b, l.before)
+	for _, tr := range transforms {
+		b = binary.LittleEndian.AppendUint64(b, uint64(tr.trueBase))
+		b = binary.LittleEndian.AppendUint64(b, uint64(tr.shownBase))
+		b = binary.LittleEndian.AppendUint64(b, tr.rateAfter)
+		b = binary.LittleEndian.AppendUint64(b, tr.rateBefore)
 	}
 	return b
 }
 
-// lineSize is the size of a line in the data page.
-const lineSize = 32
+// transformSize is the size of a transform in the data page.
+const transformSize = 32
 
-// decodeLines decodes the output of [encodeLines].
-func decodeLines(b []byte) (lines clockLines) {
-	for i := range lines {
-		word := func(n int) uint64 { return binary.LittleEndian.Uint64(b[i*lineSize+8*n:]) }
-		lines[i] = clockLine{base: int64(word(0)), shown: int64(word(1)), mult: word(2),
-			before: word(3)}
+// decodeTransforms decodes the output of [encodeTransforms].
+func decodeTransforms(b []byte) (transforms clockTransforms) {
+	for i := range transforms {
+		word := func(n int) uint64 { return binary.LittleEndian.Uint64(b[i*transformSize+8*n:]) }
+		transforms[i] = transform{trueBase: int64(word(0)), shownBase: int64(word(1)), rateAfter: word(2),
+			rateBefore: word(3)}
 	}
-	return lines
+	return transforms
 }

@@ -17,97 +17,98 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/internal/procfs"
 )
 
-// held is a process whose threads are stopped by ptrace. It is traced by one thread of the agent;
+// tracee is a process whose threads are stopped by ptrace. It is traced by one thread of the agent;
 // when that thread ends, for whatever reason, the kernel releases the process.
-type held struct {
-	pid     int
-	threads []int
-	signals map[int]unix.Signal // received while held; delivered on release
-	mem     *os.File
-	until   time.Time
+type tracee struct {
+	pid      int
+	threads  []int               // the stopped threads
+	signals  map[int]unix.Signal // received while stopped; delivered on release
+	mem      *os.File
+	deadline time.Time // for each wait until a thread stops
 }
 
-// holdTimeout bounds the wait for the threads of a process to stop: the threads of a frozen process
+// stopTimeout bounds the wait for the threads of a process to stop: the threads of a frozen process
 // never do.
-const holdTimeout = 2 * time.Second
+const stopTimeout = 2 * time.Second
 
 // stepTimeout bounds the calls that are then made in the process. A thread must not be released in
-// the middle of a step: the trap at the end of the step would kill the process. The timeout is long
-// because a step always ends, however busy the machine is.
+// the middle of a step: the SIGTRAP at the end of the step would kill the process. The timeout is
+// long because a step always ends, however busy the machine is.
 const stepTimeout = time.Minute
 
-// hold stops all threads of a process, calls do, and lets the threads continue. With onlyOne it
-// stops a single thread, which is enough to make a call in the process. before may be nil; it is
-// called first, and may run the process to another program.
-func hold(
-	ctx context.Context, pid int, onlyOne bool, before, do func(*held) error,
+// withTracee stops all threads of a process, calls do, resumes the threads, and returns how long
+// that took. If oneThread is set, it stops a single thread, which is enough to make a call in the
+// process. before, if not nil, is called first, and may let the process run through an exec.
+func withTracee(
+	ctx context.Context, pid int, oneThread bool, before, do func(*tracee) error,
 ) (time.Duration, error) {
 	begin := time.Now()
 	// The kernel releases whatever the thread still traces when it ends.
-	err := thread.Discard(func() error { return holdHere(ctx, pid, onlyOne, before, do) })
+	err := thread.Discard(func() error { return traceOnThisThread(ctx, pid, oneThread, before, do) })
 	return time.Since(begin), err
 }
 
-func holdHere(
-	ctx context.Context, pid int, onlyOne bool, before, do func(*held) error,
+func traceOnThisThread(
+	ctx context.Context, pid int, oneThread bool, before, do func(*tracee) error,
 ) error {
-	h := &held{pid: pid, signals: map[int]unix.Signal{}, until: time.Now().Add(holdTimeout)}
-	if deadline, ok := ctx.Deadline(); ok && deadline.Before(h.until) {
-		h.until = deadline
+	t := &tracee{pid: pid, signals: map[int]unix.Signal{}, deadline: time.Now().Add(stopTimeout)}
+	if deadline, ok := ctx.Deadline(); ok && deadline.Before(t.deadline) {
+		t.deadline = deadline
 	}
-	defer h.release()
-	if err := h.stopAll(onlyOne); err != nil {
+	defer t.release()
+	if err := t.stopAll(oneThread); err != nil {
 		return err
 	}
 	if before != nil {
-		if err := before(h); err != nil {
+		if err := before(t); err != nil {
 			return err
 		}
 	}
-	h.until = time.Now().Add(stepTimeout)
+	t.deadline = time.Now().Add(stepTimeout)
 	// Open the memory only now: after an exec, a file opened earlier would show the old program.
 	var err error
-	if h.mem, err = os.OpenFile(fmt.Sprintf("/proc/%d/mem", pid), os.O_RDWR, 0); err != nil {
+	if t.mem, err = os.OpenFile(fmt.Sprintf("/proc/%d/mem", pid), os.O_RDWR, 0); err != nil {
 		return err
 	}
-	defer func() { _ = h.mem.Close() }()
-	return do(h)
+	defer func() { _ = t.mem.Close() }()
+	return do(t)
 }
 
-// errNotStopping is returned for a process that cannot be held, because it cannot run either.
+// errNotStopping is returned if the threads of a process do not stop in time, as in a frozen
+// cgroup.
 var errNotStopping = errors.New("its threads do not stop; is the process frozen?")
 
 // stopAll stops threads until none is running: running threads may start new threads meanwhile.
-func (h *held) stopAll(onlyOne bool) error {
+func (t *tracee) stopAll(oneThread bool) error {
 	seen := map[int]bool{}
 	for {
-		dir, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", h.pid))
+		dir, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", t.pid))
 		if err != nil {
 			return err
 		}
 		var fresh []int
 		for _, d := range dir {
 			tid, err := strconv.Atoi(d.Name())
-			if err != nil || seen[tid] || onlyOne && len(fresh) > 0 {
+			if err != nil || seen[tid] || oneThread && len(fresh) > 0 {
 				continue
 			}
 			seen[tid] = true
 			fresh = append(fresh, tid)
 		}
-		if err := h.stop(fresh); err != nil {
+		if err := t.stop(fresh); err != nil {
 			return err
 		}
-		if len(fresh) == 0 && len(h.threads) == 0 {
-			return fmt.Errorf("process %d: %w", h.pid, unix.ESRCH)
+		if len(fresh) == 0 && len(t.threads) == 0 {
+			return fmt.Errorf("process %d: %w", t.pid, unix.ESRCH)
 		}
-		if len(fresh) == 0 || onlyOne && len(h.threads) > 0 {
+		if len(fresh) == 0 || oneThread && len(t.threads) > 0 {
 			return nil
 		}
 	}
 }
 
 // stop interrupts all the threads and then waits for each. It ignores threads that have ended.
-func (h *held) stop(tids []int) error {
+func (t *tracee) stop(tids []int) error {
 	for _, tid := range tids {
 		err := unix.PtraceSeize(tid)
 		if err == nil {
@@ -118,22 +119,22 @@ func (h *held) stop(tids []int) error {
 		}
 	}
 	for _, tid := range tids {
-		if err := h.await(tid); err != nil && !procfs.Gone(err) {
+		if err := t.waitForInterrupt(tid); err != nil && !procfs.Gone(err) {
 			return fmt.Errorf("hold thread %d: %w", tid, err)
 		}
 	}
 	return nil
 }
 
-// await waits until an interrupted thread has stopped.
-func (h *held) await(tid int) error {
+// waitForInterrupt waits until an interrupted thread has stopped.
+func (t *tracee) waitForInterrupt(tid int) error {
 	for {
-		ws, err := h.wait(tid)
+		ws, err := t.wait(tid)
 		if err != nil {
 			return err
 		}
 		if isInterrupt(ws) {
-			h.threads = append(h.threads, tid)
+			t.threads = append(t.threads, tid)
 			return nil
 		}
 		// A pending signal is reported first.
@@ -151,7 +152,7 @@ func isInterrupt(ws unix.WaitStatus) bool {
 }
 
 // wait waits until a thread stops. It returns ESRCH if the thread has ended.
-func (h *held) wait(tid int) (unix.WaitStatus, error) {
+func (t *tracee) wait(tid int) (unix.WaitStatus, error) {
 	for spin := 0; ; spin++ {
 		var ws unix.WaitStatus
 		got, err := unix.Wait4(tid, &ws, unix.WALL|unix.WNOHANG, nil)
@@ -166,7 +167,7 @@ func (h *held) wait(tid int) (unix.WaitStatus, error) {
 		case got == tid:
 			return 0, unix.ESRCH
 		}
-		if time.Now().After(h.until) {
+		if time.Now().After(t.deadline) {
 			return 0, errNotStopping
 		}
 		if spin > 100 {
@@ -175,57 +176,58 @@ func (h *held) wait(tid int) (unix.WaitStatus, error) {
 	}
 }
 
-// release lets all threads continue, and delivers the signals received while they were held.
-func (h *held) release() {
-	for _, tid := range h.threads {
+// release lets all threads continue, and delivers the signals received while they were stopped.
+func (t *tracee) release() {
+	for _, tid := range t.threads {
 		_, _, _ = unix.RawSyscall6(unix.SYS_PTRACE, unix.PTRACE_DETACH, uintptr(tid), 0,
-			uintptr(h.signals[tid]), 0, 0)
+			uintptr(t.signals[tid]), 0, 0)
 	}
 }
 
-// stepUntil calls step, which runs one instruction or continues to the next trap, until the
-// function there returns true for the thread's registers. It holds back signals.
-func (h *held) stepUntil(tid int, step func(tid int) error,
-	there func(unix.PtraceRegs) bool) error {
+// stepUntil calls step repeatedly, until done returns true for the thread's registers. step runs
+// one instruction or continues to the next breakpoint. Signals are deferred until the thread is
+// released.
+func (t *tracee) stepUntil(tid int, step func(tid int) error,
+	done func(unix.PtraceRegs) bool) error {
 	const maxSteps = 10_000
 	for range maxSteps {
 		if err := step(tid); err != nil {
 			return err
 		}
-		ws, err := h.wait(tid)
+		ws, err := t.wait(tid)
 		if err != nil {
 			return err
 		}
 		if sig := ws.StopSignal(); sig != unix.SIGTRAP && !isInterrupt(ws) {
-			h.signals[tid] = sig
+			t.signals[tid] = sig
 		}
 		var regs unix.PtraceRegs
 		if err := unix.PtraceGetRegs(tid, &regs); err != nil {
 			return err
 		}
-		if there(regs) {
+		if done(regs) {
 			return nil
 		}
 	}
 	return fmt.Errorf("thread %d did not reach the expected instruction", tid)
 }
 
-func single(tid int) error { return unix.PtraceSingleStep(tid) }
-func run(tid int) error    { return unix.PtraceCont(tid, 0) }
+func singleStep(tid int) error   { return unix.PtraceSingleStep(tid) }
+func resumeThread(tid int) error { return unix.PtraceCont(tid, 0) }
 
 // borrow lets do run other code on a thread, and then restores the registers and the signal mask.
 // All signals except SIGTRAP are masked meanwhile; if SIGTRAP were masked, too, the kernel would
 // reset the process's handler for it.
-func (h *held) borrow(tid int, do func(regs unix.PtraceRegs) error) error {
-	const trap = 1 << (unix.SIGTRAP - 1)
-	var mask, most uint64 = 0, ^uint64(trap)
+func (t *tracee) borrow(tid int, do func(regs unix.PtraceRegs) error) error {
+	const sigtrapBit = 1 << (unix.SIGTRAP - 1)
+	var mask, allButSigtrap uint64 = 0, ^uint64(sigtrapBit)
 	if err := sigmask(ptraceGetSigmask, tid, &mask); err != nil {
 		return fmt.Errorf("read the signal mask: %w", err)
 	}
-	if err := sigmask(ptraceSetSigmask, tid, &most); err != nil {
+	if err := sigmask(ptraceSetSigmask, tid, &allButSigtrap); err != nil {
 		return fmt.Errorf("set the signal mask: %w", err)
 	}
-	saved, err := h.save(tid)
+	saved, err := t.save(tid)
 	if err == nil {
 		err = do(saved.regs)
 		err = errors.Join(err, saved.restore(tid))
@@ -248,14 +250,14 @@ func sigmask(request, tid int, mask *uint64) error {
 }
 
 // syscall makes a system call on a thread, through the syscall instruction at insn.
-func (h *held) syscall(tid int, insn uint64, nr uint64, args ...uint64) (uint64, error) {
+func (t *tracee) syscall(tid int, insn uint64, nr uint64, args ...uint64) (uint64, error) {
 	var result uint64
-	err := h.borrow(tid, func(regs unix.PtraceRegs) error {
+	err := t.borrow(tid, func(regs unix.PtraceRegs) error {
 		prepareSyscall(&regs, insn, nr, args)
 		if err := unix.PtraceSetRegs(tid, &regs); err != nil {
 			return err
 		}
-		return h.stepUntil(tid, single, func(r unix.PtraceRegs) bool {
+		return t.stepUntil(tid, singleStep, func(r unix.PtraceRegs) bool {
 			result = resultOf(&r)
 			return r.PC() == insn+uint64(len(syscallInsn))
 		})
@@ -266,32 +268,32 @@ func (h *held) syscall(tid int, insn uint64, nr uint64, args ...uint64) (uint64,
 	return result, err
 }
 
-// call calls a function with two arguments on a thread, using the given stack. The function returns
-// to the address trap, which stops the thread.
-func (h *held) call(tid int, fn, stack, trap, arg1, arg2 uint64) (uint64, error) {
+// call calls the function at fn with two arguments on a thread, using the given stack. The function
+// returns to breakpoint, which stops the thread.
+func (t *tracee) call(tid int, fn, stack, breakpoint, arg1, arg2 uint64) (uint64, error) {
 	var result uint64
-	err := h.borrow(tid, func(regs unix.PtraceRegs) error {
-		if err := h.prepareCall(&regs, fn, stack, trap, arg1, arg2); err != nil {
+	err := t.borrow(tid, func(regs unix.PtraceRegs) error {
+		if err := t.prepareCall(&regs, fn, stack, breakpoint, arg1, arg2); err != nil {
 			return err
 		}
 		if err := unix.PtraceSetRegs(tid, &regs); err != nil {
 			return err
 		}
-		return h.stepUntil(tid, run, func(r unix.PtraceRegs) bool {
+		return t.stepUntil(tid, resumeThread, func(r unix.PtraceRegs) bool {
 			result = resultOf(&r)
-			return r.PC() == trap+trapAdvance
+			return r.PC() == breakpoint+breakpointAdvance
 		})
 	})
 	return result, err
 }
 
-func (h *held) read(addr uint64, n int) ([]byte, error) {
+func (t *tracee) read(addr uint64, n int) ([]byte, error) {
 	b := make([]byte, n)
-	_, err := h.mem.ReadAt(b, int64(addr))
+	_, err := t.mem.ReadAt(b, int64(addr))
 	return b, err
 }
 
-func (h *held) write(addr uint64, b []byte) error {
-	_, err := h.mem.WriteAt(b, int64(addr))
+func (t *tracee) write(addr uint64, b []byte) error {
+	_, err := t.mem.WriteAt(b, int64(addr))
 	return err
 }

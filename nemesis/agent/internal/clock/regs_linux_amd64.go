@@ -6,8 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// trapAdvance is how far past a trap the program counter is when the thread has stopped there.
-const trapAdvance = 1
+// breakpointAdvance is how far past a breakpoint the program counter is when the thread has stopped
+// there.
+const breakpointAdvance = 1
 
 // noSyscall in Orig_rax keeps the kernel from restarting an interrupted system call in our code.
 const noSyscall = ^uint64(0)
@@ -15,8 +16,8 @@ const noSyscall = ^uint64(0)
 // threadState holds the registers that a call on a borrowed thread may change.
 type threadState struct{ regs unix.PtraceRegs }
 
-// save returns the state from which a thread continues after it was borrowed.
-func (*held) save(tid int) (*threadState, error) {
+// save returns the state that [tracee.borrow] restores after it has run our code on the thread.
+func (*tracee) save(tid int) (*threadState, error) {
 	s := &threadState{}
 	return s, unix.PtraceGetRegs(tid, &s.regs)
 }
@@ -33,11 +34,13 @@ func prepareSyscall(regs *unix.PtraceRegs, insn, nr uint64, args []uint64) {
 	regs.Rip, regs.Rax, regs.Orig_rax = insn, nr, noSyscall
 }
 
-// prepareCall sets regs and the stack for a call of fn that returns to trap.
-func (h *held) prepareCall(regs *unix.PtraceRegs, fn, stack, trap, arg1, arg2 uint64) error {
-	stack = stack&^15 - 8
+// prepareCall sets regs and the stack for a call of fn that returns to breakpoint.
+func (t *tracee) prepareCall(
+	regs *unix.PtraceRegs, fn, stack, breakpoint, arg1, arg2 uint64,
+) error {
+	stack = stack&^15 - 8 // align to 16 bytes, then push the return address
 	regs.Rip, regs.Rsp, regs.Rdi, regs.Rsi, regs.Orig_rax = fn, stack, arg1, arg2, noSyscall
-	return h.write(stack, binary.LittleEndian.AppendUint64(nil, trap))
+	return t.write(stack, binary.LittleEndian.AppendUint64(nil, breakpoint))
 }
 
 // resultOf returns the result of a function or a system call.

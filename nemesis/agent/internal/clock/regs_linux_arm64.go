@@ -10,8 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// trapAdvance is how far past a trap the program counter is when the thread has stopped there.
-const trapAdvance = 0
+// breakpointAdvance is how far past a breakpoint the program counter is when the thread has stopped
+// there.
+const breakpointAdvance = 0
 
 // The register sets of the scalable vector extension, in normal and in streaming mode.
 const (
@@ -27,14 +28,14 @@ type threadState struct {
 	vectors map[int][]byte
 }
 
-// save returns the state from which a thread continues after it was borrowed. The thread's signals
-// must be masked.
-func (h *held) save(tid int) (*threadState, error) {
+// save returns the state that [tracee.borrow] restores after it has run our code on the thread. The
+// thread's signals must be masked.
+func (t *tracee) save(tid int) (*threadState, error) {
 	s := &threadState{vectors: map[int][]byte{}}
 	if err := unix.PtraceGetRegs(tid, &s.regs); err != nil {
 		return nil, err
 	}
-	if err := h.keepDeadline(tid, &s.regs); err != nil {
+	if err := t.keepDeadline(tid, &s.regs); err != nil {
 		return nil, fmt.Errorf("restart its sleep: %w", err)
 	}
 	for _, set := range []int{regsetSVE, regsetStreamingSVE} {
@@ -59,27 +60,28 @@ func (s *threadState) restore(tid int) error {
 
 // keepDeadline updates regs so that an interrupted sleep ends when it would have ended.
 //
-// A stopped thread shows the registers from before its system call. The kernel replaces the call
-// with restart_syscall, which knows the deadline, only if the thread continues from there. A thread
-// that was borrowed would repeat the call, and sleep for the whole time again. So keepDeadline lets
-// the thread enter the call, and interrupts it at once.
-func (h *held) keepDeadline(tid int, regs *unix.PtraceRegs) error {
+// A thread that was stopped in a sleep shows the registers from before its system call. If it
+// resumes directly, the kernel replaces the call with restart_syscall, which knows the deadline. If
+// it runs our code first, it repeats the original call and sleeps for the whole time again. So
+// keepDeadline lets the thread enter restart_syscall, interrupts it at once, and saves those
+// registers.
+func (t *tracee) keepDeadline(tid int, regs *unix.PtraceRegs) error {
 	sleeps := []uint64{unix.SYS_NANOSLEEP, unix.SYS_CLOCK_NANOSLEEP, unix.SYS_FUTEX}
 	if !slices.Contains(sleeps, regs.Regs[8]) {
 		return nil
 	}
 	at := regs.Pc
-	if insn, err := h.read(at, len(syscallInsn)); err != nil || string(insn) != syscallInsn {
+	if insn, err := t.read(at, len(syscallInsn)); err != nil || string(insn) != syscallInsn {
 		return err
 	}
 	enter := func(tid int) error { return unix.PtraceSyscall(tid, 0) }
-	if err := h.stepUntil(tid, enter, func(r unix.PtraceRegs) bool { return r.Pc != at }); err != nil {
+	if err := t.stepUntil(tid, enter, func(r unix.PtraceRegs) bool { return r.Pc != at }); err != nil {
 		return err
 	}
 	if err := unix.PtraceInterrupt(tid); err != nil {
 		return err
 	}
-	return h.stepUntil(tid, run, func(r unix.PtraceRegs) bool {
+	return t.stepUntil(tid, resumeThread, func(r unix.PtraceRegs) bool {
 		*regs = r
 		return true
 	})
@@ -124,11 +126,11 @@ func prepareSyscall(regs *unix.PtraceRegs, insn, nr uint64, args []uint64) {
 	continueAt(regs, insn)
 }
 
-// prepareCall sets regs for a call of fn that returns to trap. The thread runs the call instruction
-// before trap, because a guarded control stack allows no return without a call.
-func (*held) prepareCall(regs *unix.PtraceRegs, fn, stack, trap, arg1, arg2 uint64) error {
+// prepareCall sets regs for a call of fn that returns to breakpoint. The thread runs the call
+// instruction before breakpoint, because a guarded control stack allows no return without a call.
+func (*tracee) prepareCall(regs *unix.PtraceRegs, fn, stack, breakpoint, arg1, arg2 uint64) error {
 	regs.Regs[0], regs.Regs[1], regs.Regs[16], regs.Sp = arg1, arg2, fn, stack&^15
-	continueAt(regs, trap-insnAlign)
+	continueAt(regs, breakpoint-insnAlign)
 	return nil
 }
 

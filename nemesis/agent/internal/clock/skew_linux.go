@@ -36,49 +36,52 @@ func isMonotonic(clock int) bool {
 	return false
 }
 
-// newLines returns the lines that args asks for, continuing from the lines old.
-func newLines(old clockLines, args wire.SkewArgs) (lines clockLines, err error) {
+// newTransforms returns the transforms that implement args. Monotonic clocks continue from their
+// transforms in old.
+func newTransforms(
+	old clockTransforms, args wire.SkewArgs,
+) (transforms clockTransforms, err error) {
 	for clock := range numClocks {
 		if !isWall(clock) && !isMonotonic(clock) {
 			continue
 		}
-		now, err := realTime(clock)
+		now, err := trueTime(clock)
 		if errors.Is(err, unix.EINVAL) {
 			continue // this kernel has no such clock
 		}
 		if err != nil {
-			return lines, err
+			return transforms, err
 		}
 		switch skew := args.Monotonic; {
 		case isWall(clock) && args.Realtime != nil:
-			lines[clock] = setLine(now, args.Realtime.Offset, args.Realtime.Rate)
+			transforms[clock] = offsetTransform(now, args.Realtime.Offset, args.Realtime.Rate)
 		case isWall(clock):
 		case skew != nil:
-			lines[clock] = old[clock].bend(now, skew.Offset, skew.Rate)
+			transforms[clock] = old[clock].continueWith(now, skew.Offset, skew.Rate)
 		default:
-			lines[clock] = old[clock].bend(now, 0, 1)
+			transforms[clock] = old[clock].continueWith(now, 0, 1)
 		}
 	}
-	return lines, nil
+	return transforms, nil
 }
 
-// realTime reads one of the agent's own clocks, which are never skewed.
-func realTime(clock int) (int64, error) {
+// trueTime reads one of the agent's own clocks, which are never skewed.
+func trueTime(clock int) (int64, error) {
 	var ts unix.Timespec
 	err := unix.ClockGettime(int32(clock), &ts)
 	return ts.Nano(), err
 }
 
-// ahead returns how far the wall clock and the monotonic clock are ahead now.
-func ahead(lines clockLines) (wall, mono time.Duration) {
-	if now, err := realTime(realtime); err == nil {
-		wall = lines[realtime].ahead(now)
+// currentOffsets returns how far the wall clock and the monotonic clock are ahead now.
+func currentOffsets(transforms clockTransforms) (wall, mono time.Duration) {
+	if now, err := trueTime(realtime); err == nil {
+		wall = transforms[realtime].offset(now)
 	}
-	if now, err := realTime(monotonic); err == nil {
-		mono = lines[monotonic].ahead(now)
+	if now, err := trueTime(monotonic); err == nil {
+		mono = transforms[monotonic].offset(now)
 	}
 	return wall, mono
 }
 
-// isGo reports whether the process runs a program of which [program.IsGo] is true.
+// isGo reports whether the process runs a pure Go program; see [program.IsGo].
 func isGo(pid int) bool { return program.IsGo(fmt.Sprintf("/proc/%d/exe", pid)) }

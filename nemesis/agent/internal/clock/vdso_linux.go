@@ -21,15 +21,15 @@ import (
 
 // patch describes the patched vDSO of one process: its functions that read clocks jump to our code.
 type patch struct {
-	base     uint64 // address of our pages
-	entries  []entry
-	diverted bool // the jumps are installed, not only the pages
-	gen      byte // generation of the data page
-	lines    clockLines
+	base       uint64 // address of our pages
+	entries    []entryPoint
+	diverted   bool // the jumps are installed, not only the pages
+	gen        byte // generation of the data page
+	transforms clockTransforms
 }
 
-// entry is the start of a vDSO function.
-type entry struct {
+// entryPoint is the start of a vDSO function, where a jump to our code is patched in.
+type entryPoint struct {
 	name  string
 	start uint64 // address of the function
 	addr  uint64 // address of the jump
@@ -38,24 +38,25 @@ type entry struct {
 	old   []byte // the overwritten bytes
 }
 
-// site is the place for a jump at the start of a function.
-type site struct {
+// jumpSlot is the place for a jump at the start of a function.
+type jumpSlot struct {
 	skip int // size of the landing pad for indirect calls, which must stay before the jump
 	size int // of the whole instructions that the jump overwrites
-	// displaced is code that does their work at another address, or nil if there is no such code.
+	// displaced is position-independent code that is equivalent to the overwritten instructions, or
+	// nil if they cannot be moved.
 	displaced []byte
 }
 
 // vdso is a process's copy of the code that reads clocks without a system call.
 type vdso struct {
-	base    uint64
-	image   []byte
-	symbols map[string]elf.Symbol
-	insn    uint64 // address of a syscall instruction
-	gap     uint64 // address where our pages can be mapped, within reach of a jump
+	base        uint64
+	image       []byte
+	symbols     map[string]elf.Symbol
+	syscallAddr uint64 // address of a syscall instruction
+	gap         uint64 // address where our pages can be mapped, within reach of a jump
 }
 
-// region is a line of /proc/PID/maps.
+// region is an entry of /proc/PID/maps.
 type region struct {
 	from, to uint64
 	name     string
@@ -83,8 +84,8 @@ func regions(pid int) ([]region, error) {
 }
 
 // findVDSO reads the vDSO of the process.
-func (h *held) findVDSO() (*vdso, error) {
-	all, err := regions(h.pid)
+func (t *tracee) findVDSO() (*vdso, error) {
+	all, err := regions(t.pid)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +93,7 @@ func (h *held) findVDSO() (*vdso, error) {
 	if at < 0 {
 		return nil, errors.New("it has no vDSO")
 	}
-	image, err := h.read(all[at].from, int(all[at].to-all[at].from))
+	image, err := t.read(all[at].from, int(all[at].to-all[at].from))
 	if err != nil {
 		return nil, fmt.Errorf("read the vDSO: %w", err)
 	}
@@ -131,7 +132,7 @@ func parseVDSO(base uint64, image []byte) (*vdso, error) {
 	}
 	for off := 0; off < len(image); off += insnAlign {
 		if bytes.HasPrefix(image[off:], []byte(syscallInsn)) {
-			v.insn = base + uint64(off)
+			v.syscallAddr = base + uint64(off)
 			return v, nil
 		}
 	}
@@ -142,13 +143,13 @@ func parseVDSO(base uint64, image []byte) (*vdso, error) {
 // It leaves half a gigabyte below a stack, which grows downwards.
 func gapNear(all []region, near uint64) (uint64, error) {
 	const (
-		room   = imagePages * pageSize
+		size   = imagePages * pageSize
 		growth = 1 << 29
 	)
 	best, distance := uint64(0), uint64(jumpReach)
 	try := func(at, lo, hi uint64) {
 		far := max(at, near) - min(at, near)
-		if at >= lo+pageSize && at+room+pageSize <= hi && far < distance {
+		if at >= lo+pageSize && at+size+pageSize <= hi && far < distance {
 			best, distance = at, far
 		}
 	}
@@ -160,7 +161,7 @@ func gapNear(all []region, near uint64) (uint64, error) {
 			if strings.HasPrefix(r.name, "[stack") {
 				hi = max(hi, growth) - growth
 			}
-			try(max(hi, room+pageSize)-room-pageSize, lo, hi)
+			try(max(hi, size+pageSize)-size-pageSize, lo, hi)
 		}
 		lo = max(lo, r.to)
 	}
@@ -170,19 +171,19 @@ func gapNear(all []region, near uint64) (uint64, error) {
 	return best, nil
 }
 
-// install maps our pages into the process. [held.divert] makes the vDSO use them.
-func (h *held) install() (*patch, error) {
+// install maps our pages into the process. [tracee.divert] makes the vDSO use them.
+func (t *tracee) install() (*patch, error) {
 	p := &patch{}
 	var displaced []byte
-	v, err := h.findVDSO()
+	v, err := t.findVDSO()
 	if err == nil {
 		p.entries, displaced, err = v.entries()
 	}
 	if err != nil { // the process is unchanged
 		return nil, wire.Errorf(wire.Unable, "its clocks cannot be skewed: %v", err)
 	}
-	tid := h.threads[0]
-	p.base, err = h.syscall(tid, v.insn, unix.SYS_MMAP, v.gap, imagePages*pageSize,
+	tid := t.threads[0]
+	p.base, err = t.syscall(tid, v.syscallAddr, unix.SYS_MMAP, v.gap, imagePages*pageSize,
 		unix.PROT_READ|unix.PROT_WRITE,
 		unix.MAP_PRIVATE|unix.MAP_ANONYMOUS|unix.MAP_FIXED_NOREPLACE, ^uint64(0), 0)
 	if err != nil {
@@ -192,13 +193,13 @@ func (h *held) install() (*patch, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := h.syscall(tid, v.insn, unix.SYS_MPROTECT, p.base, pageSize,
+	if _, err := t.syscall(tid, v.syscallAddr, unix.SYS_MPROTECT, p.base, pageSize,
 		unix.PROT_READ|unix.PROT_EXEC); err != nil {
 		return nil, fmt.Errorf("make the code executable: %w", err)
 	}
 	// Write the code only now: the kernel updates the instruction caches, which arm64 does not keep
 	// coherent, when a tracer writes to an executable page.
-	err = errors.Join(h.write(p.base, code), h.write(p.base+pageSize, buildData(p.base)))
+	err = errors.Join(t.write(p.base, code), t.write(p.base+pageSize, buildData(p.base)))
 	if err != nil {
 		return nil, fmt.Errorf("fill pages at %#x: %w", p.base, err)
 	}
@@ -207,8 +208,8 @@ func (h *held) install() (*patch, error) {
 
 // entries returns the functions to replace, and the first instructions of clock_gettime, which our
 // code has to run elsewhere.
-func (v *vdso) entries() ([]entry, []byte, error) {
-	var entries []entry
+func (v *vdso) entries() ([]entryPoint, []byte, error) {
+	var entries []entryPoint
 	var displaced []byte
 	for i, f := range replacements() {
 		symbol, ok := v.symbols[f.name]
@@ -218,7 +219,7 @@ func (v *vdso) entries() ([]entry, []byte, error) {
 			}
 			continue
 		}
-		s, err := findSite(v.image[symbol.Value:])
+		s, err := findJumpSlot(v.image[symbol.Value:])
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", f.name, err)
 		}
@@ -230,34 +231,34 @@ func (v *vdso) entries() ([]entry, []byte, error) {
 					f.name, code[:s.size])
 			}
 		}
-		entries = append(entries, entry{name: f.name, start: start, addr: start + uint64(s.skip),
+		entries = append(entries, entryPoint{name: f.name, start: start, addr: start + uint64(s.skip),
 			size: uint64(s.size), off: uint64(f.off), old: bytes.Clone(code[:jumpSize])})
 	}
 	return entries, displaced, nil
 }
 
 // divert installs the jumps. It first moves threads out of the instructions that the jumps
-// overwrite, and calls lines at the last moment.
-func (h *held) divert(p *patch, lines func() (clockLines, error)) error {
+// overwrite. Only then does it call transforms, whose result depends on the current time.
+func (t *tracee) divert(p *patch, transforms func() (clockTransforms, error)) error {
 	for _, e := range p.entries {
-		if err := h.stepOut(e.addr, e.size); err != nil {
+		if err := t.stepOut(e.addr, e.size); err != nil {
 			return err
 		}
 	}
-	now, err := lines()
+	now, err := transforms()
 	if err != nil {
 		return err
 	}
-	if err := p.change(h.mem, now); err != nil {
+	if err := p.setTransforms(t.mem, now); err != nil {
 		return err
 	}
 	for _, e := range p.entries {
 		jump, err := jumpTo(e.addr, p.base+e.off)
 		if err == nil {
-			err = h.write(e.addr, jump)
+			err = t.write(e.addr, jump)
 		}
 		if err != nil {
-			return errors.Join(fmt.Errorf("divert %s: %w", e.name, err), h.remove(p))
+			return errors.Join(fmt.Errorf("divert %s: %w", e.name, err), t.remove(p))
 		}
 	}
 	p.diverted = true
@@ -265,9 +266,9 @@ func (h *held) divert(p *patch, lines func() (clockLines, error)) error {
 }
 
 // stepOut runs threads that are inside the size bytes at addr until they have left them.
-func (h *held) stepOut(addr, size uint64) error {
+func (t *tracee) stepOut(addr, size uint64) error {
 	inside := func(r unix.PtraceRegs) bool { return r.PC() > addr && r.PC() < addr+size }
-	for _, tid := range h.threads {
+	for _, tid := range t.threads {
 		var regs unix.PtraceRegs
 		if err := unix.PtraceGetRegs(tid, &regs); err != nil {
 			return err
@@ -275,7 +276,7 @@ func (h *held) stepOut(addr, size uint64) error {
 		if !inside(regs) {
 			continue
 		}
-		err := h.stepUntil(tid, single, func(r unix.PtraceRegs) bool { return !inside(r) })
+		err := t.stepUntil(tid, singleStep, func(r unix.PtraceRegs) bool { return !inside(r) })
 		if err != nil {
 			return err
 		}
@@ -285,10 +286,10 @@ func (h *held) stepOut(addr, size uint64) error {
 
 // remove restores the vDSO. It keeps the pages, for the next skew and because threads may still be
 // running code in them.
-func (h *held) remove(p *patch) error {
+func (t *tracee) remove(p *patch) error {
 	var errs []error
 	for _, e := range p.entries {
-		if err := h.write(e.addr, e.old); err != nil {
+		if err := t.write(e.addr, e.old); err != nil {
 			errs = append(errs, fmt.Errorf("restore %s: %w", e.name, err))
 		}
 	}
@@ -296,21 +297,21 @@ func (h *held) remove(p *patch) error {
 	return errors.Join(errs...)
 }
 
-// change replaces the lines while the process runs: it writes them to the unused block, and then
-// one byte that selects this block.
-func (p *patch) change(mem *os.File, lines clockLines) error {
+// setTransforms replaces the transforms while the process runs: it writes them to the unused block,
+// and then one byte that selects this block.
+func (p *patch) setTransforms(mem *os.File, transforms clockTransforms) error {
 	next := p.gen + 1
 	block := p.base + offBlocks + uint64(next&1)*blockSize
-	want := encodeLines(lines)
+	want := encodeTransforms(transforms)
 	if _, err := mem.WriteAt(want, int64(block)); err != nil {
 		return fmt.Errorf("write the clock parameters: %w", err)
 	}
-	storeBarrier() // a thread that sees the new generation must see the new lines
+	storeBarrier() // a thread that sees the new generation must see the new transforms
 	if _, err := mem.WriteAt([]byte{next}, int64(p.base+pageSize)); err != nil {
 		return fmt.Errorf("switch to the new clock parameters: %w", err)
 	}
-	storeBarrier() // and it must see the generation before the next change overwrites the old lines
-	p.gen, p.lines = next, lines
+	storeBarrier() // and it must see the generation before the next change overwrites the old block
+	p.gen, p.transforms = next, transforms
 	got := make([]byte, len(want))
 	if _, err := mem.ReadAt(got, int64(block)); err != nil || !bytes.Equal(got, want) {
 		return fmt.Errorf("verify the clock parameters: %w", errors.Join(err, errDiffer))
@@ -321,17 +322,17 @@ func (p *patch) change(mem *os.File, lines clockLines) error {
 var errDiffer = errors.New("the values read differ from the values written")
 
 // readClock makes the process read one of its own clocks through its vDSO.
-func (h *held) readClock(p *patch, clock uint64) (int64, error) {
-	fn, trap := p.entries[0].start, p.base+offTrap
+func (t *tracee) readClock(p *patch, clock uint64) (int64, error) {
+	fn, breakpoint := p.entries[0].start, p.base+offBreakpoint
 	stack, ts := p.base+imagePages*pageSize-64, p.base+offTimespec
-	res, err := h.call(h.threads[0], fn, stack, trap, clock, ts)
+	res, err := t.call(t.threads[0], fn, stack, breakpoint, clock, ts)
 	if err == nil && int32(res) != 0 {
 		err = fmt.Errorf("clock_gettime(%d) returned %d", clock, int32(res))
 	}
 	if err != nil {
 		return 0, err
 	}
-	b, err := h.read(ts, 16)
+	b, err := t.read(ts, 16)
 	if err != nil {
 		return 0, err
 	}

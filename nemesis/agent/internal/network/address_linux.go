@@ -12,9 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// move replaces an address of the node by another address in the same network. It does nothing if
-// the node has the new address already.
-func move(_ context.Context, args wire.MoveArgs) (any, error) {
+// changeAddress replaces an address of the node by another address in the same network. It does
+// nothing if the node has the new address already.
+func changeAddress(_ context.Context, args wire.MoveArgs) (any, error) {
 	if !args.From.Is4() || !args.To.Is4() {
 		return nil, wire.Errorf(wire.Refused, "move from %v to %v: want IPv4", args.From, args.To)
 	}

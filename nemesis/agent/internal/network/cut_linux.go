@@ -51,7 +51,7 @@ type firewall struct {
 func (f *firewall) family() op.Family {
 	return op.Family{Capability: wire.CutLinks,
 		Needs: "nf_tables with sets and counters, CAP_NET_ADMIN",
-		Probe: f.try, Close: f.close,
+		Probe: f.probe, Close: f.close,
 		Ops: map[string]op.Handler{wire.OpCut: op.WithArgs(f.setCut), wire.OpDropped: f.dropped}}
 }
 
@@ -100,16 +100,16 @@ func (f *firewall) dropped(context.Context, json.RawMessage) (any, error) {
 		return wire.DroppedResult{Dropped: map[netip.Addr]uint64{}}, nil
 	}
 	for _, a := range f.from {
-		provoke(a)
+		sendProbe(a)
 	}
 	counts, err := f.counts()
 	return wire.DroppedResult{Dropped: counts}, err
 }
 
-// provoke sends a datagram to the discard port of a node that is cut off. The response, which says
-// that nobody listens there, is dropped. If the other node drops packets too, the datagram itself
-// is dropped. So the counters grow even if the store has nothing to send on this link.
-func provoke(a netip.Addr) {
+// sendProbe makes sure that a cut link drops a packet even if the store sends nothing, so that the
+// counters prove the cut. It sends a UDP datagram to the peer's discard port. Either the peer drops
+// the datagram, or this node drops the ICMP error that comes back.
+func sendProbe(a netip.Addr) {
 	const discard = 9
 	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(a, discard)))
 	if err != nil {
@@ -155,8 +155,8 @@ func (f *firewall) open() (err error) {
 	return err
 }
 
-// try creates the table. Its empty sets cut nothing.
-func (f *firewall) try() error {
+// probe creates the table. Its empty sets cut nothing.
+func (f *firewall) probe() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.open()
@@ -179,8 +179,8 @@ func source() expr.Any {
 	return &expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: 12, Len: 4}
 }
 
-// carriesData returns the rules that match packets that carry data or open a connection. Each
-// starts with from.
+// carriesData returns the rules that match packets that carry data or open a connection; see
+// [firewall]. Each rule starts with the expression from.
 func carriesData(from expr.Any) [][]expr.Any {
 	const syn, psh, ack = 0x02, 0x08, 0x10
 	l4 := func(op expr.CmpOp) []expr.Any {

@@ -31,34 +31,35 @@ type exchange struct {
 	node, peer net.Conn
 	// dial opens another connection to the peer.
 	dial func(context.Context) (net.Conn, error)
-	// end resets both connections, and ends the context that is passed to run.
-	end func()
+	// abort resets both connections, and cancels the context that is passed to run.
+	abort func()
 
-	copies sync.WaitGroup
+	duplicates sync.WaitGroup // the goroutines that send duplicate requests
 
 	mu       sync.Mutex // guards the fields below
-	pending  int        // copies that are not done yet
-	finished bool       // no more copies are started
+	pending  int        // the number of these goroutines
+	finished bool       // set when no more may start
 }
 
 const (
 	// splitTimeout is how long the rest of a message may take after its first byte, and how long a
-	// node may take to send the preface of HTTP/2. What takes longer passes through.
+	// node may take to send the HTTP/2 preface. Slower data is passed through without faults.
 	splitTimeout = 250 * time.Millisecond
-	// lossTimeout is the time after which a call fails whose request or response was lost. Without the
-	// failure, a caller that has no timeout would wait forever, which TCP does not make it do.
+	// lossTimeout is how long a call hangs before it fails, if its request or response is dropped. The
+	// call must fail: otherwise a caller without a timeout would wait forever, which cannot happen
+	// over TCP.
 	lossTimeout = 500 * time.Millisecond
-	// orphanTimeout bounds the wait for a response that no caller wants.
+	// orphanTimeout limits the wait for the response to a duplicate or an abandoned request.
 	orphanTimeout = 5 * time.Second
-	// maxCopies bounds the pending duplicates of a connection.
-	maxCopies = 256
+	// maxDuplicates bounds the pending duplicates of a connection.
+	maxDuplicates = 256
 )
 
 // run relays data in both directions until both sides have finished or ctx ends.
 func (x *exchange) run(ctx context.Context) {
 	node := bufio.NewReader(x.node)
 	_ = x.node.SetReadDeadline(time.Now().Add(splitTimeout)) // the peer may have to speak first
-	isHTTP2, _ := frames{wire.Framing{Opening: http2Preface}, node}.hasOpening()
+	isHTTP2, _ := frameReader{wire.Framing{Opening: http2Preface}, node}.hasOpening()
 	_ = x.node.SetReadDeadline(time.Time{})
 	if isHTTP2 {
 		x.relayGRPC(ctx, node)
@@ -68,10 +69,10 @@ func (x *exchange) run(ctx context.Context) {
 	x.mu.Lock()
 	x.finished = true
 	x.mu.Unlock()
-	x.copies.Wait()
+	x.duplicates.Wait()
 }
 
-// toleranceOf returns what may happen to the messages of a path.
+// toleranceOf returns the faults that are allowed for the messages of a URL path.
 func (x *exchange) toleranceOf(urlPath string) tolerance {
 	matches := func(patterns string) bool {
 		return slices.ContainsFunc(strings.Fields(patterns), func(pattern string) bool {
@@ -79,50 +80,53 @@ func (x *exchange) toleranceOf(urlPath string) tolerance {
 			return ok
 		})
 	}
-	return tolerance{copies: matches(x.framing.Repeatable), disorder: matches(x.framing.Unordered)}
+	return tolerance{duplicates: matches(x.framing.Repeatable),
+		reordering: matches(x.framing.Unordered)}
 }
 
 func (x *exchange) count(change func(*wire.MessageCount)) { x.relay.count(x.to.Addr(), change) }
 
-// fate is what happens to a request or a response.
-type fate struct {
+// delivery says when, and how often, a request or a response is delivered.
+type delivery struct {
 	direction direction
-	n         uint64          // position among the link's messages in that direction
-	after     []time.Duration // see [messageRelay.draw]
+	seq       uint64          // position among the link's messages in that direction
+	delays    []time.Duration // see [messageRelay.chooseDelays]
 }
 
-// decide chooses the fate of a request or a response at random, and counts it.
-func (x *exchange) decide(d direction, t tolerance) fate {
-	return fate{d, x.relay.number(x.to.Addr(), d), x.relay.admit(x.to.Addr(), t)}
+// chooseDelivery counts a new request or response, and chooses its faults at random.
+func (x *exchange) chooseDelivery(d direction, t tolerance) delivery {
+	return delivery{d, x.relay.nextSeq(x.to.Addr(), d), x.relay.admit(x.to.Addr(), t)}
 }
 
-// await waits until a message is due, and reports whether to deliver the message. If not, the call
-// must fail.
-func (x *exchange) await(ctx context.Context, f fate) bool {
-	if len(f.after) == 0 {
+// waitUntilDue waits until a message is due, and reports whether to deliver the message. If not,
+// the call must fail.
+func (x *exchange) waitUntilDue(ctx context.Context, deliv delivery) bool {
+	if len(deliv.delays) == 0 {
 		sleep(ctx, lossTimeout)
 		return false
 	}
-	if !sleep(ctx, f.after[0]) {
+	if !sleep(ctx, deliv.delays[0]) {
 		return false
 	}
-	if x.relay.arrive(x.to.Addr(), f.direction, f.n) && f.after[0] > 0 {
+	if x.relay.recordArrival(x.to.Addr(), deliv.direction, deliv.seq) && deliv.delays[0] > 0 {
 		x.count(func(c *wire.MessageCount) { c.Overtaken++ })
 	}
 	return true
 }
 
-// repeat calls send when the duplicate of a request is due, if the request has a duplicate. send
-// reports whether the peer responded.
-func (x *exchange) repeat(ctx context.Context, f fate, send func(context.Context) bool) {
+// scheduleDuplicate calls send when the duplicate of a request is due, if the request has a
+// duplicate. send reports whether the peer responded.
+func (x *exchange) scheduleDuplicate(
+	ctx context.Context, deliv delivery, send func(context.Context) bool,
+) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if len(f.after) < 2 || x.finished || x.pending == maxCopies {
+	if len(deliv.delays) < 2 || x.finished || x.pending == maxDuplicates {
 		return
 	}
 	x.pending++
-	x.copies.Go(func() {
-		if sleep(ctx, f.after[1]) {
+	x.duplicates.Go(func() {
+		if sleep(ctx, deliv.delays[1]) {
 			ctx, cancel := context.WithTimeout(ctx, orphanTimeout)
 			defer cancel()
 			if send(ctx) {
@@ -146,12 +150,13 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	return ctx.Err() == nil
 }
 
-// pass copies one direction of a connection, and calls end if that fails.
-func pass(to net.Conn, from io.Reader, end func()) {
+// passThrough copies one direction of a connection unchanged, and then half-closes it. If that is
+// not possible, it calls abort.
+func passThrough(to net.Conn, from io.Reader, abort func()) {
 	_, err := io.Copy(to, from)
 	if half, ok := to.(interface{ CloseWrite() error }); ok && err == nil {
 		_ = half.CloseWrite()
 		return
 	}
-	end()
+	abort()
 }

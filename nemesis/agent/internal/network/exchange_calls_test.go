@@ -85,8 +85,8 @@ func countDistinct(texts []string) int {
 func TestFaultsOfCalls(t *testing.T) {
 	const n = 60
 	type result struct {
-		got      []string // by the peer
-		answered int
+		got       []string // by the peer
+		succeeded int
 		wire.MessageCount
 	}
 	twice := wire.MessageFaults{Duplicate: 1, Delay: time.Second}
@@ -97,21 +97,21 @@ func TestFaultsOfCalls(t *testing.T) {
 		ok         func(result) bool
 	}{
 		{"the zero value changes nothing", "/raft/vote", wire.MessageFaults{}, func(r result) bool {
-			return r.answered == n && slices.Equal(r.got, numberTexts(n)) &&
+			return r.succeeded == n && slices.Equal(r.got, numberTexts(n)) &&
 				r.MessageCount == wire.MessageCount{Messages: 2 * n}
 		}},
 		{"a repeatable request arrives twice", "/raft/vote", twice, func(r result) bool {
-			return r.answered == n && len(r.got) == 2*n && countDistinct(r.got) == n && r.Duplicated == n
+			return r.succeeded == n && len(r.got) == 2*n && countDistinct(r.got) == n && r.Duplicated == n
 		}},
 		{"a forwarded write arrives once", "/raft/vote/forward", twice, func(r result) bool {
-			return r.answered == n && len(r.got) == n && r.Duplicated == 0
+			return r.succeeded == n && len(r.got) == n && r.Duplicated == 0
 		}},
 		{"late requests are overtaken", "/kv", late, func(r result) bool {
-			return r.answered == n && len(r.got) == n && !slices.IsSorted(r.got) && r.Overtaken > 0
+			return r.succeeded == n && len(r.got) == n && !slices.IsSorted(r.got) && r.Overtaken > 0
 		}},
-		{"each lost request or answer fails one call", "/kv", wire.MessageFaults{Loss: 0.3},
+		{"each lost request or response fails one call", "/kv", wire.MessageFaults{Loss: 0.3},
 			func(r result) bool {
-				return r.answered == n-int(r.Lost) && r.answered < len(r.got) && len(r.got) < n
+				return r.succeeded == n-int(r.Lost) && r.succeeded < len(r.got) && len(r.got) < n
 			}},
 	} {
 		for _, http2 := range []bool{false, true} {
@@ -119,20 +119,20 @@ func TestFaultsOfCalls(t *testing.T) {
 				withLink(t, wire.Framing{Repeatable: "/a /raft/*"}, c.faults, func(t *testing.T, l *testLink) {
 					client := l.client(http2, l.echo)
 					var calls sync.WaitGroup
-					var answered atomic.Int64
+					var succeeded atomic.Int64
 					for _, text := range numberTexts(n) {
 						calls.Go(func() {
 							got, ok := invoke(t.Context(), client, c.path, bytes.NewReader(grpcMessage(text)))
 							if ok && slices.Equal(got, []string{text}) {
-								answered.Add(1)
+								succeeded.Add(1)
 							} else if ok {
-								t.Errorf("got the answer %q to %q", got, text)
+								t.Errorf("got the response %q to %q", got, text)
 							}
 						})
 						time.Sleep(10 * time.Millisecond)
 					}
 					calls.Wait()
-					r := result{answered: int(answered.Load())}
+					r := result{succeeded: int(succeeded.Load())}
 					if r.got, r.MessageCount = l.settled(); !c.ok(r) {
 						t.Errorf("got %+v", r)
 					}

@@ -23,16 +23,16 @@ const (
 	maxCalls = 10_000
 )
 
-// relayGRPC serves the node's HTTP/2 connection, and repeats each call on the connection to the
-// peer. Frames cannot be dropped or moved, since all calls share the compression of headers and the
-// flow control. An [http.ClientConn] never retries.
+// relayGRPC acts as an HTTP/2 proxy: it serves the node's connection, and makes each call again on
+// the connection to the peer. It cannot simply drop or reorder frames, because all calls share
+// header compression and flow control. It uses an [http.ClientConn], which never retries a call.
 func (x *exchange) relayGRPC(ctx context.Context, node io.Reader) {
-	defer x.end()
+	defer x.abort()
 	var h2 http.Protocols
 	h2.SetUnencryptedHTTP2(true)
 	transport := &http.Transport{Protocols: &h2, DisableCompression: true,
 		DialContext: func(context.Context, string, string) (net.Conn, error) {
-			return coupledConn{x.peer, x.peer, x.end}, nil
+			return coupledConn{x.peer, x.peer, x.abort}, nil
 		}}
 	peer, err := transport.NewClientConn(ctx, "http", x.to.String())
 	if err != nil {
@@ -46,10 +46,10 @@ func (x *exchange) relayGRPC(ctx context.Context, node io.Reader) {
 			if isGRPC(r.Header) {
 				c.forward(ctx)
 			} else {
-				c.pass()
+				c.passThrough()
 			}
 		})}
-	_ = server.Serve(&singleListener{coupledConn{x.node, node, x.end}, ctx.Done(), false})
+	_ = server.Serve(&singleListener{coupledConn{x.node, node, x.abort}, ctx.Done(), false})
 }
 
 func isGRPC(h http.Header) bool {
@@ -68,33 +68,35 @@ type call struct {
 	tolerance tolerance
 }
 
-// forward relays a gRPC call. conn is the context of the connection.
-func (c call) forward(conn context.Context) {
+// forward relays a gRPC call. connCtx is the context of the connection.
+func (c call) forward(connCtx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	defer c.r.Body.Close()
-	ctx, cancel := context.WithCancel(conn)
+	ctx, cancel := context.WithCancel(connCtx)
 	defer cancel()
 
-	f := c.decide(requests, c.tolerance)
-	header := c.request(conn, nil) // c.r must not be used after the call
-	in := readStream(ctx, &running, c.r.Body, func(only []byte) {
-		c.repeat(conn, f, func(ctx context.Context) bool { return c.sendCopy(ctx, header, only) })
+	deliv := c.chooseDelivery(requests, c.tolerance)
+	header := c.request(connCtx, nil) // c.r must not be used after the call
+	in := readStream(ctx, &running, c.r.Body, func(message []byte) {
+		c.scheduleDuplicate(connCtx, deliv, func(ctx context.Context) bool {
+			return c.sendDuplicate(ctx, header, message)
+		})
 	})
-	if !c.await(ctx, f) {
+	if !c.waitUntilDue(ctx, deliv) {
 		c.fail("")
 		return
 	}
 	if c.r.Context().Err() == nil {
 		defer context.AfterFunc(c.r.Context(), cancel)()
-	} else { // a late request arrives although the caller has given up
+	} else { // deliver a delayed request even if the caller has given up
 		var stop context.CancelFunc
 		ctx, stop = context.WithTimeout(ctx, orphanTimeout)
 		defer stop()
 	}
 	body, out := io.Pipe()
 	defer body.Close()
-	running.Go(func() { _ = out.CloseWithError(c.carryStream(ctx, in, out)) })
+	running.Go(func() { _ = out.CloseWithError(c.forwardStream(ctx, in, out)) })
 	res, err := c.roundTrip(c.request(ctx, body))
 	if err != nil {
 		c.fail("")
@@ -103,19 +105,19 @@ func (c call) forward(conn context.Context) {
 	defer res.Body.Close()
 	switch {
 	case !isGRPC(res.Header):
-		c.passAnswer(res)
-	case !c.await(ctx, c.decide(answers, tolerance{})):
+		c.passResponse(res)
+	case !c.waitUntilDue(ctx, c.chooseDelivery(responses, tolerance{})):
 		c.fail("")
 	case !c.writeHeader(res):
-	case c.carryStream(ctx, readStream(ctx, &running, res.Body, nil), flusher{c.w}) != nil:
+	case c.forwardStream(ctx, readStream(ctx, &running, res.Body, nil), flusher{c.w}) != nil:
 		c.fail(http.TrailerPrefix)
 	default:
 		c.writeTrailer(res)
 	}
 }
 
-// pass relays a request that is not gRPC, without faults.
-func (c call) pass() {
+// passThrough relays a request that is not gRPC, without faults.
+func (c call) passThrough() {
 	c.count(func(n *wire.MessageCount) { n.Unsplit++ })
 	req := c.request(c.r.Context(), c.r.Body)
 	if req.Trailer = c.r.Trailer; req.ContentLength == 0 {
@@ -126,10 +128,10 @@ func (c call) pass() {
 		panic(http.ErrAbortHandler) // the only way to reset a stream
 	}
 	defer res.Body.Close()
-	c.passAnswer(res)
+	c.passResponse(res)
 }
 
-func (c call) passAnswer(res *http.Response) {
+func (c call) passResponse(res *http.Response) {
 	c.writeHeader(res)
 	if _, err := io.Copy(flusher{c.w}, res.Body); err != nil {
 		panic(http.ErrAbortHandler)
@@ -151,13 +153,14 @@ func (c call) request(ctx context.Context, body io.ReadCloser) *http.Request {
 func (c call) roundTrip(req *http.Request) (*http.Response, error) {
 	res, err := c.client.RoundTrip(req)
 	if err != nil && req.Context().Err() == nil && c.client.Available() == 0 {
-		c.end()
+		c.abort()
 	}
 	return res, err
 }
 
-// sendCopy repeats a call whose request has one message, and reports whether the peer responded.
-func (c call) sendCopy(ctx context.Context, header *http.Request, message []byte) bool {
+// sendDuplicate repeats a call whose request has one message, and reports whether the peer
+// responded.
+func (c call) sendDuplicate(ctx context.Context, header *http.Request, message []byte) bool {
 	req := header.Clone(ctx)
 	req.Body = io.NopCloser(bytes.NewReader(message))
 	res, err := c.client.RoundTrip(req)
@@ -204,29 +207,31 @@ type stream struct {
 	err      error // why the stream broke; valid when messages is closed
 }
 
-// readStream reads the messages of body in a goroutine of running. If body ends after exactly one
-// message, it calls single with that message, unless single is nil.
+// readStream reads the gRPC messages of body in a goroutine that it adds to running. If body ends
+// after exactly one message, as in a unary call, it passes that message to onUnary, which may be
+// nil.
 func readStream(
-	ctx context.Context, running *sync.WaitGroup, body io.Reader, single func([]byte),
+	ctx context.Context, running *sync.WaitGroup, body io.Reader, onUnary func([]byte),
 ) *stream {
 	s := &stream{messages: make(chan []byte, 16)}
-	in := frames{wire.Framing{HeaderSize: 5, LengthAt: 1, LengthSize: 4, BigEndian: true},
+	// A gRPC message starts with a flag byte and a 4-byte length.
+	in := frameReader{wire.Framing{HeaderSize: 5, LengthAt: 1, LengthSize: 4, BigEndian: true},
 		bufio.NewReader(body)}
 	running.Go(func() {
 		defer close(s.messages)
-		var text []byte
+		var message []byte
 		for n := 0; s.err == nil; n++ {
 			if _, err := in.r.Peek(1); errors.Is(err, io.EOF) {
-				if n == 1 && single != nil {
-					single(text)
+				if n == 1 && onUnary != nil {
+					onUnary(message)
 				}
 				return
 			}
-			if text, s.err = in.next(); s.err != nil {
+			if message, s.err = in.next(); s.err != nil {
 				return
 			}
 			select {
-			case s.messages <- text:
+			case s.messages <- message:
 			case <-ctx.Done():
 				s.err = ctx.Err()
 			}
@@ -235,8 +240,9 @@ func readStream(
 	return s
 }
 
-// carryStream forwards the messages of a stream. It returns nil only if the stream ended normally.
-func (c call) carryStream(ctx context.Context, in *stream, out io.Writer) error {
+// forwardStream forwards the messages of a stream. It returns nil only if the stream ended
+// normally.
+func (c call) forwardStream(ctx context.Context, in *stream, out io.Writer) error {
 	first, ok := <-in.messages
 	if !ok {
 		return in.err
@@ -245,8 +251,9 @@ func (c call) carryStream(ctx context.Context, in *stream, out io.Writer) error 
 		return err
 	}
 	t := c.tolerance
-	t.copies = t.copies && t.disorder
-	if err := c.relay.carry(c.to.Addr(), t, in.messages, out, ctx.Done()); err != nil {
+	// Within a stream, a duplicate arrives out of order, so it needs both permissions.
+	t.duplicates = t.duplicates && t.reordering
+	if err := c.relay.forward(c.to.Addr(), t, in.messages, out, ctx.Done()); err != nil {
 		return err
 	}
 	if ctx.Err() != nil {
@@ -269,14 +276,14 @@ func (f flusher) Write(b []byte) (int, error) {
 // coupledConn is a connection that reads from r, and whose Close ends the whole exchange.
 type coupledConn struct {
 	net.Conn
-	r   io.Reader
-	end func()
+	r     io.Reader
+	abort func()
 }
 
 func (c coupledConn) Read(b []byte) (int, error) { return c.r.Read(b) }
 
 func (c coupledConn) Close() error {
-	c.end()
+	c.abort()
 	return nil
 }
 

@@ -18,58 +18,65 @@ import (
 // maxPipelined bounds the requests of a connection that wait for their responses.
 const maxPipelined = 1024
 
-// relayHTTP forwards the requests and responses of HTTP/1.1 byte for byte. From the first bytes
-// that are not a whole request or response, the rest of that direction passes through.
+// relayHTTP forwards HTTP/1.1 requests and responses byte for byte. Once it meets data that it
+// cannot parse as a whole message, it passes the rest of that direction through without faults.
 func (x *exchange) relayHTTP(ctx context.Context, node io.Reader) {
-	asked := make(chan *http.Request, maxPipelined)
-	var answering sync.WaitGroup
-	answering.Go(func() {
+	pending := make(chan *http.Request, maxPipelined)
+	var responding sync.WaitGroup
+	responding.Go(func() {
 		in := newSplitter(x.peer, x.peer)
-		x.forwardResponses(ctx, in, asked)
-		pass(x.node, in.rest(), x.end)
+		x.forwardResponses(ctx, in, pending)
+		passThrough(x.node, in.rest(), x.abort)
 	})
 	in := newSplitter(x.node, node)
-	x.forwardRequests(ctx, in, asked)
-	pass(x.peer, in.rest(), x.end)
-	answering.Wait()
+	x.forwardRequests(ctx, in, pending)
+	passThrough(x.peer, in.rest(), x.abort)
+	responding.Wait()
 }
 
-// forwardRequests forwards whole requests, and announces each request in asked.
-func (x *exchange) forwardRequests(ctx context.Context, in *splitter, asked chan<- *http.Request) {
+// forwardRequests forwards whole requests. It also sends each to pending, because parsing a
+// response requires its request.
+func (x *exchange) forwardRequests(
+	ctx context.Context, in *splitter, pending chan<- *http.Request,
+) {
 	for in.more() {
-		if (frames{r: in.r}).isTLS() {
+		if (frameReader{r: in.r}).isTLS() {
 			x.count(func(c *wire.MessageCount) { c.Secret++ })
 			return
 		}
 		var req *http.Request
-		text, err := in.next(func(r *bufio.Reader) (err error) {
+		data, err := in.next(func(r *bufio.Reader) (err error) {
 			req, err = readRequest(r)
 			return err
 		})
-		if err != nil || len(asked) == cap(asked) {
-			in.unread(text)
+		if err != nil || len(pending) == cap(pending) {
+			in.unread(data)
 			x.count(func(c *wire.MessageCount) { c.Unsplit++ })
 			return
 		}
-		f := x.decide(requests, x.toleranceOf(req.URL.Path))
-		x.repeat(ctx, f, func(ctx context.Context) bool { return x.sendCopy(ctx, req, text) })
-		asked <- req
-		if !x.deliver(ctx, f, x.peer, text) {
+		deliv := x.chooseDelivery(requests, x.toleranceOf(req.URL.Path))
+		x.scheduleDuplicate(ctx, deliv, func(ctx context.Context) bool {
+			return x.sendDuplicate(ctx, req, data)
+		})
+		pending <- req
+		if !x.deliver(ctx, deliv, x.peer, data) {
 			return
 		}
 	}
 }
 
-// forwardResponses forwards whole responses to the requests in asked.
-func (x *exchange) forwardResponses(ctx context.Context, in *splitter, asked <-chan *http.Request) {
-	for in.more() && len(asked) > 0 {
-		text, err := in.next(func(r *bufio.Reader) error { return readResponse(r, <-asked) })
+// forwardResponses forwards whole responses to the requests in pending.
+func (x *exchange) forwardResponses(
+	ctx context.Context, in *splitter, pending <-chan *http.Request,
+) {
+	for in.more() && len(pending) > 0 {
+		data, err := in.next(func(r *bufio.Reader) error { return readResponse(r, <-pending) })
 		if err != nil {
 			x.count(func(c *wire.MessageCount) { c.Unsplit++ })
 			return
 		}
-		// HTTP has no second response to a request.
-		if !x.deliver(ctx, x.decide(answers, tolerance{}), x.node, text) {
+		// Responses are never duplicated: HTTP allows only one per request.
+		if !x.deliver(ctx, x.chooseDelivery(responses, tolerance{}), x.node, data) {
 			return
 		}
 	}
@@ -77,25 +84,25 @@ func (x *exchange) forwardResponses(ctx context.Context, in *splitter, asked <-c
 
 // deliver writes a message when it is due. If the message is lost or cannot be written, deliver
 // resets the connection, since HTTP/1.1 cannot skip a message, and returns false.
-func (x *exchange) deliver(ctx context.Context, f fate, to net.Conn, text []byte) bool {
-	if x.await(ctx, f) {
-		if _, err := to.Write(text); err == nil {
+func (x *exchange) deliver(ctx context.Context, deliv delivery, to net.Conn, data []byte) bool {
+	if x.waitUntilDue(ctx, deliv) {
+		if _, err := to.Write(data); err == nil {
 			return true
 		}
 	}
-	x.end()
+	x.abort()
 	return false
 }
 
-// sendCopy sends a request on a connection of its own, and reports whether the peer responded.
-func (x *exchange) sendCopy(ctx context.Context, req *http.Request, text []byte) bool {
+// sendDuplicate sends a request on a connection of its own, and reports whether the peer responded.
+func (x *exchange) sendDuplicate(ctx context.Context, req *http.Request, data []byte) bool {
 	conn, err := x.dial(ctx)
 	if err != nil {
 		return false
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	if _, err := conn.Write(text); err != nil {
+	if _, err := conn.Write(data); err != nil {
 		return false
 	}
 	return readResponse(bufio.NewReader(io.LimitReader(conn, maxHTTPMessage)), req) == nil
@@ -138,9 +145,9 @@ const maxHTTPMessage = 4 << 20
 type splitter struct {
 	conn net.Conn      // for deadlines
 	from io.Reader     // the bytes of conn
-	r    *bufio.Reader // reads from the splitter itself
+	r    *bufio.Reader // buffers [splitter.Read], for parsers
 	kept []byte        // read, but not yet returned by next
-	err  error         // the first error of reading, other than the end
+	err  error         // the first read error other than io.EOF
 }
 
 func newSplitter(conn net.Conn, from io.Reader) *splitter {
@@ -179,13 +186,13 @@ func (s *splitter) next(parse func(*bufio.Reader) error) ([]byte, error) {
 		return nil, err
 	}
 	n := len(s.kept) - s.r.Buffered()
-	text := s.kept[:n:n]
+	data := s.kept[:n:n]
 	s.kept = s.kept[n:]
-	return text, nil
+	return data, nil
 }
 
 // unread gives back the latest message. Afterwards only rest may be called.
-func (s *splitter) unread(text []byte) { s.kept = append(text, s.kept...) }
+func (s *splitter) unread(data []byte) { s.kept = append(data, s.kept...) }
 
 // rest returns all bytes that next has not returned, up to the end of the connection.
 func (s *splitter) rest() io.Reader {

@@ -49,7 +49,7 @@ func withLink(
 }
 
 func (l *testLink) change(m wire.MessageFaults) {
-	l.relay.change(map[netip.Addr]wire.MessageFaults{peerAddress().Addr(): m}, 7)
+	l.relay.setFaults(map[netip.Addr]wire.MessageFaults{peerAddress().Addr(): m}, 7)
 }
 
 // dial returns the node's end of a new connection.
@@ -67,7 +67,7 @@ func (l *testLink) dial(context.Context, string, string) (net.Conn, error) {
 		peer.Close()
 	})
 	x := &exchange{relay: &l.relay, framing: l.framing, to: peerAddress(), node: node, peer: peer,
-		dial: dialPeer, end: cancel}
+		dial: dialPeer, abort: cancel}
 	l.running.Go(func() { x.run(ctx) })
 	return own, nil
 }
@@ -95,7 +95,7 @@ func (l *testLink) settled() ([]string, wire.MessageCount) {
 	time.Sleep(time.Minute)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Clone(l.got), l.relay.counted()[peerAddress().Addr()]
+	return slices.Clone(l.got), l.relay.copyCounts()[peerAddress().Addr()]
 }
 
 func TestWhatIsNotRecognizedPassesUntouched(t *testing.T) {
@@ -148,13 +148,13 @@ func (l *testLink) play(script []string, after func(int)) {
 	}
 }
 
-func TestAnEndlessAnswerPassesUntouched(t *testing.T) {
+func TestAnEndlessResponsePassesUntouched(t *testing.T) {
 	withLink(t, wire.Framing{}, wire.MessageFaults{}, func(t *testing.T, l *testLink) {
 		l.play([]string{"GET /stream HTTP/1.1\r\nHost: n2\r\n\r\n",
 			"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\na\r\n", "", "1\r\nb\r\n"},
 			func(int) { l.change(wire.MessageFaults{Loss: 1}) })
 		if _, n := l.settled(); n != (wire.MessageCount{Messages: 1, Unsplit: 1}) {
-			t.Errorf("counted %+v, want the request and an unsplit answer", n)
+			t.Errorf("counted %+v, want the request and an unsplit response", n)
 		}
 	})
 }
@@ -174,7 +174,7 @@ func TestHTTPMessagesKeepTheirBytes(t *testing.T) {
 	})
 }
 
-func TestATruncatedAnswerDoesNotLookComplete(t *testing.T) {
+func TestATruncatedResponseDoesNotLookComplete(t *testing.T) {
 	const start = "HTTP/1.1 200 OK\r\n\r\nhalf" // the end of the connection ends the body
 	conn, _ := net.Pipe()
 	defer conn.Close()

@@ -42,7 +42,7 @@ func openFilter(name string, fill func(*filter)) (*filter, error) {
 func (f *filter) addSet(name string, counter bool) *nftables.Set {
 	s := &nftables.Set{Table: f.table, Name: name, KeyType: nftables.TypeIPAddr,
 		KeyByteOrder: binaryutil.BigEndian, Counter: counter}
-	_ = f.AddSet(s, nil) // only anonymous sets can be wrong
+	_ = f.AddSet(s, nil) // it fails only for anonymous sets
 	return s
 }
 

@@ -15,15 +15,15 @@ import (
 // wrong.
 const maxMessage = 1 << 30
 
-// frames reads the messages of a connection.
-type frames struct {
+// frameReader reads the messages of a connection.
+type frameReader struct {
 	wire.Framing
 	r *bufio.Reader
 }
 
-// hasOpening reports whether the connection starts with the opening of the framing. It reads no
-// further than necessary: the node that dialed may be waiting for a response.
-func (f frames) hasOpening() (bool, error) {
+// hasOpening reports whether the connection starts with the preamble f.Opening. It peeks no further
+// than necessary, because the node that dialed may be waiting for a response.
+func (f frameReader) hasOpening() (bool, error) {
 	if f.Opening == "" { // every connection has messages, unless it is encrypted
 		_, err := f.r.Peek(1)
 		return err == nil && (f.r.Buffered() < 2 || !f.isTLS()), err
@@ -41,13 +41,13 @@ func (f frames) hasOpening() (bool, error) {
 }
 
 // isTLS reports whether the connection starts with a TLS handshake record.
-func (f frames) isTLS() bool {
+func (f frameReader) isTLS() bool {
 	head, err := f.r.Peek(min(2, f.r.Buffered()))
 	return err == nil && len(head) > 0 && head[0] == 0x16 && (len(head) < 2 || head[1] == 3)
 }
 
-// opening reads the bytes before the first message.
-func (f frames) opening() ([]byte, error) {
+// readOpening reads the bytes before the first message.
+func (f frameReader) readOpening() ([]byte, error) {
 	var head bytes.Buffer
 	if _, err := io.CopyN(&head, f.r, int64(f.OpeningSize)); err != nil {
 		return nil, err
@@ -63,20 +63,20 @@ func (f frames) opening() ([]byte, error) {
 		}
 	}
 	if f.Lines && head.Len() > 0 && !bytes.HasSuffix(head.Bytes(), []byte("\n")) {
-		rest, err := f.line()
+		rest, err := f.readLine()
 		return append(head.Bytes(), rest...), err
 	}
 	return head.Bytes(), nil
 }
 
-// maxPreallocated bounds the memory that a message gets before its bytes arrive. With a wrong
-// framing, its length is arbitrary.
+// maxPreallocated limits the memory that is allocated for a message before its bytes arrive. If the
+// framing is wrong, the length field may hold any number.
 const maxPreallocated = 1 << 20
 
 // next reads the next message, including its header. It returns [io.EOF] only between messages.
-func (f frames) next() ([]byte, error) {
+func (f frameReader) next() ([]byte, error) {
 	if f.Lines {
-		return f.line()
+		return f.readLine()
 	}
 	head := make([]byte, f.HeaderSize)
 	if _, err := io.ReadFull(f.r, head); err != nil {
@@ -92,21 +92,21 @@ func (f frames) next() ([]byte, error) {
 		read := len(text)
 		text = append(text, make([]byte, min(left, maxPreallocated))...)
 		if _, err := io.ReadFull(f.r, text[read:]); err != nil {
-			return nil, withinMessage(err)
+			return nil, unexpectedEOF(err)
 		}
 	}
 	return text, nil
 }
 
-// withinMessage converts an error of reading to the error for a message that has begun.
-func withinMessage(err error) error {
+// unexpectedEOF converts [io.EOF] to [io.ErrUnexpectedEOF], for reads in the middle of a message.
+func unexpectedEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}
 	return err
 }
 
-func (f frames) length(b []byte) uint64 {
+func (f frameReader) length(b []byte) uint64 {
 	var all [8]byte
 	if f.BigEndian {
 		copy(all[8-len(b):], b)
@@ -119,15 +119,15 @@ func (f frames) length(b []byte) uint64 {
 // maxLine bounds the length of a line, in bytes.
 const maxLine = 64 << 20
 
-// line reads up to and including the next line feed.
-func (f frames) line() (text []byte, err error) {
+// readLine reads up to and including the next line feed.
+func (f frameReader) readLine() (text []byte, err error) {
 	for len(text) <= maxLine {
 		part, err := f.r.ReadSlice('\n')
 		if text = append(text, part...); len(text) == 0 {
 			return nil, err
 		}
 		if !errors.Is(err, bufio.ErrBufferFull) {
-			return text, withinMessage(err)
+			return text, unexpectedEOF(err)
 		}
 	}
 	return nil, fmt.Errorf("the system's framing is wrong: it yields a line of more than %d bytes",

@@ -19,7 +19,8 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// splitAll is a simple twin of [frames.next]. It returns the whole messages in data, and the rest.
+// splitAll is a simple twin of [frameReader.next]. It returns the whole messages in data, and the
+// rest.
 func splitAll(f wire.Framing, data []byte) (messages [][]byte, rest []byte) {
 	for len(data) >= max(f.HeaderSize, 1) {
 		size := big.NewInt(int64(bytes.IndexByte(data, '\n') + 1))
@@ -52,8 +53,8 @@ func FuzzFrames(f *testing.F) {
 		if checkFraming(framing) != nil || !hasFrames(framing) {
 			return
 		}
-		in := frames{framing, bufio.NewReaderSize(iotest.HalfReader(bytes.NewReader(data)), 16)}
-		head, err := in.opening()
+		in := frameReader{framing, bufio.NewReaderSize(iotest.HalfReader(bytes.NewReader(data)), 16)}
+		head, err := in.readOpening()
 		if err != nil {
 			return
 		}
@@ -73,7 +74,7 @@ func FuzzFrames(f *testing.F) {
 }
 
 func TestALengthAloneTakesLittleMemory(t *testing.T) {
-	in := frames{wire.Framing{HeaderSize: 4, LengthSize: 4, BigEndian: true},
+	in := frameReader{wire.Framing{HeaderSize: 4, LengthSize: 4, BigEndian: true},
 		bufio.NewReader(bytes.NewReader([]byte("\x20\x00\x00\x00abc")))}
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -100,7 +101,7 @@ func FuzzGRPCStream(f *testing.F) {
 			in := readStream(t.Context(), &running, bytes.NewReader(data), func([]byte) { single = true })
 			c := call{exchange: &exchange{relay: &l.relay, to: peerAddress()}}
 			body, out := io.Pipe()
-			running.Go(func() { _ = out.CloseWithError(c.carryStream(t.Context(), in, out)) })
+			running.Go(func() { _ = out.CloseWithError(c.forwardStream(t.Context(), in, out)) })
 			got, err := io.ReadAll(body)
 			running.Wait()
 			if !bytes.Equal(got, slices.Concat(messages...)) || (err == nil) != (len(rest) == 0) ||
@@ -123,10 +124,10 @@ func FuzzHTTPSplitter(f *testing.F) {
 	f.Add([]byte("PUT / HTTP/1.1\r\nContent-Length: 1\r\n\r\naPUT / HTTP/1.1\r\n"+chunked+"GE"), "")
 	f.Add([]byte("HTTP/1.1 200 OK\r\n"+chunked+"HTTP/1.0 200 OK\r\n\r\nrest"), http.MethodGet)
 	f.Add([]byte("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nHTTP/1.1 100 \r\n\r\n"), http.MethodHead)
-	f.Fuzz(func(t *testing.T, data []byte, answerTo string) {
+	f.Fuzz(func(t *testing.T, data []byte, responseTo string) {
 		parse := func(r *bufio.Reader) error {
-			if answerTo != "" {
-				return readResponse(r, &http.Request{Method: answerTo})
+			if responseTo != "" {
+				return readResponse(r, &http.Request{Method: responseTo})
 			}
 			_, err := readRequest(r)
 			return err
@@ -157,20 +158,20 @@ func FuzzHTTPSplitter(f *testing.F) {
 func FuzzExchange(f *testing.F) {
 	f.Add("GET / HTTP/1.1\r\n\r\n", "HTTP/1.1 204 \r\n\r\n", "PUT / HTTP/1.1\r\nContent-Length: 2\r\n")
 	f.Add("PRI * HT", "\x16\x03", "TP")
-	f.Fuzz(func(t *testing.T, request, answer, next string) {
+	f.Fuzz(func(t *testing.T, request, response, next string) {
 		if bytes.HasPrefix([]byte(request+next), []byte(http2Preface)) {
 			return // the relay encodes HTTP/2 anew
 		}
 		late := wire.MessageFaults{Late: 0.5, Delay: time.Second}
 		withLink(t, wire.Framing{}, late, func(_ *testing.T, l *testLink) {
-			l.play([]string{request, answer, next, answer}, func(int) {})
+			l.play([]string{request, response, next, response}, func(int) {})
 		})
 	})
 }
 
-func TestALargeMessageIsReadInPieces(t *testing.T) {
+func TestALargeMessageIsReadInChunks(t *testing.T) {
 	want := append([]byte("\x00\x20\x00\x01"), bytes.Repeat([]byte("abc"), 0x200001/3)...)
-	in := frames{wire.Framing{HeaderSize: 4, LengthSize: 4, BigEndian: true},
+	in := frameReader{wire.Framing{HeaderSize: 4, LengthSize: 4, BigEndian: true},
 		bufio.NewReader(bytes.NewReader(slices.Concat(want, want)))}
 	if got, err := in.next(); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("got %d bytes, %v, want the %d bytes of the first message", len(got), err, len(want))

@@ -7,12 +7,12 @@ import (
 	"github.com/vishvananda/netlink"
 )
 
-// RemoveLeftovers removes what the kernel keeps of the traffic of processes that have ended: their
-// connections, and what it has learned about their peers. Faults remove their own rules and routes.
-// It needs no privileges outside the user namespace.
+// RemoveLeftovers removes the network state that exited processes leave in the kernel: TCP
+// connections, conntrack entries and ARP entries. Faults remove their own rules and routes. It
+// needs no privileges outside the user namespace.
 func RemoveLeftovers() error {
 	err := abortAll()
-	// Without its module the kernel tracks no connections, or has no way to list them.
+	// Ignore the error: the kernel may lack the conntrack module or its netlink interface.
 	_ = netlink.ConntrackTableFlush(netlink.ConntrackTable)
 	return errors.Join(err, forgetNeighbors())
 }
@@ -23,7 +23,7 @@ func abortAll() error {
 	for pass := 0; ; pass++ {
 		var left []connection
 		err := eachSocket(func(c connection, state uint8) {
-			if state != netlink.TCP_LISTEN { // only the engine's name server can still listen
+			if state != netlink.TCP_LISTEN { // a listener can only be the container engine's DNS server
 				left = append(left, c)
 			}
 		})

@@ -20,11 +20,11 @@ import (
 type messageRelay struct {
 	mu     sync.Mutex // guards everything below
 	rng    *rand.Rand
-	to     map[netip.Addr]wire.MessageFaults
+	faults map[netip.Addr]wire.MessageFaults
 	counts map[netip.Addr]*wire.MessageCount
-	// sent and arrived are the numbers of the newest request or response that was sent, and that
-	// arrived. Calls overtake each other across connections.
-	sent, arrived map[flow]uint64
+	// lastSent and lastArrived are the highest sequence numbers that were sent and delivered in each
+	// flow. They are kept per peer, because calls can overtake each other across connections.
+	lastSent, lastArrived map[flow]uint64
 }
 
 // direction tells requests from responses.
@@ -32,7 +32,7 @@ type direction int
 
 const (
 	requests direction = iota
-	answers
+	responses
 )
 
 // flow is the requests to a peer, or the responses of that peer.
@@ -41,32 +41,32 @@ type flow struct {
 	direction direction
 }
 
-// number returns the position of a new request or response.
-func (p *messageRelay) number(peer netip.Addr, d direction) uint64 {
+// nextSeq returns the sequence number for a new request or response.
+func (p *messageRelay) nextSeq(peer netip.Addr, d direction) uint64 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.sent == nil {
-		p.sent, p.arrived = map[flow]uint64{}, map[flow]uint64{}
+	if p.lastSent == nil {
+		p.lastSent, p.lastArrived = map[flow]uint64{}, map[flow]uint64{}
 	}
-	p.sent[flow{peer, d}]++
-	return p.sent[flow{peer, d}]
+	p.lastSent[flow{peer, d}]++
+	return p.lastSent[flow{peer, d}]
 }
 
-// arrive notes the delivery of the request or response at position n, and reports whether a later
-// message has arrived before.
-func (p *messageRelay) arrive(peer netip.Addr, d direction, n uint64) (overtaken bool) {
+// recordArrival records the delivery of the message with sequence number n, and reports whether a
+// later message has overtaken it.
+func (p *messageRelay) recordArrival(peer netip.Addr, d direction, n uint64) (overtaken bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	newest := p.arrived[flow{peer, d}]
-	p.arrived[flow{peer, d}] = max(newest, n)
+	newest := p.lastArrived[flow{peer, d}]
+	p.lastArrived[flow{peer, d}] = max(newest, n)
 	return n < newest
 }
 
-// change replaces the faults of all addresses.
-func (p *messageRelay) change(to map[netip.Addr]wire.MessageFaults, seed uint64) {
+// setFaults replaces the faults of all addresses.
+func (p *messageRelay) setFaults(to map[netip.Addr]wire.MessageFaults, seed uint64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.to, p.rng = to, rand.New(rand.NewPCG(seed, 0))
+	p.faults, p.rng = to, rand.New(rand.NewPCG(seed, 0))
 }
 
 // count applies change to the counts of an address.
@@ -82,7 +82,7 @@ func (p *messageRelay) count(to netip.Addr, change func(*wire.MessageCount)) {
 	change(p.counts[to])
 }
 
-func (p *messageRelay) counted() map[netip.Addr]wire.MessageCount {
+func (p *messageRelay) copyCounts() map[netip.Addr]wire.MessageCount {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	all := map[netip.Addr]wire.MessageCount{}
@@ -92,12 +92,12 @@ func (p *messageRelay) counted() map[netip.Addr]wire.MessageCount {
 	return all
 }
 
-// draw returns the delays after which a message is delivered, one for each copy: usually a single
-// zero, and none if the message is lost.
-func (p *messageRelay) draw(to netip.Addr) []time.Duration {
+// chooseDelays returns the delays after which a message is delivered, one for each copy: usually a
+// single zero, and none if the message is lost.
+func (p *messageRelay) chooseDelays(to netip.Addr) []time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	m, ok := p.to[to]
+	m, ok := p.faults[to]
 	if !ok {
 		return []time.Duration{0}
 	}
@@ -105,37 +105,38 @@ func (p *messageRelay) draw(to netip.Addr) []time.Duration {
 	if p.rng.Float64() < m.Loss {
 		return nil
 	}
-	after := []time.Duration{0}
+	delays := []time.Duration{0}
 	if p.rng.Float64() < m.Late {
-		after[0] = late()
+		delays[0] = late()
 	}
 	if p.rng.Float64() < m.Duplicate {
-		after = append(after, after[0]+late())
+		delays = append(delays, delays[0]+late())
 	}
-	return after
+	return delays
 }
 
-// tolerance says what a receiver must tolerate, besides late messages and broken connections.
+// tolerance says which faults a receiver is expected to tolerate, besides delays and broken
+// connections.
 type tolerance struct {
-	copies   bool // a message may arrive twice
-	disorder bool // the messages of a stream may be missing, or overtake each other
+	duplicates bool // a message may arrive twice
+	reordering bool // the messages of a stream may be missing, or overtake each other
 }
 
-// admit counts a new message, and returns its delays like [messageRelay.draw].
+// admit counts a new message, and returns its delays like [messageRelay.chooseDelays].
 func (p *messageRelay) admit(to netip.Addr, t tolerance) []time.Duration {
-	after := p.draw(to)
-	if !t.copies {
-		after = after[:min(1, len(after))]
+	delays := p.chooseDelays(to)
+	if !t.duplicates {
+		delays = delays[:min(1, len(delays))]
 	}
 	p.count(to, func(c *wire.MessageCount) {
 		c.Messages++
-		if len(after) == 0 {
+		if len(delays) == 0 {
 			c.Lost++
-		} else if after[0] > 0 {
+		} else if delays[0] > 0 {
 			c.Delayed++
 		}
 	})
-	return after
+	return delays
 }
 
 // errLost ends a stream that has lost a message and must not have gaps.
@@ -143,16 +144,16 @@ var errLost = errors.New("a message of the stream was lost")
 
 // queuedMessage is a message that is delivered when it is due.
 type queuedMessage struct {
-	due  time.Time
-	n    uint64 // position among the connection's messages
-	copy bool
-	text []byte
+	due         time.Time
+	seq         uint64 // position among the connection's messages
+	isDuplicate bool
+	data        []byte
 }
 
-// carry forwards messages from in to out, each when it is due. It returns when in is closed and no
-// message is queued, or when stop is closed. Unless t tolerates disorder, a late message holds up
+// forward forwards messages from in to out, each when it is due. It returns when in is closed and
+// no message is queued, or when stop is closed. Unless t allows reordering, a late message holds up
 // the following messages, and carry returns [errLost] at the first lost message.
-func (p *messageRelay) carry(
+func (p *messageRelay) forward(
 	to netip.Addr, t tolerance, in <-chan []byte, out io.Writer, stop <-chan struct{},
 ) error {
 	w := bufio.NewWriterSize(out, 16<<10)
@@ -161,14 +162,14 @@ func (p *messageRelay) carry(
 	deliver := func(m queuedMessage) error {
 		p.count(to, func(c *wire.MessageCount) {
 			switch {
-			case m.copy:
+			case m.isDuplicate:
 				c.Duplicated++
-			case m.n < newest:
+			case m.seq < newest:
 				c.Overtaken++
 			}
 		})
-		newest = max(newest, m.n)
-		_, err := w.Write(m.text)
+		newest = max(newest, m.seq)
+		_, err := w.Write(m.data)
 		return err
 	}
 	for in != nil || len(waiting) > 0 {
@@ -183,19 +184,19 @@ func (p *messageRelay) carry(
 		case <-due:
 			err = deliver(waiting[0])
 			waiting = waiting[1:]
-		case text, ok := <-in:
+		case data, ok := <-in:
 			if !ok {
 				in = nil
 				break
 			}
 			n++
-			after := p.admit(to, t)
-			if len(after) == 0 && !t.disorder {
+			delays := p.admit(to, t)
+			if len(delays) == 0 && !t.reordering {
 				return errors.Join(errLost, w.Flush())
 			}
-			for i, d := range after {
-				m := queuedMessage{due: time.Now().Add(d), n: n, copy: i > 0, text: text}
-				if d == 0 && (t.disorder || len(waiting) == 0) {
+			for i, d := range delays {
+				m := queuedMessage{due: time.Now().Add(d), seq: n, isDuplicate: i > 0, data: data}
+				if d == 0 && (t.reordering || len(waiting) == 0) {
 					err = deliver(m)
 				} else {
 					waiting = enqueue(waiting, m, t)
@@ -212,9 +213,9 @@ func (p *messageRelay) carry(
 	return nil
 }
 
-// enqueue adds m to the waiting messages: by its due time if t tolerates disorder, or else last.
+// enqueue adds m to the waiting messages: by its due time if t allows reordering, or else last.
 func enqueue(waiting []queuedMessage, m queuedMessage, t tolerance) []queuedMessage {
-	if !t.disorder {
+	if !t.reordering {
 		return append(waiting, m)
 	}
 	at, _ := slices.BinarySearchFunc(waiting, m, func(a, b queuedMessage) int {

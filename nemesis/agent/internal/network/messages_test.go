@@ -21,7 +21,7 @@ func relayed(t *testing.T, m wire.MessageFaults, n int) (out []uint32, count wir
 	synctest.Test(t, func(t *testing.T) {
 		to := netip.MustParseAddr("10.0.0.2")
 		p := &messageRelay{}
-		p.change(map[netip.Addr]wire.MessageFaults{to: m}, 7)
+		p.setFaults(map[netip.Addr]wire.MessageFaults{to: m}, 7)
 		in := make(chan []byte)
 		go func() {
 			defer close(in)
@@ -31,13 +31,14 @@ func relayed(t *testing.T, m wire.MessageFaults, n int) (out []uint32, count wir
 			}
 		}()
 		var text bytes.Buffer
-		if err := p.carry(to, tolerance{copies: true, disorder: true}, in, &text, nil); err != nil {
+		anyFault := tolerance{duplicates: true, reordering: true}
+		if err := p.forward(to, anyFault, in, &text, nil); err != nil {
 			t.Fatal(err)
 		}
 		for b := range slices.Chunk(text.Bytes(), 4) {
 			out = append(out, binary.LittleEndian.Uint32(b))
 		}
-		count = p.counted()[to]
+		count = p.copyCounts()[to]
 	})
 	return out, count
 }
@@ -84,11 +85,11 @@ func TestMessagesAreFoundByTheirFraming(t *testing.T) {
 	f := wire.Framing{Port: 1, Opening: "HI", OpeningSize: 3, OpeningTexts: 1, HeaderSize: 4,
 		LengthAt: 1, LengthSize: 2, BigEndian: true}
 	const stream = "HI!\x03abc" + "a\x00\x02zxy" + "b\x00\x00z" + "c"
-	in := frames{f, bufio.NewReader(strings.NewReader(stream))}
+	in := frameReader{f, bufio.NewReader(strings.NewReader(stream))}
 	if ok, err := in.hasOpening(); !ok || err != nil {
 		t.Fatalf("begins: got %v, %v", ok, err)
 	}
-	if head, err := in.opening(); string(head) != "HI!\x03abc" || err != nil {
+	if head, err := in.readOpening(); string(head) != "HI!\x03abc" || err != nil {
 		t.Errorf("opening: got %q, %v", head, err)
 	}
 	for _, want := range []string{"a\x00\x02zxy", "b\x00\x00z"} {
@@ -107,9 +108,9 @@ func TestMessagesAreFoundByTheirFraming(t *testing.T) {
 
 func TestLinesAreMessages(t *testing.T) {
 	long := strings.Repeat("x", 10_000) + "\n"
-	in := frames{wire.Framing{Port: 1, Opening: "HI", OpeningSize: 2, Lines: true},
+	in := frameReader{wire.Framing{Port: 1, Opening: "HI", OpeningSize: 2, Lines: true},
 		bufio.NewReader(strings.NewReader("HI n1\na\r\n\n" + long + "half"))}
-	if head, err := in.opening(); string(head) != "HI n1\n" || err != nil {
+	if head, err := in.readOpening(); string(head) != "HI n1\n" || err != nil {
 		t.Errorf("opening: got %q, %v", head, err)
 	}
 	for _, want := range []string{"a\r\n", "\n", long} {
@@ -121,7 +122,7 @@ func TestLinesAreMessages(t *testing.T) {
 		t.Errorf("half a line: got %q", text)
 	}
 	for start, want := range map[string]bool{"{}\n": true, "\x16\x03\x01\n": false} {
-		in = frames{wire.Framing{Port: 1, Lines: true}, bufio.NewReader(strings.NewReader(start))}
+		in = frameReader{wire.Framing{Port: 1, Lines: true}, bufio.NewReader(strings.NewReader(start))}
 		if got, err := in.hasOpening(); got != want || err != nil {
 			t.Errorf("%q has messages: got %v, %v, want %v", start, got, err, want)
 		}

@@ -13,7 +13,7 @@ import (
 
 // emulator emulates a slow and lossy network: packets go in and come out later, or twice, or never.
 // It uses neither a clock nor sockets, so the same seed gives the same result for every packet.
-// Times are relative to any fixed moment.
+// Times are relative to an arbitrary origin.
 type emulator struct {
 	rng   *rand.Rand
 	links map[netip.Addr]*link // every address that was ever shaped
@@ -23,15 +23,15 @@ type emulator struct {
 // link is one direction of a link.
 type link struct {
 	wire.Link
-	on    bool
-	busy  time.Duration // when the last packet has been sent at the link's rate
-	last  time.Duration // when the last packet arrives that must not be overtaken
-	count wire.LinkCount
+	shaped    bool          // false once the link is healed; it is kept for its counts
+	busyUntil time.Duration // when the rate limit lets the next packet start
+	lastDue   time.Duration // the due time of the latest in-order packet
+	count     wire.LinkCount
 }
 
 // packet is a queued packet.
 type packet struct {
-	at   time.Duration
+	due  time.Duration
 	to   netip.Addr
 	data []byte
 }
@@ -57,28 +57,28 @@ func (e *emulator) shape(now time.Duration, to map[netip.Addr]wire.Link, seed ui
 	for a, l := range e.links {
 		next, ok := to[a]
 		released[a] = !ok || l.Hold && !next.Hold
-		l.Link, l.on = next, ok
+		l.Link, l.shaped = next, ok
 		if released[a] {
-			l.busy, l.last = 0, 0
+			l.busyUntil, l.lastDue = 0, 0
 		}
 	}
 	for a, l := range to {
 		if e.links[a] == nil {
-			e.links[a] = &link{Link: l, on: true}
+			e.links[a] = &link{Link: l, shaped: true}
 		}
 	}
 	for i := range e.queue {
 		if released[e.queue[i].to] {
-			e.queue[i].at = now
+			e.queue[i].due = now
 		}
 	}
-	slices.SortStableFunc(e.queue, func(a, b packet) int { return cmp.Compare(a.at, b.at) })
+	slices.SortStableFunc(e.queue, func(a, b packet) int { return cmp.Compare(a.due, b.due) })
 }
 
 // accept queues, duplicates or drops a packet. It takes ownership of data.
 func (e *emulator) accept(now time.Duration, to netip.Addr, data []byte) {
 	l := e.links[to]
-	if l == nil || !l.on { // it was sent just before the link was healed
+	if l == nil || !l.shaped { // it was sent just before the link was healed
 		e.push(now, to, data)
 		return
 	}
@@ -88,23 +88,23 @@ func (e *emulator) accept(now time.Duration, to netip.Addr, data []byte) {
 		l.count.Overflown++
 		return
 	}
-	if e.draw(l.Loss) {
+	if e.chance(l.Loss) {
 		l.count.Lost++
 		return
 	}
 	at := e.arrival(l, now, len(data))
-	if e.draw(l.Corrupt) && flipBit(e.rng, data) {
+	if e.chance(l.Corrupt) && flipBit(e.rng, data) {
 		l.count.Corrupted++
 	}
-	if e.draw(l.Reorder) {
+	if e.chance(l.Reorder) {
 		l.count.Reordered++
-		at = later(at, max(minReorderDelay, 2*l.Jitter, l.Delay/2))
+		at = addDelay(at, max(minReorderDelay, 2*l.Jitter, l.Delay/2))
 	} else {
-		at = max(at, l.last)
-		l.last = at
+		at = max(at, l.lastDue)
+		l.lastDue = at
 	}
 	e.push(at, to, data)
-	if e.draw(l.Duplicate) {
+	if e.chance(l.Duplicate) {
 		l.count.Duplicated++
 		e.push(at, to, data)
 	}
@@ -118,8 +118,8 @@ func (e *emulator) arrival(l *link, now time.Duration, size int) time.Duration {
 	at := now
 	if l.Rate > 0 {
 		took := float64(size) * 8 / float64(l.Rate) * float64(time.Second)
-		l.busy = max(l.busy, now) + time.Duration(min(took, float64(time.Hour)))
-		at = l.busy
+		l.busyUntil = max(l.busyUntil, now) + time.Duration(min(took, float64(time.Hour)))
+		at = l.busyUntil
 	}
 	at += l.Delay
 	if l.Jitter > 0 {
@@ -128,16 +128,16 @@ func (e *emulator) arrival(l *link, now time.Duration, size int) time.Duration {
 	return max(at, now)
 }
 
-// later returns at + d; never plus any duration is never.
-func later(at, d time.Duration) time.Duration {
+// addDelay returns at + d; never plus any duration is never.
+func addDelay(at, d time.Duration) time.Duration {
 	if at == never {
 		return never
 	}
 	return at + d
 }
 
-// draw returns true with probability p. It consumes no randomness if p is 0.
-func (e *emulator) draw(p float64) bool { return p > 0 && e.rng.Float64() < p }
+// chance returns true with probability p. It consumes no randomness if p is 0.
+func (e *emulator) chance(p float64) bool { return p > 0 && e.rng.Float64() < p }
 
 // flipBit flips a random bit after the IPv4 header, and reports whether the packet had such a bit.
 func flipBit(rng *rand.Rand, data []byte) bool {
@@ -154,12 +154,12 @@ func flipBit(rng *rand.Rand, data []byte) bool {
 
 func (e *emulator) push(at time.Duration, to netip.Addr, data []byte) {
 	i, _ := slices.BinarySearchFunc(e.queue, at, func(p packet, at time.Duration) int {
-		if p.at <= at {
+		if p.due <= at {
 			return -1
 		}
 		return 1
 	})
-	e.queue = slices.Insert(e.queue, i, packet{at: at, to: to, data: data})
+	e.queue = slices.Insert(e.queue, i, packet{due: at, to: to, data: data})
 	if l := e.links[to]; l != nil {
 		l.count.Waiting++
 	}
@@ -167,7 +167,7 @@ func (e *emulator) push(at time.Duration, to netip.Addr, data []byte) {
 
 // pop removes and returns the next packet that is due.
 func (e *emulator) pop(now time.Duration) (packet, bool) {
-	if len(e.queue) == 0 || e.queue[0].at > now {
+	if len(e.queue) == 0 || e.queue[0].due > now {
 		return packet{}, false
 	}
 	p := e.queue[0]
@@ -184,7 +184,7 @@ func (e *emulator) next() time.Duration {
 	if len(e.queue) == 0 {
 		return never
 	}
-	return e.queue[0].at
+	return e.queue[0].due
 }
 
 // counts returns the packet counts of each link that was ever shaped.

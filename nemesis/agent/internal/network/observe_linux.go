@@ -14,7 +14,8 @@ func NewConnection(peers []netip.Addr) func() (bool, error) {
 	var known map[[2]uint32]bool
 	var listedAt string
 	return func() (bool, error) {
-		// To list connections, the kernel searches the sockets of the whole machine.
+		// Listing connections is slow, because the kernel searches the sockets of the whole machine. Skip
+		// it if no connection has been opened since the last listing.
 		opens := tcpOpens()
 		if opens != "" && opens == listedAt {
 			return false, nil

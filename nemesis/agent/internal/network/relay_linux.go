@@ -21,7 +21,7 @@ import (
 
 // relay forwards the messages of the node to some of its peers one by one, and injects faults.
 //
-//	node ── dials n2 ─▶ nat: redirect ─▶ relay, [messageRelay] decides on each ── marked ─▶ n2
+//	node ── dials n2 ─▶ nat: redirect ─▶ relay, [messageRelay] injects faults ── marked ─▶ n2
 //
 // It runs in the node's own network namespace, so n2 sees the node's address, and cut or slow links
 // stay as they are. The rule is in a table of our own; a fault only changes its set of addresses.
@@ -46,12 +46,12 @@ const relayMark = 0x5250
 func (r *relay) family() op.Family {
 	return op.Family{Capability: wire.RelayMessages,
 		Needs: "nf_tables with nat and redirect, INET_DIAG_DESTROY, CAP_NET_ADMIN",
-		Probe: r.try, Close: r.close,
+		Probe: r.probe, Close: r.close,
 		Ops: map[string]op.Handler{wire.OpMail: op.WithArgs(r.setFaults), wire.OpMailed: r.counts}}
 }
 
-// try creates the table. Its empty set redirects nothing.
-func (r *relay) try() error {
+// probe creates the table. Its empty set redirects nothing.
+func (r *relay) probe() error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err := r.open(wire.Framing{Port: 1}); err != nil {
@@ -77,7 +77,7 @@ func (r *relay) setFaults(ctx context.Context, args wire.MessageArgs) (any, erro
 			return nil, err
 		}
 	}
-	r.messages.change(args.To, args.Seed)
+	r.messages.setFaults(args.To, args.Seed)
 	return r.redirect(ctx, args.To)
 }
 
@@ -86,28 +86,28 @@ func (r *relay) setFaults(ctx context.Context, args wire.MessageArgs) (any, erro
 func (r *relay) redirect(
 	ctx context.Context, to map[netip.Addr]wire.MessageFaults,
 ) (res wire.MessageResult, err error) {
-	var now, fresh []netip.Addr
+	var peers, added []netip.Addr
 	for a := range to {
-		now = append(now, a)
+		peers = append(peers, a)
 		if !slices.Contains(r.to, a) {
-			fresh = append(fresh, a)
+			added = append(added, a)
 		}
 	}
-	slices.SortFunc(now, netip.Addr.Compare)
+	slices.SortFunc(peers, netip.Addr.Compare)
 	r.filter.FlushSet(r.relayed)
-	if err := r.filter.addTo(r.relayed, now); err != nil {
+	if err := r.filter.addTo(r.relayed, peers); err != nil {
 		return res, err
 	}
 	if err := r.filter.Flush(); err != nil {
-		return res, wire.Errorf(wire.Unable, "redirect connections to %v: %v", now, err)
+		return res, wire.Errorf(wire.Unable, "redirect connections to %v: %v", peers, err)
 	}
-	r.to = now
-	r.conns.end(func(to netip.Addr) bool { return !slices.Contains(now, to) })
-	if err := r.resetTo(ctx, fresh); err != nil {
+	r.to = peers
+	r.conns.abortMatching(func(to netip.Addr) bool { return !slices.Contains(peers, to) })
+	if err := r.resetTo(ctx, added); err != nil {
 		return res, err
 	}
-	res.Counts = r.messages.counted()
-	res.Installed, err = r.filter.readSet(r.relayed, now)
+	res.Counts = r.messages.copyCounts()
+	res.Installed, err = r.filter.readSet(r.relayed, peers)
 	return res, err
 }
 
@@ -121,13 +121,13 @@ func (r *relay) resetTo(ctx context.Context, peers []netip.Addr) error {
 	found = slices.DeleteFunc(found, func(c connection) bool {
 		return r.framing.Port != 0 && c.remote.Port() != r.framing.Port
 	})
-	return breakAll(ctx, found)
+	return abortAndVerify(ctx, found)
 }
 
 func (r *relay) counts(context.Context, json.RawMessage) (any, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return wire.MessageResult{Installed: slices.Clone(r.to), Counts: r.messages.counted()}, nil
+	return wire.MessageResult{Installed: slices.Clone(r.to), Counts: r.messages.copyCounts()}, nil
 }
 
 // open creates the table and the listener on first use, and again when the framing has changed. The
@@ -147,9 +147,9 @@ func (r *relay) open(f wire.Framing) error {
 		r.relayed = t.addSet("relayed", false)
 		out := t.AddChain(&nftables.Chain{Table: t.table, Name: "out", Type: nftables.ChainTypeNAT,
 			Hooknum: nftables.ChainHookOutput, Priority: nftables.ChainPriorityNATDest})
-		here := uint16(lis.Addr().(*net.TCPAddr).Port)
+		relayPort := uint16(lis.Addr().(*net.TCPAddr).Port)
 		t.AddRule(&nftables.Rule{Table: t.table, Chain: out,
-			Exprs: redirection(r.relayed, f.Port, here)})
+			Exprs: redirection(r.relayed, f.Port, relayPort)})
 	})
 	if err != nil {
 		return errors.Join(err, lis.Close())
@@ -161,10 +161,10 @@ func (r *relay) open(f wire.Framing) error {
 
 // redirection returns the rule
 //
-//	ip daddr @set tcp dport port meta mark != relayMark redirect to :here
+//	ip daddr @set tcp dport port meta mark != relayMark redirect to :relayPort
 //
 // Port 0 matches every port.
-func redirection(set *nftables.Set, port, here uint16) []expr.Any {
+func redirection(set *nftables.Set, port, relayPort uint16) []expr.Any {
 	big, native := binaryutil.BigEndian, binaryutil.NativeEndian
 	ports := expr.CmpOpEq
 	if port == 0 {
@@ -179,7 +179,7 @@ func redirection(set *nftables.Set, port, here uint16) []expr.Any {
 		&expr.Cmp{Op: ports, Register: 1, Data: big.PutUint16(port)},
 		&expr.Payload{DestRegister: 1, Base: expr.PayloadBaseNetworkHeader, Offset: 16, Len: 4},
 		lookup(set),
-		&expr.Immediate{Register: 1, Data: big.PutUint16(here)},
+		&expr.Immediate{Register: 1, Data: big.PutUint16(relayPort)},
 		&expr.Redir{RegisterProtoMin: 1},
 	}
 }
@@ -199,7 +199,7 @@ func (r *relay) closeLocked() error {
 	err := r.filter.remove()
 	r.filter, r.to = nil, nil
 	_ = r.lis.Close()
-	r.conns.end(func(netip.Addr) bool { return true })
+	r.conns.abortMatching(func(netip.Addr) bool { return true })
 	r.conns.wait()
 	return err
 }

@@ -32,8 +32,8 @@ type relayedConn struct {
 	stop context.CancelFunc // ends the context of run
 }
 
-// end resets both connections, as a broken network would.
-func (c *relayedConn) end() {
+// abort resets both connections, as a broken network would.
+func (c *relayedConn) abort() {
 	c.once.Do(func() {
 		c.stop()
 		for _, conn := range []*net.TCPConn{c.node, c.peer} {
@@ -62,7 +62,7 @@ func (cs *relayedConns) serve(lis *net.TCPListener, f wire.Framing, p *messageRe
 				}
 				cs.setOpen(c, true)
 				defer cs.setOpen(c, false)
-				defer c.end()
+				defer c.abort()
 				c.run(ctx, f, p)
 			})
 		}
@@ -82,13 +82,13 @@ func (cs *relayedConns) setOpen(c *relayedConn, open bool) {
 	}
 }
 
-// end resets the connections whose peer's address matches.
-func (cs *relayedConns) end(matches func(netip.Addr) bool) {
+// abortMatching resets the connections whose peer's address matches.
+func (cs *relayedConns) abortMatching(matches func(netip.Addr) bool) {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	for c := range cs.all {
 		if matches(c.to.Addr()) {
-			c.end()
+			c.abort()
 		}
 	}
 }
@@ -120,15 +120,15 @@ func connect(ctx context.Context, node *net.TCPConn, stop func()) (*relayedConn,
 func dialPeer(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
 	d := net.Dialer{Timeout: dialTimeout, Control: func(_, _ string, raw syscall.RawConn) error {
 		var err error
-		called := raw.Control(func(fd uintptr) {
+		controlErr := raw.Control(func(fd uintptr) {
 			err = unix.SetsockoptInt(int(fd), unix.SOL_SOCKET, unix.SO_MARK, relayMark)
 			if err == nil {
 				err = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT,
 					int(ackTimeout.Milliseconds()))
 			}
 		})
-		if called != nil {
-			return called
+		if controlErr != nil {
+			return controlErr
 		}
 		return err
 	}}
@@ -141,7 +141,7 @@ func originalDestination(conn *net.TCPConn) (to netip.AddrPort, err error) {
 	if err != nil {
 		return to, err
 	}
-	called := raw.Control(func(fd uintptr) {
+	controlErr := raw.Control(func(fd uintptr) {
 		// The kernel returns a sockaddr_in, which fits into the first bytes of this type.
 		var got *unix.IPv6Mreq
 		got, err = unix.GetsockoptIPv6Mreq(int(fd), unix.SOL_IP, unix.SO_ORIGINAL_DST)
@@ -150,8 +150,8 @@ func originalDestination(conn *net.TCPConn) (to netip.AddrPort, err error) {
 			to = netip.AddrPortFrom(netip.AddrFrom4([4]byte(b[4:8])), uint16(b[2])<<8|uint16(b[3]))
 		}
 	})
-	if called != nil {
-		return to, called
+	if controlErr != nil {
+		return to, controlErr
 	}
 	return to, err
 }
@@ -159,37 +159,37 @@ func originalDestination(conn *net.TCPConn) (to netip.AddrPort, err error) {
 // run relays data in both directions until both sides have finished or one connection breaks.
 func (c *relayedConn) run(ctx context.Context, f wire.Framing, p *messageRelay) {
 	if !hasFrames(f) {
-		x := &exchange{relay: p, framing: f, to: c.to, node: c.node, peer: c.peer, end: c.end,
+		x := &exchange{relay: p, framing: f, to: c.to, node: c.node, peer: c.peer, abort: c.abort,
 			dial: func(ctx context.Context) (net.Conn, error) { return dialPeer(ctx, c.to) }}
 		x.run(ctx)
 		return
 	}
 	var both sync.WaitGroup
-	both.Go(func() { pass(c.node, c.peer, c.end) })
-	in := frames{f, bufio.NewReaderSize(c.node, 64<<10)}
+	both.Go(func() { passThrough(c.node, c.peer, c.abort) })
+	in := frameReader{f, bufio.NewReaderSize(c.node, 64<<10)}
 	if messages, err := in.hasOpening(); err != nil {
-		c.end()
+		c.abort()
 	} else if !messages {
 		if in.isTLS() {
 			p.count(c.to.Addr(), func(n *wire.MessageCount) { n.Secret++ })
 		} else {
 			p.count(c.to.Addr(), func(n *wire.MessageCount) { n.Unsplit++ })
 		}
-		pass(c.peer, in.r, c.end)
+		passThrough(c.peer, in.r, c.abort)
 	} else {
-		c.carry(ctx, in, p)
+		c.forwardMessages(ctx, in, p)
 	}
 	both.Wait()
 }
 
-// carry reads messages from the node and lets p forward them.
-func (c *relayedConn) carry(ctx context.Context, in frames, p *messageRelay) {
-	head, err := in.opening()
+// forwardMessages reads messages from the node and lets p forward them.
+func (c *relayedConn) forwardMessages(ctx context.Context, in frameReader, p *messageRelay) {
+	head, err := in.readOpening()
 	if err == nil {
 		_, err = c.peer.Write(head)
 	}
 	if err != nil {
-		c.end()
+		c.abort()
 		return
 	}
 	messages := make(chan []byte, 64)
@@ -208,9 +208,9 @@ func (c *relayedConn) carry(ctx context.Context, in frames, p *messageRelay) {
 			}
 		}
 	})
-	all := tolerance{copies: true, disorder: true}
-	if err := p.carry(c.to.Addr(), all, messages, c.peer, ctx.Done()); err != nil {
-		c.end()
+	all := tolerance{duplicates: true, reordering: true}
+	if err := p.forward(c.to.Addr(), all, messages, c.peer, ctx.Done()); err != nil {
+		c.abort()
 	}
 	_ = c.peer.CloseWrite()
 	reading.Wait()

@@ -120,12 +120,12 @@ func (r *resetter) reset(ctx context.Context, args wire.ResetArgs) (any, error) 
 			res.Broken[c.remote.Addr()]++
 		}
 	}
-	return res, breakAll(ctx, found)
+	return res, abortAndVerify(ctx, found)
 }
 
-// breakAll aborts connections until none of them exists any more. It checks them one by one:
-// listing all connections takes the kernel a hundred times as long.
-func breakAll(ctx context.Context, aborted []connection) error {
+// abortAndVerify aborts each connection repeatedly until the kernel no longer finds it. Verifying
+// that by listing all connections would take a hundred times as long.
+func abortAndVerify(ctx context.Context, aborted []connection) error {
 	ctx, cancel := context.WithTimeout(ctx, resetTimeout)
 	defer cancel()
 	for _, c := range aborted {

@@ -38,19 +38,19 @@ type shaper struct {
 
 const (
 	shapeDevice   = "rcnem0"
-	shapeMark     = 0x5246
-	shapeTable    = 0x5246
-	shapePriority = 100
+	shapeMark     = 0x5246 // marks packets that have passed the emulator
+	shapeTable    = 0x5246 // the routing table of the shaped addresses
+	shapePriority = 100    // of the routing rule; it precedes the main table's rule
 )
 
 func (s *shaper) family() op.Family {
 	return op.Family{Capability: wire.ShapeLinks,
-		Needs: "/dev/net/tun, policy routing, CAP_NET_ADMIN, CAP_NET_RAW", Probe: s.try, Close: s.close,
+		Needs: "/dev/net/tun, policy routing, CAP_NET_ADMIN, CAP_NET_RAW", Probe: s.probe, Close: s.close,
 		Ops: map[string]op.Handler{wire.OpShape: op.WithArgs(s.shape), wire.OpShaped: s.counts}}
 }
 
-// try creates the device. No packet is routed to it.
-func (s *shaper) try() error {
+// probe creates the device. No packet is routed to it.
+func (s *shaper) probe() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.open()
