@@ -18,7 +18,7 @@ func runGuest() error {
 	if _, err := os.NewFile(3, "agent").Read(make([]byte, 3)); err != nil {
 		return err
 	}
-	time.Sleep(50 * time.Millisecond) // so that the test fails if releaseLauncher does not wait for exec
+	time.Sleep(50 * time.Millisecond) // the test fails if releaseLauncher does not wait for exec
 	return unix.Exec("/proc/self/exe", []string{"guest", "leaf"}, os.Environ())
 }
 

@@ -74,7 +74,8 @@ func TestRoles(t *testing.T) {
 		want             role
 	}{
 		{name: "the first process", want: roleMain},
-		{name: "the first process behind a launcher", launcher: launcher, parent: launcher, want: roleMain},
+		{name: "the first process behind a launcher", launcher: launcher, parent: launcher,
+			want: roleMain},
 		{name: "a worker", known: running, parent: node, want: roleChild},
 		{name: "a daemon", known: running, parent: agent, want: roleChild},
 		{name: "a health check", known: running, want: roleIgnored},
