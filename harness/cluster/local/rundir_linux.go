@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/gofrs/flock"
 	"golang.org/x/sys/unix"
 
 	"github.com/raftcheck/raftcheck/internal/files/owned"
@@ -26,7 +27,7 @@ import (
 // whether the run is alive.
 type runDir struct {
 	dir  string
-	lock *os.File
+	lock *flock.Flock // nil until this process has locked the directory
 }
 
 const (
@@ -63,15 +64,26 @@ func makeRunDir(base, run string) (*runDir, error) {
 	if err := owned.Mkdir(h.dir); err != nil {
 		return nil, err
 	}
-	var err error
-	h.lock, err = os.OpenFile(filepath.Join(h.dir, lockName), os.O_CREATE|os.O_RDWR, 0o644)
-	if err == nil {
-		err = unix.Flock(int(h.lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-	}
-	if err != nil {
+	if err := h.tryLock(os.O_CREATE | os.O_RDWR); err != nil {
 		return nil, errors.Join(fmt.Errorf("lock %s: %w", h.dir, err), owned.Remove(h.dir))
 	}
 	return h, nil
+}
+
+// tryLock opens the lock file with openFlags and locks it. It returns EWOULDBLOCK if the file is
+// already locked.
+func (h *runDir) tryLock(openFlags int) error {
+	lock := flock.New(filepath.Join(h.dir, lockName), flock.SetFlag(openFlags),
+		flock.SetPermissions(0o644))
+	locked, err := lock.TryLock()
+	if err != nil {
+		return err
+	}
+	if !locked {
+		return unix.EWOULDBLOCK
+	}
+	h.lock = lock
+	return nil
 }
 
 // note records the control groups, for a later cleanup by another process.
@@ -110,7 +122,7 @@ func (h *runDir) remove() error {
 		time.Sleep(10 * time.Millisecond) // a process of the run is still writing
 	}
 	if h.lock != nil {
-		h.lock.Close()
+		_ = h.lock.Close() // the lock ends with this process at the latest
 	}
 	return errors.Join(append(errs, err)...)
 }
@@ -207,17 +219,14 @@ func (h *runDir) dead() bool {
 	if !h.isRun() {
 		return false
 	}
-	f, err := os.OpenFile(filepath.Join(h.dir, lockName), os.O_RDWR, 0)
-	if err != nil {
-		info, serr := os.Stat(h.dir)
-		return serr == nil && errors.Is(err, fs.ErrNotExist) && time.Since(info.ModTime()) > time.Minute
+	err := h.tryLock(os.O_RDWR)
+	if errors.Is(err, fs.ErrNotExist) {
+		// A run that is starting has a directory before it has a lock file, so only an old
+		// directory counts as abandoned.
+		info, err := os.Stat(h.dir)
+		return err == nil && time.Since(info.ModTime()) > time.Minute
 	}
-	if unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB) != nil {
-		f.Close()
-		return false
-	}
-	h.lock = f
-	return true
+	return err == nil
 }
 
 // guardianCommand returns the command that runs this program as the guardian of a run.

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/raftcheck/raftcheck/internal/files/owned"
 )
 
 // putOld writes a file in a directory, both an hour ago.
@@ -30,7 +32,9 @@ func TestCleanupKeepsFilesOfTheUser(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dead.lock.Close()
+	if err := dead.lock.Close(); err != nil {
+		t.Fatal(err)
+	}
 	putOld(t, filepath.Join(runs, "earlier", groupsName),
 		`[{"Unified":"`+groupRoot+`/raftcheck-earlier/n1"}]`)
 	putOld(t, filepath.Join(runs, "earlier", lockName), "")
@@ -64,5 +68,23 @@ func TestCleanupKeepsFilesOfTheUser(t *testing.T) {
 		if exists(path) {
 			t.Errorf("%s remains", path)
 		}
+	}
+}
+
+func TestCleanupKeepsRunsThatAreLockedOrStarting(t *testing.T) {
+	runs := t.TempDir()
+	locked, err := makeRunDir(runs, "locked")
+	// These two runs have no lock file.
+	starting, old := filepath.Join(runs, "starting"), filepath.Join(runs, "old")
+	if err := errors.Join(err, owned.Mkdir(starting), owned.Mkdir(old)); err != nil {
+		t.Fatal(err)
+	}
+	putOld(t, filepath.Join(old, groupsName), "[]")
+	reaped, err := ReapDead(runs, slog.New(slog.DiscardHandler))
+	if err := errors.Join(err, locked.remove()); err != nil {
+		t.Fatal(err)
+	}
+	if d := cmp.Diff(reaped, []string{"old"}); d != "" {
+		t.Errorf("reaped runs (-got +want)\n%s", d)
 	}
 }
