@@ -17,7 +17,7 @@ import (
 // Nothing was changed.
 type Unable struct {
 	Err error
-	// Later says that the operation may work at another time.
+	// Later is true if the obstacle is temporary, so that a later attempt may succeed.
 	Later bool
 }
 
@@ -37,10 +37,10 @@ type Attended interface {
 
 // DataCutter cuts links for data only.
 type DataCutter interface {
-	// CutData drops packets from the given nodes that carry data or open a connection; plain
-	// acknowledgements pass. So a link is cut in one direction only, which Cut cannot do with TCP.
-	// The nodes replace the nodes of the last call, and are independent of the nodes passed to Cut.
-	// Dropped also counts these packets.
+	// CutData drops packets from the given nodes that carry data or open a connection, and lets
+	// plain acknowledgements pass. Data therefore still flows in the other direction, whereas Cut
+	// stalls a TCP connection in both. Each call replaces the list of the previous call, and does
+	// not affect the list passed to Cut. Dropped also counts these packets.
 	CutData(ctx context.Context, from []sut.NodeID) error
 }
 
@@ -57,39 +57,38 @@ type Resetter interface {
 	Reset(ctx context.Context, peers []sut.NodeID) (int, error)
 }
 
-// Terminator gives a slow node more time to exit.
+// Terminator shuts a node down with a custom timeout, for nodes that are slow to exit.
 type Terminator interface {
 	// Terminate sends SIGTERM to the node's processes, and kills the processes that still run after
-	// patience.
-	// It returns when all are gone.
-	Terminate(ctx context.Context, patience time.Duration) error
+	// timeout. It returns when all processes are gone.
+	Terminate(ctx context.Context, timeout time.Duration) error
 }
 
-// UsualPatience is how long a node may take to exit after [Term]: half of what Docker allows a
-// container, and plenty for a store that has already written everything.
+// UsualPatience is the default timeout for a node to exit after [Term]. It is half of Docker's
+// default for a container, and plenty for a store that has already written its data.
 const UsualPatience = 5 * time.Second
 
 // Doubler starts a node's program twice.
 type Doubler interface {
-	// Double starts the node's program a second time with the same command and data while the first
-	// process runs, or ends that second process. runs says whether it had not exited by itself, and
-	// said is the end of its output.
-	Double(ctx context.Context, run bool) (runs bool, said string, err error)
+	// Double starts a second process with the node's command and data directory if run is true, and
+	// ends that process if run is false. The first process keeps running. running is false if the
+	// second process has exited by itself, and output is the end of its output.
+	Double(ctx context.Context, run bool) (running bool, output string, err error)
 }
 
 // Mover gives a node another address.
 type Mover interface {
-	// Move changes the address of a node that has no process, and returns the new address: the second
-	// address of the node if away is set, and otherwise its first address. From then on the node is
-	// started with that address in its command. The commands of other nodes, clients and faults keep
-	// the first address.
+	// Move changes the address of a node that has no process, and returns the new address: an
+	// alternate address if away is true, and otherwise the original address. From then on the node
+	// is started with the new address in its command. Other nodes, clients and faults keep using
+	// the original address.
 	Move(ctx context.Context, away bool) (netip.Addr, error)
 }
 
 // Freezer stops a node's processes without a signal.
 type Freezer interface {
 	// Freeze suspends all processes at once without their noticing; State is then Stopped. Unlike
-	// after Signal, no other process of the node can continue them.
+	// SIGSTOP, a freeze cannot be undone by another process of the node.
 	Freeze(ctx context.Context) error
 	// Thaw lets the processes run again.
 	Thaw(ctx context.Context) error
@@ -108,8 +107,9 @@ type Skew = wire.Skew
 
 // Shaper makes the outgoing links of a node slow, lossy or jammed. Existing connections continue.
 type Shaper interface {
-	// Shape replaces all shaped links of the node; links to nodes that are not in to are not shaped,
-	// and an empty map heals all. The seed decides which packets are affected.
+	// Shape replaces the faults of the node's outgoing links. The map is keyed by receiver: links
+	// without an entry work normally, so an empty map heals all links. The seed decides which
+	// packets are affected.
 	Shape(ctx context.Context, to map[sut.NodeID]Link, seed uint64) error
 	// Shaped returns the counts of every link that was ever shaped.
 	Shaped(ctx context.Context) (map[sut.NodeID]LinkCount, error)

@@ -3,7 +3,7 @@
 // the tests that every runtime must pass.
 //
 // Custom faults, see package nemesis, act on nodes through [Host], its optional interfaces and
-// their parameters. These names are an exception to the next paragraph.
+// their parameters. Other programs may use these names.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -20,7 +20,7 @@ import (
 
 // Spec describes the cluster to start.
 type Spec struct {
-	// Run identifies the run. Everything that is created has it as a label.
+	// Run identifies the run. Every resource that the runtime creates is labelled with it.
 	Run string
 	// System defines how nodes are started.
 	System sut.System
@@ -29,8 +29,8 @@ type Spec struct {
 	// Next is the image to which nodes can be upgraded, in the form of Image; empty for none. See
 	// [Upgrader].
 	Next string
-	// Images has the images of the nodes that do not run the build under test, in the form of Image.
-	// An upgrade leaves their images unchanged. Nodes from a Compose file need no entry.
+	// Images overrides Image for the nodes that do not run the build under test. An upgrade leaves
+	// their images unchanged. Nodes from a Compose file need no entry.
 	Images map[sut.NodeID]string
 	// Nodes is the number of nodes, named n1, n2, …
 	Nodes int
@@ -40,12 +40,13 @@ type Spec struct {
 	// Disk gives each node a disk that supports faults: its host is a [DiskBreaker]. Otherwise the
 	// runtime stores the node's files wherever that works best.
 	Disk bool
-	// CrashStates makes the agents capture crash states of these disks; nil for none.
+	// CrashStates makes the agents capture crash states: the files that a power failure could leave
+	// on a node's disk. It needs Disk; nil captures none.
 	CrashStates *crashstate.Options
 	// LogDir receives one file per node, <id>.log, with everything the node writes, across restarts.
 	LogDir string
-	// LogLimit is the largest size of each of these files in bytes; 0 for no limit. Of a longer log
-	// the beginning and the end are kept.
+	// LogLimit is the maximum size of each log file in bytes; 0 for no limit. If a node writes
+	// more, the middle of its log is dropped.
 	LogLimit int64
 	// Lines is called with each complete line that a node writes, as soon as it is read; it may be
 	// nil. Several goroutines call it. It must not keep the line, and must not block.
@@ -106,13 +107,13 @@ type Exit struct {
 	Node sut.NodeID
 	At   time.Time
 	Code int
-	// Asked says that the harness ended the process, or had broken its disk, which may make it exit.
-	// Any other exit is a finding.
+	// Asked is true if the exit was expected: the harness ended the process, or injected a disk
+	// fault that can make it exit. Any other exit is a finding.
 	Asked bool
 	// OOM says that the kernel killed one of its processes because memory was short.
 	OOM bool
-	// BadDisk says that the harness had broken its disk. The process may have crashed because of that,
-	// even if it was killed before the crash had finished.
+	// BadDisk is true if the harness had injected a disk fault. The fault can explain a crash even
+	// if the harness killed the process while it was crashing.
 	BadDisk bool
 	// Terminated says that the process exited after the harness had sent it [Term].
 	Terminated bool
@@ -121,8 +122,8 @@ type Exit struct {
 }
 
 // Actions describes what the harness has done to the processes of a node since they were started.
-// It lists only actions that can end the processes, or a launcher that started them and waits for
-// them.
+// It lists only actions that can make a process exit, including a wrapper script that exits when
+// its child does.
 type Actions struct {
 	// Killed says that at least one process was killed, by [Kill] or by a power failure.
 	Killed bool `json:"killed,omitempty"`
@@ -138,14 +139,14 @@ type Actions struct {
 	MemoryLimited bool `json:"memory_limited,omitempty"`
 }
 
-// Clients is the key for all clients in counts by node, see [Host].
+// Clients stands for all clients together in the map that the Dropped method of a [Host] returns.
 const Clients sut.NodeID = "clients"
 
 // Host controls one node; faults use its methods. The methods may be called concurrently, return
 // when their effect has been verified, and are idempotent.
 type Host interface {
-	// Cut drops every packet from the given nodes, also on established connections. The nodes replace
-	// the nodes of the last call; an empty list heals the links.
+	// Cut drops every packet from the given nodes, also on established connections. Each call
+	// replaces the list of the previous call; an empty list heals the links.
 	Cut(ctx context.Context, from []sut.NodeID) error
 	// Dropped returns the number of packets that cuts have dropped since Up, by sender, which may be
 	// [Clients]. The counts only grow.

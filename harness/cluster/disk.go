@@ -15,7 +15,7 @@ type DiskCounts struct{ Writes, Syncs, Errors, Delayed uint64 }
 // PowerFailure describes when and how the power fails.
 type PowerFailure = wire.CrashArgs
 
-// PowerLost describes what a power failure undid.
+// PowerLost describes the unsynced data that a power failure discarded.
 type PowerLost = wire.CrashResult
 
 // Damage describes the damage to a file: a changed byte or a missing end. It may also say that all
@@ -27,7 +27,7 @@ type DiskCopy = wire.DiskCopy
 
 // DiskCopier gives nodes old files, or the files of other nodes. It needs a [Spec] with Disk.
 type DiskCopier interface {
-	// CopyDisk copies all files as they are at one moment. The node may run.
+	// CopyDisk returns a consistent snapshot of all files. The node may be running.
 	CopyDisk(ctx context.Context) (DiskCopy, error)
 	// ReplaceDisk replaces all files of a node that is Gone by the files of a copy, which may be
 	// another node's. It is one of the kinds of damage that [DiskBreaker] describes.
@@ -36,17 +36,18 @@ type DiskCopier interface {
 
 // DiskBreaker injects disk faults. It needs a [Spec] with Disk.
 type DiskBreaker interface {
-	// BreakDisk replaces the faults of the disk, and returns its counts. Until the zero value heals
-	// the disk, the node may exit by itself.
+	// BreakDisk replaces the faults of the disk, and returns its counts. The zero DiskFaults heals
+	// the disk. Until then, the node is allowed to exit.
 	BreakDisk(ctx context.Context, faults DiskFaults) (DiskCounts, error)
 	// DiskCounts returns the current counts of the disk.
 	DiskCounts(ctx context.Context) (DiskCounts, error)
 	// FailPower kills the node's process, and undoes everything that it had not synced.
-	FailPower(ctx context.Context, how PowerFailure) (PowerLost, error)
-	// DamageDisk damages a file of a node that is Gone: kind is "flip", for one bit, or "truncate"; or
-	// it removes all files, with "empty". Until RestoreDisk, the node may exit by itself.
+	FailPower(ctx context.Context, failure PowerFailure) (PowerLost, error)
+	// DamageDisk damages the files of a node that is [Gone]. kind is "flip" to invert one bit,
+	// "truncate" to shorten one file, or "empty" to remove all files. Until RestoreDisk, the node
+	// is allowed to exit.
 	DamageDisk(ctx context.Context, kind string, seed uint64) (Damage, error)
-	// RestoreDisk undoes the damage, if there is any. The node must be Gone. Everything that it wrote
-	// since is lost, so it must not have confirmed any of that to a client.
+	// RestoreDisk undoes the damage, if there is any. The node must be [Gone]. All writes since the
+	// damage are lost, so the node must not have acknowledged any of them to a client.
 	RestoreDisk(ctx context.Context) error
 }

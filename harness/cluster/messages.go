@@ -15,10 +15,10 @@ type MessageCount = wire.MessageCount
 
 // MessageBreaker is a [Host] that can delay, duplicate and drop single messages between nodes.
 type MessageBreaker interface {
-	// Mail replaces the faults of the node's messages; messages to nodes that are not in to are not
-	// changed, and an empty map heals all. Connections to nodes that are new in to, or no longer in
-	// it, are reset, since new connections take another path. The seed decides which messages are
-	// affected.
+	// Mail replaces the faults of the messages that the node sends. The map is keyed by receiver:
+	// messages to other nodes are not changed, so an empty map heals all faults. Affected messages
+	// pass through a relay, so adding or removing a receiver resets the connections to that
+	// receiver. The seed decides which messages are affected.
 	Mail(ctx context.Context, f sut.Framing, to map[sut.NodeID]MessageFaults, seed uint64) error
 	// Mailed returns the message counts by receiver.
 	Mailed(ctx context.Context) (map[sut.NodeID]MessageCount, error)

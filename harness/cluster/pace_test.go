@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestTimesAreStretchedByRoundFactors(t *testing.T) {
+func TestTimesAreScaledByRoundFactors(t *testing.T) {
 	for pace, want := range map[time.Duration]float64{
 		0: 1, 5 * time.Second: 1, 7 * time.Second: 1, 8 * time.Second: 1.5, time.Minute: 4,
 	} {

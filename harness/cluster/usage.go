@@ -18,7 +18,7 @@ type Metered interface {
 
 // Observer is a [Host] that sees events of its node from outside, whatever store the node runs.
 type Observer interface {
-	// Observe waits until ctx ends for one of the events that [wire.ObserveArgs] lists, and reports
-	// whether it happened.
+	// Observe waits until the event happens or ctx ends, and reports whether the event happened.
+	// [wire.ObserveArgs] lists the events.
 	Observe(ctx context.Context, event string) (seen bool, err error)
 }

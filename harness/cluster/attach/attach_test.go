@@ -89,12 +89,12 @@ func (s scripted) wantCalls(t *testing.T, want ...string) {
 	}
 }
 
-func (s scripted) up(t *testing.T) *running {
+func (s scripted) up(t *testing.T) *attachedCluster {
 	t.Helper()
 	c, err := Runtime{}.Up(t.Context(), cluster.Spec{System: s, LogDir: s.Dir})
 	must(t, err)
 	t.Cleanup(func() { must(t, c.Down(t.Context())) })
-	return c.(*running)
+	return c.(*attachedCluster)
 }
 
 func must(t *testing.T, errs ...error) {
@@ -150,7 +150,9 @@ func TestFailedCommandEndsTheRunAndIsUndone(t *testing.T) {
 
 func TestMissingProgramLeavesNothingToHeal(t *testing.T) {
 	s := newScripted(t)
-	s.Commands[attachspec.Kill] = func(attachspec.Call) ([]string, error) { return []string{"./no"}, nil }
+	s.Commands[attachspec.Kill] = func(attachspec.Call) ([]string, error) {
+		return []string{"./no"}, nil
+	}
 	c := s.up(t)
 	wantError(t, c.Host("n1").Signal(t.Context(), cluster.Kill), "could not start")
 	must(t, c.Down(t.Context()))

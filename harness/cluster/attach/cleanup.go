@@ -16,13 +16,14 @@ import (
 // leftByEarlierRun is the reason why a run refuses to start.
 const leftByEarlierRun = "an earlier run injected the faults, and ended without healing them"
 
-// Cleanup heals the faults of this user's runs that have ended. It returns a sentence for each
-// command that succeeded, and for the data that each run may have left.
+// Cleanup heals the faults that the current user's earlier runs left behind. It returns messages
+// for the user: one for each fault that it healed, and one for each run about the test data that
+// may still be in the store.
 func Cleanup(ctx context.Context) (notes []string, err error) {
 	err = forAbandonedJournals(ctx, func(j *journal) error {
-		err := j.endOrphans(ctx)
+		err := j.awaitOrphans(ctx)
 		if ctx.Err() != nil {
-			return j.unhealed("the cleanup was interrupted")
+			return j.unhealedError("the cleanup was interrupted")
 		}
 		err = errors.Join(j.healAll(func(u undo) {
 			notes = append(notes, fmt.Sprintf("healed %s of %s: %s", u.Node, j.System, quote(u.Command)))
@@ -33,25 +34,31 @@ func Cleanup(ctx context.Context) (notes []string, err error) {
 	return notes, err
 }
 
-// endOrphans lets the commands of a killed run finish within their time limits, and then kills
-// them. Otherwise a slow command could inject its fault after the fault was healed.
-func (j *journal) endOrphans(ctx context.Context) error {
+// awaitOrphans waits for the commands that a killed run left running, and kills any command that
+// exceeds its time limit. Otherwise a slow command could inject its fault after the fault was
+// healed.
+func (j *journal) awaitOrphans(ctx context.Context) error {
 	for _, p := range j.Processes {
-		// Without a PID, raftcheck was killed just as it started the command.
-		isOver := func() bool { return time.Since(p.Started).Abs() > p.Limit || p.PID != 0 && !p.runs() }
+		// The PID is 0 if raftcheck was killed just as it started the command. Such a command
+		// cannot be observed, so wait for its whole time limit.
+		isOver := func() bool {
+			timedOut := time.Since(p.Started).Abs() > p.Limit
+			return timedOut || (p.PID != 0 && !p.isAlive())
+		}
 		if err := wait.Until(ctx, wait.Interval, isOver); err != nil {
 			return err
 		}
-		if p.runs() {
+		if p.isAlive() {
 			_ = process.KillDetached(p.PID) // it may have exited by now
 		}
 	}
 	return j.update(func() { j.Processes = nil })
 }
 
-// runs reports whether the process exists, and is not a later process with the same PID.
-func (p *runningCommand) runs() bool {
-	const precision = 2 * time.Second // of the time at which the kernel says that it was created
+// isAlive reports whether the process exists, and is not a later process with the same PID.
+func (p *runningCommand) isAlive() bool {
+	// The kernel reports the creation time of a process only approximately.
+	const precision = 2 * time.Second
 	if p.PID <= 1 {
 		return false
 	}

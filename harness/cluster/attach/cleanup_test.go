@@ -86,7 +86,8 @@ func TestCleanupWaitsForTheCommandOfAKilledRun(t *testing.T) {
 }
 
 func TestReusedPIDIsNotTakenForACommand(t *testing.T) {
-	if p := (&runningCommand{PID: os.Getpid(), Started: time.Now().Add(-24 * time.Hour)}); p.runs() {
+	earlier := &runningCommand{PID: os.Getpid(), Started: time.Now().Add(-24 * time.Hour)}
+	if earlier.isAlive() {
 		t.Error("this process counts as a command that started a day ago")
 	}
 }

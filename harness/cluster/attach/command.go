@@ -16,9 +16,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/shell"
 )
 
-// runningCommand is a command that may be running.
+// runningCommand is the journal's record of a command that has not been seen to exit. If raftcheck
+// is killed, a later cleanup uses the record to find the process.
 type runningCommand struct {
-	PID     int       `json:"pid"`
+	PID     int       `json:"pid"` // 0 until the process has started
 	Started time.Time `json:"started"`
 	// Limit is how long the command may take if it outlives raftcheck.
 	Limit time.Duration `json:"limit_ns"`
@@ -29,16 +30,17 @@ var (
 	errTimeout    = errors.New("timed out")
 )
 
-// quotedOutput is how many of the last bytes of a command's output an error quotes.
-const quotedOutput = 400
+// maxQuotedBytes is how much of the end of a command's output is included in an error.
+const maxQuotedBytes = 400
 
 // run runs a command that injects or heals a fault. Only the time limit ends the command, since an
 // interrupted command would leave its node in an unknown state.
 func (j *journal) run(command []string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), j.Timeout)
 	defer cancel()
-	// A node that the command starts may inherit its output, and would die of a closed pipe. Without a
-	// file the output is lost, which must not prevent a heal.
+	// The output goes to a file and not to a pipe: a node that the command starts may inherit the
+	// descriptor, and would die of SIGPIPE once the pipe is closed. If the file cannot be created,
+	// the output is discarded, since healing a fault matters more.
 	var output io.Writer
 	file, err := os.CreateTemp("", "raftcheck-output-")
 	if err == nil {
@@ -51,10 +53,10 @@ func (j *journal) run(command []string) error {
 	if err = j.execute(ctx, command, j.Timeout, output); err != nil && ctx.Err() != nil {
 		err = fmt.Errorf("%w after %v (attach.timeout)", errTimeout, j.Timeout)
 	}
-	return commandError(command, err, endOf(file))
+	return commandError(command, err, readTail(file))
 }
 
-// commandError adds a command and the end of its output to err, unless that is nil.
+// commandError wraps err with the command line and its output. It returns nil if err is nil.
 func commandError(command []string, err error, output string) error {
 	if err == nil {
 		return nil
@@ -66,7 +68,8 @@ func commandError(command []string, err error, output string) error {
 }
 
 // execute runs a command until it exits or ctx ends, and lists its process in the journal
-// meanwhile. The command has no terminal, so it neither prompts nor receives Ctrl-C.
+// meanwhile. limit is not enforced here, only recorded for a later cleanup. The command has no
+// terminal, so it neither prompts nor receives Ctrl-C.
 func (j *journal) execute(
 	ctx context.Context, command []string, limit time.Duration, output io.Writer,
 ) error {
@@ -78,28 +81,31 @@ func (j *journal) execute(
 	cmd.Cancel = func() error { return process.KillDetached(cmd.Process.Pid) }
 	cmd.WaitDelay = time.Second // its children may keep the output open
 
-	note := func(change func()) { _ = j.update(change) } // a full disk must not prevent a heal
+	// Errors are ignored, since a full disk must not prevent a fault from being healed.
+	tryUpdate := func(change func()) { _ = j.update(change) }
 	p := &runningCommand{Started: time.Now(), Limit: limit}
-	note(func() { j.Processes = append(j.Processes, p) })
-	defer note(func() {
-		j.Processes = slices.DeleteFunc(j.Processes, func(other *runningCommand) bool { return other == p })
+	tryUpdate(func() { j.Processes = append(j.Processes, p) })
+	defer tryUpdate(func() {
+		j.Processes = slices.DeleteFunc(j.Processes, func(other *runningCommand) bool {
+			return other == p
+		})
 	})
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("%w: %w", errNotStarted, err)
 	}
 	started := time.Now()
-	note(func() { p.PID, p.Started = cmd.Process.Pid, started })
+	tryUpdate(func() { p.PID, p.Started = cmd.Process.Pid, started })
 	return cmd.Wait()
 }
 
-// endOf returns the end of a file, which may be nil.
-func endOf(file *os.File) string {
+// readTail returns the last [maxQuotedBytes] of file, or "" if file is nil or unreadable.
+func readTail(file *os.File) string {
 	info, err := file.Stat()
 	if err != nil {
 		return ""
 	}
-	text := make([]byte, quotedOutput)
-	n, _ := file.ReadAt(text, max(info.Size()-quotedOutput, 0)) // the file may be shorter
+	text := make([]byte, maxQuotedBytes)
+	n, _ := file.ReadAt(text, max(info.Size()-maxQuotedBytes, 0)) // the file may be shorter
 	return strings.TrimSpace(string(text[:n]))
 }
 

@@ -13,16 +13,16 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
-// host implements [cluster.Host] and [cluster.ClockSkewer] with commands. It cannot see its node:
-// the state that it reports is what the journal says the commands have done, and methods that
-// would measure something return [errors.ErrUnsupported].
+// host implements [cluster.Host] and [cluster.ClockSkewer] with the commands of a system file. It
+// cannot observe its node, so it infers the node's state from the journal, and methods that would
+// measure something return [errors.ErrUnsupported].
 type host struct {
-	cluster *running
+	cluster *attachedCluster
 	id      sut.NodeID
 	stream  *logStream // nil without a log command
 
-	mu     sync.Mutex    // is held while a command runs for the node, and guards offset
-	offset time.Duration // by which the clock was last shifted
+	mu     sync.Mutex    // guards offset; held while a command runs for the node
+	offset time.Duration // the most recent shift of the wall clock
 }
 
 func (h *host) Cut(ctx context.Context, from []sut.NodeID) error {
@@ -34,7 +34,7 @@ func (h *host) Cut(ctx context.Context, from []sut.NodeID) error {
 		}
 	}
 	var errs []error
-	for _, peer := range h.cluster.described.Nodes {
+	for _, peer := range h.cluster.description.Nodes {
 		if !slices.Contains(from, peer.ID) {
 			errs = append(errs, h.heal(attachspec.RestoreLink, peer.ID))
 		}
@@ -55,7 +55,8 @@ func (h *host) Signal(ctx context.Context, sig cluster.Signal) error {
 	if sig == cluster.Stop {
 		return h.inject(ctx, attachspec.Call{Action: attachspec.Pause})
 	}
-	// A paused node is resumed before it is killed, since the command may fail afterwards.
+	// Resume a paused node for Kill and Term as well as for Cont: the resume command might fail if
+	// it ran after the process is gone.
 	if err := h.heal(attachspec.Resume, ""); err != nil || sig == cluster.Cont {
 		return err
 	}
@@ -102,6 +103,8 @@ func (*host) ReadClocks(context.Context) (wall, monotonic time.Duration, err err
 	return 0, 0, errors.ErrUnsupported
 }
 
+// state infers the state of the node from its pending undo commands: a node that still has to be
+// started is gone, and a node that still has to be resumed is stopped.
 func (h *host) state() cluster.State {
 	switch j := h.cluster.journal; {
 	case j.find(undoKey{attachspec.Start, h.id, ""}) != nil:
@@ -115,38 +118,39 @@ func (h *host) state() cluster.State {
 // inject injects a fault into the node, unless the fault is active. The caller holds mu.
 func (h *host) inject(ctx context.Context, call attachspec.Call) error {
 	c := h.cluster
-	if !c.described.Can(call.Action) {
+	if !c.description.Can(call.Action) {
 		return cluster.Unable{Err: fmt.Errorf("the system file has no command %s", call.Action.Key())}
 	}
 	call.Node = h.id
-	reverse := call
-	reverse.Action = c.described.Undo[call.Action]
-	key := undoKey{reverse.Action, h.id, call.Peer}
+	undoCall := call
+	undoCall.Action = c.description.Undo[call.Action]
+	key := undoKey{undoCall.Action, h.id, call.Peer}
 	if c.journal.find(key) != nil {
 		return nil
 	}
 	if ctx.Err() != nil || c.Err() != nil {
 		return errors.New("the run is ending")
 	}
-	command, err := c.described.Commands[call.Action](call)
-	undoCommand, undoErr := c.described.Commands[reverse.Action](reverse)
+	command, err := c.description.Commands[call.Action](call)
+	undoCommand, undoErr := c.description.Commands[undoCall.Action](undoCall)
 	if err = errors.Join(err, undoErr); err == nil {
 		err = c.journal.inject(command, undo{undoKey: key, Command: undoCommand})
 	}
-	return h.failOn(call.Action, err)
+	return h.failRunOnError(call.Action, err)
 }
 
 // heal runs an action that heals a fault of the node, if the fault may be active. The caller holds
 // mu.
 func (h *host) heal(action attachspec.Action, peer sut.NodeID) error {
 	if u := h.cluster.journal.find(undoKey{action, h.id, peer}); u != nil {
-		return h.failOn(action, h.cluster.journal.heal(*u))
+		return h.failRunOnError(action, h.cluster.journal.heal(*u))
 	}
 	return nil
 }
 
-// failOn ends the run if the command of an action has failed.
-func (h *host) failOn(action attachspec.Action, err error) error {
+// failRunOnError ends the run if err, the result of an action's command, is not nil. It returns err
+// wrapped with the action and the node.
+func (h *host) failRunOnError(action attachspec.Action, err error) error {
 	if err != nil {
 		err = fmt.Errorf("%s of %s: %w", action, h.id, err)
 		h.cluster.fail(err)

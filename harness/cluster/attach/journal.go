@@ -14,15 +14,17 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/attachspec"
 )
 
-// journal lists what a run must undo in a cluster. Its file exists only while there is something to
-// undo or a command runs. The process that has a journal holds its lock.
+// journal is the durable list of the commands that heal a run's faults, so that the faults can be
+// healed even if raftcheck is killed. Its file exists only while there is a fault to heal or a
+// command runs. The file lock is held from [openJournal] until close.
 type journal struct {
 	path string
 	lock *flock.Flock
 
 	Version int    `json:"version"`
 	System  string `json:"system"`
-	// OwnData is [attachspec.Cluster.OwnData].
+	// OwnData describes the test data that the run writes to the store; see
+	// [attachspec.Cluster.OwnData].
 	OwnData string `json:"own_data"`
 	// Dir is the working directory of the commands, and Timeout is their time limit.
 	Dir     string        `json:"dir"`
@@ -37,8 +39,9 @@ type journal struct {
 type undo struct {
 	undoKey
 	Command []string `json:"command"`
-	// forCleanup says that the run must leave this undo in the journal; see [journal.inject].
-	forCleanup bool
+	// cleanupOnly makes the current run ignore this entry, so that it stays in the journal; see
+	// [journal.inject]. The field is not saved, so a later cleanup runs the command.
+	cleanupOnly bool
 }
 
 // undoKey identifies an [undo] in its journal.
@@ -53,27 +56,29 @@ func (j *journal) find(key undoKey) *undo {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, u := range j.Undos {
-		if u.undoKey == key && !u.forCleanup {
+		if u.undoKey == key && !u.cleanupOnly {
 			return &u
 		}
 	}
 	return nil
 }
 
-// inject saves u, and then runs the command whose fault u heals. A command that fails may still
-// have had its effect, so u stays unless the command did not start. After a timeout, a
-// remote host may inject the fault even after the run has healed it, so a copy of u outlasts the
-// run.
+// inject saves u, the undo of a fault, and then runs the command that injects the fault. A command
+// that fails may still have had its effect, so u stays in the journal unless the command did not
+// start.
 func (j *journal) inject(command []string, u undo) error {
 	if err := j.add(u); err != nil {
-		_ = j.remove(u) // the file does not have u
+		_ = j.remove(u) // saving failed, so u is only in memory
 		return err
 	}
 	err := j.run(command)
 	if errors.Is(err, errNotStarted) {
 		return errors.Join(err, j.remove(u))
 	}
-	if u.forCleanup = errors.Is(err, errTimeout); u.forCleanup {
+	if errors.Is(err, errTimeout) {
+		// The command may still be running on a remote host, and inject the fault after this run
+		// has healed it. Leave a second copy of u for a later cleanup.
+		u.cleanupOnly = true
 		return errors.Join(err, j.add(u))
 	}
 	return err
@@ -92,48 +97,51 @@ func (j *journal) add(u undo) error { return j.update(func() { j.Undos = append(
 func (j *journal) remove(u undo) error {
 	return j.update(func() {
 		j.Undos = slices.DeleteFunc(j.Undos, func(other undo) bool {
-			return other.undoKey == u.undoKey && !other.forCleanup
+			return other.undoKey == u.undoKey && !other.cleanupOnly
 		})
 	})
 }
 
-// healAll tries every undo, and calls healed for each that succeeds. Nodes are healed concurrently,
-// since a command that starts a node may wait for a quorum. The faults of a node are healed in
-// reverse order, so that each command finds the node as the fault left it.
-func (j *journal) healAll(healed func(undo)) error {
+// healAll runs every undo, and calls onHealed for each undo that succeeds. Nodes are healed
+// concurrently, since a command that starts a node may wait for a quorum. The faults of a node are
+// healed in reverse order, so that each command finds the node as the fault left it.
+func (j *journal) healAll(onHealed func(undo)) error {
 	byNode := map[sut.NodeID][]undo{}
 	for _, u := range slices.Backward(j.Undos) {
-		if !u.forCleanup {
+		if !u.cleanupOnly {
 			byNode[u.Node] = append(byNode[u.Node], u)
 		}
 	}
-	var all sync.WaitGroup
-	var mu sync.Mutex // guards failed and the calls of healed
-	var failed error
+	var wg sync.WaitGroup
+	var mu sync.Mutex // guards healErr and the calls of onHealed
+	var healErr error
 	for _, undos := range byNode {
-		all.Go(func() {
+		wg.Go(func() {
 			for _, u := range undos {
 				err := j.heal(u)
 				mu.Lock()
-				if failed = errors.Join(failed, err); err == nil {
-					healed(u)
+				if healErr = errors.Join(healErr, err); err == nil {
+					onHealed(u)
 				}
 				mu.Unlock()
 			}
 		})
 	}
-	all.Wait()
-	if failed == nil {
-		return j.unhealed("a command timed out, and may inject its fault after raftcheck has healed it")
+	wg.Wait()
+	if healErr == nil {
+		// Only cleanupOnly entries can be left. If there are none, this returns nil.
+		return j.unhealedError(
+			"a command timed out, and may inject its fault after raftcheck has healed it")
 	}
 	if len(j.Undos) > 0 {
-		return j.unhealed(fmt.Sprintf("raftcheck tried that, but %v", failed))
+		return j.unhealedError(fmt.Sprintf("raftcheck tried that, but %v", healErr))
 	}
-	return failed
+	return healErr
 }
 
-// unhealed returns an [attachspec.UnhealedError] with the undos, or nil if there is none.
-func (j *journal) unhealed(reason string) error {
+// unhealedError returns an [attachspec.UnhealedError] that lists the pending undo commands, or nil
+// if there are none.
+func (j *journal) unhealedError(reason string) error {
 	if len(j.Undos) == 0 {
 		return nil
 	}

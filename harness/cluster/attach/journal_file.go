@@ -22,14 +22,16 @@ import (
 
 const (
 	journalVersion = 1
-	// lockWait outlasts another process that locks a journal only to read it.
-	lockWait = 250 * time.Millisecond
+	// lockTimeout is how long to wait for the lock of a journal. It is long enough for another
+	// process that only reads the journal to release the lock.
+	lockTimeout = 250 * time.Millisecond
 )
 
 var errInUse = errors.New("another run of raftcheck is testing this cluster; wait until it ends")
 
-// journalDir returns the directory of the user's journals. They hold commands, so they must not be
-// among results or caches, which CI jobs restore from elsewhere.
+// journalDir returns the directory of the user's journals. raftcheck executes the commands in a
+// journal, so journals must not be stored with results or caches, which CI jobs restore from other
+// machines.
 func journalDir() (string, error) {
 	if state := os.Getenv("XDG_STATE_HOME"); filepath.IsAbs(state) {
 		return filepath.Join(state, "raftcheck"), nil
@@ -48,6 +50,7 @@ func beginJournal(ctx context.Context, system string, c *attachspec.Cluster) (*j
 		return nil, fmt.Errorf("create the directory for the commands that heal faults: %w; set "+
 			"XDG_STATE_HOME to a directory that outlasts the run", err)
 	}
+	// The file is named after the endpoints, so that runs on the same cluster use the same lock.
 	var endpoints []string
 	for _, n := range c.Nodes {
 		endpoints = append(endpoints, cmp.Or(n.Endpoint, c.Balancer.Endpoint))
@@ -59,7 +62,7 @@ func beginJournal(ctx context.Context, system string, c *attachspec.Cluster) (*j
 	if err != nil {
 		return nil, err
 	}
-	if err := errors.Join(j.unhealed(leftByEarlierRun), j.endOrphans(ctx)); err != nil {
+	if err := errors.Join(j.unhealedError(leftByEarlierRun), j.awaitOrphans(ctx)); err != nil {
 		return nil, errors.Join(err, j.close())
 	}
 	j.System, j.OwnData, j.Dir, j.Timeout = system, c.OwnData, c.Dir, c.Timeout
@@ -69,7 +72,7 @@ func beginJournal(ctx context.Context, system string, c *attachspec.Cluster) (*j
 // openJournal locks and reads a journal. The journal is empty if its file does not exist.
 func openJournal(ctx context.Context, path string) (*journal, error) {
 	j := &journal{path: path, lock: flock.New(path + ".lock"), Version: journalVersion}
-	ctx, cancel := context.WithTimeout(ctx, lockWait)
+	ctx, cancel := context.WithTimeout(ctx, lockTimeout)
 	defer cancel()
 	var locked bool
 	var err error
@@ -89,6 +92,8 @@ func openJournal(ctx context.Context, path string) (*journal, error) {
 	return j, nil
 }
 
+// read loads the journal from its file. It rejects a file that another user could have written,
+// since the commands in the file will be executed.
 func (j *journal) read() error {
 	info, err := os.Lstat(j.path)
 	if err != nil {
@@ -144,7 +149,7 @@ func forAbandonedJournals(ctx context.Context, do func(*journal) error) error {
 		_, err = os.Stat(dir)
 	}
 	if err != nil {
-		return nil //nolint:nilerr // no run attaches without the directory
+		return nil //nolint:nilerr // without the directory there are no journals
 	}
 	files, err := os.ReadDir(dir)
 	errs := []error{err}

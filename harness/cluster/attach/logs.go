@@ -20,38 +20,40 @@ import (
 const (
 	// connectTime is how long a log command may take to print old lines or to fail.
 	connectTime = time.Second
-	// backlogLines is more lines than a node prints in connectTime before clients begin.
+	// backlogLines tells old lines from new output: an idle node prints fewer lines than this in
+	// connectTime, so a command that prints more is still printing old lines.
 	backlogLines = 5000
 	// reconnectPause is the time between the end of a log command and its next start.
 	reconnectPause = 500 * time.Millisecond
-	// slowestFailure is how long a log command may take to notice that its host is unreachable.
-	slowestFailure = 20 * time.Second
-	// rememberedLines bounds the memory for recognizing the lines of a node.
-	rememberedLines = 1 << 22
+	// maxFailureDelay is how long a log command may take to notice that its host is unreachable.
+	maxFailureDelay = 20 * time.Second
+	// maxSeenLines bounds the size of logStream.seen.
+	maxSeenLines = 1 << 22
 )
 
 // logStream copies the output of a node's log command to the node's log. It restarts the command
-// whenever the command ends, as "docker logs" does when the node exits. Many commands begin with
-// old lines, in which an alarm would be false, so the stream drops those.
+// whenever the command ends, as "docker logs" does when the node exits. Many commands first print
+// old lines. The stream drops these lines, since an old error message would be reported as a
+// finding of this run.
 type logStream struct {
 	log  *pod.Log
 	stop func() // ends the command, and waits for it
 
-	mu        sync.Mutex // guards the fields below
-	seed      maphash.Seed
-	seen      map[uint64]bool // the hashes of lines
-	isBacklog bool            // the run has not begun
-	repeating bool            // the command has printed no new line since its start
-	started   time.Time       // of the command; zero between two commands
-	err       error           // of the last command that ended
-	lasted    time.Duration   // how long that command ran
+	mu           sync.Mutex // guards the fields below
+	seed         maphash.Seed
+	seen         map[uint64]bool // hashes of the lines received so far
+	isBacklog    bool            // the command is still printing lines from before the run
+	isReplaying  bool            // since its start, the command has only repeated known lines
+	started      time.Time       // when the current command started; zero if none is running
+	lastErr      error           // the error of the last command that ended
+	lastDuration time.Duration   // how long that command ran
 }
 
 // streamLog starts the log command of a node, and returns when the command has printed its old
 // lines. The stream must be closed, even after an error.
 func (h *host) streamLog(ctx context.Context, spec cluster.Spec) error {
 	c := h.cluster
-	command, err := c.described.Commands[attachspec.Log](
+	command, err := c.description.Commands[attachspec.Log](
 		attachspec.Call{Action: attachspec.Log, Node: h.id, Since: time.Now()})
 	if err != nil {
 		return err
@@ -60,80 +62,84 @@ func (h *host) streamLog(ctx context.Context, spec cluster.Spec) error {
 	if s.log, err = pod.OpenLog(spec, h.id); err != nil {
 		return err
 	}
-	open, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	streamCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var following sync.WaitGroup
 	following.Go(func() {
-		for ; open.Err() == nil; wait.Sleep(open, reconnectPause) {
+		for ; streamCtx.Err() == nil; wait.Sleep(streamCtx, reconnectPause) {
 			if h.state() != cluster.Gone {
-				s.follow(open, c.journal, command)
+				s.runCommand(streamCtx, c.journal, command)
 			}
 		}
 	})
 	h.stream, s.stop = s, func() { cancel(); following.Wait() }
-	ctx, done := context.WithTimeout(ctx, c.described.Timeout)
+	ctx, done := context.WithTimeout(ctx, c.description.Timeout)
 	defer done()
 	return s.skipBacklog(ctx)
 }
 
-// skipBacklog waits until the command no longer prints a flood of lines.
+// skipBacklog waits until the command has printed the lines from before the run, which is when its
+// output slows to at most backlogLines per connectTime. It returns the command's error, if the
+// command has failed.
 func (s *logStream) skipBacklog(ctx context.Context) (err error) {
 	for lines, flooding := 0, true; flooding; {
 		wait.Sleep(ctx, connectTime)
 		s.mu.Lock()
 		flooding = len(s.seen)-lines > backlogLines
-		lines, s.isBacklog, err = len(s.seen), flooding, s.err
+		lines, s.isBacklog, err = len(s.seen), flooding, s.lastErr
 		s.mu.Unlock()
 	}
 	return err
 }
 
-// follow runs the command once.
-func (s *logStream) follow(ctx context.Context, j *journal, command []string) {
+// runCommand runs the command once.
+func (s *logStream) runCommand(ctx context.Context, j *journal, command []string) {
 	s.mu.Lock()
-	s.started, s.repeating = time.Now(), true
+	s.started, s.isReplaying = time.Now(), true
 	s.mu.Unlock()
-	lines, last := &pod.Lines{Log: s}, &tail.Buffer{Size: quotedOutput}
+	lines, last := &pod.Lines{Log: s}, &tail.Buffer{Size: maxQuotedBytes}
 	err := errors.Join(j.execute(ctx, command, 0, io.MultiWriter(lines, last)), lines.End())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.lasted = time.Since(s.started)
-	s.started, s.err = time.Time{}, commandError(command, err, last.String())
+	s.lastDuration = time.Since(s.started)
+	s.started, s.lastErr = time.Time{}, commandError(command, err, last.String())
 }
 
-// Write writes the new lines among complete lines to the log.
+// Write takes complete lines, drops the old lines at their beginning, and writes the rest to the
+// log.
 func (s *logStream) Write(lines []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	old := 0
+	oldBytes := 0
 	for line := range bytes.Lines(lines) {
 		hash := maphash.Bytes(s.seed, line)
-		if s.repeating = s.repeating && s.seen[hash]; s.repeating || s.isBacklog {
-			old += len(line)
+		if s.isReplaying = s.isReplaying && s.seen[hash]; s.isReplaying || s.isBacklog {
+			oldBytes += len(line)
 		}
-		if len(s.seen) < rememberedLines {
+		if len(s.seen) < maxSeenLines {
 			s.seen[hash] = true
 		}
 	}
-	if old == len(lines) {
-		return old, nil
+	if oldBytes == len(lines) {
+		return oldBytes, nil
 	}
-	n, err := s.log.Write(lines[old:])
-	return old + n, err
+	n, err := s.log.Write(lines[oldBytes:])
+	return oldBytes + n, err
 }
 
-// awaitConnection waits until the command works: a log that ends early could hide an alarm. After
-// a failure, the next command works once it has run for much longer than the failure took.
-func (s *logStream) awaitConnection(ctx context.Context) (last error) {
-	_ = wait.Until(ctx, wait.Interval, func() bool { // last says why ctx ended first
+// awaitConnection waits until the log command works, since an incomplete log could hide a finding.
+// After a failure, the restarted command counts as working once it has run for much longer than the
+// failed command did. If ctx ends first, awaitConnection returns the last failure.
+func (s *logStream) awaitConnection(ctx context.Context) (lastErr error) {
+	_ = wait.Until(ctx, wait.Interval, func() bool { // lastErr says more than the error of ctx
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		enough := min(2*s.lasted+3*connectTime, slowestFailure)
-		if last = s.err; !s.started.IsZero() && time.Since(s.started) > enough {
-			last = nil
+		minUptime := min(2*s.lastDuration+3*connectTime, maxFailureDelay)
+		if lastErr = s.lastErr; !s.started.IsZero() && time.Since(s.started) > minUptime {
+			lastErr = nil
 		}
-		return last == nil
+		return lastErr == nil
 	})
-	return last
+	return lastErr
 }
 
 func (s *logStream) close() error {
@@ -144,14 +150,14 @@ func (s *logStream) close() error {
 	return s.log.Close()
 }
 
-// forLogs calls do concurrently for each node that has a log command.
-func (c *running) forLogs(do func(*host) error) error {
-	if !c.described.Can(attachspec.Log) {
+// forEachLog calls do concurrently for each node that has a log command.
+func (c *attachedCluster) forEachLog(do func(*host) error) error {
+	if !c.description.Can(attachspec.Log) {
 		return nil
 	}
-	errs := make([]error, len(c.described.Nodes))
+	errs := make([]error, len(c.description.Nodes))
 	var all sync.WaitGroup
-	for i, n := range c.described.Nodes {
+	for i, n := range c.description.Nodes {
 		all.Go(func() {
 			if err := do(c.hosts[n.ID]); err != nil {
 				errs[i] = fmt.Errorf("read the log of %s: %w", n.ID, err)

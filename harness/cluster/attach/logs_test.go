@@ -23,7 +23,7 @@ func TestLogHasOnlyTheLinesOfTheRun(t *testing.T) {
 	stream := &logStream{log: log, seed: maphash.MakeSeed(), seen: map[uint64]bool{}}
 	for i, output := range []string{"panic\n", "panic\na\n", "panic\na\nb\npanic\n", "c"} {
 		stream.isBacklog = i == 0
-		stream.follow(t.Context(), j, []string{"printf", output})
+		stream.runCommand(t.Context(), j, []string{"printf", output})
 	}
 	if got, want := s.read("n1.log"), "a\nb\npanic\nc\n"; got != want {
 		t.Errorf("got the log %q, want %q", got, want)
@@ -47,7 +47,7 @@ func TestLogCommandIsRestartedAndMustWorkAtTheEnd(t *testing.T) {
 
 func TestLogCommandThatFailsSlowlyDoesNotCountAsConnected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := &logStream{err: errTimeout, lasted: 10 * time.Second, started: time.Now()}
+		s := &logStream{lastErr: errTimeout, lastDuration: 10 * time.Second, started: time.Now()}
 		ctx, cancel := context.WithTimeout(t.Context(), 11*time.Second)
 		defer cancel()
 		wantError(t, s.awaitConnection(ctx), "timed out")

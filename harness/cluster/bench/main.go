@@ -1,6 +1,6 @@
-// Command bench compares the costs of the runtimes: it makes a search with each of some seeds, on
-// Docker and in namespaces in turns, and prints a table in Markdown. It measures the
-// whole machine, which must run Linux and the Docker engine, and be idle otherwise.
+// Command bench compares the CPU cost of the runtimes. For each seed it runs a search ("raftcheck
+// explore") on Docker and then in namespaces, and at the end it prints a Markdown table. It
+// measures the whole machine, which must run Linux and the Docker engine, and be idle otherwise.
 package main
 
 import (
@@ -35,7 +35,7 @@ func compare(program string, search time.Duration, seeds []string) error {
 	var results [2][]result
 	for _, seed := range seeds {
 		for i, runtime := range []string{"docker", "local"} {
-			r, err := subject{program, runtime, filepath.Join(dir, runtime+"-"+seed)}.measure(search, seed)
+			r, err := benchmark{program, runtime, filepath.Join(dir, runtime+"-"+seed)}.measure(search, seed)
 			if err != nil {
 				return errors.Join(err, fmt.Errorf("the runs are in %s", dir))
 			}
@@ -51,7 +51,7 @@ func writeTable(w io.Writer, docker, local []result) {
 	row := func(name string, cell func([]result) string) {
 		fmt.Fprintf(w, "| %s | %s | %s |\n", name, cell(docker), cell(local))
 	}
-	each := func(name, format string, value func(result) float64) {
+	rowPerSearch := func(name, format string, value func(result) float64) {
 		row(name, func(all []result) string {
 			var cells []string
 			for _, r := range all {
@@ -60,27 +60,31 @@ func writeTable(w io.Writer, docker, local []result) {
 			return strings.Join(cells, ", ")
 		})
 	}
-	share := func(name string, seconds func(result) float64) {
-		row(name, func(all []result) string { return fmt.Sprintf("%.0f %%", 100*perCPU(all, seconds)) })
+	rowOfCPUShare := func(name string, seconds func(result) float64) {
+		row(name, func(all []result) string {
+			return fmt.Sprintf("%.0f %%", 100*perCPUSecond(all, seconds))
+		})
 	}
 	faults := func(r result) float64 { return float64(r.faults) }
-	each("runs", "%.0f", func(r result) float64 { return float64(r.runs) })
-	each("faults", "%.0f", faults)
-	each("CPU seconds", "%.0f", func(r result) float64 { return r.Busy })
-	each("faults per CPU second", "%.2f", func(r result) float64 { return faults(r) / r.Busy })
-	share("share of the CPU time: the nodes", func(r result) float64 { return r.By[cpucost.Nodes] })
-	share("raftcheck, its agents and clients", func(r result) float64 {
+	rowPerSearch("runs", "%.0f", func(r result) float64 { return float64(r.runs) })
+	rowPerSearch("faults", "%.0f", faults)
+	rowPerSearch("CPU seconds", "%.0f", func(r result) float64 { return r.Busy })
+	rowPerSearch("faults per CPU second", "%.2f", func(r result) float64 { return faults(r) / r.Busy })
+	rowOfCPUShare("share of the CPU time: the nodes", func(r result) float64 {
+		return r.By[cpucost.Nodes]
+	})
+	rowOfCPUShare("raftcheck, its agents and clients", func(r result) float64 {
 		return r.By[cpucost.Raftcheck] + r.By[cpucost.Agents] + r.By[cpucost.Driver]
 	})
-	share("the rest: the engine, runc, other processes", func(r result) float64 {
+	rowOfCPUShare("the rest: the engine, runc, other processes", func(r result) float64 {
 		return r.By[cpucost.Engine] + r.By[cpucost.Other]
 	})
 	fmt.Fprintf(w, "\nfaults per CPU second, Docker to namespaces: %.2f\n",
-		perCPU(docker, faults)/perCPU(local, faults))
+		perCPUSecond(docker, faults)/perCPUSecond(local, faults))
 }
 
-// perCPU returns the sum of a value over all searches, divided by their CPU seconds.
-func perCPU(all []result, value func(result) float64) float64 {
+// perCPUSecond returns the sum of a value over all searches, divided by their CPU seconds.
+func perCPUSecond(all []result, value func(result) float64) float64 {
 	var sum, busy float64
 	for _, r := range all {
 		sum, busy = sum+value(r), busy+r.Busy

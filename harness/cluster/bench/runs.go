@@ -12,17 +12,18 @@ import (
 	"github.com/raftcheck/raftcheck/internal/testkit/cpucost"
 )
 
-// subject is raftcheck with one runtime. Its runs are stored below dir.
-type subject struct{ program, runtime, dir string }
+// benchmark measures the raftcheck binary at program on one runtime. The runs are stored below dir.
+type benchmark struct{ program, runtime, dir string }
 
-// result holds the figures of one search.
+// result holds the metrics of one search ("raftcheck explore").
 type result struct {
 	cpucost.Cost
-	runs, faults int // of the runs that ended within the budget
+	runs, faults int // only runs that ended within the time budget are counted
 }
 
-func (s subject) measure(search time.Duration, seed string) (r result, err error) {
-	// The first run of a build makes its images.
+// measure runs one search of the given duration, and returns its metrics.
+func (s benchmark) measure(search time.Duration, seed string) (r result, err error) {
+	// Warm up with a short run, so that building the images is not measured.
 	if _, err := s.execute("test", "--time-limit=2s", "--nodes=3", "--faults=none"); err != nil {
 		return r, err
 	}
@@ -44,7 +45,7 @@ func (s subject) measure(search time.Duration, seed string) (r result, err error
 }
 
 // execute runs a command of raftcheck, and returns its cost.
-func (s subject) execute(args ...string) (cpucost.Cost, error) {
+func (s benchmark) execute(args ...string) (cpucost.Cost, error) {
 	cmd := exec.Command(s.program, append(args, "--runtime="+s.runtime, "--runs-dir="+s.dir)...)
 	fmt.Fprintln(os.Stderr, cmd)
 	var out bytes.Buffer

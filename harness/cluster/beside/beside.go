@@ -23,9 +23,9 @@ import (
 // Host controls one node. A runtime embeds it in its [cluster.Host] and sets all fields
 // before the first use. Its methods may be called concurrently.
 type Host struct {
-	// Node is the node.
+	// Node is the name and address of the node.
 	Node sut.Node
-	// Agent is the agent.
+	// Agent is the connection to the node's fault agent.
 	Agent *wire.Client
 	// Peers holds the hosts of all nodes of the cluster, including this one. The map is shared and
 	// must not change any more.
@@ -40,10 +40,12 @@ type Host struct {
 	cutsMu sync.Mutex // guards cuts, and serializes changes
 	cuts   cuts
 
-	clocksMu sync.Mutex     // guards skew, and is locked while processes are held; see [Host.Freeze]
-	skew     *wire.SkewArgs // nil if its clocks are not skewed
+	// clocksMu guards skew. It is also held while the agent is attached to a process of the node to
+	// read or change its clocks; see [Host.Freeze].
+	clocksMu sync.Mutex
+	skew     *wire.SkewArgs // nil if the node's clocks are not skewed
 
-	disk diskExcuse // if it supports faults
+	disk diskFaultState // the active disk faults
 }
 
 var (
@@ -67,13 +69,13 @@ func (h *Host) Explain(err error) error {
 	return err
 }
 
-// failed wraps the error of a request to the agent with a description of the request. It returns
-// nil if err is nil.
-func (h *Host) failed(what string, err error) error {
+// wrapError wraps an error of the agent as "<action> <node>: <error>". It returns nil if err is
+// nil.
+func (h *Host) wrapError(action string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s %s: %w", what, h.Node.ID, h.Explain(err))
+	return fmt.Errorf("%s %s: %w", action, h.Node.ID, h.Explain(err))
 }
 
 // Unattended implements [cluster.Attended].
@@ -88,16 +90,20 @@ func (h *Host) AgentErr() error {
 }
 
 // WithLastWords adds a program's last output to err.
-func WithLastWords(err error, words string) error {
-	if words == "" {
+func WithLastWords(err error, output string) error {
+	if output == "" {
 		return fmt.Errorf("%w (it wrote nothing)", err)
 	}
-	return fmt.Errorf("%w; its last output:\n  %s", err, strings.ReplaceAll(words, "\n", "\n  "))
+	return fmt.Errorf("%w; its last output:\n  %s", err, strings.ReplaceAll(output, "\n", "\n  "))
 }
 
-// cuts holds the addresses that a node is cut off from, by reason. The agent has one set for all of
-// them.
-type cuts struct{ from, data, clients []netip.Addr }
+// cuts holds the addresses whose packets a node drops. Each request to the agent replaces all cuts,
+// so a request that changes one kind of cut must repeat the other kinds.
+type cuts struct {
+	peers   []netip.Addr // set by Cut
+	data    []netip.Addr // set by CutData
+	clients []netip.Addr // set by CutClients
+}
 
 // changeCut changes one kind of cut and keeps the other kinds. After an error it is unknown which
 // cut is in effect, and h.cuts keeps the previous cut.
@@ -105,16 +111,16 @@ func (h *Host) changeCut(ctx context.Context, from []sut.NodeID,
 	change func(*cuts, []netip.Addr)) error {
 	addrs, err := h.addrs(from)
 	if err != nil {
-		return h.failed("cut links to", err)
+		return h.wrapError("cut links to", err)
 	}
 	h.cutsMu.Lock()
 	defer h.cutsMu.Unlock()
 	next := h.cuts
 	change(&next, addrs)
-	_, err = h.Agent.Cut(ctx, wire.CutArgs{From: slices.Concat(next.from, next.clients),
+	_, err = h.Agent.Cut(ctx, wire.CutArgs{From: slices.Concat(next.peers, next.clients),
 		Data: next.data})
 	if err != nil {
-		return h.failed(fmt.Sprintf("cut links from %v to", from), err)
+		return h.wrapError(fmt.Sprintf("cut links from %v to", from), err)
 	}
 	h.cuts = next
 	return nil
@@ -133,7 +139,7 @@ func (h *Host) addrs(ids []sut.NodeID) ([]netip.Addr, error) {
 	return addrs, nil
 }
 
-// byAddress converts a map by node to a map by address.
+// byAddress converts a map keyed by node ID to a map keyed by the nodes' addresses.
 func byAddress[V any](h *Host, to map[sut.NodeID]V) (map[netip.Addr]V, error) {
 	all := map[netip.Addr]V{}
 	for id, v := range to {
@@ -146,7 +152,8 @@ func byAddress[V any](h *Host, to map[sut.NodeID]V) (map[netip.Addr]V, error) {
 	return all, nil
 }
 
-// byNode returns the entries of a map by address that belong to nodes.
+// byNode converts a map keyed by address to a map keyed by node ID. It omits addresses that belong
+// to no node.
 func byNode[V any](h *Host, counts map[netip.Addr]V) map[sut.NodeID]V {
 	all := map[sut.NodeID]V{}
 	for id, peer := range h.Peers {
@@ -159,7 +166,7 @@ func byNode[V any](h *Host, counts map[netip.Addr]V) map[sut.NodeID]V {
 
 // Cut implements [cluster.Host].
 func (h *Host) Cut(ctx context.Context, from []sut.NodeID) error {
-	return h.changeCut(ctx, from, func(c *cuts, addrs []netip.Addr) { c.from = addrs })
+	return h.changeCut(ctx, from, func(c *cuts, addrs []netip.Addr) { c.peers = addrs })
 }
 
 // CutData implements [cluster.DataCutter].
@@ -186,5 +193,5 @@ func (h *Host) Dropped(ctx context.Context) (map[sut.NodeID]uint64, error) {
 			all[cluster.Clients] += n
 		}
 	}
-	return all, h.failed("count the packets dropped by", err)
+	return all, h.wrapError("count the packets dropped by", err)
 }

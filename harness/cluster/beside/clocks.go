@@ -10,30 +10,31 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Freeze calls do, which freezes the node's processes, but never while the agent holds a process to
-// change its clocks: the agent could not release a frozen process, and would wait for it.
+// Freeze calls do, which freezes the node's processes. To read or change the clocks of a process,
+// the agent attaches to it with ptrace. Freeze waits until the agent has detached, since the agent
+// would block if it tried to detach from a frozen process.
 func (h *Host) Freeze(do func() error) error {
 	h.clocksMu.Lock()
 	defer h.clocksMu.Unlock()
 	return do()
 }
 
-func (h *Host) frozen() bool { return h.Frozen != nil && h.Frozen() }
+func (h *Host) isFrozen() bool { return h.Frozen != nil && h.Frozen() }
 
-// SkewClocks is for [cluster.ClockSkewer]. A frozen process cannot be held, so its skew can only be
-// removed.
+// SkewClocks implements a method of [cluster.ClockSkewer]. The agent cannot attach to a frozen
+// process, so on a frozen node a skew can be removed but not set.
 func (h *Host) SkewClocks(ctx context.Context, wall, monotonic *cluster.Skew) error {
 	args := wire.SkewArgs{Realtime: wall, Monotonic: monotonic}
 	h.clocksMu.Lock()
 	defer h.clocksMu.Unlock()
-	if (wall != nil || monotonic != nil) && h.frozen() {
+	if (wall != nil || monotonic != nil) && h.isFrozen() {
 		return cluster.Unable{Later: true,
 			Err: fmt.Errorf("cannot skew the clocks of %s: the node is frozen", h.Node.ID)}
 	}
 	if _, err := h.Agent.Skew(ctx, args); err != nil {
-		err = h.failed("skew clocks of", err)
+		err = h.wrapError("skew clocks of", err)
 		if e, ok := errors.AsType[*wire.Error](err); ok && e.Kind == wire.Refused {
-			// This program does not support the skew, or not at the moment.
+			// The node's program does not support this skew, at least in its current state.
 			return cluster.Unable{Err: err, Later: true}
 		}
 		return err
@@ -45,11 +46,13 @@ func (h *Host) SkewClocks(ctx context.Context, wall, monotonic *cluster.Skew) er
 	return nil
 }
 
-// Launch starts a node that is gone by calling start. If its clocks were skewed, they are skewed
-// again from its first instruction on: Launch then calls start with skewed set. held says that
-// start then leaves the process stopped before its first instruction. After an error the node may
-// be running nevertheless, with clocks that are not skewed.
-func (h *Host) Launch(ctx context.Context, held bool, start func(skewed bool) error) error {
+// Launch calls start to start a node that has no process. If the node's clocks are skewed, Launch
+// calls start with skewed set to true, and makes the agent apply the skew to the new process.
+// startsStopped tells the agent that, in this case, start leaves the process stopped before its
+// first instruction. After an error the node may still be running, with clocks that are not skewed.
+func (h *Host) Launch(
+	ctx context.Context, startsStopped bool, start func(skewed bool) error,
+) error {
 	h.clocksMu.Lock()
 	if h.skew == nil {
 		h.clocksMu.Unlock()
@@ -60,7 +63,7 @@ func (h *Host) Launch(ctx context.Context, held bool, start func(skewed bool) er
 	defer cancel()
 	booted := make(chan error, 1)
 	go func() {
-		_, err := h.Agent.Boot(ctx, wire.BootArgs{SkewArgs: *h.skew, Held: held})
+		_, err := h.Agent.Boot(ctx, wire.BootArgs{SkewArgs: *h.skew, Held: startsStopped})
 		booted <- err
 	}()
 	if err := start(true); err != nil {
@@ -68,15 +71,15 @@ func (h *Host) Launch(ctx context.Context, held bool, start func(skewed bool) er
 		_ = <-booted // the error of the cancelled call
 		return err
 	}
-	return h.failed("set the initial clock skew of", <-booted)
+	return h.wrapError("set the initial clock skew of", <-booted)
 }
 
-// ReadClocks is for [cluster.ClockSkewer]. It waits while the node is being started: only one
-// caller can hold a process.
+// ReadClocks implements a method of [cluster.ClockSkewer]. It waits while the node is being
+// started, since only one request at a time can attach to a process.
 func (h *Host) ReadClocks(ctx context.Context) (wall, monotonic time.Duration, err error) {
 	h.clocksMu.Lock()
 	defer h.clocksMu.Unlock()
-	if h.frozen() {
+	if h.isFrozen() {
 		return 0, 0, fmt.Errorf("cannot read the clocks of %s: the node is frozen", h.Node.ID)
 	}
 	res, err := h.Agent.Clocks(ctx)
@@ -84,7 +87,7 @@ func (h *Host) ReadClocks(ctx context.Context) (wall, monotonic time.Duration, e
 		err = errors.New("the node has no process")
 	}
 	if err != nil {
-		return 0, 0, h.failed("read clocks of", err)
+		return 0, 0, h.wrapError("read clocks of", err)
 	}
 	first := res.Processes[0]
 	return first.Realtime, first.Monotonic, nil

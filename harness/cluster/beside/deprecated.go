@@ -7,10 +7,11 @@ import "github.com/raftcheck/raftcheck/harness/cluster"
 // Deprecated: use [Host].
 type Hand = Host
 
-// Blame sets whether the harness caused an exit: with the signal by, which may be empty, or through
-// the disk. An exit code of -1 means unknown.
+// Blame records in x whether the harness caused the exit, with a signal or with a disk fault. The
+// argument by is the signal that the harness sent, or empty. An exit code of -1 means unknown.
 //
-// Deprecated: it does not support launchers. The runtimes of this module do not use it.
+// Deprecated: Blame does not support nodes that a wrapper process starts. The runtimes of this
+// module do not use it.
 func (h *Host) Blame(x *cluster.Exit, by cluster.Signal) {
 	x.BadDisk = h.DiskExcuses(x.At)
 	x.Actions.DiskBroken = x.BadDisk

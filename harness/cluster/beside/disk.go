@@ -10,55 +10,58 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// diskExcuse records when a node may exit because of its disk: while the disk returns errors or
-// has a trap that the node can notice, and while its files are damaged. The faults can end
-// at different times.
-type diskExcuse struct {
-	mu              sync.Mutex // guards the fields below
-	broken, damaged bool
-	traps           map[string]bool // by ID
-	healed          time.Time       // when one of them last ended
+// diskFaultState tracks the disk faults that can make a correct node exit, so that such an exit is
+// not reported as a bug. The faults begin and end independently.
+type diskFaultState struct {
+	mu         sync.Mutex      // guards the fields below
+	broken     bool            // the disk returns errors or hangs
+	damaged    bool            // the node's files are corrupted or replaced
+	failpoints map[string]bool // IDs of active failpoints that fail or block an operation
+	healedAt   time.Time       // when a fault last ended
 }
 
 // diskGrace is how long after its disk was healed a node may still exit because of it.
 const diskGrace = 2 * time.Second
 
-// set sets broken or damaged.
-func (b *diskExcuse) set(what *bool, is bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if *what && !is {
-		b.healed = time.Now()
+// recordFault records that a fault begins or ends. flag points to s.broken or s.damaged.
+func (s *diskFaultState) recordFault(flag *bool, active bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if *flag && !active {
+		s.healedAt = time.Now()
 	}
-	*what = is
+	*flag = active
 }
 
-// setTrap records that a trap is set or removed. A trap that caught nothing leaves no excuse.
-func (b *diskExcuse) setTrap(id string, isSet, caught bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.traps == nil {
-		b.traps = map[string]bool{}
+// recordFailpoint records that a failpoint is set or removed. The removal starts the grace period
+// only if the failpoint was hit, since otherwise the node noticed nothing.
+func (s *diskFaultState) recordFailpoint(id string, isSet, wasHit bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.failpoints == nil {
+		s.failpoints = map[string]bool{}
 	}
 	if isSet {
-		b.traps[id] = true
+		s.failpoints[id] = true
 		return
 	}
-	if b.traps[id] && caught {
-		b.healed = time.Now()
+	if s.failpoints[id] && wasHit {
+		s.healedAt = time.Now()
 	}
-	delete(b.traps, id)
+	delete(s.failpoints, id)
 }
 
-func (b *diskExcuse) excuses(at time.Time) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.broken || b.damaged || len(b.traps) > 0 || at.Before(b.healed.Add(diskGrace))
+// explainsExit reports whether a fault is active, or ended less than [diskGrace] before an exit at
+// the given time.
+func (s *diskFaultState) explainsExit(at time.Time) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.broken || s.damaged || len(s.failpoints) > 0 || at.Before(s.healedAt.Add(diskGrace))
 }
 
 // DiskExcuses reports whether a node that exited at the given time may have done so because of its
 // disk.
-func (h *Host) DiskExcuses(at time.Time) bool { return h.disk.excuses(at) }
+func (h *Host) DiskExcuses(at time.Time) bool { return h.disk.explainsExit(at) }
 
 // HasDamagedDisk reports whether the node's files are damaged.
 func (h *Host) HasDamagedDisk() bool {
@@ -70,59 +73,62 @@ func (h *Host) HasDamagedDisk() bool {
 // KilledCode is the exit code of a process that was killed by SIGKILL.
 const KilledCode = 128 + 9
 
-// BreakDisk is for [cluster.DiskBreaker].
+// BreakDisk implements a method of [cluster.DiskBreaker].
 func (h *Host) BreakDisk(
 	ctx context.Context, faults cluster.DiskFaults,
 ) (cluster.DiskCounts, error) {
-	hard := faults
-	hard.IgnoresSync = false // the node cannot notice that
+	// Keep only the faults that can make a correct node exit.
+	severe := faults
+	severe.IgnoresSync = false // the node cannot notice an ignored sync
 
-	if hard.SyncDelay < wire.Stall { // a slow disk is no reason to exit, but a disk that hangs is
-		hard.SyncDelay = 0
+	if severe.SyncDelay < wire.Stall { // the disk is only slow, and does not hang
+		severe.SyncDelay = 0
 	}
-	isHard := hard != (cluster.DiskFaults{})
-	if isHard {
-		h.disk.set(&h.disk.broken, true)
+	isSevere := severe != (cluster.DiskFaults{})
+	if isSevere {
+		h.disk.recordFault(&h.disk.broken, true)
 	}
 	res, err := h.Agent.DiskSet(ctx, faults)
-	if err == nil && !isHard {
-		h.disk.set(&h.disk.broken, false)
+	if err == nil && !isSevere {
+		h.disk.recordFault(&h.disk.broken, false)
 	}
-	return countsOf(res), h.failed("break the disk of", err)
+	return countsOf(res), h.wrapError("break the disk of", err)
 }
 
-// TrapDisk sets or removes a trap, and returns what it has caught. It serves raftcheck's own
-// faults.
+// TrapDisk sets a failpoint on the disk, or removes the failpoint if t has no action. It returns
+// the disk operation that hit the failpoint, if any. Only raftcheck's built-in faults use it.
 func (h *Host) TrapDisk(ctx context.Context, t failpoint.Trap) (hit failpoint.Hit, err error) {
 	if t.Action == failpoint.Fail || t.Action == failpoint.Hang {
-		h.disk.setTrap(t.ID, true, false)
+		h.disk.recordFailpoint(t.ID, true, false)
 	}
 	err = h.Agent.Call(ctx, failpoint.Op, t, &hit)
 	if err == nil && t.Action == "" {
-		h.disk.setTrap(t.ID, false, hit.Point != "")
+		h.disk.recordFailpoint(t.ID, false, hit.Point != "")
 	}
-	return hit, h.failed("set a failpoint on the disk of", err)
+	return hit, h.wrapError("set a failpoint on the disk of", err)
 }
 
 func countsOf(r wire.DiskResult) cluster.DiskCounts {
 	return cluster.DiskCounts{Writes: r.Writes, Syncs: r.Syncs, Errors: r.Errors, Delayed: r.Delayed}
 }
 
-// DiskCounts is for [cluster.DiskBreaker].
+// DiskCounts implements a method of [cluster.DiskBreaker].
 func (h *Host) DiskCounts(ctx context.Context) (cluster.DiskCounts, error) {
 	res, err := h.Agent.Disk(ctx)
-	return countsOf(res), h.failed("read the disk counters of", err)
+	return countsOf(res), h.wrapError("read the disk counters of", err)
 }
 
-// FailPower is for [cluster.DiskBreaker]. The caller must make sure that the node is not
-// frozen, and is not started at the same time.
-func (h *Host) FailPower(ctx context.Context, how cluster.PowerFailure) (cluster.PowerLost, error) {
-	res, err := h.Agent.DiskCrash(ctx, how)
-	return res, h.failed("cut the power of", err)
+// FailPower implements a method of [cluster.DiskBreaker]. The caller must make sure that the node
+// is not frozen, and is not started at the same time.
+func (h *Host) FailPower(
+	ctx context.Context, failure cluster.PowerFailure,
+) (cluster.PowerLost, error) {
+	res, err := h.Agent.DiskCrash(ctx, failure)
+	return res, h.wrapError("cut the power of", err)
 }
 
-// DamageDisk is for [cluster.DiskBreaker]. The caller must make sure that the node is not started
-// meanwhile.
+// DamageDisk implements a method of [cluster.DiskBreaker]. The caller must make sure that the node
+// is not started meanwhile.
 func (h *Host) DamageDisk(ctx context.Context, kind string, seed uint64) (cluster.Damage, error) {
 	return h.damage(ctx, wire.DamageArgs{Kind: kind, Seed: seed})
 }
@@ -130,30 +136,30 @@ func (h *Host) DamageDisk(ctx context.Context, kind string, seed uint64) (cluste
 // CopyDisk implements [cluster.DiskCopier].
 func (h *Host) CopyDisk(ctx context.Context) (cluster.DiskCopy, error) {
 	files, err := h.Agent.DiskCopy(ctx)
-	return files, h.failed("copy the disk of", err)
+	return files, h.wrapError("copy the disk of", err)
 }
 
-// ReplaceDisk is for [cluster.DiskCopier]. The caller must make sure that the node is not started
-// meanwhile.
+// ReplaceDisk implements a method of [cluster.DiskCopier]. The caller must make sure that the node
+// is not started meanwhile.
 func (h *Host) ReplaceDisk(ctx context.Context, files cluster.DiskCopy) (cluster.Damage, error) {
 	return h.damage(ctx, wire.DamageArgs{Kind: "replace", Copy: &files})
 }
 
 func (h *Host) damage(ctx context.Context, args wire.DamageArgs) (cluster.Damage, error) {
-	h.disk.set(&h.disk.damaged, true)
+	h.disk.recordFault(&h.disk.damaged, true)
 	res, err := h.Agent.DiskDamage(ctx, args)
 	if err != nil {
-		h.disk.set(&h.disk.damaged, false)
+		h.disk.recordFault(&h.disk.damaged, false)
 	}
-	return res, h.failed("damage the disk of", err)
+	return res, h.wrapError("damage the disk of", err)
 }
 
-// RestoreDisk is for [cluster.DiskBreaker]. The caller must make sure that the node is not started
-// meanwhile.
+// RestoreDisk implements a method of [cluster.DiskBreaker]. The caller must make sure that the node
+// is not started meanwhile.
 func (h *Host) RestoreDisk(ctx context.Context) error {
 	_, err := h.Agent.DiskRestore(ctx)
 	if err == nil {
-		h.disk.set(&h.disk.damaged, false)
+		h.disk.recordFault(&h.disk.damaged, false)
 	}
-	return h.failed("restore the disk of", err)
+	return h.wrapError("restore the disk of", err)
 }

@@ -9,19 +9,19 @@ import (
 // TestDiskFaultsEndSeparately repairs damaged files on a disk that still returns errors.
 func TestDiskFaultsEndSeparately(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var b diskExcuse
+		var b diskFaultState
 		later := time.Now().Add(time.Minute)
-		if b.excuses(later) {
+		if b.explainsExit(later) {
 			t.Error("a healthy disk explains an exit")
 		}
-		b.set(&b.broken, true)
-		b.set(&b.damaged, true)
-		b.set(&b.damaged, false)
-		if !b.excuses(later) {
+		b.recordFault(&b.broken, true)
+		b.recordFault(&b.damaged, true)
+		b.recordFault(&b.damaged, false)
+		if !b.explainsExit(later) {
 			t.Error("a disk that still returns errors does not explain an exit after its files are repaired")
 		}
-		b.set(&b.broken, false)
-		if b.excuses(later) || !b.excuses(time.Now()) {
+		b.recordFault(&b.broken, false)
+		if b.explainsExit(later) || !b.explainsExit(time.Now()) {
 			t.Error("a healed disk must explain an exit only for a short time")
 		}
 	})

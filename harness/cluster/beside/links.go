@@ -17,7 +17,7 @@ import (
 func (h *Host) Reset(ctx context.Context, peers []sut.NodeID) (int, error) {
 	addrs, err := h.addrs(peers)
 	if err != nil {
-		return 0, h.failed("reset connections of", err)
+		return 0, h.wrapError("reset connections of", err)
 	}
 	broken := 0
 	res, err := h.Agent.Reset(ctx, addrs)
@@ -25,14 +25,14 @@ func (h *Host) Reset(ctx context.Context, peers []sut.NodeID) (int, error) {
 		broken += n
 	}
 	if err != nil {
-		return broken, h.failed("reset connections of", err)
+		return broken, h.wrapError("reset connections of", err)
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	for _, id := range peers {
 		peer := h.Peers[id]
 		g.Go(func() error {
 			_, err := peer.Agent.Reset(ctx, []netip.Addr{h.Node.Addr})
-			return peer.failed(fmt.Sprintf("reset the connections between %s and", h.Node.ID), err)
+			return peer.wrapError(fmt.Sprintf("reset the connections between %s and", h.Node.ID), err)
 		})
 	}
 	return broken, g.Wait()
@@ -44,13 +44,13 @@ func (h *Host) Shape(ctx context.Context, to map[sut.NodeID]cluster.Link, seed u
 	if err == nil {
 		_, err = h.Agent.Shape(ctx, wire.ShapeArgs{To: links, Seed: seed})
 	}
-	return h.failed("shape links of", err)
+	return h.wrapError("shape links of", err)
 }
 
 // Shaped implements [cluster.Shaper].
 func (h *Host) Shaped(ctx context.Context) (map[sut.NodeID]cluster.LinkCount, error) {
 	res, err := h.Agent.Shaped(ctx)
-	return byNode(h, res.Counts), h.failed("count packets of", err)
+	return byNode(h, res.Counts), h.wrapError("count packets of", err)
 }
 
 var _ cluster.MessageBreaker = (*Host)(nil)
@@ -64,11 +64,11 @@ func (h *Host) Mail(
 		_, err = h.Agent.SetMessageFaults(ctx,
 			wire.MessageArgs{Framing: wire.Framing(f), To: messages, Seed: seed})
 	}
-	return h.failed("relay messages of", err)
+	return h.wrapError("relay messages of", err)
 }
 
 // Mailed implements [cluster.MessageBreaker].
 func (h *Host) Mailed(ctx context.Context) (map[sut.NodeID]cluster.MessageCount, error) {
 	res, err := h.Agent.MessageCounts(ctx)
-	return byNode(h, res.Counts), h.failed("count messages of", err)
+	return byNode(h, res.Counts), h.wrapError("count messages of", err)
 }

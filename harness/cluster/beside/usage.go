@@ -14,23 +14,23 @@ var _ cluster.Metered = (*Host)(nil)
 // Usage implements [cluster.Metered].
 func (h *Host) Usage(ctx context.Context) (cluster.Usage, error) {
 	u, err := h.Agent.Usage(ctx)
-	return u, h.failed("measure", err)
+	return u, h.wrapError("measure", err)
 }
 
 // Double implements [cluster.Doubler].
-func (h *Host) Double(ctx context.Context, run bool) (runs bool, said string, err error) {
+func (h *Host) Double(ctx context.Context, run bool) (running bool, output string, err error) {
 	res, err := h.Agent.Second(ctx, run)
-	return res.Runs, res.Said, h.failed("start a second process of", err)
+	return res.Runs, res.Said, h.wrapError("start a second process of", err)
 }
 
 var _ cluster.Observer = (*Host)(nil)
 
-// longestObservation bounds how long an agent waits for an event if ctx has no deadline.
-const longestObservation = time.Minute
+// defaultObserveTimeout bounds how long an agent waits for an event if ctx has no deadline.
+const defaultObserveTimeout = time.Minute
 
 // Observe implements [cluster.Observer].
 func (h *Host) Observe(ctx context.Context, event string) (bool, error) {
-	args := wire.ObserveArgs{Event: event, Within: longestObservation}
+	args := wire.ObserveArgs{Event: event, Within: defaultObserveTimeout}
 	if end, ok := ctx.Deadline(); ok {
 		args.Within = time.Until(end)
 	}
@@ -40,12 +40,12 @@ func (h *Host) Observe(ctx context.Context, event string) (bool, error) {
 		}
 	}
 	seen, err := h.Agent.Observe(ctx, args)
-	return seen, h.failed("observe", err)
+	return seen, h.wrapError("observe", err)
 }
 
 // Footprint returns the ports and the directories that the node uses.
 func (h *Host) Footprint(ctx context.Context, args footprint.Args) (footprint.Footprint, error) {
 	var f footprint.Footprint
 	err := h.Agent.Call(ctx, footprint.Op, args, &f)
-	return f, h.failed("look at", err)
+	return f, h.wrapError("look at", err)
 }

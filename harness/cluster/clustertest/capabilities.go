@@ -12,8 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// ability returns the host of n1 as an A, and skips the test if the host does not implement that.
-func ability[A any](t *testing.T, cfg Config, c cluster.Cluster) A {
+// needCapability returns the host of n1 as the optional interface A, and skips the test if the host
+// does not implement A.
+func needCapability[A any](t *testing.T, cfg Config, c cluster.Cluster) A {
 	t.Helper()
 	needPrograms(t, cfg)
 	a, ok := c.Host("n1").(A)
@@ -23,8 +24,8 @@ func ability[A any](t *testing.T, cfg Config, c cluster.Cluster) A {
 	return a
 }
 
-// can fails the test on an error, or skips it if the error is [cluster.Unable].
-func can(t *testing.T, err error) {
+// mustOrSkip fails the test on an error, or skips it if the error is [cluster.Unable].
+func mustOrSkip(t *testing.T, err error) {
 	t.Helper()
 	if _, ok := errors.AsType[cluster.Unable](err); ok {
 		t.Skip(err)
@@ -32,50 +33,51 @@ func can(t *testing.T, err error) {
 	must(t, err)
 }
 
-// testCutData drops the data that n2 sends to n1. Data from n1 must still arrive at n2, which it
-// would not if n1 lost the acknowledgements, too, as with a full cut.
+// testCutData drops the data that n2 sends to n1. Data from n1 must still arrive at n2, which shows
+// that, unlike in a full cut, n2's acknowledgements get through.
 func testCutData(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 3)
-	h := ability[cluster.DataCutter](t, cfg, c)
-	flows(t, spec, "n2", "n1")
-	flows(t, spec, "n1", "n2")
-	dials := last(t, spec, "n1").Dials["n2"]
-	can(t, h.CutData(t.Context(), []sut.NodeID{"n2"}))
-	silent(t, spec, "n2", "n1")
-	for range 30 { // some seconds, and much more data than fits into a window without acknowledgements
-		flows(t, spec, "n1", "n2")
+	c, spec := startCluster(t, cfg, 3)
+	h := needCapability[cluster.DataCutter](t, cfg, c)
+	awaitPings(t, spec, "n2", "n1")
+	awaitPings(t, spec, "n1", "n2")
+	dials := lastLook(t, spec, "n1").Dials["n2"]
+	mustOrSkip(t, h.CutData(t.Context(), []sut.NodeID{"n2"}))
+	awaitSilence(t, spec, "n2", "n1")
+	// This takes some seconds, and sends more data than TCP would without acknowledgements.
+	for range 30 {
+		awaitPings(t, spec, "n1", "n2")
 	}
-	silent(t, spec, "n2", "n1")
-	mustDrop(t, c.Host("n1"), "n2", 1)
-	if got := last(t, spec, "n1").Dials["n2"]; got != dials {
+	awaitSilence(t, spec, "n2", "n1")
+	awaitDrops(t, c.Host("n1"), "n2", 1)
+	if got := lastLook(t, spec, "n1").Dials["n2"]; got != dials {
 		t.Errorf("n1 has dialled n2 %d times, want %d", got, dials)
 	}
 	must(t, c.Host("n1").Cut(t.Context(), []sut.NodeID{"n2"}))
-	silent(t, spec, "n1", "n2")
+	awaitSilence(t, spec, "n1", "n2")
 	must(t, c.Host("n1").Cut(t.Context(), nil)) // the cut for data stays
-	flows(t, spec, "n1", "n2")
-	silent(t, spec, "n2", "n1")
+	awaitPings(t, spec, "n1", "n2")
+	awaitSilence(t, spec, "n2", "n1")
 	must(t, h.CutData(t.Context(), nil))
-	flows(t, spec, "n2", "n1")
+	awaitPings(t, spec, "n2", "n1")
 }
 
 func testCutClients(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 2)
-	h := ability[cluster.ClientCutter](t, cfg, c)
-	ask := driverOf(t, c)
+	c, spec := startCluster(t, cfg, 2)
+	h := needCapability[cluster.ClientCutter](t, cfg, c)
+	ask := startDriver(t, c)
 	dial := func(n int, want string) {
 		t.Helper()
 		if got := ask("dial " + addrOf(c.Nodes()[n])); !strings.Contains(got, want) {
 			t.Errorf("dial n%d: got %q, want %q", n+1, got, want)
 		}
 	}
-	flows(t, spec, "n2", "n1") // wait until the nodes listen
-	flows(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n2", "n1") // wait until the nodes listen
+	awaitPings(t, spec, "n1", "n2")
 	dial(0, "connected")
-	can(t, h.CutClients(t.Context(), true))
+	mustOrSkip(t, h.CutClients(t.Context(), true))
 	dial(0, "timeout")
 	dial(1, "connected")
-	flows(t, spec, "n2", "n1")
+	awaitPings(t, spec, "n2", "n1")
 	must(t, c.Host("n1").Cut(t.Context(), []sut.NodeID{"n2"})) // an independent cut, healed again
 	must(t, c.Host("n1").Cut(t.Context(), nil))
 	dial(0, "timeout")
@@ -84,26 +86,26 @@ func testCutClients(t *testing.T, cfg Config) {
 }
 
 func testReset(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 3)
-	h := ability[cluster.Resetter](t, cfg, c)
-	flows(t, spec, "n1", "n2")
-	flows(t, spec, "n2", "n1")
-	before1, before2 := last(t, spec, "n1").Dials, last(t, spec, "n2").Dials
+	c, spec := startCluster(t, cfg, 3)
+	h := needCapability[cluster.Resetter](t, cfg, c)
+	awaitPings(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n2", "n1")
+	before1, before2 := lastLook(t, spec, "n1").Dials, lastLook(t, spec, "n2").Dials
 	n, err := h.Reset(t.Context(), []sut.NodeID{"n2"})
-	can(t, err)
+	mustOrSkip(t, err)
 	if n < 2 {
 		t.Errorf("connections reset: got %d, want at least one in each direction", n)
 	}
 	eventually(t, "both dial again", func() error {
-		now1, now2 := last(t, spec, "n1").Dials["n2"], last(t, spec, "n2").Dials["n1"]
+		now1, now2 := lastLook(t, spec, "n1").Dials["n2"], lastLook(t, spec, "n2").Dials["n1"]
 		if now1 == before1["n2"] || now2 == before2["n1"] {
 			return fmt.Errorf("n1 dialled %d times, n2 %d", now1, now2)
 		}
 		return nil
 	})
-	flows(t, spec, "n1", "n2")
-	flows(t, spec, "n2", "n1")
-	if got := last(t, spec, "n1").Dials["n3"]; got != before1["n3"] {
+	awaitPings(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n2", "n1")
+	if got := lastLook(t, spec, "n1").Dials["n3"]; got != before1["n3"] {
 		t.Errorf("n1 has dialled n3 %d times, want %d", got, before1["n3"])
 	}
 	if o, ok := h.(cluster.Observer); ok {
@@ -118,7 +120,7 @@ func testReset(t *testing.T, cfg Config) {
 		eventually(t, "a new connection is observed", func() error {
 			select {
 			case err := <-observed:
-				can(t, err)
+				mustOrSkip(t, err)
 				return nil
 			default:
 				_, err := h.Reset(t.Context(), []sut.NodeID{"n2"})
@@ -130,20 +132,20 @@ func testReset(t *testing.T, cfg Config) {
 
 // testShape delays, drops and holds packets from n1 to n2 on an existing connection.
 func testShape(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 3)
-	h := ability[cluster.Shaper](t, cfg, c)
-	flows(t, spec, "n1", "n2")
-	dials := last(t, spec, "n1").Dials["n2"]
+	c, spec := startCluster(t, cfg, 3)
+	h := needCapability[cluster.Shaper](t, cfg, c)
+	awaitPings(t, spec, "n1", "n2")
+	dials := lastLook(t, spec, "n1").Dials["n2"]
 	shape := func(l cluster.Link) {
 		t.Helper()
-		can(t, h.Shape(t.Context(), map[sut.NodeID]cluster.Link{"n2": l}, 7))
+		mustOrSkip(t, h.Shape(t.Context(), map[sut.NodeID]cluster.Link{"n2": l}, 7))
 	}
 	const delay = 200 * time.Millisecond
 	rtt := func(to sut.NodeID, ok func(time.Duration) bool, what string) {
 		t.Helper()
-		acked := last(t, spec, "n1").Acked[to]
+		acked := lastLook(t, spec, "n1").Acked[to]
 		eventually(t, what, func() error {
-			l := last(t, spec, "n1")
+			l := lastLook(t, spec, "n1")
 			got := time.Duration(l.RTT[to]) * time.Microsecond
 			if l.Acked[to] < acked+5 || !ok(got) {
 				return fmt.Errorf("round trip %v, %d of them", got, l.Acked[to]-acked)
@@ -162,23 +164,23 @@ func testShape(t *testing.T, cfg Config) {
 		t.Errorf("counts: got %+v, want packets to n2 and nothing else", counts)
 	}
 	shape(cluster.Link{Loss: 1})
-	silent(t, spec, "n1", "n2")
+	awaitSilence(t, spec, "n1", "n2")
 	shape(cluster.Link{Duplicate: 1, Jitter: time.Millisecond, Rate: 100e6})
-	flows(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n1", "n2")
 	shape(cluster.Link{Hold: true})
-	silent(t, spec, "n1", "n2")
+	awaitSilence(t, spec, "n1", "n2")
 	counts, err = h.Shaped(t.Context())
 	must(t, err)
 	if n := counts["n2"]; n.Lost == 0 || n.Duplicated == 0 || n.Waiting == 0 {
 		t.Errorf("counts: got %+v, want some lost, duplicated and waiting", n)
 	}
 	must(t, h.Shape(t.Context(), nil, 0))
-	flows(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n1", "n2")
 	rtt("n2", quick, "n1 to n2, quick again")
 	if counts, err = h.Shaped(t.Context()); err != nil || counts["n2"].Waiting != 0 {
 		t.Errorf("healed: got %+v, %v, want none waiting", counts, err)
 	}
-	if got := last(t, spec, "n1").Dials["n2"]; got != dials {
+	if got := lastLook(t, spec, "n1").Dials["n2"]; got != dials {
 		t.Errorf("n1 has dialled n2 %d times, want %d: the old connection must survive", got, dials)
 	}
 	if err := h.Shape(t.Context(), map[sut.NodeID]cluster.Link{"n2": {Loss: 2}}, 0); err == nil {
@@ -187,21 +189,21 @@ func testShape(t *testing.T, cfg Config) {
 }
 
 func testFreeze(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 3)
-	f := ability[cluster.Freezer](t, cfg, c)
+	c, spec := startCluster(t, cfg, 3)
+	f := needCapability[cluster.Freezer](t, cfg, c)
 	h := c.Host("n1")
-	flows(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n1", "n2")
 	must(t, f.Thaw(t.Context()))
 	for range 2 {
-		can(t, f.Freeze(t.Context()))
+		mustOrSkip(t, f.Freeze(t.Context()))
 		mustState(t, h, cluster.Stopped)
 	}
-	silent(t, spec, "n1", "n2")
+	awaitSilence(t, spec, "n1", "n2")
 	for range 2 {
 		must(t, f.Thaw(t.Context()))
 		mustState(t, h, cluster.Running)
 	}
-	flows(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n1", "n2")
 	must(t, f.Freeze(t.Context()))
 	must(t, h.Signal(t.Context(), cluster.Kill)) // must also work while it is frozen
 	mustState(t, h, cluster.Gone)
@@ -211,6 +213,6 @@ func testFreeze(t *testing.T, cfg Config) {
 	must(t, f.Freeze(t.Context()))
 	must(t, f.Thaw(t.Context()))
 	must(t, h.Start(t.Context()))
-	flows(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n1", "n2")
 	must(t, f.Freeze(t.Context())) // Down must work with a frozen node
 }

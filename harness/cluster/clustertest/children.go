@@ -10,12 +10,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/childcrash"
 )
 
-// testChildCrash checks that a crash that nothing logs is reported for its node, also after a
-// restart.
+// testChildCrash checks that the crash of a node's child process is reported for that node, even
+// though the node logs nothing about it and has been restarted before.
 func testChildCrash(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
 	crashed := map[sut.NodeID]*atomic.Bool{"n1": {}, "n2": {}}
-	c, spec := upWith(t, cfg, 2, func(spec *cluster.Spec) {
+	c, spec := startClusterWith(t, cfg, 2, func(spec *cluster.Spec) {
 		spec.Lines = func(id sut.NodeID, line []byte) {
 			if signal, _ := childcrash.Find(line); signal != "" {
 				crashed[id].Store(true)
@@ -27,10 +27,10 @@ func testChildCrash(t *testing.T, cfg Config) {
 	if !ok {
 		t.Skip("this runtime does not watch child processes")
 	}
-	flows(t, spec, "n2", "n1")
+	awaitPings(t, spec, "n2", "n1")
 	must(t, h.Signal(t.Context(), cluster.Kill))
 	must(t, h.Start(t.Context()))
-	ask := driverOf(t, c)
+	ask := startDriver(t, c)
 	eventually(t, "a report of the crash", func() error {
 		if why := watcher.WhyChildrenUnwatched(); why != "" {
 			t.Skip(why)

@@ -15,12 +15,12 @@ import (
 // testClocks skews the clocks of n1, an ordinary static Go program, and compares them with the
 // clocks of n2.
 func testClocks(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 2)
-	h := ability[cluster.ClockSkewer](t, cfg, c)
+	c, spec := startCluster(t, cfg, 2)
+	h := needCapability[cluster.ClockSkewer](t, cfg, c)
 	for _, offset := range []time.Duration{-time.Hour, time.Hour, 0} {
-		can(t, h.SkewClocks(t.Context(), &cluster.Skew{Offset: offset}, nil))
-		wallIs(t, spec, "n1", offset)
-		wallIs(t, spec, "n2", 0)
+		mustOrSkip(t, h.SkewClocks(t.Context(), &cluster.Skew{Offset: offset}, nil))
+		awaitWallOffset(t, spec, "n1", offset)
+		awaitWallOffset(t, spec, "n2", 0)
 		wall, mono, err := h.ReadClocks(t.Context())
 		must(t, err)
 		if d := wall - offset; d.Abs() > time.Second || mono.Abs() > time.Second {
@@ -30,44 +30,44 @@ func testClocks(t *testing.T, cfg Config) {
 	if err := h.SkewClocks(t.Context(), nil, &cluster.Skew{Offset: -1}); err == nil {
 		t.Error("a monotonic clock that goes back: got no error")
 	}
-	gained := gain(t, spec)
+	leadBefore := monotonicLead(t, spec)
 	must(t, h.SkewClocks(t.Context(), nil, &cluster.Skew{Rate: 3}))
 	eventually(t, "its monotonic clock runs ahead", func() error {
-		if g := gain(t, spec) - gained; g < 5*time.Second {
+		if g := monotonicLead(t, spec) - leadBefore; g < 5*time.Second {
 			return fmt.Errorf("by %v", g)
 		}
 		return nil
 	})
 	must(t, h.SkewClocks(t.Context(), nil, nil))
-	gained = gain(t, spec)
-	until := last(t, spec, "n1").Wall + int64(time.Second)
+	leadBefore = monotonicLead(t, spec)
+	until := lastLook(t, spec, "n1").Wall + int64(time.Second)
 	eventually(t, "a second goes by", func() error {
-		if left := time.Duration(until - last(t, spec, "n1").Wall); left > 0 {
+		if left := time.Duration(until - lastLook(t, spec, "n1").Wall); left > 0 {
 			return fmt.Errorf("%v are left", left)
 		}
 		return nil
 	})
 	// At the previous rate it would have gained two seconds.
-	if g := gain(t, spec) - gained; g.Abs() > time.Second {
+	if g := monotonicLead(t, spec) - leadBefore; g.Abs() > time.Second {
 		t.Errorf("healed: in a second it gained %v", g)
 	}
 	if f, ok := c.Host("n1").(cluster.Freezer); ok { // a frozen process can be healed
 		must(t, h.SkewClocks(t.Context(), &cluster.Skew{Offset: time.Hour}, &cluster.Skew{Rate: 2}))
-		frozen := f.Freeze(t.Context())
-		if _, no := errors.AsType[cluster.Unable](frozen); !no {
-			must(t, frozen)
+		freezeErr := f.Freeze(t.Context())
+		if _, unsupported := errors.AsType[cluster.Unable](freezeErr); !unsupported {
+			must(t, freezeErr)
 		}
 		must(t, h.SkewClocks(t.Context(), nil, nil))
-		if frozen == nil {
+		if freezeErr == nil {
 			must(t, f.Thaw(t.Context()))
 		}
-		wallIs(t, spec, "n1", 0)
-		if frozen == nil {
+		awaitWallOffset(t, spec, "n1", 0)
+		if freezeErr == nil {
 			must(t, freezeOften(t.Context(), c.Host("n1")))
 		}
 	}
 	must(t, h.SkewClocks(t.Context(), &cluster.Skew{Offset: -time.Hour}, nil))
-	must(t, whileRead(t.Context(), h, func() error {
+	must(t, whileReadingClocks(t.Context(), h, func() error {
 		for range 5 {
 			if err := errors.Join(c.Host("n1").Signal(t.Context(), cluster.Kill),
 				c.Host("n1").Start(t.Context())); err != nil {
@@ -76,8 +76,8 @@ func testClocks(t *testing.T, cfg Config) {
 		}
 		return nil
 	}))
-	wallIs(t, spec, "n1", -time.Hour)
-	all, err := looks(spec, "n1", 0)
+	awaitWallOffset(t, spec, "n1", -time.Hour)
+	all, err := readLooks(spec, "n1", 0)
 	must(t, err)
 	for _, l := range all {
 		if l.Boot > 1 && time.Since(time.Unix(0, l.Wall)) < 50*time.Minute {
@@ -87,12 +87,12 @@ func testClocks(t *testing.T, cfg Config) {
 	must(t, c.Host("n1").Signal(t.Context(), cluster.Kill))
 	must(t, h.SkewClocks(t.Context(), nil, nil)) // the next start must have the right time
 	must(t, c.Host("n1").Start(t.Context()))
-	wallIs(t, spec, "n1", 0)
+	awaitWallOffset(t, spec, "n1", 0)
 }
 
-// freezeOften freezes a node many times while another goroutine reads its clocks, which holds its
-// process. If the process were frozen while it is held, it could not be released before the thaw,
-// and would not handle signals.
+// freezeOften freezes a node many times while another goroutine reads its clocks. The agent
+// attaches to the process for each read, and a freeze must wait for that to end. Otherwise the
+// agent could not detach before the thaw, and the process would not handle signals.
 func freezeOften(ctx context.Context, h cluster.Host) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
@@ -100,7 +100,7 @@ func freezeOften(ctx context.Context, h cluster.Host) error {
 	if err := clocks.SkewClocks(ctx, &cluster.Skew{Offset: time.Hour}, nil); err != nil {
 		return err
 	}
-	err := whileRead(ctx, clocks, func() (err error) {
+	err := whileReadingClocks(ctx, clocks, func() (err error) {
 		for i := 0; i < 20 && err == nil; i++ {
 			if err = f.Freeze(ctx); err == nil {
 				err = errors.Join(h.Signal(ctx, cluster.Cont), f.Thaw(ctx))
@@ -111,9 +111,9 @@ func freezeOften(ctx context.Context, h cluster.Host) error {
 	return errors.Join(err, clocks.SkewClocks(ctx, nil, nil))
 }
 
-// whileRead calls do while another goroutine reads the clocks all the time. Only one caller can
-// hold a process.
-func whileRead(ctx context.Context, h cluster.ClockSkewer, do func() error) error {
+// whileReadingClocks calls do while another goroutine reads the clocks in a loop. This provokes
+// races, since only one request at a time can attach to a process.
+func whileReadingClocks(ctx context.Context, h cluster.ClockSkewer, do func() error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var reader sync.WaitGroup
 	reader.Go(func() {
@@ -127,11 +127,11 @@ func whileRead(ctx context.Context, h cluster.ClockSkewer, do func() error) erro
 	return err
 }
 
-// wallIs waits until a node's wall clock is ahead by about offset.
-func wallIs(t *testing.T, spec cluster.Spec, id sut.NodeID, offset time.Duration) {
+// awaitWallOffset waits until a node's wall clock is ahead by about offset.
+func awaitWallOffset(t *testing.T, spec cluster.Spec, id sut.NodeID, offset time.Duration) {
 	t.Helper()
 	eventually(t, fmt.Sprintf("the wall clock of %s, %v ahead", id, offset), func() error {
-		got := time.Duration(last(t, spec, id).Wall - time.Now().UnixNano())
+		got := time.Duration(lastLook(t, spec, id).Wall - time.Now().UnixNano())
 		if d := got - offset; d.Abs() > 2*time.Second {
 			return fmt.Errorf("it is %v ahead", got)
 		}
@@ -139,14 +139,14 @@ func wallIs(t *testing.T, spec cluster.Spec, id sut.NodeID, offset time.Duration
 	})
 }
 
-// gain returns the monotonic clock of n1 minus its wall clock, which must be right. Both are from
-// the same new line of its log, so the result does not depend on when the node gets to run.
-func gain(t *testing.T, spec cluster.Spec) time.Duration {
+// monotonicLead returns the monotonic clock of n1 minus its wall clock, which must not be skewed.
+// Both readings are from the same new log line, so scheduling delays do not affect the result.
+func monotonicLead(t *testing.T, spec cluster.Spec) time.Duration {
 	t.Helper()
 	var l Look
 	asked := time.Now().UnixNano()
 	eventually(t, "a new line from n1", func() error {
-		if l = last(t, spec, "n1"); l.Wall < asked {
+		if l = lastLook(t, spec, "n1"); l.Wall < asked {
 			return fmt.Errorf("the last is %v older", time.Duration(asked-l.Wall))
 		}
 		return nil

@@ -22,9 +22,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// patience is how long a test waits for a condition before it fails. It is long, so that tests do
-// not fail because a machine is busy.
-const patience = 30 * time.Second
+// waitTimeout is how long a test waits for a condition before it fails. It is long, so that tests
+// do not fail because a machine is busy.
+const waitTimeout = 30 * time.Second
 
 // Config describes the runtime under test.
 type Config struct {
@@ -33,19 +33,21 @@ type Config struct {
 	// Image is testnode, in the form that the runtime expects. Empty for a runtime that does not run
 	// programs.
 	Image string
-	// Next is the same program with the name nextnode; empty if Image is.
+	// Next is a copy of testnode named nextnode, to which nodes are upgraded. It is empty if Image
+	// is empty.
 	Next string
-	// System is used instead of [System] if Image is empty.
+	// System is the system to start if Image is empty. Otherwise the suite starts testnodes.
 	System sut.System
 	// Quick skips long tests, like -short, and runs the short tests in parallel. These tests show that
 	// clusters start, break, heal and stop.
 	Quick bool
-	// Left returns what is left of a run; nil if the runtime cannot leave anything behind.
+	// Left lists the resources of a run that still exist, to detect leaks. It is nil if the runtime
+	// cannot leak any.
 	Left func(ctx context.Context, run string) ([]string, error)
 }
 
-// programs reports whether the nodes run testnode.
-func (c Config) programs() bool { return c.Image != "" }
+// runsPrograms reports whether the nodes run testnode.
+func (c Config) runsPrograms() bool { return c.Image != "" }
 
 // Run runs the suite.
 func Run(t *testing.T, cfg Config) {
@@ -82,14 +84,14 @@ func Run(t *testing.T, cfg Config) {
 	}
 }
 
-// up starts a cluster of n nodes, and takes it down at the end of the test.
-func up(t *testing.T, cfg Config, n int) (cluster.Cluster, cluster.Spec) {
+// startCluster starts a cluster of n nodes, and takes it down at the end of the test.
+func startCluster(t *testing.T, cfg Config, n int) (cluster.Cluster, cluster.Spec) {
 	t.Helper()
-	return upWith(t, cfg, n, func(*cluster.Spec) {})
+	return startClusterWith(t, cfg, n, func(*cluster.Spec) {})
 }
 
-// upWith is up with a spec that was changed by change.
-func upWith(t *testing.T, cfg Config, n int, change func(*cluster.Spec),
+// startClusterWith is like [startCluster], but first lets change modify the spec.
+func startClusterWith(t *testing.T, cfg Config, n int, change func(*cluster.Spec),
 ) (cluster.Cluster, cluster.Spec) {
 	t.Helper()
 	spec := NewSpec(t, cfg, n)
@@ -113,7 +115,7 @@ func NewSpec(t testing.TB, cfg Config, n int) cluster.Spec {
 		Run:    fmt.Sprintf("test-%s-%x", filepath.Base(t.Name()), rand.Uint64()),
 		System: cfg.System, Image: cfg.Image, Nodes: n, LogDir: t.TempDir(),
 	}
-	if cfg.programs() {
+	if cfg.runsPrograms() {
 		spec.System = System{}
 	}
 	return spec
@@ -122,22 +124,23 @@ func NewSpec(t testing.TB, cfg Config, n int) cluster.Spec {
 // needPrograms skips the test if the nodes do not run testnode.
 func needPrograms(t *testing.T, cfg Config) {
 	t.Helper()
-	if !cfg.programs() {
+	if !cfg.runsPrograms() {
 		t.Skip("this runtime runs no programs")
 	}
 }
 
-// eventually waits until ok returns nil. After [patience] it fails the test with the last error.
-func eventually(t *testing.T, what string, ok func() error) {
+// eventually waits until check returns nil. After [waitTimeout] it fails the test with the last
+// error.
+func eventually(t *testing.T, description string, check func() error) {
 	t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(waitTimeout)
 	for {
-		err := ok()
+		err := check()
 		if err == nil {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("%s: %v", what, err)
+			t.Fatalf("%s: %v", description, err)
 		}
 		time.Sleep(5 * time.Millisecond)
 	}

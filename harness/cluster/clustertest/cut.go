@@ -9,25 +9,25 @@ import (
 )
 
 func testCutOneWay(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 3)
+	c, spec := startCluster(t, cfg, 3)
 	h := c.Host("n1")
 	if err := h.Cut(t.Context(), []sut.NodeID{"n7"}); err == nil {
 		t.Error("cut from a node that does not exist: got no error")
 	}
-	flows(t, spec, "n2", "n1")
-	flows(t, spec, "n3", "n1")
-	dials := func() uint64 { return last(t, spec, "n2").Dials["n1"] }
+	awaitPings(t, spec, "n2", "n1")
+	awaitPings(t, spec, "n3", "n1")
+	dials := func() uint64 { return lastLook(t, spec, "n2").Dials["n1"] }
 	var before uint64
-	if cfg.programs() {
+	if cfg.runsPrograms() {
 		before = dials()
 	}
 	for range 2 {
 		must(t, h.Cut(t.Context(), []sut.NodeID{"n2"}))
 	}
-	if cfg.programs() {
-		silent(t, spec, "n2", "n1") // on the existing connection
-		flows(t, spec, "n3", "n1")
-		dropped := mustDrop(t, h, "n2", 1)
+	if cfg.runsPrograms() {
+		awaitSilence(t, spec, "n2", "n1") // on the existing connection
+		awaitPings(t, spec, "n3", "n1")
+		dropped := awaitDrops(t, h, "n2", 1)
 		if n := dropped["n3"]; n != 0 {
 			t.Errorf("%d packets of n3 were dropped, want none", n)
 		}
@@ -35,29 +35,32 @@ func testCutOneWay(t *testing.T, cfg Config) {
 	for range 2 {
 		must(t, h.Cut(t.Context(), nil))
 	}
-	if !cfg.programs() {
+	if !cfg.runsPrograms() {
 		return
 	}
-	healed := mustDrop(t, h, "n2", 1)["n2"]
-	flows(t, spec, "n2", "n1")
+	healed := awaitDrops(t, h, "n2", 1)["n2"]
+	awaitPings(t, spec, "n2", "n1")
 	if got := dials(); got != before {
 		t.Errorf("n2 has dialled n1 %d times, want %d: the old connection must survive", got, before)
 	}
-	if got := mustDrop(t, h, "n2", 1)["n2"]; got != healed {
+	if got := awaitDrops(t, h, "n2", 1)["n2"]; got != healed {
 		t.Errorf("dropped: %d when it healed, %d later", healed, got)
 	}
 	must(t, h.Cut(t.Context(), []sut.NodeID{"n2", "n3"})) // the count continues
-	mustDrop(t, h, "n2", healed+1)
-	mustDrop(t, h, "n3", 1)
+	awaitDrops(t, h, "n2", healed+1)
+	awaitDrops(t, h, "n3", 1)
 }
 
-// mustDrop waits until at least least packets of a sender were dropped.
-func mustDrop(t *testing.T, h cluster.Host, from sut.NodeID, least uint64) map[sut.NodeID]uint64 {
+// awaitDrops waits until h has dropped at least minimum packets from a sender, and returns the
+// counts of all senders.
+func awaitDrops(
+	t *testing.T, h cluster.Host, from sut.NodeID, minimum uint64,
+) map[sut.NodeID]uint64 {
 	t.Helper()
 	var dropped map[sut.NodeID]uint64
 	eventually(t, "dropped packets of "+string(from), func() (err error) {
-		if dropped, err = h.Dropped(t.Context()); err == nil && dropped[from] < least {
-			err = fmt.Errorf("got %d, want %d", dropped[from], least)
+		if dropped, err = h.Dropped(t.Context()); err == nil && dropped[from] < minimum {
+			err = fmt.Errorf("got %d, want %d", dropped[from], minimum)
 		}
 		return err
 	})
@@ -66,17 +69,17 @@ func mustDrop(t *testing.T, h cluster.Host, from sut.NodeID, least uint64) map[s
 
 func testCutOutlivesKill(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
-	c, spec := up(t, cfg, 3)
+	c, spec := startCluster(t, cfg, 3)
 	h := c.Host("n1")
-	flows(t, spec, "n2", "n1")
+	awaitPings(t, spec, "n2", "n1")
 	must(t, h.Cut(t.Context(), []sut.NodeID{"n2"}))
 	must(t, h.Signal(t.Context(), cluster.Kill))
 	must(t, h.Start(t.Context()))
-	booted(t, spec, "n1", 2)
-	flows(t, spec, "n3", "n1")
-	if n := last(t, spec, "n1").Recv["n2"]; n != 0 {
+	awaitBoot(t, spec, "n1", 2)
+	awaitPings(t, spec, "n3", "n1")
+	if n := lastLook(t, spec, "n1").Recv["n2"]; n != 0 {
 		t.Errorf("a restarted node got %d pings over a link that is cut, want none", n)
 	}
 	must(t, h.Cut(t.Context(), nil))
-	flows(t, spec, "n2", "n1")
+	awaitPings(t, spec, "n2", "n1")
 }

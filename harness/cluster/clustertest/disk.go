@@ -10,18 +10,19 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// upWithDisk starts one node whose disk supports faults. The returned function sends a command to
-// the node.
-func upWithDisk(t *testing.T, cfg Config) (cluster.Cluster, cluster.DiskBreaker, cluster.Spec,
-	func(string) string) {
+// startNodeWithDisk starts one node whose disk supports faults. The returned function sends a
+// command to the node.
+func startNodeWithDisk(
+	t *testing.T, cfg Config,
+) (cluster.Cluster, cluster.DiskBreaker, cluster.Spec, func(string) string) {
 	t.Helper()
 	needPrograms(t, cfg)
-	c, spec := upWith(t, cfg, 1, func(spec *cluster.Spec) { spec.Disk = true })
-	d := ability[cluster.DiskBreaker](t, cfg, c)
+	c, spec := startClusterWith(t, cfg, 1, func(spec *cluster.Spec) { spec.Disk = true })
+	d := needCapability[cluster.DiskBreaker](t, cfg, c)
 	_, err := d.DiskCounts(t.Context())
-	can(t, err)
-	booted(t, spec, "n1", 1)
-	ask := driverOf(t, c)
+	mustOrSkip(t, err)
+	awaitBoot(t, spec, "n1", 1)
+	ask := startDriver(t, c)
 	return c, d, spec, func(text string) string {
 		t.Helper()
 		return ask("send " + addrOf(c.Nodes()[0]) + " " + text)
@@ -30,10 +31,10 @@ func upWithDisk(t *testing.T, cfg Config) (cluster.Cluster, cluster.DiskBreaker,
 
 // testPower cuts the power: synced data must survive, other data must be lost.
 func testPower(t *testing.T, cfg Config) {
-	c, d, spec, say := upWithDisk(t, cfg)
-	for _, words := range []string{"sync kept a", "write lost b"} {
-		if got := say(words); got != "written" {
-			t.Fatalf("%s: got %q", words, got)
+	c, d, spec, send := startNodeWithDisk(t, cfg)
+	for _, command := range []string{"sync kept a", "write lost b"} {
+		if got := send(command); got != "written" {
+			t.Fatalf("%s: got %q", command, got)
 		}
 	}
 	lost, err := d.FailPower(t.Context(), cluster.PowerFailure{})
@@ -46,41 +47,41 @@ func testPower(t *testing.T, cfg Config) {
 		t.Errorf("the power failed: got %+v, want it asked for", x)
 	}
 	must(t, c.Host("n1").Start(t.Context()))
-	booted(t, spec, "n1", 2)
+	awaitBoot(t, spec, "n1", 2)
 	for name, want := range map[string]string{"kept": "a", "lost": "no such file"} {
-		if got := say("read " + name); !strings.Contains(got, want) {
+		if got := send("read " + name); !strings.Contains(got, want) {
 			t.Errorf("read %s: got %q, want %q", name, got, want)
 		}
 	}
 	failed := make(chan error, 1)
 	go func() {
 		var err error
-		lost, err = d.FailPower(t.Context(), cluster.PowerFailure{Torn: true, Patience: patience})
+		lost, err = d.FailPower(t.Context(), cluster.PowerFailure{Torn: true, Patience: waitTimeout})
 		failed <- err
 	}()
-	name, answer := "", "written"
-	for i := 0; answer == "written"; i++ { // until a write is torn
+	name, response := "", "written"
+	for i := 0; response == "written"; i++ { // until a write is torn
 		name = fmt.Sprint("long", i)
-		answer = say("write " + name + " " + strings.Repeat("x", 5000))
+		response = send("write " + name + " " + strings.Repeat("x", 5000))
 	}
 	must(t, <-failed)
 	if lost.Torn == 0 || lost.Torn%512 != 0 || lost.Torn >= 5000 {
 		t.Errorf("torn after %d bytes of 5000, want the end of a sector", lost.Torn)
 	}
 	must(t, c.Host("n1").Start(t.Context()))
-	booted(t, spec, "n1", 3)
-	if got := say("read " + name); got != strings.Repeat("x", lost.Torn) {
+	awaitBoot(t, spec, "n1", 3)
+	if got := send("read " + name); got != strings.Repeat("x", lost.Torn) {
 		t.Errorf("%d bytes are left of the torn write, want %d", len(got), lost.Torn)
 	}
 }
 
 // testDiskErrors makes a disk return errors and respond slowly.
 func testDiskErrors(t *testing.T, cfg Config) {
-	_, d, _, say := upWithDisk(t, cfg)
-	say("sync old a")
+	_, d, _, send := startNodeWithDisk(t, cfg)
+	send("sync old a")
 	for _, tc := range []struct {
-		faults    cluster.DiskFaults
-		say, want string
+		faults        cluster.DiskFaults
+		command, want string
 	}{
 		{cluster.DiskFaults{Read: true}, "read old", "input/output error"},
 		{cluster.DiskFaults{Write: true}, "write old b", "input/output error"},
@@ -89,23 +90,23 @@ func testDiskErrors(t *testing.T, cfg Config) {
 	} {
 		before, err := d.BreakDisk(t.Context(), tc.faults)
 		must(t, err)
-		if got := say(tc.say); !strings.Contains(got, tc.want) {
-			t.Errorf("%+v: %s: got %q, want %q", tc.faults, tc.say, got, tc.want)
+		if got := send(tc.command); !strings.Contains(got, tc.want) {
+			t.Errorf("%+v: %s: got %q, want %q", tc.faults, tc.command, got, tc.want)
 		}
 		after, err := d.BreakDisk(t.Context(), cluster.DiskFaults{})
 		must(t, err)
 		if after.Errors == before.Errors {
 			t.Errorf("%+v: no error was counted", tc.faults)
 		}
-		if got := say(tc.say); strings.Contains(got, "error") {
-			t.Errorf("%+v, healed: %s: got %q", tc.faults, tc.say, got)
+		if got := send(tc.command); strings.Contains(got, "error") {
+			t.Errorf("%+v, healed: %s: got %q", tc.faults, tc.command, got)
 		}
 	}
 	const delay = 100 * time.Millisecond
 	before, err := d.BreakDisk(t.Context(), cluster.DiskFaults{SyncDelay: delay})
 	must(t, err)
 	begin := time.Now()
-	say("sync new c")
+	send("sync new c")
 	if took := time.Since(begin); took < delay {
 		t.Errorf("a slow sync took %v", took)
 	}
@@ -116,92 +117,92 @@ func testDiskErrors(t *testing.T, cfg Config) {
 	}
 }
 
-// testStalledDisk lets a node exit on a slow disk, which does not excuse the exit, and on a disk
-// that hangs, which does.
+// testStalledDisk makes a node exit on a slow disk, and then on a disk that hangs. Only the second
+// exit must be attributed to the disk.
 func testStalledDisk(t *testing.T, cfg Config) {
-	c, d, spec, say := upWithDisk(t, cfg)
+	c, d, spec, send := startNodeWithDisk(t, cfg)
 	for i, delay := range []time.Duration{time.Second, wire.Stall} {
 		_, err := d.BreakDisk(t.Context(), cluster.DiskFaults{SyncDelay: delay})
 		must(t, err)
-		say("exit 2")
+		send("exit 2")
 		if x := nextExit(t, c, "it exited"); x.BadDisk != (delay == wire.Stall) {
 			t.Errorf("exit while each fsync takes %v: got %+v", delay, x)
 		}
 		_, err = d.BreakDisk(t.Context(), cluster.DiskFaults{})
 		must(t, err)
 		must(t, c.Host("n1").Start(t.Context()))
-		booted(t, spec, "n1", i+2)
+		awaitBoot(t, spec, "n1", i+2)
 	}
 }
 
 // testDamagedDisk damages the files of a stopped node. A later exit must be attributed to the
 // damage.
 func testDamagedDisk(t *testing.T, cfg Config) {
-	c, d, spec, say := upWithDisk(t, cfg)
+	c, d, spec, send := startNodeWithDisk(t, cfg)
 	h := c.Host("n1")
 	if _, err := d.DamageDisk(t.Context(), "flip", 1); err == nil {
 		t.Error("damage the disk of a running node: got no error")
 	}
 	must(t, h.Signal(t.Context(), cluster.Kill))
 	nextExit(t, c, "killed")
-	what, err := d.DamageDisk(t.Context(), "truncate", 1)
+	damage, err := d.DamageDisk(t.Context(), "truncate", 1)
 	must(t, err)
-	if what.File != "boots" || what.Offset != 0 {
-		t.Errorf("damaged: got %+v, want the only file, which has one byte", what)
+	if damage.File != "boots" || damage.Offset != 0 {
+		t.Errorf("damaged: got %+v, want the only file, which has one byte", damage)
 	}
-	again := time.Now()
+	restartedAt := time.Now()
 	must(t, h.Start(t.Context()))
 	eventually(t, "the count of its starts is lost", func() error {
-		if l := last(t, spec, "n1"); l.Boot != 1 || l.Wall < again.UnixNano() {
-			return fmt.Errorf("boot %d, %v after the start", l.Boot, time.Unix(0, l.Wall).Sub(again))
+		if l := lastLook(t, spec, "n1"); l.Boot != 1 || l.Wall < restartedAt.UnixNano() {
+			return fmt.Errorf("boot %d, %v after the start", l.Boot, time.Unix(0, l.Wall).Sub(restartedAt))
 		}
 		return nil
 	})
-	say("exit 2")
+	send("exit 2")
 	if x := nextExit(t, c, "it ended on a damaged disk"); !x.Asked || !x.BadDisk || x.Code != 2 {
-		t.Errorf("it ended on a damaged disk: got %+v, want code 2, excused", x)
+		t.Errorf("it ended on a damaged disk: got %+v, want code 2 and BadDisk", x)
 	}
 	must(t, h.Signal(t.Context(), cluster.Kill))
 	for range 2 { // idempotent
 		must(t, d.RestoreDisk(t.Context()))
 	}
 	must(t, h.Start(t.Context()))
-	booted(t, spec, "n1", 2)
+	awaitBoot(t, spec, "n1", 2)
 }
 
 // testReplacedDisk starts a node on an old copy of its files. Its log must show where that process
 // starts.
 func testReplacedDisk(t *testing.T, cfg Config) {
-	c, d, spec, say := upWithDisk(t, cfg)
-	h, copier := c.Host("n1"), ability[cluster.DiskCopier](t, cfg, c)
-	say("write a old")
+	c, d, spec, send := startNodeWithDisk(t, cfg)
+	h, copier := c.Host("n1"), needCapability[cluster.DiskCopier](t, cfg, c)
+	send("write a old")
 	files, err := copier.CopyDisk(t.Context())
 	must(t, err)
-	say("write a newer")
+	send("write a newer")
 	if _, err := copier.ReplaceDisk(t.Context(), files); err == nil {
 		t.Error("replace the files of a running node: got no error")
 	}
 	must(t, h.Signal(t.Context(), cluster.Kill))
-	what, err := copier.ReplaceDisk(t.Context(), files)
+	damage, err := copier.ReplaceDisk(t.Context(), files)
 	must(t, err)
-	if want := (cluster.Damage{File: ".", Offset: 4, Size: 6}); what != want {
-		t.Errorf("got %+v, want %+v", what, want)
+	if want := (cluster.Damage{File: ".", Offset: 4, Size: 6}); damage != want {
+		t.Errorf("got %+v, want %+v", damage, want)
 	}
 	must(t, h.Start(t.Context()))
-	booted(t, spec, "n1", 2)
-	if got := say("read a"); got != "old" {
+	awaitBoot(t, spec, "n1", 2)
+	if got := send("read a"); got != "old" {
 		t.Errorf("on the old files it reads %q", got)
 	}
 	must(t, h.Signal(t.Context(), cluster.Kill))
 	must(t, d.RestoreDisk(t.Context()))
 	must(t, h.Start(t.Context()))
 	eventually(t, "it has its own files again", func() error {
-		if got := say("read a"); got != "newer" {
+		if got := send("read a"); got != "newer" {
 			return fmt.Errorf("it reads %q", got)
 		}
 		return nil
 	})
-	// A node may answer before it has written its first line.
+	// A node may respond before it has written its first line.
 	eventually(t, "its log shows where it ran on the old files", func() error {
 		log := logText(t, spec, "n1")
 		_, marked, _ := strings.Cut(log, `"ev":"damaged"`)

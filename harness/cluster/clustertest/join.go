@@ -11,15 +11,15 @@ import (
 
 // testJoin adds a spare node to a cluster of two, and then restarts it with an empty disk.
 func testJoin(t *testing.T, cfg Config) {
-	c, spec := upWith(t, cfg, 2, func(spec *cluster.Spec) { spec.Spares = 1 })
+	c, spec := startClusterWith(t, cfg, 2, func(spec *cluster.Spec) { spec.Spares = 1 })
 	r, ok := c.(cluster.Reserve)
 	if !ok {
 		t.Fatal("spares were asked for, but the cluster has no reserve")
 	}
-	if got, want := ids(r.Spares()), []sut.NodeID{"n3"}; !slices.Equal(got, want) {
+	if got, want := sortedIDs(r.Spares()), []sut.NodeID{"n3"}; !slices.Equal(got, want) {
 		t.Fatalf("spares: got %v, want %v", got, want)
 	}
-	if got, want := ids(c.Nodes()), []sut.NodeID{"n1", "n2"}; !slices.Equal(got, want) {
+	if got, want := sortedIDs(c.Nodes()), []sut.NodeID{"n1", "n2"}; !slices.Equal(got, want) {
 		t.Fatalf("nodes: got %v, want %v", got, want)
 	}
 	h := c.Host("n3")
@@ -34,20 +34,20 @@ func testJoin(t *testing.T, cfg Config) {
 		t.Helper()
 		must(t, h.(cluster.Joiner).Join(t.Context(), cmd))
 		mustState(t, h, cluster.Running)
-		booted(t, spec, "n3", boot)
-		flows(t, spec, "n3", "n1")
+		awaitBoot(t, spec, "n3", boot)
+		awaitPings(t, spec, "n3", "n1")
 	}
 	join(1)
 	must(t, h.Signal(t.Context(), cluster.Kill))
 	must(t, h.Start(t.Context()))
-	booted(t, spec, "n3", 2)
+	awaitBoot(t, spec, "n3", 2)
 	join(1) // with an empty disk
 	for range 2 {
 		must(t, h.(cluster.Joiner).Wipe(t.Context()))
 		mustState(t, h, cluster.Gone)
 	}
 	must(t, c.Collect(t.Context(), spec.LogDir)) // must work without any data of the spare
-	if cfg.programs() {
+	if cfg.runsPrograms() {
 		if err := h.Start(t.Context()); err == nil {
 			t.Error("a node starts although its disk was wiped")
 		}
@@ -60,14 +60,15 @@ func testJoin(t *testing.T, cfg Config) {
 	}
 }
 
-// booted waits until the node has counted boot starts on its disk.
-func booted(t *testing.T, spec cluster.Spec, id sut.NodeID, boot int) {
+// awaitBoot waits until the node logs the given boot number. A testnode counts its starts in a
+// file, so the number is 1 on an empty disk.
+func awaitBoot(t *testing.T, spec cluster.Spec, id sut.NodeID, boot int) {
 	t.Helper()
 	if !runsPrograms(spec) {
 		return
 	}
 	eventually(t, fmt.Sprintf("boot %d of %s", boot, id), func() error {
-		if l := last(t, spec, id); l.Boot != boot {
+		if l := lastLook(t, spec, id); l.Boot != boot {
 			return fmt.Errorf("it has counted %d", l.Boot)
 		}
 		return nil

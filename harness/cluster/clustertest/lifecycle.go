@@ -13,9 +13,9 @@ import (
 )
 
 func testBoot(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 5)
+	c, spec := startCluster(t, cfg, 5)
 	want := []sut.NodeID{"n1", "n2", "n3", "n4", "n5"}
-	if got := ids(c.Nodes()); !slices.Equal(got, want) {
+	if got := sortedIDs(c.Nodes()); !slices.Equal(got, want) {
 		t.Fatalf("nodes: got %v, want %v", got, want)
 	}
 	if h := c.Host("n9"); h != nil {
@@ -28,14 +28,14 @@ func testBoot(t *testing.T, cfg Config) {
 	for _, a := range c.Nodes() {
 		for _, b := range c.Nodes() {
 			if a.ID != b.ID {
-				flows(t, spec, a.ID, b.ID)
+				awaitPings(t, spec, a.ID, b.ID)
 			}
 		}
 	}
 }
 
 func testDown(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 3)
+	c, spec := startCluster(t, cfg, 3)
 	must(t, c.Host("n1").Signal(t.Context(), cluster.Kill))
 	must(t, c.Host("n2").Signal(t.Context(), cluster.Stop))
 	must(t, c.Host("n3").Cut(t.Context(), []sut.NodeID{"n1", "n2"}))
@@ -47,22 +47,23 @@ func testDown(t *testing.T, cfg Config) {
 	mustLeaveNothing(t, cfg, spec.Run)
 }
 
-// testInterrupted cancels Up after different times.
+// testInterrupted cancels Up after longer and longer delays, until Up succeeds. A cancelled Up must
+// leave nothing behind.
 func testInterrupted(t *testing.T, cfg Config) {
-	enough := errors.New("enough")
+	interrupted := errors.New("interrupted by the test")
 	var runs []string
 	for wait := 20 * time.Millisecond; ; wait += wait {
 		rt, spec := cfg.New(t), NewSpec(t, cfg, 3)
 		runs = append(runs, spec.Run)
-		ctx, cancel := context.WithTimeoutCause(t.Context(), wait, enough)
+		ctx, cancel := context.WithTimeoutCause(t.Context(), wait, interrupted)
 		c, err := rt.Up(ctx, spec)
 		cancel()
 		if err == nil { // Up was faster
 			must(t, c.Down(t.Context()))
 			break
 		}
-		if !errors.Is(err, enough) && !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("interrupted after %v: got %v, want %v", wait, err, enough)
+		if !errors.Is(err, interrupted) && !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("interrupted after %v: got %v, want %v", wait, err, interrupted)
 		}
 		mustLeaveNothing(t, cfg, spec.Run)
 	}
@@ -96,14 +97,14 @@ func testSideBySide(t *testing.T, cfg Config) {
 	}
 	must(t, clusters[0].Host("n1").Cut(t.Context(), []sut.NodeID{"n2"}))
 	must(t, clusters[0].Host("n2").Signal(t.Context(), cluster.Stop))
-	flows(t, specs[1], "n1", "n2")
-	flows(t, specs[1], "n2", "n1")
+	awaitPings(t, specs[1], "n1", "n2")
+	awaitPings(t, specs[1], "n2", "n1")
 	must(t, clusters[0].Down(t.Context()))
 	mustLeaveNothing(t, cfg, specs[0].Run)
 	for _, n := range clusters[1].Nodes() {
 		mustState(t, clusters[1].Host(n.ID), cluster.Running)
 	}
-	flows(t, specs[1], "n1", "n2")
+	awaitPings(t, specs[1], "n1", "n2")
 }
 
 func mustLeaveNothing(t *testing.T, cfg Config, run string) {

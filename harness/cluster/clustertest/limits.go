@@ -9,41 +9,45 @@ import (
 	"github.com/raftcheck/raftcheck/harness/sut"
 )
 
-// testLimits runs nodes that compute continuously, and that use more memory than the limit of n1.
+// testLimits limits the CPU and then the memory of n1, and compares n1 with n2, which has no
+// limits. Both nodes run a busy loop.
 func testLimits(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
-	c, spec := upWith(t, cfg, 2, func(spec *cluster.Spec) {
+	c, spec := startClusterWith(t, cfg, 2, func(spec *cluster.Spec) {
 		spec.System = System{Args: []string{"-spin"}}
 	})
-	h := ability[cluster.Limiter](t, cfg, c)
+	h := needCapability[cluster.Limiter](t, cfg, c)
 	const cpu = 0.05
-	busy := func(id sut.NodeID) (share float64) { // the part of a second in which the node computes
+	// cpuShare measures for a second which fraction of a CPU a node uses.
+	cpuShare := func(id sut.NodeID) (share float64) {
 		t.Helper()
-		before := last(t, spec, id)
+		before := lastLook(t, spec, id)
 		var now Look
 		eventually(t, "a second goes by", func() error {
-			if now = last(t, spec, id); now.Mono < before.Mono+time.Second {
+			if now = lastLook(t, spec, id); now.Mono < before.Mono+time.Second {
 				return fmt.Errorf("%v of it", now.Mono-before.Mono)
 			}
 			return nil
 		})
 		return float64(now.CPU-before.CPU) / float64(now.Mono-before.Mono)
 	}
-	isBusy := func() error {
+	checkUnthrottled := func() error {
 		// On a busy machine every node gets little CPU time.
-		if one, other := busy("n1"), busy("n2"); one < min(2*cpu, other/2) {
+		if one, other := cpuShare("n1"), cpuShare("n2"); one < min(2*cpu, other/2) {
 			return fmt.Errorf("it computes %.3f of the time, and n2 %.3f", one, other)
 		}
 		return nil
 	}
-	eventually(t, "it computes", isBusy)
-	can(t, h.Limit(t.Context(), cluster.Limits{CPU: cpu}))
-	busy("n1")                                // its last line may be from before the limit
-	if share := busy("n1"); share > 1.9*cpu { // a period may begin before the second and end after it
+	eventually(t, "it computes", checkUnthrottled)
+	mustOrSkip(t, h.Limit(t.Context(), cluster.Limits{CPU: cpu}))
+	// Discard one measurement, which may begin with a log line from before the limit.
+	cpuShare("n1")
+	// The margin is wide, since the kernel's quota periods are not aligned with the measurement.
+	if share := cpuShare("n1"); share > 1.9*cpu {
 		t.Errorf("limited to %v of a processor it computes %.3f of the time", cpu, share)
 	}
 	must(t, h.Limit(t.Context(), cluster.Limits{}))
-	eventually(t, "it computes again", isBusy)
+	eventually(t, "it computes again", checkUnthrottled)
 
 	must(t, h.Limit(t.Context(), cluster.Limits{Memory: 1 << 30}))
 	must(t, h.Limit(t.Context(), cluster.Limits{})) // while the process runs
@@ -59,7 +63,7 @@ func testLimits(t *testing.T, cfg Config) {
 	}
 	must(t, h.Limit(t.Context(), cluster.Limits{}))
 	must(t, c.Host("n1").Start(t.Context()))
-	booted(t, spec, "n1", 2)
+	awaitBoot(t, spec, "n1", 2)
 	if got := sendCommand(t, c, c.Nodes()[0], "use 200"); got != "used" {
 		t.Errorf("n1 uses 200 MiB again: got %q", got)
 	}

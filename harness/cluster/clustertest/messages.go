@@ -18,25 +18,26 @@ func (System) Framing() sut.Framing {
 
 // testMessageFaults duplicates, delays and drops messages from n1 to n2, and no others.
 func testMessageFaults(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 3)
-	h := ability[cluster.MessageBreaker](t, cfg, c)
-	flows(t, spec, "n1", "n2")
-	mail := func(m cluster.MessageFaults) {
+	c, spec := startCluster(t, cfg, 3)
+	h := needCapability[cluster.MessageBreaker](t, cfg, c)
+	awaitPings(t, spec, "n1", "n2")
+	setFaults := func(m cluster.MessageFaults) {
 		t.Helper()
-		can(t, h.Mail(t.Context(), System{}.Framing(), map[sut.NodeID]cluster.MessageFaults{"n2": m}, 7))
+		faults := map[sut.NodeID]cluster.MessageFaults{"n2": m}
+		mustOrSkip(t, h.Mail(t.Context(), System{}.Framing(), faults, 7))
 	}
-	mail(cluster.MessageFaults{Duplicate: 1})
-	flows(t, spec, "n1", "n2")
-	before := last(t, spec, "n2")
+	setFaults(cluster.MessageFaults{Duplicate: 1})
+	awaitPings(t, spec, "n1", "n2")
+	before := lastLook(t, spec, "n2")
 	eventually(t, "n2 receives every message twice", func() error {
-		now := last(t, spec, "n2")
+		now := lastLook(t, spec, "n2")
 		doubled, once := now.Recv["n1"]-before.Recv["n1"], now.Recv["n3"]-before.Recv["n3"]
 		if doubled < 50 || doubled*2 < once*3 {
 			return fmt.Errorf("%d pings from n1, %d from n3", doubled, once)
 		}
 		return nil
 	})
-	mail(cluster.MessageFaults{Late: 0.5, Delay: 50 * time.Millisecond})
+	setFaults(cluster.MessageFaults{Late: 0.5, Delay: 50 * time.Millisecond})
 	eventually(t, "messages overtake each other", func() error {
 		n, err := h.Mailed(t.Context())
 		if err == nil && (n["n2"].Overtaken == 0 || n["n2"].Duplicated == 0 || len(n) != 1) {
@@ -44,18 +45,18 @@ func testMessageFaults(t *testing.T, cfg Config) {
 		}
 		return err
 	})
-	mail(cluster.MessageFaults{Loss: 1})
-	silent(t, spec, "n1", "n2")
+	setFaults(cluster.MessageFaults{Loss: 1})
+	awaitSilence(t, spec, "n1", "n2")
 	must(t, c.Host("n1").Signal(t.Context(), cluster.Kill)) // the fault must outlive the node
 	must(t, c.Host("n1").Start(t.Context()))
-	flows(t, spec, "n3", "n1")
-	silent(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n3", "n1")
+	awaitSilence(t, spec, "n1", "n2")
 	testOtherFramings(t, h, spec)
 	must(t, h.Mail(t.Context(), sut.Framing{}, nil, 0))
-	flows(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n1", "n2")
 	healed, err := h.Mailed(t.Context())
 	must(t, err)
-	flows(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n1", "n2")
 	if now, err := h.Mailed(t.Context()); err != nil || now["n2"] != healed["n2"] {
 		t.Errorf("healed: got %+v, %v, want no more than %+v", now, err, healed)
 	}
@@ -66,8 +67,9 @@ func testMessageFaults(t *testing.T, cfg Config) {
 	}
 }
 
-// testOtherFramings drops the messages from n1 to n2 if they are lines, but not if the relay looks
-// for HTTP.
+// testOtherFramings drops all messages from n1 to n2 with two other framings. With the zero framing
+// the relay expects HTTP, does not recognize the pings, and must let them pass. With one message
+// per line it must drop them.
 func testOtherFramings(t *testing.T, h cluster.MessageBreaker, spec cluster.Spec) {
 	t.Helper()
 	loss := map[sut.NodeID]cluster.MessageFaults{"n2": {Loss: 1}}
@@ -81,7 +83,7 @@ func testOtherFramings(t *testing.T, h cluster.MessageBreaker, spec cluster.Spec
 		}
 		return err
 	})
-	flows(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n1", "n2")
 	must(t, h.Mail(t.Context(), sut.Framing{Port: port, Lines: true}, loss, 7))
-	silent(t, spec, "n1", "n2")
+	awaitSilence(t, spec, "n1", "n2")
 }

@@ -11,16 +11,16 @@ import (
 // testMove starts a node with its data at another address, and then at its first address again.
 func testMove(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
-	c, spec := up(t, cfg, 2)
-	h, first, drive := c.Host("n1"), c.Nodes()[0], driverOf(t, c)
-	booted(t, spec, "n1", 1)
+	c, spec := startCluster(t, cfg, 2)
+	h, first, drive := c.Host("n1"), c.Nodes()[0], startDriver(t, c)
+	awaitBoot(t, spec, "n1", 1)
 	for i, away := range []bool{true, false} {
 		must(t, h.Signal(t.Context(), cluster.Kill))
 		at, err := h.(cluster.Mover).Move(t.Context(), away)
 		must(t, err)
 		must(t, h.Start(t.Context()))
-		booted(t, spec, "n1", i+2)
-		flows(t, spec, "n1", "n2")
+		awaitBoot(t, spec, "n1", i+2)
+		awaitPings(t, spec, "n1", "n2")
 		if got := drive("dial " + addrOf(sut.Node{Addr: at})); got != "connected" {
 			t.Errorf("at its address %v: %s", at, got)
 		}
@@ -28,5 +28,5 @@ func testMove(t *testing.T, cfg Config) {
 			t.Errorf("away %v; at its first address: %s", away, got)
 		}
 	}
-	flows(t, spec, "n2", "n1")
+	awaitPings(t, spec, "n2", "n1")
 }

@@ -19,7 +19,7 @@ func testLogs(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
 	var mu sync.Mutex // guards received
 	var received []byte
-	c, spec := upWith(t, cfg, 3, func(spec *cluster.Spec) {
+	c, spec := startClusterWith(t, cfg, 3, func(spec *cluster.Spec) {
 		spec.Lines = func(id sut.NodeID, line []byte) {
 			mu.Lock()
 			defer mu.Unlock()
@@ -30,11 +30,11 @@ func testLogs(t *testing.T, cfg Config) {
 	})
 	h := c.Host("n1")
 	for range 3 {
-		flows(t, spec, "n2", "n1")
+		awaitPings(t, spec, "n2", "n1")
 		must(t, h.Signal(t.Context(), cluster.Kill))
 		must(t, h.Start(t.Context()))
 	}
-	flows(t, spec, "n2", "n1")
+	awaitPings(t, spec, "n2", "n1")
 	must(t, h.Signal(t.Context(), cluster.Kill))
 	must(t, c.Collect(t.Context(), spec.LogDir))
 	text := logText(t, spec, "n1")
@@ -46,7 +46,7 @@ func testLogs(t *testing.T, cfg Config) {
 		t.Errorf("Lines received %d bytes that differ from the %d of the log", len(received), len(text))
 	}
 	mu.Unlock()
-	all, err := looks(spec, "n1", 0)
+	all, err := readLooks(spec, "n1", 0)
 	must(t, err)
 	var prev Look
 	for i, l := range all {
@@ -67,9 +67,9 @@ func testLogs(t *testing.T, cfg Config) {
 func testLongLog(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
 	const limit = 64 << 10
-	c, spec := upWith(t, cfg, 2, func(spec *cluster.Spec) { spec.LogLimit = limit })
-	flows(t, spec, "n2", "n1") // it listens
-	ask, n1 := driverOf(t, c), c.Nodes()[0]
+	c, spec := startClusterWith(t, cfg, 2, func(spec *cluster.Spec) { spec.LogLimit = limit })
+	awaitPings(t, spec, "n2", "n1") // wait until n1 listens
+	ask, n1 := startDriver(t, c), c.Nodes()[0]
 	for i := range 60 {
 		ask(fmt.Sprintf("send %s print line %d %s", addrOf(n1), i, strings.Repeat("x", 5000)))
 	}
@@ -86,7 +86,7 @@ func testLongLog(t *testing.T, cfg Config) {
 
 func testDriver(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
-	c, spec := up(t, cfg, 2)
+	c, spec := startCluster(t, cfg, 2)
 	dh, ok := c.(cluster.DriverHost)
 	if !ok {
 		t.Skip("this runtime has no client driver")
@@ -97,7 +97,7 @@ func testDriver(t *testing.T, cfg Config) {
 	if got := ask(t, rw, "echo hello"); got != "hello" {
 		t.Errorf("echo: got %q, want %q", got, "hello")
 	}
-	flows(t, spec, "n2", "n1") // it listens
+	awaitPings(t, spec, "n2", "n1") // wait until n1 listens
 	n1, long := c.Nodes()[0], strings.Repeat("x", 50_000)
 	if got := ask(t, rw, "send "+addrOf(n1)+" print "+long); got != "printed" {
 		t.Errorf("a node, from the driver: got %q, want %q", got, "printed")

@@ -10,27 +10,27 @@ import (
 )
 
 func testPause(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 3)
+	c, spec := startCluster(t, cfg, 3)
 	h := c.Host("n1")
 	must(t, h.Signal(t.Context(), cluster.Cont)) // does nothing while it runs
 	mustState(t, h, cluster.Running)
-	flows(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n1", "n2")
 	for range 2 { // idempotent
 		must(t, h.Signal(t.Context(), cluster.Stop))
 		mustState(t, h, cluster.Stopped)
 	}
-	silent(t, spec, "n1", "n2")
+	awaitSilence(t, spec, "n1", "n2")
 	for range 2 {
 		must(t, h.Signal(t.Context(), cluster.Cont))
 		mustState(t, h, cluster.Running)
 	}
-	flows(t, spec, "n1", "n2")
+	awaitPings(t, spec, "n1", "n2")
 }
 
 func testKillAndStart(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 3)
+	c, spec := startCluster(t, cfg, 3)
 	h := c.Host("n1")
-	booted(t, spec, "n1", 1)
+	awaitBoot(t, spec, "n1", 1)
 	must(t, h.Signal(t.Context(), cluster.Stop)) // a stopped process must be killed, too
 	for round := range 3 {
 		for range 2 {
@@ -39,16 +39,16 @@ func testKillAndStart(t *testing.T, cfg Config) {
 		}
 		must(t, h.Start(t.Context()))
 		mustState(t, h, cluster.Running)
-		booted(t, spec, "n1", round+2)
-		flows(t, spec, "n2", "n1")
-		flows(t, spec, "n1", "n2")
+		awaitBoot(t, spec, "n1", round+2)
+		awaitPings(t, spec, "n2", "n1")
+		awaitPings(t, spec, "n1", "n2")
 	}
 }
 
 func testExits(t *testing.T, cfg Config) {
-	c, spec := up(t, cfg, 3)
+	c, spec := startCluster(t, cfg, 3)
 	h := c.Host("n2")
-	flows(t, spec, "n1", "n2") // wait until it runs and handles signals
+	awaitPings(t, spec, "n1", "n2") // wait until it runs and handles signals
 	for range 2 {
 		must(t, h.Signal(t.Context(), cluster.Term))
 		mustState(t, h, cluster.Gone)
@@ -74,11 +74,11 @@ func testExits(t *testing.T, cfg Config) {
 			t.Errorf("kill %d: got %+v, want one of n2, asked for", i+1, x)
 		}
 	}
-	if cfg.programs() {
+	if cfg.runsPrograms() {
 		if _, ok := c.(cluster.DriverHost); ok {
-			flows(t, spec, "n1", "n2") // it listens
-			answer := sendCommand(t, c, c.Nodes()[1], "exit 3")
-			x := nextExit(t, c, "it exits, answering "+answer)
+			awaitPings(t, spec, "n1", "n2") // wait until n2 listens
+			response := sendCommand(t, c, c.Nodes()[1], "exit 3")
+			x := nextExit(t, c, "it exits, answering "+response)
 			if x.Node != "n2" || x.Asked || x.OOM || x.Code != 3 {
 				t.Errorf("it exits: got %+v, want one of n2 with code 3, not asked for", x)
 			}
@@ -99,27 +99,27 @@ func testExits(t *testing.T, cfg Config) {
 	}
 }
 
-// testLauncher kills nodes whose program was started by a launcher. The launcher waits for it, and
-// exits with code 0 when it ends, like some scripts that start a store. Whichever process ends
-// first, the harness ended both.
+// testLauncher kills a node whose program was started by a launcher. Like the start scripts of some
+// stores, the launcher waits for the program and then exits with code 0. The exit must be
+// attributed to the harness, whichever process ends first.
 func testLauncher(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
-	c, spec := upWith(t, cfg, 1, func(spec *cluster.Spec) {
+	c, spec := startClusterWith(t, cfg, 1, func(spec *cluster.Spec) {
 		spec.System = System{Args: []string{"-launch"}}
 	})
-	endLaunched(t, c, spec, func() error { return c.Host("n1").Signal(t.Context(), cluster.Kill) })
+	killRepeatedly(t, c, spec, func() error { return c.Host("n1").Signal(t.Context(), cluster.Kill) })
 }
 
-// testLauncherPower does the same with power failures.
+// testLauncherPower is like [testLauncher], but kills the node with power failures.
 func testLauncherPower(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
-	c, spec := upWith(t, cfg, 1, func(spec *cluster.Spec) {
+	c, spec := startClusterWith(t, cfg, 1, func(spec *cluster.Spec) {
 		spec.System, spec.Disk = System{Args: []string{"-launch"}}, true
 	})
-	d := ability[cluster.DiskBreaker](t, cfg, c)
+	d := needCapability[cluster.DiskBreaker](t, cfg, c)
 	_, err := d.DiskCounts(t.Context())
-	can(t, err)
-	endLaunched(t, c, spec, func() error {
+	mustOrSkip(t, err)
+	killRepeatedly(t, c, spec, func() error {
 		_, err := d.FailPower(t.Context(), cluster.PowerFailure{})
 		return err
 	})
@@ -129,27 +129,29 @@ func testLauncherPower(t *testing.T, cfg Config) {
 // and the node must start again.
 func testLeftover(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
-	c, spec := upWith(t, cfg, 1, func(spec *cluster.Spec) {
+	c, spec := startClusterWith(t, cfg, 1, func(spec *cluster.Spec) {
 		spec.System = System{Args: []string{"-leave"}}
 	})
 	if _, ok := c.(cluster.DriverHost); !ok {
 		t.Skip("needs a driver")
 	}
-	booted(t, spec, "n1", 1)
+	awaitBoot(t, spec, "n1", 1)
 	sendCommand(t, c, c.Nodes()[0], "exit 3")
 	if x := nextExit(t, c, "it exits"); x.Asked || x.Code != 3 {
 		t.Errorf("it exits: got %+v, want code 3, not asked for", x)
 	}
 	mustState(t, c.Host("n1"), cluster.Gone)
 	must(t, c.Host("n1").Start(t.Context()))
-	booted(t, spec, "n1", 2)
+	awaitBoot(t, spec, "n1", 2)
 }
 
-func endLaunched(t *testing.T, c cluster.Cluster, spec cluster.Spec, end func() error) {
+// killRepeatedly repeatedly kills n1 by calling end and restarts it. Every exit must be attributed
+// to the harness.
+func killRepeatedly(t *testing.T, c cluster.Cluster, spec cluster.Spec, end func() error) {
 	t.Helper()
 	h := c.Host("n1")
-	for boot := range 12 { // until PIDs have one more digit
-		booted(t, spec, "n1", boot+1)
+	for boot := range 12 { // enough restarts for the PIDs to gain a digit
+		awaitBoot(t, spec, "n1", boot+1)
 		must(t, end())
 		if x := nextExit(t, c, "killed"); !x.Asked || !x.Actions.Killed {
 			t.Errorf("kill %d: got %+v, want it asked for", boot+1, x)
@@ -159,18 +161,18 @@ func endLaunched(t *testing.T, c cluster.Cluster, spec cluster.Spec, end func() 
 }
 
 // nextExit waits for the next exit that the cluster reports.
-func nextExit(t *testing.T, c cluster.Cluster, why string) cluster.Exit {
+func nextExit(t *testing.T, c cluster.Cluster, description string) cluster.Exit {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), waitTimeout)
 	defer cancel()
 	select {
 	case x, ok := <-c.Exits():
 		if !ok {
-			t.Fatalf("%s: the channel is closed", why)
+			t.Fatalf("%s: the channel is closed", description)
 		}
 		return x
 	case <-ctx.Done():
-		t.Fatalf("%s: no exit was reported", why)
+		t.Fatalf("%s: no exit was reported", description)
 	}
 	return cluster.Exit{}
 }
@@ -179,26 +181,26 @@ func nextExit(t *testing.T, c cluster.Cluster, why string) cluster.Exit {
 // returns an error; otherwise the cluster reports an exit.
 func testDiesAtBoot(t *testing.T, cfg Config) {
 	needPrograms(t, cfg)
-	const words = "no disk for me"
+	const message = "no disk for me"
 	spec := NewSpec(t, cfg, 2)
-	spec.System = System{Args: []string{"-die", words}}
+	spec.System = System{Args: []string{"-die", message}}
 	c, err := cfg.New(t).Up(t.Context(), spec)
 	if err == nil {
 		if x := nextExit(t, c, "it dies at boot"); x.Asked || x.Code != 1 {
 			t.Errorf("it dies at boot: got %+v, want code 1, not asked for", x)
 		}
 		eventually(t, "its last words", func() error {
-			if text := logText(t, spec, "n1"); !strings.Contains(text, words) {
+			if text := logText(t, spec, "n1"); !strings.Contains(text, message) {
 				return fmt.Errorf("it wrote %q", text)
 			}
 			return nil
 		})
 		must(t, c.Down(t.Context()))
 	} else {
-		if !strings.Contains(err.Error(), words) {
+		if !strings.Contains(err.Error(), message) {
 			t.Errorf("got %v, want an error with the node's last words", err)
 		}
-		if text := logText(t, spec, "n1") + logText(t, spec, "n2"); !strings.Contains(text, words) {
+		if text := logText(t, spec, "n1") + logText(t, spec, "n2"); !strings.Contains(text, message) {
 			t.Errorf("the logs of a failed boot have %q, want its last words", text)
 		}
 	}

@@ -56,24 +56,24 @@ func (System) Status(context.Context, sut.Node) (sut.Status, error) {
 
 func addrOf(n sut.Node) string { return netip.AddrPortFrom(n.Addr, port).String() }
 
-// Look is a line of a testnode's log: what the node has observed since its start.
+// Look is a status line in a testnode's log: what the node has observed since its start.
 type Look struct {
 	ID    sut.NodeID            `json:"id"`
-	Boot  int                   `json:"boot"`
-	Build string                `json:"build"`
-	Line  int                   `json:"line"`
-	Wall  int64                 `json:"wall"`
-	Mono  time.Duration         `json:"mono"`
-	CPU   time.Duration         `json:"cpu"`
-	Recv  map[sut.NodeID]uint64 `json:"recv"`
-	Acked map[sut.NodeID]uint64 `json:"acked"`
-	Dials map[sut.NodeID]uint64 `json:"dials"`
-	RTT   map[sut.NodeID]int64  `json:"rtt"`
+	Boot  int                   `json:"boot"`  // number of starts on this disk
+	Build string                `json:"build"` // name of the program
+	Line  int                   `json:"line"`  // line number, from 1 at each start
+	Wall  int64                 `json:"wall"`  // wall clock, in ns since 1970
+	Mono  time.Duration         `json:"mono"`  // monotonic time since the start
+	CPU   time.Duration         `json:"cpu"`   // CPU time used
+	Recv  map[sut.NodeID]uint64 `json:"recv"`  // pings received, by sender
+	Acked map[sut.NodeID]uint64 `json:"acked"` // pings echoed back, by receiver
+	Dials map[sut.NodeID]uint64 `json:"dials"` // connections opened, by receiver
+	RTT   map[sut.NodeID]int64  `json:"rtt"`   // last round-trip time in µs, by receiver
 }
 
-// looks returns the last n Looks in the log of a node, or all if n is 0. It ignores
+// readLooks returns the last n Looks in the log of a node, or all if n is 0. It ignores
 // other lines, and a line that is still being written.
-func looks(spec cluster.Spec, id sut.NodeID, n int) (all []Look, err error) {
+func readLooks(spec cluster.Spec, id sut.NodeID, n int) (all []Look, err error) {
 	log, err := os.ReadFile(filepath.Join(spec.LogDir, string(id)+".log"))
 	for _, line := range slices.Backward(bytes.Split(log, []byte("\n"))) {
 		var l Look
@@ -88,12 +88,12 @@ func looks(spec cluster.Spec, id sut.NodeID, n int) (all []Look, err error) {
 	return all, err
 }
 
-// last returns the last Look of a node.
-func last(t *testing.T, spec cluster.Spec, id sut.NodeID) Look {
+// lastLook returns the last Look of a node.
+func lastLook(t *testing.T, spec cluster.Spec, id sut.NodeID) Look {
 	t.Helper()
 	var all []Look
 	eventually(t, "a line from "+string(id), func() (err error) {
-		if all, err = looks(spec, id, 1); err == nil && len(all) == 0 {
+		if all, err = readLooks(spec, id, 1); err == nil && len(all) == 0 {
 			err = errors.New("it wrote none")
 		}
 		return err
@@ -101,38 +101,39 @@ func last(t *testing.T, spec cluster.Spec, id sut.NodeID) Look {
 	return all[0]
 }
 
-// runsPrograms reports whether the nodes are testnodes. If not, the functions below do nothing.
+// runsPrograms reports whether the nodes are testnodes. Other nodes log no status lines, so
+// [awaitPings], [awaitSilence] and [awaitBoot] return at once for them.
 func runsPrograms(spec cluster.Spec) bool {
 	_, is := spec.System.(System)
 	return is
 }
 
-// flows waits until pings from one node arrive at another.
-func flows(t *testing.T, spec cluster.Spec, from, to sut.NodeID) {
+// awaitPings waits until pings from one node arrive at another.
+func awaitPings(t *testing.T, spec cluster.Spec, from, to sut.NodeID) {
 	t.Helper()
 	if !runsPrograms(spec) {
 		return
 	}
-	before := last(t, spec, to).Recv[from]
+	before := lastLook(t, spec, to).Recv[from]
 	eventually(t, fmt.Sprintf("pings from %s at %s", from, to), func() error {
-		if n := last(t, spec, to).Recv[from]; n < before+10 {
+		if n := lastLook(t, spec, to).Recv[from]; n < before+10 {
 			return fmt.Errorf("%d arrived before and %d now", before, n)
 		}
 		return nil
 	})
 }
 
-// silent waits until pings from one node no longer arrive at another. It measures time by the pings
-// that still arrive from a third node, n3.
-func silent(t *testing.T, spec cluster.Spec, from, to sut.NodeID) {
+// awaitSilence waits until pings from one node no longer arrive at another. It measures time by the
+// pings that still arrive from a third node, n3.
+func awaitSilence(t *testing.T, spec cluster.Spec, from, to sut.NodeID) {
 	t.Helper()
 	if !runsPrograms(spec) {
 		return
 	}
 	const clock = sut.NodeID("n3")
-	start := last(t, spec, to)
+	start := lastLook(t, spec, to)
 	eventually(t, fmt.Sprintf("silence from %s at %s", from, to), func() error {
-		now := last(t, spec, to)
+		now := lastLook(t, spec, to)
 		if now.Recv[from] != start.Recv[from] {
 			start = now
 			return fmt.Errorf("pings still arrive: %d", now.Recv[from])
@@ -152,15 +153,15 @@ func logText(t *testing.T, spec cluster.Spec, id sut.NodeID) string {
 	return string(b)
 }
 
-// sendCommand sends a command to a testnode from inside its network, and returns the answer.
+// sendCommand sends a command to a testnode from inside its network, and returns the response.
 func sendCommand(t *testing.T, c cluster.Cluster, n sut.Node, text string) string {
 	t.Helper()
-	return driverOf(t, c)("send " + addrOf(n) + " " + text)
+	return startDriver(t, c)("send " + addrOf(n) + " " + text)
 }
 
-// driverOf starts a client driver, and returns a function that sends it a line and returns the
-// answer.
-func driverOf(t *testing.T, c cluster.Cluster) func(line string) string {
+// startDriver starts a client driver, and returns a function that sends it a line and returns the
+// response.
+func startDriver(t *testing.T, c cluster.Cluster) func(line string) string {
 	t.Helper()
 	dh, ok := c.(cluster.DriverHost)
 	if !ok {
@@ -176,18 +177,18 @@ func driverOf(t *testing.T, c cluster.Cluster) func(line string) string {
 	}
 }
 
-// ask sends a line to the driver and returns the answer.
+// ask sends a line to the driver and returns the response.
 func ask(t *testing.T, d *bufio.ReadWriter, line string) string {
 	t.Helper()
 	_, err := d.WriteString(line + "\n")
 	must(t, errors.Join(err, d.Flush()))
-	answer, err := d.ReadString('\n')
+	response, err := d.ReadString('\n')
 	must(t, err)
-	return strings.TrimSpace(answer)
+	return strings.TrimSpace(response)
 }
 
-// ids returns the names of the nodes.
-func ids(nodes []sut.Node) []sut.NodeID {
+// sortedIDs returns the names of the nodes.
+func sortedIDs(nodes []sut.Node) []sut.NodeID {
 	var names []sut.NodeID
 	for _, n := range nodes {
 		names = append(names, n.ID)

@@ -9,9 +9,9 @@ import (
 
 // testUpgrade switches a node to the other build, which must find the data of the first build.
 func testUpgrade(t *testing.T, cfg Config) {
-	c, spec := upWith(t, cfg, 2, func(spec *cluster.Spec) { spec.Next = cfg.Next })
+	c, spec := startClusterWith(t, cfg, 2, func(spec *cluster.Spec) { spec.Next = cfg.Next })
 	h := c.Host("n2")
-	booted(t, spec, "n2", 1)
+	awaitBoot(t, spec, "n2", 1)
 	if !h.(cluster.Upgrader).Upgrade() {
 		t.Error("the first Upgrade returned false")
 	}
@@ -20,16 +20,16 @@ func testUpgrade(t *testing.T, cfg Config) {
 		must(t, h.Signal(t.Context(), cluster.Kill))
 		must(t, h.Start(t.Context()))
 		mustState(t, h, cluster.Running)
-		booted(t, spec, "n2", boot)
-		flows(t, spec, "n2", "n1")
+		awaitBoot(t, spec, "n2", boot)
+		awaitPings(t, spec, "n2", "n1")
 	}
 	if h.(cluster.Upgrader).Upgrade() {
 		t.Error("a second Upgrade returned true")
 	}
-	if !cfg.programs() {
+	if !cfg.runsPrograms() {
 		return
 	}
-	all, err := looks(spec, "n2", 0)
+	all, err := readLooks(spec, "n2", 0)
 	must(t, err)
 	for _, l := range all {
 		want := "testnode"

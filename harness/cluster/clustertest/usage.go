@@ -10,21 +10,21 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster"
 )
 
-// testUsage lets a node compute, write and allocate memory, and reads its usage then, while it is
-// stopped, and after a restart.
+// testUsage checks the resource usage that is reported for a node: while the node uses CPU, memory
+// and disk, while it is stopped, after it is killed, and after a restart.
 func testUsage(t *testing.T, cfg Config) {
-	c, spec := upWith(t, cfg, 2, func(spec *cluster.Spec) {
+	c, spec := startClusterWith(t, cfg, 2, func(spec *cluster.Spec) {
 		spec.System = System{Args: []string{"-spin"}}
 	})
-	h := ability[cluster.Metered](t, cfg, c)
-	look := func() cluster.Usage {
+	h := needCapability[cluster.Metered](t, cfg, c)
+	readUsage := func() cluster.Usage {
 		t.Helper()
 		u, err := h.Usage(t.Context())
-		can(t, err)
+		mustOrSkip(t, err)
 		return u
 	}
-	last(t, spec, "n1") // wait until it runs
-	first := look()
+	lastLook(t, spec, "n1") // wait until it runs
+	first := readUsage()
 	const size = 100 // MiB
 	if got := sendCommand(t, c, c.Nodes()[0], fmt.Sprint("use ", size)); got != "used" {
 		t.Fatalf("use memory: got %q", got)
@@ -35,7 +35,7 @@ func testUsage(t *testing.T, cfg Config) {
 	}
 	var now cluster.Usage
 	eventually(t, "the usage grows", func() error {
-		now = look()
+		now = readUsage()
 		if now.Memory < size<<20 || now.CPU < first.CPU+100*time.Millisecond ||
 			now.Received <= first.Received || now.Sent <= first.Sent ||
 			first.Descriptors != nil && (now.Disk == nil || *now.Disk < 10_000) ||
@@ -45,18 +45,18 @@ func testUsage(t *testing.T, cfg Config) {
 		return nil
 	})
 	must(t, h.(cluster.Host).Signal(t.Context(), cluster.Stop))
-	stopped := look()
-	if again := look(); again.CPU != stopped.CPU {
+	stopped := readUsage()
+	if again := readUsage(); again.CPU != stopped.CPU {
 		t.Errorf("the processor time of a stopped node grew from %v to %v", stopped.CPU, again.CPU)
 	}
 	must(t, h.(cluster.Host).Signal(t.Context(), cluster.Kill))
-	if gone := look(); gone.Memory != 0 || gone.CPU < stopped.CPU {
+	if gone := readUsage(); gone.Memory != 0 || gone.CPU < stopped.CPU {
 		t.Errorf("after the kill the usage is %+v, before it was %+v", gone, stopped)
 	}
 	must(t, h.(cluster.Host).Start(t.Context()))
-	last(t, spec, "n1")
+	lastLook(t, spec, "n1")
 	eventually(t, "the usage grows after a restart", func() error {
-		if now = look(); now.CPU <= stopped.CPU || now.Memory == 0 {
+		if now = readUsage(); now.CPU <= stopped.CPU || now.Memory == 0 {
 			return errors.New("the usage did not grow")
 		}
 		return nil

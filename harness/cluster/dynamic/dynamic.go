@@ -17,7 +17,8 @@ import (
 	"strings"
 )
 
-// Needs lists the files that a program needs, by the paths where it looks for them.
+// Needs lists the files that a program needs in order to start, with the paths at which it expects
+// them.
 type Needs struct {
 	// Loader is the dynamic loader; empty if the program is static and needs no files.
 	Loader string
@@ -36,8 +37,8 @@ func (n Needs) Dirs() []string {
 	return dirs
 }
 
-// Of returns the needs of the program at path. It asks the program's own loader, which does not run
-// the program.
+// Of returns the loader and the libraries of the program at path. It runs the program's loader with
+// --list, which does not execute the program.
 func Of(path string) (Needs, error) {
 	loader, err := loaderOf(path)
 	if err != nil || loader == "" {
@@ -56,10 +57,10 @@ func Of(path string) (Needs, error) {
 			err)
 	}
 	n := Needs{Loader: loader}
-	if n.Libraries, err = libraries(out, loader); err != nil {
+	if n.Libraries, err = parseLibraries(out, loader); err != nil {
 		return Needs{}, fmt.Errorf("%s is not static, and %w", path, err)
 	}
-	n.Libraries = append(n.Libraries, lateLibraries(n.Libraries)...)
+	n.Libraries = append(n.Libraries, resolverLibraries(n.Libraries)...)
 	return n, nil
 }
 
@@ -89,24 +90,24 @@ func loaderOf(path string) (string, error) {
 	return "", nil
 }
 
-// libraries parses the output of a loader:
+// parseLibraries parses the output of a loader:
 //
 //	linux-vdso.so.1 (0x00007ffd2a5f2000)
 //	libc.so.6 => /lib/x86_64-linux-gnu/libc.so.6 (0x00007f1c2a000000)
 //	/lib64/ld-linux-x86-64.so.2 (0x00007f1c2a3f2000)
-func libraries(list []byte, loader string) ([]string, error) {
+func parseLibraries(list []byte, loader string) ([]string, error) {
 	var libs, missing []string
 	for line := range strings.Lines(string(list)) {
-		name, where, found := strings.Cut(strings.TrimSpace(line), " => ")
+		name, path, found := strings.Cut(strings.TrimSpace(line), " => ")
 		if !found {
-			where = name
+			path = name
 		}
-		where, _, _ = strings.Cut(where, " (")
+		path, _, _ = strings.Cut(path, " (")
 		switch {
-		case where == "not found":
+		case path == "not found":
 			missing = append(missing, name)
-		case filepath.IsAbs(where) && where != loader:
-			libs = append(libs, where)
+		case filepath.IsAbs(path) && path != loader:
+			libs = append(libs, path)
 		}
 	}
 	if len(missing) > 0 {
@@ -115,8 +116,9 @@ func libraries(list []byte, loader string) ([]string, error) {
 	return libs, nil
 }
 
-// lateLibraries returns the libraries that the C library loads only when it resolves a host name.
-func lateLibraries(libs []string) []string {
+// resolverLibraries returns the libraries that the C library loads only when it resolves a host
+// name.
+func resolverLibraries(libs []string) []string {
 	i := slices.IndexFunc(libs, func(lib string) bool { return filepath.Base(lib) == "libc.so.6" })
 	if i < 0 {
 		return nil

@@ -65,7 +65,7 @@ func TestParseLoaderOutput(t *testing.T) {
 			"\tlibrocks.so.9 => not found\n\tlibc.so.6 => /lib/libc.so.6 (0x1)\n", nil,
 			"this machine lacks librocks.so.9"},
 	} {
-		got, err := libraries([]byte(c.list), c.loader)
+		got, err := parseLibraries([]byte(c.list), c.loader)
 		if !slices.Equal(got, c.want) || (err == nil) != (c.missing == "") ||
 			err != nil && err.Error() != c.missing {
 			t.Errorf("%s: got %q, %v, want %q, %q", c.name, got, err, c.want, c.missing)

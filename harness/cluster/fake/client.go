@@ -19,7 +19,7 @@ import (
 // CutData implements [cluster.DataCutter]. In this store everything is data.
 func (n *node) CutData(ctx context.Context, from []sut.NodeID) error {
 	defer n.lockForFault(ctx)()
-	return n.cutOff(n.dataCut, from)
+	return n.setCut(n.dataCut, from)
 }
 
 // CutClients implements [cluster.ClientCutter].
@@ -33,7 +33,7 @@ func (n *node) CutClients(ctx context.Context, cut bool) error {
 func (n *node) Limit(context.Context, cluster.Limits) error { return nil }
 
 // Double implements [cluster.Doubler]: a second process would refuse to start.
-func (n *node) Double(context.Context, bool) (runs bool, said string, err error) {
+func (n *node) Double(context.Context, bool) (running bool, output string, err error) {
 	return false, "already running", nil
 }
 
@@ -53,7 +53,7 @@ func (n *node) Thaw(ctx context.Context) error { return n.Signal(ctx, cluster.Co
 func (n *node) Shape(_ context.Context, to map[sut.NodeID]cluster.Link, _ uint64) error {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
-	n.shaped = to
+	n.shapedLinks = to
 	return nil
 }
 
@@ -62,9 +62,9 @@ func (n *node) Shaped(context.Context) (map[sut.NodeID]cluster.LinkCount, error)
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
 	counts := map[sut.NodeID]cluster.LinkCount{}
-	for id := range n.shaped {
-		n.carried++
-		counts[id] = cluster.LinkCount{Packets: n.carried}
+	for id := range n.shapedLinks {
+		n.shapedPackets++
+		counts[id] = cluster.LinkCount{Packets: n.shapedPackets}
 	}
 	return counts, nil
 }
@@ -73,7 +73,7 @@ func (n *node) Shaped(context.Context) (map[sut.NodeID]cluster.LinkCount, error)
 func (n *node) SkewClocks(_ context.Context, wall, monotonic *cluster.Skew) error {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
-	n.wall, n.mono, n.skewed = cluster.Skew{}, cluster.Skew{}, time.Now()
+	n.wall, n.mono, n.skewedAt = cluster.Skew{}, cluster.Skew{}, time.Now()
 	if wall != nil {
 		n.wall = *wall
 	}
@@ -91,7 +91,7 @@ func (n *node) ReadClocks(context.Context) (wall, monotonic time.Duration, err e
 		if s.Rate == 0 {
 			return s.Offset
 		}
-		return s.Offset + time.Duration((s.Rate-1)*float64(time.Since(n.skewed)))
+		return s.Offset + time.Duration((s.Rate-1)*float64(time.Since(n.skewedAt)))
 	}
 	return ahead(n.wall), ahead(n.mono), nil
 }
@@ -99,20 +99,21 @@ func (n *node) ReadClocks(context.Context) (wall, monotonic time.Duration, err e
 // ErrDown is returned when the cluster is not running.
 var ErrDown = errors.New("the fake store is not up")
 
-// conn is a client of one node.
+// conn is a client of one node. Once and Repeat return copies of a conn, each of which sends one
+// request under a fixed ID, so that the store can recognize retries.
 type conn struct {
-	store *Store
-	id    sut.NodeID
-	hint  *sut.NodeID // shared with views
+	store      *Store
+	id         sut.NodeID
+	leaderHint *sut.NodeID // the leader that the last response named; shared with the copies
 
-	serial uint64 // from 1, once it has made a request that may be retried
-	seq    uint64 // the last request that may be retried
-	once   uint64 // the number of the request of a view, from 1
+	sessionID  uint64 // first part of a request ID; 0 until Once is called
+	lastSeq    uint64 // the last sequence number that Once assigned
+	requestSeq uint64 // second part of a request ID; 0 except in a copy
 }
 
 // Dial implements [sut.System].
 func (s *Store) Dial(_ context.Context, n sut.Node) (sut.Conn, error) {
-	return &conn{store: s, id: n.ID, hint: new(sut.NodeID)}, nil
+	return &conn{store: s, id: n.ID, leaderHint: new(sut.NodeID)}, nil
 }
 
 // Status implements [sut.System].
@@ -120,12 +121,12 @@ func (s *Store) Status(ctx context.Context, n sut.Node) (sut.Status, error) {
 	awaitTurn(ctx, n, statusStep)
 	st := sut.Status{ID: n.ID}
 	err := s.serve(ctx, n.ID, func(n *node) error {
-		st.Term, st.Role = n.knows, "follower"
-		st.Commit, st.Applied = n.have, n.have
-		if n.leads {
+		st.Term, st.Role = n.knownTerm, "follower"
+		st.Commit, st.Applied = n.applied, n.applied
+		if n.claimsLead {
 			st.Role = "leader"
 		}
-		if n.leader != nil && (n == n.leader || talks(n, n.leader)) {
+		if n.leader != nil && (n == n.leader || connected(n, n.leader)) {
 			st.Leader = n.leader.ID
 		}
 		st.Digest = n.digest()
@@ -153,11 +154,11 @@ func (n *node) digest() string {
 func (s *Store) serve(ctx context.Context, id sut.NodeID, do func(*node) error) error {
 	for {
 		s.mu.Lock()
-		if s.up == nil {
+		if s.current == nil {
 			s.mu.Unlock()
 			return sut.Failed(ErrDown)
 		}
-		n := s.up.Host(id).(*node)
+		n := s.current.Host(id).(*node)
 		if n.clientsCut {
 			s.mu.Unlock()
 			<-ctx.Done()
@@ -173,27 +174,29 @@ func (s *Store) serve(ctx context.Context, id sut.NodeID, do func(*node) error) 
 			return sut.Failed(errors.New("connection refused"))
 		}
 		n.waiting++
-		resumed, place := n.resumed, n.waiting
+		resumed, position := n.resumed, n.waiting
 		s.mu.Unlock()
 		select {
 		case <-resumed:
-			wait.Sleep(ctx, time.Duration(place)*backlogStep)
+			wait.Sleep(ctx, time.Duration(position)*backlogStep)
 		case <-ctx.Done():
 			return ctx.Err()
 		}
 	}
 }
 
-// request is serve for requests of clients.
+// request is like [Store.serve], but also counts the request, and crashes n1 if [Behaviour.Crash]
+// says so.
 func (c *conn) request(ctx context.Context, do func(*node) error) error {
-	*c.hint = ""
+	*c.leaderHint = ""
 	return c.store.serve(ctx, c.id, func(n *node) error {
 		if n.ID == "n1" {
-			c.store.seen++
+			c.store.n1Requests++
 		}
-		if crash := c.store.behaviour.Crash; n.ID == "n1" && crash > 0 && c.store.seen == crash {
+		crash := c.store.behaviour.Crash
+		if n.ID == "n1" && crash > 0 && c.store.n1Requests == crash {
 			n.log(n.ID, "panic: runtime error: index out of range [3] with length 3")
-			n.end(2, "")
+			n.exit(2, "")
 			n.elect()
 			return errors.New("EOF")
 		}
@@ -202,23 +205,23 @@ func (c *conn) request(ctx context.Context, do func(*node) error) error {
 }
 
 // Leader returns the leader that the node last named.
-func (c *conn) Leader() sut.NodeID { return *c.hint }
+func (c *conn) Leader() sut.NodeID { return *c.leaderHint }
 
 // Close implements [sut.Conn].
 func (c *conn) Close() error { return nil }
 
-// lead returns an error if n is not the leader.
-func (c *conn) lead(n *node) error {
+// checkCanWrite returns an error if n cannot accept a write, usually because it is not the leader.
+func (c *conn) checkCanWrite(n *node) error {
 	switch {
 	case c.store.behaviour.NeedsAll && slices.ContainsFunc(n.nodes, func(o *node) bool {
-		return o.member && !talks(n, o)
+		return o.member && !connected(n, o)
 	}):
 		return sut.Failed(errors.New("some members are unreachable"))
-	case n == n.leader, n.leads && c.store.behaviour.EarlyAck:
+	case n == n.leader, n.claimsLead && c.store.behaviour.EarlyAck:
 		return nil
-	case n.leader == nil || !talks(n, n.leader):
+	case n.leader == nil || !connected(n, n.leader):
 		return sut.Failed(errors.New("no_leader"))
 	}
-	*c.hint = n.leader.ID
+	*c.leaderHint = n.leader.ID
 	return sut.Failed(errors.New("not_leader"))
 }

@@ -23,9 +23,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
+// killedCode is the exit code of a process that was killed by SIGKILL.
+const killedCode = 128 + 9
+
 // Behaviour is how the store behaves. The zero value is correct.
 type Behaviour struct {
-	// LocalReads: a node answers reads from its own state without asking other nodes.
+	// LocalReads: a node serves reads from its own state without asking other nodes.
 	LocalReads bool
 	// LaggingReads: like LocalReads, but followers catch up half a second after the last change.
 	LaggingReads bool
@@ -46,7 +49,7 @@ type Behaviour struct {
 	TornReads bool
 	// NeedsAll: a write needs all members, not only a majority.
 	NeedsAll bool
-	// Deaf: n1 answers no reads after it has received this many requests; 0 for never.
+	// Deaf: n1 rejects all reads after it has received this many requests; 0 for never.
 	Deaf int
 	// Crash: n1 panics after this many requests; 0 for never.
 	Crash int
@@ -57,9 +60,9 @@ type Store struct {
 	behaviour Behaviour
 	sessions  atomic.Uint64 // connections that have made a request that may be retried
 
-	mu   sync.Mutex // guards the fields below
-	up   *memory
-	seen int // requests served by n1
+	mu         sync.Mutex   // guards the fields below
+	current    *fakeCluster // nil if no cluster is up
+	n1Requests int          // requests served by n1
 }
 
 // New returns a Store.
@@ -79,16 +82,16 @@ func (*Store) Check(context.Context) error { return nil }
 
 // Up implements [cluster.Runtime].
 func (s *Store) Up(_ context.Context, spec cluster.Spec) (cluster.Cluster, error) {
-	m := &memory{store: s, exits: make(chan cluster.Exit, 1024), term: 1, logDir: spec.LogDir,
-		lines: spec.Lines, answers: map[[2]uint64]any{},
-		before: map[string]cell{}}
+	m := &fakeCluster{store: s, exits: make(chan cluster.Exit, 1024), term: 1, logDir: spec.LogDir,
+		onLine: spec.Lines, responses: map[[2]uint64]any{},
+		previous: map[string]entry{}}
 	for i := range spec.Nodes + spec.Spares {
 		id := sut.NodeID(fmt.Sprintf("n%d", i+1))
 		addr := netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 1)})
 		n := &node{
-			memory: m, Node: sut.Node{ID: id, Addr: addr}, member: true,
+			fakeCluster: m, Node: sut.Node{ID: id, Addr: addr}, member: true,
 			state: cluster.Running, cut: map[sut.NodeID]bool{}, dataCut: map[sut.NodeID]bool{},
-			dropped: map[sut.NodeID]uint64{}, data: map[string]cell{},
+			dropped: map[sut.NodeID]uint64{}, data: map[string]entry{},
 		}
 		m.nodes = append(m.nodes, n)
 		if i >= spec.Nodes {
@@ -100,38 +103,39 @@ func (s *Store) Up(_ context.Context, spec cluster.Spec) (cluster.Cluster, error
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.up != nil {
+	if s.current != nil {
 		return nil, errors.New("the fake store is up already")
 	}
-	s.up = m
+	s.current = m
 	m.elect()
 	if s.behaviour.DieAtBoot {
 		m.log("n1", "panic: no configuration")
-		m.nodes[0].end(2, "")
+		m.nodes[0].exit(2, "")
 	}
 	return m, nil
 }
 
-// memory is a cluster of the Store. The Store's lock guards all of it.
-type memory struct {
+// fakeCluster implements [cluster.Cluster]. The mutex of the Store guards the cluster and its
+// nodes.
+type fakeCluster struct {
 	store  *Store
 	nodes  []*node
 	spares []sut.Node // the last nodes, which are not started initially
 	exits  chan cluster.Exit
 	down   bool
 	logDir string
-	lines  func(sut.NodeID, []byte)
+	onLine func(sut.NodeID, []byte) // see [cluster.Spec.Lines]
 
-	term    uint64
-	leader  *node
-	answers map[[2]uint64]any // cached, to deduplicate requests that are retried
-	before  map[string]cell   // the previous value of each key
-	changed time.Time         // when the latest change was made
-	latest  []string          // the keys that the last request changed
+	term        uint64
+	leader      *node             // nil if there is no leader
+	responses   map[[2]uint64]any // by session and sequence number, to deduplicate retries
+	previous    map[string]entry  // the previous value of each key
+	lastWriteAt time.Time         // when the last write request was executed
+	lastKeys    []string          // the keys that the last request changed
 }
 
-// cell is the value of a key.
-type cell struct {
+// entry is the value of a key.
+type entry struct {
 	text    string
 	version uint64
 	lease
@@ -139,30 +143,34 @@ type cell struct {
 
 // node is one node. Its data is what it has received; the leader's data is the current state.
 type node struct {
-	*memory
+	*fakeCluster
 	sut.Node
-	member     bool
-	state      cluster.State
-	newer      bool          // upgraded
-	resumed    chan struct{} // closed when it is continued; nil if it is not stopped
-	waiting    int           // requests that arrived since it was stopped
-	cut        map[sut.NodeID]bool
-	dataCut    map[sut.NodeID]bool // cut for data
-	dropped    map[sut.NodeID]uint64
-	clientsCut bool // cut off from clients
-	shaped     map[sut.NodeID]cluster.Link
-	carried    uint64 // packets on shaped links
-	wall       cluster.Skew
-	mono       cluster.Skew
-	skewed     time.Time
-	data       map[string]cell
-	have       uint64 // number of writes applied
-	knows      uint64 // the newest term that it knows
-	leads      bool   // it considers itself the leader, which may be wrong if it is cut off
+	member   bool
+	state    cluster.State
+	upgraded bool          // Upgrade was called
+	resumed  chan struct{} // closed when the node resumes; nil unless it is stopped
+	waiting  int           // requests that arrived since the node was stopped
+
+	// The state of network and clock faults.
+	cut           map[sut.NodeID]bool // senders passed to Cut
+	dataCut       map[sut.NodeID]bool // senders passed to CutData
+	dropped       map[sut.NodeID]uint64
+	clientsCut    bool // cut off from clients
+	shapedLinks   map[sut.NodeID]cluster.Link
+	shapedPackets uint64 // packets on shaped links
+	wall          cluster.Skew
+	mono          cluster.Skew
+	skewedAt      time.Time // when wall and mono were set
+
+	// The state of replication.
+	data       map[string]entry
+	applied    uint64 // number of writes applied
+	knownTerm  uint64 // the newest term that the node has seen
+	claimsLead bool   // the node considers itself the leader, even if it was deposed
 }
 
 // Nodes implements [cluster.Cluster].
-func (m *memory) Nodes() []sut.Node {
+func (m *fakeCluster) Nodes() []sut.Node {
 	var all []sut.Node
 	for _, n := range m.nodes[:len(m.nodes)-len(m.spares)] {
 		all = append(all, n.Node)
@@ -171,7 +179,7 @@ func (m *memory) Nodes() []sut.Node {
 }
 
 // Host implements [cluster.Cluster].
-func (m *memory) Host(id sut.NodeID) cluster.Host {
+func (m *fakeCluster) Host(id sut.NodeID) cluster.Host {
 	for _, n := range m.nodes {
 		if n.ID == id {
 			return n
@@ -181,13 +189,13 @@ func (m *memory) Host(id sut.NodeID) cluster.Host {
 }
 
 // Exits implements [cluster.Cluster].
-func (m *memory) Exits() <-chan cluster.Exit { return m.exits }
+func (m *fakeCluster) Exits() <-chan cluster.Exit { return m.exits }
 
 // Collect implements [cluster.Cluster]. The logs are always complete.
-func (m *memory) Collect(context.Context, string) error { return nil }
+func (m *fakeCluster) Collect(context.Context, string) error { return nil }
 
 // Down implements [cluster.Cluster].
-func (m *memory) Down(context.Context) error {
+func (m *fakeCluster) Down(context.Context) error {
 	m.store.mu.Lock()
 	defer m.store.mu.Unlock()
 	if m.down {
@@ -199,14 +207,14 @@ func (m *memory) Down(context.Context) error {
 		n.state = cluster.Gone
 	}
 	close(m.exits)
-	m.store.up = nil
+	m.store.current = nil
 	return nil
 }
 
 // log appends a line to a node's log.
-func (m *memory) log(id sut.NodeID, line string) {
-	if m.lines != nil {
-		m.lines(id, []byte(line+"\n"))
+func (m *fakeCluster) log(id sut.NodeID, line string) {
+	if m.onLine != nil {
+		m.onLine(id, []byte(line+"\n"))
 	}
 	if m.logDir == "" {
 		return
@@ -220,77 +228,78 @@ func (m *memory) log(id sut.NodeID, line string) {
 	fmt.Fprintln(f, line)
 }
 
-// hears reports whether n receives packets from another node.
-func (n *node) hears(from *node) bool {
+// receivesFrom reports whether n receives packets from another node.
+func (n *node) receivesFrom(from *node) bool {
 	return n == from || !n.cut[from.ID] && !n.dataCut[from.ID]
 }
 
-// talks reports whether two nodes run and can talk to each other.
-func talks(a, b *node) bool {
-	return a.state == cluster.Running && b.state == cluster.Running && a.hears(b) && b.hears(a)
+// connected reports whether two nodes run and can talk to each other.
+func connected(a, b *node) bool {
+	return a.state == cluster.Running && b.state == cluster.Running &&
+		a.receivesFrom(b) && b.receivesFrom(a)
 }
 
-// quorum reports whether n is a member that can talk to a majority.
-func (m *memory) quorum(n *node) bool {
-	return m.majority(n, func(*node) bool { return true })
+// hasQuorum reports whether n is a member that can talk to a majority.
+func (m *fakeCluster) hasQuorum(n *node) bool {
+	return m.reachesMajority(n, func(*node) bool { return true })
 }
 
 // electable reports whether n is a member that can talk to a majority of nodes that have no newer
 // writes. A node with newer writes would not vote for n.
-func (m *memory) electable(n *node) bool {
-	return m.majority(n, func(o *node) bool { return o.have <= n.have })
+func (m *fakeCluster) electable(n *node) bool {
+	return m.reachesMajority(n, func(o *node) bool { return o.applied <= n.applied })
 }
 
-// majority reports whether n is a member that can talk to a majority of nodes for which is returns
-// true.
-func (m *memory) majority(n *node, is func(*node) bool) bool {
-	with, of := 0, 0 // of the members
+// reachesMajority reports whether n is a member and is connected to a majority of the members,
+// counting only the members for which accept returns true.
+func (m *fakeCluster) reachesMajority(n *node, accept func(*node) bool) bool {
+	reachable, members := 0, 0
 	for _, o := range m.nodes {
 		if o.member {
-			of++
-			if talks(n, o) && is(o) {
-				with++
+			members++
+			if connected(n, o) && accept(o) {
+				reachable++
 			}
 		}
 	}
-	return n.member && with >= topology.Majority(of)
+	return n.member && reachable >= topology.Majority(members)
 }
 
 // elect updates the leader after a change: a leader without a majority is replaced by the electable
 // node with the most writes, and all nodes that can talk to the leader catch up.
-func (m *memory) elect() {
+func (m *fakeCluster) elect() {
 	if m.store.behaviour.NeverReady {
 		return
 	}
-	if m.leader == nil || !m.quorum(m.leader) {
+	if m.leader == nil || !m.hasQuorum(m.leader) {
 		old := m.leader
 		m.leader = nil
 		for _, n := range m.nodes {
-			if m.electable(n) && (m.leader == nil || n.have > m.leader.have) {
+			if m.electable(n) && (m.leader == nil || n.applied > m.leader.applied) {
 				m.leader = n
 			}
 		}
 		if m.leader != nil && m.leader != old {
-			m.lead(m.leader)
+			m.makeLeader(m.leader)
 		}
 	}
 	for _, n := range m.nodes {
-		alone := m.leader == nil || !talks(n, m.leader)
-		// A deposed leader does not know that until it can talk to the new leader.
-		n.leads = n == m.leader || alone && n.leads && n.state != cluster.Gone
-		if !alone {
-			n.knows = m.term
+		leaderUnreachable := m.leader == nil || !connected(n, m.leader)
+		// A deposed leader considers itself the leader until it can reach the new leader.
+		n.claimsLead = n == m.leader || leaderUnreachable && n.claimsLead && n.state != cluster.Gone
+		if !leaderUnreachable {
+			n.knownTerm = m.term
 		}
 	}
 	m.replicate()
 }
 
-// lead makes n the leader of the next term.
-func (m *memory) lead(n *node) {
+// makeLeader makes n the leader of the next term.
+func (m *fakeCluster) makeLeader(n *node) {
 	m.leader = n
 	m.term++
 	if m.store.behaviour.ForgetsRequests {
-		clear(m.answers)
+		clear(m.responses)
 	}
 	m.log(n.ID, fmt.Sprintf(`{"ev":"vote_granted","term":%d}`, m.term))
 	m.log(n.ID, fmt.Sprintf(`{"ev":"become_leader","term":%d}`, m.term))
@@ -298,17 +307,18 @@ func (m *memory) lead(n *node) {
 }
 
 // replicate copies the leader's data to all nodes that it can talk to.
-func (m *memory) replicate() {
+func (m *fakeCluster) replicate() {
 	if m.leader == nil {
 		return
 	}
 	for _, n := range m.nodes {
-		if n == m.leader || !talks(n, m.leader) || n.have == m.leader.have && !n.mayHaveDiverged() {
+		upToDate := n.applied == m.leader.applied && !n.mayHaveDiverged()
+		if n == m.leader || !connected(n, m.leader) || upToDate {
 			continue
 		}
 		clear(n.data)
 		maps.Copy(n.data, m.leader.data)
-		n.have = m.leader.have
+		n.applied = m.leader.applied
 	}
 }
 
@@ -319,11 +329,11 @@ func (n *node) mayHaveDiverged() bool { return n.store.behaviour.EarlyAck }
 // Cut implements [cluster.Host].
 func (n *node) Cut(ctx context.Context, from []sut.NodeID) error {
 	defer n.lockForFault(ctx)()
-	return n.cutOff(n.cut, from)
+	return n.setCut(n.cut, from)
 }
 
-// cutOff replaces the nodes in set, whose packets are dropped.
-func (n *node) cutOff(set map[sut.NodeID]bool, from []sut.NodeID) error {
+// setCut replaces the contents of set, which is n.cut or n.dataCut, with the given senders.
+func (n *node) setCut(set map[sut.NodeID]bool, from []sut.NodeID) error {
 	for _, id := range from {
 		if n.Host(id) == nil {
 			return fmt.Errorf("there is no node %s", id)
@@ -361,9 +371,9 @@ func (n *node) Signal(ctx context.Context, sig cluster.Signal) error {
 	case n.state == cluster.Gone:
 		return nil
 	case sig == cluster.Kill:
-		n.end(137, sig)
+		n.exit(killedCode, sig)
 	case sig == cluster.Term:
-		n.end(0, sig)
+		n.exit(0, sig)
 	case sig == cluster.Stop && n.state == cluster.Running:
 		n.state, n.resumed = cluster.Stopped, make(chan struct{})
 	case sig == cluster.Cont:
@@ -378,7 +388,7 @@ func (n *node) Signal(ctx context.Context, sig cluster.Signal) error {
 func (n *node) Crash(ctx context.Context) error {
 	defer n.lockForFault(ctx)()
 	if n.state != cluster.Gone {
-		n.end(137, "")
+		n.exit(killedCode, "")
 		n.elect()
 	}
 	return nil
@@ -391,13 +401,14 @@ func (n *node) resume() {
 	}
 }
 
-// end ends the process: by a signal, or by itself if by is empty.
-func (n *node) end(code int, by cluster.Signal) {
+// exit ends the node's process and reports the exit. sig is the signal that the harness sent, or
+// empty if the process exited by itself.
+func (n *node) exit(code int, sig cluster.Signal) {
 	n.resume()
-	n.state, n.leads = cluster.Gone, false
-	n.exits <- cluster.Exit{Node: n.ID, At: time.Now(), Code: code, Asked: by != "",
-		Terminated: by == cluster.Term, Actions: cluster.Actions{
-			Killed: by == cluster.Kill, Terminated: by == cluster.Term}}
+	n.state, n.claimsLead = cluster.Gone, false
+	n.exits <- cluster.Exit{Node: n.ID, At: time.Now(), Code: code, Asked: sig != "",
+		Terminated: sig == cluster.Term, Actions: cluster.Actions{
+			Killed: sig == cluster.Kill, Terminated: sig == cluster.Term}}
 }
 
 // State implements [cluster.Host].
@@ -411,9 +422,9 @@ func (n *node) State(context.Context) (cluster.State, error) {
 func (n *node) Upgrade() bool {
 	n.store.mu.Lock()
 	defer n.store.mu.Unlock()
-	news := !n.newer
-	n.newer = true
-	return news
+	isFirst := !n.upgraded
+	n.upgraded = true
+	return isFirst
 }
 
 // Start implements [cluster.Host].

@@ -25,19 +25,19 @@ func (*Store) Abilities() []sut.Ability {
 func (*Store) AtomicRanges() bool { return true }
 
 // read calls do with the leader's data, or with the node's own data if stale or LocalReads is set.
-func (c *conn) read(ctx context.Context, stale bool, do func(map[string]cell)) error {
+func (c *conn) read(ctx context.Context, stale bool, do func(map[string]entry)) error {
 	return c.request(ctx, func(n *node) error {
-		lags := c.store.behaviour.LaggingReads && time.Since(n.changed) < time.Second/2
-		own := stale || c.store.behaviour.LocalReads || lags
-		deaf := c.store.behaviour.Deaf
+		lags := c.store.behaviour.LaggingReads && time.Since(n.lastWriteAt) < time.Second/2
+		readsLocally := stale || c.store.behaviour.LocalReads || lags
+		readLimit := c.store.behaviour.Deaf
 		switch {
-		case n.ID == "n1" && deaf > 0 && c.store.seen > deaf:
+		case n.ID == "n1" && readLimit > 0 && c.store.n1Requests > readLimit:
 			return sut.Failed(errors.New("overloaded"))
-		case own && n == n.leader:
+		case readsLocally && n == n.leader:
 			do(n.data)
-		case own:
-			do(n.late())
-		case n.leader == nil || n != n.leader && !talks(n, n.leader):
+		case readsLocally:
+			do(n.laggingData())
+		case n.leader == nil || n != n.leader && !connected(n, n.leader):
 			return sut.Failed(errors.New("no_leader"))
 		default:
 			do(n.leader.data)
@@ -46,11 +46,11 @@ func (c *conn) read(ctx context.Context, stale bool, do func(map[string]cell)) e
 	})
 }
 
-// late returns the data of a follower, which lags by one change.
-func (n *node) late() map[string]cell {
+// laggingData returns the data of a follower, which lags by one change.
+func (n *node) laggingData() map[string]entry {
 	data := maps.Clone(n.data)
-	for _, key := range n.latest {
-		if old := n.before[key]; old.version > 0 {
+	for _, key := range n.lastKeys {
+		if old := n.previous[key]; old.version > 0 {
 			data[key] = old
 		} else {
 			delete(data, key)
@@ -61,26 +61,26 @@ func (n *node) late() map[string]cell {
 
 // batch applies the changes of a request to the leader's data.
 type batch struct {
-	data    map[string]cell
-	before  map[string]cell // the previous value of each key
-	version uint64
-	changed []string
+	data     map[string]entry
+	previous map[string]entry // the previous value of each key
+	version  uint64
+	changed  []string
 }
 
 func (b *batch) put(key, text string) {
-	b.change(key)
-	b.data[key] = cell{text: text, version: b.version}
+	b.savePrevious(key)
+	b.data[key] = entry{text: text, version: b.version}
 }
 
 func (b *batch) delete(key string) {
-	b.change(key)
+	b.savePrevious(key)
 	delete(b.data, key)
 }
 
-// change records the old value of a key that is about to change.
-func (b *batch) change(key string) {
+// savePrevious records the old value of a key that is about to change.
+func (b *batch) savePrevious(key string) {
 	if !slices.Contains(b.changed, key) {
-		b.before[key] = b.data[key]
+		b.previous[key] = b.data[key]
 		b.changed = append(b.changed, key)
 	}
 }
@@ -94,47 +94,47 @@ func (b *batch) get(key string) sut.Value {
 }
 
 // write calls do on the leader's data, and copies the changes to all nodes that the leader can talk
-// to. It remembers the answers to requests that may be retried.
+// to. It caches the responses to requests that may be retried.
 func write[T any](
 	ctx context.Context, c *conn, do func(*batch) (T, error),
-) (answer T, err error) {
+) (response T, err error) {
 	err = c.request(ctx, func(n *node) error {
-		if err := c.lead(n); err != nil {
+		if err := c.checkCanWrite(n); err != nil {
 			return err
 		}
-		id := [2]uint64{c.serial, c.once}
-		if old, known := n.answers[id]; known && !c.store.behaviour.TwiceApplied {
-			answer = old.(T)
+		id := [2]uint64{c.sessionID, c.requestSeq}
+		if old, known := n.responses[id]; known && !c.store.behaviour.TwiceApplied {
+			response = old.(T)
 			return nil
 		}
-		n.changed = time.Now()
-		b := &batch{data: n.data, before: n.before, version: n.have + 1}
-		if answer, err = do(b); err != nil {
+		n.lastWriteAt = time.Now()
+		b := &batch{data: n.data, previous: n.previous, version: n.applied + 1}
+		if response, err = do(b); err != nil {
 			return err
 		}
-		if c.once > 0 {
-			n.answers[id] = answer
+		if c.requestSeq > 0 {
+			n.responses[id] = response
 		}
-		n.spread(b.changed)
+		n.replicateKeys(b.changed)
 		return nil
 	})
-	return answer, err
+	return response, err
 }
 
-// spread copies the changed keys of the leader n to all nodes that it can talk to.
-func (n *node) spread(changed []string) {
+// replicateKeys copies the changed keys of the leader n to all nodes that it can talk to.
+func (n *node) replicateKeys(changed []string) {
 	if len(changed) == 0 {
 		return
 	}
-	n.have++
-	n.latest = changed
+	n.applied++
+	n.lastKeys = changed
 	for _, o := range n.nodes {
-		if o == n || n != n.leader || !talks(n, o) {
+		if o == n || n != n.leader || !connected(n, o) {
 			continue
 		}
-		o.have = n.have
+		o.applied = n.applied
 		for _, key := range changed {
-			if v, there := n.data[key]; there {
+			if v, exists := n.data[key]; exists {
 				o.data[key] = v
 			} else {
 				delete(o.data, key)
@@ -145,19 +145,19 @@ func (n *node) spread(changed []string) {
 
 // Get implements [sut.KV].
 func (c *conn) Get(ctx context.Context, key string) (v sut.Value, err error) {
-	err = c.read(ctx, false, func(data map[string]cell) { v = (&batch{data: data}).get(key) })
+	err = c.read(ctx, false, func(data map[string]entry) { v = (&batch{data: data}).get(key) })
 	return v, err
 }
 
 // GetStale implements [sut.StaleReader].
 func (c *conn) GetStale(ctx context.Context, key string) (v sut.Value, err error) {
-	err = c.read(ctx, true, func(data map[string]cell) { v = (&batch{data: data}).get(key) })
+	err = c.read(ctx, true, func(data map[string]entry) { v = (&batch{data: data}).get(key) })
 	return v, err
 }
 
 // Range implements [sut.Ranger].
 func (c *conn) Range(ctx context.Context, prefix string) (items []sut.Item, err error) {
-	err = c.read(ctx, false, func(data map[string]cell) {
+	err = c.read(ctx, false, func(data map[string]entry) {
 		for key, v := range data {
 			if strings.HasPrefix(key, prefix) {
 				found := sut.Value{Data: v.text, Present: true, Version: v.version}
@@ -188,8 +188,8 @@ func (c *conn) PutVersioned(ctx context.Context, key, value string) (uint64, err
 	})
 }
 
-// swap is the answer to a compare-and-set.
-type swap struct {
+// casResponse is the response to a compare-and-set.
+type casResponse struct {
 	sut.CASResult
 	version uint64
 }
@@ -204,12 +204,12 @@ func (c *conn) CAS(ctx context.Context, key, old, new string) (sut.CASResult, er
 func (c *conn) CASVersioned(
 	ctx context.Context, key, old, new string,
 ) (sut.CASResult, uint64, error) {
-	res, err := write(ctx, c, func(b *batch) (swap, error) {
+	res, err := write(ctx, c, func(b *batch) (casResponse, error) {
 		if v := b.get(key); !v.Present || v.Data != old {
-			return swap{CASResult: sut.CASResult{Found: &v}}, nil
+			return casResponse{CASResult: sut.CASResult{Found: &v}}, nil
 		}
 		b.put(key, new)
-		return swap{sut.CASResult{Swapped: true}, b.version}, nil
+		return casResponse{sut.CASResult{Swapped: true}, b.version}, nil
 	})
 	return res.CASResult, res.version, err
 }
@@ -217,11 +217,11 @@ func (c *conn) CASVersioned(
 // Delete implements [sut.Deleter].
 func (c *conn) Delete(ctx context.Context, key string) (bool, error) {
 	return write(ctx, c, func(b *batch) (bool, error) {
-		there := b.get(key).Present
-		if there {
+		exists := b.get(key).Present
+		if exists {
 			b.delete(key)
 		}
-		return there, nil
+		return exists, nil
 	})
 }
 
@@ -276,7 +276,7 @@ func (c *conn) step(b *batch, s sut.Step, i int) (v sut.Value) {
 	switch s.Do {
 	case sut.StepGet:
 		if i == 1 && c.store.behaviour.TornReads && b.version%8 == 0 {
-			v = (&batch{data: b.before}).get(s.Key)
+			v = (&batch{data: b.previous}).get(s.Key)
 			v.Present = v.Version > 0
 			return v
 		}
@@ -293,23 +293,23 @@ func (c *conn) step(b *batch, s sut.Step, i int) (v sut.Value) {
 
 // Once implements [sut.Retrier].
 func (c *conn) Once(context.Context) (sut.Conn, error) {
-	if c.seq++; c.serial == 0 {
-		c.serial = c.store.sessions.Add(1)
+	if c.lastSeq++; c.sessionID == 0 {
+		c.sessionID = c.store.sessions.Add(1)
 	}
 	view := *c
-	view.once = c.seq
+	view.requestSeq = c.lastSeq
 	return &view, nil
 }
 
 // Lasting implements [sut.Repeater].
 func (c *conn) Lasting(ctx context.Context) (sut.Conn, string, error) {
 	view, err := c.Once(ctx)
-	return view, fmt.Sprintf("%d/%d", c.serial, c.seq), err
+	return view, fmt.Sprintf("%d/%d", c.sessionID, c.lastSeq), err
 }
 
 // Repeat implements [sut.Repeater].
 func (c *conn) Repeat(request string) (sut.Conn, error) {
 	view := *c
-	_, err := fmt.Sscanf(request, "%d/%d", &view.serial, &view.once)
+	_, err := fmt.Sscanf(request, "%d/%d", &view.sessionID, &view.requestSeq)
 	return &view, err
 }

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// lease is the lease of a key; its ID is the key. The zero value is none.
+// lease is the time to live of a key. The key also serves as the ID of the lease. The zero value
+// never expires.
 type lease struct {
 	ttl     time.Duration
 	renewed time.Time
@@ -13,10 +14,10 @@ type lease struct {
 
 func (l lease) expired() bool { return l.ttl > 0 && time.Since(l.renewed) > l.ttl }
 
-// lease writes a key whose time to live begins now.
-func (b *batch) lease(key string, ttl time.Duration) {
-	b.change(key)
-	b.data[key] = cell{version: b.version, lease: lease{ttl, time.Now()}}
+// putWithLease writes a key whose time to live begins now.
+func (b *batch) putWithLease(key string, ttl time.Duration) {
+	b.savePrevious(key)
+	b.data[key] = entry{version: b.version, lease: lease{ttl, time.Now()}}
 }
 
 // Grant implements [sut.Leaser].
@@ -24,7 +25,7 @@ func (c *conn) Grant(
 	ctx context.Context, key string, ttl time.Duration,
 ) (id string, granted time.Duration, err error) {
 	id, err = write(ctx, c, func(b *batch) (string, error) {
-		b.lease(key, ttl)
+		b.putWithLease(key, ttl)
 		return key, nil
 	})
 	return id, ttl, err
@@ -33,11 +34,11 @@ func (c *conn) Grant(
 // Renew implements [sut.Leaser].
 func (c *conn) Renew(ctx context.Context, id string) (existed bool, err error) {
 	return write(ctx, c, func(b *batch) (bool, error) {
-		there := b.get(id).Present
-		if there {
-			b.lease(id, b.data[id].ttl)
+		exists := b.get(id).Present
+		if exists {
+			b.putWithLease(id, b.data[id].ttl)
 		}
-		return there, nil
+		return exists, nil
 	})
 }
 

@@ -12,14 +12,14 @@ import (
 )
 
 var (
-	_ cluster.Reserve = (*memory)(nil)
+	_ cluster.Reserve = (*fakeCluster)(nil)
 	_ cluster.Joiner  = (*node)(nil)
 	_ sut.Membership  = (*Store)(nil)
 	_ sut.Learning    = (*Store)(nil)
 )
 
 // Spares implements [cluster.Reserve].
-func (m *memory) Spares() []sut.Node { return slices.Clone(m.spares) }
+func (m *fakeCluster) Spares() []sut.Node { return slices.Clone(m.spares) }
 
 // Join implements [cluster.Joiner]: the node starts without data.
 func (n *node) Join(ctx context.Context, _ sut.Command) error {
@@ -41,10 +41,10 @@ func (n *node) Wipe(ctx context.Context) error {
 
 func (n *node) wipe() {
 	if n.state != cluster.Gone {
-		n.end(137, cluster.Kill)
+		n.exit(killedCode, cluster.Kill)
 	}
 	clear(n.data)
-	n.have, n.knows = 0, 0
+	n.applied, n.knownTerm = 0, 0
 }
 
 // Joining implements [sut.Membership].
@@ -63,25 +63,26 @@ func (s *Store) Members(ctx context.Context, n sut.Node) (ids []sut.NodeID, err 
 	return ids, err
 }
 
-// SetMembers implements [sut.Membership]. The old members and the new members must agree.
+// SetMembers implements [sut.Membership]. It needs a majority of both the old and the new members.
 func (s *Store) SetMembers(ctx context.Context, via sut.Node, want []sut.Node) error {
 	return s.serve(ctx, via.ID, func(n *node) error {
 		if n != n.leader {
 			return sut.Failed(errors.New("not_leader"))
 		}
-		with := 0
+		reachable := 0
 		for _, w := range want {
-			if o, ok := n.Host(w.ID).(*node); ok && talks(n, o) {
-				with++
+			if o, ok := n.Host(w.ID).(*node); ok && connected(n, o) {
+				reachable++
 			}
 		}
-		if with < topology.Majority(len(want)) {
+		if reachable < topology.Majority(len(want)) {
 			return sut.Failed(errors.New("no majority of the new members is reachable"))
 		}
 		for _, o := range n.nodes {
 			o.member = slices.ContainsFunc(want, func(w sut.Node) bool { return w.ID == o.ID })
 		}
-		n.log(n.ID, `{"ev":"config","detail":"n1 (old n1)"}`) // as if both sets decided for a moment
+		// Log a joint configuration and then the final configuration, as Raft would.
+		n.log(n.ID, `{"ev":"config","detail":"n1 (old n1)"}`)
 		n.log(n.ID, `{"ev":"config"}`)
 		n.elect()
 		return nil
@@ -101,11 +102,11 @@ func (s *Store) Transfer(ctx context.Context, via, to sut.Node) error {
 		switch {
 		case n != n.leader:
 			return sut.Failed(errors.New("not_leader"))
-		case !ok || !n.quorum(o) || !talks(n, o):
+		case !ok || !n.hasQuorum(o) || !connected(n, o):
 			return sut.Failed(fmt.Errorf("%s cannot lead", to.ID))
 		}
 		n.leader = nil
-		n.lead(o)
+		n.makeLeader(o)
 		n.elect()
 		return nil
 	})

@@ -18,8 +18,8 @@ const (
 	backlogStep = 10037 * time.Nanosecond // requests that waited for a stopped node
 )
 
-// lockForFault waits for the node's turn and locks the store. unlock lets a moment pass, so that an
-// exit of the node is recorded before the fault returns.
+// lockForFault waits for the node's turn and locks the store. The returned function unlocks the
+// store and sleeps briefly, so that an exit of the node is recorded before the fault returns.
 func (n *node) lockForFault(ctx context.Context) (unlock func()) {
 	awaitTurn(ctx, n.Node, faultStep)
 	n.store.mu.Lock()

@@ -19,17 +19,17 @@ import (
 	"github.com/raftcheck/raftcheck/internal/host/cgroup"
 )
 
-// group is the control group of one node: a directory for each controller (version 1), or one
-// directory for all controllers (version 2). A field is empty if the machine does not allow that
-// control group.
-type group struct {
+// controlGroup is the control group of one node: a directory for each controller in cgroup v1, or
+// one directory for all controllers in cgroup v2. A path is empty if its directory could not be
+// created.
+type controlGroup struct {
 	// Freezer, CPU and Memory are directories of version 1, Unified is the directory of version 2.
 	Freezer string `json:"freezer,omitempty"`
 	CPU     string `json:"cpu,omitempty"`
 	Memory  string `json:"memory,omitempty"`
 	Unified string `json:"unified,omitempty"`
-	// Missing says why there is no freezer. HasCPU and HasMemory say which controllers of version 2
-	// are available.
+	// Missing is the reason why a directory could not be created, or empty. HasCPU and HasMemory
+	// say which controllers of version 2 are available.
 	Missing           string `json:"missing,omitempty"`
 	HasCPU, HasMemory bool   `json:"-"`
 }
@@ -38,24 +38,25 @@ const groupRoot = cgroup.Root
 
 // makeGroup creates the control group of a node, next to or below the group of this process, so
 // that limits on raftcheck also apply to the node. It omits the parts that cannot be created.
-func makeGroup(run, node string) group {
+func makeGroup(run, node string) controlGroup {
 	name := filepath.Join("raftcheck-"+run, node)
-	var g group
+	var g controlGroup
 	var errs []error
 	own := cgroup.Own()
 	if hasVersion1() {
 		for controller, dir := range map[string]*string{"freezer": &g.Freezer, "cpu": &g.CPU,
 			"memory": &g.Memory} {
-			at := filepath.Join(groupRoot, controller, own[controller])
-			if _, err := os.Stat(at); err != nil {
-				at = filepath.Join(groupRoot, controller) // own is a name in another namespace
+			path := filepath.Join(groupRoot, controller, own[controller])
+			if _, err := os.Stat(path); err != nil {
+				// In a container, the path of this process's group may exist only on the host.
+				path = filepath.Join(groupRoot, controller)
 			}
-			at = filepath.Join(at, name)
-			if err := os.MkdirAll(at, 0o755); err != nil {
+			path = filepath.Join(path, name)
+			if err := os.MkdirAll(path, 0o755); err != nil {
 				errs = append(errs, err)
 				continue
 			}
-			*dir = at
+			*dir = path
 		}
 	} else {
 		errs = append(errs, g.makeUnified(own[""], name))
@@ -76,37 +77,37 @@ func hasVersion1() bool {
 
 // makeUnified creates a control group of version 2, next to the group of this process: a group with
 // processes cannot enable controllers for groups below it.
-func (g *group) makeUnified(own, name string) error {
+func (g *controlGroup) makeUnified(own, name string) error {
 	base := groupRoot
 	if _, err := os.Stat(filepath.Join(base, "cgroup.controllers")); err != nil {
 		base = filepath.Join(groupRoot, "unified")
 	}
-	at := filepath.Join(base, filepath.Dir(own), name)
-	if err := os.MkdirAll(filepath.Dir(at), 0o755); err != nil {
+	path := filepath.Join(base, filepath.Dir(own), name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err
 	}
 	for _, c := range []string{"cpu", "memory"} {
-		for _, dir := range []string{filepath.Join(base, filepath.Dir(own)), filepath.Dir(at)} {
+		for _, dir := range []string{filepath.Join(base, filepath.Dir(own)), filepath.Dir(path)} {
 			// The files checked below show whether that worked.
 			_ = os.WriteFile(filepath.Join(dir, "cgroup.subtree_control"), []byte("+"+c), 0)
 		}
 	}
-	if err := os.Mkdir(at, 0o755); err != nil && !errors.Is(err, os.ErrExist) {
+	if err := os.Mkdir(path, 0o755); err != nil && !errors.Is(err, os.ErrExist) {
 		return err
 	}
-	if _, err := os.Stat(filepath.Join(at, "cgroup.freeze")); err != nil {
-		return errors.Join(err, os.Remove(at))
+	if _, err := os.Stat(filepath.Join(path, "cgroup.freeze")); err != nil {
+		return errors.Join(err, os.Remove(path))
 	}
-	g.Unified = at
-	_, err := os.Stat(filepath.Join(at, "cpu.max"))
+	g.Unified = path
+	_, err := os.Stat(filepath.Join(path, "cpu.max"))
 	g.HasCPU = err == nil
-	_, err = os.Stat(filepath.Join(at, "memory.max"))
+	_, err = os.Stat(filepath.Join(path, "memory.max"))
 	g.HasMemory = err == nil
 	return nil
 }
 
 // dirs returns the existing directories of the group.
-func (g group) dirs() []string {
+func (g controlGroup) dirs() []string {
 	var all []string
 	for _, d := range []string{g.Freezer, g.CPU, g.Memory, g.Unified} {
 		if d != "" {
@@ -116,8 +117,8 @@ func (g group) dirs() []string {
 	return all
 }
 
-// tasks returns the files of version 1 with which a thread enters the group.
-func (g group) tasks() []string {
+// taskFiles returns the "tasks" files of cgroup v1. A thread joins the group by writing to them.
+func (g controlGroup) taskFiles() []string {
 	var all []string
 	for _, d := range []string{g.Freezer, g.CPU, g.Memory} {
 		if d != "" {
@@ -128,21 +129,21 @@ func (g group) tasks() []string {
 }
 
 // freeze freezes or thaws all processes of the group, and returns when that has taken effect.
-func (g group) freeze(ctx context.Context, freeze bool) error {
-	var file, value, shows, done string
+func (g controlGroup) freeze(ctx context.Context, freeze bool) error {
+	var file, value, statusFile, wantLine string
 	switch {
 	case g.Freezer != "":
 		file, value = filepath.Join(g.Freezer, "freezer.state"), "THAWED"
 		if freeze {
 			value = "FROZEN"
 		}
-		shows, done = file, value
+		statusFile, wantLine = file, value
 	case g.Unified != "":
 		file, value = filepath.Join(g.Unified, "cgroup.freeze"), "0"
 		if freeze {
 			value = "1"
 		}
-		shows, done = filepath.Join(g.Unified, "cgroup.events"), "frozen "+value
+		statusFile, wantLine = filepath.Join(g.Unified, "cgroup.events"), "frozen "+value
 	case !freeze:
 		return nil
 	default:
@@ -153,25 +154,26 @@ func (g group) freeze(ctx context.Context, freeze bool) error {
 		if err := os.WriteFile(file, []byte(value), 0); err != nil {
 			return err
 		}
-		now, err := os.ReadFile(shows)
+		content, err := os.ReadFile(statusFile)
 		if err != nil {
 			return err
 		}
-		for line := range strings.Lines(string(now)) {
-			if strings.TrimSpace(line) == done {
+		for line := range strings.Lines(string(content)) {
+			if strings.TrimSpace(line) == wantLine {
 				return nil
 			}
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%s still contains %q", file, strings.TrimSpace(string(now)))
+			return fmt.Errorf("%s still contains %q", file, strings.TrimSpace(string(content)))
 		case <-time.After(100 * time.Microsecond):
 		}
 	}
 }
 
 // kill sends SIGKILL to all processes of the group, including frozen processes.
-func (g group) kill() error {
+func (g controlGroup) kill() error {
+	// Every directory lists the same processes, so the first directory is enough.
 	for _, dir := range g.dirs()[:min(1, len(g.dirs()))] {
 		text, err := os.ReadFile(filepath.Join(dir, "cgroup.procs"))
 		if err != nil {
@@ -190,8 +192,8 @@ func (g group) kill() error {
 	return nil
 }
 
-// ooms returns how many processes of the group the kernel has killed for lack of memory.
-func (g group) ooms() int { return cgroup.OOMKills(cmp.Or(g.Memory, g.Unified)) }
+// oomKills returns how many processes of the group the kernel has killed for lack of memory.
+func (g controlGroup) oomKills() int { return cgroup.OOMKills(cmp.Or(g.Memory, g.Unified)) }
 
 const (
 	// cpuPeriod is the period in µs for which a node's CPU time is limited: the kernel's default.
@@ -201,11 +203,11 @@ const (
 )
 
 // limit sets the limits, and reads them back.
-func (g group) limit(l cluster.Limits) error {
+func (g controlGroup) limit(l cluster.Limits) error {
 	if l.CPU < 0 || l.Memory < 0 || math.IsNaN(l.CPU) {
 		return errors.New("limits cannot be negative")
 	}
-	quota, memory := "-1", "-1"
+	quota, memory := "-1", "-1" // no limit, in cgroup v1
 	if l.CPU > 0 {
 		quota = strconv.FormatInt(max(minQuota, int64(math.Round(l.CPU*cpuPeriod))), 10)
 	}
@@ -236,7 +238,7 @@ func (g group) limit(l cluster.Limits) error {
 
 // limitMemory limits the memory and, if supported, the sum of memory and swap. The limit of the sum
 // must never be below the limit of the memory.
-func (g group) limitMemory(value string) error {
+func (g controlGroup) limitMemory(value string) error {
 	files := []string{"memory.limit_in_bytes", "memory.memsw.limit_in_bytes"}
 	if value == "-1" {
 		slices.Reverse(files)
@@ -249,7 +251,8 @@ func (g group) limitMemory(value string) error {
 	return nil
 }
 
-// writeIfExists is [writeVerified] for a file about swap, which many kernels do not have.
+// writeIfExists is like [writeVerified], but ignores a missing file. Many kernels lack the files
+// that limit swap.
 func writeIfExists(file, value string) error {
 	if !exists(file) {
 		return nil
@@ -262,11 +265,11 @@ func writeVerified(file, value string) error {
 	if err := os.WriteFile(file, []byte(value), 0); err != nil {
 		return err
 	}
-	now, err := os.ReadFile(file)
+	content, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	if got := strings.TrimSpace(string(now)); got != value && value != "-1" {
+	if got := strings.TrimSpace(string(content)); got != value && value != "-1" {
 		return fmt.Errorf("%s: wrote %s, but it contains %s", file, value, got)
 	}
 	return nil

@@ -24,7 +24,7 @@ func TestUnifiedGroup(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	g := group{Unified: dir, HasCPU: true, HasMemory: true}
+	g := controlGroup{Unified: dir, HasCPU: true, HasMemory: true}
 	holds := func(want map[string]string) {
 		t.Helper()
 		got := map[string]string{}
@@ -62,7 +62,7 @@ func TestUnifiedGroup(t *testing.T) {
 	if err := g.freeze(done, false); err == nil {
 		t.Error("thaw returned no error, but the group is still frozen")
 	}
-	if got := g.ooms(); got != 2 {
+	if got := g.oomKills(); got != 2 {
 		t.Errorf("killed for lack of memory: got %d, want 2", got)
 	}
 }

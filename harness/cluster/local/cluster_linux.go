@@ -18,7 +18,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/cluster/internal/pod"
 )
 
-// localCluster is a cluster of pods in one fabric.
+// localCluster is a cluster whose pods are started by one supervisor, process 1 of the run. A pod
+// is the set of namespaces that a node shares with its fault agent.
 type localCluster struct {
 	*pod.Set
 
@@ -26,10 +27,10 @@ type localCluster struct {
 	spec cluster.Spec
 	log  *slog.Logger
 
-	home     *runDir     // its directory
-	guardian *pod.Reaper // may be nil
-	fabric   *remote     // nil before it is launched
-	all      []*node
+	runDir     *runDir           // holds the data of the nodes
+	reaper     *pod.Reaper       // cleans up if raftcheck dies; nil if none is configured
+	supervisor *supervisorClient // nil until the supervisor has started
+	nodes      []*node           // including spares
 
 	mu      sync.Mutex // guards the fields below
 	drivers []*streams
@@ -58,16 +59,16 @@ func newCluster(cfg Config, spec cluster.Spec) (*localCluster, error) {
 	}
 	c := &localCluster{cfg: cfg, spec: spec, log: cfg.Log.With("run", spec.Run),
 		Set: pod.NewSet(spec, subnet())}
-	if c.home, err = makeRunDir(cfg.Dir, spec.Run); err != nil {
+	if c.runDir, err = makeRunDir(cfg.Dir, spec.Run); err != nil {
 		return nil, err
 	}
 	for _, p := range c.All() {
-		n := &node{Pod: p, c: c, dir: filepath.Join(c.home.dir, string(p.ID()))}
+		n := &node{Pod: p, c: c, dir: filepath.Join(c.runDir.dir, string(p.ID()))}
 		p.Runner, p.CanStartStopped = n, true
-		c.all = append(c.all, n)
+		c.nodes = append(c.nodes, n)
 	}
 	if err := c.prepare(); err != nil {
-		return nil, errors.Join(err, c.home.remove())
+		return nil, errors.Join(err, c.runDir.remove())
 	}
 	return c, nil
 }
@@ -94,8 +95,8 @@ func findProgram(path string) (string, error) {
 
 // prepare creates the directories and control groups of the pods.
 func (c *localCluster) prepare() error {
-	var groups []group
-	for _, n := range c.all {
+	var groups []controlGroup
+	for _, n := range c.nodes {
 		for _, dir := range []string{"root", filepath.Join("disk", dataName)} {
 			if err := os.MkdirAll(filepath.Join(n.dir, dir), 0o755); err != nil {
 				return err
@@ -104,26 +105,26 @@ func (c *localCluster) prepare() error {
 		n.group = makeGroup(c.spec.Run, string(n.ID()))
 		groups = append(groups, n.group)
 	}
-	return c.home.note(groups)
+	return c.runDir.saveGroups(groups)
 }
 
-// up starts the fabric and then all pods concurrently.
+// up starts the supervisor and then all pods concurrently.
 func (c *localCluster) up(ctx context.Context) error {
 	var err error
 	if len(c.cfg.Guardian) > 0 {
-		c.guardian, err = pod.StartReaper(guardianCommand(c.cfg.Guardian, c.spec.Run))
+		c.reaper, err = pod.StartReaper(reaperCommand(c.cfg.Guardian, c.spec.Run))
 		if err != nil {
 			return err
 		}
 	}
-	c.fabric, err = launch(ctx, append(slices.Clone(c.cfg.Fabric), c.spec.Run),
-		ownEnvironment(c.spec.Run))
+	c.supervisor, err = startSupervisor(ctx, append(slices.Clone(c.cfg.Fabric), c.spec.Run),
+		helperEnvironment(c.spec.Run))
 	if err != nil {
-		return &Error{Problem: "make namespaces", Err: err, Advice: advice()}
+		return &Error{Problem: "make namespaces", Err: err, Advice: namespaceAdvice()}
 	}
 	// Start the nodes only after the network of every pod is ready.
 	if err := pod.Each(ctx, c.All(), func(ctx context.Context, p *pod.Pod) error {
-		return p.Runner.(*node).up(ctx)
+		return p.Runner.(*node).startAgent(ctx)
 	}); err != nil {
 		return err
 	}
@@ -132,11 +133,11 @@ func (c *localCluster) up(ctx context.Context) error {
 	})
 }
 
-// hosts returns the text of /etc/hosts.
-func (c *localCluster) hosts() string {
+// hostsFile returns the text of /etc/hosts.
+func (c *localCluster) hostsFile() string {
 	var b strings.Builder
 	b.WriteString("127.0.0.1 localhost\n")
-	for _, n := range c.all {
+	for _, n := range c.nodes {
 		fmt.Fprintf(&b, "%s %s\n", n.Node.Addr, n.ID())
 	}
 	return b.String()
@@ -146,7 +147,7 @@ func (c *localCluster) hosts() string {
 // if there is any.
 func (c *localCluster) Collect(_ context.Context, dir string) error {
 	var errs []error
-	for _, n := range c.all {
+	for _, n := range c.nodes {
 		if n.Log != nil {
 			n.LogAssertions()
 			n.pipes.Drain()
@@ -178,32 +179,32 @@ func (c *localCluster) Down(context.Context) error {
 	}
 }
 
-// tearDown kills the fabric, which also ends all processes, mounts and networks of the run, and
-// removes the rest.
+// tearDown kills the supervisor, which also ends all processes, mounts and networks of the run. It
+// then removes the run's directory and control groups.
 func (c *localCluster) tearDown() error {
 	var errs []error
 	for _, s := range c.drivers {
 		errs = append(errs, s.Close())
 	}
-	for _, n := range c.all {
+	for _, n := range c.nodes {
 		// Frozen processes cannot be killed.
 		errs = append(errs, n.group.freeze(context.Background(), false))
-		if n.stream != nil {
-			errs = append(errs, n.stream.Close())
+		if n.agentStreams != nil {
+			errs = append(errs, n.agentStreams.Close())
 		}
 	}
-	if c.fabric != nil {
-		c.fabric.end()
+	if c.supervisor != nil {
+		c.supervisor.kill()
 	}
-	for _, n := range c.all {
+	for _, n := range c.nodes {
 		if n.Log != nil {
 			n.pipes.Close()
 			errs = append(errs, n.Log.Close())
 		}
 	}
-	errs = append(errs, c.home.remove())
-	if c.guardian != nil {
-		errs = append(errs, c.guardian.Stop())
+	errs = append(errs, c.runDir.remove())
+	if c.reaper != nil {
+		errs = append(errs, c.reaper.Stop())
 	}
 	return errors.Join(errs...)
 }
@@ -219,15 +220,15 @@ func (c *localCluster) Driver(ctx context.Context) (io.ReadWriteCloser, error) {
 	if i == pod.MaxDrivers {
 		return nil, fmt.Errorf("start the client driver: %d drivers are already running", pod.MaxDrivers)
 	}
-	s, theirs, err := newStreams()
+	s, childEnds, err := newStreams()
 	if err != nil {
 		return nil, fmt.Errorf("start the client driver: %w", err)
 	}
-	defer closeAll(theirs)
-	err = c.fabric.ask(ctx, request{Op: opDriver, Name: fmt.Sprintf("driver%d", i+1),
-		Addr: hostAddr(pod.FirstDriver + i), Argv: c.cfg.Driver, Nodes: len(c.all),
+	defer closeAll(childEnds)
+	err = c.supervisor.startProcess(ctx, request{Op: opDriver, Name: fmt.Sprintf("driver%d", i+1),
+		Addr: hostAddr(pod.FirstDriver + i), Argv: c.cfg.Driver, Nodes: len(c.nodes),
 		Program: c.cfg.DriverProgram, Env: environment(c.spec.Run),
-	}, func(event) {}, theirs...)
+	}, func(event) {}, childEnds...)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("start the client driver: %w", err), s.Close())
 	}

@@ -1,21 +1,21 @@
 // Package local runs clusters in Linux namespaces, without Docker. The nodes are the same programs,
 // and the agents beside them inject the same faults.
 //
-//	raftcheck ── control socket ══ fabric: new user (if necessary), pid, mount, network, ipc and
-//	    │                            │      uts namespaces; it is process 1 of the run
+//	raftcheck ── control socket ══ supervisor: new user (if necessary), pid, mount, network, ipc
+//	    │                            │      and uts namespaces; it is process 1 of the run
 //	    │                            ├─ pod n1: the agent, process 1 of the pod's own namespaces
-//	    │                            │      └ the node, in them, without any privilege
+//	    │                            │      └ the node, in the same namespaces, unprivileged
 //	    │                            ├─ pod n2 …
 //	    │                            └─ client driver, on the same bridge
-//	    └─ guardian: removes directories and control groups if raftcheck dies
+//	    └─ reaper: removes directories and control groups if raftcheck dies
 //
-// Each pod has an address on the fabric's bridge, its own root directory with read access to the
-// host's programs, and a data directory. The network exists only within the run, so any number of
-// runs can use the same addresses at the same time. When raftcheck dies, the kernel kills the
-// fabric and everything in its process namespace; mounts and networks disappear with their last
+// Each pod has an address on the supervisor's bridge, its own root directory with read access to
+// the host's programs, and a data directory. The network exists only within the run, so any number
+// of runs can use the same addresses at the same time. When raftcheck dies, the kernel kills the
+// supervisor and everything in its process namespace; mounts and networks disappear with their last
 // process.
 //
-// The fabric, the pods and the guardian are processes in which raftcheck executes itself: see
+// The supervisor, the pods and the reaper are processes in which raftcheck executes itself: see
 // [Fabric], [Pod] and [Guard].
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
@@ -32,15 +32,17 @@ import (
 
 // Config configures local clusters.
 type Config struct {
-	// Fabric is the command that runs [Fabric], and Pod is the command that runs [Pod] and then the
-	// agent; one argument is added to each. Driver is the command of the client driver.
+	// Fabric is the command of the supervisor, which calls [Fabric]. Pod is the command that calls
+	// [Pod] and then runs the agent. The runtime appends one argument to each of the two. Driver is
+	// the command of the client driver.
 	Fabric, Pod, Driver []string
 	// DriverProgram is the file that Driver is executed from; empty for this program.
 	DriverProgram string
-	// Guardian is the command that runs [Guard], with the run as last argument. If it is empty, the
-	// remains of a run whose raftcheck has died stay until the next [ReapDead].
+	// Guardian is the command of the reaper, which calls [Guard]. The runtime appends the run's ID.
+	// If Guardian is empty and raftcheck dies, the run's directory and control groups stay until
+	// the next [ReapDead].
 	Guardian []string
-	// Dir is the directory for the directories of runs; empty for a directory in the user's cache.
+	// Dir is the parent of the runs' directories; empty for a directory in the user's cache.
 	Dir string
 	// Log receives what the runtime does; nil discards it.
 	Log *slog.Logger

@@ -25,20 +25,20 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent"
 )
 
-// TestMain lets the test binary run as the processes of a run: fabric, pod and agent, guardian, and
-// a harness that will be killed.
+// TestMain lets the test binary run as the processes of a run: supervisor, pod and agent, reaper,
+// and a harness that will be killed.
 func TestMain(m *testing.M) {
 	if len(os.Args) > 2 {
 		var err error
 		ctx := context.Background()
 		switch os.Args[1] {
-		case "fabric":
+		case "supervisor":
 			err = Fabric(slog.Default())
 		case "pod":
 			if err = Pod(os.Args[2]); err == nil {
 				err = agent.Run(ctx, os.Stdin, os.Stdout, agent.Options{Stay: true})
 			}
-		case "guardian":
+		case "reaper":
 			err = Guard(os.Getenv(testDirEnv), os.Args[2], os.Stdin)
 		case "harness":
 			err = harnessToBeKilled(ctx, os.Args[2], os.Args[3], os.Args[4], os.Args[5])
@@ -61,7 +61,7 @@ const (
 
 // testConfig returns a Config with testnode as the driver.
 func testConfig(dir, node string) Config {
-	return Config{Fabric: []string{"test", "fabric"}, Pod: []string{"test", "pod"},
+	return Config{Fabric: []string{"test", "supervisor"}, Pod: []string{"test", "pod"},
 		Driver: []string{"testnode", "driver"}, DriverProgram: node, Dir: dir}
 }
 
@@ -154,13 +154,13 @@ func left(dir, run string) ([]string, error) {
 	return all, nil
 }
 
-// harnessToBeKilled starts a cluster, prints the PID of the guardian, and waits.
+// harnessToBeKilled starts a cluster, prints the PID of the reaper, and waits.
 func harnessToBeKilled(ctx context.Context, node, dir, run, how string) error {
 	cfg := testConfig(dir, node)
 	if err := os.Setenv(testDirEnv, dir); err != nil {
 		return err
 	}
-	cfg.Guardian = []string{"test", "guardian"}
+	cfg.Guardian = []string{"test", "reaper"}
 	c, err := New(cfg).Up(ctx, cluster.Spec{Run: run, System: clustertest.System{}, Image: node,
 		Nodes: 2, LogDir: dir, Disk: true})
 	if err != nil {
@@ -171,12 +171,12 @@ func harnessToBeKilled(ctx context.Context, node, dir, run, how string) error {
 			return err
 		}
 	}
-	fmt.Println("up", c.(*localCluster).guardian.PID)
+	fmt.Println("up", c.(*localCluster).reaper.PID)
 	select {}
 }
 
 // startVictim starts a harness and waits until its cluster is up.
-func startVictim(t *testing.T, node, dir, run, how string) (harness *exec.Cmd, guardian int) {
+func startVictim(t *testing.T, node, dir, run, how string) (harness *exec.Cmd, reaper int) {
 	t.Helper()
 	harness = exec.Command(os.Args[0], "harness", node, dir, run, how)
 	harness.Stderr = os.Stderr
@@ -195,11 +195,11 @@ func startVictim(t *testing.T, node, dir, run, how string) (harness *exec.Cmd, g
 	if err != nil {
 		t.Fatal(err)
 	}
-	guardian, err = strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(line), "up "))
+	reaper, err = strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(line), "up "))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return harness, guardian
+	return harness, reaper
 }
 
 // gone waits until only things for which stays returns true are left of a run.
@@ -294,11 +294,11 @@ func TestHalfFrozen(t *testing.T) {
 
 func TestProcessesInheritTheTimerSlack(t *testing.T) {
 	_, rt, _ := program(t)
-	f, err := launch(t.Context(), append(rt.cfg.Fabric, "slack"), ownEnvironment("slack"))
+	f, err := startSupervisor(t.Context(), append(rt.cfg.Fabric, "slack"), helperEnvironment("slack"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer f.end()
+	defer f.kill()
 	got, err := os.ReadFile(fmt.Sprintf("/proc/%d/timerslack_ns", f.cmd.Process.Pid))
 	if err != nil {
 		t.Fatal(err)
@@ -308,9 +308,9 @@ func TestProcessesInheritTheTimerSlack(t *testing.T) {
 	}
 }
 
-// TestKilledWithGuardian kills a harness and its guardian. No process of the run may survive, and
+// TestKilledWithReaper kills a harness and its reaper. No process of the run may survive, and
 // ReapDead must remove the rest, but nothing of other runs.
-func TestKilledWithGuardian(t *testing.T) {
+func TestKilledWithReaper(t *testing.T) {
 	node, rt, dir := program(t)
 	living, err := rt.Up(t.Context(), cluster.Spec{Run: "living", System: clustertest.System{},
 		Image: node, Nodes: 1})
@@ -323,8 +323,8 @@ func TestKilledWithGuardian(t *testing.T) {
 		}
 	})
 	run := fmt.Sprintf("death-%x", time.Now().UnixNano())
-	harness, guardian := startVictim(t, node, dir, run, "running")
-	p, err := os.FindProcess(guardian)
+	harness, reaper := startVictim(t, node, dir, run, "running")
+	p, err := os.FindProcess(reaper)
 	if err == nil {
 		err = p.Kill()
 	}

@@ -15,7 +15,7 @@ import (
 
 const bridgeName = "raftcheck0"
 
-// makeBridge creates the run's network in the fabric's own network namespace, where the host's
+// makeBridge creates the run's network in the supervisor's own network namespace, where the host's
 // firewall does not affect it.
 func makeBridge() error {
 	lo, err := netlink.LinkByName("lo")
@@ -29,7 +29,7 @@ func makeBridge() error {
 	if err := netlink.LinkAdd(bridge); err != nil {
 		return fmt.Errorf("create a bridge: %w", err)
 	}
-	addr := &netlink.Addr{IPNet: inNetwork(hostAddr(1))}
+	addr := &netlink.Addr{IPNet: withSubnetMask(hostAddr(1))}
 	if err := netlink.AddrAdd(bridge, addr); err != nil {
 		return fmt.Errorf("set the address of the bridge: %w", err)
 	}
@@ -66,13 +66,13 @@ func connect(pid int, req request) error {
 		return err
 	}
 	defer inside.Close()
-	return setUp(inside, req.Addr, req.Nodes)
+	return configureDevices(inside, req.Addr, req.Nodes)
 }
 
-// setUp configures the devices of a network namespace. It also adds the hardware addresses of all
-// peers, which follow from their IP addresses: the first ARP request could be lost while devices
-// come up, and would be repeated only a second later.
-func setUp(h *netlink.Handle, at netip.Addr, nodes int) error {
+// configureDevices configures the devices of a network namespace. It also adds the hardware
+// addresses of all peers, which follow from their IP addresses: the first ARP request could be lost
+// while devices come up, and would be repeated only a second later.
+func configureDevices(h *netlink.Handle, addr netip.Addr, nodes int) error {
 	lo, err := h.LinkByName("lo")
 	if err != nil {
 		return err
@@ -81,17 +81,17 @@ func setUp(h *netlink.Handle, at netip.Addr, nodes int) error {
 	if err != nil {
 		return err
 	}
-	err = errors.Join(h.AddrAdd(eth, &netlink.Addr{IPNet: inNetwork(at)}),
+	err = errors.Join(h.AddrAdd(eth, &netlink.Addr{IPNet: withSubnetMask(addr)}),
 		h.LinkSetUp(lo), h.LinkSetUp(eth))
 	if err != nil {
 		return err
 	}
 	for n := 1; n < pod.FirstNode+nodes; n++ {
 		if n == pod.FirstDriver+pod.MaxDrivers {
-			n = pod.FirstNode
+			n = pod.FirstNode // skip the unused addresses between the drivers and the nodes
 		}
 		peer := hostAddr(n)
-		if peer == at {
+		if peer == addr {
 			continue
 		}
 		err := h.NeighSet(&netlink.Neigh{LinkIndex: eth.Attrs().Index, Family: unix.AF_INET,
@@ -103,8 +103,8 @@ func setUp(h *netlink.Handle, at netip.Addr, nodes int) error {
 	return nil
 }
 
-// inNetwork returns an address with the mask of the run's network.
-func inNetwork(a netip.Addr) *net.IPNet {
+// withSubnetMask returns an address with the mask of the run's network.
+func withSubnetMask(a netip.Addr) *net.IPNet {
 	return &net.IPNet{IP: net.IP(a.AsSlice()), Mask: net.CIDRMask(24, 32)}
 }
 

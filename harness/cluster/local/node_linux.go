@@ -16,68 +16,69 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// node runs one node in namespaces, which belong to the agent and which the node's process joins.
+// node implements [pod.Runner]. The node's fault agent keeps a set of namespaces alive, and each
+// process of the node joins them.
 type node struct {
 	*pod.Pod
 	c     *localCluster
 	dir   string // its directory below the run's directory
-	group group
+	group controlGroup
 
-	stream *streams // to the agent
-	pipes  *pod.Pipes
+	agentStreams *streams   // the standard streams of the agent
+	pipes        *pod.Pipes // copy the node's output to its log
 }
 
 var _ pod.Runner = (*node)(nil)
 
-// up starts the agent and waits until it is ready.
-func (n *node) up(ctx context.Context) error {
+// startAgent starts the agent and waits until it is ready.
+func (n *node) startAgent(ctx context.Context) error {
 	log, err := pod.OpenLog(n.c.spec, n.ID())
 	if err != nil {
 		return err
 	}
 	n.Log, n.pipes = log, pod.NewPipes(log)
-	s, theirs, err := newStreams()
+	s, childEnds, err := newStreams()
 	if err != nil {
 		return err
 	}
-	defer closeAll(theirs)
-	n.stream = s
-	err = n.c.fabric.ask(ctx, request{Op: opPod, Name: string(n.ID()), Addr: n.Node.Addr,
-		Nodes: len(n.c.all), Argv: n.c.cfg.Pod, Env: ownEnvironment(n.c.spec.Run),
+	defer closeAll(childEnds)
+	n.agentStreams = s
+	err = n.c.supervisor.startProcess(ctx, request{Op: opPod, Name: string(n.ID()), Addr: n.Node.Addr,
+		Nodes: len(n.c.nodes), Argv: n.c.cfg.Pod, Env: helperEnvironment(n.c.spec.Run),
 		Pod: &podSpec{Name: string(n.ID()), Root: filepath.Join(n.dir, "root"),
 			Disk: filepath.Join(n.dir, "disk"), Program: n.program(), Next: n.c.spec.Next,
-			Hosts: n.c.hosts()},
-	}, func(event) {}, theirs...)
+			Hosts: n.c.hostsFile()},
+	}, func(event) {}, childEnds...)
 	if err != nil {
 		return err
 	}
-	closeAll(theirs) // so that the streams end if the agent dies
-	if err := n.ConnectAgent(ctx, wire.NewClient(s, s), s.errs.String); err != nil {
+	closeAll(childEnds) // so that the streams end if the agent dies
+	if err := n.ConnectAgent(ctx, wire.NewClient(s, s), s.stderr.String); err != nil {
 		return fmt.Errorf("start the agent: %w", err)
 	}
 	return n.openDisk(ctx, false)
 }
 
-// program returns the path of the program with which the node begins.
+// program returns the path of the program that the node runs until it is upgraded.
 func (n *node) program() string { return cmp.Or(n.c.spec.Images[n.ID()], n.c.spec.Image) }
 
 // Start implements [pod.Runner].
-func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
+func (n *node) Start(ctx context.Context, s pod.Start) (running bool, err error) {
 	data, err := n.mountDisk(ctx)
 	if err != nil {
 		return false, err
 	}
-	out, err := n.pipes.Open()
+	stdout, err := n.pipes.Open()
 	if err != nil {
 		return false, err
 	}
-	defer out.Close()
-	errs, err := n.pipes.Open()
+	defer stdout.Close()
+	stderr, err := n.pipes.Open()
 	if err != nil {
 		return false, err
 	}
-	defer errs.Close()
-	if _, err := out.WriteString(s.Preface); err != nil {
+	defer stderr.Close()
+	if _, err := stdout.WriteString(s.Preface); err != nil {
 		return false, err
 	}
 	env := append(environment(n.c.spec.Run), "HOSTNAME="+string(n.ID()))
@@ -91,14 +92,14 @@ func (n *node) Start(ctx context.Context, s pod.Start) (runs bool, err error) {
 		program, name = podNext, filepath.Base(n.c.spec.Next)
 	}
 	n.SetDirs(wire.UsageArgs{Data: s.Command.DataDir})
-	ooms := n.group.ooms()
-	err = n.c.fabric.ask(ctx, request{Op: opNode, Name: string(n.ID()), Program: program,
+	oomKillsBefore := n.group.oomKills()
+	err = n.c.supervisor.startProcess(ctx, request{Op: opNode, Name: string(n.ID()), Program: program,
 		Argv: append([]string{name}, s.Command.Args...), Env: env,
-		DataDir: s.Command.DataDir, Data: data, Tasks: n.group.tasks(), Group: n.group.Unified,
-		Held: s.Stopped,
+		DataDir: s.Command.DataDir, Data: data, Tasks: n.group.taskFiles(), Group: n.group.Unified,
+		StartStopped: s.Stopped,
 	}, func(ev event) {
-		s.Ended(pod.End{At: ev.At, Code: ev.Code, OOM: n.group.ooms() > ooms})
-	}, out, errs)
+		s.Ended(pod.End{At: ev.At, Code: ev.Code, OOM: n.group.oomKills() > oomKillsBefore})
+	}, stdout, stderr)
 	return err == nil, err
 }
 
@@ -110,9 +111,9 @@ func (n *node) DrainLog(context.Context) error {
 
 // Freeze implements [pod.Runner] with the freezer of the node's control group. The agent is in
 // another group.
-func (n *node) Freeze(ctx context.Context, freeze, was bool) (frozen bool, err error) {
+func (n *node) Freeze(ctx context.Context, freeze, wasFrozen bool) (frozen bool, err error) {
 	if err := n.group.freeze(ctx, freeze); err != nil {
-		return was, err
+		return wasFrozen, err
 	}
 	return freeze, nil
 }

@@ -14,9 +14,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/observe/coverage"
 )
 
-// Pod prepares the current namespaces for a node, as described by the argument from the fabric: it
-// sets up the root directory, the host name and /proc. The caller then runs the agent. It must not
-// rely on its working directory or on paths from before.
+// Pod prepares the current namespaces for a node: it sets up the root directory, the host name and
+// /proc. arg is the JSON description that the supervisor passes on the command line. The caller
+// then runs the agent. Pod changes the root and the working directory, so earlier paths are no
+// longer valid.
 func Pod(arg string) error {
 	var spec podSpec
 	if err := json.Unmarshal([]byte(arg), &spec); err != nil {
@@ -35,14 +36,14 @@ func Pod(arg string) error {
 	return setSysctls(podSysctls())
 }
 
-// shared returns the directories of the host that a node may read. Programs that are not static
+// sharedDirs returns the directories of the host that a node may read. Programs that are not static
 // need them.
-func shared() []string {
+func sharedDirs() []string {
 	return []string{"/bin", "/etc", "/lib", "/lib32", "/lib64", "/nix", "/opt", "/sbin", "/usr"}
 }
 
 // devices returns the devices that every program may expect, and the devices that only agents use.
-func devices() (all, agents []string) {
+func devices() (required, agentOnly []string) {
 	return []string{"null", "zero", "full", "random", "urandom"}, []string{"net/tun", "fuse"}
 }
 
@@ -52,8 +53,8 @@ func buildRoot(spec podSpec) error {
 	if err := unix.Mount("raftcheck", root, "tmpfs", unix.MS_NOSUID, "mode=755"); err != nil {
 		return fmt.Errorf("mount a tmpfs: %w", err)
 	}
-	for _, dir := range shared() {
-		if err := share(dir, root+dir); err != nil {
+	for _, dir := range sharedDirs() {
+		if err := shareDir(dir, root+dir); err != nil {
 			return err
 		}
 	}
@@ -88,14 +89,14 @@ func mountPodFiles(spec podSpec) error {
 	if err := bind(spec.Disk, disk); err != nil {
 		return err
 	}
-	for at, program := range map[string]string{podProgram: spec.Program, podNext: spec.Next} {
+	for target, program := range map[string]string{podProgram: spec.Program, podNext: spec.Next} {
 		if program == "" {
 			continue
 		}
-		if err := shareFile(program, spec.Root+at); err != nil {
+		if err := bindFile(program, spec.Root+target); err != nil {
 			return err
 		}
-		if err := readOnly(spec.Root + at); err != nil {
+		if err := makeReadOnly(spec.Root + target); err != nil {
 			return err
 		}
 	}
@@ -109,9 +110,9 @@ func mountPodFiles(spec podSpec) error {
 	return bind(hosts, spec.Root+"/etc/hosts")
 }
 
-// share mounts a directory of the host read-only. It copies a symbolic link, and ignores a missing
-// directory.
-func share(dir, at string) error {
+// shareDir mounts a directory of the host read-only. It copies a symbolic link, and ignores a
+// missing directory.
+func shareDir(dir, target string) error {
 	info, err := os.Lstat(dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -124,66 +125,67 @@ func share(dir, at string) error {
 		if err != nil {
 			return err
 		}
-		return os.Symlink(to, at)
+		return os.Symlink(to, target)
 	}
-	if err := os.Mkdir(at, 0o755); err != nil {
+	if err := os.Mkdir(target, 0o755); err != nil {
 		return err
 	}
-	if err := bind(dir, at); err != nil {
+	if err := bind(dir, target); err != nil {
 		return err
 	}
-	return readOnly(at)
+	return makeReadOnly(target)
 }
 
 // bind mounts a file or directory at another path, with what is mounted below it.
-func bind(from, at string) error {
-	if err := unix.Mount(from, at, "", unix.MS_BIND|unix.MS_REC, ""); err != nil {
-		return fmt.Errorf("mount %s at %s: %w", from, at, err)
+func bind(from, target string) error {
+	if err := unix.Mount(from, target, "", unix.MS_BIND|unix.MS_REC, ""); err != nil {
+		return fmt.Errorf("mount %s at %s: %w", from, target, err)
 	}
 	return nil
 }
 
 // mountTemporary creates a directory for temporary files of all users.
-func mountTemporary(at string) error {
-	if err := os.Mkdir(at, 0o755); err != nil {
+func mountTemporary(target string) error {
+	if err := os.Mkdir(target, 0o755); err != nil {
 		return err
 	}
-	err := unix.Mount("raftcheck", at, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "mode=1777")
+	err := unix.Mount("raftcheck", target, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "mode=1777")
 	if err != nil {
-		return fmt.Errorf("mount a tmpfs at %s: %w", at, err)
+		return fmt.Errorf("mount a tmpfs at %s: %w", target, err)
 	}
 	return nil
 }
 
-// readOnly makes a mount and the mounts below it read-only.
-func readOnly(at string) error {
-	err := unix.MountSetattr(unix.AT_FDCWD, at, unix.AT_RECURSIVE,
+// makeReadOnly makes a mount and the mounts below it read-only.
+func makeReadOnly(target string) error {
+	err := unix.MountSetattr(unix.AT_FDCWD, target, unix.AT_RECURSIVE,
 		&unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
 	if err != nil {
-		return fmt.Errorf("make %s read-only: %w", at, err)
+		return fmt.Errorf("make %s read-only: %w", target, err)
 	}
 	return nil
 }
 
-func shareFile(file, at string) error {
-	f, err := os.OpenFile(at, os.O_CREATE|os.O_WRONLY, 0o755)
+// bindFile creates target as a mount point, and mounts file on it.
+func bindFile(file, target string) error {
+	f, err := os.OpenFile(target, os.O_CREATE|os.O_WRONLY, 0o755)
 	if err != nil {
 		return err
 	}
 	f.Close()
-	return bind(file, at)
+	return bind(file, target)
 }
 
 // buildDevices mounts the host's devices one by one. Devices that only agents need may be missing:
 // the agent reports that itself.
 func buildDevices(dev string) error {
-	all, agents := devices()
+	required, agentOnly := devices()
 	if err := os.MkdirAll(filepath.Join(dev, "net"), 0o755); err != nil {
 		return err
 	}
-	for i, name := range append(all, agents...) {
-		err := shareFile(filepath.Join("/dev", name), filepath.Join(dev, name))
-		if err != nil && i < len(all) {
+	for i, name := range append(required, agentOnly...) {
+		err := bindFile(filepath.Join("/dev", name), filepath.Join(dev, name))
+		if err != nil && i < len(required) {
 			return err
 		}
 		if err != nil {
@@ -197,10 +199,10 @@ func buildDevices(dev string) error {
 }
 
 // mountProc mounts a /proc for this process namespace.
-func mountProc(at string) error {
-	err := unix.Mount("proc", at, "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, "")
+func mountProc(target string) error {
+	err := unix.Mount("proc", target, "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, "")
 	if err != nil {
-		return fmt.Errorf("mount %s: %w", at, err)
+		return fmt.Errorf("mount %s: %w", target, err)
 	}
 	return nil
 }
@@ -223,11 +225,13 @@ func pivotRoot(root string) error {
 // podSysctls returns the settings of the pod's network namespace.
 func podSysctls() map[string]string {
 	return map[string]string{
-		// Replies may arrive on another device than the requests left by, because of slow links.
+		// A slow link sends packets through another device than the device on which replies arrive,
+		// so reverse path filtering must be loose.
 		"net.ipv4.conf.all.rp_filter": "2",
 		// By default TCP may wait up to two minutes after a cut link is healed before it retries.
 		"net.ipv4.tcp_rto_max_ms": "1000",
-		// With shorter retries alone, TCP would close a connection after some seconds, not after minutes.
+		// Allow more retries to make up for the shorter interval. Otherwise TCP would give up on a
+		// connection after seconds instead of minutes.
 		"net.ipv4.tcp_retries2": "255",
 		// Nodes have no privileges, but may need a port below 1024.
 		"net.ipv4.ip_unprivileged_port_start": "0",

@@ -11,15 +11,15 @@ import (
 	"github.com/raftcheck/raftcheck/nemesis/agent/wire"
 )
 
-// Probe starts an agent without a node and returns which abilities are available. It leaves nothing
-// behind.
+// Probe starts an agent without a node and returns which capabilities are available. It leaves
+// nothing behind.
 func (r *Runtime) Probe(ctx context.Context) (all []wire.Ability, err error) {
-	own, err := os.Executable()
+	executable, err := os.Executable()
 	if err != nil {
 		return nil, err
 	}
 	run := fmt.Sprintf("probe-%d", os.Getpid())
-	c, err := newCluster(r.cfg, cluster.Spec{Run: run, Image: own, Spares: 1})
+	c, err := newCluster(r.cfg, cluster.Spec{Run: run, Image: executable, Spares: 1})
 	if err != nil {
 		return nil, err
 	}
@@ -27,23 +27,24 @@ func (r *Runtime) Probe(ctx context.Context) (all []wire.Ability, err error) {
 	if err := c.up(ctx); err != nil {
 		return nil, err
 	}
-	n := c.all[0]
+	n := c.nodes[0]
 	found, err := n.Agent.Probe(ctx)
 	if err != nil {
 		return nil, n.Explain(err)
 	}
-	return append(found, n.group.abilities()...), nil
+	return append(found, n.group.capabilities()...), nil
 }
 
-// abilities returns the abilities that depend on the control group.
-func (g group) abilities() []wire.Ability {
+// capabilities returns the capabilities that depend on the control group.
+func (g controlGroup) capabilities() []wire.Ability {
 	freeze := wire.Ability{Name: wire.FreezeProcesses, Needs: "the cgroup freezer"}
 	if g.Freezer == "" && g.Unified == "" {
 		freeze.Missing = g.Missing
 	}
 	limit := wire.Ability{Name: wire.LimitNodes,
 		Needs: "control groups for CPU time and memory"}
-	if (g.CPU == "" || g.Memory == "") && (!g.HasCPU || !g.HasMemory) {
+	hasV1Limits, hasV2Limits := g.CPU != "" && g.Memory != "", g.HasCPU && g.HasMemory
+	if !hasV1Limits && !hasV2Limits {
 		limit.Missing = "raftcheck has no permission to create control groups here"
 		if g.Missing != "" {
 			limit.Missing = g.Missing

@@ -28,26 +28,27 @@ func KeepProgramAs(path, name string) (string, error) {
 			Advice: "correct its path; examples/build.sh builds some real systems"}
 	}
 	defer from.Close()
-	dir := programs()
-	if !holdsPrograms(dir) {
+	dir := programsDir()
+	if !canHoldPrograms(dir) {
 		return "", &Error{Problem: "programs cannot be stored in " + dir + " and run there",
-			Advice: elsewhere}
+			Advice: otherDiskAdvice}
 	}
 	if err := lockPrograms(unix.LOCK_SH); err != nil {
-		return "", &Error{Problem: "lock the copies of programs", Err: err, Advice: elsewhere}
+		return "", &Error{Problem: "lock the copies of programs", Err: err, Advice: otherDiskAdvice}
 	}
-	kept, err := keep(from, dir, name)
+	kept, err := storeCopy(from, dir, name)
 	if err != nil {
-		return "", &Error{Problem: "copy the node's program", Err: err, Advice: elsewhere}
+		return "", &Error{Problem: "copy the node's program", Err: err, Advice: otherDiskAdvice}
 	}
 	return kept, nil
 }
 
-// elsewhere is the advice for when the copies cannot be stored.
-const elsewhere = "free some space there, or set XDG_CACHE_HOME to a directory on another disk, " +
-	"which is not mounted noexec"
+// otherDiskAdvice is the advice for when the copies cannot be stored.
+const otherDiskAdvice = "free some space there, or set XDG_CACHE_HOME to a directory on " +
+	"another disk, which is not mounted noexec"
 
-func keep(from io.Reader, dir, name string) (string, error) {
+// storeCopy writes a program to dir/<digest>/name, unless that file exists, and returns its path.
+func storeCopy(from io.Reader, dir, name string) (string, error) {
 	to, err := os.CreateTemp(dir, "new-")
 	if err != nil {
 		return "", err
@@ -58,7 +59,7 @@ func keep(from io.Reader, dir, name string) (string, error) {
 	if err := errors.Join(err, to.Chmod(0o755), to.Close()); err != nil {
 		return "", err
 	}
-	kept := filepath.Join(dir, folderOf(sum), name)
+	kept := filepath.Join(dir, digestDirName(sum), name)
 	if err := os.MkdirAll(filepath.Dir(kept), 0o755); err != nil {
 		return "", err
 	}
@@ -68,22 +69,24 @@ func keep(from io.Reader, dir, name string) (string, error) {
 	return kept, os.Rename(to.Name(), kept)
 }
 
-// folderOf returns the name of the folder for the copies of a program with that digest.
-func folderOf(sum hash.Hash) string { return hex.EncodeToString(sum.Sum(nil))[:16] }
+// digestDirName returns the name of the folder for the copies of a program with that digest.
+func digestDirName(sum hash.Hash) string { return hex.EncodeToString(sum.Sum(nil))[:16] }
 
-// programs returns the directory of the copies.
-func programs() string {
+// programsDir returns the directory in which [KeepProgram] stores its copies.
+func programsDir() string {
 	return filepath.Join(filepath.Dir(runsDir("")), "programs")
 }
 
-// lockPrograms locks the directory of the copies until this process ends.
-func lockPrograms(how int) error {
-	// The garbage collector would close an os.File, and release the lock.
-	fd, err := unix.Open(programs(), unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+// lockPrograms locks [programsDir] until this process ends. mode holds the flags of flock(2): a
+// process that uses copies takes a shared lock, and [RemovePrograms] an exclusive lock.
+func lockPrograms(mode int) error {
+	// Use a raw descriptor. The garbage collector would close an unreferenced os.File or
+	// flock.Flock, and so release the lock.
+	fd, err := unix.Open(programsDir(), unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 	if err != nil {
 		return err
 	}
-	err = unix.Flock(fd, how)
+	err = unix.Flock(fd, mode)
 	if err != nil {
 		_ = unix.Close(fd)
 	}
@@ -99,10 +102,10 @@ func RemovePrograms() error {
 	case err != nil:
 		return err
 	}
-	entries, err := os.ReadDir(programs())
+	entries, err := os.ReadDir(programsDir())
 	errs := []error{err}
 	for _, e := range entries { // keep the directory: others may wait for its lock
-		path := filepath.Join(programs(), e.Name())
+		path := filepath.Join(programsDir(), e.Name())
 		if e.IsDir() {
 			errs = append(errs, removeCopies(path))
 		} else if partialCopy.MatchString(e.Name()) {
@@ -139,5 +142,5 @@ func isCopy(path string) bool {
 	defer f.Close()
 	sum := sha256.New()
 	_, err = io.Copy(sum, f)
-	return err == nil && folderOf(sum) == filepath.Base(filepath.Dir(path))
+	return err == nil && digestDirName(sum) == filepath.Base(filepath.Dir(path))
 }

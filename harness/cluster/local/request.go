@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// The requests of the harness to the fabric are JSON objects, one in each packet of a SEQPACKET
-// socket. Each request carries file descriptors: a stream to which the fabric writes its events,
-// and the streams of the process.
+// The requests of the harness to the supervisor are JSON objects, one in each packet of a SEQPACKET
+// socket. Each request carries file descriptors: a stream to which the supervisor writes its
+// events, and the streams of the process.
 const (
 	opReady  = "ready"  // starts nothing
 	opPod    = "pod"    // streams: input, output, errors
@@ -18,6 +18,7 @@ const (
 // maxPacket bounds a request, which contains a command line, in bytes.
 const maxPacket = 256 << 10
 
+// request asks the supervisor, process 1 of a run, to start a process.
 type request struct {
 	Op string `json:"op"`
 	// Name is the name of the node or the driver, Addr its address.
@@ -30,22 +31,22 @@ type request struct {
 	Env  []string `json:"env"`
 	// Program is the file that Argv[0] is executed from.
 	Program string `json:"program,omitempty"`
-	// Pod is for opPod.
+	// Pod describes the pod to set up. It is nil unless Op is opPod.
 	Pod *podSpec `json:"pod,omitempty"`
-	// DataDir is the path at which a node expects its data; it may be empty. Data is the path of the
-	// data in the pod.
+	// DataDir is the path at which a node expects its data; it may be empty. Data is the directory
+	// in the pod that is mounted at DataDir.
 	DataDir string `json:"data_dir,omitempty"`
 	Data    string `json:"data,omitempty"`
 	// Tasks lists the tasks files of cgroup v1 that the node's process joins; Group is its directory
 	// in cgroup v2, or empty.
 	Tasks []string `json:"tasks,omitempty"`
 	Group string   `json:"group,omitempty"`
-	// Held leaves the node's process stopped before its first instruction.
-	Held bool `json:"held,omitempty"`
+	// StartStopped leaves the node's process stopped before its first instruction.
+	StartStopped bool `json:"held,omitempty"`
 }
 
-// event says that the process of a request has been started. A second event says that the process
-// has ended.
+// event is a report from the supervisor about the process of a request. The first event says
+// whether the process has started. The second event, which has At and Code, says that it has ended.
 type event struct {
 	Error string    `json:"error,omitempty"`
 	At    time.Time `json:"at,omitzero"`

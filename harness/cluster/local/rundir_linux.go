@@ -22,9 +22,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/owned"
 )
 
-// runDir is the directory of a run. It also records everything that does not disappear with the
-// run's processes. raftcheck locks a file in it while it runs, so that other processes can see
-// whether the run is alive.
+// runDir is the directory of a run. Besides the nodes' data it holds a list of the run's control
+// groups, which outlive the run's processes and must be removed. raftcheck locks a file in the
+// directory while it runs, so that other processes can see whether the run is alive.
 type runDir struct {
 	dir  string
 	lock *flock.Flock // nil until this process has locked the directory
@@ -42,38 +42,39 @@ func runsDir(dir string) string {
 		return dir
 	}
 	cache, err := os.UserCacheDir()
-	if err != nil || !holdsPrograms(cache) {
+	if err != nil || !canHoldPrograms(cache) {
 		cache = filepath.Join(os.TempDir(), fmt.Sprintf("raftcheck-%d", os.Getuid()))
 	}
 	return filepath.Join(cache, "raftcheck", "local")
 }
 
-// holdsPrograms reports whether programs can be stored in dir and run there. It creates dir.
-func holdsPrograms(dir string) bool {
+// canHoldPrograms reports whether programs can be stored in dir and run there. It creates dir.
+func canHoldPrograms(dir string) bool {
 	var fs unix.Statfs_t
 	return os.MkdirAll(dir, 0o755) == nil && unix.Access(dir, unix.W_OK) == nil &&
 		unix.Statfs(dir, &fs) == nil && fs.Flags&unix.MS_NOEXEC == 0
 }
 
+// makeRunDir creates and locks the directory of a run. base is the Dir of the [Config].
 func makeRunDir(base, run string) (*runDir, error) {
 	base = runsDir(base)
-	h := &runDir{dir: filepath.Join(base, run)}
+	d := &runDir{dir: filepath.Join(base, run)}
 	if err := os.MkdirAll(base, 0o755); err != nil {
 		return nil, err
 	}
-	if err := owned.Mkdir(h.dir); err != nil {
+	if err := owned.Mkdir(d.dir); err != nil {
 		return nil, err
 	}
-	if err := h.tryLock(os.O_CREATE | os.O_RDWR); err != nil {
-		return nil, errors.Join(fmt.Errorf("lock %s: %w", h.dir, err), owned.Remove(h.dir))
+	if err := d.tryLock(os.O_CREATE | os.O_RDWR); err != nil {
+		return nil, errors.Join(fmt.Errorf("lock %s: %w", d.dir, err), owned.Remove(d.dir))
 	}
-	return h, nil
+	return d, nil
 }
 
 // tryLock opens the lock file with openFlags and locks it. It returns EWOULDBLOCK if the file is
 // already locked.
-func (h *runDir) tryLock(openFlags int) error {
-	lock := flock.New(filepath.Join(h.dir, lockName), flock.SetFlag(openFlags),
+func (d *runDir) tryLock(openFlags int) error {
+	lock := flock.New(filepath.Join(d.dir, lockName), flock.SetFlag(openFlags),
 		flock.SetPermissions(0o644))
 	locked, err := lock.TryLock()
 	if err != nil {
@@ -82,27 +83,27 @@ func (h *runDir) tryLock(openFlags int) error {
 	if !locked {
 		return unix.EWOULDBLOCK
 	}
-	h.lock = lock
+	d.lock = lock
 	return nil
 }
 
-// note records the control groups, for a later cleanup by another process.
-func (h *runDir) note(groups []group) error {
+// saveGroups records the control groups, for a later cleanup by another process.
+func (d *runDir) saveGroups(groups []controlGroup) error {
 	text, err := json.Marshal(groups)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(h.dir, groupsName), text, 0o644)
+	return os.WriteFile(filepath.Join(d.dir, groupsName), text, 0o644)
 }
 
-// removeLimit bounds how long a removal waits for processes to end.
-const removeLimit = 20 * time.Second
+// removeTimeout bounds how long a removal waits for processes to end.
+const removeTimeout = 20 * time.Second
 
 // remove removes the control groups and the directory. The run's processes must have ended or be
 // about to end. It is idempotent.
-func (h *runDir) remove() error {
-	var groups []group
-	text, err := os.ReadFile(filepath.Join(h.dir, groupsName))
+func (d *runDir) remove() error {
+	var groups []controlGroup
+	text, err := os.ReadFile(filepath.Join(d.dir, groupsName))
 	if err == nil {
 		err = json.Unmarshal(text, &groups)
 	}
@@ -110,25 +111,25 @@ func (h *runDir) remove() error {
 		err = nil // not written yet, or already removed
 	}
 	errs := []error{err}
-	deadline := time.Now().Add(removeLimit)
+	deadline := time.Now().Add(removeTimeout)
 	for _, g := range groups {
 		errs = append(errs, g.remove(deadline))
 	}
 	for {
-		err = owned.Remove(h.dir)
-		if err == nil || !owned.Is(h.dir) || time.Now().After(deadline) {
+		err = owned.Remove(d.dir)
+		if err == nil || !owned.Is(d.dir) || time.Now().After(deadline) {
 			break
 		}
 		time.Sleep(10 * time.Millisecond) // a process of the run is still writing
 	}
-	if h.lock != nil {
-		_ = h.lock.Close() // the lock ends with this process at the latest
+	if d.lock != nil {
+		_ = d.lock.Close() // the lock ends with this process at the latest
 	}
 	return errors.Join(append(errs, err)...)
 }
 
 // remove kills the processes in the group and removes it.
-func (g group) remove(deadline time.Time) error {
+func (g controlGroup) remove(deadline time.Time) error {
 	ctx, cancel := context.WithDeadline(context.Background(), deadline)
 	defer cancel()
 	var errs []error
@@ -178,12 +179,12 @@ func ReapDead(dir string, log *slog.Logger) ([]string, error) {
 	var reaped []string
 	var errs = []error{err}
 	for _, e := range entries {
-		h := &runDir{dir: filepath.Join(base, e.Name())}
-		if !h.dead() {
+		d := &runDir{dir: filepath.Join(base, e.Name())}
+		if !d.claimIfDead() {
 			continue
 		}
 		log.Debug("remove the leftovers of a dead run", "run", e.Name())
-		if err := h.remove(); err != nil {
+		if err := d.remove(); err != nil {
 			errs = append(errs, fmt.Errorf("remove run %s: %w", e.Name(), err))
 			continue
 		}
@@ -192,64 +193,65 @@ func ReapDead(dir string, log *slog.Logger) ([]string, error) {
 	return reaped, errors.Join(errs...)
 }
 
-// isRun reports whether raftcheck has made the directory. Earlier versions left no mark, so isRun
-// adds the mark if the directory has the lock file and the list of control groups that earlier
-// versions wrote.
-func (h *runDir) isRun() bool {
-	if owned.Is(h.dir) {
+// isRun reports whether raftcheck created the directory, which the marker of package owned shows.
+// Earlier versions wrote no marker. isRun recognizes their directories by the lock file and the
+// list of control groups, and adds the marker.
+func (d *runDir) isRun() bool {
+	if owned.Is(d.dir) {
 		return true
 	}
-	var groups []group
-	text, err := os.ReadFile(filepath.Join(h.dir, groupsName))
+	var groups []controlGroup
+	text, err := os.ReadFile(filepath.Join(d.dir, groupsName))
 	if err != nil || json.Unmarshal(text, &groups) != nil {
 		return false
 	}
 	ofRun := func(dir string) bool {
 		return strings.HasPrefix(dir, groupRoot) &&
-			strings.HasSuffix(filepath.Dir(dir), "-"+filepath.Base(h.dir))
+			strings.HasSuffix(filepath.Dir(dir), "-"+filepath.Base(d.dir))
 	}
-	return len(groups) > 0 && exists(filepath.Join(h.dir, lockName)) &&
+	return len(groups) > 0 && exists(filepath.Join(d.dir, lockName)) &&
 		(groups[0].Missing != "" || slices.ContainsFunc(groups[0].dirs(), ofRun)) &&
-		owned.Mark(h.dir) == nil
+		owned.Mark(d.dir) == nil
 }
 
-// dead reports whether the directory belongs to a run whose raftcheck has died, and takes over its
-// lock if so. A new directory may exist for a while without a lock.
-func (h *runDir) dead() bool {
-	if !h.isRun() {
+// claimIfDead reports whether the directory belongs to a run whose raftcheck has died. If so, it
+// takes over the run's lock, if there is a lock file.
+func (d *runDir) claimIfDead() bool {
+	if !d.isRun() {
 		return false
 	}
-	err := h.tryLock(os.O_RDWR)
+	err := d.tryLock(os.O_RDWR)
 	if errors.Is(err, fs.ErrNotExist) {
 		// A run that is starting has a directory before it has a lock file, so only an old
 		// directory counts as abandoned.
-		info, err := os.Stat(h.dir)
+		info, err := os.Stat(d.dir)
 		return err == nil && time.Since(info.ModTime()) > time.Minute
 	}
 	return err == nil
 }
 
-// guardianCommand returns the command that runs this program as the guardian of a run.
-func guardianCommand(argv []string, run string) *exec.Cmd {
-	return &exec.Cmd{Path: self, Args: append(slices.Clone(argv), run),
-		Env: append(os.Environ(), noProcesses)}
+// reaperCommand returns the command that runs this program as the reaper of a run.
+func reaperCommand(argv []string, run string) *exec.Cmd {
+	return &exec.Cmd{Path: selfExe, Args: append(slices.Clone(argv), run),
+		Env: append(os.Environ(), skipProcessScan)}
 }
 
-// Guard is the main function of the guardian: when in ends, the harness has died or finished, and
-// Guard removes whatever is left of the run. dir is the Dir of the [Config].
+// Guard is the main function of the reaper, the process that cleans up after a run. It reads its
+// input until EOF, which means that the harness has died or finished, and then removes whatever is
+// left of the run. dir is the Dir of the [Config].
 func Guard(dir, run string, in io.Reader) error {
 	sc := bufio.NewScanner(in)
-	for sc.Scan() { // only the end of in matters
+	for sc.Scan() { // discard the input until EOF
 	}
 	base := runsDir(dir)
-	h := &runDir{dir: filepath.Join(base, run)}
-	for deadline := time.Now().Add(removeLimit); exists(h.dir); {
-		if h.dead() {
-			return h.remove()
+	d := &runDir{dir: filepath.Join(base, run)}
+	for deadline := time.Now().Add(removeTimeout); exists(d.dir); {
+		if d.claimIfDead() {
+			return d.remove()
 		}
 		if time.Now().After(deadline) {
 			return fmt.Errorf(
-				"clean up run %s: the raftcheck process that started the run still locks %s", run, h.dir)
+				"clean up run %s: the raftcheck process that started the run still locks %s", run, d.dir)
 		}
 		time.Sleep(time.Millisecond)
 	}

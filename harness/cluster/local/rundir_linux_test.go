@@ -38,9 +38,9 @@ func TestCleanupKeepsFilesOfTheUser(t *testing.T) {
 	putOld(t, filepath.Join(runs, "earlier", groupsName),
 		`[{"Unified":"`+groupRoot+`/raftcheck-earlier/n1"}]`)
 	putOld(t, filepath.Join(runs, "earlier", lockName), "")
-	putOld(t, filepath.Join(programs(), "new-1"), "half")
-	alone, err := keep(strings.NewReader("a"), programs(), "node")
-	beside, other := keep(strings.NewReader("b"), programs(), "node")
+	putOld(t, filepath.Join(programsDir(), "new-1"), "half")
+	alone, err := storeCopy(strings.NewReader("a"), programsDir(), "node")
+	beside, other := storeCopy(strings.NewReader("b"), programsDir(), "node")
 	if err := errors.Join(err, other); err != nil {
 		t.Fatal(err)
 	}
@@ -48,8 +48,8 @@ func TestCleanupKeepsFilesOfTheUser(t *testing.T) {
 		putOld(t, filepath.Join(runs, "notes", "todo"), "mine"),
 		putOld(t, filepath.Join(runs, "database", lockName), ""),
 		putOld(t, filepath.Join(runs, "accounts", groupsName), `[{"name":"staff"}]`),
-		putOld(t, filepath.Join(programs(), "tool"), "mine"),
-		putOld(t, filepath.Join(programs(), "tools", "tool"), "mine"),
+		putOld(t, filepath.Join(programsDir(), "tool"), "mine"),
+		putOld(t, filepath.Join(programsDir(), "tools", "tool"), "mine"),
 		putOld(t, beside+".notes", "mine"),
 	}
 	reaped, err := ReapDead("", slog.New(slog.DiscardHandler))
@@ -64,7 +64,7 @@ func TestCleanupKeepsFilesOfTheUser(t *testing.T) {
 			t.Errorf("%s was removed", path)
 		}
 	}
-	for _, path := range []string{filepath.Dir(alone), beside, filepath.Join(programs(), "new-1")} {
+	for _, path := range []string{filepath.Dir(alone), beside, filepath.Join(programsDir(), "new-1")} {
 		if exists(path) {
 			t.Errorf("%s remains", path)
 		}

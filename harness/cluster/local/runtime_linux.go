@@ -33,30 +33,31 @@ func (r *Runtime) Name() string { return "local" }
 // Check implements [cluster.Runtime]. It creates namespaces and a network like those of a run, and
 // removes them before it returns.
 func (r *Runtime) Check(ctx context.Context) error {
-	f, err := launch(ctx, append(r.cfg.Fabric, "check"), ownEnvironment("check"))
+	s, err := startSupervisor(ctx, append(r.cfg.Fabric, "check"), helperEnvironment("check"))
 	if err != nil {
 		return &Error{Problem: "cannot create the namespaces for a cluster", Err: err,
-			Advice: advice()}
+			Advice: namespaceAdvice()}
 	}
-	f.end()
+	s.kill()
 	return nil
 }
 
-// advice returns how to allow namespaces, as far as the cause can be seen.
-func advice() string {
+// namespaceAdvice returns a hint for a user who cannot create namespaces. It names the sysctl that
+// forbids them, if it finds one.
+func namespaceAdvice() string {
 	if os.Geteuid() == 0 {
 		return "this may be a container without the required privileges; add the options from " +
 			"docs/RUNTIMES.md, use Docker, or run raftcheck outside a container"
 	}
-	for _, s := range []struct{ path, bad, to string }{
+	for _, s := range []struct{ path, forbids, allows string }{
 		{"kernel/apparmor_restrict_unprivileged_userns", "1", "0"},
 		{"kernel/unprivileged_userns_clone", "0", "1"},
 		{"user/max_user_namespaces", "0", "10000"},
 	} {
 		now, err := os.ReadFile("/proc/sys/" + s.path)
-		if err == nil && strings.TrimSpace(string(now)) == s.bad {
+		if err == nil && strings.TrimSpace(string(now)) == s.forbids {
 			return "run it as root, or allow user namespaces: sysctl " +
-				strings.ReplaceAll(s.path, "/", ".") + "=" + s.to
+				strings.ReplaceAll(s.path, "/", ".") + "=" + s.allows
 		}
 	}
 	return "run it as root; unprivileged user namespaces seem to be disabled here"
@@ -90,16 +91,17 @@ func (r *Runtime) Up(ctx context.Context, spec cluster.Spec) (cluster.Cluster, e
 	return c, nil
 }
 
-// environment returns the environment of all processes of a run. It contains the run, so that users
-// can see which run a process belongs to.
+// environment returns the environment of all processes of a run. It includes the run's ID, so that
+// users can see which run a process belongs to.
 func environment(run string) []string {
 	return []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/",
 		"RAFTCHECK_RUN=" + run}
 }
 
-// ownEnvironment returns the environment of raftcheck's own processes. A dependency of the Docker
-// client reads all processes of the machine whenever this program starts, which takes a third of
-// its start time; [noProcesses] prevents that.
-func ownEnvironment(run string) []string { return append(environment(run), noProcesses) }
+// helperEnvironment returns the environment of the supervisor and the agents.
+func helperEnvironment(run string) []string { return append(environment(run), skipProcessScan) }
 
-const noProcesses = "HOST_PROC=/nowhere"
+// skipProcessScan is an environment variable that makes raftcheck start faster. Without it, a
+// dependency of the Docker client reads all processes in /proc at every start, which takes a third
+// of the startup time.
+const skipProcessScan = "HOST_PROC=/nowhere"

@@ -18,26 +18,26 @@ import (
 const podNamespaces = unix.CLONE_NEWPID | unix.CLONE_NEWNET | unix.CLONE_NEWNS |
 	unix.CLONE_NEWIPC | unix.CLONE_NEWUTS
 
-// self is the running program, even if its file has been replaced.
-const self = "/proc/self/exe"
+// selfExe is the running program, even if its file has been replaced.
+const selfExe = "/proc/self/exe"
 
 // startPod starts a pod and connects it to the bridge.
-func (f *fabric) startPod(req request, files []*os.File) (*exec.Cmd, error) {
+func (s *supervisor) startPod(req request, files []*os.File) (*exec.Cmd, error) {
 	spec, err := json.Marshal(req.Pod)
 	if err != nil {
 		return nil, err
 	}
 	cmd := &exec.Cmd{
-		Path: self, Args: append(req.Argv, string(spec)), Env: req.Env,
+		Path: selfExe, Args: append(req.Argv, string(spec)), Env: req.Env,
 		Stdin: files[0], Stdout: files[1], Stderr: files[2],
 		SysProcAttr: &syscall.SysProcAttr{Cloneflags: podNamespaces, Setsid: true},
 	}
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start the agent: %w", err)
 	}
-	f.mu.Lock()
-	f.pods[req.Name] = cmd.Process.Pid
-	f.mu.Unlock()
+	s.mu.Lock()
+	s.agentPIDs[req.Name] = cmd.Process.Pid
+	s.mu.Unlock()
 	return cmd, connectOrKill(cmd, req)
 }
 
@@ -52,8 +52,8 @@ func connectOrKill(cmd *exec.Cmd, req request) error {
 }
 
 // startDriver starts the client driver in its own network namespace and connects it to the bridge.
-func (f *fabric) startDriver(req request, files []*os.File) (*exec.Cmd, error) {
-	path := self
+func (s *supervisor) startDriver(req request, files []*os.File) (*exec.Cmd, error) {
+	path := selfExe
 	if req.Program != "" {
 		path = req.Program
 	}
@@ -74,26 +74,26 @@ func (f *fabric) startDriver(req request, files []*os.File) (*exec.Cmd, error) {
 	return cmd, connectOrKill(cmd, req)
 }
 
-// startNode starts a node in the namespaces of its pod. The node is a child of the fabric and not
-// of the agent, so that the fabric receives its exit code.
-func (f *fabric) startNode(req request, out, errs *os.File) (*exec.Cmd, error) {
-	f.mu.Lock()
-	agent := f.pods[req.Name]
-	f.mu.Unlock()
-	if agent == 0 {
+// startNode starts a node in the namespaces of its pod. The node is a child of the supervisor and
+// not of the agent, so that the supervisor receives its exit code.
+func (s *supervisor) startNode(req request, stdout, stderr *os.File) (*exec.Cmd, error) {
+	s.mu.Lock()
+	agentPID := s.agentPIDs[req.Name]
+	s.mu.Unlock()
+	if agentPID == 0 {
 		return nil, fmt.Errorf("start node %s: it has no agent", req.Name)
 	}
 	cmd := &exec.Cmd{
-		Path: req.Program, Args: req.Argv, Env: req.Env, Dir: "/", Stdout: out, Stderr: errs,
-		SysProcAttr: &syscall.SysProcAttr{Setsid: true, Ptrace: req.Held},
+		Path: req.Program, Args: req.Argv, Env: req.Env, Dir: "/", Stdout: stdout, Stderr: stderr,
+		SysProcAttr: &syscall.SysProcAttr{Setsid: true, Ptrace: req.StartStopped},
 	}
 	err := thread.Discard(func() error {
-		close, err := enterGroups(req, cmd.SysProcAttr)
+		closeGroup, err := enterGroups(req, cmd.SysProcAttr)
 		if err != nil {
 			return err
 		}
-		defer close()
-		if err := enterPod(agent); err != nil {
+		defer closeGroup()
+		if err := enterPod(agentPID); err != nil {
 			return err
 		}
 		if err := mountData(req.DataDir, req.Data); err != nil {
@@ -102,7 +102,7 @@ func (f *fabric) startNode(req request, out, errs *os.File) (*exec.Cmd, error) {
 		if err := dropPrivileges(); err != nil {
 			return err
 		}
-		if err := cmd.Start(); err != nil || !req.Held {
+		if err := cmd.Start(); err != nil || !req.StartStopped {
 			return err
 		}
 		if err := process.LeaveStopped(cmd.Process.Pid); err != nil {
@@ -118,28 +118,28 @@ func (f *fabric) startNode(req request, out, errs *os.File) (*exec.Cmd, error) {
 
 // enterGroups moves this thread into control groups, which the process that it starts inherits
 // (version 1), or sets attr so that the process starts in its group (version 2).
-func enterGroups(req request, attr *syscall.SysProcAttr) (closeAll func(), err error) {
-	closeAll = func() {}
+func enterGroups(req request, attr *syscall.SysProcAttr) (closeGroup func(), err error) {
+	closeGroup = func() {}
 	for _, tasks := range req.Tasks {
 		if err := os.WriteFile(tasks, []byte("0"), 0); err != nil {
-			return closeAll, fmt.Errorf("enter a control group: %w", err)
+			return closeGroup, fmt.Errorf("enter a control group: %w", err)
 		}
 	}
 	if req.Group != "" {
 		fd, err := unix.Open(req.Group, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 		if err != nil {
-			return closeAll, fmt.Errorf("open control group %s: %w", req.Group, err)
+			return closeGroup, fmt.Errorf("open control group %s: %w", req.Group, err)
 		}
 		attr.UseCgroupFD, attr.CgroupFD = true, fd
-		closeAll = func() { _ = unix.Close(fd) }
+		closeGroup = func() { _ = unix.Close(fd) }
 	}
-	return closeAll, nil
+	return closeGroup, nil
 }
 
 // enterPod moves this thread into the namespaces of a pod. The mount namespace is a copy, so that
 // mounts for one process disappear with it.
-func enterPod(agent int) error {
-	if err := thread.Enter(agent, "ipc", "uts", "net", "pid", "mnt"); err != nil {
+func enterPod(agentPID int) error {
+	if err := thread.Enter(agentPID, "ipc", "uts", "net", "pid", "mnt"); err != nil {
 		return err
 	}
 	if err := unix.Unshare(unix.CLONE_NEWNS); err != nil {
@@ -148,8 +148,9 @@ func enterPod(agent int) error {
 	return nil
 }
 
-// mountData mounts the data for the process that this thread starts, and hides the rest of the
-// disk.
+// mountData prepares the mounts of the process that this thread starts next. It mounts the
+// directory data at dir, unless dir is empty, hides the rest of the disk, and makes the root
+// read-only.
 func mountData(dir, data string) error {
 	if dir != "" {
 		if err := os.MkdirAll(dir, 0o755); err != nil {
@@ -161,7 +162,9 @@ func mountData(dir, data string) error {
 	}
 	for _, at := range []string{podDisk, podFaultFS} {
 		err := unix.Unmount(at, unix.MNT_DETACH)
-		if err != nil && (at == podDisk || err != unix.EINVAL && err != unix.ENOENT) {
+		// podFaultFS is mounted only if the disk supports faults.
+		isUnused := at == podFaultFS && (err == unix.EINVAL || err == unix.ENOENT)
+		if err != nil && !isUnused {
 			return fmt.Errorf("unmount %s: %w", at, err)
 		}
 	}

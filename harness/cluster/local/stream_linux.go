@@ -11,20 +11,20 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
-// streams holds our ends of the three standard streams of a process.
+// streams holds the harness's ends of the pipes to a child process's standard streams.
 type streams struct {
-	in, out *os.File
-	errs    tail.Buffer
+	stdin, stdout *os.File
+	stderr        tail.Buffer
 
 	once  sync.Once
 	ended chan struct{} // closed when the process has closed its standard error
 }
 
-// newStreams returns new streams and their other ends: input, output, errors. The caller must close
-// the other ends.
-func newStreams() (s *streams, theirs []*os.File, err error) {
+// newStreams creates the pipes. childEnds holds the child's stdin, stdout and stderr, which the
+// caller must close after passing them on.
+func newStreams() (s *streams, childEnds []*os.File, err error) {
 	s = &streams{ended: make(chan struct{})}
-	var all []*os.File
+	var all []*os.File // the read end and the write end of stdin, of stdout and of stderr
 	for range 3 {
 		r, w, err := os.Pipe()
 		if err != nil {
@@ -33,12 +33,12 @@ func newStreams() (s *streams, theirs []*os.File, err error) {
 		}
 		all = append(all, r, w)
 	}
-	s.in, s.out = all[1], all[2]
-	errs := all[4]
+	s.stdin, s.stdout = all[1], all[2]
+	stderr := all[4]
 	go func() {
 		defer close(s.ended)
-		_, _ = io.Copy(&s.errs, errs) // an error means that the stream has ended
-		errs.Close()
+		_, _ = io.Copy(&s.stderr, stderr) // an error means that the stream has ended
+		stderr.Close()
 	}()
 	return s, []*os.File{all[0], all[3], all[5]}, nil
 }
@@ -52,25 +52,25 @@ func closeAll(files []*os.File) {
 // Read reads the process's output. At its end it returns io.EOF, or io.ErrUnexpectedEOF with the
 // last lines of standard error if there are any.
 func (s *streams) Read(p []byte) (int, error) {
-	n, err := s.out.Read(p)
+	n, err := s.stdout.Read(p)
 	if errors.Is(err, io.EOF) {
 		<-s.ended
-		if words := s.errs.String(); words != "" {
+		if output := s.stderr.String(); output != "" {
 			err = fmt.Errorf("%w; its last output:\n  %s", io.ErrUnexpectedEOF,
-				strings.ReplaceAll(words, "\n", "\n  "))
+				strings.ReplaceAll(output, "\n", "\n  "))
 		}
 	}
 	return n, err
 }
 
 // Write writes to the process's input.
-func (s *streams) Write(p []byte) (int, error) { return s.in.Write(p) }
+func (s *streams) Write(p []byte) (int, error) { return s.stdin.Write(p) }
 
 // Close closes input and output. It is idempotent.
 func (s *streams) Close() error {
 	s.once.Do(func() {
-		s.in.Close()
-		s.out.Close()
+		s.stdin.Close()
+		s.stdout.Close()
 	})
 	return nil
 }

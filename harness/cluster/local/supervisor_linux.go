@@ -17,22 +17,22 @@ import (
 	"github.com/raftcheck/raftcheck/internal/host/process"
 )
 
-// controlFD is the file descriptor of a fabric's control socket.
+// controlFD is the file descriptor of a supervisor's control socket.
 const controlFD = 3
 
-// Fabric is the main function of process 1 of a run: it keeps the namespaces, starts processes for
-// the harness, and reports when they end. It returns when the harness is gone; all processes that
-// it has started end with it.
+// Fabric is the main function of the supervisor, process 1 of a run. The supervisor keeps the run's
+// namespaces alive, starts processes for the harness, and reports when they end. Fabric returns
+// when the harness is gone, and all processes of the run then end.
 func Fabric(log *slog.Logger) error {
 	conn, err := controlSocket(controlFD)
 	if err != nil {
 		return fmt.Errorf("the fabric's control socket: %w", err)
 	}
-	f := &fabric{conn: conn, pods: map[string]int{}, log: log}
-	if err := f.prepare(); err != nil {
+	s := &supervisor{conn: conn, agentPIDs: map[string]int{}, log: log}
+	if err := s.prepare(); err != nil {
 		return err
 	}
-	return f.serve()
+	return s.serve()
 }
 
 // controlSocket returns the connection for a file descriptor, and closes the descriptor.
@@ -51,17 +51,17 @@ func controlSocket(fd uintptr) (*net.UnixConn, error) {
 	return conn, nil
 }
 
-// fabric is process 1 of a run.
-type fabric struct {
+// supervisor is process 1 of a run.
+type supervisor struct {
 	conn *net.UnixConn
 	log  *slog.Logger
 
-	mu   sync.Mutex     // guards pods
-	pods map[string]int // PID of each agent in the fabric's namespace
+	mu        sync.Mutex     // guards agentPIDs
+	agentPIDs map[string]int // by node name; valid in the supervisor's PID namespace
 }
 
-// prepare sets up the fabric's own namespaces.
-func (f *fabric) prepare() error {
+// prepare sets up the supervisor's own namespaces.
+func (s *supervisor) prepare() error {
 	if os.Getpid() != 1 {
 		return errors.New(
 			"this internal command must run as process 1 of its own namespaces; only raftcheck starts it")
@@ -82,11 +82,11 @@ func (f *fabric) prepare() error {
 }
 
 // serve handles requests concurrently until the harness is gone.
-func (f *fabric) serve() error {
+func (s *supervisor) serve() error {
 	buf := make([]byte, maxPacket)
-	oob := make([]byte, unix.CmsgSpace(4*8))
+	oob := make([]byte, unix.CmsgSpace(4*8)) // space for 8 file descriptors of 4 bytes
 	for {
-		n, oobn, _, _, err := f.conn.ReadMsgUnix(buf, oob)
+		n, oobn, _, _, err := s.conn.ReadMsgUnix(buf, oob)
 		if errors.Is(err, io.EOF) || err == nil && n == 0 {
 			return nil
 		}
@@ -104,17 +104,17 @@ func (f *fabric) serve() error {
 		if err != nil {
 			return fmt.Errorf("request: %w", err)
 		}
-		go f.handle(req, files[0], files[1:])
+		go s.handle(req, files[0], files[1:])
 	}
 }
 
 // handle starts the process of a request, and reports its start and its end.
-func (f *fabric) handle(req request, events *os.File, files []*os.File) {
+func (s *supervisor) handle(req request, events *os.File, files []*os.File) {
 	defer events.Close()
 	var cmd *exec.Cmd
 	var err error
 	if req.Op != opReady {
-		cmd, err = f.start(req, files)
+		cmd, err = s.start(req, files)
 	}
 	closeAll(files)
 	var started event
@@ -124,10 +124,10 @@ func (f *fabric) handle(req request, events *os.File, files []*os.File) {
 	out := json.NewEncoder(events)
 	err = out.Encode(started)
 	if cmd != nil {
-		err = errors.Join(err, out.Encode(await(cmd)))
+		err = errors.Join(err, out.Encode(awaitExit(cmd)))
 	}
 	if err != nil {
-		f.log.Debug("report a process", "err", err) // the harness is gone, and this process ends soon
+		s.log.Debug("report a process", "err", err) // the harness is gone, and this process ends soon
 	}
 }
 
@@ -150,29 +150,29 @@ func receivedFiles(oob []byte) ([]*os.File, error) {
 	return files, nil
 }
 
-// start starts the process of a request. It returns when the process has been executed and
-// connected.
-func (f *fabric) start(req request, files []*os.File) (*exec.Cmd, error) {
-	want := 3
+// start starts the process of a request, with files as its standard streams. It returns when the
+// process runs and is connected to the run's network.
+func (s *supervisor) start(req request, files []*os.File) (*exec.Cmd, error) {
+	want := 3 // stdin, stdout and stderr
 	if req.Op == opNode {
-		want = 2
+		want = 2 // a node has no stdin
 	}
 	if len(files) != want {
 		return nil, fmt.Errorf("start a %s: got %d streams, want %d", req.Op, len(files), want)
 	}
 	switch req.Op {
 	case opPod:
-		return f.startPod(req, files)
+		return s.startPod(req, files)
 	case opNode:
-		return f.startNode(req, files[0], files[1])
+		return s.startNode(req, files[0], files[1])
 	case opDriver:
-		return f.startDriver(req, files)
+		return s.startDriver(req, files)
 	}
 	return nil, fmt.Errorf("start a %q: unknown kind of process", req.Op)
 }
 
-// await waits for the end of a process.
-func await(cmd *exec.Cmd) event {
+// awaitExit waits for the end of a process.
+func awaitExit(cmd *exec.Cmd) event {
 	err := cmd.Wait()
 	ev := event{At: time.Now(), Code: -1}
 	if cmd.ProcessState != nil {

@@ -19,14 +19,15 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
-// fabricNamespaces are the namespaces that each run has.
-const fabricNamespaces = unix.CLONE_NEWPID | unix.CLONE_NEWNS | unix.CLONE_NEWNET |
+// runNamespaces are the namespaces that each run has.
+const runNamespaces = unix.CLONE_NEWPID | unix.CLONE_NEWNS | unix.CLONE_NEWNET |
 	unix.CLONE_NEWIPC | unix.CLONE_NEWUTS
 
-// attributes puts a process into new namespaces. Without root, a user namespace is created first,
-// in which the process is root. The process is killed when the thread that started it ends.
-func attributes() *syscall.SysProcAttr {
-	attr := &syscall.SysProcAttr{Cloneflags: fabricNamespaces, Setsid: true,
+// supervisorAttributes puts a process into new namespaces. Without root, a user namespace is
+// created first, in which the process is root. The process is killed when the thread that started
+// it ends.
+func supervisorAttributes() *syscall.SysProcAttr {
+	attr := &syscall.SysProcAttr{Cloneflags: runNamespaces, Setsid: true,
 		Pdeathsig: syscall.SIGKILL}
 	if uid := os.Geteuid(); uid != 0 {
 		attr.Cloneflags |= unix.CLONE_NEWUSER
@@ -36,103 +37,105 @@ func attributes() *syscall.SysProcAttr {
 	return attr
 }
 
-// remote is the harness's connection to a fabric.
-type remote struct {
-	cmd   *exec.Cmd
-	conn  *net.UnixConn
-	errs  *tail.Buffer
-	ended chan struct{} // closed when all processes of its namespace have ended
+// supervisorClient is the harness's connection to the supervisor, process 1 of a run.
+type supervisorClient struct {
+	cmd    *exec.Cmd
+	conn   *net.UnixConn
+	stderr *tail.Buffer
+	ended  chan struct{} // closed when all processes of its namespace have ended
 
-	following sync.WaitGroup // goroutines that wait for the end of a process
+	eventReaders sync.WaitGroup // goroutines that wait for the end of a process
 }
 
-// errGone is returned after the fabric has ended.
-var errGone = errors.New("the run's init process has exited")
+// errSupervisorExited is returned after the supervisor has ended.
+var errSupervisorExited = errors.New("the run's init process has exited")
 
-// launch starts a fabric and waits until it is ready.
-func launch(ctx context.Context, argv, env []string) (*remote, error) {
+// startSupervisor starts a supervisor and waits until it is ready.
+func startSupervisor(ctx context.Context, argv, env []string) (*supervisorClient, error) {
 	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return nil, err
 	}
-	theirs := os.NewFile(uintptr(fds[1]), "control")
-	defer theirs.Close()
+	childEnd := os.NewFile(uintptr(fds[1]), "control")
+	defer childEnd.Close()
 	conn, err := controlSocket(uintptr(fds[0]))
 	if err != nil {
 		return nil, err
 	}
-	r := &remote{conn: conn, errs: &tail.Buffer{}, ended: make(chan struct{})}
-	r.cmd = &exec.Cmd{Path: self, Args: argv, Env: env, Stderr: r.errs,
-		ExtraFiles: []*os.File{theirs}, SysProcAttr: attributes()}
-	if err := r.start(); err != nil {
+	c := &supervisorClient{conn: conn, stderr: &tail.Buffer{}, ended: make(chan struct{})}
+	c.cmd = &exec.Cmd{Path: selfExe, Args: argv, Env: env, Stderr: c.stderr,
+		ExtraFiles: []*os.File{childEnd}, SysProcAttr: supervisorAttributes()}
+	if err := c.start(); err != nil {
 		conn.Close()
 		return nil, err
 	}
-	_ = theirs.Close() // so that requests fail if the fabric has ended
-	if err := r.ask(ctx, request{Op: opReady}, func(event) {}); err != nil {
-		r.end()
+	_ = childEnd.Close() // so that requests fail if the supervisor has ended
+	if err := c.startProcess(ctx, request{Op: opReady}, func(event) {}); err != nil {
+		c.kill()
 		return nil, err
 	}
-	return r, nil
+	return c, nil
 }
 
-// start starts the process on a locked thread that waits for it: the kernel kills the process when
-// that thread ends, which must not happen before this program ends. All processes of the run
-// inherit the thread's relaxed timers.
-func (r *remote) start() error {
+// start starts the supervisor from a locked thread, and keeps that thread until the supervisor
+// exits: because of Pdeathsig, the kernel kills the supervisor when the thread ends. All processes
+// of the run inherit the thread's timer slack; see [process.RelaxTimers].
+func (c *supervisorClient) start() error {
 	started := make(chan error, 1)
 	go func() {
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		err := process.RelaxTimers()
 		if err == nil {
-			err = r.cmd.Start()
+			err = c.cmd.Start()
 		}
 		started <- err
 		if err == nil {
-			_ = r.cmd.Wait() // it was killed
-			close(r.ended)
+			_ = c.cmd.Wait() // an error is expected, since the supervisor is ended by SIGKILL
+			close(c.ended)
 		}
 	}()
 	return <-started
 }
 
-// end kills the fabric and all its processes, and returns when they are gone.
-func (r *remote) end() {
-	_ = r.cmd.Process.Kill() // an error means that it has already ended
-	<-r.ended
-	r.conn.Close()
-	r.following.Wait()
+// kill kills the supervisor and all its processes, and returns when they are gone.
+func (c *supervisorClient) kill() {
+	_ = c.cmd.Process.Kill() // an error means that it has already ended
+	<-c.ended
+	c.conn.Close()
+	c.eventReaders.Wait()
 }
 
-// startLimit bounds how long the fabric may take to start a process.
-const startLimit = 20 * time.Second
+// startTimeout bounds how long the supervisor may take to start a process.
+const startTimeout = 20 * time.Second
 
-// ask asks the fabric to start a process, and returns when that is done. The caller must close
-// streams. onEnd is called when the process ends, unless the fabric itself has ended.
-func (r *remote) ask(ctx context.Context, req request, onEnd func(event), streams ...*os.File,
+// startProcess asks the supervisor to start a process, and returns when that is done. The caller
+// must close streams. onEnd is called when the process ends, unless the supervisor itself has
+// ended.
+func (c *supervisorClient) startProcess(
+	ctx context.Context, req request, onEnd func(event), streams ...*os.File,
 ) error {
 	packet, err := json.Marshal(req)
 	if err != nil {
 		return err
 	}
-	events, theirs, err := os.Pipe()
+	events, childEnd, err := os.Pipe()
 	if err != nil {
 		return err
 	}
-	fds := []int{int(theirs.Fd())}
+	fds := []int{int(childEnd.Fd())}
 	for _, s := range streams {
 		fds = append(fds, int(s.Fd()))
 	}
-	_, _, err = r.conn.WriteMsgUnix(packet, unix.UnixRights(fds...), nil)
+	_, _, err = c.conn.WriteMsgUnix(packet, unix.UnixRights(fds...), nil)
 	runtime.KeepAlive(streams)
-	_ = theirs.Close() // so that events ends with the fabric
+	_ = childEnd.Close() // so that reading events returns EOF if the supervisor exits
 	if err != nil {
 		events.Close()
-		return r.exitError()
+		return c.exitError()
 	}
 	started := make(chan event, 1)
-	r.following.Go(func() {
+	c.eventReaders.Go(func() {
 		defer events.Close()
 		defer close(started)
 		in := json.NewDecoder(events)
@@ -145,12 +148,12 @@ func (r *remote) ask(ctx context.Context, req request, onEnd func(event), stream
 			onEnd(end)
 		}
 	})
-	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
 	select {
 	case ev, ok := <-started:
 		if !ok {
-			return r.exitError()
+			return c.exitError()
 		}
 		if ev.Error != "" {
 			return errors.New(ev.Error)
@@ -161,11 +164,11 @@ func (r *remote) ask(ctx context.Context, req request, onEnd func(event), stream
 	}
 }
 
-// exitError returns an error with the last words of a fabric that has ended or is about to.
-func (r *remote) exitError() error {
+// exitError waits for a supervisor that is exiting, and returns an error with its last output.
+func (c *supervisorClient) exitError() error {
 	select {
-	case <-r.ended: // only now are they complete
-	case <-time.After(startLimit):
+	case <-c.ended: // the output is complete only after the exit
+	case <-time.After(startTimeout):
 	}
-	return beside.WithLastWords(errGone, r.errs.String())
+	return beside.WithLastWords(errSupervisorExited, c.stderr.String())
 }

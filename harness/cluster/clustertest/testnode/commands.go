@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// runCommand runs a command of the suite and returns the answer. It returns "" if order is not a
-// command.
+// runCommand runs a command from the test suite, split into words, and returns the response. It
+// returns "" if the command is not one of these:
 //
 //	exit CODE         ends the process
 //	crash child       runs a child that dies of SIGABRT, and prints nothing
@@ -19,44 +19,44 @@ import (
 //	use MIB           uses MIB megabytes of memory
 //	write NAME TEXT   writes the text to a file
 //	sync NAME TEXT    does the same, and syncs it
-//	read NAME         answers with the file's text
-func (n *node) runCommand(order []string) string {
-	if len(order) < 2 {
+//	read NAME         returns the file's text
+func (n *node) runCommand(command []string) string {
+	if len(command) < 2 {
 		return ""
 	}
-	what := strings.Join(order[1:], " ")
+	argument := strings.Join(command[1:], " ")
 	var err error
-	answer := "written"
-	switch order[0] {
+	response := "written"
+	switch command[0] {
 	case "exit":
-		code, _ := strconv.Atoi(what)
+		code, _ := strconv.Atoi(argument)
 		os.Exit(code) //nolint:revive // the command is to exit at once
 	case "crash":
 		return fmt.Sprint("the child ended: ", exec.Command("/proc/self/exe", "abort").Run())
 	case "print":
-		fmt.Fprintln(os.Stderr, what)
+		fmt.Fprintln(os.Stderr, argument)
 		return "printed"
 	case "use":
-		mib, _ := strconv.Atoi(what)
-		use(mib << 20)
+		mib, _ := strconv.Atoi(argument)
+		useMemory(mib << 20)
 		return "used"
 	case "write", "sync":
-		err = n.write(order[1], strings.Join(order[2:], " "), order[0] == "sync")
+		err = n.write(command[1], strings.Join(command[2:], " "), command[0] == "sync")
 	case "read":
 		var text []byte
-		text, err = os.ReadFile(filepath.Join(n.data, what))
-		answer = string(text)
+		text, err = os.ReadFile(filepath.Join(n.dataDir, argument))
+		response = string(text)
 	default:
 		return ""
 	}
 	if err != nil {
 		return "error: " + err.Error()
 	}
-	return answer
+	return response
 }
 
 func (n *node) write(name, text string, sync bool) error {
-	f, err := os.OpenFile(filepath.Join(n.data, name), os.O_CREATE|os.O_WRONLY, 0o644)
+	f, err := os.OpenFile(filepath.Join(n.dataDir, name), os.O_CREATE|os.O_WRONLY, 0o644)
 	if err != nil {
 		return err
 	}
@@ -67,8 +67,8 @@ func (n *node) write(name, text string, sync bool) error {
 	return f.Sync()
 }
 
-// use allocates size bytes of memory and writes to them.
-func use(size int) {
+// useMemory allocates size bytes of memory and writes to them.
+func useMemory(size int) {
 	b := make([]byte, size)
 	for i := 0; i < len(b); i += os.Getpagesize() {
 		b[i] = 1

@@ -10,37 +10,39 @@ import (
 	"time"
 )
 
-// runDriver answers each line of in with one line: "echo TEXT" with the text, "dial ADDR" with
-// "connected" or the error, and "send ADDR TEXT" with the reply to the text.
+// runDriver reads one command per line, and writes one line in response: the text for "echo TEXT",
+// "connected" or the error for "dial ADDR", and the node's response for "send ADDR TEXT".
 func runDriver(ctx context.Context, in io.Reader, out io.Writer) error {
 	sc := bufio.NewScanner(in)
 	for ctx.Err() == nil && sc.Scan() {
 		verb, rest, _ := strings.Cut(sc.Text(), " ")
-		var answer string
+		var response string
 		switch verb {
 		case "echo":
-			answer = rest
+			response = rest
 		case "dial":
-			answer = dial(rest, "", time.Second)
+			response = dial(rest, "", time.Second)
 		case "send":
 			addr, text, _ := strings.Cut(rest, " ")
-			answer = dial(addr, text, sendLimit)
+			response = dial(addr, text, sendTimeout)
 		default:
 			return fmt.Errorf("driver: %q: want echo, dial or send", sc.Text())
 		}
-		if _, err := fmt.Fprintln(out, answer); err != nil {
+		if _, err := fmt.Fprintln(out, response); err != nil {
 			return err
 		}
 	}
 	return sc.Err()
 }
 
-// sendLimit bounds a command to a node. It is long, since commands must arrive even on a busy
+// sendTimeout bounds a command to a node. It is long, since commands must arrive even on a busy
 // machine.
-const sendLimit = time.Minute
+const sendTimeout = time.Minute
 
-func dial(addr, text string, limit time.Duration) string {
-	conn, err := net.DialTimeout("tcp", addr, limit)
+// dial connects to addr, sends text, and returns the response. If text is empty, it only connects
+// and returns "connected". A failure is returned as "error: " and the reason.
+func dial(addr, text string, timeout time.Duration) string {
+	conn, err := net.DialTimeout("tcp", addr, timeout)
 	if err != nil {
 		return "error: " + err.Error()
 	}
@@ -48,7 +50,7 @@ func dial(addr, text string, limit time.Duration) string {
 	if text == "" {
 		return "connected"
 	}
-	_ = conn.SetDeadline(time.Now().Add(limit))
+	_ = conn.SetDeadline(time.Now().Add(timeout))
 	if _, err := fmt.Fprintln(conn, text); err != nil {
 		return "error: " + err.Error()
 	}

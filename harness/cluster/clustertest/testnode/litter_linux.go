@@ -15,14 +15,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// runLitter prints what it finds in its container, as lines that begin with "found". It then leaves
-// something wherever it can, prints "littered", and waits. args are files that it changes too.
+// runLitter tests whether state leaks between runs that reuse a container. It prints the state of
+// the container, as lines that begin with "found". It then leaves files, shared memory, a process,
+// a connection and a resource limit behind, prints "littered", and waits. args are further files to
+// overwrite.
 func runLitter(ctx context.Context, args []string) error {
 	if err := errors.Join(printFiles(), printKernelState()); err != nil {
 		return err
 	}
 	for _, dir := range []string{"/", "/data", "/data/wal", "/cache", "/tmp", "/dev", "/dev/shm"} {
-		// Some directories are missing or forbidden, which the next survey shows.
+		// Errors are expected, since some directories are missing or not writable.
 		_ = os.MkdirAll(filepath.Join(dir, "litter/deep"), 0o500)
 		_ = os.Symlink("/", filepath.Join(dir, "litter-link"))
 		_ = os.Chmod(dir, 0o775)
@@ -58,14 +60,15 @@ func printFiles() error {
 		}
 		var content []byte
 		if info.Mode().IsRegular() && info.Size() < 1000 {
-			content, _ = os.ReadFile(path) // the mode shows that it is forbidden
+			content, _ = os.ReadFile(path) // an unreadable file is printed without content
 		}
 		fmt.Printf("found %s %v %d %q\n", path, info.Mode(), info.Sys().(*syscall.Stat_t).Uid, content)
 		return nil
 	})
 }
 
-// printKernelState prints what the kernel knows of the container.
+// printKernelState prints the container's shared memory, connections, network devices, limits and
+// processes.
 func printKernelState() error {
 	for _, table := range []string{"sysvipc/shm", "net/tcp", "net/dev"} {
 		text, err := os.ReadFile("/proc/" + table)
@@ -76,7 +79,7 @@ func printKernelState() error {
 	}
 	for _, name := range []string{"cpu.max", "memory.max", "cpu/cpu.cfs_quota_us",
 		"memory/memory.limit_in_bytes"} {
-		text, _ := os.ReadFile("/sys/fs/cgroup/" + name) // each version has two of them
+		text, _ := os.ReadFile("/sys/fs/cgroup/" + name) // cgroup v1 and v2 each have two of the files
 		fmt.Printf("found %s %q\n", name, text)
 	}
 	processes, globErr := filepath.Glob("/proc/[0-9]*")

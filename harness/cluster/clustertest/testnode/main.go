@@ -2,9 +2,9 @@
 // state of links, processes and disks. It is not a store.
 //
 //	testnode node    pings its peers continuously, and prints which pings arrive as JSON lines
-//	testnode litter  prints what it finds in its container, and leaves something everywhere
-//	testnode once    creates a file in each of some directories, and fails if one has it already
-//	testnode abort   dies of SIGABRT after a moment
+//	testnode litter  prints the state of its container, and then leaves files and processes in it
+//	testnode once    creates a file in each given directory, and fails if the file exists
+//	testnode abort   dies of SIGABRT after a short delay
 //	testnode driver  runs the commands on its standard input, such as dial, and prints the results
 //	testnode agent   is the fault agent, so that one image serves a whole cluster
 package main
@@ -46,7 +46,7 @@ func run() error {
 	case "once":
 		return runOnce(os.Args[2:])
 	case "abort":
-		time.Sleep(300 * time.Millisecond) // for the agent to find it
+		time.Sleep(300 * time.Millisecond) // give the agent time to notice this process
 		debug.SetTraceback("crash")
 		panic("abort")
 	case "driver":
@@ -59,8 +59,7 @@ func run() error {
 			Stay: os.Getpid() == 1,
 			Log:  slog.New(slog.NewTextHandler(os.Stderr, nil)),
 		})
-	}
-	if role == "gate" {
+	case "gate": // the launcher, which starts a node's program in its container
 		return agent.Gate(os.Args[2:])
 	}
 	return fmt.Errorf("role %q: want node, litter, once, abort, driver or agent", role)

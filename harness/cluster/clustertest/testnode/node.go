@@ -21,31 +21,31 @@ import (
 )
 
 const (
-	pingEvery = 5 * time.Millisecond
-	lookEvery = 20 * time.Millisecond
+	pingInterval   = 5 * time.Millisecond
+	statusInterval = 20 * time.Millisecond
 )
 
-// look is a line of a node's output: what the node has observed since its start. The suite parses
-// it as clustertest.Look.
-type look struct {
+// statusLine is a line of a node's output: what the node has observed since its start. The suite
+// parses it as clustertest.Look.
+type statusLine struct {
 	ID    string            `json:"id"`
 	Boot  int               `json:"boot"`  // how often the node has started on this disk
 	Build string            `json:"build"` // name of the program
 	Line  int               `json:"line"`  // from 1 at each start
 	Wall  int64             `json:"wall"`  // its wall clock, ns since 1970
 	Mono  int64             `json:"mono"`  // its monotonic clock, ns since it started
-	CPU   int64             `json:"cpu"`   // processor time in ns
+	CPU   int64             `json:"cpu"`   // CPU time in ns
 	Recv  map[string]uint64 `json:"recv"`  // pings that arrived, by sender
-	Acked map[string]uint64 `json:"acked"` // own pings that were answered, by receiver
+	Acked map[string]uint64 `json:"acked"` // pings that were echoed back, by receiver
 	Dials map[string]uint64 `json:"dials"` // connections opened, by receiver
-	RTT   map[string]int64  `json:"rtt"`   // of the last answered ping, in µs, by receiver
+	RTT   map[string]int64  `json:"rtt"`   // last round-trip time in µs, by receiver
 }
 
 type node struct {
-	id, data string
+	id, dataDir string
 
-	mu   sync.Mutex // guards seen
-	seen look
+	mu     sync.Mutex // guards status
+	status statusLine
 }
 
 func runNode(ctx context.Context, args []string) error {
@@ -93,7 +93,7 @@ func runNode(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	n := &node{id: *id, data: *data, seen: look{ID: *id, Boot: boot,
+	n := &node{id: *id, dataDir: *data, status: statusLine{ID: *id, Boot: boot,
 		Build: filepath.Base(os.Args[0]), Recv: map[string]uint64{},
 		Acked: map[string]uint64{}, Dials: map[string]uint64{}, RTT: map[string]int64{}}}
 	if *spin {
@@ -112,7 +112,7 @@ func runNode(ctx context.Context, args []string) error {
 	for name, addr := range peers {
 		go n.ping(ctx, name, addr)
 	}
-	return n.print(ctx)
+	return n.printStatus(ctx)
 }
 
 // countBoot counts the starts in a synced file, so that a lost disk can be detected.
@@ -139,18 +139,18 @@ func countBoot(dir string) (int, error) {
 	return boots + 1, f.Sync()
 }
 
-// print writes a line every lookEvery until ctx ends.
-func (n *node) print(ctx context.Context) error {
+// printStatus writes a line every statusInterval until ctx ends.
+func (n *node) printStatus(ctx context.Context) error {
 	begin := time.Now()
 	enc := json.NewEncoder(os.Stdout)
-	t := time.NewTicker(lookEvery)
+	t := time.NewTicker(statusInterval)
 	defer t.Stop()
 	for {
 		n.mu.Lock()
-		n.seen.Line++
-		n.seen.Wall, n.seen.Mono = time.Now().UnixNano(), int64(time.Since(begin))
-		n.seen.CPU = cpuTime()
-		err := enc.Encode(n.seen)
+		n.status.Line++
+		n.status.Wall, n.status.Mono = time.Now().UnixNano(), int64(time.Since(begin))
+		n.status.CPU = cpuTime()
+		err := enc.Encode(n.status)
 		n.mu.Unlock()
 		if err != nil {
 			return err
@@ -168,19 +168,19 @@ func (n *node) ping(ctx context.Context, name, addr string) {
 	for ctx.Err() == nil {
 		conn, err := net.DialTimeout("tcp", addr, time.Second)
 		if err == nil {
-			n.count(n.seen.Dials, name)
-			n.talk(ctx, conn, name)
+			n.count(n.status.Dials, name)
+			n.sendPings(ctx, conn, name)
 			conn.Close()
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(pingEvery):
+		case <-time.After(pingInterval):
 		}
 	}
 }
 
-// talk sends pings until the connection breaks.
-func (n *node) talk(ctx context.Context, conn net.Conn, name string) {
+// sendPings sends pings until the connection breaks.
+func (n *node) sendPings(ctx context.Context, conn net.Conn, name string) {
 	if _, err := fmt.Fprintln(conn, n.id); err != nil {
 		return
 	}
@@ -194,12 +194,12 @@ func (n *node) talk(ctx context.Context, conn net.Conn, name string) {
 				return
 			}
 			n.mu.Lock()
-			n.seen.Acked[name]++
-			n.seen.RTT[name] = time.Since(time.Unix(0, sent)).Microseconds()
+			n.status.Acked[name]++
+			n.status.RTT[name] = time.Since(time.Unix(0, sent)).Microseconds()
 			n.mu.Unlock()
 		}
 	}()
-	t := time.NewTicker(pingEvery)
+	t := time.NewTicker(pingInterval)
 	defer t.Stop()
 	for {
 		if _, err := fmt.Fprintln(conn, time.Now().UnixNano()); err != nil {
@@ -225,12 +225,12 @@ func (n *node) accept(lis net.Listener) {
 	}
 }
 
-// writeBuffer is the size of the buffer for answers, in bytes. It is large, so that pings are still
-// read while their answers are lost.
+// writeBuffer is the size of the socket buffer for responses, in bytes. It is large, so that the
+// node keeps reading pings while a fault blocks its responses.
 const writeBuffer = 1 << 20
 
-// serve answers each ping of a peer with the same text. The first line is the name of the peer, or
-// a command of the suite.
+// serve handles one connection. If the first line is a command from the test suite, serve runs it.
+// Otherwise the line is the name of a peer, and serve echoes that peer's pings.
 func (n *node) serve(conn net.Conn) {
 	defer conn.Close()
 	if tcp, ok := conn.(*net.TCPConn); ok {
@@ -241,12 +241,12 @@ func (n *node) serve(conn net.Conn) {
 		return
 	}
 	peer := in.Text()
-	if answer := n.runCommand(strings.SplitN(peer, " ", 3)); answer != "" {
-		_, _ = io.WriteString(conn, answer+"\n")
+	if response := n.runCommand(strings.SplitN(peer, " ", 3)); response != "" {
+		_, _ = io.WriteString(conn, response+"\n")
 		return
 	}
 	for in.Scan() {
-		n.count(n.seen.Recv, peer)
+		n.count(n.status.Recv, peer)
 		if _, err := fmt.Fprintln(conn, in.Text()); err != nil {
 			return
 		}
