@@ -25,7 +25,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-//go:embed site.html
+//go:embed list.html
 var siteHTML string
 
 // siteRuns is the number of runs on a page. Older runs can be found with the search.
