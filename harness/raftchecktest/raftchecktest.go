@@ -47,7 +47,8 @@ type Config struct {
 	Seed uint64
 	// Flags are further flags of `raftcheck test`.
 	Flags []string
-	// Command starts raftcheck. By default it is the module's tool, or else the raftcheck on the PATH.
+	// Command starts raftcheck. By default it is the module's tool, or else the raftcheck on the
+	// PATH.
 	Command []string
 }
 
@@ -56,38 +57,38 @@ type Config struct {
 // run is kept in the test's artifact directory, see [testing.T.ArtifactDir].
 func Run(t testing.TB, c Config) *Report {
 	t.Helper()
-	store := newStore(t)
-	failed := c.run(t, nil, c.args("test", store))
+	store := newRunsDir(t)
+	runErr := c.run(t, nil, c.args("test", store))
 	raw, err := os.ReadFile(filepath.Join(store, "latest", "report.json"))
 	if err != nil {
-		t.Fatalf("raftcheck did not start a run: %v; see its log", failed)
+		t.Fatalf("raftcheck did not start a run: %v; see its log", runErr)
 	}
 	rep := new(Report)
 	if err := json.Unmarshal(raw, rep); err != nil {
 		t.Fatalf("read the report of raftcheck: %v", err)
 	}
-	if failed != nil || rep.Verdict != Valid {
-		t.Errorf("%s", rep.explain(failed))
+	if runErr != nil || rep.Verdict != Valid {
+		t.Errorf("%s", rep.explain(runErr))
 	}
 	return rep
 }
 
 // Replay runs the regression files that paths name, as `raftcheck replay` does: a path is a file
 // that `raftcheck shrink --keep-as` wrote, or a directory of such files. The test fails if a
-// failure is back, or if too few runs had a verdict.
+// recorded failure occurs again, or if too few runs reach a verdict.
 //
-// The files say what the runs do. So c sets only System, Binary, Image, Flags and Command, and its
-// Flags are those of `raftcheck replay`.
+// The files determine the workload and the faults, so set only System, Binary, Image, Flags and
+// Command in c. Flags are passed to `raftcheck replay`.
 func Replay(t testing.TB, c Config, paths ...string) {
 	t.Helper()
 	var out bytes.Buffer
-	if failed := c.run(t, &out, append(c.args("replay", newStore(t)), paths...)); failed != nil {
-		t.Errorf("raftcheck replay: %v\n%s%s", failed, bytes.TrimSpace(out.Bytes()), artifactsHint())
+	if runErr := c.run(t, &out, append(c.args("replay", newRunsDir(t)), paths...)); runErr != nil {
+		t.Errorf("raftcheck replay: %v\n%s%s", runErr, bytes.TrimSpace(out.Bytes()), artifactsHint())
 	}
 }
 
-// newStore creates a runs directory among the artifacts of the test.
-func newStore(t testing.TB) string {
+// newRunsDir creates a runs directory among the artifacts of the test.
+func newRunsDir(t testing.TB) string {
 	t.Helper()
 	//nolint:usetesting // it is kept with the test's artifacts
 	store, err := os.MkdirTemp(t.ArtifactDir(), "raftcheck-")
@@ -100,64 +101,66 @@ func newStore(t testing.TB) string {
 // run runs raftcheck, and writes its progress to the test's log. stdout may be nil.
 func (c Config) run(t testing.TB, stdout io.Writer, args []string) error {
 	t.Helper()
-	ctx, cancel := beforeDeadline(t)
+	ctx, cancel := contextBeforeDeadline(t)
 	defer cancel()
-	words := append(c.command(ctx, t), args...)
-	log := &lines{log: t.Log}
+	argv := append(c.command(ctx, t), args...)
+	log := &lineLogger{log: t.Log}
 	defer log.flush()
-	cmd := exec.CommandContext(ctx, words[0], words[1:]...)
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
 	cmd.Stdout, cmd.Stderr = stdout, log
 	// On an interrupt raftcheck heals the faults, checks the history so far and stops the cluster.
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
-	cmd.WaitDelay = grace
+	cmd.WaitDelay = shutdownTimeout
 	return cmd.Run()
 }
 
-// grace is how long a run may take to end after an interrupt.
-const grace = 30 * time.Second
+// shutdownTimeout is how long a run may take to end after an interrupt.
+const shutdownTimeout = 30 * time.Second
 
-// beforeDeadline returns a context that ends early enough before the test's deadline for the run to
-// shut down cleanly.
-func beforeDeadline(t testing.TB) (context.Context, context.CancelFunc) {
+// contextBeforeDeadline returns a context that ends early enough before the test's deadline for the
+// run to shut down cleanly.
+func contextBeforeDeadline(t testing.TB) (context.Context, context.CancelFunc) {
 	limited, ok := t.(interface{ Deadline() (time.Time, bool) })
 	if ok {
 		if end, ok := limited.Deadline(); ok {
-			return context.WithDeadline(t.Context(), end.Add(-min(grace, time.Until(end)/2)))
+			return context.WithDeadline(t.Context(), end.Add(-min(shutdownTimeout, time.Until(end)/2)))
 		}
 	}
 	return context.WithCancel(t.Context())
 }
 
-// module is the package of the raftcheck command.
-const module = "github.com/raftcheck/raftcheck/cmd/raftcheck"
+// commandPackage is the package of the raftcheck command.
+const commandPackage = "github.com/raftcheck/raftcheck/cmd/raftcheck"
 
-// command finds raftcheck.
+// command returns the command line that starts raftcheck: c.Command if it is set, otherwise the
+// tool declared in go.mod, otherwise the raftcheck on the PATH.
 func (c Config) command(ctx context.Context, t testing.TB) []string {
 	t.Helper()
 	if len(c.Command) > 0 {
 		return append([]string(nil), c.Command...)
 	}
-	var why bytes.Buffer
-	tool := exec.CommandContext(ctx, "go", "tool", "-n", module)
-	tool.Stderr = &why
+	var stderr bytes.Buffer
+	tool := exec.CommandContext(ctx, "go", "tool", "-n", commandPackage)
+	tool.Stderr = &stderr
 	if path, err := tool.Output(); err == nil {
 		return []string{strings.TrimSpace(string(path))}
 	}
 	// A raftcheck on the PATH may be another version, so it must not replace a broken tool.
 	tools, _ := exec.CommandContext(ctx, "go", "tool").Output() // empty without Go
-	if bytes.Contains(tools, []byte(module)) {
+	if bytes.Contains(tools, []byte(commandPackage)) {
 		t.Fatalf("the module's tool raftcheck does not build: %s\nhint: go get -tool %s@latest",
-			bytes.TrimSpace(why.Bytes()), module)
+			bytes.TrimSpace(stderr.Bytes()), commandPackage)
 	}
 	path, err := exec.LookPath("raftcheck")
 	if err != nil {
-		t.Fatalf("raftcheck was not found: %s\nhint: go get -tool %s", bytes.TrimSpace(why.Bytes()),
-			module)
+		t.Fatalf("raftcheck was not found: %s\nhint: go get -tool %s", bytes.TrimSpace(stderr.Bytes()),
+			commandPackage)
 	}
 	return []string{path}
 }
 
-// args returns the arguments for a command of raftcheck.
+// args returns the arguments for a subcommand of raftcheck that saves its runs in the directory
+// store. Zero fields of c are omitted.
 func (c Config) args(command, store string) []string {
 	args := []string{command, "--store", store}
 	add := func(flag, value string) {
@@ -177,8 +180,9 @@ func (c Config) args(command, store string) []string {
 	return append(args, c.Flags...)
 }
 
-// explain describes the broken promises, and where to find details.
-func (r *Report) explain(failed error) string {
+// explain returns the message of a failed test: the broken promises, and where to find details.
+// runErr is the error of the raftcheck process, or nil.
+func (r *Report) explain(runErr error) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s", strings.ToUpper(string(r.Verdict)), cmp.Or(r.Headline, r.Why))
 	if r.Failure != "" {
@@ -187,8 +191,8 @@ func (r *Report) explain(failed error) string {
 	if r.Interrupted {
 		b.WriteString("\nthe run was interrupted before its time limit")
 	}
-	if _, ended := errors.AsType[*exec.ExitError](failed); failed != nil && !ended {
-		fmt.Fprintf(&b, "\nraftcheck did not exit normally: %v", failed)
+	if _, exited := errors.AsType[*exec.ExitError](runErr); runErr != nil && !exited {
+		fmt.Fprintf(&b, "\nraftcheck did not exit normally: %v", runErr)
 	}
 	for _, p := range r.Properties {
 		if p.Verdict != Invalid {
@@ -198,6 +202,7 @@ func (r *Report) explain(failed error) string {
 		if len(p.Findings) > 0 {
 			text = p.Findings[0].Text
 		}
+		// If the headline already has the summary of a finding, print only the rest of that finding.
 		for _, f := range p.Findings {
 			if summary, _, _ := strings.Cut(f.Text, "\n"); strings.HasSuffix(r.Headline, ". "+summary) {
 				text = "see above" + strings.TrimPrefix(f.Text, summary)
@@ -206,7 +211,7 @@ func (r *Report) explain(failed error) string {
 		}
 		fmt.Fprintf(&b, "\n\nbroken promise %q: %s", p.Property, strings.ReplaceAll(text, "\n", "\n  "))
 	}
-	command := "rerun: " + r.Run.Repeat // which needs no saved run
+	command := "rerun: " + r.Run.Repeat // works even if the saved run is deleted
 	if artifactsHint() == "" && r.Run.Replay != "" {
 		command = "replay: " + r.Run.Replay
 	}
@@ -222,28 +227,28 @@ func artifactsHint() string {
 	return ""
 }
 
-// lines is a writer that logs each line.
-type lines struct {
-	log  func(...any)
-	rest []byte
+// lineLogger is a writer that logs each line.
+type lineLogger struct {
+	log         func(...any)
+	partialLine []byte
 }
 
 // Write implements [io.Writer].
-func (l *lines) Write(b []byte) (int, error) {
-	l.rest = append(l.rest, b...)
+func (l *lineLogger) Write(b []byte) (int, error) {
+	l.partialLine = append(l.partialLine, b...)
 	for {
-		line, rest, whole := bytes.Cut(l.rest, []byte("\n"))
+		line, rest, whole := bytes.Cut(l.partialLine, []byte("\n"))
 		if !whole {
 			return len(b), nil
 		}
 		l.log(string(line))
-		l.rest = rest
+		l.partialLine = rest
 	}
 }
 
 // flush logs the last line if it has no newline.
-func (l *lines) flush() {
-	if len(l.rest) > 0 {
-		l.log(string(l.rest))
+func (l *lineLogger) flush() {
+	if len(l.partialLine) > 0 {
+		l.log(string(l.partialLine))
 	}
 }

@@ -4,7 +4,8 @@ import (
 	"time"
 )
 
-// Verdict is the result of checking a promise or a run.
+// Verdict is the result of checking a whole run or one promise. A promise is a property that the
+// store guarantees, such as linearizability.
 type Verdict string
 
 const (
@@ -46,8 +47,8 @@ type RunInfo struct {
 	Faults   []string `json:"faults"`
 	Nodes    []string `json:"nodes"`
 	Seed     uint64   `json:"seed"`
-	// Replay is the command that runs the saved plan again, Repeat the command that generates the same
-	// plan without the saved run, and Recheck the command that checks the same history again.
+	// Replay is the command that runs the saved plan again, Repeat the command that generates the
+	// same plan without the saved run, and Recheck the command that checks the same history again.
 	Replay  string `json:"replay"`
 	Repeat  string `json:"repeat"`
 	Recheck string `json:"recheck"`
@@ -65,18 +66,18 @@ type Property struct {
 	Findings []Finding `json:"findings"`
 }
 
-// Finding is a piece of evidence.
+// Finding is one observation that supports the verdict on a promise, usually a violation.
 type Finding struct {
 	Class string `json:"class"`
 	Key   string `json:"key"`
 	Node  string `json:"node"`
 	Text  string `json:"text"`
-	// Ops are the lines of the history that prove it.
+	// Ops has the history indexes of the operations that prove the finding.
 	Ops  []int64       `json:"ops"`
 	Time time.Duration `json:"time_ns"`
 }
 
-// Figures are the statistics of a run.
+// Figures holds the metrics of a run.
 type Figures struct {
 	Duration time.Duration `json:"duration_ns"`
 	Total    Count         `json:"total"`

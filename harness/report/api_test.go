@@ -36,7 +36,8 @@ func TestTypesKeepTheirFieldsAndMethods(t *testing.T) {
 			fmt.Fprintf(&b, "\t%s %s\n", m.Name, m.Type)
 		}
 	}
-	ownPackage := regexp.MustCompile(`\b(report|render|runreport|suite|site|failure|night)\.`)
+	ownPackage := regexp.MustCompile(
+		`\b(report|render|runreport|suitereport|webserver|failure|night)\.`)
 	text := strings.ReplaceAll(b.String(), "runfacts.Tested", "Tested")
 	compareGolden(t, "api.txt", []byte(ownPackage.ReplaceAllString(text, "")))
 }

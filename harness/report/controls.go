@@ -6,14 +6,14 @@ import "github.com/raftcheck/raftcheck/internal/triage/night"
 // misbehave, to show that the setup would notice.
 type Control = night.Control
 
-// ControlResult says whether a setup noticed a [Control].
+// ControlResult says whether the test setup detected the misbehaviour of a [Control].
 type ControlResult = night.ControlResult
 
 // The results of a control.
 const (
-	ControlNoticed     = night.ControlNoticed     // a finding concerns what was injected
-	ControlAllowed     = night.ControlAllowed     // the system does not promise otherwise
+	ControlNoticed     = night.ControlNoticed     // a checker reported the misbehaviour
+	ControlAllowed     = night.ControlAllowed     // the system's promises permit it
 	ControlNotPossible = night.ControlNotPossible // it cannot be injected in this system
-	ControlMissed      = night.ControlMissed      // the setup is blind to it
+	ControlMissed      = night.ControlMissed      // no checker reported it
 	ControlUndecided   = night.ControlUndecided   // there was no time, or raftcheck failed
 )

@@ -1,8 +1,10 @@
 // Package report writes the reports of runs and suites, and serves them to a browser.
 //
-// It only names what the packages below it define: internal/runreport has the report of one run,
-// internal/suite has suites and the tracking of failures from night to night, internal/site has the
-// web server, and internal/render has what they share.
+// The package consists of aliases and wrappers. The implementation is in four internal packages:
+//   - runreport writes the report of one run.
+//   - suitereport writes the report of a night, which is one execution of a suite of runs.
+//   - webserver serves saved reports over HTTP.
+//   - render has the formatting and escaping that the other three share.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -37,10 +39,10 @@ type Run = runreport.Run
 // Options control the text format.
 type Options = runreport.Options
 
-// Figures are the statistics of a history.
+// Figures holds the metrics of a run: operation counts, latencies and throughput.
 type Figures = runreport.Figures
 
-// Count counts the outcomes of a function's operations.
+// Count counts operations by outcome, and has the latencies of the successful operations.
 type Count = runreport.Count
 
 // ErrorCount counts the operations with one kind of error.
@@ -77,7 +79,8 @@ const (
 	Indeterminate = runreport.Indeterminate
 )
 
-// Tested says what happened in a run, and which promises were relaxed.
+// Tested counts the events that a run exercised, such as elections, and records which checks the
+// configuration relaxed.
 type Tested = runfacts.Tested
 
 // Build makes a report from a run. It does not keep the history.
@@ -89,7 +92,7 @@ type Suite = suitereport.Suite
 // SuiteRun is one run of a suite.
 type SuiteRun = suitereport.SuiteRun
 
-// Scenario is a cell of the table that a search goes through.
+// Scenario is a combination of a fault, a target node and a window of time that a search tries.
 type Scenario = suitereport.Scenario
 
 // KnownIssue summarizes how often a known issue occurred in a suite.
@@ -98,7 +101,8 @@ type KnownIssue = night.KnownIssue
 // Failure groups the runs of a system that failed for the same reason.
 type Failure = suitereport.Failure
 
-// State compares a failure with earlier nights.
+// State says whether a failure is new, still failing, fixed or not seen, compared with earlier
+// nights.
 type State = night.State
 
 // Owner says who is responsible for the failures that match a pattern.
@@ -130,7 +134,7 @@ func ReadSuite(r io.Reader) (*Suite, error) { return suitereport.ReadSuite(r) }
 // Merge combines the shards of a suite that ran on several machines, or in parallel.
 func Merge(parts []*Suite) (*Suite, error) { return suitereport.Merge(parts) }
 
-// Site shows all runs of a store in a browser.
+// Site is a web server that shows all runs of a runs directory.
 type Site = webserver.Site
 
 // Outcome is the result of a run of a suite, or of a whole suite.
@@ -159,13 +163,14 @@ func WriteCases(w io.Writer, name string, cases []Case) error {
 }
 
 // Word returns a verdict as the property table shows it, in capitals if it needs attention.
-func Word(v check.Validity) string { return render.Word(v) }
+func Word(v check.Validity) string { return render.VerdictLabel(v) }
 
 // Printable makes a text safe for a terminal and for a CI log.
 func Printable(s string) string { return render.Printable(s) }
 
 // Inert escapes commands that CI servers execute when they find them in a line of a log.
-func Inert(line string) string { return render.Inert(line) }
+func Inert(line string) string { return render.EscapeCICommands(line) }
 
-// SavedPlan is the plan of a failure, which later nights repeat until the failure is fixed.
+// SavedPlan is the fault schedule of a failed run. Later nights replay it until the failure is
+// fixed.
 type SavedPlan = night.SavedPlan

@@ -228,7 +228,7 @@ func TestTheLongestTimeWithoutASuccessCountsOnlyWhereThereWasDemand(t *testing.T
 	}
 }
 
-func TestFiguresCountEachOperationOnce(t *testing.T) {
+func TestMetricsCountEachOperationOnce(t *testing.T) {
 	h := &history.History{Ops: history.List([]history.Op{
 		op(0, history.Invoke, 0), op(1, history.Invoke, 0), op(0, history.Ok, 10),
 		op(0, history.Invoke, 10), op(1, history.Fail, 12), op(0, history.Info, 20),
@@ -371,9 +371,9 @@ func (o opened) Open(name string) (fs.File, error) {
 	return o.FS.Open(name)
 }
 
-// A log may be long, and a valid run has no moments to show: its log is opened only to show its
+// A log may be long, and a valid run has no excerpts to show: its log is opened only to show its
 // end and to count snapshots.
-func TestLogsAreSearchedForMomentsOnlyIfThereAreAny(t *testing.T) {
+func TestLogsAreSearchedForExcerptsOnlyIfThereAreAny(t *testing.T) {
 	for _, c := range []struct {
 		in   report.Input
 		want int

@@ -117,14 +117,14 @@ func (s *sampler) work(clients, keys, from, to, badFrom, badTo int) {
 	}
 }
 
-func (s *sampler) client(process, from, to int, f, key string, arg, answer any, node string) {
+func (s *sampler) client(process, from, to int, f, key string, arg, response any, node string) {
 	op := history.Op{Process: history.Process(process), Type: history.Invoke, F: f, Key: key,
 		Time: ms(from), Node: node}
 	if arg != nil {
 		op.Value = raw(s.t, arg)
 	}
 	end := op
-	end.Type, end.Time, end.Value = history.Ok, ms(to), raw(s.t, answer)
+	end.Type, end.Time, end.Value = history.Ok, ms(to), raw(s.t, response)
 	s.ops = append(s.ops, op, end)
 }
 
@@ -191,7 +191,7 @@ var usageSamples = func() string {
 	return b.String()
 }()
 
-// staleRun returns a run in which a leader that was cut off answered a read from its own state.
+// staleRun returns a run in which a leader that was cut off served a read from its own state.
 func staleRun(t testing.TB, scale int) report.Input {
 	s := newSampler(t)
 	s.story(scale)

@@ -1,5 +1,5 @@
 // Package scratch creates temporary directories. If a program is killed before it removes them, the
-// next program removes them.
+// next program that calls [Dir] or [Sweep] removes them.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -17,11 +17,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/owned"
 )
 
-// prefix is the beginning of all names.
+// prefix begins the name of every directory that [Dir] creates.
 const prefix = "raftcheck-tmp-"
 
-// minAge is the age from which other programs may remove a directory that has no lock. A younger
-// directory may have just been created, and not be locked yet.
+// minAge is how old an unlocked directory must be before [Sweep] removes it. A younger directory
+// may belong to a program that has just created it and has not locked it yet.
 const minAge = time.Minute
 
 // Dir creates a temporary directory; kind becomes a part of its name. The function remove removes
@@ -44,7 +44,7 @@ func Dir(kind string) (dir string, remove func(), err error) {
 	}
 	return dir, func() {
 		_ = lock.Close()      // Windows cannot remove an open file
-		_ = owned.Remove(dir) // the next program removes what remains
+		_ = owned.Remove(dir) // if this fails, a later Sweep tries again
 	}, nil
 }
 
@@ -65,7 +65,8 @@ func Sweep() []string {
 		if free, _ := lock.TryLock(); !free {
 			continue // it is in use, or belongs to another user
 		}
-		_ = lock.Close() // no program starts to use an existing directory
+		// Unlocking before the removal is safe, because programs never reuse a directory.
+		_ = lock.Close()
 		if owned.Remove(dir) == nil {
 			removed = append(removed, dir)
 		}

@@ -1,5 +1,6 @@
-// Package stats distinguishes differences between runs from chance. Its tests are exact and assume
-// no distribution of the values: there are few runs, and their measurements have long tails.
+// Package stats tests whether differences between runs are statistically significant. Its tests are
+// exact and assume no distribution of the values: there are few runs, and their measurements have
+// long tails.
 //
 // This package is a part of raftcheck itself. Its exported names are kept for compatibility, and
 // new programs should not use them.
@@ -11,38 +12,39 @@ import (
 	"slices"
 )
 
-// Fisher returns the probability that at least k2 of the k1+k2 broken runs fall to the second build
-// by chance: Fisher's exact test, one-sided. The first build had k1 broken runs out of n1, and the
-// second build had k2 out of n2.
+// Fisher returns the p-value of Fisher's exact test, one-sided. The first build failed in k1 of n1
+// runs, and the second build in k2 of n2 runs. The result is the probability that the second build
+// gets at least k2 of the k1+k2 failures if both builds are equally likely to fail.
 func Fisher(k1, n1, k2, n2 int) float64 {
-	broken, all := k1+k2, n1+n2
+	failed, all := k1+k2, n1+n2
 	p := 0.0
-	for k := k2; k <= min(broken, n2); k++ {
-		if broken-k > n1 {
+	for k := k2; k <= min(failed, n2); k++ {
+		if failed-k > n1 {
 			continue
 		}
-		p += math.Exp(choose(n2, k) + choose(n1, broken-k) - choose(all, broken))
+		p += math.Exp(logBinomial(n2, k) + logBinomial(n1, failed-k) - logBinomial(all, failed))
 	}
 	return min(p, 1)
 }
 
-// choose returns the logarithm of the binomial coefficient, n over k.
-func choose(n, k int) float64 {
+// logBinomial returns the natural logarithm of "n choose k".
+func logBinomial(n, k int) float64 {
 	a, _ := math.Lgamma(float64(n + 1))
 	b, _ := math.Lgamma(float64(k + 1))
 	c, _ := math.Lgamma(float64(n - k + 1))
 	return a - b - c
 }
 
-// SignedRank returns the probability that paired differences are, by chance, at least as far above
-// zero as diffs: Wilcoxon's signed-rank test, one-sided and exact, ties included. Differences of
-// zero are ignored.
+// SignedRank returns the p-value of Wilcoxon's signed-rank test, one-sided and exact, for the
+// differences of paired measurements. A small value means that the differences tend to be positive.
+// Ties are allowed, and differences of zero are ignored.
 func SignedRank(diffs []float64) float64 {
 	ds := slices.DeleteFunc(slices.Clone(diffs), func(d float64) bool { return d == 0 })
 	slices.SortFunc(ds, func(a, b float64) int { return cmp.Compare(math.Abs(a), math.Abs(b)) })
-	// Twice the mean rank of equal values is a whole number.
+	// Tied values share their mean rank, which may end in .5. All ranks are doubled so that they stay
+	// integers.
 	ranks := make([]int, len(ds))
-	up := 0
+	positiveRankSum := 0
 	for i := 0; i < len(ds); {
 		j := i
 		for j < len(ds) && math.Abs(ds[j]) == math.Abs(ds[i]) {
@@ -50,37 +52,38 @@ func SignedRank(diffs []float64) float64 {
 		}
 		for k := i; k < j; k++ {
 			if ranks[k] = i + 1 + j; ds[k] > 0 {
-				up += ranks[k]
+				positiveRankSum += ranks[k]
 			}
 		}
 		i = j
 	}
 	p := 0.0
-	for sum, share := range rankSums(ranks) {
-		if sum >= up {
-			p += share
+	for sum, probability := range rankSumDistribution(ranks) {
+		if sum >= positiveRankSum {
+			p += probability
 		}
 	}
 	return min(p, 1)
 }
 
-// rankSums returns the probability of each sum of positive ranks if every sign is random.
-func rankSums(ranks []int) []float64 {
+// rankSumDistribution returns the null distribution of the signed-rank statistic. Element s is the
+// probability that the positive ranks add up to s if each rank gets a random sign.
+func rankSumDistribution(ranks []int) []float64 {
 	sums := []float64{1}
 	for _, r := range ranks {
 		next := make([]float64, len(sums)+r)
-		for s, share := range sums {
-			next[s] += share / 2
-			next[s+r] += share / 2
+		for s, probability := range sums {
+			next[s] += probability / 2
+			next[s+r] += probability / 2
 		}
 		sums = next
 	}
 	return sums
 }
 
-// Shift estimates the difference of pairs: the median of the means of any two differences (Hodges
-// and Lehmann), and an interval with at least the given confidence. With too few pairs for that
-// confidence, the bounds are infinite.
+// Shift returns the Hodges-Lehmann estimate of the typical difference between paired measurements,
+// which is the median of the pairwise means of diffs. low and high bound an interval with at least
+// the given confidence. They are infinite if there are too few pairs for that confidence.
 func Shift(diffs []float64, confidence float64) (middle, low, high float64) {
 	var means []float64
 	ranks := make([]int, len(diffs))
@@ -98,8 +101,8 @@ func Shift(diffs []float64, confidence float64) (middle, low, high float64) {
 	middle = (means[half] + means[(len(means)-1)/2]) / 2
 	low, high = math.Inf(-1), math.Inf(1)
 	tail := 0.0
-	for cut, share := range rankSums(ranks) {
-		if tail += share; tail > (1-confidence)/2 || cut >= half {
+	for cut, probability := range rankSumDistribution(ranks) {
+		if tail += probability; tail > (1-confidence)/2 || cut >= half {
 			break
 		}
 		low, high = means[cut], means[len(means)-1-cut]
@@ -107,8 +110,8 @@ func Shift(diffs []float64, confidence float64) (middle, low, high float64) {
 	return middle, low, high
 }
 
-// Quantile returns the smallest of the sorted values that is not exceeded by the share q of them,
-// or the zero value if there are none. It never interpolates.
+// Quantile returns the q-quantile of the sorted values by the nearest-rank method, which never
+// interpolates. It returns the zero value for an empty slice.
 func Quantile[T any](sorted []T, q float64) (v T) {
 	if len(sorted) == 0 {
 		return v
@@ -123,26 +126,27 @@ func Median[T cmp.Ordered](all []T) T {
 	return Quantile(slices.Sorted(slices.Values(all)), 0.5)
 }
 
-// PairsFor returns the smallest number of pairs with which [SignedRank] can be as small as p, when
-// all of them differ in one direction.
+// PairsFor returns the minimum number of pairs that [SignedRank] needs to reach the significance
+// level p. That many suffice only if all differences are positive.
 func PairsFor(p float64) int { return int(math.Ceil(-math.Log2(p))) }
 
-// PairsToTell estimates how many pairs it takes to distinguish a difference like that of diffs from
-// chance, at the level p and with a power of 80 % (Noether, JASA 1987). It returns 0 if the
-// differences do not tend to be positive.
+// PairsToTell estimates the sample size, in pairs, that [SignedRank] needs to detect an effect as
+// large as the effect in diffs, at the significance level p and with a power of 80 % (Noether, JASA
+// 1987). It returns 0 if the differences do not tend to be positive.
 func PairsToTell(diffs []float64, p float64) int {
-	up, all := 0.0, 0.0
+	positiveSums, allSums := 0.0, 0.0
 	for i, a := range diffs {
 		for _, b := range diffs[i+1:] {
-			if all++; a+b > 0 {
-				up++
+			if allSums++; a+b > 0 {
+				positiveSums++
 			}
 		}
 	}
-	if all == 0 || up <= all/2 {
+	if allSums == 0 || positiveSums <= allSums/2 {
 		return 0
 	}
-	z := math.Sqrt2*math.Erfinv(1-2*p) + 0.8416
-	off := min(up/all, 0.99) - 0.5
-	return max(int(math.Ceil(z*z/(3*off*off))), PairsFor(p))
+	const zPower = 0.8416 // the 0.8-quantile of the standard normal distribution
+	z := math.Sqrt2*math.Erfinv(1-2*p) + zPower
+	effectSize := min(positiveSums/allSums, 0.99) - 0.5
+	return max(int(math.Ceil(z*z/(3*effectSize*effectSize))), PairsFor(p))
 }

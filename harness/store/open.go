@@ -14,13 +14,15 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 )
 
-// Open opens a saved run. The reference is the path of a run directory, of an archive that
-// [Run.Pack] wrote, or of a history file; "latest"; or the name of a run in the runs directory, or
-// a unique prefix of it. A history.jsonl in a run directory stands for that run. The caller closes
-// the run.
+// Open opens a saved run, which the caller must close. store is the runs directory, and ref is:
+//   - the path of a run directory, or of the history.jsonl in that directory;
+//   - the path of an archive that [Run.Pack] wrote;
+//   - the path of any other history file;
+//   - the name of a run in store, or a unique prefix of the name; or
+//   - "latest".
 func Open(store, ref string) (*Run, error) {
 	if ref == "" {
-		return nil, &Error{errors.New("no run was named"), advice(store)}
+		return nil, &Error{errors.New("no run was named"), adviceOnNamingRun(store)}
 	}
 	if ref != Latest {
 		if info, err := os.Stat(ref); err == nil {
@@ -44,16 +46,16 @@ func openPath(path string, info fs.FileInfo) (*Run, error) {
 	if isHistory(base) && exists(filepath.Join(dir, ConfigFile)) {
 		return openDir(dir)
 	}
-	if packed, err := isPacked(path); err != nil {
+	if packed, err := isArchive(path); err != nil {
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	} else if packed {
-		return openPacked(path)
+		return openArchive(path)
 	}
-	return &Run{id: base, history: path}, nil
+	return &Run{id: base, historyPath: path}, nil
 }
 
-// isPacked reports whether a file is an archive, by its first bytes.
-func isPacked(path string) (bool, error) {
+// isArchive reports whether a file begins with the magic number of a zip archive.
+func isArchive(path string) (bool, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return false, err
@@ -68,7 +70,8 @@ func isPacked(path string) (bool, error) {
 }
 
 func openDir(path string) (*Run, error) {
-	// Resolve the link: its name is not that of the run, and the link may soon point to another run.
+	// Resolve "latest" now: the ID must be the run's real name, and the link may soon point to
+	// another run.
 	path = resolveLatest(path)
 	root, err := os.OpenRoot(path)
 	if err != nil {
@@ -78,16 +81,17 @@ func openDir(path string) (*Run, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("open run %s: %w", path, err), root.Close())
 	}
-	r := &Run{id: filepath.Base(abs), store: filepath.Dir(abs), path: path, root: root}
-	if r.history = historyIn(path); r.history != "" {
+	r := &Run{id: filepath.Base(abs), runsDir: filepath.Dir(abs), path: path, root: root}
+	if r.historyPath = historyIn(path); r.historyPath != "" {
 		return r, nil
 	}
 	return nil, errors.Join(&Error{
 		fmt.Errorf("open run %s: there is no %s in it", path, HistoryFile),
-		notARun(path)}, root.Close())
+		adviceForNonRunDir(path)}, root.Close())
 }
 
-// resolveLatest returns the path of the run for which "latest" at path stands, or else path.
+// resolveLatest returns the target of path if path is a "latest" link to an existing run. Otherwise
+// it returns path.
 func resolveLatest(path string) string {
 	link := filepath.Clean(path)
 	if name := runsdir.LatestRun(link); name != "" {
@@ -98,8 +102,9 @@ func resolveLatest(path string) string {
 	return path
 }
 
-// notARun returns advice for a directory that is not a run; it may be the runs directory.
-func notARun(path string) string {
+// adviceForNonRunDir returns advice for a directory that is not a run; it may be the runs
+// directory.
+func adviceForNonRunDir(path string) string {
 	if runs, err := List(path); err == nil && len(runs) > 0 {
 		return fmt.Sprintf("it holds %d runs; name one of them, such as the latest: %s",
 			len(runs), filepath.Join(path, runs[0].ID))
@@ -112,7 +117,7 @@ func openName(store, ref string) (*Run, error) {
 		if dir := resolveLatest(filepath.Join(store, Latest)); historyIn(dir) != "" {
 			return openDir(dir)
 		}
-		return nil, &Error{fmt.Errorf("there is no latest run in %s", store), advice(store)}
+		return nil, &Error{fmt.Errorf("there is no latest run in %s", store), adviceOnNamingRun(store)}
 	}
 	runs, err := List(store)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -133,14 +138,14 @@ func openName(store, ref string) (*Run, error) {
 	case 0:
 		return nil, &Error{
 			fmt.Errorf("%s is neither a file, nor a directory, nor a run in %s", ref, store),
-			advice(store)}
+			adviceOnNamingRun(store)}
 	}
 	return nil, &Error{fmt.Errorf("%s matches %d runs in %s", ref, len(found), store),
 		"use a longer prefix: " + strings.Join(found[:min(3, len(found))], ", ")}
 }
 
-// advice returns a hint on how to refer to a run.
-func advice(store string) string {
+// adviceOnNamingRun returns a hint on how to refer to a run.
+func adviceOnNamingRun(store string) string {
 	runs, err := List(store)
 	if err != nil || len(runs) == 0 {
 		return fmt.Sprintf("there is no run in %s yet; start one with raftcheck test, "+
@@ -184,7 +189,7 @@ func List(store string) ([]Entry, error) {
 // historyIn returns the path of the history in a directory, or "" if there is none.
 func historyIn(dir string) string {
 	for _, path := range []string{filepath.Join(dir, HistoryFile),
-		filepath.Join(dir, HistoryFile+packed)} {
+		filepath.Join(dir, HistoryFile+compressedExt)} {
 		if exists(path) {
 			return path
 		}
@@ -192,7 +197,7 @@ func historyIn(dir string) string {
 	return ""
 }
 
-func isHistory(base string) bool { return base == HistoryFile || base == HistoryFile+packed }
+func isHistory(base string) bool { return base == HistoryFile || base == HistoryFile+compressedExt }
 
 func exists(path string) bool {
 	_, err := os.Stat(path)

@@ -40,7 +40,7 @@ func (r *Run) Pack(w io.Writer) error {
 	return z.Close()
 }
 
-func addFile(z *zip.Writer, dir fs.FS, name, as string) error {
+func addFile(z *zip.Writer, dir fs.FS, name, nameInArchive string) error {
 	f, err := dir.Open(name)
 	if err != nil {
 		return err
@@ -50,7 +50,7 @@ func addFile(z *zip.Writer, dir fs.FS, name, as string) error {
 	if strings.HasSuffix(name, ".zst") {
 		method = zip.Store
 	}
-	out, err := z.CreateHeader(&zip.FileHeader{Name: as, Method: method})
+	out, err := z.CreateHeader(&zip.FileHeader{Name: nameInArchive, Method: method})
 	if err != nil {
 		return err
 	}
@@ -61,15 +61,15 @@ func addFile(z *zip.Writer, dir fs.FS, name, as string) error {
 // unpackLimit bounds the unpacked size of an archive in bytes, since it may come from anyone.
 const unpackLimit = 8 << 30
 
-// bundle is the archive that a run was unpacked from.
-type bundle struct {
+// sourceArchive is the archive that a run was unpacked from.
+type sourceArchive struct {
 	file   string
 	remove func() // removes the unpacked files
 }
 
-// openPacked unpacks an archive into a temporary directory, which is removed when the run is
+// openArchive unpacks an archive into a temporary directory, which is removed when the run is
 // closed.
-func openPacked(file string) (*Run, error) {
+func openArchive(file string) (*Run, error) {
 	z, err := zip.OpenReader(file)
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", file, err)
@@ -79,9 +79,10 @@ func openPacked(file string) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
+	// An archive without any file of a run is treated as a zipped history of another tool.
 	if len(z.File) > 0 && !slices.ContainsFunc(z.File, belongsToRun) {
 		remove()
-		return &Run{id: filepath.Base(file), history: file}, nil
+		return &Run{id: filepath.Base(file), historyPath: file}, nil
 	}
 	id, err := unpack(&z.Reader, tmp)
 	if err != nil {
@@ -94,12 +95,12 @@ func openPacked(file string) (*Run, error) {
 		return nil, &Error{fmt.Errorf("open %s: there is no run in it", file),
 			"create the archive with raftcheck bundle"}
 	}
-	r.bundle = &bundle{file, remove}
+	r.archive = &sourceArchive{file, remove}
 	return r, nil
 }
 
-// belongsToRun reports whether a file in an archive belongs to a run, and is not the history of
-// another tool. Such histories have names with an extension.
+// belongsToRun reports whether an entry marks its archive as a packed run, as opposed to a zipped
+// history of another tool. Such a history has only valid paths, and its file names have extensions.
 func belongsToRun(f *zip.File) bool {
 	name := strings.TrimSuffix(f.Name, "/")
 	base := path.Base(name)
@@ -128,17 +129,17 @@ func unpack(z *zip.Reader, dir string) (id string, err error) {
 
 // Packed reports whether the run was opened from an archive. Files written to such a run are lost
 // when it is closed.
-func (r *Run) Packed() bool { return r.bundle != nil }
+func (r *Run) Packed() bool { return r.archive != nil }
 
-// packed is the extension of compressed files.
-const packed = ".zst"
+// compressedExt is the extension of compressed files.
+const compressedExt = ".zst"
 
-// ownLog matches the logs of nodes and of their agents, and the times of their lines. Users may
-// keep other files beside them.
-var ownLog = regexp.MustCompile(`/n\d+((\.agent)?\.log|\.times)$`)
+// nodeLogPattern matches the files that raftcheck writes for a node: its log, the log of its agent,
+// and the times at which log lines were received. Other files in that directory may be the user's.
+var nodeLogPattern = regexp.MustCompile(`/n\d+((\.agent)?\.log|\.times)$`)
 
-// Thin compresses the history and the logs of a run, to about a seventh. The run is checked and
-// shown as before. A second call changes nothing.
+// Thin compresses the history and the logs of a run to about a seventh of their size. The run can
+// still be checked and shown. Thin is idempotent.
 func (r *Run) Thin() error {
 	if r.root == nil {
 		return errSingleFile
@@ -147,13 +148,13 @@ func (r *Run) Thin() error {
 	if err != nil {
 		return fmt.Errorf("thin run %s: %w", r.id, err)
 	}
-	logs = slices.DeleteFunc(logs, func(name string) bool { return !ownLog.MatchString(name) })
+	logs = slices.DeleteFunc(logs, func(name string) bool { return !nodeLogPattern.MatchString(name) })
 	for _, name := range append(logs, LogFile, HistoryFile) {
 		if err := r.compress(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("thin run %s: %w", r.id, err)
 		}
 	}
-	r.history = historyIn(r.path)
+	r.historyPath = historyIn(r.path)
 	return nil
 }
 
@@ -164,7 +165,7 @@ func (r *Run) compress(name string) error {
 	if info, err := r.root.Lstat(name); err != nil || !info.Mode().IsRegular() {
 		return err
 	}
-	if _, err := r.root.Lstat(name + packed); err == nil || runsdir.IsEdited(r.path, name) {
+	if _, err := r.root.Lstat(name + compressedExt); err == nil || runsdir.IsEdited(r.path, name) {
 		return nil
 	}
 	in, err := r.root.Open(name)
@@ -172,7 +173,7 @@ func (r *Run) compress(name string) error {
 		return err
 	}
 	defer in.Close()
-	err = r.Write(name+packed, func(w io.Writer) error {
+	err = r.Write(name+compressedExt, func(w io.Writer) error {
 		zst, err := zstd.NewWriter(w, zstd.WithWindowSize(1<<20))
 		if err != nil {
 			return err
@@ -186,37 +187,38 @@ func (r *Run) compress(name string) error {
 	return r.root.Remove(name)
 }
 
-// unpacked presents the files of a run as if none were compressed.
-type unpacked struct{ fs.FS }
+// decompressingFS hides compression from readers: if a file does not exist, it opens the compressed
+// version and decompresses it.
+type decompressingFS struct{ fs.FS }
 
 // Open implements [fs.FS].
-func (u unpacked) Open(name string) (fs.File, error) {
+func (u decompressingFS) Open(name string) (fs.File, error) {
 	f, err := u.FS.Open(name)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return f, err
 	}
-	in, missing := u.FS.Open(name + packed)
-	if missing != nil {
-		return nil, err // with the name that was asked for
+	in, compressedErr := u.FS.Open(name + compressedExt)
+	if compressedErr != nil {
+		return nil, err // this error names the file that the caller asked for
 	}
 	zst, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(1), zstd.WithDecoderLowmem(true))
 	if err != nil {
 		return nil, errors.Join(err, in.Close())
 	}
-	return &unpackedFile{File: in, zst: zst}, nil
+	return &decompressingFile{File: in, zst: zst}, nil
 }
 
-// unpackedFile reads a compressed file. Its size is not known.
-type unpackedFile struct {
+// decompressingFile decompresses a file as it is read. Stat reports the compressed size.
+type decompressingFile struct {
 	fs.File
 	zst *zstd.Decoder
 }
 
 // Read implements [fs.File].
-func (f *unpackedFile) Read(b []byte) (int, error) { return f.zst.Read(b) }
+func (f *decompressingFile) Read(b []byte) (int, error) { return f.zst.Read(b) }
 
 // Close implements [fs.File].
-func (f *unpackedFile) Close() error {
+func (f *decompressingFile) Close() error {
 	f.zst.Close()
 	return f.File.Close()
 }

@@ -20,16 +20,19 @@ import (
 )
 
 // Run is the directory of a run, or a single history file. Its methods may be called concurrently,
-// but not to write the same name.
+// as long as they do not write the same file.
 type Run struct {
-	id    string
-	store string
-	path  string
-	// root is nil for a single history file.
-	root    *os.Root
-	history string
-	bundle  *bundle      // the archive that the run was opened from, or nil
-	held    *flock.Flock // see Hold
+	id string
+	// runsDir is the parent of the run directory, and path is the run directory itself. Both are
+	// empty for a single history file.
+	runsDir string
+	path    string
+	// root is the open run directory. It is nil for a single history file.
+	root *os.Root
+	// historyPath is the path of the history file. It is empty for a newly created run.
+	historyPath string
+	archive     *sourceArchive // the archive that the run was opened from, or nil
+	runningLock *flock.Flock   // taken by Hold and released by Close; nil without Hold
 }
 
 // ID returns the name of the run. For a single history file it is the name of the file.
@@ -38,19 +41,19 @@ func (r *Run) ID() string { return r.id }
 // Dir returns the path of the run directory, or of the archive that contains it; empty for a single
 // history file.
 func (r *Run) Dir() string {
-	if r.bundle != nil {
-		return r.bundle.file
+	if r.archive != nil {
+		return r.archive.file
 	}
 	return r.path
 }
 
 // FS returns the files in the run directory, or nil for a single history file. Files that
-// [Run.Thin] compressed are read as before.
+// [Run.Thin] compressed are decompressed transparently.
 func (r *Run) FS() fs.FS {
 	if r.root == nil {
 		return nil
 	}
-	return unpacked{r.root.FS()}
+	return decompressingFS{r.root.FS()}
 }
 
 // Path returns the path of the file name in the run directory, for messages and other programs.
@@ -58,8 +61,8 @@ func (r *Run) Path(name string) string { return filepath.Join(r.path, name) }
 
 // HistoryPath returns the path of the history, which need not exist yet.
 func (r *Run) HistoryPath() string {
-	if r.history != "" {
-		return r.history
+	if r.historyPath != "" {
+		return r.historyPath
 	}
 	return r.Path(HistoryFile)
 }
@@ -69,18 +72,18 @@ func (r *Run) Close() error {
 	if r.root == nil {
 		return nil
 	}
-	if r.held != nil {
-		_ = r.held.Close()
+	if r.runningLock != nil {
+		_ = r.runningLock.Close()
 		_ = r.root.Remove(runningFile) // if the file stays, it is at least no longer locked
 	}
 	err := r.root.Close()
-	if r.bundle != nil {
-		r.bundle.remove()
+	if r.archive != nil {
+		r.archive.remove()
 	}
 	return err
 }
 
-// errSingleFile is returned by writers of a run that is a single history file.
+// errSingleFile is returned by methods that write, if the run is a single history file.
 var errSingleFile = errors.New("a single history file has no run directory to write to")
 
 // Append creates the file name, which must not exist yet, for evidence that is written as it
@@ -115,6 +118,7 @@ func (r *Run) Write(name string, write func(io.Writer) error) error {
 	if err != nil {
 		return errors.Join(r.writeError(name, err), r.root.Remove(tmp))
 	}
+	// Update the file's checksum, so that this write is not mistaken for an edit by the user.
 	runsdir.Reseal(r.path, name)
 	return nil
 }
@@ -158,21 +162,24 @@ func (r *Run) ReadJSON(name string, v any) error {
 
 // MarkLatest makes the link "latest" in the store point to this run. The link is replaced
 // atomically. An archiver may have turned the link into a copy of a run, or into a file that holds
-// the target; these are replaced too. Anything else with that name stays, and is an error. For the
-// run of a control, which has a [PlantedFile], MarkLatest does nothing.
+// the target; these are replaced too. If anything else has that name, MarkLatest leaves it in place
+// and returns an error.
+//
+// MarkLatest does nothing for a positive control, a run in which raftcheck injected misbehaviour on
+// purpose. Such a run has a [PlantedFile].
 func (r *Run) MarkLatest() error {
-	if r.store == "" {
+	if r.runsDir == "" {
 		return errSingleFile
 	}
 	if r.id == Latest || exists(r.Path(PlantedFile)) {
 		return nil
 	}
-	root, err := os.OpenRoot(r.store)
+	root, err := os.OpenRoot(r.runsDir)
 	if err != nil {
-		return storeWriteError(r.store, err)
+		return storeWriteError(r.runsDir, err)
 	}
 	defer root.Close()
-	link := filepath.Join(r.store, Latest)
+	link := filepath.Join(r.runsDir, Latest)
 	switch info, err := root.Lstat(Latest); {
 	case err != nil:
 	case runsdir.LatestRun(link) == "" && exists(link):
@@ -180,34 +187,34 @@ func (r *Run) MarkLatest() error {
 			"move it away, or name another directory with --runs-dir"}
 	case info.IsDir():
 		if err := runsdir.RemoveLatest(link); err != nil {
-			return storeWriteError(r.store, err)
+			return storeWriteError(r.runsDir, err)
 		}
 	}
 	tmp := "." + Latest + "-" + r.id
 	if err := root.Remove(tmp); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return storeWriteError(r.store, err)
+		return storeWriteError(r.runsDir, err)
 	}
 	if root.Symlink(r.id, tmp) != nil { // on Windows, only privileged users can create links
 		if err := root.WriteFile(tmp, []byte(r.id+"\n"), 0o644); err != nil {
-			return storeWriteError(r.store, err)
+			return storeWriteError(r.runsDir, err)
 		}
 	}
 	if err := root.Rename(tmp, Latest); err != nil {
-		return errors.Join(storeWriteError(r.store, err), root.Remove(tmp))
+		return errors.Join(storeWriteError(r.runsDir, err), root.Remove(tmp))
 	}
 	return nil
 }
 
-// Discard removes the directory of a run without a history, which never started. A run with a
-// history is evidence, and is not removed. Neither is a run with files of the user.
+// Discard removes the directory of a run that never started. It refuses to remove a run that has a
+// history, which is evidence, or that contains files of the user.
 func (r *Run) Discard() error {
-	if r.store == "" {
+	if r.runsDir == "" {
 		return errSingleFile
 	}
 	if info, err := os.Stat(historyIn(r.path)); err == nil && info.Size() > 0 {
 		return fmt.Errorf("cannot discard run %s because it has a history", r.id)
 	}
-	if err := runsdir.Remove(filepath.Join(r.store, r.id)); err != nil {
+	if err := runsdir.Remove(filepath.Join(r.runsDir, r.id)); err != nil {
 		return fmt.Errorf("discard run %s: %w", r.id, err)
 	}
 	return nil
@@ -238,7 +245,7 @@ func (r *Run) Hold() error {
 	if !locked {
 		return fmt.Errorf("lock %s: another process holds the lock", lock.Path())
 	}
-	r.held = lock
+	r.runningLock = lock
 	return nil
 }
 

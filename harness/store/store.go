@@ -3,7 +3,7 @@
 //	store/
 //	  latest -> 20261121T071500Z-register-00000000000004d2
 //	  20261121T071500Z-register-00000000000004d2/
-//	    PLANTED.txt     only in the run of a control: says that its misbehaviour was planted
+//	    PLANTED.txt     present only if raftcheck injected misbehaviour on purpose, as a control
 //	    config.json     the configuration
 //	    schedule.json   the fault plan generated from the seed
 //	    history.jsonl   the history, written as it happens
@@ -76,8 +76,8 @@ func NewID(t time.Time, workload string, seed uint64) string {
 	return fmt.Sprintf("%s-%s-%016x", t.UTC().Format("20060102T150405Z"), sanitizeName(workload), seed)
 }
 
-// sanitizeName keeps the characters of s that file names on any system and labels of containers
-// allow.
+// sanitizeName reduces s to lower-case letters, digits and hyphens, which are valid in file names
+// on every platform and in container labels.
 func sanitizeName(s string) string {
 	s = strings.Map(func(r rune) rune {
 		switch {
@@ -117,7 +117,7 @@ func Create(store, id string) (*Run, error) {
 	if err != nil {
 		return nil, storeWriteError(store, err)
 	}
-	r := &Run{id: name, store: store, path: filepath.Join(store, name), root: dir}
+	r := &Run{id: name, runsDir: store, path: filepath.Join(store, name), root: dir}
 	if err := dir.Mkdir(NodesDir, 0o755); err != nil {
 		return nil, errors.Join(storeWriteError(r.path, err), r.Close())
 	}

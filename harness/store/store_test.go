@@ -198,7 +198,7 @@ func TestDiscardRemovesOnlyRunsWithoutHistory(t *testing.T) {
 	}
 }
 
-func TestMarkLatestPointsToOneRunAtEachMoment(t *testing.T) {
+func TestMarkLatestPointsToOneRunAtAllTimes(t *testing.T) {
 	dir := t.TempDir()
 	a, b := newRun(t, dir, "a"), newRun(t, dir, "b")
 	if err := a.MarkLatest(); err != nil {

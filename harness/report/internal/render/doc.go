@@ -1,3 +1,3 @@
-// Package render has what the report of a run, the report of a suite and the web site share:
-// outcomes, the formatting and escaping of text, tables, JUnit XML and functions for HTML pages.
+// Package render has the helpers that run reports, suite reports and the web server share:
+// formatting and escaping of text, tables, JUnit XML, and functions for HTML templates.
 package render

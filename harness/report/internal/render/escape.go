@@ -8,14 +8,14 @@ import (
 	"unicode/utf8"
 )
 
-// Plain makes s safe for a terminal: on one line, without typographic symbols, and with unprintable
-// characters escaped. Letters of all languages stay. Values come from the tested system and cannot
-// be trusted.
-func Plain(s string) string {
+// ForTerminal makes s safe for a terminal: on one line, without typographic symbols, and with
+// unprintable characters escaped. Non-ASCII letters are kept. Use it for all values from the system
+// under test, which cannot be trusted.
+func ForTerminal(s string) string {
 	s = strings.NewReplacer("→", "->", "…", "...", "–", "-", "×", "x", "’", "'", "≥", ">=",
 		"≤", "<=", "·", "-", "✓", ".", "✗", "X", "\n", " ", "\t", " ").Replace(s)
-	odd := func(r rune) bool { return !unicode.IsPrint(r) || r == utf8.RuneError }
-	if strings.ContainsFunc(s, odd) {
+	isUnprintable := func(r rune) bool { return !unicode.IsPrint(r) || r == utf8.RuneError }
+	if strings.ContainsFunc(s, isUnprintable) {
 		q := strconv.Quote(s)
 		return strings.ReplaceAll(q[1:len(q)-1], `\"`, `"`)
 	}
@@ -26,23 +26,24 @@ func Plain(s string) string {
 // unprintable characters.
 func Copyable(command string) string {
 	if strings.ContainsFunc(command, func(r rune) bool { return !unicode.IsPrint(r) }) {
-		return Plain(command)
+		return ForTerminal(command)
 	}
 	return command
 }
 
-// activeWord matches a word that GitHub or GitLab may turn into a link, a mention, a reference, an
-// emoji or a formula. They do most of that after they have removed Markdown's escapes.
-var activeWord = regexp.MustCompile(
+// autolinkedWord matches a word that GitHub or GitLab may turn into a link, a mention, a reference,
+// an emoji or a formula. Backslashes do not prevent this, because most of these conversions happen
+// after Markdown's escapes have been removed.
+var autolinkedWord = regexp.MustCompile(
 	`(?i)[^ |]*(://|www\.|[@$]|(#|!|\bGH-)\d|:(\d*[a-z+-][\w+-]*|100|1234):)[^ |]*`)
 
-// MarkdownCell escapes a text for a line of Markdown or a cell of a table. Words that no escape
-// would keep as text become code.
+// MarkdownCell escapes a text for a line of Markdown or a cell of a table. Words that match
+// [autolinkedWord] cannot be escaped, so they become inline code.
 func MarkdownCell(s string) string {
-	s = Visible(s)
+	s = OneLine(s)
 	var b strings.Builder
 	done := 0
-	for _, at := range activeWord.FindAllStringIndex(s, -1) {
+	for _, at := range autolinkedWord.FindAllStringIndex(s, -1) {
 		b.WriteString(MarkdownWithLinks(s[done:at[0]]) + CodeSpan(s[at[0]:at[1]]))
 		done = at[1]
 	}
@@ -52,20 +53,20 @@ func MarkdownCell(s string) string {
 // MarkdownWithLinks escapes a text that the user wrote. Its URLs and references stay active.
 func MarkdownWithLinks(s string) string {
 	return strings.NewReplacer(`\`, `\\`, "|", `\|`, "&", "&amp;", "<", "&lt;", "`", "'", "*", `\*`,
-		"[", `\[`, "_", `\_`, "~", `\~`).Replace(Visible(s))
+		"[", `\[`, "_", `\_`, "~", `\~`).Replace(OneLine(s))
 }
 
 // CodeSpan returns a text as inline code of Markdown.
-func CodeSpan(s string) string { return "`" + strings.ReplaceAll(Visible(s), "`", "'") + "`" }
+func CodeSpan(s string) string { return "`" + strings.ReplaceAll(OneLine(s), "`", "'") + "`" }
 
 // Fenced returns a text as a block of code, with a fence that does not occur in the text.
 func Fenced(s, indent string) string { return FencedLines([]string{s}, "sh", indent) }
 
-// FencedLines is like [Fenced] for several lines in a language.
+// FencedLines is like [Fenced], but takes several lines and the language for syntax highlighting.
 func FencedLines(lines []string, language, indent string) string {
 	var b strings.Builder
 	for _, line := range lines {
-		b.WriteString(indent + Visible(line) + "\n")
+		b.WriteString(indent + OneLine(line) + "\n")
 	}
 	fence := "```"
 	for strings.Contains(b.String(), fence) {
@@ -74,8 +75,8 @@ func FencedLines(lines []string, language, indent string) string {
 	return indent + fence + language + "\n" + b.String() + indent + fence + "\n"
 }
 
-// Visible returns a text on one line, with unprintable characters replaced.
-func Visible(s string) string {
+// OneLine returns a text on one line, with unprintable characters replaced.
+func OneLine(s string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
 		case r == '\n', r == '\t', r == '\r':
@@ -87,12 +88,12 @@ func Visible(s string) string {
 	}, s)
 }
 
-// Printable makes a text safe for a terminal and for a CI log: plain ASCII, and without commands
-// that some servers execute when they find them in a log.
-func Printable(s string) string { return Inert(Plain(strings.TrimSpace(s))) }
+// Printable trims s and makes it safe for both a terminal and a CI log; see [ForTerminal] and
+// [EscapeCICommands].
+func Printable(s string) string { return EscapeCICommands(ForTerminal(strings.TrimSpace(s))) }
 
-// Inert escapes commands that CI servers execute when they find them in a line of a log.
-func Inert(line string) string {
+// EscapeCICommands escapes commands that CI servers execute when they find them in a line of a log.
+func EscapeCICommands(line string) string {
 	if inner := strings.TrimLeft(line, " \t"); strings.HasPrefix(inner, "::") {
 		line = line[:len(line)-len(inner)] + `\` + inner
 	}

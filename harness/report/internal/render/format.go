@@ -45,8 +45,8 @@ func Size(n int64) string {
 // Seconds formats a time of the run in seconds.
 func Seconds(d time.Duration) string { return strconv.FormatFloat(d.Seconds(), 'f', 3, 64) }
 
-// Word returns a verdict as the property table shows it, in capitals if it needs attention.
-func Word(v check.Validity) string {
+// VerdictLabel returns a verdict as the property table shows it, in capitals if it needs attention.
+func VerdictLabel(v check.Validity) string {
 	switch v {
 	case check.Invalid, check.Unknown:
 		return strings.ToUpper(v.String())
@@ -54,16 +54,16 @@ func Word(v check.Validity) string {
 	return v.String()
 }
 
-// Plural returns the noun one, with an "s" unless n is 1.
-func Plural(n int, one string) string {
+// Plural returns singular if n is 1, and otherwise singular with an "s" appended.
+func Plural(n int, singular string) string {
 	if n == 1 {
-		return one
+		return singular
 	}
-	return one + "s"
+	return singular + "s"
 }
 
-// Count formats n, or returns "" if n is 0.
-func Count(n int, format string) string {
+// FormatNonZero formats n, or returns "" if n is 0.
+func FormatNonZero(n int, format string) string {
 	if n == 0 {
 		return ""
 	}
@@ -81,10 +81,10 @@ func Prefixed(prefix, text string) string {
 // List joins names with commas.
 func List(names []string) string { return strings.Join(names, ", ") }
 
-// ListFirst lists the first names, up to a limit, and counts the other names.
-func ListFirst(names []string, most int) string {
-	if more := len(names) - most; more > 0 {
-		return fmt.Sprintf("%s and %d more", List(names[:most]), more)
+// ListFirst joins up to limit names and counts the rest, as in "a, b and 3 more".
+func ListFirst(names []string, limit int) string {
+	if more := len(names) - limit; more > 0 {
+		return fmt.Sprintf("%s and %d more", List(names[:limit]), more)
 	}
 	return List(names)
 }

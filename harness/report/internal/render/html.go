@@ -11,26 +11,32 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// RenderPage is [webpage.Render] with further functions, which format times and verdicts.
+// RenderPage calls [webpage.Render] with funcs and with the template functions that all reports use
+// to format times and verdicts.
 func RenderPage(w io.Writer, funcs template.FuncMap, data any, templates ...string) error {
 	all := template.FuncMap{
-		"clock": Seconds, "human": Duration, "list": List, "word": Word,
-		"tone":    func(of fmt.Stringer) string { class, _ := Tone(of); return class },
-		"mark":    func(of fmt.Stringer) string { _, mark := Tone(of); return mark },
+		"clock": Seconds, "human": Duration, "list": List, "word": VerdictLabel,
+		"tone":    func(verdict fmt.Stringer) string { class, _ := Style(verdict); return class },
+		"mark":    func(verdict fmt.Stringer) string { _, mark := Style(verdict); return mark },
 		"verdict": func(word string) failure.Outcome { return failure.Outcome(strings.ToLower(word)) },
 	}
 	maps.Copy(all, funcs)
 	return webpage.Render(w, all, data, templates...)
 }
 
-// Tone returns the class of an outcome or verdict in the style sheet, and a symbol for readers who
-// do not see colours.
-func Tone(of fmt.Stringer) (class, mark string) {
-	tones := map[string][2]string{"valid": {"valid", "✓"}, "invalid": {"invalid", "✗"},
-		"known": {"unseen", "="}, "not observable": {"unseen", "–"}, "not run": {"unknown", "–"},
-		"failed": {"unknown", "!"}}
-	if t, ok := tones[strings.ToLower(of.String())]; ok {
-		return t[0], t[1]
+// Style returns the CSS class of an outcome or verdict, and a symbol that has the same meaning for
+// readers who cannot see colours. Templates get the class from "tone" and the symbol from "mark".
+func Style(verdict fmt.Stringer) (class, mark string) {
+	styles := map[string]struct{ class, mark string }{
+		"valid":          {"valid", "✓"},
+		"invalid":        {"invalid", "✗"},
+		"known":          {"unseen", "="},
+		"not observable": {"unseen", "–"},
+		"not run":        {"unknown", "–"},
+		"failed":         {"unknown", "!"},
+	}
+	if style, ok := styles[strings.ToLower(verdict.String())]; ok {
+		return style.class, style.mark
 	}
 	return "unknown", "?"
 }

@@ -66,12 +66,12 @@ func WriteJUnit(w io.Writer, s JUnitSuite) error {
 // duplicates get a number.
 func (s *JUnitSuite) Add(c JUnitCase) {
 	c.Time = cmp.Or(c.Time, "0.000")
-	name, same := c.Name, 1
+	name, number := c.Name, 1
 	for slices.ContainsFunc(s.Cases, func(o JUnitCase) bool {
 		return o.Class == c.Class && o.Name == c.Name
 	}) {
-		same++
-		c.Name = fmt.Sprintf("%s, %d", name, same)
+		number++
+		c.Name = fmt.Sprintf("%s, %d", name, number)
 	}
 	s.Tests++
 	switch {
@@ -85,13 +85,14 @@ func (s *JUnitSuite) Add(c JUnitCase) {
 	s.Cases = append(s.Cases, c)
 }
 
-// NewCase returns a test case for an outcome. failure.Invalid is a failure, failure.Known is
-// skipped, and every other outcome but failure.Valid is an error, never a pass. Some servers show
-// only the text and others only the message, so both contain message; more is appended only to the
-// text.
-func NewCase(class, name string, o failure.Outcome, kind, message, more string) JUnitCase {
+// NewCase returns the test case for an outcome. [failure.Valid] passes, [failure.Invalid] fails,
+// [failure.Known] is skipped, and every other outcome is an error. kind is the type attribute.
+//
+// Some CI servers show only the message attribute and others only the body, so message goes into
+// both. details is appended to the body.
+func NewCase(class, name string, o failure.Outcome, kind, message, details string) JUnitCase {
 	c, message := JUnitCase{Class: class, Name: name}, cmp.Or(message, kind)
-	out := &junitOutcome{Message: message, Type: kind, Text: message + more}
+	out := &junitOutcome{Message: message, Type: kind, Text: message + details}
 	switch o {
 	case failure.Valid:
 	case failure.Invalid:
@@ -104,7 +105,7 @@ func NewCase(class, name string, o failure.Outcome, kind, message, more string) 
 	return c
 }
 
-// TextCase returns a case whose text is shown even if it is valid.
+// TextCase is like [NewCase], but a passing case also shows text, as its standard output.
 func TextCase(class, name string, o failure.Outcome, kind, text string) JUnitCase {
 	c := NewCase(class, name, o, kind, text, "")
 	if o == failure.Valid {

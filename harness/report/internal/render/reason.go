@@ -2,14 +2,16 @@ package render
 
 import "github.com/raftcheck/raftcheck/internal/stdext/collect"
 
-// Reason is a reason, with the names of all the things that it applies to.
+// Reason groups the items, such as faults or runs, that have the same explanation, so that a report
+// can print the explanation once.
 type Reason struct {
 	Why   string
 	Names []string
 }
 
-// ByReason adds name to the entry of all with the reason why, and creates that entry if needed.
-func ByReason(all []Reason, why, name string) []Reason {
+// AddReason records that the explanation why applies to the item name, and returns the updated
+// list.
+func AddReason(all []Reason, why, name string) []Reason {
 	r := collect.FindOrAdd(&all, Reason{Why: why}, func(r Reason) bool { return r.Why == why })
 	r.Names = append(r.Names, name)
 	return all

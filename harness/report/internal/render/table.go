@@ -13,9 +13,9 @@ import (
 type Table struct {
 	Head []string
 	Rows [][]string
-	// Below makes [Table.Text] write the cell of the last column on a line below its row, without a
-	// heading. That suits remarks, which may be long or empty. Successive rows with the same remark
-	// share one line.
+	// Below says that the last column holds remarks, which may be long or empty. [Table.Text] then
+	// writes each remark on a line below its row, and omits the column's heading. If consecutive rows
+	// have the same remark, it is written once, after the last of those rows.
 	Below bool
 }
 
@@ -31,8 +31,8 @@ func AddRow(t *Table, cells ...any) {
 	t.Rows = append(t.Rows, row)
 }
 
-// withoutEmpty returns the table without columns that have no content.
-func (t *Table) withoutEmpty() *Table {
+// withoutEmptyColumns returns the table without columns that have no content.
+func (t *Table) withoutEmptyColumns() *Table {
 	kept := &Table{Below: t.Below, Rows: make([][]string, len(t.Rows))}
 	for column, name := range t.Head {
 		if !slices.ContainsFunc(t.Rows, func(row []string) bool { return row[column] != "" }) {
@@ -47,8 +47,8 @@ func (t *Table) withoutEmpty() *Table {
 	return kept
 }
 
-// numeric reports whether all cells of a column are numbers, with or without a unit.
-func (t *Table) numeric(column int) bool {
+// isNumeric reports whether all cells of a column are numbers, with or without a unit.
+func (t *Table) isNumeric(column int) bool {
 	return column > 0 && !slices.ContainsFunc(t.Rows, func(row []string) bool {
 		first, _ := utf8.DecodeRuneInString(row[column])
 		return row[column] != "" && !strings.ContainsRune("0123456789+-–", first)
@@ -57,33 +57,33 @@ func (t *Table) numeric(column int) bool {
 
 // Text returns the table as lines of plain ASCII.
 func (t *Table) Text() string {
-	t = t.withoutEmpty()
+	t = t.withoutEmptyColumns()
 	lines := append([][]string{t.Head}, t.Rows...)
-	remark := len(t.Head) // the column of remarks, if the table has remarks
+	remarkColumn := len(t.Head) // past the last column, unless the table has remarks
 	if t.Below {
-		remark--
+		remarkColumn--
 	}
 	var b strings.Builder
-	wide := make([]int, remark)
-	for i := range wide {
+	widths := make([]int, remarkColumn)
+	for i := range widths {
 		for _, cells := range lines {
-			wide[i] = max(wide[i], len(Printable(cells[i])))
+			widths[i] = max(widths[i], len(Printable(cells[i])))
 		}
-		if !t.numeric(i) {
-			wide[i] = -wide[i] // fmt aligns a negative width to the left
+		if !t.isNumeric(i) {
+			widths[i] = -widths[i] // fmt aligns a negative width to the left
 		}
 	}
 	for at, cells := range lines {
 		var line []string
-		for i, w := range wide {
+		for i, w := range widths {
 			line = append(line, fmt.Sprintf("%*s", w, Printable(cells[i])))
 		}
 		b.WriteString(strings.TrimRight(strings.Join(line, "  "), " ") + "\n")
-		if !t.Below || at == 0 || cells[remark] == "" {
+		if !t.Below || at == 0 || cells[remarkColumn] == "" {
 			continue
 		}
-		if at+1 == len(lines) || lines[at+1][remark] != cells[remark] {
-			b.WriteString(strings.Repeat(" ", RemarkIndent) + Printable(cells[remark]) + "\n")
+		if at+1 == len(lines) || lines[at+1][remarkColumn] != cells[remarkColumn] {
+			b.WriteString(strings.Repeat(" ", RemarkIndent) + Printable(cells[remarkColumn]) + "\n")
 		}
 	}
 	return b.String()
@@ -94,7 +94,7 @@ const RemarkIndent = 9
 
 // Markdown returns the table in Markdown.
 func (t *Table) Markdown() string {
-	t = t.withoutEmpty()
+	t = t.withoutEmptyColumns()
 	var b strings.Builder
 	line := func(cells []string) {
 		for _, c := range cells {
@@ -104,7 +104,11 @@ func (t *Table) Markdown() string {
 	}
 	line(t.Head)
 	for i := range t.Head {
-		b.WriteString(map[bool]string{true: "|--:", false: "|---"}[t.numeric(i)])
+		if t.isNumeric(i) {
+			b.WriteString("|--:")
+		} else {
+			b.WriteString("|---")
+		}
 	}
 	b.WriteString("|\n")
 	for _, row := range t.Rows {

@@ -8,14 +8,15 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// attachedFacts says where a cluster was already running, and which promises were not observable.
-// It returns nil if raftcheck started the nodes.
+// attachedFacts describes a run against a cluster that was already running: the cluster's
+// endpoints, and the promises that raftcheck could not check there. It returns nil if raftcheck
+// started the nodes itself.
 func attachedFacts(r *Report) []render.Fact {
 	a := r.Run.Attached
 	if a == nil {
 		return nil
 	}
-	var endpoints, hidden []string
+	var endpoints, unchecked []string
 	for _, node := range r.Run.Nodes {
 		if endpoint := a.Endpoints[node]; endpoint != "" {
 			endpoints = collect.AppendUnique(endpoints, endpoint)
@@ -24,15 +25,15 @@ func attachedFacts(r *Report) []render.Fact {
 	for _, row := range r.Properties {
 		switch {
 		case strings.HasPrefix(row.Checker, "trace-") || row.Checker == "re-execution":
-			hidden = collect.AppendUnique(hidden, "Raft's internal rules")
+			unchecked = collect.AppendUnique(unchecked, "Raft's internal rules")
 		case row.Validity == check.NotObservable && row.Waived == "":
-			hidden = collect.AppendUnique(hidden, name(row))
+			unchecked = collect.AppendUnique(unchecked, promiseName(row))
 		case row.Checker == check.NodeHealth{}.Name():
-			hidden = append(hidden, "exits of nodes")
+			unchecked = append(unchecked, "exits of nodes")
 		}
 	}
 	return []render.Fact{
 		{"cluster", "already running" + render.Prefixed(" at ", render.List(endpoints))},
-		{"unchecked", render.List(hidden)},
+		{"unchecked", render.List(unchecked)},
 	}
 }

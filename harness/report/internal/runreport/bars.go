@@ -14,7 +14,7 @@ import (
 
 // tick is a mark on a time axis.
 type tick struct {
-	At    int64
+	At    int64 // in microseconds
 	Label string
 }
 
@@ -26,7 +26,7 @@ func ticks(from, to time.Duration) []tick {
 	step := roundUp((to - from) / 7)
 	first := (from + step - 1) / step * step
 	var ts []tick
-	// A tick at the very end has no room for its label. The limit of eight ticks only matters for
+	// A tick at the very end has no space for its label. The limit of eight ticks only matters for
 	// times near the largest time.Duration.
 	for at := first; at >= from && at <= to-(to-from)/30 && len(ts) < 8; at += step {
 		label := fmt.Sprintf("%.*f s", decimals(step), at.Seconds())
@@ -47,7 +47,7 @@ func roundUp(d time.Duration) time.Duration {
 	return math.MaxInt64
 }
 
-// decimals returns the number of decimals that distinguish multiples of step, in seconds.
+// decimals returns how many decimal places are needed to print multiples of step in seconds.
 func decimals(step time.Duration) int {
 	n := 0
 	for unit := time.Second; unit > step && n < 6; unit /= 10 {
@@ -73,33 +73,36 @@ func FaultText(f Fault) string {
 
 // bar is a period of time, drawn on a time axis.
 type bar struct {
-	A, B       int64
-	Text, Hint string
-	Class      string
+	Start, End int64  // in microseconds since the start of the run
+	Text, Hint string // the label and the tooltip
+	Class      string // the CSS classes
 
-	from, to int64 // the space that the bar and its text take; see withLabelSpace
-	// affects reports whether an outage includes a function. It is nil for other bars.
+	// reservedFrom and reservedTo bound the part of the axis that the bar and its label occupy; see
+	// [bar.withLabelSpace].
+	reservedFrom, reservedTo int64
+	// affects is set only if the bar shows an outage. It reports whether the outage applies to a
+	// client function, such as "read".
 	affects func(function string) bool
 }
 
-// newBar returns a bar whose hint says what happened in a period.
-func newBar(class, text, what string, from, to time.Duration) bar {
+// newBar returns a bar with the label text. Its tooltip is description followed by the times.
+func newBar(class, text, description string, from, to time.Duration) bar {
 	a, b := micros(from), micros(to)
-	return bar{A: a, B: b, Text: text, Class: class, from: a, to: b,
-		Hint: fmt.Sprintf("%s from %s s to %s s", what, render.Seconds(from), render.Seconds(to))}
+	return bar{Start: a, End: b, Text: text, Class: class, reservedFrom: a, reservedTo: b,
+		Hint: fmt.Sprintf("%s from %s s to %s s", description, render.Seconds(from), render.Seconds(to))}
 }
 
-// letterShare is the width of a letter beside a bar, as a share of the width of a page's time axis.
-const letterShare = 0.0072
+// charWidthFraction is the width of one character of a label, as a fraction of the time axis.
+const charWidthFraction = 0.0072
 
-// withLabelSpace reserves space for the text of a bar, which begins at the start of the bar. If the
-// text would run past the end of the time axis, which is span long, the text ends at the end of the
-// bar instead.
+// withLabelSpace returns b with space reserved for its label on a time axis of length span. The
+// label is normally aligned with the start of the bar. If it would then run past the end of the
+// axis, it is aligned with the end of the bar, which the CSS class "late" does.
 func (b bar) withLabelSpace(span time.Duration) bar {
-	wide := int64(float64(len(b.Text)+1) * letterShare * float64(micros(span)))
-	b.from, b.to = b.A, max(b.B, b.A+wide)
-	if b.to > micros(span) {
-		b.from, b.to = min(b.A, b.B-wide), b.B
+	labelWidth := int64(float64(len(b.Text)+1) * charWidthFraction * float64(micros(span)))
+	b.reservedFrom, b.reservedTo = b.Start, max(b.End, b.Start+labelWidth)
+	if b.reservedTo > micros(span) {
+		b.reservedFrom, b.reservedTo = min(b.Start, b.End-labelWidth), b.End
 		b.Class += " late"
 	}
 	return b
@@ -122,11 +125,14 @@ func faultBar(f Fault) bar {
 	return b
 }
 
-// pack distributes bars over rows without overlaps. Each bar takes the first row with room.
-func pack(bars []bar) (rows [][]bar) {
+// packIntoRows distributes bars over rows without overlaps. Each bar goes into the first row in
+// which it fits.
+func packIntoRows(bars []bar) (rows [][]bar) {
 	for _, b := range bars {
 		i := slices.IndexFunc(rows, func(row []bar) bool {
-			return !slices.ContainsFunc(row, func(o bar) bool { return o.from < b.to && b.from < o.to })
+			return !slices.ContainsFunc(row, func(o bar) bool {
+				return o.reservedFrom < b.reservedTo && b.reservedFrom < o.reservedTo
+			})
 		})
 		if i < 0 {
 			i = len(rows)
@@ -134,8 +140,9 @@ func pack(bars []bar) (rows [][]bar) {
 		}
 		rows[i] = append(rows[i], b)
 	}
-	for _, row := range rows { // a bar covers the label of the bar before it
-		slices.SortStableFunc(row, func(a, b bar) int { return cmp.Compare(a.A, b.A) })
+	// Draw from left to right, so that a bar covers any label that overflows from the previous bar.
+	for _, row := range rows {
+		slices.SortStableFunc(row, func(a, b bar) int { return cmp.Compare(a.Start, b.Start) })
 	}
 	return rows
 }
@@ -143,10 +150,11 @@ func pack(bars []bar) (rows [][]bar) {
 // nodeLane shows the states of one node over the whole run: when it was leader, and when and why it
 // could not serve.
 type nodeLane struct {
-	Node   string
-	Leads  []bar
-	States []bar
-	// Kind and Duties are the heading above the first node of a kind.
+	Node        string
+	Leaderships []bar
+	States      []bar
+	// Kind and Duties are set only for the first node of each kind, such as "proxy". They form the
+	// heading above the nodes of that kind.
 	Kind, Duties string
 }
 
@@ -155,16 +163,16 @@ func nodeLanes(r *Report, t *timeline.Timeline) (lanes []nodeLane) {
 		l := nodeLane{Node: n}
 		for _, x := range r.Leaders {
 			if x.Node == n {
-				l.Leads = append(l.Leads, leaderBar(x, termLabel(x.Term)))
+				l.Leaderships = append(l.Leaderships, leaderBar(x, termLabel(x.Term)))
 			}
 		}
 		for _, x := range r.primaries {
 			if x.Node == n {
-				l.Leads = append(l.Leads, primaryBar(x, "primary"))
+				l.Leaderships = append(l.Leaderships, primaryBar(x, "primary"))
 			}
 		}
 		for _, s := range t.States(n) {
-			if s.State != timeline.Serving && len(l.States) < pageFaults {
+			if s.State != timeline.Serving && len(l.States) < maxPageFaults {
 				l.States = append(l.States, stateBar(t, n, s))
 			}
 		}
@@ -197,7 +205,8 @@ func InTerm(term uint64) string {
 	return fmt.Sprintf(" in term %d", term)
 }
 
-// stateBar draws a period in which a node was in one state. Its class names the cause.
+// stateBar returns the bar for a period in which a node was in one state. Its CSS class says what
+// caused the state: a fault, raftcheck, or the node itself.
 func stateBar(t *timeline.Timeline, node string, s timeline.Span) bar {
 	state := s.State.String()
 	b := newBar("itself", state, node+": "+state, s.From, s.To)

@@ -10,20 +10,22 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/render"
 )
 
-// Size of a chart's drawing. It is stretched to the width of the page, so only the ratio of the
-// coordinates matters.
+// The size of a chart in SVG units. The browser scales the chart to the width of the page, so only
+// the ratio of the coordinates matters.
 const (
-	chartWide = 1000.0
-	chartHigh = 200.0
+	chartWidth  = 1000.0
+	chartHeight = 200.0
 )
 
 // charts shows latency, throughput and errors over the time of the run.
 type charts struct {
-	// ByAccess has the reads and the writes. OfOutage shows the first finding, if that is an outage.
+	// ByAccess has a chart for reads and a chart for writes. OfOutage is set if the first finding is
+	// an outage of only some operations; it has a chart for the affected operations, then a chart for
+	// the others.
 	ByAccess, OfOutage []seriesChart
 	Bands              []band
-	Use                []usageChart // the resource usage of the nodes
-	// Data contains the values that are shown for the position of the pointer.
+	Usage              []usageChart // the resource usage of the nodes
+	// Data has the values that the page shows when the mouse hovers over a chart.
 	Data chartData
 }
 
@@ -31,11 +33,11 @@ type charts struct {
 type seriesChart struct {
 	Name, Functions string
 	Index           int // its position in [chartData.Series]
-	// P50 to Max, and Ok to Info, are SVG paths.
+	// These fields are SVG paths: a line for each latency quantile, and an area for each outcome.
 	P50, P95, P99, Max string
 	Ok, Fail, Info     string
-	Latency, Rate      []yTick
-	Bands              []band // the faults, and the outages that affect the series
+	Latency, Rate      []yTick // the vertical axes
+	Bands              []band  // the faults, and the outages that affect the series
 	// Peak is the highest rate if it is above the top of the axis, and otherwise 0.
 	Peak int
 }
@@ -49,16 +51,16 @@ type yTick struct {
 // band is a fault or an outage in the background of a chart.
 type band struct {
 	bar
-	X, Wide float64
+	X, Width float64
 }
 
-// chartData is the series as the script of the page reads it: the width of a bucket in
-// microseconds, and for each bucket ok, fail, info, p50, p95, p99 and max, the last four in
-// microseconds.
+// chartData is the JSON input of the page's script. Width is the width of a time bucket. Series
+// has, for each chart and bucket, the counts ok, fail and info and the latencies p50, p95, p99 and
+// max. All times are in microseconds.
 type chartData struct {
 	Width  int64        `json:"width"`
 	Series [][][7]int64 `json:"series"`
-	Use    *usageData   `json:"use,omitempty"`
+	Usage  *usageData   `json:"use,omitempty"`
 }
 
 // newCharts draws the charts, with bars as their background. It returns nil if there is no data.
@@ -68,21 +70,22 @@ func newCharts(r *Report, bars []bar) *charts {
 		return nil
 	}
 	c := &charts{Data: chartData{Width: micros(bucketWidth(end))}}
-	x := func(d time.Duration) float64 { return chartWide * float64(d) / float64(end) }
+	x := func(d time.Duration) float64 { return chartWidth * float64(d) / float64(end) }
 	for _, b := range bars {
-		from, to := x(time.Duration(b.A)*time.Microsecond), x(time.Duration(b.B)*time.Microsecond)
+		from, to := x(time.Duration(b.Start)*time.Microsecond), x(time.Duration(b.End)*time.Microsecond)
 		c.Bands = append(c.Bands,
 			band{b, math.Round(from*10) / 10, max(math.Round((to-from)*10)/10, 1)})
 	}
 	var all []seriesChart
 	for i, s := range slices.Concat(r.series, r.outageSeries) {
 		chart := seriesChart{Name: s.name, Functions: render.List(s.functions), Index: i}
-		unaffected := i > len(r.series) // the second series of an outage
+		// The series after the first of r.outageSeries has the operations that the outage spared.
+		unaffected := i > len(r.series)
 		chart.Bands = slices.DeleteFunc(slices.Clone(c.Bands), func(b band) bool {
 			return b.affects != nil && (unaffected || !slices.ContainsFunc(s.functions, b.affects))
 		})
-		chart.latency(s, x)
-		chart.rate(s, x, end)
+		chart.drawLatency(s, x)
+		chart.drawRate(s, x, end)
 		var values [][7]int64
 		for _, b := range s.buckets {
 			values = append(values, [7]int64{int64(b.Ok), int64(b.Fail), int64(b.Info),
@@ -93,14 +96,15 @@ func newCharts(r *Report, bars []bar) *charts {
 	c.ByAccess, c.OfOutage = all[:len(r.series)], all[len(r.series):]
 	if len(r.Usage) > 0 {
 		var use usageData
-		c.Use, use = newUsageCharts(r.Usage, end, x)
-		c.Data.Use = &use
+		c.Usage, use = newUsageCharts(r.Usage, end, x)
+		c.Data.Usage = &use
 	}
 	return c
 }
 
-// latency draws the quantiles on a logarithmic axis, since a fault can multiply them by a thousand.
-func (c *seriesChart) latency(s series, x func(time.Duration) float64) {
+// drawLatency draws the quantiles on a logarithmic axis, since a fault can multiply them by a
+// thousand.
+func (c *seriesChart) drawLatency(s series, x func(time.Duration) float64) {
 	lo, hi := time.Duration(math.MaxInt64), time.Duration(0)
 	for _, b := range s.buckets {
 		if b.Max > 0 {
@@ -113,25 +117,25 @@ func (c *seriesChart) latency(s series, x func(time.Duration) float64) {
 	from, to := math.Floor(log10(lo)), math.Ceil(log10(hi))
 	to = max(to, from+1)
 	y := func(d time.Duration) float64 {
-		return chartHigh * (1 - (log10(max(d, 1))-from)/(to-from))
+		return chartHeight * (1 - (log10(max(d, 1))-from)/(to-from))
 	}
 	for e := from; e <= to; e++ {
 		d := time.Duration(math.Round(math.Pow(10, e)))
-		c.Latency = append(c.Latency, yTick{percent(y(d)), powerOfTenLabel(d)})
+		c.Latency = append(c.Latency, yTick{percentOfHeight(y(d)), powerOfTenLabel(d)})
 	}
 	draw := func(get func(Count) time.Duration) string {
 		var p strings.Builder
-		pen := false
+		inLine := false
 		for i, b := range s.buckets {
 			if b.Ok == 0 {
-				pen = false
+				inLine = false
 				continue
 			}
 			mid := x(time.Duration(i)*s.width + s.width/2)
-			if !pen {
+			if !inLine {
 				// A single point would be invisible, so every line starts with a short stroke.
 				fmt.Fprintf(&p, "M%.1f %.1f", mid-1, y(get(b)))
-				pen = true
+				inLine = true
 			}
 			fmt.Fprintf(&p, "L%.1f %.1f", mid, y(get(b)))
 		}
@@ -145,7 +149,7 @@ func (c *seriesChart) latency(s series, x func(time.Duration) float64) {
 
 func log10(d time.Duration) float64 { return math.Log10(float64(d)) }
 
-// powerOfTenLabel formats a power of ten of a nanosecond.
+// powerOfTenLabel formats a duration that is a power of ten, such as "10 ms".
 func powerOfTenLabel(d time.Duration) string {
 	switch {
 	case d >= time.Second:
@@ -156,40 +160,42 @@ func powerOfTenLabel(d time.Duration) string {
 	return fmt.Sprintf("%g us", float64(d)/1e3)
 }
 
-// rate draws how many operations per second ended, with ok, fail and info stacked.
-func (c *seriesChart) rate(s series, x func(time.Duration) float64, end time.Duration) {
+// drawRate draws how many operations per second ended, with ok, fail and info stacked.
+func (c *seriesChart) drawRate(s series, x func(time.Duration) float64, end time.Duration) {
 	usual, highest := s.peaks()
 	perSecond := func(n int) float64 { return float64(n) / s.width.Seconds() }
-	top := niceTop(perSecond(usual))
+	top := roundAxisMax(perSecond(usual))
 	if perSecond(highest) > top {
 		c.Peak = int(math.Ceil(perSecond(highest)))
 	}
-	y := func(n int) float64 { return chartHigh * max(1-perSecond(n)/top, 0) }
+	y := func(n int) float64 { return chartHeight * max(1-perSecond(n)/top, 0) }
 	for i := range 3 {
 		v := top * float64(i) / 2
-		c.Rate = append(c.Rate, yTick{percent(chartHigh * (1 - v/top)), fmt.Sprintf("%.0f/s", v)})
+		c.Rate = append(c.Rate,
+			yTick{percentOfHeight(chartHeight * (1 - v/top)), fmt.Sprintf("%.0f/s", v)})
 	}
 	var ok, fail, info strings.Builder
 	for i, b := range s.buckets {
-		a := x(time.Duration(i) * s.width)
-		z := x(min(time.Duration(i+1)*s.width, end))
-		box(&ok, a, z, chartHigh, y(b.Ok))
-		box(&info, a, z, y(b.Ok), y(b.Ok+b.Info))
-		box(&fail, a, z, y(b.Ok+b.Info), y(b.Ok+b.Info+b.Fail))
+		left := x(time.Duration(i) * s.width)
+		right := x(min(time.Duration(i+1)*s.width, end))
+		addRectangle(&ok, left, right, chartHeight, y(b.Ok))
+		addRectangle(&info, left, right, y(b.Ok), y(b.Ok+b.Info))
+		addRectangle(&fail, left, right, y(b.Ok+b.Info), y(b.Ok+b.Info+b.Fail))
 	}
 	c.Ok, c.Fail, c.Info = ok.String(), fail.String(), info.String()
 }
 
-// box adds a rectangle to a path, unless its height is zero.
-func box(p *strings.Builder, a, z, base, top float64) {
+// addRectangle adds a rectangle to an SVG path, unless the rectangle is too flat to be visible.
+func addRectangle(p *strings.Builder, left, right, base, top float64) {
 	if base-top < 0.05 {
 		return
 	}
-	fmt.Fprintf(p, "M%.1f %.1fV%.1fH%.1fV%.1fZ", a, base, top, z, base)
+	fmt.Fprintf(p, "M%.1f %.1fV%.1fH%.1fV%.1fZ", left, base, top, right, base)
 }
 
-// niceTop returns the smallest round multiple of four that is at least v, as the top of an axis.
-func niceTop(v float64) float64 {
+// roundAxisMax returns the smallest round multiple of four that is at least v, as the top of an
+// axis.
+func roundAxisMax(v float64) float64 {
 	for unit := 1.0; ; unit *= 10 {
 		for _, n := range []float64{4, 8, 12, 20, 32} {
 			if v <= n*unit {
@@ -199,4 +205,5 @@ func niceTop(v float64) float64 {
 	}
 }
 
-func percent(y float64) float64 { return math.Round(y/chartHigh*1000) / 10 }
+// percentOfHeight converts a y coordinate to a percentage of the chart's height, with one decimal.
+func percentOfHeight(y float64) float64 { return math.Round(y/chartHeight*1000) / 10 }

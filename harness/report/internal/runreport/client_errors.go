@@ -21,57 +21,60 @@ type ErrorCount struct {
 }
 
 const (
-	// errorKinds is the number of kinds of error that a report shows, and mostErrorKinds is the number
-	// of kinds that are counted.
-	errorKinds, mostErrorKinds = 8, 1000
-	// errorLimit is the length of an error in a report, in characters.
-	errorLimit = 160
-	// programEnded is in the error of an operation whose client program ended; see package
-	// sut/driver.
-	programEnded = "the client program: it ended"
+	// maxShownErrorKinds is the number of kinds of error that a report shows, and
+	// maxCountedErrorKinds is the number of kinds that are counted.
+	maxShownErrorKinds, maxCountedErrorKinds = 8, 1000
+	// maxErrorLength is the maximum length of an error in a report, in characters.
+	maxErrorLength = 160
+	// clientExitMessage occurs in the error of an operation that failed because the external client
+	// program exited. Package sut/driver produces this text.
+	clientExitMessage = "the client program: it ended"
 )
 
 var digits = regexp.MustCompile(`\d+`)
 
 // countErrors returns the most frequent errors of clients. It also counts the operations that
 // failed because a client program exited.
-func countErrors(h *history.History, calls []history.Call) (most []ErrorCount, ended ErrorCount) {
+func countErrors(
+	h *history.History, calls []history.Call,
+) (frequent []ErrorCount, clientExits ErrorCount) {
 	kinds := map[string]*ErrorCount{}
 	for i := range calls {
 		if calls[i].Outcome == history.Ok || calls[i].Done < 0 {
 			continue
 		}
 		text := h.Completion(&calls[i]).Error
-		if strings.Contains(text, programEnded) {
-			ended = ErrorCount{cmp.Or(ended.Example, lastLine(text)), ended.Count + 1}
+		if strings.Contains(text, clientExitMessage) {
+			clientExits = ErrorCount{cmp.Or(clientExits.Example, lastLine(text)), clientExits.Count + 1}
 		}
 		text = shortError(text)
 		kind := digits.ReplaceAllLiteralString(text, "0")
 		if c := kinds[kind]; c != nil {
 			c.Count++
-		} else if text != "" && len(kinds) < mostErrorKinds {
+		} else if text != "" && len(kinds) < maxCountedErrorKinds {
 			kinds[kind] = &ErrorCount{text, 1}
 		}
 	}
 	for _, kind := range collect.SortedKeys(kinds) {
-		most = append(most, *kinds[kind])
+		frequent = append(frequent, *kinds[kind])
 	}
-	slices.SortStableFunc(most, func(a, b ErrorCount) int { return b.Count - a.Count })
-	return most[:min(len(most), errorKinds)], ended
+	slices.SortStableFunc(frequent, func(a, b ErrorCount) int { return b.Count - a.Count })
+	return frequent[:min(len(frequent), maxShownErrorKinds)], clientExits
 }
 
-// shortError returns the first and the last line of an error, since a stack trace has the cause in
-// either line.
+// shortError returns the first and the last line of an error, because a stack trace names its cause
+// either at the top or at the bottom.
 func shortError(text string) string {
 	if first, _, long := strings.Cut(text, "\n"); long {
-		text = phrase.Truncate(first, errorLimit/2) + " " + lastLine(text)
+		text = phrase.Truncate(first, maxErrorLength/2) + " " + lastLine(text)
 	}
-	return phrase.Truncate(text, errorLimit)
+	return phrase.Truncate(text, maxErrorLength)
 }
 
 func lastLine(text string) string {
 	text = strings.TrimSpace(text)
-	return phrase.Truncate(strings.TrimSpace(text[strings.LastIndexByte(text, '\n')+1:]), errorLimit)
+	line := text[strings.LastIndexByte(text, '\n')+1:]
+	return phrase.Truncate(strings.TrimSpace(line), maxErrorLength)
 }
 
 // errorTable shows the most frequent errors.

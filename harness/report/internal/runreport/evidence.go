@@ -15,14 +15,14 @@ import (
 )
 
 const (
-	// evidenceCalls is the number of operations that are listed for a finding.
-	evidenceCalls = 8
-	// evidenceFaults is the number of faults that are listed for a finding, and earlierFaults is how
-	// many of them may have been healed before it.
-	evidenceFaults, earlierFaults = 8, 3
+	// maxEvidenceCalls is the number of operations that are listed for a finding.
+	maxEvidenceCalls = 8
+	// maxEvidenceFaults limits the faults that are listed for a finding. At most maxHealedFaults of
+	// them are faults that had been healed before the finding.
+	maxEvidenceFaults, maxHealedFaults = 8, 3
 )
 
-// evidence is what every format shows below the text of a finding.
+// evidence holds the details that every report format shows below the text of a finding.
 type evidence struct {
 	// Operations describes the operations that prove the finding, a sentence or more for each.
 	Operations []string
@@ -36,27 +36,28 @@ func (r *Report) evidenceOf(f finding) (e evidence) {
 	for _, c := range proof {
 		e.Operations = append(e.Operations, c.describe(r.Figures.Times == ""))
 	}
-	if m := r.momentOf(f); m != nil && len(m.proof()) > len(proof) {
+	if m := r.excerptOf(f); m != nil && len(m.proof()) > len(proof) {
 		e.Operations = append(e.Operations, fmt.Sprintf("and %d more", len(m.proof())-len(proof)))
 	}
-	if at, known := r.timeOf(f); known && f.broken && !r.Imported {
+	if at, known := r.timeOf(f); known && f.breaksPromise && !r.Imported {
 		e.Faults = r.describeFaults(at)
 	}
 	return e
 }
 
-// proofOf returns the first operations that prove a finding, the wrong operation, and the last.
+// proofOf returns up to [maxEvidenceCalls] operations that prove a finding. If there are more, it
+// keeps the earliest operations, the operation with the wrong result, and the last operation.
 func (r *Report) proofOf(f finding) []Call {
-	m := r.momentOf(f)
+	m := r.excerptOf(f)
 	if m == nil {
 		return nil
 	}
 	proof := m.proof()
-	if len(proof) > evidenceCalls {
-		if i := slices.IndexFunc(proof[:len(proof)-1], f.blames); i >= evidenceCalls-1 {
-			proof[evidenceCalls-2] = proof[i]
+	if len(proof) > maxEvidenceCalls {
+		if i := slices.IndexFunc(proof[:len(proof)-1], f.isWrongCall); i >= maxEvidenceCalls-1 {
+			proof[maxEvidenceCalls-2] = proof[i] // move it out of the range that is deleted
 		}
-		return slices.Delete(proof, evidenceCalls-1, len(proof)-1)
+		return slices.Delete(proof, maxEvidenceCalls-1, len(proof)-1)
 	}
 	return proof
 }
@@ -74,16 +75,16 @@ func (r *Report) timeOf(f finding) (at timeline.Interval, known bool) {
 	return at, f.Time > 0
 }
 
-// asked returns the node to which the client sent the operation first.
-func (c *Call) asked() string { return cmp.Or(c.Asked, c.Node) }
+// firstNode returns the node to which the client sent the operation first.
+func (c *Call) firstNode() string { return cmp.Or(c.Asked, c.Node) }
 
-// describe says who sent the operation where, where it went from there, and how it ended.
-func (c *Call) describe(measured bool) string {
-	text := fmt.Sprintf("process %s%s%s: %s", c.Process, render.Prefixed(" on ", c.asked()),
+// describe returns a sentence with the operation's process, node, redirects and outcome.
+func (c *Call) describe(withTimes bool) string {
+	text := fmt.Sprintf("process %s%s%s: %s", c.Process, render.Prefixed(" on ", c.firstNode()),
 		render.Prefixed(", key ", c.Key), c.Text)
-	if measured && c.Done >= 0 {
+	if withTimes && c.Done >= 0 {
 		text = fmt.Sprintf("%s s to %s s, %s", render.Seconds(c.From), render.Seconds(c.To), text)
-	} else if measured {
+	} else if withTimes {
 		text = fmt.Sprintf("from %s s, %s", render.Seconds(c.From), text)
 	}
 	text += render.Prefixed("; ", c.Redirects)
@@ -105,20 +106,20 @@ func describeRedirects(all []history.Redirect) string {
 	var clauses []string
 	for _, r := range all {
 		clauses = append(clauses, fmt.Sprintf("%s redirected it (%s), and it was sent again to %s",
-			r.From, phrase.Truncate(r.Error, errorLimit), r.To))
+			r.From, phrase.Truncate(r.Error, maxErrorLength), r.To))
 	}
 	return strings.Join(clauses, "; ")
 }
 
-// faultsBefore returns the faults that took effect and began up to a time.
+// faultsBefore returns the faults that began at or before the given time and were not skipped.
 func (r *Report) faultsBefore(at time.Duration) []Fault {
 	return slices.DeleteFunc(slices.Clone(r.Faults), func(f Fault) bool {
 		return f.Outcome == Skipped || f.From > at
 	})
 }
 
-// describeFaults returns a line for each fault that was active during a time, and for the last
-// faults before it.
+// describeFaults returns a line for each fault that was active during the interval at, and for the
+// latest faults that had been healed before the interval.
 func (r *Report) describeFaults(at timeline.Interval) (lines []string) {
 	all := r.faultsBefore(at.To)
 	if len(all) == 0 {
@@ -128,7 +129,9 @@ func (r *Report) describeFaults(at timeline.Interval) (lines []string) {
 	for _, f := range slices.Backward(all) {
 		state := "active"
 		if f.Healed && f.To <= at.From {
-			if state, earlier = "already healed", earlier+1; earlier > earlierFaults {
+			state = "already healed"
+			earlier++
+			if earlier > maxHealedFaults {
 				continue
 			}
 		}
@@ -138,7 +141,7 @@ func (r *Report) describeFaults(at timeline.Interval) (lines []string) {
 				f.Point)))
 	}
 	slices.Reverse(lines)
-	return first(lines, evidenceFaults)
+	return truncateList(lines, maxEvidenceFaults)
 }
 
 // redirectAdvice returns a hint if the proof of the first finding has a write that was sent twice.

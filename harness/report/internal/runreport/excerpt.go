@@ -12,23 +12,23 @@ import (
 )
 
 const (
-	// maxMoments is the number of findings that are shown with the operations around them.
-	maxMoments = 5
-	// momentCalls is the maximum number of operations in a moment.
-	momentCalls = 150
-	// momentPad is the minimum time that is shown before and after the evidence.
-	momentPad = 250 * time.Millisecond
-	// focusPad is the minimum time before and after the evidence in the initial view.
-	focusPad = 15 * time.Millisecond
-	// textLimit is the maximum length of an operation's values and of its error, in characters, and
-	// evidenceLimit is that of an operation that proves a finding.
-	textLimit, evidenceLimit = 60, 200
+	// maxExcerpts is the number of findings that are shown with the operations around them.
+	maxExcerpts = 5
+	// maxExcerptCalls is the maximum number of operations in an excerpt.
+	maxExcerptCalls = 150
+	// excerptPadding is the minimum time that is shown before and after the evidence.
+	excerptPadding = 250 * time.Millisecond
+	// initialViewPadding is the minimum time before and after the evidence in the initial view.
+	initialViewPadding = 15 * time.Millisecond
+	// maxCallText limits the length of an operation's text and of its error, in characters.
+	// maxEvidenceText is the higher limit for operations that prove a finding.
+	maxCallText, maxEvidenceText = 60, 200
 )
 
 // Moment is an excerpt of a history: the operations around a violation.
 type Moment struct {
-	// Checker and Finding identify the finding that it shows: a row of the property table, and the
-	// position among its findings.
+	// Checker and Finding identify the finding that the excerpt shows: the name of its checker, and
+	// its index in that checker's findings.
 	Checker string `json:"checker"`
 	Finding int    `json:"finding"`
 	// Key is the key of the violation; empty if it is not about one key.
@@ -49,8 +49,8 @@ type Call struct {
 	Index   int64           `json:"index"`
 	Done    int64           `json:"done"`
 	Process history.Process `json:"process"`
-	// Node served the operation. Asked is the node that the client asked first, if that was another
-	// node, and Redirects describes the refusals that the client followed.
+	// Node is the node that served the operation. If the client sent the operation to another node
+	// first, Asked is that node, and Redirects describes the redirects that the client followed.
 	Node      string `json:"node,omitempty"`
 	Asked     string `json:"asked,omitempty"`
 	Redirects string `json:"redirects,omitempty"`
@@ -80,14 +80,15 @@ func (m *Moment) proof() []Call {
 	return slices.DeleteFunc(slices.Clone(m.Calls), func(c Call) bool { return !c.Evidence })
 }
 
-// focus returns the initial view: the evidence and some time around it.
-func (m *Moment) focus() (from, to time.Duration) {
+// initialView returns the time range that a timeline shows before the user zooms: the evidence,
+// with some padding.
+func (m *Moment) initialView() (from, to time.Duration) {
 	from, to = spanOf(m.proof())
 	if from >= to {
 		return m.From, m.To
 	}
-	// The label of the last operation needs room after it.
-	before, after := max(focusPad, (to-from)/6), max(focusPad, (to-from)/2)
+	// The label of the last operation needs space after it.
+	before, after := max(initialViewPadding, (to-from)/6), max(initialViewPadding, (to-from)/2)
 	return max(from-before, m.From), min(to+after, m.To)
 }
 
@@ -106,8 +107,8 @@ func spanOf(calls []Call) (from, to time.Duration) {
 	return from, to
 }
 
-// moment returns an excerpt for a finding that names operations or a time.
-func moment(h *history.History, calls []history.Call, f finding) Moment {
+// newExcerpt returns an excerpt for a finding that names operations or a time.
+func newExcerpt(h *history.History, calls []history.Call, f finding) Moment {
 	evidence := map[int64]bool{}
 	for _, i := range f.Ops {
 		evidence[i] = true
@@ -125,7 +126,7 @@ func moment(h *history.History, calls []history.Call, f finding) Moment {
 	if m.From, m.To = spanOf(proof); len(proof) == 0 {
 		m.From, m.To = f.Time, f.Time
 	}
-	pad := max(momentPad, (m.To-m.From)/2)
+	pad := max(excerptPadding, (m.To-m.From)/2)
 	m.From, m.To = max(m.From-pad, 0), min(m.To+pad, max(h.Ops.End(), m.To))
 	var near []history.Call
 	for _, c := range calls {
@@ -134,17 +135,18 @@ func moment(h *history.History, calls []history.Call, f finding) Moment {
 		}
 	}
 	middle := (m.From + m.To) / 2
-	shown := closest(near, momentCalls, func(c history.Call) (rank int, far time.Duration) {
-		switch far = max(c.From-middle, middle-c.From); {
+	relevance := func(c history.Call) (rank int, distance time.Duration) {
+		switch distance = max(c.From-middle, middle-c.From); {
 		case f.Wrong != nil && f.Wrong.Op == int64(c.Invoke):
-			return -1, far
+			return -1, distance
 		case isEvidence(c):
-			return 0, far
+			return 0, distance
 		case h.Invocation(&c).Key == f.Key:
-			return 1, far
+			return 1, distance
 		}
-		return 2, far
-	})
+		return 2, distance
+	}
+	shown := mostRelevant(near, maxExcerptCalls, relevance)
 	m.Cut = len(near) - len(shown)
 	for _, c := range shown {
 		m.Calls = append(m.Calls, newCall(h, c, isEvidence(c)))
@@ -152,10 +154,12 @@ func moment(h *history.History, calls []history.Call, f finding) Moment {
 	return m
 }
 
-// closest returns the most relevant calls, up to a limit, in their original order. A lower rank is
-// more relevant, and within a rank, a smaller distance.
-func closest[T any](calls []T, most int, of func(T) (rank int, far time.Duration)) []T {
-	if len(calls) <= most {
+// mostRelevant returns the most relevant calls, up to a limit, in their original order. A lower
+// rank is more relevant, and within a rank, a smaller distance.
+func mostRelevant[T any](
+	calls []T, limit int, relevance func(T) (rank int, distance time.Duration),
+) []T {
+	if len(calls) <= limit {
 		return calls
 	}
 	order := make([]int, len(calls))
@@ -163,11 +167,11 @@ func closest[T any](calls []T, most int, of func(T) (rank int, far time.Duration
 		order[i] = i
 	}
 	slices.SortStableFunc(order, func(a, b int) int {
-		rankA, farA := of(calls[a])
-		rankB, farB := of(calls[b])
-		return cmp.Or(cmp.Compare(rankA, rankB), cmp.Compare(farA, farB))
+		rankA, distanceA := relevance(calls[a])
+		rankB, distanceB := relevance(calls[b])
+		return cmp.Or(cmp.Compare(rankA, rankB), cmp.Compare(distanceA, distanceB))
 	})
-	order = order[:most]
+	order = order[:limit]
 	slices.Sort(order)
 	var kept []T
 	for _, i := range order {
@@ -185,37 +189,37 @@ func newCall(h *history.History, c history.Call, evidence bool) Call {
 	if asked := h.Invocation(&c).Node; asked != op.Node {
 		s.Asked = asked
 	}
-	limit := textLimit
+	limit := maxCallText
 	if evidence {
-		limit = evidenceLimit
+		limit = maxEvidenceText
 	}
-	var answer json.RawMessage
+	var response json.RawMessage
 	if c.Done >= 0 {
 		done := h.Completion(&c)
 		s.Done, s.Error = done.Index, phrase.Truncate(done.Error, limit)
 		s.Redirects = describeRedirects(done.Redirects)
 		s.Node = cmp.Or(s.Node, done.Node)
 		if done.Type == history.Ok {
-			answer = done.Value
+			response = done.Value
 		}
 	}
-	s.Text = phrase.Truncate(callText(op.F, op.Value, answer), limit)
+	s.Text = phrase.Truncate(callText(op.F, op.Value, response), limit)
 	return s
 }
 
-// callText returns a short form of an operation. A response that only repeats the argument is left
-// out. A null answer is shown only for an operation without an argument, where it means that
-// nothing was found.
-func callText(f string, arg, answer json.RawMessage) string {
-	given := len(arg) > 0 && string(arg) != "null"
-	if given {
+// callText returns a short form of an operation, such as "read = 3". It omits a response that only
+// repeats the argument. It shows a null response only for an operation without an argument, where
+// null means that nothing was found.
+func callText(f string, arg, response json.RawMessage) string {
+	hasArg := len(arg) > 0 && string(arg) != "null"
+	if hasArg {
 		f += " " + valueText(arg)
 	}
 	switch {
-	case len(answer) == 0, string(answer) == string(arg) && given:
-	case string(answer) == "null" && given:
+	case len(response) == 0, string(response) == string(arg) && hasArg:
+	case string(response) == "null" && hasArg:
 	default:
-		f += " = " + valueText(answer)
+		f += " = " + valueText(response)
 	}
 	return f
 }

@@ -24,17 +24,19 @@ const (
 
 // Fault is a fault of the run, with its nodes and its time.
 type Fault struct {
-	// Name is the name of the fault, Target the role that it was aimed at, Nodes the nodes that it
-	// hit.
+	// Name is the name of the fault. Target is the role that the plan selected, such as "leader", and
+	// Nodes are the nodes that the fault affected.
 	Name   string   `json:"fault"`
 	Target string   `json:"target,omitempty"`
 	Nodes  []string `json:"nodes"`
 	// Event is the event that triggered the fault, if the fault waited for an event.
 	Event string `json:"event,omitempty"`
-	// Point is the failpoint, the disk call at which the fault was injected, such as "sync wal/*.log".
+	// Point is the failpoint, if any: the disk call at which the fault was injected, such as "sync
+	// wal/*.log".
 	Point string `json:"point,omitempty"`
-	// Scenario names the scenario that the fault is a part of. Window is the window that the fault
-	// waited for, and Missed says why the fault does not count as inside that window, if it does not.
+	// Scenario names the scenario that the fault belongs to, if any. A scenario injects its fault
+	// during a Window, a period in which the cluster is in a certain state. If the injection missed
+	// the window, Missed says why.
 	Scenario string `json:"scenario,omitempty"`
 	Window   string `json:"window,omitempty"`
 	Missed   string `json:"missed,omitempty"`
@@ -53,22 +55,24 @@ type Fault struct {
 	HealFailed string `json:"heal_failed,omitempty"`
 	// Op is the index in the history of the line that reports the outcome.
 	Op int64 `json:"op"`
-	// SyncfsUnseen says that the fault cut the power of a node whose calls of sync and syncfs could
-	// not be seen.
+	// SyncfsUnseen reports that the fault simulated a power failure on a node whose calls of sync and
+	// syncfs raftcheck could not observe. The fault may then have discarded synced data.
 	SyncfsUnseen bool `json:"syncfs_unseen,omitempty"`
-	// WriteOutage is the longest time without a successful write that ended after this injection,
-	// and lay mostly before the next.
+	// WriteOutage is the longest gap between successful writes that is attributed to this fault. A
+	// gap is attributed to it if the gap ends after this injection, and more than half of the gap
+	// lies before the next injection.
 	WriteOutage time.Duration `json:"write_outage_ns,omitempty"`
 }
 
-// setWriteOutages sets [Fault.WriteOutage] of faults that are in order of time.
+// setWriteOutages sets [Fault.WriteOutage] in faults, which must be sorted by time.
 func setWriteOutages(faults []Fault, requests service.Requests) {
 	for gap := range requests.Where(service.Scope{Access: service.Writes}.Includes).Gaps() {
 		for len(faults) > 1 && faults[1].From <= gap.From {
 			faults = faults[1:]
 		}
 		for i := 0; i < len(faults) && faults[i].From < gap.To; i++ {
-			// The gap after a fault starts at the last success, just before the injection.
+			// A gap that the next fault causes starts at the last success, slightly before that fault's
+			// injection. Compare with the middle of the gap, so that it is not attributed to this fault.
 			if i+1 == len(faults) || faults[i+1].From > gap.From+gap.Length()/2 {
 				faults[i].WriteOutage = max(faults[i].WriteOutage, gap.Length())
 			}
@@ -141,18 +145,18 @@ func decodeFault(v *timeline.FaultRecord, raw json.RawMessage) bool {
 // waited for. Each is "" if the evidence names none.
 func triggerIn(evidence json.RawMessage) (event, missed string) {
 	var e struct{ Event, Missed string }
-	_ = json.Unmarshal(evidence, &e) // evidence of another form names neither
+	_ = json.Unmarshal(evidence, &e) // on an error, both fields stay empty
 	return e.Event, e.Missed
 }
 
 // failpointIn returns the failpoint in the evidence of a fault, or "". A fault that waited for an
-// event or a window nests its evidence.
+// event or a window has the evidence of the injection itself under the key "struck".
 func failpointIn(evidence json.RawMessage) string {
 	var e struct {
 		Point  string
 		Struck struct{ Point string }
 	}
-	_ = json.Unmarshal(evidence, &e) // evidence of another form names none
+	_ = json.Unmarshal(evidence, &e) // on an error, the fields stay empty
 	return cmp.Or(e.Point, e.Struck.Point)
 }
 
@@ -162,52 +166,54 @@ const healAll = "heal"
 // Faults pairs injections with their heals, in order of injection. An injection without an outcome
 // is indeterminate, and a fault that was never healed lasts until the end of the history.
 func Faults(h *history.History) []Fault {
-	var fs []Fault
-	steps := map[int]int{} // position in fs of each step
+	var faults []Fault
+	steps := map[int]int{} // maps a step of the plan to its index in faults
 	for op := range h.Ops.Others() {
-		var v timeline.FaultRecord
-		if op.Process != history.Nemesis || len(op.Value) > 0 && !decodeFault(&v, op.Value) {
+		var record timeline.FaultRecord
+		if op.Process != history.Nemesis || len(op.Value) > 0 && !decodeFault(&record, op.Value) {
 			continue
 		}
-		if h.Header.Imported && v.Action == "" {
+		if h.Header.Imported && record.Action == "" {
 			continue // the nemesis of another tool does not say whether a fault begins or ends
 		}
-		at, known := steps[v.Step]
-		ends := op.Type != history.Invoke
-		if op.F == healAll || v.Action == "heal" {
-			for i := range fs {
-				if ends && (op.F == healAll || known && i == at) {
-					fs[i].heal(v, op.Time)
+		at, isKnownStep := steps[record.Step]
+		isCompletion := op.Type != history.Invoke
+		if op.F == healAll || record.Action == "heal" {
+			for i := range faults {
+				if isCompletion && (op.F == healAll || isKnownStep && i == at) {
+					faults[i].recordHeal(record, op.Time)
 				}
 			}
 			continue
 		}
-		if !ends || !known { // a part of a history may have only the outcome
-			at = len(fs)
-			steps[v.Step] = at
-			fs = append(fs, Fault{
-				Name: op.F, Target: shownTarget(&h.Header, v.Target),
+		// An invocation starts a new fault. So does a completion without an invocation, which occurs if
+		// h is only the tail of a history.
+		if !isCompletion || !isKnownStep {
+			at = len(faults)
+			steps[record.Step] = at
+			faults = append(faults, Fault{
+				Name: op.F, Target: shownTarget(&h.Header, record.Target),
 				Nodes: []string{}, Outcome: Indeterminate,
 				Reason: "the history does not record the outcome", From: op.Time, To: h.Ops.End(), Op: op.Index,
-				Scenario: v.Scenario, Window: v.Window,
+				Scenario: record.Scenario, Window: record.Window,
 			})
 		}
-		if f := &fs[at]; ends {
-			f.Outcome, f.Reason = cmp.Or(v.Outcome, Indeterminate), cmp.Or(v.Reason, op.Error)
-			f.Nodes, f.Op = nonNil(v.Nodes), op.Index
-			f.Event, f.Missed = triggerIn(v.Evidence)
-			f.Point, f.Unverified = failpointIn(v.Evidence), v.Unverified()
-			f.SyncfsUnseen = bytes.Contains(v.Evidence, []byte(`"syncfs_unseen":true`))
+		if f := &faults[at]; isCompletion {
+			f.Outcome, f.Reason = cmp.Or(record.Outcome, Indeterminate), cmp.Or(record.Reason, op.Error)
+			f.Nodes, f.Op = nonNil(record.Nodes), op.Index
+			f.Event, f.Missed = triggerIn(record.Evidence)
+			f.Point, f.Unverified = failpointIn(record.Evidence), record.Unverified()
+			f.SyncfsUnseen = bytes.Contains(record.Evidence, []byte(`"syncfs_unseen":true`))
 			if f.Outcome == Skipped {
 				f.To = op.Time
 			}
 		}
 	}
-	return fs
+	return faults
 }
 
-// shownTarget returns the target of a fault without the roles that no node of the run had; see
-// [history.Header.AllWritable].
+// shownTarget returns the target of a fault as reports show it. If all nodes accept writes
+// ([history.Header.AllWritable]), roles such as "leader" do not exist, and become "any node".
 func shownTarget(h *history.Header, target string) string {
 	const anyNode = "any node"
 	switch {
@@ -220,8 +226,8 @@ func shownTarget(h *history.Header, target string) string {
 		"follower", anyNode).Replace(target)
 }
 
-// heal records that f was healed, or why not.
-func (f *Fault) heal(v timeline.FaultRecord, at time.Duration) {
+// recordHeal records the result of an attempt to heal f.
+func (f *Fault) recordHeal(v timeline.FaultRecord, at time.Duration) {
 	switch {
 	case f.Healed || f.Outcome == Skipped:
 	case v.Outcome == "healed":

@@ -16,62 +16,66 @@ import (
 type finding struct {
 	check.Finding
 	// Title begins the headline, as in "Stale read on n1". The summary follows it.
-	Title    string
-	checker  string
-	property string
-	broken   bool // the promise is broken, not undecided
-	index    int
-	nth      int // its position among the findings of its class
+	Title         string
+	checker       string
+	property      string
+	breaksPromise bool // the checker's verdict is invalid
+	index         int  // the index in the checker's findings
+	rankInClass   int  // 0 for the checker's best finding of this class, 1 for the next
 }
 
-// findings returns the findings in the order of the report. Findings of broken promises come before
-// findings of undecided promises, and findings of waived promises come last. Within each verdict,
-// the simplest finding of every class comes before the second finding of any class, and then
-// findings that are nearer to the root cause, or simpler, come first. The very first finding shows
-// the failure after which a night names the run.
-// Findings of the coverage checker are left out, since they have a section of their own.
+// findings returns the findings in the order of the report. The sort keys are:
+//  1. the verdict: broken promises first, then undecided, kept and waived promises;
+//  2. rankInClass, so that every class appears once before any class appears twice;
+//  3. [compareFindings].
+//
+// As an exception, the list begins with a finding of the run's first failure, which is the failure
+// that a suite report shows for the run. Findings of the coverage checker are left out, since they
+// have a section of their own.
 func (r *Report) findings() (all []finding) {
 	for _, v := range []check.Validity{check.Invalid, check.Unknown, check.Valid,
 		check.NotObservable} {
 		start := len(all)
 		for _, row := range r.Properties {
-			if row.Validity != v || row.Checker == coverage ||
+			if row.Validity != v || row.Checker == coverageChecker ||
 				v == check.NotObservable && row.Waived == "" {
 				continue
 			}
 			first := len(all)
 			for i, f := range row.Findings {
-				all = append(all, finding{Finding: f, checker: row.Checker, broken: v == check.Invalid,
+				all = append(all, finding{Finding: f, checker: row.Checker, breaksPromise: v == check.Invalid,
 					property: row.Property, index: i})
 			}
 			slices.SortStableFunc(all[first:], compareFindings)
 			seen := map[string]int{}
 			for i := range all[first:] {
 				f := &all[first+i]
-				f.nth = seen[f.Class]
+				f.rankInClass = seen[f.Class]
 				seen[f.Class]++
 			}
 		}
 		slices.SortStableFunc(all[start:], func(a, b finding) int {
-			return cmp.Or(cmp.Compare(a.nth, b.nth), compareFindings(a, b))
+			return cmp.Or(cmp.Compare(a.rankInClass, b.rankInClass), compareFindings(a, b))
 		})
 	}
-	judged := r.judged()
+	run := r.triageRun()
 	for i := range all {
-		all[i].Title = judged.Title(all[i].Finding)
+		all[i].Title = run.Title(all[i].Finding)
 	}
-	leadWithFirstFailure(all, judged)
+	moveFirstFailureToFront(all, run)
 	return all
 }
 
-// compareFindings is [check.Finding.Compare], but at the same distance from the root cause it
-// prefers the finding that a timeline explains better.
+// compareFindings sorts likely root causes before their symptoms. It breaks ties by
+// [finding.clarity], and then by [check.Finding.Compare].
 func compareFindings(a, b finding) int {
 	return cmp.Or(failure.Distance(a.Class)-failure.Distance(b.Class), b.clarity()-a.clarity(),
 		a.Compare(b.Finding))
 }
 
-// clarity is highest if the finding has a wrong operation that the clients' operations alone prove.
+// clarity scores how well a timeline of client operations explains the finding: 2 if those
+// operations alone prove that a result is wrong, 1 if the proof also needs a re-execution of the
+// Raft log, and 0 if no single result is wrong.
 func (f finding) clarity() int {
 	switch {
 	case f.Wrong == nil:
@@ -82,18 +86,18 @@ func (f finding) clarity() int {
 	return 2
 }
 
-// leadWithFirstFailure moves the best finding of the run's first failure to the front.
-func leadWithFirstFailure(all []finding, judged *failure.Run) {
-	shows := map[[3]string]bool{}
-	for _, p := range judged.Problems {
-		if p.Failure() == judged.Problems[0].Failure() {
-			for _, f := range judged.FindingsOf(p) {
-				shows[[3]string{p.Checker, f.Class, f.Text}] = true
+// moveFirstFailureToFront moves the best finding of the run's first failure to the front.
+func moveFirstFailureToFront(all []finding, run *failure.Run) {
+	isOfFirstFailure := map[[3]string]bool{}
+	for _, p := range run.Problems {
+		if p.Failure() == run.Problems[0].Failure() {
+			for _, f := range run.FindingsOf(p) {
+				isOfFirstFailure[[3]string{p.Checker, f.Class, f.Text}] = true
 			}
 		}
 	}
 	for i, f := range all {
-		if shows[[3]string{f.checker, f.Class, f.Text}] {
+		if isOfFirstFailure[[3]string{f.checker, f.Class, f.Text}] {
 			copy(all[1:], all[:i])
 			all[0] = f
 			return
@@ -115,15 +119,15 @@ func (f finding) Sentences() []string {
 	return lines
 }
 
-// titledSummary returns the headline that people read.
+// titledSummary returns the headline of the finding: its title, followed by its summary.
 func (f finding) titledSummary() string {
 	return strings.TrimSpace(f.Title + ". " + f.Sentences()[0])
 }
 
-// leadingFindings returns the first finding of each kind of failure that broke a promise.
-func (r *Report) leadingFindings() (leading []finding) {
+// firstFindingPerFailure returns the first finding of each kind of failure that broke a promise.
+func (r *Report) firstFindingPerFailure() (leading []finding) {
 	for _, f := range r.findings() {
-		if f.broken {
+		if f.breaksPromise {
 			collect.FindOrAdd(&leading, f, func(o finding) bool {
 				return failure.NameOf(o.Class) == failure.NameOf(f.Class) || o.Title == f.Title
 			})
@@ -132,8 +136,9 @@ func (r *Report) leadingFindings() (leading []finding) {
 	return leading
 }
 
-// byCause returns the rows sorted by the distance of their nearest finding from the root cause.
-func byCause(rows []check.Result) []check.Result {
+// sortedByCause returns a copy of rows in which likely root causes come before their symptoms. A
+// row is ranked by the smallest [failure.Distance] of its findings.
+func sortedByCause(rows []check.Result) []check.Result {
 	nearest := func(row check.Result) int {
 		least := failure.Distance("")
 		for i, f := range row.Findings {
@@ -148,8 +153,8 @@ func byCause(rows []check.Result) []check.Result {
 	return rows
 }
 
-// momentOf returns the part of the history that shows f, or nil.
-func (r *Report) momentOf(f finding) *Moment {
+// excerptOf returns the part of the history that shows f, or nil.
+func (r *Report) excerptOf(f finding) *Moment {
 	for i := range r.Moments {
 		if m := &r.Moments[i]; m.Checker == f.checker && m.Finding == f.index {
 			return m
@@ -158,22 +163,23 @@ func (r *Report) momentOf(f finding) *Moment {
 	return nil
 }
 
-// name returns a short name of a row.
-func name(row check.Result) string {
+// promiseName returns a short name of the promise that row checks.
+func promiseName(row check.Result) string {
 	return cmp.Or(row.Term, row.Property, row.Checker)
 }
 
-// Explained returns the term of a row and its explanation.
-func Explained(row check.Result) string {
+// DescribePromise returns the name of the promise that row checks. Unless the name is a well-known
+// term, an explanation follows it.
+func DescribePromise(row check.Result) string {
 	if row.Term == "" || row.Property == "" || row.Term == row.Property ||
 		failure.PromiseOf(row.Checker).Known {
-		return name(row)
+		return promiseName(row)
 	}
 	return row.Term + ": " + row.Property
 }
 
-// details explains the verdict of a row.
-func details(row check.Result) string {
+// verdictDetails explains the verdict of a row.
+func verdictDetails(row check.Result) string {
 	if row.Validity != check.Valid && row.Reason != "" {
 		return row.Reason
 	}
@@ -182,21 +188,24 @@ func details(row check.Result) string {
 
 // splitNotObservable separates the rows that were checked from the rows that are not observable,
 // which it groups by reason.
-func splitNotObservable(rows []check.Result) (judged []check.Result, not []render.Reason) {
+func splitNotObservable(
+	rows []check.Result,
+) (checked []check.Result, notObservable []render.Reason) {
 	for _, row := range rows {
 		if row.Validity != check.NotObservable || row.Waived != "" {
-			judged = append(judged, row)
+			checked = append(checked, row)
 			continue
 		}
-		not = render.ByReason(not, details(row), fmt.Sprintf("%s (%s)", name(row), row.Checker))
+		notObservable = render.AddReason(notObservable, verdictDetails(row),
+			fmt.Sprintf("%s (%s)", promiseName(row), row.Checker))
 	}
-	return judged, not
+	return checked, notObservable
 }
 
-// rowWord returns the verdict of a row as a word.
-func rowWord(row check.Result) string {
+// verdictLabel returns the verdict of a row as a word.
+func verdictLabel(row check.Result) string {
 	if row.Waived != "" {
 		return "waived"
 	}
-	return render.Word(row.Validity)
+	return render.VerdictLabel(row.Validity)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/webpage"
 )
 
-// The parts of the page. Only they are inserted without escaping.
+// The templates and the script of the page. Nothing else reaches the page without escaping.
 var (
 	//go:embed page.html
 	pageHTML string
@@ -24,20 +24,32 @@ var (
 )
 
 // WriteHTML writes the report as one self-contained page: it loads no other file, from disk or
-// network. Everything that comes from the run is escaped, and the policy of the page forbids all
-// scripts but its own.
+// network. Everything that comes from the run is escaped, and the page's content security policy
+// forbids all scripts but its own.
 func (r *Report) WriteHTML(w io.Writer) error {
 	p := newPage(r)
 	return render.RenderPage(w, template.FuncMap{
-		"name": name, "details": details, "explained": Explained,
-		"facts": Facts, "headline": VerdictWord, "outcome": OutcomeOf, "about": (*Report).about,
-		"availabilityChecked": availabilityChecked, "serviceNotes": serviceNotes,
-		"timesNote": (*Figures).timesNote, "overall": OverallFacts, "operations": OperationTable,
-		"used": usageTable, "injected": faultTable, "plan": planText,
-		"hash":     func() string { return webpage.ScriptHash(pageJS) },
-		"promises": countPromises, "rowWord": rowWord, "advice": (*Report).advice,
-		"js":   func() template.JS { return template.JS(pageJS) },
-		"pct":  func(at float64) float64 { return at * chartHigh / 100 },
-		"page": func() *page { return p },
+		"name":                promiseName,
+		"details":             verdictDetails,
+		"describePromise":     DescribePromise,
+		"facts":               Facts,
+		"verdictWord":         VerdictWord,
+		"outcome":             OutcomeOf,
+		"describeRun":         (*Report).describeRun,
+		"availabilityChecked": availabilitySummary,
+		"serviceNotes":        serviceNotes,
+		"timesNote":           (*Figures).timesNote,
+		"overall":             OverallFacts,
+		"operations":          OperationTable,
+		"usageTable":          usageTable,
+		"faultTable":          faultTable,
+		"plan":                planText,
+		"hash":                func() string { return webpage.ScriptHash(pageJS) },
+		"promises":            countPromises,
+		"rowWord":             verdictLabel,
+		"advice":              (*Report).advice,
+		"js":                  func() template.JS { return template.JS(pageJS) },
+		"percentToY":          func(at float64) float64 { return at * chartHeight / 100 },
+		"page":                func() *page { return p },
 	}, p, pageHTML, chartsHTML, excerptHTML, logsHTML)
 }

@@ -3,7 +3,7 @@ package runreport
 import "time"
 
 // The history of another tool may lack times, and does not say which faults were active. The
-// sentences below replace the claims that a report would otherwise make about times and faults.
+// functions in this file keep the report of such a history from making false claims about either.
 
 // timesNote returns a sentence that says what the times in the report mean, or "" if they were
 // measured.
@@ -19,8 +19,8 @@ func (f *Figures) timesNote() string {
 		"order of operations."
 }
 
-// withoutFaults returns the sentence for a report that lists no faults.
-func (r *Report) withoutFaults() string {
+// noFaultsNote returns the sentence for a report that lists no faults.
+func (r *Report) noFaultsNote() string {
 	if r.Imported {
 		return "faults are not known: another tool recorded the history"
 	}

@@ -15,19 +15,21 @@ import (
 // Unknown results and failures of the harness are errors, never passes. The last case is the
 // overall verdict, so that a run without any row cannot look successful either.
 //
-// The class of the cases is the same each night for the same settings, and differs for other
-// settings, because one job may make several runs.
+// The class name of the cases depends only on the settings of the run. A CI server can therefore
+// track a case from night to night, and can distinguish several runs within one job.
 func (r *Report) WriteJUnit(w io.Writer) error {
 	s := render.JUnitSuite{
 		Name: "raftcheck." + cmp.Or(r.Run.Workload, "run") + render.Prefixed(".", r.Run.System) +
 			render.Prefixed(".", r.Run.Test), Time: render.Seconds(r.Figures.measuredDuration()),
-		Properties: render.WithValues([]render.Fact{
+		Properties: render.OmitEmpty([]render.Fact{
 			{"planted", r.Planted},
 			{"seed", fmt.Sprint(r.Run.Seed)}, {"run", r.Run.ID}, {"system", r.Run.System},
 			{"faults", strings.Join(r.Run.Faults, ",")}, {"image", r.Run.Image}, {"repeat", r.Run.Repeat},
 		}),
 	}
-	notice := "" // CI servers show the messages of cases, but rarely the properties
+	// The run of a positive control, whose misbehaviour raftcheck injected on purpose, says so in its
+	// messages, because CI servers rarely show the properties.
+	notice := ""
 	if r.Planted != "" {
 		s.Name, notice = "control."+s.Name, r.Planted+". "
 	}
@@ -41,11 +43,11 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 	for _, res := range r.Properties {
 		outcome, kind := failure.Outcome(res.Validity.String()), res.Validity.String()
 		if res.Validity == check.NotObservable {
-			outcome = failure.Known
+			outcome = failure.Known // a skipped case
 		}
-		message, found := junitTexts(res, findings)
+		message, body := junitTexts(res, findings)
 		c := render.NewCase(s.Name, cmp.Or(res.Property, res.Checker), outcome, kind,
-			notice+message, found)
+			notice+message, body)
 		c.Out = res.Summary
 		s.Add(c)
 	}
@@ -63,7 +65,7 @@ func (r *Report) WriteJUnit(w io.Writer) error {
 func junitTexts(row check.Result, all []finding) (message, body string) {
 	texts := []string{""}
 	for _, f := range all {
-		if f.broken && f.checker == row.Checker && f.property == row.Property {
+		if f.breaksPromise && f.checker == row.Checker && f.property == row.Property {
 			message = cmp.Or(message, f.titledSummary())
 			texts = append(texts, f.Title+". "+f.Text)
 		}

@@ -10,14 +10,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
-// LogTail is how much of the end of a log the page shows, in bytes.
-const LogTail = 16 << 10
+// LogTailBytes is how much of the end of a log the page shows, in bytes.
+const LogTailBytes = 16 << 10
 
 // nodeLog is the end of one node's log.
 type nodeLog struct {
 	Node, Text string
-	// Cut is the number of bytes before Text.
-	Cut int64
+	// OmittedBytes is the number of bytes before Text.
+	OmittedBytes int64
 }
 
 // readLogs reads the ends of the nodes' logs. If a log cannot be read, the text is the error; the
@@ -27,20 +27,20 @@ func readLogs(dir fs.FS, nodes []string) (logs []nodeLog) {
 		return nil
 	}
 	for _, node := range nodes {
-		text, cut, err := ReadTail(dir, path.Join("nodes", node+".log"), LogTail)
+		text, omitted, err := ReadTail(dir, path.Join("nodes", node+".log"), LogTailBytes)
 		if err != nil {
 			text = "(" + err.Error() + ")"
 		}
-		logs = append(logs, nodeLog{Node: node, Text: tail.WithoutColour(text), Cut: cut})
+		logs = append(logs, nodeLog{Node: node, Text: tail.WithoutColour(text), OmittedBytes: omitted})
 	}
 	return logs
 }
 
 // picture is a file next to the report that shows the first violation of linearizability.
-type picture struct{ Name, File, What string }
+type picture struct{ Name, File, Description string }
 
-// pictures returns the pictures in the run directory.
-func pictures(dir fs.FS) (there []picture) {
+// findPictures returns the pictures in the run directory.
+func findPictures(dir fs.FS) (found []picture) {
 	if dir == nil {
 		return nil
 	}
@@ -49,15 +49,15 @@ func pictures(dir fs.FS) (there []picture) {
 		{"porcupine", "porcupine.html", "all operations on that key, as porcupine shows them"},
 	} {
 		if _, err := fs.Stat(dir, p.File); err == nil {
-			there = append(there, p)
+			found = append(found, p)
 		}
 	}
-	return there
+	return found
 }
 
-// ReadTail returns the last complete lines of a file, up to most bytes, and how many bytes
+// ReadTail returns the last complete lines of a file, up to maxBytes, and how many bytes
 // come before them.
-func ReadTail(dir fs.FS, name string, most int64) (text string, cut int64, err error) {
+func ReadTail(dir fs.FS, name string, maxBytes int64) (text string, omitted int64, err error) {
 	f, err := dir.Open(name)
 	if err != nil {
 		return "", 0, err
@@ -67,24 +67,24 @@ func ReadTail(dir fs.FS, name string, most int64) (text string, cut int64, err e
 	if err != nil {
 		return "", 0, err
 	}
-	if cut = max(info.Size()-most, 0); cut > 0 {
+	if omitted = max(info.Size()-maxBytes, 0); omitted > 0 {
 		s, ok := f.(io.Seeker)
 		if !ok {
 			return "", 0, errors.New(name + " is too long to be shown")
 		}
-		if _, err := s.Seek(cut, io.SeekStart); err != nil {
+		if _, err := s.Seek(omitted, io.SeekStart); err != nil {
 			return "", 0, err
 		}
 	}
-	b, err := io.ReadAll(io.LimitReader(f, most))
+	b, err := io.ReadAll(io.LimitReader(f, maxBytes))
 	if err != nil {
 		return "", 0, err
 	}
 	text = strings.ToValidUTF8(string(b), "?")
-	if cut > 0 {
+	if omitted > 0 {
 		_, rest, _ := strings.Cut(text, "\n")
-		cut += int64(len(text) - len(rest))
+		omitted += int64(len(text) - len(rest))
 		text = rest
 	}
-	return text, cut, nil
+	return text, omitted, nil
 }

@@ -46,7 +46,7 @@ func (r *Report) events(h *history.History, from, to time.Duration) (all []logLi
 	if fs := r.findings(); len(fs) > 0 {
 		for _, c := range r.proofOf(fs[0]) {
 			add(c.From, "evidence begins: process %s%s: %s", c.Process,
-				render.Prefixed(" on ", c.asked()), phrase.Truncate(c.Text, textLimit))
+				render.Prefixed(" on ", c.firstNode()), phrase.Truncate(c.Text, maxCallText))
 		}
 	}
 	return all

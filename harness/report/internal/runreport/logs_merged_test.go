@@ -49,7 +49,7 @@ func reportOf(f check.Finding, dir fstest.MapFS, ops ...history.Op) *Report {
 }
 
 func mergedText(r *Report, most int) (all []string) {
-	for _, l := range r.merged.Lines(most) {
+	for _, l := range r.mergedLog.Lines(most) {
 		all = append(all, strings.Join(strings.Fields(l.String()), " "))
 	}
 	return all
@@ -99,7 +99,7 @@ func TestOldRunsShowTheTimesThatTheyHave(t *testing.T) {
 	if diff := cmp.Diff(mergedText(r, 9), []string{"3.000 n1 elected", "4.000 n2 late"}); diff != "" {
 		t.Errorf("lines (-got +want):\n%s", diff)
 	}
-	if got := r.merged.Caption(9); !strings.Contains(got, "estimates") {
+	if got := r.mergedLog.Caption(9); !strings.Contains(got, "estimates") {
 		t.Errorf("the caption %q does not say that the times are estimates", got)
 	}
 }
@@ -115,8 +115,8 @@ func TestABugReportIsShortAndKeepsTextInCodeBlocks(t *testing.T) {
 	if err := r.WriteMarkdown(&out); err != nil {
 		t.Fatal(err)
 	}
-	if n := strings.Count(out.String(), "\n"); n > markdownLines || n < markdownLines-3 {
-		t.Errorf("got %d lines, want about %d", n, markdownLines)
+	if n := strings.Count(out.String(), "\n"); n > maxMarkdownLines || n < maxMarkdownLines-3 {
+		t.Errorf("got %d lines, want about %d", n, maxMarkdownLines)
 	}
 	for _, want := range []string{"# INVALID: `Stale read on '@k. # Title`\n", "\n````text\n"} {
 		if !strings.Contains(out.String(), want) {

@@ -10,10 +10,10 @@ import (
 	"strings"
 )
 
-// logRecord is a line of a log, split into its parts. A line that is neither JSON nor logfmt is all
-// Message.
+// logRecord is a line of a log, split into its parts. If the line is neither JSON nor logfmt,
+// Message holds the whole line.
 type logRecord struct {
-	Stamp string // the line's own timestamp
+	Timestamp string // the line's own timestamp
 	// Level is "debug", "info", "warn", "error" or "fatal", or empty if it is not known.
 	Level   string
 	Message string
@@ -40,17 +40,17 @@ func parseLogLine(line string) logRecord {
 	}
 	var r logRecord
 	for _, f := range fields {
-		is := func(names ...string) bool { return slices.Contains(names, strings.ToLower(f.Name)) }
+		hasName := func(names ...string) bool { return slices.Contains(names, strings.ToLower(f.Name)) }
 		switch {
-		case r.Stamp == "" && is("time", "ts", "timestamp", "@timestamp"):
-			r.Stamp = f.Value
-		case r.Level == "" && is("level", "lvl", "severity", "@level") && levelOf(f.Value) != "":
+		case r.Timestamp == "" && hasName("time", "ts", "timestamp", "@timestamp"):
+			r.Timestamp = f.Value
+		case r.Level == "" && hasName("level", "lvl", "severity", "@level") && levelOf(f.Value) != "":
 			r.Level = levelOf(f.Value)
-		case r.Message == "" && is("msg", "message", "@message", "ev"):
+		case r.Message == "" && hasName("msg", "message", "@message", "ev"):
 			r.Message = f.Value
-		case strings.HasPrefix(line, tracePrefix) && is("t"): // counts from the start of the process
+		case strings.HasPrefix(line, tracePrefix) && hasName("t"): // time since the process started
 			ns, _ := strconv.ParseFloat(f.Value, 64)
-			r.Stamp = fmt.Sprintf("start+%.3f", ns/1e9)
+			r.Timestamp = fmt.Sprintf("start+%.3f", ns/1e9)
 		default:
 			r.Fields = append(r.Fields, logField{f.Name, cmp.Or(f.Value, `""`)})
 		}
@@ -72,12 +72,14 @@ func readableLogLine(line string) string {
 	return strings.TrimSpace(strings.ReplaceAll(text, "\n", `\n`))
 }
 
-// jsonFields returns the members of a JSON object, or nil if the line is anything else. Of a line
-// that raftcheck has shortened, it returns the members that are whole, and then the rest.
+// jsonFields returns the members of a JSON object, or nil if the line is anything else. If
+// raftcheck has truncated the line, it returns the complete members, followed by a field "rest"
+// with the remaining text.
 func jsonFields(line string) (fields []logField) {
-	isWhole := json.Valid([]byte(line))
+	isComplete := json.Valid([]byte(line))
 	dec := json.NewDecoder(strings.NewReader(line))
-	if first, _ := dec.Token(); first != json.Delim('{') || !isWhole && !strings.Contains(line, "…") {
+	first, _ := dec.Token()
+	if first != json.Delim('{') || !isComplete && !strings.Contains(line, "…") {
 		return nil
 	}
 	end := dec.InputOffset()
@@ -92,7 +94,7 @@ func jsonFields(line string) (fields []logField) {
 		_ = json.Unmarshal(raw, &value) // any value but a string stays as it was written
 		fields, end = append(fields, logField{name, value}), dec.InputOffset()
 	}
-	if !isWhole && fields != nil {
+	if !isComplete && fields != nil {
 		fields = append(fields, logField{"rest", strings.TrimLeft(line[end:], ", ")})
 	}
 	return fields

@@ -14,55 +14,60 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// logRank says how likely a line is to lead to the cause, the most likely first.
+// logRank says how likely a log line is to reveal the cause of a finding. A lower rank is more
+// likely.
 type logRank int
 
 const (
-	inAlarm      logRank = iota
-	cited                // a line with a number that the finding names
-	newWarning           // a warning that has not appeared before
-	newOrWarning         // a warning, or a line that has not appeared before
-	routine
+	rankAlarm        logRank = iota // an alarm, such as a panic, or a line just after it
+	rankCitedNumber                 // a line with a number that the finding names
+	rankNewWarning                  // a warning that has not appeared before
+	rankNewOrWarning                // a warning, or a line that has not appeared before
+	rankRoutine
 )
 
 const (
-	// alarmLines is how many lines of an alarm's report are kept together.
+	// alarmLines is how many consecutive lines are kept from the start of an alarm, so that a stack
+	// trace stays together. An alarm is a line that matches one of the system's alarm patterns.
 	alarmLines = 14
-	// maxCommonLines bounds the routine lines, and the lines with each number of the finding. They
-	// would bury the others.
+	// maxCommonLines limits the routine lines, and the lines for each cited number. Without a limit,
+	// these frequent lines would crowd out the other lines.
 	maxCommonLines = 10
-	// maxShapes bounds the kinds of line that are remembered.
+	// maxShapes limits the shapes and the candidate lines that are held in memory.
 	maxShapes = 100_000
 )
 
 var (
-	// warning matches the words with which logs report trouble.
-	warning = regexp.MustCompile(`(?i)\b(warn(ing)?|error|fatal|panic|fail(ed|ure)?|cannot|unable)\b`)
+	// warningPattern matches the words with which logs report trouble.
+	warningPattern = regexp.MustCompile(
+		`(?i)\b(warn(ing)?|error|fatal|panic|fail(ed|ure)?|cannot|unable)\b`)
 	// wholeNumber matches a number that is large enough to be an index or a value, and not a part of
 	// a time, a name or an address.
 	wholeNumber = regexp.MustCompile(`(?:^|[^\w.])(\d{3,})(?:$|[^\w.]|\.$|\.\s)`)
 )
 
-// lineChooser chooses among the lines of all nodes in a period. Of the lines of a node that differ
-// only in words with digits, it keeps the first and the last.
-type lineChooser struct {
+// lineSelector selects the most relevant lines that the nodes logged in a period. Lines that differ
+// only in words with digits have the same shape; see [shapeOf]. If a node repeats a shape, only the
+// first and the last such line are kept.
+type lineSelector struct {
 	period timeline.Interval
-	// usualUntil is the end of the time whose lines count as usual: the start of the period, or if
-	// that is later, the first fault or else the end of the boot.
-	usualUntil time.Duration
-	patterns   *alarm.Set
-	numbers    []string       // that the finding names
-	quoted     map[string]int // by node, the number of the line that the finding quotes
+	// baselineEnd is the end of normal operation: a line counts as new if no line with its shape was
+	// logged before this time. It is the time of the first fault, or the start of the workload if
+	// there was no fault, but never earlier than period.From.
+	baselineEnd   time.Duration
+	alarmPatterns *alarm.Set
+	citedNumbers  []string       // the indexes and values that the finding mentions
+	quotedLine    map[string]int // by node, the number of the line that the finding quotes
 
-	usual map[uint64]bool // by shape
-	lines []logLine
-	total int // how many lines there were in the period
+	baselineShapes map[uint64]bool // the shapes that were logged before baselineEnd
+	lines          []logLine       // the candidates so far
+	total          int             // how many lines there were in the period
 }
 
-// lineKind is the same for the lines that count as alike.
+// lineKind is the key by which similar lines are grouped.
 type lineKind struct {
-	shape  uint64
-	number int // the result of [lineChooser.numberIn]
+	shape      uint64
+	citedIndex int // the result of [lineSelector.citedNumberIn]
 }
 
 // numbersOf returns the first few whole numbers in the evidence of a finding: its log line, or its
@@ -87,39 +92,43 @@ func (r *Report) numbersOf(f finding) (numbers []string) {
 	return numbers
 }
 
-// add adds the lines of a node.
-func (c *lineChooser) add(node string, lines iter.Seq2[time.Duration, []byte]) {
+// add reads the log of a node. It records the shapes of the baseline, and adds the lines within the
+// period to the candidates.
+func (c *lineSelector) add(node string, lines iter.Seq2[time.Duration, []byte]) {
 	type kept struct{ count, last int } // last is a position in c.lines
-	groups, alarms, inReport := map[lineKind]kept{}, c.patterns.Stream(), alarmLines
-	number := 0
+	groups, alarms, sinceAlarm := map[lineKind]kept{}, c.alarmPatterns.Stream(), alarmLines
+	lineNumber := 0
 	for at, line := range lines {
-		number++
+		lineNumber++
 		if at > c.period.To {
 			return
 		}
 		shape := shapeOf(line)
-		if at < c.usualUntil && len(c.usual) < maxShapes {
-			c.usual[shape] = true
+		if at < c.baselineEnd && len(c.baselineShapes) < maxShapes {
+			c.baselineShapes[shape] = true
 		}
 		if at < c.period.From || len(bytes.TrimSpace(line)) == 0 {
 			continue
 		}
 		c.total++
-		key := lineKind{shape, c.numberIn(line)}
-		g, quoted := groups[key], number == c.quoted[node]
-		if inReport++; alarms.Next(line).Pattern != nil && g.count == 0 || quoted {
-			inReport = 0
+		key := lineKind{shape, c.citedNumberIn(line)}
+		g, quoted := groups[key], lineNumber == c.quotedLine[node]
+		sinceAlarm++
+		isNewAlarm := alarms.Next(line).Pattern != nil && g.count == 0
+		if isNewAlarm || quoted {
+			sinceAlarm = 0
 		}
-		l := logLine{Time: at, Node: node, lineKind: key, position: c.total, rank: routine,
-			Text: string(alarm.WithoutTime(line[:min(len(line), 8*maxLogLine)])), inReport: inReport,
+		l := logLine{Time: at, Node: node, lineKind: key, position: c.total, rank: rankRoutine,
+			Text: string(alarm.WithoutTime(line[:min(len(line), 8*maxLogLine)])), sinceAlarm: sinceAlarm,
 			quoted: quoted}
-		if inReport < alarmLines {
-			l.rank = inAlarm
-		} else if key.number >= 0 {
-			l.rank = cited
+		if sinceAlarm < alarmLines {
+			l.rank = rankAlarm
+		} else if key.citedIndex >= 0 {
+			l.rank = rankCitedNumber
 		}
 		switch {
-		case g.count >= 2 && l.rank != inAlarm && c.lines[g.last].rank != inAlarm:
+		case g.count >= 2 && l.rank != rankAlarm && c.lines[g.last].rank != rankAlarm:
+			// The group already has a first and a last line. This line replaces the last line.
 			l.Similar = c.lines[g.last].Similar + 1
 			c.lines[g.last] = l
 		case len(c.lines) < maxShapes:
@@ -131,12 +140,13 @@ func (c *lineChooser) add(node string, lines iter.Seq2[time.Duration, []byte]) {
 	}
 }
 
-// numberIn returns the position of the first of c.numbers that a line has, or -1.
-func (c *lineChooser) numberIn(line []byte) int {
-	if bytes.HasPrefix(line, []byte(tracePrefix)) { // the number of an event is no index
+// citedNumberIn returns the index of the first of c.citedNumbers that occurs in line, or -1.
+func (c *lineSelector) citedNumberIn(line []byte) int {
+	// Skip the sequence number of a trace event, which could equal a cited number by chance.
+	if bytes.HasPrefix(line, []byte(tracePrefix)) {
 		_, line, _ = bytes.Cut(line, []byte(","))
 	}
-	return slices.IndexFunc(c.numbers, func(number string) bool {
+	return slices.IndexFunc(c.citedNumbers, func(number string) bool {
 		return bytes.Contains(line, []byte(number)) &&
 			slices.ContainsFunc(wholeNumber.FindAllSubmatch(line, -1), func(m [][]byte) bool {
 				return string(m[1]) == number
@@ -144,31 +154,31 @@ func (c *lineChooser) numberIn(line []byte) int {
 	})
 }
 
-// chosen returns the lines, the most relevant first. Within a rank, the line that is nearer by
-// distance comes first.
-func (c *lineChooser) chosen(nearer func(a, b logLine) int) []logLine {
+// selectLines returns the candidates, sorted by rank and limited by [maxCommonLines].
+// compareDistance orders the lines of one rank by their distance in time from the finding.
+func (c *lineSelector) selectLines(compareDistance func(a, b logLine) int) []logLine {
 	for i := range c.lines {
 		switch l := &c.lines[i]; {
-		case l.rank != routine:
-		case warning.MatchString(l.Text) && !c.usual[l.shape]:
-			l.rank = newWarning
-		case warning.MatchString(l.Text) && l.Time >= c.usualUntil || !c.usual[l.shape]:
-			l.rank = newOrWarning
+		case l.rank != rankRoutine:
+		case warningPattern.MatchString(l.Text) && !c.baselineShapes[l.shape]:
+			l.rank = rankNewWarning
+		case warningPattern.MatchString(l.Text) && l.Time >= c.baselineEnd || !c.baselineShapes[l.shape]:
+			l.rank = rankNewOrWarning
 		}
 	}
 	slices.SortStableFunc(c.lines, func(a, b logLine) int {
-		if a.rank == inAlarm && b.rank == inAlarm {
-			return cmp.Compare(a.inReport, b.inReport)
+		if a.rank == rankAlarm && b.rank == rankAlarm {
+			return cmp.Compare(a.sinceAlarm, b.sinceAlarm)
 		}
-		return cmp.Or(cmp.Compare(a.rank, b.rank), nearer(a, b))
+		return cmp.Or(cmp.Compare(a.rank, b.rank), compareDistance(a, b))
 	})
-	kept := map[int]int{} // by number; routine lines have -1
+	kept := map[int]int{} // lines per citedIndex, which is -1 for routine lines
 	return slices.DeleteFunc(c.lines, func(l logLine) bool {
-		if l.rank != cited && l.rank != routine {
+		if l.rank != rankCitedNumber && l.rank != rankRoutine {
 			return false
 		}
-		kept[l.number]++
-		return kept[l.number] > maxCommonLines
+		kept[l.citedIndex]++
+		return kept[l.citedIndex] > maxCommonLines
 	})
 }
 

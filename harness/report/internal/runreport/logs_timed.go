@@ -18,8 +18,9 @@ import (
 // maxLogScan bounds how much of a log is read, in bytes.
 const maxLogScan = 256 << 20
 
-// timedLines returns the lines of a node's log, each with its time in the run. A line is valid only
-// until the next line. A log that cannot be read has no lines; [readLogs] reports the error.
+// timedLines returns the lines of a node's log, each with its time in the run. The bytes of a line
+// are valid only until the next iteration. A log that cannot be read has no lines; [readLogs]
+// reports the error.
 func (r *Report) timedLines(dir fs.FS, node string) iter.Seq2[time.Duration, []byte] {
 	return func(yield func(time.Duration, []byte) bool) {
 		f, err := dir.Open(path.Join("nodes", node+".log"))
@@ -27,8 +28,8 @@ func (r *Report) timedLines(dir fs.FS, node string) iter.Seq2[time.Duration, []b
 			return
 		}
 		defer f.Close() //nolint:errcheck // read only
-		clock := lineClock{began: r.Run.Started}
-		clock.marks, clock.received = r.marksOf(dir, node)
+		clock := lineClock{runStart: r.Run.Started}
+		clock.marks, clock.hasReceiveTimes = r.marksOf(dir, node)
 		in := bufio.NewScanner(io.LimitReader(f, maxLogScan))
 		in.Buffer(nil, maxLogScan)
 		in.Split(splitAfterNewline)
@@ -41,7 +42,8 @@ func (r *Report) timedLines(dir fs.FS, node string) iter.Seq2[time.Duration, []b
 	}
 }
 
-// splitAfterNewline is a [bufio.SplitFunc] for lines with their ends, so that offsets add up.
+// splitAfterNewline is a [bufio.SplitFunc] that keeps line endings, so that the lengths of the
+// lines add up to the offset in the file.
 func splitAfterNewline(data []byte, atEOF bool) (int, []byte, error) {
 	n := bytes.IndexByte(data, '\n') + 1
 	if n == 0 && atEOF {
@@ -55,10 +57,10 @@ func splitAfterNewline(data []byte, atEOF bool) (int, []byte, error) {
 
 func timesPath(node string) string { return path.Join("nodes", node+logtimes.Extension) }
 
-// marksOf returns the times at which raftcheck received the lines of a node. Earlier releases did
-// not record them: received is then false, and the marks are the sizes of the log in the samples of
-// usage, which are a second apart.
-func (r *Report) marksOf(dir fs.FS, node string) (marks []logtimes.Mark, received bool) {
+// marksOf returns marks that map offsets in a node's log to the times at which raftcheck received
+// them. Earlier releases did not record these times. For their runs hasReceiveTimes is false, and
+// the marks are estimated from the log sizes in the resource samples, which are a second apart.
+func (r *Report) marksOf(dir fs.FS, node string) (marks []logtimes.Mark, hasReceiveTimes bool) {
 	if f, err := dir.Open(timesPath(node)); err == nil {
 		defer f.Close() //nolint:errcheck // read only
 		return slices.Collect(logtimes.Read(io.LimitReader(f, maxLogScan))), true
@@ -73,18 +75,19 @@ func (r *Report) marksOf(dir fs.FS, node string) (marks []logtimes.Mark, receive
 	return marks, false
 }
 
-// lineClock gives the lines of a log their times, in order. If it is not known when they were
-// received, it prefers their own timestamps to the marks.
+// lineClock assigns a time to each line of a log. It must see the lines in order. It uses the
+// receive times if the run recorded them. Otherwise it uses the timestamps in the lines, and falls
+// back to the estimated marks.
 type lineClock struct {
-	began    time.Time
-	marks    []logtimes.Mark // those that no line has reached yet
-	received bool
-	marked   time.Time // the latest mark
-	stamped  time.Time // the latest timestamp
-	process  time.Time // when the process began, from which the times of trace events count
+	runStart        time.Time
+	marks           []logtimes.Mark // the marks beyond the current offset
+	hasReceiveTimes bool
+	lastMark        time.Time // the time of the last mark that was passed
+	lastTimestamp   time.Time // the last timestamp that was found in a line
+	processStart    time.Time // the times of trace events are relative to this time
 }
 
-// tracePrefix begins the events of a trace.
+// tracePrefix begins every log line that is an event of a Raft trace.
 const tracePrefix = `{"seq":`
 
 // timestamp matches a timestamp as most programs write it.
@@ -93,22 +96,23 @@ var timestamp = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-
 // timeOf returns the time of the next line, which begins at offset; 0 if nothing is known.
 func (c *lineClock) timeOf(offset int64, line []byte) time.Duration {
 	for len(c.marks) > 0 && c.marks[0].Offset <= offset {
-		c.marked, c.marks = c.marks[0].Time, c.marks[1:]
+		c.lastMark, c.marks = c.marks[0].Time, c.marks[1:]
 	}
-	at := c.marked
-	if !c.received {
-		if own := c.ownTime(line); !own.IsZero() {
-			at = own
+	at := c.lastMark
+	if !c.hasReceiveTimes {
+		if logged := c.loggedTime(line); !logged.IsZero() {
+			at = logged
 		}
 	}
 	if at.IsZero() {
 		return 0
 	}
-	return at.Sub(c.began)
+	return at.Sub(c.runStart)
 }
 
-// ownTime returns the time that a line names, or else that of an earlier line, or else zero.
-func (c *lineClock) ownTime(line []byte) time.Time {
+// loggedTime returns the timestamp in line. If line has none, it returns the last timestamp of an
+// earlier line, or the zero time.
+func (c *lineClock) loggedTime(line []byte) time.Time {
 	var event struct {
 		T  time.Duration `json:"t"`
 		Ev string        `json:"ev"`
@@ -116,15 +120,15 @@ func (c *lineClock) ownTime(line []byte) time.Time {
 	if !bytes.HasPrefix(line, []byte(tracePrefix)) {
 		found := timestamp.Find(line[:min(len(line), 200)])
 		if t, err := time.Parse(time.RFC3339Nano, string(found)); err == nil {
-			c.stamped = t
+			c.lastTimestamp = t
 		}
-	} else if json.Unmarshal(line, &event) == nil && !c.stamped.IsZero() {
+	} else if json.Unmarshal(line, &event) == nil && !c.lastTimestamp.IsZero() {
 		if event.Ev == "start" {
-			c.process = c.stamped.Add(-event.T)
+			c.processStart = c.lastTimestamp.Add(-event.T)
 		}
-		if !c.process.IsZero() {
-			return c.process.Add(event.T)
+		if !c.processStart.IsZero() {
+			return c.processStart.Add(event.T)
 		}
 	}
-	return c.stamped
+	return c.lastTimestamp
 }

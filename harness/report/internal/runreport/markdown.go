@@ -11,11 +11,12 @@ import (
 )
 
 const (
-	// markdownLines is the length of a bug report. The merged log takes the lines that are left.
-	markdownLines = 150
-	// markdownSentences and markdownFindings bound the text of the first finding, and the list of the
-	// other findings.
-	markdownSentences, markdownFindings = 25, 6
+	// maxMarkdownLines limits the length of a bug report. The merged log fills the lines that the
+	// other sections leave unused.
+	maxMarkdownLines = 150
+	// maxMarkdownSentences and maxMarkdownFindings bound the text of the first finding, and the list
+	// of the other findings.
+	maxMarkdownSentences, maxMarkdownFindings = 25, 6
 )
 
 // WriteMarkdown writes a bug report for an issue tracker: the first finding with its evidence, the
@@ -29,14 +30,14 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 	}
 	r.markdownFinding(&head)
 	r.markdownRun(&tail)
-	if m := r.merged; m != nil && m.total > 0 {
+	if m := r.mergedLog; m != nil && m.totalLines > 0 {
 		const frame = 7 // the title, the caption, the fences and empty lines
-		most := markdownLines - frame - strings.Count(head.String()+tail.String(), "\n")
+		limit := maxMarkdownLines - frame - strings.Count(head.String()+tail.String(), "\n")
 		var lines []string
-		for _, l := range m.Lines(most) {
+		for _, l := range m.Lines(limit) {
 			lines = append(lines, l.String())
 		}
-		head.section("Logs", m.Caption(most)+" Times are in seconds since the start of the run; `--` "+
+		head.section("Logs", m.Caption(limit)+" Times are in seconds since the start of the run; `--` "+
 			"marks raftcheck's own events.", lines)
 	}
 	_, err := io.WriteString(w, head.String()+tail.String())
@@ -46,8 +47,9 @@ func (r *Report) WriteMarkdown(w io.Writer) error {
 // markdown builds a text of sections.
 type markdown struct{ strings.Builder }
 
-// section writes a title, a caption if there is one, and lines as a code block, unless there are no
-// lines. Only the lines may come from the run.
+// section writes a title, an optional caption, and lines as a code block. It writes nothing if
+// lines is empty. The title and the caption are not escaped, so they must not contain text from the
+// run.
 func (b *markdown) section(title, caption string, lines []string) {
 	if len(lines) == 0 {
 		return
@@ -63,46 +65,48 @@ func (b *markdown) section(title, caption string, lines []string) {
 // class of finding.
 func (r *Report) markdownFinding(b *markdown) {
 	fs := r.findings()
-	if len(fs) == 0 || !fs[0].broken {
-		fmt.Fprintf(b, "# %s: %s\n", VerdictWord(r), render.CodeSpan(r.about()))
-		b.section("Reason", "", first(VerdictReasons(r), markdownSentences))
+	if len(fs) == 0 || !fs[0].breaksPromise {
+		fmt.Fprintf(b, "# %s: %s\n", VerdictWord(r), render.CodeSpan(r.describeRun()))
+		b.section("Reason", "", truncateList(VerdictReasons(r), maxMarkdownSentences))
 		r.markdownReplay(b)
 		return
 	}
 	f, e := fs[0], r.evidenceOf(fs[0])
 	fmt.Fprintf(b, "# %s: %s\n\nraftcheck found this in a run of %s.\n", VerdictWord(r),
-		render.CodeSpan(f.titledSummary()), render.CodeSpan(r.about()))
+		render.CodeSpan(f.titledSummary()), render.CodeSpan(r.describeRun()))
 	r.markdownReplay(b)
-	b.section("Finding", "", first(f.Sentences()[1:], markdownSentences))
+	b.section("Finding", "", truncateList(f.Sentences()[1:], maxMarkdownSentences))
 	var operations []string
 	for _, text := range r.markedOperations(f) {
 		operations = append(operations, strings.Split(text, "\n")...)
 	}
 	if len(f.Source) > 0 {
-		operations = first(f.Source, evidenceCalls)
+		operations = truncateList(f.Source, maxEvidenceCalls)
 	}
 	b.section("Evidence", "", operations)
-	if _, known := r.timeOf(f); !known && r.merged != nil {
+	if _, known := r.timeOf(f); !known && r.mergedLog != nil {
 		b.section("Faults", "The finding has no timestamp, so these are the faults around the log "+
 			"lines below.",
-			r.describeFaults(r.merged.Interval))
+			r.describeFaults(r.mergedLog.Interval))
 	}
 	b.section("Faults", "", e.Faults)
 	var others []string
 	for _, o := range fs[1:] {
-		if o.broken && o.nth == 0 {
+		if o.breaksPromise && o.rankInClass == 0 {
 			others = append(others, o.titledSummary())
 		}
 	}
 	b.section("Other findings in this run", "They may be consequences of the first finding.",
-		first(others, markdownFindings))
+		truncateList(others, maxMarkdownFindings))
 }
 
 // markdownRun writes the notes, the build and the settings, and the command with all flags.
 func (r *Report) markdownRun(b *markdown) {
 	notes := slices.Concat([]string{render.Prefixed("CONTROL: ", r.Planted)}, r.Timeouts, r.Notes,
 		[]string{r.advice()}, serviceNotes(r))
-	b.section("Notes", "", first(slices.DeleteFunc(notes, func(s string) bool { return s == "" }), 6))
+	notes = slices.DeleteFunc(notes, func(s string) bool { return s == "" })
+	const maxNotes = 6
+	b.section("Notes", "", truncateList(notes, maxNotes))
 	var facts []string
 	for _, f := range Facts(r) {
 		if f.Name != "directory" && f.Name != "started" {
@@ -126,10 +130,10 @@ func (r *Report) markdownReplay(b *markdown) {
 	}
 }
 
-// first returns up to most lines. If it leaves lines out, its last line says so.
-func first(lines []string, most int) []string {
-	if len(lines) <= most {
+// truncateList returns at most limit lines. If it omits lines, the last line is "and N more".
+func truncateList(lines []string, limit int) []string {
+	if len(lines) <= limit {
 		return lines
 	}
-	return append(lines[:most-1:most-1], fmt.Sprintf("and %d more", len(lines)-most+1))
+	return append(lines[:limit-1:limit-1], fmt.Sprintf("and %d more", len(lines)-limit+1))
 }

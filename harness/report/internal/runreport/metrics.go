@@ -14,15 +14,15 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// Figures are the statistics of a history.
+// Figures holds the metrics of a run: operation counts, latencies, throughput and faults.
 type Figures struct {
-	// Times is not empty if the times of the history show only the order of operations; see
-	// [history.Header]. Then there are no latencies, no rate and no time without a success.
+	// Times is empty if the history has real timestamps. Otherwise its timestamps give only the order
+	// of operations (see [history.Header]), and the latencies, Rate and Unavailable are zero.
 	Times string `json:"times,omitempty"`
 	// Duration is the time from the start of the run to the last entry of the history.
 	Duration time.Duration `json:"duration_ns"`
-	// Total counts all client operations, and Functions counts the operations of each function, sorted
-	// by name.
+	// Total counts all client operations, and Functions counts the operations of each function,
+	// sorted by name.
 	Total     Count   `json:"total"`
 	Functions []Count `json:"functions"`
 	// Errors counts the most frequent errors of client operations.
@@ -30,8 +30,8 @@ type Figures struct {
 	// Rate is the number of operations per second that ended in ok, from the first invocation to the
 	// last completion.
 	Rate float64 `json:"ok_per_s"`
-	// Unavailable is the longest time in which clients asked, and no read or no write succeeded.
-	// UnavailableFor is "reads" or "writes", or empty for both.
+	// Unavailable is the longest outage: an interval in which clients sent requests, but all reads or
+	// all writes were unsuccessful. UnavailableFor is "reads" or "writes", or empty for both.
 	Unavailable    Span   `json:"unavailable"`
 	UnavailableFor string `json:"unavailable_for,omitempty"`
 	// Faults counts the faults by name. Terms and LeaderChanges count the elections that were
@@ -40,7 +40,9 @@ type Figures struct {
 	Terms         int          `json:"terms"`
 	LeaderChanges int          `json:"leader_changes"`
 
-	began time.Duration // the time of the first operation, if another tool's clock measured it
+	// began is the time of the first operation of an imported history, whose clock need not start at
+	// zero. It is zero for raftcheck's own runs.
+	began time.Duration
 }
 
 // Count counts the outcomes of a function's operations, and has the latency of the successful
@@ -66,7 +68,7 @@ type Span = timeline.Interval
 // Leader is a period in which a node was leader.
 type Leader = timeline.Reign
 
-// OverallFacts returns the figures of the whole run, formatted for people.
+// OverallFacts returns the metrics of the whole run, formatted for people.
 func OverallFacts(f *Figures) []render.Fact {
 	if f.Times != "" {
 		return nil
@@ -86,7 +88,7 @@ func (f *Figures) longestOutage() string {
 		render.Seconds(f.Unavailable.From) + " s"
 }
 
-func figures(
+func computeMetrics(
 	h *history.History, calls []history.Call, requests service.Requests, fs []Fault,
 ) Figures {
 	f := Figures{Duration: h.Ops.End(), Functions: []Count{}, Faults: countFaults(fs),
@@ -94,15 +96,16 @@ func figures(
 	if h.Header.Imported && len(calls) > 0 {
 		f.began = calls[0].From
 	}
-	var total tally
-	functions := map[string]*tally{}
+	var total opCounter
+	functions := map[string]*opCounter{}
 	for _, c := range calls {
 		name := h.Invocation(&c).F
 		if functions[name] == nil {
-			functions[name] = &tally{}
+			functions[name] = &opCounter{}
 		}
 		functions[name].add(&c)
 		if name == timeline.Watch {
+			// A watch lasts as long as the client listens, so its duration is not a latency.
 			CountOutcome(&total.Count, c.Outcome)
 		} else {
 			total.add(&c)
@@ -110,11 +113,11 @@ func figures(
 	}
 	for _, name := range collect.SortedKeys(functions) {
 		if f.Times != "" {
-			functions[name].took, total.took = nil, nil
+			functions[name].latencies, total.latencies = nil, nil
 		}
-		f.Functions = append(f.Functions, functions[name].count(name))
+		f.Functions = append(f.Functions, functions[name].result(name))
 	}
-	f.Total = total.count("")
+	f.Total = total.result("")
 	if f.Times == "" {
 		f.Rate = okRate(h, calls, f.Total.Ok)
 		longest, scope := requests.ForCluster(h).LongestOutage()
@@ -135,26 +138,27 @@ func CountOutcome(c *Count, outcome history.Type) {
 	}
 }
 
-// tally counts operations, and has the latencies of the successful operations.
-type tally struct {
+// opCounter counts operations, and has the latencies of the successful operations.
+type opCounter struct {
 	Count
-	took []time.Duration
+	latencies []time.Duration
 }
 
-func (t *tally) add(c *history.Call) {
+func (t *opCounter) add(c *history.Call) {
 	CountOutcome(&t.Count, c.Outcome)
 	if c.Outcome == history.Ok {
-		t.took = append(t.took, c.To-c.From)
+		t.latencies = append(t.latencies, c.To-c.From)
 	}
 }
 
-// count returns the result for a function.
-func (t *tally) count(function string) Count {
-	slices.Sort(t.took)
-	q := func(share float64) time.Duration { return stats.Quantile(t.took, share) }
+// result returns the counts and the latency quantiles, labelled with function.
+func (t *opCounter) result(function string) Count {
+	slices.Sort(t.latencies)
+	q := func(share float64) time.Duration { return stats.Quantile(t.latencies, share) }
 	return Count{function, t.Ok, t.Fail, t.Info, q(0.50), q(0.95), q(0.99), q(1)}
 }
 
+// okRate returns the successful operations per second, rounded to two decimals; see [Figures.Rate].
 func okRate(h *history.History, calls []history.Call, ok int) float64 {
 	if len(calls) == 0 {
 		return 0

@@ -16,7 +16,8 @@ func TestReportsGroupNodesByKind(t *testing.T) {
 			{Name: "server", Nodes: []string{"n1"}, Votes: true},
 			{Name: "<proxy>", Nodes: []string{"n2"}, Serves: true, Needed: 1},
 		}}}})
-	if got, want := r.about(), "2 nodes (server: n1; <proxy>: n2)"; !strings.Contains(got, want) {
+	const nodes = "2 nodes (server: n1; <proxy>: n2)"
+	if got, want := r.describeRun(), nodes; !strings.Contains(got, want) {
 		t.Errorf("got %q, want it to contain %q", got, want)
 	}
 	var page strings.Builder

@@ -19,55 +19,57 @@ import (
 // Limits of the page, so that it stays small for long runs. The page says what it leaves out, and
 // report.json has everything.
 const (
-	pageFindings = 40
-	pageRefs     = 12
-	pageFaults   = 300
-	pagePlan     = 128 << 10
-	pageLogLines = 150
+	maxPageFindings = 40
+	maxOpLinks      = 12
+	maxPageFaults   = 300
+	maxPlanBytes    = 128 << 10
+	maxPageLogLines = 150
 )
 
 // page is the data of the template. Times are whole microseconds, so that the style sheet can
 // calculate with them.
 type page struct {
 	*Report
-	Lead pageLead
+	Header pageHeader
 
-	// Violated lists the broken promises, the nearest to the root cause first, each name once.
-	Violated []pageRow
-	Groups   []pageGroup
-	Findings []pageFinding
-	More     int // number of findings that are left out
-	Charts   *charts
-	Nodes    []nodeLane
-	Broken   [][]bar     // all faults of the run
-	Outages  outageLanes // of the cluster, and of findings
-	Partial  outageLanes // exempt outages of nodes and keys
-	Marks    []int64     // times of the violations
-	Span     int64       // length of the run in microseconds
-	Ticks    []tick
-	FaultCut int
-	Logs     []nodeLog
-	Pictures []picture
+	// Violated lists the broken promises without duplicates, likely root causes first.
+	Violated        []pageRow
+	Groups          []pageGroup
+	Findings        []pageFinding
+	OmittedFindings int // number of findings that are left out
+	Charts          *charts
+	Nodes           []nodeLane
+	FaultRows       [][]bar     // all faults of the run
+	Outages         outageLanes // outages that are findings, and exempt cluster outages
+	PartialOutages  outageLanes // exempt outages of nodes and keys
+	ViolationTimes  []int64     // times of the violations
+	Span            int64       // length of the run in microseconds
+	Ticks           []tick
+	OmittedFaults   int
+	Logs            []nodeLog
+	Pictures        []picture
 }
 
+// pageFinding is a finding with everything that the page shows about it.
 type pageFinding struct {
 	finding
-	ID       string // the anchor; set only for the first finding of a class
-	Refs     []ref
-	MoreRefs int
-	Moment   *pageMoment
-	Evidence evidence
-	// Leads reports that the top of the page has the headline of this finding.
-	Leads bool
-	// Charted reports that a chart shows the finding, and Proved that operations of clients do.
-	Charted, Proved bool
-	Active          string      // the faults at the time of the first finding
-	Paragraphs      []paragraph // its text after the summary
-	Log             *pageLog    // only the first finding has it
+	ID             string // the anchor; set only for the first finding of a class
+	OpLinks        []opLink
+	OmittedOpLinks int
+	Excerpt        *pageExcerpt
+	Evidence       evidence
+	// IsHeadline reports that the top of the page has the headline of this finding.
+	IsHeadline bool
+	// HasChart reports that the finding is an outage that a chart shows. HasProof reports that client
+	// operations prove the finding.
+	HasChart, HasProof bool
+	ActiveFaults       string      // the faults at the time of the first finding
+	Paragraphs         []paragraph // its text after the summary
+	Log                *pageLog    // the merged log; set only for the first finding
 }
 
-// ref is a link to an operation; Href is empty if the page does not show it.
-type ref struct {
+// opLink is a link to an operation; Href is empty if the page does not show it.
+type opLink struct {
 	Index int64
 	Href  string
 }
@@ -75,21 +77,21 @@ type ref struct {
 func newPage(r *Report) *page {
 	p := &page{
 		Report: r, Span: max(micros(r.Figures.Duration), 1),
-		Ticks: ticks(0, r.Figures.Duration), Nodes: r.nodes, Logs: r.logs,
-		Pictures: r.pictures, FaultCut: max(len(r.Faults)-pageFaults, 0),
+		Ticks: ticks(0, r.Figures.Duration), Nodes: r.nodeLanes, Logs: r.logs,
+		Pictures: r.pictures, OmittedFaults: max(len(r.Faults)-maxPageFaults, 0),
 	}
 	p.addFindings(r)
-	p.Lead, p.Groups = p.lead(), p.groups()
+	p.Header, p.Groups = p.header(), p.groups()
 	if OutcomeOf(r) == failure.Invalid {
-		for _, row := range p.rows(byCause(r.Properties), check.Invalid) {
+		for _, row := range p.rowsWithVerdict(sortedByCause(r.Properties), check.Invalid) {
 			collect.FindOrAdd(&p.Violated, row, func(o pageRow) bool {
-				return name(o.Result) == name(row.Result)
+				return promiseName(o.Result) == promiseName(row.Result)
 			})
 		}
 	}
 	for i := range r.Moments {
 		from, to := r.Moments[i].Evidence()
-		p.Marks = append(p.Marks, micros((from+to)/2))
+		p.ViolationTimes = append(p.ViolationTimes, micros((from+to)/2))
 	}
 	var bars []bar
 	for _, f := range p.ShownFaults() {
@@ -97,10 +99,10 @@ func newPage(r *Report) *page {
 			bars = append(bars, faultBar(f).withLabelSpace(r.Figures.Duration))
 		}
 	}
-	p.Broken = pack(bars)
+	p.FaultRows = packIntoRows(bars)
 	p.Outages = r.clusterOutageLanes()
-	p.Partial = r.newOutageLanes("partial", r.exemptPartialOutages())
-	p.Partial.Note = "These partial outages are examples; there may be more."
+	p.PartialOutages = r.newOutageLanes("partial", r.partialOutageBars())
+	p.PartialOutages.Note = "These partial outages are examples; there may be more."
 	for _, row := range slices.Backward(p.Outages.Rows) { // the first row is drawn on top
 		bars = append(bars, row...)
 	}
@@ -108,39 +110,41 @@ func newPage(r *Report) *page {
 	return p
 }
 
-// AllNotes returns what the run saw that needs no action, including the exemptions.
+// AllNotes returns the observations that need no action, such as exempt outages and timeouts.
 func (p *page) AllNotes() []string {
 	return slices.Concat(serviceNotes(p.Report), p.Timeouts, p.Notes)
 }
 
 // ShownFaults returns the faults that the page lists.
-func (p *page) ShownFaults() []Fault { return p.Faults[:min(len(p.Faults), pageFaults)] }
+func (p *page) ShownFaults() []Fault { return p.Faults[:min(len(p.Faults), maxPageFaults)] }
 
 func (p *page) addFindings(r *Report) {
 	fs := r.findings()
-	p.More = max(len(fs)-pageFindings, 0)
-	for i, f := range fs[:min(len(fs), pageFindings)] {
-		pf := pageFinding{finding: f, MoreRefs: max(len(f.Ops)-pageRefs, 0), Evidence: r.evidenceOf(f)}
-		pf.Proved, pf.Paragraphs = len(r.proofOf(f)) > 0, paragraphsOf(f)
+	p.OmittedFindings = max(len(fs)-maxPageFindings, 0)
+	for i, f := range fs[:min(len(fs), maxPageFindings)] {
+		pf := pageFinding{finding: f, OmittedOpLinks: max(len(f.Ops)-maxOpLinks, 0),
+			Evidence: r.evidenceOf(f)}
+		pf.HasProof, pf.Paragraphs = len(r.proofOf(f)) > 0, paragraphsOf(f)
 		if i == 0 {
-			pf.Leads, pf.Active = f.broken && OutcomeOf(r) == failure.Invalid, r.faultsAt(f)
-			pf.Charted, pf.Log = f.isOutage() && len(r.series) > 0, newPageLog(r.merged, f)
+			pf.IsHeadline = f.breaksPromise && OutcomeOf(r) == failure.Invalid
+			pf.ActiveFaults = r.describeActiveFaults(f)
+			pf.HasChart, pf.Log = f.isOutage() && len(r.series) > 0, newPageLog(r.mergedLog, f)
 		}
-		if f.nth == 0 {
+		if f.rankInClass == 0 {
 			pf.ID = failure.Anchor(f.checker, f.Class)
 		}
-		if m := r.momentOf(f); m != nil {
-			pf.Moment = newPageMoment(r, m, f, fmt.Sprintf("m%d", i))
+		if m := r.excerptOf(f); m != nil {
+			pf.Excerpt = newPageExcerpt(r, m, f, fmt.Sprintf("m%d", i))
 		}
-		for _, op := range f.Ops[:min(len(f.Ops), pageRefs)] {
-			pf.Refs = append(pf.Refs, ref{op, pf.Moment.href(op)})
+		for _, op := range f.Ops[:min(len(f.Ops), maxOpLinks)] {
+			pf.OpLinks = append(pf.OpLinks, opLink{op, pf.Excerpt.href(op)})
 		}
 		p.Findings = append(p.Findings, pf)
 	}
 }
 
-// paragraphsOf returns the text of a finding after its summary. If the text quotes nothing, the
-// last lines of a process that exited follow.
+// paragraphsOf returns the text of a finding after its summary. If the finding is about a process
+// that exited, and the text quotes no log, it appends the last lines that the process logged.
 func paragraphsOf(f finding) []paragraph {
 	all := paragraphs(strings.TrimPrefix(f.Text, f.Summary()))
 	quotes := slices.ContainsFunc(all, func(p paragraph) bool { return p.Quoted })
@@ -150,8 +154,9 @@ func paragraphsOf(f finding) []paragraph {
 	return all
 }
 
-// href returns the link to the bar of the operation that starts or ends at index, or "".
-func (p *pageMoment) href(index int64) string {
+// href returns the link to the operation whose invocation or completion has the given history
+// index. It returns "" if p is nil or does not show the operation.
+func (p *pageExcerpt) href(index int64) string {
 	if p == nil {
 		return ""
 	}
@@ -163,8 +168,10 @@ func (p *pageMoment) href(index int64) string {
 	return ""
 }
 
+// planText returns the plan as indented JSON, or "" if the plan is missing or too large for the
+// page.
 func planText(plan json.RawMessage) string {
-	if len(plan) == 0 || len(plan) > pagePlan {
+	if len(plan) == 0 || len(plan) > maxPlanBytes {
 		return ""
 	}
 	var b bytes.Buffer
@@ -194,14 +201,14 @@ func Facts(r *Report) []render.Fact {
 		{"faults", strings.Join(r.Run.Faults, ", ")},
 		{"nodes", cmp.Or(nodesByKind(r.Run.Kinds), render.List(r.Run.Nodes))},
 		{"seed", fmt.Sprint(r.Run.Seed)}, {"time limit", limit},
-		{"rate", render.Count(int(r.Run.Rate), "%d operations per second")},
-		{"concurrency", render.Count(r.Run.Concurrency, "%d clients")}, {"directory", r.Run.Dir},
+		{"rate", render.FormatNonZero(int(r.Run.Rate), "%d operations per second")},
+		{"concurrency", render.FormatNonZero(r.Run.Concurrency, "%d clients")}, {"directory", r.Run.Dir},
 	}
 	all = append(all, attachedFacts(r)...)
 	for _, name := range collect.SortedKeys(r.Run.Versions) {
 		all = append(all, render.Fact{name, r.Run.Versions[name]})
 	}
-	return render.WithValues(all)
+	return render.OmitEmpty(all)
 }
 
 func micros(d time.Duration) int64 { return d.Microseconds() }

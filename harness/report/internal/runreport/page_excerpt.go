@@ -13,23 +13,23 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// pageMoment is the timeline around a violation.
-type pageMoment struct {
+// pageExcerpt is the timeline around a violation.
+type pageExcerpt struct {
 	*Moment
 	ID string // unique in the page
-	// Whole and WholeSpan are the start and the length of the full time range. A and Span are the
-	// start and the length of the initial view.
-	Whole, WholeSpan int64
-	A, Span          int64
+	// FullStart and FullSpan are the start and the length of the whole excerpt. Start and Span are
+	// the start and the length of the initial, zoomed view. All are in microseconds.
+	FullStart, FullSpan int64
+	Start, Span         int64
 
-	Ticks  []tick
-	Faults [][]bar
-	Leads  [][]bar
-	Lanes  []processLane
-	Keys   []string
-	Window string
-	// Folded is the number of lanes without evidence, which are hidden at first.
-	Folded int
+	Ticks       []tick
+	Faults      [][]bar
+	Leaderships [][]bar
+	Lanes       []processLane
+	Keys        []string
+	Window      string // the time range of the initial view, as text
+	// HiddenLanes is the number of lanes without evidence, which are hidden at first.
+	HiddenLanes int
 	// HasWrong reports that an operation is marked as wrong.
 	HasWrong bool
 }
@@ -38,66 +38,68 @@ type pageMoment struct {
 type processLane struct {
 	Process string
 	Ops     []opBar
-	// Other reports that none of the operations is on the key of the violation.
-	Other bool
-	// Evidence reports that one of the operations proves the finding, or that no operation does.
+	// OnOtherKey reports that none of the operations is on the key of the violation.
+	OnOtherKey bool
+	// Evidence reports that an operation in the lane proves the finding. If the finding names no
+	// operations, it is true for every lane, so that no lane is hidden.
 	Evidence bool
 }
 
 // opBar is an operation on the timeline.
 type opBar struct {
 	Call
-	A, B int64
-	// N is the start of the next operation in the lane, up to which the label may extend.
-	N      int64
-	Hint   string
-	Other  bool
-	Symbol string
-	At     string // the node, unless the lane names it
-	// Captioned reports that the label has a line of its own, on which nothing shortens it.
+	Start, End int64
+	// LabelEnd is the start of the next operation in the lane, up to which the label may extend.
+	LabelEnd   int64
+	Hint       string // the tooltip
+	OnOtherKey bool   // the operation is neither evidence nor on the key of the violation
+	Symbol     string // marks the outcomes fail and info
+	OtherNode  string // the operation's node, if it differs from the node in the lane's name
+	// Captioned reports that the label is shown in full, on a separate line.
 	Captioned bool
 	Wrong     *check.WrongResult // nil unless the result of this operation shows the violation
 }
 
-func newPageMoment(r *Report, m *Moment, found finding, id string) *pageMoment {
-	from, to := m.focus()
-	p := &pageMoment{
+func newPageExcerpt(r *Report, m *Moment, found finding, id string) *pageExcerpt {
+	from, to := m.initialView()
+	p := &pageExcerpt{
 		Moment: m, ID: id,
-		Whole: micros(m.From), WholeSpan: max(micros(m.To-m.From), 1),
-		A: micros(from), Span: max(micros(to-from), 1), Ticks: ticks(from, to),
+		FullStart: micros(m.From), FullSpan: max(micros(m.To-m.From), 1),
+		Start: micros(from), Span: max(micros(to-from), 1), Ticks: ticks(from, to),
 		Window: fmt.Sprintf("%s s to %s s", render.Seconds(from), render.Seconds(to)),
 	}
-	var bars, leads []bar
+	var bars, leaderBars []bar
 	for _, f := range r.Faults {
-		if f.Outcome != Skipped && f.From <= m.To && f.To >= m.From && len(bars) < pageFaults {
+		if f.Outcome != Skipped && f.From <= m.To && f.To >= m.From && len(bars) < maxPageFaults {
 			bars = append(bars, faultBar(f))
 		}
 	}
 	for _, l := range r.Leaders {
 		if l.From <= m.To && l.To >= m.From {
-			leads = append(leads, leaderBar(l, l.Node+" leads"+InTerm(l.Term)))
+			leaderBars = append(leaderBars, leaderBar(l, l.Node+" leads"+InTerm(l.Term)))
 		}
 	}
 	for _, l := range r.primaries {
 		if l.From <= m.To && l.To >= m.From {
-			leads = append(leads, primaryBar(l, l.Node+" is the primary"))
+			leaderBars = append(leaderBars, primaryBar(l, l.Node+" is the primary"))
 		}
 	}
-	p.Faults, p.Leads = pack(bars), pack(leads)
+	p.Faults, p.Leaderships = packIntoRows(bars), packIntoRows(leaderBars)
 	p.addLanes(m, r.proofOf(found), found.Wrong)
 	p.sortLanes()
 	return p
 }
 
-// addLanes adds the operations, with captions for the listed operations and the wrong operation.
-func (p *pageMoment) addLanes(m *Moment, listed []Call, wrong *check.WrongResult) {
-	at, hasProof := map[history.Process]int{}, len(m.proof()) > 0
+// addLanes adds a lane for each process in m. The operations in listed, and the operation with the
+// wrong result, get captions.
+func (p *pageExcerpt) addLanes(m *Moment, listed []Call, wrong *check.WrongResult) {
+	laneIndex, hasProof := map[history.Process]int{}, len(m.proof()) > 0
 	for _, c := range m.Calls {
-		i, ok := at[c.Process]
+		i, ok := laneIndex[c.Process]
 		if !ok {
 			i = len(p.Lanes)
-			at[c.Process] = i
-			p.Lanes = append(p.Lanes, processLane{Process: c.Process.String(), Other: true})
+			laneIndex[c.Process] = i
+			p.Lanes = append(p.Lanes, processLane{Process: c.Process.String(), OnOtherKey: true})
 		}
 		o := newOpBar(c, m.Key)
 		if wrong != nil && wrong.Op == c.Index {
@@ -105,15 +107,15 @@ func (p *pageMoment) addLanes(m *Moment, listed []Call, wrong *check.WrongResult
 		}
 		o.Captioned = o.Wrong != nil || slices.Contains(listed, c)
 		p.Lanes[i].Ops = append(p.Lanes[i].Ops, o)
-		p.Lanes[i].Other = p.Lanes[i].Other && o.Other
+		p.Lanes[i].OnOtherKey = p.Lanes[i].OnOtherKey && o.OnOtherKey
 		p.Lanes[i].Evidence = p.Lanes[i].Evidence || c.Evidence || !hasProof
 		p.Keys = append(p.Keys, c.Key)
 	}
 	p.Keys = collect.Distinct(p.Keys)
 	for i := range p.Lanes {
-		p.Lanes[i].finish(p.Whole + 2*p.WholeSpan)
+		p.Lanes[i].setLabels(p.FullStart + 2*p.FullSpan)
 		if !p.Lanes[i].Evidence {
-			p.Folded++
+			p.HiddenLanes++
 		}
 	}
 }
@@ -123,10 +125,10 @@ const firstScreenLanes = 4
 
 // sortLanes puts the lanes with evidence first, in the order of their evidence. The lane of the
 // wrong operation is always on the first screen.
-func (p *pageMoment) sortLanes() {
+func (p *pageExcerpt) sortLanes() {
 	start := func(l processLane) int64 {
 		if i := slices.IndexFunc(l.Ops, func(o opBar) bool { return o.Evidence }); i >= 0 {
-			return l.Ops[i].A
+			return l.Ops[i].Start
 		}
 		return math.MaxInt64
 	}
@@ -141,22 +143,22 @@ func (p *pageMoment) sortLanes() {
 	}
 }
 
-// finish names the lane after its process and the node that it used, and sets how far the labels in
-// the initial view may extend. An operation on another node is labelled with that node.
-func (l *processLane) finish(end int64) {
+// setLabels appends the node that the process used to the name of the lane, and sets OtherNode and
+// LabelEnd of each operation. The label of the last operation may extend to end.
+func (l *processLane) setLabels(end int64) {
 	first := slices.IndexFunc(l.Ops, func(o opBar) bool { return o.Evidence })
 	if first < 0 {
-		first = slices.IndexFunc(l.Ops, func(o opBar) bool { return !o.Other })
+		first = slices.IndexFunc(l.Ops, func(o opBar) bool { return !o.OnOtherKey })
 	}
 	node := l.Ops[max(first, 0)].Node
 	for i := len(l.Ops) - 1; i >= 0; i-- {
 		o := &l.Ops[i]
 		if o.Node != node {
-			o.At = o.Node
+			o.OtherNode = o.Node
 		}
-		o.N = max(end, o.B, o.A+1)
-		if !o.Other {
-			end = o.A
+		o.LabelEnd = max(end, o.End, o.Start+1)
+		if !o.OnOtherKey {
+			end = o.Start
 		}
 	}
 	if node != "" {
@@ -165,8 +167,8 @@ func (l *processLane) finish(end int64) {
 }
 
 func newOpBar(c Call, key string) opBar {
-	o := opBar{Call: c, A: micros(c.From), B: micros(c.To)}
-	o.Other = key != "" && c.Key != key && !c.Evidence
+	o := opBar{Call: c, Start: micros(c.From), End: micros(c.To)}
+	o.OnOtherKey = key != "" && c.Key != key && !c.Evidence
 	switch c.Outcome {
 	case history.Fail:
 		o.Symbol = "×"

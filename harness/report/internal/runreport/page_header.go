@@ -12,15 +12,15 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// leadReasons is the number of reasons at the top of the page of a run without a verdict.
-const leadReasons = 4
+// maxHeaderItems limits each list in the header: reasons, promises and active faults.
+const maxHeaderItems = 4
 
-// pageLead is the top of the page: what happened, and what to do next.
-type pageLead struct {
+// pageHeader is the top of the page: what happened, and what to do next.
+type pageHeader struct {
 	Title, Summary string
 	Details        []paragraph
-	// Next introduces Command, which may be empty.
-	Next, Command string
+	// NextStep says what the reader should do. Command, which may be empty, does it.
+	NextStep, Command string
 }
 
 // paragraph is a line of prose, or consecutive lines that are quoted from a log or an error.
@@ -42,38 +42,39 @@ func paragraphs(text string) (all []paragraph) {
 	return all
 }
 
-// lead returns the top of the page. It needs the findings of the page.
-func (p *page) lead() (l pageLead) {
+// header returns the top of the page. p.Findings must be set.
+func (p *page) header() (header pageHeader) {
 	var text string
 	switch outcome := OutcomeOf(p.Report); {
-	case len(p.Findings) > 0 && p.Findings[0].Leads:
-		l.Title, text = p.Findings[0].Title, p.Findings[0].Summary()
+	case len(p.Findings) > 0 && p.Findings[0].IsHeadline:
+		header.Title, text = p.Findings[0].Title, p.Findings[0].Summary()
 	case outcome == failure.Failed:
-		l.Title, text = "raftcheck could not finish the run", "Error: "+p.Failure
+		header.Title, text = "raftcheck could not finish the run", "Error: "+p.Failure
 	case outcome == failure.Unknown:
-		l.Title, text = "No verdict", strings.Join(first(p.undecidedReasons(), leadReasons), "\n")
+		header.Title = "No verdict"
+		text = strings.Join(truncateList(p.undecidedReasons(), maxHeaderItems), "\n")
 	default:
 		text = strings.Join(VerdictReasons(p.Report), "\n")
 	}
-	l.Summary, text, _ = strings.Cut(text, "\n")
-	l.Details = paragraphs(text)
-	l.Next, l.Command = p.nextStep()
-	return l
+	header.Summary, text, _ = strings.Cut(text, "\n")
+	header.Details = paragraphs(text)
+	header.NextStep, header.Command = p.nextStep()
+	return header
 }
 
 // undecidedReasons returns the distinct reasons for which promises are undecided.
 func (p *page) undecidedReasons() (all []string) {
 	var reasons []render.Reason
-	for _, row := range p.rows(byCause(p.Properties), check.Unknown) {
+	for _, row := range p.rowsWithVerdict(sortedByCause(p.Properties), check.Unknown) {
 		for _, f := range row.Findings {
 			all = collect.AppendUnique(all, f.Text)
 		}
 		if len(row.Findings) == 0 {
-			reasons = render.ByReason(reasons, details(row.Result), name(row.Result))
+			reasons = render.AddReason(reasons, verdictDetails(row.Result), promiseName(row.Result))
 		}
 	}
 	for _, r := range reasons {
-		all = append(all, phrase.Capitalize(render.ListFirst(r.Names, leadReasons))+": "+r.Why)
+		all = append(all, phrase.Capitalize(render.ListFirst(r.Names, maxHeaderItems))+": "+r.Why)
 	}
 	if len(all) == 0 {
 		return []string{p.Why}
@@ -101,14 +102,15 @@ func (p *page) nextStep() (step, command string) {
 	return "To reproduce the failure, " + verb, command
 }
 
-// faultsAt says in one line which faults were active at the time of the first finding, or else
-// which fault came last. It returns "" if that is not known.
-func (r *Report) faultsAt(f finding) string {
+// describeActiveFaults says in one line which faults were active at the time of f, which must be
+// the first finding. If no fault was active, it names the fault that was healed last. It returns ""
+// if that is not known.
+func (r *Report) describeActiveFaults(f finding) string {
 	at, known := r.timeOf(f)
-	if m := r.merged; !known && m != nil && !m.Estimated && m.quoted > 0 {
-		at, known = Span{From: m.quoted, To: m.quoted}, true
+	if m := r.mergedLog; !known && m != nil && !m.Estimated && m.quoteTime > 0 {
+		at, known = Span{From: m.quoteTime, To: m.quoteTime}, true
 	}
-	if !known || !f.broken || r.Imported {
+	if !known || !f.breaksPromise || r.Imported {
 		return ""
 	}
 	before := r.faultsBefore(at.To)
@@ -122,7 +124,7 @@ func (r *Report) faultsAt(f finding) string {
 		}
 	}
 	if len(active) > 0 {
-		return "Active faults: " + strings.Join(first(active, leadReasons), "; ") + "."
+		return "Active faults: " + strings.Join(truncateList(active, maxHeaderItems), "; ") + "."
 	}
 	last := slices.MaxFunc(before, func(a, b Fault) int { return cmp.Compare(a.To, b.To) })
 	return "No fault was active. The last fault, " + last.label() + ", had been healed " +

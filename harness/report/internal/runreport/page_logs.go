@@ -14,7 +14,7 @@ import (
 type logRow struct {
 	logRecord
 	Time, Node string
-	Similar    int  // see [logLine]
+	Similar    int  // the number of similar lines that were omitted before this line
 	Quoted     bool // the finding is about this line
 }
 
@@ -23,23 +23,24 @@ type pageLog struct {
 	Caption string
 	Nodes   []string
 	Rows    []logRow
-	Quoted  bool // a row is the line that the finding is about
+	Quoted  bool // Rows includes the line that the finding is about
 }
 
 // newPageLog returns the log around a finding, or nil if the nodes logged nothing.
 func newPageLog(m *mergedLog, f finding) *pageLog {
-	if m == nil || m.total == 0 {
+	if m == nil || m.totalLines == 0 {
 		return nil
 	}
-	p := &pageLog{Caption: m.Caption(pageLogLines)}
+	p := &pageLog{Caption: m.Caption(maxPageLogLines)}
 	quote := strings.TrimSuffix(string(alarm.WithoutTime([]byte(quoteOf(f).Line))), "…")
-	for _, l := range m.wholeLines(pageLogLines) {
+	for _, l := range m.untruncatedLines(maxPageLogLines) {
 		row := logRow{logRecord: logRecord{Message: l.Text}, Time: render.Seconds(l.Time),
 			Node: l.Node, Similar: l.Similar}
 		if l.Node != "" {
 			row.logRecord = parseLogLine(l.Text)
+			// If the quoted line was not found by its line number, find it by its text.
 			row.Quoted = l.quoted ||
-				m.quoted == 0 && quote != "" && l.Node == f.Node && strings.Contains(l.Text, quote)
+				m.quoteTime == 0 && quote != "" && l.Node == f.Node && strings.Contains(l.Text, quote)
 			p.Nodes, p.Quoted = append(p.Nodes, l.Node), p.Quoted || row.Quoted
 		}
 		p.Rows = append(p.Rows, row)
@@ -50,13 +51,13 @@ func newPageLog(m *mergedLog, f finding) *pageLog {
 
 var timeOfDay = regexp.MustCompile(`\d\d:\d\d:\d\d(\.\d{1,3})?`)
 
-// Rows returns the lines, each with the time that it names itself.
+// Rows parses the lines of the log. The time of a row is the timestamp in its line.
 func (l nodeLog) Rows() (rows []logRow) {
 	for line := range strings.Lines(l.Text) {
 		line = strings.TrimRight(line, "\r\n")
 		text := string(alarm.WithoutTime([]byte(line)))
 		row := logRow{logRecord: parseLogLine(text), Node: l.Node}
-		stamp := cmp.Or(strings.TrimSuffix(line, text), row.Stamp)
+		stamp := cmp.Or(strings.TrimSuffix(line, text), row.Timestamp)
 		row.Time = cmp.Or(timeOfDay.FindString(stamp), stamp)
 		rows = append(rows, row)
 	}

@@ -17,52 +17,57 @@ import (
 	"github.com/raftcheck/raftcheck/internal/stdext/collect"
 )
 
-// pageOutageRows bounds the rows of outages above the charts. Every key may have an outage.
-const pageOutageRows = 4
+// maxOutageRows limits the rows of outages above the charts. Without a limit, there could be a row
+// for every key.
+const maxOutageRows = 4
 
 // outageLanes are outages in rows without overlaps.
 type outageLanes struct {
-	Name string
-	Rows [][]bar
-	Cut  int // the number of outages that are not drawn
-	Note string
+	Name    string
+	Rows    [][]bar
+	Omitted int // the number of outages that are not drawn
+	Note    string
 }
 
-// newOutageLanes gives the first bars their places first.
+// newOutageLanes packs bars into at most [maxOutageRows] rows. If not all bars fit, bars that come
+// earlier in the slice have priority.
 func (r *Report) newOutageLanes(name string, bars []bar) outageLanes {
 	for i := range bars {
 		bars[i] = bars[i].withLabelSpace(r.Figures.Duration)
 	}
-	rows := pack(bars[:min(len(bars), pageFaults)])
-	rows = rows[:min(len(rows), pageOutageRows)]
-	return outageLanes{Name: name, Rows: rows, Cut: len(bars) - len(slices.Concat(rows...))}
+	rows := packIntoRows(bars[:min(len(bars), maxPageFaults)])
+	rows = rows[:min(len(rows), maxOutageRows)]
+	return outageLanes{Name: name, Rows: rows, Omitted: len(bars) - len(slices.Concat(rows...))}
 }
 
-// clusterOutageLanes returns the outages of findings, and the exempt outages of the cluster.
+// clusterOutageLanes returns the outages that are findings, and the exempt outages of the whole
+// cluster. An outage is exempt if it does not count against the store, for example because a fault
+// left no majority.
 func (r *Report) clusterOutageLanes() outageLanes {
-	exempt := r.exemptOutages()
-	lanes := r.newOutageLanes("outages", slices.Concat(r.foundOutages(), exempt))
-	lanes.Cut += max(r.countUnprovedOutages()-len(exempt), 0)
+	exempt := r.exemptOutageBars()
+	lanes := r.newOutageLanes("outages", slices.Concat(r.findingOutageBars(), exempt))
+	lanes.Omitted += max(r.countUnprovedOutages()-len(exempt), 0)
 	return lanes
 }
 
-// countUnprovedOutages counts the cluster's exempt and undecided outages, not only the examples.
+// countUnprovedOutages returns the total number of exempt and undecided outages of the cluster.
+// [Report.unprovedOutages] returns only examples.
 func (r *Report) countUnprovedOutages() (total int) {
-	for _, n := range testedService(r).Exemptions {
+	for _, n := range serviceFacts(r).Exemptions {
 		total += n
 	}
 	return total
 }
 
-// foundOutages returns a bar for each finding of an outage that broke a promise or was waived.
-func (r *Report) foundOutages() (bars []bar) {
+// findingOutageBars returns a bar for each finding of an outage that broke a promise or was waived.
+func (r *Report) findingOutageBars() (bars []bar) {
 	for _, f := range r.findings() {
-		if !f.isOutage() || !f.broken && resultOf(r, f.checker).Waived == "" {
+		if !f.isOutage() || !f.breaksPromise && resultOf(r, f.checker).Waived == "" {
 			continue
 		}
 		at, _ := r.timeOf(f)
 		class, text := "outage", "outage"+render.Prefixed(" of ", cmp.Or(f.Node, f.Key))
-		if !f.broken {
+		if !f.breaksPromise {
 			class, text = "exempt", "waived "+text
 		}
 		b := newBar(class, text, text+",", at.From, at.To)
@@ -88,14 +93,15 @@ func (r *Report) unprovedOutages(checker check.Checker) []outage.Outage {
 	var details struct {
 		Examples []outage.Outage `json:"examples"`
 	}
-	_ = json.Unmarshal(resultOf(r, checker.Name()).Details, &details) // a run that was cut has none
+	// A run that ended early has no details, and therefore no examples.
+	_ = json.Unmarshal(resultOf(r, checker.Name()).Details, &details)
 	return slices.DeleteFunc(details.Examples, func(o outage.Outage) bool {
 		return len(o.Exemptions) == 0
 	})
 }
 
-// exemptOutages returns a bar for each outage of the cluster that is exempt or undecided.
-func (r *Report) exemptOutages() (bars []bar) {
+// exemptOutageBars returns a bar for each outage of the cluster that is exempt or undecided.
+func (r *Report) exemptOutageBars() (bars []bar) {
 	for _, o := range r.unprovedOutages(check.Availability{}) {
 		var names, reasons []string
 		for _, e := range o.Exemptions {
@@ -106,17 +112,18 @@ func (r *Report) exemptOutages() (bars []bar) {
 			o.Gap.To)
 		b.Hint += ": " + strings.Join(reasons, "; ")
 		b.affects = func(f string) bool {
-			return (o.F == "" || o.F == f) &&
-				(o.Access == "" || (o.Access == service.Reads) == (&history.Op{F: f}).OnlyReads())
+			isRead := (&history.Op{F: f}).OnlyReads()
+			matchesAccess := o.Access == "" || isRead == (o.Access == service.Reads)
+			return matchesAccess && (o.F == "" || o.F == f)
 		}
 		bars = append(bars, b)
 	}
 	return bars
 }
 
-// exemptPartialOutages returns bars for the exempt outages of nodes and keys. Outages that overlap
+// partialOutageBars returns bars for the exempt outages of nodes and keys. Outages that overlap
 // and have the same exemption share a bar.
-func (r *Report) exemptPartialOutages() (bars []bar) {
+func (r *Report) partialOutageBars() (bars []bar) {
 	type group struct {
 		Span
 		exemption string

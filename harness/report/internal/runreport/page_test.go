@@ -18,24 +18,24 @@ func TestThePageLeadsWithTheReasonAndTheNextStep(t *testing.T) {
 		Findings: []check.Finding{{Class: "stale read", Text: "It was old.\nEvidence."}}}}
 	for name, c := range map[string]struct {
 		in   Input
-		want pageLead
+		want pageHeader
 	}{
 		"a bug": {Input{Verdict: check.Invalid, Results: lost},
-			pageLead{Title: "Stale read", Summary: "It was old.", Command: "replay"}},
+			pageHeader{Title: "Stale read", Summary: "It was old.", Command: "replay"}},
 		"an imported history": {Input{Verdict: check.Invalid, Results: lost,
 			History: &history.History{Header: history.Header{Imported: true}}},
-			pageLead{Title: "Stale read", Summary: "It was old.", Command: "check"}},
+			pageHeader{Title: "Stale read", Summary: "It was old.", Command: "check"}},
 		"a shared reason": {
 			Input{Results: []check.Result{{Checker: "a", Reason: "cut"}, {Checker: "b", Reason: "cut"}}},
-			pageLead{Title: "No verdict", Summary: "A, b: cut", Command: "test"}},
+			pageHeader{Title: "No verdict", Summary: "A, b: cut", Command: "test"}},
 		"a harness failure": {Input{Failure: "no engine\n  one\n  two"},
-			pageLead{Title: "raftcheck could not finish the run", Summary: "Error: no engine",
+			pageHeader{Title: "raftcheck could not finish the run", Summary: "Error: no engine",
 				Details: []paragraph{{"one\ntwo", true}}, Command: "test"}},
 	} {
 		c.in.Run = run
 		p := newPage(Build(c.in))
-		c.want.Next = p.Lead.Next
-		if diff := cmp.Diff(p.Lead, c.want); diff != "" {
+		c.want.NextStep = p.Header.NextStep
+		if diff := cmp.Diff(p.Header, c.want); diff != "" {
 			t.Errorf("%s (-got +want):\n%s", name, diff)
 		}
 		if len(p.Groups) > 0 && len(p.Groups[0].Problems) != 1 {
@@ -57,8 +57,9 @@ func TestTheQuotedLineIsShownWhateverTheFindingSays(t *testing.T) {
 			got = append(got, row.Time)
 		}
 	}
-	if !cmp.Equal(got, []string{"5.030"}) || f.Active == "" {
-		t.Errorf("got marks at %q and the faults %q, want a mark at 5.030 and faults", got, f.Active)
+	if !cmp.Equal(got, []string{"5.030"}) || f.ActiveFaults == "" {
+		t.Errorf("got marks at %q and the faults %q, want a mark at 5.030 and faults",
+			got, f.ActiveFaults)
 	}
 }
 
@@ -88,8 +89,8 @@ func TestChartsShadeOutagesAndCutOffBursts(t *testing.T) {
 		t.Fatalf("got %d and %d bands, want only a band on the writes", len(reads.Bands),
 			len(writes.Bands))
 	}
-	if b := writes.Bands[0]; b.Text != "exempt: no quorum" || b.X != 100 || b.Wide != 200 {
-		t.Errorf("got the band %q at %g, %g wide", b.Text, b.X, b.Wide)
+	if b := writes.Bands[0]; b.Text != "exempt: no quorum" || b.X != 100 || b.Width != 200 {
+		t.Errorf("got the band %q at %g, %g wide", b.Text, b.X, b.Width)
 	}
 }
 
@@ -97,7 +98,8 @@ func TestLanesShowPrimariesAndLeadersWithoutTerms(t *testing.T) {
 	r := &Report{Leaders: []Leader{{Node: "n1"}}, primaries: []Leader{{Node: "n2"}}}
 	lanes := nodeLanes(r,
 		timeline.New(&history.History{Header: history.Header{Nodes: []string{"n1", "n2"}}}))
-	if got := lanes[0].Leads[0].Text + ", " + lanes[1].Leads[0].Text; got != "leader, primary" {
+	if got := lanes[0].Leaderships[0].Text + ", " +
+		lanes[1].Leaderships[0].Text; got != "leader, primary" {
 		t.Errorf("got %q, want a leader and a primary", got)
 	}
 }

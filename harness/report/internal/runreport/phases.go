@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// readPhases returns how long the phases of a run took, or nil if dir does not say.
+// readPhases returns how long the phases of a run took, or nil if dir has no readable timing file.
 func readPhases(dir fs.FS) []timing.Phase {
 	if dir == nil {
 		return nil
@@ -34,5 +34,5 @@ func (t *textWriter) phases(phases []timing.Phase) {
 		total += p.Took
 	}
 	t.line("")
-	t.para("  ", "phases, "+render.Duration(total)+" in total: "+strings.Join(all, ", "))
+	t.paragraph("  ", "phases, "+render.Duration(total)+" in total: "+strings.Join(all, ", "))
 }

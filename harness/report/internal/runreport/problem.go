@@ -5,20 +5,22 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// judged returns what decisions about failures need of the run, without its faults.
-func (r *Report) judged() *failure.Run {
+// triageRun converts the report into a [failure.Run], which groups findings into failures. The
+// result does not include the run's faults.
+func (r *Report) triageRun() *failure.Run {
 	return new(failure.NewRun(r.Verdict, r.Properties, r.Run.Nodes, r.Failure))
 }
 
-// ProblemsOf lists the problems that led to a verdict other than valid, the nearest to the root
-// cause first.
-func ProblemsOf(r *Report) []failure.Problem { return r.judged().Problems }
+// ProblemsOf lists the problems that kept the run from being valid, likely root causes first.
+func ProblemsOf(r *Report) []failure.Problem { return r.triageRun().Problems }
 
-// FindingsOf returns the findings behind a problem of this run. If the checker gave only a reason,
-// that is the class of the only finding.
-func (r *Report) FindingsOf(p failure.Problem) []check.Finding { return r.judged().FindingsOf(p) }
+// FindingsOf returns the findings that make up a problem of this run. If the checker gave a reason
+// but no findings, it returns a single finding whose class is that reason.
+func (r *Report) FindingsOf(p failure.Problem) []check.Finding {
+	return r.triageRun().FindingsOf(p)
+}
 
 // SignOf reports whether a finding of this run is a symptom of the named failure, directly or as a
 // secondary effect. A class of findings may be given in place of the name of a failure. A name
 // without a message, such as "node crashed", stands for that failure with any message.
-func (r *Report) SignOf(f check.Finding, name string) bool { return r.judged().SignOf(f, name) }
+func (r *Report) SignOf(f check.Finding, name string) bool { return r.triageRun().SignOf(f, name) }

@@ -44,7 +44,7 @@ type Run struct {
 	Attached *history.Attached `json:"attached,omitempty"`
 	// Image is the node image, with its ID if known.
 	Image string `json:"image,omitempty"`
-	// Build names the tested build as the user did: an image, or the file of an executable.
+	// Build is the image or the executable under test, as the user specified it.
 	Build string `json:"build,omitempty"`
 	// Builds identifies the build that nodes began with, and the build that they were upgraded to.
 	Builds []history.Build `json:"builds,omitempty"`
@@ -54,8 +54,8 @@ type Run struct {
 	Kinds history.Kinds `json:"kinds,omitempty"`
 	// Seed determines the workload's choices and the plan.
 	Seed uint64 `json:"seed"`
-	// Test tells runs with different settings apart, and is the same for the same settings each
-	// night.
+	// Test identifies the settings of the run in JUnit class names. Runs with the same settings have
+	// the same value.
 	Test string `json:"-"`
 	// TimeLimit is how long clients worked under faults.
 	TimeLimit time.Duration `json:"time_limit_ns,omitempty"`
@@ -87,7 +87,8 @@ type Input struct {
 	Results []check.Result
 	// Notes say how the history of another tool was read.
 	Notes []string
-	// KeptReads is the promise about reads that the run keeps, if only stale reads make it invalid.
+	// KeptReads is set if stale reads are the only violation. It names a weaker read consistency that
+	// the run does satisfy.
 	KeptReads string
 	// Interrupted reports that the user ended the run early.
 	Interrupted bool
@@ -105,14 +106,16 @@ type Report struct {
 	Schema int `json:"schema"`
 	// Unhealed says how to heal the faults that were left in a running cluster, or is empty.
 	Unhealed string `json:"unhealed,omitempty"`
-	// Planted says that raftcheck planted misbehaviour in the run; it is empty for an ordinary run.
+	// Planted describes the misbehaviour that raftcheck injected on purpose if the run is a positive
+	// control. It is empty for an ordinary run.
 	Planted string `json:"planted,omitempty"`
 	// Verdict is the overall verdict, and Why explains it.
 	Verdict check.Validity `json:"verdict"`
 	Why     string         `json:"why,omitempty"`
 	// Headline names the first failure and says what was observed; empty unless the run is invalid.
 	Headline string `json:"headline,omitempty"`
-	// KeptReads is the promise about reads that the run keeps, if only stale reads make it invalid.
+	// KeptReads is set if stale reads are the only violation. It names a weaker read consistency that
+	// the run does satisfy.
 	KeptReads string `json:"kept_reads,omitempty"`
 	// Failure describes a failure of the harness itself.
 	Failure string `json:"failure,omitempty"`
@@ -131,8 +134,10 @@ type Report struct {
 	Missing []string `json:"missing,omitempty"`
 	// Timeouts describes the waits for the store that reached their limits.
 	Timeouts []string `json:"timeouts,omitempty"`
-	Figures  Figures  `json:"figures"`
-	// Tested says what happened in the run. It is nil if that is not known.
+	// Figures holds the metrics of the run.
+	Figures Figures `json:"figures"`
+	// Tested counts the events that the run exercised, such as elections. It is nil if they are not
+	// known.
 	Tested *runfacts.Tested `json:"tested,omitempty"`
 	// Faults lists the faults of the run in order of time.
 	Faults []Fault `json:"faults"`
@@ -145,20 +150,21 @@ type Report struct {
 	// Moments are excerpts of the history around the first violations.
 	Moments []Moment `json:"moments,omitempty"`
 
-	nodes    []nodeLane
-	logs     []nodeLog
-	overtime time.Duration
-	crashes  ErrorCount // how often a client program exited
+	nodeLanes   []nodeLane
+	logs        []nodeLog
+	overtime    time.Duration // how far late faults extended the run beyond its time limit
+	clientExits ErrorCount    // how often a client program exited
 
+	// series and outageSeries are the data of [charts.ByAccess] and [charts.OfOutage].
 	series, outageSeries []series
 	primaries            []Leader
 
-	pictures []picture
-	merged   *mergedLog // nil if no promise is broken, or there are no logs
+	pictures  []picture
+	mergedLog *mergedLog // nil if no promise is broken, or there are no logs
 }
 
-// coverage is the name of the checker whose findings say what was not tested.
-const coverage = "coverage"
+// coverageChecker is the name of the checker whose findings say what was not tested.
+const coverageChecker = "coverage"
 
 // Build makes a report from a run. It does not keep the history.
 func Build(in Input) *Report {
@@ -168,7 +174,7 @@ func Build(in Input) *Report {
 	}
 	r := &Report{
 		Schema: Schema, Verdict: in.Verdict, Why: in.Why, Failure: in.Failure,
-		Interrupted: in.Interrupted, Complete: h.Complete, Run: in.Run.fill(h.Header),
+		Interrupted: in.Interrupted, Complete: h.Complete, Run: in.Run.withDefaultsFrom(h.Header),
 		Properties: []check.Result{}, Imported: h.Header.Imported, Notes: in.Notes,
 		KeptReads: in.KeptReads, Planted: h.Header.Planted, Unhealed: in.Unhealed,
 	}
@@ -177,7 +183,7 @@ func Build(in Input) *Report {
 		res.Kind = check.KindOf(res.Checker)
 		r.Properties = append(r.Properties, res)
 		for _, f := range res.Findings {
-			if res.Checker == coverage && res.Validity != check.Valid {
+			if res.Checker == coverageChecker && res.Validity != check.Valid {
 				r.Missing = append(r.Missing, f.Text)
 			}
 		}
@@ -189,45 +195,45 @@ func Build(in Input) *Report {
 	r.Run.Builds = withVersions(r.Run.Builds, h)
 	calls, _ := h.Calls() // empty if the history is malformed; checkers say why
 	for len(calls) > 0 && h.Invocation(&calls[0]).Process == history.Initial {
-		calls = calls[1:] // the writes of the initial state never happened
+		calls = calls[1:] // synthetic writes that only describe the initial state
 	}
 	r.Faults = nonNil(Faults(h))
 	r.overtime = overtime(h, r.Faults, r.Run.TimeLimit)
 	nodes := timeline.New(h)
 	r.Leaders, r.primaries = nodes.Reigns, nodes.Primaries()
-	r.nodes = groupByKind(nodeLanes(r, nodes), r.Run.Kinds)
+	r.nodeLanes = groupByKind(nodeLanes(r, nodes), r.Run.Kinds)
 	requests := service.Of(h)
 	setWriteOutages(r.Faults, requests)
-	r.Figures = figures(h, calls, requests, r.Faults)
-	r.Figures.Errors, r.crashes = countErrors(h, calls)
-	r.Tested = testedBy(h, nodes, r.Figures.Total.Ok, in.Dir)
+	r.Figures = computeMetrics(h, calls, requests, r.Faults)
+	r.Figures.Errors, r.clientExits = countErrors(h, calls)
+	r.Tested = countTestedEvents(h, nodes, r.Figures.Total.Ok, in.Dir)
 	terms := map[uint64]bool{}
 	for _, l := range r.Leaders {
 		terms[l.Term] = true
 	}
 	r.Figures.Terms, r.Figures.LeaderChanges = len(terms), max(len(terms)-1, 0)
 	for _, f := range r.findings() {
-		if f.broken && len(r.Moments) < maxMoments && (len(f.Ops) > 0 || f.Time > 0) {
-			r.Moments = append(r.Moments, moment(h, calls, f))
+		if f.breaksPromise && len(r.Moments) < maxExcerpts && (len(f.Ops) > 0 || f.Time > 0) {
+			r.Moments = append(r.Moments, newExcerpt(h, calls, f))
 		}
 	}
 	r.addSeries(h, calls)
 	if a := r.Run.Attached; a == nil || a.Logs {
 		r.logs = readLogs(in.Dir, r.Run.Nodes)
 	}
-	r.pictures = pictures(in.Dir)
+	r.pictures = findPictures(in.Dir)
 	r.Usage, r.Phases = readUsage(in.Dir, r.Run.Concurrency), readPhases(in.Dir)
 	if r.Tested != nil {
-		r.Tested.Service = testedService(r)
+		r.Tested.Service = serviceFacts(r)
 	}
 	r.Headline = InvalidHeadline(r)
-	r.merged = r.mergeLogs(in.Dir, h)
+	r.mergedLog = r.mergeLogs(in.Dir, h)
 	return r
 }
 
-// fill sets empty fields from the header of the history, so that a history without its run
-// directory is described as well as possible.
-func (run Run) fill(h history.Header) Run {
+// withDefaultsFrom sets empty fields from the header of the history, so that a history without its
+// run directory is described as well as possible.
+func (run Run) withDefaultsFrom(h history.Header) Run {
 	run.ID = cmp.Or(run.ID, h.Run)
 	run.System = cmp.Or(run.System, h.System)
 	run.Workload = cmp.Or(run.Workload, h.Workload)
@@ -290,6 +296,7 @@ func (r *Report) WriteJSON(w io.Writer) error {
 	return enc.Encode(r)
 }
 
+// nonNil replaces a nil slice by an empty slice, which JSON encodes as [] and not as null.
 func nonNil[T any](s []T) []T {
 	if s == nil {
 		return []T{}

@@ -15,14 +15,14 @@ import (
 // of any length.
 const maxBuckets = 160
 
-// series counts some operations of a run in buckets of equal width, by the time at which they
-// ended.
+// series counts a subset of a run's operations, such as the reads, in time buckets of equal width.
+// An operation belongs to the bucket in which it completed.
 type series struct {
-	name      string
-	functions []string
-	width     time.Duration
-	buckets   []Count
-	working   int // the number of buckets before the final reads
+	name        string
+	functions   []string
+	width       time.Duration
+	buckets     []Count
+	workBuckets int // the number of buckets before the final reads
 }
 
 // addSeries counts the operations for the charts, if their times were measured.
@@ -51,7 +51,7 @@ func seriesByAccess(h *history.History, calls []history.Call) []series {
 }
 
 // seriesOfOutage returns the operations that an outage affected, and the other operations. It
-// returns nil if the finding is no outage, or affected all operations.
+// returns nil if the finding is not an outage, or affected all operations.
 func seriesOfOutage(h *history.History, calls []history.Call, f finding) []series {
 	if f.Outage == nil || f.Node+f.Key == "" && len(f.Outage.Functions) == 0 {
 		return nil
@@ -66,8 +66,9 @@ func seriesOfOutage(h *history.History, calls []history.Call, f finding) []serie
 	})
 }
 
-// splitSeries returns a series for each name that has operations. indexOf returns the position of
-// an invocation's name, or -1. The series cover the time from 0 to the end of the history.
+// splitSeries divides calls into one series for each name, and drops empty series. indexOf returns
+// the index in names of the series that an operation belongs to, or -1 to skip the operation. The
+// series cover the time from 0 to the end of the history.
 func splitSeries(
 	h *history.History, calls []history.Call, names []string, indexOf func(history.Op) int,
 ) []series {
@@ -77,39 +78,40 @@ func splitSeries(
 	}
 	width := bucketWidth(end)
 	n := int((end-1)/width) + 1
-	all, ended := make([]series, len(names)), make([]tally, n*len(names))
+	all, counters := make([]series, len(names)), make([]opCounter, n*len(names))
 	for _, c := range calls {
 		op := h.Invocation(&c)
 		if i := indexOf(op); i >= 0 && c.Done >= 0 {
 			all[i].functions = collect.AppendUnique(all[i].functions, op.F)
-			ended[i*n+min(int(max(h.Ended(&c), 0)/width), n-1)].add(&c)
+			counters[i*n+min(int(max(h.Ended(&c), 0)/width), n-1)].add(&c)
 		}
 	}
 	working := min(int(max(timeline.Phase(h, "final"), 0)/width), n)
 	for i := range all {
 		s := &all[i]
-		s.name, s.width, s.working = names[i], width, working
+		s.name, s.width, s.workBuckets = names[i], width, working
 		slices.Sort(s.functions)
 		for j := range n {
-			s.buckets = append(s.buckets, ended[i*n+j].count(""))
+			s.buckets = append(s.buckets, counters[i*n+j].result(""))
 		}
 	}
 	return slices.DeleteFunc(all, func(s series) bool { return len(s.functions) == 0 })
 }
 
-// bucketWidth returns the smallest round width with which the time up to end fits into the buckets
-// of a chart.
+// bucketWidth returns the smallest round width that divides a run of length end into at most
+// [maxBuckets] buckets.
 func bucketWidth(end time.Duration) time.Duration {
 	return roundUp(max(end/maxBuckets+1, 10*time.Millisecond))
 }
 
-// peaks returns the most operations in a bucket, without and with bursts. The final reads are a
-// burst, and so is a bucket with more than twice the 90th percentile.
+// peaks returns the largest number of operations in a bucket. highest considers all buckets. usual
+// ignores bursts, which would distort the scale of a chart: the final reads, and buckets with more
+// than twice the 90th percentile.
 func (s series) peaks() (usual, highest int) {
 	var served []int
 	for i, b := range s.buckets {
 		highest = max(highest, b.All())
-		if i < s.working && b.Ok > 0 {
+		if i < s.workBuckets && b.Ok > 0 {
 			served = append(served, b.All())
 		}
 	}
@@ -117,6 +119,6 @@ func (s series) peaks() (usual, highest int) {
 		return highest, highest
 	}
 	slices.Sort(served)
-	bursts, _ := slices.BinarySearch(served, 2*served[len(served)*9/10]+1)
-	return served[bursts-1], highest
+	firstBurst, _ := slices.BinarySearch(served, 2*served[len(served)*9/10]+1)
+	return served[firstBurst-1], highest
 }

@@ -21,20 +21,20 @@ func resultOf(r *Report, checker string) check.Result {
 	return check.Result{}
 }
 
-// availabilityChecked says for what share of the time availability was checked. It returns "" if
+// availabilitySummary says for what share of the time availability was checked. It returns "" if
 // that is not known, as in the verdicts of earlier releases.
-func availabilityChecked(r *Report) string {
-	if testedService(r).Worked == 0 {
+func availabilitySummary(r *Report) string {
+	if serviceFacts(r).Worked == 0 {
 		return ""
 	}
 	return "availability " + availabilityRow(r).Summary
 }
 
-// serviceNotes returns what the run saw but does not blame the store for.
+// serviceNotes returns the notes about unusual behaviour that does not affect the verdict.
 func serviceNotes(r *Report) []string { return slices.Concat(splitNotes(r)) }
 
-// splitNotes returns the notes about unverified faults, degraded service and resources, and the
-// notes about outages.
+// splitNotes returns the notes of the run in two lists. suspicions has the notes about unverified
+// faults, degraded service and resource usage; outages has the notes about outages.
 func splitNotes(r *Report) (suspicions, outages []string) {
 	suspicions = unverifiedNotes(r.Faults)
 	for _, row := range r.Properties {
@@ -53,9 +53,9 @@ func splitNotes(r *Report) (suspicions, outages []string) {
 	return suspicions, outages
 }
 
-// testedService returns what a night keeps about the service of the run.
-func testedService(r *Report) (s runfacts.Service) {
-	_ = json.Unmarshal(availabilityRow(r).Details, &s) // a run that was cut has no details
+// serviceFacts returns the availability statistics that a suite stores for the run.
+func serviceFacts(r *Report) (s runfacts.Service) {
+	_ = json.Unmarshal(availabilityRow(r).Details, &s) // a run that ended early has no details
 	if suspicions, _ := splitNotes(r); len(suspicions) > 0 {
 		s.Suspicion = suspicions[0]
 	}

@@ -20,7 +20,7 @@ func TestExemptOutagesBeyondTheExamplesAreCounted(t *testing.T) {
 	}
 	r := Build(Input{Verdict: check.Valid, Results: []check.Result{
 		{Checker: "availability", Validity: check.Valid, Notes: []string{"a note"}, Details: details}}})
-	if got := r.clusterOutageLanes().Cut; got != 11 {
+	if got := r.clusterOutageLanes().Omitted; got != 11 {
 		t.Errorf("%d outages are counted as not drawn, want 11", got)
 	}
 	const want = "12 outages (longest: at least 7.0 s)"

@@ -24,9 +24,11 @@ const (
 	CrashStates        = "crash_states"
 )
 
-// testedBy counts the events of a run. It returns nil unless h is a run of raftcheck with
-// successful operations.
-func testedBy(h *history.History, t *timeline.Timeline, successes int, dir fs.FS) *runfacts.Tested {
+// countTestedEvents counts the events that a run exercised, such as elections and restarts. It
+// returns nil unless raftcheck recorded h and at least one operation succeeded.
+func countTestedEvents(
+	h *history.History, t *timeline.Timeline, successes int, dir fs.FS,
+) *runfacts.Tested {
 	if successes == 0 || h.Header.Imported || h.Header.Checker != "" {
 		return nil
 	}
@@ -67,7 +69,8 @@ func countMemberChanges(h *history.History) (n int) {
 	return n
 }
 
-// countPowerFailures counts the faults that cut the power, and those that thereby dropped bytes.
+// countPowerFailures returns the number of injected power failures, and how many of them lost or
+// tore unsynced data.
 func countPowerFailures(h *history.History) (all, lossy int) {
 	for op := range h.Ops.Others() {
 		var v timeline.FaultRecord
@@ -78,22 +81,22 @@ func countPowerFailures(h *history.History) (all, lossy int) {
 		if len(losses) > 0 {
 			all++
 		}
-		if slices.ContainsFunc(losses, func(l loss) bool { return l.Bytes > 0 || l.Torn > 0 }) {
+		if slices.ContainsFunc(losses, func(l dataLoss) bool { return l.Bytes > 0 || l.Torn > 0 }) {
 			lossy++
 		}
 	}
 	return all, lossy
 }
 
-// loss is what a power failure did to the disk of one node.
-type loss struct{ Bytes, Torn int64 }
+// dataLoss is how much unsynced data a power failure dropped or tore on one node.
+type dataLoss struct{ Bytes, Torn int64 }
 
-// lossesIn returns the losses in the evidence of a fault. Faults that wait for an event, or do more
-// than cut the power, nest them.
-func lossesIn(evidence json.RawMessage) (all []loss) {
+// lossesIn returns the data losses that the evidence of a fault records. It searches recursively,
+// because triggered and compound faults nest the evidence of their power failure.
+func lossesIn(evidence json.RawMessage) (all []dataLoss) {
 	var fields map[string]json.RawMessage
-	_ = json.Unmarshal(evidence, &fields) // evidence of another form has no losses
-	var byNode map[string]loss
+	_ = json.Unmarshal(evidence, &fields) // only JSON objects can contain losses
+	var byNode map[string]dataLoss
 	if json.Unmarshal(fields["lost"], &byNode) == nil {
 		return slices.Collect(maps.Values(byNode))
 	}

@@ -14,37 +14,42 @@ import (
 )
 
 // countSnapshots counts the snapshots that nodes received, according to their traces or their
-// ordinary logs. own is the system's pattern for that message, or "". A count of zero is known only
-// if all logs are whole, and would have reported a snapshot.
-func countSnapshots(dir fs.FS, nodes []string, own string) (n int, known bool) {
+// ordinary logs. customPattern matches the system's log message for a received snapshot; if it is
+// empty, the patterns of known Raft libraries are used.
+//
+// known is false if the count is zero but cannot be trusted, because a log is incomplete or the
+// system may not log snapshots at all.
+func countSnapshots(dir fs.FS, nodes []string, customPattern string) (n int, known bool) {
 	if dir == nil {
 		return 0, false
 	}
-	c := snapshotCounter{installing: logevent.OfAllLibraries(logevent.Installing),
-		elected: logevent.OfAllLibraries("become_leader")}
-	if pattern, err := regexp.Compile(own); err == nil && own != "" {
-		c.installing, c.reports = []*regexp.Regexp{pattern}, true
+	c := snapshotCounter{installPatterns: logevent.OfAllLibraries(logevent.Installing),
+		electionPatterns: logevent.OfAllLibraries("become_leader")}
+	if pattern, err := regexp.Compile(customPattern); err == nil && customPattern != "" {
+		c.installPatterns, c.logsSnapshots = []*regexp.Regexp{pattern}, true
 	}
 	for _, node := range nodes {
 		c.read(dir, path.Join("nodes", node+".log"))
 	}
-	n = max(c.traced, c.logged) // a node may report a snapshot in both ways
-	return n, n > 0 || c.reports && !c.partial
+	n = max(c.inTraces, c.inLogs) // a node may report a snapshot in both ways
+	return n, n > 0 || c.logsSnapshots && !c.incomplete
 }
 
 // snapshotCounter counts received snapshots in logs.
 type snapshotCounter struct {
-	// A library that logs its elections also logs received snapshots, at the same level.
-	installing, elected []*regexp.Regexp
-	traced, logged      int
-	reports             bool // the logs would report a snapshot
-	partial             bool // a part of a log is missing
+	// installPatterns match the messages about received snapshots, and electionPatterns match the
+	// messages about elections. Raft libraries log both at the same level, so an election in a log
+	// shows that a snapshot would have been logged too.
+	installPatterns, electionPatterns []*regexp.Regexp
+	inTraces, inLogs                  int  // the snapshots found in trace events and in ordinary lines
+	logsSnapshots                     bool // the logs would report a snapshot
+	incomplete                        bool // a part of a log is missing
 }
 
 func (c *snapshotCounter) read(dir fs.FS, name string) {
 	f, err := dir.Open(name)
 	if err != nil {
-		c.partial = true
+		c.incomplete = true
 		return
 	}
 	defer f.Close() //nolint:errcheck // read only
@@ -54,7 +59,7 @@ func (c *snapshotCounter) read(dir fs.FS, name string) {
 	for in.Scan() {
 		c.add(in.Bytes())
 	}
-	c.partial = c.partial || in.Err() != nil || limited.N == 0
+	c.incomplete = c.incomplete || in.Err() != nil || limited.N == 0
 }
 
 func (c *snapshotCounter) add(line []byte) {
@@ -64,13 +69,13 @@ func (c *snapshotCounter) add(line []byte) {
 	}
 	matches := func(p *regexp.Regexp) bool { return p.Match(line) }
 	switch {
-	case event.Ev == "cut":
-		c.partial = true
+	case event.Ev == "cut": // the log was truncated here
+		c.incomplete = true
 	case event.Ev == "snapshot" && event.Detail == "installed":
-		c.traced++
-	case slices.ContainsFunc(c.installing, matches):
-		c.logged++
-	case !c.reports: // not every trace has the event snapshot
-		c.reports = event.Ev == "snapshot" || slices.ContainsFunc(c.elected, matches)
+		c.inTraces++
+	case slices.ContainsFunc(c.installPatterns, matches):
+		c.inLogs++
+	case !c.logsSnapshots: // snapshot events are optional, so a trace alone proves nothing
+		c.logsSnapshots = event.Ev == "snapshot" || slices.ContainsFunc(c.electionPatterns, matches)
 	}
 }

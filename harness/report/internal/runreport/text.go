@@ -40,56 +40,57 @@ const textLogLines = 30
 // is easier to read; timelines use the full width.
 const (
 	defaultWidth = 96
-	leastWidth   = 72
-	mostWidth    = 220
+	minWidth     = 72
+	maxWidth     = 220
 )
 
-// textWriter writes lines. Its writer keeps the first error.
+// textWriter writes the text format. Its methods return no errors: the [bufio.Writer] keeps the
+// first error, and Flush returns it.
 type textWriter struct {
-	w     *bufio.Writer
-	color bool
-	width int // the width of a timeline
-	prose int // the width of a paragraph
+	w             *bufio.Writer
+	color         bool
+	timelineWidth int // the width of a timeline
+	proseWidth    int // the width of a paragraph
 }
 
 // WriteText writes the report for a terminal, as plain ASCII. Control characters in values of the
 // run are escaped.
 func (r *Report) WriteText(w io.Writer, opt Options) error {
-	wide := min(max(cmp.Or(opt.Width, defaultWidth), leastWidth), mostWidth)
-	t := &textWriter{bufio.NewWriter(w), opt.Color, wide, min(wide, defaultWidth)}
+	width := min(max(cmp.Or(opt.Width, defaultWidth), minWidth), maxWidth)
+	t := &textWriter{bufio.NewWriter(w), opt.Color, width, min(width, defaultWidth)}
 	if r.Unhealed != "" {
 		for line := range strings.SplitSeq(r.Unhealed+"\n", "\n") {
 			t.line(render.Copyable(line))
 		}
 	}
-	t.para("", render.Prefixed("CONTROL: ", r.Planted))
+	t.paragraph("", render.Prefixed("CONTROL: ", r.Planted))
 	if opt.Brief {
 		t.summary(r, opt)
 		return t.w.Flush()
 	}
-	t.line(t.paint(OutcomeOf(r), VerdictWord(r)) + "  " + render.Plain(r.about()))
+	t.line(t.colorize(OutcomeOf(r), VerdictWord(r)) + "  " + render.ForTerminal(r.describeRun()))
 	for _, f := range attachedFacts(r) {
 		t.wrappedFact(f.Name, f.Value)
 	}
 	if note := r.Figures.timesNote(); note != "" && len(r.findings()) > 0 {
-		t.para("  ", note)
+		t.paragraph("  ", note)
 	}
 	t.findings(r, opt)
 	t.line("")
-	t.table(r.Properties)
+	t.promiseTable(r.Properties)
 	if len(r.Missing) > 0 {
 		t.line("")
 		t.line("  Not tested")
 	}
 	for _, m := range r.Missing {
-		t.para("    ", "- "+m)
+		t.paragraph("    ", "- "+m)
 	}
-	t.figures(r)
+	t.metrics(r)
 	t.faultReasons(r.Faults)
-	t.section(usageTable(r.Usage))
+	t.metricsTable(usageTable(r.Usage))
 	t.leaders(r.Leaders)
 	t.phases(r.Phases)
-	t.end(r)
+	t.footer(r)
 	return t.w.Flush()
 }
 
@@ -98,76 +99,78 @@ func (t *textWriter) line(s string) { _, _ = t.w.WriteString(strings.TrimRight(s
 
 func (t *textWriter) linef(format string, args ...any) { t.line(fmt.Sprintf(format, args...)) }
 
-// para writes s as an indented, wrapped paragraph.
-func (t *textWriter) para(indent, s string) {
+// paragraph writes s as an indented, wrapped paragraph.
+func (t *textWriter) paragraph(indent, s string) {
 	if s == "" {
 		return
 	}
-	for _, l := range wrap(render.Plain(s), t.prose-len(indent)) {
-		t.line(indent + render.Inert(l))
+	for _, l := range wrap(render.ForTerminal(s), t.proseWidth-len(indent)) {
+		t.line(indent + render.EscapeCICommands(l))
 	}
 }
 
-// paint colours s according to a verdict.
-func (t *textWriter) paint(verdict fmt.Stringer, s string) string {
+// colorize colours s according to a verdict.
+func (t *textWriter) colorize(verdict fmt.Stringer, s string) string {
 	if !t.color {
 		return s
 	}
-	class, _ := render.Tone(verdict)
+	class, _ := render.Style(verdict)
 	colour := map[string]string{"valid": "32", "invalid": "1;31", "unknown": "1;33", "unseen": "2"}
 	return "\x1b[" + colour[class] + "m" + s + "\x1b[0m"
 }
 
-// promiseWidth is the maximum width of the second column, in percent of the line, so that the third
-// column has room.
-const promiseWidth = 46
+// promiseColumnPercent is the maximum width of the second column, in percent of the line, so that
+// the third column has enough space.
+const promiseColumnPercent = 46
 
-func (t *textWriter) table(rows []check.Result) {
+// promiseTable writes the verdict on each promise, in three columns that wrap independently.
+func (t *textWriter) promiseTable(rows []check.Result) {
 	if len(rows) == 0 {
 		t.line("  No promise was checked.")
 		return
 	}
-	rows, unseen := splitNotObservable(rows)
-	wide := len("promise")
+	rows, notObservable := splitNotObservable(rows)
+	width := len("promise")
 	for _, row := range rows {
-		wide = max(wide, min(len(render.Plain(Explained(row))), t.prose*promiseWidth/100))
+		length := len(render.ForTerminal(DescribePromise(row)))
+		width = max(width, min(length, t.proseWidth*promiseColumnPercent/100))
 	}
-	t.linef("  %-8s  %-*s  %s", "verdict", wide, "promise", "details")
+	t.linef("  %-8s  %-*s  %s", "verdict", width, "promise", "details")
 	for _, row := range rows {
-		verdict := t.paint(row.Validity, fmt.Sprintf("%-8s", rowWord(row)))
-		promise := wrap(render.Plain(Explained(row)), wide)
-		text := withoutQuote(details(row))
+		verdict := t.colorize(row.Validity, fmt.Sprintf("%-8s", verdictLabel(row)))
+		promise := wrap(render.ForTerminal(DescribePromise(row)), width)
+		text := withoutQuote(verdictDetails(row))
 		if row.Checker != "" {
 			text += " [" + row.Checker + "]" + render.Prefixed(" ", string(row.Kind))
 		}
-		judged := wrap(render.Plain(text), t.prose-14-wide)
-		n := max(len(promise), len(judged), 1)
-		promise, judged = append(promise, make([]string, n)...), append(judged, make([]string, n)...)
+		details := wrap(render.ForTerminal(text), t.proseWidth-14-width)
+		n := max(len(promise), len(details), 1)
+		promise, details = append(promise, make([]string, n)...), append(details, make([]string, n)...)
 		for i := range n {
-			t.linef("  %s  %-*s  %s", verdict, wide, promise[i], judged[i])
+			t.linef("  %s  %-*s  %s", verdict, width, promise[i], details[i])
 			verdict = strings.Repeat(" ", 8)
 		}
 	}
-	for _, u := range unseen {
-		t.para("  ", "not observable, "+u.Why+": "+render.List(u.Names))
+	for _, u := range notObservable {
+		t.paragraph("  ", "not observable, "+u.Why+": "+render.List(u.Names))
 	}
 }
 
-// mergedLog writes up to most lines of m, which may be nil. They are not wrapped, so that they
+// mergedLog writes up to limit lines of m, which may be nil. They are not wrapped, so that they
 // can be searched for.
-func (t *textWriter) mergedLog(m *mergedLog, most int) {
-	if m == nil || m.total == 0 {
+func (t *textWriter) mergedLog(m *mergedLog, limit int) {
+	if m == nil || m.totalLines == 0 {
 		return
 	}
 	t.line("")
-	t.para("  ", m.Caption(most))
-	for _, l := range m.Lines(most) {
-		t.line("  " + render.Inert(render.Plain(l.String())))
+	t.paragraph("  ", m.Caption(limit))
+	for _, l := range m.Lines(limit) {
+		t.line("  " + render.EscapeCICommands(render.ForTerminal(l.String())))
 	}
 }
 
-// section writes a table of figures, unless it has no rows.
-func (t *textWriter) section(tab render.Table) {
+// metricsTable writes a table of metrics, unless it has no rows.
+func (t *textWriter) metricsTable(tab render.Table) {
 	if len(tab.Rows) == 0 {
 		return
 	}
@@ -177,21 +180,21 @@ func (t *textWriter) section(tab render.Table) {
 	}
 }
 
-func (t *textWriter) figures(r *Report) {
+func (t *textWriter) metrics(r *Report) {
 	f := &r.Figures
-	t.section(OperationTable(f))
+	t.metricsTable(OperationTable(f))
 	if f.Times == "" {
 		t.linef("  %.1f ok per second; %s in total", f.Rate, render.Duration(f.measuredDuration()))
 	}
 	if f.Unavailable.Length() > 0 {
 		t.line("  longest outage: " + f.longestOutage())
 	}
-	t.section(errorTable(f))
+	t.metricsTable(errorTable(f))
 	if len(f.Faults) == 0 {
-		t.line("  " + r.withoutFaults())
+		t.line("  " + r.noFaultsNote())
 		return
 	}
-	t.section(faultTable(f))
+	t.metricsTable(faultTable(f))
 }
 
 func (t *textWriter) leaders(ls []Leader) {
@@ -203,7 +206,7 @@ func (t *textWriter) leaders(ls []Leader) {
 		all = append(all, fmt.Sprintf("%s%s from %s s", l.Node, InTerm(l.Term), render.Seconds(l.From)))
 	}
 	t.line("")
-	t.para("  ", fmt.Sprintf("leaders seen: %d; %s", len(ls), render.ListFirst(all, 12)))
+	t.paragraph("  ", fmt.Sprintf("leaders seen: %d; %s", len(ls), render.ListFirst(all, 12)))
 }
 
 // faultReasons says at which failpoints faults were injected, why faults did not take effect, and
@@ -211,45 +214,45 @@ func (t *textWriter) leaders(ls []Leader) {
 func (t *textWriter) faultReasons(fs []Fault) {
 	var all []render.Reason
 	for _, f := range fs {
-		not := "not healed"
+		healLabel := "not healed"
 		if f.Healed {
-			not += " on the first attempt"
+			healLabel += " on the first attempt"
 		}
 		for _, why := range []render.Fact{
-			{f.Outcome, f.Reason}, {not, f.HealFailed}, {"not verified", f.Unverified},
+			{f.Outcome, f.Reason}, {healLabel, f.HealFailed}, {"not verified", f.Unverified},
 		} {
 			if why.Value != "" {
-				all = render.ByReason(all, f.Name+" "+why.Name+": "+why.Value, f.Name)
+				all = render.AddReason(all, f.Name+" "+why.Name+": "+why.Value, f.Name)
 			}
 		}
 	}
-	for _, f := range fs { // last, since the list is cut
+	for _, f := range fs { // failpoints come last, so that truncation drops them first
 		if f.Point != "" {
-			all = render.ByReason(all, f.Name+" at "+f.Point, f.Name)
+			all = render.AddReason(all, f.Name+" at "+f.Point, f.Name)
 		}
 	}
-	const most = 20
-	for _, r := range all[:min(most, len(all))] {
+	const limit = 20
+	for _, r := range all[:min(limit, len(all))] {
 		if n := len(r.Names); n > 1 {
 			r.Why += fmt.Sprintf(" (%d times)", n)
 		}
-		t.para("  ", r.Why)
+		t.paragraph("  ", r.Why)
 	}
-	if more := len(all) - most; more > 0 {
+	if more := len(all) - limit; more > 0 {
 		t.linef("  and %d more", more)
 	}
 }
 
-// end writes the verdict and what to do next. They come last, where a user at a terminal looks
+// footer writes the verdict and what to do next. They come last, where a user at a terminal looks
 // first.
-func (t *textWriter) end(r *Report) {
+func (t *textWriter) footer(r *Report) {
 	t.line("")
 	t.notes(serviceNotes(r))
 	if r.overtime >= time.Second {
 		t.fact("time", fmt.Sprintf("%d s longer than planned, because faults started late",
 			r.overtime/time.Second))
 	}
-	t.fact("build", render.Plain(runfacts.Describe(r.Run.Builds)))
+	t.fact("build", render.ForTerminal(runfacts.Describe(r.Run.Builds)))
 	t.replay(r)
 	t.fact("recheck", render.Copyable(r.Run.Recheck))
 	if r.Run.Dir != "" {
@@ -258,14 +261,14 @@ func (t *textWriter) end(r *Report) {
 			t.fact(p.Name, render.Copyable(filepath.Join(r.Run.Dir, p.File)))
 		}
 	}
-	t.limits(r)
-	indent := "  " + t.paint(OutcomeOf(r), VerdictWord(r)) + "  "
+	t.caveats(r)
+	indent := "  " + t.colorize(OutcomeOf(r), VerdictWord(r)) + "  "
 	reasons := VerdictReasons(r)
-	if fs := r.leadingFindings(); len(fs) > 0 { // the report began with the headline
+	if fs := r.firstFindingPerFailure(); len(fs) > 0 { // the report began with the headline
 		reasons = []string{fs[0].Title + "; broken: " + brokenPromises(r)}
 	}
 	for _, why := range reasons {
-		for _, l := range wrap(render.Plain(why), t.prose-len(VerdictWord(r))-4) {
+		for _, l := range wrap(render.ForTerminal(why), t.proseWidth-len(VerdictWord(r))-4) {
 			t.line(indent + l)
 			indent = strings.Repeat(" ", len(VerdictWord(r))+4)
 		}
@@ -273,10 +276,11 @@ func (t *textWriter) end(r *Report) {
 	if len(reasons) == 0 {
 		t.line(indent)
 	}
-	t.para("  ", r.advice())
+	t.paragraph("  ", r.advice())
 }
 
-// replay writes the command that replays the run, or else the command that makes it from flags.
+// replay writes the command that replays the saved run. If there is no such command, it writes the
+// command that starts a new run with the same flags.
 func (t *textWriter) replay(r *Report) {
 	if r.Run.Replay != "" {
 		t.fact("replay", render.Copyable(r.Run.Replay))
@@ -285,10 +289,10 @@ func (t *textWriter) replay(r *Report) {
 	}
 }
 
-// limits writes a warning if the verdict is based on an incomplete run, or a wait timed out.
-func (t *textWriter) limits(r *Report) {
+// caveats writes a warning if the verdict is based on an incomplete run, or a wait timed out.
+func (t *textWriter) caveats(r *Report) {
 	for _, text := range r.Timeouts {
-		t.para("  ", text)
+		t.paragraph("  ", text)
 	}
 	if r.Interrupted {
 		t.line("  The run was interrupted; the verdict covers only the recorded operations.")

@@ -17,11 +17,11 @@ func (t *textWriter) findings(r *Report, opt Options) {
 	}
 	for i, f := range fs[:shown] {
 		t.finding(r, f)
-		if m := r.momentOf(f); m != nil && opt.Timeline {
-			t.moment(m, f, r, timelineRows)
+		if m := r.excerptOf(f); m != nil && opt.Timeline {
+			t.timeline(m, f, r, timelineRows)
 		}
 		if i == 0 {
-			t.mergedLog(r.merged, textLogLines)
+			t.mergedLog(r.mergedLog, textLogLines)
 		}
 	}
 	if more := len(fs) - shown; more > 0 {
@@ -33,9 +33,9 @@ func (t *textWriter) findings(r *Report, opt Options) {
 // finding writes the headline of a finding and its evidence.
 func (t *textWriter) finding(r *Report, f finding) {
 	t.line("")
-	t.para("  ", f.titledSummary())
-	t.steps("    ", f.Sentences()[1:])
-	if len(f.Source) == 0 { // the file of another tool has its own lines
+	t.paragraph("  ", f.titledSummary())
+	t.linesWithQuotes("    ", f.Sentences()[1:])
+	if len(f.Source) == 0 { // for an imported history, the source lines below are the evidence
 		t.list("Evidence", r.markedOperations(f))
 	}
 	if len(f.Ops) > 0 && len(f.Source) == 0 {
@@ -43,24 +43,25 @@ func (t *textWriter) finding(r *Report, f finding) {
 		for _, op := range f.Ops {
 			ops = append(ops, fmt.Sprint(op))
 		}
-		t.para("    ", "operations "+render.ListFirst(ops, 12))
+		t.paragraph("    ", "operations "+render.ListFirst(ops, 12))
 	}
 	for _, s := range f.Source {
-		t.line("    " + render.Inert(render.Plain(s))) // not wrapped, so that it can be searched for
+		// The line is not wrapped, so that users can search for it in their file.
+		t.line("    " + render.EscapeCICommands(render.ForTerminal(s)))
 	}
 	t.list("Faults", r.evidenceOf(f).Faults)
-	// The title may be broader than the class, which a known issue can name.
-	t.para("    ", "Class: "+f.Class+" ["+f.checker+"]")
+	// Users need the exact class to write a known issue, and the title may be less specific.
+	t.paragraph("    ", "Class: "+f.Class+" ["+f.checker+"]")
 }
 
-// steps writes each line as a paragraph. An indented line is a quote, which is not wrapped, so that
-// it can be searched for.
-func (t *textWriter) steps(indent string, lines []string) {
+// linesWithQuotes writes each line as a paragraph. An indented line is a quote, which is not
+// wrapped, so that it can be searched for.
+func (t *textWriter) linesWithQuotes(indent string, lines []string) {
 	for _, line := range lines {
 		if quote, ok := strings.CutPrefix(line, "  "); ok {
-			t.line(indent + "  " + render.Inert(render.Plain(readableLogLine(quote))))
+			t.line(indent + "  " + render.EscapeCICommands(render.ForTerminal(readableLogLine(quote))))
 		} else {
-			t.para(indent, line)
+			t.paragraph(indent, line)
 		}
 	}
 }
@@ -72,16 +73,16 @@ func (r *Report) markedOperations(f finding) []string {
 	for i := range all {
 		all[i] = strings.ReplaceAll(all[i], "\n", " ")
 	}
-	if i := slices.IndexFunc(r.proofOf(f), f.blames); i >= 0 {
-		all[i] += "\n" + wrongMark + render.Prefixed(": expected ", render.Plain(f.Wrong.Expected))
+	if i := slices.IndexFunc(r.proofOf(f), f.isWrongCall); i >= 0 {
+		all[i] += "\n" + wrongMark + render.Prefixed(": expected ", render.ForTerminal(f.Wrong.Expected))
 	}
 	return all
 }
 
 const wrongMark = "^ WRONG"
 
-// blames reports whether c is the wrong operation of the finding.
-func (f finding) blames(c Call) bool { return f.Wrong != nil && f.Wrong.Op == c.Index }
+// isWrongCall reports whether c is the operation whose result the finding shows to be wrong.
+func (f finding) isWrongCall(c Call) bool { return f.Wrong != nil && f.Wrong.Op == c.Index }
 
 // list writes a titled list below a finding, unless it is empty.
 func (t *textWriter) list(title string, items []string) {
@@ -91,12 +92,13 @@ func (t *textWriter) list(title string, items []string) {
 	for _, item := range items {
 		indent := "    - "
 		item, expected, wrong := strings.Cut(item, "\n"+wrongMark)
-		for _, l := range wrap(render.Plain(item), t.prose-len(indent)) {
-			t.line(indent + render.Inert(l))
+		for _, l := range wrap(render.ForTerminal(item), t.proseWidth-len(indent)) {
+			t.line(indent + render.EscapeCICommands(l))
 			indent = "      "
 		}
 		if wrong {
-			t.line(indent + t.paint(failure.Invalid, wrongMark+render.Inert(render.Plain(expected))))
+			expected = render.EscapeCICommands(render.ForTerminal(expected))
+			t.line(indent + t.colorize(failure.Invalid, wrongMark+expected))
 		}
 	}
 }

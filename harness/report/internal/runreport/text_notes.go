@@ -11,15 +11,16 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// notes writes notes as wrapped facts.
+// notes writes each note on wrapped lines with the label "note".
 func (t *textWriter) notes(all []string) {
 	for _, note := range all {
 		t.wrappedFact("note", note)
 	}
 }
 
-// briefNotes is for the summary. Exempt outages need no action, so they share a line. The page and
-// the full report have their notes.
+// briefNotes writes the notes for the short summary. Exempt outages do not count against the store
+// and need no action, so it condenses them into one line. The HTML page and the full report show
+// their notes in full.
 func (t *textWriter) briefNotes(r *Report) {
 	notes, row := serviceNotes(r), availabilityRow(r)
 	if text := r.describeExempt(); text != "" && row.Validity == check.Valid && len(row.Notes) > 0 {
@@ -29,8 +30,8 @@ func (t *textWriter) briefNotes(r *Report) {
 	t.notes(notes)
 }
 
-// describeExempt returns the number, the greatest length and the exemptions of the cluster's exempt
-// outages, or "" if the verdict has no examples of them.
+// describeExempt summarizes the cluster's exempt outages: how many there were, how long the longest
+// lasted, and which exemptions applied. It returns "" if the checker recorded no such outage.
 func (r *Report) describeExempt() string {
 	var names []string
 	var longest time.Duration

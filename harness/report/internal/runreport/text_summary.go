@@ -25,8 +25,8 @@ const (
 // summary writes the most important results in about a dozen lines. If the run is not valid, it
 // adds the first finding or the reasons.
 func (t *textWriter) summary(r *Report, opt Options) {
-	t.line(t.paint(OutcomeOf(r), VerdictWord(r)) + "  " + render.Plain(r.about()))
-	if fs := r.leadingFindings(); r.Verdict == check.Invalid && len(fs) > 0 {
+	t.line(t.colorize(OutcomeOf(r), VerdictWord(r)) + "  " + render.ForTerminal(r.describeRun()))
+	if fs := r.firstFindingPerFailure(); r.Verdict == check.Invalid && len(fs) > 0 {
 		t.failures(r, fs)
 	} else {
 		t.reasons(r)
@@ -35,11 +35,11 @@ func (t *textWriter) summary(r *Report, opt Options) {
 	for _, row := range r.Properties {
 		switch {
 		case row.Waived != "":
-			t.wrappedFact("waived", name(row)+strings.TrimPrefix(withoutQuote(row.Reason), "waived"))
+			t.wrappedFact("waived", promiseName(row)+strings.TrimPrefix(withoutQuote(row.Reason), "waived"))
 		case row.Checker == check.CrashStates{}.Name():
 			t.wrappedFact("disks", cmp.Or(row.Summary, "crash states were not checked: "+row.Reason))
-		case row.Checker == staleReads:
-			t.fact("reads", render.Plain(row.Summary))
+		case row.Checker == staleReadsChecker:
+			t.fact("reads", render.ForTerminal(row.Summary))
 		}
 	}
 	for _, f := range attachedFacts(r) {
@@ -50,30 +50,30 @@ func (t *textWriter) summary(r *Report, opt Options) {
 	t.fact("clients", fmt.Sprintf("%d %s, %.0f ok per second; p50 %s, p99 %s", f.Total.All(),
 		render.Plural(f.Total.All(), "operation"), f.Rate, render.Duration(f.Total.P50),
 		render.Duration(f.Total.P99)))
-	if c := r.crashes; c.Count > 0 {
+	if c := r.clientExits; c.Count > 0 {
 		t.fact("crashes", fmt.Sprintf("the client program exited %d %s: %s", c.Count,
-			render.Plural(c.Count, "time"), render.Plain(c.Example)))
+			render.Plural(c.Count, "time"), render.ForTerminal(c.Example)))
 	}
-	t.fact("outage", r.outage())
-	t.fact("service", render.Plain(availabilityChecked(r)))
+	t.fact("outage", r.describeLongestOutage())
+	t.fact("service", render.ForTerminal(availabilitySummary(r)))
 	t.briefNotes(r)
 	if VerdictWord(r) != "VALID" {
-		t.fact("build", render.Plain(runfacts.Describe(r.Run.Builds)))
+		t.fact("build", render.ForTerminal(runfacts.Describe(r.Run.Builds)))
 		t.replay(r)
 	}
 	if r.Run.Dir != "" {
 		t.fact("report", render.Copyable(filepath.Join(r.Run.Dir, "report.html")))
 	}
 	t.fact("details", render.Copyable(opt.Details))
-	t.limits(r)
-	t.para("  ", r.advice())
+	t.caveats(r)
+	t.paragraph("  ", r.advice())
 }
 
-// staleReads is the name of the checker of reads that may be stale.
-const staleReads = "reads"
+// staleReadsChecker is the name of the checker of reads that may be stale.
+const staleReadsChecker = "reads"
 
-// advice returns a possible cause of the findings besides a bug in the store, or "". It may name a
-// setting that would hide a bug, so reports put it after the findings.
+// advice returns a possible cause of the findings besides a bug in the store, or "". Following the
+// advice could hide a real bug, so reports show the findings first.
 func (r *Report) advice() string {
 	if text := r.redirectAdvice(); text != "" {
 		return text
@@ -95,9 +95,10 @@ func (r *Report) advice() string {
 		"linearizable reads. If it promises only %s reads, %s.", r.KeptReads, advice)
 }
 
-// outage describes the longest time without any success. It returns "" if a checker found an
-// outage, since one function or one node may have been out for much longer while others worked.
-func (r *Report) outage() string {
+// describeLongestOutage describes the longest time without any success. It returns "" if a checker
+// found an outage, since one function or one node may have been unavailable for much longer while
+// others worked.
+func (r *Report) describeLongestOutage() string {
 	u := r.Figures.Unavailable
 	if u.Length() == 0 || slices.ContainsFunc(r.findings(), func(f finding) bool {
 		return cause.IsOutage(f.Class)
@@ -119,24 +120,24 @@ func (t *textWriter) fact(label, s string) {
 
 // wrappedFact writes a fact that may need several lines.
 func (t *textWriter) wrappedFact(label, text string) {
-	for _, line := range wrap(render.Plain(text), t.prose-factIndent) {
-		t.fact(label, render.Inert(line))
+	for _, line := range wrap(render.ForTerminal(text), t.proseWidth-factIndent) {
+		t.fact(label, render.EscapeCICommands(line))
 		label = ""
 	}
 }
 
 // failures writes the first finding with its evidence, and the titles of the other findings.
-func (t *textWriter) failures(r *Report, leading []finding) {
-	f := leading[0]
+func (t *textWriter) failures(r *Report, findings []finding) {
+	f := findings[0]
 	t.finding(r, f)
-	if cause.IsOutage(f.Class) { // failed operations say less than the logs
-		t.mergedLog(r.merged, summaryRows)
-	} else if m := r.momentOf(f); m != nil {
-		t.moment(m, f, r, summaryRows)
+	if cause.IsOutage(f.Class) { // logs explain an outage better than failed operations do
+		t.mergedLog(r.mergedLog, summaryRows)
+	} else if m := r.excerptOf(f); m != nil {
+		t.timeline(m, f, r, summaryRows)
 	}
 	t.line("")
 	var others []string
-	for _, o := range leading[1:] {
+	for _, o := range findings[1:] {
 		others = append(others, o.Title)
 	}
 	t.wrappedFact("also", strings.Join(others, "; "))
@@ -150,8 +151,8 @@ func (t *textWriter) reasons(r *Report) {
 	if OutcomeOf(r) == failure.Valid || len(why) == 0 {
 		return
 	}
-	for _, reason := range first(why, summaryReasons) {
-		t.steps("  ", strings.Split(reason, "\n"))
+	for _, reason := range truncateList(why, summaryReasons) {
+		t.linesWithQuotes("  ", strings.Split(reason, "\n"))
 	}
 	t.line("")
 }
@@ -181,19 +182,19 @@ func countPromises(rows []check.Result) string {
 }
 
 // countFaults summarizes the faults in one line, the most frequent first. If there are too many
-// kinds for a line, it counts the faults of a family together.
+// kinds for a line, it counts faults with a common prefix together, as in "disk-*".
 func (t *textWriter) countFaults(counts []FaultCount) string {
 	skipped := 0
 	for _, c := range counts {
 		skipped += c.Skipped
 	}
-	end := ""
+	suffix := ""
 	if skipped > 0 {
-		end = fmt.Sprintf("; %d skipped", skipped)
+		suffix = fmt.Sprintf("; %d skipped", skipped)
 	}
-	whole := func(name string) string { return name }
-	line := cmp.Or(countInstalled(counts, whole), "none") + end
-	if len(line) <= t.prose-factIndent {
+	fullName := func(name string) string { return name }
+	line := cmp.Or(countInstalled(counts, fullName), "none") + suffix
+	if len(line) <= t.proseWidth-factIndent {
 		return line
 	}
 	families := map[string]int{}
@@ -206,7 +207,7 @@ func (t *textWriter) countFaults(counts []FaultCount) string {
 			return family + "-*"
 		}
 		return name
-	}) + end
+	}) + suffix
 }
 
 // untriedFaults says how many kinds of fault the run was meant to inject but never tried. It
@@ -219,25 +220,25 @@ func untriedFaults(r *Report) string {
 	case 0:
 		return ""
 	case 1:
-		return "; no time to inject " + render.Plain(missing[0])
+		return "; no time to inject " + render.ForTerminal(missing[0])
 	}
 	return fmt.Sprintf("; no time to inject %d other faults", len(missing))
 }
 
 // countInstalled counts the faults that took effect, grouped by the result of name.
 func countInstalled(counts []FaultCount, name func(string) string) string {
-	times := map[string]int{}
+	byGroup := map[string]int{}
 	for _, c := range counts {
 		if n := c.Installed + c.Indeterminate; n > 0 {
-			times[name(c.Name)] += n
+			byGroup[name(c.Name)] += n
 		}
 	}
-	names := collect.SortedKeys(times)
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(times[b], times[a]) })
+	names := collect.SortedKeys(byGroup)
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(byGroup[b], byGroup[a]) })
 	for i, name := range names {
-		names[i] = render.Plain(name)
-		if times[name] > 1 {
-			names[i] += fmt.Sprintf(" x%d", times[name])
+		names[i] = render.ForTerminal(name)
+		if byGroup[name] > 1 {
+			names[i] += fmt.Sprintf(" x%d", byGroup[name])
 		}
 	}
 	return render.List(names)

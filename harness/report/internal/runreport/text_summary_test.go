@@ -14,7 +14,7 @@ func TestASummaryHasALineOfFaults(t *testing.T) {
 		"pause x2, kill, partition-leader; 3 skipped":                                      few,
 		"partition-* x3, membership-* x2, pause x2, kill, reactive-leader-kill; 3 skipped": many,
 	} {
-		if got := (&textWriter{prose: 96}).countFaults(counts); got != want {
+		if got := (&textWriter{proseWidth: 96}).countFaults(counts); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
 	}

@@ -26,9 +26,9 @@ func TestTableOfPromisesLeavesOutQuotedLogs(t *testing.T) {
 }
 
 func TestAShortFailureIsNotDrawnLikeASuccess(t *testing.T) {
-	a := &axis{to: 10, wide: 10}
+	a := &axis{to: 10, columns: 10}
 	for length, want := range []string{"x", "xx", "[x]"} {
-		if got := a.call(Call{Outcome: history.Fail, To: time.Duration(length)}); got != want {
+		if got := a.callBar(Call{Outcome: history.Fail, To: time.Duration(length)}); got != want {
 			t.Errorf("a failure of %d columns: got %q, want %q", length+1, got, want)
 		}
 	}

@@ -19,123 +19,125 @@ const (
 	maxOperationWidth = 30
 )
 
-// moment draws the timeline around a violation. Operations are bars, in the order in which they
-// started, and most limits their number. The leaders and the faults are drawn below them.
-func (t *textWriter) moment(m *Moment, of finding, r *Report, most int) {
-	from, to := m.focus()
-	rows, others := m.rows(from, to, most)
+// timeline draws the timeline around a violation. Operations are bars, in the order in which they
+// started, and at most limit of them are drawn. The leaders and the faults are drawn below them.
+func (t *textWriter) timeline(m *Moment, violation finding, r *Report, limit int) {
+	from, to := m.initialView()
+	rows, omitted := m.rows(from, to, limit)
 	a := &axis{from: from, to: max(to, from+1)}
-	wide := len("operation")
+	opWidth := len("operation")
 	for _, c := range rows {
-		wide = max(wide, min(len(render.Plain(c.Text)), maxOperationWidth))
+		opWidth = max(opWidth, min(len(render.ForTerminal(c.Text)), maxOperationWidth))
 	}
-	names := fmt.Sprintf("  %-4s %-5s %-*s ", "proc", "node", wide, "operation")
-	a.wide = max(t.width-len(names)-1, 12)
+	headings := fmt.Sprintf("  %-4s %-5s %-*s ", "proc", "node", opWidth, "operation")
+	a.columns = max(t.timelineWidth-len(headings)-1, 12)
 	t.line("")
-	what := "all keys"
+	keys := "all keys"
 	if m.Key != "" {
-		what = "key " + render.Plain(m.Key)
+		keys = "key " + render.ForTerminal(m.Key)
 	}
-	t.linef("  Operations on %s, %s s to %s s", what, render.Seconds(from), render.Seconds(to))
-	marks := "  > evidence"
-	if slices.ContainsFunc(rows, of.blames) {
-		marks += "   ! wrong"
+	t.linef("  Operations on %s, %s s to %s s", keys, render.Seconds(from), render.Seconds(to))
+	legend := "  > evidence"
+	if slices.ContainsFunc(rows, violation.isWrongCall) {
+		legend += "   ! wrong"
 	}
-	t.line(marks + "   | [==] ok   x [xx] fail: did not happen   [??? info: may have happened")
-	t.line(names + a.ticks())
+	t.line(legend + "   | [==] ok   x [xx] fail: did not happen   [??? info: may have happened")
+	t.line(headings + a.ticks())
 	for _, c := range rows {
 		mark := " "
-		if of.blames(c) {
-			mark = t.paint(failure.Invalid, "!")
+		if violation.isWrongCall(c) {
+			mark = t.colorize(failure.Invalid, "!")
 		} else if c.Evidence {
 			mark = ">"
 		}
-		text := render.Plain(c.Text)
-		if len(text) > wide {
-			text = text[:wide-3] + "..."
+		text := render.ForTerminal(c.Text)
+		if len(text) > opWidth {
+			text = text[:opWidth-3] + "..."
 		}
-		row := fmt.Sprintf("%s %-4s %-5s %-*s ", mark, c.Process, render.Plain(c.Node), wide, text)
-		t.line(row + a.call(c))
+		row := fmt.Sprintf("%s %-4s %-5s %-*s ",
+			mark, c.Process, render.ForTerminal(c.Node), opWidth, text)
+		t.line(row + a.callBar(c))
 	}
-	if others > 0 {
-		t.linef("  and %d other operations in this period", others)
+	if omitted > 0 {
+		t.linef("  and %d other operations in this period", omitted)
 	}
-	under := func(name string, from, to time.Duration, fill byte) {
-		if name = render.Plain(name); len(name) > len(names)-3 {
-			name = name[:len(names)-6] + "..."
+	writePeriod := func(name string, from, to time.Duration, fill byte) {
+		if name = render.ForTerminal(name); len(name) > len(headings)-3 {
+			name = name[:len(headings)-6] + "..."
 		}
-		t.linef("  %-*s%s", len(names)-2, name, a.bar(from, to, fill))
+		t.linef("  %-*s%s", len(headings)-2, name, a.bar(from, to, fill))
 	}
 	for _, l := range r.Leaders {
 		if l.From <= to && l.To >= from {
-			under(l.Node+" leads"+InTerm(l.Term), l.From, l.To, '-')
+			writePeriod(l.Node+" leads"+InTerm(l.Term), l.From, l.To, '-')
 		}
 	}
 	for _, f := range r.Faults {
 		if f.From <= to && f.To >= from && f.Outcome != Skipped {
-			under(f.Name+" "+render.List(f.Nodes), f.From, f.To, '#')
+			writePeriod(f.Name+" "+render.List(f.Nodes), f.From, f.To, '#')
 		}
 	}
 }
 
 // rows returns the operations to draw, in the order in which they started: all evidence, then the
-// nearest operations on the same key. others is the number of operations left out.
-func (m *Moment) rows(from, to time.Duration, most int) (rows []Call, others int) {
-	others = m.Cut
+// nearest operations on the same key. omitted is the number of operations left out.
+func (m *Moment) rows(from, to time.Duration, limit int) (rows []Call, omitted int) {
+	omitted = m.Cut
 	for _, c := range m.Calls {
 		switch {
 		case c.Evidence:
 			rows = append(rows, c)
 		case c.To < from || c.From > to:
 		case m.Key != "" && c.Key != m.Key:
-			others++
+			omitted++
 		default:
 			rows = append(rows, c)
 		}
 	}
 	first, last := m.Evidence()
-	shown := closest(rows, most, func(c Call) (rank int, far time.Duration) {
+	shown := mostRelevant(rows, limit, func(c Call) (rank int, distance time.Duration) {
 		if c.Evidence {
 			return 0, 0
 		}
 		return 1, max(first-c.To, c.From-last, 0)
 	})
-	return shown, others + len(rows) - len(shown)
+	return shown, omitted + len(rows) - len(shown)
 }
 
 // axis maps times to columns.
 type axis struct {
 	from, to time.Duration
-	wide     int
+	columns  int
 }
 
 func (a *axis) column(at time.Duration) int {
-	return int(int64(at-a.from) * int64(a.wide) / int64(a.to-a.from))
+	return int(int64(at-a.from) * int64(a.columns) / int64(a.to-a.from))
 }
 
-// bar fills the columns between two times. A bar that continues outside of the axis has no end
-// mark.
+// bar returns a bar of fill characters between two times, indented to its position on the axis. The
+// bars of operations ('=' for ok, 'x' for fail, '?' for info) are enclosed in brackets, except on a
+// side where the operation continues beyond the axis.
 func (a *axis) bar(from, to time.Duration, fill byte) string {
 	first, last := a.column(from), a.column(to)
-	left, right := max(first, 0), min(last, a.wide-1)
+	left, right := max(first, 0), min(last, a.columns-1)
 	b := []byte(strings.Repeat(string(fill), max(right-left+1, 1)))
-	ends := len(b) > 1 && strings.Contains("=x?", string(fill)) // only operations have end marks
+	hasBrackets := len(b) > 1 && strings.Contains("=x?", string(fill)) // only for operations
 	if fill == 'x' && len(b) == 2 {
-		ends = false // the marks alone would look like a success
+		hasBrackets = false // "[]" would look like a successful operation
 	}
 	if fill == '=' && len(b) == 1 {
 		b[0] = '|'
 	}
-	if ends && first >= 0 {
+	if hasBrackets && first >= 0 {
 		b[0] = '['
 	}
-	if ends && fill != '?' && last < a.wide {
+	if hasBrackets && fill != '?' && last < a.columns {
 		b[len(b)-1] = ']'
 	}
 	return strings.Repeat(" ", left) + string(b)
 }
 
-func (a *axis) call(c Call) string {
+func (a *axis) callBar(c Call) string {
 	switch c.Outcome {
 	case history.Ok:
 		return a.bar(c.From, c.To, '=')
@@ -145,14 +147,14 @@ func (a *axis) call(c Call) string {
 	return a.bar(c.From, a.to, '?')
 }
 
-// ticks labels the axis where there is room.
+// ticks returns the line of time labels above the bars.
 func (a *axis) ticks() string {
-	wide := time.Duration(a.wide)
-	step := roundUp((10*(a.to-a.from) + wide - 1) / wide) // a label takes ten columns
-	line := []byte(strings.Repeat(" ", a.wide+12))
+	columns := time.Duration(a.columns)
+	step := roundUp((10*(a.to-a.from) + columns - 1) / columns) // a label takes ten columns
+	line := []byte(strings.Repeat(" ", a.columns+12))
 	for at := (a.from + step - 1) / step * step; at <= a.to; at += step {
 		label := "'" + fmt.Sprintf("%.*f", decimals(step), at.Seconds())
-		if col := a.column(at); col+len(label) <= a.wide {
+		if col := a.column(at); col+len(label) <= a.columns {
 			copy(line[col:], label)
 		}
 	}

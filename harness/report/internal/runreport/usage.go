@@ -25,8 +25,8 @@ type NodeUsage struct {
 	FirstMemory int64 `json:"first_memory_bytes"`
 	LastMemory  int64 `json:"last_memory_bytes"`
 	MostMemory  int64 `json:"most_memory_bytes"`
-	// Written is how many bytes the node wrote to disk, and Syncs is how often it synced. They are nil
-	// if unknown.
+	// Written is how many bytes the node wrote to disk, and Syncs is how often it synced. They are
+	// nil if unknown.
 	Written *int64 `json:"written_bytes,omitempty"`
 	Syncs   *int64 `json:"syncs,omitempty"`
 	// Received and Sent are its network traffic.
@@ -58,7 +58,7 @@ func readUsage(dir fs.FS, clients int) (all []NodeUsage) {
 	}
 	for _, node := range collect.SortedKeys(byNode) {
 		u := sumUsage(node, byNode[node], clients)
-		if u.MostMemory > 0 { // otherwise it is a spare that never ran
+		if u.MostMemory > 0 { // otherwise it is a spare node that never ran
 			all = append(all, u)
 		}
 	}
@@ -113,9 +113,9 @@ func newUsageCharts(
 	data.Width = micros(width)
 	for _, m := range []struct {
 		name    string
-		least   float64 // the axis is at least this long
+		minTop  float64 // the vertical axis extends at least to this value
 		valueOf func(a, b usage.Sample) float64
-		show    func(float64) string
+		format  func(float64) string
 		disk    bool // only measured where disk faults can be injected
 	}{
 		{"CPUs in use", 0.1, usage.CPUsUsed, func(v float64) string { return fmt.Sprintf("%.2g", v) },
@@ -135,33 +135,33 @@ func newUsageCharts(
 		if m.disk && !slices.ContainsFunc(nodes, func(n NodeUsage) bool { return n.Written != nil }) {
 			continue
 		}
-		most := m.least
+		highest := m.minTop
 		points := make([][]usagePoint, len(nodes))
 		texts := make([]string, (end+width-1)/width)
 		for i, n := range nodes {
 			points[i] = resample(n.samples, width, end, m.valueOf)
 			for _, p := range points[i] {
-				most = max(most, p.value)
+				highest = max(highest, p.value)
 				if at := int(p.from / width); at < len(texts) {
-					texts[at] += ", " + n.Node + " " + m.show(p.value)
+					texts[at] += ", " + n.Node + " " + m.format(p.value)
 				}
 			}
 		}
-		top := niceTop(most*1000) / 1000
+		top := roundAxisMax(highest*1000) / 1000
 		c := usageChart{Name: m.name}
 		for i := range 3 {
 			v := top * float64(i) / 2
-			c.Ticks = append(c.Ticks, yTick{percent(chartHigh * (1 - v/top)),
-				strings.TrimSuffix(m.show(v), "/s")})
+			c.Ticks = append(c.Ticks, yTick{percentOfHeight(chartHeight * (1 - v/top)),
+				strings.TrimSuffix(m.format(v), "/s")})
 		}
 		for i, n := range nodes {
 			var p strings.Builder
 			for j, at := range points[i] {
-				pen := "L"
+				command := "L"
 				if j == 0 {
-					pen = "M"
+					command = "M"
 				}
-				fmt.Fprintf(&p, "%s%.1f %.1f", pen, x(at.to), chartHigh*(1-at.value/top))
+				fmt.Fprintf(&p, "%s%.1f %.1f", command, x(at.to), chartHeight*(1-at.value/top))
 			}
 			c.Lines = append(c.Lines, usageLine{n.Node, fmt.Sprint("u", i%usageColours), p.String()})
 		}
@@ -174,14 +174,14 @@ func newUsageCharts(
 	return all, data
 }
 
-// usagePoint is the value of a node between two samples.
+// usagePoint is a node's usage of one resource between two samples.
 type usagePoint struct {
 	from, to time.Duration
 	value    float64
 }
 
-// usageData is what the script of the page reads: the width of a bucket in microseconds, and for
-// each chart a text for each bucket.
+// usageData is the JSON input of the page's script. Width is the width of a time bucket in
+// microseconds, and Texts has the tooltip for each chart and bucket.
 type usageData struct {
 	Width int64      `json:"width"`
 	Texts [][]string `json:"texts"`
@@ -204,11 +204,11 @@ func resample(
 
 // perSecond returns the rate of n per second. A negative count is a measuring error, which the next
 // sample corrects.
-func perSecond(n int64, in time.Duration) float64 {
-	if in <= 0 {
+func perSecond(n int64, elapsed time.Duration) float64 {
+	if elapsed <= 0 {
 		return 0
 	}
-	return float64(max(n, 0)) / in.Seconds()
+	return float64(max(n, 0)) / elapsed.Seconds()
 }
 
 // HasUsageNotes reports whether any node has notes.

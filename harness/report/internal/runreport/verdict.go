@@ -34,15 +34,15 @@ func VerdictWord(r *Report) string {
 	return strings.ToUpper(string(OutcomeOf(r)))
 }
 
-// VerdictReasons returns the reasons of the verdict: the headline of each failure, the nearest to
-// the root cause first, and the reason of each other promise that decided it, or else the overall
-// reason.
+// VerdictReasons explains the verdict. It returns the headline of each failure, likely root causes
+// first, and then the reason of each remaining promise that has the same verdict as the run. If
+// that list would be empty, it returns r.Why.
 func VerdictReasons(r *Report) []string {
 	switch OutcomeOf(r) {
 	case failure.Failed:
 		return []string{r.Failure}
 	case failure.Valid:
-		if s := testedService(r); len(s.Exemptions) > 0 || s.Suspicion != "" {
+		if s := serviceFacts(r); len(s.Exemptions) > 0 || s.Suspicion != "" {
 			return []string{"No promise was broken, but the store did not always work as usual; " +
 				"see the notes."}
 		}
@@ -50,12 +50,13 @@ func VerdictReasons(r *Report) []string {
 			"Every observable promise was tested and kept.")}
 	}
 	var all []string
-	for _, f := range r.leadingFindings() {
+	for _, f := range r.firstFindingPerFailure() {
 		all = append(all, f.titledSummary())
 	}
-	for _, res := range byCause(r.Properties) {
+	for _, res := range sortedByCause(r.Properties) {
 		if res.Validity == r.Verdict && (r.Verdict != check.Invalid || len(res.Findings) == 0) {
-			// Prefer the term: the text of a promise would contradict the finding that follows it.
+			// Prefer Term to Property. Property is a sentence that states the promise, which would
+			// contradict the reason that follows it.
 			name := cmp.Or(res.Term, res.Checker, res.Property)
 			all = append(all, name+": "+cmp.Or(res.Reason, res.Summary))
 		}
@@ -77,17 +78,18 @@ func InvalidHeadline(r *Report) string {
 // brokenPromises names the broken promises, the nearest to the root cause first.
 func brokenPromises(r *Report) string {
 	var names []string
-	for _, row := range byCause(r.Properties) {
+	for _, row := range sortedByCause(r.Properties) {
 		if row.Validity == check.Invalid {
-			// Prefer the term: the text of a promise would read as if it had been kept.
+			// Prefer Term to Property. Property is a sentence that states the promise, which would read
+			// as if the promise had been kept.
 			names = collect.AppendUnique(names, cmp.Or(row.Term, row.Checker, row.Property))
 		}
 	}
 	return render.List(names)
 }
 
-// about describes the run in one line.
-func (r *Report) about() string {
+// describeRun describes the run in one line.
+func (r *Report) describeRun() string {
 	if r.Run.Workload == "" && r.Run.System == "" && r.Run.ID != "" {
 		return r.Run.ID // a history of another tool
 	}
@@ -95,13 +97,13 @@ func (r *Report) about() string {
 	if len(r.Faults) > 0 {
 		work += " under faults"
 	}
-	nodes := render.Count(len(r.Run.Nodes), "%d "+render.Plural(len(r.Run.Nodes), "node"))
+	nodes := render.FormatNonZero(len(r.Run.Nodes), "%d "+render.Plural(len(r.Run.Nodes), "node"))
 	if len(r.Run.Kinds) > 0 {
 		nodes += " (" + nodesByKind(r.Run.Kinds) + ")"
 	}
 	parts := []string{
 		strings.TrimSpace(r.Run.Workload + render.Prefixed(" on ", r.Run.System)), nodes,
-		render.Count(int(r.Run.TimeLimit/time.Second), work), fmt.Sprintf("seed %d", r.Run.Seed),
+		render.FormatNonZero(int(r.Run.TimeLimit/time.Second), work), fmt.Sprintf("seed %d", r.Run.Seed),
 	}
 	return render.List(slices.DeleteFunc(parts, func(s string) bool { return s == "" }))
 }

@@ -42,10 +42,10 @@ func sentences(s string) (all []string) {
 }
 
 // withoutQuote removes the lines that a text quotes at its end, and the sentence that introduces
-// them. A narrow column has no room for a log or a stack trace.
+// them. A narrow column has no space for a log or a stack trace.
 func withoutQuote(s string) string {
-	before, _, quotes := strings.Cut(s, ":\n")
-	if end := strings.LastIndex(before, ". "); quotes && end >= 0 {
+	before, _, hasQuote := strings.Cut(s, ":\n")
+	if end := strings.LastIndex(before, ". "); hasQuote && end >= 0 {
 		return before[:end+1]
 	}
 	return s

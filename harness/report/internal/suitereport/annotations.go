@@ -11,10 +11,10 @@ import (
 )
 
 // WriteAnnotations writes annotations for a GitHub workflow: a line for each failure, the worst
-// first, since GitHub shows only ten of a kind.
+// first, since GitHub shows only ten annotations of each level.
 func (s *Suite) WriteAnnotations(w io.Writer) error {
 	var b strings.Builder
-	for _, f := range s.failing() {
+	for _, f := range s.openFailures() {
 		if f.isUnresolved() {
 			annotate(&b, "warning", f.Label()+", not shown to be fixed: "+f.displayName(),
 				f.annotation())
@@ -22,15 +22,15 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 		}
 		level := "error"
 		switch {
-		case f.Known != "" && len(f.tracked().NewSymptoms) == 0:
+		case f.Known != "" && len(f.tracking().NewSymptoms) == 0:
 			level = "notice"
 		case f.Known != "", f.Outcome == failure.Unknown:
 			level = "warning"
 		}
-		annotate(&b, level, f.Label()+render.Prefixed(", ", f.news())+": "+f.displayName(),
+		annotate(&b, level, f.Label()+render.Prefixed(", ", f.newLabel())+": "+f.displayName(),
 			f.annotation())
 	}
-	for _, c := range s.changes() {
+	for _, c := range s.setupChanges() {
 		annotate(&b, "warning", "To do: "+c.ToDo, strings.Join(slices.Concat(c.Why, c.Accept), "\n"))
 	}
 	for _, note := range s.AllNotes() {
@@ -42,14 +42,14 @@ func (s *Suite) WriteAnnotations(w io.Writer) error {
 
 // annotation returns the text of the failure's annotation.
 func (f *Failure) annotation() string {
-	facts := []render.Fact{f.command()}
+	facts := []render.Fact{f.reproduceCommand()}
 	if len(f.Runs) > 0 {
 		facts = append(facts, render.Fact{"run", f.runName(f.Runs[0])})
 	}
-	for _, n := range f.tracked().NewSymptoms {
+	for _, n := range f.tracking().NewSymptoms {
 		facts = append(facts, render.Fact{"new symptom", f.describeSymptom(n)})
 	}
-	return f.tracked().Example.Headline + "\n" + f.Facts() + factLines(facts...) + f.searchDetails()
+	return f.tracking().Example.Headline + "\n" + f.Facts() + factLines(facts...) + f.searchDetails()
 }
 
 // annotate writes one workflow command. The texts are escaped, so that they cannot end the command
@@ -58,9 +58,9 @@ func annotate(b *strings.Builder, level, title, text string) {
 	data := []string{"%", "%25", "\r", "%0D", "\n", "%0A"}
 	property := append(data[:len(data):len(data)], ":", "%3A", ",", "%2C")
 	fmt.Fprintf(b, "::%s title=%s::%s\n", level,
-		strings.NewReplacer(property...).Replace(render.Visible(title)),
+		strings.NewReplacer(property...).Replace(render.OneLine(title)),
 		strings.NewReplacer(data...).Replace(strings.Map(func(r rune) rune {
-			if r != '\n' && render.Visible(string(r)) != string(r) {
+			if r != '\n' && render.OneLine(string(r)) != string(r) {
 				return -1
 			}
 			return r

@@ -12,7 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/night"
 )
 
-// controlLabel returns the result for people.
+// controlLabel returns the result of a control as reports show it. A control is a run in which
+// raftcheck injects misbehaviour on purpose, to verify that the test setup detects it.
 func controlLabel(c night.Control) string {
 	if c.Result == night.ControlMissed && c.Accepted {
 		return "missed and accepted"
@@ -20,8 +21,9 @@ func controlLabel(c night.Control) string {
 	return string(cmp.Or(c.Result, night.ControlUndecided))
 }
 
-// controlFacts says which controls of a system were noticed, and why the others were not. It leaves
-// out the misses that leave the night unknown.
+// controlFacts says which controls of a system were noticed, and why the others were not. It omits
+// missed controls that the user has not accepted: they make the night's verdict unknown, and are
+// reported with the next steps.
 func (s *Suite) controlFacts(system string) (facts []render.Fact) {
 	var noticed []string
 	var others []render.Reason
@@ -31,9 +33,9 @@ func (s *Suite) controlFacts(system string) (facts []render.Fact) {
 		switch {
 		case c.System != system, c.Result == night.ControlMissed && !c.Accepted:
 		case c.Result == night.ControlAllowed:
-			facts = append(facts, render.Fact{notChecked, "control " + c.Name + " is " + why})
+			facts = append(facts, render.Fact{labelNotChecked, "control " + c.Name + " is " + why})
 		case c.Result != night.ControlNoticed:
-			others = render.ByReason(others, why, c.Name)
+			others = render.AddReason(others, why, c.Name)
 		case !c.Ran.IsZero() && c.Ran.Before(s.Began):
 			noticed = append(noticed, c.Name+" ("+c.Ran.UTC().Format(time.DateOnly)+")")
 		default:
@@ -41,14 +43,15 @@ func (s *Suite) controlFacts(system string) (facts []render.Fact) {
 		}
 	}
 	for _, r := range others {
-		facts = append(facts, render.Fact{notSeen,
+		facts = append(facts, render.Fact{labelNotObservable,
 			render.Plural(len(r.Names), "control") + " " + render.List(r.Names) + " (" + r.Why + ")"})
 	}
-	return append(facts, render.Fact{controlsNoticed, render.List(noticed)})
+	return append(facts, render.Fact{labelControlsNoticed, render.List(noticed)})
 }
 
-// controlCase returns a pass for a noticed control, an error if it leaves the night unknown, and
-// otherwise a skipped case. It never returns a failure, since a control is not a finding.
+// controlCase returns the JUnit case of a control. The case passes if the control was noticed, is
+// an error if the control makes the night's verdict unknown, and is skipped otherwise. It never
+// fails, because the misbehaviour is not the store's.
 func controlCase(class string, c night.Control) render.JUnitCase {
 	outcome, text := failure.Known, controlLabel(c)+render.Prefixed(": ", c.Text)
 	switch {
@@ -64,8 +67,8 @@ func controlCase(class string, c night.Control) render.JUnitCase {
 
 // mergeControls adds the controls of a shard. If a control has two results, the later result
 // counts.
-func (s *Suite) mergeControls(p *Suite) {
-	for _, c := range p.Controls {
+func (s *Suite) mergeControls(shard *Suite) {
+	for _, c := range shard.Controls {
 		kept := collect.FindOrAdd(&s.Controls, c, func(o night.Control) bool {
 			return o.System == c.System && o.Name == c.Name
 		})

@@ -13,13 +13,14 @@ import (
 //go:embed cpu.html
 var cpuHTML string
 
-// cpuTable is the CPU time of a search. Its first row has the headings, and its last the totals.
+// cpuTable shows how the CPU time of a search divides among phases (rows) and groups of processes
+// (columns). The first row has the headings, and the last row has the totals.
 type cpuTable struct {
 	Total time.Duration
 	Rows  [][]string
 }
 
-// cpuTableOf returns nil if no CPU time was measured.
+// cpuTableOf returns the table for phases, or nil if no CPU time was measured.
 func cpuTableOf(phases []timing.Phase) *cpuTable {
 	all := timing.Phase{Name: "total", CPU: timing.CPU(phases)}
 	t := &cpuTable{Total: all.CPU.Total()}

@@ -27,29 +27,45 @@ func (s *Suite) sections() []section {
 	if len(s.Nights) > 0 {
 		last = " (" + s.Nights[0].Began.UTC().Format("2006-01-02 15:04") + " UTC)"
 	}
-	all := []section{{Title: "Failing; no earlier night to compare with"},
-		{Title: "New since last night" + last}, {Title: "Still failing, with a new symptom"},
-		{Title: "Still failing"}, {Title: "Fixed"}, {Title: "Not seen tonight, possibly by chance"},
-		{Title: "Not seen tonight, but not shown to be fixed"},
-		{Title: "Runs that raftcheck could not complete"}}
+	const (
+		firstNight = iota
+		newFailure
+		newSymptom
+		stillFailing
+		fixed
+		notSeen
+		unresolved
+		harnessFailure
+	)
+	all := []section{
+		firstNight:     {Title: "Failing; no earlier night to compare with"},
+		newFailure:     {Title: "New since last night" + last},
+		newSymptom:     {Title: "Still failing, with a new symptom"},
+		stillFailing:   {Title: "Still failing"},
+		fixed:          {Title: "Fixed"},
+		notSeen:        {Title: "Not seen tonight, possibly by chance"},
+		unresolved:     {Title: "Not seen tonight, but not shown to be fixed"},
+		harnessFailure: {Title: "Runs that raftcheck could not complete"},
+	}
 	for _, f := range s.Sum() {
-		at := map[night.State]int{"": 0, night.New: 1, night.Still: 3, night.Fixed: 4,
-			night.Unseen: 5}[f.State]
+		at := map[night.State]int{"": firstNight, night.New: newFailure, night.Still: stillFailing,
+			night.Fixed: fixed, night.Unseen: notSeen}[f.State]
 		switch {
 		case f.Outcome == failure.Failed:
-			at = 7
+			at = harnessFailure
 		case f.isUnresolved():
-			at = 6
-		case len(f.tracked().NewSymptoms) > 0:
-			at = 2
+			at = unresolved
+		case len(f.tracking().NewSymptoms) > 0:
+			at = newSymptom
 		}
 		all[at].Failures = append(all[at].Failures, f)
 	}
 	return slices.DeleteFunc(all, func(c section) bool { return len(c.Failures) == 0 })
 }
 
-// failing returns the failures that occurred tonight or leave the night unknown, the worst first.
-func (s *Suite) failing() []Failure {
+// openFailures returns the failures that occurred tonight, and the earlier failures whose fix still
+// needs proof, the worst first.
+func (s *Suite) openFailures() []Failure {
 	return slices.DeleteFunc(s.Sum(), func(f Failure) bool {
 		return len(f.Runs) == 0 && !f.isUnresolved()
 	})
@@ -62,12 +78,13 @@ func (f *Failure) ID() string {
 	return fmt.Sprintf("f%08x", h.Sum32())
 }
 
-// Page returns the link to the finding in the run that is the easiest to understand.
+// Page returns the link to the finding on the page of the failure's example run.
 func (f *Failure) Page() string { return failure.PageOfProblem(&f.Problem, f.Link) }
 
-// command returns the command that reproduces the failure, with its label. Its value may be empty.
-func (f *Failure) command() render.Fact {
-	if p := f.tracked().Plan; f.isUnresolved() && p.File != "" && p.Blocked == "" {
+// reproduceCommand returns the command that reproduces the failure, with its label. Its value may
+// be empty.
+func (f *Failure) reproduceCommand() render.Fact {
+	if p := f.tracking().Plan; f.isUnresolved() && p.File != "" && p.Blocked == "" {
 		return render.Fact{"replay", "raftcheck replay " + shell.Quote(p.File)}
 	}
 	return commandOf(f.Replay, f.Repeat)
@@ -81,10 +98,10 @@ func commandOf(replay, rerun string) render.Fact {
 	return render.Fact{"replay", replay}
 }
 
-// bugReport returns the path of the Markdown report of a new failure, given the path of the
-// directory of its example. Without earlier nights every failure is new. It returns "" for any
-// other failure.
-func (f *Failure) bugReport(dir string) string {
+// bugReportPath returns the path of the Markdown bug report in dir, the directory of the failure's
+// example run. It returns "" unless the failure is a new violation that no known issue explains. On
+// the first night every failure counts as new.
+func (f *Failure) bugReportPath(dir string) string {
 	if f.Outcome != failure.Invalid || f.Known != "" || f.State != night.New && f.State != "" {
 		return ""
 	}
@@ -99,7 +116,7 @@ func (s *Suite) NewsLine() string {
 	count, changed := map[night.State]int{}, 0
 	for _, f := range s.Sum() {
 		count[f.State]++
-		changed += min(len(f.tracked().NewSymptoms), 1)
+		changed += min(len(f.tracking().NewSymptoms), 1)
 	}
 	text := fmt.Sprintf("%d new since last night, %d still failing", count[night.New],
 		count[night.Still])
@@ -116,40 +133,43 @@ func (s *Suite) NewsLine() string {
 // Facts says how often the failure occurred, since which night, build and commit, who is
 // responsible for it, and which of its symptoms are new.
 func (f *Failure) Facts() string {
-	var fresh []string
-	for _, symptom := range f.tracked().NewSymptoms {
-		fresh = append(fresh, symptom.Example.Name)
+	var newSymptoms []string
+	for _, symptom := range f.tracking().NewSymptoms {
+		newSymptoms = append(newSymptoms, symptom.Example.Name)
 	}
 	return f.describeOccurrences() + render.Prefixed("; first bad commit ", f.Commit) +
 		render.Prefixed("; owner: ", f.Owner) +
-		render.Prefixed("; new "+render.Plural(len(fresh), "symptom")+": ", strings.Join(fresh, ", "))
+		render.Prefixed("; new "+render.Plural(len(newSymptoms), "symptom")+": ",
+			strings.Join(newSymptoms, ", "))
 }
 
-// news returns the words that mark a failure as news, or "".
-func (f *Failure) news() string {
+// newLabel returns a label if the failure or one of its symptoms is new tonight, and otherwise "".
+func (f *Failure) newLabel() string {
 	switch {
 	case f.State == night.New:
 		return string(night.New)
-	case len(f.tracked().NewSymptoms) > 0:
+	case len(f.tracking().NewSymptoms) > 0:
 		return "new symptom"
 	}
 	return ""
 }
 
+// describeOccurrences says in how many of tonight's runs the failure occurred, and when it was
+// first or last seen.
 func (f *Failure) describeOccurrences() string {
 	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }
-	in := func(build string) string { return render.Prefixed(" in build ", build) }
+	inBuild := func(build string) string { return render.Prefixed(" in build ", build) }
 	switch {
-	case f.tracked().Plan != nil && len(f.Runs) == 0:
+	case f.tracking().Plan != nil && len(f.Runs) == 0:
 		return f.describeAbsence()
 	case f.State == night.Unseen && f.Ran == 0:
 		return "no run tonight could have shown it; last seen on " + day(f.Last)
 	case f.State == night.Fixed:
 		return fmt.Sprintf("absent from %d %s%s; last seen on %s%s", f.Ran,
 			render.Plural(f.Ran, "run"),
-			in(f.Build), day(f.Last), in(f.LastBuild))
-	case f.State == night.Unseen && len(f.tracked().Nights) > 0 &&
-		f.tracked().Nights[0].Grid().Ran == 0:
+			inBuild(f.Build), day(f.Last), inBuild(f.LastBuild))
+	case f.State == night.Unseen && len(f.tracking().Nights) > 0 &&
+		f.tracking().Nights[0].Grid().Ran == 0:
 		return phrase.Count(f.Ran, "run") + " did not show the failure, but it has no saved plan, " +
 			"and a search can miss it; last seen on " + day(f.Last)
 	case f.State == night.Unseen && f.Chance < night.ChanceLimit:
@@ -160,24 +180,24 @@ func (f *Failure) describeOccurrences() string {
 			"last seen on %s", f.Ran, render.Plural(f.Ran, "run"), 100*f.Chance, day(f.Last))
 	}
 	text := fmt.Sprintf("%d of %s", f.Shown, phrase.Count(f.Ran, "run"))
-	if len(f.tracked().Nights) > 0 { // a failure that was read from a file has none
-		text = f.tracked().Nights[0].Describe()
+	if len(f.tracking().Nights) > 0 { // empty if the failure was read from a file
+		text = f.tracking().Nights[0].Describe()
 	}
 	text = "seen in " + text
 	switch {
 	case f.State == night.New && !f.Last.IsZero():
-		text += "; back again" + in(f.SinceBuild) + ", last seen on " + day(f.Last)
+		text += "; back again" + inBuild(f.SinceBuild) + ", last seen on " + day(f.Last)
 	case f.State != night.New && !f.First.IsZero():
-		text += "; first seen on " + day(f.First) + in(f.SinceBuild)
+		text += "; first seen on " + day(f.First) + inBuild(f.SinceBuild)
 	default:
-		text += render.Prefixed("; first seen", in(f.SinceBuild))
+		text += render.Prefixed("; first seen", inBuild(f.SinceBuild))
 	}
 	if f.SameBuild {
 		text += "; that build did not show it on an earlier night"
 	} else if f.SinceBuild != "" && f.GoodBuild == "" {
 		text += "; older builds may have the bug too"
 	}
-	if f.tracked().GoodBuildFailed {
+	if f.tracking().GoodBuildFailed {
 		return text + "; last good build for this failure: " + f.GoodBuild
 	}
 	return text + render.Prefixed("; last good build ", f.GoodBuild)
@@ -196,17 +216,17 @@ func (f *Failure) Label() string {
 	return f.Outcome.String()
 }
 
-// Examples returns the other runs in which the failure occurred, up to a limit. It names only runs
-// that were kept.
+// Examples returns the names of up to five runs that showed the failure, in addition to its example
+// run. Further runs, and runs whose directories were deleted, are counted in a final "and N more".
 func (f *Failure) Examples() []string {
-	kept := len(f.Runs) - f.tracked().Removed
+	kept := len(f.Runs) - f.tracking().Removed
 	if kept < 2 {
 		return nil
 	}
 	rest := f.Runs[1:]
-	most := min(kept-1, 5)
-	if len(rest) <= most {
+	limit := min(kept-1, 5)
+	if len(rest) <= limit {
 		return rest
 	}
-	return append(rest[:most:most], fmt.Sprintf("and %d more", len(rest)-most))
+	return append(rest[:limit:limit], fmt.Sprintf("and %d more", len(rest)-limit))
 }

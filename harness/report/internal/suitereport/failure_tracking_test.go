@@ -157,8 +157,8 @@ func TestEachNightLinksToARun(t *testing.T) {
 	}
 }
 
-// TestFiguresCompareLikeWithLike has a slow combination on the last night only.
-func TestFiguresCompareLikeWithLike(t *testing.T) {
+// TestMetricsCompareLikeWithLike has a slow combination on the last night only.
+func TestMetricsCompareLikeWithLike(t *testing.T) {
 	nightOf := func(day int, rates map[string]float64) night.Night {
 		n := night.Night{Began: time.Date(2026, 12, day, 0, 0, 0, 0, time.UTC)}
 		for _, group := range collect.SortedKeys(rates) {
@@ -169,8 +169,8 @@ func TestFiguresCompareLikeWithLike(t *testing.T) {
 	}
 	got := trendsOf("store", []night.Night{nightOf(1, map[string]float64{"fast": 100}),
 		nightOf(2, map[string]float64{"fast": 200, "slow": 1})})
-	if len(got) != 2 || got[0].Last != "200.0" || got[0].Step != "+100 % on 2026-12-02" ||
-		got[1].Last != "1.0 ms" || got[1].Step != "" {
+	if len(got) != 2 || got[0].Last != "200.0" || got[0].LargestChange != "+100 % on 2026-12-02" ||
+		got[1].Last != "1.0 ms" || got[1].LargestChange != "" {
 		t.Errorf("got %+v", got)
 	}
 }

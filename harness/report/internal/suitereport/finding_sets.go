@@ -8,12 +8,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/night"
 )
 
-// splitSets divides the sets into those that every report lists, and the rest. Beyond the most
-// frequent sets, a set is listed if it has a finding that no set before it has.
-func (f *Failure) splitSets() (listed, rest []night.FindingSet) {
+// splitFindingSets divides the failure's finding sets, which are the combinations of findings that
+// its runs had. Every report format shows listed: the most frequent sets, and each further set that
+// adds a new finding. Only the HTML page shows rest.
+func (f *Failure) splitFindingSets() (listed, rest []night.FindingSet) {
 	const frequent = 6
 	seen := map[string]bool{}
-	for i, set := range f.tracked().Sets {
+	for i, set := range f.tracking().Sets {
 		before := len(seen)
 		for _, name := range set.Findings {
 			seen[name] = true
@@ -27,12 +28,13 @@ func (f *Failure) splitSets() (listed, rest []night.FindingSet) {
 	return listed, rest
 }
 
-// setFacts describes the variants and the sets of findings.
-func (f *Failure) setFacts() (all []render.Fact) {
-	for _, v := range f.tracked().Variants {
+// findingSetFacts returns a line for each variant of the failure and for each listed finding set,
+// with a run to look at.
+func (f *Failure) findingSetFacts() (all []render.Fact) {
+	for _, v := range f.tracking().Variants {
 		all = append(all, render.Fact{"variant", v.Headline + " (other errors; see " + v.Dir + ")"})
 	}
-	listed, rest := f.splitSets()
+	listed, rest := f.splitFindingSets()
 	for _, set := range listed {
 		all = append(all, render.Fact{"findings",
 			set.String() + "; see " + cmp.Or(set.Dir, f.runName(set.Run))})

@@ -22,30 +22,52 @@ var coverageHTML string
 // suitePage is the data of the template of the suite's page.
 type suitePage struct {
 	*Suite
-	Table  *NightTable
-	Latest []night.Night
-	Lines  []*night.Line
-	Grid   *scenarioGrid
-	// Judge and NewsLine hold the results of the suite's methods, which go through all runs.
-	Judge    failure.Outcome
+	Table        *NightTable
+	LatestNights []night.Night
+	Lines        []*night.Line
+	Grid         *scenarioGrid
+	// Verdict and NewsLine cache [Suite.Judge] and [Suite.NewsLine], which scan all runs.
+	Verdict  failure.Outcome
 	NewsLine string
 }
 
 // WriteHTML writes a page about all runs of the suite, with links to their own pages.
 func (s *Suite) WriteHTML(w io.Writer) error {
-	page := &suitePage{s, NewNightTable(s), s.latestNights(), s.worstFirst(), gridOf(s.Scenarios),
+	page := &suitePage{s, NewNightTable(s), s.latestNights(), s.linesWorstFirst(), gridOf(s.Scenarios),
 		s.Judge(), s.NewsLine()}
 	return render.RenderPage(w, template.FuncMap{
-		"about": (*Suite).describe, "headline": (*Suite).headline, "changes": (*Suite).changes,
-		"actionable": (*Suite).actionable, "accepted": (*Suite).accepted, "sentence": sentence,
-		"brief": brief, "headlineOf": headlineOf, "pageOf": failure.PageOf, "pageOfRun": page.PageOf,
-		"name": (*Failure).displayName, "tracked": (*Failure).tracked, "toDo": (*Failure).toDo,
-		"command": (*Failure).command, "bugReport": (*Failure).bugReport, "news": (*Failure).news,
-		"plan": (*Failure).openPlan, "closeCommand": (*Failure).closeCommand, "cells": cellsOf,
-		"worth": (*Suite).worth, "groups": groupWorth, "result": controlLabel, "cpuTable": cpuTableOf,
-		"runName":    page.runName,
-		"listedSets": func(f *Failure) []night.FindingSet { listed, _ := f.splitSets(); return listed },
-		"otherSets":  func(f *Failure) []night.FindingSet { _, rest := f.splitSets(); return rest },
+		"about":          (*Suite).describe,
+		"headline":       (*Suite).headline,
+		"changes":        (*Suite).setupChanges,
+		"actionable":     (*Suite).actionableFailures,
+		"accepted":       (*Suite).acceptedFailures,
+		"sentence":       sentence,
+		"describeResult": describeResult,
+		"headlineOf":     headlineOf,
+		"pageOf":         failure.PageOf,
+		"pageOfRun":      page.PageOf,
+		"name":           (*Failure).displayName,
+		"tracking":       (*Failure).tracking,
+		"toDo":           (*Failure).toDo,
+		"command":        (*Failure).reproduceCommand,
+		"bugReport":      (*Failure).bugReportPath,
+		"newLabel":       (*Failure).newLabel,
+		"plan":           (*Failure).openPlan,
+		"closeCommand":   (*Failure).closeCommand,
+		"cells":          cellsOf,
+		"testedFacts":    (*Suite).testedFacts,
+		"groups":         groupTestedFacts,
+		"result":         controlLabel,
+		"cpuTable":       cpuTableOf,
+		"runName":        page.runName,
+		"listedSets": func(f *Failure) []night.FindingSet {
+			listed, _ := f.splitFindingSets()
+			return listed
+		},
+		"otherSets": func(f *Failure) []night.FindingSet {
+			_, rest := f.splitFindingSets()
+			return rest
+		},
 	}, page, NightsHTML, scenariosHTML, coverageHTML, cpuHTML, failureHTML, suiteHTML)
 }
 
@@ -69,7 +91,7 @@ func (p *suitePage) runName(name string) string {
 	return name
 }
 
-// Tone returns the class of the failure in the style sheet.
+// Tone returns the CSS class that colours the failure.
 func (f *Failure) Tone() string {
 	switch {
 	case f.State == night.Fixed:
@@ -79,6 +101,6 @@ func (f *Failure) Tone() string {
 	case f.State == night.Unseen, f.Known != "":
 		return "unseen"
 	}
-	class, _ := render.Tone(f.Outcome)
+	class, _ := render.Style(f.Outcome)
 	return class
 }

@@ -18,12 +18,16 @@ import (
 // WriteJUnit writes one test case for each run of the matrix, each search, each saved plan, each
 // failure, each new symptom and each control.
 //
-// Outcomes other than valid and invalid are errors, never passes. These are skipped cases with a
-// message: a known failure, a failure without a plan that may be absent by chance, a saved plan
-// without a verdict, and, if BudgetOK is set, a run for which there was no time.
+// Outcomes other than valid and invalid are errors, never passes. As exceptions, the following are
+// skipped with a message:
+//   - a known failure;
+//   - an earlier failure that has no saved plan and may be absent tonight by chance;
+//   - a saved plan whose replays had no verdict;
+//   - a run for which there was no time, if BudgetOK is set.
 //
-// A case has the same name each night, so that a CI server can see what is new: the seed is a
-// property. One job may run several suites, which have different classes.
+// A case has the same name each night, so that a CI server can see what is new. The seed changes,
+// so it is a property and not a part of the name. Each suite has its own class name, because one
+// job may run several suites.
 func (s *Suite) WriteJUnit(w io.Writer) error {
 	x := render.JUnitSuite{
 		Name: "raftcheck suite", Time: render.Seconds(s.Took),
@@ -33,14 +37,14 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 	class := s.junitClass()
 	for _, l := range s.Results().Lines() {
 		if l.IsFolded() {
-			x.Add(foldedCase(class, l))
+			x.Add(aggregateCase(class, l))
 		} else {
 			x.Add(s.junitCase(class, (*SuiteRun)(&l.Run)))
 		}
 	}
 	for _, f := range s.Sum() {
 		x.Add(f.junitCase(class + ".failures"))
-		for _, n := range f.tracked().NewSymptoms { // CI marks only cases with new names as new
+		for _, n := range f.tracking().NewSymptoms { // CI marks only cases with new names as new
 			x.Add(render.TextCase(class+".failures", f.Name()+", new symptom: "+n.Name, f.junitOutcome(),
 				f.Label(), withEvidence(f.describeSymptom(n), n.Text)+
 					render.Prefixed("\ndirectory: ", n.Dir)))
@@ -52,9 +56,9 @@ func (s *Suite) WriteJUnit(w io.Writer) error {
 	if s.Lost != "" {
 		x.Add(render.TextCase(class, "open failures", failure.Unknown, "UNKNOWN", s.Lost))
 	}
-	for _, part := range s.Missing {
+	for _, shard := range s.Missing {
 		// The name of the case says "part", as it did in earlier releases.
-		x.Add(render.NewCase(class, "part "+part, failure.NotRun, "MISSING", "shard "+part+
+		x.Add(render.NewCase(class, "part "+shard, failure.NotRun, "MISSING", "shard "+shard+
 			" of the suite is missing, so the results of its runs are not known", ""))
 	}
 	return render.WriteJUnit(w, x)
@@ -73,8 +77,8 @@ func (s *Suite) junitClass() string {
 	return strings.Join(names, ".")
 }
 
-// junitName returns a path as a part of a class. Of an absolute path only the last element counts:
-// the folder of a job may have another name each night.
+// junitName converts a path into a part of a dotted class name. It keeps only the last element of
+// an absolute path, because the working directory of a CI job may change from night to night.
 func junitName(file string) string {
 	file = filepath.ToSlash(filepath.Clean(file))
 	if path.IsAbs(file) {
@@ -96,15 +100,16 @@ func (f *Failure) junitOutcome() failure.Outcome {
 }
 
 func (f *Failure) junitCase(class string) render.JUnitCase {
-	headline := cmp.Or(f.Headline, phrase.FirstLine(f.Text), f.tracked().Example.Headline)
+	headline := cmp.Or(f.Headline, phrase.FirstLine(f.Text), f.tracking().Example.Headline)
 	return render.TextCase(class, f.Name(), f.junitOutcome(), f.Label(),
 		f.Facts()+render.Prefixed("\n", withEvidence(headline, f.Text))+
-			factLines(render.Fact{"known", f.Known}, f.command())+f.searchDetails()+
+			factLines(render.Fact{"known", f.Known}, f.reproduceCommand())+f.searchDetails()+
 			render.Prefixed("\nclose: ", f.closeCommand())+
-			render.Prefixed("\n"+entryHeading+"\n", strings.Join(f.entry(), "\n")))
+			render.Prefixed("\n"+knownIssueHeading+"\n", strings.Join(f.knownIssueEntry(), "\n")))
 }
 
-// withEvidence returns a headline, followed by the lines of a problem's text that it lacks.
+// withEvidence returns headline followed by text. It omits the first line of text if the headline
+// already contains that line.
 func withEvidence(headline, text string) string {
 	if first, rest, _ := strings.Cut(text, "\n"); strings.Contains(headline, first) {
 		text = rest
@@ -112,13 +117,13 @@ func withEvidence(headline, text string) string {
 	return headline + render.Prefixed("\n", text)
 }
 
-// foldedCase returns the case of a line that sums runs.
-func foldedCase(class string, l *night.Line) render.JUnitCase {
+// aggregateCase returns one case for a line that sums several runs, such as the runs of a search.
+func aggregateCase(class string, l *night.Line) render.JUnitCase {
 	outcome := l.Outcome
 	if l.IsInconclusive() {
 		outcome = failure.Known
 	}
-	text := strings.Join(append([]string{brief(l)}, l.Undecided()...), "\n")
+	text := strings.Join(append([]string{describeResult(l)}, l.Undecided()...), "\n")
 	c := render.NewCase(class, l.Name, outcome, l.Outcome.String(), text, "")
 	out := []string{text}
 	for _, r := range l.Kept {

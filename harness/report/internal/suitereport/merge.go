@@ -16,16 +16,16 @@ import (
 // Merge combines the shards of a suite that ran on several machines, or in parallel. If a shard ran
 // twice, the last run counts. If a shard is missing, or tested another build than a later shard,
 // the result is unknown. A single shard is returned as it is.
-func Merge(parts []*Suite) (*Suite, error) {
-	if len(parts) == 0 {
+func Merge(shards []*Suite) (*Suite, error) {
+	if len(shards) == 0 {
 		return nil, errors.New("no shards were given")
 	}
 	var latest []*Suite // the latest result of each shard; nil if the shard is missing
-	for _, p := range parts {
+	for _, shard := range shards {
 		var i, n int
-		if _, err := fmt.Sscanf(p.Shard, "%d/%d", &i, &n); err != nil || i < 1 || i > n {
-			return nil, fmt.Errorf("the result of suite %s from %s is not a shard", p.File,
-				p.Began.UTC().Format(time.DateTime))
+		if _, err := fmt.Sscanf(shard.Shard, "%d/%d", &i, &n); err != nil || i < 1 || i > n {
+			return nil, fmt.Errorf("the result of suite %s from %s is not a shard", shard.File,
+				shard.Began.UTC().Format(time.DateTime))
 		}
 		if latest == nil {
 			latest = make([]*Suite, n)
@@ -34,50 +34,50 @@ func Merge(parts []*Suite) (*Suite, error) {
 			return nil, fmt.Errorf("cannot merge shards of a suite that was split %d ways with shards of "+
 				"a suite that was split %d ways", len(latest), n)
 		}
-		if old := latest[i-1]; old == nil || old.Began.Before(p.Began) {
-			latest[i-1] = p
+		if old := latest[i-1]; old == nil || old.Began.Before(shard.Began) {
+			latest[i-1] = shard
 		}
 	}
 	s := &Suite{Schema: runreport.Schema, BudgetOK: true}
-	for i, p := range latest {
-		if p == nil {
+	for i, shard := range latest {
+		if shard == nil {
 			s.Missing = append(s.Missing, fmt.Sprintf("%d/%d", i+1, len(latest)))
 		}
 	}
-	parts = slices.DeleteFunc(latest, func(p *Suite) bool { return p == nil })
-	if len(parts) == 1 {
-		return parts[0], nil
+	shards = slices.DeleteFunc(latest, func(shard *Suite) bool { return shard == nil })
+	if len(shards) == 1 {
+		return shards[0], nil
 	}
-	s.join(parts)
+	s.mergeShards(shards)
 	return s, nil
 }
 
-// join adds the results of different shards.
-func (s *Suite) join(parts []*Suite) {
-	first := parts[0]
+// mergeShards adds the results of different shards.
+func (s *Suite) mergeShards(shards []*Suite) {
+	first := shards[0]
 	s.File, s.Seed, s.Began, s.Owners = first.File, first.Seed, first.Began, first.Owners
 	var results []*night.Results
-	for _, p := range parts {
-		results = append(results, p.Results())
-		s.Lost = cmp.Or(s.Lost, p.Lost)
-		s.mergeStarted(p)
-		s.Faults.Merge(p.Faults)
-		s.Interrupted = s.Interrupted || p.Interrupted
-		s.BudgetOK = s.BudgetOK && p.BudgetOK
-		if p.Began.Before(s.Began) {
-			s.Began = p.Began
+	for _, shard := range shards {
+		results = append(results, shard.Results())
+		s.Lost = cmp.Or(s.Lost, shard.Lost)
+		s.mergeStarted(shard)
+		s.Faults.Merge(shard.Faults)
+		s.Interrupted = s.Interrupted || shard.Interrupted
+		s.BudgetOK = s.BudgetOK && shard.BudgetOK
+		if shard.Began.Before(s.Began) {
+			s.Began = shard.Began
 		}
-		if len(p.Nights) > len(s.Nights) {
-			s.Nights = p.Nights
+		if len(shard.Nights) > len(s.Nights) {
+			s.Nights = shard.Nights
 		}
-		s.mergeNotes(p)
-		s.mergeScenarios(p)
-		s.mergeControls(p)
-		s.Phases = timing.AddPhases(s.Phases, p.Phases)
-		s.Plans = append(s.Plans, p.Plans...)
+		s.mergeNotes(shard)
+		s.mergeScenarios(shard)
+		s.mergeControls(shard)
+		s.Phases = timing.AddPhases(s.Phases, shard.Phases)
+		s.Plans = append(s.Plans, shard.Plans...)
 	}
-	for _, p := range parts {
-		s.Took = max(s.Took, p.Began.Add(p.Took).Sub(s.Began))
+	for _, shard := range shards {
+		s.Took = max(s.Took, shard.Began.Add(shard.Took).Sub(s.Began))
 	}
 	for _, r := range night.JoinRuns(results) {
 		s.Runs = append(s.Runs, SuiteRun(r))
@@ -85,9 +85,9 @@ func (s *Suite) join(parts []*Suite) {
 	s.Plans = s.Results().ChoosePlans()
 }
 
-// mergeStarted adds the settings with which the clusters of a shard have started.
-func (s *Suite) mergeStarted(p *Suite) {
-	for system, settings := range p.Started {
+// mergeStarted adds the entries of a shard's [Suite.Started] to s.
+func (s *Suite) mergeStarted(shard *Suite) {
+	for system, settings := range shard.Started {
 		if s.Started == nil {
 			s.Started = map[string][]string{}
 		}
@@ -97,42 +97,44 @@ func (s *Suite) mergeStarted(p *Suite) {
 
 // mergeScenarios adds the scenarios of a shard. Its counts include earlier searches, which the
 // shards may share, so a scenario gets the highest counts and not their sum.
-func (s *Suite) mergeScenarios(p *Suite) {
+func (s *Suite) mergeScenarios(shard *Suite) {
 	index := map[string]int{}
 	for i, c := range s.Scenarios {
 		index[c.Name] = i
 	}
-	for _, c := range p.Scenarios {
+	for _, c := range shard.Scenarios {
 		i, ok := index[c.Name]
 		if !ok {
 			s.Scenarios = append(s.Scenarios, c)
 			continue
 		}
-		all := &s.Scenarios[i]
-		all.Tried, all.Hit = max(all.Tried, c.Tried), max(all.Hit, c.Hit)
-		if all.Missed = cmp.Or(all.Missed, c.Missed); c.NotPossible == "" {
-			all.NotPossible = ""
+		merged := &s.Scenarios[i]
+		merged.Tried, merged.Hit = max(merged.Tried, c.Tried), max(merged.Hit, c.Hit)
+		merged.Missed = cmp.Or(merged.Missed, c.Missed)
+		if c.NotPossible == "" {
+			merged.NotPossible = ""
 		}
 	}
 }
 
-// mergeNotes adds the notes, commits and known issues of a shard. An issue that did not occur in
-// one shard may have occurred in another.
-func (s *Suite) mergeNotes(p *Suite) {
-	aboutKnown := (&Suite{Known: p.Known}).AllNotes()
-	for _, note := range p.Notes {
-		if !slices.Contains(aboutKnown, note) {
+// mergeNotes adds the notes, commits and known issues of a shard. It drops the shard's notes about
+// known issues, because an issue that did not occur in this shard may have occurred in another.
+// [Suite.AllNotes] derives those notes again from the merged counts.
+func (s *Suite) mergeNotes(shard *Suite) {
+	knownIssueNotes := (&Suite{Known: shard.Known}).AllNotes()
+	for _, note := range shard.Notes {
+		if !slices.Contains(knownIssueNotes, note) {
 			s.Notes = collect.AppendUnique(s.Notes, note)
 		}
 	}
-	for _, c := range p.Commits {
+	for _, c := range shard.Commits {
 		s.Commits = collect.AppendUnique(s.Commits, c)
 	}
-	for _, k := range p.Known {
-		all := collect.FindOrAdd(&s.Known, night.KnownIssue{Name: k.Name, Ended: k.Ended},
+	for _, k := range shard.Known {
+		merged := collect.FindOrAdd(&s.Known, night.KnownIssue{Name: k.Name, Ended: k.Ended},
 			func(o night.KnownIssue) bool {
 				return o.Name == k.Name
 			})
-		all.Possible, all.Seen = all.Possible+k.Possible, all.Seen+k.Seen
+		merged.Possible, merged.Seen = merged.Possible+k.Possible, merged.Seen+k.Seen
 	}
 }

@@ -14,9 +14,9 @@ import (
 
 // headline says in one sentence what the night found.
 func (s *Suite) headline(verdict failure.Outcome) string {
-	var broken, fresh, unresolved int
+	var failures, newFailures, unresolved int
 	found := "No failure"
-	for _, f := range s.failing() {
+	for _, f := range s.openFailures() {
 		switch {
 		case f.isUnresolved():
 			unresolved++
@@ -24,18 +24,19 @@ func (s *Suite) headline(verdict failure.Outcome) string {
 		case f.Known != "":
 			found = "Only known issues"
 		default:
-			if broken++; f.State == night.New {
-				fresh++
+			failures++
+			if f.State == night.New {
+				newFailures++
 			}
 		}
 	}
 	decided := s.Results().Tally().Decided()
 	runs := " in " + phrase.Count(decided, "run")
 	switch {
-	case broken > 0 && fresh == broken:
-		return "Found " + phrase.Count(fresh, "new failure") + runs + "."
+	case failures > 0 && newFailures == failures:
+		return "Found " + phrase.Count(newFailures, "new failure") + runs + "."
 	case verdict == failure.Invalid:
-		return "Found " + phrase.Count(max(broken, 1), "distinct failure") + runs + "."
+		return "Found " + phrase.Count(max(failures, 1), "distinct failure") + runs + "."
 	case verdict == failure.Failed:
 		return "raftcheck itself failed in " + phrase.Count(s.Count(failure.Failed), "run") + "."
 	case verdict == failure.Valid:
@@ -49,22 +50,22 @@ func (s *Suite) headline(verdict failure.Outcome) string {
 	return found + runs + ", but the test is incomplete."
 }
 
-// actionable returns the failures that somebody must act on, the worst first.
-func (s *Suite) actionable() []Failure {
-	return slices.DeleteFunc(s.failing(), func(f Failure) bool { return f.toDo() == "" })
+// actionableFailures returns the failures that somebody must act on, the worst first.
+func (s *Suite) actionableFailures() []Failure {
+	return slices.DeleteFunc(s.openFailures(), func(f Failure) bool { return f.toDo() == "" })
 }
 
-// accepted returns tonight's failures that known issues explain in full.
-func (s *Suite) accepted() []Failure {
-	return slices.DeleteFunc(s.failing(), func(f Failure) bool { return f.toDo() != "" })
+// acceptedFailures returns tonight's failures that known issues explain in full.
+func (s *Suite) acceptedFailures() []Failure {
+	return slices.DeleteFunc(s.openFailures(), func(f Failure) bool { return f.toDo() != "" })
 }
 
-// toDo says what to do about a failure of [Suite.failing]. It is empty if nothing is needed.
+// toDo says what to do about a failure of [Suite.openFailures]. It is empty if nothing is needed.
 func (f *Failure) toDo() string {
 	switch {
 	case f.isUnresolved():
 		return f.advice()
-	case f.Known != "" && len(f.tracked().NewSymptoms) == 0:
+	case f.Known != "" && len(f.tracking().NewSymptoms) == 0:
 		return ""
 	case f.Known != "":
 		return "check whether the new symptom of this known issue is a second bug"
@@ -76,23 +77,24 @@ func (f *Failure) toDo() string {
 	return "replay the run to reproduce the bug, and fix it"
 }
 
-// change is a change to the setup of the night, with all that calls for it.
-type change struct {
-	ToDo        string
-	Why, Accept []string
+// setupChange is a change that the user must make to the test setup before a night can pass.
+type setupChange struct {
+	ToDo   string   // what to change
+	Why    []string // the observations that require the change
+	Accept []string // how to accept the situation instead
 }
 
-// changes returns what must change, apart from failures, before a night can pass. The budget comes
-// last, since more time does not help with the other changes.
-func (s *Suite) changes() (all []change) {
-	doubts := append(s.Results().Doubts(), s.missingRuns()...)
+// setupChanges returns what must change, apart from failures, before a night can pass. Raising the
+// time budget comes last, because more time does not solve the other problems.
+func (s *Suite) setupChanges() (all []setupChange) {
+	uncertainties := append(s.Results().Doubts(), s.missingRuns()...)
 	for _, isBudget := range []bool{false, true} {
-		for _, d := range doubts {
+		for _, d := range uncertainties {
 			if (d.ToDo == night.RaiseBudget) != isBudget {
 				continue
 			}
-			c := collect.FindOrAdd(&all, change{ToDo: d.ToDo},
-				func(c change) bool { return c.ToDo == d.ToDo })
+			c := collect.FindOrAdd(&all, setupChange{ToDo: d.ToDo},
+				func(c setupChange) bool { return c.ToDo == d.ToDo })
 			for _, why := range append([]string{d.Text}, d.Details...) {
 				c.Why = collect.AppendUnique(c.Why, why)
 			}
@@ -115,7 +117,7 @@ func (s *Suite) missingRuns() (all []night.Uncertainty) {
 	for _, l := range s.Results().Lines() {
 		if l.Outcome == failure.NotRun && !l.IsFolded() {
 			why := strings.Join(l.Reasons(), "; ")
-			if reasons = render.ByReason(reasons, why, l.Name); l.OutOfBudget {
+			if reasons = render.AddReason(reasons, why, l.Name); l.OutOfBudget {
 				toDo[why] = night.RaiseBudget
 			}
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 // These types have the same fields as their counterparts in package night, which evaluates the
-// runs. They add the methods that render them, and the methods that earlier releases export.
+// runs. They add methods for rendering, and forwarding methods that the public API must keep.
 type (
 	// SuiteRun is one run of a suite.
 	SuiteRun night.Run
@@ -16,8 +16,8 @@ type (
 	Failure night.Failure
 )
 
-// Results returns the suite as package night sees it. It shares the runs and plans of s. It is for
-// the commands of raftcheck.
+// Results converts s to the type that package night evaluates. The result shares its runs and plans
+// with s. It is meant for raftcheck's own commands.
 func (s *Suite) Results() *night.Results {
 	r := &night.Results{File: s.File, Began: s.Began, Took: s.Took, Shard: s.Shard, Missing: s.Missing,
 		Lost: s.Lost, Nights: s.Nights, Plans: s.Plans, Commits: s.Commits, Owners: s.Owners,
@@ -29,11 +29,13 @@ func (s *Suite) Results() *night.Results {
 }
 
 // Judge returns the outcome of the suite: the worst outcome of its runs, ignoring known issues.
-// Runs that were not made leave the suite unknown, or cut short if only the budget was the reason.
+// If planned runs did not take place, the outcome is unknown, or "cut short" if the time budget was
+// the only reason.
 //
-// A search counts as one run, which is unknown if too few of its runs had a verdict. The suite is
-// also unknown while a failure with a saved plan is neither known nor shown to be fixed, and while
-// a control is missed or undecided, and not accepted.
+// A search counts as one run, which is unknown if too few of its runs had a verdict. The outcome is
+// also unknown if:
+//   - a failure with a saved plan is neither a known issue nor shown to be fixed, or
+//   - a positive control was missed or undecided, and the user has not accepted that.
 func (s *Suite) Judge() failure.Outcome { return s.Results().Verdict() }
 
 // Sum returns the failures of tonight and of earlier nights, the worst first, and new failures
@@ -45,25 +47,27 @@ func (s *Suite) Sum() (all []Failure) {
 	return all
 }
 
-// Remember takes over the history of the previous execution of the suite: its own results, the
-// nights that it remembered, and the commits and plans of failures that are not fixed yet.
+// Remember copies into s the state that carries over from last, the previous execution of the
+// suite: the summaries of that night and of earlier nights, and the commits and plans of unfixed
+// failures.
 func (s *Suite) Remember(last *Suite) {
 	next := last.Results().HandOn()
 	s.Nights, s.Plans, s.Started = next.Nights, next.Plans, last.Started
 	s.Commits = append(s.Commits, next.Commits...)
 }
 
-// LastRun returns the results of a combination on the latest night on which it ran, and the start
-// of that night. It returns zero values if the combination never ran.
+// LastRun returns the latest results of a group, which is a combination of system, workload and
+// faults, and the start of the night that produced them. It returns zero values if the group never
+// ran.
 func (s *Suite) LastRun(group string) (night.NightGroup, time.Time) {
 	return s.Results().LastRun(group)
 }
 
-// LeftOut reports whether a combination was planned last night but not run.
+// LeftOut reports whether a group was planned last night but did not run.
 func (s *Suite) LeftOut(group string) bool { return s.Results().LeftOut(group) }
 
-// Beside returns the usual overhead of a run of a combination, which is its time in addition to the
-// clients' work, or 0 if nothing is known.
+// Beside returns the typical overhead of a run in a group: the time that it takes in addition to
+// its workload. It returns 0 if that is not known.
 func (s *Suite) Beside(group string) time.Duration { return s.Results().Beside(group) }
 
 // NeedsPlan reports whether a failure of [Suite.Sum] broke a promise tonight, is not known, and has
@@ -91,6 +95,9 @@ func (f *Failure) Name() string { return (*night.Failure)(f).Name() }
 
 func (f *Failure) displayName() string { return (*night.Failure)(f).DisplayName() }
 
-func (f *Failure) tracked() *night.Details { return (*night.Failure)(f).Details() }
+// tracking returns the failure's record across nights: its counts, new symptoms and saved plan.
+func (f *Failure) tracking() *night.Details { return (*night.Failure)(f).Details() }
 
+// isUnresolved reports whether the failure did not occur tonight, but its saved plan has not proved
+// a fix yet. Such a failure makes the night's verdict unknown.
 func (f *Failure) isUnresolved() bool { return (*night.Failure)(f).IsUnresolved() }

@@ -14,7 +14,7 @@ import (
 )
 
 // NightsHTML is the template "nights" with its style sheet "nightsCSS", which the page of a suite
-// and the site share.
+// and the web server share.
 //
 //go:embed night_table.html
 var NightsHTML string
@@ -31,15 +31,20 @@ type NightTable struct {
 type failureRow struct {
 	Failure
 	DisplayName string
-	Chip        string
+	Badge       string // the failure's state, such as "new"
 	Cells       []nightCell
 }
 
 // nightCell is the result of a failure, or of a combination of system, workload and faults, on one
-// night. Link leads to a run.
-type nightCell struct{ Tone, Sign, Hint, Link string }
+// night.
+type nightCell struct {
+	Tone string // the CSS class
+	Sign string // the text in the cell
+	Hint string // the tooltip
+	Link string // the link to a run, or ""
+}
 
-// systemRow has the figures of a system on each night.
+// systemRow has the metrics of a system on each night.
 type systemRow struct {
 	System string
 	Trends []trend
@@ -69,15 +74,15 @@ func NewNightTable(s *Suite) *NightTable {
 	}
 	for _, f := range s.Sum() {
 		row := failureRow{Failure: f, DisplayName: f.displayName(),
-			Chip: cmp.Or(string(f.State), f.Label())}
+			Badge: cmp.Or(string(f.State), f.Label())}
 		if f.Known != "" {
-			row.Chip = f.Label()
+			row.Badge = f.Label()
 		}
-		if len(f.tracked().NewSymptoms) > 0 {
-			row.Chip += ", " + f.news()
+		if len(f.tracking().NewSymptoms) > 0 {
+			row.Badge += ", " + f.newLabel()
 		}
 		for i, n := range nights {
-			row.Cells = append(row.Cells, f.cell(&f.tracked().Nights[len(nights)-1-i], n.Began))
+			row.Cells = append(row.Cells, f.cell(&f.tracking().Nights[len(nights)-1-i], n.Began))
 		}
 		switch tonight := &row.Cells[len(nights)-1]; {
 		case f.State == night.Fixed:
@@ -95,21 +100,22 @@ func NewNightTable(s *Suite) *NightTable {
 	return t
 }
 
+// cell returns the failure's cell for one night, given that night's counts and start time.
 func (f *Failure) cell(n *night.Count, began time.Time) nightCell {
 	day := began.UTC().Format(time.DateOnly)
 	switch {
 	case n.Shown > 0 && n.OnlyInPlans:
-		class, _ := render.Tone(f.Outcome)
+		class, _ := render.Style(f.Outcome)
 		return nightCell{class, fmt.Sprintf("plan %d/%d", n.Shown, n.Ran), day + ": in " + n.Describe(),
 			n.Link}
 	case n.Shown > 0:
-		class, _ := render.Tone(f.Outcome)
+		class, _ := render.Style(f.Outcome)
 		return nightCell{class, fmt.Sprintf("%d/%d", n.Shown, n.Ran),
 			fmt.Sprintf("%s: in %d of %d runs", day, n.Shown, n.Ran), n.Link}
 	case n.MayHaveOccurred():
 		return nightCell{"unknown", "?", day + ": its symptoms occurred only together with another " +
 			"failure", n.Link}
-	case n.Ran+n.Plans.Ran > 0: // no tick, since the runs may have missed it
+	case n.Ran+n.Plans.Ran > 0: // no check mark: the runs may have missed the failure by chance
 		ran := n.Ran + n.Plans.Ran
 		return nightCell{"none", fmt.Sprintf("0/%d", ran),
 			fmt.Sprintf("%s: not seen in %d %s", day, ran, render.Plural(ran, "run")), ""}
@@ -117,7 +123,8 @@ func (f *Failure) cell(n *night.Count, began time.Time) nightCell {
 	return nightCell{"none", "·", day + ": no run could show it", ""}
 }
 
-// cellsOf returns the worst outcome of a line's combination on each night.
+// cellsOf returns a cell for each night, with the worst outcome of the runs that have the same
+// system, workload and faults as l.
 func cellsOf(nights []night.Night, l *night.Line) (all []nightCell) {
 	for i := range nights {
 		day := nights[i].Began.UTC().Format(time.DateOnly)
@@ -135,7 +142,7 @@ func cellsOf(nights []night.Night, l *night.Line) (all []nightCell) {
 		if isTonight && l.IsFolded() {
 			outcome = l.ShownOutcome()
 		}
-		class, sign := render.Tone(outcome)
+		class, sign := render.Style(outcome)
 		if !isTonight && g.PlanOf != "" && !g.Fixed && outcome == failure.Valid {
 			class = "none" // the runs may not have tested the fix
 		}

@@ -11,11 +11,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/night"
 )
 
-// planProgress is a saved plan with tonight's runs of it, and with the texts about it.
+// planProgress is the saved fault plan of a failure, with the results of tonight's replays. It adds
+// the methods that describe the plan in reports.
 type planProgress night.Progress
 
-// describePasses says how many passes a failure that did not occur tonight has, and how many prove
-// a fix.
+// describePasses says how many replays of a saved plan have passed, and how many must pass to prove
+// a fix. It is used for failures that did not occur tonight.
 func describePasses(p *night.Progress) string {
 	text := fmt.Sprintf("its saved plan has passed %d of the %s needed to prove a fix", p.Passes(),
 		phrase.Count(p.Needed, "replay"))
@@ -42,9 +43,9 @@ func describePasses(p *night.Progress) string {
 	return text
 }
 
-// describeAbsence is [Failure.describeOccurrences] for a failure with a plan that did not show.
+// describeAbsence describes a failure that has a saved plan and did not occur tonight.
 func (f *Failure) describeAbsence() string {
-	text := describePasses(f.tracked().Plan)
+	text := describePasses(f.tracking().Plan)
 	if f.Last.IsZero() {
 		return text
 	}
@@ -52,13 +53,14 @@ func (f *Failure) describeAbsence() string {
 		render.Prefixed(" in build ", f.LastBuild)
 }
 
-// advice says what to do about a failure that leaves the night unknown. It is empty for others.
+// advice says what to do about an unresolved failure: a failure that did not occur tonight, but is
+// not shown to be fixed. It returns "" for other failures.
 func (f *Failure) advice() string {
 	if !f.isUnresolved() {
 		return ""
 	}
 	const noBudget = "; until then, no budget can prove a fix"
-	p := f.tracked().Plan
+	p := f.tracking().Plan
 	unblock := "remove what keeps its replays from testing the fix (" +
 		phrase.FirstLine(p.Why) + ")"
 	switch {
@@ -75,12 +77,13 @@ func (f *Failure) advice() string {
 		phrase.Count(p.Needed-p.Passes(), "more replay") + " must pass"
 }
 
-// closeCommand returns the command that closes a failure which leaves the night unknown, or "".
+// closeCommand returns the command that closes an unresolved failure without proof of a fix. It
+// returns "" for other failures.
 func (f *Failure) closeCommand() string {
 	if !f.isUnresolved() {
 		return ""
 	}
-	return f.tracked().Plan.Close
+	return f.tracking().Plan.Close
 }
 
 // planFacts describes the plan of a failure that somebody must act on.
@@ -89,8 +92,8 @@ func (f *Failure) planFacts() []render.Fact {
 	if p == nil {
 		return nil
 	}
-	return render.WithValues([]render.Fact{{"rate", p.Replayed()},
-		{"file", strings.TrimSpace(p.File + " (" + p.About() + ")")}})
+	return render.OmitEmpty([]render.Fact{{"rate", p.DescribeReplays()},
+		{"file", strings.TrimSpace(p.File + " (" + p.DescribeFile() + ")")}})
 }
 
 // openPlan returns the plan of a failure that is neither known nor fixed, or nil.
@@ -98,11 +101,11 @@ func (f *Failure) openPlan() *planProgress {
 	if f.Known != "" || f.State == night.Fixed {
 		return nil
 	}
-	return (*planProgress)(f.tracked().Plan)
+	return (*planProgress)(f.tracking().Plan)
 }
 
-// Replayed says how often the plan failed when it was saved.
-func (p *planProgress) Replayed() string {
+// DescribeReplays says how often the plan failed when it was saved.
+func (p *planProgress) DescribeReplays() string {
 	if p.Replays == 0 {
 		return "its plan was not replayed when it was saved"
 	}
@@ -114,8 +117,8 @@ func (p *planProgress) Replayed() string {
 	return text
 }
 
-// About describes the regression file.
-func (p *planProgress) About() string {
+// DescribeFile describes the regression file.
+func (p *planProgress) DescribeFile() string {
 	if p.Shrunk {
 		return "a shrunk regression file, ready to commit"
 	}
@@ -125,15 +128,15 @@ func (p *planProgress) About() string {
 	return "a regression file with the whole plan; the night did not shrink it"
 }
 
-// entryHeading introduces the lines of [Failure.entry].
-const entryHeading = `to accept these findings for now, ` +
+// knownIssueHeading introduces the lines of [Failure.knownIssueEntry].
+const knownIssueHeading = `to accept these findings for now, ` +
 	`paste this under "known:" in the known-issues file:`
 
-// entry returns the lines that would make the failure known, with their indentation.
-func (f *Failure) entry() (lines []string) {
+// knownIssueEntry returns the indented YAML lines that declare the failure as a known issue.
+func (f *Failure) knownIssueEntry() (lines []string) {
 	if p := f.openPlan(); p != nil {
 		for text := range strings.Lines(p.Entry) {
-			lines = append(lines, render.Visible(strings.TrimRight(text, "\r\n")))
+			lines = append(lines, render.OneLine(strings.TrimRight(text, "\r\n")))
 		}
 	}
 	return lines
@@ -141,7 +144,7 @@ func (f *Failure) entry() (lines []string) {
 
 // searchDetails returns the advice, the sets of findings and the plan of a failure as plain text.
 func (f *Failure) searchDetails() string {
-	return factLines(render.Fact{"to do", f.advice()}) + factLines(f.setFacts()...) +
+	return factLines(render.Fact{"to do", f.advice()}) + factLines(f.findingSetFacts()...) +
 		factLines(f.planFacts()...)
 }
 

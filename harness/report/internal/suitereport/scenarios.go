@@ -12,14 +12,18 @@ import (
 //go:embed scenarios.html
 var scenariosHTML string
 
-// Scenario is a cell of the table that a search goes through.
+// Scenario is a combination of a fault, a target node and a window of time. A search tries all such
+// combinations systematically.
 type Scenario struct {
 	// Name is the name that the scenario has in plans and histories.
 	Name string `json:"name"`
-	// During the Window, the fault Strike hits the node Aim. The Demand follows.
+	// Window is the state of the cluster during which the fault is injected.
 	Window string `json:"window"`
+	// Strike is the fault to inject.
 	Strike string `json:"strike"`
-	Aim    string `json:"aim"`
+	// Aim is the role of the target node.
+	Aim string `json:"aim"`
+	// Demand is the requirement that the cluster must meet afterwards.
 	Demand string `json:"demand"`
 	// Tried counts the attempts of this search and of earlier searches, and Hit the attempts whose
 	// fault came inside the window. Missed says why the latest miss happened.
@@ -30,7 +34,7 @@ type Scenario struct {
 	NotPossible string `json:"not_possible,omitempty"`
 }
 
-// scenarioState is what the page shows of a scenario.
+// scenarioState is the status of a scenario on the page: its description, symbol and CSS class.
 type scenarioState struct{ Label, Sign, Tone string }
 
 var (
@@ -58,20 +62,21 @@ func markOf(s Scenario) scenarioMark {
 	return scenarioMark{stateNotTried, s.Name, ""}
 }
 
-// scenarioGrid is the table of scenarios. It has a row for each window and aim, a column for each
-// strike, and in each field a mark for each demand. Only earlier releases had several demands.
+// scenarioGrid is the table of scenarios. It has a row for each window and target, and a column for
+// each fault. A cell has one mark for each [Scenario.Demand]; only the results of earlier releases
+// have more than one demand.
 type scenarioGrid struct {
-	Aims, Strikes, Demands []string
-	Rows                   []scenarioRow
-	Totals                 []scenarioTotal
+	Targets, Faults, Demands []string
+	Rows                     []scenarioRow
+	Totals                   []scenarioTotal
 	// NeverHit and NotPossible list the reasons, the most frequent reason first.
 	NeverHit, NotPossible []scenarioReason
 }
 
 type scenarioRow struct {
-	Window, Aim string
-	First       bool // of its window
-	Fields      [][]scenarioMark
+	Window, Target string
+	StartsWindow   bool // this is the first row of its window
+	Cells          [][]scenarioMark
 }
 
 type scenarioTotal struct {
@@ -92,8 +97,8 @@ func gridOf(all []Scenario) *scenarioGrid {
 	g := &scenarioGrid{Totals: []scenarioTotal{{stateHit, 0}, {stateNeverHit, 0}, {stateNotTried, 0},
 		{stateNotPossible, 0}}}
 	for _, s := range all {
-		g.Aims = collect.AppendUnique(g.Aims, s.Aim)
-		g.Strikes = collect.AppendUnique(g.Strikes, s.Strike)
+		g.Targets = collect.AppendUnique(g.Targets, s.Aim)
+		g.Faults = collect.AppendUnique(g.Faults, s.Strike)
 		g.Demands = collect.AppendUnique(g.Demands, s.Demand)
 	}
 	reasons := map[scenarioState]*[]scenarioReason{stateNeverHit: &g.NeverHit,
@@ -101,10 +106,10 @@ func gridOf(all []Scenario) *scenarioGrid {
 	for i, s := range all {
 		m := markOf(s)
 		row := collect.FindOrAdd(&g.Rows, scenarioRow{s.Window, s.Aim,
-			i == 0 || all[i-1].Window != s.Window, make([][]scenarioMark, len(g.Strikes))},
-			func(r scenarioRow) bool { return r.Window == s.Window && r.Aim == s.Aim })
-		column := slices.Index(g.Strikes, s.Strike)
-		row.Fields[column] = append(row.Fields[column], m)
+			i == 0 || all[i-1].Window != s.Window, make([][]scenarioMark, len(g.Faults))},
+			func(r scenarioRow) bool { return r.Window == s.Window && r.Target == s.Aim })
+		column := slices.Index(g.Faults, s.Strike)
+		row.Cells[column] = append(row.Cells[column], m)
 		g.Totals[slices.IndexFunc(g.Totals, func(t scenarioTotal) bool { return t.Label == m.Label })].N++
 		if list := reasons[m.scenarioState]; list != nil {
 			reason := collect.FindOrAdd(list, scenarioReason{Text: m.Why},

@@ -268,7 +268,7 @@ func TestPartsThatSearchAreMerged(t *testing.T) {
 		p := searchNights(t, foundOnce+"v2 5*ok garbage save plan 3*ok")
 		p.Shard, p.Plans[1].Shrunk = fmt.Sprintf("%d/2", i+1), i == 1
 		p.Scenarios = []Scenario{{Name: "a", Tried: i, Hit: i}, {Name: "b", Tried: 1 - i}}
-		if steps := p.actionable(); len(steps) != 2 || !steps[1].isUnresolved() {
+		if steps := p.actionableFailures(); len(steps) != 2 || !steps[1].isUnresolved() {
 			t.Errorf("part %s has too few passes of its own, but lists %q", p.Shard, listed(p))
 		}
 		parts = append(parts, p)

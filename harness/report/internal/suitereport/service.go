@@ -10,10 +10,10 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/runfacts"
 )
 
-// serviceSum is the sum of what the runs of one system saw of its service.
+// serviceSum accumulates the availability statistics of the runs of one system.
 type serviceSum struct {
 	runfacts.Service
-	suspiciousRuns int
+	suspiciousRuns int // the runs with a note about unusual behaviour
 }
 
 func (s *serviceSum) add(run runfacts.Service) {
@@ -24,13 +24,15 @@ func (s *serviceSum) add(run runfacts.Service) {
 	for name, n := range run.Exemptions {
 		s.Exemptions[name] += n
 	}
-	if s.Suspicion = cmp.Or(s.Suspicion, run.Suspicion); run.Suspicion != "" {
+	s.Suspicion = cmp.Or(s.Suspicion, run.Suspicion)
+	if run.Suspicion != "" {
 		s.suspiciousRuns++
 	}
 }
 
-// facts says for what share of the time availability was checked, and what the runs saw without
-// blaming the store. Runs of earlier releases give no facts.
+// facts returns two lines: the percentage of the time for which availability was checked, and any
+// unusual behaviour that did not affect the verdict. It returns nil if no run recorded these
+// statistics, as in earlier releases.
 func (s *serviceSum) facts() []render.Fact {
 	if s.Worked == 0 {
 		return nil
@@ -42,8 +44,8 @@ func (s *serviceSum) facts() []render.Fact {
 	share := fmt.Sprintf("checked for %d %% of the time", 100*s.Checked/s.Worked)
 	share += render.Prefixed("; long outages not counted against the store: ", render.List(exempt))
 	return []render.Fact{
-		{availability, share},
-		{suspicious, render.Prefixed("in "+phrase.Count(s.suspiciousRuns, "run")+", such as: ",
+		{labelAvailability, share},
+		{labelSuspicious, render.Prefixed("in "+phrase.Count(s.suspiciousRuns, "run")+", such as: ",
 			s.Suspicion)},
 	}
 }

@@ -17,9 +17,9 @@ func TestANightSumsTheServiceOfItsRuns(t *testing.T) {
 	sum.add(runfacts.Service{Worked: 10, Checked: 10, Exemptions: map[string]int{"no quorum": 1},
 		Suspicion: "slow writes"})
 	want := []render.Fact{
-		{availability, "checked for 50 % of the time; long outages not counted against the store: " +
+		{labelAvailability, "checked for 50 % of the time; long outages not counted against the store: " +
 			`3 with the exemption "no quorum"`},
-		{suspicious, "in 1 run, such as: slow writes"},
+		{labelSuspicious, "in 1 run, such as: slow writes"},
 	}
 	if got := sum.facts(); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

@@ -51,12 +51,14 @@ type Suite struct {
 	Runs []SuiteRun `json:"runs"`
 	// Plans are the saved plans of the failures that were not fixed when the night began.
 	Plans []night.SavedPlan `json:"plans,omitempty"`
-	// Lost says that the open failures of earlier nights could not be read, and how to recover.
+	// Lost is set if the open failures of earlier nights could not be read. It is a message that says
+	// so, and how to recover.
 	Lost string `json:"lost,omitempty"`
-	// Started lists, by system, the random options and sizes with which a cluster has started on any
-	// night.
+	// Started lists, for each system, the randomly chosen options and cluster sizes with which a
+	// cluster has started successfully, tonight or on an earlier night.
 	Started map[string][]string `json:"started,omitempty"`
-	// Faults says which faults the runs could have. Earlier releases did not store it.
+	// Faults says which faults were available to the runs of each system. Earlier releases did not
+	// store it.
 	Faults night.Faults `json:"faults,omitempty"`
 	// Totals counts the runs by outcome if Runs does not have a row for each. raftcheck itself
 	// leaves it empty.
@@ -71,17 +73,17 @@ type Suite struct {
 	Known []night.KnownIssue `json:"known_issues,omitempty"`
 	// Nights are the remembered earlier nights, the latest first.
 	Nights []night.Night `json:"nights,omitempty"`
-	// Scenarios is the table that a search goes through.
+	// Scenarios lists the scenarios that searches try, with their counts.
 	Scenarios []Scenario `json:"scenarios,omitempty"`
 	// Controls has the latest result of each control, which may be from an earlier night.
 	Controls []night.Control `json:"controls,omitempty"`
-	// Coverage says which of the store's code has run; nil unless that is instrumented.
+	// Coverage says which of the store's code has run; nil unless the store is instrumented.
 	Coverage *coverage.Summary `json:"coverage,omitempty"`
 	// Phases sums the phases of the runs of all searches.
 	Phases []timing.Phase `json:"phases,omitempty"`
 }
 
-// Tell fills the row from the report of the run.
+// Tell copies the results of a run from its report into r.
 func (r *SuiteRun) Tell(rep *runreport.Report) {
 	r.Why, r.Ops, r.Repeat = runreport.VerdictReasons(rep), rep.Figures.Total.All(), rep.Run.Repeat
 	r.Rate, r.P99, r.Replay = rep.Figures.Rate, rep.Figures.Total.P99, rep.Run.Replay
@@ -108,12 +110,12 @@ func (r *SuiteRun) Fail(why ...string) {
 	r.Why, r.Problems = why, []failure.Problem{failure.HarnessProblem(strings.Join(why, "\n"))}
 }
 
-// Explain marks problems as known issues. by returns the name of the issue that explains the
+// Explain marks problems as known issues. issueOf returns the name of the issue that explains the
 // findings of a checker, or "".
-func (r *SuiteRun) Explain(by func(checker string) string) {
+func (r *SuiteRun) Explain(issueOf func(checker string) string) {
 	for i := range r.Problems {
 		if p := &r.Problems[i]; p.Outcome == failure.Invalid {
-			p.Known = by(p.Checker)
+			p.Known = issueOf(p.Checker)
 		}
 	}
 }
@@ -130,8 +132,8 @@ func (s *Suite) Summary() string {
 	return count.String()
 }
 
-// worstFirst returns the lines in the order of the report, those that need attention first.
-func (s *Suite) worstFirst() []*night.Line {
+// linesWorstFirst returns the lines of the table of runs, sorted by outcome with the worst first.
+func (s *Suite) linesWorstFirst() []*night.Line {
 	lines := s.Results().Lines()
 	slices.SortStableFunc(lines, func(a, b *night.Line) int {
 		return failure.Rank(a.Outcome) - failure.Rank(b.Outcome)
@@ -139,8 +141,9 @@ func (s *Suite) worstFirst() []*night.Line {
 	return lines
 }
 
-// brief describes the result of a line of the table. It returns "" for a valid run of the matrix.
-func brief(r *night.Line) string {
+// describeResult describes the result of a line of the table. It returns "" for a valid run of the
+// matrix.
+func describeResult(r *night.Line) string {
 	switch {
 	case r.IsFolded():
 		return strings.Join(r.Why, "; ")
@@ -173,7 +176,8 @@ type failureJSON struct {
 	NewSymptoms     []night.NewSymptom `json:"new_symptoms,omitempty"`
 	GoodBuildFailed bool               `json:"good_build_failed,omitempty"`
 	FindingSets     []night.FindingSet `json:"finding_sets,omitempty"`
-	// Plan is the [SavedPlan.Failure] of its plan. PlanPassed includes tonight's passes.
+	// Plan identifies the failure's saved plan by its [night.SavedPlan.Failure]. PlanPassed counts
+	// the passed replays of that plan, including tonight's.
 	Plan       string `json:"plan,omitempty"`
 	PlanPassed int    `json:"plan_passed,omitempty"`
 	ToDo       string `json:"to_do,omitempty"`
@@ -187,12 +191,13 @@ func (s *Suite) WriteJSON(w io.Writer) error {
 	}{Suite: *s}
 	whole.Verdict, whole.Notes = s.Judge(), s.AllNotes()
 	for _, f := range s.Sum() {
-		j := failureJSON{Failure: f, Example: f.tracked().Example, NewSymptoms: f.tracked().NewSymptoms,
-			GoodBuildFailed: f.tracked().GoodBuildFailed,
-			FindingSets:     f.tracked().Sets, ToDo: f.advice()}
-		if f.tracked().Plan != nil {
-			if j.Plan = f.tracked().Plan.Failure; len(f.Runs) == 0 {
-				j.PlanPassed = f.tracked().Plan.Passes()
+		j := failureJSON{Failure: f, Example: f.tracking().Example, NewSymptoms: f.tracking().NewSymptoms,
+			GoodBuildFailed: f.tracking().GoodBuildFailed,
+			FindingSets:     f.tracking().Sets, ToDo: f.advice()}
+		if f.tracking().Plan != nil {
+			j.Plan = f.tracking().Plan.Failure
+			if len(f.Runs) == 0 {
+				j.PlanPassed = f.tracking().Plan.Passes()
 			}
 		}
 		whole.Failures = append(whole.Failures, j)
@@ -247,7 +252,7 @@ func (s *Suite) AllNotes() []string {
 	return all
 }
 
-// Title returns the name of the run without the seed, which is the same each night.
+// Title returns the name of the run without its seed, so that the title is the same each night.
 func (r *SuiteRun) Title() string {
 	switch {
 	case r.Number > 1:

@@ -15,16 +15,16 @@ import (
 
 // WriteText writes the suite for a terminal and for the log of a job: the failures that are new,
 // remaining and fixed, each with an example, and a line for each run.
-func (s *Suite) WriteText(w io.Writer) error { return s.writeSummary(w, &summary{}) }
+func (s *Suite) WriteText(w io.Writer) error { return s.writeSummary(w, &summaryWriter{}) }
 
 // WriteMarkdown writes the same content as [Suite.WriteText] in Markdown, for the summary of a CI
 // job.
 func (s *Suite) WriteMarkdown(w io.Writer) error {
-	return s.writeSummary(w, &summary{markdown: true})
+	return s.writeSummary(w, &summaryWriter{markdown: true})
 }
 
-func (s *Suite) writeSummary(w io.Writer, b *summary) error {
-	if s.Unhealed != "" { // a terminal has shown it when the run ended
+func (s *Suite) writeSummary(w io.Writer, b *summaryWriter) error {
+	if s.Unhealed != "" { // only in Markdown: the terminal showed it when the run ended
 		b.markup(render.FencedLines(strings.Split(s.Unhealed, "\n"), "text", "") + "\n")
 	}
 	b.markup("### ")
@@ -33,7 +33,7 @@ func (s *Suite) writeSummary(w io.Writer, b *summary) error {
 	b.markup("\n")
 	b.line(s.headline(verdict))
 	if news := s.NewsLine(); news != "" {
-		b.markup("\n") // a paragraph, which a terminal shows on the next line
+		b.markup("\n") // Markdown needs an empty line to start a paragraph
 		b.line(news)
 	}
 	b.line("")
@@ -44,18 +44,18 @@ func (s *Suite) writeSummary(w io.Writer, b *summary) error {
 			b.failure(&c.Failures[i])
 		}
 	}
-	facts := s.worth(verdict)
+	facts := s.testedFacts(verdict)
 	for _, line := range s.Coverage.Lines(filepath.ToSlash(s.Dir)) {
 		facts = append(facts, render.Fact{"coverage", line})
 	}
-	for _, g := range groupWorth(facts) {
-		b.worth(g)
+	for _, g := range groupTestedFacts(facts) {
+		b.factGroup(g)
 	}
-	for _, f := range s.failing() {
-		b.accept(&f)
+	for _, f := range s.openFailures() {
+		b.howToAccept(&f)
 	}
 	b.runs(s)
-	b.undecided(s)
+	b.undecidedRuns(s)
 	b.line("")
 	b.line(s.Summary())
 	for _, note := range s.AllNotes() {
@@ -72,8 +72,8 @@ func (s *Suite) describe() string {
 	if s.Shard != "" {
 		text += ", shard " + s.Shard
 	}
-	for _, part := range s.Missing {
-		text += "; shard " + part + " is missing"
+	for _, shard := range s.Missing {
+		text += "; shard " + shard + " is missing"
 	}
 	if s.Interrupted {
 		text += "; interrupted"
@@ -81,14 +81,14 @@ func (s *Suite) describe() string {
 	return text
 }
 
-// summary writes a text for a terminal or in Markdown. Both have the same content.
-type summary struct {
+// summaryWriter writes a text for a terminal or in Markdown. Both have the same content.
+type summaryWriter struct {
 	strings.Builder
 	markdown bool
 }
 
 // line writes a line of text, which may come from the tested system.
-func (b *summary) line(text string) {
+func (b *summaryWriter) line(text string) {
 	if b.markdown {
 		text = render.MarkdownCell(text)
 	} else {
@@ -98,33 +98,33 @@ func (b *summary) line(text string) {
 }
 
 // markup writes Markdown markup. It writes nothing for a terminal.
-func (b *summary) markup(text string) {
+func (b *summaryWriter) markup(text string) {
 	if b.markdown {
 		b.WriteString(text)
 	}
 }
 
-func (b *summary) heading(text string) {
+func (b *summaryWriter) heading(text string) {
 	b.markup("#### ")
 	b.line(text)
 	b.markup("\n")
 }
 
 // nextSteps writes a numbered list of what to do, the most urgent step first.
-func (b *summary) nextSteps(s *Suite) {
+func (b *summaryWriter) nextSteps(s *Suite) {
 	type step struct {
 		lines   []string
 		command render.Fact
 	}
 	var steps []step
-	for _, f := range s.actionable() {
+	for _, f := range s.actionableFailures() {
 		name := f.displayName()
 		if f.isUnresolved() {
 			name += " (not seen tonight, but may not be fixed)"
 		}
-		steps = append(steps, step{[]string{name, sentence(f.toDo())}, f.command()})
+		steps = append(steps, step{[]string{name, sentence(f.toDo())}, f.reproduceCommand()})
 	}
-	for _, c := range s.changes() {
+	for _, c := range s.setupChanges() {
 		steps = append(steps, step{lines: slices.Concat([]string{sentence(c.ToDo)}, c.Why, c.Accept)})
 	}
 	if len(steps) == 0 {
@@ -146,14 +146,14 @@ func (b *summary) nextSteps(s *Suite) {
 	b.line("")
 }
 
-// worth writes lines of [Suite.worth] under their heading.
-func (b *summary) worth(g factGroup) {
+// factGroup writes a list of facts under its heading.
+func (b *summaryWriter) factGroup(g factGroup) {
 	b.heading(g.Title)
 	for _, f := range g.Facts {
 		if b.markdown {
 			b.WriteString("- **" + f.Name + ":** ")
 		} else {
-			fmt.Fprintf(b, "  %-*s  ", len(notSeen), f.Name)
+			fmt.Fprintf(b, "  %-*s  ", len(labelNotObservable), f.Name)
 		}
 		b.line(f.Value)
 	}
@@ -161,7 +161,7 @@ func (b *summary) worth(g factGroup) {
 }
 
 // failure writes how often a failure occurred, and the example that is the easiest to understand.
-func (b *summary) failure(f *Failure) {
+func (b *summaryWriter) failure(f *Failure) {
 	indent := strings.Repeat(" ", render.RemarkIndent+2)
 	if b.markdown {
 		indent = "  - "
@@ -170,20 +170,20 @@ func (b *summary) failure(f *Failure) {
 		fmt.Fprintf(b, "  %-*s", render.RemarkIndent, f.Label())
 	}
 	b.line(f.displayName())
-	if headline := f.tracked().Example.Headline; headline != "" && len(f.Runs) > 0 {
+	if headline := f.tracking().Example.Headline; headline != "" && len(f.Runs) > 0 {
 		b.WriteString(indent)
 		b.line(headline)
 	}
 	b.WriteString(indent)
 	b.line(f.Facts())
-	for _, l := range slices.Concat(f.details(), f.setFacts(), f.planFacts()) {
+	for _, l := range slices.Concat(f.exampleFacts(), f.findingSetFacts(), f.planFacts()) {
 		switch {
 		case !b.markdown:
 			fmt.Fprintf(b, "%s%-*s", indent, render.RemarkIndent, l.Name)
 			b.line(l.Value)
 		case l.Name == "known":
 			b.WriteString(indent + "known: " + render.MarkdownWithLinks(l.Value) + "\n")
-		case l == f.command():
+		case l == f.reproduceCommand():
 			b.WriteString(indent + l.Name + ":\n\n" + render.Fenced(l.Value, "    ") + "\n")
 		default:
 			b.WriteString(indent)
@@ -193,9 +193,9 @@ func (b *summary) failure(f *Failure) {
 	b.WriteString("\n")
 }
 
-// accept writes how to accept a failure without a fix. Markdown folds it away.
-func (b *summary) accept(f *Failure) {
-	command, entry := f.closeCommand(), f.entry()
+// howToAccept writes how to accept a failure without a fix. In Markdown the text is collapsed.
+func (b *summaryWriter) howToAccept(f *Failure) {
+	command, entry := f.closeCommand(), f.knownIssueEntry()
 	if command == "" && len(entry) == 0 {
 		return
 	}
@@ -209,30 +209,31 @@ func (b *summary) accept(f *Failure) {
 		b.WriteString("  close  ")
 		b.line(command)
 	}
-	b.entry(entry)
+	b.knownIssueEntry(entry)
 	b.markup("\n</details>\n")
 	b.line("")
 }
 
-// entry writes the entry of a known issue so that a copy of it has the right indentation.
-func (b *summary) entry(lines []string) {
+// knownIssueEntry writes the YAML lines of a known issue. It keeps their indentation, so that users
+// can paste them into the known-issues file.
+func (b *summaryWriter) knownIssueEntry(lines []string) {
 	if len(lines) == 0 {
 		return
 	}
 	b.markup("\n")
 	b.WriteString("  ")
-	b.line(entryHeading)
+	b.line(knownIssueHeading)
 	if b.markdown {
 		b.WriteString("\n" + render.FencedLines(lines, "yaml", ""))
 		return
 	}
 	for _, text := range lines {
-		b.WriteString(render.Inert(text) + "\n")
+		b.WriteString(render.EscapeCICommands(text) + "\n")
 	}
 }
 
-// undecided writes why runs of searches and saved plans had no verdict.
-func (b *summary) undecided(s *Suite) {
+// undecidedRuns writes why runs of searches and saved plans had no verdict.
+func (b *summaryWriter) undecidedRuns(s *Suite) {
 	for _, l := range s.Results().Lines() {
 		for i, text := range l.Undecided() {
 			if i == 0 {
@@ -244,14 +245,15 @@ func (b *summary) undecided(s *Suite) {
 	}
 }
 
-// details describes an example of each new symptom, and an example of the failure.
-func (f *Failure) details() []render.Fact {
+// exampleFacts describes an example of each new symptom, and an example of the failure.
+func (f *Failure) exampleFacts() []render.Fact {
 	if len(f.Runs) == 0 {
-		return render.WithValues([]render.Fact{{"earlier", f.tracked().Example.Headline}, f.command()})
+		return render.OmitEmpty([]render.Fact{{"earlier", f.tracking().Example.Headline},
+			f.reproduceCommand()})
 	}
-	var fresh []render.Fact
-	for _, n := range f.tracked().NewSymptoms {
-		fresh = append(fresh,
+	var newSymptoms []render.Fact
+	for _, n := range f.tracking().NewSymptoms {
+		newSymptoms = append(newSymptoms,
 			render.Fact{"new", f.describeSymptom(n)},
 			render.Fact{"look", showCommand(n.Dir)})
 	}
@@ -259,10 +261,10 @@ func (f *Failure) details() []render.Fact {
 	for _, name := range f.Examples() {
 		others = append(others, f.runName(name))
 	}
-	return render.WithValues(append(fresh, []render.Fact{
-		{"known", f.Known}, {"example", f.runName(f.Runs[0])}, f.command(),
+	return render.OmitEmpty(append(newSymptoms, []render.Fact{
+		{"known", f.Known}, {"example", f.runName(f.Runs[0])}, f.reproduceCommand(),
 		{"look", showCommand(f.Dir)},
-		{"report", f.bugReport(f.Dir)}, {"others", render.List(others)},
+		{"report", f.bugReportPath(f.Dir)}, {"others", render.List(others)},
 		{"also", render.ListFirst(f.Also, 8)},
 	}...))
 }
@@ -275,20 +277,21 @@ func (f *Failure) describeSymptom(n night.NewSymptom) string {
 	return f.runName(n.Run) + ": " + cmp.Or(n.Example.Headline, n.Example.Name)
 }
 
-// runs writes a row for each [line], the worst first.
-func (b *summary) runs(s *Suite) {
+// runs writes the table of runs, the worst first.
+func (b *summaryWriter) runs(s *Suite) {
 	t := render.Table{Head: []string{"verdict", "run", "nights", "ops", "faults", "path", "why"},
 		Below: true}
 	nights := s.latestNights()
-	for _, r := range s.worstFirst() {
+	for _, r := range s.linesWorstFirst() {
 		signs := ""
 		for _, c := range cellsOf(nights, r) {
 			signs += c.Sign
 		}
 		if len(nights) == 1 {
-			signs = "" // the verdict says the same
+			signs = "" // a single sign would only repeat the verdict
 		}
-		render.AddRow(&t, r.ShownOutcome(), r.DisplayName(), signs, r.Ops, r.Faults, r.Dir, brief(r))
+		render.AddRow(&t, r.ShownOutcome(), r.DisplayName(), signs, r.Ops, r.Faults, r.Dir,
+			describeResult(r))
 	}
 	if len(nights) > 1 {
 		b.line("Nights, tonight on the right: ✓ valid, ✗ invalid, ? unknown, ! failed, = known, " +

@@ -15,20 +15,20 @@ import (
 
 // The labels of the lines that say what a night has tested.
 const (
-	controlsNoticed = "controls noticed"
-	ruledOut        = "ruled out"
-	happened        = "happened"
-	availability    = "availability"
-	suspicious      = "suspicious"
-	neverHappened   = "never happened"
-	notSeen         = "could not be seen"
-	notChecked      = "not checked"
+	labelControlsNoticed = "controls noticed"
+	labelRuledOut        = "ruled out"
+	labelHappened        = "happened"
+	labelAvailability    = "availability"
+	labelSuspicious      = "suspicious"
+	labelNeverHappened   = "never happened"
+	labelNotObservable   = "could not be seen"
+	labelNotChecked      = "not checked"
 )
 
-// worth returns the lines that say what the night has tested, and what it has not. Each system has
-// its own lines, since a snapshot in one system says nothing about another. A red night rules out
-// nothing.
-func (s *Suite) worth(verdict failure.Outcome) (facts []render.Fact) {
+// testedFacts returns the lines that say what the night has tested, and what it has not. Each
+// system has its own lines, since a snapshot in one system says nothing about another. If the night
+// is invalid or raftcheck failed, no bugs are reported as ruled out.
+func (s *Suite) testedFacts(verdict failure.Outcome) (facts []render.Fact) {
 	var systems []string
 	for i := range s.Runs {
 		systems = collect.AppendUnique(systems, s.Runs[i].System)
@@ -39,16 +39,16 @@ func (s *Suite) worth(verdict failure.Outcome) (facts []render.Fact) {
 	byLabel := map[string][]render.Reason{}
 	for _, system := range systems {
 		sum := s.sumTested(system)
-		own := slices.Concat(sum.facts(), sum.service.facts(), s.controlFacts(system))
+		systemFacts := slices.Concat(sum.facts(), sum.service.facts(), s.controlFacts(system))
 		if verdict != failure.Invalid && verdict != failure.Failed {
-			own = append(own, s.ruledOutFacts(system)...)
+			systemFacts = append(systemFacts, s.ruledOutFacts(system)...)
 		}
-		for _, f := range render.WithValues(own) {
-			byLabel[f.Name] = render.ByReason(byLabel[f.Name], f.Value, system)
+		for _, f := range render.OmitEmpty(systemFacts) {
+			byLabel[f.Name] = render.AddReason(byLabel[f.Name], f.Value, system)
 		}
 	}
-	for _, label := range []string{ruledOut, controlsNoticed, happened, availability, suspicious,
-		neverHappened, notSeen, notChecked} {
+	for _, label := range []string{labelRuledOut, labelControlsNoticed, labelHappened,
+		labelAvailability, labelSuspicious, labelNeverHappened, labelNotObservable, labelNotChecked} {
 		for _, r := range byLabel[label] {
 			if names := render.List(r.Names); len(systems) > 1 && names != "" {
 				r.Why = names + ": " + r.Why
@@ -65,12 +65,12 @@ type factGroup struct {
 	Facts []render.Fact
 }
 
-// groupWorth divides the lines of [Suite.worth] into what was tested and what was not.
-func groupWorth(facts []render.Fact) []factGroup {
+// groupTestedFacts divides the lines of [Suite.testedFacts] into what was tested and what was not.
+func groupTestedFacts(facts []render.Fact) []factGroup {
 	groups := []factGroup{{Title: "What this night tested"}, {Title: "What this night did not test"}}
 	for _, f := range facts {
 		g := &groups[0]
-		if f.Name == neverHappened || f.Name == notSeen || f.Name == notChecked {
+		if f.Name == labelNeverHappened || f.Name == labelNotObservable || f.Name == labelNotChecked {
 			g = &groups[1]
 		}
 		g.Facts = append(g.Facts, f)
@@ -78,11 +78,12 @@ func groupWorth(facts []render.Fact) []factGroup {
 	return slices.DeleteFunc(groups, func(g factGroup) bool { return len(g.Facts) == 0 })
 }
 
-// ruledOutFacts says which bugs the search of a system would have found, if it is enough evidence.
+// ruledOutFacts says which bugs the searches of a system would have found if they existed. It
+// ignores searches without a verdict.
 func (s *Suite) ruledOutFacts(system string) (facts []render.Fact) {
 	for _, l := range s.Results().Lines() {
 		if l.Search && l.System == system && l.Outcome.HasVerdict() {
-			facts = append(facts, render.Fact{ruledOut, l.Outcomes.RuledOut()})
+			facts = append(facts, render.Fact{labelRuledOut, l.Outcomes.RuledOut()})
 		}
 	}
 	return facts
@@ -90,34 +91,41 @@ func (s *Suite) ruledOutFacts(system string) (facts []render.Fact) {
 
 // testedSum is the sum of what the runs of one system tested.
 type testedSum struct {
-	faults map[string]string // see [night.Faults]; nil if not known
+	// faults maps a fault to the reason why it was unavailable, or to "" if it was enabled. Faults
+	// that were available but not selected have no entry. It is nil if the faults are not known.
+	faults map[string]string
 
-	made, counted int            // runs that were made, and those with a verdict and counts
-	events        map[string]int // by kind
-	watched       map[string]int // the runs that could show each kind
-	relaxed       map[string]int // the runs with each relaxed promise, by its description
-	hasSearch     bool
-	searched      int // the runs that a search generated
-	unmeasured    int // the runs that do not say for how long availability was checked
-	service       serviceSum
-	traced        bool
-	sharded       bool
+	// startedRuns counts all runs that took place. countedRuns counts the runs that contribute to the
+	// sums, because they have a verdict and event counts.
+	startedRuns, countedRuns int
+	// events counts the events of each kind, such as elections.
+	events map[string]int
+	// observingRuns counts, for each kind of event, the runs that were able to observe it.
+	observingRuns map[string]int
+	// relaxedRuns counts the runs in which a setting disabled a check, by the check's description.
+	relaxedRuns    map[string]int
+	hasSearch      bool
+	searchRuns     int // the runs that a search generated
+	unmeasuredRuns int // the runs that do not say for how long availability was checked
+	service        serviceSum
+	traced         bool // at least one run had Raft traces
+	sharded        bool // at least one run had several Raft groups
 }
 
 // sumTested sums the runs of a system. It ignores the events of runs without a verdict, which prove
 // nothing.
 func (s *Suite) sumTested(system string) *testedSum {
-	sum := &testedSum{events: map[string]int{}, watched: map[string]int{}, relaxed: map[string]int{},
-		faults: s.Faults[system]}
+	sum := &testedSum{events: map[string]int{}, observingRuns: map[string]int{},
+		relaxedRuns: map[string]int{}, faults: s.Faults[system]}
 	for i := range s.Runs {
 		r := &s.Runs[i]
 		sum.hasSearch = sum.hasSearch || r.System == system && r.Search
 		if r.System != system || r.Outcome == failure.NotRun {
 			continue
 		}
-		sum.made++
+		sum.startedRuns++
 		if r.Search {
-			sum.searched++
+			sum.searchRuns++
 		}
 		if r.Tested != nil && r.Outcome != failure.Unknown && r.Outcome != failure.Failed {
 			sum.add(r.Tested)
@@ -127,84 +135,89 @@ func (s *Suite) sumTested(system string) *testedSum {
 }
 
 func (t *testedSum) add(run *runfacts.Tested) {
-	t.counted++
-	if t.service.add(run.Service); run.Service.Worked == 0 {
-		t.unmeasured++
+	t.countedRuns++
+	t.service.add(run.Service)
+	if run.Service.Worked == 0 {
+		t.unmeasuredRuns++
 	}
 	t.traced = t.traced || run.Traced
 	for kind, n := range run.Counts {
 		t.events[kind] += n
-		t.watched[kind]++
+		t.observingRuns[kind]++
 	}
 	if run.Sharded {
 		t.sharded = true
-		t.relaxed["leaders, replicas, traces, and availability while several voters are down, "+
+		t.relaxedRuns["leaders, replicas, traces, and availability while several voters are down, "+
 			"because of the setting sharded: true"]++
 	}
 	if run.NeedsStandby {
-		t.relaxed["failover during or soon after another fault, because of the setting "+
+		t.relaxedRuns["failover during or soon after another fault, because of the setting "+
 			"failover: standby"]++
 	}
 	if run.Reads != "" {
-		t.relaxed["stale reads, because of the setting reads: "+run.Reads]++
+		t.relaxedRuns["stale reads, because of the setting reads: "+run.Reads]++
 	}
 	if run.Consistency != "" {
-		t.relaxed["strict serializability, because of the setting consistency: "+run.Consistency]++
+		t.relaxedRuns["strict serializability, because of the setting consistency: "+run.Consistency]++
 	}
 	if len(run.Waived) > 0 {
-		t.relaxed["the verdict ignores the promises in waive: ["+render.List(run.Waived)+"]"]++
+		t.relaxedRuns["the verdict ignores the promises in waive: ["+render.List(run.Waived)+"]"]++
 	}
 }
 
-// facts says what happened, and what did not.
+// facts says which kinds of event happened, which never happened or could not be observed, and
+// which checks were disabled.
 func (t *testedSum) facts() (facts []render.Fact) {
-	if t.counted == 0 {
+	if t.countedRuns == 0 {
 		return nil
 	}
 	var counts []string
-	for _, k := range t.kinds() {
+	for _, k := range t.eventKinds() {
 		switch n := t.events[k.key]; {
 		case n > 0:
-			counts = append(counts, fmt.Sprintf("%d %s%s", n, render.Plural(n, k.noun), k.rest))
-		case t.watched[k.key] == 0:
-			facts = append(facts, render.Fact{notSeen, k.unseen})
-		case k.never != "":
-			facts = append(facts,
-				render.Fact{neverHappened, k.never + t.share(t.watched[k.key]) + "; " + k.advice})
+			counts = append(counts, fmt.Sprintf("%d %s%s", n, render.Plural(n, k.noun), k.suffix))
+		case t.observingRuns[k.key] == 0:
+			facts = append(facts, render.Fact{labelNotObservable, k.unobservableText})
+		case k.neverText != "":
+			text := k.neverText + t.runCountNote(t.observingRuns[k.key]) + "; " + k.advice
+			facts = append(facts, render.Fact{labelNeverHappened, text})
 		}
 	}
-	if t.unmeasured > 0 {
-		facts = append(facts, render.Fact{notSeen, fmt.Sprintf("availability in %d of %s; a run that "+
-			"ends early does not measure it", t.unmeasured, phrase.Count(t.counted, "run"))})
+	if t.unmeasuredRuns > 0 {
+		facts = append(facts, render.Fact{labelNotObservable,
+			fmt.Sprintf("availability in %d of %s; a run that ends early does not measure it",
+				t.unmeasuredRuns, phrase.Count(t.countedRuns, "run"))})
 	}
-	for _, text := range collect.SortedKeys(t.relaxed) {
-		if n := t.relaxed[text]; n < t.counted {
-			text += fmt.Sprintf(" (in %d of %d runs)", n, t.counted)
+	for _, text := range collect.SortedKeys(t.relaxedRuns) {
+		if n := t.relaxedRuns[text]; n < t.countedRuns {
+			text += fmt.Sprintf(" (in %d of %d runs)", n, t.countedRuns)
 		}
-		facts = append(facts, render.Fact{notChecked, text})
+		facts = append(facts, render.Fact{labelNotChecked, text})
 	}
-	return append(facts, render.Fact{happened, render.List(counts) + t.share(t.counted)})
+	return append(facts,
+		render.Fact{labelHappened, render.List(counts) + t.runCountNote(t.countedRuns)})
 }
 
-// share limits a statement to the runs for which it is known. It returns "" if those are all runs.
-func (t *testedSum) share(runs int) string {
-	if runs == t.made {
+// runCountNote returns a suffix such as " (counted in 3 of 5 runs)", or "" if all runs were
+// counted.
+func (t *testedSum) runCountNote(runs int) string {
+	if runs == t.startedRuns {
 		return ""
 	}
-	return fmt.Sprintf(" (counted in %d of %d runs)", runs, t.made)
+	return fmt.Sprintf(" (counted in %d of %d runs)", runs, t.startedRuns)
 }
 
-// eventKind has the words for one kind of event.
+// eventKind holds the texts that describe one kind of event.
 type eventKind struct {
-	key           string
-	noun, rest    string // follow the count
-	never, advice string // if the runs would have shown the event
-	unseen        string // if they would not
+	key               string // the key in [runfacts.Tested.Counts]
+	noun, suffix      string // follow the count, as in "3 snapshots received"
+	neverText, advice string // shown if the event was observable but never happened
+	unobservableText  string // shown if no run could observe the event
 }
 
-// obstacle says why no run could have any of the faults, and what to do. It returns "" if one of
-// them was enabled.
-func (t *testedSum) obstacle(faults ...string) string {
+// adviceToEnable says how to enable one of the faults, or why they cannot be injected. It returns
+// "" if one of the faults is already enabled.
+func (t *testedSum) adviceToEnable(faults ...string) string {
 	if t.faults == nil {
 		return "that needs the fault " + faults[0]
 	}
@@ -219,37 +232,37 @@ func (t *testedSum) obstacle(faults ...string) string {
 	return advice
 }
 
-// adviceFor says how to get an event that each of the faults can cause.
+// adviceFor says how to provoke an event that never happened, given the faults that can cause it.
 func (t *testedSum) adviceFor(faults ...string) string {
-	if obstacle := t.obstacle(faults...); obstacle != "" {
-		return obstacle
+	if advice := t.adviceToEnable(faults...); advice != "" {
+		return advice
 	}
 	if t.hasSearch {
-		return "a fault for it is enabled, but the search made " + phrase.Count(t.searched, "run") +
+		return "a fault for it is enabled, but the search made " + phrase.Count(t.searchRuns, "run") +
 			": raise the budget"
 	}
 	return "a fault for it is enabled: raise time_limit or fault_duration, or add seeds"
 }
 
-// kinds returns the kinds of event, with the advice that fits these runs.
-func (t *testedSum) kinds() []eventKind {
+// eventKinds returns the kinds of event, with the advice that fits these runs.
+func (t *testedSum) eventKinds() []eventKind {
 	moreSnapshots := "configure the store to take snapshots and compact its log sooner" +
-		render.Prefixed("; ", t.obstacle(faultname.Kill))
+		render.Prefixed("; ", t.adviceToEnable(faultname.Kill))
 	power := eventKind{key: runreport.LossyPowerFailures, noun: "power failure",
-		rest: " that dropped unsynced bytes", never: "no power failure was injected",
+		suffix: " that dropped unsynced bytes", neverText: "no power failure was injected",
 		advice: t.adviceFor(faultname.DiskPower, faultname.DiskTorn)}
 	if t.events[runreport.PowerFailures] > 0 {
-		power.never = "no power failure dropped unsynced bytes"
+		power.neverText = "no power failure dropped unsynced bytes"
 		power.advice = "check that the store writes below node.data" +
-			render.Prefixed("; ", t.obstacle(faultname.DiskTorn))
+			render.Prefixed("; ", t.adviceToEnable(faultname.DiskTorn))
 	}
-	snapshots := eventKind{key: runreport.Snapshots, noun: "snapshot", rest: " received",
-		never: "no node ever received a snapshot", advice: moreSnapshots,
-		unseen: "whether a node received a snapshot; set events.patterns.installing in the system " +
-			"file to the message that the store logs for it, and raise node_log_limit if logs were " +
-			"truncated"}
+	snapshots := eventKind{key: runreport.Snapshots, noun: "snapshot", suffix: " received",
+		neverText: "no node ever received a snapshot", advice: moreSnapshots,
+		unobservableText: "whether a node received a snapshot; set events.patterns.installing in " +
+			"the system file to the message that the store logs for it, and raise node_log_limit " +
+			"if logs were truncated"}
 	if t.traced {
-		snapshots.unseen = "no trace shows a received snapshot; " + moreSnapshots +
+		snapshots.unobservableText = "no trace shows a received snapshot; " + moreSnapshots +
 			", unless the traces omit snapshot events or were truncated at node_log_limit"
 	}
 	elections := "elections; set status.leader or status.role in the system file"
@@ -257,17 +270,18 @@ func (t *testedSum) kinds() []eventKind {
 		elections = "elections, since the store has several Raft groups"
 	}
 	return []eventKind{
-		{key: runreport.Successes, noun: "successful operation", rest: " checked"},
+		{key: runreport.Successes, noun: "successful operation", suffix: " checked"},
 		{key: runreport.Elections, noun: "election",
-			never: "no new leader was seen", advice: t.adviceFor(faultname.PartitionLeader),
-			unseen: elections},
+			neverText: "no new leader was seen", advice: t.adviceFor(faultname.PartitionLeader),
+			unobservableText: elections},
 		{key: runreport.Restarts, noun: "restart",
-			never: "no node was seen to restart", advice: t.adviceFor(faultname.Kill, faultname.KillAll)},
+			neverText: "no node was seen to restart",
+			advice:    t.adviceFor(faultname.Kill, faultname.KillAll)},
 		power, snapshots,
 		{key: runreport.MemberChanges, noun: "membership change",
-			never: "no fault changed the membership",
+			neverText: "no fault changed the membership",
 			advice: t.adviceFor(faultname.MembershipAdd, faultname.MembershipRemove,
 				faultname.MembershipSwap, faultname.MembershipRotate)},
-		{key: runreport.CrashStates, noun: "crash state", rest: " recovered"},
+		{key: runreport.CrashStates, noun: "crash state", suffix: " recovered"},
 	}
 }

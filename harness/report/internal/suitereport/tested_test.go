@@ -19,7 +19,7 @@ func countedRow(system string, outcome failure.Outcome, counts map[string]int) S
 	return r
 }
 
-func TestANightSaysWhatItIsWorth(t *testing.T) {
+func TestANightSaysWhatItTested(t *testing.T) {
 	snapshots := func(system string, outcome failure.Outcome, n int) SuiteRun {
 		return countedRow(system, outcome, map[string]int{"ok": 5, "snapshots": n})
 	}
@@ -86,7 +86,7 @@ func TestAdviceFitsTheSettings(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got := factLines(s.worth(failure.Valid)...)
+		got := factLines(s.testedFacts(failure.Valid)...)
 		if !strings.Contains(got, c.want) || strings.Contains(got, c.not) {
 			t.Errorf("%s: got%s\nwant %q and not %q", c.name, got, c.want, c.not)
 		}
@@ -97,7 +97,7 @@ func TestARedNightSaysWhatItCheckedButRulesOutNothing(t *testing.T) {
 	s := searchNights(t, "v1 20*ok stale_read")
 	s.Runs[0].Tested = &runfacts.Tested{Service: runfacts.Service{Worked: 4, Checked: 1}}
 	got := written(t, s.WriteText)
-	if !strings.Contains(got, "checked for 25 % of the time") || strings.Contains(got, ruledOut) {
+	if !strings.Contains(got, "checked for 25 % of the time") || strings.Contains(got, labelRuledOut) {
 		t.Errorf("got\n%s", got)
 	}
 }

@@ -10,34 +10,36 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/night"
 )
 
-// trend shows a figure night by night.
+// trend shows how a metric changed from night to night.
 type trend struct {
-	Name string
-	Bars []trendBar
-	Last string // the value on the latest night
-	Step string // the largest change from one night to the next; empty if there was none
+	Name          string
+	Bars          []trendBar
+	Last          string // the value on the latest night
+	LargestChange string // between consecutive nights; empty unless it exceeds notableChange
 }
 
-// trendBar is one night of a trend. High is the height of the bar, in percent of the highest.
+// trendBar is one night of a trend. Height is in percent of the highest bar.
 type trendBar struct {
-	Class string
-	High  int
-	Hint  string
+	Class  string
+	Height int
+	Hint   string
 }
 
-// stepLimit is the relative change from one night to the next that counts as a step.
-const stepLimit = 0.2
+// notableChange is the relative change between consecutive nights from which a bar is highlighted.
+const notableChange = 0.2
 
-// trendsOf returns the throughput and the latency of a system. They are the medians of the
-// combinations that ran on every night that tested the system, so that like is compared with like.
+// trendsOf returns the throughput trend and the latency trend of a system, or nil if fewer than two
+// nights can be compared. A night's value is the median over its groups, the combinations of
+// workload and faults. To keep nights comparable, a group counts only if it ran on every night that
+// tested the system.
 func trendsOf(system string, nights []night.Night) []trend {
-	ran := map[string]int{}
+	nightsByGroup := map[string]int{}
 	var tested []night.Night
 	for _, n := range nights {
 		hasRate := false
 		for _, g := range n.Groups {
 			if g.System == system && g.Rate > 0 {
-				ran[g.Group]++
+				nightsByGroup[g.Group]++
 				hasRate = true
 			}
 		}
@@ -50,7 +52,7 @@ func trendsOf(system string, nights []night.Night) []trend {
 	for _, n := range tested {
 		var rate, p99 []float64
 		for _, g := range n.Groups {
-			if ran[g.Group] == len(tested) {
+			if nightsByGroup[g.Group] == len(tested) {
 				rate, p99 = append(rate, g.Rate), append(p99, g.P99.Seconds())
 			}
 		}
@@ -61,34 +63,35 @@ func trendsOf(system string, nights []night.Night) []trend {
 		return nil
 	}
 	return []trend{
-		drawTrend("ok/s", +1, days, rates, func(x float64) string { return fmt.Sprintf("%.1f", x) }),
-		drawTrend("p99", -1, days, p99s, func(x float64) string {
+		newTrend("ok/s", +1, days, rates, func(x float64) string { return fmt.Sprintf("%.1f", x) }),
+		newTrend("p99", -1, days, p99s, func(x float64) string {
 			return render.Duration(time.Duration(x * float64(time.Second)))
 		}),
 	}
 }
 
-// drawTrend returns the bars of a figure. better is +1 if higher values are better, else -1.
-func drawTrend(
-	name string, better float64, days []string, values []float64, show func(float64) string,
+// newTrend returns the trend of a metric. direction is +1 if higher values are better, and -1 if
+// lower values are better.
+func newTrend(
+	name string, direction float64, days []string, values []float64, format func(float64) string,
 ) trend {
-	t := trend{Name: name, Last: show(values[len(values)-1])}
-	most, step := slices.Max(values), stepLimit
+	t := trend{Name: name, Last: format(values[len(values)-1])}
+	highest, largestChange := slices.Max(values), notableChange
 	for i, x := range values {
-		b := trendBar{Hint: days[i] + ": " + show(x)}
-		if most > 0 {
-			b.High = max(int(100*x/most), 2)
+		b := trendBar{Hint: days[i] + ": " + format(x)}
+		if highest > 0 {
+			b.Height = max(int(100*x/highest), 2)
 		}
 		if i > 0 && values[i-1] > 0 {
 			change := x/values[i-1] - 1
-			if change*better >= stepLimit {
+			if change*direction >= notableChange {
 				b.Class = "better"
-			} else if -change*better >= stepLimit {
+			} else if -change*direction >= notableChange {
 				b.Class = "worse"
 			}
-			if max(change, -change) > step {
-				step = max(change, -change)
-				t.Step = fmt.Sprintf("%+.0f %% on %s", 100*change, days[i])
+			if max(change, -change) > largestChange {
+				largestChange = max(change, -change)
+				t.LargestChange = fmt.Sprintf("%+.0f %% on %s", 100*change, days[i])
 			}
 		}
 		t.Bars = append(t.Bars, b)

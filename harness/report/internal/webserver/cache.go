@@ -13,29 +13,30 @@ import (
 	"github.com/raftcheck/raftcheck/harness/report/internal/runreport"
 )
 
-// siteIndex caches the reports of the runs in the list until they change. A store of many failed
-// runs has gigabytes of evidence, and the list needs a few lines of each run.
-type siteIndex struct {
-	runs sync.Map // values of type [cachedReport], by the name of the file
+// reportCache caches an abridged report of each run until the report's file changes. The full
+// reports of many failed runs can take gigabytes, and the list needs only a few fields of each.
+type reportCache struct {
+	reports sync.Map // values of type [cachedReport], by the name of the file
 }
 
 // cachedReport is the beginning of a report, with the size and time of the file when it was read.
 type cachedReport struct {
-	at   time.Time
-	size int64
-	rep  *runreport.Report
+	modTime time.Time
+	size    int64
+	report  *runreport.Report
 }
 
-// read returns the beginning of a report, up to its figures. Callers share the result and must not
-// change it.
-func (x *siteIndex) read(dir fs.FS, name string) (*runreport.Report, error) {
+// read returns the abridged report in the named file; see [readHead]. Callers share the result and
+// must not modify it.
+func (c *reportCache) read(dir fs.FS, name string) (*runreport.Report, error) {
 	info, err := fs.Stat(dir, name)
 	if err != nil {
 		return nil, err
 	}
-	last, _ := x.runs.Load(name)
-	if old, ok := last.(cachedReport); ok && old.at.Equal(info.ModTime()) && old.size == info.Size() {
-		return old.rep, nil
+	last, _ := c.reports.Load(name)
+	old, ok := last.(cachedReport)
+	if ok && old.modTime.Equal(info.ModTime()) && old.size == info.Size() {
+		return old.report, nil
 	}
 	f, err := dir.Open(name)
 	if err != nil {
@@ -46,15 +47,15 @@ func (x *siteIndex) read(dir fs.FS, name string) (*runreport.Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	x.runs.Store(name, cachedReport{info.ModTime(), info.Size(), rep})
+	c.reports.Store(name, cachedReport{info.ModTime(), info.Size(), rep})
 	return rep, nil
 }
 
-// readHead reads a report up to its figures, since all large parts come after them. If the keys
-// have another order, it reads the whole report.
+// readHead decodes the fields of report.json that the list needs, and stops as soon as it has them.
+// raftcheck writes all large fields after the key "figures", so they are normally never read.
 func readHead(r io.Reader) (*runreport.Report, error) {
 	rep := &runreport.Report{}
-	into := map[string]any{
+	targets := map[string]any{
 		"schema": &rep.Schema, "verdict": &rep.Verdict, "why": &rep.Why, "failure": &rep.Failure,
 		"interrupted": &rep.Interrupted, "complete": &rep.Complete, "run": &rep.Run,
 		"properties": &rep.Properties, "missing": &rep.Missing, "figures": &rep.Figures,
@@ -70,7 +71,7 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 			return nil, err
 		}
 		name, _ := key.(string) // a key of an object is a string
-		target, ok := into[name]
+		target, ok := targets[name]
 		if !ok {
 			target = new(json.RawMessage)
 		}
@@ -82,16 +83,18 @@ func readHead(r io.Reader) (*runreport.Report, error) {
 	// The list shows neither the plan nor the evidence, only the headline and the names of failures.
 	rep.Headline = runreport.InvalidHeadline(rep) // earlier releases did not store it
 	rep.Run.Plan = nil
-	named := map[string]bool{} // the checkers whose messages are a part of such names
+	// The name of a failure may include a message from its findings. Keep the findings of such
+	// checkers, and only the distinct classes of the other checkers.
+	needsMessages := map[string]bool{}
 	for _, p := range runreport.ProblemsOf(rep) {
-		named[p.Checker] = named[p.Checker] || p.Message != ""
+		needsMessages[p.Checker] = needsMessages[p.Checker] || p.Message != ""
 	}
 	for i := range rep.Properties {
 		row := &rep.Properties[i]
 		all, seen := row.Findings, map[string]bool{}
 		row.Findings, row.Details = nil, nil
 		for _, f := range all {
-			if named[row.Checker] {
+			if needsMessages[row.Checker] {
 				f.Ops, f.Source = nil, nil
 				row.Findings = append(row.Findings, f)
 			} else if !seen[f.Class] {

@@ -13,10 +13,10 @@ import (
 //go:embed compare.html
 var compareHTML string
 
-// comparison is a comparison of two runs.
+// comparison is the data of the template that shows two runs side by side.
 type comparison struct {
-	Runs                     [2]siteRun
-	Facts, Promises, Figures []comparedFact
+	Runs                     [2]runRow
+	Facts, Promises, Metrics []comparedFact
 }
 
 // comparedFact is a fact about both runs; a value is empty if the fact is not known for that run.
@@ -28,8 +28,8 @@ type comparedFact struct {
 // Differs reports whether the two runs have different values.
 func (f comparedFact) Differs() bool { return f.Values[0] != f.Values[1] }
 
-// compare shows the two requested runs side by side, with a row for each property.
-func (s Site) compare(w http.ResponseWriter, req *http.Request) {
+// serveComparison shows the two requested runs side by side, with a row for each property.
+func (s Site) serveComparison(w http.ResponseWriter, req *http.Request) {
 	ids := req.URL.Query()["run"]
 	if len(ids) != 2 {
 		http.Error(w, "select two runs in the list to compare them", http.StatusBadRequest)
@@ -37,15 +37,15 @@ func (s Site) compare(w http.ResponseWriter, req *http.Request) {
 	}
 	p := &comparison{}
 	for i, id := range ids {
-		p.Runs[i] = s.read(id)
+		p.Runs[i] = s.readRun(id)
 		if p.Runs[i].ID == "" || strings.ContainsAny(id, "/\\") || strings.HasPrefix(id, ".") {
 			http.NotFound(w, req)
 			return
 		}
 	}
-	sides := func(of func(*runreport.Report) []render.Fact) (rows []comparedFact) {
+	sideBySide := func(factsOf func(*runreport.Report) []render.Fact) (rows []comparedFact) {
 		for side, run := range p.Runs {
-			for _, f := range of(run.Report) {
+			for _, f := range factsOf(run.Report) {
 				row := collect.FindOrAdd(&rows, comparedFact{Name: f.Name}, func(row comparedFact) bool {
 					return row.Name == f.Name
 				})
@@ -54,23 +54,26 @@ func (s Site) compare(w http.ResponseWriter, req *http.Request) {
 		}
 		return rows
 	}
-	p.Facts, p.Promises, p.Figures = sides(runreport.Facts), sides(promiseFacts), sides(figureFacts)
-	s.page(w, req, compareHTML, p)
+	p.Facts = sideBySide(runreport.Facts)
+	p.Promises = sideBySide(promiseFacts)
+	p.Metrics = sideBySide(metricFacts)
+	s.servePage(w, req, compareHTML, p)
 }
 
 // promiseFacts returns the verdict on each promise.
 func promiseFacts(r *runreport.Report) (all []render.Fact) {
 	for _, row := range r.Properties {
-		all = append(all, render.Fact{runreport.Explained(row), render.Word(row.Validity)})
+		all = append(all, render.Fact{runreport.DescribePromise(row), render.VerdictLabel(row.Validity)})
 	}
 	return all
 }
 
-// figureFacts returns the figures of all operations together, and of the whole run.
-func figureFacts(r *runreport.Report) (all []render.Fact) {
+// metricFacts returns the metrics of all operations together, and of the whole run.
+func metricFacts(r *runreport.Report) (all []render.Fact) {
 	t := runreport.OperationTable(&r.Figures)
 	for i, value := range t.Rows[len(t.Rows)-1] {
 		all = append(all, render.Fact{t.Head[i], value})
 	}
+	// The first cell is the name of the table's row, not a metric.
 	return append(all[1:], runreport.OverallFacts(&r.Figures)...)
 }

@@ -11,16 +11,17 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/night"
 )
 
-// daysOf treats the runs of each day (UTC) in a store as one night of a suite. It returns the suite
-// of the latest day, with the earlier days as its Nights, or nil if all runs are from the same day.
-func daysOf(runs []siteRun) *suitereport.Suite {
+// suiteByDay groups runs by day (UTC) and treats each day as one night of a suite, so that the list
+// can show failures over time. It returns the suite of the latest day, with the earlier days in its
+// Nights field, or nil if the runs span fewer than two days.
+func suiteByDay(runs []runRow) *suitereport.Suite {
 	byDay := map[time.Time][]suitereport.SuiteRun{}
 	for _, r := range runs {
 		if r.Run.Started.IsZero() {
 			continue
 		}
 		day := r.Run.Started.UTC().Truncate(24 * time.Hour)
-		byDay[day] = append(byDay[day], r.row())
+		byDay[day] = append(byDay[day], r.suiteRun())
 	}
 	if len(byDay) < 2 {
 		return nil
@@ -35,16 +36,16 @@ func daysOf(runs []siteRun) *suitereport.Suite {
 	return s
 }
 
-// row returns the run as the row of a suite.
-func (r *siteRun) row() suitereport.SuiteRun {
+// suiteRun returns the run as the row of a suite.
+func (r *runRow) suiteRun() suitereport.SuiteRun {
 	row := suitereport.SuiteRun{Name: r.ID, System: r.Run.System, Workload: r.Run.Workload,
 		FaultSet: render.List(r.Run.Faults), Link: path.Join("/run", r.ID)}
 	row.Group = row.System + " " + row.Workload + " " + row.FaultSet
 	row.Outcome = map[string]failure.Outcome{"VALID": failure.Valid, "INVALID": failure.Invalid,
 		"UNKNOWN":         failure.Unknown,
-		"HARNESS FAILURE": failure.Failed}[r.Headline]
+		"HARNESS FAILURE": failure.Failed}[r.Status]
 	if row.Outcome != failure.NotRun {
-		row.Tell(r.Report)
+		row.Tell(r.Report) // copies the results from the report
 	}
 	return row
 }

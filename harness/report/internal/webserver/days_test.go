@@ -12,17 +12,17 @@ import (
 
 // TestDaysOfAStore has runs of two days without a suite.
 func TestDaysOfAStore(t *testing.T) {
-	var runs []siteRun
-	for day, headline := range map[int]string{1: "INVALID", 2: "INVALID", 3: killed} {
+	var runs []runRow
+	for day, headline := range map[int]string{1: "INVALID", 2: "INVALID", 3: stateKilled} {
 		rep := &runreport.Report{Verdict: check.Invalid, Properties: []check.Result{{Checker: "set",
 			Validity: check.Invalid, Findings: []check.Finding{{Class: "lost element"}}}},
 			Run: runreport.Run{System: "etcd", Started: time.Date(2026, 12, day, 3, 0, 0, 0, time.UTC)}}
-		runs = append(runs, siteRun{ID: fmt.Sprint("run", day), Headline: headline, Report: rep})
+		runs = append(runs, runRow{ID: fmt.Sprint("run", day), Status: headline, Report: rep})
 	}
-	if daysOf(runs[:1]) != nil {
+	if suiteByDay(runs[:1]) != nil {
 		t.Error("one day is compared with nothing")
 	}
-	table := suitereport.NewNightTable(daysOf(runs))
+	table := suitereport.NewNightTable(suiteByDay(runs))
 	signs := ""
 	for _, c := range table.Failures[0].Cells {
 		signs += c.Sign + " " + c.Link + "\n"

@@ -57,7 +57,7 @@ func TestANightMayRunOnlyTheCopyScript(t *testing.T) {
 	}
 }
 
-func TestGatesAreListedAndServed(t *testing.T) {
+func TestReleaseGatesAreListedAndServed(t *testing.T) {
 	store := fstest.MapFS{"compare/index.html": {Data: []byte("the page")},
 		"compare/compare.json": {
 			Data: []byte(`{"verdict":"worse","decision":"DO NOT SHIP","reason":"<b>"}`)},

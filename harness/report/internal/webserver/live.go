@@ -23,10 +23,10 @@ var liveHTML string
 
 // States of a run without a report.
 const (
-	running   = "RUNNING"
-	judging   = "JUDGING"
-	killed    = "KILLED"
-	noVerdict = "NO VERDICT"
+	stateRunning   = "RUNNING"
+	stateChecking  = "JUDGING"
+	stateKilled    = "KILLED"
+	stateNoVerdict = "NO VERDICT"
 )
 
 // liveRun is the state of a run in progress, read from the end of its history.
@@ -35,52 +35,52 @@ type liveRun struct {
 	State string
 	Ended bool // the run will not change any more
 
-	At              string
-	Lines           int64 // the number of lines in the history
-	runreport.Count       // the operations that ended in the last Window
-	Window          string
+	Elapsed         string // the time of the last operation, in seconds
+	Lines           int64  // the number of lines in the history
+	runreport.Count        // the operations that ended in the last Window
+	Window          string // the length of the period that Count covers
 	Leaders         []string
-	Broken          []string
-	Last            []string // latest lines of the harness's log
+	ActiveFaults    []string
+	LogLines        []string // latest lines of the harness's log
 }
 
-// liveTail is how much of the end of a growing history is read, in bytes.
-const liveTail = 512 << 10
+// historyTailBytes is how much of the end of a growing history is read, in bytes.
+const historyTailBytes = 512 << 10
 
-// state distinguishes a run in progress from a run whose history is being checked, and from a run
-// whose process is gone. complete reports that the history has ended.
-func (s Site) state(id string, complete bool) string {
+// runState distinguishes a run in progress from a run whose history is being checked, and from a
+// run whose process is gone. complete reports that the history has ended.
+func (s Site) runState(id string, complete bool) string {
 	switch {
 	case s.Running == nil:
-		return noVerdict
+		return stateNoVerdict
 	case !s.Running(id):
-		return killed
+		return stateKilled
 	case complete:
-		return judging
+		return stateChecking
 	}
-	return running
+	return stateRunning
 }
 
-// live shows a run that has no report yet.
-func (s Site) live(w http.ResponseWriter, req *http.Request, id string) {
-	text, _, err := runreport.ReadTail(s.Store, path.Join(id, "history.jsonl"), liveTail)
+// serveLive shows a run that has no report yet.
+func (s Site) serveLive(w http.ResponseWriter, req *http.Request, id string) {
+	text, _, err := runreport.ReadTail(s.Store, path.Join(id, "history.jsonl"), historyTailBytes)
 	if errors.Is(err, fs.ErrNotExist) {
 		http.NotFound(w, req)
 		return
 	}
 	if err != nil {
-		s.fail(w, req, err)
+		s.serveError(w, req, err)
 		return
 	}
 	l := &liveRun{ID: id}
-	l.State = s.state(id, l.read(text))
-	l.Ended = l.State == killed || l.State == noVerdict
+	l.State = s.runState(id, l.read(text))
+	l.Ended = l.State == stateKilled || l.State == stateNoVerdict
 	logFile := path.Join(id, "raftcheck.log")
-	if log, _, err := runreport.ReadTail(s.Store, logFile, runreport.LogTail); err == nil {
+	if log, _, err := runreport.ReadTail(s.Store, logFile, runreport.LogTailBytes); err == nil {
 		lines := strings.Split(strings.TrimSpace(log), "\n")
-		l.Last = lines[max(0, len(lines)-12):]
+		l.LogLines = lines[max(0, len(lines)-12):]
 	}
-	s.page(w, req, liveHTML, l)
+	s.servePage(w, req, liveHTML, l)
 }
 
 // read updates l from the end of a history, and reports whether the history is complete.
@@ -100,19 +100,19 @@ func (l *liveRun) read(text string) (complete bool) {
 		return complete
 	}
 	last := ops[len(ops)-1]
-	l.Lines, l.At = last.Index+1, render.Seconds(last.Time)
+	l.Lines, l.Elapsed = last.Index+1, render.Seconds(last.Time)
 	const window = 2 * time.Second
 	since := max(last.Time-window, ops[0].Time)
 	l.Window = render.Duration(last.Time - since)
-	leads := map[string]string{}
+	leaders := map[string]string{}
 	for _, op := range ops {
 		switch {
 		case op.Process == history.Observer:
 			var st timeline.Observation
 			if op.Node != "" && json.Unmarshal(op.Value, &st) == nil {
-				delete(leads, op.Node)
+				delete(leaders, op.Node)
 				if topology.Leads(st.Role) {
-					leads[op.Node] = op.Node + runreport.InTerm(st.Term)
+					leaders[op.Node] = op.Node + runreport.InTerm(st.Term)
 				}
 			}
 		case op.Process.IsClient() && op.Time >= since:
@@ -121,12 +121,12 @@ func (l *liveRun) read(text string) (complete bool) {
 			}
 		}
 	}
-	for _, node := range collect.SortedKeys(leads) {
-		l.Leaders = append(l.Leaders, leads[node])
+	for _, node := range collect.SortedKeys(leaders) {
+		l.Leaders = append(l.Leaders, leaders[node])
 	}
 	for _, f := range runreport.Faults(&history.History{Ops: history.List(ops...)}) {
 		if !f.Healed && f.Outcome != runreport.Skipped {
-			l.Broken = append(l.Broken, runreport.FaultText(f))
+			l.ActiveFaults = append(l.ActiveFaults, runreport.FaultText(f))
 		}
 	}
 	return complete

@@ -7,11 +7,11 @@ import (
 
 func TestAControlIsNotAmongTheRunsOfAStore(t *testing.T) {
 	invalid := &fstest.MapFile{Data: []byte(`{"verdict":"invalid"}`)}
-	s := Site{index: &siteIndex{}, Store: fstest.MapFS{
+	s := Site{cache: &reportCache{}, Store: fstest.MapFS{
 		"real/history.jsonl": {}, "real/report.json": invalid,
 		"control/history.jsonl": {}, "control/report.json": invalid, "control/PLANTED.txt": {},
 	}}
-	runs, err := s.runs()
+	runs, err := s.readRuns()
 	if err != nil || len(runs) != 1 || runs[0].ID != "real" {
 		t.Errorf("got %v, %v; want only the real run", runs, err)
 	}

@@ -8,12 +8,13 @@ import (
 	"github.com/raftcheck/raftcheck/internal/triage/failure"
 )
 
-// gateFile is the file that marks the folder with the results of raftcheck compare.
-const gateFile = "compare.json"
+// releaseGateFile marks a directory with the results of a release gate: a comparison of an old and
+// a new build by "raftcheck compare".
+const releaseGateFile = "compare.json"
 
-// siteGate is what the list shows of a [gateFile]. Earlier releases wrote no decision, no reason
-// and no page.
-type siteGate struct {
+// releaseGateRow holds the fields of a [releaseGateFile] that the list shows. Decision and Reason
+// are empty in the results of earlier releases, which also have no HTML page.
+type releaseGateRow struct {
 	Name     string `json:"-"`
 	Old      string `json:"old"`
 	New      string `json:"new"`
@@ -22,8 +23,8 @@ type siteGate struct {
 	Reason   string `json:"reason"`
 }
 
-// Outcome returns the outcome whose colour the verdict has.
-func (g siteGate) Outcome() failure.Outcome {
+// Outcome maps the verdict to the outcome of a run, which determines its colour in the list.
+func (g releaseGateRow) Outcome() failure.Outcome {
 	switch g.Verdict {
 	case "no worse":
 		return failure.Valid
@@ -33,15 +34,15 @@ func (g siteGate) Outcome() failure.Outcome {
 	return failure.Unknown
 }
 
-// gates returns the comparisons in the runs directory.
-func (s Site) gates() (all []siteGate) {
-	paths, _ := fs.Glob(s.Store, "*/"+gateFile) // the pattern is valid
+// readReleaseGates returns the comparisons in the runs directory.
+func (s Site) readReleaseGates() (all []releaseGateRow) {
+	paths, _ := fs.Glob(s.Store, "*/"+releaseGateFile) // the pattern is valid
 	for _, name := range paths {
 		text, err := fs.ReadFile(s.Store, name)
 		if err != nil {
 			continue // the file was removed
 		}
-		g := siteGate{Name: path.Dir(name)}
+		g := releaseGateRow{Name: path.Dir(name)}
 		if err := json.Unmarshal(text, &g); err != nil {
 			s.Log.Warn("serve", "path", name, "error", err)
 			continue

@@ -26,13 +26,13 @@ import (
 )
 
 //go:embed list.html
-var siteHTML string
+var listHTML string
 
-// siteRuns is the number of runs on a page. Older runs can be found with the search.
-const siteRuns = 200
+// maxListedRuns is the number of runs on a page. Older runs can be found with the search.
+const maxListedRuns = 200
 
-// Site shows all runs of a store in a browser: a list with search and filters, and the page and
-// files of each run. It reads the runs directory at every request, so that new runs appear, and
+// Site is a web server for a runs directory. It serves a list with search and filters, and the page
+// and files of each run. It reads the runs directory at every request, so that new runs appear, and
 // writes nothing. It caches the report of each run until the file changes.
 type Site struct {
 	// Store is the runs directory. The FS of an [os.Root] prevents links from leading out of it.
@@ -44,17 +44,17 @@ type Site struct {
 	Running func(id string) bool
 	Log     *slog.Logger
 
-	index *siteIndex
+	cache *reportCache
 }
 
 // Handler returns the HTTP handler of the site. It may serve requests concurrently.
 func (s Site) Handler() http.Handler {
-	s.index = &siteIndex{}
+	s.cache = &reportCache{}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /{$}", s.list)
-	mux.HandleFunc("GET /beside", s.compare)
-	mux.HandleFunc("GET /run/{id}/{file...}", s.file)
-	mux.HandleFunc("GET /{id}/{file...}", s.file) // as the pages of suites link to runs
+	mux.HandleFunc("GET /{$}", s.serveList)
+	mux.HandleFunc("GET /beside", s.serveComparison)
+	mux.HandleFunc("GET /run/{id}/{file...}", s.serveFile)
+	mux.HandleFunc("GET /{id}/{file...}", s.serveFile) // as the pages of suites link to runs
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if !s.Public && !isLocalHost(req.Host) {
 			http.Error(w, "only this machine may open this page; raftcheck serve --listen allows others",
@@ -82,30 +82,32 @@ func isLocalHost(host string) bool {
 	return host == "localhost" || strings.HasSuffix(host, ".localhost")
 }
 
-// siteRun is a row of the list.
-type siteRun struct {
+// runRow is a row of the list.
+type runRow struct {
 	*runreport.Report
-	ID                   string
-	Headline, Tone, Mark string
-	Because              string
-	all                  string // the reasons of the verdict, in full
-	HasPage              bool
+	ID string
+	// Status is the verdict, or the state of a run that has no report. Tone is its CSS class, and
+	// Mark is its symbol.
+	Status, Tone, Mark string
+	Reason             string // a short explanation of Status
+	allReasons         string // the full explanation, which the search matches
+	HasPage            bool   // report.html exists
 }
 
-// sitePage is the data of the template of the list.
-type sitePage struct {
-	Runs     []siteRun
-	All, Cut int
-	Query    string
-	Filters  []siteFilter
-	// Trend has a bar for each run, the earliest on the left; Most is the highest throughput.
-	Trend []rateBar
-	Most  float64
+// listPage is the data of the template of the list.
+type listPage struct {
+	Runs                   []runRow
+	TotalRuns, OmittedRuns int
+	Query                  string
+	Filters                []runFilter
+	// Trend has a bar for each run, the earliest on the left; MaxRate is the highest throughput.
+	Trend   []rateBar
+	MaxRate float64
 	// Suites are the suites in the runs directory; Nights shows the runs of each day like the nights
 	// of a suite.
-	Suites []siteSuite
-	Nights *suitereport.NightTable
-	Gates  []siteGate
+	Suites       []suiteRow
+	Nights       *suitereport.NightTable
+	ReleaseGates []releaseGateRow
 }
 
 // rateBar is the throughput of a run, in percent of the highest throughput.
@@ -114,58 +116,58 @@ type rateBar struct {
 	Class, Hint string
 }
 
-// siteFilter selects the runs that have a certain value of a property.
-type siteFilter struct {
+// runFilter selects the runs that have a certain value of a property.
+type runFilter struct {
 	Name, Chosen string
 	Values       []string // all values of the runs in the runs directory
-	of           func(*siteRun) []string
+	valuesOf     func(*runRow) []string
 }
 
-// siteSuite is a folder with the files of a suite.
-type siteSuite struct {
+// suiteRow is a folder with the files of a suite.
+type suiteRow struct {
 	*suitereport.Suite
 	Name   string
 	Nights *suitereport.NightTable
 }
 
-// list shows the list of runs, the latest first.
-func (s Site) list(w http.ResponseWriter, req *http.Request) {
-	runs, err := s.runs()
+// serveList shows the list of runs, the latest first.
+func (s Site) serveList(w http.ResponseWriter, req *http.Request) {
+	runs, err := s.readRuns()
 	if err != nil {
-		s.fail(w, req, err)
+		s.serveError(w, req, err)
 		return
 	}
 	q := req.URL.Query()
-	p := sitePage{All: len(runs), Query: q.Get("q"), Filters: []siteFilter{
-		{Name: "verdict", of: func(r *siteRun) []string { return []string{r.Headline} }},
-		{Name: "workload", of: func(r *siteRun) []string { return []string{r.Run.Workload} }},
-		{Name: "fault", of: func(r *siteRun) []string { return r.Run.Faults }},
-		{Name: "system", of: func(r *siteRun) []string { return []string{r.Run.System} }},
+	p := listPage{TotalRuns: len(runs), Query: q.Get("q"), Filters: []runFilter{
+		{Name: "verdict", valuesOf: func(r *runRow) []string { return []string{r.Status} }},
+		{Name: "workload", valuesOf: func(r *runRow) []string { return []string{r.Run.Workload} }},
+		{Name: "fault", valuesOf: func(r *runRow) []string { return r.Run.Faults }},
+		{Name: "system", valuesOf: func(r *runRow) []string { return []string{r.Run.System} }},
 	}}
 	for i := range p.Filters {
 		f := &p.Filters[i]
 		f.Chosen = q.Get(f.Name)
 		for j := range runs {
-			f.Values = append(f.Values, f.of(&runs[j])...)
+			f.Values = append(f.Values, f.valuesOf(&runs[j])...)
 		}
 		f.Values = collect.Distinct(f.Values)
 	}
-	runs = slices.DeleteFunc(runs, func(r siteRun) bool { return !p.matches(r) })
-	p.trend(runs)
-	if days := daysOf(runs); days != nil {
+	runs = slices.DeleteFunc(runs, func(r runRow) bool { return !p.matches(r) })
+	p.setTrend(runs)
+	if days := suiteByDay(runs); days != nil {
 		p.Nights = suitereport.NewNightTable(days)
 	}
-	p.Suites, p.Gates = s.suites(), s.gates()
-	p.Cut = max(len(runs)-siteRuns, 0)
-	p.Runs = runs[:len(runs)-p.Cut]
-	s.page(w, req, siteHTML, p)
+	p.Suites, p.ReleaseGates = s.readSuites(), s.readReleaseGates()
+	p.OmittedRuns = max(len(runs)-maxListedRuns, 0)
+	p.Runs = runs[:len(runs)-p.OmittedRuns]
+	s.servePage(w, req, listHTML, p)
 }
 
-// page renders the template html with data and sends it, or an error.
-func (s Site) page(w http.ResponseWriter, req *http.Request, html string, data any) {
+// servePage renders the template html with data and sends it, or an error.
+func (s Site) servePage(w http.ResponseWriter, req *http.Request, html string, data any) {
 	var b bytes.Buffer
 	if err := render.RenderPage(&b, nil, data, suitereport.NightsHTML, html); err != nil {
-		s.fail(w, req, err)
+		s.serveError(w, req, err)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
@@ -176,14 +178,14 @@ func (s Site) page(w http.ResponseWriter, req *http.Request, html string, data a
 
 // matches reports whether r matches the filters. Every word of the query must occur in the
 // description of the run.
-func (p *sitePage) matches(r siteRun) bool {
+func (p *listPage) matches(r runRow) bool {
 	for _, f := range p.Filters {
-		if f.Chosen != "" && !slices.Contains(f.of(&r), f.Chosen) {
+		if f.Chosen != "" && !slices.Contains(f.valuesOf(&r), f.Chosen) {
 			return false
 		}
 	}
-	text := strings.ToLower(strings.Join([]string{r.ID, r.Headline, r.Because, r.all, r.Run.Workload,
-		r.Run.System, r.Run.Image, r.Build(), render.List(r.Run.Faults),
+	text := strings.ToLower(strings.Join([]string{r.ID, r.Status, r.Reason, r.allReasons,
+		r.Run.Workload, r.Run.System, r.Run.Image, r.Build(), render.List(r.Run.Faults),
 		fmt.Sprint("seed ", r.Run.Seed)}, " "))
 	for word := range strings.FieldsSeq(strings.ToLower(p.Query)) {
 		if !strings.Contains(text, word) {
@@ -193,28 +195,28 @@ func (p *sitePage) matches(r siteRun) bool {
 	return true
 }
 
-// trend sets the bars for the throughput of the runs, the earliest on the left, coloured by
+// setTrend sets the bars for the throughput of the runs, the earliest on the left, coloured by
 // verdict.
-func (p *sitePage) trend(runs []siteRun) {
+func (p *listPage) setTrend(runs []runRow) {
 	const most = 120
 	shown := runs[:min(len(runs), most)]
 	for _, r := range shown {
-		p.Most = max(p.Most, r.Figures.Rate)
+		p.MaxRate = max(p.MaxRate, r.Figures.Rate)
 	}
-	if p.Most == 0 || len(shown) < 2 {
+	if p.MaxRate == 0 || len(shown) < 2 {
 		return
 	}
 	for _, r := range slices.Backward(shown) {
 		p.Trend = append(p.Trend, rateBar{
-			Percent: int64(r.Figures.Rate / p.Most * 100), Class: r.Tone,
-			Hint: fmt.Sprintf("%s: %s, %.1f ok per second, p99 %s", r.ID, r.Headline,
+			Percent: int64(r.Figures.Rate / p.MaxRate * 100), Class: r.Tone,
+			Hint: fmt.Sprintf("%s: %s, %.1f ok per second, p99 %s", r.ID, r.Status,
 				r.Figures.Rate, render.Duration(r.Figures.Total.P99)),
 		})
 	}
 }
 
 // Build returns a short name of the tested build: an image without its registry, or a file name.
-func (r siteRun) Build() string {
+func (r runRow) Build() string {
 	if r.Run.Build != "" {
 		return r.Run.Build
 	}
@@ -222,75 +224,79 @@ func (r siteRun) Build() string {
 	return image[strings.LastIndex(image, "/")+1:]
 }
 
-// runs returns the runs in the runs directory, the latest first. Runs that are in progress or were
-// killed have no report yet.
-func (s Site) runs() ([]siteRun, error) {
+// readRuns returns the runs in the runs directory, the latest first. Runs that are in progress or
+// were killed have no report yet.
+func (s Site) readRuns() ([]runRow, error) {
 	entries, err := fs.ReadDir(s.Store, ".")
 	if err != nil {
 		return nil, fmt.Errorf("list the runs: %w", err)
 	}
-	runs, n := make([]siteRun, len(entries)), runtime.GOMAXPROCS(0)
+	runs, n := make([]runRow, len(entries)), runtime.GOMAXPROCS(0)
 	var reading sync.WaitGroup
 	for first := range n {
 		reading.Go(func() {
 			for i := first; i < len(entries); i += n {
 				if e := entries[i]; e.IsDir() && !strings.HasPrefix(e.Name(), ".") {
-					runs[i] = s.read(e.Name())
+					runs[i] = s.readRun(e.Name())
 				}
 			}
 		})
 	}
 	reading.Wait()
-	runs = slices.DeleteFunc(runs, func(r siteRun) bool { return r.ID == "" })
-	slices.SortFunc(runs, func(a, b siteRun) int {
+	runs = slices.DeleteFunc(runs, func(r runRow) bool { return r.ID == "" })
+	slices.SortFunc(runs, func(a, b runRow) int {
 		return cmp.Or(b.Run.Started.Compare(a.Run.Started), cmp.Compare(b.ID, a.ID))
 	})
 	return runs, nil
 }
 
-// read returns the row of the run with that name. The row's ID is empty if there is no such run,
-// or if the run is a control, which must not count among the failures and trends of the store.
-func (s Site) read(id string) siteRun {
+// readRun returns the row of the run with that name. The row's ID is empty if there is no such run,
+// or if the run is a positive control. raftcheck makes a control fail on purpose, so it must not
+// count among the failures and trends.
+func (s Site) readRun(id string) runRow {
 	has := func(name string) bool {
 		_, err := fs.Stat(s.Store, path.Join(id, name))
 		return err == nil
 	}
 	if !has("history.jsonl") && !has("history.jsonl.zst") || has("PLANTED.txt") {
-		return siteRun{}
+		return runRow{}
 	}
-	r := siteRun{ID: id, Report: &runreport.Report{}, HasPage: has("report.html")}
-	rep, err := s.index.read(s.Store, path.Join(id, "report.json"))
+	r := runRow{ID: id, Report: &runreport.Report{}, HasPage: has("report.html")}
+	rep, err := s.cache.read(s.Store, path.Join(id, "report.json"))
 	if err != nil {
-		r.Headline, r.Because = noVerdict, "report.json: "+err.Error()
+		r.Status, r.Reason = stateNoVerdict, "report.json: "+err.Error()
 		if errors.Is(err, fs.ErrNotExist) { // the run has no report yet
 			text, _, err := runreport.ReadTail(s.Store, path.Join(id, "history.jsonl"), 256)
-			r.Headline = s.state(id, err == nil && strings.Contains(text, `{"complete"`))
-			r.Because = map[string]string{
-				running: "it is in progress", judging: "its history is being checked",
-				killed:    "its process has exited, and its history was not checked",
-				noVerdict: "the run is in progress, or was killed",
-			}[r.Headline]
+			r.Status = s.runState(id, err == nil && strings.Contains(text, `{"complete"`))
+			r.Reason = map[string]string{
+				stateRunning: "it is in progress", stateChecking: "its history is being checked",
+				stateKilled:    "its process has exited, and its history was not checked",
+				stateNoVerdict: "the run is in progress, or was killed",
+			}[r.Status]
 		}
-		r.Tone, r.Mark = render.Tone(check.NotObservable)
+		r.Tone, r.Mark = render.Style(check.NotObservable)
 		stamp, _, _ := strings.Cut(id, "-")
 		r.Run.Started, _ = time.Parse("20060102T150405Z", stamp) // zero if the name has no time
 		return r
 	}
 	why := runreport.VerdictReasons(rep)
 	if rep.Headline != "" {
-		why[0] = rep.Headline // the index has dropped the texts of findings
+		why[0] = rep.Headline // the cache has dropped the texts of findings
 	}
-	r.Report, r.Headline = rep, runreport.VerdictWord(rep)
-	r.all = rep.Why + "; " + strings.Join(why, "; ")
-	if r.Because = strings.Join(why[:min(1, len(why))], ""); len(why) > 1 {
-		r.Because += fmt.Sprintf(" (and %d more)", len(why)-1)
+	r.Report, r.Status = rep, runreport.VerdictWord(rep)
+	r.allReasons = rep.Why + "; " + strings.Join(why, "; ")
+	if len(why) > 0 {
+		r.Reason = why[0]
 	}
-	r.Tone, r.Mark = render.Tone(runreport.OutcomeOf(rep))
+	if len(why) > 1 {
+		r.Reason += fmt.Sprintf(" (and %d more)", len(why)-1)
+	}
+	r.Tone, r.Mark = render.Style(runreport.OutcomeOf(rep))
 	return r
 }
 
-// suites returns the suites in the runs directory, the latest first.
-func (s Site) suites() (all []siteSuite) {
+// readSuites returns the suites in the runs directory, the latest first.
+func (s Site) readSuites() (all []suiteRow) {
 	paths, _ := fs.Glob(s.Store, "*/"+suiteFile) // the pattern is valid
 	for _, name := range paths {
 		f, err := s.Store.Open(name)
@@ -303,13 +309,13 @@ func (s Site) suites() (all []siteSuite) {
 			s.Log.Warn("serve", "path", name, "error", err)
 			continue
 		}
-		all = append(all, siteSuite{result, path.Dir(name), suitereport.NewNightTable(result)})
+		all = append(all, suiteRow{result, path.Dir(name), suitereport.NewNightTable(result)})
 	}
-	slices.SortStableFunc(all, func(a, b siteSuite) int { return b.Began.Compare(a.Began) })
+	slices.SortStableFunc(all, func(a, b suiteRow) int { return b.Began.Compare(a.Began) })
 	return all
 }
 
-func (s Site) fail(w http.ResponseWriter, req *http.Request, err error) {
+func (s Site) serveError(w http.ResponseWriter, req *http.Request, err error) {
 	s.Log.Error("serve", "path", req.URL.Path, "error", err)
 	http.Error(w, "the runs directory cannot be read: "+err.Error(), http.StatusInternalServerError)
 }
