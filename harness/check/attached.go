@@ -7,14 +7,17 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
 )
 
-// This file decides what a run can show of a cluster that raftcheck did not start.
+// This file decides which checkers apply to an attached cluster: a cluster that was already
+// running, and that raftcheck did not start.
 
-// disturbedReason says why a passive run demands no service.
-const disturbedReason = "raftcheck injected no fault, and cannot see what else disturbs the cluster"
+// passiveRunReason explains why a passive run, which injects no faults, does not require the
+// cluster to keep serving.
+const passiveRunReason = "raftcheck injected no fault, and cannot see what else " +
+	"disturbs the cluster"
 
-// whyHidden says why the promise of a checker is not observable on a cluster that was already
-// running. It returns "" if the promise is observable.
-func (in *Input) whyHidden(c Checker) string {
+// whyNotObservable returns the reason why c cannot check an attached cluster. It returns "" if c
+// can, or if raftcheck started the cluster.
+func (in *Input) whyNotObservable(c Checker) string {
 	a := in.Promises.Attached
 	if a == nil {
 		return ""
@@ -26,7 +29,7 @@ func (in *Input) whyHidden(c Checker) string {
 		return "raftcheck cannot see the processes and disks of a cluster that it did not start"
 	case degradation, stableLeader:
 		if a.Passive {
-			return disturbedReason
+			return passiveRunReason
 		}
 	case NodeHealth:
 		if !a.Logs {
@@ -36,7 +39,8 @@ func (in *Input) whyHidden(c Checker) string {
 	return in.whyHiddenByBalancer(c)
 }
 
-// whyHiddenByBalancer is the part of [Input.whyHidden] that concerns a load balancer.
+// whyHiddenByBalancer returns the reason why a load balancer prevents c from checking the cluster,
+// or "" if it does not.
 func (in *Input) whyHiddenByBalancer(c Checker) string {
 	switch c.(type) {
 	case OneLeader, ReplicasAgree, stableLeader:
@@ -58,7 +62,8 @@ func (in *Input) seesOnlyBalancer() bool {
 	return a.IsBalanced() && (len(nodes) == 1 || slices.ContainsFunc(nodes, a.Hides))
 }
 
-// nodesWithLogs returns the first nodes, without a load balancer in front of them.
+// nodesWithLogs returns the nodes that are expected to have a log. A load balancer is listed as a
+// non-voting node and has no log, so behind a load balancer only the voters are returned.
 func (in *Input) nodesWithLogs() []string {
 	if in.Promises.Attached.IsBalanced() {
 		return in.Promises.Kinds.Voting(in.Promises.Nodes)
@@ -66,8 +71,8 @@ func (in *Input) nodesWithLogs() []string {
 	return in.Promises.Nodes
 }
 
-// streamedNothing reports whether all logs of a cluster that was already running are empty.
-func (in *Input) streamedNothing() bool {
+// attachedLogsAreEmpty reports whether the cluster is attached and all of its node logs are empty.
+func (in *Input) attachedLogsAreEmpty() bool {
 	hasLines := func(node string) bool {
 		info, err := fs.Stat(in.Dir, nodelog.Path(node))
 		return err != nil || info.Size() > 0

@@ -74,13 +74,13 @@ func TestAvailabilityBehindALoadBalancer(t *testing.T) {
 
 func TestWhatALoadBalancerHides(t *testing.T) {
 	in := &Input{Promises: balancedHeader()}
-	if why := in.whyHidden(OneLeader{}); !strings.Contains(why, "load balancer") {
+	if why := in.whyNotObservable(OneLeader{}); !strings.Contains(why, "load balancer") {
 		t.Errorf("without endpoints: got the reason %q, want the load balancer", why)
 	}
 	for _, node := range in.Promises.Nodes {
 		in.Promises.Attached.Endpoints[node] = node + ":1"
 	}
-	if why := in.whyHidden(OneLeader{}); why != "" {
+	if why := in.whyNotObservable(OneLeader{}); why != "" {
 		t.Errorf("with endpoints: election safety is hidden: %s", why)
 	}
 }

@@ -50,7 +50,7 @@ func TestPromisesOfARunningCluster(t *testing.T) {
 		{"an alarm", NodeHealth{}, active, 0, panics, Invalid, "panicked"},
 		{"an alarm that a shutdown may excuse", NodeHealth{}, passive, 0, panics, Unknown, "ignore"},
 		{"empty logs", NodeHealth{}, active, 0, healthy, NotObservable, "no line"},
-		{"elections", stableLeader{}, passive, short, healthy, NotObservable, disturbedReason},
+		{"elections", stableLeader{}, passive, short, healthy, NotObservable, passiveRunReason},
 		{"no limit", Availability{}, passive, 0, down, NotObservable, "--availability-limit"},
 		{"a long outage", Availability{}, passive, short, down, Invalid, "--availability-limit is 2s"},
 		{"a short outage", Availability{}, passive, long, down, Valid, "5.0 s"},

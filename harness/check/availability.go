@@ -13,8 +13,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// Availability checks that the cluster has no outage above the limit: of all requests, of its
-// reads, of its writes or of one function. It notes each outage that is exempt, with the reason.
+// Availability checks that no outage of the cluster lasts longer than the availability limit. An
+// outage may affect all requests, all reads, all writes or a single function. An outage that is
+// exempt, for example because no quorum was up, gets a note with the reason instead of a finding.
 type Availability struct{}
 
 // Name implements [Checker].
@@ -29,9 +30,10 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	run, limit := in.outages(), in.Promises.AvailabilityLimit
 	all := run.OfCluster(limit)
 	unproved := withVerdict(all, outage.Undecided, outage.Exempt)
-	groups := byExemption(unproved)
+	groups := groupByExemption(unproved)
 	longest, _ := run.Requests.ForCluster(in.History).LongestOutage()
-	checked, worked := run.Checked(limit)
+	// Clients were active for workTime. During checkedTime of that, no exemption applied.
+	checkedTime, workTime := run.Checked(limit)
 	exemptions := map[string]int{}
 	var notes []string
 	for _, group := range groups {
@@ -39,15 +41,15 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	}
 	res := Result{Property: property, Validity: Valid, Notes: notes,
 		Summary: fmt.Sprintf("checked for %d %% of the time, with a limit of %.1f s",
-			100*checked/max(worked, 1), limit.Seconds()),
-		Details: details(map[string]any{"longest_ns": longest.Length(), "from_ns": longest.From,
-			"checked_ns": checked, "worked_ns": worked, "exemptions": exemptions,
+			100*checkedTime/max(workTime, 1), limit.Seconds()),
+		Details: encodeDetails(map[string]any{"longest_ns": longest.Length(), "from_ns": longest.From,
+			"checked_ns": checkedTime, "worked_ns": workTime, "exemptions": exemptions,
 			"examples": examplesOf(groups)})}
 	switch proved := withVerdict(all, outage.Proved); {
 	case in.Promises.Attached.IsPassive():
-		figures := res.Details
+		metrics := res.Details
 		res = passiveAvailability(in, all)
-		res.Details = figures
+		res.Details = metrics
 	case limit == 0:
 		res.Validity, res.Summary = NotObservable, "not checked, since there is no limit"
 		res.Reason = fmt.Sprintf("no limit on outages was set: longest outage: %.3f s, at %s",
@@ -62,7 +64,7 @@ func (Availability) Check(ctx context.Context, in *Input) Result {
 	case len(unproved) > 0 && unproved[0].Verdict == outage.Undecided:
 		why := outageUndecided(&unproved[0])
 		res.Validity, res.Reason, res.Code = Unknown, why.Text, why.Code
-	case len(run.Requests) == 0 || checked == 0 && worked > 0:
+	case len(run.Requests) == 0 || checkedTime == 0 && workTime > 0:
 		res.Validity, res.Reason = NotObservable, "no operation ran while a majority could communicate"
 	}
 	if len(res.Findings) > 0 {
@@ -76,14 +78,15 @@ func unavailableFinding(in *Input, o *outage.Outage, threads []endedThread) Find
 	f := outageFinding(o)
 	f.Class = string(class.Unavailable)
 	f.Text = outageSummary(o, whyAvailabilityWasRequired(in)) + describeOutageTimes(o) +
-		silentNodes(in, f.Until)
+		describeUnresponsiveNodes(in, f.Until)
 	f.addAttempts(in, o.Requests, o.Counted)
 	f.addThreads(threads)
-	f.Text += missedFailover(in, o.Counted) + outlivedDiskErrors(in, f.Until-1)
+	f.Text += describeMissedFailover(in, o.Counted) + describeUnrestartedNodes(in, f.Until-1)
 	return f
 }
 
-// whyAvailabilityWasRequired returns a clause about the nodes that worked during an outage.
+// whyAvailabilityWasRequired returns the clause that follows "although" in the summary of an
+// outage.
 func whyAvailabilityWasRequired(in *Input) string {
 	if len(in.Promises.Kinds) == 0 {
 		return "a quorum was healthy"
@@ -91,27 +94,29 @@ func whyAvailabilityWasRequired(in *Input) string {
 	return "a quorum and enough nodes of each kind were healthy"
 }
 
-// missedFailover names the nodes that were out during an outage, and on which others may depend. It
-// returns "" if there are none, or if the cluster has only voters.
-func missedFailover(in *Input, during gap) string {
-	var out []string
+// describeMissedFailover returns a line of evidence about the nodes that had a fault in the middle
+// of an outage, and whose work other nodes should have taken over: non-voters, and voters behind
+// gateways. It returns "" if there are no such nodes.
+func describeMissedFailover(in *Input, during interval) string {
+	var faulty []string
 	t := in.timeline()
 	for _, node := range t.Nodes {
 		kind, s := in.Promises.Kinds.Of(node), t.At(node, during.From+during.Length()/2)
-		if s.Cause >= 0 && (!kind.Votes || t.IsBehindGateways()) {
-			out = append(out, fmt.Sprintf("%s (%s, %s)", node, kind.Name, s.State))
+		if hasFault := s.Cause >= 0; hasFault && (!kind.Votes || t.IsBehindGateways()) {
+			faulty = append(faulty, fmt.Sprintf("%s (%s, %s)", node, kind.Name, s.State))
 		}
 	}
-	if len(out) == 0 {
+	if len(faulty) == 0 {
 		return ""
 	}
-	return "\nThe other nodes did not take over from " + phrase.List(out) + "; if the store is " +
+	return "\nThe other nodes did not take over from " + phrase.List(faulty) + "; if the store is " +
 		`not meant to do so, raise "needed" of that kind in the system file.`
 }
 
-// silentNodes names the nodes that have not answered since their start, although they count as up
-// at the end of an outage because their time to boot has passed.
-func silentNodes(in *Input, end time.Duration) (text string) {
+// describeUnresponsiveNodes returns a line of evidence for each node that was still booting at the
+// end of an outage. Such a node counts as up once its allowed startup time has passed, even though
+// it has not responded.
+func describeUnresponsiveNodes(in *Input, end time.Duration) (text string) {
 	for _, node := range in.timeline().Nodes {
 		if s := in.timeline().At(node, end-1); s.State == timeline.Booting {
 			text += fmt.Sprintf("\n%s had not responded since its start at %s.", node,
@@ -121,9 +126,9 @@ func silentNodes(in *Input, end time.Duration) (text string) {
 	return text
 }
 
-// outlivedDiskErrors returns a line about the nodes that may be stuck at a time because they were
-// not restarted after errors of their disks; "" if there are none.
-func outlivedDiskErrors(in *Input, at time.Duration) string {
+// describeUnrestartedNodes returns a line of evidence about the nodes that had a disk error before
+// the given time and were not restarted, and so may be stuck. It returns "" if there are none.
+func describeUnrestartedNodes(in *Input, at time.Duration) string {
 	nodes := slices.DeleteFunc(slices.Clone(in.timeline().Nodes), func(node string) bool {
 		_, ok := in.timeline().OutlivedDiskError(node, at)
 		return !ok

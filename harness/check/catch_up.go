@@ -15,33 +15,34 @@ import (
 )
 
 // stuckMembers returns a finding for each member that lacked acknowledged writes at the end of the
-// run, and had stopped applying entries although nothing hindered it. If a member was behind but is
-// not proved to be stuck, doubt says so.
-func stuckMembers(ctx context.Context, in *Input) (found []Finding, doubt reason.Error) {
+// run, and had stopped applying entries although no fault was active. If a member was behind, but
+// the run does not prove that it was stuck, undecided holds the reason for an Unknown verdict.
+func stuckMembers(ctx context.Context, in *Input) (found []Finding, undecided reason.Error) {
 	if in.Promises.RecoveryLimit == 0 {
-		return nil, doubt
+		return nil, undecided
 	}
 	t, limit := in.timeline(), timing.StallLimit(in.Promises.RecoveryLimit)
 	for _, o := range timeline.Observed(in.History, timeline.Behind) {
 		node, from, to := o.Op.Node, max(o.Since, t.Healed()+t.BootTime()), o.Op.Time
 		switch {
-		case t.EndedSince(node, t.Healed()): // NodeHealth reports that
-		case slices.Contains(undecidedVoters(in), node): // it may not be a member
+		case t.EndedSince(node, t.Healed()): // NodeHealth reports the exit
+		case slices.Contains(undecidedVoters(in), node): // the node may have been removed
 		case to-from < limit:
-			doubt = stillCatchingUp(o)
+			undecided = stillCatchingUp(o)
+		// A node that mostly waited for an overloaded machine had no chance to catch up.
 		case t.MachineWait(from, to) > (to-from)/2:
-			doubt = stalledOnBusyMachine(t, node, gap{From: from, To: to})
+			undecided = stalledOnBusyMachine(t, node, interval{From: from, To: to})
 		default:
 			f := Finding{Class: string(class.NoProgress), Node: node, Time: o.Since, Until: to,
 				Outage: &Outage{Scope: cause.NodeScope, From: o.Since, To: to, Limit: limit}}
 			f.Text = fmt.Sprintf("%s never caught up: its applied index stayed at %d for %s with no "+
 				"fault active, while %s reached %d.\nIt applied nothing from %s to %s.", node, o.Index,
 				roundSeconds(to-from), o.Ahead, o.AheadIndex, phrase.Time(o.Since), phrase.Time(to)) +
-				describeLastFault(in, node, from+1, false) + outlivedDiskErrors(in, from)
+				describeLastFault(in, node, from+1, false) + describeUnrestartedNodes(in, from)
 			f.addThreads(endedThreads(ctx, in, node))
 			found = append(found, f)
 		}
 	}
 	slices.SortStableFunc(found, func(a, b Finding) int { return cmp.Compare(a.Time, b.Time) })
-	return found, doubt
+	return found, undecided
 }

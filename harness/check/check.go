@@ -6,9 +6,10 @@
 // combines their results. [Stock] and [Traces] return the checkers that raftcheck adds to every
 // run.
 //
-// There are three verdicts: a run is [Valid] if it kept every promise that is observable and not
-// waived, [Invalid] if a promise was broken, and [Unknown] if that is not known. Invalid outranks
-// Unknown, and Unknown outranks Valid.
+// A promise is a property that the store should have, such as linearizability. There are three
+// verdicts: a run is [Valid] if it kept every promise that is observable and not waived, [Invalid]
+// if a promise was broken, and [Unknown] if that is not known. Invalid outranks Unknown, and
+// Unknown outranks Valid.
 package check
 
 import (
@@ -72,29 +73,30 @@ type Finding struct {
 	Class string `json:"class"`
 	// Formerly lists the class names that earlier versions used for this finding.
 	Formerly []string `json:"formerly,omitempty"`
-	// Key and Node say where it happened; they may be empty.
+	// Key and Node are the affected key and node. Either may be empty.
 	Key  string `json:"key,omitempty"`
 	Node string `json:"node,omitempty"`
-	// Text explains it in full sentences, for a reader who did not see the run. Its first line is the
-	// [Finding.Summary]. Further lines give the evidence, with exact times.
+	// Text explains the finding in full sentences, for a reader who did not see the run. Its first
+	// line is the [Finding.Summary]. Further lines give the evidence, with exact times.
 	Text string `json:"text"`
-	// Ops are the indices in the history of the operations that prove it.
+	// Ops holds the history indices of the operations that prove the finding.
 	Ops []int64 `json:"ops,omitempty"`
-	// Source has the same operations as they appear in another tool's file, with line numbers.
+	// Source is set for an imported history. It quotes Ops from the original file, with line numbers.
 	Source []string `json:"source,omitempty"`
-	// Time is where in the run to look.
+	// Time is when the problem occurred, measured from the start of the run.
 	Time time.Duration `json:"time_ns,omitempty"`
 	// Until is the end of an outage that began at Time; 0 if it never ended.
 	Until time.Duration `json:"until_ns,omitempty"`
 	// Outage is set if clients were not served. Findings of earlier releases lack it.
 	Outage *Outage `json:"outage,omitempty"`
-	// Wrong is set if the result of one operation shows the violation.
+	// Wrong identifies the operation with an incorrect result, if a single result shows the
+	// violation.
 	Wrong *WrongResult `json:"wrong,omitempty"`
 	// Exit is set if a process ended, and Log if the finding is about a line of a node's log. Findings
 	// of earlier releases lack both.
 	Exit *Exit     `json:"exit,omitempty"`
 	Log  *LogQuote `json:"log,omitempty"`
-	// ClientErrors are the most frequent errors of the failed requests, in that order.
+	// ClientErrors lists common errors of the failed requests, the most frequent first.
 	ClientErrors []string `json:"client_errors,omitempty"`
 }
 
@@ -110,11 +112,12 @@ type WrongResult struct {
 // Exit describes how a process ended.
 type Exit struct {
 	Code int `json:"code"`
-	// OOM reports that it ran out of memory.
+	// OOM reports that the process ran out of memory.
 	OOM bool `json:"oom,omitempty"`
-	// Booting reports that it had not responded since its start in the cluster.
+	// Booting reports that the process exited during startup, before its first response.
 	Booting bool `json:"booting,omitempty"`
-	// CrashState reports that it was started alone, on the files that a crash could have left.
+	// CrashState reports that the process was started without its peers, on the files that a
+	// simulated crash left. See [CrashStates].
 	CrashState bool `json:"crash_state,omitempty"`
 	// Lines are the last lines of its log.
 	Lines []string `json:"lines,omitempty"`
@@ -126,8 +129,8 @@ type LogQuote struct {
 	Number int `json:"number,omitempty"`
 	// Line is the line, or the beginning of a long line. An event of a trace has only a Number.
 	Line string `json:"line"`
-	// Signal is set if the line reports that a child process died of it, such as "SIGSEGV". The line
-	// may then come from the kernel.
+	// Signal names the signal that killed a child process, such as "SIGSEGV", if the line reports
+	// such a crash. The line may then come from the kernel.
 	Signal string `json:"signal,omitempty"`
 	// Lines is set if no single line shows the failure. It is an excerpt that ends with Line.
 	Lines []string `json:"lines,omitempty"`
@@ -151,7 +154,7 @@ type Result struct {
 	Waived string `json:"waived,omitempty"`
 	// Summary is a line about what was checked, and how ("4113 operations on 20 keys; porcupine").
 	Summary string `json:"summary,omitempty"`
-	// Reason says why it is Unknown or NotObservable, or what was broken.
+	// Reason says why the verdict is Unknown or NotObservable, or what was broken.
 	Reason string `json:"reason,omitempty"`
 	// Code identifies the Reason of a result without findings. Unlike Reason, it is never reworded. If
 	// it is empty, Reason serves as the code.
@@ -160,7 +163,7 @@ type Result struct {
 	Findings []Finding `json:"findings,omitempty"`
 	// Notes say what the checker saw but does not blame the store for, and why. Summaries show them.
 	Notes []string `json:"notes,omitempty"`
-	// Details are the checker's figures, as JSON. The same history must give the same bytes.
+	// Details holds the checker's metrics, as JSON. The same history must give the same bytes.
 	Details json.RawMessage `json:"details,omitempty"`
 }
 
@@ -168,8 +171,8 @@ type Result struct {
 // that ever were members.
 type Promises = history.Header
 
-// PromisesOf reads from a history what the run intended to test, so that a saved file is checked as
-// after the run.
+// PromisesOf returns what the run that recorded hist intended to test. It uses only the history, so
+// checking a saved file gives the same result as the check at the end of the run.
 func PromisesOf(hist *history.History) Promises {
 	p := hist.Header
 	p.Members, p.Nodes = hist.Members()
@@ -180,7 +183,7 @@ func PromisesOf(hist *history.History) Promises {
 // clients.
 const OnlyLeader = topology.Leader
 
-// errSharded says why nothing that concerns a single Raft group is checked.
+// errSharded is the reason why checkers that assume a single Raft group skip a sharded store.
 var errSharded = errors.New("the store has several Raft groups, which raftcheck cannot tell apart")
 
 // finalVoters lists the nodes that vote when the run ends.
@@ -201,19 +204,20 @@ type Input struct {
 	// Dir is the run directory (node logs under nodes/), or nil when only a history was given.
 	Dir fs.FS
 
-	nodes struct {
+	// The remaining fields cache data that is derived on first use and shared by all checkers.
+	timelineCache struct {
 		once sync.Once
 		all  *timeline.Timeline
 	}
-	service struct {
+	outageCache struct {
 		once sync.Once
 		run  *outage.Run
 	}
-	pauses struct {
+	pauseCache struct {
 		once sync.Once
-		all  []gap
+		all  []interval
 	}
-	traces struct {
+	traceCache struct {
 		once sync.Once
 		all  *trace.Set
 		err  error
@@ -228,9 +232,9 @@ func (in *Input) HadWrongClock(from, to time.Duration) bool {
 	return in.timeline().HadWrongClock(timeline.Interval{From: from, To: to})
 }
 
-// HadTimeToConverge reports whether every replica should have had a change that was acknowledged at
-// the time changed, when a read began at the time read. A change may be called lost only if such a
-// read misses it. It is false for a history whose times show only the order of operations.
+// HadTimeToConverge reports whether a change that was acknowledged at time changed should have
+// reached every replica by time read. A read that misses the change proves data loss only in that
+// case. The result is false for a history whose times show only the order of operations.
 func (in *Input) HadTimeToConverge(changed, read time.Duration) bool {
 	return in.History.Header.Times == "" && in.timeline().HadTimeToConverge(changed, read)
 }
@@ -238,8 +242,8 @@ func (in *Input) HadTimeToConverge(changed, read time.Duration) bool {
 // timeline returns the states of all nodes over the run, and their causes. Checkers report nothing
 // that the timeline explains. They share the timeline and must not change it.
 func (in *Input) timeline() *timeline.Timeline {
-	in.nodes.once.Do(func() { in.nodes.all = timeline.New(in.History) })
-	return in.nodes.all
+	in.timelineCache.once.Do(func() { in.timelineCache.all = timeline.New(in.History) })
+	return in.timelineCache.all
 }
 
 // Checker verifies a history. Check may be called from several goroutines on different inputs. It
@@ -252,8 +256,8 @@ type Checker interface {
 	Check(ctx context.Context, in *Input) Result
 }
 
-// Stock returns the standard checkers in the order of reports. They judge every run, whatever its
-// workload.
+// Stock returns the standard checkers, in the order in which reports list them. They apply to every
+// run, whatever its workload.
 func Stock() []Checker {
 	return []Checker{
 		Coverage{}, OneLeader{}, ReplicasAgree{}, NodeHealth{}, Availability{}, Recovery{},

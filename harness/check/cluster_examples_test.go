@@ -15,9 +15,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// judgedExamples returns the distinct findings and reasons of the named cases, or of all cases if
+// resultExamples returns the distinct findings and reasons of the named cases, or of all cases if
 // there are no names.
-func judgedExamples(
+func resultExamples(
 	ctx context.Context, c Checker, cases []checkCase, names ...string,
 ) (all []findingtest.Example) {
 	for _, tc := range cases {
@@ -57,18 +57,18 @@ func TestFindingExamplesOfMembersAndReplicas(t *testing.T) {
 		promises: Promises{Nodes: []string{"n1"}, RecoveryLimit: 3 * time.Second}}
 	ctx := t.Context()
 	findingtest.Check(t, "Members, replicas and resources", slices.Concat(
-		judgedExamples(ctx, OneLeader{}, leaderCases(), "a term that two nodes forgot"),
-		judgedExamples(ctx, Changes{},
+		resultExamples(ctx, OneLeader{}, leaderCases(), "a term that two nodes forgot"),
+		resultExamples(ctx, Changes{},
 			slices.Concat(changeCases(), finalMemberCases(), stalledChangeCases()),
 			"still under way", "one node has a member too many", "but not on every node", "never"),
-		judgedExamples(ctx, Rest{}, restCases(), "it stays busy", "its files keep growing"),
-		judgedExamples(ctx, Rest{}, []checkCase{leaks}),
-		judgedExamples(ctx, ReplicasAgree{}, replicaCases(), "the first node deviates",
+		resultExamples(ctx, Rest{}, restCases(), "it stays busy", "its files keep growing"),
+		resultExamples(ctx, Rest{}, []checkCase{leaks}),
+		resultExamples(ctx, ReplicasAgree{}, replicaCases(), "the first node deviates",
 			"a node with two digests"),
-		judgedExamples(ctx, ReplicasAgree{}, replicaCases(), "no digests", "a node that did not answer",
+		resultExamples(ctx, ReplicasAgree{}, replicaCases(), "no digests", "a node that did not answer",
 			"a node that has not caught up"),
-		judgedExamples(ctx, Rest{}, restCases(), "no limit", "never idle"),
-		judgedExamples(ctx, RoundTrips{}, []checkCase{{}}),
+		resultExamples(ctx, Rest{}, restCases(), "no limit", "never idle"),
+		resultExamples(ctx, RoundTrips{}, []checkCase{{}}),
 	))
 }
 
@@ -85,22 +85,22 @@ func TestFindingExamplesOfGaps(t *testing.T) {
 	expired, cancel := context.WithTimeout(ctx, 0)
 	defer cancel()
 	findingtest.Check(t, "Gaps in a test", slices.Concat(
-		judgedExamples(ctx, Coverage{}, coverageCases(), "nothing answered at the end",
+		resultExamples(ctx, Coverage{}, coverageCases(), "nothing answered at the end",
 			"a fault while no client was active", "no time for a fault", "a fault that was never healed",
 			"no log", "cut short", "too few operations"),
-		judgedExamples(ctx, Coverage{}, missedFaultCases(), "the reason of the nemesis is shown",
+		resultExamples(ctx, Coverage{}, missedFaultCases(), "the reason of the nemesis is shown",
 			"the cluster writes without its paused leader"),
-		judgedExamples(ctx, Coverage{}, []checkCase{unreadable, sees(timeline.Deadline, "{}"),
+		resultExamples(ctx, Coverage{}, []checkCase{unreadable, sees(timeline.Deadline, "{}"),
 			sees(timeline.EndedEarly, `{"failure":"node crashed: index # out of range"}`),
 			sees(timing.CutObservation, "{}")}),
-		judgedExamples(ctx, panics, []checkCase{{}}),
-		judgedExamples(expired, Coverage{}, []checkCase{{}}),
+		resultExamples(ctx, panics, []checkCase{{}}),
+		resultExamples(expired, Coverage{}, []checkCase{{}}),
 	))
 }
 
 func TestMissingEvidenceExtendsTheCode(t *testing.T) {
 	res := Result{Reason: "reworded", Code: "released"}
-	res.require(func(*history.History) string { return "no write" },
+	res.requireEvidence(func(*history.History) string { return "no write" },
 		&new(run).see("phase", "", `"work"`).h)
 	if res.Reason != "reworded; no write" || res.Code != "released; no write" {
 		t.Errorf("got reason %q and code %q, want the missing evidence in both", res.Reason, res.Code)

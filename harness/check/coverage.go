@@ -25,37 +25,38 @@ func (Coverage) Name() string { return "coverage" }
 // Check implements [Checker].
 func (c Coverage) Check(_ context.Context, in *Input) Result {
 	const property = "the run tested what it set out to test"
-	if reason, found := in.whyShortened(); reason != "" { // other gaps may follow from that
+	// A shortened run explains any other missing coverage, so nothing else is reported.
+	if reason, found := in.whyShortened(); reason != "" {
 		return Result{Property: property, Reason: reason, Findings: found}
 	}
 	calls, err := in.History.Calls()
 	if err != nil {
 		return unknown(property, "%v", err)
 	}
-	ok, attempts := map[string]int{}, map[string]int{}
+	successes, attempts := map[string]int{}, map[string]int{}
 	total := 0
 	// Writes of the final phase only show that the cluster serves again, so they do not count.
-	over := timeline.Phase(in.History, "final")
-	atEnd, answered := 0, false
+	finalStart := timeline.Phase(in.History, "final")
+	finalOps, finalSucceeded := 0, false
 	for _, call := range calls {
 		op := in.History.Invocation(&call)
 		attempts[op.F]++
-		if op.Time >= over {
-			atEnd++
-			answered = answered || call.Outcome == history.Ok
+		if op.Time >= finalStart {
+			finalOps++
+			finalSucceeded = finalSucceeded || call.Outcome == history.Ok
 		}
-		if call.Outcome == history.Ok && (op.Time < over || op.OnlyReads()) {
-			ok[op.F]++
+		if call.Outcome == history.Ok && (op.Time < finalStart || op.OnlyReads()) {
+			successes[op.F]++
 			total++
 		}
 	}
 	var missing findings
 	for _, f := range in.Promises.Functions {
 		switch {
-		case ok[f] > 0:
-		case attempts[f] < fewAttempts:
+		case successes[f] > 0:
+		case attempts[f] < minAttempts:
 			missing.add("", class.FunctionNotTested,
-				"No %s ever succeeded under load, and few were attempted; %s.", f, moreAttempts)
+				"No %s ever succeeded under load, and few were attempted; %s.", f, moreAttemptsHint)
 		default:
 			missing.add("", class.FunctionNotTested,
 				"No %s ever succeeded under load; see the errors of these operations in the history.", f)
@@ -64,20 +65,21 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	if total < max(in.Promises.MinOps, 1) {
 		missing.add("", class.TooFewOperations,
 			"%s succeeded, but a verdict needs at least %d. Check the clients' errors, or %s.",
-			phrase.Count(total, "operation"), max(in.Promises.MinOps, 1), moreAttempts)
+			phrase.Count(total, "operation"), max(in.Promises.MinOps, 1), moreAttemptsHint)
 	}
-	// A workload may have no final reads. They are also left out if too many nodes have crashed.
-	if !answered && (atEnd > 0 || over != history.Never && c.lostTooMany(in)) {
+	// Having no final reads is fine if the workload defines none. It is missing coverage if they were
+	// skipped because too many nodes had crashed.
+	if !finalSucceeded && (finalOps > 0 || finalStart != history.Never && c.lostTooManyNodes(in)) {
 		missing.add("", class.LastStateNotRead,
 			"No operation succeeded at the end of the run, so lost writes could go unnoticed. Check the "+
 				"node logs for why the cluster was not serving.")
 	}
-	if whole := c.faults(in, calls, &missing); whole {
-		c.changes(in, &missing)
+	if noneExempt := c.checkFaults(in, calls, &missing); noneExempt {
+		c.checkRestartAndElection(in, &missing)
 	}
-	c.logs(in, &missing)
-	c.answers(in, calls, &missing)
-	c.ending(in, &missing)
+	c.checkLogs(in, &missing)
+	c.checkResponses(in, calls, &missing)
+	c.checkFinished(in, &missing)
 	res := Result{
 		Property: property, Validity: Valid, Findings: missing,
 		Summary: fmt.Sprintf("%s succeeded, %s injected", phrase.Count(total, "operation"),
@@ -93,24 +95,26 @@ func (c Coverage) Check(_ context.Context, in *Input) Result {
 	return res
 }
 
-// lostTooMany reports whether so many nodes exited permanently that the others could not serve.
-func (Coverage) lostTooMany(in *Input) bool {
+// lostTooManyNodes reports whether so many nodes exited permanently that the others could not
+// serve.
+func (Coverage) lostTooManyNodes(in *Input) bool {
 	members := in.finalMembers()
-	left := slices.DeleteFunc(slices.Clone(members), func(node string) bool {
+	survivors := slices.DeleteFunc(slices.Clone(members), func(node string) bool {
 		x := in.timeline().LastExit(node)
 		return x != nil && x.Back == history.Never && !in.Promises.Attached.Hides(node)
 	})
-	return len(members) > 0 && !in.timeline().Topology(members).Suffice(left)
+	return len(members) > 0 && !in.timeline().Topology(members).Suffice(survivors)
 }
 
-// A fault that lasts less than momentary, or less than its injection took, did its harm during the
-// injection: it broke connections, or restarted nodes.
-const momentary = 10 * time.Millisecond
+// instantFaultLimit is the duration below which a fault counts as instantaneous. So does a fault
+// that lasts less time than its injection took. Such a fault acts while it is being injected, for
+// example by breaking connections or restarting nodes.
+const instantFaultLimit = 10 * time.Millisecond
 
-// metOperation reports whether an operation ran while f was active.
-func metOperation(in *Input, calls []history.Call, f history.Fault) bool {
+// overlapsOperation reports whether an operation ran while f was active.
+func overlapsOperation(in *Input, calls []history.Call, f history.Fault) bool {
 	from := f.From
-	if f.To-f.From < max(momentary, f.From-f.Asked) {
+	if f.To-f.From < max(instantFaultLimit, f.From-f.Asked) {
 		from = f.Asked
 	}
 	return slices.ContainsFunc(calls, func(c history.Call) bool {
@@ -118,29 +122,30 @@ func metOperation(in *Input, calls []history.Call, f history.Fault) bool {
 	})
 }
 
-// faults checks that each intended fault was active while clients worked. A fault that was chosen
-// at random from a group may be missing if the run had no time to try it, provided that some other
-// fault was active; an optional fault may then be missing for any reason. whole reports whether no
-// fault was excused.
-func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whole bool) {
+// checkFaults checks that each planned fault was active while clients worked, and was healed. Two
+// kinds of fault are exempt, provided that some other fault was active: a fault sampled from a
+// group, if the run had no time to try it, and an optional fault. noneExempt reports whether
+// neither exemption was used.
+func (Coverage) checkFaults(in *Input, calls []history.Call, missing *findings) (noneExempt bool) {
 	faults := in.timeline().Faults
-	some := slices.ContainsFunc(faults, func(f history.Fault) bool { return f.Installed })
-	meets := func(f history.Fault) bool { return f.Installed && metOperation(in, calls, f) }
-	counted := slices.ContainsFunc(faults, meets)
-	whole = true
+	anyInstalled := slices.ContainsFunc(faults, func(f history.Fault) bool { return f.Installed })
+	wasTested := func(f history.Fault) bool { return f.Installed && overlapsOperation(in, calls, f) }
+	anyTested := slices.ContainsFunc(faults, wasTested)
+	noneExempt = true
 	for _, name := range in.Promises.Faults {
-		installed, met := false, false
+		installed, tested := false, false
 		for _, f := range faults {
 			if f.Name == name && f.Installed {
-				installed, met = true, met || meets(f)
+				installed, tested = true, tested || wasTested(f)
 			}
 		}
-		switch missed := cmp.Or(uncutLeader(in, calls, name), missedLeader(in, calls, name)); {
-		case !met && counted && slices.Contains(in.Promises.Optional, name):
-			whole = false
+		missed := cmp.Or(whyLeaderWasNotIsolated(in, calls, name), whyLeaderWasMissed(in, calls, name))
+		switch {
+		case !tested && anyTested && slices.Contains(in.Promises.Optional, name):
+			noneExempt = false
 		case !installed && len(nemesisOps(in.History, name)) == 0:
-			if some && slices.Contains(in.Promises.Drawn, name) {
-				whole = false
+			if anyInstalled && slices.Contains(in.Promises.Drawn, name) {
+				noneExempt = false
 				continue
 			}
 			missing.add("", class.FaultNotTested,
@@ -150,14 +155,14 @@ func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whol
 				"No %s fault was seen to take effect%s.", name, whyNotInstalled(in.History, name))
 		case missed != "":
 			missing.add("", class.FaultNotTested, "%s", missed)
-		case !met:
+		case !tested:
 			missing.add("", class.FaultNotTested,
 				"No operation ran while the %s fault was active; raise --rate or --fault-duration.", name)
 		}
 	}
-	// After a fault that could not be healed, the cluster was broken.
+	// If a fault could not be healed, the cluster had no chance to recover.
 	if in.timeline().HealedAll(0) == history.Never {
-		return whole // the history ends before that, or is not from raftcheck
+		return noneExempt // there was no final heal: the history is truncated or imported
 	}
 	for _, f := range faults {
 		if f.To == history.Never {
@@ -167,12 +172,12 @@ func (Coverage) faults(in *Input, calls []history.Call, missing *findings) (whol
 					"again.", f.Name, cmp.Or(phrase.List(f.Nodes), "the cluster"))
 		}
 	}
-	return whole
+	return noneExempt
 }
 
-// answers looks for answers that could not be read. Either the store or its client is wrong, so the
-// verdict cannot be Valid.
-func (Coverage) answers(in *Input, calls []history.Call, missing *findings) {
+// checkResponses checks that all responses could be parsed. Otherwise either the store or its
+// client has a bug, so the verdict cannot be Valid.
+func (Coverage) checkResponses(in *Input, calls []history.Call, missing *findings) {
 	n, first := 0, history.Op{}
 	for i := range calls {
 		if op := in.History.Completion(&calls[i]); op.IsUnreadable() {
@@ -190,8 +195,9 @@ func (Coverage) answers(in *Input, calls []history.Call, missing *findings) {
 	}
 }
 
-// changes checks that there was a restart and a leader change, if they were intended.
-func (Coverage) changes(in *Input, missing *findings) {
+// checkRestartAndElection checks that there was a restart and a leader change, if they were
+// intended.
+func (Coverage) checkRestartAndElection(in *Input, missing *findings) {
 	if in.Promises.Restart && !in.seesOnlyBalancer() && !slices.ContainsFunc(in.timeline().Exits,
 		func(x timeline.Exit) bool { return x.Back != history.Never }) {
 		missing.add("", class.NoRestart,
@@ -206,9 +212,9 @@ func (Coverage) changes(in *Input, missing *findings) {
 	}
 }
 
-// logs checks that there is a log of each node.
-func (Coverage) logs(in *Input, missing *findings) {
-	if in.Dir == nil || in.whyHidden(NodeHealth{}) != "" {
+// checkLogs checks that there is a log of each node.
+func (Coverage) checkLogs(in *Input, missing *findings) {
+	if in.Dir == nil || in.whyNotObservable(NodeHealth{}) != "" {
 		return
 	}
 	for _, node := range in.nodesWithLogs() {
@@ -220,8 +226,8 @@ func (Coverage) logs(in *Input, missing *findings) {
 	}
 }
 
-// ending checks that the run finished, and that its history is complete.
-func (Coverage) ending(in *Input, missing *findings) {
+// checkFinished checks that the run finished, and that its history is complete.
+func (Coverage) checkFinished(in *Input, missing *findings) {
 	for _, cut := range timeline.Observed(in.History, timeline.Deadline) {
 		missing.add("", class.HistoryCutShort,
 			"The run reached its deadline before it finished. Lower --rate or the number of keys in "+

@@ -18,7 +18,7 @@ type nemesisOp struct {
 	op history.Op
 }
 
-// nemesisOps returns the operations that inject or heal the faults with a name.
+// nemesisOps returns the operations that inject or heal the named fault.
 func nemesisOps(h *history.History, name string) (all []nemesisOp) {
 	for op := range h.Ops.Others() {
 		n := nemesisOp{op: op}
@@ -41,26 +41,27 @@ func whyNotInstalled(h *history.History, name string) string {
 	return ""
 }
 
-// missedLeader returns an explanation if a fault was aimed at the leader, and hit a follower each
-// time because the status of the nodes names the wrong node. Otherwise it returns "".
-func missedLeader(in *Input, calls []history.Call, name string) (why string) {
+// whyLeaderWasMissed detects that the nodes' status identifies the wrong node as the leader. The
+// evidence is that each time the named fault made the supposed leader unreachable, another node
+// acknowledged a write without an election. It returns the text of the finding, or "".
+func whyLeaderWasMissed(in *Input, calls []history.Call, name string) (why string) {
 	if in.Promises.Sharded { // the write may belong to another group
 		return ""
 	}
 	ops := nemesisOps(in.History, name)
 	for _, f := range in.timeline().Faults {
-		heal := healOf(ops, f)
+		heal := healIndex(ops, f)
 		if !f.Installed || heal < 0 || !strings.HasPrefix(ops[heal].Target, "leader") {
 			continue
 		}
-		active := gap{From: f.From, To: ops[heal].op.Time}
+		active := interval{From: f.From, To: ops[heal].op.Time}
 		write := firstWrite(in.History, calls, f.Nodes, active)
 		if write == nil {
 			return ""
 		}
 		server := in.History.Invocation(write).Node
 		leader := unchallengedLeader(in.History, server, active, max(active.To, write.To+statusLag))
-		if !silences(f, leader, in.Promises.Kinds.Voting(in.Promises.Nodes)) {
+		if !makesUnreachable(f, leader, in.Promises.Kinds.Voting(in.Promises.Nodes)) {
 			return ""
 		}
 		why = fmt.Sprintf(
@@ -74,25 +75,27 @@ func missedLeader(in *Input, calls []history.Call, name string) (why string) {
 	return why
 }
 
-// uncutLeader returns an explanation if the commands of a running cluster should have isolated the
-// leader, and each time the other nodes kept following it and writes kept succeeding. Otherwise it
-// returns "". Elections that other faults caused say nothing about these commands.
-func uncutLeader(in *Input, calls []history.Call, name string) (why string) {
+// whyLeaderWasNotIsolated detects that the user's partition commands have no effect on an attached
+// cluster. The evidence is that each time the named fault should have isolated the leader, the
+// other nodes kept following it and writes kept succeeding. Only the time of that fault is
+// examined, since other faults may cause elections too. It returns the text of the finding, or "".
+func whyLeaderWasNotIsolated(in *Input, calls []history.Call, name string) (why string) {
 	if in.Promises.Attached == nil || !in.Promises.LeaderChange {
 		return ""
 	}
 	ops, voters := nemesisOps(in.History, name), in.Promises.Kinds.Voting(in.Promises.Nodes)
 	for _, f := range in.timeline().Faults {
-		heal := healOf(ops, f)
+		heal := healIndex(ops, f)
+		// The witness is a voter on the other side of the partition.
 		witness := slices.IndexFunc(voters, func(n string) bool {
 			return !slices.Contains(f.Nodes, n) && len(f.Effects[n].CutFrom) > 0
 		})
 		if heal < 0 || witness < 0 || !strings.HasPrefix(ops[heal].Target, "leader") {
 			continue
 		}
-		active := gap{From: f.From, To: ops[heal].op.Time}
+		active := interval{From: f.From, To: ops[heal].op.Time}
 		leader := unchallengedLeader(in.History, voters[witness], active, active.To)
-		if !silences(f, leader, voters) || firstWrite(in.History, calls, nil, active) == nil {
+		if !makesUnreachable(f, leader, voters) || firstWrite(in.History, calls, nil, active) == nil {
 			return ""
 		}
 		why = fmt.Sprintf("No %s cut off the leader: the other nodes kept following %s, and writes "+
@@ -102,8 +105,8 @@ func uncutLeader(in *Input, calls []history.Call, name string) (why string) {
 	return why
 }
 
-// healOf returns the position in ops at which the healing of f begins, or -1.
-func healOf(ops []nemesisOp, f history.Fault) int {
+// healIndex returns the position in ops at which the healing of f begins, or -1.
+func healIndex(ops []nemesisOp, f history.Fault) int {
 	return slices.IndexFunc(ops, func(n nemesisOp) bool {
 		return n.Step == f.Step && n.op.Index > f.Index && n.Action == "heal"
 	})
@@ -112,8 +115,9 @@ func healOf(ops []nemesisOp, f history.Fault) int {
 // statusLag is how long it may take until the status of any node shows an election.
 const statusLag = time.Second
 
-// silences reports whether, throughout a fault, no node outside of its target can hear a node.
-func silences(f history.Fault, node string, nodes []string) bool {
+// makesUnreachable reports whether, for the whole duration of f, no message from node can reach the
+// nodes that f does not target.
+func makesUnreachable(f history.Fault, node string, nodes []string) bool {
 	if e := f.Effects[node]; e.Process != "" {
 		return !e.Repeated
 	}
@@ -124,10 +128,11 @@ func silences(f history.Fault, node string, nodes []string) bool {
 		})
 }
 
-// firstWrite returns the first write that began and succeeded within a stretch, on a node that is
-// not in except; nil if there is none. A transaction or a dequeue may have changed nothing.
+// firstWrite returns the first write that began and succeeded within an interval, on a node that is
+// not in except, or nil if there is none. Transactions and dequeues do not count as writes, since
+// they may succeed without changing anything.
 func firstWrite(
-	h *history.History, calls []history.Call, except []string, within gap,
+	h *history.History, calls []history.Call, except []string, within interval,
 ) *history.Call {
 	for i, c := range calls {
 		if c.Outcome != history.Ok || c.From < within.From || c.To > within.To {
@@ -141,10 +146,13 @@ func firstWrite(
 	return nil
 }
 
-// unchallengedLeader returns the leader that witness named at the end of a stretch. It returns ""
-// if another node than that leader exited or named anything else from the beginning of the stretch
-// on, or changed its status between its end and until. The history records only changes.
-func unchallengedLeader(h *history.History, witness string, s gap, until time.Duration) string {
+// unchallengedLeader returns the leader that witness reported at the end of s. It returns "" if
+// there is any sign of an election: a node other than that leader exited or stopped naming it
+// during s, or has any observation between the end of s and until. The history records a status
+// only when it changes, so each such observation is a change.
+func unchallengedLeader(
+	h *history.History, witness string, s interval, until time.Duration,
+) string {
 	seen, leader := timeline.Observed(h, "status", "exit"), ""
 	for _, o := range seen {
 		if o.Op.Node == witness && o.Op.Time <= s.To {

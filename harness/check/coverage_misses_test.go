@@ -14,8 +14,8 @@ func missedFaultCases() []checkCase {
 		isolated = `"outcome":"installed","effects":{"n2":{"cut_from":["n1"]},"n3":{"cut_from":["n1"]}}`
 		bridged  = `"outcome":"installed","effects":{"n2":{"cut_from":["n1"]}}`
 	)
-	// strike injects a fault into the leader n1 for each function of during.
-	strike := func(result string, during ...func(*run)) func(*run) {
+	// inject injects a fault into the leader n1 for each function of during.
+	inject := func(result string, during ...func(*run)) func(*run) {
 		return func(r *run) {
 			r.see("status", "n1", `{"role":"leader","leader":"n1"}`).see("status", "n2", `{"leader":"n1"}`)
 			for step, work := range during {
@@ -41,25 +41,25 @@ func missedFaultCases() []checkCase {
 	return []checkCase{
 		{name: "a command cuts no link, and another fault causes an election", promises: running,
 			want: Unknown, says: "attach.cut_link",
-			run: func(r *run) { strike(isolated, leaderWrites)(r); elects(r.wait(5000)) }},
+			run: func(r *run) { inject(isolated, leaderWrites)(r); elects(r.wait(5000)) }},
 		{name: "a command cuts off the leader", promises: running, want: Valid,
-			run: strike(isolated, func(r *run) { elects(r); writes(r) })},
-		{name: "the cluster writes without its paused leader", promises: p, run: strike(paused, writes),
+			run: inject(isolated, func(r *run) { elects(r); writes(r) })},
+		{name: "the cluster writes without its paused leader", promises: p, run: inject(paused, writes),
 			want: Unknown, says: "that node was unreachable, n2 acknowledged a write"},
 		{name: "the cluster writes without its isolated leader", promises: p, want: Unknown,
-			run: strike(isolated, writes), says: "status.role"},
+			run: inject(isolated, writes), says: "status.role"},
 		{name: "a node names the same leader late", promises: p, want: Unknown,
-			run: strike(paused, func(r *run) { writes(r.see("status", "n3", `{"leader":"n1"}`)) })},
-		{name: "the leader keeps a majority", promises: p, run: strike(bridged, writes), want: Valid},
+			run: inject(paused, func(r *run) { writes(r.see("status", "n3", `{"leader":"n1"}`)) })},
+		{name: "the leader keeps a majority", promises: p, run: inject(bridged, writes), want: Valid},
 		{name: "an election is seen only after the heal", promises: p, want: Valid,
-			run: func(r *run) { strike(paused, writes)(r); elects(r.wait(500)) }},
+			run: func(r *run) { inject(paused, writes)(r); elects(r.wait(500)) }},
 		{name: "another attempt hits the leader", promises: p, want: Valid,
-			run: strike(paused, writes, func(r *run) { elects(r); writes(r) })},
+			run: inject(paused, writes, func(r *run) { elects(r); writes(r) })},
 		{name: "a follower answers a read", promises: p, want: Valid,
-			run: strike(paused, func(r *run) { r.ask(0, "n2", "read", "k", history.Ok) })},
+			run: inject(paused, func(r *run) { r.ask(0, "n2", "read", "k", history.Ok) })},
 		{name: "the reason of the nemesis is shown", promises: p, want: Unknown,
 			says: "effect: the node was not running.",
-			run:  strike(`"outcome":"indeterminate","reason":"the node was not running"`, writes)},
+			run:  inject(`"outcome":"indeterminate","reason":"the node was not running"`, writes)},
 	}
 }
 

@@ -16,9 +16,9 @@ import (
 // CrashStates checks whether the nodes started on the data directories that crashes during the run
 // could have left. It is for runs whose header has CrashStates.
 //
-// Its findings have the classes and messages that [NodeHealth] gives to a node that fails at a
-// restart, so a bug has one name. They cite no operations: the state may have failed only because
-// of what happened later, such as an upgrade.
+// Its findings have the classes and messages that [NodeHealth] uses for a node that fails to
+// restart, so that the same bug gets the same name from both checkers. The findings cite no
+// operations, because the cause may lie after the simulated crash, for example in an upgrade.
 type CrashStates struct{}
 
 // Name implements [Checker].
@@ -47,7 +47,7 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 		found = append(found, crashStateFinding(f, pattern))
 	}
 	if failed+results.Recovered == 0 {
-		return notObservable(property, cmp.Or(untestable(results),
+		return notObservable(property, cmp.Or(whyUntestable(results),
 			"no node with a data directory was seen to recover from a crash state"))
 	}
 	summary := phrase.Count(results.Recovered, "crash state") + " recovered"
@@ -61,63 +61,64 @@ func (CrashStates) Check(_ context.Context, in *Input) Result {
 		summary += fmt.Sprintf(", %d skipped because %s", results.Skipped,
 			crashstate.DescribeOutside(results.Outside))
 	}
-	if why := untestable(results); why != "" {
+	if why := whyUntestable(results); why != "" {
 		summary += "; " + why
 	}
 	summarizeExits(found, in.Promises.Nodes)
-	return judged(property, summary, found)
+	return resultOf(property, summary, found)
 }
 
-// untestable says why a node could not be tested, or returns "".
-func untestable(r crashresult.Results) string {
+// whyUntestable says why a node could not be tested, or returns "".
+func whyUntestable(r crashresult.Results) string {
 	if r.Untestable == "" {
 		return ""
 	}
 	return "crash states cannot be tested in isolation for " + r.Untestable
 }
 
-// crashStateFinding describes a failure. pattern is nil if there was no alarm. The summary of
-// an exit is left to [summarizeExits].
+// crashStateFinding describes a node that failed to start on a crash state. pattern is the alarm
+// pattern that the node's output matched, or nil. If the node exited, [summarizeExits] adds the
+// first line of the text later.
 func crashStateFinding(f crashresult.Failure, pattern *alarm.Pattern) Finding {
 	when := "in an earlier run"
 	if f.Time > 0 {
 		when = "at " + phrase.Time(f.Time)
 	}
-	story := fmt.Sprintf("\nraftcheck rebuilt the files as a crash %s would have left them, then "+
+	evidence := fmt.Sprintf("\nraftcheck rebuilt the files as a crash %s would have left them, then "+
 		"restarted %s without its peers.\nThe simulated crash: %s", when, f.Node,
 		f.State.Describe(f.Node))
 	for s := &f.State; s != nil; s = s.Earlier {
 		if s.SyncfsUnseen {
-			story += "\nOn this machine raftcheck cannot see calls of sync and syncfs; if the store " +
+			evidence += "\nOn this machine raftcheck cannot see calls of sync and syncfs; if the store " +
 				"relies on them, it is not to blame."
 			break
 		}
 	}
 	if f.Upgraded {
-		story += "\nThe node ran the new build when it failed."
+		evidence += "\nThe node ran the new build when it failed."
 	}
 	if f.Once {
-		story += "\nIt did not fail when it started on the same files again."
+		evidence += "\nIt did not fail when it started on the same files again."
 	}
 	if f.Files != "" {
-		story += fmt.Sprintf("\nThe files are in nodes/%s, and the output in nodes/%s.",
+		evidence += fmt.Sprintf("\nThe files are in nodes/%s, and the output in nodes/%s.",
 			f.Files, f.Output)
 	} else {
-		story += fmt.Sprintf("\nThe files were not saved, since %s.", f.Unsaved)
+		evidence += fmt.Sprintf("\nThe files were not saved, since %s.", f.Unsaved)
 	}
-	story += quoteLines("The last lines of its output", f.Lines...)
+	evidence += quoteLines("The last lines of its output", f.Lines...)
 	found := Finding{Class: string(class.NodeDied), Node: f.Node, Time: f.Time}
 	switch {
 	case pattern != nil:
 		found.Class, found.Log = string(pattern.Class), &LogQuote{Line: f.Line}
 		found.Text = fmt.Sprintf(`%s failed with "%s" when it restarted after a simulated crash.`,
-			f.Node, cause.Readable(f.Line)) + quoteLines("From its output", f.Line) + story
+			f.Node, cause.Readable(f.Line)) + quoteLines("From its output", f.Line) + evidence
 	case f.Hung > 0:
 		found.Class, found.Log = string(class.NodeHung), logExcerpt(f.Lines)
 		found.Text = fmt.Sprintf("%s did not serve its status within %s of a restart after a "+
-			"simulated crash, although it did on intact data.", f.Node, roundSeconds(f.Hung)) + story
+			"simulated crash, although it did on intact data.", f.Node, roundSeconds(f.Hung)) + evidence
 	case f.Code != nil:
-		found.Text, found.Exit = story, &Exit{Code: *f.Code, CrashState: true, Lines: f.Lines}
+		found.Text, found.Exit = evidence, &Exit{Code: *f.Code, CrashState: true, Lines: f.Lines}
 	}
 	return found
 }

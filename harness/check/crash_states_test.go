@@ -79,7 +79,7 @@ func TestSkippedCrashStatesAreInTheSummary(t *testing.T) {
 func patternsOf(res Result) (patterns []string) {
 	var found []cause.Finding
 	for _, f := range res.Findings {
-		found = append(found, f.forCause())
+		found = append(found, f.causeFinding())
 	}
 	for _, m := range cause.Messages(found, nil) {
 		patterns = append(patterns, m.Pattern)

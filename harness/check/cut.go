@@ -11,12 +11,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-// wasCut reports whether a budget cut the run.
-func (in *Input) wasCut() bool {
+// ranOutOfBudget reports whether the run was stopped because its time budget ran out.
+func (in *Input) ranOutOfBudget() bool {
 	return in.History != nil && len(timeline.Observed(in.History, timing.CutObservation)) > 0
 }
 
-// whyShortened says why the run did not carry out its whole plan. The reason is "" if it did.
+// whyShortened returns the reason why the run did not finish its fault plan, with a finding for
+// each cause: it ended early after detecting a failure, or ran out of budget. The reason is "" for
+// a complete run.
 func (in *Input) whyShortened() (reason string, found findings) {
 	for _, o := range timeline.Observed(in.History, timeline.EndedEarly) {
 		reason = "the run ended early because it had shown a failure"
@@ -25,26 +27,27 @@ func (in *Input) whyShortened() (reason string, found findings) {
 				"skipped.\n"+
 				"The failure was detected at %s.", cause.KindDisplayName(o.Failure), phrase.Time(o.Op.Time))
 	}
-	if in.wasCut() {
-		reason = cutCode
+	if in.ranOutOfBudget() {
+		reason = outOfBudgetCode
 		found.add("", class.HistoryCutShort,
 			"The time budget ran out before the run finished; raise the budget.")
 	}
 	return reason, found
 }
 
-// reportsEarlyEnd reports whether c is the checker that keeps this run from being valid because it
-// ended early. That cannot be waived.
+// reportsEarlyEnd reports whether the run ended early after a failure and c is the checker that
+// reports this. Its result cannot be waived, or an incomplete run could become Valid.
 func (in *Input) reportsEarlyEnd(c Checker) bool {
 	return c.Name() == Coverage{}.Name() &&
 		len(timeline.Observed(in.History, timeline.EndedEarly)) > 0
 }
 
-// excuseCut withdraws a result that may only be due to a cut: the store did not get its time to
-// recover, and pending operations were cancelled. Violations of safety stay, and so do the crashes
-// that the history records. A crash that only a log shows may have come after the cut, when nothing
-// recorded its excuse. The failure that had ended the run early stays too.
-func (r *Result) excuseCut(in *Input) {
+// discardIfInconclusive adjusts the result of a run that ran out of budget. In such a run the store
+// had no time to recover and pending operations were cancelled, so liveness and conduct results
+// become Unknown. It keeps safety results, crashes that the history records, and a failure that had
+// already ended the run early. It does not keep a crash that appears only in a log: that crash may
+// have happened after recording stopped, so a fault that explains it would be missing.
+func (r *Result) discardIfInconclusive(in *Input) {
 	kind := KindOf(r.Checker)
 	crashed := r.Checker == NodeHealth{}.Name() &&
 		slices.ContainsFunc(r.Findings, func(f Finding) bool { return len(f.Ops) > 0 })
@@ -52,20 +55,21 @@ func (r *Result) excuseCut(in *Input) {
 		return
 	}
 	if r.Findings = in.provedBeforeEarlyEnd(r); len(r.Findings) == 0 {
-		*r = Result{Checker: r.Checker, Property: r.Property, Reason: cutCode}
+		*r = Result{Checker: r.Checker, Property: r.Property, Reason: outOfBudgetCode}
 	}
 }
 
-// provedBeforeEarlyEnd returns the alarms and outages of r that had exceeded their limits when the
-// run ended early. Only a complete run shows that something never came back.
+// provedBeforeEarlyEnd returns the findings of r that were already certain when the run ended
+// early: alarms, and outages that had exceeded their limit. It omits findings that a node or key
+// never recovered, which only a complete run can show.
 func (in *Input) provedBeforeEarlyEnd(r *Result) []Finding {
-	limit, endsRuns := map[string]time.Duration{
+	limit, canEndRun := map[string]time.Duration{
 		NodeHealth{}.Name():   0,
 		Availability{}.Name(): in.Promises.AvailabilityLimit,
 		Recovery{}.Name():     in.Promises.RecoveryLimit,
 	}[r.Checker]
 	ends := timeline.Observed(in.History, timeline.EndedEarly)
-	if !endsRuns || len(ends) == 0 || r.Validity != Invalid {
+	if !canEndRun || len(ends) == 0 || r.Validity != Invalid {
 		return nil
 	}
 	return slices.DeleteFunc(r.Findings, func(f Finding) bool {

@@ -10,7 +10,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/timing"
 )
 
-func TestACutDoesNotExcuseTheOutageThatEndedARunEarly(t *testing.T) {
+func TestACutDoesNotExemptTheOutageThatEndedARunEarly(t *testing.T) {
 	const s = time.Second
 	// The outage lasts from 10 s until the cut at 40 s.
 	for endedEarly, want := range map[time.Duration]Validity{

@@ -15,8 +15,9 @@ import (
 )
 
 // degradation checks whether each node serves as well after a heal as the cluster did before the
-// first fault. A success rate or a latency is a finding if it is still many times worse at the end
-// of a long period without faults. If anything else may explain it, it is a note.
+// first fault. It reports a finding if the success rate or the latency is still many times worse at
+// the end of a long period without faults. If something other than a bug, such as load, may explain
+// the decline, it adds a note instead.
 type degradation struct{}
 
 // Name implements [Checker].
@@ -38,15 +39,15 @@ func (degradation) Check(_ context.Context, in *Input) Result {
 	slices.SortStableFunc(all, func(a, b decline) int { return cmp.Compare(b.Length(), a.Length()) })
 	var found []Finding
 	var notes []string
-	noted := map[class.Class]bool{}
+	reported := map[class.Class]bool{}
 	for _, d := range all {
 		if why := d.whyUnproved(in); why == "" {
-			noted[d.class], found = true, append(found, d.finding(in))
-		} else if !noted[d.class] {
-			noted[d.class], notes = true, append(notes, d.describe()+"; not a finding, since "+why)
+			reported[d.class], found = true, append(found, d.finding(in))
+		} else if !reported[d.class] {
+			reported[d.class], notes = true, append(notes, d.describe()+"; not a finding, since "+why)
 		}
 	}
-	res := judged(property, "compared "+phrase.Count(compared, "request")+" after heals", found)
+	res := resultOf(property, "compared "+phrase.Count(compared, "request")+" after heals", found)
 	if len(found) == 0 && len(notes) > 0 {
 		res = notObservable(property, "service was degraded, but the run does not prove a bug")
 	}
@@ -55,24 +56,26 @@ func (degradation) Check(_ context.Context, in *Input) Result {
 }
 
 // faultFreePeriods returns the periods in which clients worked as usual, and no fault was active.
-func faultFreePeriods(in *Input) (periods []gap) {
-	work := in.outages().Requests.StartedIn(gap{To: timeline.Phase(in.History, "final")})
+func faultFreePeriods(in *Input) (periods []interval) {
+	work := in.outages().Requests.StartedIn(interval{To: timeline.Phase(in.History, "final")})
 	if len(work) == 0 {
 		return nil
 	}
-	whole := gap{From: work[0].From, To: work[len(work)-1].From + 1}
-	return whole.Without(whole.Without(in.outages().Healthy("")))
+	whole := interval{From: work[0].From, To: work[len(work)-1].From + 1}
+	withFaults := whole.Without(in.outages().Healthy(""))
+	return whole.Without(withFaults)
 }
 
-// decline is a metric of a node that was suspicious in successive windows of a period.
+// decline is an interval in which one metric of a node's reads or writes was much worse than
+// normal. It consists of consecutive measurement windows within one fault-free period.
 type decline struct {
-	gap
+	interval
 	service.Metric
-	class    class.Class
-	scope    service.Scope
-	normal   service.Quality
-	ended    bool // before its period did
-	requests service.Requests
+	class     class.Class
+	scope     service.Scope
+	normal    service.Quality // measured before the first fault
+	recovered bool            // the metric recovered before the end of the period
+	requests  service.Requests
 }
 
 // newDeclines returns an empty decline for each metric.
@@ -88,7 +91,7 @@ func findDeclines(in *Input) (all []decline, compared int) {
 	run := in.outages()
 	baselines := service.Baselines(run.BeforeFaults())
 	for _, period := range faultFreePeriods(in) {
-		end := gap{From: period.To - timing.WatchTime(in.Promises.RecoveryLimit)/2, To: period.To}
+		end := interval{From: period.To - timing.WatchTime(in.Promises.RecoveryLimit)/2, To: period.To}
 		for scope, requests := range run.Requests.StartedIn(period).GroupBy(service.ByAccess) {
 			baseline, known := baselines[scope.Access]
 			if !known || period.From < in.timeline().Faults[0].Asked {
@@ -96,9 +99,9 @@ func findDeclines(in *Input) (all []decline, compared int) {
 			}
 			for _, scope.Node = range baseline.Serving(requests.StartedIn(end).QualityByNode()) {
 				if slices.ContainsFunc(run.Healthy(scope.Node), end.Overlaps) {
-					own := requests.Where(scope.Includes)
-					compared += len(own)
-					all = append(all, declinesOf(in, scope, own, period, baseline.Quality)...)
+					nodeRequests := requests.Where(scope.Includes)
+					compared += len(nodeRequests)
+					all = append(all, declinesOf(in, scope, nodeRequests, period, baseline.Quality)...)
 				}
 			}
 		}
@@ -106,26 +109,29 @@ func findDeclines(in *Input) (all []decline, compared int) {
 	return all, compared
 }
 
-// declinesOf returns the declines of the reads or the writes of a node that lasted until the end of
-// a period, or for a whole watch time before that.
+// declinesOf returns the declines of the requests in scope during a fault-free period. A decline
+// counts if it lasted until the end of the period, or for at least [timing.WatchTime].
 func declinesOf(
-	in *Input, scope service.Scope, requests service.Requests, period gap, normal service.Quality,
+	in *Input, scope service.Scope, requests service.Requests, period interval, normal service.Quality,
 ) (all []decline) {
-	watched := timing.WatchTime(in.Promises.RecoveryLimit)
-	window := watched / timing.WatchWindows
+	watchTime := timing.WatchTime(in.Promises.RecoveryLimit)
+	window := watchTime / timing.WatchWindows
 	for _, d := range newDeclines(scope, normal) {
+		// Walk backwards from the end of the period. The inner loop extends d over consecutive
+		// suspicious windows, and the outer loop skips the normal window that stopped it.
 		for d.To = period.To; d.To-window >= period.From; d.To = d.From - window {
 			for d.From = d.To; d.From-window >= period.From; d.From -= window {
-				q := requests.StartedIn(gap{From: d.From - window, To: d.From}).Quality()
+				q := requests.StartedIn(interval{From: d.From - window, To: d.From}).Quality()
 				if !d.IsSuspicious(q, normal) {
 					break
 				}
 			}
-			d.requests, d.ended = requests.StartedIn(d.gap), d.To < period.To
-			// A node that stops or starts serving has an outage, or another role.
-			early, late := d.halves(d.gap)
+			d.requests, d.recovered = requests.StartedIn(d.interval), d.To < period.To
+			// Both halves must have successes. A node that stops or starts serving altogether has an
+			// outage or has changed its role, which is not a decline.
+			early, late := d.halves(d.interval)
 			if len(d.requests) >= service.MinSample && min(early.Successes, late.Successes) > 0 &&
-				(!d.ended || d.Length() >= watched) {
+				(!d.recovered || d.Length() >= watchTime) {
 				all = append(all, d)
 			}
 		}
@@ -133,25 +139,25 @@ func declinesOf(
 	return all
 }
 
-// halves measures each half of a part of the decline.
-func (d *decline) halves(part gap) (early, late service.Quality) {
+// halves returns the quality of service in the first and the second half of part.
+func (d *decline) halves(part interval) (early, late service.Quality) {
 	middle := part.From + part.Length()/2
-	return d.requests.StartedIn(gap{From: part.From, To: middle}).Quality(),
-		d.requests.StartedIn(gap{From: middle, To: part.To}).Quality()
+	return d.requests.StartedIn(interval{From: part.From, To: middle}).Quality(),
+		d.requests.StartedIn(interval{From: middle, To: part.To}).Quality()
 }
 
-// whyUnproved returns what else may explain the decline, or "" if it is a finding.
+// whyUnproved returns the reason why the decline does not prove a bug, or "" if it does.
 func (d *decline) whyUnproved(in *Input) string {
-	t, watched := in.timeline(), timing.WatchTime(in.Promises.RecoveryLimit)
-	last, before := gap{From: max(d.From, d.To-watched), To: d.To}, in.outages().BeforeFaults()
+	t, watchTime := in.timeline(), timing.WatchTime(in.Promises.RecoveryLimit)
+	last, before := interval{From: max(d.From, d.To-watchTime), To: d.To}, in.outages().BeforeFaults()
 	first, second := d.halves(last)
 	early, late := d.TimesWorse(first, d.normal), d.TimesWorse(second, d.normal)
 	switch {
-	case d.ended:
+	case d.recovered:
 		return "it ended by itself"
-	case whyBusy(in, last) != "" && !d.respondsPromptly():
+	case whyBusy(in, last) != "" && !d.failsFast():
 		return whyBusy(in, last)
-	case wasDeadlocked(in, last) && !d.respondsPromptly():
+	case wasDeadlocked(in, last) && !d.failsFast():
 		return "transactions waited for each other's locks"
 	case d.class == class.HighLatency &&
 		perSecond(in.outages().Requests.StartedIn(last)) > 1.5*perSecond(before):
@@ -162,7 +168,7 @@ func (d *decline) whyUnproved(in *Input) string {
 		return "the leader changed meanwhile"
 	case min(early, late) < d.Severe:
 		return fmt.Sprintf("it was not always %.0f times worse", d.Severe)
-	case d.Length() < watched || len(d.requests) < timing.WatchWindows*service.MinSample:
+	case d.Length() < watchTime || len(d.requests) < timing.WatchWindows*service.MinSample:
 		return "it was not seen for long enough"
 	case late < early/2:
 		return "it was still improving"
@@ -170,9 +176,9 @@ func (d *decline) whyUnproved(in *Input) string {
 	return ""
 }
 
-// respondsPromptly reports whether most requests ended about as fast as normal, whatever their
-// outcome. Load does not explain prompt refusals.
-func (d *decline) respondsPromptly() bool {
+// failsFast reports whether the success rate declined while most requests still ended about as fast
+// as normal. Load would make requests slow, so it does not explain such a decline.
+func (d *decline) failsFast() bool {
 	slow := d.requests.Where(func(r service.Request) bool {
 		return service.Latency.IsSuspicious(service.Quality{Requests: 1, Latency: r.Length()}, d.normal)
 	})
@@ -181,7 +187,7 @@ func (d *decline) respondsPromptly() bool {
 
 // whyBusy says why load may explain slow requests and elections in a period, or returns "". Load
 // may come from other programs, from a compaction or from a larger data set.
-func whyBusy(in *Input, period gap) string {
+func whyBusy(in *Input, period interval) string {
 	switch {
 	case in.Promises.Attached != nil:
 		return "other clients may have kept the nodes busy"
@@ -193,7 +199,7 @@ func whyBusy(in *Input, period gap) string {
 
 // wasDeadlocked reports whether deadlocks of the workload may explain slow requests in a period.
 // PostgreSQL aborts a transaction only after a second, and other requests queue up behind it.
-func wasDeadlocked(in *Input, period gap) bool {
+func wasDeadlocked(in *Input, period interval) bool {
 	var waited time.Duration
 	for _, r := range in.outages().Requests.StartedIn(period) {
 		if r.LostConflict() && r.Length() >= time.Second {
@@ -230,7 +236,8 @@ func (d *decline) finding(in *Input) Finding {
 		100*now.SuccessRate, d.scope, 100*d.normal.SuccessRate)
 	if d.class == class.HighLatency {
 		measure, was, is := "median", d.normal.Latency, now.Latency
-		// The median hides a few very slow requests.
+		// Report the mean if it grew over twice as much as the median, which hides a few very slow
+		// requests.
 		if now.MeanLatency.Seconds()*was.Seconds() > 2*is.Seconds()*d.normal.MeanLatency.Seconds() {
 			measure, was, is = "mean", d.normal.MeanLatency, now.MeanLatency
 		}

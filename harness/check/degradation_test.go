@@ -63,7 +63,7 @@ func TestServiceAfterTheHealIsComparedWithNormal(t *testing.T) {
 			change: func(_ *generated, op *history.Op) { op.Time += (end + time.Second - op.Time) / 50 }},
 		{name: "slow with larger values", change: func(g *generated, op *history.Op) {
 			slow(g, op)
-			op.Value = details(strings.Repeat("x", 1000))
+			op.Value = encodeDetails(strings.Repeat("x", 1000))
 		}},
 		{name: "two elections follow the heal", elections: 2},
 		{name: "elections die down", elections: 6, note: "6 elections"},
@@ -73,7 +73,7 @@ func TestServiceAfterTheHealIsComparedWithNormal(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			g := &generated{rng: rand.New(rand.NewPCG(1, 1))}
 			g.elect(0, "n1", 1)
-			g.fault("pause", gap{From: healed / 2, To: healed}, history.Effect{Process: "paused"}, "n3")
+			g.fault("pause", interval{From: healed / 2, To: healed}, history.Effect{Process: "paused"}, "n3")
 			for i := range c.elections {
 				g.elect(healed+time.Duration(i+1)*time.Second, fmt.Sprint("n", 1+i%3), i+2)
 			}
@@ -124,7 +124,7 @@ func TestConflictsAreServiceUnlessNobodyWins(t *testing.T) {
 	} {
 		g := &generated{rng: rand.New(rand.NewPCG(1, 1))}
 		g.elect(0, "n1", 1)
-		g.fault("pause", gap{From: 2 * time.Second, To: 3 * time.Second}, history.Effect{}, "n3")
+		g.fault("pause", interval{From: 2 * time.Second, To: 3 * time.Second}, history.Effect{}, "n3")
 		g.work(40*time.Second, func(op *history.Op) {
 			if op.F != "write" || op.Time < 3*time.Second || c.key != "" && op.Key != c.key {
 				return
@@ -143,7 +143,7 @@ func TestConflictsAreServiceUnlessNobodyWins(t *testing.T) {
 func TestAFollowerThatCompletesAFewWritesIsNotDegraded(t *testing.T) {
 	for leaderRate, want := range map[float64]Validity{1: Valid, 0.2: Invalid} {
 		g := &generated{rng: rand.New(rand.NewPCG(1, 1))}
-		g.fault("pause", gap{From: 2 * time.Second, To: 3 * time.Second}, history.Effect{}, "n3")
+		g.fault("pause", interval{From: 2 * time.Second, To: 3 * time.Second}, history.Effect{}, "n3")
 		g.work(27*time.Second, func(op *history.Op) {
 			rates := map[string]float64{"n1": 1}
 			if op.Time > 3*time.Second {
@@ -163,7 +163,7 @@ func TestASlowFollowerThatSlowsOtherNodesIsNoted(t *testing.T) {
 	for slowNode, want := range map[string]int{"n3": 0, "n1": 1} {
 		g := &generated{rng: rand.New(rand.NewPCG(1, 1))}
 		g.elect(0, "n1", 1)
-		active := gap{From: 2 * time.Second, To: 5 * time.Second}
+		active := interval{From: 2 * time.Second, To: 5 * time.Second}
 		g.fault("cpu", active, history.Effect{Limited: true}, "n3")
 		g.work(active.To, func(op *history.Op) {
 			if op.Time > active.From && op.Node == slowNode {
@@ -190,7 +190,7 @@ func TestNodesThatRefuseRequestsAfterTheHeal(t *testing.T) {
 			map[string]float64{"n3": 1}, Recovery{}, Invalid},
 	} {
 		g, owed := &generated{rng: rand.New(rand.NewPCG(1, 1))}, map[string]float64{}
-		g.fault("pause", gap{From: healed - time.Second, To: healed}, history.Effect{}, "n3")
+		g.fault("pause", interval{From: healed - time.Second, To: healed}, history.Effect{}, "n3")
 		g.work(30*time.Second, func(op *history.Op) {
 			shares := c.before
 			if op.Time > healed {

@@ -29,7 +29,7 @@ func EvidenceOf(c Checker) Evidence {
 	return nil
 }
 
-// AnyAnswer is the [Evidence] that an operation of a client succeeded.
+// AnyAnswer is the [Evidence] that at least one client operation got a successful response.
 func AnyAnswer(h *history.History) (missing string) {
 	return missingSuccess(h, "operation", func(*history.Op) bool { return true })
 }
@@ -42,14 +42,15 @@ func AnyWrite(h *history.History) (missing string) {
 	})
 }
 
-// FinalReads is the [Evidence] that a lost write would have shown: there is [AnyWrite], and in the
-// last round of final reads some node answered for each key that was changed or asked for.
+// FinalReads is the [Evidence] that a lost write would have been detected. It requires [AnyWrite],
+// and that the last round of final reads succeeded for every key that was written during the run or
+// requested in that round.
 func FinalReads(h *history.History) (missing string) {
 	if missing := AnyWrite(h); missing != "" {
 		return missing
 	}
 	calls, _ := h.Calls() // AnyWrite has reported any error
-	round, unread, read := lastRound(h), map[string]bool{}, map[string]bool{}
+	round, unread, read := lastFinalReadsStart(h), map[string]bool{}, map[string]bool{}
 	for i := range calls {
 		switch op, end := h.Invocation(&calls[i]), h.Completion(&calls[i]); {
 		case op.Time >= round && end.IsLast():
@@ -71,8 +72,8 @@ func FinalReads(h *history.History) (missing string) {
 	return ""
 }
 
-// lastRound returns when the last round of final reads began, or [history.Never].
-func lastRound(h *history.History) time.Duration {
+// lastFinalReadsStart returns when the last round of final reads began, or [history.Never].
+func lastFinalReadsStart(h *history.History) time.Duration {
 	began := history.Never
 	for op := range h.Ops.Others() {
 		if op.F == "phase" && string(op.Value) == `"final"` {
@@ -82,15 +83,16 @@ func lastRound(h *history.History) time.Duration {
 	return began
 }
 
-// fewAttempts is the number of attempts below which chance may explain that none succeeded.
-const fewAttempts = 20
+// minAttempts is the number of attempts below which chance may explain that none succeeded.
+const minAttempts = 20
 
-// moreAttempts is the advice after few attempts.
-const moreAttempts = "raise --time-limit or --rate"
+// moreAttemptsHint is the advice to the user if there were fewer than minAttempts attempts.
+const moreAttemptsHint = "raise --time-limit or --rate"
 
-// missingSuccess returns "" if an operation succeeded whose invocation matches. Otherwise it says
-// so, with the flags that give more attempts, or with the last error if there were enough.
-func missingSuccess(h *history.History, what string, matches func(*history.Op) bool) string {
+// missingSuccess returns "" if an operation succeeded for whose invocation matches returns true.
+// Otherwise it returns a message that no such operation, called noun, succeeded. The message ends
+// with advice if there were few attempts, and with the last error if there were many.
+func missingSuccess(h *history.History, noun string, matches func(*history.Op) bool) string {
 	calls, err := h.Calls()
 	if err != nil {
 		return err.Error()
@@ -105,16 +107,17 @@ func missingSuccess(h *history.History, what string, matches func(*history.Op) b
 		}
 		attempts, last = attempts+1, h.Completion(&calls[i]).Error
 	}
-	missing := fmt.Sprintf("no %s succeeded in %s", what, phrase.Count(attempts, "attempt"))
-	if attempts < fewAttempts {
-		return missing + "; " + moreAttempts
+	missing := fmt.Sprintf("no %s succeeded in %s", noun, phrase.Count(attempts, "attempt"))
+	if attempts < minAttempts {
+		return missing + "; " + moreAttemptsHint
 	}
 	return fmt.Sprintf("%s, the last of which ended with %.200q", missing, last)
 }
 
-// require adds missing evidence to a result. A violation needs no further evidence, and a promise
-// that is not observable is not counted as kept.
-func (r *Result) require(needs Evidence, h *history.History) {
+// requireEvidence turns a Valid result into Unknown if h lacks the needed evidence, and extends the
+// reason of a result that is Unknown already. Other results stay as they are: a violation needs no
+// further evidence, and NotObservable does not count as a pass.
+func (r *Result) requireEvidence(needs Evidence, h *history.History) {
 	if needs == nil || r.Validity == Invalid || r.Validity == NotObservable ||
 		timeline.Phase(h, "work") == history.Never {
 		return

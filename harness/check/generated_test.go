@@ -32,7 +32,7 @@ func (g *generated) elect(at time.Duration, node string, term int) {
 }
 
 // fault adds a fault with the same effect on each of the nodes.
-func (g *generated) fault(name string, during gap, effect history.Effect, nodes ...string) {
+func (g *generated) fault(name string, during interval, effect history.Effect, nodes ...string) {
 	v := timeline.FaultRecord{Step: 1, Action: "inject", Outcome: "installed", Nodes: nodes,
 		Majority: len(nodes) == 1 && !effect.NoClients, Effects: map[string]history.Effect{}}
 	for _, node := range nodes {
@@ -40,7 +40,7 @@ func (g *generated) fault(name string, during gap, effect history.Effect, nodes 
 	}
 	for _, at := range []time.Duration{during.From, during.To} {
 		g.ops = append(g.ops, history.Op{Process: history.Nemesis, Type: history.Info, F: name, Time: at,
-			Value: details(v)})
+			Value: encodeDetails(v)})
 		v.Action, v.Outcome, v.Majority = "heal", "healed", true
 	}
 }

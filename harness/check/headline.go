@@ -40,7 +40,7 @@ func (f Finding) Headline() string {
 		class.MissingElement, class.WrongCount:
 		return what + " of " + f.Key + where
 	}
-	return f.Key + where + ": " + what // the class is an event, not a thing
+	return f.Key + where + ": " + what // the class is a clause, so "of" would not fit
 }
 
 // Headlines returns the headline, and the headlines that earlier versions gave to the same finding,
@@ -64,16 +64,18 @@ func (f Finding) Headlines() []string {
 	return all
 }
 
-// Like reports whether f and o are symptoms of the same failure. Which operation first shows a lost
-// write, or a reader that is behind, differs between runs.
+// Like reports whether the classes of f and o are symptoms of the same cause. Comparing the classes
+// themselves would be too strict: one bug, such as a lost write, gets different classes in
+// different runs, depending on which operation exposes it first.
 func (f Finding) Like(o Finding) bool {
 	one, _ := cause.Of(f.Class)
 	other, _ := cause.Of(o.Class)
 	return one == other
 }
 
-// Compare orders findings by their distance from the cause of a failure, and then by the number of
-// operations in their proofs. The first finding of a run is its headline.
+// Compare orders findings so that the most direct symptom of a failure comes first. Among equally
+// direct symptoms, the finding that cites fewer operations comes first. Reports use the first
+// finding of a run as its headline.
 func (f Finding) Compare(o Finding) int {
 	_, one := cause.Of(f.Class)
 	_, other := cause.Of(o.Class)

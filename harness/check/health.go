@@ -14,8 +14,9 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// NodeHealth checks whether a node exited without having been killed, panicked, or printed another
-// alarm, such as a data race. It uses the history and the nodes' logs.
+// NodeHealth checks that no node exited without having been killed, and that no node printed an
+// alarm: a log line that indicates a bug, such as a panic or a data race. It uses the history and
+// the nodes' logs.
 type NodeHealth struct{}
 
 // Name implements [Checker].
@@ -45,51 +46,51 @@ func (NodeHealth) Check(ctx context.Context, in *Input) Result {
 		res.Property, nodes = "no node died by itself", nil // only logs show panics and races
 	}
 	res.Findings = append(res.Findings, deathFindings(in, exits)...)
-	var doubts []reason.Error
-	var cut []string
-	read := 0
+	var undecidedReasons []reason.Error
+	var cutLogs []string
+	logsRead := 0
 	for _, node := range nodes {
 		log, err := scanLog(ctx, in.Dir, patterns, node)
-		found, doubt := unexcused(in, node, log.alarms)
+		found, undecided := nonExemptAlarms(in, node, log.alarms)
 		found = append(found, timedAlarms(in, patterns, node, log.messages)...)
 		found = append(found, childCrashes(in, patterns, node, found)...)
 		var quota alarmQuota
 		for _, f := range found {
-			if quota.admits(f) {
+			if quota.admit(f) {
 				res.Findings = append(res.Findings, f)
 			}
 		}
-		if doubt.Text != "" {
-			doubts = append(doubts, doubt)
+		if undecided.Text != "" {
+			undecidedReasons = append(undecidedReasons, undecided)
 		}
 		switch {
 		case err != nil:
-			doubts = append(doubts, reason.Error{Text: err.Error()})
-		case log.unreadable != "":
-			doubts = append(doubts, reason.Error{Text: log.unreadable})
+			undecidedReasons = append(undecidedReasons, reason.Error{Text: err.Error()})
+		case log.assertionError != "":
+			undecidedReasons = append(undecidedReasons, reason.Error{Text: log.assertionError})
 		case log.incomplete:
-			cut = append(cut, node)
+			cutLogs = append(cutLogs, node)
 		default:
-			read++
+			logsRead++
 		}
 	}
 	summarizeExits(res.Findings, in.Promises.Nodes)
-	describeHealthCheck(&res, in, patterns, read)
+	describeHealthCheck(&res, in, patterns, logsRead)
 	switch {
 	case len(res.Findings) > 0:
 		res.Validity, res.Reason = Invalid, res.Findings[0].Summary()
-	case len(doubts) > 0:
-		res.Reason, res.Code = doubts[0].Text, doubts[0].Code
-	case len(cut) > 0:
-		res.Reason = logsWereCut(cut)
-	case read == 0 && len(exits) == 0:
+	case len(undecidedReasons) > 0:
+		res.Reason, res.Code = undecidedReasons[0].Text, undecidedReasons[0].Code
+	case len(cutLogs) > 0:
+		res.Reason = cutLogsReason(cutLogs)
+	case logsRead == 0 && len(exits) == 0:
 		return notObservable(res.Property, "there are no node logs, and no node was seen to exit")
-	case in.streamedNothing():
+	case in.attachedLogsAreEmpty():
 		return notObservable(res.Property, "attach.log printed no line during the run; check that it "+
 			"follows the node's log")
 	default:
 		res.Validity = Valid
-		noteShutdownAlarm(&res, in)
+		markUnknownIfAlarmed(&res, in)
 	}
 	return res
 }
@@ -104,8 +105,8 @@ func deathFindings(in *Input, exits []timeline.Exit) (found []Finding) {
 	return found
 }
 
-// visibleExits returns the exits of nodes, if raftcheck could see them. Of a cluster that was
-// already running, it knows only that its own commands succeeded.
+// visibleExits returns the exits of nodes, or nil for an attached cluster. There raftcheck cannot
+// see processes exit, and knows only that its own stop commands succeeded.
 func (in *Input) visibleExits() []timeline.Exit {
 	if in.Promises.Attached != nil {
 		return nil
@@ -113,50 +114,53 @@ func (in *Input) visibleExits() []timeline.Exit {
 	return in.timeline().Exits
 }
 
-// describeHealthCheck says in res what was checked, given the number of logs that were read.
+// describeHealthCheck sets the summary of res, given the number of logs that were read. For an
+// attached cluster it also narrows the property.
 func describeHealthCheck(res *Result, in *Input, patterns *alarm.Set, logs int) {
-	read := phrase.Count(logs, "log") + " read"
+	logsRead := phrase.Count(logs, "log") + " read"
 	if in.Promises.Attached != nil {
 		res.Property = "no node printed an alarm"
-		res.Summary = read + "; only alarms were checked, since exits of these nodes are not visible"
+		res.Summary = logsRead + "; only alarms were checked, since exits of these nodes are not visible"
 		return
 	}
-	res.Summary = phrase.Count(len(in.timeline().Exits), "exit") + ", " + read +
+	res.Summary = phrase.Count(len(in.timeline().Exits), "exit") + ", " + logsRead +
 		describeChildWatch(in, patterns)
 }
 
-// unexcused returns the alarms of a node that no fault excuses. If it is not known whether some
-// alarm is excused, doubt says why.
-func unexcused(in *Input, node string, alarms []logAlarm) (found []Finding, doubt reason.Error) {
+// nonExemptAlarms returns the findings for the alarms of a node that no injected fault explains. If
+// a fault may or may not explain an alarm, undecided holds the reason for an Unknown verdict.
+func nonExemptAlarms(
+	in *Input, node string, alarms []logAlarm,
+) (found []Finding, undecided reason.Error) {
 	var crashes []string
 	for _, a := range alarms {
-		if a.crash {
+		if a.isCrash {
 			crashes = append(crashes, a.line)
 		}
 	}
-	excuses := in.timeline().CrashExemptions(node, crashes)
+	exemptions := in.timeline().CrashExemptions(node, crashes)
 	for _, a := range alarms {
-		excuse := timeline.NotExempt
-		if a.crash {
-			excuse, excuses = excuses[0], excuses[1:]
+		exemption := timeline.NotExempt
+		if a.isCrash {
+			exemption, exemptions = exemptions[0], exemptions[1:]
 		}
-		switch excuse {
+		switch exemption {
 		case timeline.NotExempt:
 			found = append(found, a.Finding)
 		case timeline.PossiblyExempt:
-			doubt = cmp.Or(doubt, crashPerhapsExcused(node, a.Log))
+			undecided = cmp.Or(undecided, crashPossiblyExempt(node, a.Log))
 		}
 	}
-	return found, doubt
+	return found, undecided
 }
 
-// describeActiveFaults names the active faults at a time.
+// describeActiveFaults returns a sentence that names the faults that were active at time t.
 func describeActiveFaults(in *Input, t time.Duration) string {
 	if in.Promises.Attached.IsPassive() {
 		return "Faults of other tools are not known."
 	}
 	var names []string
-	for _, f := range in.timeline().During(gap{From: t, To: t}) {
+	for _, f := range in.timeline().During(interval{From: t, To: t}) {
 		names = append(names, fmt.Sprintf("%s on %s", f.Name, phrase.List(f.Nodes)))
 	}
 	if len(names) == 0 {
@@ -165,7 +169,8 @@ func describeActiveFaults(in *Input, t time.Duration) string {
 	return "Active faults: " + strings.Join(names, "; ") + "."
 }
 
-// describeLastFault names the earlier fault that may have caused a node's trouble.
+// describeLastFault returns a line of evidence about the last fault before t that may have caused a
+// node to fail, or "" if there is none. booting says whether the node failed during startup.
 func describeLastFault(in *Input, node string, t time.Duration, booting bool) string {
 	f, ok := in.timeline().Damage(node, t, booting)
 	if !ok {

@@ -10,19 +10,20 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// alarmQuota limits the findings about the alarms of one node. Beyond the limit it still admits the
-// first alarm with each message, so that a frequent alarm does not hide a rare one.
+// alarmQuota limits the number of findings about the alarms (log lines that indicate a bug) of one
+// node. It admits any alarm up to [limit.LogAlarms]. From there up to maxAlarms it admits only new
+// messages, so that a frequent alarm does not hide a rare alarm.
 type alarmQuota struct{ admitted []string }
 
 // maxAlarms bounds the findings of a node whose alarms all have different messages.
 const maxAlarms = 20
 
-// admits reports whether f should be reported, and counts it if so.
-func (q *alarmQuota) admits(f Finding) bool {
+// admit reports whether f should be reported, and counts it if so.
+func (q *alarmQuota) admit(f Finding) bool {
 	if len(q.admitted) >= maxAlarms {
 		return false
 	}
-	name := f.Class + f.forCause().Message().Pattern
+	name := f.Class + f.causeFinding().Message().Pattern
 	if len(q.admitted) >= limit.LogAlarms.Value() && slices.Contains(q.admitted, name) {
 		return false
 	}
@@ -30,8 +31,9 @@ func (q *alarmQuota) admits(f Finding) bool {
 	return true
 }
 
-// timedAlarms returns the first alarms of a node in the history that no fault excuses. messages has
-// the lines that follow alarms in the node's log. Fatal signals are left to [childCrashes].
+// timedAlarms returns findings for the alarms of a node that the history records with their times,
+// except those that a fault explains. messages maps the first line of a two-line alarm to its
+// second line. Fatal signals are left to [childCrashes].
 func timedAlarms(
 	in *Input, patterns *alarm.Set, node string, messages map[string]alarmMessage,
 ) (found []Finding) {
@@ -50,7 +52,7 @@ func timedAlarms(
 		if messages[o.Line].varies {
 			f.Text += "\nThe log has this message with various numbers; the first is shown."
 		}
-		if quota.admits(f) {
+		if quota.admit(f) {
 			found = append(found, f)
 		}
 	}

@@ -15,25 +15,28 @@ import (
 // trace or dump its core in between.
 const sameCrashWithin = 5 * time.Second
 
-// childCrashes returns the fatal signals in a node that no fault excuses. It omits a crash that
-// the node's exit or one of its other findings already reports.
+// childCrashes returns a finding for each process of a node that died of a signal which no fault
+// explains. It omits a crash that is already reported, as the node's exit or by a finding in
+// others.
 func childCrashes(in *Input, patterns *alarm.Set, node string, others []Finding) (found []Finding) {
 	p := patterns.Named(alarm.FatalSignal)
 	if p == nil {
 		return nil
 	}
-	quietUntil := map[string]time.Duration{} // by signal
+	// duplicateUntil holds, by signal, the time until which further lines belong to the last crash.
+	duplicateUntil := map[string]time.Duration{}
 	for _, o := range timeline.Observed(in.History, alarm.Observation) {
 		if o.Op.Node != node || o.Pattern != p.Name {
 			continue
 		}
 		at := o.Op.Time
 		signal, _ := childcrash.Find([]byte(o.Line))
-		if at < quietUntil[signal] || in.timeline().ExemptsSignal(node, at) || diedAbout(in, node, at) ||
+		if at < duplicateUntil[signal] || in.timeline().ExemptsSignal(node, at) ||
+			diedAround(in, node, at) ||
 			slices.ContainsFunc(others, func(f Finding) bool { return reportsCrash(f, signal, at) }) {
 			continue
 		}
-		quietUntil[signal] = at + sameCrashWithin
+		duplicateUntil[signal] = at + sameCrashWithin
 		f := Finding{Class: string(p.Class), Node: node, Ops: []int64{o.Op.Index}, Time: at,
 			Log: &LogQuote{Line: o.Line, Signal: signal}}
 		f.Text = fmt.Sprintf("A process of %s died of %s, and no injected fault explains that.", node,
@@ -43,17 +46,18 @@ func childCrashes(in *Input, patterns *alarm.Set, node string, others []Finding)
 	return found
 }
 
-// diedAbout reports whether a node exited by itself at about a time, as a launcher does when its
-// child has crashed.
-func diedAbout(in *Input, node string, at time.Duration) bool {
+// diedAround reports whether a node exited by itself within sameCrashWithin of at, as a wrapper
+// script does when its child has crashed.
+func diedAround(in *Input, node string, at time.Duration) bool {
 	return slices.ContainsFunc(in.timeline().Exits, func(x timeline.Exit) bool {
 		return x.Op.Node == node && x.Cause == timeline.Itself &&
 			(x.Op.Time-at).Abs() <= sameCrashWithin
 	})
 }
 
-// reportsCrash reports whether the finding of another alarm is about the crash with a signal at a
-// time: it quotes the supervisor's line, or it says why the process aborted.
+// reportsCrash reports whether f, the finding of another alarm, already covers a crash with the
+// given signal and time. It does if its log line names the same signal. Any alarm but a data race
+// also covers SIGABRT, since a process prints the reason before it aborts.
 func reportsCrash(f Finding, signal string, at time.Duration) bool {
 	if hasTime := len(f.Ops) > 0; hasTime && (f.Time-at).Abs() > sameCrashWithin {
 		return false

@@ -64,7 +64,7 @@ func TestFindingExamplesOfCrashes(t *testing.T) {
 				Alarms: []byte(`{"patterns":[{"name":"corruption","match":"is corrupt"}]}`)},
 			Dir: fstest.MapFS{"nodes/n2.log": {Data: []byte(c.log + "\n")}}})))
 	}
-	unsure := crashPerhapsExcused("n2", &LogQuote{Number: 81, Line: "panic: sync wal: I/O error"})
+	unsure := crashPossiblyExempt("n2", &LogQuote{Number: 81, Line: "panic: sync wal: I/O error"})
 	findingtest.Check(t, "Crashes and alarms", append(all, findingtest.Example{Text: unsure.Text}))
 }
 
@@ -87,7 +87,7 @@ func (e outageExample) input() *Input {
 	}
 	g := &generated{rng: rand.New(rand.NewPCG(1, 1))}
 	g.elect(0, "n1", 1)
-	g.fault("pause", gap{From: healed / 2, To: healed}, history.Effect{Process: "paused"}, "n3")
+	g.fault("pause", interval{From: healed / 2, To: healed}, history.Effect{Process: "paused"}, "n3")
 	if e.also != nil {
 		e.also(g)
 	}
@@ -138,7 +138,7 @@ func TestFindingExamplesOfOutages(t *testing.T) {
 		f := Recovery{}.Check(t.Context(), e.input()).Findings[0]
 		all = append(all, findingtest.Example{Class: f.Class, Node: f.Node, Text: f.Text})
 	}
-	for _, res := range []Result{neverHealed(""), nothingToRecover(""), failedAfterHeal("", 0),
+	for _, res := range []Result{neverHealed(""), nothingToRecover(""), harnessFailedAfterHeal("", 0),
 		{Reason: noFollowerServed}} {
 		all = append(all, firstExample(t, res))
 	}

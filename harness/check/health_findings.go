@@ -12,8 +12,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// forCause returns the fields that give a crash, an alarm or an exit its message.
-func (f Finding) forCause() cause.Finding {
+// causeFinding converts f to the type from which package cause extracts a failure's message.
+func (f Finding) causeFinding() cause.Finding {
 	return cause.Finding{Class: f.Class, Node: f.Node, Exit: (*cause.Exit)(f.Exit),
 		Log: (*cause.LogQuote)(f.Log)}
 }
@@ -29,12 +29,13 @@ func deathFinding(in *Input, x timeline.Exit) Finding {
 			quoteLines("The last lines of its log", x.Lines...)}
 }
 
-// summarizeExits puts a summary before the evidence of each exit. It needs all findings of the
-// checker, since the message of a crash may be far above the last lines of the log.
+// summarizeExits prepends a summary line to the text of each finding about an exit. found must hold
+// all findings of the checker: the message that explains an exit may be far above the last lines of
+// the log, and is then quoted only by the finding of an alarm.
 func summarizeExits(found []Finding, nodes []string) {
 	var all []cause.Finding
 	for _, f := range found {
-		all = append(all, f.forCause())
+		all = append(all, f.causeFinding())
 	}
 	for i, message := range cause.Messages(all, nodes) {
 		if f := &found[i]; f.Exit != nil {
@@ -43,6 +44,7 @@ func summarizeExits(found []Finding, nodes []string) {
 	}
 }
 
+// summary returns a sentence about the exit. logged is the node's failure message, or "".
 func (x *Exit) summary(node, logged string) string {
 	what := "exited unexpectedly"
 	switch {
@@ -54,6 +56,7 @@ func (x *Exit) summary(node, logged string) string {
 		what = "failed to start: it exited"
 	}
 	text := fmt.Sprintf("%s %s with code %d", node, what, x.Code)
+	// By shell convention, a process that signal n killed has the exit code 128+n.
 	if signal := childcrash.Signal(strconv.Itoa(x.Code - 128)); signal != "" {
 		text += " (" + signal + ")"
 	}
@@ -91,7 +94,7 @@ func quoteLines(label string, lines ...string) string {
 	return "\n" + label + ":\n  " + strings.Join(lines, "\n  ")
 }
 
-// evidence returns the lines of a finding that show a numbered line of a node's log.
+// evidence formats the quoted line, with its number, for the text of a finding.
 func (q *LogQuote) evidence(node string) string {
 	return quoteLines(fmt.Sprintf("Line %d of %s's log", q.Number, node), q.Line)
 }

@@ -15,22 +15,23 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/tail"
 )
 
-// logAlarm is a line of a log that reports a crash, or a bug that nothing excuses.
+// logAlarm is a log line that reports a crash or another bug.
 type logAlarm struct {
 	Finding
-	line  string // the beginning of the line, without a time stamp
-	crash bool
+	line    string // the beginning of the line, without a time stamp
+	isCrash bool   // a fault may explain a crash, but no other logAlarm
 }
 
 // scannedLog is what a node's log says about its health.
 type scannedLog struct {
 	alarms []logAlarm
-	// messages has the second line of timed alarms whose first line ends with a colon, by first line.
+	// messages maps the first line of a two-line alarm, which ends with a colon, to its second line.
+	// The history records only the first line, so [timedAlarms] looks up the rest here.
 	messages map[string]alarmMessage
 	// incomplete says that raftcheck cut a part out of the log, and may have lost alarms with it.
 	incomplete bool
-	// unreadable is the notice that the node's assertions could not be read, or "".
-	unreadable string
+	// assertionError is the notice that the node's assertions could not be read, or "".
+	assertionError string
 }
 
 // alarmMessage is the second line of an alarm.
@@ -42,34 +43,35 @@ type alarmMessage struct {
 // maxMessages bounds the size of [scannedLog.messages].
 const maxMessages = 1000
 
-// scanLog finds the crashes and the first certain alarms in the log of a node. For an error of Go's
-// runtime, the finding also names the function at the top of the stack trace.
+// scanLog searches the log of a node for alarms. It returns all crashes, and a limited number of
+// the alarms that no fault can explain ([alarm.Certain]). For an error of Go's runtime, the finding
+// also names the function at the top of the stack trace.
 func scanLog(
 	ctx context.Context, dir fs.FS, patterns *alarm.Set, node string,
 ) (log scannedLog, err error) {
-	var unfinished string
+	var firstLine string // the previous line, if it began a two-line alarm
 	var top alarm.TopFrame
-	var certain alarmQuota
+	var quota alarmQuota
 	log.messages = map[string]alarmMessage{}
 	cutNotice := fmt.Appendf(nil, `{"seq":1,"node":%q,"ev":%q`, node, nodelog.CutEvent)
 	err = nodelog.Read(ctx, dir, node, func(n int, line []byte) bool {
 		text, found := alarm.WithoutTime(line), patterns.Find(line)
 		p := found.Pattern
 		if p != nil && len(found.Text) < len(bytes.TrimRight(text, "\r")) {
-			line = found.Text // a finding quotes only the beginning of a line
+			line = found.Text // skip to the match, since a finding truncates a long line
 		}
-		if unfinished != "" {
-			log.addMessage(unfinished, alarm.Quote(text))
-			unfinished = ""
+		if firstLine != "" {
+			log.addMessage(firstLine, alarm.Quote(text))
+			firstLine = ""
 		}
 		if p != nil && p.Kind == alarm.Certain &&
-			!certain.admits(Finding{Class: string(p.Class), Log: quoteLogLine(n, line)}) {
-			return true // no fault excuses the earlier alarms
+			!quota.admit(Finding{Class: string(p.Class), Log: quoteLogLine(n, line)}) {
+			return true // safe to drop: the alarms within the quota are always reported
 		}
 		switch {
 		case p != nil && p.Kind.Timed():
 			if bytes.HasSuffix(text, []byte(":")) {
-				unfinished = alarm.Quote(line)
+				firstLine = alarm.Quote(line)
 			}
 		case p != nil:
 			log.alarms = append(log.alarms, logAlarm{
@@ -80,7 +82,7 @@ func scanLog(
 			log.incomplete = log.incomplete || !bytes.Contains(line, []byte(alarm.Kept))
 			top = alarm.TopFrame{}
 		case bytes.HasPrefix(line, []byte(antithesis.Unreadable)) && patterns.Named("antithesis") != nil:
-			log.unreadable = node + ": " + alarm.Quote(line)
+			log.assertionError = node + ": " + alarm.Quote(line)
 		default:
 			if function := top.Next(text); function != "" {
 				log.alarms[len(log.alarms)-1].Log.Line += function
@@ -98,9 +100,10 @@ func scanLog(
 	return log, err
 }
 
-// addMessage notes the line that followed an alarm. If the same alarm had different messages, it is
-// not known which message belongs to an alarm in the history, so the first is kept only if all
-// have the same pattern.
+// addMessage records message as the second line of the alarm that begins with the line first. If
+// the same first line occurs with different messages, they cannot be matched to the alarms in the
+// history. The earliest message is then kept if they differ only in details such as numbers;
+// otherwise none is kept.
 func (l *scannedLog) addMessage(first, message string) {
 	switch earlier, known := l.messages[first]; {
 	case known && earlier.text != " "+message:
@@ -119,8 +122,8 @@ func quoteLogLine(n int, line []byte) *LogQuote {
 		Line: cause.Excerpt(tail.WithoutColour(string(bytes.TrimSpace(line))))}
 }
 
-// logsWereCut returns the reason for an Unknown if raftcheck cut the middle out of some logs.
-func logsWereCut(nodes []string) string {
+// cutLogsReason returns the reason for an Unknown if raftcheck cut the middle out of some logs.
+func cutLogsReason(nodes []string) string {
 	return fmt.Sprintf("the middle of the log of %s was cut out, and a violation may have been in "+
 		"it; raise --node-log-limit, or set it to 0", phrase.List(nodes))
 }

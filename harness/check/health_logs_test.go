@@ -23,7 +23,7 @@ func TestAFindingHasTheMessageOfItsPanic(t *testing.T) {
 		if err != nil || len(log.alarms) != 1 {
 			t.Fatalf("%q: got %+v, %v; want one alarm", text, log.alarms, err)
 		}
-		if got := log.alarms[0].forCause().Message().Pattern; got != want {
+		if got := log.alarms[0].causeFinding().Message().Pattern; got != want {
 			t.Errorf("%q: got the message %q, want %q", text, got, want)
 		}
 	}

@@ -12,10 +12,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// This file has the reworded reasons why crashes, outages and recovery could not be judged. Their
-// codes must never change, see package reason.
+// This file builds the reasons for Unknown verdicts about crashes, outages and recovery. Each has a
+// text for people, which may be reworded, and a code. The code reads like a sentence too, but it
+// identifies the reason in stored results and must never change; see package reason.
 
-func crashPerhapsExcused(node string, q *LogQuote) reason.Error {
+// crashPossiblyExempt returns the reason for a crash that a disk fault may or may not explain.
+func crashPossiblyExempt(node string, q *LogQuote) reason.Error {
 	return reason.Error{
 		Code: fmt.Sprintf("%s printed in line %d of its log: %s; it is not known which of its "+
 			"processes did, and a broken disk would excuse only some of them", node, q.Number, q.Line),
@@ -23,6 +25,7 @@ func crashPerhapsExcused(node string, q *LogQuote) reason.Error {
 			"read its log at line %d", node, cause.Readable(q.Line), q.Number)}
 }
 
+// outageUndecided returns the reason for an outage whose cause may lie outside the store.
 func outageUndecided(o *outage.Outage) reason.Error {
 	e := o.Decisive()
 	return reason.Error{
@@ -33,6 +36,7 @@ func outageUndecided(o *outage.Outage) reason.Error {
 			whatFailed(o), outageLength(o), e.Reason)}
 }
 
+// stillCatchingUp returns the reason for a node that was behind, but not stuck, when the run ended.
 func stillCatchingUp(o observation) reason.Error {
 	return reason.Error{
 		Code: fmt.Sprintf("%s was still catching up when the run ended: it had applied index %d, "+
@@ -41,7 +45,8 @@ func stillCatchingUp(o observation) reason.Error {
 			"index %d; raise --recovery-limit to wait longer", o.Op.Node, o.Index, o.Ahead, o.AheadIndex)}
 }
 
-func stalledOnBusyMachine(t *timeline.Timeline, node string, during gap) reason.Error {
+// stalledOnBusyMachine returns the reason for a node that stalled while the machine was overloaded.
+func stalledOnBusyMachine(t *timeline.Timeline, node string, during interval) reason.Error {
 	e := outage.BusyMachine(t, during)
 	return reason.Error{
 		Code: fmt.Sprintf("%s applied nothing from %s to %s, but %s", node, phrase.Time(during.From),
@@ -50,12 +55,14 @@ func stalledOnBusyMachine(t *timeline.Timeline, node string, during gap) reason.
 			roundSeconds(during.Length()), e.Reason)}
 }
 
+// neverHealed returns the result for a run that stopped before its faults were healed.
 func neverHealed(property string) Result {
 	return Result{Property: property, Code: "the faults were never healed",
 		Reason: "a fault may still have been active when the run stopped, so recovery could not be " +
 			"checked; run the test again, to its end"}
 }
 
+// nothingToRecover returns the result for a history whose operations name no node and no key.
 func nothingToRecover(property string) Result {
 	return Result{Property: property,
 		Code: "no key and no node is known that would have to work again",
@@ -63,7 +70,9 @@ func nothingToRecover(property string) Result {
 			"neither; record the node or key of each operation"}
 }
 
-func failedAfterHeal(property string, healed time.Duration) Result {
+// harnessFailedAfterHeal returns the result for a run in which raftcheck could not send requests
+// after the last heal.
+func harnessFailedAfterHeal(property string, healed time.Duration) Result {
 	return Result{Property: property,
 		Code: "raftcheck itself failed after the heal at " + phrase.Time(healed) +
 			", so it is not known when everything answered again",

@@ -7,16 +7,16 @@ import (
 	"github.com/raftcheck/raftcheck/internal/faultinfo/crashresult"
 )
 
-// Kind says what is at stake if a promise is broken.
+// Kind classifies a promise (a checked property) by the consequences of breaking it.
 type Kind string
 
 // The kinds of promise.
 const (
-	// Safety promises keep data and answers right.
+	// Safety promises are about the correctness of data and responses.
 	Safety Kind = "safety"
-	// Liveness promises keep the cluster serving.
+	// Liveness promises are about whether the cluster keeps serving.
 	Liveness Kind = "liveness"
-	// Conduct promises only save time and resources.
+	// Conduct promises are about efficiency: breaking them only wastes time or resources.
 	Conduct Kind = "conduct"
 )
 
@@ -36,8 +36,8 @@ func KindOf(checker string) Kind {
 	return Safety
 }
 
-// waives reports whether a list of checkers and kinds covers a checker.
-func waives(waived []string, checker string) bool {
+// isWaived reports whether waived lists the checker, by its name or by its [Kind].
+func isWaived(waived []string, checker string) bool {
 	return slices.Contains(waived, checker) || slices.Contains(waived, string(KindOf(checker)))
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// OneLeader checks whether at most one node led in each term, by the status of the nodes.
+// OneLeader checks that at most one node reported itself as the leader of each term.
 type OneLeader struct{}
 
 // Name implements [Checker].
@@ -23,21 +23,21 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 	if in.Promises.Sharded {
 		return notObservable(property, errSharded.Error())
 	}
-	first := map[uint64]observation{}
+	leaderByTerm := map[uint64]observation{}
 	latest := map[string]uint64{} // the term of each node
-	var wentBack []observation    // of nodes that had reported a later term before
+	var regressions []observation // statuses with a lower term than the node's previous status
 	var found findings
 	for _, s := range timeline.Observed(in.History, "status", "final_status") {
 		if s.Term < latest[s.Op.Node] {
-			wentBack = append(wentBack, s)
+			regressions = append(regressions, s)
 		}
 		latest[s.Op.Node] = s.Term
 		if !topology.Leads(s.Role) || s.Term == 0 {
 			continue
 		}
-		f, known := first[s.Term]
+		f, known := leaderByTerm[s.Term]
 		if !known {
-			first[s.Term] = s
+			leaderByTerm[s.Term] = s
 			continue
 		}
 		if f.Op.Node != s.Op.Node {
@@ -46,20 +46,21 @@ func (OneLeader) Check(_ context.Context, in *Input) Result {
 					"term.\n"+
 					"%[1]s reported it at %[4]s, and %[2]s at %[5]s.%[6]s",
 				f.Op.Node, s.Op.Node, s.Term, phrase.Time(f.Op.Time), phrase.Time(s.Op.Time),
-				describeTermRegression(wentBack, f))
+				describeTermRegression(regressions, f))
 		}
 	}
-	if len(first) == 0 {
+	if len(leaderByTerm) == 0 {
 		return notObservable(property, "no leader reported its term")
 	}
-	return judged(property, phrase.Count(len(first), "term")+" with an observed leader", found)
+	summary := phrase.Count(len(leaderByTerm), "term") + " with an observed leader"
+	return resultOf(property, summary, found)
 }
 
 // describeTermRegression names the nodes whose term went back after an observation. That alone is
 // not a finding: a node may report a term that it has not saved yet, and then be killed.
-func describeTermRegression(wentBack []observation, after observation) string {
+func describeTermRegression(regressions []observation, after observation) string {
 	var nodes []string
-	for _, s := range wentBack {
+	for _, s := range regressions {
 		if s.Op.Index > after.Op.Index {
 			nodes = append(nodes, s.Op.Node)
 		}

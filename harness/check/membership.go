@@ -23,65 +23,68 @@ func (Changes) Name() string { return "membership-changes" }
 // Check implements [Checker].
 func (Changes) Check(_ context.Context, in *Input) Result {
 	const property = "members change as requested, and only then"
-	found, answered := judgeFinalMembers(in)
-	asked := 0
-	var before observation
+	found, responders := checkFinalMembers(in)
+	changes := 0
+	var previous observation
 	for _, s := range timeline.Observed(in.History, "membership") {
-		if s.Change == "members" && before.Change == "set-members" && before.Type == "ok" &&
-			before.Op.Node == s.Op.Node {
-			asked++
-			want := slices.Sorted(slices.Values(before.Members))
+		if s.Change == "members" && previous.Change == "set-members" && previous.Type == "ok" &&
+			previous.Op.Node == s.Op.Node {
+			changes++
+			want := slices.Sorted(slices.Values(previous.Members))
 			have := slices.Sorted(slices.Values(s.Members))
 			if !slices.Equal(want, have) {
 				found.add(s.Op.Node, class.ChangeNotInForce,
 					"%s acknowledged a change of the members to %s, but listed %s right afterwards.\n"+
 						"It acknowledged the change at %s.",
-					s.Op.Node, nodeSet(want), nodeSet(have), phrase.Time(before.Op.Time)).Time = s.Op.Time
+					s.Op.Node, formatNodes(want), formatNodes(have),
+					phrase.Time(previous.Op.Time)).Time = s.Op.Time
 			}
 		}
-		before = s
+		previous = s
 	}
 	limit := in.Promises.AvailabilityLimit
-	boot := in.timeline().BootTime() // of a new member
+	boot := in.timeline().BootTime() // a joining node needs this long to start
 	if c := longestStalledChange(in); limit > 0 && c.Length() > limit+boot {
-		asked++
+		changes++
 		found.add("", class.ChangeNeverDone,
 			"A change of the members to %s did not complete in %.0f s, although clients were served and "+
 				"no fault prevented it.\n"+
 				"The change was first requested at %s, and was still incomplete at %s.",
-			nodeSet(c.want), c.Length().Seconds(), phrase.Time(c.From), phrase.Time(c.To)).Time = c.From
+			formatNodes(c.want), c.Length().Seconds(), phrase.Time(c.From), phrase.Time(c.To)).Time = c.From
 	}
-	if asked+answered == 0 {
+	if changes+responders == 0 {
 		return notObservable(property, "no membership change was reported as complete")
 	}
-	summary := phrase.Count(asked, "change")
-	if answered > 0 {
-		summary += ", final membership checked on " + phrase.Count(answered, "node")
+	summary := phrase.Count(changes, "change")
+	if responders > 0 {
+		summary += ", final membership checked on " + phrase.Count(responders, "node")
 	}
-	return judged(property, summary, found)
+	return resultOf(property, summary, found)
 }
 
-// stalledChange is a time in which a node was asked to change the members, without success.
+// stalledChange is an interval in which a node was asked, without success, to change the members to
+// want.
 type stalledChange struct {
-	gap
+	interval
 	want []string
 }
 
 const (
-	// changePause is the longest time between two requests for the same change: the leader must be
-	// found in between.
-	changePause = 5 * time.Second
-	// A change takes a few messages between nodes. changeLimit bounds the time with repeated requests,
-	// requestLimit the time of a single request without a response.
+	// maxRetryPause is the longest pause after which a request still counts as a retry of the same
+	// change. It allows for finding the leader between two requests.
+	maxRetryPause = 5 * time.Second
+	// A change takes only a few messages between nodes. It counts as stalled if retries fail for
+	// longer than changeLimit, or if a single request gets no response within requestLimit.
 	changeLimit, requestLimit = 15 * time.Second, 8 * time.Second
-	// servedPause is the longest time without a success in which the cluster still counts as serving.
-	servedPause = time.Second
+	// maxServicePause is the longest time without a success in which the cluster still counts as
+	// serving.
+	maxServicePause = time.Second
 )
 
 // longestStalledChange finds the change that was requested for the longest time without success,
 // while clients were served and nothing else was broken.
-func longestStalledChange(in *Input) (worst stalledChange) {
-	var now stalledChange
+func longestStalledChange(in *Input) (longest stalledChange) {
+	var current stalledChange
 	var request *history.Op // the last request, if it is for the same change
 	for _, s := range timeline.Observed(in.History, "membership") {
 		if s.Change != "set-members" {
@@ -89,32 +92,33 @@ func longestStalledChange(in *Input) (worst stalledChange) {
 		}
 		if s.Type == "invoke" {
 			want := slices.Sorted(slices.Values(s.Members))
-			if request == nil || !slices.Equal(want, now.want) || request.Node != s.Op.Node ||
-				s.Op.Time-now.To > changePause {
-				now = stalledChange{gap{From: s.Op.Time, To: s.Op.Time}, want}
+			if request == nil || !slices.Equal(want, current.want) || request.Node != s.Op.Node ||
+				s.Op.Time-current.To > maxRetryPause {
+				current = stalledChange{interval{From: s.Op.Time, To: s.Op.Time}, want}
 			}
 			request = s.Op
 			continue
 		}
-		now.To = s.Op.Time
+		current.To = s.Op.Time
 		if s.Type == "ok" || s.Deposed || request == nil {
-			now = stalledChange{}
+			current = stalledChange{}
 			continue
 		}
-		long := now
-		if long.Length() <= changeLimit {
-			long.From = request.Time
+		// If the retries together are within their limit, the last request may still exceed its own.
+		candidate := current
+		if candidate.Length() <= changeLimit {
+			candidate.From = request.Time
 		}
-		if long.Length() > max(worst.Length(), requestLimit) &&
-			in.timeline().MustChangeMembers(long.gap) && servedThroughout(in, long.gap) {
-			worst = long
+		if candidate.Length() > max(longest.Length(), requestLimit) &&
+			in.timeline().MustChangeMembers(candidate.interval) && servedThroughout(in, candidate.interval) {
+			longest = candidate
 		}
 	}
-	return worst
+	return longest
 }
 
-// servedThroughout reports whether no more than servedPause passed without a success during g.
-func servedThroughout(in *Input, g gap) bool {
+// servedThroughout reports whether no more than maxServicePause passed without a success during g.
+func servedThroughout(in *Input, g interval) bool {
 	served := []time.Duration{g.From, g.To}
 	calls, _ := in.Calls() // without calls no client was served
 	for i := range calls {
@@ -124,7 +128,7 @@ func servedThroughout(in *Input, g gap) bool {
 	}
 	slices.Sort(served)
 	for i, at := range served[1:] {
-		if at-served[i] > servedPause {
+		if at-served[i] > maxServicePause {
 			return false
 		}
 	}

@@ -9,36 +9,36 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
-// judgeFinalMembers checks the voters that the nodes name at the end of a run, and returns how many
-// nodes named them. The voters must be the members that were asked for. A request without a
-// response may take effect at any time: if it would add or remove a node, the nodes only have to
-// agree on whether that node is a voter.
-func judgeFinalMembers(in *Input) (found findings, answered int) {
-	answers := timeline.Observed(in.History, history.FinalMembers)
-	if len(answers) == 0 || in.timeline().Healed() == history.Never {
+// checkFinalMembers checks that each node lists the expected voters at the end of a run. It also
+// returns the number of nodes that responded. A membership request without a response may take
+// effect at any time: if it would add or remove a node, the nodes only have to agree with each
+// other on whether that node is a voter.
+func checkFinalMembers(in *Input) (found findings, responders int) {
+	responses := timeline.Observed(in.History, history.FinalMembers)
+	if len(responses) == 0 || in.timeline().Healed() == history.Never {
 		return nil, 0
 	}
-	want, first, open := in.finalVoters(), answers[0], undecidedVoters(in)
-	for _, s := range answers {
-		certain := slices.DeleteFunc(symmetricDifference(s.Members, want), func(node string) bool {
-			return slices.Contains(open, node)
+	want, first, undecided := in.finalVoters(), responses[0], undecidedVoters(in)
+	for _, s := range responses {
+		mismatches := slices.DeleteFunc(symmetricDifference(s.Members, want), func(node string) bool {
+			return slices.Contains(undecided, node)
 		})
 		switch {
-		case len(certain) > 0:
+		case len(mismatches) > 0:
 			f := found.add(s.Op.Node, class.WrongMembers,
 				"%s listed the voters %s at the end of the run. They should have been %s.\n"+
 					"All faults had ended, and all nodes had caught up.",
-				s.Op.Node, nodeSet(s.Members), nodeSet(want))
+				s.Op.Node, formatNodes(s.Members), formatNodes(want))
 			f.Time, f.Ops = s.Op.Time, []int64{s.Op.Index}
 		case len(found) == 0 && len(symmetricDifference(s.Members, first.Members)) > 0:
 			found.addPair(first, s, class.WrongMembers,
 				"The nodes disagreed about the voters at the end of the run: %s listed %s, but %s listed "+
 					"%s.\n"+
 					"All faults had ended, and all nodes had caught up.",
-				first.Op.Node, nodeSet(first.Members), s.Op.Node, nodeSet(s.Members))
+				first.Op.Node, formatNodes(first.Members), s.Op.Node, formatNodes(s.Members))
 		}
 	}
-	return found, len(answers)
+	return found, len(responses)
 }
 
 // undecidedVoters returns the nodes that a request without a response may have added or removed.
@@ -57,8 +57,8 @@ func undecidedVoters(in *Input) (nodes []string) {
 	return nodes
 }
 
-// nodeSet formats a configuration: "{n1, n2, n3}".
-func nodeSet(nodes []string) string { return "{" + strings.Join(nodes, ", ") + "}" }
+// formatNodes formats a configuration: "{n1, n2, n3}".
+func formatNodes(nodes []string) string { return "{" + strings.Join(nodes, ", ") + "}" }
 
 // symmetricDifference returns the nodes that are in a or in b, but not in both.
 func symmetricDifference(a, b []string) []string {

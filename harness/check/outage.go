@@ -21,8 +21,8 @@ type Outage struct {
 	Scope string `json:"scope"`
 	// Functions are the functions that did not succeed; empty for all.
 	Functions []string `json:"functions,omitempty"`
-	// From and To bound the whole time without a success. The times of the finding leave out the parts
-	// that are exempt.
+	// From and To bound the whole interval without a success. In contrast, [Finding.Time] and
+	// [Finding.Until] leave out the parts that are exempt, such as time without a quorum.
 	From time.Duration `json:"from_ns"`
 	To   time.Duration `json:"to_ns"`
 	// Limit is the longest outage that was allowed, or 0 if the finding does not depend on it.
@@ -31,16 +31,20 @@ type Outage struct {
 	Status bool `json:"status,omitempty"`
 }
 
-// gap is a time without a success.
-type gap = timeline.Interval
+// interval is a span of time on the run's clock.
+type interval = timeline.Interval
 
-// outages returns the requests of the run, and finds their outages. Checkers share it.
+// outages returns the outage analysis of the run. It is built on first use and shared by all
+// checkers.
 func (in *Input) outages() *outage.Run {
-	in.service.once.Do(func() { in.service.run = outage.New(in.History, &in.Promises, in.timeline()) })
-	return in.service.run
+	in.outageCache.once.Do(func() {
+		in.outageCache.run = outage.New(in.History, &in.Promises, in.timeline())
+	})
+	return in.outageCache.run
 }
 
-// outageFinding returns a finding with the place and the times of o, but without class and text.
+// outageFinding returns a finding with the node, key and times of o. The caller sets Class and
+// Text.
 func outageFinding(o *outage.Outage) Finding {
 	fields := &Outage{Scope: cause.ClusterScope, Functions: failedFunctions(o), From: o.Gap.From,
 		To: o.Gap.To, Limit: o.Limit, Status: o.F == outage.Status}
@@ -53,7 +57,8 @@ func outageFinding(o *outage.Outage) Finding {
 	return Finding{Node: o.Node, Key: o.Key, Time: o.Counted.From, Until: o.Counted.To, Outage: fields}
 }
 
-// failedFunctions returns [Outage.Functions].
+// failedFunctions returns the sorted names of the functions that failed during o, or nil if the
+// outage is not limited to certain functions.
 func failedFunctions(o *outage.Outage) (names []string) {
 	if o.Access == "" && o.F != timeline.Watch {
 		return nil
@@ -65,14 +70,16 @@ func failedFunctions(o *outage.Outage) (names []string) {
 	return names
 }
 
-// whatFailed completes "no ... succeeded": "cas or write", or "operation on node n2".
+// whatFailed returns the subject for the sentence "no ... succeeded", such as "cas or write" or
+// "operation on node n2".
 func whatFailed(o *outage.Outage) string {
 	if o.F == outage.Status {
 		return "status request to node " + o.Node
 	}
-	place := phrase.Truncate(strings.Join(strings.Fields(o.Place()), " "), 60) // keys are any text
+	// A key may be long or contain line breaks.
+	place := phrase.Truncate(strings.Join(strings.Fields(o.Place()), " "), 60)
 	what := cmp.Or(strings.Join(failedFunctions(o), " or "), "operation")
-	if len(failedFunctions(o)) > 2 { // the evidence lists them
+	if len(failedFunctions(o)) > 2 { // too many for a summary, so say "read" or "write"
 		what = strings.TrimSuffix(string(o.Access), "s")
 	}
 	return strings.TrimSpace(what + " " + place)
@@ -86,7 +93,8 @@ func roundSeconds(d time.Duration) string {
 	return fmt.Sprintf("%.2g s", d.Round(time.Millisecond).Seconds())
 }
 
-// outageLength formats the part of an outage that counts, precisely enough to exceed the limit.
+// outageLength formats the length of the non-exempt part of o. It uses more digits if the rounded
+// length would look equal to the limit.
 func outageLength(o *outage.Outage) string {
 	if text := roundSeconds(o.Counted.Length()); text != roundSeconds(o.Limit) {
 		return text
@@ -94,13 +102,14 @@ func outageLength(o *outage.Outage) string {
 	return phrase.Time(o.Counted.Length())
 }
 
-// outageSummary returns the summary of a proved outage. although says why the store had to serve.
-func outageSummary(o *outage.Outage, although string) string {
+// outageSummary returns the summary of a proved outage. whyRequired is a clause that says why the
+// store had to serve.
+func outageSummary(o *outage.Outage, whyRequired string) string {
 	return fmt.Sprintf("No %s succeeded for %s although %s; the limit is %s.", whatFailed(o),
-		outageLength(o), although, roundSeconds(o.Limit))
+		outageLength(o), whyRequired, roundSeconds(o.Limit))
 }
 
-// describeOutageTimes returns a line of evidence with the part of an outage that counts.
+// describeOutageTimes returns a line of evidence with the times of the non-exempt part of o.
 func describeOutageTimes(o *outage.Outage) string {
 	return fmt.Sprintf("\nClients kept trying from %s to %s.", phrase.Time(o.Counted.From),
 		phrase.Time(o.Counted.To))
@@ -118,8 +127,8 @@ func withVerdict(all []outage.Outage, verdicts ...outage.Verdict) []outage.Outag
 	return all
 }
 
-// byExemption groups outages that are not proved by the exemption that decided them.
-func byExemption(all []outage.Outage) (groups [][]outage.Outage) {
+// groupByExemption groups exempt or undecided outages by the exemption that decided their verdict.
+func groupByExemption(all []outage.Outage) (groups [][]outage.Outage) {
 	for _, o := range all {
 		group := collect.FindOrAdd(&groups, nil, func(group []outage.Outage) bool {
 			return group[0].Decisive().Name == o.Decisive().Name
@@ -129,7 +138,7 @@ func byExemption(all []outage.Outage) (groups [][]outage.Outage) {
 	return groups
 }
 
-// describeGroup describes the first outage of a group of [byExemption], and counts the others.
+// describeGroup describes the first outage of a group of [groupByExemption], and counts the others.
 func describeGroup(group []outage.Outage) string {
 	if len(group) == 1 {
 		return group[0].String()
@@ -139,7 +148,7 @@ func describeGroup(group []outage.Outage) string {
 }
 
 // examplesOf returns the outages for [Result.Details]: the first few of each group of
-// [byExemption].
+// [groupByExemption].
 func examplesOf(groups [][]outage.Outage) []outage.Outage {
 	const perExemption = 10
 	all := []outage.Outage{}
@@ -149,8 +158,9 @@ func examplesOf(groups [][]outage.Outage) []outage.Outage {
 	return all
 }
 
-// followersRefuse reports whether followers were asked to read, and never served any request.
-func followersRefuse(in *Input) (asked bool) {
+// followersNeverServed reports whether followers received reads, but never served any request. That
+// suggests a store in which only the leader serves clients.
+func followersNeverServed(in *Input) (asked bool) {
 	t := in.timeline()
 	for _, r := range in.outages().Requests {
 		if !t.Follows(r.Node, r.From) || !t.Follows(r.Node, r.From+statusLag) {

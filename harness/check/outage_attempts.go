@@ -17,20 +17,21 @@ import (
 // shownErrors is the number of kinds of error that the finding of an outage quotes.
 const shownErrors = 3
 
-// errorGroup is a group of attempts whose errors differ only in numbers.
+// errorGroup is a group of failed requests whose errors differ only in numbers.
 type errorGroup struct {
-	kind, example    string
+	// example is the first error of the group, and pattern is that error with each number set to 0.
+	pattern, example string
 	count            int
 	functions, nodes []string
 }
 
 var digits = regexp.MustCompile(`\d+`)
 
-// addAttempts describes the requests during an outage: whether raftcheck held writes back, and
-// their errors.
-func (f *Finding) addAttempts(in *Input, requests service.Requests, outage gap) {
-	f.Text += describeHeldWrites(in, outage)
-	f.addErrors(in, requests.PendingIn(outage))
+// addAttempts adds evidence about the requests during an outage to f: whether raftcheck had paused
+// writes, and which errors the requests got.
+func (f *Finding) addAttempts(in *Input, requests service.Requests, during interval) {
+	f.Text += describeWritePause(in, during)
+	f.addErrors(in, requests.PendingIn(during))
 }
 
 // addErrors adds the most frequent errors, each with its functions and nodes.
@@ -42,12 +43,12 @@ func (f *Finding) addErrors(in *Input, requests service.Requests) {
 		}
 		end := in.outages().Completion(op)
 		text := phrase.Truncate(strings.Join(strings.Fields(end.Error), " "), 200)
-		kind := digits.ReplaceAllString(text, "0")
+		pattern := digits.ReplaceAllString(text, "0")
 		if len(groups) == maxErrorKinds {
-			kind = groups[maxErrorKinds-1].kind
+			pattern = groups[maxErrorKinds-1].pattern
 		}
-		g := collect.FindOrAdd(&groups, errorGroup{kind: kind, example: text},
-			func(g errorGroup) bool { return g.kind == kind })
+		g := collect.FindOrAdd(&groups, errorGroup{pattern: pattern, example: text},
+			func(g errorGroup) bool { return g.pattern == pattern })
 		g.count++
 		g.functions = collect.AppendUnique(g.functions, op.F)
 		g.nodes = collect.AppendUnique(g.nodes, op.Node)
@@ -70,18 +71,18 @@ func (f *Finding) addErrors(in *Input, requests service.Requests) {
 // maxErrorKinds bounds the groups of [Finding.addErrors]; the last group takes all further errors.
 const maxErrorKinds = 100
 
-// describeHeldWrites says so if no write was in progress for more than half of an outage. raftcheck
-// sends only reads after some heals and at the end, to reveal a store that needs a write to
-// recover.
-func describeHeldWrites(in *Input, outage gap) string {
+// describeWritePause returns a line of evidence if writes were paused for more than half of an
+// outage, and "" otherwise. raftcheck sends only reads after some heals and at the end of a run, to
+// reveal a store that needs a write to recover.
+func describeWritePause(in *Input, during interval) string {
 	for _, pause := range in.writePauses() {
-		held := gap{From: max(pause.From, outage.From), To: min(pause.To, outage.To)}
-		if held.Length() <= outage.Length()/2 {
+		held := interval{From: max(pause.From, during.From), To: min(pause.To, during.To)}
+		if held.Length() <= during.Length()/2 {
 			continue
 		}
 		text := fmt.Sprintf("\nWrites were held back from %s to %s: raftcheck sent only reads.",
 			phrase.Time(held.From), phrase.Time(held.To))
-		if pause.To < in.History.Ops.End() && (outage.To-pause.To).Abs() < time.Second {
+		if pause.To < in.History.Ops.End() && (during.To-pause.To).Abs() < time.Second {
 			text += " The outage ended as soon as it sent writes again."
 		}
 		return text
@@ -91,13 +92,13 @@ func describeHeldWrites(in *Input, outage gap) string {
 
 // writePauses returns the periods after the first write, of at least a second, in which no write
 // was in progress.
-func (in *Input) writePauses() []gap {
-	in.pauses.once.Do(func() {
+func (in *Input) writePauses() []interval {
+	in.pauseCache.once.Do(func() {
 		calls, _ := in.Calls()
-		busyUntil := history.Never
-		pauseUntil := func(next time.Duration) {
+		busyUntil := history.Never // when the writes so far had all ended; Never before the first
+		recordPause := func(next time.Duration) {
 			if next-busyUntil >= time.Second {
-				in.pauses.all = append(in.pauses.all, gap{From: busyUntil, To: next})
+				in.pauseCache.all = append(in.pauseCache.all, interval{From: busyUntil, To: next})
 			}
 		}
 		for i := range calls {
@@ -105,12 +106,12 @@ func (in *Input) writePauses() []gap {
 			if op := in.History.Invocation(c); op.OnlyReads() {
 				continue
 			}
-			if pauseUntil(c.From); busyUntil == history.Never {
+			if recordPause(c.From); busyUntil == history.Never {
 				busyUntil = 0
 			}
 			busyUntil = max(busyUntil, min(in.History.Ended(c), in.History.Ops.End()))
 		}
-		pauseUntil(in.History.Ops.End())
+		recordPause(in.History.Ops.End())
 	})
-	return in.pauses.all
+	return in.pauseCache.all
 }

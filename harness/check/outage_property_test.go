@@ -62,14 +62,14 @@ func (c outageCase) exemption() string {
 }
 
 // generate returns the history, and the time of its outage. n1 leads, and n2 never has a fault.
-func (c outageCase) generate(rng *rand.Rand) (*Input, gap) {
+func (c outageCase) generate(rng *rand.Rand) (*Input, interval) {
 	g := &generated{rng: rng, sharded: c.target == "sharded"}
 	if c.target != "no status" {
 		g.elect(0, "n1", 1)
 	}
 	start := g.between(2*time.Second, 3*time.Second)
-	out := gap{From: start, To: start + c.length}
-	active, nodes := gap{From: time.Second, To: out.To + time.Second/2}, []string{"n3"}
+	out := interval{From: start, To: start + c.length}
+	active, nodes := interval{From: time.Second, To: out.To + time.Second/2}, []string{"n3"}
 	switch c.target {
 	case "leader":
 		nodes = []string{"n1"}
@@ -89,7 +89,9 @@ func (c outageCase) generate(rng *rand.Rand) (*Input, gap) {
 }
 
 // reported returns whether a checker blames the store for the outage, and how it exempts it.
-func (c outageCase) reported(t *testing.T, in *Input, out gap) (blamed bool, exemption string) {
+func (c outageCase) reported(
+	t *testing.T, in *Input, out interval,
+) (blamed bool, exemption string) {
 	t.Helper()
 	checker := Checker(Recovery{})
 	if c.scope.IsCluster() {
@@ -109,7 +111,7 @@ func (c outageCase) reported(t *testing.T, in *Input, out gap) (blamed bool, exe
 	return res.Validity == Invalid && slices.ContainsFunc(res.Findings, func(f Finding) bool {
 		return f.Node == c.scope.Node && f.Key == c.scope.Key &&
 			(len(f.Outage.Functions) == 0) == (c.scope.Access == "") &&
-			service.Explains(gap{From: f.Outage.From, To: f.Outage.To}, out)
+			service.Explains(interval{From: f.Outage.From, To: f.Outage.To}, out)
 	}), exemption
 }
 
@@ -161,7 +163,7 @@ func TestAvailabilitySaysHowMuchTimeItChecked(t *testing.T) {
 	for node, want := range map[string]string{"n1": "checked for 69 %", "n3": "checked for 100 %"} {
 		g := &generated{rng: rand.New(rand.NewPCG(1, 1))}
 		g.elect(0, "n1", 1)
-		g.fault("clock-jump", gap{From: time.Second, To: 10 * time.Second},
+		g.fault("clock-jump", interval{From: time.Second, To: 10 * time.Second},
 			history.Effect{WrongClock: true}, node)
 		g.work(30*time.Second, func(*history.Op) {})
 		if got := (Availability{}).Check(t.Context(), g.input()).Summary; !strings.Contains(got, want) {

@@ -27,18 +27,19 @@ func passiveRecovery(in *Input) Result {
 	run, limit := in.outages(), in.Promises.RecoveryLimit
 	res := checkUserLimit(in, property, "--recovery-limit", limit, class.Slow,
 		slices.Concat(run.OfCluster(limit), run.OfNodesAndKeys(limit)))
-	if res.Validity == Invalid && in.Promises.Serves != OnlyLeader && followersRefuse(in) {
+	if res.Validity == Invalid && in.Promises.Serves != OnlyLeader && followersNeverServed(in) {
 		return unknown(property, noFollowerServed)
 	}
 	return res
 }
 
-// checkUserLimit returns the result for the outages above the limit that a flag sets.
+// checkUserLimit returns a result with a finding for each proved outage in all. limit is the value
+// of the command-line flag named flag; if it is 0, outages are not checked.
 func checkUserLimit(
 	in *Input, property, flag string, limit time.Duration, kind class.Class, all []outage.Outage,
 ) Result {
 	if limit == 0 {
-		res := notObservable(property, disturbedReason+"; set "+flag+" to check outages")
+		res := notObservable(property, passiveRunReason+"; set "+flag+" to check outages")
 		res.Summary = "measured, but not checked without " + flag
 		return res
 	}
@@ -51,19 +52,20 @@ func checkUserLimit(
 		f.addErrors(in, o.Requests)
 		found = append(found, f)
 	}
-	res := judged(property, fmt.Sprintf("checked with a limit of %.1f s", limit.Seconds()), found)
-	if open := withVerdict(all, outage.Undecided); len(found) == 0 && len(open) > 0 {
-		res.Validity, res.Reason = Unknown, open[0].String()
+	res := resultOf(property, fmt.Sprintf("checked with a limit of %.1f s", limit.Seconds()), found)
+	if undecided := withVerdict(all, outage.Undecided); len(found) == 0 && len(undecided) > 0 {
+		res.Validity, res.Reason = Unknown, undecided[0].String()
 	}
-	for _, group := range byExemption(withVerdict(all, outage.Exempt)) {
+	for _, group := range groupByExemption(withVerdict(all, outage.Exempt)) {
 		res.Notes = append(res.Notes, describeGroup(group))
 	}
 	return res
 }
 
-// noteShutdownAlarm withdraws a valid result of [NodeHealth] if a passive run has an alarm that is
-// excused only because its node may have been shutting down.
-func noteShutdownAlarm(res *Result, in *Input) {
+// markUnknownIfAlarmed turns a Valid result of [NodeHealth] into Unknown if a node printed an alarm
+// during a passive run. The alarm was exempt only because another tool may have been shutting the
+// node down, which raftcheck cannot verify.
+func markUnknownIfAlarmed(res *Result, in *Input) {
 	seen := timeline.Observed(in.History, alarm.Observation)
 	if len(seen) > 0 && in.Promises.Attached.IsPassive() {
 		o := seen[0]

@@ -39,23 +39,23 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 	if err != nil {
 		return unknown(property, "%v", err)
 	}
-	of := map[string][]usage.Sample{}
+	byNode := map[string][]usage.Sample{}
 	idle := 0
 	for _, s := range samples {
-		of[s.Node] = append(of[s.Node], s)
+		byNode[s.Node] = append(byNode[s.Node], s)
 		if s.Idle {
 			idle++
 		}
 	}
 	var found findings
 	for _, node := range in.finalMembers() {
-		for _, what := range usage.IdleActivity(of[node], limit) {
+		for _, what := range usage.IdleActivity(byNode[node], limit) {
 			found.add(node, class.NeverRests,
 				"%s %s. It should have become idle.\n"+
 					"That is more than twice its load before the first fault, when clients were active.",
 				node, what)
 		}
-		for _, leak := range usage.Leaks(of[node], limit) {
+		for _, leak := range usage.Leaks(byNode[node], limit) {
 			found.add(node, leakClasses[leak.Of],
 				"%s %s. Usage was still growing when the run ended.", node, leak.Text)
 		}
@@ -63,5 +63,5 @@ func (Rest) Check(_ context.Context, in *Input) Result {
 	if idle == 0 && len(found) == 0 {
 		return notObservable(property, "resource usage was not measured while the clients were idle")
 	}
-	return judged(property, phrase.Count(idle, "measurement")+" of idle nodes", found)
+	return resultOf(property, phrase.Count(idle, "measurement")+" of idle nodes", found)
 }

@@ -16,13 +16,14 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// Recovery checks whether everything that worked before works again soon enough whenever all faults
-// are healed: every node, every key, and on each node the functions that every node served before
-// the first fault. If a key never answers, the result is Unknown, since its state cannot be
-// checked. The result is also Unknown if a node never answers, unless the node was running and
-// refused for as long as a recovery may take, while other nodes answered. A node that need not
-// serve clients must answer requests for their status. If nodes report an applied index, each
-// member must also catch up with the others.
+// Recovery checks that service resumes within the recovery limit whenever all faults are healed.
+// That applies to every node, to every key, and on each node to the functions that all nodes served
+// before the first fault. A node that need not serve clients must respond to status requests. If
+// nodes report an applied index, each member must also catch up with the others.
+//
+// If a key never responds again, the result is Unknown, since its state cannot be checked. If a
+// node never responds again, the result is Invalid only if the node was running and failed requests
+// for the whole recovery limit while other nodes served. Otherwise it is Unknown too.
 type Recovery struct{}
 
 // Name implements [Checker].
@@ -33,18 +34,18 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 	if in.Promises.Attached.IsPassive() {
 		return passiveRecovery(in)
 	}
-	res := judgeServices(ctx, in)
+	res := checkServiceResumed(ctx, in)
 	if in.timeline().Lost != nil || in.timeline().Healed() == history.Never {
 		return res
 	}
-	switch stuck, doubt := stuckMembers(ctx, in); {
+	switch stuck, undecided := stuckMembers(ctx, in); {
 	case len(stuck) > 0 && res.Validity == Invalid:
 		res.Findings = append(res.Findings, stuck...)
 	case len(stuck) > 0:
 		res.Validity, res.Reason, res.Findings = Invalid, stuck[0].Summary(), stuck
 		res.Code = ""
-	case doubt.Text != "" && (res.Validity == Valid || res.Validity == NotObservable):
-		res.Validity, res.Reason, res.Code = Unknown, doubt.Text, doubt.Code
+	case undecided.Text != "" && (res.Validity == Valid || res.Validity == NotObservable):
+		res.Validity, res.Reason, res.Code = Unknown, undecided.Text, undecided.Code
 	}
 	return res
 }
@@ -52,8 +53,8 @@ func (Recovery) Check(ctx context.Context, in *Input) Result {
 const noFollowerServed = "no follower ever served a client; if only the leader does, the " +
 	`system file needs "serves: leader"`
 
-// judgeServices checks whether every key and every node serves clients again.
-func judgeServices(ctx context.Context, in *Input) Result {
+// checkServiceResumed checks whether every key and every node serves clients again.
+func checkServiceResumed(ctx context.Context, in *Input) Result {
 	const property = "back to work after heal"
 	if _, err := in.Calls(); err != nil {
 		return unknown(property, "%v", err)
@@ -67,33 +68,33 @@ func judgeServices(ctx context.Context, in *Input) Result {
 			"from then on",
 			lost.Helper, phrase.Time(lost.Op.Time))
 	}
-	r := &recoveryCheck{in: in, healed: in.timeline().Healed(), threads: map[string][]endedThread{}}
-	if r.healed == history.Never {
+	r := &recoveryCheck{in: in, healedAt: in.timeline().Healed(), threads: map[string][]endedThread{}}
+	if r.healedAt == history.Never {
 		return neverHealed(property)
 	}
-	r.afterHeal = in.outages().Requests.StartedIn(gap{From: r.healed, To: history.Never})
-	r.answered = r.afterHeal.Where(service.Scope{}.Includes).FirstSuccess() != history.Never
-	comebacks := r.comebacks()
-	outages := r.outages(comebacks)
-	exempt := byExemption(withVerdict(outages, outage.Exempt))
-	res := summarizeRecovery(comebacks, exempt)
-	res.Property, res.Findings = property, r.findings(ctx, comebacks, outages)
-	isOwnFailure := func(req service.Request) bool {
+	r.afterHeal = in.outages().Requests.StartedIn(interval{From: r.healedAt, To: history.Never})
+	r.anySucceeded = r.afterHeal.Where(service.Scope{}.Includes).FirstSuccess() != history.Never
+	recoveries := r.recoveryTimes()
+	outages := r.outages(recoveries)
+	exempt := groupByExemption(withVerdict(outages, outage.Exempt))
+	res := summarizeRecovery(recoveries, exempt)
+	res.Property, res.Findings = property, r.findings(ctx, recoveries, outages)
+	isHarnessError := func(req service.Request) bool {
 		return in.outages().Completion(req).IsOwnTrouble()
 	}
 	switch {
-	case len(res.Findings) == 0 && r.healed == 0:
+	case len(res.Findings) == 0 && r.healedAt == 0:
 		res.Validity, res.Summary = NotObservable, ""
 		res.Reason = "no fault was recorded" + nameExemptions(exempt)
 		return res
-	case len(res.Findings)+len(comebacks) == 0:
+	case len(res.Findings)+len(recoveries) == 0:
 		return nothingToRecover(property)
 	case len(res.Findings) == 0:
 		res.Validity = Valid
 		return res
-	case slices.ContainsFunc(r.afterHeal, isOwnFailure):
-		return failedAfterHeal(property, r.healed)
-	case r.answered && in.Promises.Serves != OnlyLeader && followersRefuse(in):
+	case slices.ContainsFunc(r.afterHeal, isHarnessError):
+		return harnessFailedAfterHeal(property, r.healedAt)
+	case r.anySucceeded && in.Promises.Serves != OnlyLeader && followersNeverServed(in):
 		return unknown(property, noFollowerServed)
 	case slices.ContainsFunc(res.Findings, func(f Finding) bool {
 		return f.Class == string(class.Slow) || f.Class == string(class.Stuck)
@@ -102,12 +103,13 @@ func judgeServices(ctx context.Context, in *Input) Result {
 		res.Findings = slices.DeleteFunc(res.Findings, func(f Finding) bool {
 			return f.Class == string(class.BusyMachine) // it would look like a failure of the store
 		})
-		for _, group := range byExemption(withVerdict(outages, outage.Undecided)) {
+		for _, group := range groupByExemption(withVerdict(outages, outage.Undecided)) {
 			res.Notes = append(res.Notes, describeGroup(group))
 		}
 	}
 	slices.SortStableFunc(res.Findings, func(a, b Finding) int {
-		// Slow and stuck come before never, and the cluster before nodes and keys.
+		// Classes sort in reverse alphabetical order, which puts the violations (Stuck, Slow) before
+		// Never. Findings about the whole cluster have no key or node, and so come first in a class.
 		return cmp.Or(cmp.Compare(b.Class, a.Class), cmp.Compare(a.Key, b.Key),
 			cmp.Compare(a.Node, b.Node))
 	})
@@ -115,21 +117,21 @@ func judgeServices(ctx context.Context, in *Input) Result {
 	return res
 }
 
-// summarizeRecovery returns a result with the figures of the recovery. Exempt gaps get no note,
-// since every run has some: a killed node does not serve, and many followers refuse writes.
-func summarizeRecovery(comebacks []comeback, exempt [][]outage.Outage) (res Result) {
+// summarizeRecovery returns a result with the recovery metrics. Exempt outages get no note, since
+// every run has some: a killed node does not serve, and many followers refuse writes.
+func summarizeRecovery(recoveries []recoveryTime, exempt [][]outage.Outage) (res Result) {
 	keys, slowest := 0, time.Duration(0)
-	for _, c := range comebacks {
+	for _, c := range recoveries {
 		if c.Key != "" {
 			keys++
 		}
-		if c.took != history.Never {
-			slowest = max(slowest, c.took)
+		if c.duration != history.Never {
+			slowest = max(slowest, c.duration)
 		}
 	}
 	res.Summary = fmt.Sprintf("checked %s and %s after the heal; the slowest responded in %.3f s",
-		phrase.Count(keys, "key"), phrase.Count(len(comebacks)-keys, "node"), slowest.Seconds())
-	res.Details = details(map[string]any{"slowest_ns": slowest, "examples": examplesOf(exempt)})
+		phrase.Count(keys, "key"), phrase.Count(len(recoveries)-keys, "node"), slowest.Seconds())
+	res.Details = encodeDetails(map[string]any{"slowest_ns": slowest, "examples": examplesOf(exempt)})
 	res.Summary += nameExemptions(exempt)
 	return res
 }
@@ -148,34 +150,36 @@ func nameExemptions(groups [][]outage.Outage) string {
 
 // recoveryCheck holds the state of [Recovery] for one history.
 type recoveryCheck struct {
-	in        *Input
-	healed    time.Duration // 0 if there was no fault
-	afterHeal service.Requests
-	answered  bool                     // something succeeded after the heal
-	threads   map[string][]endedThread // by node
+	in           *Input
+	healedAt     time.Duration            // when the last fault was healed; 0 if there was no fault
+	afterHeal    service.Requests         // the requests that began after healedAt
+	anySucceeded bool                     // some request in afterHeal succeeded
+	threads      map[string][]endedThread // caches [endedThreads], by node
 }
 
-// comeback says how long a node or a key took to respond after the last heal.
-type comeback struct {
+// recoveryTime says how long a node or a key took to respond after the last heal.
+type recoveryTime struct {
 	service.Scope
-	took     time.Duration // [history.Never] if it did not respond
+	duration time.Duration // [history.Never] if it did not respond
 	requests service.Requests
 }
 
-// comebacks returns the comeback of each member, and of each key that clients used.
-func (r *recoveryCheck) comebacks() (all []comeback) {
-	if r.healed == 0 {
+// recoveryTimes returns the recovery time of each member, and of each key that clients used.
+func (r *recoveryCheck) recoveryTimes() (all []recoveryTime) {
+	if r.healedAt == 0 {
 		return nil
 	}
 	in, final := r.in, timeline.Phase(r.in.History, "final")
 	add := func(scope service.Scope, requests service.Requests) {
-		c := comeback{scope, history.Never, requests.StartedIn(gap{From: r.healed, To: history.Never})}
+		sinceHeal := interval{From: r.healedAt, To: history.Never}
+		c := recoveryTime{scope, history.Never, requests.StartedIn(sinceHeal)}
 		if first := c.requests.FirstSuccess(); first != history.Never {
-			c.took = first - r.healed
-			// The wait of a key for its turn in the final reads depends on the number of keys.
-			if reads := c.requests.StartedIn(gap{From: final, To: first}); scope.Key != "" &&
+			c.duration = first - r.healedAt
+			// Final reads visit the keys in turn. Do not count the time that this key waited for its
+			// first read, which depends on the number of keys and not on the store.
+			if reads := c.requests.StartedIn(interval{From: final, To: first}); scope.Key != "" &&
 				len(reads) > 0 {
-				c.took -= reads[0].From - final
+				c.duration -= reads[0].From - final
 			}
 		}
 		all = append(all, c)
@@ -186,12 +190,13 @@ func (r *recoveryCheck) comebacks() (all []comeback) {
 		if scope := (service.Scope{Node: node}); end.MustServe(node) {
 			add(scope, r.afterHeal.Where(scope.Includes))
 		} else if !in.Promises.Attached.Hides(node) {
-			all = append(all, r.statusComeback(node))
+			all = append(all, r.statusRecoveryTime(node))
 		}
 	}
 	byKey := func(req service.Request) service.Scope { return service.Scope{Key: req.Key} }
 	for scope, requests := range in.outages().Requests.GroupBy(byKey) {
-		wasUsed := requests.FirstSuccess() != history.Never || requests[len(requests)-1].From >= r.healed
+		wasUsed := requests.FirstSuccess() != history.Never ||
+			requests[len(requests)-1].From >= r.healedAt
 		if scope.Key != "" && wasUsed {
 			add(scope, requests)
 		}
@@ -199,39 +204,41 @@ func (r *recoveryCheck) comebacks() (all []comeback) {
 	return all
 }
 
-// statusComeback returns the comeback of a node that does not have to serve clients. The history
-// has the first status of each of its processes, and its last status.
-func (r *recoveryCheck) statusComeback(node string) comeback {
-	c := comeback{Scope: service.Scope{Node: node, F: outage.Status}, took: history.Never}
-	back := r.restartedBy(node)
+// statusRecoveryTime returns the recovery time of a node that does not have to serve clients,
+// measured by its responses to status requests. The history always records the first status after
+// each restart, and the final status.
+func (r *recoveryCheck) statusRecoveryTime(node string) recoveryTime {
+	c := recoveryTime{Scope: service.Scope{Node: node, F: outage.Status}, duration: history.Never}
+	back := r.respondingSince(node)
 	if back != history.Never && slices.ContainsFunc(
 		timeline.Observed(r.in.History, "status", "final_status"),
-		func(o observation) bool { return o.Op.Node == node && o.Op.Time >= r.healed }) {
-		c.took = back - r.healed
+		func(o observation) bool { return o.Op.Node == node && o.Op.Time >= r.healedAt }) {
+		c.duration = back - r.healedAt
 	}
 	return c
 }
 
-// restartedBy returns when the last process of a node first responded, but no time before the heal.
-func (r *recoveryCheck) restartedBy(node string) time.Duration {
+// respondingSince returns when a node first responded after its last exit, or the time of the heal
+// if that is later. It returns [history.Never] if the node did not come back.
+func (r *recoveryCheck) respondingSince(node string) time.Duration {
 	if x := r.in.timeline().LastExit(node); x != nil {
-		return max(r.healed, x.Back)
+		return max(r.healedAt, x.Back)
 	}
-	return r.healed
+	return r.healedAt
 }
 
-// outages returns the outages of nodes and keys, and of functions that the cluster lost for good.
-func (r *recoveryCheck) outages(comebacks []comeback) []outage.Outage {
+// outages returns the outages of nodes and keys, and of functions that never worked again.
+func (r *recoveryCheck) outages(recoveries []recoveryTime) []outage.Outage {
 	run, limit := r.in.outages(), r.in.Promises.RecoveryLimit
 	all := run.OfNodesAndKeys(limit)
-	for _, c := range comebacks {
-		if c.F == outage.Status && r.restartedBy(c.Node) == history.Never {
-			silent := gap{From: r.healed, To: r.in.History.Ops.End()}
+	for _, c := range recoveries {
+		if c.F == outage.Status && r.respondingSince(c.Node) == history.Never {
+			silent := interval{From: r.healedAt, To: r.in.History.Ops.End()}
 			all = append(all, run.OfStatus(c.Node, silent, limit)...)
 		}
 	}
-	if r.healed > 0 && r.answered {
-		all = append(all, run.LostFunctions(r.healed, limit)...)
+	if r.healedAt > 0 && r.anySucceeded {
+		all = append(all, run.LostFunctions(r.healedAt, limit)...)
 	}
 	return all
 }

@@ -15,20 +15,21 @@ import (
 // findings returns a finding for each outage that is not exempt, and for each other node or key
 // that did not respond after the heal.
 func (r *recoveryCheck) findings(
-	ctx context.Context, comebacks []comeback, outages []outage.Outage,
+	ctx context.Context, recoveries []recoveryTime, outages []outage.Outage,
 ) (found []Finding) {
 	reported := map[service.Scope]bool{}
 	for _, o := range withVerdict(outages, outage.Proved, outage.Undecided) {
-		if r.healed > 0 && o.LastSuccess <= r.healed && r.healed < o.Gap.To {
-			found, reported[o.Scope] = append(found, r.neverCameBack(&o)), true
+		if r.healedAt > 0 && o.LastSuccess <= r.healedAt && r.healedAt < o.Gap.To {
+			found, reported[o.Scope] = append(found, r.neverRecoveredFinding(&o)), true
 		} else {
-			found = append(found, r.tooSlow(&o))
+			found = append(found, r.slowRecoveryFinding(&o))
 		}
 	}
-	for _, c := range comebacks {
-		if c.took == history.Never && !reported[c.Scope] {
-			found = append(found, r.neverCameBack(&outage.Outage{Scope: c.Scope, Requests: c.requests,
-				Verdict: outage.Undecided, Gap: gap{From: r.healed, To: r.in.History.Ops.End()}}))
+	for _, c := range recoveries {
+		if c.duration == history.Never && !reported[c.Scope] {
+			found = append(found, r.neverRecoveredFinding(&outage.Outage{
+				Scope: c.Scope, Requests: c.requests, Verdict: outage.Undecided,
+				Gap: interval{From: r.healedAt, To: r.in.History.Ops.End()}}))
 		}
 	}
 	for i := range found {
@@ -37,44 +38,47 @@ func (r *recoveryCheck) findings(
 			r.threads[f.Node] = endedThreads(ctx, r.in, f.Node)
 		}
 		f.addThreads(r.threads[f.Node])
-		f.Text += outlivedDiskErrors(r.in, f.Time)
+		f.Text += describeUnrestartedNodes(r.in, f.Time)
 	}
 	return found
 }
 
-// neverCameBack describes an outage that lasted from the heal to the end. Its class is stuck if it
-// is proved, unless [Availability] or [NodeHealth] report its cause.
-func (r *recoveryCheck) neverCameBack(o *outage.Outage) Finding {
-	t, rest := r.in.timeline(), gap{From: r.healed, To: r.in.History.Ops.End()}
+// neverRecoveredFinding describes an outage that lasted from the last heal to the end of the run. A
+// proved outage gets [class.Stuck], which is a violation, unless another checker reports its cause:
+// [Availability] if the whole cluster was down, or [NodeHealth] if the node exited. All other
+// outages get [class.Never], which leaves the verdict Unknown.
+func (r *recoveryCheck) neverRecoveredFinding(o *outage.Outage) Finding {
+	t, sinceHeal := r.in.timeline(), interval{From: r.healedAt, To: r.in.History.Ops.End()}
 	f := outageFinding(o)
-	f.Class, f.Time, f.Until = string(class.Never), r.healed, 0
-	if o.Verdict == outage.Proved && r.answered && !t.EndedSince(o.Node, r.healed) {
+	f.Class, f.Time, f.Until = string(class.Never), r.healedAt, 0
+	if o.Verdict == outage.Proved && r.anySucceeded && !t.EndedSince(o.Node, r.healedAt) {
 		f.Class = string(class.Stuck)
 	}
-	f.Text = r.summarizeSilence(o, rest) +
+	f.Text = r.neverRecoveredSummary(o, sinceHeal) +
 		fmt.Sprintf("\nThe last fault ended at %s, and the run at %s.",
-			phrase.Time(rest.From), phrase.Time(rest.To))
+			phrase.Time(sinceHeal.From), phrase.Time(sinceHeal.To))
 	if o.Verdict == outage.Undecided && len(o.Exemptions) > 0 {
 		f.Text += "\nThe store may not be at fault: " + o.Decisive().Reason + "."
 	}
 	if o.Node != "" {
-		f.Text += describeLastFault(r.in, o.Node, r.healed+1,
-			t.At(o.Node, r.healed).State == timeline.Booting)
+		f.Text += describeLastFault(r.in, o.Node, r.healedAt+1,
+			t.At(o.Node, r.healedAt).State == timeline.Booting)
 	}
-	r.addAttempts(&f, o, rest)
+	r.addAttempts(&f, o, sinceHeal)
 	return f
 }
 
-// summarizeSilence returns the summary for [recoveryCheck.neverCameBack]. It blames the store only
-// if the outage is proved: an interrupted run ends right after its heal.
-func (r *recoveryCheck) summarizeSilence(o *outage.Outage, rest gap) string {
-	what, length := whatFailed(o), roundSeconds(rest.Length())
+// neverRecoveredSummary returns the first line of [recoveryCheck.neverRecoveredFinding]. It blames
+// the store only if the outage is proved, because an interrupted run ends right after its heal and
+// leaves no time to recover.
+func (r *recoveryCheck) neverRecoveredSummary(o *outage.Outage, sinceHeal interval) string {
+	what, length := whatFailed(o), roundSeconds(sinceHeal.Length())
 	switch {
 	case o.Verdict == outage.Proved:
 		return fmt.Sprintf("No %s succeeded in the %s from the end of the last fault to the end of "+
 			"the run; "+
 			"the recovery limit is %s.", what, length, roundSeconds(o.Limit))
-	case o.F == outage.Status && r.restartedBy(o.Node) != history.Never:
+	case o.F == outage.Status && r.respondingSince(o.Node) != history.Never:
 		return fmt.Sprintf("The run ended without a final status of %s, so its recovery could not be "+
 			"checked.", o.Node)
 	case o.F != outage.Status && len(o.Requests)+len(o.Exemptions) == 0:
@@ -85,15 +89,16 @@ func (r *recoveryCheck) summarizeSilence(o *outage.Outage, rest gap) string {
 		"alone does not prove an outage.", length, what)
 }
 
-// tooSlow describes any other outage.
-func (r *recoveryCheck) tooSlow(o *outage.Outage) Finding {
-	although := "no fault was active"
+// slowRecoveryFinding describes an outage that exceeded the limit, but did not last from the last
+// heal to the end of the run.
+func (r *recoveryCheck) slowRecoveryFinding(o *outage.Outage) Finding {
+	whyRequired := "no fault was active"
 	if len(o.Counted.Without(r.in.outages().Healthy(""))) > 0 {
-		although = "other keys were served"
+		whyRequired = "other keys were served"
 	}
 	f := outageFinding(o)
 	f.Class = string(class.Slow)
-	f.Text = outageSummary(o, although)
+	f.Text = outageSummary(o, whyRequired)
 	if o.Verdict == outage.Undecided {
 		f.Class, f.Text = string(class.BusyMachine), phrase.Capitalize(outageUndecided(o).Text)+"."
 	}
@@ -102,18 +107,20 @@ func (r *recoveryCheck) tooSlow(o *outage.Outage) Finding {
 	return f
 }
 
-// addAttempts is [Finding.addAttempts] with the requests that suit the scope of an outage.
-func (r *recoveryCheck) addAttempts(f *Finding, o *outage.Outage, during gap) {
+// addAttempts adds the errors of failed requests to f. The scope of o determines which requests are
+// shown.
+func (r *recoveryCheck) addAttempts(f *Finding, o *outage.Outage, during interval) {
 	switch {
-	case o.F == outage.Status: // these requests are not in the history, but those of clients are
+	case o.F == outage.Status: // the history has no status requests, so show client requests
 		f.addErrors(r.in, r.afterHeal.Where(service.Scope{Node: o.Node}.Includes))
 	case o.Key != "": // a key gets few requests, so all of them are shown
-		f.Text += describeHeldWrites(r.in, o.Counted)
+		f.Text += describeWritePause(r.in, o.Counted)
 		f.addErrors(r.in, o.Requests)
 	default:
-		requests := r.in.outages().Requests.Where(o.Includes) // also those that a node may refuse
+		// Unlike o.Requests, this includes the requests that a node is allowed to refuse.
+		requests := r.in.outages().Requests.Where(o.Includes)
 		f.addAttempts(r.in, requests, during)
-		if o.Node != "" && o.F == "" && r.answered && requests.FirstSuccess() == history.Never {
+		if o.Node != "" && o.F == "" && r.anySucceeded && requests.FirstSuccess() == history.Never {
 			f.Text += "\nThis node never served a client; if only the leader does, the system file " +
 				`needs "serves: leader".`
 		}

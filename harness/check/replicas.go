@@ -16,31 +16,32 @@ import (
 // digests of their states. It compares the digests seen during the run, and those of all nodes when
 // the cluster was idle at the end.
 //
-// A digest belongs to the state after a number of applied entries, unless it says otherwise, as in
-// "4f1b at revision 12": then it is compared with other digests at that revision. A node that
-// reports two digests for one state differs from itself, which proves nothing about replicas.
+// Digests are compared if their nodes had applied the same number of entries. A digest may instead
+// name its own position, as in "4f1b at revision 12", and is then compared with other digests at
+// that position. If one node reports two digests for the same position, the digests there are
+// unreliable, and prove nothing about the replicas.
 type ReplicasAgree struct{}
 
 // Name implements [Checker].
 func (ReplicasAgree) Name() string { return "replicas-agree" }
 
-// stateDigests holds the digests of one state, with the first observation of each node.
+// stateDigests holds the digests that nodes reported for one position in the log.
 type stateDigests struct {
-	state    string
-	nodes    []observation
-	compared int
-	unsteady *[2]observation // one node reported two digests
+	position    string          // such as "12 entries applied" or "revision 12"
+	reports     []observation   // the first report of each node
+	comparisons int             // the number of reports from nodes other than the first
+	conflict    *[2]observation // two different digests from the same node, or nil
 }
 
 func (d *stateDigests) add(s observation) {
-	if len(d.nodes) > 0 && d.nodes[0].Op.Node != s.Op.Node {
-		d.compared++
+	if len(d.reports) > 0 && d.reports[0].Op.Node != s.Op.Node {
+		d.comparisons++
 	}
-	at := slices.IndexFunc(d.nodes, func(o observation) bool { return o.Op.Node == s.Op.Node })
+	at := slices.IndexFunc(d.reports, func(o observation) bool { return o.Op.Node == s.Op.Node })
 	if at < 0 {
-		d.nodes = append(d.nodes, s)
-	} else if d.unsteady == nil && d.nodes[at].Digest != s.Digest {
-		d.unsteady = &[2]observation{d.nodes[at], s}
+		d.reports = append(d.reports, s)
+	} else if d.conflict == nil && d.reports[at].Digest != s.Digest {
+		d.conflict = &[2]observation{d.reports[at], s}
 	}
 }
 
@@ -52,41 +53,41 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	}
 	states := map[string]*stateDigests{}
 	var order []*stateDigests
-	final := map[string]string{} // by node, the state at the end
+	final := map[string]string{} // the final position of each node
 	for _, s := range timeline.Observed(in.History, "status", "final_status") {
 		if s.Digest == "" {
 			continue
 		}
-		digest, of, labeled := strings.Cut(s.Digest, " at ")
+		digest, position, labeled := strings.Cut(s.Digest, " at ")
 		if s.Digest = digest; !labeled {
-			of = fmt.Sprintf("%d entries applied", s.Applied)
+			position = fmt.Sprintf("%d entries applied", s.Applied)
 		}
 		if s.Op.F == "final_status" {
-			final[s.Op.Node] = of
+			final[s.Op.Node] = position
 		}
-		if states[of] == nil {
-			states[of] = &stateDigests{state: of}
-			order = append(order, states[of])
+		if states[position] == nil {
+			states[position] = &stateDigests{position: position}
+			order = append(order, states[position])
 		}
-		states[of].add(s)
+		states[position].add(s)
 	}
 	if len(order) == 0 {
 		return notObservable(property, "no node reported a digest of its state")
 	}
 	res := Result{Property: property}
-	var unsteady findings
+	var conflicts findings
 	compared := 0
 	for _, d := range order {
-		if d.unsteady != nil {
-			a, b := d.unsteady[0], d.unsteady[1]
-			unsteady.addPair(a, b, class.DigestNotSteady,
+		if d.conflict != nil {
+			a, b := d.conflict[0], d.conflict[1]
+			conflicts.addPair(a, b, class.DigestNotSteady,
 				"%s reported two digests for the same state (%s), so replicas could not be compared. Read "+
 					"the digest and its index atomically.\n"+
 					"It reported %s at %s, and %s at %s.",
-				b.Op.Node, d.state, a.Digest, phrase.Time(a.Op.Time), b.Digest, phrase.Time(b.Op.Time))
+				b.Op.Node, d.position, a.Digest, phrase.Time(a.Op.Time), b.Digest, phrase.Time(b.Op.Time))
 			continue
 		}
-		compared += d.compared
+		compared += d.comparisons
 		res.Findings = append(res.Findings, in.deviations(d)...)
 	}
 	res.Summary = fmt.Sprintf("%s of state digests; %s reported a final digest",
@@ -94,10 +95,10 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	switch {
 	case len(res.Findings) > 0:
 		res.Validity, res.Reason = Invalid, res.Findings[0].Summary()
-	case len(unsteady) > 0:
-		res.Findings, res.Reason = unsteady, unsteady[0].Summary()
+	case len(conflicts) > 0:
+		res.Findings, res.Reason = conflicts, conflicts[0].Summary()
 	default:
-		if res.Reason = c.incomplete(in.finalVoters(), final); res.Reason == "" {
+		if res.Reason = c.whyIncomplete(in.finalVoters(), final); res.Reason == "" {
 			res.Validity = Valid
 		} else if in.Promises.Attached != nil {
 			res.Validity = NotObservable
@@ -111,60 +112,62 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 	return res
 }
 
-// deviations returns a finding for each node that deviates from the majority. Without a majority,
-// the nodes that differ from the first node deviate.
+// deviations returns a finding for each node whose digest differs from that of the majority. If
+// there is no majority, the first node's digest is the reference.
 func (in *Input) deviations(d *stateDigests) (all findings) {
 	var groups []digest.Group
-	for _, s := range d.nodes {
+	for _, s := range d.reports {
 		groups = digest.Add(groups, s.Digest, s.Op.Node)
 	}
 	if len(groups) < 2 {
 		return nil
 	}
-	most := digest.Majority(groups)
-	right := d.nodes[0]
-	if most != nil {
-		right = d.nodes[slices.IndexFunc(d.nodes, func(s observation) bool {
-			return s.Digest == most.Digest
+	majority := digest.Majority(groups)
+	reference := d.reports[0]
+	if majority != nil {
+		reference = d.reports[slices.IndexFunc(d.reports, func(s observation) bool {
+			return s.Digest == majority.Digest
 		})]
 	}
-	both := "were both at " + d.state
-	if n, ok := strings.CutSuffix(d.state, " applied"); ok {
+	both := "were both at " + d.position
+	if n, ok := strings.CutSuffix(d.position, " applied"); ok {
 		both = "had both applied " + n
 	}
-	for _, s := range d.nodes {
-		if s.Digest == right.Digest {
+	for _, s := range d.reports {
+		if s.Digest == reference.Digest {
 			continue
 		}
-		f := all.addPair(right, s, class.ReplicasDiffer,
+		f := all.addPair(reference, s, class.ReplicasDiffer,
 			"%s and %s had different states, although they %s.\n"+
 				"%s had digest %s at %s, and %s had digest %s at %s.",
-			right.Op.Node, s.Op.Node, both, right.Op.Node, right.Digest, phrase.Time(right.Op.Time),
+			reference.Op.Node, s.Op.Node, both,
+			reference.Op.Node, reference.Digest, phrase.Time(reference.Op.Time),
 			s.Op.Node, s.Digest, phrase.Time(s.Op.Time))
-		if most != nil && len(most.Nodes) > 1 {
-			f.Text += fmt.Sprintf("\n%s agreed with each other.%s", phrase.List(most.Nodes),
-				in.lastDisturbance(&s))
+		if majority != nil && len(majority.Nodes) > 1 {
+			f.Text += fmt.Sprintf("\n%s agreed with each other.%s", phrase.List(majority.Nodes),
+				in.describeLastDisruption(&s))
 		}
 	}
 	return all
 }
 
-// incomplete says why the digests at the end are not sufficient; it returns "" if they are. Its
-// result is a [Result.Code], so the wording is fixed.
-func (ReplicasAgree) incomplete(nodes []string, final map[string]string) string {
+// whyIncomplete returns the reason why the final digests cannot be compared, or "" if they can.
+// final holds the final position of each node. The result is a [Result.Code], so its wording is
+// fixed.
+func (ReplicasAgree) whyIncomplete(nodes []string, final map[string]string) string {
 	if len(final) == 0 {
 		return "no node reported a digest of its state at the end"
 	}
 	var missing, positions []string
 	states := map[string]bool{}
 	for _, n := range nodes {
-		of, ok := final[n]
+		position, ok := final[n]
 		if !ok {
 			missing = append(missing, n)
 			continue
 		}
-		states[of] = true
-		positions = append(positions, n+" at "+of)
+		states[position] = true
+		positions = append(positions, n+" at "+position)
 	}
 	switch {
 	case len(missing) > 0:
@@ -175,9 +178,9 @@ func (ReplicasAgree) incomplete(nodes []string, final map[string]string) string 
 	return ""
 }
 
-// lastDisturbance returns [trace.Set.LastRestart] for the time of an observation. Without a trace
-// it names the last fault on the node.
-func (in *Input) lastDisturbance(s *observation) string {
+// describeLastDisruption returns a sentence about the event before s that may have corrupted the
+// node's state: its last restart or snapshot if it has a trace, and otherwise its last fault.
+func (in *Input) describeLastDisruption(s *observation) string {
 	if all, err := in.traceSet(); err == nil {
 		if sentence, traced := all.LastRestart(s.Op.Node, s.Applied); traced {
 			return sentence

@@ -8,18 +8,19 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
-// unknown returns a result without a decision.
+// unknown returns an Unknown result with a formatted reason.
 func unknown(property, format string, args ...any) Result {
 	return Result{Property: property, Reason: fmt.Sprintf(format, args...)}
 }
 
-// notObservable returns a result about something that the run does not show.
+// notObservable returns a NotObservable result.
 func notObservable(property, reason string) Result {
 	return Result{Property: property, Validity: NotObservable, Reason: reason}
 }
 
-// judged returns the result for a promise that was tested, with the violations that were found.
-func judged(property, summary string, found []Finding) Result {
+// resultOf returns the result for a property that was tested: Invalid if there are findings, and
+// Valid otherwise.
+func resultOf(property, summary string, found []Finding) Result {
 	r := Result{Property: property, Validity: Valid, Summary: summary, Findings: found}
 	if len(found) > 0 {
 		r.Validity, r.Reason = Invalid, found[0].Summary()
@@ -27,8 +28,8 @@ func judged(property, summary string, found []Finding) Result {
 	return r
 }
 
-// details encodes figures as JSON.
-func details(v any) json.RawMessage {
+// encodeDetails encodes a checker's metrics for [Result.Details].
+func encodeDetails(v any) json.RawMessage {
 	raw, err := json.Marshal(v)
 	if err != nil {
 		panic("check: encode details as JSON: " + err.Error())
@@ -39,7 +40,7 @@ func details(v any) json.RawMessage {
 // findings collects findings about nodes.
 type findings []Finding
 
-// add adds a finding. The caller may set its other fields until it adds the next finding.
+// add appends a finding and returns a pointer to it, which is valid until the next call.
 func (f *findings) add(node string, kind class.Class, format string, args ...any) *Finding {
 	*f = append(*f, Finding{Class: string(kind), Node: node, Text: fmt.Sprintf(format, args...)})
 	return &(*f)[len(*f)-1]

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/raftcheck/raftcheck/harness/history"
-	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/faultinfo/faultname"
 )
 
@@ -23,8 +22,8 @@ func (RoundTrips) Name() string { return "round-trips" }
 // minWrites is the number of writes that a median needs.
 const minWrites = 20
 
-// maxTrips is the largest measurement that still counts as one round trip; the excess is other work
-// of the store.
+// maxTrips is the largest measurement that still counts as one round trip. The margin above 1
+// allows for the store's own processing time.
 const maxTrips = 1.5
 
 // Check implements [Checker].
@@ -38,7 +37,7 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 		return unknown(property, "%v", err)
 	}
 	delays := knownDelays(in.Dir)
-	quiet, _ := periodsToCompare(in, calls)
+	baseline, _ := periodsToCompare(in, calls)
 	_, nodes := in.History.Members()
 	for _, f := range in.timeline().Faults {
 		delay := delays[f.Step]
@@ -47,15 +46,15 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 			continue
 		}
 		atLeader := func(s period) period { s.healthy = []string{leader}; return s }
-		for i := range quiet {
-			quiet[i] = atLeader(quiet[i])
+		for i := range baseline {
+			baseline[i] = atLeader(baseline[i])
 		}
-		writes := func(f string) bool { return f == "write" || f == "put" }
-		// Operations during the change of the links do not count.
-		then := []period{atLeader(period{Interval: timeline.Interval{From: f.From, To: f.To - 4*delay}})}
-		slow := throughputOf(in.History, calls, then, writes)
-		usual := throughputOf(in.History, calls, quiet, writes)
-		if slow.ok < minWrites || usual.ok < minWrites {
+		isWrite := func(f string) bool { return f == "write" || f == "put" }
+		// Leave out the last two round trips, whose writes may overlap the removal of the delay.
+		delayed := []period{atLeader(period{Interval: interval{From: f.From, To: f.To - 4*delay}})}
+		slow := throughputOf(in.History, calls, delayed, isWrite)
+		usual := throughputOf(in.History, calls, baseline, isWrite)
+		if slow.successes < minWrites || usual.successes < minWrites {
 			continue
 		}
 		trips := float64(slow.quantile(0.5)-usual.quantile(0.5)) / float64(2*delay)
@@ -63,7 +62,9 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 			Summary: fmt.Sprintf("%.2f round trips: the median write at the leader took %s with a delay "+
 				"of %s each way on every link, and %s without it", trips, milliseconds(slow.quantile(0.5)),
 				milliseconds(delay), milliseconds(usual.quantile(0.5))),
-			Details: details(map[string]any{"round_trips": fmt.Sprintf("%.2f", trips), "delay_ns": delay}),
+			Details: encodeDetails(map[string]any{
+				"round_trips": fmt.Sprintf("%.2f", trips), "delay_ns": delay,
+			}),
 		}
 		if trips > maxTrips {
 			res.Validity, res.Reason = NotObservable, "more than one round trip, but timing alone does "+
@@ -77,7 +78,8 @@ func (RoundTrips) Check(_ context.Context, in *Input) Result {
 			"network-slow on all nodes without jitter, and let the leader receive more writes")
 }
 
-// knownDelays reads from the plan of a run by how much each step delays links, where that is known.
+// knownDelays reads the fault plan in a run directory. It returns, by step number, the delay of
+// each step that slows links in both directions without jitter.
 func knownDelays(dir fs.FS) map[int]time.Duration {
 	all := map[int]time.Duration{}
 	if dir == nil {
@@ -96,8 +98,8 @@ func knownDelays(dir fs.FS) map[int]time.Duration {
 	}
 	for _, s := range plan.Steps {
 		delay, err := time.ParseDuration(s.Params["delay"])
-		jitter, steady := time.ParseDuration(s.Params["jitter"])
-		if s.Fault == faultname.NetworkSlow && err == nil && steady == nil && jitter == 0 &&
+		jitter, jitterErr := time.ParseDuration(s.Params["jitter"])
+		if s.Fault == faultname.NetworkSlow && err == nil && jitterErr == nil && jitter == 0 &&
 			!slices.Contains([]string{"in", "out"}, s.Params["way"]) {
 			all[s.Step] = delay
 		}

@@ -18,16 +18,16 @@ type Prover interface {
 	Proves(found Finding) bool
 }
 
-// Core reduces a history to the few operations that show a finding of c. In the reduced history c
-// makes the same finding again, and no finding that the whole history does not show. If found is
-// the first finding by [Finding.Compare], it is the first in the result too.
+// Core shrinks a history to a minimal counterexample for found, a finding of c. On the reduced
+// history, c reports found again, and reports nothing that it does not report on the whole history.
+// If found is the first finding by [Finding.Compare], it remains the first.
 //
-// The result is a proof about the whole history. Core first discards the outcomes of operations, as
-// if their responses had been lost. A valid history stays valid without some responses, so if few
-// known responses suffice for the finding, the finding holds with all other responses too. Then
-// Core removes operations as long as c makes the same finding and no new one. It keeps, without
-// their outcomes, the operations that the answered operations depend on; otherwise there would be a
-// value without a write.
+// Core works in two steps, so that the result still proves that the whole history is invalid. First
+// it discards the outcomes of operations, as if their responses had been lost. Losing responses
+// cannot make a valid history invalid, so a finding that remains is real. Then it removes
+// operations as long as c reports the same finding and no new finding. It keeps, without their
+// outcomes, the operations that the others depend on; otherwise a read could return a value that
+// nothing wrote.
 //
 // Core keeps the faults that were active around the remaining operations.
 func Core(
@@ -37,67 +37,71 @@ func Core(
 	if err != nil {
 		return nil, err
 	}
-	z := &shrinker{ctx: ctx, original: h, checker: c, found: found, faults: h.Faults(),
+	s := &shrinker{ctx: ctx, original: h, checker: c, target: found, faults: h.Faults(),
 		budget: limit.CoreOperations.Value()}
 	for op := range h.Ops.Others() {
 		if op.Process == history.Nemesis {
-			z.nemesis = append(z.nemesis, op)
+			s.nemesis = append(s.nemesis, op)
 		} else if op.F == "phase" && string(op.Value) == `"final"` {
-			z.final = &op
+			s.finalPhase = &op
 		}
 	}
 	var all, cited []history.Call
-	among := map[int64]bool{}
+	indices := map[int64]bool{}
 	for _, i := range found.Ops {
-		among[i] = true
+		indices[i] = true
 	}
-	whole := found.Key == "" // or the proof involves several keys
+	// One key suffices unless the finding, or an operation that it cites, has no single key.
+	needsAllKeys := found.Key == ""
 	for _, call := range calls {
-		if among[int64(call.Invoke)] || call.Done >= 0 && among[int64(call.Done)] {
+		if indices[int64(call.Invoke)] || call.Done >= 0 && indices[int64(call.Done)] {
 			cited = append(cited, call)
-			whole = whole || h.Invocation(&call).Key == ""
+			needsAllKeys = needsAllKeys || h.Invocation(&call).Key == ""
 		}
 	}
 	for _, call := range calls {
-		if op := h.Invocation(&call); whole || op.Key == found.Key || op.Key == "" {
+		if op := h.Invocation(&call); needsAllKeys || op.Key == found.Key || op.Key == "" {
 			all = append(all, call)
 		}
 	}
-	if z.whole = z.findings(all, all); !slices.ContainsFunc(z.whole, z.isFound) {
+	s.originalFindings = s.findings(all, all)
+	if !slices.ContainsFunc(s.originalFindings, s.isTarget) {
 		all = calls // transactions tie the key to other keys
-		z.whole = z.findings(all, all)
+		s.originalFindings = s.findings(all, all)
 	}
-	if !slices.ContainsFunc(z.whole, z.isFound) {
+	if !slices.ContainsFunc(s.originalFindings, s.isTarget) {
 		return nil, errors.New("the finding cannot be reproduced from the client operations alone")
 	}
-	if p, ok := c.(Prover); ok && p.Proves(found) && z.resemblesWhole(z.findings(cited, cited)) {
-		return z.historyOf(z.opsOf(cited, cited)), nil
+	if p, ok := c.(Prover); ok && p.Proves(found) && s.matchesOriginal(s.findings(cited, cited)) {
+		return s.historyOf(s.opsOf(cited, cited)), nil
 	}
 	known := all
-	if z.stillShows(all, cited, z.resemblesWhole) {
+	if s.reproduces(all, cited, s.matchesOriginal) {
 		known = cited
 	}
 	known = Fewest(known,
-		func(few []history.Call) bool { return z.stillShows(all, few, z.resemblesWhole) })
-	return z.historyOf(z.opsOf(z.withDependencies(all, known), known)), nil
+		func(candidate []history.Call) bool { return s.reproduces(all, candidate, s.matchesOriginal) })
+	return s.historyOf(s.opsOf(s.withDependencies(all, known), known)), nil
 }
 
-// withDependencies returns the calls that prove a violation, with the calls that they depend on and
-// the calls that determine the class of the violation: only other calls distinguish a stale read
-// from a lost write.
-func (z *shrinker) withDependencies(all, known []history.Call) []history.Call {
-	among := make(map[int32]bool, len(known))
+// withDependencies returns known, the calls whose outcomes prove a violation, together with the
+// fewest other calls that reproduce the finding. These are the calls that known depends on, and the
+// calls that determine the class, for example by distinguishing a stale read from a lost write.
+func (s *shrinker) withDependencies(all, known []history.Call) []history.Call {
+	indices := make(map[int32]bool, len(known))
 	for _, c := range known {
-		among[c.Invoke] = true
+		indices[c.Invoke] = true
 	}
-	rest := slices.DeleteFunc(slices.Clone(all), func(c history.Call) bool { return among[c.Invoke] })
-	// Forgetting outcomes cannot make up a finding, but removing an operation can: a value without
-	// its write. So each finding must have the text and the operations of a finding that the known
-	// calls lead to.
-	genuine := slices.Concat(z.whole, z.findings(all, known))
-	shows := func(few []history.Call) bool {
-		return z.stillShows(slices.Concat(known, few), known, func(found []Finding) bool {
-			return z.resemblesWhole(found) && !slices.ContainsFunc(found, func(f Finding) bool {
+	rest := slices.DeleteFunc(slices.Clone(all), func(c history.Call) bool {
+		return indices[c.Invoke]
+	})
+	// Discarding outcomes cannot create a false finding, but removing an operation can: a read may
+	// lose the write of its value. So a candidate is accepted only if each of its findings also
+	// occurs, with the same text and operations, when no operation is removed.
+	genuine := slices.Concat(s.originalFindings, s.findings(all, known))
+	shows := func(candidate []history.Call) bool {
+		return s.reproduces(slices.Concat(known, candidate), known, func(found []Finding) bool {
+			return s.matchesOriginal(found) && !slices.ContainsFunc(found, func(f Finding) bool {
 				return !slices.ContainsFunc(genuine, func(o Finding) bool {
 					return o.Text == f.Text && slices.Equal(o.Ops, f.Ops)
 				})
@@ -109,53 +113,55 @@ func (z *shrinker) withDependencies(all, known []history.Call) []history.Call {
 
 // shrinker checks smaller and smaller parts of a history.
 type shrinker struct {
-	ctx      context.Context
-	original *history.History
-	checker  Checker
-	found    Finding
-	whole    []Finding // all findings in the operations of clients
-	faults   []history.Fault
-	nemesis  []history.Op // the operations of the nemesis
-	final    *history.Op  // the beginning of the final reads, or nil
-	budget   int          // the number of operations that may still be checked
+	ctx              context.Context
+	original         *history.History
+	checker          Checker
+	target           Finding   // the finding to reproduce
+	originalFindings []Finding // the findings before shrinking
+	faults           []history.Fault
+	nemesis          []history.Op // the operations of the nemesis
+	finalPhase       *history.Op  // the beginning of the final reads, or nil
+	budget           int          // the number of operations that may still be checked
 }
 
-// isFound reports whether f has the headline of the finding that is being shrunk.
-func (z *shrinker) isFound(f Finding) bool { return f.Headline() == z.found.Headline() }
+// isTarget reports whether f has the headline of the finding that is being shrunk.
+func (s *shrinker) isTarget(f Finding) bool { return f.Headline() == s.target.Headline() }
 
-// resemblesWhole reports whether the findings in a part of the history resemble the findings in the
-// whole history: each has a class and a key that the whole history has, and they lead to the same
-// headline.
-func (z *shrinker) resemblesWhole(part []Finding) bool {
+// matchesOriginal reports whether part, the findings of a reduced history, is acceptable. Each
+// finding must have the class and key of an original finding, the target must be among them, and
+// the target must still come first if it originally did.
+func (s *shrinker) matchesOriginal(part []Finding) bool {
 	for _, f := range part {
-		if !slices.ContainsFunc(z.whole, func(o Finding) bool {
+		if !slices.ContainsFunc(s.originalFindings, func(o Finding) bool {
 			return o.Class == f.Class && o.Key == f.Key
 		}) {
 			return false
 		}
 	}
-	if !slices.ContainsFunc(part, z.isFound) {
+	if !slices.ContainsFunc(part, s.isTarget) {
 		return false
 	}
-	leads := func(all []Finding) bool { return z.isFound(slices.MinFunc(all, Finding.Compare)) }
-	return leads(part) || !leads(z.whole)
+	targetIsFirst := func(all []Finding) bool {
+		return s.isTarget(slices.MinFunc(all, Finding.Compare))
+	}
+	return targetIsFirst(part) || !targetIsFirst(s.originalFindings)
 }
 
-// stillShows checks the calls in left, of which only the calls in known keep their outcomes, and
-// reports whether like accepts the findings.
-func (z *shrinker) stillShows(left, known []history.Call, like func([]Finding) bool) bool {
-	if z.budget -= len(left); z.budget < 0 || z.ctx.Err() != nil {
+// reproduces checks a history of calls, of which only those in known keep their outcomes, and
+// reports whether accept approves the findings. It returns false once the budget is used up.
+func (s *shrinker) reproduces(calls, known []history.Call, accept func([]Finding) bool) bool {
+	if s.budget -= len(calls); s.budget < 0 || s.ctx.Err() != nil {
 		return false
 	}
-	return like(z.findings(left, known))
+	return accept(s.findings(calls, known))
 }
 
 // findings checks a part of the history. The findings cite operations by their indices in the whole
 // history, so that findings of different parts can be compared.
-func (z *shrinker) findings(left, known []history.Call) []Finding {
-	ops := z.opsOf(left, known)
-	h := z.historyOf(ops)
-	res := z.checker.Check(z.ctx, &Input{History: h, Promises: h.Header})
+func (s *shrinker) findings(calls, known []history.Call) []Finding {
+	ops := s.opsOf(calls, known)
+	h := s.historyOf(ops)
+	res := s.checker.Check(s.ctx, &Input{History: h, Promises: h.Header})
 	if res.Validity != Invalid {
 		return nil
 	}
@@ -174,32 +180,34 @@ func (z *shrinker) findings(left, known []history.Call) []Finding {
 // forgottenOutcome is the error of an operation whose outcome a minimal counterexample omits.
 const forgottenOutcome = "forgotten by shrink, since the proof does not depend on the outcome"
 
-// faultLeadTime is the time before the first operation from which faults are kept.
+// faultLeadTime is how long before the first remaining operation a fault may end and still be kept.
 const faultLeadTime = 2 * time.Second
 
 // historyOf returns a history of some operations of the original.
-func (z *shrinker) historyOf(ops []history.Op) *history.History {
-	out := &history.History{Header: z.original.Header, Ops: history.List(ops...), Complete: true}
+func (s *shrinker) historyOf(ops []history.Op) *history.History {
+	out := &history.History{Header: s.original.Header, Ops: history.List(ops...), Complete: true}
 	out.Header.Functions, out.Header.Faults, out.Header.Config, out.Header.Plan = nil, nil, nil, nil
 	out.Header.Restart, out.Header.LeaderChange, out.Header.MinOps = false, false, 0
 	out.Header.RecoveryLimit, out.Header.AvailabilityLimit = 0, 0
-	out.Header.Checker = z.checker.Name()
+	out.Header.Checker = s.checker.Name()
 	return out
 }
 
-// opsOf returns the operations of the calls in left and of the faults around them. Only the calls
-// in known keep their outcomes.
-func (z *shrinker) opsOf(left, known []history.Call) []history.Op {
-	if len(left) == 0 {
+// opsOf returns the operations of calls and of the faults around them. Only the calls in known keep
+// their outcomes.
+func (s *shrinker) opsOf(calls, known []history.Call) []history.Op {
+	if len(calls) == 0 {
 		return nil
 	}
 	first, last := history.Never, time.Duration(0)
-	keep := map[int32]bool{} // by position, whether the outcome is kept
-	for _, c := range left {
+	// keep has an entry for the index of each operation to return. The value is false for a
+	// completion whose outcome is discarded.
+	keep := map[int32]bool{}
+	for _, c := range calls {
 		keep[c.Invoke] = true
 		if c.Done >= 0 {
 			keep[c.Done] = false
-			last = max(last, z.original.Completion(&c).Time)
+			last = max(last, s.original.Completion(&c).Time)
 		}
 		first, last = min(first, c.From), max(last, c.From)
 	}
@@ -208,22 +216,23 @@ func (z *shrinker) opsOf(left, known []history.Call) []history.Op {
 			keep[c.Done] = true
 		}
 	}
-	for _, f := range z.faults {
+	for _, f := range s.faults {
 		if f.From > last || f.To < first-faultLeadTime {
 			continue
 		}
-		for i := range z.nemesis {
-			if op := &z.nemesis[i]; op.F == f.Name && op.Time >= f.Asked && op.Time <= f.To {
+		for i := range s.nemesis {
+			if op := &s.nemesis[i]; op.F == f.Name && op.Time >= f.Asked && op.Time <= f.To {
 				keep[int32(op.Index)] = true
 			}
 		}
 	}
-	if z.final != nil && z.final.Time <= last { // it tells a lost write from a stale read
-		keep[int32(z.final.Index)] = true
+	// Checkers need the start of the final reads to distinguish a lost write from a stale read.
+	if s.finalPhase != nil && s.finalPhase.Time <= last {
+		keep[int32(s.finalPhase.Index)] = true
 	}
 	ops := make([]history.Op, 0, len(keep))
 	for at, whole := range keep {
-		op := z.original.Ops.At(int(at))
+		op := s.original.Ops.At(int(at))
 		if !whole {
 			op.Type, op.Value, op.Error, op.Start = history.Info, nil, forgottenOutcome, 0
 		}

@@ -17,8 +17,9 @@ import (
 // simulated and first are for longer searches: go test ./harness/check -run Simulated -simulated
 // 5000.
 var (
-	simulated = flag.Int("simulated", testenv.SampleSize(4, 60), "how many clusters the simulator runs")
-	first     = flag.Int("first", 1, "the first seed")
+	simulated = flag.Int("simulated", testenv.SampleSize(4, 60),
+		"how many clusters the simulator runs")
+	first = flag.Int("first", 1, "the first seed")
 )
 
 // TestSimulatedClustersAreValid checks the traces of clusters in the node's simulator, which
@@ -31,7 +32,7 @@ func TestSimulatedClustersAreValid(t *testing.T) {
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build the simulator: %v\n%s", err, out)
 	}
-	var judged atomic.Int64
+	var checked atomic.Int64
 	t.Run("seed", func(t *testing.T) {
 		for seed := range *simulated {
 			name := strconv.Itoa(*first + seed)
@@ -55,7 +56,7 @@ func TestSimulatedClustersAreValid(t *testing.T) {
 					case Invalid:
 						t.Errorf("%s: %s: %s", c.Name(), r.Findings[0].Class, r.Reason)
 					case Valid:
-						judged.Add(1)
+						checked.Add(1)
 					}
 				}
 				if err := os.RemoveAll(run); err != nil {
@@ -64,7 +65,7 @@ func TestSimulatedClustersAreValid(t *testing.T) {
 			})
 		}
 	})
-	if n := int(judged.Load()); n < *simulated*8 {
+	if n := int(checked.Load()); n < *simulated*8 {
 		t.Errorf("%d promises were judged in %d clusters, want most", n, *simulated)
 	}
 }

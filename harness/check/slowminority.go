@@ -22,8 +22,8 @@ type SlowMinority struct{}
 func (SlowMinority) Name() string { return "slow-minority" }
 
 const (
-	// minShare and maxSlowdown are the bound: the share of the baseline throughput that must remain,
-	// and the factor by which p99 may grow.
+	// minShare is the fraction of the baseline throughput that must remain, and maxSlowdown is the
+	// factor by which the p99 latency may grow.
 	minShare, maxSlowdown = 0.8, 3.0
 	// minOps is the number of successful operations that each side of the comparison needs for a
 	// p99.
@@ -40,12 +40,13 @@ type period struct {
 
 // throughput is the speed at which clients were served.
 type throughput struct {
-	ok        int
+	successes int     // the number of successful operations
 	nodeTime  float64 // seconds, summed over the nodes without a fault
 	latencies []time.Duration
 }
 
-func (p *throughput) rate() float64 { return float64(p.ok) / p.nodeTime }
+// rate returns the successful operations per second and healthy node.
+func (p *throughput) rate() float64 { return float64(p.successes) / p.nodeTime }
 
 func (p *throughput) quantile(q float64) time.Duration {
 	return stats.Quantile(slices.Sorted(slices.Values(p.latencies)), q)
@@ -58,13 +59,14 @@ func (SlowMinority) Check(_ context.Context, in *Input) Result {
 	return res
 }
 
-// describeCostlyMinority returns a note about the first slow minority under which another node
-// served many times worse than before the first fault, unless load explains that.
+// describeCostlyMinority returns at most one note. It describes the first fault that slowed only a
+// minority of followers, yet made a healthy node serve many times worse than before any fault.
+// Faults during which the machine was busy or the leader changed are skipped.
 func describeCostlyMinority(in *Input) []string {
 	t, run := in.timeline(), in.outages()
 	baselines := service.Baselines(run.BeforeFaults())
 	for _, f := range t.SlowMinorities(len(in.finalVoters()), settleTime) {
-		during := gap{From: f.From, To: f.To}
+		during := interval{From: f.From, To: f.To}
 		if during.Length() < settleTime || whyBusy(in, during) != "" || len(t.Elections(during)) > 0 {
 			continue
 		}
@@ -86,6 +88,8 @@ func describeCostlyMinority(in *Input) []string {
 	return nil
 }
 
+// measureSlowMinority compares the throughput and p99 latency of the healthy nodes with and without
+// a slow minority.
 func measureSlowMinority(in *Input) Result {
 	const property = "a slow minority costs nothing"
 	if in.Promises.Sharded {
@@ -95,27 +99,30 @@ func measureSlowMinority(in *Input) Result {
 	if err != nil {
 		return unknown(property, "%v", err)
 	}
-	quiet, hit := periodsToCompare(in, calls)
+	faultFree, slowed := periodsToCompare(in, calls)
 	all := func(f string) bool { return f != timeline.Watch }
-	before := throughputOf(in.History, calls, quiet, all)
-	during := throughputOf(in.History, calls, hit, all)
+	before := throughputOf(in.History, calls, faultFree, all)
+	during := throughputOf(in.History, calls, slowed, all)
 	const tooFew = "the check needs %d successful operations %s, but the run had %d"
-	if before.ok < minOps {
-		return notObservable(property, fmt.Sprintf(tooFew, minOps, "without faults", before.ok))
+	if before.successes < minOps {
+		return notObservable(property, fmt.Sprintf(tooFew, minOps, "without faults", before.successes))
 	}
-	if during.ok < minOps {
-		return notObservable(property, fmt.Sprintf(tooFew, minOps, "with a slow minority", during.ok))
+	if during.successes < minOps {
+		return notObservable(property,
+			fmt.Sprintf(tooFew, minOps, "with a slow minority", during.successes))
 	}
-	// At a fixed rate the other nodes take over the work of the minority, so their share may exceed 1.
+	// Clients send at a fixed total rate, so the healthy nodes take over requests from the minority
+	// and may exceed their baseline. Cap the ratio at 1.
 	share := min(during.rate()/before.rate(), 1)
 	was, is := before.quantile(0.99), during.quantile(0.99)
 	text := fmt.Sprintf("with a minority slow, paused or down, the other nodes kept %.0f %% of "+
 		"their throughput, with a p99 of %s instead of %s; the bounds are %.0f %% and %.0f times the p99",
 		100*share, milliseconds(is), milliseconds(was), 100*minShare, maxSlowdown)
-	res := Result{Property: property, Validity: Valid, Summary: text, Details: details(map[string]any{
+	res := Result{Property: property, Validity: Valid, Summary: text}
+	res.Details = encodeDetails(map[string]any{
 		"throughput_share": math.Round(1000*share) / 1000, "p99_quiet_ns": was, "p99_ns": is,
-		"ops_quiet": before.ok, "ops": during.ok,
-	})}
+		"ops_quiet": before.successes, "ops": during.successes,
+	})
 	if share < minShare || float64(is) > maxSlowdown*float64(was) {
 		res.Validity = NotObservable
 		res.Reason = "outside the bounds, but timing alone does not prove a violation: " + text
@@ -127,7 +134,7 @@ func milliseconds(d time.Duration) string { return fmt.Sprintf("%.1f ms", d.Seco
 
 // periodsToCompare returns the baseline, which is the periods without a fault, and the periods in
 // which only a minority of followers had a fault.
-func periodsToCompare(in *Input, calls []history.Call) (quiet, hit []period) {
+func periodsToCompare(in *Input, calls []history.Call) (faultFree, slowed []period) {
 	if len(calls) == 0 {
 		return nil, nil
 	}
@@ -136,33 +143,33 @@ func periodsToCompare(in *Input, calls []history.Call) (quiet, hit []period) {
 	t := in.timeline()
 	first, end := calls[0].From, time.Duration(0)
 	// The final reads, and the wait before them, do not show how fast a store is.
-	over := timeline.Phase(in.History, "heal", "final")
+	workEnd := timeline.Phase(in.History, "heal", "final")
 	for i := range calls {
 		first = min(first, calls[i].From)
-		end = max(end, min(calls[i].From, over))
+		end = max(end, min(calls[i].From, workEnd))
 	}
 	for _, s := range t.Healthy("") {
 		// A cluster is slow right after its start, and after a heal.
 		s = timeline.Interval{From: max(s.From, first) + settleTime, To: min(s.To, end)}
 		if s.Length() > 0 {
-			quiet = append(quiet, period{s, nodes})
+			faultFree = append(faultFree, period{s, nodes})
 		}
 	}
 	for _, f := range t.SlowMinorities(len(voters), settleTime) {
 		others := slices.DeleteFunc(slices.Clone(nodes), func(n string) bool {
 			return slices.Contains(f.Nodes, n)
 		})
-		hit = append(hit, period{timeline.Interval{From: f.From, To: min(f.To, end)}, others})
+		slowed = append(slowed, period{timeline.Interval{From: f.From, To: min(f.To, end)}, others})
 	}
-	return quiet, hit
+	return faultFree, slowed
 }
 
 // throughputOf measures how fast the nodes without a fault served clients in some periods, for the
 // wanted functions.
 func throughputOf(
-	h *history.History, calls []history.Call, in []period, wants func(f string) bool,
+	h *history.History, calls []history.Call, periods []period, wants func(f string) bool,
 ) (p throughput) {
-	for _, s := range in {
+	for _, s := range periods {
 		p.nodeTime += s.Length().Seconds() * float64(len(s.healthy))
 	}
 	for i := range calls {
@@ -174,9 +181,9 @@ func throughputOf(
 		if !wants(op.F) {
 			continue
 		}
-		for _, s := range in {
+		for _, s := range periods {
 			if c.From >= s.From && c.From < s.To && slices.Contains(s.healthy, op.Node) {
-				p.ok++
+				p.successes++
 				p.latencies = append(p.latencies, c.To-c.From)
 				break
 			}

@@ -18,14 +18,14 @@ func (stableLeader) Name() string { return "stable-leader" }
 // Needs returns the checker's [Evidence].
 func (stableLeader) Needs() Evidence { return AnyAnswer }
 
-// usualElections is the number of elections that a heal may cause: a node that returns may depose
-// the leader, and the new leader may hand over to a preferred node.
-const usualElections = 2
+// maxElectionsPerHeal is the number of elections that a heal may cause: a node that returns may
+// depose the leader, and the new leader may hand over to a preferred node.
+const maxElectionsPerHeal = 2
 
 // Check implements [Checker].
 func (stableLeader) Check(_ context.Context, in *Input) Result {
 	const property = "elections stop when faults do"
-	t, watched := in.timeline(), timing.WatchTime(in.Promises.RecoveryLimit)
+	t, watchTime := in.timeline(), timing.WatchTime(in.Promises.RecoveryLimit)
 	switch {
 	case in.Promises.Sharded:
 		return notObservable(property, errSharded.Error())
@@ -34,21 +34,23 @@ func (stableLeader) Check(_ context.Context, in *Input) Result {
 	}
 	var found []Finding
 	var note string
-	total, most := 0, usualElections
+	total, mostElections := 0, maxElectionsPerHeal
 	for _, period := range faultFreePeriods(in) {
 		elections := t.Elections(period)
-		if total += len(elections); len(elections) <= usualElections {
+		if total += len(elections); len(elections) <= maxElectionsPerHeal {
 			continue
 		}
 		text := fmt.Sprintf("%d elections were seen from %.1f s to %.1f s, with no fault active",
 			len(elections), period.From.Seconds(), period.To.Seconds())
-		early := gap{From: period.To - watched, To: period.To - watched/2}
-		late := gap{From: early.To, To: period.To}
+		// Elections are a finding only if they persist: they must recur in both halves of the last
+		// watchTime of the period.
+		early := interval{From: period.To - watchTime, To: period.To - watchTime/2}
+		late := interval{From: early.To, To: period.To}
 		switch {
 		case whyBusy(in, period) != "":
 			text += "; not a finding, since " + whyBusy(in, period)
-		case period.Length() < watched ||
-			min(len(t.Elections(early)), len(t.Elections(late))) < usualElections:
+		case period.Length() < watchTime ||
+			min(len(t.Elections(early)), len(t.Elections(late))) < maxElectionsPerHeal:
 			text += "; not a finding, since they did not go on for long enough"
 		default:
 			found = append(found, Finding{Class: string(class.RepeatedElections), Time: elections[0].From,
@@ -58,11 +60,11 @@ func (stableLeader) Check(_ context.Context, in *Input) Result {
 					roundSeconds(period.Length()), phrase.Time(period.From), phrase.Time(period.To))})
 			continue
 		}
-		if len(elections) > most {
-			note, most = text, len(elections)
+		if len(elections) > mostElections {
+			note, mostElections = text, len(elections)
 		}
 	}
-	res := judged(property, phrase.Count(total, "election")+" with no fault active", found)
+	res := resultOf(property, phrase.Count(total, "election")+" with no fault active", found)
 	if len(found) == 0 && note != "" {
 		res = notObservable(property, "the leader changed often, but the run does not prove a bug")
 		res.Notes = []string{note}

@@ -25,13 +25,13 @@ func TestOnlyAMissingStandbyExemptsAnOutage(t *testing.T) {
 		{"only followers were lost", "n2", 10 * s, 15 * s, 0, 30 * s, ""},
 		{"the outage outlasts the heal", "n1", 10 * s, 15 * s, 0, 38 * s, ""},
 	} {
-		g, out := &generated{rng: rand.New(rand.NewPCG(1, 1))}, gap{From: 20 * s, To: c.to}
+		g, out := &generated{rng: rand.New(rand.NewPCG(1, 1))}, interval{From: 20 * s, To: c.to}
 		if g.elect(0, "n1", 1); c.elected > 0 {
 			g.elect(c.elected, "n1", 2)
 		}
 		paused := history.Effect{Process: "paused"}
-		g.fault("pause", gap{From: s, To: c.followerBack}, paused, "n3")
-		g.fault("pause", gap{From: 20 * s, To: 30 * s}, paused, c.node)
+		g.fault("pause", interval{From: s, To: c.followerBack}, paused, "n3")
+		g.fault("pause", interval{From: 20 * s, To: 30 * s}, paused, c.node)
 		g.work(40*s, func(op *history.Op) {
 			if out.From <= op.Time && op.Time < out.To {
 				op.Type, op.Error = history.Fail, "unavailable"
@@ -49,11 +49,11 @@ func TestOnlyTheLossOfThePrimaryNeedsAStandby(t *testing.T) {
 	const s = time.Second
 	// n1 is the primary, and n4 leads the voters. The standby n3 was down just before the fault.
 	for node, want := range map[string]string{"n1": "no standby", "n2": "", "n4": ""} {
-		g, out := &generated{rng: rand.New(rand.NewPCG(1, 1))}, gap{From: 20 * s, To: 30 * s}
+		g, out := &generated{rng: rand.New(rand.NewPCG(1, 1))}, interval{From: 20 * s, To: 30 * s}
 		g.elect(0, "n4", 1)
 		g.see(0, "status", "n1", `{"access":"read-write"}`)
 		paused := history.Effect{Process: "paused"}
-		g.fault("pause", gap{From: s, To: 15 * s}, paused, "n3")
+		g.fault("pause", interval{From: s, To: 15 * s}, paused, "n3")
 		g.fault("pause", out, paused, node)
 		g.work(40*s, func(op *history.Op) {
 			if op.Node != "n1" || out.From <= op.Time && op.Time < out.To {

@@ -25,8 +25,9 @@ func Traces() (all []Checker) {
 	return all
 }
 
-// Reexecution checks the responses of clients by the log in the nodes' traces. Effects says what
-// operations do.
+// Reexecution returns a checker that replays the Raft log from the nodes' traces on a model of the
+// store, and compares the responses that clients got with the model. effects translates the
+// workload's operations into reads and changes of keys.
 func Reexecution(effects Effects) Checker {
 	return traceChecker{"re-execution", "the log, executed again, gives every client's answer",
 		func(in *Input, traces *trace.Set) (trace.Result, error) {
@@ -37,14 +38,14 @@ func Reexecution(effects Effects) Checker {
 // traceChecker is a [Checker] that checks the traces of the nodes.
 type traceChecker struct {
 	name, property string
-	judge          func(*Input, *trace.Set) (trace.Result, error)
+	run            func(*Input, *trace.Set) (trace.Result, error)
 }
 
 func (c traceChecker) Name() string { return c.name }
 
-// Check implements [Checker]. If raftcheck cut a part out of a trace, or had to drop a trace, a
-// violation may have been in that part, so any result but Invalid becomes Unknown. Such a result
-// has a finding for each dropped trace.
+// Check implements [Checker]. If a trace is incomplete because its log was too large, or is
+// unusable, a violation may have gone unseen, so any result but Invalid becomes Unknown. Such a
+// result has a finding for each unusable trace.
 func (c traceChecker) Check(_ context.Context, in *Input) Result {
 	traces, err := in.traceSet()
 	switch {
@@ -53,26 +54,26 @@ func (c traceChecker) Check(_ context.Context, in *Input) Result {
 	case err != nil:
 		return unknown(c.property, "%v", err)
 	}
-	shown, err := c.judge(in, traces)
+	traced, err := c.run(in, traces)
 	switch {
-	case len(traces.Dropped) > 0 && len(shown.Findings) == 0:
+	case len(traces.Dropped) > 0 && len(traced.Findings) == 0:
 		dropped := fromTraces(traces.Dropped)
 		return Result{Property: c.property, Reason: dropped[0].Summary(), Findings: dropped}
-	case len(traces.Cut) > 0 && len(shown.Findings) == 0:
-		return unknown(c.property, "%s", logsWereCut(traces.Cut))
+	case len(traces.Cut) > 0 && len(traced.Findings) == 0:
+		return unknown(c.property, "%s", cutLogsReason(traces.Cut))
 	case err != nil:
 		return Result{Property: c.property, Reason: err.Error(), Code: reason.CodeOf(err)}
 	}
-	res := judged(c.property, shown.Summary, fromTraces(shown.Findings))
-	if shown.NotObservable != "" {
-		res.Validity, res.Reason = NotObservable, shown.NotObservable
+	res := resultOf(c.property, traced.Summary, fromTraces(traced.Findings))
+	if traced.NotObservable != "" {
+		res.Validity, res.Reason = NotObservable, traced.NotObservable
 	}
 	return res
 }
 
 // fromTraces converts the findings of package trace.
-func fromTraces(shown []trace.Finding) (found []Finding) {
-	for _, f := range shown {
+func fromTraces(traced []trace.Finding) (found []Finding) {
+	for _, f := range traced {
 		found = append(found,
 			Finding{Class: string(f.Class), Key: f.Key, Node: f.Node, Text: f.Text, Ops: f.Ops,
 				Time: f.Time})
@@ -91,9 +92,9 @@ func (in *Input) traceSet() (*trace.Set, error) {
 	if in.Promises.Sharded {
 		return nil, errSharded
 	}
-	in.traces.once.Do(func() {
+	in.traceCache.once.Do(func() {
 		voters := in.Promises.Kinds.Voting(in.Promises.Nodes)
-		in.traces.all, in.traces.err = trace.Read(in.Dir, voters, in.History)
+		in.traceCache.all, in.traceCache.err = trace.Read(in.Dir, voters, in.History)
 	})
-	return in.traces.all, in.traces.err
+	return in.traceCache.all, in.traceCache.err
 }

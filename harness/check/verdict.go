@@ -26,14 +26,15 @@ const Schema = 1
 // the same bytes.
 type Verdict struct {
 	Schema int `json:"schema"`
-	// Planted says that raftcheck planted misbehaviour in the run; it is empty for an ordinary run.
+	// Planted describes the bug that raftcheck injected on purpose, to test that the checkers detect
+	// it. It is empty for an ordinary run.
 	Planted string `json:"planted,omitempty"`
 	// Validity is the overall verdict; Reason names the checkers that led to it.
 	Validity Validity `json:"verdict"`
 	Reason   string   `json:"reason,omitempty"`
 	// Results are the rows of the property table, in the order of the checkers.
 	Results []Result `json:"results"`
-	// Notes say how the history of another tool was read, and what of it was not checked.
+	// Notes say how an imported history was interpreted, and which parts were not checked.
 	Notes []string `json:"notes,omitempty"`
 }
 
@@ -58,31 +59,33 @@ func Merge(all ...Validity) Validity {
 	return Valid
 }
 
-// grace is how long checkers may continue after their context has ended.
-const grace = 5 * time.Second
+// gracePeriod is how long checkers may continue after their context has ended.
+const gracePeriod = 5 * time.Second
 
-// Judge runs all checkers concurrently and combines their results. The deadline of ctx is their
-// budget. A checker that exceeds it, panics, or lacks its [Evidence], returns Unknown. A run that a
-// budget cut is checked only for safety and crashes, and is never Valid.
+// Judge runs all checkers concurrently and combines their results. A checker's result is Unknown if
+// it misses the deadline of ctx, panics, or lacks its [Evidence]. A run that was stopped because
+// its time budget ran out is checked only for safety and crashes, and is never Valid.
 func Judge(ctx context.Context, in *Input, checkers []Checker) *Verdict {
 	v := &Verdict{Schema: Schema, Results: make([]Result, len(checkers))}
 	done := make([]chan Result, len(checkers))
 	for i, c := range checkers {
 		done[i] = make(chan Result, 1)
-		go func() { done[i] <- judgeOne(ctx, in, c) }()
+		go func() { done[i] <- runChecker(ctx, in, c) }()
 	}
-	cut, graceEnds := in.wasCut(), sync.OnceValue(func() time.Time { return time.Now().Add(grace) })
+	outOfBudget := in.ranOutOfBudget()
+	graceEnds := sync.OnceValue(func() time.Time { return time.Now().Add(gracePeriod) })
 	for i, c := range checkers {
-		if v.Results[i] = await(ctx, c, done[i], graceEnds); cut {
-			v.Results[i].excuseCut(in)
+		v.Results[i] = await(ctx, c, done[i], graceEnds)
+		if outOfBudget {
+			v.Results[i].discardIfInconclusive(in)
 		}
-		v.Results[i].explain()
-		if waives(in.Promises.Waived, c.Name()) && !in.reportsEarlyEnd(c) {
+		v.Results[i].expandCode()
+		if isWaived(in.Promises.Waived, c.Name()) && !in.reportsEarlyEnd(c) {
 			v.Results[i].waive()
 		}
 	}
-	if v.summarise(); cut && v.Validity != Invalid {
-		v.Validity, v.Reason = Unknown, explanations[cutCode]
+	if v.summarize(); outOfBudget && v.Validity != Invalid {
+		v.Validity, v.Reason = Unknown, explanations[outOfBudgetCode]
 	}
 	return v
 }
@@ -99,14 +102,17 @@ func await(ctx context.Context, c Checker, done <-chan Result, graceEnds func() 
 	case res := <-done:
 		return res
 	case <-time.After(time.Until(graceEnds())):
-		if len(done) > 0 { // the grace ended while Judge waited for another checker
+		// Both cases are ready if the grace period ended while Judge waited for another checker. Prefer
+		// the result.
+		if len(done) > 0 {
 			return <-done
 		}
 		return Result{Checker: c.Name(), Reason: abandonedCode}
 	}
 }
 
-func judgeOne(ctx context.Context, in *Input, c Checker) (res Result) {
+// runChecker runs c. It turns a panic or missing evidence into an Unknown result.
+func runChecker(ctx context.Context, in *Input, c Checker) (res Result) {
 	defer func() {
 		if p := recover(); p != nil {
 			res = Result{
@@ -130,17 +136,18 @@ func judgeOne(ctx context.Context, in *Input, c Checker) (res Result) {
 		return Result{Reason: OutOfTime(err)}
 	}
 	res = c.Check(ctx, in)
-	if why := in.whyHidden(c); why != "" {
+	if why := in.whyNotObservable(c); why != "" {
 		return notObservable(res.Property, why)
 	}
-	res.require(EvidenceOf(c), in.History)
+	res.requireEvidence(EvidenceOf(c), in.History)
 	return res
 }
 
-// panicLocation finds the position of a panic in a stack trace. The rest of the trace differs
-// between runs, and verdicts must not.
+// panicLocation returns the file and line of a panic, given its stack trace. The rest of the trace
+// is left out because it differs between runs, and a verdict must be reproducible.
 func panicLocation(stack string) string {
 	_, after, _ := strings.Cut(stack, "\npanic(")
+	// Each frame has two lines, the function and its file. The first frame is panic itself.
 	lines := strings.SplitN(after, "\n", 5)
 	if len(lines) < 4 {
 		return "an unknown place"
@@ -157,8 +164,8 @@ func OutOfTime(err error) string {
 	return interruptCode
 }
 
-// summarise sets the overall verdict and its reason.
-func (v *Verdict) summarise() {
+// summarize sets the overall verdict and its reason.
+func (v *Verdict) summarize() {
 	all := make([]Validity, len(v.Results))
 	for i, res := range v.Results {
 		all[i] = res.Validity
@@ -177,11 +184,11 @@ func (v *Verdict) summarise() {
 		}
 	}
 	for _, reason := range reasons {
-		who := checkers[reason][0]
+		names := checkers[reason][0]
 		if more := len(checkers[reason]) - 1; more > 0 {
-			who += " and " + phrase.Count(more, "other checker")
+			names += " and " + phrase.Count(more, "other checker")
 		}
-		why = append(why, who+": "+reason)
+		why = append(why, names+": "+reason)
 	}
 	if v.Reason = strings.Join(why, "; "); v.Reason == "" {
 		v.Reason = "nothing was observed"

@@ -7,9 +7,11 @@ import "time"
 type Attached struct {
 	// Endpoints has the host and port of each node.
 	Endpoints map[string]string `json:"endpoints"`
-	// Prefix is what the store has before each key of the history, or before the name of the table.
+	// Prefix was prepended to each key, or to the table name, in requests to the store. The keys in
+	// the history do not include it.
 	Prefix string `json:"prefix,omitempty"`
-	// LoadBalancer is the node that passed each request on to an unknown node, or may have done so.
+	// LoadBalancer names the endpoint that is, or may be, a load balancer. It is listed like a node,
+	// but forwards each request to an unknown node. It is empty if there is none.
 	LoadBalancer string `json:"load_balancer,omitempty"`
 	// Logs says that the logs of the nodes were read during the run.
 	Logs bool `json:"logs,omitempty"`
@@ -26,6 +28,6 @@ func (a *Attached) IsPassive() bool { return a != nil && a.Passive }
 // IsBalanced reports whether clients used a load balancer. a may be nil.
 func (a *Attached) IsBalanced() bool { return a != nil && a.LoadBalancer != "" }
 
-// Hides reports whether a node was behind a load balancer, where raftcheck could not ask it.
-// a may be nil.
+// Hides reports whether node was behind a load balancer and had no endpoint of its own, so that
+// raftcheck could not contact it directly. a may be nil.
 func (a *Attached) Hides(node string) bool { return a.IsBalanced() && a.Endpoints[node] == "" }

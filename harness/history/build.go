@@ -22,11 +22,12 @@ type Build struct {
 	// Digest is "sha256:" with the digest of the executable, or the ID of an image that raftcheck did
 	// not build. Two builds with the same digest are the same program.
 	Digest string `json:"digest,omitempty"`
-	// Content is the digest of the layers and the configuration of an image whose Digest is its ID.
-	// With the containerd image store, even a cached build gives an image another ID.
+	// Content is the digest of an image's layers and configuration. It is set if Digest is an image
+	// ID, because equal images can have different IDs: with the containerd image store, even a cached
+	// build gets a new ID.
 	Content string `json:"content,omitempty"`
-	// Kept is where raftcheck kept the build on the machine of the run: the path of a copy, or an
-	// image. That location is never reused for another build.
+	// Kept locates a saved copy of the build on the machine of the run: a file path or an image. That
+	// location is never reused for another build.
 	Kept string `json:"kept,omitempty"`
 }
 
@@ -38,12 +39,12 @@ func ReadBuild(program io.ReaderAt) (b Build, err error) {
 	}
 	b.Digest = fmt.Sprintf("sha256:%x", sum.Sum(nil))
 	if info, err := buildinfo.Read(program); err == nil { // it is a Go program
-		b.describe(info)
+		b.setFromBuildInfo(info)
 	}
 	return b, nil
 }
 
-func (b *Build) describe(info *buildinfo.BuildInfo) {
+func (b *Build) setFromBuildInfo(info *buildinfo.BuildInfo) {
 	if info.Main.Version != "(devel)" {
 		b.Version = info.Main.Version
 	}
@@ -64,26 +65,26 @@ func ImageBuild(ref, id string) Build {
 	return Build{Version: tag, Digest: id, Kept: id}
 }
 
-// shortHash is how many digits of a revision and a digest people see.
-const shortHash = 12
+// shortHashLen is the number of digits of a revision or a digest that [Build.String] shows.
+const shortHashLen = 12
 
 // String returns the build in one line, with shortened hashes; "" if nothing is known.
 func (b Build) String() string {
 	var parts []string
 	// An image may be tagged with the beginning of its digest.
-	isDigest := len(b.Version) >= shortHash && strings.Contains(b.Digest, ":"+b.Version)
+	isDigest := len(b.Version) >= shortHashLen && strings.Contains(b.Digest, ":"+b.Version)
 	if b.Version != "" && !isDigest {
 		parts = append(parts, b.Version)
 	}
 	if b.Revision != "" {
-		revision := "revision " + b.Revision[:min(shortHash, len(b.Revision))]
+		revision := "revision " + b.Revision[:min(shortHashLen, len(b.Revision))]
 		if b.Modified {
 			revision += ", modified"
 		}
 		parts = append(parts, revision)
 	}
 	if algorithm, digest, _ := strings.Cut(b.Digest, ":"); digest != "" {
-		parts = append(parts, fmt.Sprintf("%s:%s", algorithm, digest[:min(shortHash, len(digest))]))
+		parts = append(parts, fmt.Sprintf("%s:%s", algorithm, digest[:min(shortHashLen, len(digest))]))
 	}
 	return strings.Join(parts, ", ")
 }

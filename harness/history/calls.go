@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Never is the end of an operation that may take effect at any later time, or never.
+// Never is a time after all other times. It stands for an event that did not happen, such as the
+// end of an operation whose outcome is unknown.
 const Never = time.Duration(math.MaxInt64)
 
 // Call is a client's operation, from its invocation to its completion. It is small, since there may
@@ -32,9 +33,9 @@ func (c *Call) IsAmong(indices []int64) bool {
 // Invocation returns the operation that began c.
 func (h *History) Invocation(c *Call) Op { return h.Ops.At(int(c.Invoke)) }
 
-// Served is like [History.Invocation], but its Node is the node that served c. That node is
-// responsible for the result; the node that was asked is responsible for whether clients get a
-// result at all.
+// Served is like [History.Invocation], but sets Node to the node that served c after any redirects.
+// Use it to attribute a wrong result. Use Invocation to attribute a missing response, for which the
+// node that the client first contacted is responsible.
 func (h *History) Served(c *Call) Op {
 	op := h.Invocation(c)
 	if node := h.Completion(c).ServedBy; node != "" {
@@ -59,7 +60,7 @@ func (h *History) Ended(c *Call) time.Duration {
 	return c.To
 }
 
-// callsOnce pairs the operations when they are first needed.
+// callsOnce caches the result of [History.Calls].
 type callsOnce struct {
 	once sync.Once
 	all  []Call
@@ -75,7 +76,7 @@ type callsOnce struct {
 // The error is a [*FormatError] with the line: a process began two operations at once, ended an
 // operation that it had not begun, or ended an operation before its start.
 func (h *History) Calls() ([]Call, error) {
-	h.calls.once.Do(func() { h.calls.all, h.calls.err = h.pair() })
+	h.calls.once.Do(func() { h.calls.all, h.calls.err = h.pairCalls() })
 	return h.calls.all, h.calls.err
 }
 
@@ -106,21 +107,25 @@ func (h *History) ByKey() ([]KeyCalls, error) {
 	return keys, nil
 }
 
-func (h *History) pair() ([]Call, error) {
+// firstOpLine is the line number of the operation with index 0. Line 1 is the header.
+const firstOpLine = 2
+
+// pairCalls matches each client invocation with its completion.
+func (h *History) pairCalls() ([]Call, error) {
 	calls := make([]Call, 0, h.Ops.Len()/2+1)
-	open := map[Process]int{}
+	pending := map[Process]int{}
 	for op := range h.Ops.All() {
 		if !op.Process.IsClient() {
 			continue
 		}
-		line := int(op.Index) + 2
-		at, busy := open[op.Process]
+		line := int(op.Index) + firstOpLine
+		at, busy := pending[op.Process]
 		if op.Type == Invoke {
 			if busy {
 				return nil, errCorrupt(line, "process %v begins while its operation %d is under way",
 					op.Process, calls[at].Invoke)
 			}
-			open[op.Process] = len(calls)
+			pending[op.Process] = len(calls)
 			calls = append(calls, Call{
 				Invoke: int32(op.Index), Done: -1, From: op.Time, To: Never, Outcome: Info})
 			continue
@@ -129,17 +134,17 @@ func (h *History) pair() ([]Call, error) {
 			return nil, errCorrupt(line, "process %v ends an operation that it did not begin",
 				op.Process)
 		}
-		delete(open, op.Process)
-		if err := h.finish(&calls[at], &op); err != nil {
+		delete(pending, op.Process)
+		if err := h.completeCall(&calls[at], &op); err != nil {
 			return nil, err
 		}
 	}
 	return calls, nil
 }
 
-// finish ends c with end.
-func (h *History) finish(c *Call, end *Op) error {
-	begin, line := h.Invocation(c), int(end.Index)+2
+// completeCall checks that end is a valid completion of c, and records it in c.
+func (h *History) completeCall(c *Call, end *Op) error {
+	begin, line := h.Invocation(c), int(end.Index)+firstOpLine
 	if end.F != begin.F || end.Key != begin.Key {
 		return errCorrupt(line, "process %v ends a %s of %q, but it had begun a %s of %q",
 			end.Process, end.F, end.Key, begin.F, begin.Key)

@@ -23,23 +23,24 @@ const (
 
 // decoder turns lines into operations.
 type decoder struct {
-	strings map[string]string
-	recent  [recentTexts]string
-	arena   []byte
-	noCopy  bool // a Value is only valid until the next line
+	strings map[string]string  // the interned strings
+	recent  [cacheSlots]string // a faster cache in front of strings, indexed by [cacheSlot]
+	arena   []byte             // the block into which values are being copied
+	noCopy  bool               // values point into the line instead of being copied
 }
 
-// op decodes a line without its newline. The result shares no memory with line, unless d.noCopy is
-// set.
-func (d *decoder) op(line []byte) (op Op, err error) {
-	if op, ok := d.quick(line); ok {
+// decode decodes a line without its newline. The result shares no memory with line, unless d.noCopy
+// is set.
+func (d *decoder) decode(line []byte) (op Op, err error) {
+	if op, ok := d.decodeFast(line); ok {
 		return op, nil
 	}
-	return d.any(line)
+	return d.decodeGeneral(line)
 }
 
-// any decodes a line with fields in any order, and with values that [decoder.quick] does not read.
-func (d *decoder) any(line []byte) (op Op, err error) {
+// decodeGeneral decodes any valid line. It is the fallback for lines that [decoder.decodeFast] does
+// not support.
+func (d *decoder) decodeGeneral(line []byte) (op Op, err error) {
 	if !utf8.Valid(line) {
 		return op, errUTF8
 	}
@@ -62,7 +63,7 @@ func (d *decoder) any(line []byte) (op Op, err error) {
 			return op, fmt.Errorf("it has the field %q twice", name)
 		}
 		seen[name] = true
-		if err := d.field(&op, name, raw); err != nil {
+		if err := d.decodeField(&op, name, raw); err != nil {
 			return op, fmt.Errorf("field %q: %w", name, err)
 		}
 	}
@@ -80,22 +81,22 @@ func (d *decoder) any(line []byte) (op Op, err error) {
 	return op, nil
 }
 
-// field reads a field into op.
-func (d *decoder) field(op *Op, name string, raw []byte) error {
-	whole := func(to *time.Duration) error {
-		n, err := number(raw)
+// decodeField reads a field into op.
+func (d *decoder) decodeField(op *Op, name string, raw []byte) error {
+	setDuration := func(to *time.Duration) error {
+		n, err := parseNonNegative(raw)
 		*to = time.Duration(n)
 		return err
 	}
 	switch name {
 	case "index":
-		n, err := number(raw)
+		n, err := parseNonNegative(raw)
 		op.Index = n
 		return err
 	case "time_ns":
-		return whole(&op.Time)
+		return setDuration(&op.Time)
 	case "start_ns":
-		return whole(&op.Start)
+		return setDuration(&op.Start)
 	case "process":
 		return json.Unmarshal(raw, &op.Process)
 	case "type":
@@ -109,14 +110,14 @@ func (d *decoder) field(op *Op, name string, raw []byte) error {
 	case "from_read":
 		return json.Unmarshal(raw, &op.FromRead)
 	case "value":
-		op.Value = d.keep(raw)
+		op.Value = d.copyValue(raw)
 	case "f", "key", "node", "error":
 		var text *string
 		if err := json.Unmarshal(raw, &text); err != nil || text == nil {
 			return errors.New("want a string")
 		}
-		*map[string]*string{"f": &op.F, "key": &op.Key, "node": &op.Node, "error": &op.Error}[name] =
-			d.intern([]byte(*text))
+		fields := map[string]*string{"f": &op.F, "key": &op.Key, "node": &op.Node, "error": &op.Error}
+		*fields[name] = d.intern([]byte(*text))
 	default:
 		if op.Extra == nil {
 			op.Extra = map[string]json.RawMessage{}
@@ -126,7 +127,7 @@ func (d *decoder) field(op *Op, name string, raw []byte) error {
 	return nil
 }
 
-// typeOf returns the type with a name, or 0.
+// typeOf returns the Type with the given name, or 0 if there is none.
 func typeOf(name []byte) Type {
 	switch string(name) {
 	case "invoke":
@@ -141,11 +142,12 @@ func typeOf(name []byte) Type {
 	return 0
 }
 
+// intern returns b as a string, reusing an earlier equal string where possible.
 func (d *decoder) intern(b []byte) string {
 	if len(b) == 0 {
 		return ""
 	}
-	recent := &d.recent[slot(b)]
+	recent := &d.recent[cacheSlot(b)]
 	if *recent == string(b) {
 		return *recent
 	}
@@ -164,8 +166,8 @@ func (d *decoder) intern(b []byte) string {
 	return s
 }
 
-// keep returns a copy of raw that remains valid.
-func (d *decoder) keep(raw []byte) []byte {
+// copyValue returns a copy of raw that outlives the line, or raw itself if d.noCopy is set.
+func (d *decoder) copyValue(raw []byte) []byte {
 	if d.noCopy {
 		return raw
 	}
@@ -180,8 +182,8 @@ func (d *decoder) keep(raw []byte) []byte {
 	return d.arena[n:len(d.arena):len(d.arena)]
 }
 
-// number reads a JSON integer from 0 to the largest int64.
-func number(raw []byte) (int64, error) {
+// parseNonNegative reads a JSON integer from 0 to the largest int64.
+func parseNonNegative(raw []byte) (int64, error) {
 	n, rest, ok := jsonscan.Number(raw)
 	if !ok || len(rest) > 0 || n > math.MaxInt64 {
 		return 0, fmt.Errorf("%.40s: want an integer from 0 to %d", raw, math.MaxInt64)

@@ -16,12 +16,12 @@ type Effect struct {
 	NoClients bool `json:"no_clients,omitempty"`
 	// Disk is "failing", "full", "slow" or "damaged".
 	Disk string `json:"disk,omitempty"`
-	// Delay is the longest delay of the node's syncs, or of packets to it, if the fault does nothing
-	// but delay them; otherwise it is 0.
+	// Delay is set if the fault only delays the node's disk syncs or incoming packets. It is the
+	// longest such delay.
 	Delay time.Duration `json:"delay_ns,omitempty"`
 	// WrongClock says that the node reads a clock that is wrong or runs at the wrong speed.
 	WrongClock bool `json:"wrong_clock,omitempty"`
-	// Limited says that the node may use little CPU time or memory.
+	// Limited says that the node's CPU time or memory is restricted.
 	Limited bool `json:"limited,omitempty"`
 	// Repeated says that the fault begins and ends repeatedly. In between, the node may work, or
 	// the fault may have another effect.

@@ -80,17 +80,20 @@ func appendOp(b []byte, op *Op) ([]byte, error) {
 	return b, nil
 }
 
-func appendField(b []byte, name, s string) []byte {
+// appendField appends prefix, which holds a comma and the field's name, and then s as a JSON
+// string. It appends nothing if s is empty.
+func appendField(b []byte, prefix, s string) []byte {
 	if s == "" {
 		return b
 	}
-	return appendString(append(b, name...), s)
+	return appendString(append(b, prefix...), s)
 }
 
-// isOpField reports whether the format defines a field of an operation.
+// isOpField reports whether name is a field that the format defines for operations. It asks the
+// decoder, which puts all other fields into Op.Extra.
 func isOpField(name string) bool {
 	var op Op
-	err := new(decoder).field(&op, name, []byte("null"))
+	err := new(decoder).decodeField(&op, name, []byte("null"))
 	return err != nil || op.Extra == nil
 }
 

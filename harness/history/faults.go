@@ -15,20 +15,21 @@ type Fault struct {
 	Name  string
 	Step  int
 	Nodes []string
-	// Installed says that it was verified to be in effect. Otherwise it may have been. On a running
-	// cluster, a fault that cannot be verified is installed if its commands succeeded.
+	// Installed says that the fault was verified to be in effect. If it is false, the fault may still
+	// have taken effect. On an attached cluster, a fault that cannot be verified counts as installed
+	// if its commands succeeded.
 	Installed bool
-	// Asked is when its injection began. From is when it was verified to be in effect, and To when it
-	// was verified to be gone; [Never] if it was not.
+	// Asked is when the injection began. From is when the fault was verified to be in effect. To is
+	// when it was verified to be healed, or [Never].
 	Asked, From, To time.Duration
 	// Harms is what the fault declares that it may do to Nodes; zero in old files.
 	Harms Harms
 	// Custom says that the fault is not built into raftcheck, so that Effects may be incomplete.
 	Custom bool
-	// Effects is what it does to each node from From on; nil in old files.
+	// Effects holds, by node, what the fault does while it is active. It is nil in old files.
 	Effects map[string]Effect
-	// FileSystem names the file system whose rules decided what a power failure lost; "" if nothing
-	// was lost.
+	// FileSystem names the file system whose behaviour a simulated power failure imitated when it
+	// dropped unsynced data. It is "" if no data was lost.
 	FileSystem string
 	// Index is the index of the operation that ends the injection.
 	Index int64
@@ -58,7 +59,7 @@ func fileSystemIn(evidence json.RawMessage) string {
 func (h *History) Faults() []Fault {
 	var fs []Fault
 	active := map[int]int{} // by step, position in fs
-	asked := map[int]time.Duration{}
+	injectionStart := map[int]time.Duration{}
 	for op := range h.Ops.Others() {
 		if op.Process != Nemesis {
 			continue
@@ -70,11 +71,12 @@ func (h *History) Faults() []Fault {
 		}
 		if op.Type == Invoke {
 			if v.Action == "inject" {
-				asked[v.Step] = op.Time
+				injectionStart[v.Step] = op.Time
 			}
 			continue
 		}
 		switch {
+		// The function "heal" heals all faults at once. The action "heal" heals a single fault.
 		case op.F == "heal" && v.Outcome == "healed":
 			for _, at := range active {
 				fs[at].To = op.Time
@@ -83,7 +85,7 @@ func (h *History) Faults() []Fault {
 		case op.F == "heal":
 		case v.Action == "inject" && v.Outcome != "skipped":
 			active[v.Step] = len(fs)
-			began, ok := asked[v.Step]
+			began, ok := injectionStart[v.Step]
 			if !ok {
 				began = op.Time
 			}

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Harms is the set of things that a fault may do to the nodes that it affects. Checkers excuse only
-// what follows from the harms of a fault. Sets are joined with |. The zero value means that nothing
-// was declared, which is not the same as [HarmsNothing].
+// Harms is the set of effects that a fault is permitted to have on its target nodes. Checkers
+// exempt a failure only if it follows from the harms of a fault. Sets are joined with |. The zero
+// value means that nothing was declared, which is not the same as [HarmsNothing].
 type Harms uint32
 
 // The harms. Each comment says what happens to the nodes that the fault affects.
@@ -49,7 +49,7 @@ const (
 	// HarmsNothing declares that a correct store works as usual during the fault.
 	HarmsNothing
 
-	// unknownHarm stands for the harms in a file that only a later version knows.
+	// unknownHarm stands for any harm in a file that this version of raftcheck does not know.
 	unknownHarm
 )
 

@@ -38,8 +38,8 @@ type Header struct {
 	// Format and Version are set by the recorder.
 	Format  string `json:"format"`
 	Version int    `json:"version"`
-	// Planted is a sentence that says that raftcheck planted misbehaviour in the run, as a control.
-	// It is empty for an ordinary run, and does not affect the verdict.
+	// Planted describes the bug that raftcheck injected on purpose, to test that the checkers detect
+	// it. It is empty for an ordinary run, and does not affect the verdict.
 	Planted string `json:"planted,omitempty"`
 	// Run is the ID of the run.
 	Run string `json:"run,omitempty"`
@@ -65,8 +65,8 @@ type Header struct {
 	Kinds Kinds `json:"kinds,omitempty"`
 	// Sharded says that the nodes form several Raft groups.
 	Sharded bool `json:"sharded,omitempty"`
-	// StandbyTime is set if only a synchronous standby can replace the leader. It is how long a whole
-	// cluster may take to get such a standby.
+	// StandbyTime is set if only a synchronous standby can replace the leader. It is how long a
+	// healthy cluster may take to establish such a standby.
 	StandbyTime time.Duration `json:"standby_time_ns,omitempty"`
 	// Builds are the builds of the nodes: the first build, and the build to which the nodes were
 	// upgraded, if any. Older histories have no builds.
@@ -74,19 +74,19 @@ type Header struct {
 	// Members are the members at the end, as far as checkers know them. The file does not contain
 	// them. nil means all Nodes.
 	Members []string `json:"-"`
-	// Each of the Functions must have succeeded, and each of the Faults must have been active while
-	// clients worked. Restart and LeaderChange say that the plan must cause a restart and a leader
-	// change.
+	// Functions and Faults list what the run must cover to be valid. Each function must have
+	// succeeded, and each fault must have been active while clients worked.
 	Functions []string `json:"functions,omitempty"`
 	Faults    []string `json:"faults,omitempty"`
-	// Drawn lists the Faults that no setting names: they belong to a group, from which the run takes
-	// as many faults as it has time for.
+	// Drawn lists the Faults that were sampled from a group instead of being requested by name. The
+	// run injects only as many of them as it has time for.
 	Drawn []string `json:"drawn_faults,omitempty"`
 	// Optional lists the Faults that need not take effect if another fault does, since the run is one
 	// of many in a search.
-	Optional     []string `json:"optional_faults,omitempty"`
-	Restart      bool     `json:"restart,omitempty"`
-	LeaderChange bool     `json:"leader_change,omitempty"`
+	Optional []string `json:"optional_faults,omitempty"`
+	// Restart and LeaderChange say that the faults must cause a restart and a leader change.
+	Restart      bool `json:"restart,omitempty"`
+	LeaderChange bool `json:"leader_change,omitempty"`
 	// RecoveryLimit bounds the time without a success on each node and key while no fault is active.
 	// AvailabilityLimit bounds the time without any success while a majority can communicate. Zero
 	// means no limit.
@@ -94,15 +94,16 @@ type Header struct {
 	AvailabilityLimit time.Duration `json:"availability_limit_ns,omitempty"`
 	// MinOps is the number of successful operations that the run needs.
 	MinOps int `json:"min_ops,omitempty"`
-	// MustServe says that the store is at fault if it never accepts a write. In a single run, the
-	// system file may be wrong instead.
+	// MustServe says that it is a violation if the store never accepts a write. A standalone run does
+	// not set it, since the cause may be an error in the system file.
 	MustServe bool `json:"must_serve,omitempty"`
-	// CrashStates says that the nodes were to be started on their crash states after the run.
+	// CrashStates says that the run includes a last phase in which nodes are started on the files
+	// that simulated crashes left.
 	CrashStates bool `json:"crash_states,omitempty"`
 	// Serves says which nodes serve clients: "leader", or "" for all.
 	Serves string `json:"serves,omitempty"`
-	// AllWritable says that the plan was made for a leader or a primary, but that all nodes that serve
-	// accepted writes after the boot. Faults that were aimed at that role hit any of these nodes.
+	// AllWritable says that the fault plan targets a leader or a primary, but every serving node
+	// turned out to accept writes. Faults aimed at that role therefore hit any serving node.
 	AllWritable bool `json:"all_writable,omitempty"`
 	// Traced says that each node must print a trace.
 	Traced bool `json:"traced,omitempty"`
@@ -126,9 +127,10 @@ type Header struct {
 	// Times is empty if the times were measured. It is "order" if the other tool recorded no times, or
 	// not all, and "no unit" if it recorded numbers of an unknown unit. Such times show only order.
 	Times string `json:"times,omitempty"`
-	// Alarms has the system's changes to the patterns that checkers look for in the nodes' logs.
+	// Alarms holds the system's changes to the log patterns that checkers treat as failures.
 	Alarms json.RawMessage `json:"alarms,omitempty"`
-	// Installing is the system's own pattern for the log message that a node received a snapshot.
+	// Installing is the system's pattern for the log line that a node prints when it installs a
+	// snapshot.
 	Installing string `json:"installing,omitempty"`
 	// Config is the saved configuration of the run.
 	Config json.RawMessage `json:"config,omitempty"`

@@ -326,7 +326,7 @@ func TestFlushedEachSecond(t *testing.T) {
 
 // TestFirstErrorIsSticky checks that a recorder keeps returning its first write error.
 func TestFirstErrorIsSticky(t *testing.T) {
-	w := &failing{room: 100}
+	w := &failing{capacity: 100}
 	r, err := NewRecorder(w, Header{})
 	if err != nil {
 		t.Fatal(err)
@@ -335,16 +335,16 @@ func TestFirstErrorIsSticky(t *testing.T) {
 	if err := r.Append(op); !errors.Is(err, io.ErrShortWrite) {
 		t.Fatalf("got %v, want a short write", err)
 	}
-	w.room = 1 << 20
+	w.capacity = 1 << 20
 	if err := errors.Join(r.Append(op), r.Flush(), r.Close()); !errors.Is(err, io.ErrShortWrite) {
 		t.Errorf("afterwards: got %v, want the first error", err)
 	}
 }
 
-type failing struct{ room int }
+type failing struct{ capacity int }
 
 func (f *failing) Write(p []byte) (int, error) {
-	if f.room -= len(p); f.room < 0 {
+	if f.capacity -= len(p); f.capacity < 0 {
 		return 0, io.ErrShortWrite
 	}
 	return len(p), nil
@@ -499,11 +499,11 @@ func FuzzQuick(f *testing.F) {
 	f.Add([]byte(`{"index":0,"process":0,"type":"ok","f":"a","value": [1, {"a":"}"}] ,"time_ns":01}`))
 	f.Fuzz(func(t *testing.T, line []byte) {
 		var d decoder
-		got, ok := d.quick(line)
+		got, ok := d.decodeFast(line)
 		if !ok {
 			return
 		}
-		want, err := d.any(line)
+		want, err := d.decodeGeneral(line)
 		if err != nil {
 			t.Fatalf("%q is %+v, but: %v", line, got, err)
 		}

@@ -72,7 +72,8 @@ func (p *Process) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// Type is the type of an entry. The zero value is invalid.
+// Type says whether an [Op] is an invocation or a completion, and with which outcome. The zero
+// value is invalid.
 type Type uint8
 
 const (
@@ -128,10 +129,10 @@ type Op struct {
 	// Key is the object of the operation; empty if a workload has only one object.
 	Key string `json:"key,omitempty"`
 	// Value is the argument of an invocation and the response of an Ok. Only the workload decodes it.
-	// null is a value: nothing was there.
+	// JSON null differs from an absent Value: it means that the store had no value.
 	Value json.RawMessage `json:"value,omitempty"`
-	// Version, on an Ok, is the store's number of the change that was made or read. It grows with
-	// each change of the key. Zero means unknown.
+	// Version, on an Ok, is the store's version number of the value that was written or read. It
+	// grows with each change of the key. Zero means unknown.
 	Version uint64 `json:"version,omitempty"`
 	// Time is when the operation began or ended, on the monotonic clock of the run, which starts at
 	// 0.
@@ -168,8 +169,8 @@ type Redirect struct {
 // OnlyReads reports whether operations with this function change nothing, in any workload.
 func (op *Op) OnlyReads() bool { return op.F == "read" || op.F == "list" || op.F == "watch" }
 
-// IsLast reports whether op, a final read, has read everything. A dequeue has done so if it found
-// the queue empty.
+// IsLast reports whether op, the completion of a final read, is the last read that its key needs.
+// Any successful read is, but dequeues must be repeated until the queue is empty.
 func (op *Op) IsLast() bool {
 	return op.Type == Ok && (op.F != "dequeue" || string(op.Value) == "null")
 }

@@ -8,41 +8,42 @@ import (
 	"time"
 )
 
-// Ops is a list of operations in order. A run may have tens of millions, so they are packed into
-// less than a third of the memory of as many [Op]s. The zero value is empty. Goroutines may read it
-// concurrently, but not during [Ops.Append].
+// Ops is a list of operations in order. A run may have tens of millions, so they are stored in a
+// packed form that takes less than a third of the memory of a slice of [Op]. The zero value is
+// empty. Goroutines may read it concurrently, but not during [Ops.Append].
 type Ops struct {
-	n      int
-	blocks []block
-	texts  *texts
-	others []int32 // positions of operations of non-client processes
-	extra  map[int]map[string]json.RawMessage
-	end    time.Duration
+	n         int
+	blocks    []block
+	strings   *stringTable
+	nonClient []int32                            // positions of operations of non-client processes
+	extra     map[int]map[string]json.RawMessage // Op.Extra, by position
+	end       time.Duration                      // the latest Op.Time
 }
 
 // blockOps is the number of operations in a block. Each operation takes at most [MaxLine] bytes, so
 // 32 bits suffice for an offset in a block.
 const blockOps = 256
 
-// block has operations one after the other:
+// block holds up to blockOps packed operations, each with this layout:
 //
-//	flags, time in 8 bytes, process, function, key, node, [start], [version], [error], value
+//	flags, time in 8 bytes, process, function, key, node,
+//	[start], [version], [error], [extras], value
 //
-// All fields but the flags, the time and the value are varints. A string is stored as its number in
-// [texts].
+// Fields in brackets are present only if their flag is set. All fields but the flags, the time and
+// the value are varints. A string is stored as its ID in the [stringTable].
 type block struct {
-	data []byte
-	at   []uint32 // where each operation begins
+	data    []byte
+	offsets []uint32 // where each operation begins
 }
 
 // Flags of a packed operation, in the bits above its type.
 const (
-	typeBits  = 0x07
-	hasStart  = 0x08
-	hasVer    = 0x10
-	hasError  = 0x20
-	hasValue  = 0x40
-	hasExtras = 0x80 // Extra, ServedBy, Redirects or FromRead
+	typeBits   = 0x07
+	hasStart   = 0x08
+	hasVersion = 0x10
+	hasError   = 0x20
+	hasValue   = 0x40
+	hasExtras  = 0x80 // Extra, ServedBy, Redirects or FromRead
 )
 
 // List returns a list of these operations.
@@ -69,18 +70,18 @@ func (o *Ops) add(op *Op) {
 	if o.n%blockOps == 0 {
 		var b block
 		if k := len(o.blocks); k > 0 { // the new block will be about as large as the last
-			b.at = make([]uint32, 0, blockOps)
+			b.offsets = make([]uint32, 0, blockOps)
 			b.data = make([]byte, 0, len(o.blocks[k-1].data)*17/16)
 		} else {
-			o.texts = newTexts()
+			o.strings = newStringTable()
 		}
 		o.blocks = append(o.blocks, b)
 	}
 	b := &o.blocks[len(o.blocks)-1]
-	b.at = append(b.at, uint32(len(b.data)))
+	b.offsets = append(b.offsets, uint32(len(b.data)))
 	b.data = o.pack(b.data, op)
 	if !op.Process.IsClient() {
-		o.others = append(o.others, int32(o.n))
+		o.nonClient = append(o.nonClient, int32(o.n))
 	}
 	if op.Extra != nil {
 		if o.extra == nil {
@@ -101,7 +102,7 @@ func (o *Ops) pack(b []byte, op *Op) []byte {
 		flags |= hasStart
 	}
 	if op.Version != 0 {
-		flags |= hasVer
+		flags |= hasVersion
 	}
 	if op.Error != "" {
 		flags |= hasError
@@ -111,9 +112,9 @@ func (o *Ops) pack(b []byte, op *Op) []byte {
 	}
 	b = binary.LittleEndian.AppendUint64(append(b, flags), uint64(op.Time))
 	b = binary.AppendVarint(b, int64(op.Process))
-	b = binary.AppendUvarint(b, o.texts.number(op.F))
-	b = binary.AppendUvarint(b, o.texts.number(op.Key))
-	b = binary.AppendUvarint(b, o.texts.number(op.Node))
+	b = binary.AppendUvarint(b, o.strings.idOf(op.F))
+	b = binary.AppendUvarint(b, o.strings.idOf(op.Key))
+	b = binary.AppendUvarint(b, o.strings.idOf(op.Node))
 	if op.Start != 0 {
 		b = binary.AppendVarint(b, int64(op.Time-op.Start))
 	}
@@ -121,17 +122,18 @@ func (o *Ops) pack(b []byte, op *Op) []byte {
 		b = binary.AppendUvarint(b, op.Version)
 	}
 	if op.Error != "" {
-		b = binary.AppendUvarint(b, o.texts.number(op.Error))
+		b = binary.AppendUvarint(b, o.strings.idOf(op.Error))
 	}
 	if flags&hasExtras != 0 {
-		origin := o.texts.number(op.ServedBy) << 1
+		// ServedBy and FromRead share one varint, with FromRead in the lowest bit.
+		origin := o.strings.idOf(op.ServedBy) << 1
 		if op.FromRead {
 			origin |= 1
 		}
 		b = binary.AppendUvarint(binary.AppendUvarint(b, origin), uint64(len(op.Redirects)))
 		for _, r := range op.Redirects {
 			for _, text := range []string{r.From, r.To, r.Error} {
-				b = binary.AppendUvarint(b, o.texts.number(text))
+				b = binary.AppendUvarint(b, o.strings.idOf(text))
 			}
 		}
 	}
@@ -144,20 +146,21 @@ func (o *Ops) At(i int) Op {
 	b := &o.blocks[i/blockOps]
 	k := i % blockOps
 	end := len(b.data)
-	if k+1 < len(b.at) {
-		end = int(b.at[k+1])
+	if k+1 < len(b.offsets) {
+		end = int(b.offsets[k+1])
 	}
-	p := packed(b.data[b.at[k]:end:end])
+	p := packedReader(b.data[b.offsets[k]:end:end])
 	flags := p[0]
 	op := Op{
 		Index: int64(i), Type: Type(flags & typeBits),
 		Time: time.Duration(binary.LittleEndian.Uint64(p[1:])),
 	}
-	p = p[9:]
-	op.Process = Process(p.signed())
-	op.F, op.Key, op.Node = o.texts.all[p.next()], o.texts.all[p.next()], o.texts.all[p.next()]
+	p = p[1+8:] // skip the flags and the time
+	op.Process = Process(p.varint())
+	byID := o.strings.byID
+	op.F, op.Key, op.Node = byID[p.uvarint()], byID[p.uvarint()], byID[p.uvarint()]
 	if flags&^(typeBits|hasValue) != 0 {
-		o.rare(&op, flags, &p)
+		o.unpackOptional(&op, flags, &p)
 	}
 	if flags&hasValue != 0 {
 		op.Value = json.RawMessage(p)
@@ -165,24 +168,25 @@ func (o *Ops) At(i int) Op {
 	return op
 }
 
-// rare reads the fields that few operations have.
-func (o *Ops) rare(op *Op, flags byte, p *packed) {
+// unpackOptional reads the fields that are present only if their flag is set.
+func (o *Ops) unpackOptional(op *Op, flags byte, p *packedReader) {
 	if flags&hasStart != 0 {
-		op.Start = op.Time - time.Duration(p.signed())
+		op.Start = op.Time - time.Duration(p.varint())
 	}
-	if flags&hasVer != 0 {
-		op.Version = p.next()
+	if flags&hasVersion != 0 {
+		op.Version = p.uvarint()
 	}
 	if flags&hasError != 0 {
-		op.Error = o.texts.all[p.next()]
+		op.Error = o.strings.byID[p.uvarint()]
 	}
 	if flags&hasExtras != 0 {
-		origin := p.next()
-		op.ServedBy, op.FromRead = o.texts.all[origin>>1], origin&1 != 0
+		origin := p.uvarint()
+		op.ServedBy, op.FromRead = o.strings.byID[origin>>1], origin&1 != 0
 		op.Extra = o.extra[int(op.Index)]
-		for range p.next() {
-			all := o.texts.all
-			op.Redirects = append(op.Redirects, Redirect{all[p.next()], all[p.next()], all[p.next()]})
+		for range p.uvarint() {
+			all := o.strings.byID
+			op.Redirects = append(op.Redirects,
+				Redirect{all[p.uvarint()], all[p.uvarint()], all[p.uvarint()]})
 		}
 	}
 }
@@ -198,11 +202,11 @@ func (o *Ops) All() iter.Seq[Op] {
 	}
 }
 
-// Others returns an iterator over the operations of the nemesis and the observer. They are few, and
-// found quickly.
+// Others returns an iterator over the non-client operations: those of the nemesis and the observer.
+// It uses an index, and does not scan the client operations.
 func (o *Ops) Others() iter.Seq[Op] {
 	return func(yield func(Op) bool) {
-		for _, i := range o.others {
+		for _, i := range o.nonClient {
 			if !yield(o.At(int(i))) {
 				return
 			}
@@ -210,10 +214,10 @@ func (o *Ops) Others() iter.Seq[Op] {
 	}
 }
 
-// packed is the unread rest of an operation.
-type packed []byte
+// packedReader holds the bytes of a packed operation that have not been read yet.
+type packedReader []byte
 
-func (p *packed) next() uint64 {
+func (p *packedReader) uvarint() uint64 {
 	if b := *p; b[0] < 0x80 {
 		*p = b[1:]
 		return uint64(b[0])
@@ -223,43 +227,47 @@ func (p *packed) next() uint64 {
 	return v
 }
 
-// signed reads a number that [binary.AppendVarint] wrote.
-func (p *packed) signed() int64 {
-	v := p.next()
+// varint reads a number that [binary.AppendVarint] wrote.
+func (p *packedReader) varint() int64 {
+	v := p.uvarint()
 	return int64(v>>1) ^ -int64(v&1)
 }
 
-// texts assigns numbers to strings, and caches the numbers of frequent strings.
-type texts struct {
-	all     []string
-	numbers map[string]uint64
-	recent  [recentTexts]uint64
+// stringTable assigns IDs to strings. ID 0 is the empty string.
+type stringTable struct {
+	byID   []string
+	ids    map[string]uint64  // bounded by internMax and internLen
+	recent [cacheSlots]uint64 // a faster cache in front of ids, indexed by [cacheSlot]
 }
 
-// recentTexts is the number of texts that are found without a map.
-const recentTexts = 256
+// cacheSlots is the size of a cache of recent strings, which saves most map lookups.
+const cacheSlots = 256
 
-// slot returns the position of a non-empty string in the cache of recent strings.
-func slot[T string | []byte](s T) int {
-	return (int(s[0])*5 + int(s[len(s)/2])*17 + int(s[len(s)-1])) % recentTexts
+// cacheSlot returns the position of a non-empty string in a cache of recent strings. For speed, it
+// hashes only three bytes.
+func cacheSlot[T string | []byte](s T) int {
+	return (int(s[0])*5 + int(s[len(s)/2])*17 + int(s[len(s)-1])) % cacheSlots
 }
 
-func newTexts() *texts { return &texts{all: []string{""}, numbers: map[string]uint64{}} }
+func newStringTable() *stringTable {
+	return &stringTable{byID: []string{""}, ids: map[string]uint64{}}
+}
 
-func (t *texts) number(s string) uint64 {
+// idOf returns an ID for s, and adds s to the table if it is not found.
+func (t *stringTable) idOf(s string) uint64 {
 	if s == "" {
 		return 0
 	}
-	recent := &t.recent[slot(s)]
-	if t.all[*recent] == s {
+	recent := &t.recent[cacheSlot(s)]
+	if t.byID[*recent] == s {
 		return *recent
 	}
-	n, known := t.numbers[s]
+	n, known := t.ids[s]
 	if !known {
-		n = uint64(len(t.all))
-		t.all = append(t.all, s)
-		if len(t.numbers) < internMax && len(s) <= internLen {
-			t.numbers[s] = n
+		n = uint64(len(t.byID))
+		t.byID = append(t.byID, s)
+		if len(t.ids) < internMax && len(s) <= internLen {
+			t.ids[s] = n
 		}
 	}
 	*recent = n

@@ -46,7 +46,7 @@ func TestOpsAreSmall(t *testing.T) {
 	list := List(benchOps(100_000)...)
 	size := 0
 	for _, b := range list.blocks {
-		size += cap(b.data) + 4*cap(b.at)
+		size += cap(b.data) + 4*cap(b.offsets)
 	}
 	if per := size / list.Len(); per > 40 {
 		t.Errorf("an operation takes %d bytes", per)

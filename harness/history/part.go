@@ -1,7 +1,7 @@
 package history
 
-// Part returns the history with only the client operations for whose invocation keep returns true.
-// Everything else is unchanged, and each operation keeps its index.
+// Part returns a filtered view of h. Its [History.Calls] returns only the calls whose invocation
+// satisfies keep. The view shares h.Ops unchanged, so each operation keeps its index.
 func (h *History) Part(keep func(begin *Op) bool) (*History, error) {
 	calls, err := h.Calls()
 	if err != nil {

@@ -7,78 +7,82 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
 )
 
-// quick decodes a line whose fields are in the order in which [Recorder] writes them and have
-// simple values. It returns false for any other line, which [decoder.any] then decodes or rejects.
-func (d *decoder) quick(line []byte) (op Op, ok bool) {
-	l := &plainLine{b: line}
-	l.want(`{"index":`)
+// decodeFast decodes a line whose fields have simple values and are in the order in which
+// [Recorder] writes them. It returns false for any other line, which [decoder.decodeGeneral] then
+// decodes or rejects.
+func (d *decoder) decodeFast(line []byte) (op Op, ok bool) {
+	l := &lineScanner{rest: line}
+	l.expect(`{"index":`)
 	op.Index = l.number()
-	l.want(`,"process":`)
+	l.expect(`,"process":`)
 	op.Process = Process(l.number())
-	l.want(`,"type":`)
+	l.expect(`,"type":`)
 	op.Type = typeOf(l.text())
-	l.want(`,"f":`)
+	l.expect(`,"f":`)
 	op.F = d.intern(l.text())
-	if l.has(`,"key":`) {
+	if l.accept(`,"key":`) {
 		op.Key = d.intern(l.text())
 	}
-	if l.bad || op.Type == 0 {
+	if l.failed || op.Type == 0 {
 		return op, false
 	}
-	if l.has(`,"value":`) {
-		raw, rest, ok := jsonscan.Value(l.b)
+	if l.accept(`,"value":`) {
+		raw, rest, ok := jsonscan.Value(l.rest)
 		if !ok {
 			return op, false
 		}
-		op.Value, l.b = d.keep(raw), rest
+		op.Value, l.rest = d.copyValue(raw), rest
 	}
-	if l.has(`,"version":`) {
+	if l.accept(`,"version":`) {
 		op.Version = uint64(l.number())
 	}
-	l.want(`,"time_ns":`)
+	l.expect(`,"time_ns":`)
 	op.Time = time.Duration(l.number())
-	if l.has(`,"start_ns":`) {
+	if l.accept(`,"start_ns":`) {
 		op.Start = time.Duration(l.number())
 	}
-	if l.has(`,"node":`) {
+	if l.accept(`,"node":`) {
 		op.Node = d.intern(l.text())
 	}
-	if l.has(`,"error":`) {
+	if l.accept(`,"error":`) {
 		op.Error = d.intern(l.text())
 	}
-	return op, !l.bad && len(l.b) == 1 && l.b[0] == '}'
+	return op, !l.failed && len(l.rest) == 1 && l.rest[0] == '}'
 }
 
-// plainLine is the unread rest of a line. bad is set once the input differs from what was expected.
-type plainLine struct {
-	b   []byte
-	bad bool
+// lineScanner consumes a line from left to right. failed is set once the input differs from what
+// was expected.
+type lineScanner struct {
+	rest   []byte
+	failed bool
 }
 
-func (l *plainLine) has(text string) bool {
-	if len(l.b) < len(text) || string(l.b[:len(text)]) != text {
+// accept consumes text if the input begins with it, and reports whether it did.
+func (l *lineScanner) accept(text string) bool {
+	if len(l.rest) < len(text) || string(l.rest[:len(text)]) != text {
 		return false
 	}
-	l.b = l.b[len(text):]
+	l.rest = l.rest[len(text):]
 	return true
 }
 
-func (l *plainLine) want(text string) {
-	if !l.has(text) {
-		l.bad = true
+// expect consumes text, or marks the scan as failed.
+func (l *lineScanner) expect(text string) {
+	if !l.accept(text) {
+		l.failed = true
 	}
 }
 
 // number reads a non-negative integer.
-func (l *plainLine) number() int64 {
-	n, rest, ok := jsonscan.Number(l.b)
-	l.b, l.bad = rest, l.bad || !ok || n > math.MaxInt64
+func (l *lineScanner) number() int64 {
+	n, rest, ok := jsonscan.Number(l.rest)
+	l.rest, l.failed = rest, l.failed || !ok || n > math.MaxInt64
 	return int64(n)
 }
 
 // text reads a string that needs no decoding, and returns it without its quotes.
-func (l *plainLine) text() []byte {
-	text, rest, ok := jsonscan.Text(l.b)
-	l.b, l.bad = rest, l.bad || !ok
+func (l *lineScanner) text() []byte {
+	text, rest, ok := jsonscan.Text(l.rest)
+	l.rest, l.failed = rest, l.failed || !ok
 	return text
 }

@@ -16,16 +16,16 @@ import (
 
 // Reader reads a history line by line, without holding it in memory. It is owned by one goroutine.
 type Reader struct {
-	header   Header
-	in       *bufio.Reader
-	zst      *zstd.Decoder // nil if the file is not compressed
-	file     *os.File      // nil if the caller owns the file
-	dec      decoder
-	long     []byte // a line that does not fit the buffer of in
-	line     int    // number of the line read last
-	next     int64
-	complete bool
-	err      error
+	header    Header
+	in        *bufio.Reader
+	zst       *zstd.Decoder // nil if the file is not compressed
+	file      *os.File      // nil if the caller owns the file
+	dec       decoder
+	longLine  []byte // collects a line that is longer than the read buffer
+	line      int    // number of the line read last
+	nextIndex int64  // the index that the next operation must have
+	complete  bool   // the end mark was read
+	err       error  // once set, Next keeps returning it
 }
 
 // Open opens the history file path. The content says whether it is compressed, not the name. The
@@ -53,7 +53,7 @@ func NewReader(in io.Reader) (*Reader, error) {
 		}
 		return nil, errEmpty()
 	}
-	if bytes.Equal(magic, []byte{0x28, 0xb5, 0x2f, 0xfd}) {
+	if zstdMagic := []byte{0x28, 0xb5, 0x2f, 0xfd}; bytes.Equal(magic, zstdMagic) {
 		r.zst, err = zstd.NewReader(r.in, zstd.WithDecoderConcurrency(1),
 			zstd.WithDecoderMaxWindow(64<<20), zstd.WithDecoderLowmem(true))
 		if err != nil {
@@ -93,33 +93,33 @@ func (r *Reader) Next() (Op, error) {
 	if r.err != nil {
 		return Op{}, r.err
 	}
-	line, whole, err := r.readLine()
+	line, terminated, err := r.readLine()
 	if err != nil {
 		r.err = err
 		return Op{}, err
 	}
 	if bytes.HasPrefix(line, []byte(`{"complete"`)) {
-		r.err = r.readEndMark(line, whole)
+		r.err = r.readEndMark(line, terminated)
 		return Op{}, r.err
 	}
-	op, err := r.dec.op(line)
+	op, err := r.dec.decode(line)
 	if err != nil && isEndMark(line) {
-		r.err = r.readEndMark(line, whole)
+		r.err = r.readEndMark(line, terminated)
 		return Op{}, r.err
 	}
 	switch {
-	case err != nil && !whole:
+	case err != nil && !terminated:
 		r.err = io.EOF
 	case err != nil:
 		r.err = errCorrupt(r.line, "%v", err)
-	case op.Index != r.next:
+	case op.Index != r.nextIndex:
 		r.err = errCorrupt(r.line, "index %d follows %d: operations are missing or out of order",
-			op.Index, r.next-1)
+			op.Index, r.nextIndex-1)
 	}
 	if r.err != nil {
 		return Op{}, r.err
 	}
-	r.next++
+	r.nextIndex++
 	return op, nil
 }
 
@@ -137,7 +137,7 @@ func (r *Reader) All() iter.Seq2[Op, error] {
 }
 
 func (r *Reader) readHeader() error {
-	line, whole, err := r.readLine()
+	line, terminated, err := r.readLine()
 	if errors.Is(err, io.EOF) {
 		return errEmpty()
 	}
@@ -149,7 +149,7 @@ func (r *Reader) readHeader() error {
 		Version int    `json:"version"`
 	}
 	if err := json.Unmarshal(line, &h); err != nil {
-		if !whole && bytes.HasPrefix(line, []byte(`{"format":"`+Format)) {
+		if !terminated && bytes.HasPrefix(line, []byte(`{"format":"`+Format)) {
 			return errNotHistory("the header is cut short")
 		}
 		return errNotHistory("the file has no header in its first line")
@@ -187,20 +187,20 @@ func isEndMark(line []byte) bool {
 }
 
 // readEndMark reads the line that ends a complete file. It returns [io.EOF] on success.
-func (r *Reader) readEndMark(line []byte, whole bool) error {
+func (r *Reader) readEndMark(line []byte, terminated bool) error {
 	var mark struct {
 		Complete bool  `json:"complete"`
 		Ops      int64 `json:"ops"`
 	}
 	if err := json.Unmarshal(line, &mark); err != nil || !mark.Complete {
-		if !whole {
+		if !terminated {
 			return io.EOF
 		}
 		return errCorrupt(r.line, "the end mark is malformed")
 	}
-	if mark.Ops != r.next {
+	if mark.Ops != r.nextIndex {
 		return errCorrupt(r.line, "the end mark counts %d operations, but there are %d",
-			mark.Ops, r.next)
+			mark.Ops, r.nextIndex)
 	}
 	if _, _, err := r.readLine(); err == nil {
 		return errCorrupt(r.line, "there is data after the end mark")
@@ -211,41 +211,41 @@ func (r *Reader) readEndMark(line []byte, whole bool) error {
 	return io.EOF
 }
 
-// readLine reads the next line that is not blank, see [Reader.anyLine].
-func (r *Reader) readLine() (line []byte, whole bool, err error) {
+// readLine reads the next line that is not blank, see [Reader.readRawLine].
+func (r *Reader) readLine() (line []byte, terminated bool, err error) {
 	for {
-		line, whole, err = r.anyLine()
+		line, terminated, err = r.readRawLine()
 		if err != nil || len(line) > 0 && line[0] == '{' || len(bytes.TrimSpace(line)) > 0 {
-			return line, whole, err
+			return line, terminated, err
 		}
 	}
 }
 
-// anyLine reads a line, without its newline. whole is false for a last line that has no newline.
-// The line is valid until the next call.
-func (r *Reader) anyLine() (line []byte, whole bool, err error) {
-	r.long = r.long[:0]
+// readRawLine reads a line, without its newline. terminated is false for a last line that has no
+// newline. The line is valid until the next call.
+func (r *Reader) readRawLine() (line []byte, terminated bool, err error) {
+	r.longLine = r.longLine[:0]
 	for {
 		part, err := r.in.ReadSlice('\n')
-		if len(r.long)+len(part) > MaxLine {
+		if len(r.longLine)+len(part) > MaxLine {
 			return nil, false, errCorrupt(r.line+1, "it is longer than %d MiB", MaxLine>>20)
 		}
-		if err == nil && len(r.long) == 0 {
+		if err == nil && len(r.longLine) == 0 {
 			r.line++
 			return part[:len(part)-1], true, nil
 		}
-		r.long = append(r.long, part...)
+		r.longLine = append(r.longLine, part...)
 		switch {
 		case err == nil:
 			r.line++
-			return r.long[:len(r.long)-1], true, nil
+			return r.longLine[:len(r.longLine)-1], true, nil
 		case errors.Is(err, bufio.ErrBufferFull):
 		case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
-			if len(r.long) == 0 {
+			if len(r.longLine) == 0 {
 				return nil, false, io.EOF
 			}
 			r.line++
-			return r.long, false, nil
+			return r.longLine, false, nil
 		case r.zst != nil:
 			return nil, false, errCorrupt(r.line+1, "decompress: %v", err)
 		default:
@@ -260,7 +260,7 @@ func Read(in io.Reader) (*History, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.rest()
+	return r.readAllAndClose()
 }
 
 // ReadFile reads the whole history file path.
@@ -269,15 +269,15 @@ func ReadFile(path string) (*History, error) {
 	if err != nil {
 		return nil, err
 	}
-	h, err := r.rest()
+	h, err := r.readAllAndClose()
 	if err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
 	return h, nil
 }
 
-// rest reads the remaining operations and closes r.
-func (r *Reader) rest() (*History, error) {
+// readAllAndClose reads the remaining operations and closes r.
+func (r *Reader) readAllAndClose() (*History, error) {
 	h := &History{Header: r.Header()}
 	r.dec.noCopy = true
 	for op, err := range r.All() {

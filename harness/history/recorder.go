@@ -15,7 +15,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// flushEvery is the longest run time for which appended operations stay buffered. Once flushed to
+// flushEvery is how long appended operations may stay buffered, on the run's clock. Once flushed to
 // the operating system, they survive a crash of the harness.
 const flushEvery = time.Second
 
@@ -26,13 +26,13 @@ const flushEvery = time.Second
 //	                    ▲
 //	        Flush, each second of the run's time, Close
 type Recorder struct {
-	out     *bufio.Writer
-	zst     *zstd.Encoder // nil if the file is not compressed
-	file    *os.File      // nil if the caller owns the file
-	next    int64
-	line    []byte
-	flushed time.Duration // time of the last operation that triggered a flush
-	err     error
+	out       *bufio.Writer
+	zst       *zstd.Encoder // nil if the file is not compressed
+	file      *os.File      // nil if the caller owns the file
+	nextIndex int64
+	lineBuf   []byte
+	flushedAt time.Duration // time of the last operation that triggered a flush
+	err       error
 }
 
 // NewRecorder writes the header to w and returns a recorder for the operations. The caller owns w
@@ -43,7 +43,7 @@ func NewRecorder(w io.Writer, h Header) (*Recorder, error) {
 	if err != nil {
 		return nil, fmt.Errorf("write the header: %w", err)
 	}
-	r.put(line)
+	r.write(line)
 	return r, r.Flush()
 }
 
@@ -78,26 +78,26 @@ func (r *Recorder) Append(op Op) error {
 	if r.err != nil {
 		return r.err
 	}
-	op.Index = r.next
+	op.Index = r.nextIndex
 	if !op.Process.IsClient() {
 		op.Time = max(op.Time, 0)
 	}
-	line, err := appendOp(r.line[:0], &op)
+	line, err := appendOp(r.lineBuf[:0], &op)
 	if err != nil {
 		return fmt.Errorf("operation %d: %w", op.Index, err)
 	}
-	r.line = line
-	r.next++
-	r.put(line)
-	if op.Time-r.flushed >= flushEvery {
-		r.flushed = op.Time
+	r.lineBuf = line
+	r.nextIndex++
+	r.write(line)
+	if op.Time-r.flushedAt >= flushEvery {
+		r.flushedAt = op.Time
 		return r.Flush()
 	}
 	return r.err
 }
 
 // Len returns the number of operations appended.
-func (r *Recorder) Len() int64 { return r.next }
+func (r *Recorder) Len() int64 { return r.nextIndex }
 
 // Flush writes buffered operations to the operating system. [Recorder.Append] calls it when a
 // second of run time has passed since its last flush; the owner calls Flush when nothing has
@@ -117,9 +117,9 @@ func (r *Recorder) Flush() error {
 // can still be checked.
 func (r *Recorder) Close() error {
 	if r.err == nil {
-		line := append(r.line[:0], `{"complete":true,"ops":`...)
-		line = strconv.AppendInt(line, r.next, 10)
-		r.put(append(line, "}\n"...))
+		line := append(r.lineBuf[:0], `{"complete":true,"ops":`...)
+		line = strconv.AppendInt(line, r.nextIndex, 10)
+		r.write(append(line, "}\n"...))
 	}
 	return r.Abandon()
 }
@@ -139,7 +139,7 @@ func (r *Recorder) Abandon() error {
 	return err
 }
 
-func (r *Recorder) put(line []byte) {
+func (r *Recorder) write(line []byte) {
 	if r.err == nil {
 		_, r.err = r.out.Write(line)
 	}

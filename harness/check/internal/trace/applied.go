@@ -16,57 +16,59 @@ import (
 // appliedEntry is an entry, as printed by the first node that applied it.
 type appliedEntry struct {
 	eventLine
-	at int // the number of the event in the node's trace
-	// same has a bit for each node with the same state after the entry, by position in
-	// [appliedLog.nodes].
-	same uint64
+	eventNumber int // the number of the event in the node's trace
+	// agreeing is a bit set of the nodes that had the same state after applying the entry. Bit i
+	// stands for element i of [appliedLog.nodes].
+	agreeing uint64
 }
 
 // disagreement says that nodes had different states after the same entry.
 type disagreement struct {
-	others []digest.Group // without the nodes that agree with the first node
-	pair   string         // describes the first node and the first that deviates
+	others   []digest.Group // the nodes that differ from the first node, by digest
+	pairText string         // the text of the finding if no digest has a majority
 }
 
-// appliedLog has the entries that the nodes applied, by index.
+// appliedLog merges the entries that all nodes applied, and records where the nodes disagree.
+// Traces are added one node at a time.
 type appliedLog struct {
-	entries  map[uint64]*appliedEntry
-	findings findings
-	nodes    []string                 // whose traces were read, including the current one
-	differ   map[uint64]*disagreement // by index
-	last     uint64                   // the last index that the current node applied
-	compared bool                     // two nodes applied the same entry
+	entries       map[uint64]*appliedEntry
+	findings      findings
+	nodes         []string                 // the nodes so far; the last is the current node
+	disagreements map[uint64]*disagreement // by index
+	lastIndex     uint64                   // the last index that the current node applied
+	hasOverlap    bool                     // some index was applied by two nodes
 }
 
-// begin starts the trace of a node.
-func (l *appliedLog) begin(node string) {
-	l.last, l.nodes = 0, append(l.nodes, node)
+// beginNode starts the trace of a node.
+func (l *appliedLog) beginNode(node string) {
+	l.lastIndex, l.nodes = 0, append(l.nodes, node)
 }
 
-// restart notes that a new process starts: it applies entries after its snapshot again.
-func (l *appliedLog) restart() { l.last = 0 }
+// restart records that the current node restarted, and so may apply earlier entries again.
+func (l *appliedLog) restart() { l.lastIndex = 0 }
 
 // add adds an entry that a node applied, and compares it with the same entry on other nodes.
 func (l *appliedLog) add(node string, at int, e *eventLine) {
-	if len(l.findings)+len(l.differ) >= limit.TraceFindings.Value() && l.differ[e.Index] == nil {
+	atLimit := len(l.findings)+len(l.disagreements) >= limit.TraceFindings.Value()
+	if atLimit && l.disagreements[e.Index] == nil {
 		return // further differences are symptoms of the first
 	}
-	if e.Index <= l.last {
+	if e.Index <= l.lastIndex {
 		l.findings.add(node, class.EntryAppliedTwice,
 			"%s applied index %d when it had already applied up to index %d. Entries must be applied "+
 				"once, in order.\n"+
-				"See event %d of its trace.", node, e.Index, l.last, at)
+				"See event %d of its trace.", node, e.Index, l.lastIndex, at)
 		return
 	}
-	l.last = e.Index
+	l.lastIndex = e.Index
 	first, same := l.entries[e.Index], uint64(1)<<(len(l.nodes)-1)
 	if first != nil {
-		l.compared = l.compared || first.Node != node
-		if l.differs(first, e, at) {
+		l.hasOverlap = l.hasOverlap || first.Node != node
+		if l.recordDifference(first, e, at) {
 			return
 		}
-		first.same |= same
-		same = first.same
+		first.agreeing |= same
+		same = first.agreeing
 	}
 	if first == nil || e.hasDetails() && !first.hasDetails() {
 		a := &appliedEntry{*e, at, same}
@@ -78,9 +80,9 @@ func (l *appliedLog) add(node string, at int, e *eventLine) {
 // indices returns the indices of all entries, in order.
 func (l *appliedLog) indices() []uint64 { return slices.Sorted(maps.Keys(l.entries)) }
 
-// differs compares an entry with the entry that another node applied at the same index, and records
-// a difference.
-func (l *appliedLog) differs(a *appliedEntry, b *eventLine, at int) bool {
+// recordDifference compares b with a, the entry that was first applied at the same index. If the
+// entries or the resulting states differ, it records the difference and returns true.
+func (l *appliedLog) recordDifference(a *appliedEntry, b *eventLine, at int) bool {
 	same := a.sameEntry(b)
 	if same && (a.Digest == "" || b.Digest == "" || a.Digest == b.Digest) {
 		return false
@@ -88,23 +90,23 @@ func (l *appliedLog) differs(a *appliedEntry, b *eventLine, at int) bool {
 	where := fmt.Sprintf(
 		"%s applied: %s.\n%s applied: %s.\n"+
 			"See event %d in the trace of %[1]s, and event %[6]d in the trace of %[3]s.",
-		a.Node, a.describe(), b.Node, b.describe(), a.at, at)
+		a.Node, a.describe(), b.Node, b.describe(), a.eventNumber, at)
 	if !same {
 		l.findings.add(strings.Clone(b.Node), class.TwoEntriesApplied,
 			"%s and %s applied different entries at index %d. All nodes must apply the same entry.\n"+
 				"%s", a.Node, b.Node, b.Index, where)
 		return true
 	}
-	d := l.differ[b.Index]
+	d := l.disagreements[b.Index]
 	if d == nil {
-		d = &disagreement{pair: fmt.Sprintf(
+		d = &disagreement{pairText: fmt.Sprintf(
 			"%s and %s had different states after applying the same entry at index %d.\n"+
 				"%s\n"+
 				"Their state digests were %s and %s.", a.Node, b.Node, b.Index, where, a.Digest, b.Digest)}
-		if l.differ == nil {
-			l.differ = map[uint64]*disagreement{}
+		if l.disagreements == nil {
+			l.disagreements = map[uint64]*disagreement{}
 		}
-		l.differ[b.Index] = d
+		l.disagreements[b.Index] = d
 	}
 	d.others = digest.Add(d.others, strings.Clone(b.Digest), l.nodes[len(l.nodes)-1])
 	return true
@@ -113,22 +115,22 @@ func (l *appliedLog) differs(a *appliedEntry, b *eventLine, at int) bool {
 // finish adds a finding for each index at which states differ. It names the nodes that deviate from
 // the majority, or the first two nodes that differ if there is no majority.
 func (l *appliedLog) finish(traces []nodeTrace) {
-	for _, index := range slices.Sorted(maps.Keys(l.differ)) {
-		d, first := l.differ[index], l.entries[index]
+	for _, index := range slices.Sorted(maps.Keys(l.disagreements)) {
+		d, first := l.disagreements[index], l.entries[index]
 		var same []string
 		for i, node := range l.nodes {
-			if first.same&(1<<i) != 0 {
+			if first.agreeing&(1<<i) != 0 {
 				same = append(same, node)
 			}
 		}
 		groups := digest.Add(d.others, first.Digest, same...)
-		most := digest.Majority(groups)
-		if most == nil {
-			l.findings.add(d.others[0].Nodes[0], class.ReplicasDiffer, "%s", d.pair)
+		majority := digest.Majority(groups)
+		if majority == nil {
+			l.findings.add(d.others[0].Nodes[0], class.ReplicasDiffer, "%s", d.pairText)
 			continue
 		}
 		for _, c := range groups {
-			if c.Digest == most.Digest {
+			if c.Digest == majority.Digest {
 				continue
 			}
 			for _, node := range c.Nodes {
@@ -139,7 +141,7 @@ func (l *appliedLog) finish(traces []nodeTrace) {
 				l.findings.add(node, class.ReplicasDiffer,
 					"%s had a different state from %s after applying the same entry at index %d.\n"+
 						"Its state digest was %s; theirs was %s.%s",
-					node, phrase.List(most.Nodes), index, c.Digest, most.Digest, restart)
+					node, phrase.List(majority.Nodes), index, c.Digest, majority.Digest, restart)
 			}
 		}
 	}
@@ -167,7 +169,7 @@ func (l *eventLine) sameEntry(o *eventLine) bool {
 		(l.Txn == nil || o.Txn == nil || bytes.Equal(l.Txn, o.Txn))
 }
 
-// describe describes an entry.
+// describe formats an applied entry for the text of a finding.
 func (l *eventLine) describe() string {
 	s := l.Op
 	if l.Key != "" {
@@ -189,8 +191,8 @@ func (l *eventLine) describe() string {
 	return s + ")"
 }
 
-// judgeApplied checks that replicas apply the same entries, each once and in the same order, and
+// checkApplied checks that replicas apply the same entries, each once and in the same order, and
 // have the same state after each (state machine safety, paper §5.4.3).
-func judgeApplied(all *Set) (string, []Finding) {
-	return phrase.Count(len(all.applied.entries), "applied entry"), all.applied.findings
+func checkApplied(set *Set) (string, []Finding) {
+	return phrase.Count(len(set.applied.entries), "applied entry"), set.applied.findings
 }

@@ -19,7 +19,7 @@ func demoted(then ...string) []string {
 		[]string{"append term 2 first 3 index 3 t 510"})
 }
 
-// wellBehaved returns the traces of three well-connected nodes: n1 is elected, answers a local read
+// wellBehaved returns the traces of three well-connected nodes: n1 is elected, serves a local read
 // and one forwarded by n3, and transfers leadership to n2.
 func wellBehaved() map[string][]string {
 	return map[string][]string{
@@ -84,7 +84,7 @@ func isolated(timeouts ...int) (lines []string) {
 	return lines
 }
 
-// heartbeats returns the trace of a leader of term 2 whose heartbeats are answered.
+// heartbeats returns the trace of a leader of term 2 whose heartbeats get responses.
 func heartbeats(at, times int) (lines []string) {
 	for i := range times {
 		t := " t " + strconv.Itoa(at+i)
@@ -282,7 +282,7 @@ func TestTimeoutsIgnoreTheWallClock(t *testing.T) {
 				F: f, Time: 10 * time.Second})
 		}
 		all := readTraces(t, in)
-		if found := ruleOf("trace-timeouts").Judge(all); len(found) != c.found {
+		if found := ruleOf("trace-timeouts").Violations(all); len(found) != c.found {
 			t.Errorf("%v: found %+v, want %d", c.faults, found, c.found)
 		}
 	}
@@ -310,7 +310,7 @@ func TestLeasesExpireInTime(t *testing.T) {
 			lines[0] += " lease 300"
 			traces[id] = lines
 		}
-		// The last heartbeat that n2 answered was sent at 440.
+		// The last heartbeat that n2 acknowledged was sent at 440.
 		at := slices.Index(traces["n1"], "recv detail read_index term 1 peer n3 t 460 mid q1")
 		traces["n1"] = append(traces["n1"][:at], c.lines...)
 		r := checkerOf(t, "trace-reads").Check(t.Context(), inputOf(traces))

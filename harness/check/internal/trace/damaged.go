@@ -7,7 +7,7 @@ import (
 	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
 )
 
-// These events are written by raftcheck.
+// raftcheck writes these marker events into a node's log.
 const (
 	evDamaged  = "damaged"  // the next processes run on files that a fault has damaged
 	evRepaired = "repaired" // the next processes run on the restored files
@@ -16,34 +16,38 @@ const (
 // withoutDamaged drops the events of processes that ran on files which a fault had damaged. Such a
 // process is cut off from all others, and its files are restored afterwards.
 func withoutDamaged(events []event) []event {
-	isMark := func(e event) bool { return e.Ev == evDamaged || e.Ev == evRepaired }
-	if !slices.ContainsFunc(events, isMark) {
+	isMarker := func(e event) bool { return e.Ev == evDamaged || e.Ev == evRepaired }
+	if !slices.ContainsFunc(events, isMarker) {
 		return withoutUnmarkedDamaged(events)
 	}
-	var whole []event
-	from, damaged := 0, false // the events since the last mark, or since a cut, which may hide one
+	var kept []event
+	// Markers and cuts divide the events into segments, and from is the start of the current segment.
+	// A cut, where raftcheck left out part of the log, may hide a marker. So a segment is dropped if
+	// it follows evDamaged or precedes evRepaired.
+	from, damaged := 0, false
 	for i, e := range events {
 		isCut := e.Ev == evGap && e.Detail == nodelog.CutEvent
-		if !isMark(e) && !isCut {
+		if !isMarker(e) && !isCut {
 			continue
 		}
 		if !damaged && e.Ev != evRepaired {
-			whole = append(whole, events[from:i]...)
+			kept = append(kept, events[from:i]...)
 		}
 		if isCut {
-			whole = append(whole, e)
+			kept = append(kept, e)
 		}
 		from, damaged = i+1, e.Ev == evDamaged
 	}
 	if !damaged {
-		whole = append(whole, events[from:]...)
+		kept = append(kept, events[from:]...)
 	}
-	return whole
+	return kept
 }
 
-// withoutUnmarkedDamaged drops the same processes from the logs of earlier versions, which have no
-// marks. Such a process lacks a term that the processes before and after it have. A node that
-// forgets a term by itself learns the term again from the other nodes.
+// withoutUnmarkedDamaged is [withoutDamaged] for logs from earlier versions of raftcheck, which
+// have no markers. It drops a process that stayed below the term of earlier processes, if the next
+// process starts with that term again. Only restored files explain that: a node that loses its term
+// through a bug has to learn the term again from its peers.
 func withoutUnmarkedDamaged(events []event) []event {
 	var starts []int
 	for i := range events {
@@ -54,8 +58,8 @@ func withoutUnmarkedDamaged(events []event) []event {
 	if len(starts) < 3 {
 		return events
 	}
-	whole := events[:starts[0]:starts[0]]
-	var before uint64 // the latest term of the processes so far
+	kept := events[:starts[0]:starts[0]]
+	var maxTerm uint64 // the latest term of the processes so far
 	for k, from := range starts {
 		to := len(events)
 		if k+1 < len(starts) {
@@ -63,16 +67,16 @@ func withoutUnmarkedDamaged(events []event) []event {
 		}
 		process := events[from:to]
 		reached := newestTerm(process)
-		if to < len(events) && reached < before && events[to].Term >= before {
+		if to < len(events) && reached < maxTerm && events[to].Term >= maxTerm {
 			continue
 		}
-		before = max(before, reached)
-		whole = append(whole, process...)
+		maxTerm = max(maxTerm, reached)
+		kept = append(kept, process...)
 	}
-	return whole
+	return kept
 }
 
-// newestTerm returns the latest term in which a node was, by events other than messages.
+// newestTerm returns the highest term that a node entered. It ignores the terms of messages.
 func newestTerm(events []event) (term uint64) {
 	for i := range events {
 		e := &events[i]

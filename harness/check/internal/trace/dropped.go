@@ -12,8 +12,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 )
 
-// declaredTraces returns the set of nodes that must have a trace. A node that was to join, but
-// never answered, need not have one.
+// declaredTraces returns the set of nodes that must have a trace because the system declares that
+// it prints traces. Nodes that never reported a status, such as a node that failed to join, are
+// exempt.
 func declaredTraces(h *history.History) map[string]bool {
 	if !h.Header.Traced {
 		return nil
@@ -27,22 +28,22 @@ func declaredTraces(h *history.History) map[string]bool {
 
 // skippedLines describes the lines of a node's log that look like events, but cannot be used.
 type skippedLines struct {
-	name      string // the first name in an event that is not the name of the node
+	wrongName string // the first node name in an event that differs from the log's node
 	malformed string // what is wrong with the first event that has a field of the wrong type
 }
 
-// noteName notes an event with another name than that of the node. An ordinary log may have the
-// fields of an event by chance, so only events that are peculiar to Raft count.
-func (s *skippedLines) noteName(l *eventLine) {
-	if s.name == "" && (strings.HasPrefix(l.Ev, "become_") || l.Term > 0 &&
+// recordWrongName records an event that names a different node than the log belongs to. An ordinary
+// log line may have the fields of an event by chance, so only events specific to Raft count.
+func (s *skippedLines) recordWrongName(l *eventLine) {
+	if s.wrongName == "" && (strings.HasPrefix(l.Ev, "become_") || l.Term > 0 &&
 		slices.Contains([]string{"start", "vote_granted", "append", "commit", "apply"}, l.Ev)) {
-		s.name = l.Node
+		s.wrongName = l.Node
 	}
 }
 
-// noteMalformed notes line n, which is not an event. Broken JSON does not count, since a kill may
-// cut a line short.
-func (s *skippedLines) noteMalformed(n int, text []byte) {
+// recordMalformed examines line n, which could not be parsed as an event, and records a field of
+// the wrong type. Invalid JSON does not count, since a kill may cut a line short.
+func (s *skippedLines) recordMalformed(n int, text []byte) {
 	start := bytes.IndexByte(text, '{')
 	if s.malformed != "" || start < 0 || !bytes.Contains(text, []byte(`"ev":`)) ||
 		!bytes.Contains(text, []byte(`"seq":`)) {
@@ -55,19 +56,19 @@ func (s *skippedLines) noteMalformed(n int, text []byte) {
 	}
 }
 
-// cause says why the trace t lacks what its node printed or was declared to print, and what to
-// change. It returns "" if nothing was dropped.
-func (s *skippedLines) cause(t *nodeTrace, declared bool) string {
+// whyDropped returns a message that explains why some or all events are missing from t, and how to
+// fix that. It returns "" if none are missing. declared says whether the node must have a trace.
+func (s *skippedLines) whyDropped(t *nodeTrace, declared bool) string {
 	switch {
-	case t.lines == 0 && s.name != "":
+	case t.eventCount == 0 && s.wrongName != "":
 		return fmt.Sprintf(
 			"%s calls itself %.80q in its trace, so raftcheck could not use the trace. Start the node "+
-				"with the ID %[1]s.", t.node, s.name)
+				"with the ID %[1]s.", t.node, s.wrongName)
 	case s.malformed != "":
 		return fmt.Sprintf(
 			"%s printed a malformed trace event: %s. See docs/TRACE.md for the format.",
 			t.node, s.malformed)
-	case t.lines == 0 && declared:
+	case t.eventCount == 0 && declared:
 		return fmt.Sprintf(
 			"%s printed no event, although the system declares a trace. Turn on tracing in the store, "+
 				"or remove trace: true.\n"+

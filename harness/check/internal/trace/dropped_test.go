@@ -26,7 +26,7 @@ func TestADroppedTraceIsUnknown(t *testing.T) {
 		{"no trace is declared", follows("n1"), "up\n", false, ""},
 		{"an ordinary log has similar fields", `{"seq":1,"node":"a","ev":"start"}`, "", false, ""},
 	} {
-		in := traceInput(map[string]string{"n1": c.n1, "n2": c.n2, "n3": ""}) // n3 never answers
+		in := traceInput(map[string]string{"n1": c.n1, "n2": c.n2, "n3": ""}) // n3 is silent
 		in.History.Header.Traced = c.declared
 		for i, node := range []string{"n1", "n2"} {
 			in.History.Ops.Append(history.Op{Index: int64(i), Process: history.Observer,

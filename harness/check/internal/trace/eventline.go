@@ -11,22 +11,22 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
 )
 
-// eventLine is an event as a node prints it.
+// eventLine is an event as a node prints it. docs/TRACE.md defines the fields.
 type eventLine struct {
-	Seq    uint64 `json:"seq"`
-	Node   string `json:"node"`
-	Ev     string `json:"ev"`
-	Term   uint64 `json:"term"`
-	Index  uint64 `json:"index"`
-	First  uint64 `json:"first"`
-	Peer   string `json:"peer"`
-	Detail string `json:"detail"`
-	T      number `json:"t"`
-	Mid    ident  `json:"mid"`
+	Seq       uint64      `json:"seq"`
+	Node      string      `json:"node"`
+	Ev        string      `json:"ev"`
+	Term      uint64      `json:"term"`
+	Index     uint64      `json:"index"`
+	First     uint64      `json:"first"`
+	Peer      string      `json:"peer"`
+	Detail    string      `json:"detail"`
+	Time      lenientUint `json:"t"`
+	MessageID hashedID    `json:"mid"`
 
-	// Fields of start events.
-	Patience number `json:"patience"`
-	Lease    number `json:"lease"`
+	// Fields of start events, in nanoseconds; see [guarantees].
+	ElectionTimeout lenientUint `json:"patience"`
+	Lease           lenientUint `json:"lease"`
 
 	// Fields of apply events. Session and Request are zero for a command without a session.
 	Digest  string  `json:"digest"`
@@ -39,7 +39,7 @@ type eventLine struct {
 	// ValuePadding and OldPadding count the spaces that the line omits at the end of Value and Old.
 	ValuePadding uint64 `json:"value_padding"`
 	OldPadding   uint64 `json:"old_padding"`
-	// Version is the index of the entry that last changed what the response shows.
+	// Version is the index of the entry that last changed the value in the response.
 	Version uint64 `json:"version"`
 	// The client does not repeat requests below Ack. Delta is what an increment adds. Txn is a
 	// transaction, without white space between its parts.
@@ -48,48 +48,51 @@ type eventLine struct {
 	Txn   json.RawMessage `json:"txn"`
 }
 
-// number is a whole number, or 0 for anything else: other stores may write a date.
-type number uint64
+// lenientUint decodes a JSON integer, and decodes any other value as 0 instead of failing. Some
+// stores print a date in the time field.
+type lenientUint uint64
 
 // UnmarshalJSON implements [json.Unmarshaler].
-func (n *number) UnmarshalJSON(text []byte) error {
+func (n *lenientUint) UnmarshalJSON(text []byte) error {
 	v, err := strconv.ParseUint(string(text), 10, 64)
-	if *n = number(v); err != nil {
+	if *n = lenientUint(v); err != nil {
 		*n = 0
 	}
 	return nil
 }
 
-// ident is the hash of an identifier of any type; 0 for none.
-type ident uint64
+// hashedID is the hash of an identifier of any JSON type, or 0 if there is no identifier.
+type hashedID uint64
 
-var identSeed = maphash.MakeSeed()
+var idSeed = maphash.MakeSeed()
 
 // UnmarshalJSON implements [json.Unmarshaler].
-func (i *ident) UnmarshalJSON(text []byte) error {
+func (i *hashedID) UnmarshalJSON(text []byte) error {
 	var s string
 	if json.Unmarshal(text, &s) == nil {
 		text = []byte(s)
 	}
-	*i = ident(maphash.Bytes(identSeed, text))
+	*i = hashedID(maphash.Bytes(idSeed, text))
 	return nil
 }
 
-// parse reads an event. There are millions of them, so lines in the usual form are scanned, and all
-// other lines are left to encoding/json, with the same result.
+// parse decodes text into l and reports whether it is a valid event. A run has millions of events,
+// so it tries the fast [eventLine.scan] first, and falls back to encoding/json. Both give the same
+// result.
 func (l *eventLine) parse(text []byte) bool {
 	if !l.scan(bytes.TrimRight(text, "\r\n")) {
 		if *l = (eventLine{}); json.Unmarshal(text, l) != nil {
 			return false
 		}
 	}
-	return l.compactTxn() && l.pad() && l.Ev != "" && l.Seq > 0
+	return l.compactTxn() && l.restorePadding() && l.Ev != "" && l.Seq > 0
 }
 
-// pad restores the spaces at the end of the values. It returns false if there are more than the
-// format allows.
-func (l *eventLine) pad() bool {
-	left, ok := uint64(1<<20), true
+// restorePadding restores the spaces at the end of the values. It returns false if there are more
+// than the format allows.
+func (l *eventLine) restorePadding() bool {
+	const maxPadding = 1 << 20 // for all values of the line together
+	left, ok := uint64(maxPadding), true
 	spaces := func(n uint64) string {
 		if ok = ok && n <= left; !ok {
 			return ""
@@ -102,14 +105,16 @@ func (l *eventLine) pad() bool {
 	}
 	if bytes.Contains(l.Txn, []byte(paddingField)) {
 		l.Txn = paddingInTxn.ReplaceAllFunc(l.Txn, func(field []byte) []byte {
-			n, _ := strconv.ParseUint(string(field[len(paddingField):]), 10, 64) // or the maximum
+			// On overflow, ParseUint returns the largest uint64, which spaces rejects.
+			n, _ := strconv.ParseUint(string(field[len(paddingField):]), 10, 64)
 			return []byte(spaces(n) + `"`)
 		})
 	}
 	return ok
 }
 
-// paddingField is the end of a value in a compact transaction, if a number of spaces follows.
+// paddingField is the text between a padded value and its number of spaces, in the compacted JSON
+// of a transaction.
 const paddingField = `","value_padding":`
 
 var paddingInTxn = regexp.MustCompile(paddingField + `\d+`)
@@ -161,15 +166,15 @@ func (l *eventLine) scan(b []byte) bool {
 	return len(b) == 1
 }
 
-// setString sets a field. Names that encoding/json might match in another case are left to
-// encoding/json.
+// setString sets the named string field. It returns false for an unknown name, so that the line is
+// left to encoding/json, which also matches names case-insensitively.
 func (l *eventLine) setString(name string, value []byte) bool {
 	switch name {
 	case "old":
 		l.Old = new(string(value))
 		return true
 	case "mid":
-		l.Mid = ident(maphash.Bytes(identSeed, value))
+		l.MessageID = hashedID(maphash.Bytes(idSeed, value))
 		return true
 	}
 	for _, f := range [...]struct {
@@ -187,14 +192,15 @@ func (l *eventLine) setString(name string, value []byte) bool {
 	return false
 }
 
+// setNumber is like [eventLine.setString], for numeric fields.
 func (l *eventLine) setNumber(name string, n uint64) bool {
 	for _, f := range [...]struct {
 		name string
 		into *uint64
 	}{
-		{"seq", &l.Seq}, {"t", (*uint64)(&l.T)}, {"term", &l.Term}, {"index", &l.Index},
+		{"seq", &l.Seq}, {"t", (*uint64)(&l.Time)}, {"term", &l.Term}, {"index", &l.Index},
 		{"first", &l.First}, {"session", &l.Session}, {"request", &l.Request},
-		{"version", &l.Version}, {"ack", &l.Ack}, {"patience", (*uint64)(&l.Patience)},
+		{"version", &l.Version}, {"ack", &l.Ack}, {"patience", (*uint64)(&l.ElectionTimeout)},
 		{"lease", (*uint64)(&l.Lease)}, {"value_padding", &l.ValuePadding},
 		{"old_padding", &l.OldPadding},
 	} {

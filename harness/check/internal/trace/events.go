@@ -17,7 +17,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
-// event is an event in a node's trace, except for applied entries.
+// event is a parsed event of a node's trace. Apply events are kept in [appliedLog] instead.
 type event struct {
 	// Ev names the event, and for a message also its kind: "send vote_resp".
 	Ev string
@@ -35,26 +35,27 @@ type event struct {
 
 // guarantees holds the timing guarantees that a node declares. The zero value declares none.
 type guarantees struct {
-	// patience is how long the node grants no vote after it heard from a leader.
-	patience time.Duration
-	// lease is how long a leader answers reads by itself after a majority has answered it; 0 for
-	// never.
+	// electionTimeout is the minimum election timeout: for this long after hearing from a leader, the
+	// node grants no vote.
+	electionTimeout time.Duration
+	// lease is how long a leader may serve reads locally after a majority has responded to it. It is
+	// 0 if the node uses no leases.
 	lease time.Duration
 }
 
 // evGap marks a place where events are missing. Nothing is known of the node's state after it.
 const evGap = "gap"
 
-// These constants are pseudo-events for [Rule.needed]: events with certain details, or properties
-// of the traces as a whole.
+// These pseudo-events can be listed in [Rule.requiredEvents] like real events. Each stands for an
+// event with certain fields, or for a property of the traces as a whole.
 const (
 	// inSession is an applied request of a session, with the version that it led to.
 	inSession = "apply with a session and a version"
 	// withMembers is an event that names the members.
 	withMembers = "start or config with a list of members"
-	// withPatience is a start that says how long the node grants no vote after it heard from a leader.
-	withPatience = "start with patience"
-	// withReply is a response to a leader, with the id that the other node gave to it.
+	// withElectionTimeout is a start event that declares the node's election timeout.
+	withElectionTimeout = "start with patience"
+	// withReply is a heartbeat response with a message ID, which links it to its send event.
 	withReply = "recv heartbeat_resp with mid"
 	// twoTraces says that at least two nodes have traces. appliedByTwo is an entry that two nodes
 	// applied.
@@ -64,13 +65,13 @@ const (
 	eachTerm = "become_follower in each term"
 )
 
-// nodeTrace has the events of one node in order, of all its processes.
+// nodeTrace holds the events of one node in order, across all its restarts.
 type nodeTrace struct {
-	node   string
-	events []event
-	lines  int  // events, including applied entries
-	gaps   int  // places where events are missing in between
-	cut    bool // one of the gaps is a part of the log that raftcheck cut out
+	node       string
+	events     []event
+	eventCount int  // the number of events, including apply events
+	gaps       int  // the number of places where events are missing
+	cut        bool // one of the gaps is a part of the log that raftcheck cut out
 	// lostAtRestart is the finding about a start with a log that was too short, or nil. It is kept
 	// here because the events of that process may be dropped later.
 	lostAtRestart *Finding
@@ -82,15 +83,16 @@ type Set struct {
 	applied appliedLog
 	// lineage says which entries precede the entries of each term.
 	lineage lineage
-	// kinds are the events that some node printed at least once. After an upgrade, both builds did.
-	kinds    map[string]bool
+	// hasEvent is the set of events and pseudo-events that occur in the traces. If nodes were
+	// upgraded, it holds only the events that both builds printed.
+	hasEvent map[string]bool
 	upgraded bool // a node was upgraded to another build
-	// Cut are the nodes from whose traces raftcheck cut a part.
+	// Cut lists the nodes whose logs were so large that raftcheck left out the middle.
 	Cut []string
-	// Dropped says for each node whose trace cannot be used, wholly or in part, what the cause is.
+	// Dropped has a finding with the cause for each node whose trace is partly or wholly unusable.
 	Dropped []Finding
-	// runLength is how long the run took if its faults set wall clocks and no monotonic ones;
-	// otherwise 0.
+	// runLength is the duration of the run, against which [checkTimeouts] compares the nodes' timers.
+	// It is 0 unless faults changed wall clocks and left monotonic clocks alone.
 	runLength time.Duration
 }
 
@@ -105,10 +107,10 @@ func Read(dir fs.FS, nodes []string, h *history.History) (*Set, error) {
 	if dir == nil {
 		return nil, ErrNoLogs
 	}
-	tried, declared := timeline.Attempted(h), declaredTraces(h)
-	r := &traceReader{filesTruncated: tried.ShortenFiles,
-		kinds: [2]map[string]bool{{}, {}},
-		all:   &Set{applied: appliedLog{entries: map[uint64]*appliedEntry{}}}}
+	faults, declared := timeline.Attempted(h), declaredTraces(h)
+	r := &traceReader{filesTruncated: faults.ShortenFiles,
+		eventsByBuild: [2]map[string]bool{{}, {}},
+		set:           &Set{applied: appliedLog{entries: map[uint64]*appliedEntry{}}}}
 	for _, id := range nodes {
 		if _, err := fs.Stat(dir, nodelog.Path(id)); errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -117,35 +119,36 @@ func Read(dir fs.FS, nodes []string, h *history.History) (*Set, error) {
 			return nil, err
 		}
 	}
-	if len(r.all.traces) == 0 && len(r.all.Dropped) == 0 {
+	if len(r.set.traces) == 0 && len(r.set.Dropped) == 0 {
 		return nil, ErrNoTrace
 	}
-	r.all.applied.finish(r.all.traces)
-	r.all.kinds = r.kinds[0]
-	if r.all.upgraded {
-		maps.DeleteFunc(r.all.kinds, func(ev string, _ bool) bool { return !r.kinds[1][ev] })
+	r.set.applied.finish(r.set.traces)
+	r.set.hasEvent = r.eventsByBuild[0]
+	if r.set.upgraded {
+		maps.DeleteFunc(r.set.hasEvent, func(ev string, _ bool) bool { return !r.eventsByBuild[1][ev] })
 	}
-	r.all.lineage = newLineage(r.all.traces)
-	if tried.SetOnlyWallClocks {
-		r.all.runLength = h.Ops.End()
+	r.set.lineage = newLineage(r.set.traces)
+	if faults.SetOnlyWallClocks {
+		r.set.runLength = h.Ops.End()
 	}
-	r.all.kinds[twoTraces] = len(r.all.traces) > 1
-	r.all.kinds[appliedByTwo] = r.all.applied.compared
-	r.all.kinds[eachTerm] = r.all.kinds["become_follower"] && r.all.reportTerms()
-	if !r.all.kinds["config"] && (tried.ChangeMembers || !r.all.sameStart()) {
-		r.all.kinds[withMembers] = false // only the first members are known, not the changes
+	r.set.hasEvent[twoTraces] = len(r.set.traces) > 1
+	r.set.hasEvent[appliedByTwo] = r.set.applied.hasOverlap
+	r.set.hasEvent[eachTerm] = r.set.hasEvent["become_follower"] && r.set.followersReportEachTerm()
+	if !r.set.hasEvent["config"] && (faults.ChangeMembers || !r.set.startedWithSameMembers()) {
+		r.set.hasEvent[withMembers] = false // only the first members are known, not the changes
 	}
-	return r.all, nil
+	return r.set, nil
 }
 
-// sameStart reports whether all processes started with the same members, as far as is known.
-func (all *Set) sameStart() bool {
+// startedWithSameMembers reports whether all processes started with the same members, as far as is
+// known.
+func (set *Set) startedWithSameMembers() bool {
 	var last members
 	same := true
-	all.each(func(string) visitor {
+	set.visitByNode(func(string) visitor {
 		return func(_, n *nodeState, e *event) {
 			if e.Ev == "start" && n.members.known {
-				same = same && (!last.known || last.same(&n.members))
+				same = same && (!last.known || last.sameVoters(&n.members))
 				last = n.members
 			}
 		}
@@ -155,20 +158,21 @@ func (all *Set) sameStart() bool {
 
 // traceReader reads traces, one after the other.
 type traceReader struct {
-	all            *Set
+	set            *Set
 	filesTruncated bool // a fault cut files short
-	// damaged says that the lines are those of processes on damaged files.
+	// damaged is set while the lines come from a process whose files a fault had damaged.
 	damaged bool
-	// kinds are the events of the first build, and of the build that nodes were upgraded to. build is
-	// the index of the build whose lines are being read.
-	kinds [2]map[string]bool
-	build int
+	// eventsByBuild holds the set of events that the original build (0) and the upgraded build (1)
+	// printed. build is the index of the build whose lines are being read.
+	eventsByBuild [2]map[string]bool
+	build         int
 }
 
+// read adds the trace of node id to the set. declared says whether the node must have a trace.
 func (r *traceReader) read(dir fs.FS, id string, declared bool) error {
 	t := nodeTrace{node: id}
 	r.build, r.damaged = 0, false
-	r.all.applied.begin(id)
+	r.set.applied.beginNode(id)
 	var seq uint64
 	var skipped skippedLines
 	err := nodelog.Read(context.Background(), dir, id, func(n int, text []byte) bool {
@@ -176,35 +180,36 @@ func (r *traceReader) read(dir fs.FS, id string, declared bool) error {
 		case ok && l.Node == id:
 			seq = r.add(&t, &l, n, seq)
 		case ok:
-			skipped.noteName(&l)
+			skipped.recordWrongName(&l)
 		case declared:
-			skipped.noteMalformed(n, text)
+			skipped.recordMalformed(n, text)
 		}
 		return true
 	})
 	if err != nil {
 		return err
 	}
-	if cause := skipped.cause(&t, declared); cause != "" {
-		r.all.Dropped = append(r.all.Dropped, Finding{Class: class.TraceDropped, Node: id, Text: cause})
+	if cause := skipped.whyDropped(&t, declared); cause != "" {
+		r.set.Dropped = append(r.set.Dropped, Finding{Class: class.TraceDropped, Node: id, Text: cause})
 	}
-	if t.lines > 0 {
+	if t.eventCount > 0 {
 		if !r.filesTruncated {
 			t.lostAtRestart = entriesLostAtRestart(t.node, t.events)
 		}
 		t.events = withoutDamaged(t.events)
-		r.all.traces = append(r.all.traces, t)
+		r.set.traces = append(r.set.traces, t)
 		if t.cut {
-			r.all.Cut = append(r.all.Cut, id)
+			r.set.Cut = append(r.set.Cut, id)
 		}
 	}
 	return nil
 }
 
-// add adds line n of a log to a trace, and returns the sequence number of its event.
+// add adds l, which is line n of a log, to t. seq is the sequence number of the previous event, and
+// the result is the value of seq for the next call.
 func (r *traceReader) add(t *nodeTrace, l *eventLine, n int, seq uint64) uint64 {
 	if l.Ev == "upgraded" { // written by raftcheck
-		r.build, r.all.upgraded = 1, true
+		r.build, r.set.upgraded = 1, true
 		return seq
 	}
 	if l.Ev == evDamaged || l.Ev == evRepaired {
@@ -215,31 +220,31 @@ func (r *traceReader) add(t *nodeTrace, l *eventLine, n int, seq uint64) uint64 
 	cut := l.Ev == nodelog.CutEvent
 	if cut || l.Seq != 1 && l.Seq != seq+1 {
 		t.gaps++
-		r.all.applied.restart()
+		r.set.applied.restart()
 		t.events = append(t.events, event{Ev: evGap})
 	}
 	if cut {
 		t.events[len(t.events)-1].Detail, t.cut, r.damaged = nodelog.CutEvent, true, false
 		return l.Seq
 	}
-	t.lines++
-	kinds := r.kinds[r.build]
+	t.eventCount++
+	kinds := r.eventsByBuild[r.build]
 	if l.Ev == "apply" {
 		if r.damaged {
 			return l.Seq
 		}
 		kinds[l.Ev] = true
 		kinds[inSession] = kinds[inSession] || l.Session > 0 && l.Version > 0
-		r.all.applied.add(t.node, t.lines, l)
+		r.set.applied.add(t.node, t.eventCount, l)
 		return l.Seq
 	}
 	e := event{
 		Ev: l.Ev, Peer: intern(l.Peer), Detail: l.Detail,
 		Term: l.Term, Index: l.Index, First: l.First,
-		ID: uint64(l.Mid), Time: time.Duration(l.T), Line: n,
+		ID: uint64(l.MessageID), Time: time.Duration(l.Time), Line: n,
 	}
-	if l.Patience > 0 {
-		e.Guarantees = guarantees{time.Duration(l.Patience), time.Duration(l.Lease)}
+	if l.ElectionTimeout > 0 {
+		e.Guarantees = guarantees{time.Duration(l.ElectionTimeout), time.Duration(l.Lease)}
 	}
 	if l.Ev == "send" || l.Ev == "recv" {
 		kind, detail, _ := strings.Cut(l.Detail, " ")
@@ -247,12 +252,12 @@ func (r *traceReader) add(t *nodeTrace, l *eventLine, n int, seq uint64) uint64 
 	}
 	e.Ev, e.Detail = intern(e.Ev), intern(e.Detail)
 	if e.Ev == "start" {
-		r.all.applied.restart()
+		r.set.applied.restart()
 	}
 	var m members
 	m.update(&e)
 	kinds[e.Ev] = true
-	kinds[withPatience] = kinds[withPatience] || l.Patience > 0
+	kinds[withElectionTimeout] = kinds[withElectionTimeout] || l.ElectionTimeout > 0
 	kinds[withReply] = kinds[withReply] || e.Ev == "recv heartbeat_resp" && e.ID != 0
 	kinds[withMembers] = kinds[withMembers] || m.known
 	t.events = append(t.events, e)
@@ -301,9 +306,9 @@ func (t *nodeTrace) lastRestart(index uint64) (last string) {
 
 // LastRestart returns a sentence about the last restart or snapshot of a node before it committed
 // the entry at index, or "" if there was none. traced is false if the node has no trace.
-func (all *Set) LastRestart(node string, index uint64) (sentence string, traced bool) {
-	for i := range all.traces {
-		if t := &all.traces[i]; t.node == node {
+func (set *Set) LastRestart(node string, index uint64) (sentence string, traced bool) {
+	for i := range set.traces {
+		if t := &set.traces[i]; t.node == node {
 			return t.lastRestart(index), true
 		}
 	}

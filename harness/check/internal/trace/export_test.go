@@ -8,21 +8,21 @@ import (
 // The tests are in package trace_test, so that they can use the checkers of package check. This
 // file shows them what they need of the insides.
 
-// Needed returns the events without which the rule cannot be judged.
-func (r Rule) Needed() []string { return r.needed }
+// Needed returns the events without which the rule cannot be checked.
+func (r Rule) Needed() []string { return r.requiredEvents }
 
-// Judge returns the violations of the rule, even if needed events are missing.
-func (r Rule) Judge(all *Set) []Finding {
-	_, found := r.judge(all)
+// Violations returns the violations of the rule, even if needed events are missing.
+func (r Rule) Violations(set *Set) []Finding {
+	_, found := r.check(set)
 	return found
 }
 
 // Has reports whether some node printed an event of a kind.
-func (all *Set) Has(kind string) bool { return all.kinds[kind] }
+func (set *Set) Has(kind string) bool { return set.hasEvent[kind] }
 
 // LastEvent returns the name of the last event of a node, or "" if the node has no trace.
-func (all *Set) LastEvent(node string) string {
-	for _, t := range all.traces {
+func (set *Set) LastEvent(node string) string {
+	for _, t := range set.traces {
 		if t.node == node {
 			return t.events[len(t.events)-1].Ev
 		}
@@ -31,15 +31,15 @@ func (all *Set) LastEvent(node string) string {
 }
 
 // AppliedOp returns the command of the entry that was applied at index.
-func (all *Set) AppliedOp(index uint64) string { return all.applied.entries[index].Op }
+func (set *Set) AppliedOp(index uint64) string { return set.applied.entries[index].Op }
 
 // TextAfterReplay executes the applied log and returns the text of a key.
-func (all *Set) TextAfterReplay(key string) (string, error) {
-	r, err := execute(&all.applied)
+func (set *Set) TextAfterReplay(key string) (string, error) {
+	r, err := execute(&set.applied)
 	if err != nil {
 		return "", err
 	}
-	return r.item(key).text, nil
+	return r.stage(key).text, nil
 }
 
 // CompareScanWithJSON fails if the fast scanner reads a line in another way than encoding/json.
@@ -58,13 +58,13 @@ func CompareScanWithJSON(t *testing.T, text string) {
 	}
 }
 
-// JudgeKeptMembers is one part of the rule for memberships.
-func JudgeKeptMembers(all *Set) []Finding { return judgeRestoredMembers(all) }
+// CheckRestoredMembers is one part of the rule for memberships.
+func CheckRestoredMembers(set *Set) []Finding { return checkRestoredMembers(set) }
 
 // The thresholds of rules.
 const (
-	MaxOverdue   = maxOverdue
+	MaxOverdue   = maxOverdueSteps
 	MaxRefusals  = maxRefusals
-	LastWrites   = lastWrites
+	LastWrites   = maxLostWrites
 	JointCommits = jointCommits
 )

@@ -1,24 +1,24 @@
 package trace
 
-// lineage says which entries precede the entries of each term. A term has one leader, which appends
-// to the log that it had when it was elected. So an entry has the same predecessors in all logs
-// (log matching, paper §5.3), and the last entry of a log determines all its other entries.
-type lineage map[uint64]termBlock
+// lineage maps each term to the place in the log where its entries begin. That suffices to
+// reconstruct the terms of a whole log from its last entry: a term has one leader, which appends to
+// the log that it had when it was elected, so an entry has the same predecessors in all logs (log
+// matching, Raft paper §5.3).
+type lineage map[uint64]termStart
 
-// termBlock says where the entries of a term are: from index first on, after an entry of term
-// before.
-type termBlock struct{ first, before uint64 }
+// termStart holds the index of a term's first entry, and the term of the entry before it.
+type termStart struct{ firstIndex, prevTerm uint64 }
 
 // entryID identifies an entry by its index and term. It often stands for the log that ends with
 // that entry. The zero value stands for an empty log.
 type entryID struct{ index, term uint64 }
 
-// logTail follows the end of one node's log.
+// logTail tracks the last entry of one node's log.
 type logTail struct {
 	entryID
-	known bool
-	// beforeTruncate is the end before the node discarded entries; zero if that is not known. The
-	// entries that remain did not change.
+	known bool // the trace shows both the index and the term of the last entry
+	// beforeTruncate is the last entry before the latest truncation, or zero if that is not known. It
+	// still determines the terms of the entries that survived the truncation.
 	beforeTruncate entryID
 }
 
@@ -32,7 +32,8 @@ func (t *logTail) update(e *event) {
 			t.entryID, t.known = entryID{e.Index, e.Term}, true
 		}
 	case "truncate":
-		// The append that follows has the term.
+		// The event does not give the term of the new last entry. Unless the log is now empty, the tail
+		// is unknown until the next append.
 		if t.beforeTruncate = t.entryID; !t.known {
 			t.beforeTruncate = entryID{}
 		}
@@ -50,17 +51,17 @@ func newLineage(traces []nodeTrace) lineage {
 		for k := range traces[i].events {
 			e := &traces[i].events[k]
 			t.update(e)
-			if _, led := all[e.Term]; e.Ev == "become_leader" && !led && t.known &&
+			if _, hasLeader := all[e.Term]; e.Ev == "become_leader" && !hasLeader && t.known &&
 				t.index == e.Index && t.term < e.Term {
-				all[e.Term] = termBlock{e.Index + 1, t.term}
+				all[e.Term] = termStart{e.Index + 1, t.term}
 			}
 		}
 	}
 	return all
 }
 
-// term returns the term of the entry at index in the log that ends with e, if the traces show it.
-func (l lineage) term(e entryID, index uint64) (term uint64, known bool) {
+// termAt returns the term of the entry at index in the log that ends with e, if the traces show it.
+func (l lineage) termAt(e entryID, index uint64) (term uint64, known bool) {
 	if index > e.index {
 		return 0, false
 	}
@@ -68,25 +69,25 @@ func (l lineage) term(e entryID, index uint64) (term uint64, known bool) {
 		if index == e.index {
 			return term, true
 		}
-		b, led := l[term]
+		start, hasLeader := l[term]
 		switch {
-		case !led:
+		case !hasLeader:
 			return 0, false
-		case index >= b.first:
+		case index >= start.firstIndex:
 			return term, true
 		}
-		term = b.before
-		if index == b.first-1 {
+		term = start.prevTerm
+		if index == start.firstIndex-1 {
 			return term, true
 		}
 	}
 	return 0, true
 }
 
-// terms returns the terms of the entries at index in the logs that end with a and b, if the traces
-// show both.
-func (l lineage) terms(a, b entryID, index uint64) (s, t uint64, known bool) {
-	s, known = l.term(a, index)
-	t, too := l.term(b, index)
-	return s, t, known && too
+// termsAt returns the terms of the entries at index in the logs that end with a and b, if the
+// traces show both.
+func (l lineage) termsAt(a, start entryID, index uint64) (s, t uint64, known bool) {
+	s, known = l.termAt(a, index)
+	t, alsoKnown := l.termAt(start, index)
+	return s, t, known && alsoKnown
 }

@@ -18,13 +18,13 @@ import (
 // Replay executes the log that the nodes applied on a model of the store. The model must give each
 // client's response, at a position in the log that respects real time. Apart from sorting, this
 // takes linear time. An error means that the result is unknown.
-func (all *Set) Replay(h *history.History, effects Effects) (Result, error) {
-	if len(all.applied.entries) == 0 {
+func (set *Set) Replay(h *history.History, effects Effects) (Result, error) {
+	if len(set.applied.entries) == 0 {
 		return Result{NotObservable: "the nodes do not print the entries that they apply"}, nil
 	}
-	log, err := execute(&all.applied)
+	log, err := execute(&set.applied)
 	switch {
-	case errors.Is(err, errBeyondModel):
+	case errors.Is(err, errModelLimit):
 		return Result{}, err
 	case err != nil:
 		return Result{NotObservable: err.Error()}, nil //nolint:nilerr // the traces show too little
@@ -33,15 +33,15 @@ func (all *Set) Replay(h *history.History, effects Effects) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	j := newComparison(log, h, calls, effects)
-	j.judge()
-	res := Result{Findings: j.findings, Summary: fmt.Sprintf("%s against %s",
-		phrase.Count(j.judged, "operation"), phrase.Count(len(all.applied.entries), "applied entry"))}
-	if len(res.Findings) == 0 && (j.skipped > 0 || j.judged == 0) {
+	c := newComparison(log, h, calls, effects)
+	c.checkCalls()
+	res := Result{Findings: c.findings, Summary: fmt.Sprintf("%s against %s",
+		phrase.Count(c.checked, "operation"), phrase.Count(len(set.applied.entries), "applied entry"))}
+	if len(res.Findings) == 0 && (c.skipped > 0 || c.checked == 0) {
 		res.NotObservable = "the history has no operations to compare with the log"
-		if j.skipped > 0 {
+		if c.skipped > 0 {
 			res.NotObservable = fmt.Sprintf("%s could not be compared with the log, because this "+
-				"check does not support that type of operation", phrase.Count(j.skipped, "operation"))
+				"check does not support that type of operation", phrase.Count(c.skipped, "operation"))
 		}
 	}
 	return res, nil
@@ -54,296 +54,309 @@ type comparison struct {
 	calls   []history.Call
 	effects Effects
 
-	// latest is when the last operation in the log began. If the run was cut short, the trace may lack
-	// later operations.
-	latest time.Duration
-	// missing are the keys with a change that is not in the log. taken are the keys from which such a
-	// change may have removed something.
-	missing, taken map[string]bool
-	counted        map[string]*tally // by key, the outcomes of operations with [Counted] changes
+	// lastLoggedStart is the latest start time of any operation whose change is in the log. If the
+	// run was cut short, the trace may lack operations after that time.
+	lastLoggedStart time.Duration
+	// unloggedChange is the set of keys with a change that may have happened but is not in the log.
+	// maybeRemoved is the set of keys that such a change, or a deletion, may have emptied.
+	unloggedChange, maybeRemoved map[string]bool
+	// counted holds, by key, the outcomes of the operations with [Counted] changes.
+	counted map[string]*outcomeCounts
 
-	floor     uint64       // the latest position that a client saw before the operation began
-	floorCall history.Call // the operation that had seen that position
+	// floor is the highest log index observed by any operation that ended before the current
+	// operation began. Real-time order forbids placing the current operation before it.
+	floor     uint64
+	floorCall history.Call // the operation that observed floor
 	keys      []string     // all keys in the log, in order
 
-	judged, skipped int
-	findings        findings
+	// checked and skipped count the operations whose effects are known and unknown, respectively.
+	checked, skipped int
+	findings         findings
 }
 
 // newComparison returns a comparison that has counted the operations that made each change.
 func newComparison(
 	log *replay, h *history.History, calls []history.Call, effects Effects,
 ) *comparison {
-	j := &comparison{
-		replay: log, h: h, calls: calls, effects: effects, keys: slices.Sorted(maps.Keys(log.now)),
-		missing: map[string]bool{}, taken: map[string]bool{}, counted: map[string]*tally{},
+	c := &comparison{
+		replay: log, h: h, calls: calls, effects: effects, keys: slices.Sorted(maps.Keys(log.current)),
+		unloggedChange: map[string]bool{}, maybeRemoved: map[string]bool{},
+		counted: map[string]*outcomeCounts{},
 	}
-	for _, c := range calls {
-		all, known := j.effectsOf(c)
+	for _, call := range calls {
+		all, known := c.effectsOf(call)
 		if !known {
-			j.skipped++
+			c.skipped++
 			continue
 		}
-		j.judged++
+		c.checked++
 		for i := range all {
-			for _, m := range all[i].Made {
-				j.expect(c, m, all[i].Outcome)
+			for _, change := range all[i].Made {
+				c.countChange(call, change, all[i].Outcome)
 			}
 		}
 	}
-	return j
+	return c
 }
 
-// expect records that an operation made a change, with this outcome.
-func (j *comparison) expect(c history.Call, m Change, outcome history.Type) {
-	if m.How == Removed {
-		j.taken[m.Key] = j.taken[m.Key] || outcome != history.Fail
+// countChange records that an operation made a change, with this outcome.
+func (c *comparison) countChange(call history.Call, change Change, outcome history.Type) {
+	if change.How == Removed {
+		c.maybeRemoved[change.Key] = c.maybeRemoved[change.Key] || outcome != history.Fail
 		return
 	}
-	if m.How == Counted {
-		if j.counted[m.Key] == nil {
-			j.counted[m.Key] = &tally{}
+	if change.How == Counted {
+		if c.counted[change.Key] == nil {
+			c.counted[change.Key] = &outcomeCounts{}
 		}
-		j.counted[m.Key].add(outcome)
+		c.counted[change.Key].add(outcome)
 	}
-	if s, times := j.change(m); times > 0 {
+	if s, times := c.findChange(change); times > 0 {
 		s.add(outcome)
-		j.latest = max(j.latest, c.From)
+		c.lastLoggedStart = max(c.lastLoggedStart, call.From)
 	} else if outcome != history.Fail {
-		j.missing[m.Key] = true
-		j.taken[m.Key] = j.taken[m.Key] || m.How == Took
+		c.unloggedChange[change.Key] = true
+		c.maybeRemoved[change.Key] = c.maybeRemoved[change.Key] || change.How == Took
 	}
 }
 
-func (t *tally) add(outcome history.Type) {
+func (t *outcomeCounts) add(outcome history.Type) {
 	switch outcome {
 	case history.Ok:
-		t.made++
+		t.succeeded++
 	case history.Fail:
 		t.failed++
 	default:
-		t.maybe++
+		t.unknown++
 	}
 }
 
 // effectsOf returns the effects of a call.
-func (j *comparison) effectsOf(c history.Call) ([]Effect, bool) {
-	begin, end := j.h.Invocation(&c), j.h.Completion(&c)
-	if c.Done < 0 {
-		return j.effects(&begin, nil, c.Outcome)
+func (c *comparison) effectsOf(call history.Call) ([]Effect, bool) {
+	begin, end := c.h.Invocation(&call), c.h.Completion(&call)
+	if call.Done < 0 {
+		return c.effects(&begin, nil, call.Outcome)
 	}
-	return j.effects(&begin, &end, c.Outcome)
+	return c.effects(&begin, &end, call.Outcome)
 }
 
-// judge processes the operations in time order. Each operation gets the first position in the log
-// that explains it and is not before the positions of operations that ended before it began. If
-// this search finds no position, none exists.
-func (j *comparison) judge() {
-	begun, ended := slices.Clone(j.calls), slices.Clone(j.calls)
+// checkCalls processes the operations in order of their start. It places each at the earliest log
+// index that explains its response and is not below c.floor. The earliest index leaves the most
+// choice for later operations, so if this greedy search fails, no valid placement exists.
+func (c *comparison) checkCalls() {
+	begun, ended := slices.Clone(c.calls), slices.Clone(c.calls)
 	slices.SortStableFunc(begun, func(a, b history.Call) int { return cmp.Compare(a.From, b.From) })
 	slices.SortStableFunc(ended, func(a, b history.Call) int { return cmp.Compare(a.To, b.To) })
 	reached := map[int32]uint64{} // by invocation, the position of a successful operation
-	for _, c := range begun {
-		for ; ended[0].To < c.From; ended = ended[1:] {
-			if place := reached[ended[0].Invoke]; place > j.floor {
-				j.floor, j.floorCall = place, ended[0]
+	for _, call := range begun {
+		for ; ended[0].To < call.From; ended = ended[1:] {
+			if index := reached[ended[0].Invoke]; index > c.floor {
+				c.floor, c.floorCall = index, ended[0]
 			}
 			delete(reached, ended[0].Invoke)
 		}
-		all, _ := j.effectsOf(c)
-		place, known := j.floor, true
+		all, _ := c.effectsOf(call)
+		index, known := c.floor, true
 		for i := 0; i < len(all) && known; i++ {
-			place, known = j.position(c, &all[i], place)
+			index, known = c.placeEffect(call, &all[i], index)
 		}
-		if c.Outcome == history.Ok && place > j.floor {
-			reached[c.Invoke] = place
+		if call.Outcome == history.Ok && index > c.floor {
+			reached[call.Invoke] = index
 		}
-		if len(j.findings) >= limit.TraceFindings.Value() {
+		if len(c.findings) >= limit.TraceFindings.Value() {
 			return
 		}
 	}
-	j.judgeCounts()
+	c.checkCounts()
 }
 
-// position finds the position of an effect in the log, at or after from, the position that the
-// operation had reached. It returns false if there is no such position or it is not known; then the
-// following effects cannot be checked.
-func (j *comparison) position(c history.Call, d *Effect, from uint64) (uint64, bool) {
+// placeEffect returns the log index at which an effect happened. from is the lowest index allowed.
+// It returns false if no index fits or the index is not known; then the later effects of the
+// operation cannot be checked.
+func (c *comparison) placeEffect(call history.Call, effect *Effect, from uint64) (uint64, bool) {
 	switch {
-	case len(d.Made) > 0:
-		return j.judgeChanges(c, d, from)
-	case d.All != "":
-		return j.judgeRangeRead(c, d, from)
+	case len(effect.Made) > 0:
+		return c.checkChanges(call, effect, from)
+	case effect.All != "":
+		return c.checkRangeRead(call, effect, from)
 	}
-	return j.judgeRead(c, d, from)
+	return c.checkRead(call, effect, from)
 }
 
-// judgeChanges checks an effect with changes, whatever their outcome.
-func (j *comparison) judgeChanges(c history.Call, d *Effect, from uint64) (uint64, bool) {
-	m := d.Made[0]
-	if m.How == Removed {
+// checkChanges implements [comparison.placeEffect] for an effect with changes. It compares how
+// often the log made the first change with how often clients requested it.
+func (c *comparison) checkChanges(call history.Call, effect *Effect, from uint64) (uint64, bool) {
+	change := effect.Made[0]
+	if change.How == Removed {
 		return from, true
 	}
-	s, times := j.change(m)
-	did := d.Outcome == history.Ok
+	s, times := c.findChange(change)
+	acked := effect.Outcome == history.Ok
 	switch {
 	case times == 0:
-		if did && c.To < j.latest {
-			f := j.found(class.AcknowledgedButNotInLog, c,
-				"The store acknowledged %v, but no applied log entry made that change.", m)
+		if acked && call.To < c.lastLoggedStart {
+			f := c.addFinding(class.AcknowledgedButNotInLog, call,
+				"The store acknowledged %v, but no applied log entry made that change.", change)
 			f.Expected = "an error, since the write was not applied"
 		}
-		return from, !did
-	case d.Outcome == history.Fail:
-		if times > s.made+s.maybe {
-			f := j.found(class.FailedButInLog, c,
-				"The store reported that %v had failed, but applied it at log index %d.", m, s.from)
+		return from, !acked
+	case effect.Outcome == history.Fail:
+		if times > s.succeeded+s.unknown {
+			f := c.addFinding(class.FailedButInLog, call,
+				"The store reported that %v had failed, but applied it at log index %d.", change, s.from)
 			f.Expected = "success, or an unknown outcome"
 		}
 		return from, true
-	case times > s.made+s.maybe && s.failed == 0:
-		j.found(class.ExecutedTwice, c,
+	case times > s.succeeded+s.unknown && s.failed == 0:
+		c.addFinding(class.ExecutedTwice, call,
 			"Clients requested %v %s, but the store applied it %s.\n"+
 				"It was first applied at log index %d.",
-			m, howOften(s.made+s.maybe), howOften(times), s.from)
+			change, howOften(s.succeeded+s.unknown), howOften(times), s.from)
 		return from, false
-	case did && s.made > times:
-		j.found(class.AnsweredTwice, c,
+	case acked && s.succeeded > times:
+		c.addFinding(class.AnsweredTwice, call,
 			"The store acknowledged %d separate requests for %v, but applied that change only %s.\n"+
-				"It was first applied at index %d.", s.made, m, howOften(times), s.from)
+				"It was first applied at index %d.", s.succeeded, change, howOften(times), s.from)
 		return from, false
-	case s.made+s.maybe > 1 || times > 1: // it is not known which entry belongs to which operation
-		return from, !did
+	case s.succeeded+s.unknown > 1 || times > 1: // the entries cannot be matched to the operations
+		return from, !acked
 	case s.from <= from:
-		j.found(class.AgainstRealTime, c,
+		c.addFinding(class.AgainstRealTime, call,
 			"The store put %v at log index %d, although index %d had already been applied before the "+
 				"request was sent.\n"+
-				"%s", m, s.from, from, j.describeWitness(from))
+				"%s", change, s.from, from, c.describeWitness(from))
 		return from, false
-	case !did:
+	case !acked:
 		return from, true
 	}
-	j.compareRest(c, d, s.from)
+	c.checkAtomicity(call, effect, s.from)
 	return s.from, true
 }
 
-// compareRest compares the other changes and the reads of an effect with the entry at index, where
-// its first change is.
-func (j *comparison) compareRest(c history.Call, d *Effect, index uint64) {
-	for _, m := range d.Made[1:] {
-		if s, _ := j.change(m); s.from != index {
-			j.found(class.DoneInPart, c,
+// checkAtomicity checks that the entry at index, which made the first change of an effect, also
+// explains the effect's other changes and its reads.
+func (c *comparison) checkAtomicity(call history.Call, effect *Effect, index uint64) {
+	for _, change := range effect.Made[1:] {
+		if s, _ := c.findChange(change); s.from != index {
+			c.addFinding(class.DoneInPart, call,
 				"A transaction was applied only in part: log index %d shows %v, but not %v.",
-				index, d.Made[0], m)
+				index, effect.Made[0], change)
 			return
 		}
 	}
-	for _, t := range d.Saw {
-		if s, known := j.findState(t, index-1); !known || s.from >= index || s.ended(index-1) {
-			want := j.valueAt(t.Key, index-1)
-			f := j.found(class.AnotherAnswerThanLog, c,
+	for _, t := range effect.Saw {
+		if s, known := c.findState(t, index-1); !known || s.from >= index || s.replacedBy(index-1) {
+			want := c.valueAt(t.Key, index-1)
+			f := c.addFinding(class.AnotherAnswerThanLog, call,
 				"The operation at log index %d reported finding %v, although the preceding entries had "+
-					"left %s there.\nThe same operation made %v.", index, t, want, d.Made[0])
+					"left %s there.\nThe same operation made %v.", index, t, want, effect.Made[0])
 			f.Expected = want
 			return
 		}
 	}
 }
 
-// judgeRead checks an effect that only read: at some position all texts must have been there.
-func (j *comparison) judgeRead(c history.Call, d *Effect, from uint64) (uint64, bool) {
-	place := from
-	for moved := true; moved; {
-		moved = false
-		for _, t := range d.Saw {
-			s, ok := j.findSeen(c, t, from, place)
+// checkRead implements [comparison.placeEffect] for an effect that only reads. There must be one
+// index at which all keys had the values that were read.
+func (c *comparison) checkRead(call history.Call, effect *Effect, from uint64) (uint64, bool) {
+	index := from
+	for advanced := true; advanced; {
+		advanced = false
+		for _, t := range effect.Saw {
+			s, ok := c.findReadState(call, t, from, index)
 			if !ok {
 				return from, false
 			}
-			if s.from > place {
-				place, moved = s.from, true
+			if s.from > index {
+				index, advanced = s.from, true
 			}
 		}
 	}
-	return place, true
+	return index, true
 }
 
-// judgeRangeRead checks an effect that read all keys with a prefix.
-func (j *comparison) judgeRangeRead(c history.Call, d *Effect, from uint64) (uint64, bool) {
-	place := from
-	seen := make(map[string]bool, len(d.Saw))
-	for _, t := range d.Saw {
-		s, ok := j.findSeen(c, t, from, from)
+// checkRangeRead implements [comparison.placeEffect] for a read of all keys with a prefix. Each key
+// may have been read at a different index.
+func (c *comparison) checkRangeRead(call history.Call, effect *Effect, from uint64) (uint64, bool) {
+	index := from
+	seen := make(map[string]bool, len(effect.Saw))
+	for _, t := range effect.Saw {
+		s, ok := c.findReadState(call, t, from, from)
 		if !ok {
 			return from, false
 		}
 		seen[t.Key] = true
-		place = max(place, s.from)
+		index = max(index, s.from)
 	}
-	i, _ := slices.BinarySearch(j.keys, d.All)
-	for ; i < len(j.keys) && strings.HasPrefix(j.keys[i], d.All); i++ {
-		if seen[j.keys[i]] {
+	i, _ := slices.BinarySearch(c.keys, effect.All)
+	for ; i < len(c.keys) && strings.HasPrefix(c.keys[i], effect.All); i++ {
+		if seen[c.keys[i]] {
 			continue
 		}
-		if _, ok := j.findSeen(c, Text{Key: j.keys[i]}, from, from); !ok {
+		if _, ok := c.findReadState(call, Text{Key: c.keys[i]}, from, from); !ok {
 			return from, false
 		}
 	}
-	return place, true
+	return index, true
 }
 
-// findSeen finds the first state with a text at or after place. The operation had already reached
-// from.
-func (j *comparison) findSeen(c history.Call, t Text, from, place uint64) (*state, bool) {
-	s, known := j.findState(t, place)
-	late := c.To >= j.latest // it may have seen changes that the trace lacks
+// findReadState returns the first state, current at index or later, in which a key had the value
+// that call read. from is the lowest index that real-time order allows. If there is no such state,
+// it returns false, and adds a finding unless an incomplete trace may explain the value.
+func (c *comparison) findReadState(
+	call history.Call, t Text, from, index uint64,
+) (*keyState, bool) {
+	s, known := c.findState(t, index)
+	afterTrace := call.To >= c.lastLoggedStart // it may have seen changes that the trace lacks
 	switch {
-	case known && !s.ended(place):
+	case known && !s.replacedBy(index):
 		return s, true
-	case late && !known && j.missing[t.Key], late && t.Text == "" && j.taken[t.Key]:
+	case afterTrace && !known && c.unloggedChange[t.Key],
+		afterTrace && t.Text == "" && c.maybeRemoved[t.Key]:
 	case !known:
-		f := j.found(class.PhantomValue, c,
+		f := c.addFinding(class.PhantomValue, call,
 			"A read found %v, although no applied log entry gave the key that value.", t)
 		f.Expected = "a value from the log"
-	case s.ended(from):
-		want := j.valueAt(t.Key, from)
-		f := j.found(class.StaleRead, c,
+	case s.replacedBy(from):
+		want := c.valueAt(t.Key, from)
+		f := c.addFinding(class.StaleRead, call,
 			"A read found %v, although a committed write had replaced that with %s before the read "+
 				"began.\n"+
 				"The result was out of date from log index %d on.\n"+
-				"%s", t, want, s.to, j.describeWitness(from))
+				"%s", t, want, s.to, c.describeWitness(from))
 		f.Expected = want + " or newer"
 	default:
-		want := j.valueAt(t.Key, place)
-		f := j.found(class.TornRead, c,
+		want := c.valueAt(t.Key, index)
+		f := c.addFinding(class.TornRead, call,
 			"A transaction mixed two states: it saw the write at log index %d, but also %v, which was "+
-				"overwritten at index %d.\nAt index %[1]d, that key held %[4]s.", place, t, s.to, want)
+				"overwritten at index %d.\nAt index %[1]d, that key held %[4]s.", index, t, s.to, want)
 		f.Expected = want + " in " + describeKey(t.Key)
 	}
 	return s, false
 }
 
-// judgeCounts finds changes of counted keys without an operation that made them.
-func (j *comparison) judgeCounts() {
-	open := map[string]int32{}
-	for i := range j.states {
-		s := &j.states[i]
-		t := j.counted[s.Key]
-		if t == nil || s.from == 0 || s.made > 0 {
+// checkCounts checks the keys with [Counted] changes. The log must not have more unacknowledged
+// changes of such a key than there are operations with an unknown outcome.
+func (c *comparison) checkCounts() {
+	unacked := map[string]int32{}
+	for i := range c.states {
+		s := &c.states[i]
+		t := c.counted[s.Key]
+		if t == nil || s.from == 0 || s.succeeded > 0 {
 			continue
 		}
-		if open[s.Key]++; open[s.Key] != t.maybe+1 {
+		if unacked[s.Key]++; unacked[s.Key] != t.unknown+1 {
 			continue
 		}
 		kind := class.ExecutedTwice
 		if t.failed > 0 {
 			kind = class.FailedButInLog
 		}
-		j.findings.add("", kind,
+		c.findings.add("", kind,
 			"The log changed %s %s without an acknowledged operation. Operations with an unknown "+
 				"outcome explain at most %s.\n"+
 				"These changes are at or before log index %d.",
-			describeKey(s.Key), howOften(open[s.Key]), phrase.Count(int(t.maybe), "change"),
+			describeKey(s.Key), howOften(unacked[s.Key]), phrase.Count(int(t.unknown), "change"),
 			s.from).Key = s.Key
 	}
 }

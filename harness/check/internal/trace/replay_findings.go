@@ -10,29 +10,32 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// found adds a finding about an operation.
-func (j *comparison) found(kind class.Class, c history.Call, format string, args ...any) *Finding {
-	op := j.h.Invocation(&c)
-	f := j.findings.add(op.Node, kind, format, args...)
-	f.Key, f.Time, f.Ops = op.Key, c.From, []int64{op.Index}
+// addFinding adds a finding about an operation.
+func (c *comparison) addFinding(
+	kind class.Class, call history.Call, format string, args ...any,
+) *Finding {
+	op := c.h.Invocation(&call)
+	f := c.findings.add(op.Node, kind, format, args...)
+	f.Key, f.Time, f.Ops = op.Key, call.From, []int64{op.Index}
 	return f
 }
 
-// describeWitness returns a sentence that names the operation that had seen the log up to place.
-func (j *comparison) describeWitness(place uint64) string {
-	if place > j.floor {
-		return fmt.Sprintf("An earlier step of the same operation had observed index %d.", place)
+// describeWitness returns a sentence that names the earlier operation which proves that the log had
+// already been applied up to index.
+func (c *comparison) describeWitness(index uint64) string {
+	if index > c.floor {
+		return fmt.Sprintf("An earlier step of the same operation had observed index %d.", index)
 	}
-	op := j.h.Invocation(&j.floorCall)
+	op := c.h.Invocation(&c.floorCall)
 	return fmt.Sprintf("Index %d had been applied by %s, when an earlier %s completed.",
-		place, phrase.Time(j.floorCall.To), phrase.Operation(&op))
+		index, phrase.Time(c.floorCall.To), phrase.Operation(&op))
 }
 
 // valueAt describes the value of a key after the entry at index.
 func (r *replay) valueAt(key string, index uint64) string {
-	s := &r.states[r.now[key]]
+	s := &r.states[r.current[key]]
 	for s.from > index {
-		s = &r.states[s.before]
+		s = &r.states[s.previous]
 	}
 	if s.Text.Text == "" {
 		return "no value"
@@ -40,8 +43,8 @@ func (r *replay) valueAt(key string, index uint64) string {
 	return quoteText(s.Text.Text)
 }
 
-// quoteText quotes a text without the blanks that make a value large. It leaves out the middle of a
-// long text, since two versions of a list differ at their ends.
+// quoteText quotes a value without the trailing spaces that workloads add as padding. It leaves out
+// the middle of a long value, since two versions of a list differ at their ends.
 func quoteText(text string) string {
 	const end = 16
 	text = strings.TrimRight(text, " ")

@@ -12,36 +12,36 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/limit"
 )
 
-// state is the text that a key held from the entry at index from until the entry at index to
-// changed it; to is 0 for the last state.
-type state struct {
+// keyState is one version of a key. The log entry at index from wrote it, and the entry at index to
+// replaced it. to is 0 for the current version.
+type keyState struct {
 	Text
-	found    bool // the key exists, perhaps with an empty text
+	exists   bool // false if the key is absent, as opposed to empty
 	from, to uint64
-	before   int32 // the state before it
-	tally
+	previous int32 // the position of the key's previous state in [replay.states]
+	outcomeCounts
 }
 
-// tally counts the operations that made a change, may have made it, or did not.
-type tally struct{ made, maybe, failed int32 }
+// outcomeCounts counts the client operations that requested a change, by outcome.
+type outcomeCounts struct{ succeeded, unknown, failed int32 }
 
 // replay is a model of the store that executes the log and keeps every state.
 type replay struct {
-	states []state          // states[0] is a placeholder
-	now    map[string]int32 // the state of each key
-	// changes has the states that each change led to, in order. Changes that added or removed a part
-	// of a text are included only if hasParts is set.
-	changes  map[Change][]int32
-	hasParts bool
+	states  []keyState       // states[0] stands for a key that was never written
+	current map[string]int32 // by key, the position of its current state in states
+	// changes maps each change to the positions of the states that it produced, in order. Changes of
+	// the kinds Added and Took are indexed on first use, which sets hasPartialChanges.
+	changes           map[Change][]int32
+	hasPartialChanges bool
 	// sessions are the open sessions, by the index of the entry that opened them.
 	sessions map[uint64]*session
-	draft    []item // what an entry is changing
+	staged   []stagedKey // the keys that the current entry uses
 }
 
-// item is a key that an entry uses.
-type item struct {
+// stagedKey is a working copy of a key. It is stored only if all steps of the entry succeed.
+type stagedKey struct {
 	key, text string
-	found     bool
+	exists    bool
 	changed   bool
 }
 
@@ -51,8 +51,8 @@ type session struct {
 	done  map[uint64]bool
 }
 
-// errBeyondModel says that the log has reached [limit.Sessions] or [limit.Answers].
-var errBeyondModel = errors.New("more sessions, or open requests of a session, than are modelled")
+// errModelLimit says that the log has reached [limit.Sessions] or [limit.Answers].
+var errModelLimit = errors.New("more sessions, or open requests of a session, than are modelled")
 
 // txn is a transaction as it appears in a trace.
 type txn struct {
@@ -78,7 +78,7 @@ type step struct {
 // execute executes the log.
 func execute(all *appliedLog) (*replay, error) {
 	r := &replay{
-		states: make([]state, 1, len(all.entries)+1), now: map[string]int32{},
+		states: make([]keyState, 1, len(all.entries)+1), current: map[string]int32{},
 		changes: make(map[Change][]int32, len(all.entries)), sessions: map[uint64]*session{},
 	}
 	for i, index := range all.indices() {
@@ -87,22 +87,22 @@ func execute(all *appliedLog) (*replay, error) {
 				want)
 		}
 		e := all.entries[index]
-		if reason := r.entry(e); reason != "" {
+		if reason := r.applyEntry(e); reason != "" {
 			return nil, fmt.Errorf("the log entry at index %d is %s", index, reason)
 		}
 		if s := r.sessions[e.Session]; len(r.sessions) > limit.Sessions.Value() ||
 			s != nil && len(s.done) > limit.Answers.Value() {
-			return nil, beyondModel(index)
+			return nil, modelLimitError(index)
 		}
 	}
 	for i := range r.states[1:] {
-		r.note(i+1, r.states[i+1].Text.Text, Wrote)
+		r.indexChange(i+1, r.states[i+1].Text.Text, Wrote)
 	}
 	return r, nil
 }
 
-// entry executes an entry of the log. If the model cannot execute the entry, reason says why.
-func (r *replay) entry(e *appliedEntry) (reason string) {
+// applyEntry executes an entry of the log. If the model cannot execute the entry, reason says why.
+func (r *replay) applyEntry(e *appliedEntry) (reason string) {
 	switch e.Op {
 	case "none", "get":
 		return ""
@@ -115,26 +115,26 @@ func (r *replay) entry(e *appliedEntry) (reason string) {
 	}
 	if e.Session > 0 {
 		s := r.sessions[e.Session]
-		if s == nil || !s.isNew(e) {
+		if s == nil || !s.admit(e) {
 			return ""
 		}
 	}
 	if !e.hasDetails() {
 		return "a command that raftcheck cannot replay: " + e.Op
 	}
-	one := []step{{e.Op, e.Key, e.Value, e.Delta}}
+	single := []step{{e.Op, e.Key, e.Value, e.Delta}}
 	switch e.Op {
 	case "keep_session":
 		return ""
 	case "put", "delete", "append", "increment":
-		return r.steps(e.Index, one)
+		return r.applySteps(e.Index, single)
 	case "cas":
-		old := r.item(e.Key)
-		if old.found != (e.Old != nil) || old.found && old.text != *e.Old {
+		old := r.stage(e.Key)
+		if old.exists != (e.Old != nil) || old.exists && old.text != *e.Old {
 			return ""
 		}
-		one[0].Op = "put"
-		return r.steps(e.Index, one)
+		single[0].Op = "put"
+		return r.applySteps(e.Index, single)
 	}
 	var t txn
 	if json.Unmarshal(e.Txn, &t) != nil {
@@ -144,11 +144,12 @@ func (r *replay) entry(e *appliedEntry) (reason string) {
 	if !r.allHold(t.Compare) {
 		steps = t.Else
 	}
-	return r.steps(e.Index, steps)
+	return r.applySteps(e.Index, steps)
 }
 
-// isNew records a request of the session and reports whether it must be executed.
-func (s *session) isNew(e *appliedEntry) bool {
+// admit records a request of the session and reports whether it must be executed, which a duplicate
+// must not.
+func (s *session) admit(e *appliedEntry) bool {
 	if e.Ack > s.floor {
 		s.floor = e.Ack
 		for request := range s.done {
@@ -167,57 +168,58 @@ func (s *session) isNew(e *appliedEntry) bool {
 // allHold reports whether all conditions hold.
 func (r *replay) allHold(conditions []condition) bool {
 	for _, c := range conditions {
-		at := r.now[c.Key]
+		at := r.current[c.Key]
 		s := &r.states[at]
-		if c.Exists != nil && s.found != *c.Exists ||
-			c.Value != nil && (!s.found || s.Text.Text != *c.Value) ||
-			c.Version != nil && (!s.found || s.from != *c.Version) {
+		if c.Exists != nil && s.exists != *c.Exists ||
+			c.Value != nil && (!s.exists || s.Text.Text != *c.Value) ||
+			c.Version != nil && (!s.exists || s.from != *c.Version) {
 			return false
 		}
 	}
 	return true
 }
 
-// item returns the current state of a key.
-func (r *replay) item(key string) item {
-	s := &r.states[r.now[key]]
-	return item{key: key, text: s.Text.Text, found: s.found}
+// stage returns a working copy of a key.
+func (r *replay) stage(key string) stagedKey {
+	s := &r.states[r.current[key]]
+	return stagedKey{key: key, text: s.Text.Text, exists: s.exists}
 }
 
-// steps executes all steps, or none if one fails.
-func (r *replay) steps(index uint64, steps []step) (reason string) {
-	r.draft = r.draft[:0]
+// applySteps executes all steps, or none if a step fails. reason is set only if the model does not
+// support a step.
+func (r *replay) applySteps(index uint64, steps []step) (reason string) {
+	r.staged = r.staged[:0]
 	for _, s := range steps {
-		i := slices.IndexFunc(r.draft, func(it item) bool { return it.key == s.Key })
+		i := slices.IndexFunc(r.staged, func(it stagedKey) bool { return it.key == s.Key })
 		if i < 0 {
-			i = len(r.draft)
-			r.draft = append(r.draft, r.item(s.Key))
+			i = len(r.staged)
+			r.staged = append(r.staged, r.stage(s.Key))
 		}
-		it := &r.draft[i]
+		it := &r.staged[i]
 		switch s.Op {
 		case "get":
 		case "put":
-			it.text, it.found, it.changed = s.Value, true, true
+			it.text, it.exists, it.changed = s.Value, true, true
 		case "append":
-			it.text, it.found, it.changed = it.text+s.Value, true, true
+			it.text, it.exists, it.changed = it.text+s.Value, true, true
 		case "delete":
-			it.changed = it.changed || it.found
-			it.text, it.found = "", false
+			it.changed = it.changed || it.exists
+			it.text, it.exists = "", false
 		case "increment":
-			if s.Delta == 0 { // as older builds print it
+			if s.Delta == 0 { // older builds do not print the amount
 				return "an increment whose amount is missing from the trace"
 			}
 			n, err := strconv.ParseInt(it.text, 10, 64)
-			if it.found && err != nil {
+			if it.exists && err != nil {
 				return ""
 			}
-			it.text, it.found, it.changed = strconv.FormatInt(n+s.Delta, 10), true, true
+			it.text, it.exists, it.changed = strconv.FormatInt(n+s.Delta, 10), true, true
 		default:
 			return "a transaction step that raftcheck cannot replay: " + s.Op
 		}
 	}
-	for i := range r.draft {
-		if it := &r.draft[i]; it.changed {
+	for i := range r.staged {
+		if it := &r.staged[i]; it.changed {
 			r.set(index, it)
 		}
 	}
@@ -225,42 +227,43 @@ func (r *replay) steps(index uint64, steps []step) (reason string) {
 }
 
 // set changes a key.
-func (r *replay) set(index uint64, it *item) {
-	before := r.now[it.key]
+func (r *replay) set(index uint64, it *stagedKey) {
+	before := r.current[it.key]
 	if before == 0 { // the key was absent before
 		before = int32(len(r.states))
-		r.states = append(r.states, state{Text: Text{Key: it.key}})
+		r.states = append(r.states, keyState{Text: Text{Key: it.key}})
 	}
 	r.states[before].to = index
-	r.now[it.key] = int32(len(r.states))
-	r.states = append(r.states, state{
-		Text: Text{it.key, it.text}, found: it.found, from: index, before: before,
+	r.current[it.key] = int32(len(r.states))
+	r.states = append(r.states, keyState{
+		Text: Text{it.key, it.text}, exists: it.exists, from: index, previous: before,
 	})
 }
 
-// findState finds the first state at or after index at in which a key had a text, or else the last
-// such state before that index.
-func (r *replay) findState(t Text, at uint64) (s *state, known bool) {
+// findState returns the first state with the key and value of t that is current at index at or
+// later. If all such states were replaced by then, it returns the last of them. known is false if
+// the key never had that value.
+func (r *replay) findState(t Text, at uint64) (s *keyState, known bool) {
 	all := r.changes[Change{Text: t}]
 	if len(all) == 0 {
 		// A key that the log never changed was always absent.
-		return &r.states[0], t.Text == "" && r.now[t.Key] == 0
+		return &r.states[0], t.Text == "" && r.current[t.Key] == 0
 	}
-	i := sort.Search(len(all)-1, func(i int) bool { return !r.states[all[i]].ended(at) })
+	i := sort.Search(len(all)-1, func(i int) bool { return !r.states[all[i]].replacedBy(at) })
 	return &r.states[all[i]], true
 }
 
-// ended reports whether the state had been replaced at index at.
-func (s *state) ended(at uint64) bool { return s.to > 0 && s.to <= at }
+// replacedBy reports whether the state had been replaced at index at.
+func (s *keyState) replacedBy(at uint64) bool { return s.to > 0 && s.to <= at }
 
-// change returns the first state after a change, and how often it was made. For a change that was
-// never made it returns the empty state.
-func (r *replay) change(c Change) (first *state, times int32) {
+// findChange returns the first state that c produced, and how often the log made c. If the log
+// never made c, it returns states[0] and 0.
+func (r *replay) findChange(c Change) (first *keyState, times int32) {
 	if c.How == Counted {
 		c.How = Wrote
 	}
-	if c.How != Wrote && !r.hasParts {
-		r.addParts()
+	if c.How != Wrote && !r.hasPartialChanges {
+		r.indexPartialChanges()
 	}
 	all := r.changes[c]
 	if c.Text.Text == "" || len(all) == 0 {
@@ -269,26 +272,27 @@ func (r *replay) change(c Change) (first *state, times int32) {
 	return &r.states[all[0]], int32(len(all))
 }
 
-// note records that a change of a key with this text led to state i.
-func (r *replay) note(i int, text string, how How) {
+// indexChange records in r.changes that the change given by text and how produced state i.
+func (r *replay) indexChange(i int, text string, how How) {
 	c := Change{Text{r.states[i].Key, text}, how}
 	r.changes[c] = append(r.changes[c], int32(i))
 }
 
-// addParts records all changes that added or removed a part of a text.
-func (r *replay) addParts() {
-	r.hasParts = true
+// indexPartialChanges adds to r.changes all changes that appended to a value or removed its
+// beginning.
+func (r *replay) indexPartialChanges() {
+	r.hasPartialChanges = true
 	for i := range r.states {
 		s := &r.states[i]
 		if s.from == 0 {
 			continue
 		}
-		old := r.states[s.before].Text.Text
-		if more, ok := strings.CutPrefix(s.Text.Text, old); ok && more != "" {
-			r.note(i, more, Added)
+		old := r.states[s.previous].Text.Text
+		if suffix, ok := strings.CutPrefix(s.Text.Text, old); ok && suffix != "" {
+			r.indexChange(i, suffix, Added)
 		}
-		if less, ok := strings.CutSuffix(old, s.Text.Text); ok && less != "" {
-			r.note(i, less, Took)
+		if prefix, ok := strings.CutSuffix(old, s.Text.Text); ok && prefix != "" {
+			r.indexChange(i, prefix, Took)
 		}
 	}
 }

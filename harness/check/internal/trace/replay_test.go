@@ -41,15 +41,15 @@ func sequence(lines ...string) *history.History {
 	for i, l := range lines {
 		w := strings.Fields(l)
 		op := history.Op{Process: history.Process(i), F: w[0], Key: w[1], Node: "n1"}
-		argument, answer := w[2], ""
+		argument, response := w[2], ""
 		switch w[0] {
 		case "read":
-			argument, answer = "", w[2]
+			argument, response = "", w[2]
 		case "cas":
-			answer = w[4]
+			response = w[4]
 		}
 		add(op, history.Invoke, argument)
-		add(op, types[w[3]], answer)
+		add(op, types[w[3]], response)
 	}
 	return h
 }
@@ -87,7 +87,7 @@ func plain(begin, end *history.Op, how history.Type) ([]check.Effect, bool) {
 	return nil, false
 }
 
-func TestReexecutionComparesEveryAnswerWithTheLog(t *testing.T) {
+func TestReexecutionComparesEveryResponseWithTheLog(t *testing.T) {
 	log := []string{"put k 1", "put k 2", "cas k 2 3", "cas k 2 4", "put j 9"}
 	for _, c := range []struct {
 		name  string

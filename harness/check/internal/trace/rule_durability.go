@@ -8,37 +8,37 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// judgeQuorums checks that a leader commits an entry only after a majority, of both memberships
+// checkQuorums checks that a leader commits an entry only after a majority, of both memberships
 // during a change, has reported that the entry is on disk (paper, §5.3; thesis, §4.3 and §10.2.1).
-func judgeQuorums(all *Set) (string, []Finding) {
+func checkQuorums(set *Set) (string, []Finding) {
 	var found findings
 	commits := 0
-	all.each(func(node string) visitor {
+	set.visitByNode(func(node string) visitor {
 		var saved uint64
-		has := map[string]uint64{} // the last index that each node acknowledged
+		acked := map[string]uint64{} // the last index that each node acknowledged
 		return func(_, n *nodeState, e *event) {
 			switch e.Ev {
 			case "become_leader":
-				clear(has)
+				clear(acked)
 			case "start", "saved":
 				saved = e.Index
 			case "recv append_resp", "recv snapshot_resp":
-				if e.Detail == "" && e.Term == n.leads {
-					has[e.Peer] = max(has[e.Peer], e.Index)
+				if e.Detail == "" && e.Term == n.leaderTerm {
+					acked[e.Peer] = max(acked[e.Peer], e.Index)
 				}
 			case "commit":
-				if n.leads == 0 {
+				if n.leaderTerm == 0 {
 					return
 				}
 				commits++
-				has[node] = saved
-				half := n.members.lackingMajority(func(id string) bool { return has[id] >= e.Index })
-				if half != nil {
+				acked[node] = saved
+				voters := n.members.lackingMajority(func(id string) bool { return acked[id] >= e.Index })
+				if voters != nil {
 					found.addAt(e, node, class.CommittedWithoutMajority,
 						"%s, the leader of term %d, committed index %d before a majority of %s had "+
 							"acknowledged it.\n"+
 							"Last index known to be on disk: %s.",
-						node, n.leads, e.Index, phrase.List(half), describeAcks(half, has))
+						node, n.leaderTerm, e.Index, phrase.List(voters), describeAcks(voters, acked))
 				}
 			}
 		}
@@ -47,20 +47,20 @@ func judgeQuorums(all *Set) (string, []Finding) {
 }
 
 // describeAcks describes which index each node had reached.
-func describeAcks(nodes []string, has map[string]uint64) string {
-	var far []string
+func describeAcks(nodes []string, acked map[string]uint64) string {
+	var parts []string
 	for _, id := range nodes {
-		far = append(far, fmt.Sprintf("%d on %s", has[id], id))
+		parts = append(parts, fmt.Sprintf("%d on %s", acked[id], id))
 	}
-	return phrase.List(far)
+	return phrase.List(parts)
 }
 
-// judgeDurability checks that a node acknowledges entries and votes only once they are on disk, and
+// checkDurability checks that a node acknowledges entries and votes only once they are on disk, and
 // does not participate without them after a restart (paper, figure 2; thesis, §3.8).
-func judgeDurability(all *Set) (string, []Finding) {
+func checkDurability(set *Set) (string, []Finding) {
 	var found findings
-	said := 0
-	for _, t := range all.traces {
+	checked := 0
+	for _, t := range set.traces {
 		p := durabilityState{node: t.node, found: &found}
 		for i := range t.events {
 			p.update(&t.events[i])
@@ -68,9 +68,9 @@ func judgeDurability(all *Set) (string, []Finding) {
 		if t.lostAtRestart != nil {
 			found = append(found, *t.lostAtRestart)
 		}
-		said += p.checked
+		checked += p.checked
 	}
-	return fmt.Sprintf("%d acknowledgements and votes", said), found
+	return fmt.Sprintf("%d acknowledgements and votes", checked), found
 }
 
 // durabilityState tracks what a node acknowledged to other nodes, and what was on its disk at that
@@ -78,17 +78,17 @@ func judgeDurability(all *Set) (string, []Finding) {
 type durabilityState struct {
 	node    string
 	found   *findings
-	checked int
+	checked int // the number of acknowledgements and votes that were checked
 
-	saved entryID // the last entry on the disk
-	known bool    // saved is known
-	acked entryID // the last entry that it acknowledged, and in which term
-	lost  entryID // the last acknowledged entry that a restart lost; zero if none was lost
+	saved      entryID // the last entry on the disk
+	savedKnown bool    // saved is known
+	acked      entryID // the last index that the node acknowledged, and its term at that time
+	lost       entryID // the last acknowledged entry that a restart lost; zero if none was lost
 
 	term        uint64   // the latest term in which it acknowledged entries or voted
 	termAtStart uint64   // the value of term at the last start, which must have been on disk
 	vote        ballot   // the vote on disk; zero if this process has not reported one
-	earlyVotes  []ballot // votes sent before anything was known of the disk
+	earlyVotes  []ballot // votes that this process sent before its first saved_vote event
 }
 
 // update processes an event and adds a finding if it breaks a promise.
@@ -101,11 +101,11 @@ func (p *durabilityState) update(e *event) {
 		*p = durabilityState{node: p.node, found: p.found, checked: p.checked, term: p.term,
 			termAtStart: p.termAtStart}
 	case "saved":
-		p.saved, p.known = entryID{e.Index, e.Term}, true
+		p.saved, p.savedKnown = entryID{e.Index, e.Term}, true
 	case "saved_vote":
 		p.vote = ballot{p.node, e.Term, e.Peer}
 		if slices.Contains(p.earlyVotes, p.vote) {
-			p.unsavedVote(p.vote)
+			p.reportUnsavedVote(p.vote)
 		}
 	case "truncate":
 		p.acked.index = min(p.acked.index, max(e.Index, 1)-1)
@@ -115,11 +115,11 @@ func (p *durabilityState) update(e *event) {
 		}
 	case "send vote", "send vote_resp":
 		if e.Detail == "" {
-			p.votes(e)
+			p.checkVote(e)
 		}
 	case "send append_resp":
 		if e.Detail == "" {
-			p.acks(e)
+			p.checkAck(e)
 		}
 	}
 }
@@ -149,28 +149,30 @@ func (p *durabilityState) checkTerm(e *event) {
 	p.termAtStart = 0
 }
 
-// restart notes that a new process started with the given log.
-func (p *durabilityState) restart(log entryID) {
+// restart records that a new process started with a log that ends at lastEntry.
+func (p *durabilityState) restart(lastEntry entryID) {
 	if p.acked.index > p.lost.index {
 		p.lost = p.acked
 	}
 	p.acked = entryID{}
 	switch {
-	case log.index >= p.lost.index:
+	case lastEntry.index >= p.lost.index:
 		p.acked, p.lost = p.lost, entryID{}
-	case log.term > p.lost.term: // a later leader replaced it; the kill removed that from the trace
+	// A later leader overwrote the entry, and the kill kept the truncation out of the trace.
+	case lastEntry.term > p.lost.term:
 		p.lost = entryID{}
 	}
-	p.saved, p.known = log, true
+	p.saved, p.savedKnown = lastEntry, true
 	p.vote, p.earlyVotes = ballot{}, nil
 }
 
-func (p *durabilityState) acks(e *event) {
+// checkAck checks that the entries which e acknowledges are on disk.
+func (p *durabilityState) checkAck(e *event) {
 	p.checked++
 	if e.Term < p.saved.term {
-		return // it was on disk before the next term began
+		return // a late response: its entries were saved before those of the newer term
 	}
-	if p.known && e.Index > p.saved.index {
+	if p.savedKnown && e.Index > p.saved.index {
 		p.found.addAt(e, p.node, class.AcknowledgedBeforeItWasSaved,
 			"%s acknowledged entries up to index %d, although its log was on disk only up to index %d.",
 			p.node, e.Index, p.saved.index)
@@ -194,23 +196,24 @@ func (p *durabilityState) checkLost() {
 	p.lost = entryID{}
 }
 
-func (p *durabilityState) votes(e *event) {
+// checkVote checks that the vote which e announces is on disk.
+func (p *durabilityState) checkVote(e *event) {
 	p.checked++
 	v := ballot{p.node, e.Term, e.Peer}
 	if e.Ev == "send vote" {
-		v.to = p.node // a candidate has voted for itself
+		v.candidate = p.node // a candidate has voted for itself
 	}
 	switch {
 	case p.vote == ballot{}:
 		p.earlyVotes = append(p.earlyVotes, v)
 	case p.vote != v && p.vote.term <= v.term:
-		p.unsavedVote(v)
+		p.reportUnsavedVote(v)
 	}
 	p.checkLost()
 }
 
-func (p *durabilityState) unsavedVote(v ballot) {
+func (p *durabilityState) reportUnsavedVote(v ballot) {
 	p.found.add(p.node, class.VotedBeforeItWasSaved,
 		"%s announced its vote for %s in term %d before the vote was on disk. After a crash, it could "+
-			"vote again in that term.", p.node, v.to, v.term)
+			"vote again in that term.", p.node, v.candidate, v.term)
 }

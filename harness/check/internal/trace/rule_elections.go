@@ -11,19 +11,19 @@ import (
 
 // ballot is a vote of a node in a term.
 type ballot struct {
-	by   string
-	term uint64
-	to   string
+	voter     string
+	term      uint64
+	candidate string
 }
 
-// judgeElections checks that a term has at most one leader, and each node votes at most once in it,
+// checkElections checks that a term has at most one leader, and each node votes at most once in it,
 // even across restarts (paper, §5.2 and figure 2).
-func judgeElections(all *Set) (string, []Finding) {
+func checkElections(set *Set) (string, []Finding) {
 	var found findings
 	leaders := map[uint64]string{}
-	heard := all.heardVotes()
+	received := set.receivedVotes()
 	votes := 0
-	all.each(func(node string) visitor {
+	set.visitByNode(func(node string) visitor {
 		voted := map[uint64]vote{}
 		return func(_, n *nodeState, e *event) {
 			switch e.Ev {
@@ -39,66 +39,68 @@ func judgeElections(all *Set) (string, []Finding) {
 				v, ok := voted[e.Term]
 				// A vote in the trace may not have reached the disk before a crash. Then it does not count,
 				// unless another node heard of it.
-				if ok && v.to != e.Peer && (v.process == n.process || heard[ballot{node, e.Term, v.to}]) {
+				if ok && v.candidate != e.Peer &&
+					(v.incarnation == n.incarnation || received[ballot{node, e.Term, v.candidate}]) {
 					found.addAt(e, node, class.TwoVotesInTerm,
 						"%s voted for both %s and %s in term %d. A node may vote for only one candidate per "+
-							"term.", node, v.to, e.Peer, e.Term)
+							"term.", node, v.candidate, e.Peer, e.Term)
 				}
-				voted[e.Term] = vote{e.Peer, n.process}
+				voted[e.Term] = vote{e.Peer, n.incarnation}
 			}
 		}
 	})
 	return fmt.Sprintf("%d terms with a leader, %d votes", len(leaders), votes), found
 }
 
+// vote is the vote that a node last cast in a term.
 type vote struct {
-	to      string
-	process int // which process of the node cast the vote
+	candidate   string
+	incarnation int // which process of the node cast the vote
 }
 
-// heardVotes returns the votes that another node knows of. The nodes that a candidate asks know of
-// its vote for itself.
-func (all *Set) heardVotes() map[ballot]bool {
-	heard := map[ballot]bool{}
-	for _, t := range all.traces {
+// receivedVotes returns the votes that reached another node. A vote request counts as delivering
+// the candidate's vote for itself.
+func (set *Set) receivedVotes() map[ballot]bool {
+	received := map[ballot]bool{}
+	for _, t := range set.traces {
 		for i := range t.events {
 			switch e := &t.events[i]; {
 			case e.Ev == "recv vote_resp" && e.Detail == "":
-				heard[ballot{e.Peer, e.Term, t.node}] = true
+				received[ballot{e.Peer, e.Term, t.node}] = true
 			case e.Ev == "recv vote":
-				heard[ballot{e.Peer, e.Term, e.Peer}] = true
+				received[ballot{e.Peer, e.Term, e.Peer}] = true
 			case e.Ev == "become_leader":
-				heard[ballot{t.node, e.Term, t.node}] = true
+				received[ballot{t.node, e.Term, t.node}] = true
 			}
 		}
 	}
-	return heard
+	return received
 }
 
-// judgeVotes checks that a leader has the votes of a majority, of both memberships during a change,
+// checkVotes checks that a leader has the votes of a majority, of both memberships during a change,
 // and a node votes only for candidates whose log is at least as up to date as its own (paper,
 // §5.4.1).
-func judgeVotes(all *Set) (string, []Finding) {
+func checkVotes(set *Set) (string, []Finding) {
 	var found findings
-	logs := all.candidates()
+	logs := set.candidateLogs()
 	elected := 0
-	all.each(func(node string) visitor {
-		given := map[ballot]bool{}
+	set.visitByNode(func(node string) visitor {
+		granted := map[ballot]bool{}
 		campaigning := false // it became a candidate, and no event is missing since
 		incomplete := false  // a gap or a kill may have removed a vote from the trace
 		first := true
 		return func(_, n *nodeState, e *event) {
 			switch e.Ev {
 			case "vote_granted":
-				given[ballot{node, e.Term, e.Peer}] = true
-				if c, ok := logs[ballot{by: e.Peer, term: e.Term}]; ok && n.log.known && n.log.newer(c) {
+				granted[ballot{node, e.Term, e.Peer}] = true
+				if c, ok := logs[ballot{voter: e.Peer, term: e.Term}]; ok && n.log.known && n.log.newerThan(c) {
 					found.addAt(e, node, class.VoteForShorterLog,
 						"%s voted for %s in term %d, although the candidate's log was less up to date than "+
 							"its own.\n"+
 							"%s", node, e.Peer, e.Term, describeLastEntries(n, e.Peer, c))
 				}
 			case "send vote_resp":
-				if !incomplete && e.Detail == "" && !given[ballot{node, e.Term, e.Peer}] {
+				if !incomplete && e.Detail == "" && !granted[ballot{node, e.Term, e.Peer}] {
 					found.addAt(e, node, class.VoteThatWasNotCast,
 						"%s sent %s a vote for term %d, but never recorded that vote in its trace.\n"+
 							"A vote_granted event should precede the response that grants a vote.",
@@ -106,7 +108,7 @@ func judgeVotes(all *Set) (string, []Finding) {
 				}
 			case "recv vote_resp":
 				if e.Detail == "" {
-					given[ballot{e.Peer, e.Term, node}] = true
+					granted[ballot{e.Peer, e.Term, node}] = true
 				}
 			case "become_candidate":
 				campaigning = true
@@ -114,19 +116,19 @@ func judgeVotes(all *Set) (string, []Finding) {
 				campaigning, incomplete = false, !first || e.Ev == evGap
 			case "become_leader":
 				elected++
-				half := n.members.lackingMajority(func(id string) bool {
-					return given[ballot{id, e.Term, node}]
+				voters := n.members.lackingMajority(func(id string) bool {
+					return granted[ballot{id, e.Term, node}]
 				})
-				if campaigning && half != nil {
+				if campaigning && voters != nil {
 					found.addAt(e, node, class.ElectedWithoutMajority,
 						"%s became leader of term %d, although it had not received votes from a majority of "+
-							"%s.", node, e.Term, phrase.List(half))
+							"%s.", node, e.Term, phrase.List(voters))
 				}
 			}
 			first = false
 		}
 	})
-	return fmt.Sprintf("%d elections", elected), append(found, judgeRefusals(all, logs)...)
+	return fmt.Sprintf("%d elections", elected), append(found, checkVoteRefusals(set, logs)...)
 }
 
 // describeLastEntries returns a sentence about the logs of a voter and a candidate.
@@ -135,17 +137,18 @@ func describeLastEntries(n *nodeState, candidate string, last entryID) string {
 		"(term %d).", n.node, n.log.index, n.log.entryID.term, candidate, last.index, last.term)
 }
 
-// candidates returns the log that each candidate of a term had. A node that was killed before the
-// term was on disk may be a candidate in it again, with another log: such a candidate is left out.
-func (all *Set) candidates() map[ballot]entryID {
+// candidateLogs returns the last log entry of each candidate, keyed by a ballot with only the node
+// and the term. A node that was killed before it saved the term may campaign in that term again
+// with a different log, so nodes that campaigned twice in a term are left out.
+func (set *Set) candidateLogs() map[ballot]entryID {
 	logs := map[ballot]entryID{}
-	all.each(func(node string) visitor {
+	set.visitByNode(func(node string) visitor {
 		campaigned := map[uint64]bool{}
 		return func(_, n *nodeState, e *event) {
 			if e.Ev != "become_candidate" {
 				return
 			}
-			if b := (ballot{by: node, term: e.Term}); n.log.known && !campaigned[e.Term] {
+			if b := (ballot{voter: node, term: e.Term}); n.log.known && !campaigned[e.Term] {
 				logs[b] = n.log.entryID
 			} else {
 				delete(logs, b)
@@ -156,16 +159,17 @@ func (all *Set) candidates() map[ballot]entryID {
 	return logs
 }
 
-// newer reports whether a log that ends with a is more up to date than a log that ends with b.
-func (a entryID) newer(b entryID) bool {
+// newerThan reports whether a log that ends with a is more up to date than a log that ends with b.
+func (a entryID) newerThan(b entryID) bool {
 	return a.term > b.term || a.term == b.term && a.index > b.index
 }
 
 // members is the membership that a node uses.
 type members struct {
-	voters, old, learners []string
-	index                 uint64 // its index in the log; 0 if that is not known
-	known                 bool
+	// oldVoters is set only during joint consensus; voters is then the new configuration.
+	voters, oldVoters, learners []string
+	index                       uint64 // its index in the log; 0 if that is not known
+	known                       bool   // false if the trace does not show the membership
 }
 
 // update updates m with an event.
@@ -193,19 +197,19 @@ func (m *members) lackingMajority(has func(string) bool) []string {
 
 func (m *members) topology() *topology.Topology[string] {
 	t := &topology.Topology[string]{Voters: m.voters, Learners: m.learners}
-	if len(m.old) > 0 {
-		t.Joint = [][]string{m.old}
+	if len(m.oldVoters) > 0 {
+		t.Joint = [][]string{m.oldVoters}
 	}
 	return t
 }
 
-// votes reports whether a node is a voter, of the old membership or the new one.
-func (m *members) votes(id string) bool { return m.topology().Votes(id) }
+// isVoter reports whether a node is a voter, of the old membership or the new one.
+func (m *members) isVoter(id string) bool { return m.topology().Votes(id) }
 
-// has reports whether a node is a member.
-func (m *members) has(id string) bool { return m.topology().IsMember(id) }
+// isMember reports whether a node is a member.
+func (m *members) isMember(id string) bool { return m.topology().IsMember(id) }
 
-// same reports whether o has the same voters.
-func (m *members) same(o *members) bool {
-	return slices.Equal(m.voters, o.voters) && slices.Equal(m.old, o.old)
+// sameVoters reports whether o has the same voters.
+func (m *members) sameVoters(o *members) bool {
+	return slices.Equal(m.voters, o.voters) && slices.Equal(m.oldVoters, o.oldVoters)
 }

@@ -8,92 +8,97 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// judgeLeadership checks that a leader steps down if no majority answers it (thesis, §6.2).
-// Otherwise a leader stays until a membership in which it is no voter is committed (§4.2.2); from
-// then on it accepts no writes. During a transfer of leadership it accepts no writes either, and it
-// gives up a transfer that takes too long (§3.10).
-func judgeLeadership(all *Set) (string, []Finding) {
+// checkLeadership checks when leaders step down and stop accepting writes. A leader must step down
+// if no majority responds to it (Raft thesis, §6.2). Otherwise it stays until its own removal from
+// the voters is committed, and accepts no writes after that (§4.2.2). During a leadership transfer
+// it accepts no writes either, and it must abort a transfer that takes too long (§3.10).
+func checkLeadership(set *Set) (string, []Finding) {
 	var found findings
 	leaders := 0
-	all.each(func(string) visitor {
+	set.visitByNode(func(string) visitor {
 		r := leaderState{}
 		return func(before, n *nodeState, e *event) {
 			if e.Ev == "become_leader" {
 				leaders++
 			}
-			if before.guarantees.patience == 0 || before.leads == 0 || !r.judge(&found, before, e) {
+			isCheckable := before.guarantees.electionTimeout != 0 && before.leaderTerm != 0
+			if violated := isCheckable && r.checkEvent(&found, before, e); !violated {
 				r.update(before, n, e)
 			}
 		}
 	})
-	found = append(found, judgeStaleLeaders(all)...)
+	found = append(found, checkStaleLeaders(set)...)
 	if leaders == 0 {
 		return "", found
 	}
 	return phrase.Count(leaders, "leader"), found
 }
 
-// maxOverdue is the number of moments at which a leader may send heartbeats after it should have
-// given up a transfer. After a pause it may answer many messages before it checks its clock.
-const maxOverdue = 10
+// maxOverdueSteps is the number of steps after a deadline at which a node is reported for missing
+// it. A step is a group of events with the same time. One late step proves nothing: after a pause,
+// a node may handle many messages before it checks its clock.
+const maxOverdueSteps = 10
 
 // leaderState is what a leader knows of the other nodes.
 type leaderState struct {
-	since      time.Duration            // when it became leader, or the last gap in the trace
-	heard      map[string]time.Duration // when each other node last answered it
-	changed    time.Duration            // when its members last changed
-	transferee string                   // the target of a leadership transfer
-	transferAt time.Duration            // when the transfer began
-	late       time.Duration            // its last heartbeat after it should have given up
-	overdue    int                      // the number of moments with such heartbeats
+	since       time.Duration            // when it became leader, or the last gap in the trace
+	respondedAt map[string]time.Duration // when each peer last responded
+	configAt    time.Duration            // when its members last changed
+	transferee  string                   // the target of a leadership transfer
+	transferAt  time.Duration            // when the transfer began
+	// lastOverdueAt is the time of the last heartbeat after the transfer should have been aborted.
+	lastOverdueAt time.Duration
+	// overdueSteps is the number of steps with such heartbeats.
+	overdueSteps int
 }
 
 func (r *leaderState) update(before, n *nodeState, e *event) {
-	if n.leads != before.leads || e.Ev == evGap {
-		*r = leaderState{since: e.Time, heard: map[string]time.Duration{}}
+	if n.leaderTerm != before.leaderTerm || e.Ev == evGap {
+		*r = leaderState{since: e.Time, respondedAt: map[string]time.Duration{}}
 	}
 	switch e.Ev {
 	case "config":
-		r.changed = e.Time
+		r.configAt = e.Time
 		for _, id := range slices.Concat(n.members.voters, n.members.learners) {
-			if n.leads > 0 && !before.members.has(id) {
-				r.heard[id] = e.Time // it had no time to answer yet
+			if n.leaderTerm > 0 && !before.members.isMember(id) {
+				r.respondedAt[id] = e.Time // a new member has had no time to respond yet
 			}
 		}
 	case "transfer":
-		if r.transferee, r.transferAt, r.late, r.overdue = e.Peer, e.Time, 0, 0; e.Detail != "" {
+		r.transferee, r.transferAt, r.lastOverdueAt, r.overdueSteps = e.Peer, e.Time, 0, 0
+		if e.Detail != "" {
 			r.transferee = ""
 		}
 	case "recv append_resp", "recv heartbeat_resp", "recv snapshot_resp":
-		if e.Term == n.leads && n.leads > 0 {
-			r.heard[e.Peer] = e.Time
+		if e.Term == n.leaderTerm && n.leaderTerm > 0 {
+			r.respondedAt[e.Peer] = e.Time
 		}
 	}
 }
 
-// judge checks an event of a leader and reports whether it added a finding.
-func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
-	switch patience := n.guarantees.patience; e.Ev {
+// checkEvent checks an event of a leader and reports whether it added a finding.
+func (r *leaderState) checkEvent(found *findings, n *nodeState, e *event) bool {
+	switch timeout := n.guarantees.electionTimeout; e.Ev {
 	case "send heartbeat":
-		if r.transferee != "" && e.Time-r.transferAt > 2*patience && e.Time > r.late {
-			r.late = e.Time
-			r.overdue++
+		if r.transferee != "" && e.Time-r.transferAt > 2*timeout && e.Time > r.lastOverdueAt {
+			r.lastOverdueAt = e.Time
+			r.overdueSteps++
 		}
-		if r.overdue == maxOverdue {
-			r.overdue++ // report it once
+		if r.overdueSteps == maxOverdueSteps {
+			r.overdueSteps++ // report it once
 			found.addAt(e, n.node, class.TransferNeverGivenUp,
 				"%s was still transferring leadership to %s after %v, which blocks writes. It should "+
 					"abort after an election timeout (%v).",
-				n.node, r.transferee, rounded(e.Time-r.transferAt), patience)
+				n.node, r.transferee, rounded(e.Time-r.transferAt), timeout)
 			return true
 		}
-		half := r.silent(n, e.Time-2*patience)
-		if half == nil || e.Time-r.changed < 2*patience {
+		voters := r.unresponsiveVoters(n, e.Time-2*timeout)
+		if voters == nil || e.Time-r.configAt < 2*timeout {
 			return false
 		}
 		found.addAt(e, n.node, class.LeadsWithoutMajority,
 			"%s remained leader of term %d for over %v without responses from a majority of %s. It "+
-				"should step down after %v.", n.node, n.leads, 2*patience, phrase.List(half), patience)
+				"should step down after %v.", n.node, n.leaderTerm, 2*timeout, phrase.List(voters), timeout)
 		r.since = e.Time // report it once
 	case "append":
 		switch {
@@ -105,27 +110,28 @@ func (r *leaderState) judge(found *findings, n *nodeState, e *event) bool {
 			found.addAt(e, n.node, class.LeadsWithoutVote,
 				"%s appended index %d as leader of term %d after its own removal from the voters was "+
 					"committed. It should have stepped down.\n"+
-					"The committed configuration was %s.", n.node, e.Index, n.leads, &n.members)
+					"The committed configuration was %s.", n.node, e.Index, n.leaderTerm, &n.members)
 		default:
 			return false
 		}
 	case "become_follower":
-		if e.Term != n.leads || n.isRemoved() || !n.members.known ||
-			r.silent(n, e.Time-patience/2) != nil {
+		if e.Term != n.leaderTerm || n.isRemoved() || !n.members.known ||
+			r.unresponsiveVoters(n, e.Time-timeout/2) != nil {
 			return false
 		}
 		found.addAt(e, n.node, class.WorkingLeaderSteppedDown,
 			"%s stepped down as leader of term %d, although a majority was responding and its term had "+
-				"not changed.", n.node, n.leads)
+				"not changed.", n.node, n.leaderTerm)
 	default:
 		return false
 	}
 	return true
 }
 
-// silent returns the voters if no majority of them has answered since moment, and nil otherwise.
-func (r *leaderState) silent(n *nodeState, moment time.Duration) []string {
+// unresponsiveVoters returns the set of voters if no majority of them has responded since cutoff,
+// and nil otherwise.
+func (r *leaderState) unresponsiveVoters(n *nodeState, cutoff time.Duration) []string {
 	return n.members.lackingMajority(func(id string) bool {
-		return id == n.node || max(r.heard[id], r.since) >= moment
+		return id == n.node || max(r.respondedAt[id], r.since) >= cutoff
 	})
 }

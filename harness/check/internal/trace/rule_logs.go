@@ -9,65 +9,66 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
-// judgeLogs checks that two logs with the same entry are equal up to that entry, and logs have no
-// holes (paper, §5.3).
-func judgeLogs(all *Set) (string, []Finding) {
+// checkLogMatching checks that two logs with the same entry are equal up to that entry, and logs
+// have no holes (paper, §5.3).
+func checkLogMatching(set *Set) (string, []Finding) {
 	var found findings
 	appends := 0
-	all.each(func(node string) visitor {
+	set.visitByNode(func(node string) visitor {
 		return func(before, _ *nodeState, e *event) {
 			if e.Ev == "append" && e.First > 0 {
 				appends++
-				all.judgeAppend(&found, before, e)
+				set.checkAppend(&found, before, e)
 			}
 		}
 	})
-	return fmt.Sprintf("%d appends of %d terms", appends, len(all.lineage)),
-		append(found, judgeProgress(all)...)
+	return fmt.Sprintf("%d appends of %d terms", appends, len(set.lineage)),
+		append(found, checkProgress(set)...)
 }
 
-// judgeAppend checks an append to the log of a node.
-func (all *Set) judgeAppend(found *findings, n *nodeState, e *event) {
-	l := all.lineage
+// checkAppend checks an append to the log of a node.
+func (set *Set) checkAppend(found *findings, n *nodeState, e *event) {
+	l := set.lineage
 	old, known := n.log.entryID, n.log.known
 	if !known {
 		old, known = n.log.beforeTruncate, n.log.beforeTruncate.index > 0
 	}
 	b, led := l[e.Term]
-	mine, theirs, shown := l.terms(old, entryID{e.Index, e.Term}, e.First-1)
+	ownTerm, leaderTerm, termsKnown := l.termsAt(old, entryID{e.Index, e.Term}, e.First-1)
 	switch {
-	case led && e.Index < b.first:
+	case led && e.Index < b.firstIndex:
 		found.addAt(e, n.node, class.EntryThatNoLeaderMade,
 			"%s appended an entry from term %d at index %d, although the leader of that term created "+
-				"entries only from index %d on.", n.node, e.Term, e.Index, b.first)
-	case known && e.First > n.log.index+1 && all.kinds["snapshot"]: // or a snapshot might explain it
+				"entries only from index %d on.", n.node, e.Term, e.Index, b.firstIndex)
+	// If the traces do not show snapshots, an unseen snapshot might have filled the hole.
+	case known && e.First > n.log.index+1 && set.hasEvent["snapshot"]:
 		found.addAt(e, n.node, class.HoleInLog,
 			"%s appended entries starting at index %d, although its log ended at index %d.",
 			n.node, e.First, n.log.index)
-	case known && shown && mine != theirs:
+	case known && termsKnown && ownTerm != leaderTerm:
 		found.addAt(e, n.node, class.LogsDifferBeforeSameEntry,
 			"%s accepted AppendEntries although the preceding entry did not match: index %d had term %d "+
 				"in its log, but term %d in the leader's.\n"+
 				"The accepted entries ended at index %d (term %d).",
-			n.node, e.First-1, mine, theirs, e.Index, e.Term)
+			n.node, e.First-1, ownTerm, leaderTerm, e.Index, e.Term)
 	}
 }
 
-// judgeProgress checks that after each refusal a leader tries an earlier entry, until it finds an
+// checkProgress checks that after each refusal a leader tries an earlier entry, until it finds an
 // entry that both logs have (paper, §5.3).
-func judgeProgress(all *Set) []Finding {
+func checkProgress(set *Set) []Finding {
 	type refusal struct {
-		index uint64 // up to which the logs may be equal, as the follower said
+		index uint64 // the follower's hint: the last index at which the logs may match
 		times int
 	}
 	var found findings
-	all.each(func(node string) visitor {
+	set.visitByNode(func(node string) visitor {
 		refused := map[string]refusal{}
 		return func(before, n *nodeState, e *event) {
-			if before.leads != n.leads {
+			if before.leaderTerm != n.leaderTerm {
 				clear(refused)
 			}
-			if e.Ev != "recv append_resp" || e.Term != n.leads {
+			if e.Ev != "recv append_resp" || e.Term != n.leaderTerm {
 				return
 			}
 			r := refused[e.Peer]
@@ -81,15 +82,15 @@ func judgeProgress(all *Set) []Finding {
 				found.addAt(e, node, class.NoProgress,
 					"%s, the leader of term %d, kept sending AppendEntries that %s rejected at index %d "+
 						"(%d times in a row). The leader should have retried with earlier entries.",
-					node, n.leads, e.Peer, e.Index, r.times)
+					node, n.leaderTerm, e.Peer, e.Index, r.times)
 			}
 		}
 	})
 	return found
 }
 
-// maxRefusals is the number of equal refusals in a row that prove that a leader makes no progress.
-// It is larger than the number of messages under way.
+// maxRefusals is the number of identical refusals in a row that prove that a leader makes no
+// progress. It exceeds the number of messages that can be in flight at once.
 const maxRefusals = 1000
 
 // committedEntry is an entry that some node considers committed.
@@ -98,72 +99,76 @@ type committedEntry struct {
 	node string
 }
 
-// judgeCommits checks that once a node considers an entry committed, no node commits another entry
+// checkCommits checks that once a node considers an entry committed, no node commits another entry
 // at its index, and no node discards the entry (log matching and state machine safety, paper §5.3
 // and §5.4.3).
-func judgeCommits(all *Set) (string, []Finding) {
+func checkCommits(set *Set) (string, []Finding) {
 	var found findings
 	first := map[uint64]committedEntry{}
-	all.each(func(node string) visitor {
-		// Before a kill the node may have known of more commits than its disk had.
-		var ever entryID
+	set.visitByNode(func(node string) visitor {
+		// maxCommitted is the highest entry that the node committed, across restarts. After a kill, its
+		// commit index may be lower, since the index need not have reached the disk.
+		var maxCommitted entryID
 		return func(before, _ *nodeState, e *event) {
 			switch e.Ev {
 			case "truncate":
-				mine, its, shown := all.lineage.terms(before.log.entryID, ever, e.Index)
+				ownTerm, committedTerm, termsKnown := set.lineage.termsAt(
+					before.log.entryID, maxCommitted, e.Index)
+				// The first discarded entry is committed if this process has committed its index, or if an
+				// earlier process committed an entry with the same index and term.
 				if e.Index <= before.committed ||
-					e.Index <= ever.index && before.log.known && shown && mine == its {
+					e.Index <= maxCommitted.index && before.log.known && termsKnown && ownTerm == committedTerm {
 					found.addAt(e, node, class.CommittedEntryDiscarded,
 						"%s deleted its log entries from index %d on, although it had committed up to index "+
-							"%d.", node, e.Index, ever.index)
+							"%d.", node, e.Index, maxCommitted.index)
 				}
 			case "commit":
-				if e.Index > ever.index {
-					ever = entryID{e.Index, e.Term}
+				if e.Index > maxCommitted.index {
+					maxCommitted = entryID{e.Index, e.Term}
 				}
 				if d, known := first[e.Index]; known && d.term != e.Term {
-					found.twoCommitted(d, node, e.Term)
+					found.addCommitConflict(d, node, e.Term)
 				} else if !known {
 					first[e.Index] = committedEntry{entryID{e.Index, e.Term}, node}
 				}
 			}
 		}
 	})
-	// Committed entries must also be in the same log.
+	// All committed entries must belong to one log: each must have the previous one as an ancestor.
 	var last committedEntry
 	for _, index := range slices.Sorted(maps.Keys(first)) {
 		d := first[index]
-		if term, known := all.lineage.term(d.entryID, last.index); known && term != last.term {
-			found.twoCommitted(last, d.node, term)
+		if term, known := set.lineage.termAt(d.entryID, last.index); known && term != last.term {
+			found.addCommitConflict(last, d.node, term)
 		}
 		last = d
 	}
 	return fmt.Sprintf("%d commits", len(first)), found
 }
 
-func (f *findings) twoCommitted(d committedEntry, other string, term uint64) {
+func (f *findings) addCommitConflict(d committedEntry, other string, term uint64) {
 	f.add(other, class.TwoEntriesCommitted,
 		"At index %d, %s committed an entry from term %d, but %s committed an entry from term %d. All "+
 			"nodes must commit the same entry.", d.index, d.node, d.term, other, term)
 }
 
-// judgeLeaders checks that a new leader has every entry that leaders of earlier terms committed
-// (paper, §5.4.3).
-func judgeLeaders(all *Set) (string, []Finding) {
+// checkLeaderCompleteness checks that a new leader has every entry that leaders of earlier terms
+// committed (paper, §5.4.3).
+func checkLeaderCompleteness(set *Set) (string, []Finding) {
 	var found findings
-	reached := all.lastCommits()
+	commits := set.lastCommits()
 	leaders := 0
-	all.each(func(node string) visitor {
+	set.visitByNode(func(node string) visitor {
 		return func(_, n *nodeState, e *event) {
 			if e.Ev != "become_leader" {
 				return
 			}
 			leaders++
-			for _, m := range reached {
+			for _, m := range commits {
 				if m.term >= e.Term {
 					break
 				}
-				term, known := all.lineage.term(n.log.entryID, m.index)
+				term, known := set.lineage.termAt(n.log.entryID, m.index)
 				if e.Index >= m.index && (!n.log.known || !known || term == m.term) {
 					continue
 				}
@@ -181,33 +186,33 @@ func judgeLeaders(all *Set) (string, []Finding) {
 // lastCommits returns the last entry that each leader committed, in order of terms. A leader only
 // counts acknowledgements of entries of its own term, so that entry has the leader's term (paper,
 // §5.4.2).
-func (all *Set) lastCommits() []committedEntry {
-	far := map[committedEntry]uint64{} // the keys have no index; the values are the indexes
-	all.each(func(node string) visitor {
+func (set *Set) lastCommits() []committedEntry {
+	lastIndex := map[committedEntry]uint64{} // by leader and term; the index in the key is 0
+	set.visitByNode(func(node string) visitor {
 		return func(_, n *nodeState, e *event) {
-			if e.Ev == "commit" && n.leads > 0 && e.Term == n.leads {
-				d := committedEntry{entryID{term: n.leads}, node}
-				far[d] = max(far[d], e.Index)
+			if e.Ev == "commit" && n.leaderTerm > 0 && e.Term == n.leaderTerm {
+				d := committedEntry{entryID{term: n.leaderTerm}, node}
+				lastIndex[d] = max(lastIndex[d], e.Index)
 			}
 		}
 	})
-	var reached []committedEntry
-	for d, index := range far {
+	var commits []committedEntry
+	for d, index := range lastIndex {
 		d.index = index
-		reached = append(reached, d)
+		commits = append(commits, d)
 	}
-	slices.SortFunc(reached, func(a, b committedEntry) int {
+	slices.SortFunc(commits, func(a, b committedEntry) int {
 		return cmp.Or(cmp.Compare(a.term, b.term), cmp.Compare(a.node, b.node))
 	})
-	return reached
+	return commits
 }
 
-// judgeAppends checks that a leader never discards entries of its own log, and advances its commit
-// index only to an entry of its own term (paper, §5.3 and §5.4.2).
-func judgeAppends(all *Set) (string, []Finding) {
+// checkLeaderAppends checks that a leader never discards entries of its own log, and advances its
+// commit index only to an entry of its own term (paper, §5.3 and §5.4.2).
+func checkLeaderAppends(set *Set) (string, []Finding) {
 	var found findings
 	leaders := 0
-	all.each(func(node string) visitor {
+	set.visitByNode(func(node string) visitor {
 		var led uint64 // the highest term in which the node led
 		return func(_, n *nodeState, e *event) {
 			switch {
@@ -219,16 +224,16 @@ func judgeAppends(all *Set) (string, []Finding) {
 				}
 				leaders++
 				led = max(led, e.Term)
-			case e.Ev == "truncate" && n.leads > 0:
+			case e.Ev == "truncate" && n.leaderTerm > 0:
 				found.addAt(e, node, class.LeaderDiscardedEntries,
 					"%s deleted its log entries from index %d on while it was leader of term %d. A leader "+
-						"may only append to its log.", node, e.Index, n.leads)
-			case e.Ev == "commit" && n.leads > 0 && e.Term != n.leads:
+						"may only append to its log.", node, e.Index, n.leaderTerm)
+			case e.Ev == "commit" && n.leaderTerm > 0 && e.Term != n.leaderTerm:
 				found.addAt(e, node, class.OldTermCommitted,
 					"%s, the leader of term %d, advanced its commit index to %d, an entry from term %d. A "+
 						"leader may advance it only to an entry from its own term.\n"+
 						"A later leader can still overwrite such an entry (Raft paper, figure 8).",
-					node, n.leads, e.Index, e.Term)
+					node, n.leaderTerm, e.Index, e.Term)
 			}
 		}
 	})

@@ -8,18 +8,18 @@ import (
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 )
 
-// judgeRestoredMembers checks that after a restart a node uses the last membership in its log, and
+// checkRestoredMembers checks that after a restart a node uses the last membership in its log, and
 // after installing a snapshot the membership of the snapshot (thesis, §4.1 and §5.1).
-func judgeRestoredMembers(all *Set) []Finding {
+func checkRestoredMembers(set *Set) []Finding {
 	var found findings
 	changes := map[uint64]members{} // committed memberships, by index
-	complete := true                // no change can be missing
-	for _, t := range all.traces {
+	complete := true                // the traces show every membership change
+	for _, t := range set.traces {
 		k := memberLog{}
 		for i := range t.events {
 			e := &t.events[i]
 			if e.Ev == "start" && i > 0 {
-				if want, differs := k.restarted(e); differs && k.complete(e) {
+				if want, differs := k.restart(e); differs && k.matchesStart(e) {
 					found.add(t.node, class.MembershipForgottenByRestart,
 						"%s restarted with the voters %s, although its latest configuration was %s.%s",
 						t.node, new(parseMembers(e.Detail)), &want, want.describeIndex())
@@ -29,34 +29,35 @@ func judgeRestoredMembers(all *Set) []Finding {
 			}
 			k.update(e)
 			if e.Ev == "commit" {
-				k.commit(changes)
+				k.collectCommitted(changes)
 			}
 		}
 		complete = complete && t.gaps == 0
 	}
 	if complete {
-		found = append(found, judgeInstalled(all, changes)...)
+		found = append(found, checkSnapshotMembers(set, changes)...)
 	}
 	return found
 }
 
-// judgeInstalled compares memberships from snapshots with the changes that the snapshots cover.
-func judgeInstalled(all *Set, changes map[uint64]members) []Finding {
+// checkSnapshotMembers checks that a node that installs a snapshot adopts the last membership that
+// the snapshot covers. changes holds the committed memberships, by index.
+func checkSnapshotMembers(set *Set, changes map[uint64]members) []Finding {
 	var found findings
-	places := slices.Sorted(maps.Keys(changes))
-	all.each(func(node string) visitor {
+	indices := slices.Sorted(maps.Keys(changes))
+	set.visitByNode(func(node string) visitor {
 		installed := false // the last event was a snapshot from a leader
 		return func(_, n *nodeState, e *event) {
-			taken := installed && e.Ev == "config" && n.members.known
+			fromSnapshot := installed && e.Ev == "config" && n.members.known
 			installed = e.Ev == "snapshot" && e.Detail == "installed"
-			if !taken {
+			if !fromSnapshot {
 				return
 			}
-			covered := sort.Search(len(places), func(i int) bool { return places[i] > e.Index })
+			covered := sort.Search(len(indices), func(i int) bool { return indices[i] > e.Index })
 			if covered == 0 {
-				return // they are the first members, which are not in the log
+				return // the snapshot has the initial membership, which is not in the log
 			}
-			if want := changes[places[covered-1]]; !want.same(&n.members) {
+			if want := changes[indices[covered-1]]; !want.sameVoters(&n.members) {
 				found.addAt(e, node, class.MembershipNotTakenFromSnapshot,
 					"%s used the voters %s after installing a snapshot up to index %d, although the "+
 						"configuration at that index was %s.%s",
@@ -72,7 +73,9 @@ type memberLog struct {
 	log       []members // oldest first; index 0 if from a start or a snapshot
 	tail      logTail
 	committed uint64
-	settled   bool // the trace shows all appended members; a leader prints them after the entry
+	// upToDate is false right after an append event. A leader prints a config event only after the
+	// append of its entry, so log may still lack that membership.
+	upToDate bool
 }
 
 func (k *memberLog) update(e *event) {
@@ -80,20 +83,20 @@ func (k *memberLog) update(e *event) {
 	switch e.Ev {
 	case "start":
 		m, log := parseMembers(e.Detail), k.log
-		*k = memberLog{tail: k.tail, settled: true}
-		if n := len(log); n > 0 && log[n-1].same(&m) {
-			k.log = log // its indices are known
+		*k = memberLog{tail: k.tail, upToDate: true}
+		if n := len(log); n > 0 && log[n-1].sameVoters(&m) {
+			k.log = log // keep the earlier records, which have log indices
 		} else if m.known {
 			k.log = append(k.log, m)
 		}
 	case evGap:
 		*k = memberLog{}
 	case "append":
-		k.settled = false
+		k.upToDate = false
 	case "truncate":
-		k.cut(e.Index)
+		k.truncate(e.Index)
 	case "config":
-		k.cut(e.Index)
+		k.truncate(e.Index)
 		m := parseMembers(e.Detail)
 		if len(k.log) > 0 {
 			m.index = e.Index
@@ -101,22 +104,22 @@ func (k *memberLog) update(e *event) {
 		k.log = append(k.log, m)
 	case "snapshot":
 		if e.Detail == "installed" {
-			k.log, k.tail = nil, logTail{} // it may not be on disk yet
+			k.log, k.tail = nil, logTail{} // the snapshot may not be on disk yet
 		}
 	case "commit":
-		k.committed, k.settled = max(k.committed, e.Index), true
+		k.committed, k.upToDate = max(k.committed, e.Index), true
 	default:
-		k.settled = true
+		k.upToDate = true
 	}
 }
 
-// cut discards the memberships from index on.
-func (k *memberLog) cut(index uint64) {
+// truncate discards the memberships from index on.
+func (k *memberLog) truncate(index uint64) {
 	k.log = slices.DeleteFunc(k.log, func(m members) bool { return m.index > 0 && m.index >= index })
 }
 
-// commit adds the changes that are committed.
-func (k *memberLog) commit(changes map[uint64]members) {
+// collectCommitted adds the committed memberships to changes, by index.
+func (k *memberLog) collectCommitted(changes map[uint64]members) {
 	for _, m := range k.log {
 		if m.index > 0 && m.index <= k.committed {
 			changes[m.index] = m
@@ -124,20 +127,20 @@ func (k *memberLog) commit(changes map[uint64]members) {
 	}
 }
 
-// restarted reports whether a process starts with another membership than the last membership in
-// its log.
-func (k *memberLog) restarted(e *event) (want members, differs bool) {
-	k.cut(e.Index + 1) // the entries did not reach the disk
+// restart processes the start event e. It returns the last membership in the node's log, and
+// whether the node started with a different membership.
+func (k *memberLog) restart(e *event) (want members, differs bool) {
+	k.truncate(e.Index + 1) // later entries did not reach the disk
 	now := parseMembers(e.Detail)
 	if len(k.log) == 0 || !now.known {
 		return want, false
 	}
 	want = k.log[len(k.log)-1]
-	return want, want.known && !want.same(&now)
+	return want, want.known && !want.sameVoters(&now)
 }
 
-// complete reports whether a process starts with the log that the trace showed: logs with the same
-// last entry are equal.
-func (k *memberLog) complete(e *event) bool {
-	return k.settled && k.tail.known && k.tail.entryID == entryID{index: e.Index, term: e.Term}
+// matchesStart reports whether k describes exactly the log with which the node starts in e. It
+// compares only the last entries, since logs with the same last entry are equal.
+func (k *memberLog) matchesStart(e *event) bool {
+	return k.upToDate && k.tail.known && k.tail.entryID == entryID{index: e.Index, term: e.Term}
 }

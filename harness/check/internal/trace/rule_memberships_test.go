@@ -17,7 +17,7 @@ func TestOverlapOfLargeMemberships(t *testing.T) {
 		nodes(1, 22): true, nodes(1, 23): false, nodes(15, 35): false,
 		nodes(15, 35) + " (old" + nodes(1, 21) + ")": true,
 	} {
-		if m := parseMembers(next); overlap(&old, &m) != want {
+		if m := parseMembers(next); majoritiesOverlap(&old, &m) != want {
 			t.Errorf("majorities of 21 nodes and of%s overlap: got %t, want %t", next, !want, want)
 		}
 	}

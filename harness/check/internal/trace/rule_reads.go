@@ -8,162 +8,170 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// judgeReads checks that before it answers a read, a leader has heard from a majority since the
-// read arrived, or has a lease, and has committed an entry of its own term (thesis, §6.4).
-func judgeReads(all *Set) (string, []Finding) {
-	j := readJudge{all: all, causality: newCausality(len(all.traces)), index: map[string]int{}}
-	j.forwarded = !slices.ContainsFunc([]string{"send read_index", "recv read_index",
-		"send read_index_resp", "recv read_index_resp"}, func(ev string) bool { return !all.kinds[ev] })
-	for i := range all.traces {
-		t := &all.traces[i]
-		j.index[t.node] = i
-		j.nodes = append(j.nodes, readState{asked: map[uint64]pendingRead{}})
+// checkReads checks two conditions for serving a read (Raft thesis, §6.4). The leader must have
+// committed an entry of its own term. It must also have heard from a majority since the read
+// arrived, or hold a lease.
+func checkReads(set *Set) (string, []Finding) {
+	c := readChecker{set: set, causality: newCausality(len(set.traces)), index: map[string]int{}}
+	c.tracesReadIndex = set.hasEvent["send read_index"] && set.hasEvent["recv read_index"] &&
+		set.hasEvent["send read_index_resp"] && set.hasEvent["recv read_index_resp"]
+	for i := range set.traces {
+		t := &set.traces[i]
+		c.index[t.node] = i
+		c.nodes = append(c.nodes, readState{pending: map[uint64]pendingRead{}})
 		for k := range t.events {
 			var m members
-			if m.update(&t.events[k]); m.known && !slices.ContainsFunc(j.ever,
-				func(o members) bool { return m.same(&o) }) {
-				j.ever = append(j.ever, m)
+			if m.update(&t.events[k]); m.known && !slices.ContainsFunc(c.memberships,
+				func(o members) bool { return m.sameVoters(&o) }) {
+				c.memberships = append(c.memberships, m)
 			}
 		}
 	}
-	all.inOrder(j.update)
-	if j.reads == 0 {
+	set.visitInCausalOrder(c.update)
+	if c.reads == 0 {
 		return "", nil
 	}
-	return phrase.Count(j.reads, "read"), j.findings
+	return phrase.Count(c.reads, "read"), c.findings
 }
 
-// readJudge processes the events of all nodes, causes before effects.
-type readJudge struct {
-	all       *Set
-	forwarded bool // the traces show how followers ask their leader
-	causality *causality
-	index     map[string]int // of nodes, by name
-	nodes     []readState
-	ever      []members // all memberships in the traces
-	reads     int
-	findings  findings
+// readChecker holds the state of [checkReads]. It receives the events of all nodes in causal order.
+type readChecker struct {
+	set             *Set
+	tracesReadIndex bool // the traces show the ReadIndex messages of followers
+	causality       *causality
+	index           map[string]int // by node name, the position in nodes
+	nodes           []readState
+	memberships     []members // all memberships in the traces
+	reads           int
+	findings        findings
 }
 
-// readState is what a node that answers reads knows besides its state.
+// readState is the state of [readChecker] for one node. The node's events are numbered from 1.
 type readState struct {
-	times        []time.Duration // of its events
-	before       members         // the previous membership
-	since        uint32          // the event with which its role began
-	timeoutNowAt time.Duration   // when it told another node to campaign, in this role; 0 for never
-	asked        map[uint64]pendingRead
+	times        []time.Duration        // element i is the time of event i+1
+	prevMembers  members                // the previous membership
+	roleStart    uint32                 // the number of the event that began its current role
+	timeoutNowAt time.Duration          // when it sent TimeoutNow in this role; 0 for never
+	pending      map[uint64]pendingRead // by read ID
 }
 
-// pendingRead is a read that has not been answered yet.
+// pendingRead is a read that has not been served yet.
 type pendingRead struct {
-	at      uint32 // the event with which it arrived
-	members members
+	arrival uint32  // the number of its ask_read event
+	members members // the membership at that event
 }
 
-func (j *readJudge) update(before, n *nodeState, e *event) {
-	i := j.index[n.node]
-	from, known := j.index[e.Peer]
+func (c *readChecker) update(before, n *nodeState, e *event) {
+	i := c.index[n.node]
+	from, known := c.index[e.Peer]
 	if !known {
 		from = -1
 	}
-	j.causality.update(i, e, from)
-	r := &j.nodes[i]
+	c.causality.update(i, e, from)
+	r := &c.nodes[i]
 	r.times = append(r.times, e.Time)
 	switch e.Ev {
 	case "start":
-		*r = readState{times: r.times, asked: map[uint64]pendingRead{}}
+		*r = readState{times: r.times, pending: map[uint64]pendingRead{}}
 	case evGap:
-		clear(r.asked)
+		clear(r.pending)
 	case "become_leader", "become_follower", "become_candidate", "become_precandidate":
-		r.since, r.timeoutNowAt = j.causality.at[i], 0
+		r.roleStart, r.timeoutNowAt = c.causality.eventCount[i], 0
 	case "config":
-		r.before = before.members
+		r.prevMembers = before.members
 	case "send timeout_now":
 		r.timeoutNowAt = e.Time
 	case "ask_read":
-		r.asked[e.ID] = pendingRead{j.causality.at[i], n.members}
+		r.pending[e.ID] = pendingRead{c.causality.eventCount[i], n.members}
 	case "read":
-		if q, ok := r.asked[e.ID]; ok {
-			delete(r.asked, e.ID)
-			j.judge(i, n, e, &q)
+		if q, ok := r.pending[e.ID]; ok {
+			delete(r.pending, e.ID)
+			c.checkRead(i, n, e, &q)
 		}
 	}
 }
 
-// judge checks the response to a read. Events of one step have the same time and may be in any
-// order, so only events with an earlier time count.
-func (j *readJudge) judge(i int, n *nodeState, e *event, q *pendingRead) {
-	r, leads := &j.nodes[i], n.leads > 0
-	if !leads && (n.follows == 0 || !j.forwarded) || r.times[r.since-1] >= e.Time {
+// checkRead checks e, in which node i serves the read q. It skips a read with the same time as the
+// node's last role change, since events with the same time may be printed in any order.
+func (c *readChecker) checkRead(i int, n *nodeState, e *event, q *pendingRead) {
+	r, isLeader := &c.nodes[i], n.leaderTerm > 0
+	if !isLeader && (n.followerTerm == 0 || !c.tracesReadIndex) || r.times[r.roleStart-1] >= e.Time {
 		return
 	}
-	j.reads++
-	if b, led := j.all.lineage[n.term]; led && e.Index < b.first {
-		j.findings.addAt(e, n.node, class.ReadBeforeEntryOfTerm,
+	c.reads++
+	if b, led := c.set.lineage[n.term]; led && e.Index < b.firstIndex {
+		c.findings.addAt(e, n.node, class.ReadBeforeEntryOfTerm,
 			"%s served a read at index %d instead of waiting until the leader of term %d had committed "+
 				"its first entry (index %d).\n"+
 				"Until then, the leader's commit index may be out of date.",
-			n.node, e.Index, n.term, b.first)
+			n.node, e.Index, n.term, b.firstIndex)
 		return
 	}
-	if n.guarantees.lease > 0 && !leads {
+	if n.guarantees.lease > 0 && !isLeader {
 		return // the leader may have had a lease
 	}
-	if j.causality.gap {
-		return // missing events may explain it
+	if c.causality.hasGap {
+		return // the confirmation may be among the missing events
 	}
-	sets := []members{q.members, n.members}
-	if r.before.known {
-		sets = append(sets, r.before)
+	// A majority of any membership that may have applied to the read suffices. For a follower's read,
+	// the leader's membership is not known, so all are tried.
+	memberships := []members{q.members, n.members}
+	if r.prevMembers.known {
+		memberships = append(memberships, r.prevMembers)
 	}
-	if !leads {
-		sets = j.ever
+	if !isLeader {
+		memberships = c.memberships
 	}
-	var half []string
-	for k := range sets {
-		half = sets[k].lackingMajority(func(id string) bool { return j.heard(i, id) >= q.at })
-		if half == nil {
+	var voters []string
+	for k := range memberships {
+		voters = memberships[k].lackingMajority(func(id string) bool {
+			return c.lastConfirmed(i, id) >= q.arrival
+		})
+		if voters == nil {
 			return
 		}
 	}
 	switch {
-	case !leads || n.guarantees.lease == 0:
-		j.findings.addAt(e, n.node, class.ReadWithoutMajority,
+	case !isLeader || n.guarantees.lease == 0:
+		c.findings.addAt(e, n.node, class.ReadWithoutMajority,
 			"%s served a read in term %d, although no majority of %s had confirmed the leader since the "+
-				"read arrived. The result could be stale.", n.node, n.term, phrase.List(half))
+				"read arrived. The result could be stale.", n.node, n.term, phrase.List(voters))
 	case r.timeoutNowAt > 0 && r.timeoutNowAt < e.Time:
-		j.findings.addAt(e, n.node, class.LeaseKeptDuringTransfer,
+		c.findings.addAt(e, n.node, class.LeaseKeptDuringTransfer,
 			"%s, the leader of term %d, served a read from its lease after sending TimeoutNow. Another "+
 				"node could already have been leader.", n.node, n.term)
 	default:
-		j.leased(i, n, r.times[q.at-1], sets)
+		c.checkLease(i, n, r.times[q.arrival-1], memberships)
 	}
 }
 
-// leased checks a read that was answered by a lease. The lease must last until the read arrived: a
-// write that another leader acknowledges after that may be ordered after the read.
-func (j *readJudge) leased(i int, n *nodeState, arrived time.Duration, sets []members) {
-	r := &j.nodes[i]
-	var half []string
-	for k := range sets {
-		half = sets[k].lackingMajority(func(id string) bool {
-			at := j.heard(i, id)
-			return at >= r.since && arrived-r.times[at-1] < n.guarantees.lease
+// checkLease checks a read that node i served from its lease. The lease only has to last until the
+// read arrived: a write that another leader acknowledges later may be ordered after the read.
+func (c *readChecker) checkLease(
+	i int, n *nodeState, arrived time.Duration, memberships []members,
+) {
+	r := &c.nodes[i]
+	var voters []string
+	for k := range memberships {
+		voters = memberships[k].lackingMajority(func(id string) bool {
+			at := c.lastConfirmed(i, id)
+			return at >= r.roleStart && arrived-r.times[at-1] < n.guarantees.lease
 		})
-		if half == nil {
+		if voters == nil {
 			return
 		}
 	}
-	j.findings.add(n.node, class.ReadAfterItsLease,
+	c.findings.add(n.node, class.ReadAfterItsLease,
 		"%s, the leader of term %d, served a read after its lease of %v had expired. No majority of "+
-			"%s had renewed the lease.", n.node, n.term, n.guarantees.lease, phrase.List(half))
+			"%s had renewed the lease.", n.node, n.term, n.guarantees.lease, phrase.List(voters))
 }
 
-// heard returns the last event of node i of which i knows that node id has heard of it; 0 for none.
-func (j *readJudge) heard(i int, id string) uint32 {
-	other, known := j.index[id]
+// lastConfirmed returns the number of node i's latest event that i knows to have reached node id,
+// or 0 if there is none.
+func (c *readChecker) lastConfirmed(i int, id string) uint32 {
+	other, known := c.index[id]
 	if !known {
-		return j.causality.at[i] // it has no trace
+		return c.causality.eventCount[i] // id has no trace, so assume that it confirmed everything
 	}
-	return j.causality.lastDelivered(i, other)
+	return c.causality.lastDelivered(i, other)
 }

@@ -9,20 +9,20 @@ import (
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
 )
 
-// judgeSnapshots checks that a snapshot contains only committed entries, and never replaces a newer
+// checkSnapshots checks that a snapshot contains only committed entries, and never replaces a newer
 // snapshot (paper, §7).
-func judgeSnapshots(all *Set) (string, []Finding) {
+func checkSnapshots(set *Set) (string, []Finding) {
 	var found findings
-	decided := all.committed()
+	commits := set.committedEntries()
 	snapshots := 0
-	all.each(func(node string) visitor {
-		var committed uint64 // as far as this node knows
-		var last uint64      // its latest snapshot since its start
-		blind := false       // a commit may be among missing events
+	set.visitByNode(func(node string) visitor {
+		var committed uint64 // the highest index that this node knows to be committed
+		var last uint64      // the index of its latest snapshot since its start
+		hadGap := false      // a commit may be among missing events
 		return func(before, _ *nodeState, e *event) {
 			switch e.Ev {
 			case "start", evGap:
-				last, blind = 0, blind || e.Ev == evGap
+				last, hadGap = 0, hadGap || e.Ev == evGap
 			case "commit":
 				committed = max(committed, e.Index)
 			}
@@ -30,14 +30,15 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 				return
 			}
 			snapshots++
-			if e.Detail == "" && e.Index > committed && !blind {
+			if e.Detail == "" && e.Index > committed && !hadGap {
 				found.addAt(e, node, class.SnapshotOfUncommittedEntries,
 					"%s took a snapshot up to index %d, although it had committed only up to index %d.",
 					node, e.Index, committed)
 			}
 			log := &before.log
-			if term, known := all.lineage.term(log.entryID, e.Index); e.Detail == "installed" && log.known &&
-				known && term == e.Term && log.index > e.Index {
+			logTerm, known := set.lineage.termAt(log.entryID, e.Index)
+			matchesLog := log.known && known && logTerm == e.Term
+			if e.Detail == "installed" && matchesLog && log.index > e.Index {
 				found.addAt(e, node, class.EntriesBehindSnapshotLost,
 					"%s installed a snapshot up to index %d and discarded its log up to index %d. The "+
 						"snapshot matched its log, so it should have kept the later entries.",
@@ -49,11 +50,12 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 					node, last, e.Index)
 			}
 			last, committed = max(last, e.Index), max(committed, e.Index)
-			i, _ := slices.BinarySearchFunc(decided, entryID{index: e.Index}, byIndex)
-			if i == len(decided) {
+			// The first commit at or after the snapshot's index determines which term belongs there.
+			i, _ := slices.BinarySearchFunc(commits, entryID{index: e.Index}, byIndex)
+			if i == len(commits) {
 				return
 			}
-			if term, known := all.lineage.term(decided[i], e.Index); known && term != e.Term {
+			if term, known := set.lineage.termAt(commits[i], e.Index); known && term != e.Term {
 				found.addAt(e, node, class.SnapshotOfAnotherLog,
 					"A snapshot on %s ended at index %d with an entry from term %d, although the entry "+
 						"committed at that index was from term %d.", node, e.Index, e.Term, term)
@@ -63,31 +65,31 @@ func judgeSnapshots(all *Set) (string, []Finding) {
 	return phrase.Count(snapshots, "snapshot"), found
 }
 
-// committed returns all commits in the traces, by index.
-func (all *Set) committed() []entryID {
-	var ends []entryID
-	for _, t := range all.traces {
+// committedEntries returns the entries that commit events name, sorted by index.
+func (set *Set) committedEntries() []entryID {
+	var entries []entryID
+	for _, t := range set.traces {
 		for i := range t.events {
 			if e := &t.events[i]; e.Ev == "commit" {
-				ends = append(ends, entryID{e.Index, e.Term})
+				entries = append(entries, entryID{e.Index, e.Term})
 			}
 		}
 	}
-	slices.SortFunc(ends, byIndex)
-	return slices.Compact(ends)
+	slices.SortFunc(entries, byIndex)
+	return slices.Compact(entries)
 }
 
 func byIndex(a, b entryID) int { return cmp.Compare(a.index, b.index) }
 
-// judgeSessions checks that a request of a session changes the state once, even if it is in the log
+// checkSessions checks that a request of a session changes the state once, even if it is in the log
 // several times; repetitions get the first response (thesis, §6.3).
-func judgeSessions(all *Set) (string, []Finding) {
+func checkSessions(set *Set) (string, []Finding) {
 	type request struct{ session, number uint64 }
 	var found findings
 	first := map[request]*appliedEntry{}
-	again := 0
-	for _, index := range all.applied.indices() {
-		a := all.applied.entries[index]
+	retries := 0
+	for _, index := range set.applied.indices() {
+		a := set.applied.entries[index]
 		if a.Session == 0 || a.Request == 0 {
 			continue
 		}
@@ -97,18 +99,18 @@ func judgeSessions(all *Set) (string, []Finding) {
 			first[r] = a
 			continue
 		}
-		again++
-		if f.changed() && a.changed() {
+		retries++
+		if f.changedState() && a.changedState() {
 			found.add(a.Node, class.RequestCarriedOutTwice,
 				"Request %d of client session %d changed the state twice, at log indices %d and %d. A "+
 					"retry should only return the first response.", a.Request, a.Session, f.Index, a.Index)
 		}
 	}
 	return fmt.Sprintf("%s in client sessions, %d of them retried",
-			phrase.Count(len(first), "request"), again),
+			phrase.Count(len(first), "request"), retries),
 		found
 }
 
-// changed reports whether an entry is known to have changed the state: then the resulting version
-// is its index.
-func (a *appliedEntry) changed() bool { return a.Version == a.Index }
+// changedState reports whether the entry is known to have changed the state. A version is the index
+// of the last change, so such an entry reports its own index as the version.
+func (a *appliedEntry) changedState() bool { return a.Version == a.Index }

@@ -11,45 +11,45 @@ import (
 func Rules() []Rule {
 	return []Rule{
 		{"trace-elections", "one leader and one vote of each node in a term",
-			judgeElections, []string{twoTraces, "become_leader", "vote_granted"}, true},
+			checkElections, []string{twoTraces, "become_leader", "vote_granted"}, true},
 		{"trace-votes", "a leader is elected by a majority, of nodes whose logs are no longer",
-			judgeVotes, []string{withMembers, "become_candidate", "become_leader", "vote_granted",
+			checkVotes, []string{withMembers, "become_candidate", "become_leader", "vote_granted",
 				"recv vote_resp", "append"}, false},
 		{"trace-logs", "the same entry has the same past in all logs",
-			judgeLogs, []string{twoTraces, "become_leader", "append"}, true},
+			checkLogMatching, []string{twoTraces, "become_leader", "append"}, true},
 		{"trace-quorums", "a leader commits what a majority has on its disk",
-			judgeQuorums, []string{withMembers, "become_leader", "become_follower", "commit", "saved",
+			checkQuorums, []string{withMembers, "become_leader", "become_follower", "commit", "saved",
 				"recv append_resp"}, false},
 		{"trace-commits", "a committed entry stays, and is the same on every node",
-			judgeCommits, []string{twoTraces, "append", "commit"}, true},
+			checkCommits, []string{twoTraces, "append", "commit"}, true},
 		{"trace-followers", "a follower commits what its leader has, and not before",
-			judgeFollowers, []string{twoTraces, "become_leader", eachTerm, "append", "commit"}, false},
+			checkFollowers, []string{twoTraces, "become_leader", eachTerm, "append", "commit"}, false},
 		{"trace-leaders", "a new leader has all that was committed",
-			judgeLeaders, []string{twoTraces, "become_leader", "append", "commit"}, true},
+			checkLeaderCompleteness, []string{twoTraces, "become_leader", "append", "commit"}, true},
 		{"trace-leader-appends", "a leader only appends, and commits by entries of its own term",
-			judgeAppends, []string{"become_leader", "become_follower", "append", "commit"}, false},
+			checkLeaderAppends, []string{"become_leader", "become_follower", "append", "commit"}, false},
 		{"trace-durability", "what a node acknowledges is on its disk, and stays there",
-			judgeDurability, []string{"saved", "saved_vote", "send append_resp", "send vote_resp"}, false},
+			checkDurability, []string{"saved", "saved_vote", "send append_resp", "send vote_resp"}, false},
 		{"trace-memberships", "members change step by step, and majorities overlap",
-			judgeMemberships, []string{withMembers, "become_leader", "become_follower", "config", "commit"},
+			checkMemberships, []string{withMembers, "become_leader", "become_follower", "config", "commit"},
 			false},
 		{"trace-snapshots", "a snapshot stands for committed entries",
-			judgeSnapshots, []string{"snapshot", "commit"}, false},
+			checkSnapshots, []string{"snapshot", "commit"}, false},
 		{"trace-applied", "replicas apply the same entries, to the same states",
-			judgeApplied, []string{"apply", appliedByTwo}, true},
+			checkApplied, []string{"apply", appliedByTwo}, true},
 		{"trace-reads", "a read asks a majority, or rests on a lease",
-			judgeReads, []string{withMembers, "become_leader", "ask_read", "read", "send heartbeat",
+			checkReads, []string{withMembers, "become_leader", "ask_read", "read", "send heartbeat",
 				"recv heartbeat", withReply}, false},
 		{"trace-stickiness", "a leader that is heard is left alone",
-			judgeStickiness, []string{withPatience, "recv heartbeat", "become_precandidate",
+			checkStickiness, []string{withElectionTimeout, "recv heartbeat", "become_precandidate",
 				"send prevote_resp"}, false},
 		{"trace-timeouts", "election timeouts are drawn at random",
-			judgeTimeouts, []string{withPatience, "become_precandidate"}, false},
+			checkTimeouts, []string{withElectionTimeout, "become_precandidate"}, false},
 		{"trace-leadership", "a leader steps down when no majority answers, and not before",
-			judgeLeadership, []string{withPatience, withMembers, "become_leader", "recv append_resp",
+			checkLeadership, []string{withElectionTimeout, withMembers, "become_leader", "recv append_resp",
 				"recv heartbeat_resp"}, false},
 		{"trace-sessions", "a request of a session is carried out once",
-			judgeSessions, []string{inSession}, true},
+			checkSessions, []string{inSession}, true},
 	}
 }
 
@@ -57,13 +57,16 @@ func Rules() []Rule {
 type Rule struct {
 	// Name is the name of its checker. Property is the promise in words.
 	Name, Property string
-	// judge returns a summary of what it checked, or "" if the promise applied to nothing.
-	judge func(*Set) (summary string, found []Finding)
-	// needed are the events without which the promise cannot be checked.
-	needed []string
-	// certain says that a violation is certain even if some needed events are missing. Other
-	// violations are inferred from the absence of an earlier event in the traces.
-	certain bool
+	// check returns the violations, and a summary of what it checked. The summary is "" if nothing in
+	// the traces exercised the rule.
+	check func(*Set) (summary string, found []Finding)
+	// requiredEvents lists the kinds of event that the traces must contain for the rule to be
+	// checked.
+	requiredEvents []string
+	// hasDirectEvidence is set if the rule's violations are proved by events that are present, and so
+	// hold even if some requiredEvents are missing. Other rules infer a violation from the absence of
+	// an event.
+	hasDirectEvidence bool
 }
 
 // firstFindings returns the findings up to the limit, and the first finding of each further class,
@@ -78,25 +81,25 @@ func firstFindings(found []Finding) (first []Finding) {
 	return first
 }
 
-// Check checks the traces by the rule.
-func (r Rule) Check(all *Set) Result {
-	summary, found := r.judge(all)
+// Check applies the rule to the traces.
+func (r Rule) Check(set *Set) Result {
+	summary, found := r.check(set)
 	events, gaps := 0, 0
-	for _, t := range all.traces {
-		events += t.lines
+	for _, t := range set.traces {
+		events += t.eventCount
 		gaps += t.gaps
 	}
 	res := Result{
-		Summary:  fmt.Sprintf("%s, in %d events of %d traces", summary, events, len(all.traces)),
+		Summary:  fmt.Sprintf("%s, in %d events of %d traces", summary, events, len(set.traces)),
 		Findings: firstFindings(found),
 	}
 	if gaps > 0 {
 		res.Summary += fmt.Sprintf("; %d gaps", gaps)
 	}
-	i := slices.IndexFunc(r.needed, func(ev string) bool { return !all.kinds[ev] })
+	i := slices.IndexFunc(r.requiredEvents, func(ev string) bool { return !set.hasEvent[ev] })
 	switch {
-	case i >= 0 && (len(found) == 0 || !r.certain):
-		res.Findings, res.NotObservable = nil, all.describeMissing(r.needed[i])
+	case i >= 0 && (len(found) == 0 || !r.hasDirectEvidence):
+		res.Findings, res.NotObservable = nil, set.describeMissing(r.requiredEvents[i])
 	case summary == "" && len(found) == 0:
 		return Result{NotObservable: "nothing in the traces exercised this rule"}
 	}
@@ -104,7 +107,7 @@ func (r Rule) Check(all *Set) Result {
 }
 
 // describeMissing says why a rule that needs an event cannot be checked.
-func (all *Set) describeMissing(event string) string {
+func (set *Set) describeMissing(event string) string {
 	who := "no node printed"
 	switch {
 	case event == twoTraces:
@@ -113,7 +116,7 @@ func (all *Set) describeMissing(event string) string {
 		return "this rule compares nodes, but no two nodes printed an apply event for the same entry"
 	case event == eachTerm:
 		return "this rule needs a become_follower event in each term, but the traces lack some"
-	case all.upgraded:
+	case set.upgraded:
 		who = "one of the two builds did not print"
 	}
 	return fmt.Sprintf("this rule needs the trace event %q, which %s; see docs/TRACE.md", event, who)

@@ -459,7 +459,7 @@ func TestAMembershipIsKnownAfterARestart(t *testing.T) {
 		},
 	})
 	all := readTraces(t, in)
-	if found := trace.JudgeKeptMembers(all); len(found) > 0 {
+	if found := trace.CheckRestoredMembers(all); len(found) > 0 {
 		t.Errorf("found %+v", found)
 	}
 }
@@ -554,7 +554,7 @@ func TestEntryWithoutDetailsMatchesDetailedEntry(t *testing.T) {
 		{"another key", put, "apply term 1 index 1 digest a op put key j value 1", true},
 	} {
 		all := readTraces(t, inputOf(map[string][]string{"n1": {"start", c.n1}, "n2": {"start", c.n2}}))
-		if found := ruleOf("trace-applied").Judge(all); (len(found) > 0) != c.found {
+		if found := ruleOf("trace-applied").Violations(all); (len(found) > 0) != c.found {
 			t.Errorf("%s: found %+v", c.name, found)
 		}
 		if op := all.AppliedOp(1); op != "put" {

@@ -1,10 +1,13 @@
-// Package trace checks Raft's own promises, which no client can see, by the events that nodes print
-// to their logs. docs/TRACE.md describes the events.
+// Package trace checks Raft's internal invariants, which no client can see, using the events that
+// nodes print to their logs. docs/TRACE.md describes the events.
 //
 // [Read] parses the traces of a run into a [Set] (events.go, eventline.go, applied.go). Each of the
 // [Rules] walks through the events while it tracks the state of each node (rule_*.go,
 // nodestate.go). [Set.Replay] executes the applied log on a model of the store, and compares the
 // responses of clients with it (replay_*.go).
+//
+// Package check shares two of its building blocks: [ReadLog] reads a node's log line by line, and
+// [DigestGroup] finds the replicas whose state deviates.
 //
 // In comments, "paper" is Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm
 // (extended version, 2014), and "thesis" is Ongaro, Consensus: Bridging Theory and Practice (2014).
@@ -45,13 +48,13 @@ type Finding struct {
 // findings collects findings about nodes.
 type findings []Finding
 
-// add adds a finding. The caller may set its other fields until it adds the next finding.
+// add appends a finding and returns a pointer to it, which is valid until the next call.
 func (f *findings) add(node string, kind class.Class, format string, args ...any) *Finding {
 	*f = append(*f, Finding{Class: kind, Node: node, Text: fmt.Sprintf(format, args...)})
 	return &(*f)[len(*f)-1]
 }
 
-// addAt adds a finding that an event of the node shows.
+// addAt appends a finding that cites the log line of e.
 func (f *findings) addAt(e *event, node string, kind class.Class, format string, args ...any) {
 	f.add(node, kind, format, args...).Line = e.Line
 }
