@@ -4,7 +4,7 @@ import (
 	"io/fs"
 	"slices"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
+	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 )
 
 // This file decides which checkers apply to an attached cluster: a cluster that was already
@@ -74,7 +74,7 @@ func (in *Input) nodesWithLogs() []string {
 // attachedLogsAreEmpty reports whether the cluster is attached and all of its node logs are empty.
 func (in *Input) attachedLogsAreEmpty() bool {
 	hasLines := func(node string) bool {
-		info, err := fs.Stat(in.Dir, nodelog.Path(node))
+		info, err := fs.Stat(in.Dir, trace.LogPath(node))
 		return err != nil || info.Size() > 0
 	}
 	return in.Promises.Attached != nil && !slices.ContainsFunc(in.nodesWithLogs(), hasLines)

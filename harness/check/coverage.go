@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
+	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
@@ -218,7 +218,7 @@ func (Coverage) checkLogs(in *Input, missing *findings) {
 		return
 	}
 	for _, node := range in.nodesWithLogs() {
-		if _, err := fs.Stat(in.Dir, nodelog.Path(node)); err != nil {
+		if _, err := fs.Stat(in.Dir, trace.LogPath(node)); err != nil {
 			missing.add(node, class.LogMissing,
 				"The log of %s is missing from the run directory, so it was not checked for crashes.",
 				node)

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
+	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 	"github.com/raftcheck/raftcheck/internal/finding/cause"
 	"github.com/raftcheck/raftcheck/internal/observe/antithesis"
@@ -53,8 +53,8 @@ func scanLog(
 	var top alarm.TopFrame
 	var quota alarmQuota
 	log.messages = map[string]alarmMessage{}
-	cutNotice := fmt.Appendf(nil, `{"seq":1,"node":%q,"ev":%q`, node, nodelog.CutEvent)
-	err = nodelog.Read(ctx, dir, node, func(n int, line []byte) bool {
+	cutNotice := fmt.Appendf(nil, `{"seq":1,"node":%q,"ev":%q`, node, trace.CutEvent)
+	err = trace.ReadLog(ctx, dir, node, func(n int, line []byte) bool {
 		text, found := alarm.WithoutTime(line), patterns.Find(line)
 		p := found.Pattern
 		if p != nil && len(found.Text) < len(bytes.TrimRight(text, "\r")) {

@@ -6,7 +6,7 @@ import (
 	"context"
 	"regexp"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
+	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/internal/alarm"
 )
 
@@ -38,7 +38,7 @@ func endedThreads(ctx context.Context, in *Input, nodes ...string) (all []endedT
 		var first []byte
 		at := 0
 		// A log that cannot be read explains nothing.
-		_ = nodelog.Read(ctx, in.Dir, node, func(n int, line []byte) bool {
+		_ = trace.ReadLog(ctx, in.Dir, node, func(n int, line []byte) bool {
 			line = alarm.WithoutTime(line)
 			if first == nil {
 				if !threadEnded.Match(line) {

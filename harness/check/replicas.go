@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/digest"
+	"github.com/raftcheck/raftcheck/harness/check/internal/trace"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -115,14 +115,14 @@ func (c ReplicasAgree) Check(_ context.Context, in *Input) Result {
 // deviations returns a finding for each node whose digest differs from that of the majority. If
 // there is no majority, the first node's digest is the reference.
 func (in *Input) deviations(d *stateDigests) (all findings) {
-	var groups []digest.Group
+	var groups []trace.DigestGroup
 	for _, s := range d.reports {
-		groups = digest.Add(groups, s.Digest, s.Op.Node)
+		groups = trace.AddDigest(groups, s.Digest, s.Op.Node)
 	}
 	if len(groups) < 2 {
 		return nil
 	}
-	majority := digest.Majority(groups)
+	majority := trace.MajorityGroup(groups)
 	reference := d.reports[0]
 	if majority != nil {
 		reference = d.reports[slices.IndexFunc(d.reports, func(s observation) bool {

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/digest"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
 	"github.com/raftcheck/raftcheck/internal/finding/limit"
 	"github.com/raftcheck/raftcheck/internal/text/phrase"
@@ -24,8 +23,8 @@ type appliedEntry struct {
 
 // disagreement says that nodes had different states after the same entry.
 type disagreement struct {
-	others   []digest.Group // the nodes that differ from the first node, by digest
-	pairText string         // the text of the finding if no digest has a majority
+	others   []DigestGroup // the nodes that differ from the first node, by digest
+	pairText string        // the text of the finding if no digest has a majority
 }
 
 // appliedLog merges the entries that all nodes applied, and records where the nodes disagree.
@@ -108,7 +107,7 @@ func (l *appliedLog) recordDifference(a *appliedEntry, b *eventLine, at int) boo
 		}
 		l.disagreements[b.Index] = d
 	}
-	d.others = digest.Add(d.others, strings.Clone(b.Digest), l.nodes[len(l.nodes)-1])
+	d.others = AddDigest(d.others, strings.Clone(b.Digest), l.nodes[len(l.nodes)-1])
 	return true
 }
 
@@ -123,8 +122,8 @@ func (l *appliedLog) finish(traces []nodeTrace) {
 				same = append(same, node)
 			}
 		}
-		groups := digest.Add(d.others, first.Digest, same...)
-		majority := digest.Majority(groups)
+		groups := AddDigest(d.others, first.Digest, same...)
+		majority := MajorityGroup(groups)
 		if majority == nil {
 			l.findings.add(d.others[0].Nodes[0], class.ReplicasDiffer, "%s", d.pairText)
 			continue

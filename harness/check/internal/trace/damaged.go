@@ -3,8 +3,6 @@ package trace
 import (
 	"slices"
 	"strings"
-
-	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
 )
 
 // raftcheck writes these marker events into a node's log.
@@ -26,7 +24,7 @@ func withoutDamaged(events []event) []event {
 	// it follows evDamaged or precedes evRepaired.
 	from, damaged := 0, false
 	for i, e := range events {
-		isCut := e.Ev == evGap && e.Detail == nodelog.CutEvent
+		isCut := e.Ev == evGap && e.Detail == CutEvent
 		if !isMarker(e) && !isCut {
 			continue
 		}

@@ -11,7 +11,6 @@ import (
 	"time"
 	"unique"
 
-	"github.com/raftcheck/raftcheck/harness/check/internal/nodelog"
 	"github.com/raftcheck/raftcheck/harness/history"
 	"github.com/raftcheck/raftcheck/harness/internal/timeline"
 	"github.com/raftcheck/raftcheck/internal/finding/class"
@@ -112,7 +111,7 @@ func Read(dir fs.FS, nodes []string, h *history.History) (*Set, error) {
 		eventsByBuild: [2]map[string]bool{{}, {}},
 		set:           &Set{applied: appliedLog{entries: map[uint64]*appliedEntry{}}}}
 	for _, id := range nodes {
-		if _, err := fs.Stat(dir, nodelog.Path(id)); errors.Is(err, fs.ErrNotExist) {
+		if _, err := fs.Stat(dir, LogPath(id)); errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
 		if err := r.read(dir, id, declared[id]); err != nil {
@@ -175,7 +174,7 @@ func (r *traceReader) read(dir fs.FS, id string, declared bool) error {
 	r.set.applied.beginNode(id)
 	var seq uint64
 	var skipped skippedLines
-	err := nodelog.Read(context.Background(), dir, id, func(n int, text []byte) bool {
+	err := ReadLog(context.Background(), dir, id, func(n int, text []byte) bool {
 		switch l, ok := parseLine(text); {
 		case ok && l.Node == id:
 			seq = r.add(&t, &l, n, seq)
@@ -217,14 +216,14 @@ func (r *traceReader) add(t *nodeTrace, l *eventLine, n int, seq uint64) uint64 
 		t.events = append(t.events, event{Ev: l.Ev})
 		return seq
 	}
-	cut := l.Ev == nodelog.CutEvent
+	cut := l.Ev == CutEvent
 	if cut || l.Seq != 1 && l.Seq != seq+1 {
 		t.gaps++
 		r.set.applied.restart()
 		t.events = append(t.events, event{Ev: evGap})
 	}
 	if cut {
-		t.events[len(t.events)-1].Detail, t.cut, r.damaged = nodelog.CutEvent, true, false
+		t.events[len(t.events)-1].Detail, t.cut, r.damaged = CutEvent, true, false
 		return l.Seq
 	}
 	t.eventCount++

@@ -1,5 +1,4 @@
-// Package nodelog reads the logs of the nodes from the directory of a run.
-package nodelog
+package trace
 
 import (
 	"bufio"
@@ -10,15 +9,15 @@ import (
 	"path"
 )
 
-// Path returns the path of a node's log in a run directory.
-func Path(node string) string { return path.Join("nodes", node+".log") }
+// LogPath returns the path of a node's log in a run directory.
+func LogPath(node string) string { return path.Join("nodes", node+".log") }
 
-// Read calls each with the lines of a node's log and their numbers, until it returns false. The
+// ReadLog calls each with the lines of a node's log and their numbers, until it returns false. The
 // line is only valid during the call. If ctx ends, the error is its cause.
-func Read(
+func ReadLog(
 	ctx context.Context, dir fs.FS, node string, each func(n int, line []byte) bool,
 ) error {
-	f, err := dir.Open(Path(node))
+	f, err := dir.Open(LogPath(node))
 	if err != nil {
 		return fmt.Errorf("the log of %s could not be read", node)
 	}
