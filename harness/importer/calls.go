@@ -25,53 +25,61 @@ import (
 // missing stands for a time or an index that the file does not give.
 const missing = math.MinInt64
 
-// A call is an operation, or the record of its start or its end.
+// A call is an operation while it is being imported. If the file has separate records for starts
+// and ends, each record is a call of its own until [reader.matchStart] merges the two.
 type call struct {
-	place          // the record of the operation's start
-	until    place // the record of the operation's end
-	ends     bool  // the record has only the end
-	from, to int64 // the times of the start and the end, or missing
-	index    int64 // the index of the record, or missing
-	facts    facts
-	unread   facts // see [reader.keepUnread]
-	// outsider is the nemesis or the observer, or 0 for a client.
-	outsider history.Process
+	location                    // the record of the operation's start
+	endRecord          location // the record of the operation's end
+	isEndRecord        bool     // the record has only the end
+	startTime, endTime int64    // the times of the start and the end, or missing
+	index              int64    // the index of the record, or missing
+	facts              facts    // the contents of the records
+	unread             facts    // facts that later stages may skip; see [reader.keepUnread]
+	// nonClient is [history.Nemesis] or [history.Observer] if that process wrote the record, and 0 if
+	// a client did.
+	nonClient history.Process
 
-	// The function, the key, and the argument and answer as JSON. They are derived from the facts
-	// once all operations have been read.
+	// The fields below are derived from the facts once all operations have been read. f is the
+	// function, as in [history.Op]. arg is the argument and answer is the returned value, as JSON.
 	f, key        string
 	functionField *field // the field that gave f
 	arg, answer   []byte
 	version       uint64
-	ended         outcome
+	outcome       outcome
 	process       history.Process
 
-	// recorded is the call before it was changed for a model, or nil. startMargin and endMargin say
-	// how much earlier from is, and how much later to is, than the rounded times in the file.
+	// recorded is the call before it was rewritten for a model, or nil. To allow for rounded times in
+	// the file, startTime was moved back by startMargin, and endTime forward by endMargin.
 	recorded               *call
 	startMargin, endMargin time.Duration
 }
 
-// isWhole reports whether a record has both the start and the end of an operation.
-func (all facts) isWhole() bool {
+// hasStartAndEnd reports whether a record has both the start and the end of an operation.
+func (all facts) hasStartAndEnd() bool {
 	return all.has(partStart) && (all.has(partEnd) || all.has(partRequest)) ||
 		all.has(partDuration) && (all.has(partStart) || all.has(partEnd) ||
-			all.has(partMoment) && !slices.ContainsFunc(all, fact.begins))
+			all.has(partTimestamp) && !slices.ContainsFunc(all, fact.marksStart))
 }
 
 // isUnrelated reports whether a record is unrelated to operations, like many log lines: it has no
 // function, key or value, and it neither ends an operation nor names a client.
 func (r *reader) isUnrelated(record facts) bool {
 	phase := slices.IndexFunc(record, func(f fact) bool { return f.field == r.phase })
-	return !slices.ContainsFunc(record, func(f fact) bool {
+	if slices.ContainsFunc(record, func(f fact) bool {
 		return f.part >= partFunction && f.part <= partAnswer && !isNull(f.value)
-	}) && (phase < 0 || phaseOf(record[phase].value) == partState &&
-		!isOutcome(record[phase].value)) &&
-		(phase < 0 && !record.isWhole() || record.client() == nil && !record.has(partID))
+	}) {
+		return false
+	}
+	isAnonymous := record.client() == nil && !record.has(partID)
+	if phase < 0 {
+		return isAnonymous || !record.hasStartAndEnd()
+	}
+	value := record[phase].value
+	return isAnonymous && phaseOf(value) == partState && !isOutcome(value)
 }
 
-// begins reports whether f marks the start of an operation.
-func (f fact) begins() bool {
+// marksStart reports whether f marks the start of an operation.
+func (f fact) marksStart() bool {
 	return (f.part == partUnknown || f.part == partState || f.part == partFunction ||
 		f.part == partOutcome) && phaseOf(f.value) == partStart
 }
@@ -80,10 +88,10 @@ func (f fact) begins() bool {
 // without giving an outcome, and partState otherwise.
 func phaseOf(value []byte) part {
 	word := phaseWord(value)
-	if outcomes[word] == begins {
+	if outcomes[word] == invoked {
 		return partStart
 	}
-	if p := momentWords[word]; p != partUnknown && outcomes[word] == notUnderstood {
+	if p := phaseWords[word]; p != partUnknown && outcomes[word] == notUnderstood {
 		return p
 	}
 	return partState
@@ -93,7 +101,7 @@ func phaseOf(value []byte) part {
 func phaseWord(value []byte) string {
 	name := nameOf(value)
 	word := plainWord(name)
-	if outcomes[word] == notUnderstood && momentWords[word] == partUnknown {
+	if outcomes[word] == notUnderstood && phaseWords[word] == partUnknown {
 		if words := nameWords.FindAllString(name, -1); len(words) == 2 {
 			return plainWord(words[1])
 		}
@@ -101,7 +109,7 @@ func phaseWord(value []byte) string {
 	return word
 }
 
-// isJepsen reports whether the records are in Jepsen's format, judging by the name of the phase
+// isJepsen reports whether the records are in Jepsen's format, based on the name of the phase
 // field.
 func (r *reader) isJepsen() bool { return r.phase != nil && r.phase.path == "type" }
 
@@ -112,7 +120,7 @@ func (all facts) phaseField() *field {
 			return f.field
 		}
 	}
-	if i := slices.IndexFunc(all, fact.begins); i >= 0 {
+	if i := slices.IndexFunc(all, fact.marksStart); i >= 0 {
 		return all[i].field
 	}
 	return nil
@@ -122,10 +130,10 @@ func (all facts) phaseField() *field {
 var eventKinds = byWord(map[string]string{
 	"call": "false 0 call callevent", "return": "true 1 return returnevent"})
 
-// plainEvent renames the fields of a porcupine event to the usual names:
+// renamePorcupineFields renames the fields of a porcupine event to the usual names:
 //
 //	{"ClientId":0,"Kind":false,"Value":{"Op":"get","Key":"x"},"Id":7}
-func plainEvent(entries []ednjson.Entry) []ednjson.Entry {
+func renamePorcupineFields(entries []ednjson.Entry) []ednjson.Entry {
 	at := func(name string) int {
 		return slices.IndexFunc(entries, func(e ednjson.Entry) bool {
 			return strings.EqualFold(string(e.Key), name)
@@ -147,43 +155,45 @@ func plainEvent(entries []ednjson.Entry) []ednjson.Entry {
 	return plain
 }
 
-// add adds one record.
-func (r *reader) add(entries []ednjson.Entry, at place) error {
+// addRecord converts a record to a call and appends it to r.calls, or counts the record as skipped.
+// The first record of an operation determines whether the file has one record for each operation,
+// or two.
+func (r *reader) addRecord(entries []ednjson.Entry, at location) error {
 	if isWatch(entries) {
-		return r.watch(entries, at)
+		return r.addWatch(entries, at)
 	}
-	record := r.mergeWithMap(r.names.factsOf(r.scratch[:0], entries))
+	record := r.mergeWithMap(r.rootField.factsOf(r.scratch[:0], entries))
 	r.scratch = record
 	r.recordSpans(record)
 	if r.phase == nil && !r.wholeRecords {
-		if r.wholeRecords = record.isWhole(); r.wholeRecords {
+		if r.wholeRecords = record.hasStartAndEnd(); r.wholeRecords {
 			r.out.Form += ", with both ends of each"
 		} else {
 			r.phase = record.phaseField()
 			outcome := record.reply(partOutcome)
-			if r.phase == nil && r.sources["invoke"] != "" && outcome != nil {
+			if r.phase == nil && r.mapRules["invoke"] != "" && outcome != nil {
 				r.phase = outcome.field // the record ends an operation that began before the file
 			}
 		}
 	}
-	c := &call{place: at, from: missing, to: missing, index: missing}
+	c := &call{location: at, startTime: missing, endTime: missing, index: missing}
 	phase := slices.IndexFunc(record, func(f fact) bool { return f.field == r.phase })
 	switch {
 	case r.isUnrelated(record):
-		if r.count.skip(skipNoOperation, at.line); r.firstSkipped == nil {
-			r.firstSkipped = r.incomplete(record, at)
+		if r.count.skip(skipNoOperation, at.line); r.firstSkipErr == nil {
+			r.firstSkipErr = r.missingFieldsError(record, at)
 		}
 		return nil
 	case r.wholeRecords:
 		r.hasBothTimes = r.hasBothTimes || record.has(partStart, partEnd)
 	case phase < 0:
-		return r.incomplete(record, at)
+		return r.missingFieldsError(record, at)
 	default:
 		f := &record[phase]
-		c.ends = phaseOf(f.value) != partStart
+		c.isEndRecord = phaseOf(f.value) != partStart
 		switch {
 		case phaseOf(f.value) != partState:
-			f.part = irrelevant
+			f.part = partIrrelevant
 		case r.isJepsen() && slices.Contains([]string{"ok", "fail", "info"}, nameOf(f.value)):
 			f.part = partOutcome // this outcome is certain
 		case f.part != partOutcome:
@@ -194,27 +204,27 @@ func (r *reader) add(entries []ednjson.Entry, at place) error {
 	if err := r.storeFacts(c, record); err != nil {
 		return err
 	}
-	if r.wholeRecords && c.from != missing && c.to != missing && c.to < c.from {
-		return c.fail("the operation ends before it begins")
+	if r.wholeRecords && c.startTime != missing && c.endTime != missing && c.endTime < c.startTime {
+		return c.errorf("the operation ends before it begins")
 	}
-	r.all = append(r.all, c)
+	r.calls = append(r.calls, c)
 	return nil
 }
 
-// incomplete returns an error that lists the parts of an operation for which a record has no
-// recognised field.
-func (r *reader) incomplete(record facts, at place) error {
+// missingFieldsError returns an error that lists the parts of an operation for which a record has
+// no recognised field.
+func (r *reader) missingFieldsError(record facts, at location) error {
 	var missing, rules, fields []string
 	if !record.has(partFunction) {
 		missing, rules = append(missing, "the function of an operation"), append(rules, "f=.NAME")
 	}
-	both := strings.Join(append(slices.Clone(rules), "time=.NAME invoke=.NAME==VALUE"), " ")
-	if !record.isWhole() && r.phase == nil {
+	twoRecordRules := strings.Join(append(slices.Clone(rules), "time=.NAME invoke=.NAME==VALUE"), " ")
+	if !record.hasStartAndEnd() && r.phase == nil {
 		missing = append(missing, "the start and end of an operation")
 		rules = append(rules, "start=.NAME end=.NAME")
 	}
 	for _, f := range record {
-		if f.part != partRequest && f.part != partReply && !f.field.given {
+		if f.part != partRequest && f.part != partReply && !f.field.fromMap {
 			fields = append(fields, f.field.source)
 		}
 	}
@@ -227,35 +237,37 @@ func (r *reader) incomplete(record facts, at place) error {
 		err.Text = "this record is not recognised as an operation; the fields " +
 			"are " + strings.Join(fields, " ")
 	}
-	if !record.isWhole() {
+	if !record.hasStartAndEnd() {
 		err.hint += "; duration=.NAME can replace start or end; if starts and ends are separate " +
-			"records, use --map '" + both + "', where the \"invoke\" rule matches the start records"
+			"records, use --map '" + twoRecordRules +
+			"', where the \"invoke\" rule matches the start records"
 	}
 	return err
 }
 
 // storeFacts stores the relevant facts in c and parses its times.
 func (r *reader) storeFacts(c *call, record facts) error {
-	contents := 0
+	// A field such as "data" counts as the value only if it is the only candidate.
+	contentFields := 0
 	for _, f := range record {
 		if f.part == partContent && !f.isReply {
-			contents++
+			contentFields++
 		}
 	}
 	n, size := 0, 0
-	written := int64(missing)
+	timestamp := int64(missing)
 	var start, end fact
 	for _, f := range record {
 		if !f.isContainer() {
 			f.field.variation.add(f.value)
 		}
-		if slices.Contains(r.unused, f.field.source) {
+		if slices.Contains(r.unusedFields, f.field.source) {
 			if !f.field.isPath() {
 				continue
 			}
 			f.part = partUnknown // the field may still be the key
 		}
-		if f.part == partContent && (contents > 1 || record.inRequest(partValue) != nil) {
+		if f.part == partContent && (contentFields > 1 || record.inRequest(partValue) != nil) {
 			f.part = partUnknown // the field may be the key
 		}
 		if isTime(f.part) && !r.wholeRecords {
@@ -264,23 +276,23 @@ func (r *reader) storeFacts(c *call, record facts) error {
 		var err error
 		switch f.part {
 		case partIndex:
-			if i, ok := integer(f.value); ok {
+			if i, ok := parseInteger(f.value); ok {
 				c.index, f.field.used = i, !r.wholeRecords
 			}
 			continue
 		case partStart:
 			r.askSecondTime(c, start, f)
 			start = f
-			c.from, err = r.time(c, f)
+			c.startTime, err = r.parseTime(c, f)
 		case partEnd:
 			if !isNull(f.value) && string(f.value) != "0" {
 				r.askSecondTime(c, end, f)
 				end = f
-				c.to, err = r.time(c, f)
+				c.endTime, err = r.parseTime(c, f)
 			}
-		case partMoment:
+		case partTimestamp:
 			if !r.wholeRecords {
-				written, err = r.time(c, f)
+				timestamp, err = r.parseTime(c, f)
 			}
 		case partUnknown:
 			r.countValue(f.field, f.value, c.line)
@@ -294,12 +306,13 @@ func (r *reader) storeFacts(c *call, record facts) error {
 		}
 	}
 	if !r.wholeRecords {
-		c.from, c.to = max(c.from, c.to), missing
-		if c.from == missing {
-			c.from = written
+		c.startTime, c.endTime = max(c.startTime, c.endTime), missing
+		if c.startTime == missing {
+			c.startTime = timestamp
 		}
 	}
-	values := make([]byte, 0, size) // record is valid only until the next record
+	// Copy the values, since record is valid only until the next record is read.
+	values := make([]byte, 0, size)
 	c.facts = slices.Clone(record[:n])
 	for i := range c.facts {
 		from := len(values)
@@ -316,26 +329,26 @@ func (f fact) isNeeded(r *reader, c *call) bool {
 	case partLevel:
 		r.isLog = true
 		return false
-	case irrelevant:
+	case partIrrelevant:
 		return false
 	case partUnknown: // the field may be the key, or give the outcome
-		return !isNull(f.value) && !isObject(f.value) && (!c.ends || !r.isJepsen())
+		return !isNull(f.value) && !isObject(f.value) && (!c.isEndRecord || !r.isJepsen())
 	case partRequest, partReply:
-		r.etcd = r.etcd || isEtcd(f.value)
-		return r.etcd
-	case partStart, partEnd, partMoment, partDuration:
+		r.hasEtcdRequests = r.hasEtcdRequests || isEtcd(f.value)
+		return r.hasEtcdRequests
+	case partStart, partEnd, partTimestamp, partDuration:
 		return r.wholeRecords
 	}
-	return r.wholeRecords || c.ends || !f.isReply
+	return r.wholeRecords || c.isEndRecord || !f.isReply
 }
 
-// time parses the time in f. If that changes the unit of the file's times, it rescales c and all
-// earlier calls.
-func (r *reader) time(c *call, f fact) (int64, error) {
+// parseTime parses the time in f. If that changes the unit of the file's times, it rescales c and
+// all earlier calls.
+func (r *reader) parseTime(c *call, f fact) (int64, error) {
 	if f.field.unit == 0 {
 		f.field.unit = cmp.Or(unitOf(r.source(f.field)), -1)
 	}
-	return r.clock.read(max(f.field.unit, 0), f.value, func(by int64) {
+	return r.clock.parse(max(f.field.unit, 0), f.value, func(by int64) {
 		c.scale(by)
 		r.scale(by)
 	})
@@ -343,13 +356,13 @@ func (r *reader) time(c *call, f fact) (int64, error) {
 
 // scale multiplies all times read so far.
 func (r *reader) scale(by int64) {
-	for _, c := range r.all {
+	for _, c := range r.calls {
 		c.scale(by)
 	}
 }
 
 func (c *call) scale(by int64) {
-	for _, t := range []*int64{&c.from, &c.to} {
+	for _, t := range []*int64{&c.startTime, &c.endTime} {
 		if *t != missing {
 			*t *= by
 		}
@@ -358,53 +371,55 @@ func (c *call) scale(by int64) {
 
 // source returns the expression that selects a field: the rule of the map, or the field's name.
 func (r *reader) source(f *field) string {
-	if f.given {
-		return cmp.Or(r.sources[f.path], f.source)
+	if f.fromMap {
+		return cmp.Or(r.mapRules[f.path], f.source)
 	}
 	return f.source
 }
 
-// identity lists the parts that match the end of an operation to its start.
-var identity = []part{partID, partProcess, partWorker, partFunction, partKey, partValue}
+// identityParts lists the parts that match the end of an operation to its start, the most
+// significant first.
+var identityParts = []part{partID, partProcess, partWorker, partFunction, partKey, partValue}
 
 // matchScore scores how well an end record matches a start record. The score is negative if they
 // belong to different operations. A differing ID may be a line number and a differing value may be
 // the answer, so neither has to rule out a match.
 func (r *reader) matchScore(begin, end *call) (score int) {
-	for _, p := range identity {
+	for _, p := range identityParts {
 		score *= 2
-		value, was := end.facts.inRequest(p), begin.facts.inRequest(p)
+		value, atStart := end.facts.inRequest(p), begin.facts.inRequest(p)
 		switch {
 		case isNull(value):
-		case string(was) == string(value):
+		case string(atStart) == string(value):
 			score++
-		case p == partFunction && (functionOf(value) == "" || functionOf(was) == ""):
+		case p == partFunction && (functionOf(value) == "" || functionOf(atStart) == ""):
 			// A reply can have a different name than its request.
-		case !isNull(was) && p != partValue && (p != partID || r.hasRequestIDs):
+		case !isNull(atStart) && p != partValue && (p != partID || r.hasRequestIDs):
 			return -1
 		}
 	}
 	return score
 }
 
-// join pairs the start and end records of each operation and returns their moments.
-func (r *reader) join(times []int64) (all []moment, err error) {
+// pairRecords pairs the start and end records of each operation, and returns an event for each
+// record. times holds the time of each record in r.calls.
+func (r *reader) pairRecords(times []int64) (all []event, err error) {
 	shiftToZero(times)
 	var open []*call
-	for i, c := range r.all {
-		m := moment{call: c, time: times[i]}
+	for i, c := range r.calls {
+		ev := event{call: c, time: times[i]}
 		switch {
 		case !c.isClient():
-		case !c.ends:
+		case !c.isEndRecord:
 			open = append(open, c)
 		default:
-			if m.call, err = r.matchStart(open, c); err != nil {
+			if ev.call, err = r.matchStart(open, c); err != nil {
 				return nil, err
 			}
-			m.ends = true
-			open = slices.DeleteFunc(open, func(o *call) bool { return o == m.call })
+			ev.isEnd = true
+			open = slices.DeleteFunc(open, func(o *call) bool { return o == ev.call })
 		}
-		all = append(all, m)
+		all = append(all, ev)
 	}
 	return all, nil
 }
@@ -412,13 +427,13 @@ func (r *reader) join(times []int64) (all []moment, err error) {
 // matchStart returns the pending call that the record end completes, and merges end into it.
 func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 	var begin *call
-	best, same := -1, 0
+	bestScore, ties := -1, 0
 	for _, c := range open {
 		switch score := r.matchScore(c, end); {
-		case score > best:
-			begin, best, same = c, score, 1
-		case score == best && best >= 0:
-			same++
+		case score > bestScore:
+			begin, bestScore, ties = c, score, 1
+		case score == bestScore && bestScore >= 0:
+			ties++
 		}
 	}
 	who, rule := "an unknown client", "process=.NAME id=.NAME"
@@ -426,26 +441,26 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 		who, rule = "process "+nameOf(client), "id=.NAME"
 	}
 	switch {
-	case same == 0 && !slices.ContainsFunc(r.all, func(c *call) bool { return !c.ends }):
-		err := end.fail("the file has only the ends of operations, and does not say when they began")
+	case ties == 0 && !slices.ContainsFunc(r.calls, func(c *call) bool { return !c.isEndRecord }):
+		err := end.errorf("the file has only the ends of operations, and does not say when they began")
 		err.hint = "add an invoke record for each operation, or name the times: --map 'start=.NAME " +
 			"end=.NAME'; --map 'start=0 end=1' assumes nothing about their order"
 		return nil, err
-	case same == 0:
-		err := end.fail("an operation of %s ends here, but no matching operation has begun", who)
-		if r.byTime {
+	case ties == 0:
+		err := end.errorf("an operation of %s ends here, but no matching operation has begun", who)
+		if r.sortedByTime {
 			err.Text += " by that time (the lines are not in time order)"
 		}
 		err.hint = "--map 'ignore=.NAME==VALUE' skips records that are not the end of an operation"
 		return nil, err
-	case same > 1:
-		err := end.fail("%s has %d operations in progress, and it is not clear which one ends here",
-			who, same)
+	case ties > 1:
+		err := end.errorf("%s has %d operations in progress, and it is not clear which one ends here",
+			who, ties)
 		err.hint = fmt.Sprintf("name a field that has the same value at the start and the end of an "+
 			"operation, such as a request ID: --map '%s'", rule)
 		return nil, err
-	case begin.from != missing && end.from != missing && end.from < begin.from:
-		return nil, end.fail("the operation's end time is before its start time (%s)",
+	case begin.startTime != missing && end.startTime != missing && end.startTime < begin.startTime:
+		return nil, end.errorf("the operation's end time is before its start time (%s)",
 			r.out.where(begin.line))
 	}
 	r.hasRequestIDs = r.hasRequestIDs || !isNull(end.facts.inRequest(partID)) &&
@@ -454,11 +469,12 @@ func (r *reader) matchStart(open []*call, end *call) (*call, error) {
 		end.facts[i].isReply = true
 	}
 	begin.facts = slices.Concat(begin.facts, end.facts)
-	begin.until, begin.to, begin.unread, end.facts = end.place, end.from, end.unread, nil
+	begin.endRecord, begin.endTime, begin.unread = end.location, end.startTime, end.unread
+	end.facts = nil
 	return begin, nil
 }
 
-// fail returns an error for the line on which the operation begins.
-func (c *call) fail(format string, args ...any) *Error {
+// errorf returns an error for the line on which the operation begins.
+func (c *call) errorf(format string, args ...any) *Error {
 	return &Error{Line: c.line, Text: fmt.Sprintf(format, args...)}
 }

@@ -44,7 +44,7 @@ var layouts = func() (all []string) {
 	return all
 }()
 
-// units maps the unit suffixes of field names, as in t_end_us and startTimeMillis.
+// units maps the unit suffixes of field names, as in t_end_us and startTimeMillis, to durations.
 var units = map[string]time.Duration{
 	"ns": 1, "nano": 1, "nanos": 1, "nanoseconds": 1,
 	"us": time.Microsecond, "micro": time.Microsecond, "micros": time.Microsecond,
@@ -62,15 +62,15 @@ func unitOf(source string) time.Duration {
 		return 0
 	}
 	name := path[len(path)-1]
-	if m := asTime(name); m != nil && m[2] != "" {
+	if m := splitTimeName(name); m != nil && m[2] != "" {
 		return units[m[2]]
 	}
 	words := append([]string{""}, nameWords.FindAllString(name, -1)...)
 	return units[strings.ToLower(words[len(words)-1])]
 }
 
-// sinceEpoch returns the unit in which n is a plausible time since 1970, or 0 if there is none.
-func sinceEpoch(n float64) int64 {
+// epochUnit returns the unit in which n is a plausible time since 1970, or 0 if there is none.
+func epochUnit(n float64) int64 {
 	const from, to = 1e9, 4e9 // 2001 to 2096, in seconds
 	for unit := int64(time.Second); unit > 0; unit /= 1000 {
 		if seconds := n * float64(unit) / 1e9; seconds >= from && seconds < to {
@@ -88,29 +88,29 @@ func tooDenseForNanos(first, last int64, n int) bool {
 	return last-first <= int64(n)*int64(time.Microsecond)
 }
 
-// secondsSince1970 resolves times that could be either seconds since 1970 or nanoseconds since the
+// detectUnixSeconds resolves times that could be either seconds since 1970 or nanoseconds since the
 // start of the test. It picks seconds if they are too close together to be nanoseconds.
-func (r *reader) secondsSince1970() {
+func (r *reader) detectUnixSeconds() {
 	first, last := int64(math.MaxInt64), int64(0)
-	for _, c := range r.all {
-		for _, t := range []int64{c.from, c.to} {
+	for _, c := range r.calls {
+		for _, t := range []int64{c.startTime, c.endTime} {
 			if t != missing {
 				first, last = min(first, t), max(last, t)
 			}
 		}
 	}
-	if r.clock.isCounter() && tooDenseForNanos(first, last, 2*len(r.all)) &&
-		sinceEpoch(float64(first)) == int64(time.Second) {
+	if r.clock.isCounter() && tooDenseForNanos(first, last, 2*len(r.calls)) &&
+		epochUnit(float64(first)) == int64(time.Second) {
 		r.clock.unit = int64(time.Second)
 		r.scale(r.clock.unit)
 	}
 }
 
-// duration parses how long an operation took: "12ms", or 12 in a field such as elapsed_ms.
+// parseDuration parses how long an operation took: "12ms", or 12 in a field such as elapsed_ms.
 // margin is the resolution of the duration plus that of the times. The caller must add it, since
 // both may have been rounded down, and an operation that seems to end too early could cause a false
 // violation.
-func (c *clock) duration(
+func (c *clock) parseDuration(
 	name string, value []byte, unit time.Duration,
 ) (took, margin time.Duration, err error) {
 	text := textOf(value)
@@ -124,6 +124,7 @@ func (c *clock) duration(
 	if err != nil || took < 0 || last < 0 {
 		return 0, 0, fmt.Errorf("the field %.40q: %.60s is not a recognised duration", name, value)
 	}
+	// The resolution is one unit of the last digit: "12.5ms" becomes "00.1ms".
 	zeros := strings.Map(func(r rune) rune {
 		if r >= '1' && r <= '9' {
 			return '0'
@@ -137,33 +138,34 @@ func (c *clock) duration(
 // step returns the resolution of the times.
 func (c *clock) step() time.Duration { return cmp.Or(c.resolution, time.Duration(c.unit)) }
 
-// noteResolution records the resolution of a time that has the given fraction of a unit.
-func (c *clock) noteResolution(fraction string, unit time.Duration) {
+// updateResolution lowers c.resolution, if necessary, for a time that is measured in unit and has
+// the digits in fraction after its decimal point.
+func (c *clock) updateResolution(fraction string, unit time.Duration) {
 	step := max(1, time.Duration(float64(unit)/math.Pow10(len(fraction))))
 	if c.resolution == 0 || step < c.resolution {
 		c.resolution = step
 	}
 }
 
-// read parses a time. unit is the unit that the field name implies for numbers, or 0. If the unit
+// parse parses a time. unit is the unit that the field name implies for numbers, or 0. If the unit
 // turns out to differ from the unit assumed so far, read calls scale to multiply all earlier times.
-func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (int64, error) {
+func (c *clock) parse(unit time.Duration, value []byte, scale func(by int64)) (int64, error) {
 	if isNull(value) {
 		return 0, &Error{Text: "the operation has no timestamp",
 			hint: "--map 'start=.NAME end=.NAME' names the timestamp fields"}
 	}
 	if isObject(value) {
-		return c.sum(value)
+		return c.parseCompound(value)
 	}
 	text := textOf(value)
-	n, ok := integer(value)
+	n, ok := parseInteger(value)
 	if !ok && text != string(value) {
-		n, ok = integer([]byte(text))
+		n, ok = parseInteger([]byte(text))
 	}
 	if ok {
 		if c.unit == 0 {
 			// Whole seconds since 1970 could also be nanoseconds since the start of the test.
-			since := sinceEpoch(float64(n))
+			since := epochUnit(float64(n))
 			if since == int64(time.Second) {
 				since = 0
 			}
@@ -176,28 +178,28 @@ func (c *clock) read(unit time.Duration, value []byte, scale func(by int64)) (in
 	}
 	if n, err := strconv.ParseFloat(text, 64); err == nil && math.Abs(n) < 9e18 {
 		whole, part := math.Modf(n)
-		if c.unit == 0 && (part != 0 || sinceEpoch(n) != 1) {
-			c.unit, c.hasNamedUnit = cmp.Or(int64(unit), sinceEpoch(n), int64(time.Second)), unit > 0
+		if c.unit == 0 && (part != 0 || epochUnit(n) != 1) {
+			c.unit, c.hasNamedUnit = cmp.Or(int64(unit), epochUnit(n), int64(time.Second)), unit > 0
 			scale(c.unit)
 		}
-		own := c.unitFor(unit)
+		fieldUnit := c.unitFor(unit)
 		if _, digits, found := strings.Cut(text, "."); found {
-			c.noteResolution(digits, time.Duration(max(own, 1)))
+			c.updateResolution(digits, time.Duration(max(fieldUnit, 1)))
 		}
-		return int64(whole)*max(own, 1) + int64(math.Round(part*float64(own))), nil
+		return int64(whole)*max(fieldUnit, 1) + int64(math.Round(part*float64(fieldUnit))), nil
 	}
 	if d, err := time.ParseDuration(text); err == nil {
 		c.hasOwnUnits = true
 		return int64(d), nil
 	}
 	if t, err := time.Parse(c.layout, text); err == nil && c.layout != "" {
-		return c.date(t, text), nil
+		return c.dateToNanos(t, text), nil
 	}
-	const sure = 12 // a larger number must be a day, not a month
+	const lastMonth = 12 // a larger number must be a day, not a month
 	for _, c.layout = range layouts {
 		t, err := time.Parse(c.layout, text)
-		if err == nil && (c.layout[1] != '/' || t.Day() > sure) {
-			return c.date(t, text), nil
+		if err == nil && (c.layout[1] != '/' || t.Day() > lastMonth) {
+			return c.dateToNanos(t, text), nil
 		}
 	}
 	c.layout = ""
@@ -214,10 +216,10 @@ func (c *clock) unitFor(named time.Duration) int64 {
 	return c.unit
 }
 
-// sum parses a time given in several units, such as {"seconds":17,"nanos":5}.
-func (c *clock) sum(object []byte) (total int64, err error) {
+// parseCompound parses a time given in several units, such as {"seconds":17,"nanos":5}.
+func (c *clock) parseCompound(object []byte) (total int64, err error) {
 	for name, value := range ednjson.Members(object) {
-		n, ok := integer([]byte(textOf(value)))
+		n, ok := parseInteger([]byte(textOf(value)))
 		unit := units[plainWord(string(name))]
 		if !ok || unit == 0 {
 			return 0, fmt.Errorf("%.60s is not a recognised time", object)
@@ -228,9 +230,9 @@ func (c *clock) sum(object []byte) (total int64, err error) {
 	return total, nil
 }
 
-// date converts a time that was parsed from text. A time without a date gets the day that puts it
-// closest to the previous time, because clocks wrap around at midnight.
-func (c *clock) date(t time.Time, text string) int64 {
+// dateToNanos converts a time that was parsed from text. A time without a date gets the day that
+// puts it closest to the previous time, because clocks wrap around at midnight.
+func (c *clock) dateToNanos(t time.Time, text string) int64 {
 	if t.Year() == 0 {
 		const day = 24 * time.Hour
 		t = t.AddDate(1970, 0, 0)
@@ -240,7 +242,7 @@ func (c *clock) date(t time.Time, text string) int64 {
 		c.last = t
 	}
 	if m := fraction.FindStringSubmatch(text); m != nil {
-		c.noteResolution(m[1], time.Second)
+		c.updateResolution(m[1], time.Second)
 	}
 	return t.UnixNano()
 }

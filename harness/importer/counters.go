@@ -7,20 +7,21 @@ import (
 	"strings"
 )
 
-// A change of a counter can return the new sum. Where the change has an amount, Jepsen's answer
-// repeats that amount, so the history marks a sum as such: {"sum":10}.
+// An operation that changes a counter may return the new sum. In Jepsen's histories, however, the
+// answer just repeats the amount that was added. To tell the two apart, the importer marks a sum by
+// wrapping it: {"sum":10}.
 
 // isSum reports whether an answer is a marked sum.
 func isSum(answer []byte) bool { return bytes.HasPrefix(answer, []byte(`{"sum":`)) }
 
 // changesCounter reports whether the function f adds to a counter.
 func (v valueFormat) changesCounter(f string) bool {
-	return isCounterStep(f) || f == "add" && !v.lists
+	return isCounterStep(f) || f == "add" && !v.readsLists
 }
 
-// change returns the amount by which c changes a counter.
-func (c *call) change() int64 {
-	by, given := integer(c.arg)
+// counterDelta returns the amount by which c changes a counter.
+func (c *call) counterDelta() int64 {
+	by, given := parseInteger(c.arg)
 	if !given {
 		by = 1
 	}
@@ -30,8 +31,9 @@ func (c *call) change() int64 {
 	return by
 }
 
-// returned returns the fact that holds the answer of c, or nil. A rule of the map takes precedence.
-func (c *call) returned() *fact {
+// answerFact returns the fact that holds the answer of c, or nil. A rule of the map takes
+// precedence.
+func (c *call) answerFact() *fact {
 	i := slices.IndexFunc(c.facts, func(f fact) bool {
 		return f.isReply && (f.part == partAnswer || f.part == partValue) && !isNull(f.value)
 	})
@@ -41,27 +43,31 @@ func (c *call) returned() *fact {
 	return &c.facts[i]
 }
 
-// mapNamesSums reports whether the map names the answers of a counter.
+// mapNamesSums reports whether the history seems to be of a counter, rather than a set, and the
+// user has named the field of its answers with --map.
 func (r *reader) mapNamesSums(all []*call) bool {
-	readsList := func(c *call) bool { return reads(c.f) && bytes.HasPrefix(c.answer, []byte("[")) }
-	return r.sources["answer"] != "" && !strings.Contains(r.opts.Model, "set") &&
+	readsList := func(c *call) bool { return isRead(c.f) && bytes.HasPrefix(c.answer, []byte("[")) }
+	return r.mapRules["answer"] != "" && !strings.Contains(r.opts.Model, "set") &&
 		!slices.ContainsFunc(all, readsList)
 }
 
-// markSums marks the numbers that operations on a counter returned as new sums, unless the numbers
-// are constant or repeat the amounts. The numbers could also be old sums or revisions, so an
-// INVALID verdict must hold without them, unless the map names them as the answers. If the answers
-// that the map names always equal the amounts, either the store repeats the amounts or every update
-// was lost, so markSums asks a question then too.
+// markSums marks the numbers that counter changes returned as new sums, unless the numbers are
+// constant or just repeat the amounts. It adds a [Question] in two cases, so that an INVALID
+// verdict must also hold without the sums:
+//
+// If --map does not name the numbers as the answers, they could also be old sums or revisions.
+//
+// If --map names them but they always equal the amounts, either the store echoes the amounts or
+// every update was lost.
 func (n *normalizer) markSums(all []*call) {
 	var changes []sample
 	var sums variation
-	repeats := true
+	echoesAmounts := true
 	for _, c := range all {
-		if !n.changesCounter(c.f) || c.ended != happened || c.arg == nil && c.answer != nil {
+		if !n.changesCounter(c.f) || c.outcome != happened || c.arg == nil && c.answer != nil {
 			continue // without an amount, the answer is unambiguous in the history
 		}
-		f := c.returned()
+		f := c.answerFact()
 		if f == nil || n.opts.withoutSums || n.isUnchecked(f.field) {
 			continue
 		}
@@ -69,35 +75,36 @@ func (n *normalizer) markSums(all []*call) {
 		if n.isJepsen() {
 			value = orNull(c.answer) // without the key
 		}
-		if sum := []byte(plainText(value)); isInteger(sum) {
+		if sum := []byte(canonicalText(value)); isInteger(sum) {
 			changes = append(changes, sample{c, sum})
 			sums.add(sum)
-			repeats = repeats && same(sum, c.arg)
+			echoesAmounts = echoesAmounts && sameValue(sum, c.arg)
 		}
 	}
 	if len(changes) == 0 {
 		return
 	}
-	first, named := changes[0], n.sources["answer"] != ""
-	source := n.source(first.returned().field)
+	first, namedByMap := changes[0], n.mapRules["answer"] != ""
+	source := n.source(first.answerFact().field)
 	amount := first.facts.fact(partValue)
-	if repeats && (!named || amount == nil || n.source(amount.field) == source) ||
-		!repeats && !sums.differs {
+	isEcho := echoesAmounts && (!namedByMap || amount == nil || n.source(amount.field) == source)
+	isConstant := !echoesAmounts && !sums.differs
+	if isEcho || isConstant {
 		return
 	}
 	for _, s := range changes {
 		s.answer = fmt.Appendf(nil, `{"sum":%s}`, s.value)
 	}
-	if named && !repeats {
+	if namedByMap && !echoesAmounts {
 		return
 	}
 	q := Question{Else: n.opts, Invalid: true, Weaker: true,
 		Text: fmt.Sprintf("%s: it is not known whether %s of each %s is the new sum",
-			n.out.where(first.end().line), source, first.f),
+			n.out.where(first.endLocation().line), source, first.f),
 		Hint: fmt.Sprintf("--map 'answer=%s' if it is, --map 'unchecked=%[1]s' if not", source)}
-	if named {
+	if namedByMap {
 		q.Hint = fmt.Sprintf("--map 'unchecked=%s' if it only repeats the amount", source)
 	}
 	q.Else.withoutSums = true
-	n.out.ask(q)
+	n.out.addQuestion(q)
 }

@@ -8,14 +8,16 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/ednjson"
 )
 
-// A Doubt is something in a file that was not understood and could change a verdict.
+// A Doubt is an ambiguity: something in a file that the importer did not understand, and that could
+// change a verdict.
 type Doubt struct {
 	// Line is where the doubt first arises, Text describes the doubt, and Hint names the flag that
 	// resolves it.
 	Line int
 	Text string
 	Hint string
-	// Valid and Invalid say which verdicts it puts in doubt.
+	// Valid is set if the ambiguity makes a VALID verdict unreliable, and Invalid if it makes an
+	// INVALID verdict unreliable.
 	Valid, Invalid bool
 
 	file string // the name of the file with Line, if there are several
@@ -84,8 +86,8 @@ type Question struct {
 	Weaker bool
 }
 
-// doubt records d unless it is a duplicate.
-func (r *Reading) doubt(d Doubt) {
+// addDoubt records d unless it is a duplicate.
+func (r *Reading) addDoubt(d Doubt) {
 	f, line := r.locate(d.Line)
 	d.file, d.Line = f.name, line
 	same := func(known Doubt) bool { return known.Text == d.Text }
@@ -94,30 +96,31 @@ func (r *Reading) doubt(d Doubt) {
 	}
 }
 
-// ask records q unless it is a duplicate.
-func (r *Reading) ask(q Question) {
+// addQuestion records q unless it is a duplicate.
+func (r *Reading) addQuestion(q Question) {
 	same := func(known Question) bool { return known.Else == q.Else }
 	if !slices.ContainsFunc(r.Questions, same) {
 		r.Questions = append(r.Questions, q)
 	}
 }
 
-// unknownFunction records a doubt about an unrecognised function. Its effect could change any
+// reportUnknownFunction records a doubt about an unrecognised function. Its effect could change any
 // verdict.
-func (r *reader) unknownFunction(f *fact, line int) {
+func (r *reader) reportUnknownFunction(f *fact, line int) {
 	where := f.field.source
-	if mapped := r.sources["f"]; mapped != "" {
+	if mapped := r.mapRules["f"]; mapped != "" {
 		where = "(" + mapped + ")"
 	}
 	name, value := nameOf(f.value), f.value
 	if value[0] == '"' {
 		value = ednjson.Quote([]byte(name))
 	}
-	is := fmt.Sprintf("=%s==%.40s", where, value)
-	r.out.doubt(Doubt{
+	condition := fmt.Sprintf("=%s==%.40s", where, value)
+	r.out.addDoubt(Doubt{
 		Line: line, Text: fmt.Sprintf("the function %.40q is not known", name), Valid: true,
-		Invalid: true, rule: "FUNCTION" + is, Hint: fmt.Sprintf("--map 'read%s' if it reads, or another "+
-			"function in place of read; --map 'ignore%[1]s' leaves it out", is),
+		Invalid: true, rule: "FUNCTION" + condition,
+		Hint: fmt.Sprintf("--map 'read%s' if it reads, or another "+
+			"function in place of read; --map 'ignore%[1]s' leaves it out", condition),
 	})
 }
 
@@ -130,41 +133,42 @@ func (r *reader) countValue(f *field, value []byte, line int) {
 		return
 	}
 	if f.values == nil {
-		f.line, f.values = line, map[string]int{}
+		f.firstLine, f.values = line, map[string]int{}
 		r.unrecognised = append(r.unrecognised, f)
 	}
 	if !isScalar(value) {
 		return
 	}
-	f.numbers = f.numbers || isInteger(value)
+	f.hasIntegers = f.hasIntegers || isInteger(value)
 	path := string(withoutHost(value))
-	if f.uses++; f.values[path] > 0 || len(f.values) < maxValues {
+	if f.occurrences++; f.values[path] > 0 || len(f.values) < maxValues {
 		if f.values[path]++; f.values[path] == 1 {
-			r.out.doubtWeakGuarantee(f.path, value, line)
+			r.out.checkWeakGuarantee(f.path, value, line)
 		}
 	}
 }
 
-// doubtWeakGuarantee records a doubt if a field shows that an operation guarantees less than the
+// checkWeakGuarantee records a doubt if a field shows that an operation guarantees less than the
 // models expect.
-func (r *Reading) doubtWeakGuarantee(name string, value []byte, line int) {
+func (r *Reading) checkWeakGuarantee(name string, value []byte, line int) {
 	switch d := (Doubt{Line: line, Invalid: true}); {
 	case mayBeStale(name, value):
 		d.Text = fmt.Sprintf("the field %.40q is %.40s, so the result may be stale", name, value)
 		d.Hint = fmt.Sprintf("--map 'ignore=.%s==%.40s' leaves such operations out", name, value)
-		r.doubt(d)
+		r.addDoubt(d)
 	case mayExpire(name, value):
 		d.Text = fmt.Sprintf("the field %.40q suggests an expiry, which no model supports", name)
 		d.Hint = "remove the field from the file if nothing expired during the test"
-		r.doubt(d)
+		r.addDoubt(d)
 	}
 }
 
-// with returns opts with rule added to the map and the rules named by instead removed.
-func (opts Options) with(rule string, instead ...string) Options {
+// withRule returns opts with rule added to the map, and without the rules whose names are in
+// replaced.
+func (opts Options) withRule(rule string, replaced ...string) Options {
 	all := slices.DeleteFunc(splitRules(opts.Map), func(old string) bool {
 		name, _, _ := strings.Cut(old, "=")
-		return slices.Contains(instead, strings.TrimSpace(name))
+		return slices.Contains(replaced, strings.TrimSpace(name))
 	})
 	opts.Map = strings.TrimSpace(strings.Join(append(all, " "+rule), ""))
 	return opts

@@ -15,34 +15,34 @@ import (
 // applyDurations computes the start and end of each operation from one time and a duration. If any
 // record has both a start and an end, a record without an end is an unfinished operation.
 func (r *reader) applyDurations() error {
-	for _, c := range r.all {
-		if f := c.facts.fact(partMoment); c.from == missing && c.to == missing &&
+	for _, c := range r.calls {
+		if f := c.facts.fact(partTimestamp); c.startTime == missing && c.endTime == missing &&
 			(r.hasBothTimes || f == nil || isNull(f.value)) {
-			err := c.fail("the operation has no timestamp")
+			err := c.errorf("the operation has no timestamp")
 			err.hint = "--map 'start=.NAME end=.NAME' names the timestamp fields"
 			return err
 		}
 	}
-	if r.hasBothTimes || r.watches == len(r.all) {
+	if r.hasBothTimes || r.watches == len(r.calls) {
 		return nil
 	}
 	var all []*call
-	for _, c := range r.all {
-		if f := c.facts.fact(partMoment); c.from == missing && c.to == missing && f != nil {
+	for _, c := range r.calls {
+		if f := c.facts.fact(partTimestamp); c.startTime == missing && c.endTime == missing && f != nil {
 			var err error
-			if c.from, err = r.time(c, *f); err != nil {
+			if c.startTime, err = r.parseTime(c, *f); err != nil {
 				return inLine(c.line, err)
 			}
-		} else if c.from == missing {
-			c.from, c.to = c.to, missing
+		} else if c.startTime == missing {
+			c.startTime, c.endTime = c.endTime, missing
 		}
 		if c.facts.fact(partDuration) != nil {
 			all = append(all, c)
 		}
 	}
 	if len(all) == 0 {
-		if !r.all[0].facts.has(partEnd) {
-			r.out.doubt(Doubt{Line: r.all[0].line, Text: "no operation has an end or a duration",
+		if !r.calls[0].facts.has(partEnd) {
+			r.out.addDoubt(Doubt{Line: r.calls[0].line, Text: "no operation has an end or a duration",
 				Valid: true, Invalid: true, rule: "end=.NAME",
 				Hint: `--map 'end=.NAME' or 'duration="\(.NAME)ms"' names the field`})
 		}
@@ -52,30 +52,30 @@ func (r *reader) applyDurations() error {
 	if err != nil {
 		return err
 	}
-	ends, first := make([]int64, len(all)), all[0].from
+	ends, first := make([]int64, len(all)), all[0].startTime
 	for i, c := range all {
-		first = min(first, c.from)
+		first = min(first, c.startTime)
 		f := c.facts.fact(partDuration)
-		if ends[i] = c.from; isNull(f.value) {
+		if ends[i] = c.startTime; isNull(f.value) {
 			continue
 		}
-		took, margin, err := r.clock.duration(f.field.path, f.value, unit)
+		took, margin, err := r.clock.parseDuration(f.field.path, f.value, unit)
 		if err != nil {
 			return inLine(c.line, err)
 		}
-		ends[i], c.endMargin = c.from+int64(took+margin), margin
+		ends[i], c.endMargin = c.startTime+int64(took+margin), margin
 	}
 	atEnd := r.areEndTimes(all, ends)
 	for i, c := range all {
-		switch took := ends[i] - c.from; {
+		switch took := ends[i] - c.startTime; {
 		case atEnd && isNull(c.facts.fact(partDuration).value):
-			c.from, c.to = first, c.from // the operation may have begun at any time
+			c.startTime, c.endTime = first, c.startTime // the operation may have begun at any time
 			r.lacksTimes = true
 		case atEnd:
-			c.from, c.to = c.from-took, c.from
+			c.startTime, c.endTime = c.startTime-took, c.startTime
 			c.startMargin, c.endMargin = c.endMargin, 0
 		case !isNull(c.facts.fact(partDuration).value):
-			c.to = ends[i]
+			c.endTime = ends[i]
 		}
 	}
 	return nil
@@ -89,53 +89,54 @@ func (all facts) fact(p part) *fact {
 	return nil
 }
 
-// moment returns the fact that holds the time of an operation.
-func (all facts) moment() *fact {
-	return cmp.Or(all.fact(partStart), all.fact(partEnd), all.fact(partMoment))
+// timeFact returns the fact that holds the time of an operation.
+func (all facts) timeFact() *fact {
+	return cmp.Or(all.fact(partStart), all.fact(partEnd), all.fact(partTimestamp))
 }
 
 // areEndTimes reports whether the times of the calls are end times rather than start times. A line
 // is written when its operation ends, so end times increase from line to line. ends holds what the
 // end times would be if the times were start times.
 func (r *reader) areEndTimes(all []*call, ends []int64) bool {
-	time := all[0].facts.moment()
-	falls, endsFall := 0, 0
+	time := all[0].facts.timeFact()
+	timeInversions, endInversions := 0, 0
 	for i := 1; i < len(all); i++ {
-		if all[i].from < all[i-1].from {
-			falls++
+		if all[i].startTime < all[i-1].startTime {
+			timeInversions++
 		}
 		if ends[i] < ends[i-1] {
-			endsFall++
+			endInversions++
 		}
 	}
-	const often = 4 // loggers sometimes swap adjacent lines
-	begins, finishes := falls > often*endsFall, endsFall > often*falls
-	explicit, source := time.part != partMoment, r.source(time.field)
-	atEnd := time.part == partEnd || !explicit && finishes && r.isLog
+	const minRatio = 4 // loggers sometimes swap adjacent lines
+	likelyStarts := timeInversions > minRatio*endInversions
+	likelyEnds := endInversions > minRatio*timeInversions
+	explicit, source := time.part != partTimestamp, r.source(time.field)
+	atEnd := time.part == partEnd || !explicit && likelyEnds && r.isLog
 	chosen, other := "start="+source, "end="+source
 	if atEnd {
 		chosen, other = other, chosen
 	}
-	q := Question{Else: r.opts.with(other, "start", "end", "time"),
+	q := Question{Else: r.opts.withRule(other, "start", "end", "time"),
 		Text: fmt.Sprintf("%s: it is not clear whether %s is the start or the end of an operation",
 			r.out.where(all[0].line), source),
 		Hint: fmt.Sprintf("--map 'end=%s' if lines are written when operations end, as in most logs, "+
 			"or else --map 'start=%[1]s'", source)}
 	switch {
-	case explicit && !time.field.given: // the name of the field says it
-	case explicit && begins != finishes && finishes != atEnd:
+	case explicit && !time.field.fromMap: // the name of the field says it
+	case explicit && likelyStarts != likelyEnds && likelyEnds != atEnd:
 		q.Invalid = true
 		q.Hint = fmt.Sprintf("the order of the lines suggests --map '%s'; 'start=…' together with "+
 			"'end=…' sets both times", other)
-		r.out.ask(q)
-	case explicit || begins || atEnd:
+		r.out.addQuestion(q)
+	case explicit || likelyStarts || atEnd:
 		q.Text = fmt.Sprintf("the verdict depends on whether %s is the start or the end of an "+
 			"operation", source)
 		q.Hint = fmt.Sprintf("the field was read as %s, but the verdict changes with --map '%s'",
 			chosen, other)
 		r.out.Remarks = append(r.out.Remarks, q)
 	default:
-		r.out.ask(q)
+		r.out.addQuestion(q)
 	}
 	return atEnd
 }
@@ -148,12 +149,12 @@ func (r *reader) durationUnit(all []*call) (time.Duration, error) {
 	if r.clock.resolution == 0 && r.clock.unit == 0 {
 		return 0, &Error{Line: all[0].line, Text: "the times are numbers, and their unit is not known",
 			hint: fmt.Sprintf("use --map 'end=%s+%s', or 'start=%[1]s-%[2]s'",
-				r.source(all[0].facts.moment().field), source)}
+				r.source(all[0].facts.timeFact().field), source)}
 	}
 	if unit := unitOf(source); unit > 0 {
 		return unit, nil
 	}
-	total, first, last := 0.0, all[0].from, all[0].from
+	total, first, last := 0.0, all[0].startTime, all[0].startTime
 	for _, c := range all {
 		if isNull(c.facts.fact(partDuration).value) {
 			continue
@@ -163,13 +164,14 @@ func (r *reader) durationUnit(all []*call) (time.Duration, error) {
 			return 0, nil //nolint:nilerr // a non-numeric duration has its own unit
 		}
 		total += n
-		first, last = min(first, c.from), max(last, c.from)
+		first, last = min(first, c.startTime), max(last, c.startTime)
 	}
-	// No real test has this many concurrent operations.
-	const most, enough = 1000, 10
+	// A unit is implausible if it implies an average of maxConcurrency concurrent operations, which
+	// no real test has. Fewer than minSample operations are too few to tell.
+	const maxConcurrency, minSample = 1000, 10
 	longest := time.Duration(0)
 	for unit := time.Second; unit > 0; unit /= 1000 {
-		possible := len(all) < enough || total*float64(unit) < most*float64(last-first)
+		possible := len(all) < minSample || total*float64(unit) < maxConcurrency*float64(last-first)
 		switch {
 		case !possible && unit > 1:
 		case longest == 0:
@@ -182,7 +184,7 @@ func (r *reader) durationUnit(all []*call) (time.Duration, error) {
 					time.Microsecond: "us", 1: "ns"}[unit]
 				return fmt.Sprintf(`duration="\(%s)%s"`, source, name)
 			}
-			r.out.ask(Question{Else: r.opts.with(rule(unit), "duration"),
+			r.out.addQuestion(Question{Else: r.opts.withRule(rule(unit), "duration"),
 				Hint: fmt.Sprintf("--map '%s' sets it; the shorter units are ms, us or ns", rule(longest)),
 				Text: fmt.Sprintf("%s: the unit of %s is not known", r.out.where(all[0].line), source)})
 		}

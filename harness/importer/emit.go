@@ -15,79 +15,79 @@ import (
 // emitter appends operations to the history, and gives each operation a process.
 type emitter struct {
 	*reader
-	clients processes
+	clients processTable
 }
 
-// emitHistory appends an operation to the history for each moment. all holds the calls of clients.
-func (r *reader) emitHistory(all []*call, moments []moment) {
-	e := &emitter{r, processes{numbers: map[string]history.Process{},
+// emitHistory appends an operation to the history for each event. all holds the calls of clients.
+func (r *reader) emitHistory(all []*call, events []event) {
+	e := &emitter{r, processTable{numbers: map[string]history.Process{},
 		busy: map[history.Process]bool{}}}
 	for _, c := range all {
 		e.clients.next = max(e.clients.next, numberOf(c.facts.client())+1)
 	}
-	for i := range moments {
-		e.emit(&moments[i])
+	for i := range events {
+		e.emit(&events[i])
 	}
-	e.clients.report(r.note)
+	e.clients.report(r.addNote)
 	if slices.ContainsFunc(all, func(c *call) bool { return isNull(c.facts.client()) }) {
-		r.note("operations without a client were assigned process numbers; these numbers separate " +
+		r.addNote("operations without a client were assigned process numbers; these numbers separate " +
 			"concurrent operations and do not identify clients")
 	}
 	if slices.ContainsFunc(all, func(c *call) bool { return c.f == "drain" }) {
-		r.note("a drain is checked as concurrent dequeues: one dequeue for each element that the " +
+		r.addNote("a drain is checked as concurrent dequeues: one dequeue for each element that the " +
 			"drain took or may have taken, plus one empty dequeue if the drain completed")
 	}
 }
 
 // emit appends the invocation or completion of an operation to the history.
-func (e *emitter) emit(m *moment) {
-	c := m.call
-	op := history.Op{Time: time.Duration(m.time), F: c.f, Key: c.key, Type: history.Invoke,
-		Value: orNull(c.arg), Node: nameOf(c.facts.find(partNode, m.ends && c.until.line > 0))}
-	if !m.ends {
+func (e *emitter) emit(ev *event) {
+	c := ev.call
+	op := history.Op{Time: time.Duration(ev.time), F: c.f, Key: c.key, Type: history.Invoke,
+		Value: orNull(c.arg), Node: nameOf(c.facts.find(partNode, ev.isEnd && c.endRecord.line > 0))}
+	if !ev.isEnd {
 		e.countCall(c)
 		op.Extra = c.finalMark()
 	}
 	switch {
 	case !c.isClient():
-		op.Process, op.Type = c.outsider, history.Info
+		op.Process, op.Type = c.nonClient, history.Info
 		op.F, op.Value = nameOf(c.facts.inEither(partFunction)), c.facts.inEither(partValue)
 	case c.f == "":
 		return
-	case !m.ends:
+	case !ev.isEnd:
 		c.process = e.clients.acquire(c.facts.client())
 		op.Process = c.process
 	default:
 		delete(e.clients.busy, c.process)
 		op.Process = c.process
-		e.end(c, &op)
+		e.setCompletion(c, &op)
 	}
 	first := e.out.History.Ops.Len()
 	if c.f == "drain" {
-		e.drain(m, op)
+		e.emitDrain(ev, op)
 	} else {
-		e.append(m, op)
+		e.append(ev, op)
 	}
-	e.keepRecorded(m, op, first)
+	e.keepRecorded(ev, op, first)
 }
 
 // append appends an operation to the history.
-func (e *emitter) append(m *moment, op history.Op) {
+func (e *emitter) append(ev *event, op history.Op) {
 	op.Index = int64(e.out.History.Ops.Len())
 	e.out.History.Ops.Append(op)
-	e.out.places = append(e.out.places, m.at())
+	e.out.locations = append(e.out.locations, ev.position())
 }
 
-// end turns op into the completion of c.
-func (e *emitter) end(c *call, op *history.Op) {
-	op.Type, op.Value, op.Version = types[c.ended], c.answer, c.version
+// setCompletion turns op into the completion of c.
+func (e *emitter) setCompletion(c *call, op *history.Op) {
+	op.Type, op.Value, op.Version = historyTypes[c.outcome], c.answer, c.version
 	switch {
-	case c.ended == refused && c.f != "cas", c.ended == absent && c.f != "cas" &&
+	case c.outcome == refused && c.f != "cas", c.outcome == absent && c.f != "cas" &&
 		(roleOf(c.f) != roleNoArg || isLock(c.f)):
 		op.Type = history.Fail
 	case c.f == "cas" && op.Type == history.Ok:
-		op.Value = fmt.Appendf(nil, `{"swapped":%t}`, c.ended == happened)
-	case c.ended == failed && c.f == "cas" && e.opts.Refused && c.errorText() == "":
+		op.Value = fmt.Appendf(nil, `{"swapped":%t}`, c.outcome == happened)
+	case c.outcome == failed && c.f == "cas" && e.opts.Refused && c.errorText() == "":
 		op.Type, op.Value = history.Ok, []byte(`{"swapped":false}`)
 	case isCounterStep(c.f) && c.arg == nil && op.Type == history.Ok && !isSum(c.answer):
 		op.Value = e.newSum(c)
@@ -101,27 +101,27 @@ func (e *emitter) end(c *call, op *history.Op) {
 
 // errorText returns the reason for the outcome of an operation.
 func (c *call) errorText() string {
-	const most = 1000
+	const maxBytes = 1000
 	text := cmp.Or(nameOf(c.facts.inReply(partError)), nameOf(c.facts.inReply(partState)))
-	if len(text) > most {
-		text = strings.ToValidUTF8(text[:most], "") + "…"
+	if len(text) > maxBytes {
+		text = strings.ToValidUTF8(text[:maxBytes], "") + "…"
 	}
 	return text
 }
 
-// drain expands an operation that empties a queue into concurrent dequeues: one per element, plus
-// one that finds the queue empty. If the drain has no answer, the elements that it took are
-// unknown.
-func (e *emitter) drain(m *moment, op history.Op) {
-	c := m.call
+// emitDrain expands an operation that empties a queue into concurrent dequeues: one per element,
+// plus a dequeue that finds the queue empty. If the drain has no answer, the elements that it took
+// are unknown.
+func (e *emitter) emitDrain(ev *event, op history.Op) {
+	c := ev.call
 	var taken []json.RawMessage
 	switch {
-	case c.ended != happened:
-		taken = slices.Repeat([]json.RawMessage{nil}, e.untaken())
+	case c.outcome != happened:
+		taken = slices.Repeat([]json.RawMessage{nil}, e.countUndequeued())
 	case isNull(c.answer) || json.Unmarshal(c.answer, &taken) == nil:
 		taken = slices.Concat(taken, []json.RawMessage{json.RawMessage("null")})
 	default:
-		e.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
+		e.out.addDoubt(Doubt{Line: c.line, Valid: true, Invalid: true,
 			Text: fmt.Sprintf("a drain returns %.60s, which is not a list", c.answer)})
 	}
 	op.F = "dequeue"
@@ -132,32 +132,32 @@ func (e *emitter) drain(m *moment, op history.Op) {
 		if k > 0 {
 			op.Process = e.clients.concurrent(c.facts.client(), k+1)
 		}
-		e.append(m, op)
+		e.append(ev, op)
 	}
 }
 
-// untaken counts the elements that no dequeue returned.
-func (e *emitter) untaken() (n int) {
-	for _, c := range e.all {
+// countUndequeued returns the number of enqueued elements that no dequeue returned, but at least 1.
+func (e *emitter) countUndequeued() (n int) {
+	for _, c := range e.calls {
 		switch {
 		case c.f == "enqueue":
 			n++
-		case c.f == "dequeue" && c.ended == happened:
+		case c.f == "dequeue" && c.outcome == happened:
 			n--
 		}
 	}
 	return max(n, 1)
 }
 
-// newSum returns the sum after an increment by one, or null if the answer does not give it.
+// answerIsNewSum returns the sum after an increment by one, or null if the answer does not give it.
 func (e *emitter) newSum(c *call) []byte {
-	n, ok := integer(c.answer)
+	n, ok := parseInteger(c.answer)
 	switch {
 	case !ok:
 		return []byte("null")
-	case e.opts.incrementAnswer == oldSum && c.f == "increment":
+	case e.opts.incrementAnswer == answerIsOldSum && c.f == "increment":
 		n++
-	case e.opts.incrementAnswer == oldSum:
+	case e.opts.incrementAnswer == answerIsOldSum:
 		n--
 	}
 	return strconv.AppendInt(nil, n, 10)

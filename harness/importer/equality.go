@@ -16,8 +16,8 @@ import (
 // several ways: after a write of 5, a store may return "5" or 5.0. Models compare values as text,
 // so [normalizer.canonicalize] gives equal values the same spelling.
 
-// plainText returns the canonical text of a value: 5 for 5, "5" and 5.0.
-func plainText(value []byte) string {
+// canonicalText returns the canonical text of a value: 5 for 5, "5" and 5.0.
+func canonicalText(value []byte) string {
 	text := textOf(value)
 	switch {
 	case text == "True" || text == "False": // as Python prints them
@@ -37,22 +37,22 @@ func plainText(value []byte) string {
 // numeral matches a number inside a string. 007 is a name, not a number.
 var numeral = regexp.MustCompile(`^-?(?:0|[1-9][0-9]*)(?:\.[0-9]+)?$`)
 
-// same reports whether two values are equal, ignoring their spelling.
-func same(a, b []byte) bool { return plainText(orNull(a)) == plainText(orNull(b)) }
+// sameValue reports whether two values are equal, ignoring their spelling.
+func sameValue(a, b []byte) bool { return canonicalText(orNull(a)) == canonicalText(orNull(b)) }
 
-// nullAnswers converts answers such as "nil" to null, unless that string was written.
-func nullAnswers(all []*call) {
+// replaceNullWords converts answers such as "nil" to null, unless that string was written.
+func replaceNullWords(all []*call) {
 	written := map[string]bool{}
 	isNullWord := func(value []byte) bool {
 		return len(value) > 0 && value[0] == '"' && formats.IsNullWord(textOf(value))
 	}
 	for _, c := range all {
-		if value := c.written(); isNullWord(value) {
+		if value := c.writtenValue(); isNullWord(value) {
 			written[textOf(value)] = true
 		}
 	}
 	for _, c := range all {
-		if reads(c.f) && isNullWord(c.answer) && !written[textOf(c.answer)] {
+		if isRead(c.f) && isNullWord(c.answer) && !written[textOf(c.answer)] {
 			c.answer = nil
 		}
 	}
@@ -61,74 +61,74 @@ func nullAnswers(all []*call) {
 // canonicalize gives equal values the same spelling. Most histories are consistent already and do
 // not change.
 func (n *normalizer) canonicalize(all []*call) {
-	s := n.spelling(all)
+	s := n.chooseSpelling(all)
 	if s == nil {
 		return
 	}
 	for _, c := range all {
 		if c.f != "etcd" { // etcd values are whole requests
-			c.arg, c.answer = eachScalar(c.arg, s.write), eachScalar(c.answer, s.write)
+			c.arg, c.answer = mapScalars(c.arg, s.canonical), mapScalars(c.answer, s.canonical)
 		}
 	}
 	if s.changed {
-		n.note("some numbers are quoted in the file: strings of digits count as numbers")
+		n.addNote("some numbers are quoted in the file: strings of digits count as numbers")
 	}
 }
 
 // spelling describes the canonical spelling of a history's values.
 type spelling struct {
-	texts   bool            // values are appended to, so all are strings
-	numbers bool            // values are added up, so all are numbers
-	bare    map[string]bool // values that appear unquoted, to which their quoted forms are equal
-	changed bool            // a string was converted to another type
+	allStrings bool            // values are appended to, so all are strings
+	allNumbers bool            // values are added up, so all are numbers
+	unquoted   map[string]bool // values that appear unquoted, to which their quoted forms are equal
+	changed    bool            // a string was converted to another type
 }
 
-// spelling chooses the spelling of values. It returns nil if they need no change.
-func (n *normalizer) spelling(all []*call) *spelling {
-	s := &spelling{bare: map[string]bool{}}
-	adds, sums, several := false, false, false
+// chooseSpelling chooses the spelling of values. It returns nil if they need no change.
+func (n *normalizer) chooseSpelling(all []*call) *spelling {
+	s := &spelling{unquoted: map[string]bool{}}
+	adds, sums, hasVariants := false, false, false
 	for _, c := range all {
-		s.texts = s.texts || c.f == "append" && !n.lists
-		s.numbers = s.numbers || isCounterStep(c.f) || c.f == "transfer"
-		adds, sums = adds || c.f == "add" && !n.lists, sums || reads(c.f) && isScalar(c.answer)
+		s.allStrings = s.allStrings || c.f == "append" && !n.readsLists
+		s.allNumbers = s.allNumbers || isCounterStep(c.f) || c.f == "transfer"
+		adds, sums = adds || c.f == "add" && !n.readsLists, sums || isRead(c.f) && isScalar(c.answer)
 		for scalar := range c.scalars() {
-			several = several || scalar[0] == '"' && isPrinted(scalar) ||
-				scalar[0] != '"' && plainText(scalar) != string(scalar)
+			hasVariants = hasVariants || scalar[0] == '"' && isQuotedLiteral(scalar) ||
+				scalar[0] != '"' && canonicalText(scalar) != string(scalar)
 		}
 	}
-	if s.numbers = s.numbers || adds && sums; !several && !s.texts {
+	if s.allNumbers = s.allNumbers || adds && sums; !hasVariants && !s.allStrings {
 		return nil
 	}
-	note := func(scalars iter.Seq[[]byte]) {
+	addUnquoted := func(scalars iter.Seq[[]byte]) {
 		for scalar := range scalars {
 			if scalar[0] != '"' {
-				s.bare[plainText(scalar)] = true
+				s.unquoted[canonicalText(scalar)] = true
 			}
 		}
 	}
-	note(scalarsIn(formats.CellValue(n.opts.Initial)))
+	addUnquoted(scalarsIn(formats.CellValue(n.opts.Initial)))
 	for _, c := range all {
-		note(c.scalars())
+		addUnquoted(c.scalars())
 	}
 	return s
 }
 
-// write returns the canonical spelling of a scalar.
-func (s *spelling) write(scalar []byte) []byte {
-	plain, isText := plainText(scalar), scalar[0] == '"'
+// canonical returns the canonical spelling of a scalar.
+func (s *spelling) canonical(scalar []byte) []byte {
+	plain, isText := canonicalText(scalar), scalar[0] == '"'
 	switch {
-	case s.texts && !isText:
+	case s.allStrings && !isText:
 		return ednjson.Quote(scalar)
-	case s.texts, isText && !s.bare[plain] && (!s.numbers || !isPrinted(scalar)):
+	case s.allStrings, isText && !s.unquoted[plain] && (!s.allNumbers || !isQuotedLiteral(scalar)):
 		return scalar
 	}
 	s.changed = s.changed || isText
 	return []byte(plain)
 }
 
-// isPrinted reports whether a string holds a number, true or false.
-func isPrinted(text []byte) bool {
-	plain := plainText(text)
+// isQuotedLiteral reports whether a string holds a number, true or false.
+func isQuotedLiteral(text []byte) bool {
+	plain := canonicalText(text)
 	return isBool([]byte(plain)) || numeral.MatchString(plain)
 }
 
@@ -162,13 +162,13 @@ func scalarsIn(value []byte) iter.Seq[[]byte] {
 	}
 }
 
-// eachScalar returns value with how applied to every scalar in it.
-func eachScalar(value []byte, how func([]byte) []byte) []byte {
+// mapScalars returns value with convert applied to every scalar in it.
+func mapScalars(value []byte, convert func([]byte) []byte) []byte {
 	switch {
 	case isNull(value):
 		return value
 	case isScalar(value):
-		return how(value)
+		return convert(value)
 	}
 	out := []byte{value[0]}
 	for name, inner := range ednjson.Members(value) {
@@ -178,7 +178,7 @@ func eachScalar(value []byte, how func([]byte) []byte) []byte {
 		if value[0] == '{' {
 			out = fmt.Appendf(out, `"%s":`, name)
 		}
-		out = append(out, eachScalar(inner, how)...)
+		out = append(out, mapScalars(inner, convert)...)
 	}
 	return append(out, value[0]+2) // the closing bracket
 }

@@ -57,14 +57,14 @@ func withoutEmptyMembers(b, value []byte) (out []byte, unknown string) {
 	return append(b, value[0]+2), unknown // the closing bracket
 }
 
-// etcdRequest interprets a request to etcd. A request that cannot affect the verdict gets no
+// parseEtcdRequest interprets a request to etcd. A request that cannot affect the verdict gets no
 // function.
-func (r *reader) etcdRequest(c *call) error {
-	request, strange := withoutEmptyMembers(nil, c.facts.inRequest(partRequest))
-	response, also := withoutEmptyMembers(nil, orNull(c.facts.inReply(partReply)))
-	if strange += also; strange != "" {
-		r.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
-			Text: fmt.Sprintf("the field %.40q of an etcd request is not known", strange)})
+func (r *reader) parseEtcdRequest(c *call) error {
+	request, unknownField := withoutEmptyMembers(nil, c.facts.inRequest(partRequest))
+	response, unknownInResponse := withoutEmptyMembers(nil, orNull(c.facts.inReply(partReply)))
+	if unknownField += unknownInResponse; unknownField != "" {
+		r.out.addDoubt(Doubt{Line: c.line, Valid: true, Invalid: true,
+			Text: fmt.Sprintf("the field %.40q of an etcd request is not known", unknownField)})
 	}
 	var res struct {
 		Error                       string
@@ -72,16 +72,16 @@ func (r *reader) etcdRequest(c *call) error {
 		PersistedRevision, Revision int64
 	}
 	if err := json.Unmarshal(response, &res); err != nil {
-		return c.fail("the response from etcd: %v", err)
+		return c.errorf("the response from etcd: %v", err)
 	}
-	c.f, c.arg, c.answer, c.ended = "etcd", request, response, happened
+	c.f, c.arg, c.answer, c.outcome = "etcd", request, response, happened
 	revision := max(res.Revision, res.PersistedRevision)
-	switch partly := res.Persisted || res.PartialResponse; {
+	switch isPartial := res.Persisted || res.PartialResponse; {
 	case bytes.Contains(request, []byte(`"Type":"defragment"`)):
 		c.f = ""
-	case c.to == missing, res.Error != "", partly && revision == 0:
-		c.ended, c.answer = unsure, nil
-	case partly:
+	case c.endTime == missing, res.Error != "", isPartial && revision == 0:
+		c.outcome, c.answer = indeterminate, nil
+	case isPartial:
 		c.answer = fmt.Appendf(nil, `{"Persisted":true,"Revision":%d}`, revision)
 	}
 	return nil
@@ -93,8 +93,8 @@ func isWatch(entries []ednjson.Entry) bool {
 		(len(entries) == 1 || len(entries) == 2 && string(entries[1].Key) == "Responses")
 }
 
-// watch adds a watch, which lasts from its first response to its last.
-func (r *reader) watch(entries []ednjson.Entry, at place) error {
+// addWatch adds a watch, which lasts from its first response to its last.
+func (r *reader) addWatch(entries []ednjson.Entry, at location) error {
 	if len(entries) < 2 {
 		r.count.skip(skipNoEffect, at.line) // it received nothing
 		return nil
@@ -108,7 +108,8 @@ func (r *reader) watch(entries []ednjson.Entry, at place) error {
 		return nil
 	}
 	r.watches++
-	r.all = append(r.all, &call{place: at, from: times[0].Time, to: times[len(times)-1].Time,
+	r.calls = append(r.calls, &call{location: at, startTime: times[0].Time,
+		endTime: times[len(times)-1].Time,
 		facts: facts{
 			{part: partProcess, value: ednjson.Quote(fmt.Appendf(nil, "watch %d", r.watches))},
 			{part: partRequest, value: fmt.Appendf(nil, `{"Type":"watch","Watch":%s}`, entries[0].Value)},

@@ -18,9 +18,9 @@ import (
 
 // A fact is one item of a record: a part of an operation and its value as JSON.
 type fact struct {
-	field   *field
-	part    part
-	isReply bool // it belongs to the reply
+	field   *field // where the value comes from
+	part    part   // what the value means
+	isReply bool   // it belongs to the reply
 	value   []byte
 }
 
@@ -61,33 +61,33 @@ func (all facts) has(parts ...part) bool {
 // A field is a name that the records of a file use, with what the importer has learned about its
 // values.
 type field struct {
-	path   string // with the names of the objects around it: Input.Key
-	source string // the expression that selects it: .Input.Key
-	part   part
-	given  bool              // defined by the map; path is the name of its rule
-	use    use               // how the map uses it
-	within map[string]*field // the fields nested in its values
-	// functions counts the values that name a function. unit is the time unit that the name implies:
-	// -1 for none, and 0 until it is first needed.
-	functions int
-	unit      time.Duration
-	// For an unrecognised field: the line on which it first appears, and how often each value occurs,
-	// with hosts removed from URLs.
-	line, uses int
-	values     map[string]int
-	spans      map[string]span
-	seen       int  // how many records spans covers
-	numbers    bool // some values are integers
-	proofs     int  // how many operations with the field are known to have succeeded
-	known      bool // its meaning was inferred from the operations
-	// varies holds the functions whose operations ended with differing values in this field.
-	varies map[string]bool
+	path     string // with the names of the objects around it: Input.Key
+	source   string // the expression that selects it: .Input.Key
+	part     part
+	fromMap  bool              // defined by --map; path is the name of its rule
+	use      use               // how the map uses it
+	children map[string]*field // the fields nested in its values
+	// functionCount counts the values that name a function.
+	functionCount int
+	// unit is the time unit that the name implies: -1 for none, and 0 until it is first needed.
+	unit time.Duration
+	// The following fields are statistics about a field whose name is not recognised. firstLine is
+	// the line on which it first appears, and occurrences counts its scalar values.
+	firstLine, occurrences int
+	values                 map[string]int  // how often each value occurs, with hosts removed from URLs
+	spans                  map[string]span // where each value occurs
+	spanRecords            int             // how many records spans covers
+	hasIntegers            bool            // some values are integers
+	successCount           int             // occurrences in operations that certainly succeeded
+	inferred               bool            // its meaning was inferred from the operations
+	// variesFor holds the functions whose operations ended with differing values in this field.
+	variesFor map[string]bool
 	// sparse is set if some operations lack the field.
 	sparse bool
-	// variation covers the values in the records of operations. used is set if an operation contains
-	// a value of the field, or depends on it.
+	// variation records whether the field's value differs between operations.
 	variation variation
-	used      bool
+	// used is set if an operation contains a value of the field, or depends on it.
+	used bool
 }
 
 // plainName matches a name that needs no quotes in an expression.
@@ -95,29 +95,30 @@ var plainName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
 // member returns the field with the given name that is nested in f.
 func (f *field) member(name []byte) *field {
-	m := f.within[string(name)]
-	if rule, isGiven := strings.CutPrefix(string(name), fromMap); m == nil && isGiven && f.path == "" {
-		m = &field{path: rule, source: "." + rule, part: partOf(rule), given: true}
-		if f.within == nil {
-			f.within = map[string]*field{}
+	m := f.children[string(name)]
+	rule, fromMap := strings.CutPrefix(string(name), mapFieldPrefix)
+	if m == nil && fromMap && f.path == "" {
+		m = &field{path: rule, source: "." + rule, part: partOf(rule), fromMap: true}
+		if f.children == nil {
+			f.children = map[string]*field{}
 		}
-		f.within[string(name)] = m
+		f.children[string(name)] = m
 	}
 	if m == nil {
 		m = &field{path: string(name), source: f.source + "." + string(name), part: partOf(string(name))}
 		if string(name) == formats.NamelessColumn(0) { // where pandas and R number the rows
-			m.part = irrelevant
+			m.part = partIrrelevant
 		}
 		if !plainName.Match(name) {
 			m.source = f.source + "." + strconv.Quote(string(name))
 		}
 		if f.path != "" {
-			m.path, m.given = f.path+"."+m.path, f.given
+			m.path, m.fromMap = f.path+"."+m.path, f.fromMap
 		}
-		if f.within == nil {
-			f.within = map[string]*field{}
+		if f.children == nil {
+			f.children = map[string]*field{}
 		}
-		f.within[string(name)] = m
+		f.children[string(name)] = m
 	}
 	return m
 }
@@ -126,26 +127,26 @@ func (f *field) member(name []byte) *field {
 // because some logging libraries nest all fields in one object and other libraries nest the times.
 // If the record is complete without these objects, their times, indexes and log levels are ignored.
 func (f *field) factsOf(all facts, entries []ednjson.Entry) facts {
-	for _, e := range plainEvent(entries) {
-		all = f.member(e.Key).open(all, e.Value, false)
+	for _, e := range renamePorcupineFields(entries) {
+		all = f.member(e.Key).appendFacts(all, e.Value, false)
 	}
-	complete, valued := all.isComplete(), all.has(partValue)
+	complete, hasValue := all.isComplete(), all.has(partValue)
 	if complete && slices.ContainsFunc(all, fact.isJepsen) {
 		return all
 	}
 	for i := 0; i < len(all); i++ {
-		closed, n := all[i], len(all)
-		opens := closed.part == partUnknown || closed.part == irrelevant && !complete
-		if closed.part == partContent { // a document that was written, or a request
-			opens = valued || !complete && hasKnown(closed.value) || hasKey(closed.value)
+		outer, n := all[i], len(all)
+		descend := outer.part == partUnknown || outer.part == partIrrelevant && !complete
+		if outer.part == partContent { // a document that was written, or a request
+			descend = hasValue || !complete && hasKnownField(outer.value) || hasKey(outer.value)
 		}
-		if opens && isObject(closed.value) {
-			all = closed.field.openAll(all, closed.value, false)
-			all[i].part = irrelevant
+		if descend && isObject(outer.value) {
+			all = outer.field.appendMembers(all, outer.value, false)
+			all[i].part = partIrrelevant
 		}
 		for k := n; k < len(all) && complete; k++ {
 			if p := all[k].part; isTime(p) || p == partIndex || p == partLevel {
-				all[k].part = irrelevant
+				all[k].part = partIrrelevant
 			}
 		}
 	}
@@ -158,69 +159,72 @@ func (f fact) isJepsen() bool { return f.field.path == "type" && f.part == partS
 // isComplete reports whether a record has a function, and either a time or a phase.
 func (all facts) isComplete() bool {
 	return all.has(partFunction) && slices.ContainsFunc(all, func(f fact) bool {
-		return isTime(f.part) || f.field.path == "type" || f.begins()
+		return isTime(f.part) || f.field.path == "type" || f.marksStart()
 	})
 }
 
-// open appends the facts of a field. It descends into requests and replies, whatever their names.
-func (f *field) open(all facts, value []byte, isReply bool) facts {
-	value, listed := attributes(withoutTypeWrapper(value))
+// appendFacts appends the facts of a field. It descends into requests and replies, whatever their
+// names.
+func (f *field) appendFacts(all facts, value []byte, isReply bool) facts {
+	value, listed := attributesToObject(withoutTypeWrapper(value))
 	if listed {
-		return f.openAll(all, value, isReply)
+		return f.appendMembers(all, value, isReply)
 	}
 	p, object := f.partFor(value), isObject(value)
 	if p == partUnknown && isBool(value) {
-		p, value = f.flag(value)
+		p, value = f.interpretBool(value)
 	}
 	switch {
-	case p == partRequest && isScalar(value) && !isDescribed(value) &&
+	case p == partRequest && isScalar(value) && !isDescription(value) &&
 		!strings.EqualFold(lastWord(f.path), "input"):
 		if p = partUnknown; isInteger(value) {
 			p = partID // {"req":17} identifies a request; {"req":"a7"} may do so
 		}
 	case p == partRequest, p == partFunction && object:
-		return f.openAll(append(all, fact{f, partRequest, false, value}), value, false)
-	case p == partReply, (p == partAnswer || p == partState) && object && hasKnown(value):
-		return f.openAll(append(all, fact{f, partReply, true, value}), value, true)
-	case isTime(p) && object && hasKnown(value):
-		return f.openAll(all, value, isReply)
+		return f.appendMembers(append(all, fact{f, partRequest, false, value}), value, false)
+	case p == partReply, (p == partAnswer || p == partState) && object && hasKnownField(value):
+		return f.appendMembers(append(all, fact{f, partReply, true, value}), value, true)
+	case isTime(p) && object && hasKnownField(value):
+		return f.appendMembers(all, value, isReply)
 	case p == partFunction:
 		if request, reply := parseDescription(textOf(value)); request != nil {
-			return f.openAll(f.openAll(all, request, false), reply, true)
+			return f.appendMembers(f.appendMembers(all, request, false), reply, true)
 		}
 		if functionOf(value) != "" {
-			f.functions++
+			f.functionCount++
 		}
 	case p == partAnswer:
-		p, value = unwrapped(p, value)
+		p, value = unwrapResult(p, value)
 	}
 	isReply = isReply || p == partAnswer || p >= partOutcome && p <= partSuccess
 	return append(all, fact{f, p, isReply, value})
 }
 
-// openAll appends the facts of an object's members, or of a value given in place of the object.
-func (f *field) openAll(all facts, value []byte, isReply bool) facts {
+// appendMembers appends the facts of an object's members, or of a value given in place of the
+// object.
+func (f *field) appendMembers(all facts, value []byte, isReply bool) facts {
 	if !isObject(value) {
 		if request, reply := parseDescription(textOf(value)); request != nil && !isReply {
-			return f.openAll(f.openAll(all, request, false), reply, true)
+			return f.appendMembers(f.appendMembers(all, request, false), reply, true)
 		}
 		p := partValue
 		if isReply {
-			p, value = unwrapped(p, value)
+			p, value = unwrapResult(p, value)
 		}
 		return append(all, fact{f, p, isReply, value})
 	}
-	if isReply && !hasKnown(value) && len(value) > len("{}") {
+	if isReply && !hasKnownField(value) && len(value) > len("{}") {
 		return append(all, fact{f, partValue, true, value}) // one value, such as all balances
 	}
 	for name, inner := range ednjson.Members(value) {
 		m := f.member(name)
 		alone := len(value) == len(`{"":}`)+len(name)+len(inner)
 		if alone && functions[plainWord(string(name))] != "" { // {"put":{…}}, as Rust writes it
-			m.functions++
-			return m.openAll(append(all, fact{m, partFunction, false, ednjson.Quote(name)}), inner, isReply)
+			m.functionCount++
+			return m.appendMembers(append(all, fact{m, partFunction, false, ednjson.Quote(name)}), inner,
+				isReply)
 		}
-		all = m.open(all, inner, isReply)
+		all = m.appendFacts(all, inner, isReply)
 	}
 	return all
 }
@@ -235,16 +239,16 @@ func (f *field) partFor(value []byte) part {
 		return partUnknown // lock=true names no lock
 	case isTransaction(value):
 		return partValue // whatever the field is called
-	case f.part == partUnknown && kindOf(orNull(value)) == words &&
+	case f.part == partUnknown && kindOf(orNull(value)) == kindString &&
 		functions[plainWord(nameOf(value))] != "":
 		return partFunction
 	}
 	return f.part
 }
 
-// flag interprets a boolean field. Its name can be an outcome, as in acquired=false or
+// interpretBool interprets a boolean field. Its name can be an outcome, as in acquired=false or
 // timedOut=true.
-func (f *field) flag(value []byte) (part, []byte) {
+func (f *field) interpretBool(value []byte) (part, []byte) {
 	words := nameWords.FindAllString(f.path, -1)
 	if len(words) == 0 {
 		return partUnknown, value
@@ -255,7 +259,7 @@ func (f *field) flag(value []byte) (part, []byte) {
 		name = last
 	}
 	switch outcomes[name] {
-	case notUnderstood, begins:
+	case notUnderstood, invoked:
 		return partUnknown, value
 	case happened:
 		return partSuccess, value
@@ -263,13 +267,13 @@ func (f *field) flag(value []byte) (part, []byte) {
 	if string(value) == "true" {
 		return partState, ednjson.Quote([]byte(name))
 	}
-	return irrelevant, value
+	return partIrrelevant, value
 }
 
 func isBool(value []byte) bool { return string(value) == "true" || string(value) == "false" }
 
-// hasKnown reports whether an object has a field that is in the tables of vocabulary.go.
-func hasKnown(object []byte) bool {
+// hasKnownField reports whether an object has a field that is in the tables of vocabulary.go.
+func hasKnownField(object []byte) bool {
 	for name := range ednjson.Members(object) {
 		if partOf(string(name)) != partUnknown || functions[plainWord(string(name))] != "" {
 			return true
@@ -290,8 +294,9 @@ func hasKey(object []byte) bool {
 
 func isObject(value []byte) bool { return len(value) > 0 && value[0] == '{' }
 
-// attributes converts a list such as [{"key":"a","value":1},{"name":"b","value":2}] to an object.
-func attributes(value []byte) (object []byte, listed bool) {
+// attributesToObject converts a list such as [{"key":"a","value":1},{"name":"b","value":2}] to an
+// object.
+func attributesToObject(value []byte) (object []byte, listed bool) {
 	if !bytes.HasPrefix(value, []byte(`[{"`)) {
 		return value, false
 	}
@@ -307,15 +312,16 @@ func attributes(value []byte) (object []byte, listed bool) {
 	return objectOf(names, values), true
 }
 
-// typed matches the start of a value that names its type: MongoDB's {"$numberLong":"5"},
+// typeWrapper matches the start of a value that names its type: MongoDB's {"$numberLong":"5"},
 // OpenTelemetry's {"intValue":"5"} or Rust's {"Ok":5}. It excludes {"Ok":false}, which can also be
 // an outcome.
-var typed = regexp.MustCompile(`^\{"(?:(?:\$\w+|(?:string|int|double|bool)Value)":|Ok":[^tf])`)
+var typeWrapper = regexp.MustCompile(
+	`^\{"(?:(?:\$\w+|(?:string|int|double|bool)Value)":|Ok":[^tf])`)
 
 // withoutTypeWrapper returns value without its type wrapper. It converts the steps of a transaction
 // to lists.
 func withoutTypeWrapper(value []byte) []byte {
-	if !isObject(value) || !typed.Match(value) {
+	if !isObject(value) || !typeWrapper.Match(value) {
 		return stepsAsLists(value)
 	}
 	for name, inner := range ednjson.Members(value) {
@@ -327,13 +333,13 @@ func withoutTypeWrapper(value []byte) []byte {
 	return value
 }
 
-// wrapper matches a printed result type, such as Ok(Some(5)).
-var wrapper = regexp.MustCompile(`^(Ok|Some|Just|Right|Err|Left)[( ](.*?)\)?$`)
+// resultWrapper matches a printed result type, such as Ok(Some(5)).
+var resultWrapper = regexp.MustCompile(`^(Ok|Some|Just|Right|Err|Left)[( ](.*?)\)?$`)
 
-// unwrapped strips result types from an answer. What remains can be an error or a word for null.
-func unwrapped(p part, value []byte) (part, []byte) {
+// unwrapResult strips result types from an answer. What remains can be an error or a word for null.
+func unwrapResult(p part, value []byte) (part, []byte) {
 	for len(value) > 0 && value[0] == '"' {
-		m := wrapper.FindStringSubmatch(textOf(value))
+		m := resultWrapper.FindStringSubmatch(textOf(value))
 		if m == nil {
 			break
 		}
@@ -395,8 +401,8 @@ func parseDescription(text string) (request, reply []byte) {
 	return objectOf(names, append(values, arguments...)), objectOf(answers, returned)
 }
 
-// isDescribed reports whether a value describes an operation.
-func isDescribed(value []byte) bool {
+// isDescription reports whether a value describes an operation.
+func isDescription(value []byte) bool {
 	request, _ := parseDescription(textOf(value))
 	return request != nil
 }

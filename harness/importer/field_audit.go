@@ -10,10 +10,10 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 )
 
-// Every field that varies either ends up in an operation or is named in a note. The stages do not
-// report what they use. Instead the facts of each call are compared with the finished operation, so
-// that a fact cannot get lost unnoticed in any stage. unused_values.go decides which of the
-// remaining facts could change a verdict.
+// This file ensures that every field that varies either ends up in an operation or is named in a
+// note to the user. The earlier stages do not report which fields they use. Instead, the audit
+// compares the facts of each call with the finished operation, so that no stage can lose a fact
+// unnoticed. unused_values.go decides which of the unused facts could change a verdict.
 
 // variation records whether a series of values varies. Null counts as no value.
 type variation struct {
@@ -40,7 +40,7 @@ func (v *variation) variesAmong(operations int) bool {
 
 // isContainer reports whether f only holds other facts.
 func (f fact) isContainer() bool {
-	return f.part == partRequest || f.part == partReply || f.field.within != nil && isObject(f.value)
+	return f.part == partRequest || f.part == partReply || f.field.children != nil && isObject(f.value)
 }
 
 // A leftover holds the values of one field that the calls of one function did not use.
@@ -70,19 +70,19 @@ func rawValuesOf(all []*call) []rawValues {
 	return raw
 }
 
-// fieldAudit compares the facts of calls with the operations that were made of them.
+// fieldAudit compares the facts of calls with the operations that were built from those facts.
 type fieldAudit struct {
 	*reader
 	valueFormat
-	calls     []*call
-	answered  map[string]int // how many calls of each function the store answered
-	leftovers []*leftover    // the unused values that vary
+	clientCalls []*call
+	answered    map[string]int // how many calls of each function the store answered
+	leftovers   []*leftover    // the unused values that vary
 }
 
 // auditFields marks the fields that the operations use, and records a doubt if an unused fact could
 // change a verdict. It returns the unused values that vary.
 func (r *reader) auditFields(all []*call, raw []rawValues, format valueFormat) []*leftover {
-	a := &fieldAudit{reader: r, valueFormat: format, calls: all, answered: map[string]int{}}
+	a := &fieldAudit{reader: r, valueFormat: format, clientCalls: all, answered: map[string]int{}}
 	type place struct {
 		field    *field
 		function string
@@ -90,7 +90,7 @@ func (r *reader) auditFields(all []*call, raw []rawValues, format valueFormat) [
 	}
 	found := map[place]*leftover{}
 	for i, c := range all {
-		answered := c.ended == happened || c.ended == refused || c.ended == absent
+		answered := c.outcome == happened || c.outcome == refused || c.outcome == absent
 		if answered {
 			a.answered[c.f]++
 		}
@@ -119,7 +119,7 @@ func (r *reader) auditFields(all []*call, raw []rawValues, format valueFormat) [
 	a.leftovers = slices.DeleteFunc(a.leftovers, func(l *leftover) bool {
 		return !l.variesAmong(a.answered[l.function])
 	})
-	a.doubtLeftovers()
+	a.checkLeftovers()
 	return a.leftovers
 }
 
@@ -129,15 +129,15 @@ func isData(p part) bool { return p >= partValue && p <= partAnswer }
 // isUsed reports whether the operation of c contains f, or depends on it.
 func (a *fieldAudit) isUsed(c *call, raw rawValues, f fact) bool {
 	switch f.part {
-	case partUnknown, irrelevant:
-		return f.field.known
+	case partUnknown, partIrrelevant:
+		return f.field.inferred
 	case partFunction:
 		return f.field == c.functionField || functionOf(f.value) == c.f
 	case partKey:
 		return a.keyTexts.of(f.value) == c.key
 	case partProcess, partWorker:
 		return bytes.Equal(f.value, c.facts.client())
-	case partMoment, partDuration:
+	case partTimestamp, partDuration:
 		return !a.hasBothTimes
 	case partID:
 		return !a.wholeRecords
@@ -160,19 +160,21 @@ func (a *fieldAudit) isArgument(c *call, raw rawValues, f fact) bool {
 		}
 	}
 	value := a.plainValue(c, f.value)
-	return roleOf(c.f) != roleNoArg && (same(value, c.arg) || same(value, c.written()))
+	return roleOf(c.f) != roleNoArg && (sameValue(value, c.arg) || sameValue(value, c.writtenValue()))
 }
 
-// isAnswer reports whether f is an answer of c that a model checks, or gave the outcome of c.
+// isAnswer reports whether f is a returned value of c that a model checks, or determined the
+// outcome of c.
 func (a *fieldAudit) isAnswer(c *call, raw rawValues, f fact) bool {
 	isWord := f.value[0] == '"' && (c.facts.reply(partOutcome) == nil || isOutcome(f.value))
 	switch {
 	case isSum(c.answer):
 		return f.isReply
-	case reads(c.f) && (c.ended != happened || formats.IsNullWord(textOf(f.value))):
+	case isRead(c.f) && (c.outcome != happened || formats.IsNullWord(textOf(f.value))):
 		return true
-	case reads(c.f), roleOf(c.f) == roleOther && c.f != "transfer", isCounterStep(c.f) && c.arg == nil:
-		return bytes.Equal(f.value, raw.answer) || same(printedList(f.value), raw.answer) ||
+	case isRead(c.f), roleOf(c.f) == roleOther && c.f != "transfer",
+		isCounterStep(c.f) && c.arg == nil:
+		return bytes.Equal(f.value, raw.answer) || sameValue(printedList(f.value), raw.answer) ||
 			string(f.value) == "{}"
 	}
 	return f.isReply && (isWord || isBool(f.value))
@@ -181,9 +183,9 @@ func (a *fieldAudit) isAnswer(c *call, raw rawValues, f fact) bool {
 // plainValue returns a value of c without the key and the version, if the file's values include
 // these.
 func (a *fieldAudit) plainValue(c *call, value []byte) []byte {
-	if a.pairs {
-		if p, _ := splitList(value); p.n == 2 && a.keyTexts.of(p.all[0]) == c.key {
-			value = p.all[1]
+	if a.keyed {
+		if p, _ := splitList(value); p.n == 2 && a.keyTexts.of(p.items[0]) == c.key {
+			value = p.items[1]
 		}
 	}
 	if a.versioned {
@@ -192,39 +194,39 @@ func (a *fieldAudit) plainValue(c *call, value []byte) []byte {
 	return value
 }
 
-// reportFields adds a note that names the fields that vary and were not used: by no operation, or
-// not by the operations of some function.
+// reportFields adds a note that names the fields that vary but are unused, either by all operations
+// or by the operations of some function.
 func (r *reader) reportFields(operations int, leftovers []*leftover) {
-	const most = 30
+	const maxListed = 30
 	var names []string
 	var visit func(f *field)
 	visit = func(f *field) {
-		if !f.used && f != r.phase && !f.given && f.variation.variesAmong(operations) && !r.isInMap(f) {
+		if !f.used && f != r.phase && !f.fromMap && f.variation.variesAmong(operations) && !r.isInMap(f) {
 			names = append(names, f.source)
 		}
-		for _, inner := range f.within {
+		for _, inner := range f.children {
 			visit(inner)
 		}
 	}
-	visit(&r.names)
+	visit(&r.rootField)
 	for _, l := range leftovers {
-		if isData(l.part) && (l.field.used || l.field.given) {
+		if isData(l.part) && (l.field.used || l.field.fromMap) {
 			names = append(names, fmt.Sprintf("%s of %s", r.source(l.field), l.function))
 		}
 	}
 	slices.Sort(names)
-	if names = slices.Compact(names); len(names) > most {
-		names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))
+	if names = slices.Compact(names); len(names) > maxListed {
+		names = append(names[:maxListed], fmt.Sprintf("and %d more", len(names)-maxListed))
 	}
 	if names != nil {
-		r.note("fields that vary and were not used: %s", strings.Join(names, ", "))
+		r.addNote("fields that vary and were not used: %s", strings.Join(names, ", "))
 	}
 }
 
 // isInMap reports whether a rule of the map names f, or a member of f.
 func (r *reader) isInMap(f *field) bool {
 	inner := func(path string) bool { return strings.HasPrefix(path, f.source+".") }
-	for name, expression := range r.sources {
+	for name, expression := range r.mapRules {
 		if name != "fields" &&
 			(mentions(expression, f.source) || slices.ContainsFunc(pathsIn(expression), inner)) {
 			return true
@@ -235,6 +237,6 @@ func (r *reader) isInMap(f *field) bool {
 
 // isUnchecked reports whether the map accepts that values of f are not checked.
 func (r *reader) isUnchecked(f *field) bool {
-	rule, source := r.sources["unchecked"], r.source(f)
+	rule, source := r.mapRules["unchecked"], r.source(f)
 	return mentions(rule, source) || pathOf(source) == nil && strings.Contains(rule, source)
 }

@@ -20,8 +20,8 @@ type sourceFile struct {
 	path string
 	// name is the name in messages, or "" if the history has only one file.
 	name string
-	// fields is the rule of the map that finds the fields of operations.
-	fields string
+	// fieldsRule is the rule of the map that finds the fields of operations.
+	fieldsRule string
 	// linesBefore counts the lines of the files before it.
 	linesBefore int
 }
@@ -95,11 +95,11 @@ func ReadFiles(paths []string, opts Options) (*Reading, error) {
 	}
 	if len(paths) > 1 {
 		r.wholeRecords, r.hasBothTimes, r.phase = first.wholeRecords, first.hasBothTimes, first.phase
-		r.note("read %d files as one history; their times must come from the same clock", len(paths))
+		r.addNote("read %d files as one history; their times must come from the same clock", len(paths))
 	}
-	if len(paths) > 1 && !r.etcd && r.watches == 0 {
-		r.doubtSharedClients()
-		r.doubtSeparateClocks()
+	if len(paths) > 1 && !r.hasEtcdRequests && r.watches == 0 {
+		r.checkSharedClients()
+		r.checkSeparateClocks()
 	}
 	out, err := r.finish()
 	if err == nil {
@@ -187,9 +187,8 @@ func (s *recordShape) merge(other recordShape) error {
 	case other.file == "":
 	case s.file == "":
 		*s = other
-	case s.wholeRecords != other.wholeRecords || s.phase != other.phase || s.hasBothTimes &&
-		other.durations ||
-		s.durations && other.hasBothTimes:
+	case s.wholeRecords != other.wholeRecords || s.phase != other.phase ||
+		s.hasBothTimes && other.durations || s.durations && other.hasBothTimes:
 		return &Error{Text: "this file records the start and end of operations in a different form " +
 			"than " + s.file, hint: "the files of one history must have the same fields"}
 	default:
@@ -205,23 +204,23 @@ func (r *reader) readFile(file sourceFile) (recordShape, error) {
 		return recordShape{}, err
 	}
 	file.linesBefore, r.linesBefore = r.lastLine, r.lastLine
-	r.wholeRecords, r.hasBothTimes, r.phase, r.firstSkipped = false, false, nil, nil
+	r.wholeRecords, r.hasBothTimes, r.phase, r.firstSkipErr = false, false, nil, nil
 	r.out.files = append(r.out.files, file)
-	before, wasComplete := len(r.all), r.out.complete
+	before, wasComplete := len(r.calls), r.out.complete
 	r.out.complete = true
 	err = errors.Join(r.read(f), f.Close())
-	r.out.files[len(r.out.files)-1].fields = r.out.fields
+	r.out.files[len(r.out.files)-1].fieldsRule = r.out.fieldsRule
 	empty, several := errors.Is(err, history.ErrEmpty), file.name != ""
 	if several && (empty || !r.out.complete) {
 		if empty {
 			err = nil
 		}
-		r.out.doubt(Doubt{Line: max(r.lastLine, r.historyLine(1)), Invalid: true,
+		r.out.addDoubt(Doubt{Line: max(r.lastLine, r.historyLine(1)), Invalid: true,
 			Text: fmt.Sprintf("%s is empty or cut short, so it may lack writes that other clients read",
 				file.name), Hint: "repair its end, or leave the file out if its client did nothing"})
 	}
 	r.out.complete = r.out.complete && wasComplete
-	calls := r.all[before:]
+	calls := r.calls[before:]
 	switch {
 	case err != nil || !several:
 		return recordShape{}, err
@@ -229,8 +228,8 @@ func (r *reader) readFile(file sourceFile) (recordShape, error) {
 		return recordShape{}, &Error{Text: "a raftcheck history is always a single file",
 			hint: "check each history separately"}
 	case len(calls) == 0:
-		r.note("%s has no operations", file.name)
-		return recordShape{}, r.inCurrentFile(r.firstSkipped)
+		r.addNote("%s has no operations", file.name)
+		return recordShape{}, r.inCurrentFile(r.firstSkipErr)
 	case !r.wholeRecords && r.phase == nil: // the file has only watches of etcd
 		return recordShape{}, nil
 	}
@@ -243,7 +242,7 @@ func (r *reader) readFile(file sourceFile) (recordShape, error) {
 // byFile returns the records of each file that has any.
 func (r *reader) byFile() (files [][]*call) {
 	last := -1
-	for _, c := range r.all {
+	for _, c := range r.calls {
 		if f, _ := r.out.locate(c.line); f.linesBefore != last {
 			files, last = append(files, nil), f.linesBefore
 		}
@@ -252,9 +251,9 @@ func (r *reader) byFile() (files [][]*call) {
 	return files
 }
 
-// doubtSharedClients puts every verdict in doubt if two files have the same client, since the files
+// checkSharedClients puts every verdict in doubt if two files have the same client, since the files
 // may be the histories of separate tests.
-func (r *reader) doubtSharedClients() {
+func (r *reader) checkSharedClients() {
 	firstLine := map[string]int{} // by client
 	for _, calls := range r.byFile() {
 		for _, c := range calls {
@@ -263,7 +262,7 @@ func (r *reader) doubtSharedClients() {
 			if !known {
 				firstLine[client] = c.line
 			} else if line < calls[0].line && client != "" && client != "nemesis" {
-				r.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
+				r.out.addDoubt(Doubt{Line: c.line, Valid: true, Invalid: true,
 					Text: fmt.Sprintf("the client %.40q is also in %s, so the files may be separate tests",
 						client, r.out.where(line)),
 					Hint: fmt.Sprintf("check each file separately if they are; --map 'unused=%s' if they are "+
@@ -274,17 +273,17 @@ func (r *reader) doubtSharedClients() {
 	}
 }
 
-// doubtSeparateClocks puts every verdict in doubt if two files begin at time zero, since each
+// checkSeparateClocks puts every verdict in doubt if two files begin at time zero, since each
 // client may have counted from its own start.
-func (r *reader) doubtSeparateClocks() {
+func (r *reader) checkSeparateClocks() {
 	var zero []int // lines
 	for _, calls := range r.byFile() {
-		if at := slices.IndexFunc(calls, func(c *call) bool { return c.from == 0 }); at >= 0 {
+		if at := slices.IndexFunc(calls, func(c *call) bool { return c.startTime == 0 }); at >= 0 {
 			zero = append(zero, calls[at].line)
 		}
 	}
 	if len(zero) > 1 {
-		r.out.doubt(Doubt{Line: zero[1], Valid: true, Invalid: true,
+		r.out.addDoubt(Doubt{Line: zero[1], Valid: true, Invalid: true,
 			Text: fmt.Sprintf("the time is zero here and in %s, so each file may have its own clock",
 				r.out.where(zero[0])),
 			Hint: "record all times with one clock; if the files have the same clock, join them"})
@@ -293,21 +292,22 @@ func (r *reader) doubtSeparateClocks() {
 
 // joinFiles pairs the start and end records within each file, and orders all operations by their
 // times, since the lines of different files have no order.
-func (r *reader) joinFiles() ([]moment, error) {
-	if at := slices.IndexFunc(r.all, func(c *call) bool { return c.from == missing }); at >= 0 {
-		_, twice := r.sortedBy(r.all, func(c *call) int64 { return c.index })
-		if twice == "" && !slices.ContainsFunc(r.all, func(c *call) bool { return c.index == missing }) {
+func (r *reader) joinFiles() ([]event, error) {
+	if at := slices.IndexFunc(r.calls, func(c *call) bool { return c.startTime == missing }); at >= 0 {
+		_, duplicate := r.sortedBy(r.calls, func(c *call) int64 { return c.index })
+		lacksIndex := func(c *call) bool { return c.index == missing }
+		if duplicate == "" && !slices.ContainsFunc(r.calls, lacksIndex) {
 			return r.joinRecords()
 		}
-		err := r.all[at].fail("the operation has no timestamp, so the order of operations in " +
+		err := r.calls[at].errorf("the operation has no timestamp, so the order of operations in " +
 			"different files is not known")
 		err.hint = "--map 'time=.NAME' names the timestamp field; if the files are consecutive parts " +
 			"of one log, join them with cat"
 		return nil, err
 	}
 	var calls []*call
-	for _, r.all = range r.byFile() {
-		moments, err := r.joinRecords()
+	for _, r.calls = range r.byFile() {
+		events, err := r.joinRecords()
 		if e, ok := errors.AsType[*Error](err); ok {
 			e.hint = strings.TrimPrefix(e.hint+"; if an operation can begin in one file and end in "+
 				"another, join the files with cat", "; ")
@@ -315,12 +315,12 @@ func (r *reader) joinFiles() ([]moment, error) {
 		if err != nil {
 			return nil, err
 		}
-		for _, m := range moments {
-			if !m.ends {
-				calls = append(calls, m.call)
+		for _, ev := range events {
+			if !ev.isEnd {
+				calls = append(calls, ev.call)
 			}
 		}
 	}
-	r.all = calls
-	return r.momentsOfWholeRecords(), nil
+	r.calls = calls
+	return r.eventsOfWholeRecords(), nil
 }

@@ -13,15 +13,15 @@ import (
 // for it.
 func (r *reader) open(in io.Reader) (formats.Records, error) {
 	file, err := formats.Open(in, formats.Options{
-		HasFieldsRule: r.out.fields != "", WholeLines: strings.Contains(r.out.fields, ".line"),
+		HasFieldsRule: r.out.fieldsRule != "", WholeLines: strings.Contains(r.out.fieldsRule, ".line"),
 		IsFieldName: func(name string) bool { return partOf(name) != partUnknown },
-		IsOperation: isOperation, PathToOperations: pathTo, HasColumns: hasColumns,
-		SkipLine: r.skipLine, SkipMember: r.doubtUnreadMember,
+		IsOperation: isOperation, PathToOperations: pathToOperations, HasColumns: hasColumns,
+		SkipLine: r.skipLine, SkipMember: r.checkUnreadMember,
 	})
 	r.out.Form = cmp.Or(file.Format, r.out.Form)
 	r.out.History = cmp.Or(file.History, r.out.History)
 	if file.Columns {
-		r.out.fields = columns
+		r.out.fieldsRule = columnsRule
 	}
 	return file.Records, formatError(err)
 }

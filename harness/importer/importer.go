@@ -37,19 +37,20 @@ type Options struct {
 	// did not happen.
 	Refused bool
 	// Paced spreads out a history that has no times, or only counters, so that reports show distinct
-	// times for distinct moments.
+	// times for distinct events.
 	Paced bool
 	// Initial is the initial value of objects as JSON, or empty for none. It counts as written.
 	Initial string
-	// Map defines the meaning of the file's fields with jq expressions. If it is empty, only the
-	// built-in tables are used.
+	// Map is the value of --map, called "the map" in this package. It defines the meaning of the
+	// file's fields with jq expressions. If it is empty, only the built-in tables are used.
 	Map string
-	// Reads is "sequential" or "eventual" if the model checks reads that may be stale. The history
-	// always has all reads, and the extra field "final" wherever the file says which are final.
+	// Reads is "sequential" or "eventual" if the model checks reads that may be stale. No read is
+	// dropped either way. If the file marks its final reads, they get the extra field "final".
 	Reads string
 
-	// unknownOutcomes says how to treat outcomes that are not understood, and incrementAnswer what
-	// increments return. They select the alternative readings of a [Question].
+	// The unexported options select the alternative interpretation of a [Question]. unknownOutcomes
+	// says how to treat outcomes that are not understood, and incrementAnswer says what increments
+	// return.
 	unknownOutcomes outcomePolicy
 	incrementAnswer incrementAnswer
 	// otherOrder selects the second order of operations if the file gives two conflicting orders.
@@ -63,9 +64,9 @@ type Options struct {
 type incrementAnswer uint8
 
 const (
-	newSum incrementAnswer = iota
-	oldSum
-	amount
+	answerIsNewSum incrementAnswer = iota
+	answerIsOldSum
+	answerIsAmount
 )
 
 // Reading is a history together with details of how it was read.
@@ -86,18 +87,21 @@ type Reading struct {
 	//
 	// Deprecated: Doubts lists everything that is uncertain.
 	Unsure string
-	// Doubts lists what was not understood, and Questions what can be read in two ways.
+	// Doubts lists the ambiguities: things that were not understood. Questions lists the things that
+	// have two possible interpretations.
 	Doubts    []Doubt
 	Questions []Question
-	// Remarks lists what was decided by the user, by evidence or in favour of the store. The verdict
-	// stands, but the report mentions the remark if the other answer changes the result.
+	// Remarks lists the questions that are already decided, by the user, by evidence or in favour of
+	// the store. The verdict stands, but the report mentions a remark if the other interpretation
+	// changes the result.
 	Remarks []Question
 
-	complete bool
-	places   []place // where each operation of History is in the file
-	files    []sourceFile
-	fields   string // the map rule that finds the fields of operations in the current file
-	// recorded has the operations that History has in another form than the file, by position.
+	complete   bool       // no file was truncated
+	locations  []location // where each operation of History is in the file
+	files      []sourceFile
+	fieldsRule string // the map rule that finds the fields of operations in the current file
+	// recorded holds the original form of the operations that were rewritten for a model, by their
+	// position in History.
 	recorded map[int]recordedOp
 	// unknownFields names the unrecognised fields.
 	unknownFields string

@@ -11,8 +11,8 @@ import (
 // listElements holds the elements of a compact JSON list, or none if the value is not a list.
 // Elements after the third are counted but not stored.
 type listElements struct {
-	all [3][]byte
-	n   int
+	items [3][]byte
+	n     int
 }
 
 // splitList splits a JSON list into its elements.
@@ -21,8 +21,8 @@ func splitList(value []byte) (p listElements, isList bool) {
 		return p, false
 	}
 	for _, element := range ednjson.Members(value) {
-		if p.n < len(p.all) {
-			p.all[p.n] = element
+		if p.n < len(p.items) {
+			p.items[p.n] = element
 		}
 		p.n++
 	}
@@ -37,7 +37,7 @@ func isScalar(value []byte) bool {
 }
 
 func isInteger(value []byte) bool {
-	_, ok := integer(value)
+	_, ok := parseInteger(value)
 	return ok
 }
 
@@ -51,8 +51,8 @@ func member(object []byte, names ...string) []byte {
 	return nil
 }
 
-// integer parses a JSON integer.
-func integer(value []byte) (n int64, ok bool) {
+// parseInteger parses a JSON integer.
+func parseInteger(value []byte) (n int64, ok bool) {
 	if len(value) == 0 || value[0] != '-' && (value[0] < '0' || value[0] > '9') {
 		return 0, false
 	}
@@ -90,14 +90,16 @@ func nameOf(value []byte) string {
 	return text
 }
 
-// keys caches the text of keys, which repeat often. 3, "3" and 3.0 are the same key.
-type keys map[string]string
+// keyCache caches the text of keys, which repeat often. 3, "3" and 3.0 are the same key.
+type keyCache map[string]string
 
-func (k keys) of(value []byte) string {
+// of returns the text of the key with a JSON value. The empty string keeps its quotes, since an
+// empty text means that an operation has no key.
+func (k keyCache) of(value []byte) string {
 	key, known := k[string(value)]
 	if !known {
 		if key = textOf(value); value[0] != '"' {
-			key = plainText(value)
+			key = canonicalText(value)
 		} else if key == "" {
 			key = string(value)
 		}

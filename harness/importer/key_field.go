@@ -32,8 +32,8 @@ func (f *field) isPath() bool {
 // map marks such a field as unused, it asks a question instead.
 func (p *callParser) keysFromPaths(all []*call) {
 	for _, f := range p.unrecognised {
-		unused := slices.Contains(p.unused, f.source)
-		if p.hasKeyField || p.opts.Keyed == No || p.sources["key"] != "" || !f.isPath() ||
+		unused := slices.Contains(p.unusedFields, f.source)
+		if p.hasKeyField || p.opts.Keyed == No || p.mapRules["key"] != "" || !f.isPath() ||
 			p.mapUses(f) && !unused || len(f.values) < 2 {
 			continue
 		}
@@ -41,17 +41,17 @@ func (p *callParser) keysFromPaths(all []*call) {
 		switch {
 		case same == 0 || others > 0:
 		case unused:
-			rest, rule := slices.Clone(p.unused), ""
+			rest, rule := slices.Clone(p.unusedFields), ""
 			rest = slices.DeleteFunc(rest, func(source string) bool { return source == f.source })
 			if len(rest) > 0 {
 				rule = "unused=" + strings.Join(rest, ",")
 			}
-			p.out.ask(Question{Invalid: true, Weaker: true, Else: p.opts.with(rule, "unused"),
+			p.out.addQuestion(Question{Invalid: true, Weaker: true, Else: p.opts.withRule(rule, "unused"),
 				Text: fmt.Sprintf("reads returned only values that were written with the same %s, which "+
 					"seems to be the key", f.source),
 				Hint: fmt.Sprintf("leave %s out of unused if it is, or pass --keyed no", f.source)})
 		default:
-			p.hasKeyField, f.known = true, true
+			p.hasKeyField, f.inferred = true, true
 			for _, c := range all {
 				c.key = p.keyTexts.of(f.valueIn(c))
 			}
@@ -59,48 +59,49 @@ func (p *callParser) keysFromPaths(all []*call) {
 	}
 }
 
-// askKey asks whether an unrecognised field is the key. It skips fields that are constant, that
-// have only one value on success, or that the user's map mentions. A field that differs almost
-// every time, or that many requests lack, is a candidate only if every read returned a value that
-// was written with the same value of the field.
+// askKey adds a [Question] about whether an unrecognised field is the key. It skips fields that are
+// constant, that have only one value on success, or that the user's map mentions. A field that
+// differs almost every time, or that many requests lack, is a candidate only if every read returned
+// a value that was written with the same value of the field.
 func (d *formatDetector) askKey(all []*call) {
-	if d.sources["key"] != "" {
+	if d.mapRules["key"] != "" {
 		return
 	}
 	var fields []*field
 	for _, f := range d.unrecognised {
-		if f.known || d.mapUses(f) || len(f.values) < 2 {
+		if f.inferred || d.mapUses(f) || len(f.values) < 2 {
 			continue
 		}
 		same, others := f.countReads(all)
-		many := 2*len(f.values) > f.uses
-		if (many || 4*f.uses < 3*len(all)) && (same < 2 || others > 0) {
+		mostlyDistinct := 2*len(f.values) > f.occurrences
+		oftenMissing := 4*f.occurrences < 3*len(all)
+		if (mostlyDistinct || oftenMissing) && (same < 2 || others > 0) {
 			continue
 		}
 		proven := 0
 		for value := range f.values {
-			if d.evidence.isProven(f, []byte(value)) {
+			if d.evidence.meansSuccess(f, []byte(value)) {
 				proven++
 			}
 		}
-		if others <= same && (many || proven > 1) {
+		if others <= same && (mostlyDistinct || proven > 1) {
 			fields = append(fields, f)
 		}
 	}
 	slices.SortStableFunc(fields, func(x, y *field) int {
-		return cmp.Or(cmp.Compare(x.line, y.line), strings.Compare(x.path, y.path))
+		return cmp.Or(cmp.Compare(x.firstLine, y.firstLine), strings.Compare(x.path, y.path))
 	})
-	const most = 3
-	for _, f := range fields[:min(most, len(fields))] {
+	const maxQuestions = 3
+	for _, f := range fields[:min(maxQuestions, len(fields))] {
 		key := d.source(f)
 		if known := all[0].facts.fact(partKey); known != nil {
 			key = "[" + d.source(known.field) + "," + key + "]"
 		}
-		d.out.ask(Question{
+		d.out.addQuestion(Question{
 			Text: fmt.Sprintf("%s: it is not known whether %s is the key of an operation: the name "+
-				"of its register, lock or queue", d.out.where(f.line), d.source(f)),
+				"of its register, lock or queue", d.out.where(f.firstLine), d.source(f)),
 			Hint: fmt.Sprintf("--map 'key=%s' if it is, --map 'unused=%s' if not", key, d.source(f)),
-			Else: d.opts.with("key=" + key), Weaker: true, Invalid: d.hasKeyField,
+			Else: d.opts.withRule("key=" + key), Weaker: true, Invalid: d.hasKeyField,
 		})
 	}
 }
@@ -109,18 +110,18 @@ func (d *formatDetector) askKey(all []*call) {
 // that returned a value written only with other values of f.
 func (f *field) countReads(all []*call) (same, others int) {
 	written := map[string]bool{} // values, alone and prefixed with the value of f
-	under := func(c *call, value []byte) string {
-		return plainText(f.valueIn(c)) + "\n" + plainText(value)
+	qualified := func(c *call, value []byte) string {
+		return canonicalText(f.valueIn(c)) + "\n" + canonicalText(value)
 	}
 	for _, c := range all {
-		if value := c.written(); roleOf(c.f) != roleNoArg && !isNull(value) {
-			written[plainText(value)], written[under(c, value)] = true, true
+		if value := c.writtenValue(); roleOf(c.f) != roleNoArg && !isNull(value) {
+			written[canonicalText(value)], written[qualified(c, value)] = true, true
 		}
 	}
 	for _, c := range all {
 		switch {
-		case !reads(c.f) || !written[plainText(c.answer)]:
-		case written[under(c, c.answer)]:
+		case !isRead(c.f) || !written[canonicalText(c.answer)]:
+		case written[qualified(c, c.answer)]:
 			same++
 		default:
 			others++

@@ -17,11 +17,12 @@ type layout struct {
 	// hasUnknownFunctions is set if the function of an operation is missing or not recognised.
 	hasUnknownFunctions bool
 	// byFunction says for each function whether its calls have arguments and answers.
-	byFunction map[string]given
+	byFunction map[string]valuePresence
 }
 
-// given records whether any call of a function has an argument, and whether any has an answer.
-type given struct{ argument, answer bool }
+// valuePresence records whether any call of a function has an argument, and whether any has an
+// answer.
+type valuePresence struct{ argument, answer bool }
 
 // callParser finds the function, the key, the argument and the answer among the facts of a call.
 type callParser struct {
@@ -36,55 +37,56 @@ type callParser struct {
 // parseCalls sets the function, the key, the argument and the answer of each call. It completes
 // requests to etcd, which need no further stage.
 func (r *reader) parseCalls(all []*call) (layout, error) {
-	p := &callParser{reader: r, layout: layout{byFunction: map[string]given{}}}
+	p := &callParser{reader: r, layout: layout{byFunction: map[string]valuePresence{}}}
 	for _, c := range all {
 		if !c.facts.has(partRequest) { // only requests to etcd are kept whole
-			p.name(c)
-		} else if err := r.etcdRequest(c); err != nil {
+			p.parseFunctionAndKey(c)
+		} else if err := r.parseEtcdRequest(c); err != nil {
 			return layout{}, err
 		}
 	}
-	if r.etcd || r.watches > 0 {
+	if r.hasEtcdRequests || r.watches > 0 {
 		return p.layout, nil
 	}
 	r.findValues(all)
 	for _, c := range all {
-		p.value(c)
+		p.parseValues(c)
 	}
 	p.hasPrintedLists = !r.isJepsen() && parsePrintedLists(all)
 	for _, c := range all {
 		has := p.byFunction[c.f]
 		has.argument = has.argument || !isNull(c.arg)
 		has.answer = has.answer || !isNull(c.answer) ||
-			!reads(c.f) && slices.ContainsFunc(c.facts, func(f fact) bool { return f.isReply })
+			!isRead(c.f) && slices.ContainsFunc(c.facts, func(f fact) bool { return f.isReply })
 		p.byFunction[c.f] = has
 	}
 	p.keysFromPaths(all)
 	if !r.isJepsen() {
-		nullAnswers(all)
+		replaceNullWords(all)
 	}
 	return p.layout, nil
 }
 
-// name determines the function of an operation, and which facts are its argument and its answer.
-func (p *callParser) name(c *call) {
+// parseFunctionAndKey determines the function of an operation, and which facts are its argument and
+// its answer.
+func (p *callParser) parseFunctionAndKey(c *call) {
 	c.f = p.function(c)
 	role := roleOf(c.f)
 	if value := c.facts.inRequest(partValue); isObject(value) && role != roleOther &&
 		(role == roleSwap || isScalar(member(value, "key"))) { // {:key 1 :value 2}
 		p.keysInObjects = true
 		c.facts.drop(partValue, false)
-		c.facts = p.names.openAll(c.facts, value, false)
+		c.facts = p.rootField.appendMembers(c.facts, value, false)
 	}
 	if answer := c.facts.inReply(partValue); isObject(answer) &&
-		(p.keysInObjects || role == roleSwap) && hasKnown(answer) {
+		(p.keysInObjects || role == roleSwap) && hasKnownField(answer) {
 		c.facts.drop(partValue, true)
-		c.facts = p.names.openAll(c.facts, answer, true)
+		c.facts = p.rootField.appendMembers(c.facts, answer, true)
 	}
 	if key := c.facts.inEither(partKey); !isNull(key) {
 		c.key, p.hasKeyField = p.keyTexts.of(key), true
 	}
-	p.answersInValueField = p.answersInValueField || p.wholeRecords && reads(c.f) &&
+	p.answersInValueField = p.answersInValueField || p.wholeRecords && isRead(c.f) &&
 		c.facts.inReply(partValue) == nil && !isEmpty(orNull(c.facts.inRequest(partValue)))
 }
 
@@ -94,12 +96,12 @@ func (p *callParser) name(c *call) {
 func (p *callParser) function(c *call) string {
 	var best *fact
 	better := func(f *field) bool {
-		if f.given != best.field.given {
-			return f.given
+		if f.fromMap != best.field.fromMap {
+			return f.fromMap
 		}
-		named, was := f.part == partFunction && f.functions > 0,
-			best.field.part == partFunction && best.field.functions > 0
-		return named && !was || named == was && f.functions > best.field.functions
+		named, bestNamed := f.part == partFunction && f.functionCount > 0,
+			best.field.part == partFunction && best.field.functionCount > 0
+		return named && !bestNamed || named == bestNamed && f.functionCount > best.field.functionCount
 	}
 	for i := range c.facts {
 		if f := &c.facts[i]; f.part == partFunction && (best == nil || better(f.field)) {
@@ -114,7 +116,7 @@ func (p *callParser) function(c *call) string {
 		return "txn" // whatever the file calls it
 	case best == nil || isNull(best.value):
 		p.hasUnknownFunctions = true
-		p.doubtMissing(c, "an operation has no function", "f",
+		p.reportMissingPart(c, "an operation has no function", "f",
 			`; --map 'f="read"' treats all operations as reads`)
 		return ""
 	}
@@ -127,7 +129,7 @@ func (p *callParser) function(c *call) string {
 		return f
 	}
 	p.hasUnknownFunctions = true
-	p.unknownFunction(best, c.line)
+	p.reportUnknownFunction(best, c.line)
 	return name
 }
 
@@ -136,7 +138,7 @@ func (p *callParser) function(c *call) string {
 func (p *callParser) hasNumberedFunctions() bool {
 	if p.numberedFunctions == Auto {
 		p.numberedFunctions = Yes
-		for _, c := range p.all {
+		for _, c := range p.calls {
 			record := c.facts
 			code, value := string(record.inRequest(partFunction)), orNull(record.inRequest(partValue))
 			answer := orNull(record.inReply(partValue))
@@ -149,26 +151,26 @@ func (p *callParser) hasNumberedFunctions() bool {
 	return p.numberedFunctions == Yes
 }
 
-// value takes the argument and the answer of an operation from its facts.
-func (p *callParser) value(c *call) {
+// parseValues takes the argument and the answer of an operation from its facts.
+func (p *callParser) parseValues(c *call) {
 	value, answer := c.facts.inRequest(partArgument), c.facts.inReply(partValue)
-	given := value != nil
+	hasArgument := value != nil
 	role, result := roleOf(c.f), c.facts.inReply(partAnswer)
 	if value == nil {
 		value = c.facts.inRequest(partValue)
 	}
 	if value == nil && role == roleOther {
-		value = c.facts.object()
+		value = c.facts.argumentObject()
 	} else if value == nil {
 		value = c.facts.inRequest(partContent)
 	}
 	if isNull(answer) && !isNull(result) && !p.answersInValueField &&
-		(reads(c.f) || isCounterStep(c.f) || role == roleOther) {
+		(isRead(c.f) || isCounterStep(c.f) || role == roleOther) {
 		answer = result
 	}
 	switch {
-	case reads(c.f) && p.wholeRecords:
-		if answer == nil && !given {
+	case isRead(c.f) && p.wholeRecords:
+		if answer == nil && !hasArgument {
 			answer = value
 		}
 		value = nil
@@ -182,7 +184,7 @@ func (p *callParser) value(c *call) {
 			to = value
 		}
 		if to == nil {
-			p.doubtMissing(c, "the cas has no new value", "new", "")
+			p.reportMissingPart(c, "the cas has no new value", "new", "")
 		}
 		value = fmt.Appendf(nil, "[%s,%s]", orNull(c.facts.inRequest(partOld)), orNull(to))
 	}
@@ -192,9 +194,9 @@ func (p *callParser) value(c *call) {
 	c.arg, c.answer = value, answer
 }
 
-// object returns the argument of a function with several parameters, such as a transfer {:from 1
-// :to 2 :amount 5}, or nil if there are none.
-func (all facts) object() []byte {
+// argumentObject returns the argument of a function with several parameters, such as a transfer
+// {:from 1 :to 2 :amount 5}, or nil if there are none.
+func (all facts) argumentObject() []byte {
 	var names []string
 	var values [][]byte
 	for _, f := range all {
@@ -213,9 +215,10 @@ func (all *facts) drop(p part, isReply bool) {
 	*all = slices.DeleteFunc(*all, func(f fact) bool { return f.part == p && f.isReply == isReply })
 }
 
-// doubtMissing records a doubt about an operation that lacks a part that a map rule could supply.
-func (r *reader) doubtMissing(c *call, text, rule, more string) {
-	r.out.doubt(Doubt{Line: c.line, Text: text, Valid: true, Invalid: true,
+// reportMissingPart records a doubt about an operation that lacks a part that a map rule could
+// supply.
+func (r *reader) reportMissingPart(c *call, text, rule, more string) {
+	r.out.addDoubt(Doubt{Line: c.line, Text: text, Valid: true, Invalid: true,
 		rule: rule + "=.NAME",
 		Hint: fmt.Sprintf("--map '%s=.NAME' names the field%s", rule, more)})
 }
@@ -224,7 +227,7 @@ func (r *reader) doubtMissing(c *call, text, rule, more string) {
 func (r *reader) unknownFields() string {
 	var names []string
 	for _, f := range r.unrecognised {
-		if (len(f.values) != 1 || f.uses < len(r.all)) && !f.known && !r.mapExplains(f) {
+		if (len(f.values) != 1 || f.occurrences < len(r.calls)) && !f.inferred && !r.mapExplains(f) {
 			names = append(names, r.source(f))
 		}
 	}

@@ -14,9 +14,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 )
 
-// A map defines the meaning of a file's fields with jq expressions:
+// A map, the value of --map, defines the meaning of a file's fields with jq expressions:
 //
-//	f=.op key=.k value=.val start=.t0 end=.t1 ok=.status=="done" unknown=.status=="timeout"
+// f=.op key=.k value=.val start=.t0 end=.t1 ok=.status=="done" unknown=.status=="timeout"
 //
 // Anything that the map omits is read as usual. A rule is named after a field, an outcome or a
 // function. The rule of an outcome or a function is a condition.
@@ -28,8 +28,9 @@ import (
 var mapFields = []string{"f", "key", "value", "answer", "old", "new", "process", "type", "time",
 	"start", "end", "duration", "index", "id", "error", "version", "node", "final"}
 
-// mapOutcomes lists the outcome conditions, each with its word in the tables. The first true
-// condition wins, because a call without an error may still have been refused.
+// mapOutcomes lists the conditions for outcomes, each as the name of its rule and the equivalent
+// word in [outcomes]. The first true condition wins. "ok" comes last, because a call without an
+// error may still have been refused.
 var mapOutcomes = [][2]string{{"invoke", "invoke"}, {"fail", "fail"}, {"refused", "refused"},
 	{"absent", "notfound"}, {"unknown", "info"}, {"ok", "ok"}}
 
@@ -39,15 +40,16 @@ type mapping struct {
 	// functions lists the functions that have a condition, in the order in which they are tried.
 	functions []string
 	// unseenFields holds the fields that rules name but that no record has had so far.
-	unseenFields map[string][]string
-	ended        bool // the map gave the outcome of some operation
-	// phases is set if the conditions "invoke" and "ok" test the same field, in which case they only
-	// distinguish the start of an operation from its end.
-	phases bool
+	unseenFields   map[string][]string
+	outcomeMatched bool // the map gave the outcome of some operation
+	// okOnlyMarksEnd is set if the conditions "invoke" and "ok" test the same field, in which case
+	// they only distinguish the start of an operation from its end.
+	okOnlyMarksEnd bool
 }
 
-// fromMap prefixes the names of fields that a map defines, since the file can use the same names.
-const fromMap = "="
+// mapFieldPrefix prefixes the names of fields that a map defines, since the file can use the same
+// names.
+const mapFieldPrefix = "="
 
 // pathStep matches the first name in .request.key or ."Start (s)".
 var pathStep = regexp.MustCompile(`^\.(?:(\w+)|"([^"\\]+)")`)
@@ -58,7 +60,7 @@ var nonASCIIName = regexp.MustCompile(`\.([\pL\w]*[^\x00-\x7f][\pL\w]*)`)
 // pathOf returns the names in an expression that only selects a field, or nil for any other
 // expression.
 func pathOf(expression string) (names []string) {
-	for rest := plainPaths(expression); rest != ""; {
+	for rest := normalizePaths(expression); rest != ""; {
 		m := pathStep.FindStringSubmatch(rest)
 		if m == nil {
 			return nil
@@ -73,7 +75,7 @@ func pathOf(expression string) (names []string) {
 var requiredRules = []string{"f", "key", "value", "answer", "process", "time", "start", "end",
 	"duration"}
 
-// markSeen removes the fields that object has from m.unseen.
+// markSeen removes the fields that object has from m.unseenFields.
 func (m *mapping) markSeen(object map[string]any) {
 	for name, path := range m.unseenFields {
 		at, found := any(object), true
@@ -89,13 +91,14 @@ func (m *mapping) markSeen(object map[string]any) {
 	}
 }
 
-// misspelled returns an error if a rule names a field that no record has.
-func (m *mapping) misspelled() error {
+// checkRulesMatched returns an error if a rule names a field that no record has, or if there is an
+// "ok" rule and no record matched any outcome.
+func (m *mapping) checkRulesMatched() error {
 	for _, name := range slices.Sorted(maps.Keys(m.unseenFields)) {
 		return &Error{Text: fmt.Sprintf("--map: nothing in the file has the field .%s, which the rule "+
 			"%s uses", strings.Join(m.unseenFields[name], "."), name)}
 	}
-	if m.rules["ok"] != nil && !m.ended {
+	if m.rules["ok"] != nil && !m.outcomeMatched {
 		return &Error{Text: "--map: no record matches the ok rule",
 			hint: "strings of digits are numbers, as in ok=.status==200"}
 	}
@@ -105,7 +108,7 @@ func (m *mapping) misspelled() error {
 // newMapping compiles a map.
 func newMapping(text string) (*mapping, error) {
 	m := &mapping{rules: map[string]*gojq.Code{}, unseenFields: map[string][]string{}}
-	all, names := rules(text)
+	all, names := parseRules(text)
 	for _, name := range names {
 		expression := all[name]
 		outcome := slices.ContainsFunc(mapOutcomes, func(o [2]string) bool { return o[0] == name })
@@ -139,20 +142,20 @@ func newMapping(text string) (*mapping, error) {
 		}
 	}
 	for _, path := range pathsIn(all["invoke"]) {
-		m.phases = m.phases || mentions(all["ok"], path)
+		m.okOnlyMarksEnd = m.okOnlyMarksEnd || mentions(all["ok"], path)
 	}
 	return m, nil
 }
 
-// rules returns the expressions of a map by name, and the names in order. Repeated conditions are
-// joined with "or". For a repeated field, the first expression whose value is present wins.
-func rules(text string) (all map[string]string, names []string) {
+// parseRules returns the expressions of a map by name, and the names in order. Repeated conditions
+// are joined with "or". For a repeated field, the first expression whose value is present wins.
+func parseRules(text string) (all map[string]string, names []string) {
 	all = map[string]string{}
 	for _, r := range splitRules(text) {
 		name, expression, _ := strings.Cut(r, "=")
 		name, expression = strings.TrimSpace(name), strings.TrimSpace(expression)
-		switch before, again := all[name]; {
-		case !again:
+		switch before, repeated := all[name]; {
+		case !repeated:
 			names = append(names, name)
 		case name == "unused", name == "unchecked":
 			expression = before + "," + expression
@@ -207,51 +210,51 @@ func beginsRule(text string) bool {
 type mappedRecords struct {
 	formats.Records
 	*mapping
-	// rest holds the remaining operations of the last record. again is set if the operation that was
-	// just returned came from rest.
-	rest  []any
-	again bool
-	line  int
+	// pending holds the remaining operations of the last record, since the rule "fields" can produce
+	// several. sameRecord is set if the operation that was just returned came from pending.
+	pending    []any
+	sameRecord bool
+	line       int
 	// ignored holds the fields of the last record, in case the map ignores it. It is nil if the rule
 	// "fields" gave nothing for the record.
 	ignored []ednjson.Entry
 }
 
-// repeats reports whether the last operation came from the same record of the file as the operation
-// before it. m may be nil.
-func (m *mappedRecords) repeats() bool {
+// continuesRecord reports whether the last operation came from the same record of the file as the
+// operation before it. m may be nil.
+func (m *mappedRecords) continuesRecord() bool {
 	if m == nil {
 		return false
 	}
 	inner, _ := m.Records.(*mappedRecords)
-	return m.again || inner.repeats()
+	return m.sameRecord || inner.continuesRecord()
 }
 
 // Next implements [formats.Records]. It returns no entries for an ignored record.
 func (m *mappedRecords) Next() ([]ednjson.Entry, int, error) {
 	m.ignored = nil
-	if m.again = len(m.rest) > 0; !m.again {
+	if m.sameRecord = len(m.pending) > 0; !m.sameRecord {
 		entries, line, err := m.Records.Next()
 		if m.line = line; err != nil {
 			return nil, line, err
 		}
 		object := map[string]any{}
 		for _, e := range entries {
-			if object[string(e.Key)], err = decoded(e.Value); err != nil {
+			if object[string(e.Key)], err = decodeForJQ(e.Value); err != nil {
 				return nil, line, inLine(line, err)
 			}
 		}
 		if m.rules["fields"] == nil {
-			return m.named(object, entries)
+			return m.applyRules(object, entries)
 		}
 		results := m.rules["fields"].Run(object)
 		for fields, more := results.Next(); more; fields, more = results.Next() {
 			if err, failed := fields.(error); failed {
 				return nil, line, &Error{Line: line, Text: "--map: fields: " + err.Error()}
 			}
-			m.rest = append(m.rest, fields)
+			m.pending = append(m.pending, fields)
 		}
-		if len(m.rest) == 0 {
+		if len(m.pending) == 0 {
 			// The condition is written for the fields of operations, so it may fail on this record.
 			if ignore, _ := m.holds("ignore", object); ignore {
 				m.ignored = entries
@@ -259,8 +262,8 @@ func (m *mappedRecords) Next() ([]ednjson.Entry, int, error) {
 			return nil, line, nil
 		}
 	}
-	fields := m.rest[0]
-	m.rest = m.rest[1:]
+	fields := m.pending[0]
+	m.pending = m.pending[1:]
 	return m.fromFields(fields)
 }
 
@@ -278,19 +281,20 @@ func (m *mappedRecords) fromFields(fields any) ([]ednjson.Entry, int, error) {
 			value = formats.CellValue(text)
 		}
 		if err == nil {
-			object[name], err = decoded(value)
+			object[name], err = decodeForJQ(value)
 		}
 		if err != nil {
 			return nil, m.line, inLine(m.line, err)
 		}
 		entries = append(entries, ednjson.Entry{Key: []byte(name), Value: value})
 	}
-	return m.named(object, entries)
+	return m.applyRules(object, entries)
 }
 
-// named applies the map to the fields of an operation.
-func (m *mappedRecords) named(object map[string]any, entries []ednjson.Entry) ([]ednjson.Entry, int,
-	error) {
+// applyRules applies the map to the fields of an operation.
+func (m *mappedRecords) applyRules(
+	object map[string]any, entries []ednjson.Entry,
+) ([]ednjson.Entry, int, error) {
 	m.markSeen(object)
 	m.ignored = entries
 	out, err := m.apply(object, entries)
@@ -309,15 +313,15 @@ func (m *mapping) apply(
 	if ignore, err := m.holds("ignore", object); err != nil || ignore {
 		return nil, err
 	}
-	give := func(name string, value []byte) {
-		out = append(out, ednjson.Entry{Key: []byte(fromMap + name), Value: value})
+	addField := func(name string, value []byte) {
+		out = append(out, ednjson.Entry{Key: []byte(mapFieldPrefix + name), Value: value})
 	}
 	function := false
 	for _, name := range m.functions {
-		if does, err := m.holds(name, object); err != nil {
+		if matches, err := m.holds(name, object); err != nil {
 			return nil, err
-		} else if does {
-			give("f", ednjson.Quote([]byte(name)))
+		} else if matches {
+			addField("f", ednjson.Quote([]byte(name)))
 			function = true
 			break
 		}
@@ -330,14 +334,14 @@ func (m *mapping) apply(
 		if err != nil {
 			return nil, err
 		}
-		give(name, value)
+		addField(name, value)
 	}
 	word, err := m.outcome(object)
 	if err != nil {
 		return nil, err
 	}
 	if word != "" {
-		give("outcome", ednjson.Quote([]byte(word)))
+		addField("outcome", ednjson.Quote([]byte(word)))
 	}
 	return append(out, entries...), nil
 }
@@ -350,8 +354,8 @@ func (m *mapping) outcome(object map[string]any) (string, error) {
 			continue
 		}
 		if holds, err := m.holds(o[0], object); err != nil || holds {
-			m.ended = m.ended || o[0] != "invoke"
-			if o[0] == "ok" && m.phases {
+			m.outcomeMatched = m.outcomeMatched || o[0] != "invoke"
+			if o[0] == "ok" && m.okOnlyMarksEnd {
 				return "end", err
 			}
 			return o[1], err
@@ -387,8 +391,8 @@ func (m *mapping) run(name string, object map[string]any) ([]byte, error) {
 	return gojq.Marshal(v)
 }
 
-// decoded decodes a JSON value for jq. A Clojure keyword becomes a string without its colon.
-func decoded(value []byte) (v any, err error) {
+// decodeForJQ decodes a JSON value for jq. A Clojure keyword becomes a string without its colon.
+func decodeForJQ(value []byte) (v any, err error) {
 	if len(value) > 1 && value[1] == ':' {
 		return nameOf(value), nil
 	}

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// A map defines the meaning of some fields of a file. The other fields still count: each is
-// recognised by its name or treated as unrecognised. No field is dropped just because the map names
-// a neighbouring field.
+// A map, the value of --map, defines the meaning of some fields of a file. The other fields still
+// count: each is recognised by its name or treated as unrecognised. No field is dropped just
+// because the map names a neighbouring field.
 
 // use says how a map uses a field.
 type use uint8
@@ -29,8 +29,8 @@ var (
 	pathInText = regexp.MustCompile(`(?:\.(?:\w+|"[^"\\]+"))+`)
 )
 
-// plainPaths rewrites the field names in an expression to the notation of [field].source.
-func plainPaths(expression string) string {
+// normalizePaths rewrites the field names in an expression to the notation of [field].source.
+func normalizePaths(expression string) string {
 	expression = outerName.ReplaceAllString(strings.TrimSpace(expression), `."$1"`)
 	expression = innerName.ReplaceAllString(expression, `$1."$2"`)
 	return quotedName.ReplaceAllString(expression, ".$1")
@@ -38,7 +38,7 @@ func plainPaths(expression string) string {
 
 // pathsIn returns the fields that an expression names.
 func pathsIn(expression string) (paths []string) {
-	expression = plainPaths(expression)
+	expression = normalizePaths(expression)
 	for _, at := range pathInText.FindAllStringIndex(expression, -1) {
 		if at[0] == 0 || strings.IndexByte(" (|+-*/[{,:=<>!", expression[at[0]-1]) >= 0 {
 			paths = append(paths, expression[at[0]:at[1]])
@@ -61,7 +61,7 @@ func (r *reader) useOf(f *field) use {
 	}
 	f.use = useNone
 	for _, name := range mapFields {
-		switch expression := r.sources[name]; {
+		switch expression := r.mapRules[name]; {
 		case !mentions(expression, f.source):
 		case name == "final" && f.part != partUnknown: // a condition, as in final=.client==9
 		case name == "duration" && len(pathsIn(expression)) == 1: // "\(.request_time)ms"
@@ -79,8 +79,8 @@ func (r *reader) useOf(f *field) use {
 	return f.use
 }
 
-// equivalentPart maps a part to another part that it can stand in for. If a map defines that other
-// part, no field of the file supplies either part.
+// equivalentPart maps a fallback part to the part that it stands in for. If --map defines the
+// latter, no field of the file supplies either part.
 var equivalentPart = [numParts]part{partArgument: partValue, partContent: partValue,
 	partWorker: partProcess}
 
@@ -88,35 +88,35 @@ var equivalentPart = [numParts]part{partArgument: partValue, partContent: partVa
 // not interpreted again by its name. If --map takes the key from field A, a field named key loses
 // that meaning; the same holds for the other parts.
 func (r *reader) mergeWithMap(record facts) facts {
-	if r.rules == nil {
+	if r.mapping == nil {
 		return record
 	}
 	var mapped [numParts]bool
 	for _, f := range record {
-		mapped[f.part] = mapped[f.part] || f.field.given
+		mapped[f.part] = mapped[f.part] || f.field.fromMap
 	}
 	n := 0
 	for _, f := range record {
 		use := useNone
-		if !f.field.given {
+		if !f.field.fromMap {
 			use = r.useOf(f.field)
 		}
-		taken := !f.field.given &&
+		overridden := !f.field.fromMap &&
 			(mapped[f.part] || mapped[equivalentPart[f.part]] && equivalentPart[f.part] != partUnknown)
 		isValue := f.part == partValue || equivalentPart[f.part] == partValue
-		phase := !f.field.given && (f.part == partFunction || f.part == partUnknown) &&
-			mentions(r.sources["invoke"], f.field.source)
-		switch isAbout := f.part >= partFunction && f.part <= partAnswer; {
+		phase := !f.field.fromMap && (f.part == partFunction || f.part == partUnknown) &&
+			mentions(r.mapRules["invoke"], f.field.source)
+		switch isOperationPart := f.part >= partFunction && f.part <= partAnswer; {
 		case phase && isOutcome(f.value):
 			f.part = partState // it gives both the phase and the outcome
 		case phase:
 			f.part = partUnknown
 		case use == useVerbatim && f.part != partNode, use == useAsResult && !isValue:
 			continue
-		case (use == usePartial || taken) && isAbout:
+		case (use == usePartial || overridden) && isOperationPart:
 			f.part = partUnknown
-		case (use == usePartial || taken) && f.part != partUnknown:
-			f.part = irrelevant
+		case (use == usePartial || overridden) && f.part != partUnknown:
+			f.part = partIrrelevant
 		}
 		record[n] = f
 		n++
@@ -127,7 +127,7 @@ func (r *reader) mergeWithMap(record facts) facts {
 // mapUses reports whether the map defines the meaning of a field. A field from which the map only
 // extracts a value, such as a URL, can still be the key, and so can a field used to ignore records.
 func (r *reader) mapUses(f *field) bool {
-	for name, expression := range r.sources {
+	for name, expression := range r.mapRules {
 		if name != "fields" && name != "ignore" && mentions(expression, f.source) &&
 			(pathOf(expression) != nil || name != "value" && name != "answer") {
 			return true
@@ -136,9 +136,10 @@ func (r *reader) mapUses(f *field) bool {
 	return false
 }
 
-// mapExplains reports whether the map says enough about a field to rule out that it is an outcome.
+// mapExplains reports whether a rule of the map, other than an outcome condition, gives f a
+// meaning. Such a field is not suspected of holding the outcome.
 func (r *reader) mapExplains(f *field) bool {
-	for name, expression := range r.sources {
+	for name, expression := range r.mapRules {
 		ofOutcome := func(o [2]string) bool { return o[0] == name }
 		inner := func(path string) bool { return strings.HasPrefix(path, f.source+".") }
 		if name != "fields" && name != "ignore" &&

@@ -12,17 +12,19 @@ import (
 //
 //	{"resourceSpans":[{"scopeSpans":[{"spans":[{"name":"GET",…},…]}]},…]}
 
-// pathTo returns the names of the members that lead to the operations in a file that begins with
-// head, or nil if the top-level objects are the operations. It picks the first list in which any
-// object looks like an operation, or else the first top-level list with an unrecognised name.
-func pathTo(head []byte) []string {
-	file, rest := ednjson.Begin(head)
+// pathToOperations returns the names of the members that lead to the operations in a file that
+// begins with head, or nil if the top-level objects are the operations. It picks the first list in
+// which any object looks like an operation, or else the first top-level list with an unrecognised
+// name.
+func pathToOperations(head []byte) []string {
+	file, rest := ednjson.ParsePrefix(head)
 	if len(file) == 0 || file[0] != '{' {
 		return nil
 	}
 	entries := ednjson.EntriesOf(file)
 	top, alone := factsIn(entries), len(bytes.TrimSpace(rest)) == 0
-	if isWatch(entries) || top.isWhole() || top.phaseField() != nil || top.namesFunction() && !alone {
+	if isWatch(entries) || top.hasStartAndEnd() || top.phaseField() != nil ||
+		top.namesFunction() && !alone {
 		return nil
 	}
 	if path := searchOperations([][]byte{file}, nil); path != nil || top.namesFunction() {
@@ -30,35 +32,36 @@ func pathTo(head []byte) []string {
 	}
 	for name, value := range ednjson.Members(file) {
 		p := partOf(string(name))
-		if (p == partUnknown || p == irrelevant) && bytes.HasPrefix(value, []byte("[{")) {
+		if (p == partUnknown || p == partIrrelevant) && bytes.HasPrefix(value, []byte("[{")) {
 			return []string{string(name)}
 		}
 	}
 	return nil
 }
 
-// columns is a map rule that turns columns into rows, for tables as notebooks save them:
+// columnsRule is a map rule that turns columns into rows, for tables as notebooks save them:
 //
 //	{"op":{"0":"put","1":"get"},"start":{"0":17,"1":18},…} or {"op":["put","get"],"start":[17,18],…}
-const columns = "(. as $all | [.[] | keys?] | max_by(length) | sort_by(tonumber? // .)[] " +
+const columnsRule = "(. as $all | [.[] | keys?] | max_by(length) | sort_by(tonumber? // .)[] " +
 	"as $row | $all | map_values(.[$row]?))"
 
-// hasColumns reports whether a file that begins with head is an object of columns; see [columns].
+// hasColumns reports whether a file that begins with head is an object of columns; see
+// [columnsRule].
 func hasColumns(head []byte) bool {
 	if !bytes.HasPrefix(formats.SkipComments(head), []byte{'{'}) {
 		return false
 	}
-	file, _ := ednjson.Begin(head)
-	listed := 0
+	file, _ := ednjson.ParsePrefix(head)
+	columnCount := 0
 	for _, column := range ednjson.Members(file) {
 		for name, first := range ednjson.Members(column) {
 			if (string(name) == "0" || column[0] == '[') && first[0] != '{' {
-				listed++
+				columnCount++
 			}
 			break
 		}
 	}
-	return listed > 2 && factsIn(ednjson.EntriesOf(file)).isWhole()
+	return columnCount > 2 && factsIn(ednjson.EntriesOf(file)).hasStartAndEnd()
 }
 
 // searchOperations looks for a list of operations, first in the members of objects and then deeper.
@@ -97,7 +100,7 @@ func looksLikeOperation(object []byte) bool { return isOperation(ednjson.Entries
 // isOperation reports whether entries look like an operation.
 func isOperation(entries []ednjson.Entry) bool {
 	record := factsIn(entries)
-	return record.isWhole() || record.phaseField() != nil || record.namesFunction()
+	return record.hasStartAndEnd() || record.phaseField() != nil || record.namesFunction()
 }
 
 // factsIn returns the facts of a record from a file whose format is not yet known.
@@ -106,6 +109,6 @@ func factsIn(entries []ednjson.Entry) facts { return new(field).factsOf(nil, ent
 // namesFunction reports whether a record names a known function.
 func (all facts) namesFunction() bool {
 	return slices.ContainsFunc(all, func(f fact) bool {
-		return f.part == partFunction && f.field.functions > 0
+		return f.part == partFunction && f.field.functionCount > 0
 	})
 }

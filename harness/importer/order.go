@@ -10,54 +10,54 @@ import (
 	"time"
 )
 
-// moment is the start or the end of an operation, as an event in time.
-type moment struct {
+// event is the start or the end of an operation.
+type event struct {
 	*call
-	ends bool
-	time int64
+	isEnd bool
+	time  int64
 }
 
-// at returns the position of m in the file.
-func (m *moment) at() place {
-	if m.ends {
-		return m.end()
+// position returns the position of ev in the file.
+func (ev *event) position() location {
+	if ev.isEnd {
+		return ev.endLocation()
 	}
-	return m.place
+	return ev.location
 }
 
 // hasEnded reports whether the file has the end of the operation.
-func (c *call) hasEnded() bool { return c.to != missing || c.until.line > 0 }
+func (c *call) hasEnded() bool { return c.endTime != missing || c.endRecord.line > 0 }
 
-// end returns the position of the operation's end in the file.
-func (c *call) end() place {
-	if c.until.line > 0 {
-		return c.until
+// endLocation returns the position of the operation's end in the file.
+func (c *call) endLocation() location {
+	if c.endRecord.line > 0 {
+		return c.endRecord
 	}
-	return c.place
+	return c.location
 }
 
-// momentsOfWholeRecords returns the moments of operations that have one record each. An operation
-// that begins at the instant when another ends overlaps it.
-func (r *reader) momentsOfWholeRecords() []moment {
+// eventsOfWholeRecords returns the sorted events of operations that have one record each. An
+// operation that begins at the instant when another ends overlaps it.
+func (r *reader) eventsOfWholeRecords() []event {
 	first := int64(math.MaxInt64)
-	for _, c := range r.all {
-		if c.from != missing {
-			first = min(first, c.from)
+	for _, c := range r.calls {
+		if c.startTime != missing {
+			first = min(first, c.startTime)
 		}
 	}
-	var all []moment
-	for _, c := range r.all {
-		if c.from == missing { // the operation may have begun at any time
-			c.from, r.lacksTimes = min(first, c.to), true
+	var all []event
+	for _, c := range r.calls {
+		if c.startTime == missing { // the operation may have begun at any time
+			c.startTime, r.lacksTimes = min(first, c.endTime), true
 		}
-		all = append(all, moment{call: c, time: c.from})
-		if c.to != missing {
-			all = append(all, moment{call: c, ends: true, time: c.to})
+		all = append(all, event{call: c, time: c.startTime})
+		if c.endTime != missing {
+			all = append(all, event{call: c, isEnd: true, time: c.endTime})
 		}
 	}
-	slices.SortStableFunc(all, func(a, b moment) int {
-		if a.time == b.time && a.ends != b.ends {
-			return map[bool]int{true: 1, false: -1}[a.ends]
+	slices.SortStableFunc(all, func(a, b event) int {
+		if a.time == b.time && a.isEnd != b.isEnd {
+			return map[bool]int{true: 1, false: -1}[a.isEnd]
 		}
 		return cmp.Compare(a.time, b.time)
 	})
@@ -65,7 +65,7 @@ func (r *reader) momentsOfWholeRecords() []moment {
 	for i := range all {
 		times[i] = all[i].time
 	}
-	times = increasing(times)
+	times = makeIncreasing(times)
 	shiftToZero(times)
 	for i := range all {
 		all[i].time = times[i]
@@ -77,26 +77,26 @@ func (r *reader) momentsOfWholeRecords() []moment {
 // as possible to the times in the file. If every record has an index, the indexes give the order.
 // Otherwise the lines do, unless the times contradict them.
 func (r *reader) sortRecords() (times []int64, err error) {
-	n, timed, indexed := len(r.all), 0, 0
-	for _, c := range r.all {
+	n, timed, indexed := len(r.calls), 0, 0
+	for _, c := range r.calls {
 		if c.index != missing {
 			indexed++
 		}
-		if c.from != missing {
+		if c.startTime != missing {
 			timed++
 		}
 	}
 	r.lacksTimes = timed < n
-	known := timed < n // the lines or the indexes give the order
+	hasExplicitOrder := timed < n // the lines or the indexes give the order
 	if indexed == n {
-		sorted, twice := r.sortedBy(r.all, func(c *call) int64 { return c.index })
+		sorted, duplicate := r.sortedBy(r.calls, func(c *call) int64 { return c.index })
 		switch {
-		case twice == "":
-			known, r.all = true, sorted
-		case timed < n && !slices.Equal(r.all, sorted):
-			r.conflict(twice + ", and the order of the lines differs from :index")
+		case duplicate == "":
+			hasExplicitOrder, r.calls = true, sorted
+		case timed < n && !slices.Equal(r.calls, sorted):
+			r.reportOrderConflict(duplicate + ", and the order of the lines differs from :index")
 			if r.opts.otherOrder {
-				r.all = sorted
+				r.calls = sorted
 			}
 		}
 	} else if err := r.checkIndexOrder(); err != nil && timed < n {
@@ -104,41 +104,41 @@ func (r *reader) sortRecords() (times []int64, err error) {
 	}
 	times = make([]int64, n)
 	last := int64(0)
-	for i, c := range r.all {
+	for i, c := range r.calls {
 		if timed == 0 {
 			last = int64(i)
-		} else if c.from != missing {
-			last = c.from
+		} else if c.startTime != missing {
+			last = c.startTime
 		}
 		times[i] = last
 	}
 	a, b, gap := r.largestContradiction(times)
 	if gap == 0 || gap <= r.clockTolerance(times) {
-		return increasing(times), nil
+		return makeIncreasing(times), nil
 	}
-	if known {
+	if hasExplicitOrder {
 		where := fmt.Sprintf("the order is inconsistent: %s comes before %s by position or :index, "+
 			"but not by :time",
 			r.out.where(a.line), r.out.where(b.line))
 		if timed < n {
 			return nil, errors.New(where + "; not every operation has a time, so the order is not known")
 		}
-		if r.conflict(where); !r.opts.otherOrder {
-			return increasing(times), nil
+		if r.reportOrderConflict(where); !r.opts.otherOrder {
+			return makeIncreasing(times), nil
 		}
 	}
-	r.byTime = true
-	r.all, _ = r.sortedBy(r.all, func(c *call) int64 { return c.from })
+	r.sortedByTime = true
+	r.calls, _ = r.sortedBy(r.calls, func(c *call) int64 { return c.startTime })
 	slices.Sort(times)
-	return increasing(times), nil
+	return makeIncreasing(times), nil
 }
 
 // checkIndexOrder returns an error if a record has a lower index than an earlier record.
 func (r *reader) checkIndexOrder() error {
 	var last *call
-	for _, c := range r.all {
+	for _, c := range r.calls {
 		if last != nil && c.index != missing && c.index < last.index {
-			return c.fail("this operation comes after %s, but has a lower :index (%d); not every "+
+			return c.errorf("this operation comes after %s, but has a lower :index (%d); not every "+
 				"operation has an :index, so the order is not known", r.out.where(last.line), c.index)
 		}
 		if c.index != missing {
@@ -148,8 +148,9 @@ func (r *reader) checkIndexOrder() error {
 	return nil
 }
 
-// sortedBy returns the records sorted by value. If a value occurs twice, twice says where.
-func (r *reader) sortedBy(all []*call, value func(*call) int64) (sorted []*call, twice string) {
+// sortedBy returns the records sorted by value. If a value occurs twice, duplicate is a message
+// that names both lines; otherwise it is empty.
+func (r *reader) sortedBy(all []*call, value func(*call) int64) (sorted []*call, duplicate string) {
 	sorted = slices.Clone(all)
 	slices.SortStableFunc(sorted, func(a, b *call) int { return cmp.Compare(value(a), value(b)) })
 	for i, c := range sorted[1:] {
@@ -161,13 +162,13 @@ func (r *reader) sortedBy(all []*call, value func(*call) int64) (sorted []*call,
 	return sorted, ""
 }
 
-// conflict records that the file gives two conflicting orders of operations, and asks which order
-// is real.
-func (r *reader) conflict(text string) {
+// reportOrderConflict records that the file gives two conflicting orders of operations, and asks
+// which order is real.
+func (r *reader) reportOrderConflict(text string) {
 	r.out.Conflict = text
 	other := r.opts
 	other.otherOrder = !other.otherOrder
-	r.out.ask(Question{Text: text, Else: other,
+	r.out.addQuestion(Question{Text: text, Else: other,
 		Hint: "remove the field with the wrong order from the file"})
 }
 
@@ -175,15 +176,15 @@ func (r *reader) conflict(text string) {
 // the largest such difference, or 0 if there is none. Only such pairs can change a verdict.
 func (r *reader) largestContradiction(times []int64) (a, b *call, gap int64) {
 	latest := map[bool]int{true: -1, false: -1} // the latest end and start so far, by time
-	for i, c := range r.all {
+	for i, c := range r.calls {
 		if !c.isClient() {
 			continue
 		}
-		if k := latest[!c.ends]; k >= 0 && times[k]-times[i] > gap {
-			a, b, gap = r.all[k], c, times[k]-times[i]
+		if k := latest[!c.isEndRecord]; k >= 0 && times[k]-times[i] > gap {
+			a, b, gap = r.calls[k], c, times[k]-times[i]
 		}
-		if k := latest[c.ends]; k < 0 || times[i] > times[k] {
-			latest[c.ends] = i
+		if k := latest[c.isEndRecord]; k < 0 || times[i] > times[k] {
+			latest[c.isEndRecord] = i
 		}
 	}
 	return a, b, gap
@@ -193,9 +194,9 @@ func (r *reader) largestContradiction(times []int64) (a, b *call, gap int64) {
 // the average duration of an operation.
 func (r *reader) clockTolerance(times []int64) int64 {
 	began, total, ended := map[string]int64{}, 0.0, 0
-	for i, c := range r.all {
+	for i, c := range r.calls {
 		client := string(c.facts.client())
-		if !c.ends {
+		if !c.isEndRecord {
 			began[client] = times[i]
 		} else if begin, known := began[client]; known && c.isClient() {
 			total += float64(max(times[i]-begin, 0))
@@ -205,9 +206,9 @@ func (r *reader) clockTolerance(times []int64) int64 {
 	return min(int64(total/float64(max(ended, 1))/10), int64(time.Millisecond))
 }
 
-// increasing makes times strictly increasing with little change. It either raises each time to the
-// maximum of the times before it, or lowers each time to the minimum of the times after it.
-func increasing(times []int64) []int64 {
+// makeIncreasing makes times strictly increasing with little change. It either raises each time to
+// the maximum of the times before it, or lowers each time to the minimum of the times after it.
+func makeIncreasing(times []int64) []int64 {
 	if !slices.IsSorted(times) {
 		times = nearestSorted(times)
 	}
@@ -217,6 +218,7 @@ func increasing(times []int64) []int64 {
 	return times
 }
 
+// nearestSorted returns times raised or lowered into sorted order, whichever changes them less.
 func nearestSorted(times []int64) []int64 {
 	late, early := slices.Clone(times), slices.Clone(times)
 	var raised, lowered float64
@@ -237,9 +239,9 @@ func nearestSorted(times []int64) []int64 {
 // shiftToZero shifts times to start at zero unless their clock started with the test. Other clocks
 // count from 1970, from the boot of a machine, or from any point.
 func shiftToZero(times []int64) {
-	const never = int64(11 * 24 * time.Hour)
+	const maxTestOffset = int64(11 * 24 * time.Hour)
 	first := slices.Min(times)
-	if first >= 0 && first < min(never, max(int64(time.Minute), slices.Max(times)-first)) {
+	if first >= 0 && first < min(maxTestOffset, max(int64(time.Minute), slices.Max(times)-first)) {
 		return
 	}
 	for i := range times {
@@ -256,7 +258,7 @@ const (
 // timesOf returns the value of [history.Header].Times for these events; "" means that their times
 // were measured, in a known unit. Jepsen and porcupine count nanoseconds, unless their times are
 // too close together for that.
-func (r *reader) timesOf(all []moment) string {
+func (r *reader) timesOf(all []event) string {
 	n := len(all)
 	switch {
 	case r.lacksTimes:
@@ -272,32 +274,32 @@ func (r *reader) timesOf(all []moment) string {
 // countsNanos reports whether the file is from a tool whose times are nanoseconds, or the map
 // multiplies the times to convert them to nanoseconds.
 func (r *reader) countsNanos() bool {
-	multiplied := strings.Contains(r.sources["start"]+r.sources["end"]+r.sources["time"], "*")
-	return multiplied || r.isJepsen() || r.names.within["Input"] != nil || r.etcd ||
+	multiplied := strings.Contains(r.mapRules["start"]+r.mapRules["end"]+r.mapRules["time"], "*")
+	return multiplied || r.isJepsen() || r.rootField.children["Input"] != nil || r.hasEtcdRequests ||
 		r.watches > 0
 }
 
 // spreadTimes converts times to seconds if they show only an order, and are too close together to
 // tell them apart in a report.
-func (r *reader) spreadTimes(all []moment) {
+func (r *reader) spreadTimes(all []event) {
 	n, times := len(all), r.out.History.Header.Times
 	switch {
 	case times == "":
 	case !tooDenseForNanos(all[0].time, all[n-1].time, n) && times == timesAreOrder:
-		r.note("some records have no timestamp, so each is shown at the time of another record")
+		r.addNote("some records have no timestamp, so each is shown at the time of another record")
 	case !tooDenseForNanos(all[0].time, all[n-1].time, n):
-		r.note("the unit of the times is not known, and they are shown as nanoseconds; a map can " +
+		r.addNote("the unit of the times is not known, and they are shown as nanoseconds; a map can " +
 			"multiply them: start=.NAME*1000")
 	default:
 		for i := range all {
 			all[i].time *= int64(time.Second)
 		}
-		if all[0].from == missing {
-			r.note("the history has no timestamps, so positions are shown as seconds " +
+		if all[0].startTime == missing {
+			r.addNote("the history has no timestamps, so positions are shown as seconds " +
 				"(operation 3 at 3 s)")
 			return
 		}
-		r.note("the times are too close together to be nanoseconds, so they are shown as seconds "+
+		r.addNote("the times are too close together to be nanoseconds, so they are shown as seconds "+
 			"(the last is %d s)",
 			all[n-1].time/int64(time.Second))
 	}

@@ -8,9 +8,10 @@ import (
 )
 
 // This file is the one place that decides whether an operation happened, using every relevant
-// field. A word gives the outcome if it is in the tables or if other operations prove its meaning:
-// a word that accompanies an answer, or a lock that its client later released, means success. Any
-// other word is an [unknownWord] and becomes a question. It never silently counts as success.
+// field. A word, that is, a value of a field, gives the outcome if it is in the tables of
+// vocabulary.go or if other operations prove its meaning. A word means success if it accompanies a
+// read that returned a value, or the acquisition of a lock that the client later released. Any
+// other word is an [unknownWord] and becomes a [Question]. It never silently counts as success.
 
 // outcomePolicy says how to treat words that are not understood.
 type outcomePolicy uint8
@@ -63,7 +64,7 @@ func (r *reader) decideOutcomes(all []*call, l layout) *outcomeEvidence {
 			unwrittenAnswers: map[string]int{}}}
 	d.collectEvidence(all)
 	for _, c := range all {
-		if c.ended = d.outcome(c); reads(c.f) && c.ended != happened {
+		if c.outcome = d.outcome(c); isRead(c.f) && c.outcome != happened {
 			c.answer = nil
 		}
 		d.checkMissing(c)
@@ -74,43 +75,43 @@ func (r *reader) decideOutcomes(all []*call, l layout) *outcomeEvidence {
 
 // outcome returns the outcome of an operation from its whole reply. One word that indicates failure
 // outweighs any words that indicate success. An outcome given by the map is final, except for a
-// compare-and-set that is ok but returns false. So is Jepsen's, unless the record reports a
-// failure.
+// compare-and-set that is ok but returns false. Jepsen's outcome is final too, unless another field
+// of the record reports a failure.
 func (d *outcomeDecider) outcome(c *call) outcome {
 	if !c.hasEnded() {
-		return unsure
+		return indeterminate
 	}
 	if certain := c.facts.reply(partOutcome); certain != nil {
 		switch o := outcomeOf(certain.value); {
 		case o == notUnderstood:
-			return d.ask(c, certain)
+			return d.assumeOutcome(c, certain)
 		case o == happened && slices.ContainsFunc(c.facts, c.isRefusal):
 			return refused
-		case o == happened && !certain.field.given:
-			return d.unlessDoubted(c, false)
+		case o == happened && !certain.field.fromMap:
+			return d.confirmSuccess(c, false)
 		default:
 			return o
 		}
 	}
 	out := happened
 	for i := range c.facts {
-		if o := d.factOutcome(c, &c.facts[i]); o != happened && out != unsure {
+		if o := d.factOutcome(c, &c.facts[i]); o != happened && out != indeterminate {
 			out = o
 		}
 	}
-	if out == happened && reads(c.f) && d.hasSparseField(c) &&
+	if out == happened && isRead(c.f) && d.hasSparseField(c) &&
 		d.opts.unknownOutcomes == distrustSparseReads {
-		return unsure
+		return indeterminate
 	}
 	if out != happened {
 		return out
 	}
-	return d.unlessDoubted(c, d.hasUnknownWord(c))
+	return d.confirmSuccess(c, d.hasUnknownWord(c))
 }
 
-// unlessDoubted returns the outcome of an operation that seems to have happened. If it has an
+// confirmSuccess returns the outcome of an operation that seems to have happened. If it has an
 // unknown word, or reports a failure in a field that is not understood, the options decide.
-func (d *outcomeDecider) unlessDoubted(c *call, hasUnknownWord bool) outcome {
+func (d *outcomeDecider) confirmSuccess(c *call, hasUnknownWord bool) outcome {
 	if f := d.failureIn(c); f != nil {
 		d.addUnknownWord(f.field, f.value, c)
 	} else if !hasUnknownWord {
@@ -119,7 +120,7 @@ func (d *outcomeDecider) unlessDoubted(c *call, hasUnknownWord bool) outcome {
 	d.unknownInOtherField = true
 	switch d.opts.unknownOutcomes {
 	case assumeUnknown:
-		return unsure
+		return indeterminate
 	case assumeFailed:
 		return failed
 	}
@@ -146,9 +147,9 @@ func (d *outcomeDecider) factOutcome(c *call, f *fact) outcome {
 			return failed
 		}
 		if roleOf(c.f) != roleNoArg && d.firstError == nil {
-			d.firstError = &unknownWord{word{f.field, string(value)}, c.end().line}
+			d.firstError = &unknownWord{word{f.field, string(value)}, c.endLocation().line}
 		}
-		return unsure // there was an error
+		return indeterminate // there was an error
 	case f.part == partFound && string(value) == "false":
 		if roleOf(c.f) == roleNoArg {
 			return absent
@@ -160,12 +161,12 @@ func (d *outcomeDecider) factOutcome(c *call, f *fact) outcome {
 	switch {
 	case o != notUnderstood:
 		return o
-	case d.isProven(f.field, value):
+	case d.meansSuccess(f.field, value):
 		return happened
-	case reads(c.f) && isNull(c.answer) && d.provenWithoutAnswer:
-		return unsure // this file reports an empty result differently
+	case isRead(c.f) && isNull(c.answer) && d.provenWithoutAnswer:
+		return indeterminate // this file reports an empty result differently
 	}
-	return d.ask(c, f)
+	return d.assumeOutcome(c, f)
 }
 
 // isRefusal reports whether f is the answer false to a compare-and-set.
@@ -179,18 +180,18 @@ func (c *call) isRefusal(f fact) bool {
 // repeat the written value.
 func (d *outcomeDecider) answerIsOutcome(c *call, answer []byte) bool {
 	switch {
-	case isNull(answer) || !isScalar(answer) || same(answer, c.written()):
+	case isNull(answer) || !isScalar(answer) || sameValue(answer, c.writtenValue()):
 		return false
-	case reads(c.f):
+	case isRead(c.f):
 		return d.answersInValueField && string(answer) != string(c.answer)
 	}
 	return roleOf(c.f) != roleOther && !isCounterStep(c.f) && (answer[0] == '"' || isBool(answer))
 }
 
-// written returns the value that an operation tried to write, or nil for a read.
-func (c *call) written() []byte {
+// writtenValue returns the value that an operation tried to write, or nil for a read.
+func (c *call) writtenValue() []byte {
 	if p, _ := splitList(c.arg); c.f == "cas" && p.n == 2 {
-		return p.all[1]
+		return p.items[1]
 	}
 	return c.arg
 }
@@ -215,36 +216,36 @@ func (all facts) reply(p part) *fact {
 
 // hasSparseField reports whether a read has an unrecognised field that other operations lack, and
 // records the field. Such a field may mean that the answer comes from a snapshot or is a repeat.
-func (d *outcomeDecider) hasSparseField(c *call) (is bool) {
+func (d *outcomeDecider) hasSparseField(c *call) (found bool) {
 	for _, f := range d.unrecognised {
 		if !f.sparse || isNull(f.valueIn(c)) {
 			continue
 		}
-		if is = true; !slices.Contains(d.sparseFields, f) {
+		if found = true; !slices.Contains(d.sparseFields, f) {
 			d.sparseFields = append(d.sparseFields, f)
 		}
 	}
-	return is
+	return found
 }
 
 // hasUnknownWord reports whether a seemingly successful operation has a word that is not understood
 // and could mean failure. It records such words.
-func (d *outcomeDecider) hasUnknownWord(c *call) (is bool) {
+func (d *outcomeDecider) hasUnknownWord(c *call) (found bool) {
 	for _, f := range d.possibleOutcomeFields {
 		known := func(item fact) bool { return item.field == f && item.part == partState }
-		if value := d.finalValue(c, f); f.varies[c.f] && value != nil && !d.isProven(f, value) &&
+		if value := d.finalValue(c, f); f.variesFor[c.f] && value != nil && !d.meansSuccess(f, value) &&
 			!slices.ContainsFunc(c.facts, known) {
 			d.addUnknownWord(f, value, c)
-			is = true
+			found = true
 		}
 	}
 	if d.isUnwrittenAnswer(c) && !slices.ContainsFunc(c.facts, func(f fact) bool {
-		return f.tellsOutcome() && !isNull(f.value) // that field has a word for success
+		return f.isOutcomeField() && !isNull(f.value) // that field has a word for success
 	}) {
 		d.addUnknownWord(d.answerField(c), c.answer, c)
-		is = true
+		found = true
 	}
-	return is
+	return found
 }
 
 // answerField returns the field that holds the answer of an operation.
@@ -253,18 +254,19 @@ func (d *outcomeDecider) answerField(c *call) *field {
 	return c.facts[max(i, 0)].field
 }
 
-// ask records a word that is not understood and returns the outcome that the options assume.
-func (d *outcomeDecider) ask(c *call, f *fact) outcome {
+// assumeOutcome records a word that is not understood and returns the outcome that the options
+// assume.
+func (d *outcomeDecider) assumeOutcome(c *call, f *fact) outcome {
 	d.addUnknownWord(f.field, f.value, c)
 	d.unknownInOutcomeField = true
-	switch no := string(f.value) == "false"; {
+	switch isFalse := string(f.value) == "false"; {
 	case d.opts.unknownOutcomes == assumeFailed:
 		return failed
 	case d.opts.unknownOutcomes != assumeOK:
-		return unsure
-	case no && reads(c.f):
+		return indeterminate
+	case isFalse && isRead(c.f):
 		return absent
-	case no:
+	case isFalse:
 		return refused
 	}
 	return happened
@@ -273,14 +275,14 @@ func (d *outcomeDecider) ask(c *call, f *fact) outcome {
 func (d *outcomeDecider) addUnknownWord(f *field, value []byte, c *call) {
 	at := word{f, string(value)}
 	if !slices.ContainsFunc(d.unknownWords, func(p unknownWord) bool { return p.word == at }) {
-		d.unknownWords = append(d.unknownWords, unknownWord{at, c.end().line})
+		d.unknownWords = append(d.unknownWords, unknownWord{at, c.endLocation().line})
 	}
 }
 
 // askOutcome asks what the unknown words mean. An INVALID verdict must hold without the operations
 // that have these words, and a VALID verdict must hold if those operations did not happen.
 func (d *outcomeDecider) askOutcome() {
-	const most = 4
+	const maxListed = 4
 	if d.firstError != nil {
 		q := Question{Else: d.opts, Text: fmt.Sprintf("the history is valid only if some operations "+
 			"took effect although they returned an error, such as the operation in %s",
@@ -298,18 +300,18 @@ func (d *outcomeDecider) askOutcome() {
 		}
 		q := Question{Else: d.opts, Invalid: true, Weaker: true, Text: fmt.Sprintf("%s: only some "+
 			"operations have %s, and it is not known whether such a read returns the latest value",
-			d.out.where(d.sparseFields[0].line), strings.Join(names, " or ")),
+			d.out.where(d.sparseFields[0].firstLine), strings.Join(names, " or ")),
 			Hint: fmt.Sprintf("--map 'unused=%s' if it does", strings.Join(names, ","))}
 		q.Else.unknownOutcomes = distrustSparseReads
-		d.out.ask(q)
+		d.out.addQuestion(q)
 	}
 	if len(d.unknownWords) == 0 || d.readsUnidentified {
 		return
 	}
 	var words, rules, unused, paths []string
-	for _, p := range d.unknownWords[:min(most, len(d.unknownWords))] {
-		is := fmt.Sprintf("%s==%.60s", d.source(p.field), p.value)
-		words, rules = append(words, is), append(rules, "unknown="+is)
+	for _, p := range d.unknownWords[:min(maxListed, len(d.unknownWords))] {
+		condition := fmt.Sprintf("%s==%.60s", d.source(p.field), p.value)
+		words, rules = append(words, condition), append(rules, "unknown="+condition)
 		switch {
 		case p.part != partUnknown || slices.Contains(unused, p.source) ||
 			slices.Contains(paths, p.source):
@@ -320,7 +322,7 @@ func (d *outcomeDecider) askOutcome() {
 		}
 	}
 	more := ""
-	if n := len(d.unknownWords) - most; n > 0 {
+	if n := len(d.unknownWords) - maxListed; n > 0 {
 		more = fmt.Sprintf(" or %d other values", n)
 	}
 	q := Question{Else: d.opts, Text: fmt.Sprintf("%s: it is not known whether operations with "+
@@ -335,14 +337,14 @@ func (d *outcomeDecider) askOutcome() {
 		q.Hint += "; --map 'key=" + paths[0] + "' if it names the key, or a part of it"
 	}
 	q.Else.unknownOutcomes = assumeFailed
-	d.out.ask(q)
+	d.out.addQuestion(q)
 	if d.unknownInOutcomeField {
 		q.Else.unknownOutcomes = assumeOK
-		d.out.ask(q)
+		d.out.addQuestion(q)
 	}
 	if d.unknownInOtherField {
 		q.Else.unknownOutcomes, q.Invalid, q.Weaker = assumeUnknown, true, true
-		d.out.ask(q)
+		d.out.addQuestion(q)
 	}
 }
 
@@ -350,25 +352,25 @@ func (d *outcomeDecider) askOutcome() {
 // unrecognised field, because no call of its function has an answer or a value.
 func (d *outcomeDecider) checkMissing(c *call) {
 	has := d.byFunction[c.f]
-	hidden := len(d.unrecognised) > 0 && d.sources["answer"] == ""
+	mayBeElsewhere := len(d.unrecognised) > 0 && d.mapRules["answer"] == ""
 	switch role := roleOf(c.f); {
 	case d.isJepsen():
 	case role == roleWrite && !isCounterStep(c.f) && (c.arg == nil || !has.argument):
-		d.doubtMissing(c, fmt.Sprintf("the %s has no value", c.f), "value", "")
+		d.reportMissingPart(c, fmt.Sprintf("the %s has no value", c.f), "value", "")
 	case !c.hasEnded() || has.answer:
-	case role == roleSwap, reads(c.f) && (c.answer == nil || hidden) && c.ended != absent:
-		d.readsUnidentified = d.readsUnidentified || reads(c.f)
-		d.doubtMissing(c, fmt.Sprintf("no %s has an answer", c.f), "answer", "")
+	case role == roleSwap, isRead(c.f) && (c.answer == nil || mayBeElsewhere) && c.outcome != absent:
+		d.readsUnidentified = d.readsUnidentified || isRead(c.f)
+		d.reportMissingPart(c, fmt.Sprintf("no %s has an answer", c.f), "answer", "")
 	}
-	if again := strings.Contains(d.opts.Model, "reentrant"); isLock(c.f) && c.facts.client() == nil &&
-		(again || d.opts.Model == "") {
-		d.out.doubt(Doubt{Line: c.line, Valid: again, Invalid: true,
+	reentrant := strings.Contains(d.opts.Model, "reentrant")
+	if isLock(c.f) && c.facts.client() == nil && (reentrant || d.opts.Model == "") {
+		d.out.addDoubt(Doubt{Line: c.line, Valid: reentrant, Invalid: true,
 			Text: "the lock may be reentrant, and no field names the client",
 			Hint: "--map 'process=.NAME' names it; use --model mutex if the lock is not reentrant"})
 	}
-	if isCounterStep(c.f) && c.arg == nil && d.sources["value"] == "" &&
-		slices.ContainsFunc(d.unrecognised, func(f *field) bool { return f.numbers }) {
-		d.out.doubt(Doubt{Line: c.line, Text: "the amount of this counter change is not known",
+	if isCounterStep(c.f) && c.arg == nil && d.mapRules["value"] == "" &&
+		slices.ContainsFunc(d.unrecognised, func(f *field) bool { return f.hasIntegers }) {
+		d.out.addDoubt(Doubt{Line: c.line, Text: "the amount of this counter change is not known",
 			Invalid: true, Hint: "--map 'value=.NAME' or 'value=1' sets the amount"})
 	}
 }

@@ -10,8 +10,8 @@ import (
 
 // outcomeEvidence is what the operations themselves prove about the words in their records.
 type outcomeEvidence struct {
-	// successWords counts how often a word accompanied the answer of a read, or a lock that was later
-	// released. Either shows success.
+	// successWords counts how often each word accompanied an operation that must have succeeded: a
+	// read that returned a value, or the acquisition of a lock that was later released.
 	successWords map[word]int
 	// provenWithoutAnswer is set if a success word also accompanies a read without an answer. Such a
 	// read then found nothing.
@@ -30,20 +30,20 @@ type outcomeEvidence struct {
 func (d *outcomeDecider) collectEvidence(all []*call) {
 	d.readsReturnWritten = !d.isJepsen() // Jepsen's outcomes are certain
 	for _, c := range all {
-		switch value := c.written(); {
+		switch value := c.writtenValue(); {
 		case c.f == "append" || c.f == "add" || isCounterStep(c.f) || roleOf(c.f) == roleOther:
 			d.readsReturnWritten = false
-		case d.readsReturnWritten && !reads(c.f) && isScalar(value):
-			d.written[plainText(value)] = true
+		case d.readsReturnWritten && !isRead(c.f) && isScalar(value):
+			d.written[canonicalText(value)] = true
 		}
 	}
 	d.readsReturnWritten = d.readsReturnWritten && len(d.written) > 0
 	for scalar := range scalarsIn(formats.CellValue(d.opts.Initial)) {
-		d.written[plainText(scalar)] = true
+		d.written[canonicalText(scalar)] = true
 	}
 	for _, c := range all {
-		if reads(c.f) && c.hasEnded() && !d.written[plainText(c.answer)] {
-			d.unwrittenAnswers[plainText(c.answer)]++
+		if isRead(c.f) && c.hasEnded() && !d.written[canonicalText(c.answer)] {
+			d.unwrittenAnswers[canonicalText(c.answer)]++
 		}
 	}
 	last := map[string]*call{} // by client
@@ -52,10 +52,10 @@ func (d *outcomeDecider) collectEvidence(all []*call) {
 	for _, c := range all {
 		client := string(c.facts.client())
 		switch before := last[client]; {
-		case d.isAnswered(c):
-			d.noteSuccess(c)
-		case client == "" || before == nil || !isLock(c.f) || !acquires(before.f):
-		case acquires(c.f):
+		case d.readWrittenValue(c):
+			d.recordSuccess(c)
+		case client == "" || before == nil || !isLock(c.f) || !isAcquire(before.f):
+		case isAcquire(c.f):
 			releasesOnlyHeld = true
 		default:
 			held = append(held, before)
@@ -64,19 +64,19 @@ func (d *outcomeDecider) collectEvidence(all []*call) {
 	}
 	for _, c := range held {
 		if releasesOnlyHeld || !d.hasKeyField {
-			d.noteSuccess(c)
+			d.recordSuccess(c)
 		}
 	}
 	for _, c := range all {
-		d.provenWithoutAnswer = d.provenWithoutAnswer || reads(c.f) && isNull(c.answer) &&
+		d.provenWithoutAnswer = d.provenWithoutAnswer || isRead(c.f) && isNull(c.answer) &&
 			slices.ContainsFunc(c.facts, func(f fact) bool {
-				return f.tellsOutcome() && d.isProven(f.field, f.value)
+				return f.isOutcomeField() && d.meansSuccess(f.field, f.value)
 			})
 	}
-	d.findCodes(all)
+	d.findStatusCodes(all)
 	for _, f := range d.unrecognised {
-		if !f.known && !d.mapExplains(f) {
-			f.varies = d.variesIn(f, all)
+		if !f.inferred && !d.mapExplains(f) {
+			f.variesFor = d.variesIn(f, all)
 			f.sparse = slices.ContainsFunc(all, func(c *call) bool {
 				return c.hasEnded() && !slices.ContainsFunc(c.facts, fact.isFailure) && isNull(f.valueIn(c))
 			})
@@ -84,9 +84,9 @@ func (d *outcomeDecider) collectEvidence(all []*call) {
 	}
 }
 
-// findCodes finds the fields in which writes return numbers. Differing numbers may be status codes,
-// unless all numbers are distinct, in which case they are lengths or revisions.
-func (d *outcomeDecider) findCodes(all []*call) {
+// findStatusCodes finds the fields in which writes return numbers. Differing numbers may be status
+// codes, unless all numbers are distinct, in which case they are lengths or revisions.
+func (d *outcomeDecider) findStatusCodes(all []*call) {
 	var writes []*call
 	var codes []*field
 	sums := d.mapNamesSums(all)
@@ -104,45 +104,45 @@ func (d *outcomeDecider) findCodes(all []*call) {
 	}
 	d.possibleOutcomeFields = slices.Clone(d.unrecognised)
 	for _, f := range codes {
-		if f.varies = d.variesIn(f, writes); !slices.Contains(d.possibleOutcomeFields, f) {
+		if f.variesFor = d.variesIn(f, writes); !slices.Contains(d.possibleOutcomeFields, f) {
 			d.possibleOutcomeFields = append(d.possibleOutcomeFields, f)
 		}
 	}
 }
 
-// tellsOutcome reports whether f is in an outcome field of the reply.
-func (f *fact) tellsOutcome() bool {
+// isOutcomeField reports whether f is in an outcome field of the reply.
+func (f *fact) isOutcomeField() bool {
 	return f.isReply && f.part >= partOutcome && f.part <= partSuccess
 }
 
-// noteSuccess counts the words of an operation that is known to have succeeded as evidence that
+// recordSuccess counts the words of an operation that is known to have succeeded as evidence that
 // they mean success.
-func (d *outcomeDecider) noteSuccess(c *call) {
+func (d *outcomeDecider) recordSuccess(c *call) {
 	for i := range c.facts {
 		f := &c.facts[i]
-		if (f.tellsOutcome() || f.part == partUnknown || f.part == partAnswer) &&
+		if (f.isOutcomeField() || f.part == partUnknown || f.part == partAnswer) &&
 			string(f.value) != "false" && string(f.value) != string(c.answer) &&
 			len(f.field.values) < maxValues {
 			d.successWords[word{f.field, string(withoutHost(f.value))}]++
-			f.field.proofs++
+			f.field.successCount++
 		}
 	}
 }
 
-// isProven reports whether a word accompanies success often enough to mean success. Once is not
+// meansSuccess reports whether a word accompanies success often enough to mean success. Once is not
 // enough, because a program may leave a stale answer next to a word for failure.
-func (e *outcomeEvidence) isProven(f *field, value []byte) bool {
+func (e *outcomeEvidence) meansSuccess(f *field, value []byte) bool {
 	const maxRatio = 20
 	n := e.successWords[word{f, string(value)}]
-	return n > 0 && maxRatio*n >= f.proofs
+	return n > 0 && maxRatio*n >= f.successCount
 }
 
 // variesIn returns the functions whose operations have differing values in f, so that f may give
 // the outcome. It returns nil for operation numbers and times, which differ every time.
 func (d *outcomeDecider) variesIn(f *field, all []*call) map[string]bool {
-	const few = 8
+	const minSample = 8
 	first, varies := map[string]string{}, map[string]bool{}
-	numbers, n, inRow := map[string]bool{}, 0, true
+	numbers, n, consecutive := map[string]bool{}, 0, true
 	previous := int64(0)
 	for _, c := range all {
 		if !c.hasEnded() || slices.ContainsFunc(c.facts, fact.isFailure) {
@@ -158,11 +158,13 @@ func (d *outcomeDecider) variesIn(f *field, all []*call) map[string]bool {
 		if strings.ContainsAny(value, "0123456789") {
 			numbers[value] = true
 		}
-		next, _ := integer([]byte(textOf([]byte(value))))
-		inRow = inRow && (n == 1 || next == previous+1)
+		next, _ := parseInteger([]byte(textOf([]byte(value))))
+		consecutive = consecutive && (n == 1 || next == previous+1)
 		previous = next
 	}
-	if len(f.values) >= maxValues || n > 2 && inRow || n >= few && 10*len(numbers) >= 9*n {
+	isSequenceNumber := n > 2 && consecutive
+	mostlyDistinct := n >= minSample && 10*len(numbers) >= 9*n
+	if len(f.values) >= maxValues || isSequenceNumber || mostlyDistinct {
 		return nil
 	}
 	return varies
@@ -171,36 +173,37 @@ func (d *outcomeDecider) variesIn(f *field, all []*call) map[string]bool {
 // isFailure reports whether f is a recognised word for an operation that did not succeed.
 func (f fact) isFailure() bool {
 	o := outcomeOf(f.asBool())
-	return f.tellsOutcome() && o != happened && o != notUnderstood ||
+	return f.isOutcomeField() && o != happened && o != notUnderstood ||
 		f.part == partError && !isEmpty(f.value)
 }
 
-// isDate matches dates, which are never outcomes.
-var isDate = regexp.MustCompile(`^"\d{4}-\d\d-\d\d[T ]`)
+// datePrefix matches dates, which are never outcomes.
+var datePrefix = regexp.MustCompile(`^"\d{4}-\d\d-\d\d[T ]`)
 
 // finalValue returns the value of an unrecognised field at the end of an operation, or nil.
 func (d *outcomeDecider) finalValue(c *call, f *field) (value []byte) {
 	for _, item := range c.facts {
 		if item.field == f && (item.isReply || d.wholeRecords) && !isNull(item.value) &&
 			!isObject(item.value) &&
-			!isDate.Match(item.value) {
+			!datePrefix.Match(item.value) {
 			value = withoutHost(item.value)
 		}
 	}
 	return value
 }
 
-// isAnswered reports whether a read returned a written value, as far as that can be determined.
-func (d *outcomeDecider) isAnswered(c *call) bool {
-	return reads(c.f) && c.hasEnded() && !isEmpty(orNull(c.answer)) &&
-		(!d.readsReturnWritten || !isScalar(c.answer) || d.written[plainText(c.answer)])
+// readWrittenValue reports whether a read returned a written value, as far as that can be
+// determined.
+func (d *outcomeDecider) readWrittenValue(c *call) bool {
+	return isRead(c.f) && c.hasEnded() && !isEmpty(orNull(c.answer)) &&
+		(!d.readsReturnWritten || !isScalar(c.answer) || d.written[canonicalText(c.answer)])
 }
 
 // isUnwrittenAnswer reports whether a read returned a string that was never written, or a number
 // that was never written and that other reads also returned. Such a value may stand for an error or
 // for null.
 func (d *outcomeDecider) isUnwrittenAnswer(c *call) bool {
-	n := d.unwrittenAnswers[plainText(c.answer)]
-	return d.readsReturnWritten && reads(c.f) && isScalar(c.answer) && n > 0 &&
+	n := d.unwrittenAnswers[canonicalText(c.answer)]
+	return d.readsReturnWritten && isRead(c.f) && isScalar(c.answer) && n > 0 &&
 		(c.answer[0] == '"' || n > 1)
 }

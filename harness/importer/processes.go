@@ -9,12 +9,12 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// processes assigns a process number to each client of a file.
-type processes struct {
-	next    history.Process // the first number that the file does not use
-	numbers map[string]history.Process
-	names   []string // named clients and the numbers they were given
-	busy    map[history.Process]bool
+// processTable assigns a process number to each client of a file.
+type processTable struct {
+	next    history.Process            // the first number that the file does not use
+	numbers map[string]history.Process // the numbers given to named clients
+	names   []string                   // named clients and the numbers they were given
+	busy    map[history.Process]bool   // the processes with an operation in progress
 }
 
 // client returns the number or name of the client, or nil if it is unknown.
@@ -44,59 +44,60 @@ func numberOf(client []byte) history.Process {
 }
 
 // isClient reports whether c belongs to a client rather than to the nemesis or the observer.
-func (c *call) isClient() bool { return c.outsider == 0 }
+func (c *call) isClient() bool { return c.nonClient == 0 }
 
 // number returns the process of a client. A named client gets the next free number.
-func (all *processes) number(client []byte) history.Process {
+func (t *processTable) number(client []byte) history.Process {
 	if n := numberOf(client); n >= 0 {
 		return n
 	}
 	name := nameOf(client)
-	return all.named(name, fmt.Sprintf("%.40q", name))
+	return t.numberForName(name, fmt.Sprintf("%.40q", name))
 }
 
-// named returns the process for a name. what describes the process in a note.
-func (all *processes) named(name, what string) history.Process {
-	n, known := all.numbers[name]
+// numberForName returns the process for a name, and assigns the next free number to a new name.
+// description identifies the process in the note to the user.
+func (t *processTable) numberForName(name, description string) history.Process {
+	n, known := t.numbers[name]
 	if !known {
-		n = all.next + history.Process(len(all.names))
-		all.numbers[name], all.names = n, append(all.names, fmt.Sprintf("%s is %d", what, n))
+		n = t.next + history.Process(len(t.names))
+		t.numbers[name], t.names = n, append(t.names, fmt.Sprintf("%s is %d", description, n))
 	}
 	return n
 }
 
 // concurrent returns the process for a client's k-th concurrent operation, counting from 1. If the
 // client is unknown, the process is k-1.
-func (all *processes) concurrent(client []byte, k int) history.Process {
+func (t *processTable) concurrent(client []byte, k int) history.Process {
 	switch {
 	case isNull(client):
 		return history.Process(k - 1)
 	case k == 1:
-		return all.number(client)
+		return t.number(client)
 	}
-	first := all.number(client)
-	return all.named(fmt.Sprintf("%s\n%d", nameOf(client), k),
+	first := t.number(client)
+	return t.numberForName(fmt.Sprintf("%s\n%d", nameOf(client), k),
 		fmt.Sprintf("a concurrent operation of process %d", first))
 }
 
 // acquire returns the first idle process of a client and marks it busy.
-func (all *processes) acquire(client []byte) history.Process {
+func (t *processTable) acquire(client []byte) history.Process {
 	for k := 1; ; k++ {
-		if p := all.concurrent(client, k); !all.busy[p] {
-			all.busy[p] = true
+		if p := t.concurrent(client, k); !t.busy[p] {
+			t.busy[p] = true
 			return p
 		}
 	}
 }
 
 // report adds a note that lists the numbers given to named clients.
-func (all *processes) report(note func(format string, args ...any)) {
-	const most = 8
-	if len(all.names) == 0 {
+func (t *processTable) report(note func(format string, args ...any)) {
+	const maxListed = 8
+	if len(t.names) == 0 {
 		return
 	}
-	text := strings.Join(all.names[:min(most, len(all.names))], ", ")
-	if len(all.names) > most {
+	text := strings.Join(t.names[:min(maxListed, len(t.names))], ", ")
+	if len(t.names) > maxListed {
 		text += " …"
 	}
 	note("named processes were numbered: %s", text)

@@ -10,31 +10,31 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// place is the position of an operation in its file. One line can hold several operations.
-type place struct{ line, record int }
+// location is the position of an operation in its file. One line can hold several operations.
+type location struct{ line, record int }
 
 // Quote returns the source text of the given operations, each prefixed with its line number. For a
 // completed operation it returns both the start and the end. It returns nil for a history that was
 // not read from a file.
 func (r *Reading) Quote(indices []int64) (quotes []string, err error) {
-	const most = 12
+	const maxQuotes = 12
 	calls, err := r.History.Calls()
-	if err != nil || len(r.places) == 0 {
+	if err != nil || len(r.locations) == 0 {
 		return nil, err
 	}
 	var wanted []int // the numbers of the records
 	for i := range calls {
 		if c := &calls[i]; c.IsAmong(indices) {
 			for _, index := range []int32{c.Invoke, c.Done} {
-				if n := int(index) - r.before(); index >= 0 && n >= 0 {
-					wanted = append(wanted, r.places[n].record)
+				if n := int(index) - r.insertedOps(); index >= 0 && n >= 0 {
+					wanted = append(wanted, r.locations[n].record)
 				}
 			}
 		}
 	}
 	slices.Sort(wanted)
 	wanted = slices.Compact(wanted)
-	wanted = wanted[:min(len(wanted), most)]
+	wanted = wanted[:min(len(wanted), maxQuotes)]
 	number := 0
 	for _, file := range r.files {
 		if quotes, err = file.quote(wanted, &number, quotes); err != nil {
@@ -44,8 +44,8 @@ func (r *Reading) Quote(indices []int64) (quotes []string, err error) {
 	return quotes, nil
 }
 
-// before counts the operations that were inserted before the operations of the file.
-func (r *Reading) before() int { return r.History.Ops.Len() - len(r.places) }
+// insertedOps counts the operations that were inserted before the operations of the file.
+func (r *Reading) insertedOps() int { return r.History.Ops.Len() - len(r.locations) }
 
 // Line returns the line number of an operation in its file, or 0 if it has none.
 func (r *Reading) Line(index int64) int {
@@ -55,22 +55,22 @@ func (r *Reading) Line(index int64) int {
 
 // historyLine is like Line, but counts through all files.
 func (r *Reading) historyLine(index int64) int {
-	if n := int(index) - r.before(); n >= 0 && len(r.places) > 0 {
-		return r.places[n].line
+	if n := int(index) - r.insertedOps(); n >= 0 && len(r.locations) > 0 {
+		return r.locations[n].line
 	}
 	return 0
 }
 
 // quote appends the wanted records of the file. number counts all records that were read.
 func (file sourceFile) quote(wanted []int, number *int, quotes []string) ([]string, error) {
-	const longest = 300
+	const maxBytes = 300
 	f, err := os.Open(file.path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	again := reader{out: &Reading{fields: file.fields}}
-	from, err := again.open(f)
+	rereader := reader{out: &Reading{fieldsRule: file.fieldsRule}}
+	from, err := rereader.open(f)
 	if errors.Is(err, history.ErrEmpty) {
 		return quotes, nil
 	}
@@ -86,8 +86,8 @@ func (file sourceFile) quote(wanted []int, number *int, quotes []string) ([]stri
 			continue
 		}
 		text := oneLine(from.Text())
-		if len(text) > longest {
-			text = strings.ToValidUTF8(text[:longest], "") + " …"
+		if len(text) > maxBytes {
+			text = strings.ToValidUTF8(text[:maxBytes], "") + " …"
 		}
 		quotes = append(quotes, lineIn(file.name, line)+": "+text)
 	}
@@ -126,7 +126,7 @@ func (r *Reading) Explain(most int) (lines []string, err error) {
 		switch {
 		case c.Done < 0:
 			text += ": it has not ended"
-		case c.Outcome == history.Ok && !answers(begin.F):
+		case c.Outcome == history.Ok && !returnsValue(begin.F):
 			text += ": it happened"
 		case c.Outcome == history.Ok:
 			text += fmt.Sprintf(": it happened, and returned %.100s", orNull(end.Value))

@@ -23,14 +23,14 @@ func Read(in io.Reader, opts Options) (*Reading, error) {
 type reader struct {
 	opts         Options
 	out          *Reading
-	rules        *mapping          // nil if there are none
-	sources      map[string]string // the expressions of the map, by name
-	unused       []string          // fields that the map marks as unused
-	names        field             // the root of all fields in the files
+	mapping      *mapping          // the compiled --map, or nil
+	mapRules     map[string]string // the expressions of the map, by name
+	unusedFields []string          // fields that the map marks as unused
+	rootField    field             // the root of all fields in the files
 	clock        clock
 	recordNumber int     // the number of records read
-	all          []*call // the calls in the records
-	firstSkipped error   // why the first skipped record is not an operation
+	calls        []*call // the calls in the records
+	firstSkipErr error   // why the first skipped record is not an operation
 	count        recordCount
 	// linesBefore counts the lines of the files before the current file, and lastLine is the last line
 	// that was read, counted through all files.
@@ -42,45 +42,45 @@ type reader struct {
 	// record is a start or an end.
 	wholeRecords, hasBothTimes bool
 	phase                      *field
-	lacksTimes                 bool // the time of some start or end had to be made up
-	byTime                     bool // only the times give the order
-	hasRequestIDs              bool // start and end records have the ID of the request
-	scratch                    facts
-	isLog                      bool // a logging library wrote the lines
-	etcd                       bool // the requests are etcd requests
-	watches                    int
+	lacksTimes                 bool     // the time of some start or end had to be made up
+	sortedByTime               bool     // only the times give the order
+	hasRequestIDs              bool     // start and end records have the ID of the request
+	scratch                    facts    // a buffer that is reused for each record
+	isLog                      bool     // a logging library wrote the lines
+	hasEtcdRequests            bool     // the requests are etcd requests
+	watches                    int      // the number of etcd watches among the calls
 	unrecognised               []*field // fields of unknown meaning
-	keyTexts                   keys
+	keyTexts                   keyCache
 }
 
 func newReader(opts Options) (*reader, error) {
-	r := &reader{opts: opts, out: &Reading{complete: true}, keyTexts: keys{}}
-	r.sources, _ = rules(opts.Map)
+	r := &reader{opts: opts, out: &Reading{complete: true}, keyTexts: keyCache{}}
+	r.mapRules, _ = parseRules(opts.Map)
 	if opts.Map == "" {
 		return r, nil
 	}
-	r.unused = strings.Split(strings.ReplaceAll(r.sources["unused"], " ", ""), ",")
+	r.unusedFields = strings.Split(strings.ReplaceAll(r.mapRules["unused"], " ", ""), ",")
 	var err error
-	r.rules, err = newMapping(opts.Map)
+	r.mapping, err = newMapping(opts.Map)
 	return r, err
 }
 
 // read reads a file.
 func (r *reader) read(in io.Reader) error {
-	r.out.fields = r.sources["fields"]
+	r.out.fieldsRule = r.mapRules["fields"]
 	from, err := r.open(in)
 	if err != nil || from == nil {
 		return err
 	}
-	if r.out.fields == columns {
-		rows, err := newMapping("fields=" + columns)
+	if r.out.fieldsRule == columnsRule {
+		rows, err := newMapping("fields=" + columnsRule)
 		if err != nil {
 			return err
 		}
 		from = &mappedRecords{Records: from, mapping: rows}
 	}
-	if r.rules != nil {
-		from = &mappedRecords{Records: from, mapping: r.rules}
+	if r.mapping != nil {
+		from = &mappedRecords{Records: from, mapping: r.mapping}
 	}
 	return r.readRecords(from)
 }
@@ -90,47 +90,47 @@ func (r *reader) finish() (*Reading, error) {
 	if r.out.History != nil { // a raftcheck history
 		return r.out, nil
 	}
-	if r.rules != nil && r.recordNumber > 0 {
-		if err := r.rules.misspelled(); err != nil {
+	if r.mapping != nil && r.recordNumber > 0 {
+		if err := r.mapping.checkRulesMatched(); err != nil {
 			return nil, err
 		}
 	}
-	if len(r.all) == 0 {
+	if len(r.calls) == 0 {
 		r.out.History = &history.History{Header: history.Header{Imported: true},
 			Complete: r.out.complete}
 		r.reportRecords()
-		return r.out, r.firstSkipped
+		return r.out, r.firstSkipErr
 	}
-	r.markOutsiders()
-	r.doubtUnmatched()
-	r.secondsSince1970()
-	moments, err := r.moments()
+	r.markNonClients()
+	r.checkUnmatchedLines()
+	r.detectUnixSeconds()
+	events, err := r.events()
 	if err != nil {
 		return nil, err
 	}
-	return r.out, r.build(moments)
+	return r.out, r.build(events)
 }
 
-// moments returns the starts and ends of all operations, in order.
-func (r *reader) moments() ([]moment, error) {
+// events returns the starts and ends of all operations, in order.
+func (r *reader) events() ([]event, error) {
 	switch {
-	case r.wholeRecords || r.etcd || r.watches > 0:
+	case r.wholeRecords || r.hasEtcdRequests || r.watches > 0:
 		if err := r.applyDurations(); err != nil {
 			return nil, err
 		}
-		return r.momentsOfWholeRecords(), nil
+		return r.eventsOfWholeRecords(), nil
 	case len(r.out.files) > 1:
 		return r.joinFiles()
 	}
 	return r.joinRecords()
 }
 
-// joinRecords orders the start and end records in r.all, and pairs them.
-func (r *reader) joinRecords() ([]moment, error) {
+// joinRecords orders the start and end records in r.calls, and pairs them.
+func (r *reader) joinRecords() ([]event, error) {
 	r.findIDs()
 	times, err := r.sortRecords()
 	if err != nil {
 		return nil, err
 	}
-	return r.join(times)
+	return r.pairRecords(times)
 }

@@ -60,16 +60,16 @@ func (r *reader) skipLine(line int) {
 
 // countCall counts the records of a call that has reached the last stage.
 func (r *reader) countCall(c *call) {
-	for _, at := range []place{c.place, c.until} {
+	for _, at := range []location{c.location, c.endRecord} {
 		switch {
 		case at.line == 0:
-		case c.outsider == history.Nemesis:
+		case c.nonClient == history.Nemesis:
 			r.count.skip(skipNemesis, at.line)
-		case c.outsider == history.Observer:
+		case c.nonClient == history.Observer:
 			r.count.skip(skipObserver, at.line)
 		case c.f != "":
 			r.count.used++
-		case r.etcd:
+		case r.hasEtcdRequests:
 			r.count.skip(skipNoEffect, at.line)
 		default:
 			r.count.skip(skipNoFunction, at.line)
@@ -83,64 +83,65 @@ func (r *reader) reportRecords() {
 	for why, s := range r.count.skipped {
 		switch lost -= s.n; {
 		case s.n == 1:
-			r.note("skipped 1 record %s: %s", skipNotes[why], r.out.where(s.firstLine))
+			r.addNote("skipped 1 record %s: %s", skipNotes[why], r.out.where(s.firstLine))
 		case s.n > 1:
-			r.note("skipped %d records %s; the first is %s", s.n, skipNotes[why],
+			r.addNote("skipped %d records %s; the first is %s", s.n, skipNotes[why],
 				r.out.where(s.firstLine))
 		}
 	}
 	if lost != 0 {
-		r.out.doubt(Doubt{Line: 1, Valid: true, Invalid: true, Hint: "this is a bug in raftcheck",
+		r.out.addDoubt(Doubt{Line: 1, Valid: true, Invalid: true, Hint: "this is a bug in raftcheck",
 			Text: fmt.Sprintf("%d records were read, but %d were checked or skipped", r.count.read,
 				r.count.read-lost)})
 	}
 }
 
-// markOutsiders finds the records that belong to no client: the records of the nemesis, and the
+// markNonClients finds the records that belong to no client: the records of the nemesis, and the
 // records of an observer that, like raftcheck's observer, only writes records of the type info.
-func (r *reader) markOutsiders() {
+func (r *reader) markNonClients() {
 	isInfo := func(c *call) bool {
 		return r.isJepsen() && nameOf(c.facts.inReply(partOutcome)) == "info"
 	}
 	var observed []*call
-	for _, c := range r.all {
+	for _, c := range r.calls {
 		switch nameOf(c.facts.client()) {
 		case "observer":
 			observed = append(observed, c)
 		case "nemesis":
-			c.outsider = history.Nemesis
-			if !isInfo(c) && (c.ends || !r.isJepsen()) {
-				r.doubtNemesis(c)
+			c.nonClient = history.Nemesis
+			if !isInfo(c) && (c.isEndRecord || !r.isJepsen()) {
+				r.checkNemesisRecord(c)
 			}
 		}
 	}
 	if !slices.ContainsFunc(observed, func(c *call) bool { return !isInfo(c) }) {
 		for _, c := range observed {
-			c.outsider = history.Observer
+			c.nonClient = history.Observer
 		}
 	}
 }
 
-// doubtNemesis puts every verdict in doubt if a record of the nemesis has the function of a client.
-func (r *reader) doubtNemesis(c *call) {
+// checkNemesisRecord puts every verdict in doubt if a record of the nemesis has the function of a
+// client.
+func (r *reader) checkNemesisRecord(c *call) {
 	f := functionOf(c.facts.inEither(partFunction))
 	if f == "" {
 		return
 	}
-	r.out.doubt(Doubt{Line: c.line, Valid: true, Invalid: true,
+	r.out.addDoubt(Doubt{Line: c.line, Valid: true, Invalid: true,
 		Text: fmt.Sprintf("it is not known whether a %s by the nemesis is a fault or an operation", f),
 		Hint: fmt.Sprintf(`--map 'ignore=%s=="nemesis"' if it is a fault, --map 'process=(if %[1]s==`+
 			`"nemesis" then "client" else %[1]s end)' if it is an operation`,
 			r.source(c.facts.clientField()))})
 }
 
-// doubtUnreadMember puts every verdict in doubt if a member of a JSON file holds operations, but is
+// checkUnreadMember puts every verdict in doubt if a member of a JSON file holds operations, but is
 // not on the path to the operations that are read.
-func (r *reader) doubtUnreadMember(name string, value []byte, line int) {
+func (r *reader) checkUnreadMember(name string, value []byte, line int) {
 	if !holdsOperations(value) {
 		return
 	}
-	r.out.doubt(Doubt{Line: r.historyLine(line), Valid: true, Invalid: true,
+	r.out.addDoubt(Doubt{Line: r.historyLine(line), Valid: true, Invalid: true,
 		Text: fmt.Sprintf("the member %.40q has operations too, and was not read", name),
 		Hint: "--map 'fields=.NAME[]' reads one list, --map 'fields=.[][]' all lists of an object"})
 }
@@ -149,7 +150,7 @@ func (r *reader) doubtUnreadMember(name string, value []byte, line int) {
 func holdsOperations(value []byte) bool {
 	if isObject(value) {
 		record := factsIn(ednjson.EntriesOf(value))
-		if record.namesFunction() && (record.isWhole() || record.phaseField() != nil) {
+		if record.namesFunction() && (record.hasStartAndEnd() || record.phaseField() != nil) {
 			return true
 		}
 	}
@@ -164,8 +165,8 @@ func holdsOperations(value []byte) bool {
 // lineWord matches a word in a line of text.
 var lineWord = regexp.MustCompile(`[A-Za-z][\w-]*`)
 
-// noteUnmatched remembers the names of functions in a line that the pattern of the map skipped.
-func (r *reader) noteUnmatched(text string, line int) {
+// recordUnmatched remembers the names of functions in a line that the pattern of the map skipped.
+func (r *reader) recordUnmatched(text string, line int) {
 	for _, word := range lineWord.FindAllString(text, -1) {
 		known := func(u unmatchedWord) bool { return u.word == word }
 		if functions[plainWord(word)] != "" && len(r.unmatched) < maxValues &&
@@ -181,14 +182,14 @@ type unmatchedWord struct {
 	line int
 }
 
-// doubtUnmatched puts every verdict in doubt if a line that the pattern skipped names a function
-// that an operation also has. Such a line may be an operation that ended in another way.
-func (r *reader) doubtUnmatched() {
+// checkUnmatchedLines puts every verdict in doubt if a line that the pattern skipped names a
+// function that an operation also has. Such a line may be an operation that ended in another way.
+func (r *reader) checkUnmatchedLines() {
 	for _, u := range r.unmatched {
-		if slices.ContainsFunc(r.all, func(c *call) bool {
+		if slices.ContainsFunc(r.calls, func(c *call) bool {
 			return nameOf(c.facts.inEither(partFunction)) == u.word
 		}) {
-			r.out.doubt(Doubt{Line: u.line, Valid: true, Invalid: true,
+			r.out.addDoubt(Doubt{Line: u.line, Valid: true, Invalid: true,
 				Text: fmt.Sprintf("a line with %s does not match the pattern of the map", u.word),
 				Hint: fmt.Sprintf(`widen the pattern, or leave such lines out: --map 'ignore=(.line // `+
 					`"" | test("%s"))'`, u.word)})

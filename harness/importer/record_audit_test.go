@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestEveryRecord checks that each record is judged or named, and that a skipped record that could
+// TestEveryRecord checks that each record is checked or named, and that a skipped record that could
 // be an operation puts the verdict in doubt.
 func TestEveryRecord(t *testing.T) {
 	const pattern = `start=.a end=.b fields=(.line | capture("^(?<a>\\d) (?<b>\\d) (?<op>\\w+) (?<v>\\d)"))`
@@ -89,7 +89,7 @@ func TestLostRecordIsADoubt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r.all = r.all[:1]
+	r.calls = r.calls[:1]
 	out, err := r.finish()
 	if err != nil {
 		t.Fatal(err)

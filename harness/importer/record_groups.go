@@ -3,9 +3,11 @@ package importer
 import "fmt"
 
 // Records can belong together, like the statements of a transaction, and no model can check such a
-// record alone. Each value of a field that groups records appears in only one part of the file.
+// record alone. This file detects fields that group records, such as a transaction ID. The sign of
+// such a field is that the records with the same value are close together in the file.
 
-// span gives the first and last record that have a value of a field, and how many have it.
+// span describes the records in which a field has a certain value: the numbers of the first and the
+// last record, and the count of records.
 type span struct{ first, last, n int }
 
 // recordSpans records where each value of an unrecognised field appears. It sees all records,
@@ -27,7 +29,7 @@ func (r *reader) recordSpans(record facts) {
 		if !known {
 			s.first = r.recordNumber
 		}
-		f.field.seen++
+		f.field.spanRecords++
 		s.last, s.n = r.recordNumber, s.n+1
 		f.field.spans[value] = s
 	}
@@ -37,25 +39,29 @@ func (r *reader) recordSpans(record facts) {
 // than records per value, and on average a value spans less than half of the file. A field that
 // only links the start and end of an operation is an ID, not a group.
 func (f *field) groupsRecords(records int) bool {
-	all, total, again, most := len(f.spans), 0, 0, 0
+	distinct, totalSpan, repeated, largestGroup := len(f.spans), 0, 0, 0
 	for _, s := range f.spans {
-		total += s.last - s.first + 1
-		most = max(most, s.n)
+		totalSpan += s.last - s.first + 1
+		largestGroup = max(largestGroup, s.n)
 		if s.n > 1 {
-			again++
+			repeated++
 		}
 	}
-	joins := most > 2 || len(f.values) < f.uses
-	return joins && 2*again > all && all > 2 && all*all >= f.seen && 2*total < all*records
+	notJustAnID := largestGroup > 2 || len(f.values) < f.occurrences
+	mostValuesRepeat := 2*repeated > distinct
+	manySmallGroups := distinct > 2 && distinct*distinct >= f.spanRecords
+	shortSpans := 2*totalSpan < distinct*records
+	return notJustAnID && mostValuesRepeat && manySmallGroups && shortSpans
 }
 
-// doubtGroups puts an INVALID verdict in doubt if a field seems to group operations.
-func (r *reader) doubtGroups() {
+// checkRecordGroups puts an INVALID verdict in doubt if a field seems to group operations.
+func (r *reader) checkRecordGroups() {
 	for _, f := range r.unrecognised {
-		if !f.known && !r.mapExplains(f) && f.groupsRecords(r.recordNumber) {
-			r.out.doubt(Doubt{Line: f.line, Invalid: true, Text: fmt.Sprintf("several records have the "+
-				"same %s; if they belong together, as in a transaction, none can be checked alone",
-				r.source(f)), Hint: fmt.Sprintf("--map 'unused=%s' if they do not", r.source(f))})
+		if !f.inferred && !r.mapExplains(f) && f.groupsRecords(r.recordNumber) {
+			r.out.addDoubt(Doubt{Line: f.firstLine, Invalid: true,
+				Text: fmt.Sprintf("several records have the "+
+					"same %s; if they belong together, as in a transaction, none can be checked alone",
+					r.source(f)), Hint: fmt.Sprintf("--map 'unused=%s' if they do not", r.source(f))})
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 // that names a version becomes a cas, a read that is not checked loses its answer, and an operation
 // whose times were rounded becomes longer. This file keeps the recorded form for reports.
 
-// rewrite must be called before c is changed for the sake of a model.
-func (c *call) rewrite() {
+// saveOriginal keeps a copy of c for reports. Call it before rewriting c for a model.
+func (c *call) saveOriginal() {
 	if c.recorded == nil {
 		c.recorded = new(*c)
 	}
@@ -29,19 +29,20 @@ type recordedOp struct {
 	shift time.Duration // from the time in the history to the recorded time
 }
 
-// keepRecorded keeps the recorded form of the operations that m has added to the history, from the
-// position first on. op is the operation before it was split.
-func (e *emitter) keepRecorded(m *moment, op history.Op, first int) {
-	c, shift := m.call, m.startMargin
-	if m.ends {
-		shift = -m.endMargin
+// keepRecorded saves the original form of the operations that the event ev has just added to the
+// history, if they differ from the file. first is the position of the first added operation, and op
+// is the operation before it was split.
+func (e *emitter) keepRecorded(ev *event, op history.Op, first int) {
+	c, shift := ev.call, ev.startMargin
+	if ev.isEnd {
+		shift = -ev.endMargin
 	}
 	switch {
 	case c.recorded != nil:
-		if op.F, op.Value = c.recorded.f, orNull(c.recorded.arg); m.ends {
-			e.end(c.recorded, &op)
+		if op.F, op.Value = c.recorded.f, orNull(c.recorded.arg); ev.isEnd {
+			e.setCompletion(c.recorded, &op)
 		}
-	case m.ends && c.ended == failed && op.Type != history.Fail: // see [Options.Refused]
+	case ev.isEnd && c.outcome == failed && op.Type != history.Fail: // see [Options.Refused]
 		op.Type, op.Value = history.Fail, nil
 	case shift == 0 && c.f != "drain":
 		return
@@ -57,7 +58,7 @@ func (e *emitter) keepRecorded(m *moment, op history.Op, first int) {
 // Recorded returns the history with its operations as they were recorded. It is for reports, not
 // for checkers. position maps an index in r.History to the index of the recorded operation.
 func (r *Reading) Recorded() (h *history.History, position func(int64) int64, err error) {
-	before := r.before()
+	before := r.insertedOps()
 	position = func(index int64) int64 {
 		if op, ok := r.recorded[int(index)-before]; ok {
 			return int64(op.index + before)
@@ -70,8 +71,9 @@ func (r *Reading) Recorded() (h *history.History, position func(int64) int64, er
 	h = &history.History{Header: r.History.Header, Complete: r.History.Complete}
 	began := map[history.Process]time.Duration{}
 	for op := range r.History.Ops.All() {
-		if as, ok := r.recorded[int(op.Index)-before]; ok {
-			op.F, op.Type, op.Value, op.Time = as.f, as.kind, as.value, op.Time+as.shift
+		if original, ok := r.recorded[int(op.Index)-before]; ok {
+			op.F, op.Type, op.Value = original.f, original.kind, original.value
+			op.Time += original.shift
 		}
 		if op.Type == history.Invoke {
 			began[op.Process] = op.Time

@@ -8,21 +8,22 @@ import (
 	"github.com/raftcheck/raftcheck/harness/importer/internal/formats"
 )
 
-// readRecords reads operations, or events of operations.
+// readRecords reads all records of a file, and adds them to r.calls. A truncated file is not an
+// error, but makes the history incomplete.
 func (r *reader) readRecords(from formats.Records) error {
 	for {
 		entries, line, err := from.Next()
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
-		case errors.Is(err, ednjson.ErrCut):
+		case errors.Is(err, ednjson.ErrTruncated):
 			r.out.complete = false
 			return nil
 		case err != nil:
 			return r.withFormatHint(formatError(err))
 		}
 		m, _ := from.(*mappedRecords)
-		if !m.repeats() {
+		if !m.continuesRecord() {
 			r.recordNumber++
 		}
 		r.count.read++
@@ -31,7 +32,7 @@ func (r *reader) readRecords(from formats.Records) error {
 			r.skipUnmapped(m, line)
 			continue
 		}
-		if err := r.add(entries, place{line, r.recordNumber}); err != nil {
+		if err := r.addRecord(entries, location{line, r.recordNumber}); err != nil {
 			return r.withFormatHint(r.inCurrentFile(err))
 		}
 	}
@@ -44,18 +45,18 @@ func (r *reader) skipUnmapped(m *mappedRecords, line int) {
 		r.count.skip(skipNoOperation, line)
 	case m.ignored != nil:
 		r.count.skip(skipIgnored, line)
-		r.recordSpans(r.names.factsOf(nil, m.ignored))
+		r.recordSpans(r.rootField.factsOf(nil, m.ignored))
 	default:
 		r.count.skip(skipNoFields, line)
 		if _, isText := m.Records.(*formats.LineReader); isText {
-			r.noteUnmatched(m.Text(), line)
+			r.recordUnmatched(m.Text(), line)
 		}
 	}
 }
 
 // withFormatHint adds the list of supported formats to err if no operation has been read yet.
 func (r *reader) withFormatHint(err error) error {
-	if len(r.all) > 0 {
+	if len(r.calls) > 0 {
 		return err
 	}
 	if e, ok := errors.AsType[*Error](err); ok && e.hint != "" {

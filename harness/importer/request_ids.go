@@ -5,16 +5,17 @@ import "slices"
 // If the start and the end of an operation have separate records, a field can link them: a number
 // or a word that appears in exactly one start and one end. Such a field has no other meaning.
 
-// findIDs finds the fields that link start and end records. If other records name a client or an
-// ID, it also drops the end records that name neither, since they end no operation.
+// findIDs finds the fields that link start and end records. It also drops anonymous end records,
+// which name neither a client nor an ID, if all start records and some end records are identified.
+// Such records end no operation.
 func (r *reader) findIDs() {
 	if r.isJepsen() {
 		return
 	}
 	for _, f := range r.unrecognised {
-		if f.linksRecords(r.all) {
-			r.hasRequestIDs, f.known = true, true
-			for _, c := range r.all {
+		if f.linksRecords(r.calls) {
+			r.hasRequestIDs, f.inferred = true, true
+			for _, c := range r.calls {
 				for i := range c.facts {
 					if c.facts[i].field == f {
 						c.facts[i].part = partID
@@ -23,17 +24,17 @@ func (r *reader) findIDs() {
 			}
 		}
 	}
-	names := func(c *call) bool { return c.facts.client() != nil || c.facts.has(partID) }
-	unknown := func(c *call) bool { return c.ends && !names(c) }
-	anonymous := func(c *call) bool { return !c.ends && !names(c) }
-	known := func(c *call) bool { return c.ends && names(c) }
-	if slices.ContainsFunc(r.all, known) && !slices.ContainsFunc(r.all, anonymous) {
-		for _, c := range r.all {
-			if unknown(c) {
+	isIdentified := func(c *call) bool { return c.facts.client() != nil || c.facts.has(partID) }
+	anonymousEnd := func(c *call) bool { return c.isEndRecord && !isIdentified(c) }
+	anonymousStart := func(c *call) bool { return !c.isEndRecord && !isIdentified(c) }
+	identifiedEnd := func(c *call) bool { return c.isEndRecord && isIdentified(c) }
+	if slices.ContainsFunc(r.calls, identifiedEnd) && !slices.ContainsFunc(r.calls, anonymousStart) {
+		for _, c := range r.calls {
+			if anonymousEnd(c) {
 				r.skipEnd(c)
 			}
 		}
-		r.all = slices.DeleteFunc(r.all, unknown)
+		r.calls = slices.DeleteFunc(r.calls, anonymousEnd)
 	}
 }
 
@@ -42,7 +43,7 @@ func (r *reader) findIDs() {
 func (r *reader) skipEnd(c *call) {
 	r.count.skip(skipNoOperation, c.line)
 	if c.facts.namesFunction() {
-		r.out.doubt(Doubt{Line: c.line, Valid: true,
+		r.out.addDoubt(Doubt{Line: c.line, Valid: true,
 			Text: "an operation ends here, but the record names neither its client nor its request",
 			Hint: "--map 'process=.NAME' or 'id=.NAME' names the field, 'ignore=…' leaves it out"})
 	}
@@ -55,10 +56,10 @@ func (f *field) linksRecords(all []*call) bool {
 	for _, c := range all {
 		value := string(f.valueIn(c))
 		seen := begun
-		if c.ends {
+		if c.isEndRecord {
 			seen = ended
 		}
-		if seen[value] && value != "" || value == "" && !c.ends {
+		if seen[value] && value != "" || value == "" && !c.isEndRecord {
 			return false
 		}
 		seen[value] = true

@@ -19,23 +19,23 @@ import (
 //	auditFields                                     the values that no operation uses
 //	emitHistory     process                         the history
 
-// build builds the history from the moments at which operations begin and end.
-func (r *reader) build(moments []moment) error {
+// build builds the history from the start and end events of all operations.
+func (r *reader) build(events []event) error {
 	r.out.History = &history.History{Complete: r.out.complete,
-		Header: history.Header{Imported: true, Times: r.timesOf(moments)}}
+		Header: history.Header{Imported: true, Times: r.timesOf(events)}}
 	var all []*call
-	for _, m := range moments {
-		if !m.ends && m.isClient() {
-			all = append(all, m.call)
+	for _, ev := range events {
+		if !ev.isEnd && ev.isClient() {
+			all = append(all, ev.call)
 		}
 	}
 	if err := r.interpret(all); err != nil {
 		return err
 	}
 	if r.opts.Paced && r.out.Conflict == "" {
-		r.spreadTimes(moments)
+		r.spreadTimes(events)
 	}
-	r.emitHistory(all, moments)
+	r.emitHistory(all, events)
 	r.reportRecords()
 	r.out.unknownFields = r.unknownFields()
 	return nil
@@ -44,14 +44,14 @@ func (r *reader) build(moments []moment) error {
 // interpret determines the function, key, values and outcome of each operation.
 func (r *reader) interpret(all []*call) error {
 	l, err := r.parseCalls(all)
-	if err != nil || r.etcd || r.watches > 0 {
+	if err != nil || r.hasEtcdRequests || r.watches > 0 {
 		return err
 	}
 	if !r.isJepsen() {
-		r.doubtGroups()
+		r.checkRecordGroups()
 	}
 	evidence := r.decideOutcomes(all, l)
-	r.doubtSessions(all)
+	r.checkClientsKnown(all)
 	format, err := r.detectFormat(all, l, evidence)
 	if err != nil {
 		return err
@@ -60,25 +60,25 @@ func (r *reader) interpret(all []*call) error {
 	if err := r.normalizeCalls(all, format); err != nil {
 		return err
 	}
-	r.doubtUnreadAnswers(all)
+	r.checkUnreadAnswers(all)
 	leftovers := r.auditFields(all, raw, format)
 	r.askEmptyDeletes(all)
 	appends := func(c *call) bool { return c.f == "append" }
-	if format.lists && r.opts.Model == "" && slices.ContainsFunc(all, appends) {
+	if format.readsLists && r.opts.Model == "" && slices.ContainsFunc(all, appends) {
 		r.out.History.Header.Model = "list-append"
-		r.note("checked as list-append, since reads return lists; use --model to choose another model")
+		r.addNote("checked as list-append, since reads return lists; use --model to choose another model")
 	}
-	if g := newVersionedValues(all); g != nil {
+	if versions := newVersionedValues(all); versions != nil {
 		for _, c := range all {
-			g.apply(c)
+			versions.apply(c)
 		}
-		r.note("a write that names a version is checked as a cas of that version")
+		r.addNote("a write that names a version is checked as a cas of that version")
 	}
 	r.reportFields(len(all), leftovers)
 	return nil
 }
 
-// note records something that the user needs to know along with the verdict.
-func (r *reader) note(format string, args ...any) {
+// addNote records something that the user needs to know along with the verdict.
+func (r *reader) addNote(format string, args ...any) {
 	r.out.Notes = append(r.out.Notes, fmt.Sprintf(format, args...))
 }

@@ -17,8 +17,9 @@ import (
 	"github.com/raftcheck/raftcheck/harness/history"
 )
 
-// event is the start or end of an operation, independent of the file format. Values are EDN.
-type event struct {
+// generatedEvent is the start or end of an operation, independent of the file format. Values are
+// EDN.
+type generatedEvent struct {
 	process     int
 	kind, f     string
 	key         int
@@ -29,13 +30,13 @@ type event struct {
 
 // randomEvents generates sequential and concurrent operations of three clients on two objects of
 // the given kind.
-func randomEvents(rng *rand.Rand, kind string) []event {
+func randomEvents(rng *rand.Rand, kind string) []generatedEvent {
 	functions := map[string][]string{
 		"register": {"read", "write", "cas"}, "set": {"read", "add"}, "counter": {"read", "add"},
 		"mutex": {"acquire", "release"}, "queue": {"enqueue", "dequeue"},
 	}[kind]
-	var all []event
-	open := map[int]event{}
+	var all []generatedEvent
+	open := map[int]generatedEvent{}
 	next := 0
 	for len(all) < 30 || len(open) > 0 {
 		p := rng.IntN(3)
@@ -46,7 +47,7 @@ func randomEvents(rng *rand.Rand, kind string) []event {
 				continue
 			}
 			f := functions[rng.IntN(len(functions))]
-			e = event{process: p, kind: "invoke", f: f, key: 1 + rng.IntN(2)}
+			e = generatedEvent{process: p, kind: "invoke", f: f, key: 1 + rng.IntN(2)}
 			switch e.f {
 			case "write", "add", "enqueue":
 				e.arg = fmt.Sprint(100 + next)
@@ -101,7 +102,7 @@ func randomStyle(rng *rand.Rand, kind string) style {
 func (s *style) isText() bool { return s.shape == "tabs" || s.shape == "spaces" }
 
 // value formats the value of an event in this style.
-func (s *style) value(e *event) string {
+func (s *style) value(e *generatedEvent) string {
 	v := e.arg
 	if e.kind != "invoke" {
 		v = e.answer
@@ -123,7 +124,7 @@ func (s *style) value(e *event) string {
 }
 
 // write formats events as a file.
-func (s *style) write(rng *rand.Rand, all []event) []byte {
+func (s *style) write(rng *rand.Rand, all []generatedEvent) []byte {
 	lines := make([]string, len(all))
 	for i := range all {
 		e := &all[i]
@@ -226,7 +227,7 @@ func (s *style) pack(text string) []byte {
 
 // expected returns what must be read in every style: each operation's process, function and key,
 // the value that it wrote, and the value that it read.
-func expected(s *style, all []event) (out []string) {
+func expected(s *style, all []generatedEvent) (out []string) {
 	for i := range all {
 		e := &all[i]
 		key, value := "", ""

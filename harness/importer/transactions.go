@@ -36,9 +36,9 @@ func isTransaction(value []byte) bool {
 	if p.n == 0 {
 		return false
 	}
-	step, isList := splitList(p.all[0])
-	return isList && (step.n == 2 || step.n == 3) && step.all[0][0] == '"' &&
-		stepOf(nameOf(step.all[0])) != ""
+	step, isList := splitList(p.items[0])
+	return isList && (step.n == 2 || step.n == 3) && step.items[0][0] == '"' &&
+		stepOf(nameOf(step.items[0])) != ""
 }
 
 // stepsAsLists converts steps that are objects, such as {"op":"read","key":"x","value":5}, to
@@ -98,9 +98,10 @@ func stepName(object []byte) string {
 	return ""
 }
 
-// plainSteps renames the steps of a transaction to the models' names. If the transaction is on a
-// group of objects, it prefixes the keys with the group's name, unless they already have it.
-func plainSteps(group string, value []byte) []byte {
+// normalizeSteps renames the steps of a transaction to the models' names. If the transaction has a
+// key of its own, group, that key names a group of objects, and becomes the prefix of each step's
+// key that lacks it.
+func normalizeSteps(group string, value []byte) []byte {
 	if group == "" && !stepAlias.Match(value) {
 		return value
 	}

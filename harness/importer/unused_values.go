@@ -9,16 +9,17 @@ import (
 // state of an object: a value that was written, or the sum of a counter. Other values, such as
 // latencies and the numbers of requests, only get a note.
 
-// doubtLeftovers records a doubt for each unused value that could change a verdict.
-func (a *fieldAudit) doubtLeftovers() {
+// checkLeftovers records a doubt for each unused value that could change a verdict.
+func (a *fieldAudit) checkLeftovers() {
 	for _, l := range a.leftovers {
-		// A field that reads have too, and that is not an answer, describes requests.
+		// Skip an unrecognised field that reads have too: it describes the request, not the state of an
+		// object.
 		if a.isUnchecked(l.field) || !isData(l.part) &&
 			(l.part != partUnknown || a.isInMap(l.field) || a.isInReads(l.field)) {
 			continue
 		}
 		source := a.source(l.field)
-		d := Doubt{Line: l.samples[0].end().line, Valid: true,
+		d := Doubt{Line: l.samples[0].endLocation().line, Valid: true,
 			Hint: fmt.Sprintf("--map 'unchecked=%s' checks the history without that field", source)}
 		switch {
 		case a.mayBeKey(l):
@@ -34,20 +35,20 @@ func (a *fieldAudit) doubtLeftovers() {
 			d.Hint = fmt.Sprintf("--map 'answer=%s' if it is, --map 'unchecked=%[1]s' if not", source)
 		case a.holdsWrittenValues(l):
 			// The value may be the real answer of a read, or show that a cas was refused.
-			d.Invalid = reads(l.function) || l.function == "cas" && l.samples[0].ended == happened
+			d.Invalid = isRead(l.function) || l.function == "cas" && l.samples[0].outcome == happened
 			d.Text = fmt.Sprintf("%s of a %s has values that were written before, and no model checks "+
 				"them", source, l.function)
 		default:
 			continue
 		}
-		a.out.doubt(d)
+		a.out.addDoubt(d)
 	}
 }
 
 // isInReads reports whether a read has the field f.
 func (a *fieldAudit) isInReads(f *field) bool {
-	return slices.ContainsFunc(a.calls, func(c *call) bool {
-		return reads(c.f) && f.valueIn(c) != nil
+	return slices.ContainsFunc(a.clientCalls, func(c *call) bool {
+		return isRead(c.f) && f.valueIn(c) != nil
 	})
 }
 
@@ -59,7 +60,7 @@ func (a *fieldAudit) mayBeKey(l *leftover) bool {
 		return false
 	}
 	return slices.ContainsFunc(l.samples, func(s sample) bool {
-		return !same(s.value, s.facts.client())
+		return !sameValue(s.value, s.facts.client())
 	})
 }
 
@@ -72,27 +73,27 @@ func (a *fieldAudit) contradictsArgument(l *leftover) bool {
 		return false
 	}
 	repeats := 0
-	for _, c := range a.calls {
-		if c.f == l.function && c.ended == happened && same(c.answer, c.arg) {
+	for _, c := range a.clientCalls {
+		if c.f == l.function && c.outcome == happened && sameValue(c.answer, c.arg) {
 			repeats++
 		}
 	}
 	return repeats >= l.n
 }
 
-// holdsSums reports whether the values of l look like the sums of a counter: most values equal the
-// amount of their call plus either zero or another value of l.
+// holdsSums reports whether the values of l look like the sums of a counter. For most calls, the
+// value minus the amount that the call added must be a previous sum: zero, or another value of l.
 func (a *fieldAudit) holdsSums(l *leftover) bool {
 	if !a.changesCounter(l.function) || !l.differs {
 		return false
 	}
 	sums := map[keyedValue]bool{}
 	for _, s := range l.samples {
-		sums[keyedValue{s.key, "0"}], sums[keyedValue{s.key, plainText(s.value)}] = true, true
+		sums[keyedValue{s.key, "0"}], sums[keyedValue{s.key, canonicalText(s.value)}] = true, true
 	}
-	return l.mostly(func(s sample) bool {
-		sum, ok := integer([]byte(plainText(s.value)))
-		return ok && sums[keyedValue{s.key, fmt.Sprint(sum - s.change())}]
+	return l.mostSamples(func(s sample) bool {
+		sum, ok := parseInteger([]byte(canonicalText(s.value)))
+		return ok && sums[keyedValue{s.key, fmt.Sprint(sum - s.counterDelta())}]
 	})
 }
 
@@ -103,33 +104,34 @@ type keyedValue struct{ key, value string }
 // write that began before the call ended. In a field of unknown meaning, where small numbers could
 // match by chance, a value must be the value of the preceding write.
 func (a *fieldAudit) holdsWrittenValues(l *leftover) bool {
-	if !IsRegister(l.function) || reads(l.function) && !l.isReply {
+	if !IsRegister(l.function) || isRead(l.function) && !l.isReply {
 		return false
 	}
-	began, last, previous := map[keyedValue]int{}, map[string][]byte{}, map[*call][]byte{}
+	firstWrite, last, previous := map[keyedValue]int{}, map[string][]byte{}, map[*call][]byte{}
 	order := map[*call]int{}
-	for i, c := range a.calls {
-		if order[c], previous[c] = i, last[c.key]; roleOf(c.f) == roleNoArg || c.ended == failed ||
-			c.ended == refused {
+	for i, c := range a.clientCalls {
+		if order[c], previous[c] = i, last[c.key]; roleOf(c.f) == roleNoArg || c.outcome == failed ||
+			c.outcome == refused {
 			continue
 		}
-		last[c.key] = c.written()
-		at := keyedValue{c.key, plainText(orNull(c.written()))}
-		if _, again := began[at]; !again {
-			began[at] = i
+		last[c.key] = c.writtenValue()
+		at := keyedValue{c.key, canonicalText(orNull(c.writtenValue()))}
+		if _, seen := firstWrite[at]; !seen {
+			firstWrite[at] = i
 		}
 	}
-	return l.mostly(func(s sample) bool {
+	return l.mostSamples(func(s sample) bool {
 		if l.part == partUnknown {
-			return same(s.value, previous[s.call])
+			return sameValue(s.value, previous[s.call])
 		}
-		i, written := began[keyedValue{s.key, plainText(s.value)}]
-		return written && (i < order[s.call] || s.to != missing && a.calls[i].from <= s.to)
+		i, written := firstWrite[keyedValue{s.key, canonicalText(s.value)}]
+		return written && (i < order[s.call] ||
+			s.endTime != missing && a.clientCalls[i].startTime <= s.endTime)
 	})
 }
 
-// mostly reports whether at least half of the samples of l have a property.
-func (l *leftover) mostly(has func(sample) bool) bool {
+// mostSamples reports whether at least half of the samples of l have a property.
+func (l *leftover) mostSamples(has func(sample) bool) bool {
 	n := 0
 	for _, s := range l.samples {
 		if has(s) {
@@ -153,11 +155,11 @@ func (a *fieldAudit) askSecondKey() {
 		for _, s := range l.samples {
 			was, known := byKey[l.field][s.key]
 			if !known {
-				byKey[l.field][s.key] = plainText(s.value)
-			} else if was != plainText(s.value) {
+				byKey[l.field][s.key] = canonicalText(s.value)
+			} else if was != canonicalText(s.value) {
 				second := a.source(l.field)
 				key := fmt.Sprintf("key=[%s,%s]", a.source(s.facts.fact(partKey).field), second)
-				a.out.ask(Question{Else: a.opts.with(key, "key"), Weaker: true,
+				a.out.addQuestion(Question{Else: a.opts.withRule(key, "key"), Weaker: true,
 					Text: fmt.Sprintf("%s: it is not known whether %s is a part of the key",
 						a.out.where(s.line), second),
 					Hint: fmt.Sprintf("--map '%s' if it is, --map 'unused=%s' if not", key, second)})
@@ -172,7 +174,7 @@ func (a *fieldAudit) askSecondKey() {
 func (r *reader) askEmptyDeletes(all []*call) {
 	for _, c := range all {
 		at := slices.IndexFunc(c.facts, func(f fact) bool {
-			return c.f == "delete" && c.ended == absent && f.isReply &&
+			return c.f == "delete" && c.outcome == absent && f.isReply &&
 				(f.part == partFound || outcomeOf(f.value) == absent)
 		})
 		switch {
@@ -182,11 +184,11 @@ func (r *reader) askEmptyDeletes(all []*call) {
 		default:
 			q := Question{Else: r.opts, Valid: true,
 				Text: fmt.Sprintf("%s: some deletes found nothing, and no model checks that the key "+
-					"was absent", r.out.where(c.end().line)),
+					"was absent", r.out.where(c.endLocation().line)),
 				Hint: fmt.Sprintf("--map 'read=CONDITION' checks them as reads, --map 'unchecked=%s' "+
 					"accepts them", r.source(c.facts[at].field))}
 			q.Else.emptyDeletesRead = true
-			r.out.ask(q)
+			r.out.addQuestion(q)
 			return
 		}
 	}
@@ -194,15 +196,15 @@ func (r *reader) askEmptyDeletes(all []*call) {
 
 // askSecondTime asks which of two fields gives the start, or the end, of operations. other is the
 // zero fact if the record has only one such field.
-func (r *reader) askSecondTime(c *call, other, taken fact) {
-	if other.field == nil || other.field == taken.field || other.field.known ||
-		same(other.value, taken.value) {
+func (r *reader) askSecondTime(c *call, other, chosen fact) {
+	if other.field == nil || other.field == chosen.field || other.field.inferred ||
+		sameValue(other.value, chosen.value) {
 		return
 	}
-	other.field.known = true
-	name := map[part]string{partStart: "start", partEnd: "end"}[taken.part]
-	r.out.ask(Question{Else: r.opts.with(name + "=" + other.field.source),
+	other.field.inferred = true
+	name := map[part]string{partStart: "start", partEnd: "end"}[chosen.part]
+	r.out.addQuestion(Question{Else: r.opts.withRule(name + "=" + other.field.source),
 		Text: fmt.Sprintf("%s: either %s or %s can be the %s of an operation", r.out.where(c.line),
-			other.field.source, taken.field.source, name),
-		Hint: fmt.Sprintf("--map '%s=%s' selects the field", name, taken.field.source)})
+			other.field.source, chosen.field.source, name),
+		Hint: fmt.Sprintf("--map '%s=%s' selects the field", name, chosen.field.source)})
 }

@@ -11,28 +11,28 @@ import (
 // written in the first, as in {"op":"add","elem":7} and {"op":"read","elems":[7]}. It does nothing
 // if several pairs match.
 func (r *reader) findValues(all []*call) {
-	var writes, finds []*call
-	replaced := map[string]bool{} // the new values of compare-and-set operations
+	var writes, readCalls []*call
+	casValues := map[string]bool{} // the new values of compare-and-set operations
 	for _, c := range all {
 		switch {
-		case c.f == "cas" && len(replaced) < maxValues:
-			replaced[plainText(orNull(c.facts.inRequest(partNew)))] = true
+		case c.f == "cas" && len(casValues) < maxValues:
+			casValues[canonicalText(orNull(c.facts.inRequest(partNew)))] = true
 		case roleOf(c.f) == roleWrite && !isCounterStep(c.f) && len(writes) < maxValues:
 			writes = append(writes, c)
-		case reads(c.f) && c.hasEnded() && len(finds) < maxValues:
-			finds = append(finds, c)
+		case isRead(c.f) && c.hasEnded() && len(readCalls) < maxValues:
+			readCalls = append(readCalls, c)
 		}
 	}
-	from, written := r.valueFields(writes, partArgument, partValue, partContent, partNew)
-	to, read := r.valueFields(finds, partValue, partAnswer)
+	writeFields, written := r.valueFields(writes, partArgument, partValue, partContent, partNew)
+	readFields, read := r.valueFields(readCalls, partValue, partAnswer)
 	if written && read {
 		return
 	}
 	var pair [2]*field       // the fields of written and of read values
 	var possible [][2]*field // pairs that match for half of the reads
-	for _, w := range from {
+	for _, w := range writeFields {
 		written := map[string]bool{}
-		for value := range replaced {
+		for value := range casValues {
 			written[value] = true
 		}
 		for _, c := range writes {
@@ -40,24 +40,25 @@ func (r *reader) findValues(all []*call) {
 				written[value] = true
 			}
 		}
-		if 2*(len(written)-len(replaced)) <= len(writes) { // real values rarely repeat
+		if 2*(len(written)-len(casValues)) <= len(writes) { // real values rarely repeat
 			continue
 		}
-		for _, f := range to {
-			found, n, known := map[string]bool{}, 0, 0
-			for _, c := range finds {
+		for _, f := range readFields {
+			found, n, matches := map[string]bool{}, 0, 0
+			for _, c := range readCalls {
 				for _, value := range f.valuesOf(c) {
 					if n++; written[value] {
-						known++
+						matches++
 						found[value] = true
 					}
 				}
 			}
-			if len(found) < 2 || 2*known < n {
+			if len(found) < 2 || 2*matches < n {
 				continue
 			}
 			possible = append(possible, [2]*field{w, f})
-			if 10*known < 9*n {
+			// The pair is chosen only if nine in ten of the values read were written.
+			if 10*matches < 9*n {
 				continue
 			}
 			if pair[0] != nil {
@@ -71,21 +72,21 @@ func (r *reader) findValues(all []*call) {
 	}) {
 		return
 	}
-	r.note("%s holds the values that were read, and %s the values that were written",
+	r.addNote("%s holds the values that were read, and %s the values that were written",
 		r.source(pair[1]), r.source(pair[0]))
 	for _, c := range all {
 		for i := range c.facts {
 			f := &c.facts[i]
 			switch {
 			case f.part != partUnknown:
-			case f.field == pair[1] && (reads(c.f) || pair[0] != pair[1]):
+			case f.field == pair[1] && (isRead(c.f) || pair[0] != pair[1]):
 				f.part, f.isReply = partAnswer, true // for a write, this can be the outcome
 			case f.field == pair[0] && roleOf(c.f) == roleWrite:
 				f.part = partValue
 			}
 		}
 	}
-	pair[0].known, pair[1].known = true, true
+	pair[0].inferred, pair[1].inferred = true, true
 }
 
 // valueFields returns the fields that could hold the values of operations: the field that is
@@ -109,10 +110,10 @@ func (f *field) valuesOf(c *call) (values []string) {
 		}
 		list := printedList(item.value)
 		if _, isList := splitList(list); !isList {
-			return []string{plainText(item.value)}
+			return []string{canonicalText(item.value)}
 		}
 		for _, element := range ednjson.Members(list) {
-			values = append(values, plainText(element))
+			values = append(values, canonicalText(element))
 		}
 		return values
 	}

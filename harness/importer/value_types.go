@@ -15,10 +15,10 @@ import (
 type kinds uint8
 
 const (
-	numbers kinds = 1 << iota
-	words
-	lists
-	others
+	kindNumber kinds = 1 << iota
+	kindString
+	kindList
+	kindOther
 )
 
 func (k kinds) String() string {
@@ -34,13 +34,13 @@ func (k kinds) String() string {
 func kindOf(value []byte) kinds {
 	switch c := value[0]; {
 	case c == '"':
-		return words
+		return kindString
 	case c == '[':
-		return lists
+		return kindList
 	case c != '-' && (c < '0' || c > '9'):
-		return others
+		return kindOther
 	}
-	return numbers
+	return kindNumber
 }
 
 // valueSet holds the values that operations wrote, or the values that they read.
@@ -58,7 +58,7 @@ func (e *valueSet) add(c *call, value []byte) {
 		e.first, e.values = c, map[string]bool{}
 	}
 	e.kinds |= kindOf(value)
-	e.values[plainText(value)] = true
+	e.values[canonicalText(value)] = true
 }
 
 // example returns the first value in lexical order.
@@ -71,46 +71,46 @@ func (n *normalizer) checkValueTypes(all []*call) {
 	var written, read valueSet
 	common := false // a read returned a written value, or a sum of written values
 	for _, c := range all {
-		answer, value := c.answer, c.written()
-		if p, isList := splitList(answer); isList && (n.lists || c.f == "drain") {
-			answer = p.all[0] // nil if there is none
+		answer, value := c.answer, c.writtenValue()
+		if p, isList := splitList(answer); isList && (n.readsLists || c.f == "drain") {
+			answer = p.items[0] // nil if there is none
 		}
 		if isCounterStep(c.f) && isNull(value) {
 			value = []byte("1")
 		}
 		switch {
-		case reads(c.f):
+		case isRead(c.f):
 			read.add(c, answer)
 		case roleOf(c.f) == roleWrite || c.f == "cas":
 			written.add(c, value)
-			common = common || c.f == "append" || isCounterStep(c.f) || c.f == "add" && !n.lists
+			common = common || c.f == "append" || isCounterStep(c.f) || c.f == "add" && !n.readsLists
 		}
 	}
 	for value := range read.values {
 		common = common || written.values[value]
 	}
-	const scalars = numbers | words
-	mixed := read.kinds&lists != 0 && read.kinds != lists && written.kinds&lists == 0
+	const scalars = kindNumber | kindString
+	mixed := read.kinds&kindList != 0 && read.kinds != kindList && written.kinds&kindList == 0
 	switch both := written.kinds | read.kinds; {
 	case written.first == nil || read.first == nil:
 	case !common && (written.kinds&read.kinds != 0 || both&^scalars == 0) &&
 		(len(read.values) > 1 || len(n.unrecognised) > 0):
-		n.out.doubt(Doubt{Line: read.first.end().line, Invalid: true,
+		n.out.addDoubt(Doubt{Line: read.first.endLocation().line, Invalid: true,
 			Hint: "--map 'value=… answer=…' can convert them to the same form",
 			Text: fmt.Sprintf("the values that were read, such as %.40q, were never written, and the "+
 				"values that were written, such as %.40q, were never read", read.example(), written.example())})
 	case !mixed && written.kinds&read.kinds != 0, both&^scalars == 0:
-	case read.kinds == lists && written.kinds&^scalars == 0 &&
+	case read.kinds == kindList && written.kinds&^scalars == 0 &&
 		(n.opts.Model == "" || strings.Contains(n.opts.Model, "set")):
-		n.note("reads return lists of written values, so each write is checked as an add to a set")
+		n.addNote("reads return lists of written values, so each write is checked as an add to a set")
 		for _, c := range all {
 			if c.f == "write" || c.f == "put" {
-				c.rewrite()
+				c.saveOriginal()
 				c.f = "add"
 			}
 		}
 	default: // the types cannot be compared
-		n.out.doubt(Doubt{Line: 1, Invalid: true,
+		n.out.addDoubt(Doubt{Line: 1, Invalid: true,
 			Hint: "--map 'value=…' or 'answer=…' can convert them to the same form",
 			Text: fmt.Sprintf("the written values are %v, but the read values are %v", written.kinds,
 				read.kinds)})
@@ -135,18 +135,18 @@ func printedList(value []byte) []byte {
 
 // parsePrintedLists converts answers that are printed lists to lists, unless such strings were also
 // written. If it converts any, it treats {} as an empty list too.
-func parsePrintedLists(all []*call) (opened bool) {
+func parsePrintedLists(all []*call) (converted bool) {
 	if slices.ContainsFunc(all, func(c *call) bool { return textList.Match(c.arg) }) {
 		return false
 	}
 	for _, c := range all {
-		opened = opened || textList.Match(c.answer)
+		converted = converted || textList.Match(c.answer)
 		c.answer = printedList(c.answer)
 	}
 	for _, c := range all {
-		if opened && string(c.answer) == "{}" {
+		if converted && string(c.answer) == "{}" {
 			c.answer = []byte("[]")
 		}
 	}
-	return opened
+	return converted
 }

@@ -5,34 +5,39 @@ import (
 	"strconv"
 )
 
-// versionedValues holds the value of each version of each key, to convert writes that name the
-// version they replace to compare-and-set operations. The value is paired with its version, because
-// the same value can be written again.
+// In some histories a write names the version that it replaces. Such a write is checked as a
+// compare-and-set, whose operands pair each value with its version, because the same value can be
+// written again.
+
+// versionedValues holds the value of each version of each key.
 type versionedValues map[[2]string]versionedValue // by key and version
 
+// versionedValue is the value of one version, according to one operation.
 type versionedValue struct {
-	value []byte
-	seen  bool
-	from  int64
+	value     []byte
+	confirmed bool  // a read returned the value, or its write succeeded
+	startTime int64 // when that operation began
 }
 
-// newVersionedValues returns nil if writes name no versions or reads return none.
+// newVersionedValues collects the versions that the calls wrote or read. It returns nil unless
+// writes name versions and reads return versions.
 func newVersionedValues(all []*call) versionedValues {
 	g := versionedValues{}
-	named, returned := false, false
+	writesHaveVersions, readsHaveVersions := false, false
 	for _, c := range all {
 		version := c.facts.inRequest(partVersion)
 		switch {
 		case version == nil:
-		case reads(c.f):
-			returned = returned || c.facts.inReply(partVersion) != nil
-			g.setValue(c.key, c.facts.inReply(partVersion), versionedValue{c.answer, true, c.from})
-		case c.ended == happened || c.ended == unsure:
-			named = named || string(version) != "0"
-			g.setValue(c.key, nextVersion(version), versionedValue{c.arg, c.ended == happened, c.from})
+		case isRead(c.f):
+			readsHaveVersions = readsHaveVersions || c.facts.inReply(partVersion) != nil
+			g.setValue(c.key, c.facts.inReply(partVersion), versionedValue{c.answer, true, c.startTime})
+		case c.outcome == happened || c.outcome == indeterminate:
+			writesHaveVersions = writesHaveVersions || string(version) != "0"
+			g.setValue(c.key, nextVersion(version),
+				versionedValue{c.arg, c.outcome == happened, c.startTime})
 		}
 	}
-	if !named || !returned {
+	if !writesHaveVersions || !readsHaveVersions {
 		return nil
 	}
 	return g
@@ -40,7 +45,7 @@ func newVersionedValues(all []*call) versionedValues {
 
 // nextVersion returns the following version.
 func nextVersion(version []byte) []byte {
-	n, _ := integer(version)
+	n, _ := parseInteger(version)
 	return strconv.AppendInt(nil, n+1, 10)
 }
 
@@ -49,7 +54,8 @@ func nextVersion(version []byte) []byte {
 func (g versionedValues) setValue(key string, version []byte, v versionedValue) {
 	at := [2]string{key, string(version)}
 	old, known := g[at]
-	if !known || v.seen && !old.seen || v.seen == old.seen && v.from < old.from {
+	if !known || v.confirmed && !old.confirmed ||
+		v.confirmed == old.confirmed && v.startTime < old.startTime {
 		g[at] = v
 	}
 }
@@ -72,7 +78,7 @@ func (g versionedValues) apply(c *call) {
 	case roleNoArg:
 		c.answer = withVersion(c.answer, c.facts.inReply(partVersion))
 	case roleWrite:
-		c.rewrite()
+		c.saveOriginal()
 		old := g[[2]string{c.key, string(version)}].value
 		c.f, c.arg = "cas", fmt.Appendf(nil, "[%s,%s]", withVersion(old, version),
 			withVersion(c.arg, nextVersion(version)))

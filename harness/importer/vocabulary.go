@@ -83,12 +83,12 @@ var roles = byWord(map[role]string{
 
 func roleOf(f string) role { return roles[f] }
 
-// reads reports whether a function has no argument and returns more than its outcome.
-func reads(f string) bool { return roleOf(f) == roleNoArg && !isLock(f) && f != "delete" }
+// isRead reports whether a function has no argument and returns more than its outcome.
+func isRead(f string) bool { return roleOf(f) == roleNoArg && !isLock(f) && f != "delete" }
 
-// answers reports whether a function returns more than its outcome.
-func answers(f string) bool {
-	return reads(f) || roleOf(f) == roleOther && f != "transfer" || roleOf(f) == roleSwap ||
+// returnsValue reports whether a function returns more than its outcome.
+func returnsValue(f string) bool {
+	return isRead(f) || roleOf(f) == roleOther && f != "transfer" || roleOf(f) == roleSwap ||
 		isCounterStep(f)
 }
 
@@ -97,8 +97,8 @@ func isLock(f string) bool {
 	return f == "acquire" || f == "release" || f == "lock" || f == "unlock"
 }
 
-// acquires reports whether a function acquires a lock.
-func acquires(f string) bool { return f == "acquire" || f == "lock" }
+// isAcquire reports whether a function acquires a lock.
+func isAcquire(f string) bool { return f == "acquire" || f == "lock" }
 
 // isCounterStep reports whether f changes a counter, by one if the operation has no argument.
 func isCounterStep(f string) bool { return f == "increment" || f == "decrement" }
@@ -112,27 +112,27 @@ func IsRegister(f string) bool {
 	return false
 }
 
-// outcome is how an operation ended, according to a word.
+// outcome is how an operation ended.
 type outcome uint8
 
 const (
 	notUnderstood outcome = iota
-	begins                // the operation has not ended
+	invoked               // the operation has not ended
 	happened
-	failed  // the operation certainly did not happen
-	unsure  // the operation may or may not have happened
-	refused // the store compared, and did nothing
-	absent  // there was nothing to read, to delete or to compare with
+	failed        // the operation certainly did not happen
+	indeterminate // the operation may or may not have happened
+	refused       // the store compared, and did nothing
+	absent        // there was nothing to read, to delete or to compare with
 )
 
 // outcomes maps the words that programs use for outcomes. Only "fail", in Jepsen's sense,
 // guarantees that nothing happened: programs often write "failed" or "error" after a timeout.
 var outcomes = byWord(map[outcome]string{
-	begins: "invoke invoked invocation call begin",
+	invoked: "invoke invoked invocation call begin",
 	happened: "ok success succeeded successful done completed committed applied granted acquired " +
 		"released swapped found exists true none nil null 200 201 204",
 	failed: "fail",
-	unsure: "info unknown timeout timedout maybe indeterminate failed failure error aborted " +
+	indeterminate: "info unknown timeout timedout maybe indeterminate failed failure error aborted " +
 		"cancelled canceled deadlineexceeded unavailable etimedout 408 500 502 503 504",
 	refused: "refused denied rejected busy conflict mismatch version notswapped versionmismatch " +
 		"casfailed preconditionfailed 409 412",
@@ -152,45 +152,46 @@ func outcomeOf(value []byte) outcome {
 	return outcomes[strings.TrimPrefix(word, "err")]
 }
 
-// types maps outcomes to the operation types of a history.
-var types = map[outcome]history.Type{
+// historyTypes maps outcomes to the operation types of a history.
+var historyTypes = map[outcome]history.Type{
 	happened: history.Ok, refused: history.Ok, absent: history.Ok, failed: history.Fail,
-	unsure: history.Info, notUnderstood: history.Info,
+	indeterminate: history.Info, notUnderstood: history.Info,
 }
 
-// part is the meaning of a field in a record.
+// part is the meaning of a field in a record: the part of an operation that the field supplies. The
+// order matters, since ranges of parts are tested, as in [isTime].
 type part uint8
 
 const (
 	partUnknown part = iota // not recognised
-	irrelevant
+	partIrrelevant
 	partFunction
 	partKey
 	partValue
 	partArgument // a value that was given, and never an answer
 	partContent  // the value, if there is no value field
-	partOld
-	partNew
-	partAnswer
+	partOld      // the expected value of a compare-and-set
+	partNew      // the new value of a compare-and-set
+	partAnswer   // the value that the operation returned
 	partProcess
 	partWorker // the client, if there is no process field
 	partIndex  // the number of a record
 	partStart
 	partEnd
-	partDuration // how long the operation took, instead of its start or end
-	partMoment   // when the record was written
-	partOutcome  // the outcome, as a map or the file states it
-	partState    // a word that may be an outcome
-	partError    // empty if all went well, else the reason
-	partFound    // whether the key existed
-	partSuccess  // whether the operation succeeded
-	partVersion  // the store's number of a change
-	partLevel    // the log level of a line
-	partID       // the ID that matches a reply to its request
-	partFinal    // whether a read is a final read
-	partNode     // which node was asked
-	partRequest  // the request, as an object with fields of its own
-	partReply    // the reply, as an object with fields of its own
+	partDuration  // how long the operation took, instead of its start or end
+	partTimestamp // when the record was written
+	partOutcome   // the outcome, as a map or the file states it
+	partState     // a word that may be an outcome
+	partError     // empty if all went well, else the reason
+	partFound     // whether the key existed
+	partSuccess   // whether the operation succeeded
+	partVersion   // the store's number of a change
+	partLevel     // the log level of a line
+	partID        // the ID that matches a reply to its request
+	partFinal     // whether a read is a final read
+	partNode      // which node was asked
+	partRequest   // the request, as an object with fields of its own
+	partReply     // the reply, as an object with fields of its own
 	numParts
 )
 
@@ -207,41 +208,41 @@ var fieldParts = byWord(map[part]string{
 	partProcess:  "process proc client who",
 	partWorker: "thread worker conn connection tid producer consumer session " +
 		"pid",
-	partIndex:    "index",
-	partStart:    "t0",
-	partEnd:      "t1",
-	partDuration: "ms duration elapsed took latency",
-	partMoment:   "time timestamp ts datetime at t",
-	partOutcome:  "outcome",
-	partState:    "status state code statuscode",
-	partError:    "error err unknown timeout",
-	partFound:    "found exists present",
-	partSuccess:  "ok success succeeded swapped",
-	partVersion:  "version revision rev modrevision",
-	partLevel:    "level severity loglevel",
-	partID:       "id requestid opid traceid spanid",
-	partFinal:    "final",
-	partNode:     "node",
-	partRequest:  "input request req",
-	partReply:    "output response reply resp",
-	irrelevant: "server host endpoint leader term opindex attempt attempts retries seq seqnum " +
+	partIndex:     "index",
+	partStart:     "t0",
+	partEnd:       "t1",
+	partDuration:  "ms duration elapsed took latency",
+	partTimestamp: "time timestamp ts datetime at t",
+	partOutcome:   "outcome",
+	partState:     "status state code statuscode",
+	partError:     "error err unknown timeout",
+	partFound:     "found exists present",
+	partSuccess:   "ok success succeeded swapped",
+	partVersion:   "version revision rev modrevision",
+	partLevel:     "level severity loglevel",
+	partID:        "id requestid opid traceid spanid",
+	partFinal:     "final",
+	partNode:      "node",
+	partRequest:   "input request req",
+	partReply:     "output response reply resp",
+	partIrrelevant: "server host endpoint leader term opindex attempt attempts retries seq seqnum " +
 		"metadata caller",
 })
 
-// momentWords maps the words for the start and end of an operation. They appear in names such as
+// phaseWords maps the words for the start and end of an operation. They appear in names such as
 // startedAt and responseTime, and as values in logs with a record for each.
-var momentWords = byWord(map[part]string{
+var phaseWords = byWord(map[part]string{
 	partStart: "start started begin began call called invoke invoked request requested sent",
 	partEnd: "end ended finish finished complete completed ret return returned response responded " +
 		"received commit committed",
 })
 
-func isTime(p part) bool { return p >= partStart && p <= partMoment }
+func isTime(p part) bool { return p >= partStart && p <= partTimestamp }
 
 // timeName matches the name of a time or a duration, with optional time words and a unit: t_start,
 // finishedAt, responseTime, elapsed_ms.
 var timeName = func() *regexp.Regexp {
-	names := slices.Collect(maps.Keys(momentWords))
+	names := slices.Collect(maps.Keys(phaseWords))
 	for name, p := range fieldParts {
 		if isTime(p) {
 			names = append(names, name)
@@ -252,13 +253,14 @@ var timeName = func() *regexp.Regexp {
 		`)(?:time|date|stamp|at|ts|unix|(` + strings.Join(slices.Sorted(maps.Keys(units)), "|") + `))*$`)
 }()
 
-// seconds matches the unit in start_s and "End (s)", but not the last letter of starts.
-var seconds = regexp.MustCompile(`(?i)[^a-z]s\W*$`)
+// secondsSuffix matches the unit in start_s and "End (s)", but not the last letter of starts.
+var secondsSuffix = regexp.MustCompile(`(?i)[^a-z]s\W*$`)
 
-// asTime splits the name of a time into its word and its unit. It returns nil for other names.
-func asTime(name string) []string {
+// splitTimeName splits the name of a time into its word and its unit. It returns nil for other
+// names.
+func splitTimeName(name string) []string {
 	word := plainWord(name[strings.LastIndexByte(name, '.')+1:])
-	if seconds.MatchString(name) {
+	if secondsSuffix.MatchString(name) {
 		word = strings.TrimSuffix(word, "s") + "seconds"
 	}
 	return timeName.FindStringSubmatch(word)
@@ -274,11 +276,11 @@ func partOf(name string) part {
 	if p := fieldParts[plainWord(name)]; p != partUnknown {
 		return p
 	}
-	if m := asTime(name); m != nil {
+	if m := splitTimeName(name); m != nil {
 		if p := fieldParts[m[1]]; isTime(p) {
 			return p
 		}
-		return momentWords[m[1]]
+		return phaseWords[m[1]]
 	}
 	words := nameWords.FindAllString(name, -1)
 	if len(words) < 2 {
@@ -293,7 +295,7 @@ func partOf(name string) part {
 		return partContent
 	case last == "id" || last == "name" || last == "type":
 		if before == partFunction || before == partKey || before == partProcess || before == partWorker ||
-			before == irrelevant {
+			before == partIrrelevant {
 			return before
 		}
 	case p == partKey || p == partState || p == partProcess || p == partWorker || p == partFunction:

@@ -11,8 +11,8 @@ import (
 	"github.com/raftcheck/raftcheck/harness/internal/jsonscan"
 )
 
-// ends marks the bytes that end a name or a number.
-var ends = [256]bool{
+// isDelimiter marks the bytes that end a name or a number.
+var isDelimiter = [256]bool{
 	' ': true, ',': true, '\n': true, '\t': true, '\r': true, '\f': true, '\v': true, ';': true,
 	'{': true, '}': true, '[': true, ']': true, '(': true, ')': true, '"': true, '\\': true, '^': true,
 }
@@ -21,23 +21,23 @@ var ends = [256]bool{
 func (s *scanner) token(skip int) ([]byte, error) {
 	from := s.i
 	for i := from + skip; i < len(s.b); i++ {
-		if ends[s.b[i]] {
+		if isDelimiter[s.b[i]] {
 			s.i = i
 			return s.b[from:i], nil
 		}
 	}
-	if !s.last {
-		return nil, errMore
+	if !s.atEOF {
+		return nil, errNeedMore
 	}
 	if from+skip > len(s.b) {
-		return nil, s.end()
+		return nil, s.endOfBuffer()
 	}
 	s.i = len(s.b)
 	return s.b[from:], nil
 }
 
-// atom appends a name or a number.
-func (s *scanner) atom() error {
+// appendAtom appends a name or a number.
+func (s *scanner) appendAtom() error {
 	at := s.i
 	t, err := s.token(0)
 	if err != nil {
@@ -46,7 +46,7 @@ func (s *scanner) atom() error {
 	for _, c := range t {
 		if c < ' ' || c == 0x7f {
 			s.i = at
-			return s.fail("byte %#x is not allowed here", c)
+			return s.errorf("byte %#x is not allowed here", c)
 		}
 	}
 	c := t[0]
@@ -68,7 +68,7 @@ func (s *scanner) atom() error {
 // appendNumber appends an integer or a decimal. It appends a ratio as a string, and likewise any
 // token that turns out not to be a number, because some tools print dates without quotes.
 func appendNumber(out, t []byte) []byte {
-	if plain := wholeDigits(t); plain {
+	if plain := isPlainInteger(t); plain {
 		return append(out, t...)
 	}
 	n := bytes.TrimPrefix(t, []byte{'+'})
@@ -88,8 +88,9 @@ func appendNumber(out, t []byte) []byte {
 	return appendText(out, t)
 }
 
-// wholeDigits reports whether t consists of digits that are already valid JSON, as most numbers do.
-func wholeDigits(t []byte) bool {
+// isPlainInteger reports whether t consists of digits that are already valid JSON, as most numbers
+// do.
+func isPlainInteger(t []byte) bool {
 	if t[0] == '0' && len(t) > 1 {
 		return false
 	}
@@ -101,8 +102,8 @@ func wholeDigits(t []byte) bool {
 	return true
 }
 
-// text appends a string.
-func (s *scanner) text() error {
+// appendString appends a string.
+func (s *scanner) appendString() error {
 	for i := s.i + 1; i < len(s.b); i++ {
 		switch c := s.b[i]; {
 		case c == '"':
@@ -110,15 +111,15 @@ func (s *scanner) text() error {
 			s.i = i + 1
 			return nil
 		case c == '\\' || c < ' ' || c >= utf8.RuneSelf:
-			return s.anyText()
+			return s.appendEscapedString()
 		}
 	}
-	return s.end()
+	return s.endOfBuffer()
 }
 
-// anyText appends a string that may need re-escaping for JSON. The string ends with the same quote
-// that opens it.
-func (s *scanner) anyText() error {
+// appendEscapedString appends a string that may need re-escaping for JSON. The string ends with the
+// same quote that opens it.
+func (s *scanner) appendEscapedString() error {
 	quote := s.b[s.i]
 	s.i++
 	var text []byte
@@ -131,23 +132,24 @@ func (s *scanner) anyText() error {
 			return nil
 		case '\\':
 			var err error
-			if text, err = s.escape(text); err != nil {
+			if text, err = s.appendEscape(text); err != nil {
 				return err
 			}
 		default:
 			text = append(text, c)
 		}
 	}
-	return s.end()
+	return s.endOfBuffer()
 }
 
-// escapes lists the characters that can follow a backslash, and then the bytes they stand for.
+// escapes has two halves of equal length: the characters that can follow a backslash, and then the
+// bytes that they stand for, in the same order.
 const escapes = "tnrbf\"\\'/\t\n\r\b\f\"\\'/"
 
-// escape appends the character for the escape sequence after a backslash.
-func (s *scanner) escape(text []byte) ([]byte, error) {
+// appendEscape appends the character for the escape sequence after a backslash.
+func (s *scanner) appendEscape(text []byte) ([]byte, error) {
 	if s.i == len(s.b) {
-		return text, s.end()
+		return text, s.endOfBuffer()
 	}
 	c := s.b[s.i]
 	const n = len(escapes) / 2
@@ -158,19 +160,19 @@ func (s *scanner) escape(text []byte) ([]byte, error) {
 	switch {
 	case c == 'u':
 		s.i++
-		r, err := s.unit()
+		r, err := s.readCodeUnit()
 		if err != nil {
 			return text, err
 		}
 		if utf16.IsSurrogate(r) && bytes.HasPrefix(s.b[s.i:], []byte(`\u`)) {
 			s.i += 2
-			low, err := s.unit()
+			low, err := s.readCodeUnit()
 			if err != nil {
 				return text, err
 			}
 			r = utf16.DecodeRune(r, low)
-		} else if utf16.IsSurrogate(r) && len(s.b)-s.i < 2 && !s.last {
-			return text, errMore
+		} else if utf16.IsSurrogate(r) && len(s.b)-s.i < 2 && !s.atEOF {
+			return text, errNeedMore
 		}
 		return utf8.AppendRune(text, r), nil
 	case c >= '0' && c <= '7':
@@ -181,24 +183,24 @@ func (s *scanner) escape(text []byte) ([]byte, error) {
 		}
 		return utf8.AppendRune(text, rune(n)), nil
 	}
-	return text, s.fail("a string has the invalid escape \\%c", c)
+	return text, s.errorf("a string has the invalid escape \\%c", c)
 }
 
-// unit reads the four digits of \u.
-func (s *scanner) unit() (rune, error) {
+// readCodeUnit reads the four digits of \u.
+func (s *scanner) readCodeUnit() (rune, error) {
 	if len(s.b)-s.i < 4 {
-		return 0, s.end()
+		return 0, s.endOfBuffer()
 	}
 	n, err := strconv.ParseUint(string(s.b[s.i:s.i+4]), 16, 16)
 	if err != nil {
-		return 0, s.fail("\\u%s is not a character", s.b[s.i:s.i+4])
+		return 0, s.errorf("\\u%s is not a character", s.b[s.i:s.i+4])
 	}
 	s.i += 4
 	return rune(n), nil
 }
 
-// character appends a character such as \a or \newline as a string.
-func (s *scanner) character() error {
+// appendCharacter appends a character such as \a or \newline as a string.
+func (s *scanner) appendCharacter() error {
 	t, err := s.token(2)
 	if err != nil {
 		return err

@@ -2,7 +2,8 @@ package ednjson
 
 import "bytes"
 
-// isTag reports whether the # at i begins a tag, that is, whether a name or a namespace follows.
+// isTag reports whether the # at the current offset begins a tag, that the current offsets, whether
+// a name or a namespace follows.
 func (s *scanner) isTag() bool {
 	if s.i+1 >= len(s.b) {
 		return false
@@ -11,26 +12,26 @@ func (s *scanner) isTag() bool {
 	return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == ':'
 }
 
-// tag skips a tag.
-func (s *scanner) tag() error {
+// skipTag skips a tag.
+func (s *scanner) skipTag() error {
 	_, err := s.token(1)
 	return err
 }
 
-// dispatch appends the form that begins with a #.
-func (s *scanner) dispatch(depth int) error {
+// appendDispatchForm appends the form that begins with a #.
+func (s *scanner) appendDispatchForm(depth int) error {
 	if s.i+1 == len(s.b) {
-		return s.end()
+		return s.endOfBuffer()
 	}
 	switch c := s.b[s.i+1]; c {
 	case '{':
 		s.i += 2
-		return s.list('}', depth+1, true)
+		return s.appendList('}', depth+1, true)
 	case '\'': // a var
 		s.i += 2
-		return s.value(depth + 1)
+		return s.appendValue(depth + 1)
 	case '"': // a regular expression, in which a backslash is literal
-		return s.pattern()
+		return s.appendRegexp()
 	case '#': // ##NaN, ##Inf, ##-Inf
 		t, err := s.token(2)
 		if err != nil {
@@ -42,20 +43,21 @@ func (s *scanner) dispatch(depth int) error {
 		if _, err := s.token(1); err != nil {
 			return err
 		}
-		return s.value(depth + 1)
+		return s.appendValue(depth + 1)
 	case '<': // an object that Clojure cannot print readably
-		return s.unreadable()
+		return s.appendUnreadable()
 	}
 	if !s.isTag() {
-		return s.fail("%q is not allowed here", s.b[s.i:min(s.i+2, len(s.b))])
+		return s.errorf("%q is not allowed here", s.b[s.i:min(s.i+2, len(s.b))])
 	}
-	if err := s.tag(); err != nil {
+	if err := s.skipTag(); err != nil {
 		return err
 	}
-	return s.value(depth + 1)
+	return s.appendValue(depth + 1)
 }
 
-func (s *scanner) pattern() error {
+// appendRegexp appends a regular expression, #"...", as a string.
+func (s *scanner) appendRegexp() error {
 	for i := s.i + 2; i < len(s.b); i++ {
 		switch s.b[i] {
 		case '\\':
@@ -66,12 +68,12 @@ func (s *scanner) pattern() error {
 			return nil
 		}
 	}
-	return s.end()
+	return s.endOfBuffer()
 }
 
-// unreadable appends something like #<Object java.lang.Object@1f2a> as a string. The form ends with
-// the bracket that closes the first angle bracket.
-func (s *scanner) unreadable() error {
+// appendUnreadable appends something like #<Object java.lang.Object@1f2a> as a string. The form
+// ends with the bracket that closes the first angle bracket.
+func (s *scanner) appendUnreadable() error {
 	depth := 0
 	for i := s.i + 1; i < len(s.b); i++ {
 		switch s.b[i] {
@@ -86,5 +88,5 @@ func (s *scanner) unreadable() error {
 			return nil
 		}
 	}
-	return s.end()
+	return s.endOfBuffer()
 }

@@ -284,7 +284,7 @@ func TestPathSelectsMaps(t *testing.T) {
 	}
 	in := strings.NewReader(`{"x":{"a":1},"n":5}` + "\n" + `{"x":{"a":2}}` + "\n" + `{"x":[{"a":3}`)
 	got, err := all(NewJSONReader(in, "x"))
-	if got != "1: a=1\n2: a=2\n3: a=3\n" || !errors.Is(err, ErrCut) {
+	if got != "1: a=1\n2: a=2\n3: a=3\n" || !errors.Is(err, ErrTruncated) {
 		t.Errorf("of several objects: got %q, %v", got, err)
 	}
 }

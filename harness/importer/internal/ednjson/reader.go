@@ -18,18 +18,18 @@ const (
 	MaxDepth = 100
 	// MaxForm limits the size of a form in bytes, so that a broken file cannot exhaust memory.
 	MaxForm = 16 << 20
-	// window is the initial size of the read buffer.
-	window = 1 << 18
+	// initialBufferSize is the initial size of the read buffer.
+	initialBufferSize = 1 << 18
 )
 
-// ErrCut means that the file ends inside a form, or inside the list that encloses all forms.
-var ErrCut = errors.New("the file ends within a form")
+// ErrTruncated means that the file ends inside a form, or inside the list that encloses all forms.
+var ErrTruncated = errors.New("the file ends within a form")
 
 // ErrUnfinished means that a text ends inside a value.
 var ErrUnfinished = errors.New("the value does not end")
 
-// errMore means that the form continues past the end of the buffer.
-var errMore = errors.New("more is needed")
+// errNeedMore means that the form continues past the end of the buffer.
+var errNeedMore = errors.New("more is needed")
 
 // SyntaxError is a syntax error and its line.
 type SyntaxError struct {
@@ -51,13 +51,13 @@ type Reader struct {
 	// which is valid only during the call, and its line.
 	OnSkip func(name string, value []byte, line int)
 
-	in   io.Reader
-	buf  []byte // buffered input; buf[pos:] has not been returned yet
-	pos  int
-	line int // the line of buf[pos]
-	eof  bool
-	path []string // the members that lead to the maps
-	open []byte   // the closing brackets that enclose the next map
+	in      io.Reader
+	buf     []byte // buffered input; buf[pos:] has not been returned yet
+	pos     int
+	line    int // the line of buf[pos]
+	eof     bool
+	path    []string // the members that lead to the maps
+	closers []byte   // the closing brackets that enclose the next map
 
 	scanner
 	entries []Entry
@@ -75,27 +75,28 @@ func NewJSONReader(in io.Reader, path ...string) *Reader {
 }
 
 // Next returns the entries of the next map and the line on which it begins. The entries are valid
-// until the next call. At the end Next returns [io.EOF], or [ErrCut] if the file is truncated.
+// until the next call. At the end Next returns [io.EOF], or [ErrTruncated] if the file is
+// truncated.
 func (r *Reader) Next() ([]Entry, int, error) {
 	for {
 		r.scanner.reset(r.buf, r.pos, r.eof)
 		err := r.step()
 		switch {
-		case errors.Is(err, errMore):
+		case errors.Is(err, errNeedMore):
 			if err := r.fill(); err != nil {
 				return nil, 0, err
 			}
 			continue
 		case errors.Is(err, io.EOF):
-			if len(r.open) > 0 || r.begun {
-				err = ErrCut
+			if len(r.closers) > 0 || r.inForm {
+				err = ErrTruncated
 			}
 			return nil, r.line, err
 		case err != nil:
-			return nil, r.line, r.at(err)
+			return nil, r.line, r.withLine(err)
 		}
-		line := r.line + bytes.Count(r.buf[r.pos:r.from], []byte{'\n'})
-		r.line = line + bytes.Count(r.buf[r.from:r.i], []byte{'\n'})
+		line := r.line + bytes.Count(r.buf[r.pos:r.formStart], []byte{'\n'})
+		r.line = line + bytes.Count(r.buf[r.formStart:r.i], []byte{'\n'})
 		r.pos = r.i
 		if r.spans == nil {
 			continue // a bracket that encloses the maps
@@ -105,85 +106,85 @@ func (r *Reader) Next() ([]Entry, int, error) {
 }
 
 // Text returns the source text of the last map.
-func (r *Reader) Text() string { return string(r.buf[r.from:r.i]) }
+func (r *Reader) Text() string { return string(r.buf[r.formStart:r.i]) }
 
 // step reads the next map or something that surrounds the maps: a bracket, or a member that is not
 // on the path.
 func (r *Reader) step() error {
-	c, err := r.top()
+	c, err := r.skipPrefixes()
 	if err != nil {
 		return err
 	}
-	r.from, r.spans = r.i, nil
-	around := byte(0)
-	if n := len(r.open); n > 0 {
-		around = r.open[n-1]
+	r.formStart, r.spans = r.i, nil
+	closer := byte(0)
+	if n := len(r.closers); n > 0 {
+		closer = r.closers[n-1]
 	}
-	depth := bytes.Count(r.open, []byte{'}'})
+	depth := bytes.Count(r.closers, []byte{'}'})
 	switch {
-	case c == around && c != 0:
-		r.open = r.open[:len(r.open)-1]
+	case c == closer && c != 0:
+		r.closers = r.closers[:len(r.closers)-1]
 		r.i++
 		return nil
 	case c == '}' || c == ']' || c == ')':
-		return r.fail("unmatched %q", c)
-	case around == '}':
-		if err := r.value(1); err != nil {
+		return r.errorf("unmatched %q", c)
+	case closer == '}':
+		if err := r.appendValue(1); err != nil {
 			return err
 		}
 		r.asName(0)
-		if c, err = r.space(); err != nil {
+		if c, err = r.skipSpace(); err != nil {
 			return err
 		}
 		if string(r.out) != r.path[depth-1] {
 			return r.skipMember()
 		}
-		r.from, r.out = r.i, r.out[:0]
+		r.formStart, r.out = r.i, r.out[:0]
 	}
 	switch {
 	case c == '{' && depth == len(r.path):
-		r.begun = true
+		r.inForm = true
 		r.i++
-		return r.entriesOf('}', 1)
-	case c == '{' || (c == '[' || c == '(') && (len(r.open) == 0 || depth > 0):
-		r.open = append(r.open, closing(c))
+		return r.appendEntries('}', 1)
+	case c == '{' || (c == '[' || c == '(') && (len(r.closers) == 0 || depth > 0):
+		r.closers = append(r.closers, closing(c))
 		r.i++
 		return nil
 	case depth > 0:
-		return r.drop(1)
+		return r.skipForm(1)
 	}
-	return r.fail("want a map for an operation")
+	return r.errorf("want a map for an operation")
 }
 
 // skipMember reads the value of a member that is not on the path. r.out holds its name.
 func (r *Reader) skipMember() error {
-	name, begun, from := len(r.out), r.begun, r.i
-	r.begun = true
-	if err := r.value(1); err != nil {
+	name, begun, from := len(r.out), r.inForm, r.i
+	r.inForm = true
+	if err := r.appendValue(1); err != nil {
 		return err
 	}
-	if r.begun = begun; r.OnSkip != nil {
+	if r.inForm = begun; r.OnSkip != nil {
 		line := r.line + bytes.Count(r.buf[r.pos:from], []byte{'\n'})
 		r.OnSkip(string(r.out[:name]), r.out[name:], line)
 	}
 	return nil
 }
 
-// top skips metadata and tags before a map or the enclosing list.
-func (r *Reader) top() (byte, error) {
+// skipPrefixes skips metadata and tags before a map or the enclosing list.
+func (r *Reader) skipPrefixes() (byte, error) {
 	for {
-		c, err := r.space()
+		c, err := r.skipSpace()
 		if err != nil {
 			return 0, err
 		}
 		switch {
 		case c == '^':
 			r.i++
-			if err := r.drop(1); err != nil {
+			if err := r.skipForm(1); err != nil {
 				return 0, err
 			}
 		case c == '#' && r.isTag():
-			if err := r.tag(); err != nil {
+			if err := r.skipTag(); err != nil {
 				return 0, err
 			}
 		default:
@@ -211,7 +212,7 @@ func (r *Reader) fill() error {
 		return &SyntaxError{r.line, fmt.Sprintf("a form is longer than %d MiB", MaxForm>>20)}
 	}
 	if len(r.buf) == cap(r.buf) {
-		grown := make([]byte, len(r.buf), max(window, 2*cap(r.buf)))
+		grown := make([]byte, len(r.buf), max(initialBufferSize, 2*cap(r.buf)))
 		copy(grown, r.buf)
 		r.buf = grown
 	}
@@ -224,8 +225,8 @@ func (r *Reader) fill() error {
 	return err
 }
 
-// at adds the line number to a scanError.
-func (r *Reader) at(err error) error {
+// withLine adds the line number to a scanError.
+func (r *Reader) withLine(err error) error {
 	m, ok := errors.AsType[scanError](err)
 	if !ok {
 		return err
@@ -238,10 +239,10 @@ func (r *Reader) at(err error) error {
 func Value(text []byte) (value, rest []byte, err error) {
 	var s scanner
 	s.reset(text, 0, true)
-	if _, err := s.space(); errors.Is(err, io.EOF) {
+	if _, err := s.skipSpace(); errors.Is(err, io.EOF) {
 		return nil, nil, nil
 	}
-	if err := s.value(0); err != nil {
+	if err := s.appendValue(0); err != nil {
 		if errors.Is(err, io.EOF) {
 			err = ErrUnfinished
 		}
@@ -254,17 +255,17 @@ func Value(text []byte) (value, rest []byte, err error) {
 func JSONValue(text []byte) (value, rest []byte, err error) {
 	s := scanner{json: true}
 	s.reset(text, 0, true)
-	err = s.value(0)
+	err = s.appendValue(0)
 	return s.out, text[min(s.i, len(text)):], err
 }
 
-// Begin returns the JSON value at the start of a file, and the text after it. If head ends inside
-// the value, Begin drops the incomplete element and closes all open brackets. value is empty if
-// head is not JSON.
-func Begin(head []byte) (value, rest []byte) {
-	s := scanner{json: true, cut: true}
+// ParsePrefix returns the JSON value at the start of a file, and the text after it. If head ends
+// inside the value, Begin drops the incomplete element and closes all open brackets. value is empty
+// if head is not JSON.
+func ParsePrefix(head []byte) (value, rest []byte) {
+	s := scanner{json: true, allowTruncated: true}
 	s.reset(head, 0, true)
-	if s.value(0) != nil {
+	if s.appendValue(0) != nil {
 		return nil, nil
 	}
 	return s.out, head[s.i:]

@@ -11,22 +11,22 @@ import (
 // scanner converts forms to JSON. It works on the buffered part of the file; if a form continues
 // past the buffer, the form is scanned again from its start.
 type scanner struct {
-	b     []byte
-	i     int
-	last  bool // nothing follows b
-	begun bool // within a form
-	json  bool // see [NewJSONReader]
-	cut   bool // see [Begin]
-	from  int  // where the form begins
-	out   []byte
-	spans []span
+	b              []byte // the buffered input
+	i              int    // the offset in b of the next byte to scan
+	atEOF          bool   // the input ends with b
+	inForm         bool   // within a form
+	json           bool   // the input is JSON or a Python literal, not EDN
+	allowTruncated bool   // close the brackets that are open when the input ends
+	formStart      int    // where the form begins
+	out            []byte // the JSON produced so far; the append methods add to it
+	spans          []span // the entries of the top-level map in out
 }
 
 // span locates a map entry in out: the key is out[from:colon] and the value is out[colon:to].
 type span struct{ from, colon, to int }
 
 func (s *scanner) reset(b []byte, at int, last bool) {
-	s.b, s.i, s.last, s.begun = b, at, last, false
+	s.b, s.i, s.atEOF, s.inForm = b, at, last, false
 	s.out, s.spans = s.out[:0], s.spans[:0]
 }
 
@@ -38,21 +38,21 @@ type scanError struct {
 
 func (m scanError) Error() string { return m.text }
 
-func (s *scanner) fail(format string, args ...any) error {
+func (s *scanner) errorf(format string, args ...any) error {
 	return scanError{min(s.i, len(s.b)), fmt.Sprintf(format, args...)}
 }
 
-// end returns the error for reaching the end of the buffer.
-func (s *scanner) end() error {
-	if s.last {
+// endOfBuffer returns the error for reaching the end of the buffer.
+func (s *scanner) endOfBuffer() error {
+	if s.atEOF {
 		return io.EOF
 	}
-	return errMore
+	return errNeedMore
 }
 
-// space skips white space, commas, comments and forms after #_. It returns the next byte without
-// consuming it.
-func (s *scanner) space() (byte, error) {
+// skipSpace skips white space, commas, comments and forms after #_. It returns the next byte
+// without consuming it.
+func (s *scanner) skipSpace() (byte, error) {
 	for s.i < len(s.b) {
 		switch c := s.b[s.i]; c {
 		case ' ', ',', '\n', '\t', '\r', '\f', '\v':
@@ -63,21 +63,21 @@ func (s *scanner) space() (byte, error) {
 			}
 			s.i++
 		case ';':
-			if err := s.comment(); err != nil {
+			if err := s.skipComment(); err != nil {
 				return 0, err
 			}
 		case '#':
 			if s.i+1 == len(s.b) {
-				return c, s.more()
+				return c, s.needMore()
 			}
 			switch s.b[s.i+1] {
 			case '_':
 				s.i += 2
-				if err := s.drop(1); err != nil {
+				if err := s.skipForm(1); err != nil {
 					return 0, err
 				}
 			case '!':
-				if err := s.comment(); err != nil {
+				if err := s.skipComment(); err != nil {
 					return 0, err
 				}
 			default:
@@ -87,39 +87,40 @@ func (s *scanner) space() (byte, error) {
 			return c, nil
 		}
 	}
-	return 0, s.end()
+	return 0, s.endOfBuffer()
 }
 
-// more returns errMore unless the buffer holds the end of the input.
-func (s *scanner) more() error {
-	if s.last {
+// needMore returns errNeedMore unless the buffer holds the end of the input.
+func (s *scanner) needMore() error {
+	if s.atEOF {
 		return nil
 	}
-	return errMore
+	return errNeedMore
 }
 
-func (s *scanner) comment() error {
+func (s *scanner) skipComment() error {
 	n := bytes.IndexByte(s.b[s.i:], '\n')
 	if n < 0 {
 		s.i = len(s.b)
-		return s.end()
+		return s.endOfBuffer()
 	}
 	s.i += n + 1
 	return nil
 }
 
-// drop reads a form and discards it.
-func (s *scanner) drop(depth int) error {
-	n, begun := len(s.out), s.begun
-	s.begun = true
-	err := s.value(depth)
+// skipForm reads a form and discards it.
+func (s *scanner) skipForm(depth int) error {
+	n, begun := len(s.out), s.inForm
+	s.inForm = true
+	err := s.appendValue(depth)
 	s.out = s.out[:n]
 	if err == nil {
-		s.begun = begun
+		s.inForm = begun
 	}
 	return err
 }
 
+// closing returns the bracket that closes c. In ASCII, ] and } come two after [ and {.
 func closing(c byte) byte {
 	if c == '(' {
 		return ')'
@@ -127,53 +128,54 @@ func closing(c byte) byte {
 	return c + 2
 }
 
-// value appends the next form.
-func (s *scanner) value(depth int) error {
-	c, err := s.space()
+// appendValue appends the next form.
+func (s *scanner) appendValue(depth int) error {
+	c, err := s.skipSpace()
 	if err != nil {
 		return err
 	}
 	if depth > MaxDepth {
-		return s.fail("forms are nested more than %d deep", MaxDepth)
+		return s.errorf("forms are nested more than %d deep", MaxDepth)
 	}
 	switch c {
 	case '"':
-		return s.text()
+		return s.appendString()
 	case '[', '(':
 		s.i++
-		return s.list(closing(c), depth+1, false)
+		return s.appendList(closing(c), depth+1, false)
 	case '{':
 		s.i++
-		return s.object(depth + 1)
+		return s.appendObject(depth + 1)
 	case '#':
-		return s.dispatch(depth)
+		return s.appendDispatchForm(depth)
 	case '\\':
-		return s.character()
+		return s.appendCharacter()
 	case '^': // metadata
 		s.i++
-		if err := s.drop(depth + 1); err != nil {
+		if err := s.skipForm(depth + 1); err != nil {
 			return err
 		}
-		return s.value(depth + 1)
+		return s.appendValue(depth + 1)
 	case '\'':
 		if s.json { // a Python string
-			return s.anyText()
+			return s.appendEscapedString()
 		}
 		s.i++
-		return s.value(depth + 1)
+		return s.appendValue(depth + 1)
 	case '}', ']', ')':
-		return s.fail("unmatched %q", c)
+		return s.errorf("unmatched %q", c)
 	}
-	return s.atom()
+	return s.appendAtom()
 }
 
-// list appends forms up to the end. The elements of a set are sorted.
-func (s *scanner) list(end byte, depth int, set bool) error {
+// appendList appends the forms up to the closing bracket end as an array. It sorts the elements of
+// a set.
+func (s *scanner) appendList(end byte, depth int, set bool) error {
 	s.out = append(s.out, '[')
 	begin := len(s.out)
 	var at []span
 	for {
-		c, err := s.space()
+		c, err := s.skipSpace()
 		if err == nil && c == end {
 			s.i++
 			break
@@ -184,9 +186,9 @@ func (s *scanner) list(end byte, depth int, set bool) error {
 			from++
 		}
 		if err == nil {
-			err = s.value(depth)
+			err = s.appendValue(depth)
 		}
-		if s.endsHere(err, begin, from) {
+		if s.dropTruncated(err, begin, from) {
 			break
 		}
 		if err != nil {
@@ -201,13 +203,13 @@ func (s *scanner) list(end byte, depth int, set bool) error {
 	return nil
 }
 
-// object appends the entries of a map, sorted by key.
-func (s *scanner) object(depth int) error {
+// appendObject appends the entries of a map, sorted by key.
+func (s *scanner) appendObject(depth int) error {
 	s.out = append(s.out, '{')
 	begin := len(s.out)
 	var at []span
 	for {
-		c, err := s.space()
+		c, err := s.skipSpace()
 		if err == nil && c == '}' {
 			s.i++
 			break
@@ -218,15 +220,15 @@ func (s *scanner) object(depth int) error {
 			from++
 		}
 		if err == nil {
-			err = s.value(depth)
+			err = s.appendValue(depth)
 		}
 		if err == nil {
 			s.asKey(from)
 			colon = len(s.out)
 			s.out = append(s.out, ':')
-			err = s.entry(depth)
+			err = s.appendEntryValue(depth)
 		}
-		if s.endsHere(err, begin, from) {
+		if s.dropTruncated(err, begin, from) {
 			break
 		}
 		if err != nil {
@@ -239,33 +241,33 @@ func (s *scanner) object(depth int) error {
 	return nil
 }
 
-// endsHere reports whether a list or a map is truncated and truncation is allowed. If so, it drops
-// the incomplete element that starts at from.
-func (s *scanner) endsHere(err error, begin, from int) bool {
-	if !s.cut || !errors.Is(err, io.EOF) {
+// dropTruncated reports whether a list or a map is truncated and truncation is allowed. If so, it
+// drops the incomplete element that starts at from.
+func (s *scanner) dropTruncated(err error, begin, from int) bool {
+	if !s.allowTruncated || !errors.Is(err, io.EOF) {
 		return false
 	}
 	s.out = s.out[:max(begin, from-1)]
 	return true
 }
 
-// entry appends the value that belongs to a key.
-func (s *scanner) entry(depth int) error {
-	c, err := s.space()
+// appendEntryValue appends the value that belongs to a key.
+func (s *scanner) appendEntryValue(depth int) error {
+	c, err := s.skipSpace()
 	if err == nil && c == '}' {
-		err = s.fail("a map has a key without a value")
+		err = s.errorf("a map has a key without a value")
 	}
 	if err != nil {
 		return err
 	}
-	return s.value(depth)
+	return s.appendValue(depth)
 }
 
-// entriesOf appends the names and values of an operation's top-level map.
-func (s *scanner) entriesOf(end byte, depth int) error {
+// appendEntries appends the names and values of an operation's top-level map.
+func (s *scanner) appendEntries(end byte, depth int) error {
 	s.spans = append(s.spans[:0], span{})[:0] // not nil, even for an empty map
 	for {
-		c, err := s.space()
+		c, err := s.skipSpace()
 		if err != nil {
 			return err
 		}
@@ -280,13 +282,13 @@ func (s *scanner) entriesOf(end byte, depth int) error {
 				return err
 			}
 			s.out = append(s.out, name[1:]...)
-		} else if err := s.value(depth); err != nil {
+		} else if err := s.appendValue(depth); err != nil {
 			return err
 		} else {
 			s.asName(from)
 		}
 		colon := len(s.out)
-		if err := s.entry(depth); err != nil {
+		if err := s.appendEntryValue(depth); err != nil {
 			return err
 		}
 		s.spans = append(s.spans, span{from, colon, len(s.out)})

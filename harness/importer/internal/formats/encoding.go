@@ -41,7 +41,7 @@ func decodedText(in io.Reader) (*bufio.Reader, error) {
 		return decodedText(z)
 	}
 	if bytes.HasPrefix(head, []byte("PK\x03\x04")) {
-		return unzipped(buf)
+		return unzip(buf)
 	}
 	if order, wide := utf16Order(head); wide {
 		utf16 := unicode.UTF16(order, unicode.UseBOM)
@@ -72,10 +72,10 @@ func isUTF8Prefix(text []byte) bool {
 	return false
 }
 
-// unzipped opens the only file in an archive.
-func unzipped(in io.Reader) (*bufio.Reader, error) {
-	const most = 1 << 30
-	packed, err := io.ReadAll(io.LimitReader(in, most))
+// unzip opens the only file in an archive.
+func unzip(in io.Reader) (*bufio.Reader, error) {
+	const maxArchiveBytes = 1 << 30
+	packed, err := io.ReadAll(io.LimitReader(in, maxArchiveBytes))
 	if err != nil {
 		return nil, err
 	}

@@ -20,7 +20,7 @@ import (
 // Records yields the records of a file, each as the fields of an object.
 type Records interface {
 	// Next returns the next record, which is valid until the next call, and its line number. At the
-	// end it returns [io.EOF] or [ednjson.ErrCut].
+	// end it returns [io.EOF] or [ednjson.ErrTruncated].
 	Next() ([]ednjson.Entry, int, error)
 	// Text returns the source text of the last record.
 	Text() string
@@ -109,7 +109,7 @@ func (f *File) open(text *bufio.Reader, head []byte, opts Options) (err error) {
 	case bytes.Contains(head, []byte("<title>Porcupine</title>")):
 		f.Format = "a porcupine visualization"
 		f.Records, err = newPorcupineReader(text)
-	case hasOperations(head):
+	case isJepsenLog(head):
 		f.Format, f.Records = "Jepsen's text log", newJepsenLogReader(text, opts.SkipLine)
 	case isYAML(rest):
 		var converted io.Reader

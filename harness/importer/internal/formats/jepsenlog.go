@@ -31,18 +31,18 @@ func matchOperation(text []byte) [][]byte {
 	return namedOperation.FindSubmatch(text)
 }
 
-// hasOperations reports whether head looks like the start of Jepsen's text log.
-func hasOperations(head []byte) bool {
+// isJepsenLog reports whether head looks like the start of Jepsen's text log.
+func isJepsenLog(head []byte) bool {
 	return operation.Match(head) || bytes.Contains(head, []byte("jepsen"))
 }
 
 // jepsenLogReader reads history.txt and jepsen.log.
 type jepsenLogReader struct {
-	lines *bufio.Scanner
-	line  int
-	held  bool   // the current line has been scanned, but not used
-	text  []byte // the text of the last operation
-	skip  func(line int)
+	lines      *bufio.Scanner
+	line       int
+	pushedBack bool   // the current line has been scanned, but not used
+	text       []byte // the text of the last operation
+	skip       func(line int)
 }
 
 // newJepsenLogReader returns a reader that calls skip for each line that is not an operation.
@@ -57,8 +57,8 @@ func (r *jepsenLogReader) Text() string { return string(r.text) }
 
 // scan advances to the next line that has not been used.
 func (r *jepsenLogReader) scan() bool {
-	if r.held {
-		r.held = false
+	if r.pushedBack {
+		r.pushedBack = false
 		return true
 	}
 	r.line++
@@ -79,8 +79,8 @@ func (r *jepsenLogReader) Next() ([]ednjson.Entry, int, error) {
 		}
 	}
 	switch {
-	case errors.Is(r.lines.Err(), ednjson.ErrCut):
-		return nil, r.line, ednjson.ErrCut
+	case errors.Is(r.lines.Err(), ednjson.ErrTruncated):
+		return nil, r.line, ednjson.ErrTruncated
 	case r.lines.Err() != nil:
 		return nil, r.line, inLine(r.line, r.lines.Err())
 	case r.text == nil:
@@ -104,11 +104,11 @@ func (r *jepsenLogReader) parse(op [][]byte) ([]ednjson.Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	why := ednjson.Quote(bytes.TrimSpace(rest))
-	if failed && string(why) == `""` && len(value) > 1 && value[1] == ':' {
-		value, why = nil, value
+	reason := ednjson.Quote(bytes.TrimSpace(rest))
+	if failed && string(reason) == `""` && len(value) > 1 && value[1] == ':' {
+		value, reason = nil, value
 	}
-	all = append(all, ednjson.Entry{Key: []byte("error"), Value: why})
+	all = append(all, ednjson.Entry{Key: []byte("error"), Value: reason})
 	if value != nil {
 		all = append(all, ednjson.Entry{Key: []byte("value"), Value: value})
 	}
@@ -120,7 +120,7 @@ func (r *jepsenLogReader) parse(op [][]byte) ([]ednjson.Entry, error) {
 func (r *jepsenLogReader) continueValue(begin []byte) (value, rest []byte, err error) {
 	text, line := slices.Clone(begin), r.line
 	for len(text) < ednjson.MaxForm && r.scan() {
-		if r.held = matchOperation(r.lines.Bytes()) != nil; r.held {
+		if r.pushedBack = matchOperation(r.lines.Bytes()) != nil; r.pushedBack {
 			break
 		}
 		text = append(append(text, '\n'), r.lines.Bytes()...)

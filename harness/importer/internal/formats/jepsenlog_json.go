@@ -18,8 +18,9 @@ type jsonLogLine struct {
 	Logger  string `json:"logger_name"`
 }
 
-// isJepsenJSONLog reports whether head is the start of such a log. The setup of a test can log more
-// than head holds before the first operation.
+// isJepsenJSONLog reports whether head is the start of a Jepsen log in JSON. A line from one of
+// Jepsen's loggers is enough, since the setup of a test may fill head before the first operation is
+// logged.
 func isJepsenJSONLog(head []byte) bool {
 	for text := range bytes.Lines(head) {
 		var line jsonLogLine
@@ -48,7 +49,7 @@ func scanMessages(data []byte, atEOF bool) (advance int, message []byte, err err
 	var line jsonLogLine
 	if err := json.Unmarshal(text, &line); err != nil {
 		if data[advance-1] != '\n' {
-			return 0, nil, ednjson.ErrCut
+			return 0, nil, ednjson.ErrTruncated
 		}
 		return 0, nil, fmt.Errorf("this is not a line of Jepsen's JSON log: %w", err)
 	}

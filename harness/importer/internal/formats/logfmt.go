@@ -12,7 +12,8 @@ import (
 //
 //	time=2026-05-01T10:00:00Z level=info msg="request done" op=put key=x value=1 start=1.2 end=1.3
 
-// parsePairs returns the fields of such a line.
+// parsePairs returns the fields of a logfmt line. A timestamp at the start of the line becomes the
+// field "time", and adds a field "level", which tells the importer that the file is a log.
 func parsePairs(line []byte) []ednjson.Entry {
 	entries := append([]ednjson.Entry{}, entriesIn(line)...) // not nil: the line is a record
 	if date := lineDate.FindSubmatch(line); date != nil {
@@ -23,9 +24,10 @@ func parsePairs(line []byte) []ednjson.Entry {
 	return entries
 }
 
-// object matches the start of a JSON object or a Python dict.
-var object = regexp.MustCompile(`\{\s*["']`)
+// objectStart matches the start of a JSON object or a Python dict.
+var objectStart = regexp.MustCompile(`\{\s*["']`)
 
+// pair matches name=value, where the value may be quoted.
 var pair = regexp.MustCompile(`(?:^|\s)([A-Za-z_][\w.\-]*)=("(?:[^"\\]|\\.)*"|\S*)`)
 
 // hasPairs reports whether head has a line whose pairs give a function or a duration.
@@ -40,7 +42,7 @@ func hasPairs(head []byte, isOperation func([]ednjson.Entry) bool) bool {
 
 // entriesIn returns the pairs of a line, or the fields of the object at its end.
 func entriesIn(line []byte) (all []ednjson.Entry) {
-	if at := object.FindIndex(line); at != nil {
+	if at := objectStart.FindIndex(line); at != nil {
 		value, rest, err := ednjson.JSONValue(line[at[0]:])
 		if err == nil && len(bytes.TrimSpace(rest)) == 0 {
 			return ednjson.EntriesOf(value)

@@ -31,11 +31,11 @@ func delimiterOf(line []byte) (delimiter string, n int) {
 	return delimiter, n
 }
 
-// headerOf returns the line with the column names, or nil. Since spreadsheets put titles above it,
-// this is the first line with two recognised names, or else the first line with several cells that
-// is followed by a line with as many cells.
+// headerOf returns the line with the column names, or nil, and the number of lines above it.
+// Spreadsheets may put titles above the header, so it is not always the first line. It is the first
+// line with two recognised names or, failing that, the first line that [looksLikeHeader].
 func headerOf(head []byte, isFieldName func(string) bool) (header []byte, above int) {
-	const most = 20
+	const maxLines = 20
 	n, at := 0, 0
 	for line := range bytes.Lines(head) {
 		delimiter, cells := delimiterOf(line)
@@ -50,7 +50,7 @@ func headerOf(head []byte, isFieldName func(string) bool) (header []byte, above 
 			header, above = line, n
 		}
 		at += len(line)
-		if n++; known >= 2 && cells >= 2 || n == most {
+		if n++; known >= 2 && cells >= 2 || n == maxLines {
 			break
 		}
 	}
@@ -65,16 +65,16 @@ func isTable(head []byte, isFieldName func(string) bool) bool {
 
 // tableReader reads CSV and the variants that spreadsheets write.
 type tableReader struct {
-	in      *csv.Reader
-	row     *rowText
-	above   int // lines above the names
-	names   []string
-	entries []ednjson.Entry
-	columns []extent // positions of the names in a space-aligned table
-	// ruled is set if a line is drawn below the names, as in database output and Markdown. Such a
-	// table can end with a row count.
-	ruled bool
-	skip  func(line int) // counts a line that is not a row
+	in         *csv.Reader
+	row        *rowText
+	titleLines int // lines above the names
+	names      []string
+	entries    []ednjson.Entry
+	columns    []extent // positions of the names in a space-aligned table
+	// hasSeparatorLine is set if a line is drawn below the names, as in database output and Markdown.
+	// Such a table can end with a row count.
+	hasSeparatorLine bool
+	skip             func(line int) // counts a line that is not a row
 }
 
 // Text implements [Records].
@@ -99,15 +99,16 @@ func newTableReader(in *bufio.Reader, head []byte, opts Options) (*tableReader, 
 	r := csv.NewReader(row)
 	r.Comma = rune(delimiter[0])
 	r.FieldsPerRecord = -1
-	return &tableReader{in: r, row: row, above: above, skip: opts.SkipLine}, nil
+	return &tableReader{in: r, row: row, titleLines: above, skip: opts.SkipLine}, nil
 }
 
 // rowText reads one line at a time and keeps the text of the current row. It rejects a row that is
 // too long, so that a broken file cannot exhaust memory.
 type rowText struct {
-	in         *bufio.Reader
-	rest, text []byte
-	aligned    bool // cells have spaces between them
+	in      *bufio.Reader
+	rest    []byte // the part of the current line that Read has not returned yet
+	text    []byte // the source text of the current row
+	aligned bool   // cells have spaces between them
 }
 
 func (r *rowText) Read(b []byte) (int, error) {
@@ -131,8 +132,8 @@ func (r *rowText) Read(b []byte) (int, error) {
 	return n, nil
 }
 
-// decimal matches a number with a decimal comma, as in semicolon-separated spreadsheets.
-var decimal = regexp.MustCompile(`^\s*-?\d+,\d+\s*$`)
+// decimalComma matches a number with a decimal comma, as in semicolon-separated spreadsheets.
+var decimalComma = regexp.MustCompile(`^\s*-?\d+,\d+\s*$`)
 
 // Next implements [Records].
 func (r *tableReader) Next() ([]ednjson.Entry, int, error) {
@@ -140,28 +141,29 @@ func (r *tableReader) Next() ([]ednjson.Entry, int, error) {
 		r.row.text = r.row.text[:0]
 		cells, err := r.in.Read()
 		if e, ok := errors.AsType[*csv.ParseError](err); ok {
-			return nil, 0, &Error{Line: r.above + e.Line, Text: e.Err.Error()}
+			return nil, 0, &Error{Line: r.titleLines + e.Line, Text: e.Err.Error()}
 		}
 		if err != nil {
 			return nil, 0, err
 		}
 		line, _ := r.in.FieldPos(0)
-		line += r.above
+		line += r.titleLines
 		switch {
 		case !slices.ContainsFunc(cells, func(c string) bool { return strings.TrimSpace(c) != "" }):
 		case r.names == nil:
 			r.names, r.columns = slices.Clone(cells), alignedCells(r.row.text)
 		case strings.Trim(strings.Join(cells, ""), " -+:=") == "":
-			r.ruled = true
-		case (r.ruled || r.row.aligned) && len(cells) == 1: // a footer, such as the number of rows
+			r.hasSeparatorLine = true
+		case (r.hasSeparatorLine || r.row.aligned) && len(cells) == 1:
+			// A footer, such as the number of rows.
 			r.skip(line)
-		case len(cells) != len(r.names) && (!r.row.aligned || !r.place(&cells)):
+		case len(cells) != len(r.names) && (!r.row.aligned || !r.assignColumns(&cells)):
 			return nil, line, &Error{Line: line, Text: fmt.Sprintf("the row has %d cells, but the header "+
 				"has %d", len(cells), len(r.names))}
 		default:
 			r.entries = r.entries[:0]
 			for i, cell := range cells {
-				if (r.in.Comma == ';' || r.row.aligned) && decimal.MatchString(cell) {
+				if (r.in.Comma == ';' || r.row.aligned) && decimalComma.MatchString(cell) {
 					cell = strings.Replace(cell, ",", ".", 1)
 				}
 				name, value := strings.TrimSpace(r.names[i]), CellValue(cell)

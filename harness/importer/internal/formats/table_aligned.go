@@ -28,28 +28,28 @@ func alignedCells(line []byte) (cells []extent) {
 	return cells
 }
 
-// place assigns each cell of a row to the column whose name stands above it, for a row in which
-// some cells are empty. It returns false if a cell is not below exactly one name.
-func (r *tableReader) place(cells *[]string) bool {
+// assignColumns assigns each cell of a row to the column whose name stands above it, for a row in
+// which some cells are empty. It returns false if a cell is not below exactly one name.
+func (r *tableReader) assignColumns(cells *[]string) bool {
 	at := alignedCells(r.row.text)
 	placed := make([]string, len(r.names))
 	if len(at) != len(*cells) || len(r.columns) != len(r.names) {
 		return false
 	}
 	for i, cell := range at {
-		below := -1
+		column := -1
 		for k, name := range r.columns {
 			if cell.from < name.to && name.from < cell.to {
-				if below >= 0 || placed[k] != "" {
+				if column >= 0 || placed[k] != "" {
 					return false
 				}
-				below = k
+				column = k
 			}
 		}
-		if below < 0 {
+		if column < 0 {
 			return false
 		}
-		placed[below] = (*cells)[i]
+		placed[column] = (*cells)[i]
 	}
 	*cells = placed
 	return true

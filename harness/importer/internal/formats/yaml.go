@@ -23,8 +23,8 @@ func isYAML(file []byte) bool {
 
 // fromYAML converts a YAML file to JSON, keeping each object on its original line.
 func fromYAML(in io.Reader) (io.Reader, error) {
-	const most = 16 * ednjson.MaxForm
-	text, err := io.ReadAll(io.LimitReader(in, most))
+	const maxBytes = 16 * ednjson.MaxForm
+	text, err := io.ReadAll(io.LimitReader(in, maxBytes))
 	if err != nil {
 		return nil, err
 	}
