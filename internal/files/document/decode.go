@@ -16,27 +16,27 @@ type Decoder interface{ FromDocument(v Value) error }
 
 // Decode stores the value in the variable that into points to, by these rules:
 //
-//   - The fields of a struct have the names of their json tags. Unknown keys are mistakes. A field
+//   - The fields of a struct have the names of their json tags. Unknown keys are errors. A field
 //     of type Value without a tag gets the value of the whole struct, for later errors.
 //   - A time that is a number in JSON, such as at_ns, may also be written as at: 2s.
-//   - One value stands for a list with one element, and a key without a value for a zero value.
+//   - A single value is accepted as a list of one element. A key without a value is skipped.
 //
-// The error joins all mistakes, each with its position.
+// The result joins all validation errors, each with its position.
 func (v Value) Decode(into any) error { return v.decode(reflect.ValueOf(into).Elem()) }
 
 func (v Value) decode(into reflect.Value) error {
-	if v.kind == isNull {
+	if v.kind == kindNull {
 		return nil
 	}
-	switch own := into.Addr().Interface().(type) {
+	switch target := into.Addr().Interface().(type) {
 	case *Value:
-		*own = v
+		*target = v
 		return nil
 	case Decoder:
-		return own.FromDocument(v)
+		return target.FromDocument(v)
 	case *json.RawMessage:
 		var err error
-		*own, err = v.MarshalJSON()
+		*target, err = v.MarshalJSON()
 		return err
 	}
 	switch into.Kind() {
@@ -58,9 +58,9 @@ func (v Value) decode(into reflect.Value) error {
 		errs := []error{err}
 		into.Set(reflect.MakeMap(into.Type()))
 		for _, f := range fields {
-			one := reflect.New(into.Type().Elem()).Elem()
-			errs = append(errs, f.decode(one))
-			into.SetMapIndex(reflect.ValueOf(f.Key), one)
+			elem := reflect.New(into.Type().Elem()).Elem()
+			errs = append(errs, f.decode(elem))
+			into.SetMapIndex(reflect.ValueOf(f.Key), elem)
 		}
 		return errors.Join(errs...)
 	}
@@ -103,7 +103,7 @@ func (v Value) decodeStruct(into reflect.Value) error {
 
 // decodeScalar decodes a value that is neither a list nor a map.
 func (v Value) decodeScalar(into reflect.Value) error {
-	if v.kind == isList || v.kind == isMap {
+	if v.kind == kindList || v.kind == kindMap {
 		return v.Errorf("want one value")
 	}
 	var err error
@@ -153,7 +153,8 @@ func (v Value) MarshalJSON() ([]byte, error) {
 	return w.Bytes(), nil
 }
 
-// JSONLines returns values as JSON, in which each map begins on the line where it is in the file.
+// JSONLines returns values as JSON. It adds line breaks so that each map begins on the same line as
+// in the source file, and errors in the JSON point to the right line.
 func JSONLines(all []Value) []byte {
 	w := jsonWriter{line: 1}
 	for _, v := range all {
@@ -162,8 +163,8 @@ func JSONLines(all []Value) []byte {
 	return w.Bytes()
 }
 
-// jsonWriter writes values as JSON, in the order of the file. If line is not 0, it is the line that
-// is being written.
+// jsonWriter writes values as JSON, in the order of the file. line is the number of the current
+// output line, or 0 if line numbers need not be preserved.
 type jsonWriter struct {
 	bytes.Buffer
 	line int
@@ -171,30 +172,30 @@ type jsonWriter struct {
 
 func (w *jsonWriter) write(v Value) {
 	switch {
-	case v.kind == isNull:
+	case v.kind == kindNull:
 		w.WriteString("null")
-	case v.kind == isOther && json.Valid([]byte(v.text)):
+	case v.kind == kindBare && json.Valid([]byte(v.text)):
 		w.WriteString(v.text)
-	case v.kind == isList:
-		w.parts("[]", v.parts)
-	case v.kind == isMap:
-		for ; w.line > 0 && w.line < v.at.Line; w.line++ {
+	case v.kind == kindList:
+		w.writeChildren("[]", v.children)
+	case v.kind == kindMap:
+		for ; w.line > 0 && w.line < v.pos.Line; w.line++ {
 			w.WriteByte('\n')
 		}
-		w.parts("{}", v.parts)
+		w.writeChildren("{}", v.children)
 	default:
-		w.text(v.text)
+		w.writeString(v.text)
 	}
 }
 
-func (w *jsonWriter) parts(brackets string, all []Value) {
+func (w *jsonWriter) writeChildren(brackets string, all []Value) {
 	w.WriteByte(brackets[0])
 	for i, part := range all {
 		if i > 0 {
 			w.WriteByte(',')
 		}
 		if brackets == "{}" {
-			w.text(part.Key)
+			w.writeString(part.Key)
 			w.WriteByte(':')
 		}
 		w.write(part)
@@ -202,7 +203,7 @@ func (w *jsonWriter) parts(brackets string, all []Value) {
 	w.WriteByte(brackets[1])
 }
 
-func (w *jsonWriter) text(text string) {
+func (w *jsonWriter) writeString(text string) {
 	quoted, _ := json.Marshal(text) // encoding a string never fails
 	w.Write(quoted)
 }

@@ -55,20 +55,20 @@ func ReadText(path string) (string, error) {
 	for text := range strings.Lines(string(raw)) {
 		line++
 		if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
-			return "", fmt.Errorf("%s:%d: %w", path, line, errNoText)
+			return "", fmt.Errorf("%s:%d: %w", path, line, errNotText)
 		}
 		open += strings.Count(text, "[") + strings.Count(text, "{") -
 			strings.Count(text, "]") - strings.Count(text, "}")
-		if open > maxNesting || levels(text) > maxNesting {
+		if open > maxNesting || leadingNesting(text) > maxNesting {
 			return "", fmt.Errorf("%s:%d: more than %d levels of nesting", path, line, maxNesting)
 		}
 	}
 	return string(raw), nil
 }
 
-var errNoText = errors.New("this is not UTF-8 text; save the file as UTF-8")
+var errNotText = errors.New("this is not UTF-8 text; save the file as UTF-8")
 
-// levels returns an upper bound of the nesting at the start of a line.
-func levels(line string) int {
+// leadingNesting returns an upper bound of the nesting at the start of a line.
+func leadingNesting(line string) int {
 	return len(line) - len(strings.TrimLeft(line, " -?\t"))
 }

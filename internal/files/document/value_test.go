@@ -64,7 +64,7 @@ type base struct {
 	Path string `json:"path"`
 }
 
-func TestMistakesHaveTheirPlace(t *testing.T) {
+func TestErrorsHavePositions(t *testing.T) {
 	for _, c := range []struct{ yaml, want string }{
 		{"", "f: the file is empty"},
 		{"# nothing", "f: the file is empty"},

@@ -13,7 +13,7 @@ import (
 )
 
 // markName returns the name of the empty file that marks dir. It contains the name of dir, so that
-// a directory which the user has copied or renamed is the user's.
+// a directory which the user has copied or renamed loses its mark, and is never removed.
 func markName(dir string) string { return ".raftcheck-" + filepath.Base(dir) }
 
 // Mkdir creates and marks a directory. If it exists, the error is [fs.ErrExist].
@@ -65,47 +65,48 @@ func Remove(dir string) error {
 // removed only after all other entries are gone. The error is about the first entry that remains.
 func remove(parent *os.Root, name, last string) error {
 	err := parent.Remove(name)
-	// Only "not empty" leads into a directory. For a mount point the error is "busy".
+	// Descend only if the error is "not empty", which matches fs.ErrExist. A mount point fails with
+	// "busy" instead, and so is never entered.
 	if errors.Is(err, fs.ErrExist) {
-		if err := empty(parent, name, last); err != nil {
+		if err := removeContents(parent, name, last); err != nil {
 			return err
 		}
 		err = parent.Remove(name)
 	}
-	return explain(parent, name, err)
+	return removeError(parent, name, err)
 }
 
-// empty removes the content of a directory for [remove].
-func empty(parent *os.Root, name, last string) (first error) {
+// removeContents removes the content of a directory for [remove].
+func removeContents(parent *os.Root, name, last string) (firstErr error) {
 	if info, err := parent.Lstat(name); err == nil && info.Mode().Perm()&0o700 != 0o700 {
 		_ = parent.Chmod(name, 0o700) // if Chmod fails, the removal below reports the problem
 	}
 	dir, err := parent.OpenRoot(name)
 	if err != nil {
-		return explain(parent, name, err)
+		return removeError(parent, name, err)
 	}
 	defer dir.Close()
 	entries, err := fs.ReadDir(dir.FS(), ".")
 	if err != nil {
-		return explain(parent, name, err)
+		return removeError(parent, name, err)
 	}
 	for _, e := range entries {
 		if e.Name() == last {
 			continue
 		}
-		if err := remove(dir, e.Name(), ""); first == nil {
-			first = err
+		if err := remove(dir, e.Name(), ""); firstErr == nil {
+			firstErr = err
 		}
 	}
-	if first != nil || last == "" {
-		return first
+	if firstErr != nil || last == "" {
+		return firstErr
 	}
 	return remove(dir, last, "")
 }
 
-// explain adds the whole path to an error about an entry of parent. It returns nil if the entry is
-// gone.
-func explain(parent *os.Root, name string, err error) error {
+// removeError adds the whole path to an error about an entry of parent. It returns nil if the entry
+// is gone.
+func removeError(parent *os.Root, name string, err error) error {
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}

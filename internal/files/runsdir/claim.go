@@ -13,7 +13,7 @@ import (
 )
 
 // ListFile lists what raftcheck has written into a directory. After listHeader, each line is a
-// pattern of [path.Match], relative to that directory and at most maxDepth names long.
+// pattern of [path.Match], relative to that directory and at most maxDepth path elements long.
 const ListFile = ".raftcheck-files"
 
 const (
@@ -60,8 +60,8 @@ var reportPatterns = []string{"index.html", "junit.xml", "summary.md", "suite.js
 // PlanPattern matches the regression files that a suite writes into its directory.
 const PlanPattern = "plans/*-[0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f].yaml"
 
-// ClaimReports claims the directory of a suite or a search. Unless the directory already has files
-// of the user, that includes all that is put there later.
+// ClaimReports claims the reports in the output directory of a suite or a search. If the directory
+// has no files of the user yet, the claim also covers everything that is put there later.
 func ClaimReports(dir string) error {
 	if err := Claim(dir, reportPatterns...); err != nil || !hasOnlyResults(dir) {
 		return err
@@ -69,11 +69,11 @@ func ClaimReports(dir string) error {
 	return Claim(dir, "*")
 }
 
-// special matches the characters that do not stand for themselves in a pattern.
-var special = regexp.MustCompile(`[*?\[\]\\!#]`)
+// globMetachars matches the characters that do not stand for themselves in a pattern.
+var globMetachars = regexp.MustCompile(`[*?\[\]\\!#]`)
 
 // Quote returns the pattern that matches only name.
-func Quote(name string) string { return special.ReplaceAllString(name, `\$0`) }
+func Quote(name string) string { return globMetachars.ReplaceAllString(name, `\$0`) }
 
 // readList returns the lines of the [ListFile] of dir, and whether there is such a file.
 func readList(dir string) (patterns []string, found bool) {
@@ -81,7 +81,7 @@ func readList(dir string) (patterns []string, found bool) {
 	return strings.Split(string(text), "\n"), err == nil
 }
 
-// IsResults reports whether raftcheck wrote all that is at a path.
+// IsResults reports whether raftcheck wrote a file, or everything in a directory.
 func IsResults(file string) bool {
 	info, err := os.Lstat(file)
 	switch {
@@ -92,13 +92,14 @@ func IsResults(file string) bool {
 	case info.Name() == Latest && LatestRun(file) != "":
 		return true
 	case !info.IsDir():
-		return temporary.MatchString(info.Name()) && hasAny(filepath.Dir(file), ListFile)
+		return temporaryName.MatchString(info.Name()) && hasAny(filepath.Dir(file), ListFile)
 	}
 	return IsRun(file) || coverage.IsFolder(file) || isUnlistedReports(file) || hasOnlyResults(file)
 }
 
-// temporary matches the names under which files and [Latest] are written. A kill leaves them.
-var temporary = regexp.MustCompile(`^\.(latest-` + runPattern + `|.+\.[a-z]+-\d+)$`)
+// temporaryName matches the names that files and the [Latest] link have while they are being
+// written. Such files remain if raftcheck is killed.
+var temporaryName = regexp.MustCompile(`^\.(latest-` + runPattern + `|.+\.[a-z]+-\d+)$`)
 
 func hasOnlyResults(dir string) bool {
 	entries, _ := os.ReadDir(dir) // the caller's walk reports the error
@@ -107,8 +108,8 @@ func hasOnlyResults(dir string) bool {
 	})
 }
 
-// isClaimed reports whether a directory above file lists it, or is a directory of runs in which
-// raftcheck uses that name.
+// isClaimed reports whether file matches the [ListFile] of a directory above it, or has one of the
+// standard names of results within a directory of runs.
 func isClaimed(file string) bool {
 	dir, name := filepath.Dir(file), filepath.Base(file)
 	matches := func(pattern string) bool {
@@ -118,7 +119,7 @@ func isClaimed(file string) bool {
 	for range maxDepth {
 		listed, _ := readList(dir)
 		if slices.ContainsFunc(listed, matches) ||
-			slices.ContainsFunc(usualPatterns, matches) && isRunsDir(dir) {
+			slices.ContainsFunc(standardPatterns, matches) && isRunsDir(dir) {
 			return true
 		}
 		dir, name = filepath.Dir(dir), filepath.Base(dir)+"/"+name

@@ -10,7 +10,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/owned"
 )
 
-// This file recognizes what is derived from a run, but kept outside of it.
+// This file recognizes results that are derived from a run but stored outside its directory:
+// measured failure rates and bisections.
 
 // rateFile and bisectionFile match exactly the names of failure rates and of a bisection's files.
 var (
@@ -18,8 +19,9 @@ var (
 	bisectionFile = regexp.MustCompile(`^(runs\.json|[0-9a-f]{40}([0-9a-f]{24})?(\.log|\.part)?)$`)
 )
 
-// owns reports whether a file is unchanged or, if it was never recorded, has one of the exact
-// names. It is for directories to which several releases may have written.
+// owns reports whether raftcheck may treat a file as its own. A file with a checksum must be
+// unchanged. A file without a checksum, which an earlier release may have written, must have a name
+// that matches exact.
 func (s sums) owns(name string, exact *regexp.Regexp) bool {
 	if s.has(name) {
 		return s.matches(name)

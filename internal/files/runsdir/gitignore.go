@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// gitignoreHeader tells raftcheck's .gitignore from the user's.
+// gitignoreHeader is the first line of a .gitignore that raftcheck wrote. It distinguishes that
+// file from a .gitignore of the user.
 const gitignoreHeader = "# Written by raftcheck. It hides this file and results, and no sources."
 
 // gitignoreLines returns the lines of raftcheck's .gitignore.
@@ -15,7 +16,7 @@ func gitignoreLines() []string {
 	const run = runGlob + "/"
 	lines := []string{gitignoreHeader, "/.gitignore", ListFile, "/" + run, "/latest", "!/latest/",
 		"/controls/" + run, "/doctor/" + run, "/doctor/latest", SumsFile}
-	for _, p := range usualPatterns {
+	for _, p := range standardPatterns {
 		lines = append(lines, "/"+p)
 	}
 	for _, p := range reportPatterns {
@@ -24,9 +25,10 @@ func gitignoreLines() []string {
 	return lines
 }
 
-// HideResults writes a .gitignore for the results in a directory of runs, unless the user has such
-// a file there. It adds the lines that the file of an earlier release lacks, since an untracked
-// file marks a Go program as modified, and so changes its digest.
+// HideResults writes a .gitignore for the results in a directory of runs, unless the user has a
+// .gitignore there. If an earlier release wrote the file, HideResults adds the missing lines. That
+// matters because Go stamps a build as modified if the repository has untracked files, which
+// changes the digest of the program.
 func HideResults(dir string) error {
 	path := filepath.Join(dir, ".gitignore")
 	if hasAny(dir, ".gitignore") && !isOwnGitignore(path) {
@@ -39,7 +41,7 @@ func HideResults(dir string) error {
 	if len(missing) == 0 {
 		return nil
 	}
-	if present[len(present)-1] != "" { // the last line has no end
+	if present[len(present)-1] != "" { // the file does not end with a newline
 		missing = slices.Insert(missing, 0, "")
 	}
 	return appendText(path, strings.Join(missing, "\n")+"\n")
@@ -48,5 +50,5 @@ func HideResults(dir string) error {
 // isOwnGitignore reports whether [HideResults] wrote the file at path.
 func isOwnGitignore(path string) bool {
 	return filepath.Base(path) == ".gitignore" &&
-		strings.HasPrefix(string(head(path)), gitignoreHeader)
+		strings.HasPrefix(string(readHead(path)), gitignoreHeader)
 }

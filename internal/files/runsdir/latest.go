@@ -12,12 +12,14 @@ import (
 // Latest is the name of the link to the run that was saved last.
 const Latest = "latest"
 
-// ErrForeign says that something of the user has the name [Latest]. That fails no command.
+// ErrForeign means that a file or directory of the user has the name [Latest]. No command fails
+// because of it.
 var ErrForeign = errors.New("not a link to a run, so raftcheck does not replace it")
 
-// LatestRun returns the name of the run for which the [Latest] at path stands. That run need not
-// exist. Archives return the link as a link, as a copy of the run, or as a file that holds the
-// target. LatestRun returns "" if there is nothing at path, or something of the user.
+// LatestRun returns the name of the run that the [Latest] link at path refers to. That run need not
+// exist. After being archived and extracted, the link may have become a copy of the run, or a file
+// that holds the target; LatestRun accepts these forms too. It returns "" if path does not exist or
+// belongs to the user.
 func LatestRun(path string) string {
 	info, err := os.Lstat(path)
 	if err != nil || info.Name() != Latest {
@@ -31,7 +33,7 @@ func LatestRun(path string) string {
 			return name // the run may have any name
 		}
 	case !info.IsDir():
-		name = strings.TrimSpace(string(head(path)))
+		name = strings.TrimSpace(string(readHead(path)))
 	case IsRun(path) && hasOnlyRunFiles(path):
 		name = idOf(path)
 	}
@@ -42,7 +44,7 @@ func LatestRun(path string) string {
 }
 
 // RemoveLatest removes the [Latest] at path, unless it belongs to the user. If it is the only copy
-// of a run, the run gets its name back.
+// of a run, it is renamed to the name of that run instead.
 func RemoveLatest(path string) error {
 	name := LatestRun(path)
 	if name == "" {
@@ -64,7 +66,8 @@ func RemoveLatest(path string) error {
 // first, since a half-deleted copy would pass for a directory of the user.
 func removeCopy(path, name string) error {
 	dir := filepath.Dir(path)
-	path += string(filepath.Separator) // does not match a link that has taken its place meanwhile
+	// With a trailing separator, the rename fails if another run has replaced the copy with a link.
+	path += string(filepath.Separator)
 	if !hasAny(dir, name) {
 		return os.Rename(path, filepath.Join(dir, name))
 	}

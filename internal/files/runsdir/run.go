@@ -1,9 +1,11 @@
-// Package runsdir tells raftcheck's files in a directory of runs from the user's, and removes runs.
+// Package runsdir distinguishes raftcheck's files in a directory of runs from the user's, and
+// removes runs.
 //
-// The name of the directory does not tell: the default is store, which in many projects also has
-// sources. Runs and the link to the latest run are recognized by their names and contents. For all
-// other files there is a list in their directory, see [Claim]. That is enough to leave a file out
-// of a build. To be removed, it must also have the content that raftcheck wrote, see [SumsFile].
+// The name of the directory is not enough: the default is "store", where many projects also keep
+// source code. Runs and the link to the latest run are recognized by their names and contents. For
+// all other files there is a list in their directory, see [Claim]. That is enough to leave a file
+// out of a build. To be removed, it must also have the content that raftcheck wrote, see
+// [SumsFile].
 package runsdir
 
 import (
@@ -16,6 +18,7 @@ import (
 	"time"
 )
 
+// runPattern matches the name of a run's directory, which begins with the run's start time.
 const runPattern = `\d{8}T\d{6}Z-[a-z0-9-]+-[0-9a-f]{16}(?:-\d{1,4}\b)?`
 
 var (
@@ -61,7 +64,7 @@ func idOf(dir string) string {
 	return report.Run.ID
 }
 
-// decodeFirst decodes the first JSON value in a file, as far as there is one.
+// decodeFirst decodes the first JSON value in a file. It ignores a missing or damaged file.
 func decodeFirst(path string, into any) {
 	if f, err := os.Open(path); err == nil {
 		defer f.Close()
@@ -70,8 +73,8 @@ func decodeFirst(path string, into any) {
 }
 
 // Remove deletes the run in dir, unless the user has edited it or added to it. It first removes
-// [Latest] if that leads to the run, so that the link never leads nowhere, however the process
-// ends.
+// [Latest] if that points to the run, so that no dangling link remains even if the process is
+// killed.
 func Remove(dir string) error {
 	if !hasOnlyRunFiles(dir) {
 		return nil
@@ -85,8 +88,8 @@ func Remove(dir string) error {
 	return os.RemoveAll(dir)
 }
 
-// head returns the beginning of a regular file; nothing if it cannot be read.
-func head(path string) []byte {
+// readHead returns the first 512 bytes of a regular file, or nil if the file cannot be read.
+func readHead(path string) []byte {
 	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
@@ -99,6 +102,7 @@ func head(path string) []byte {
 	return text
 }
 
+// hasAny reports whether dir has an entry with any of the names.
 func hasAny(dir string, names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		_, err := os.Lstat(filepath.Join(dir, name))

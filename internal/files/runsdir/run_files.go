@@ -21,18 +21,21 @@ var runFile = regexp.MustCompile(`^(` +
 	`nodes/[\w.-]+\.service\.log(\.zst)?|` +
 	`coverage/(raftcheck-coverage\.json|coverage(-\d\d?)?\.out|llvm-[\w-]*\.profraw))$`)
 
-// unfinished matches the temporary name under which a file is written, and captures its final name.
-var unfinished = regexp.MustCompile(`^\.(.+)(?:\.tmp|-\d+)$`)
+// unfinishedName matches the temporary name under which a file is written, and captures its final
+// name.
+var unfinishedName = regexp.MustCompile(`^\.(.+)(?:\.tmp|-\d+)$`)
 
-// isUnfinished reports whether a kill has left name behind instead of a file that matches final.
+// isUnfinished reports whether name is the temporary name of a file that matches final. Such a file
+// remains if raftcheck is killed while writing it.
 func isUnfinished(name string, final *regexp.Regexp) bool {
 	dir, base := path.Split(name)
-	m := unfinished.FindStringSubmatch(base)
+	m := unfinishedName.FindStringSubmatch(base)
 	return m != nil && final.MatchString(dir+m[1])
 }
 
-// contentsOf returns the paths in a run, without its own folders, its bookkeeping and its
-// unfinished files. It does not enter other folders.
+// contentsOf returns the relative paths of the files in a run, except for bookkeeping and temporary
+// files. A directory that raftcheck did not create is listed with a trailing slash, and not
+// entered.
 func contentsOf(dir string) (names []string, err error) {
 	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
 		switch {
@@ -49,8 +52,9 @@ func contentsOf(dir string) (names []string, err error) {
 	return names, err
 }
 
-// Seal records the files of a run that has just ended, except for those that the user has added in
-// the meantime. After an error the run has no record, like a run that was killed.
+// Seal saves the checksums of the files of a run that has just ended, so that later edits can be
+// detected. It skips files that the user has added. After an error the run has no checksums, like a
+// run that was killed.
 func Seal(dir string) error {
 	names, err := contentsOf(dir)
 	if err != nil {
@@ -63,8 +67,8 @@ func Seal(dir string) error {
 	return nil
 }
 
-// isSealed reports whether dir is a sealed run, and name is one of raftcheck's names in it. A file
-// that the user has named is the user's, even if raftcheck wrote it.
+// isSealed reports whether dir is a sealed run, and name is a standard file of a run. A file whose
+// name the user chose belongs to the user, even if raftcheck wrote it.
 func isSealed(dir, name string) bool {
 	return runFile.MatchString(name) && hasAny(dir, SumsFile) && IsRun(dir)
 }

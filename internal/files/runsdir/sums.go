@@ -11,9 +11,10 @@ import (
 	"strings"
 )
 
-// SumsFile records the content of files that raftcheck has written below a directory, and may later
+// SumsFile holds the checksums of files that raftcheck has written below a directory, and may later
 // remove or replace. After sumsHeader, each line has a checksum, a space and a relative path. The
-// last line for a path counts. The file has no times and is not hidden, so it survives archives.
+// last line for a path counts. The file does not rely on modification times and is not hidden, so
+// it still works after being archived.
 const SumsFile = "raftcheck.sums"
 
 const sumsHeader = "# raftcheck sums 1. Size and CRC-32 of the files that raftcheck wrote.\n"
@@ -62,7 +63,7 @@ func checksum(path string) (string, error) {
 	return fmt.Sprintf("%d:%08x", size, crc.Sum32()), err
 }
 
-// Record records the content of files that the caller has just written. Their names are relative to
+// Record saves the checksums of files that the caller has just written. Their names are relative to
 // dir, with slashes. Several processes may call it at once.
 func Record(dir string, names ...string) error {
 	var text strings.Builder

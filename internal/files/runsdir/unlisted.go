@@ -11,9 +11,9 @@ import (
 // This file recognizes results without a [ListFile]. Earlier releases wrote no list, and archives
 // often leave out hidden files.
 
-// usualPatterns name the results in a directory of runs, apart from runs and suites. They are
+// standardPatterns name the results in a directory of runs, apart from runs and suites. They are
 // exact, since the directory and its folders may have sources too.
-var usualPatterns = []string{
+var standardPatterns = []string{
 	"hunt.json", "reports.json", "scenarios.json", "crash-states.json", BisectionPattern,
 	"compare/compare.json", "compare/junit.xml", "compare/summary.md", "compare/index.html",
 	"controls/controls.json", "controls/junit.xml",
@@ -26,7 +26,8 @@ const BisectionPattern = "bisect/*/[0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a-f][0-9a
 // runGlob matches the name of a run.
 const runGlob = "2???????T??????Z-*"
 
-// stateStart matches the beginning of the state of a command, and suiteStart that of a suite.
+// stateStart matches the beginning of the JSON file in which a command saves its state. suiteStart
+// does the same for a suite.
 var (
 	stateStart = regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"(systems|old|controls|reports)":`)
 	suiteStart = regexp.MustCompile(`^\{\s*"schema":\s*\d+,\s*"(verdict|file)":`)
@@ -39,9 +40,9 @@ func isRunsDir(dir string) bool {
 		path := filepath.Join(dir, e.Name())
 		switch name := e.Name(); name {
 		case "scenarios.json", "reports.json":
-			return stateStart.Match(head(path))
+			return stateStart.Match(readHead(path))
 		case "compare", "controls":
-			return stateStart.Match(head(filepath.Join(path, name+".json")))
+			return stateStart.Match(readHead(filepath.Join(path, name+".json")))
 		case "suite", "explore":
 			return hasSuite(path)
 		default:
@@ -65,11 +66,12 @@ func isUnlistedReports(dir string) bool {
 // pageTitle matches the beginning of the page of a suite.
 var pageTitle = regexp.MustCompile(`<title>[^<]*: raftcheck suite `)
 
-// hasSuite reports whether dir has the state of a suite or, in case that is damaged, its page.
+// hasSuite reports whether dir has the JSON state of a suite or, in case that is damaged, its HTML
+// report.
 func hasSuite(dir string) bool {
-	return suiteStart.Match(head(filepath.Join(dir, "suite.json"))) ||
-		suiteStart.Match(head(filepath.Join(dir, "suite.earlier.json"))) ||
-		pageTitle.Match(head(filepath.Join(dir, "index.html")))
+	return suiteStart.Match(readHead(filepath.Join(dir, "suite.json"))) ||
+		suiteStart.Match(readHead(filepath.Join(dir, "suite.earlier.json"))) ||
+		pageTitle.Match(readHead(filepath.Join(dir, "index.html")))
 }
 
 func containsRun(dir string) bool {

@@ -18,9 +18,9 @@ const Root = "/sys/fs/cgroup"
 
 // Own returns the control groups of this process by controller; the group of version 2 has the key
 // "".
-func Own() map[string]string { return own(os.DirFS("/")) }
+func Own() map[string]string { return ownGroups(os.DirFS("/")) }
 
-func own(system fs.FS) map[string]string {
+func ownGroups(system fs.FS) map[string]string {
 	groups := map[string]string{}
 	for line := range strings.Lines(read(system, "/proc/self/cgroup")) {
 		if f := strings.SplitN(strings.TrimSpace(line), ":", 3); len(f) == 3 {
@@ -52,14 +52,14 @@ func quotas(system fs.FS) (all []Quota) {
 			all = append(all, Quota{q / p, system, usageFile})
 		}
 	}
-	// In a container, the name of the group may be that of the host, while the mount begins at the
-	// group itself. Then only the root exists, which comes last.
-	groups := own(system)
-	for _, group := range upFrom(groups[""]) {
+	// In a container, /proc/self/cgroup may give the group's path on the host, although the group
+	// itself is mounted at Root. Then only the last of the ancestors, "/", exists.
+	groups := ownGroups(system)
+	for _, group := range withAncestors(groups[""]) {
 		quota, period, _ := strings.Cut(read(system, Root, group, "cpu.max"), " ")
 		add(quota, period, path.Join(Root, group, "cpu.stat"))
 	}
-	for _, group := range upFrom(groups["cpu"]) {
+	for _, group := range withAncestors(groups["cpu"]) {
 		add(read(system, Root, "cpu", group, "cpu.cfs_quota_us"),
 			read(system, Root, "cpu", group, "cpu.cfs_period_us"),
 			path.Join(Root, "cpuacct", group, "cpuacct.usage"))
@@ -67,12 +67,12 @@ func quotas(system fs.FS) (all []Quota) {
 	return all
 }
 
-// upFrom returns a group and the groups above it.
-func upFrom(group string) []string {
+// withAncestors returns a group and the groups above it.
+func withAncestors(group string) []string {
 	if group = path.Join("/", group); group == "/" {
 		return []string{group}
 	}
-	return append([]string{group}, upFrom(path.Dir(group))...)
+	return append([]string{group}, withAncestors(path.Dir(group))...)
 }
 
 // Used returns the CPU time that the group has used so far, or 0 if that is not known.

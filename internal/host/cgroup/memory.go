@@ -15,7 +15,7 @@ func AvailableMemory() (bytes int64, ok bool) { return availableMemory(os.DirFS(
 func availableMemory(system fs.FS) (bytes int64, ok bool) {
 	kib, ok := numberAfter(read(system, "/proc/meminfo"), "MemAvailable:")
 	bytes = kib << 10
-	within := func(dir, limitFile, usageFile, cacheKey string) {
+	applyLimit := func(dir, limitFile, usageFile, cacheKey string) {
 		limit, limitErr := strconv.ParseInt(read(system, dir, limitFile), 10, 64) // "max" is no limit
 		used, usedErr := strconv.ParseInt(read(system, dir, usageFile), 10, 64)
 		if limitErr == nil && usedErr == nil {
@@ -23,12 +23,12 @@ func availableMemory(system fs.FS) (bytes int64, ok bool) {
 			bytes = min(bytes, max(limit-max(used-cache, 0), 0))
 		}
 	}
-	groups := own(system)
-	for _, group := range upFrom(groups[""]) {
-		within(path.Join(Root, group), "memory.max", "memory.current", "inactive_file")
+	groups := ownGroups(system)
+	for _, group := range withAncestors(groups[""]) {
+		applyLimit(path.Join(Root, group), "memory.max", "memory.current", "inactive_file")
 	}
-	for _, group := range upFrom(groups["memory"]) {
-		within(path.Join(Root, "memory", group), "memory.limit_in_bytes", "memory.usage_in_bytes",
+	for _, group := range withAncestors(groups["memory"]) {
+		applyLimit(path.Join(Root, "memory", group), "memory.limit_in_bytes", "memory.usage_in_bytes",
 			"total_inactive_file")
 	}
 	return bytes, ok

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Op asks an agent for the [Times] of its node and of itself since the run began.
+// Op is the operation that asks a node's agent for the CPU [Times] of the node and of the agent
+// itself since the run began.
 const Op = "cpu-time"
 
 // Group is a group of processes.
@@ -41,54 +42,55 @@ func (t Times) Total() (sum time.Duration) {
 	return sum
 }
 
-// Share is one run's share of the CPU time of this process. Go does not account for goroutines, so
-// the time is divided equally among the runs in progress. The sum of all shares is exact, but a
-// single share is an estimate if runs overlap.
+// Share is one run's share of the CPU time of this process. Go does not measure CPU time per
+// goroutine, so the time is divided equally among the runs in progress. The sum of all shares is
+// exact, but a single share is an estimate if runs overlap.
 type Share struct {
-	of     *divider
-	before time.Duration
+	divider *divider
+	start   time.Duration // the divider's perShare when this share began
 }
 
-// process divides the CPU time of this process, whichever command started the runs.
-var process = &divider{read: Self}
+// processDivider divides the CPU time of this process, whichever command started the runs.
+var processDivider = &divider{read: Self}
 
 // NewShare begins a share. The caller must close it.
-func NewShare() *Share { return process.newShare() }
+func NewShare() *Share { return processDivider.newShare() }
 
 // Times returns the share up to now.
 func (s *Share) Times() Times {
-	if each, ok := s.of.advance(0); ok {
-		return Times{Raftcheck: each - s.before}
+	if perShare, ok := s.divider.advance(0); ok {
+		return Times{Raftcheck: perShare - s.start}
 	}
 	return nil
 }
 
 // Close ends the share.
-func (s *Share) Close() { s.of.advance(-1) }
+func (s *Share) Close() { s.divider.advance(-1) }
 
-// divider divides the time of a clock among shares.
+// divider divides the CPU time that read returns equally among the open shares.
 type divider struct {
 	read func() (time.Duration, bool)
 
-	mu     sync.Mutex // guards the fields below
-	shares int
-	last   time.Duration // the last reading
-	each   time.Duration // the time of a share that has always been open
+	mu       sync.Mutex // guards the fields below
+	shares   int
+	last     time.Duration // the last reading
+	perShare time.Duration // the time of a share that has always been open
 }
 
 func (d *divider) newShare() *Share {
-	each, _ := d.advance(1)
-	return &Share{of: d, before: each}
+	perShare, _ := d.advance(1)
+	return &Share{divider: d, start: perShare}
 }
 
-// advance divides the time since its last call, and then changes the number of shares.
-func (d *divider) advance(change int) (each time.Duration, ok bool) {
+// advance divides the CPU time used since its last call among the open shares, and then adds change
+// to their number. It returns d.perShare, and whether the system measures CPU time.
+func (d *divider) advance(change int) (perShare time.Duration, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	now, ok := d.read()
 	if d.shares > 0 {
-		d.each += (now - d.last) / time.Duration(d.shares)
+		d.perShare += (now - d.last) / time.Duration(d.shares)
 	}
 	d.last, d.shares = now, d.shares+change
-	return d.each, ok
+	return d.perShare, ok
 }

@@ -20,10 +20,10 @@ func ExitCode(state *os.ProcessState) int {
 	return state.ExitCode()
 }
 
-// timerSlack is how late the timers of a run's processes may be. The runtime of a busy Go program
-// polls its threads every 20 µs. With the kernel's usual slack of 50 µs that takes a fifth of the
-// CPU time of a run, which many runs on one machine need for their work. The timers of an idle Go
-// program are no more exact than this anyway.
+// timerSlack is how late the kernel may fire the timers of a run's processes. The runtime of a busy
+// Go program polls its threads every 20 µs. With the default slack of 50 µs, that polling takes a
+// fifth of a run's CPU time, which parallel runs need. Little precision is lost: the timers of an
+// idle Go program are only accurate to a millisecond anyway.
 const timerSlack = time.Millisecond
 
 // RelaxTimers lets the kernel delay the timers of this thread by up to a millisecond. The processes
@@ -53,7 +53,8 @@ func Polled(r io.Reader) io.Reader {
 	if !ok {
 		return r
 	}
-	// A socket or a terminal may share its mode with the standard output.
+	// Only a pipe is made non-blocking. A socket or a terminal may share that mode with the standard
+	// output.
 	if info, err := f.Stat(); err != nil || info.Mode()&os.ModeNamedPipe == 0 {
 		return r
 	}

@@ -1,8 +1,8 @@
 //go:build linux
 
-// Package thread runs functions whose effect on a thread cannot be undone, on threads that are not
-// reused: entering a namespace or a control group, or dropping a capability, changes only the
-// calling thread, and the Go runtime would run other goroutines on that thread later.
+// Package thread runs functions on disposable OS threads. Entering a namespace or a control group,
+// or dropping a capability, changes only the calling thread and cannot be undone. The Go runtime
+// must therefore never reuse that thread for other goroutines.
 package thread
 
 import (
@@ -17,7 +17,7 @@ import (
 // Discard calls do on a thread that ends afterwards, and returns do's error.
 //
 // It never uses the main thread. That thread cannot end before the process does, and the kernel
-// takes it for the whole process: /proc/PID/ns shows its namespaces, and its control group is
+// treats it as the whole process: /proc/PID/ns shows its namespaces, and its control group is
 // charged for all memory of the process and may kill the process when memory runs out.
 //
 // Discard returns when the thread has ended, so that whatever only that thread held, such as a
@@ -46,6 +46,7 @@ func Discard(do func() error) error {
 		err = do() // and never unlocked: the thread ends with its goroutine
 	})
 	done.Wait()
+	// Signal 0 only checks that the thread still exists.
 	for tid != 0 && unix.Tgkill(unix.Getpid(), tid, 0) == nil {
 		wait := unix.NsecToTimespec(20_000)
 		_ = unix.Nanosleep(&wait, nil) // a signal may end it early

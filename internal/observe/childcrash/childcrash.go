@@ -11,7 +11,7 @@ import (
 	"strconv"
 )
 
-// Op is the op of the agent that waits until processes have crashed, and returns a list of [Crash].
+// Op is the agent operation that waits until processes have crashed, and returns a list of [Crash].
 // It fails at once if the kernel cannot report crashes.
 const Op = "await-crashes"
 
@@ -21,7 +21,7 @@ const Observation = "child_processes"
 
 // Watch says whether the agents watched child processes.
 type Watch struct {
-	// Unwatched is the reason why some agent did not, or "" if all did.
+	// Unwatched is the reason why some agent could not watch them, or "" if all agents did.
 	Unwatched string `json:"unwatched,omitempty"`
 }
 
@@ -68,9 +68,9 @@ func Signal(text string) string {
 	return ""
 }
 
-// reports are the lines that name the signal that ended a process, which is their only group. Every
-// match contains the keyword, and looking for that first is much faster.
-var reports = []struct {
+// reportPatterns match the log lines that report a crash. The only capture group of each expression
+// is the signal. Every match contains the keyword, which is much faster to search for.
+var reportPatterns = []struct {
 	keyword string
 	expr    *regexp.Regexp
 }{
@@ -96,7 +96,7 @@ var reports = []struct {
 // Find returns the signal of the crash that a line reports, and the line from where the report
 // begins. The signal is "" if the line reports no crash.
 func Find(line []byte) (signal string, report []byte) {
-	for _, r := range reports {
+	for _, r := range reportPatterns {
 		if !bytes.Contains(line, []byte(r.keyword)) {
 			continue
 		}
@@ -106,7 +106,8 @@ func Find(line []byte) (signal string, report []byte) {
 			}
 		}
 	}
-	// dash and BusyBox print only the description. Any program may print a single word like "Aborted".
+	// dash and BusyBox print only the description of the signal. The line must have several words,
+	// since any program may print a single word like "Aborted".
 	text := bytes.TrimSuffix(line, []byte(" (core dumped)"))
 	for _, s := range signals {
 		for _, description := range s.descriptions {

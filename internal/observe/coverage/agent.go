@@ -30,7 +30,7 @@ func Env() map[string]string {
 	}
 }
 
-// The ops of an agent.
+// The operations that a node's agent offers for coverage.
 const (
 	// OpPrepare empties [Dir], and lets all users write to it.
 	OpPrepare = "coverage-prepare"
@@ -88,17 +88,17 @@ type Agent interface {
 	CallAgent(ctx context.Context, op string, args, out any) error
 }
 
-// collectLimit bounds the time to fetch the coverage of a run.
-const collectLimit = 10 * time.Second
+// collectTimeout bounds the time to fetch the coverage of a run.
+const collectTimeout = 10 * time.Second
 
-// Collect returns the coverage of one run of a system. printed has the goals from the nodes' logs.
-// An agent that does not respond is a problem only if the store is known to be instrumented.
-// If ctx ends, the run was cut short and the result is empty.
-func Collect(ctx context.Context, system string, agents []Agent, printed Goals) *Set {
-	limited, cancel := context.WithTimeout(ctx, collectLimit)
+// Collect returns the coverage of one run of a system. logged has the assertions that were found in
+// the nodes' logs. An agent that does not respond is a problem only if the store is known to be
+// instrumented. If ctx ends, the run was cut short and the result is empty.
+func Collect(ctx context.Context, system string, agents []Agent, logged Goals) *Set {
+	limited, cancel := context.WithTimeout(ctx, collectTimeout)
 	defer cancel()
 	s := &Set{}
-	s.Goals.add(printed)
+	s.Goals.add(logged)
 	someAreMissing := false
 	for _, agent := range agents {
 		var r Report

@@ -3,7 +3,8 @@
 // Every node gets environment variables that make instrumented programs write to [Dir], which the
 // node shares with its agent. Go programs write their counters only when they exit, so the agent
 // also reads them from memory. Programs built by LLVM map their counters from a file. After a run,
-// [Collect] fetches a [Set] from the agents, and nights add up the sets of their runs.
+// [Collect] fetches a [Set] from the agents, and a night (a run of a suite) adds up the sets of its
+// runs.
 package coverage
 
 import (
@@ -36,7 +37,7 @@ type Program struct {
 	FirstRun []int `json:"first_run"`
 }
 
-// Goals has the assertions that some run should satisfy, by kind and message.
+// Goals holds the Antithesis assertions that at least one run should satisfy, by kind and message.
 type Goals map[string]Goal
 
 // Goal is an assertion that some run should satisfy.
@@ -51,7 +52,7 @@ type Goal struct {
 // maxGoals bounds the goals of a store that puts values into the messages of its assertions.
 const maxGoals = 10_000
 
-// Record records a line of an SDK, if that is about a goal.
+// Record records the declaration or evaluation of an assertion, if the assertion is a goal.
 func (g *Goals) Record(a antithesis.Assertion) {
 	if a.IsGoal() {
 		declaration := a
@@ -87,7 +88,8 @@ func (s *Set) Append(later *Set) {
 	})
 }
 
-// Join adds runs that were made at the same time as the runs of s, as by another shard.
+// Join adds runs that were made at the same time as the runs of s, as by another shard. The run
+// numbers of both sets are scaled as if their runs had been interleaved evenly.
 func (s *Set) Join(other *Set) {
 	s.add(other, func(p, o *Program, block int) (first int) {
 		for _, part := range []*Program{p, o} {
@@ -109,7 +111,7 @@ func (s *Set) add(other *Set, firstRun func(p, o *Program, block int) int) {
 		}
 		p.System, p.Runs = cmp.Or(p.System, o.System), p.Runs+o.Runs
 	}
-	// The build under test has more runs than the build from which it is upgraded.
+	// Put the build under test first. It has more runs than the old build of an upgrade test.
 	slices.SortStableFunc(s.Programs, func(a, b *Program) int { return b.Runs - a.Runs })
 	s.Goals.add(other.Goals)
 	s.addProblems(other.Problems...)

@@ -50,7 +50,8 @@ func (d *decoder) varint() uint64 {
 	return v
 }
 
-// count returns n if the rest of the data can hold n items of at least one byte.
+// count validates an item count from the file. It returns n if the remaining data can hold n items
+// of at least one byte, and otherwise fails, so that a damaged file cannot cause a huge allocation.
 func (d *decoder) count(n uint64) int {
 	if n > uint64(len(d.data)) {
 		d.fail()

@@ -40,8 +40,8 @@ func profileName(index int) string {
 // WriteFunc writes a file atomically.
 type WriteFunc func(path string, write func(io.Writer) error) error
 
-// Save writes the set to the [Folder] in dir, for [Load] and for the tools of Go and LLVM. It does
-// not use a folder that has other people's files.
+// Save writes the set to the [Folder] in dir, for [Load] and for the tools of Go and LLVM. It
+// returns an error if the folder has files and was not created by Save.
 func (s *Set) Save(dir string, writeFile WriteFunc) error {
 	dir = filepath.Join(dir, Folder)
 	if files, _ := os.ReadDir(dir); len(files) > 0 && !IsFolder(dir) {
@@ -119,12 +119,14 @@ func Remove(dir string) error {
 			err = errors.Join(err, os.Remove(filepath.Join(dir, f.Name())))
 		}
 	}
-	for i := range files { // profiles are numbered without gaps, unlike the user's dated copies
-		failed := os.Remove(filepath.Join(dir, profileName(i)))
-		if errors.Is(failed, fs.ErrNotExist) {
+	// Stop at the first missing profile. Save numbers them without gaps, so a file such as
+	// coverage-2026.out is the user's.
+	for i := range files {
+		removeErr := os.Remove(filepath.Join(dir, profileName(i)))
+		if errors.Is(removeErr, fs.ErrNotExist) {
 			break
 		}
-		err = errors.Join(err, failed)
+		err = errors.Join(err, removeErr)
 	}
 	if err != nil {
 		return err
@@ -132,8 +134,8 @@ func Remove(dir string) error {
 	return removeState(dir)
 }
 
-// removeState removes the last file of a set, and its folder. If a user has added files, both stay,
-// so that the next set can use the folder.
+// removeState removes the state file and the folder. If the user has added files, it only empties
+// the state file, which still marks the folder so that [Set.Save] can use it again.
 func removeState(folder string) error {
 	path := filepath.Join(folder, stateFile)
 	if files, _ := os.ReadDir(folder); len(files) > 1 {

@@ -38,9 +38,10 @@ func (m *Meta) function(pkg, fn, blocks uint64) *Function {
 
 // ReadMemory returns the executed blocks, given a copy of the counters in the program's memory.
 //
-// The counters of a function are zero until its first call. Then they begin with their number, the
-// index of the package plus one, and the index of the function. ReadMemory returns an error unless
-// these fit the metadata. That may also happen if a first call came while the copy was made.
+// The counters of a function are zero until its first call. From then on they begin with a header
+// of three words: the number of counters, the index of the package plus one, and the index of the
+// function. ReadMemory returns an error unless the headers match the metadata. That may also happen
+// if a first call came while the copy was made.
 func (m *Meta) ReadMemory(memory []byte) (Blocks, error) {
 	const headerWords = 3
 	executed, words := m.NewBlocks(), uint64(len(memory)/4)

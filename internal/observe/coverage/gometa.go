@@ -23,7 +23,7 @@ type Meta struct {
 type Package struct {
 	Path string
 	// IsStandard says that it belongs to the standard library. Such packages are left out of all
-	// results, since the counters of the runtime's packages do not say whose they are.
+	// results, since the counters of the runtime's packages do not identify their package.
 	IsStandard bool
 	Functions  []Function
 }
@@ -98,16 +98,16 @@ func (m *Meta) addPackage(start *decoder) error {
 	d.bytes(16 + 4 + 4) // a hash, padding, and the number of strings
 	functions := d.count(d.fixed(4))
 	d.bytes(4 * uint64(functions)) // their offsets; they follow the strings, in order
-	texts := make([]string, d.count(d.varint()))
-	for i := range texts {
-		texts[i] = string(d.bytes(d.varint()))
+	stringTable := make([]string, d.count(d.varint()))
+	for i := range stringTable {
+		stringTable[i] = string(d.bytes(d.varint()))
 	}
 	text := func(i uint64) string {
-		if i >= uint64(len(texts)) {
+		if i >= uint64(len(stringTable)) {
 			d.fail()
 			return ""
 		}
-		return texts[i]
+		return stringTable[i]
 	}
 	p := Package{Path: text(path)}
 	p.IsStandard = isStandard(p.Path, text(module))

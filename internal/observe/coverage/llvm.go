@@ -7,9 +7,9 @@ import (
 	"fmt"
 )
 
-// A night makes too many runs to keep a raw profile of each node, and llvm-profdata must have the
-// version of the compiler. So this file adds up the counters of raw profiles of the same program.
-// The format is in InstrProfData.inc of LLVM.
+// This file merges the raw LLVM profiles of a program by adding their counters. A suite makes too
+// many runs to keep a profile of each node. llvm-profdata cannot do the merging, since its version
+// must match the store's compiler. The format is defined in LLVM's InstrProfData.inc.
 
 // addRawProfile adds a profile to the profile of the same name.
 func (s *Set) addRawProfile(name string, data []byte) {
@@ -46,7 +46,7 @@ func addCounters(sum, more []byte) error {
 	return nil
 }
 
-// rawProfile has slices of the bytes of a raw profile.
+// rawProfile holds the sections of a raw profile. The slices alias the profile's bytes.
 type rawProfile struct{ buildIDs, counters, bitmap, names []byte }
 
 func parseRawProfile(data []byte) (p rawProfile, _ error) {

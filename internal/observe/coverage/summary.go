@@ -15,7 +15,8 @@ import (
 type Summary struct {
 	Programs    []ProgramSummary `json:"programs,omitempty"`
 	RawProfiles []string         `json:"raw_profiles,omitempty"`
-	// Goals counts the goals, and Unsatisfied names those that no run has satisfied.
+	// Goals counts the assertions that some run should satisfy, and Unsatisfied names the assertions
+	// that no run has satisfied.
 	Goals       int      `json:"goals,omitempty"`
 	Unsatisfied []string `json:"unsatisfied,omitempty"`
 	// Undeclared says that the store does not declare all goals, so Goals omits those never reached.
@@ -57,8 +58,8 @@ type FunctionSummary struct {
 	Statements int    `json:"statements"`
 }
 
-// listedFunctions bounds [ProgramSummary.NeverRan].
-const listedFunctions = 10
+// maxListedFunctions bounds [ProgramSummary.NeverRan].
+const maxListedFunctions = 10
 
 // Summary returns the summary of the set, or nil if the set is empty.
 func (s *Set) Summary() *Summary {
@@ -97,7 +98,7 @@ func (p *Program) functions() iter.Seq2[string, Function] {
 
 func (p *Program) summary(profile string) ProgramSummary {
 	sum := ProgramSummary{System: p.System, Profile: profile, Runs: p.Runs, NeverRan: p.NeverRan()}
-	sum.NeverRan = sum.NeverRan[:min(len(sum.NeverRan), listedFunctions)]
+	sum.NeverRan = sum.NeverRan[:min(len(sum.NeverRan), maxListedFunctions)]
 	for pkg, f := range p.functions() {
 		if n := len(sum.Packages); n == 0 || sum.Packages[n-1].Path != pkg {
 			sum.Packages = append(sum.Packages, PackageSummary{Path: pkg})
@@ -140,9 +141,10 @@ func (p *Program) NeverRan(others ...*Program) (all []FunctionSummary) {
 	return all
 }
 
-// newFunctions returns a test for the functions of p that none of the other programs has. Names are
-// not unique: Go omits the receiver of a generic type, and a package may have several init
-// functions. If p has more functions of a name than the others, their files and sizes decide.
+// newFunctions returns a predicate that reports whether a function of p is absent from all the
+// other programs. Names are not unique: Go omits the receiver of a generic type, and a package may
+// have several init functions. If p has more functions of a name than the others, their files and
+// sizes decide.
 func (p *Program) newFunctions(others []*Program) func(pkg string, f Function) bool {
 	own, old := p.countFunctions(), map[string]int{}
 	for _, o := range others {

@@ -15,15 +15,15 @@ func WithNetwork(ctx context.Context, connect func(netip.AddrPort) net.Conn) con
 	return context.WithValue(ctx, networkKey{}, connect)
 }
 
-// Dial connects to a TCP port of a node. A host name in to is resolved at each call, since a node
-// may restart at another address.
-func Dial(ctx context.Context, to string, timeout time.Duration) (net.Conn, error) {
+// Dial connects to a TCP port of a node. A host name in address is resolved at each call, since a
+// node may restart at another address.
+func Dial(ctx context.Context, address string, timeout time.Duration) (net.Conn, error) {
 	if connect, ok := ctx.Value(networkKey{}).(func(netip.AddrPort) net.Conn); ok {
-		addr, err := netip.ParseAddrPort(to)
+		addr, err := netip.ParseAddrPort(address)
 		if err != nil {
 			return nil, err
 		}
 		return connect(addr), nil
 	}
-	return (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", to)
+	return (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", address)
 }

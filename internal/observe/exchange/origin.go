@@ -2,50 +2,52 @@ package exchange
 
 import "context"
 
-// Origin says where an answer came from.
+// Origin says where a response came from.
 type Origin struct {
-	// Node is the ID of the node that answered; empty means the node that was asked.
+	// Node is the ID of the node that responded. It is empty if that is the node the client
+	// contacted.
 	Node string
-	// Read is set if a read decided the answer, and the change itself was never sent.
+	// Read is set if the client derived the result from a read and never sent the write, as when the
+	// comparison of a compare-and-set fails.
 	Read bool
-	// Redirects are the refusals that the client followed, in order, whatever the last answer was.
+	// Redirects are the refusals that the client followed, in order, whatever the last response was.
 	Redirects []Redirect
 }
 
 // Redirect is a refusal that named another node, to which the client sent the request again.
 type Redirect struct {
-	// From is the node that refused, Error is its answer, and To is the node that it named.
+	// From is the node that refused, Error is its response, and To is the node that it named.
 	From, To, Error string
 }
 
 type originKey struct{}
 
-// WithOrigin returns a context for one operation on a node, and the origin of its answer, which is
-// known when the operation has ended. Of several answers, the first that was redirected gives the
-// node, and Read must hold for all.
-func WithOrigin(ctx context.Context, asked string) (context.Context, *Origin) {
-	c := &collector{asked: asked}
+// WithOrigin returns a context for one operation that is sent to the node target, and an Origin
+// that is complete once the operation has ended. If the operation gets several responses, Node is
+// the first other node that responded, and Read is set only if it is set for every response.
+func WithOrigin(ctx context.Context, target string) (context.Context, *Origin) {
+	c := &collector{target: target}
 	return context.WithValue(ctx, originKey{}, c), &c.Origin
 }
 
-// collector combines the origins of the answers to one operation.
+// collector combines the origins of the responses to one operation.
 type collector struct {
 	Origin
-	asked   string
-	changed bool // some answer was not decided by a read
+	target     string
+	sawNonRead bool // some response did not have Read set
 }
 
-// RecordOrigin records the origin of an answer. Calls for the same operation must not overlap.
+// RecordOrigin records the origin of a response. Calls for the same operation must not overlap.
 func RecordOrigin(ctx context.Context, o Origin) {
 	c, ok := ctx.Value(originKey{}).(*collector)
 	if !ok {
 		return
 	}
-	if c.Node == "" && o.Node != c.asked {
+	if c.Node == "" && o.Node != c.target {
 		c.Node = o.Node
 	}
-	c.changed = c.changed || !o.Read
-	c.Read = !c.changed
+	c.sawNonRead = c.sawNonRead || !o.Read
+	c.Read = !c.sawNonRead
 }
 
 // RecordRedirects records that the client followed redirects.

@@ -57,13 +57,14 @@ type Directory struct {
 // maxDirectories bounds the length of [Footprint.Written].
 const maxDirectories = 100
 
-// Scan sets Written and Unseen from the files in root that were changed since a time. It names the
-// data directory, and elsewhere the highest directories that have only such files.
+// Scan sets Written and Unseen from the files in root that were modified after since. The data
+// directory becomes one entry. Other files are grouped under the topmost directory that contains
+// nothing but modified files.
 func (f *Footprint) Scan(ctx context.Context, root fs.FS, since time.Time, args Args) {
-	s := scanner{root: root, since: since, data: path.Clean(args.Data)}
+	s := scanner{root: root, since: since, dataDir: path.Clean(args.Data)}
 	if args.Data != "" {
-		found, _ := s.scan(ctx, s.data)
-		f.Written = merge(s.data, found)
+		found, _ := s.scan(ctx, s.dataDir)
+		f.Written = merge(s.dataDir, found)
 	}
 	if args.Elsewhere {
 		found, _ := s.scan(ctx, "/")
@@ -74,20 +75,21 @@ func (f *Footprint) Scan(ctx context.Context, root fs.FS, since time.Time, args 
 	}
 }
 
+// scanner walks a node's file system for [Footprint.Scan].
 type scanner struct {
-	root  fs.FS
-	since time.Time
-	data  string
-	err   error // the first reason for which a directory was not read
+	root    fs.FS
+	since   time.Time
+	dataDir string
+	err     error // the first reason for which a directory was not read
 }
 
 var (
-	// ignored are the directories of the kernel, and the files that a container engine writes.
-	ignored = []string{"/proc", "/sys", "/dev", "/etc/hosts", "/etc/hostname", "/etc/resolv.conf",
+	// ignoredPaths are the directories of the kernel, and the files that a container engine writes.
+	ignoredPaths = []string{"/proc", "/sys", "/dev", "/etc/hosts", "/etc/hostname", "/etc/resolv.conf",
 		"/.dockerenv", "/run/.containerenv"}
-	// standard are the directories that belong to no single program.
-	standard = []string{"/", "/etc", "/home", "/mnt", "/opt", "/root", "/run", "/srv", "/tmp", "/usr",
-		"/usr/local", "/var", "/var/lib", "/var/log", "/var/run", "/var/tmp"}
+	// standardDirs are the directories that belong to no single program.
+	standardDirs = []string{"/", "/etc", "/home", "/mnt", "/opt", "/root", "/run", "/srv", "/tmp",
+		"/usr", "/usr/local", "/var", "/var/lib", "/var/log", "/var/run", "/var/tmp"}
 )
 
 // scan returns the written directories in dir, and whether dir has other uses.
@@ -99,12 +101,13 @@ func (s *scanner) scan(ctx context.Context, dir string) (found []Directory, shar
 		}
 		return nil, true
 	}
-	shared = slices.Contains(standard, dir)
+	shared = slices.Contains(standardDirs, dir)
 	own := Directory{Path: dir, Shared: true}
 	for _, e := range entries {
 		name := path.Join(dir, e.Name())
 		switch {
-		case name == s.data, slices.Contains(ignored, name), strings.HasPrefix(e.Name(), ".raftcheck"):
+		case name == s.dataDir, slices.Contains(ignoredPaths, name),
+			strings.HasPrefix(e.Name(), ".raftcheck"):
 		case e.IsDir():
 			below, isShared := s.scan(ctx, name)
 			found, shared = append(found, below...), shared || isShared

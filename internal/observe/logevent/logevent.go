@@ -1,5 +1,6 @@
 // Package logevent recognizes events of Raft in the ordinary log of a node. Messages may be late,
-// repeated or missing, so these events only aim faults and inform reports. Checkers never use them.
+// repeated or missing, so these events are used only to trigger faults and in reports. Checkers
+// never use them.
 package logevent
 
 import (
@@ -49,7 +50,8 @@ func libraries() map[string]map[string]string {
 type Patterns map[string]*regexp.Regexp
 
 // Compile returns the patterns of a library, which may be "", together with a system's own
-// expressions by event, which replace those of the library. The error lists all mistakes.
+// expressions by event, which replace those of the library. The error lists all invalid events and
+// expressions.
 func Compile(library string, own map[string]string) (Patterns, error) {
 	texts, known := libraries()[library]
 	if !known && library != "" {

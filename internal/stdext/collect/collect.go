@@ -6,10 +6,10 @@ import (
 	"slices"
 )
 
-// FindOrAdd returns a pointer to the first element of all for which is returns true. If there is no
-// such element, it appends fresh and returns a pointer to that.
-func FindOrAdd[T any](all *[]T, fresh T, is func(T) bool) *T {
-	i := slices.IndexFunc(*all, is)
+// FindOrAdd returns a pointer to the first element of all that satisfies match. If there is none,
+// it appends fresh and returns a pointer to the new element.
+func FindOrAdd[T any](all *[]T, fresh T, match func(T) bool) *T {
+	i := slices.IndexFunc(*all, match)
 	if i < 0 {
 		i = len(*all)
 		*all = append(*all, fresh)

@@ -10,8 +10,9 @@ import (
 const Interval = 20 * time.Millisecond
 
 // Until calls done until it returns true, and returns an error if ctx ends first. The pause between
-// two calls doubles from first up to [Interval], or up to a fiftieth of the wait so far: requests to a
-// node that boots for a minute take processor time from that node.
+// two calls starts at first and doubles, up to [Interval] or a fiftieth of the time waited so far,
+// whichever is longer. Long waits poll less often because each request takes CPU time from a node
+// that is still booting.
 func Until(ctx context.Context, first time.Duration, done func() bool) error {
 	began := time.Now()
 	for pause := first; !done(); pause = min(2*pause, max(Interval, time.Since(began)/50)) {

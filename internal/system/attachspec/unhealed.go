@@ -17,7 +17,7 @@ type UnhealedError struct {
 	Journal string
 	// Reason says why raftcheck has not healed the faults.
 	Reason string
-	// OwnData is the data of the run, which was not removed either.
+	// OwnData describes the keys or the table that the run created, and that were not removed either.
 	OwnData string
 }
 

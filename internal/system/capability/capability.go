@@ -20,14 +20,16 @@ type Set struct {
 	AtomicRanges bool
 	MaxNodes     int // 0 for no limit
 
-	// FindsStandbys says that only the boot shows whether OnlyLeader holds; see [Set.Decide].
-	// RolesByAccess says that a voter claims to lead whenever it accepts writes.
+	// FindsStandbys is set if OnlyLeader is not known until the cluster has booted and its read-only
+	// standbys, if any, have been found; see [Set.AfterBoot]. RolesByAccess is set if a voter is
+	// reported as the leader whenever it accepts writes.
 	FindsStandbys, RolesByAccess bool
 
 	Kinds   topology.Kinds[sut.NodeID]
 	Sharded bool // there are several Raft groups
 
-	// Balancer is the load balancer of a running cluster, or "". It hides the nodes in hidden.
+	// Balancer is the load balancer of a running cluster, or "". hidden lists the nodes that can be
+	// reached only through the load balancer.
 	Balancer sut.NodeID
 	hidden   []sut.NodeID
 
@@ -56,7 +58,8 @@ type Set struct {
 	Transferring sut.Transferring
 	// JointChange means that Membership can change several members at once.
 	JointChange bool
-	// Maintained is set even without Maintenance, since it also carries out the faults of a file.
+	// Maintained is set even if Maintenance is empty, since it also injects the custom faults of a
+	// system file.
 	Maintained sut.Maintained
 
 	// The methods of these interfaces take arguments or may be slow, so they are called on demand.

@@ -7,10 +7,11 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/topology"
 )
 
-// KindsOf returns the kinds as the system declares them, in the order of [Set.Kinds].
+// KindsOf returns the kinds of node, such as voters and gateways, that the system declares, in the
+// order of [Set.Kinds].
 func KindsOf(s sut.System) []sut.Kind { return valueOf(s, sut.Heterogeneous.Kinds) }
 
-// numberNodes gives each kind its nodes, as [sut.Heterogeneous] describes.
+// numberNodes assigns the IDs n1, n2 and so on to the kinds in order; see [sut.Heterogeneous].
 func numberNodes(kinds []sut.Kind) (numbered topology.Kinds[sut.NodeID]) {
 	last := 0
 	for _, k := range kinds {

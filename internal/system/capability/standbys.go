@@ -9,25 +9,25 @@ type standbyFinder interface {
 	FindsStandbys() (finds, rolesByAccess bool)
 }
 
-// AfterBoot returns the capabilities of a cluster that has booted with read-only standbys, or without.
-// It returns c unless [Set.FindsStandbys] is set.
-func (c Set) AfterBoot(standbys bool) Set {
+// AfterBoot returns the final capabilities, given whether the booted cluster has read-only
+// standbys. It returns c unchanged unless [Set.FindsStandbys] is set.
+func (c Set) AfterBoot(hasStandbys bool) Set {
 	if c.FindsStandbys {
-		c.FindsStandbys, c.OnlyLeader = false, standbys
-		c.Leaderless = c.Leaderless || c.RolesByAccess && !standbys
+		c.FindsStandbys, c.OnlyLeader = false, hasStandbys
+		c.Leaderless = c.Leaderless || c.RolesByAccess && !hasStandbys
 	}
 	return c
 }
 
-// HasPrimary reports whether a single node serves that is not a voter. Before [Set.Decide], it
-// reports whether that is possible.
+// HasPrimary reports whether clients are served by a primary: a single node that is not a voter.
+// Before [Set.AfterBoot], it reports whether that is possible.
 func (c Set) HasPrimary() bool {
 	return (c.OnlyLeader || c.FindsStandbys) && !c.Kinds.VotersServe()
 }
 
-// FilterStatus returns the status of a node without the fields that say nothing in this cluster. A
-// gateway may pass on the status of any voter, and where all nodes accept writes, doing so makes
-// no node a leader or a primary.
+// FilterStatus clears the fields of a node's status that would mislead in this cluster. A node that
+// does not vote, such as a gateway, may just relay the status of any voter. If all nodes accept
+// writes, accepting writes does not make a node the leader or the primary.
 func (c Set) FilterStatus(id sut.NodeID, st sut.Status) sut.Status {
 	if !c.FindsStandbys && !c.HasPrimary() || !c.Kinds.Of(id).Serves {
 		st.Access = ""

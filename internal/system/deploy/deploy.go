@@ -1,6 +1,6 @@
 // Package deploy describes the containers of a cluster as a Compose file does: the nodes, and the
-// other services that they need. Package compose reads such a description, the adapter for files
-// passes it on, and the Docker runtime carries it out.
+// other services that they need. Package compose reads such a description, the driver for system
+// files passes it on, and the Docker runtime creates the containers.
 package deploy
 
 import (
@@ -197,8 +197,9 @@ type Health struct {
 // addresses matches IPv4 addresses in text.
 var addresses = regexp.MustCompile(`\d+\.\d+\.\d+\.\d+`)
 
-// ReplaceAddrs returns text with other IPv4 addresses. An engine gives a subnet to only one network, so
-// runs that are made at once cannot use the fixed addresses of a Compose file.
+// ReplaceAddrs replaces the IPv4 addresses in text according to the map with. Docker gives a subnet
+// to only one network at a time, so concurrent runs cannot use the fixed addresses of a Compose
+// file.
 func ReplaceAddrs(text string, with map[netip.Addr]netip.Addr) string {
 	if len(with) == 0 {
 		return text

@@ -17,25 +17,26 @@ type Unclear struct {
 	Env, Files []string
 }
 
-// Spare returns the service of a node that joins later, and that the Compose file does not have.
-// The service continues the series of the first kind, which must have at least two nodes: it copies
-// the last node, with its own name, address or number wherever the last two nodes have theirs.
-// number is the number in the ID of the new node.
+// Spare derives the service of a spare: a node that joins the cluster later, and is not in the
+// Compose file. number is the number in its ID.
+//
+// The spare is a copy of the last node of the first kind, which must have at least two nodes.
+// Wherever the last two nodes differ by their names, addresses or numbers, the spare gets its own.
 func (c *Cluster) Spare(number int, addr netip.Addr) (s Service, unclear Unclear) {
 	count := c.Counts[0]
-	r := series{before: c.Nodes[count-2], last: c.Nodes[count-1], steps: number - count,
+	r := series{secondLast: c.Nodes[count-2], last: c.Nodes[count-1], steps: number - count,
 		name: SpareName(c.NodeNames()[:count], number), addr: addr}
 	s = r.last
 	s.Name, s.Origin, s.Hostname, s.Aliases = r.name, r.name, r.name, []string{r.name}
 	s.Addrs, s.Needs, s.Health, s.DataVolume = nil, nil, nil, ""
-	s.Entrypoint, unclear.Entrypoint = r.list(r.before.Entrypoint, s.Entrypoint)
-	s.Command, unclear.Command = r.list(r.before.Command, s.Command)
+	s.Entrypoint, unclear.Entrypoint = r.deriveList(r.secondLast.Entrypoint, s.Entrypoint)
+	s.Command, unclear.Command = r.deriveList(r.secondLast.Command, s.Command)
 	// A path that cannot be derived stays: each container has its own files.
-	s.Data, _ = r.text(r.before.Data, s.Data)
-	s.WorkDir, _ = r.text(r.before.WorkDir, s.WorkDir)
-	s.Env, unclear.Env = r.env()
-	s.Files, unclear.Files = r.files(r.before.Files, s.Files)
-	volumes, inVolumes := r.volumes()
+	s.Data, _ = r.deriveText(r.secondLast.Data, s.Data)
+	s.WorkDir, _ = r.deriveText(r.secondLast.WorkDir, s.WorkDir)
+	s.Env, unclear.Env = r.deriveEnv()
+	s.Files, unclear.Files = r.deriveFiles(r.secondLast.Files, s.Files)
+	volumes, inVolumes := r.deriveVolumes()
 	s.Volumes, unclear.Files = volumes, append(unclear.Files, inVolumes...)
 	return s, unclear
 }
@@ -51,12 +52,12 @@ func SpareName(names []string, number int) string {
 	return "n" + strconv.Itoa(number)
 }
 
-// series derives the settings of a new node from two nodes.
+// series derives the settings of a new node by extrapolating from the last two nodes.
 type series struct {
-	before, last Service
-	steps        int // from the number of last to the number of the new node
-	name         string
-	addr         netip.Addr
+	secondLast, last Service
+	steps            int // from the number of last to the number of the new node
+	name             string
+	addr             netip.Addr
 }
 
 var (
@@ -64,18 +65,19 @@ var (
 	numbers = regexp.MustCompile(`\d+`)
 )
 
-// text returns the text of the new node. If it cannot be derived, text returns last and false.
-func (r series) text(before, last string) (string, bool) {
+// deriveText returns the new node's version of a text, given the versions of the last two nodes. If
+// it cannot be derived, deriveText returns last and false.
+func (r series) deriveText(before, last string) (string, bool) {
 	has := func(s Service, addr string) bool {
 		return slices.ContainsFunc(s.Addrs, func(a netip.Addr) bool { return a.String() == addr })
 	}
 	return replaceDiffering(words, before, last, func(before, last string) (string, bool) {
 		switch {
-		case slices.Contains(r.before.Aliases, before) && slices.Contains(r.last.Aliases, last):
+		case slices.Contains(r.secondLast.Aliases, before) && slices.Contains(r.last.Aliases, last):
 			return r.name, true
 		case addresses.MatchString(last):
-			return r.addr.String(), has(r.before, before) && has(r.last, last)
-		case slices.Contains(r.before.Aliases, last): // each node names its predecessor
+			return r.addr.String(), has(r.secondLast, before) && has(r.last, last)
+		case slices.Contains(r.secondLast.Aliases, last): // each node names its predecessor
 			return "", false
 		}
 		return continueNumbers(before, last, r.steps)
@@ -116,32 +118,32 @@ func replaceDiffering(
 	return next, true
 }
 
-func (r series) list(before, last []string) (next []string, unclear bool) {
+func (r series) deriveList(before, last []string) (next []string, unclear bool) {
 	if len(before) != len(last) {
 		return last, true
 	}
 	next = slices.Clone(last)
 	for i := range next {
 		var ok bool
-		if next[i], ok = r.text(before[i], last[i]); !ok {
+		if next[i], ok = r.deriveText(before[i], last[i]); !ok {
 			return last, true
 		}
 	}
 	return next, false
 }
 
-func (r series) env() (env map[string]string, unclear []string) {
+func (r series) deriveEnv() (env map[string]string, unclear []string) {
 	env = map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(r.last.Env)) {
 		var ok bool
-		if env[name], ok = r.text(r.before.Env[name], r.last.Env[name]); !ok {
+		if env[name], ok = r.deriveText(r.secondLast.Env[name], r.last.Env[name]); !ok {
 			unclear = append(unclear, name)
 		}
 	}
 	return env, unclear
 }
 
-func (r series) files(before, last []File) (files []File, unclear []string) {
+func (r series) deriveFiles(before, last []File) (files []File, unclear []string) {
 	contents := map[string]string{}
 	for _, f := range before {
 		contents[f.Path] = f.Content
@@ -149,10 +151,10 @@ func (r series) files(before, last []File) (files []File, unclear []string) {
 	for i, f := range last {
 		content, ok := contents[f.Path]
 		if !ok && i < len(before) { // the path may have the name of the node
-			f.Path, _ = r.text(before[i].Path, f.Path)
+			f.Path, _ = r.deriveText(before[i].Path, f.Path)
 			content = before[i].Content
 		}
-		if f.Content, ok = r.text(content, f.Content); !ok && f.Mode.IsRegular() {
+		if f.Content, ok = r.deriveText(content, f.Content); !ok && f.Mode.IsRegular() {
 			unclear = append(unclear, f.Path)
 		}
 		files = append(files, f)
@@ -160,17 +162,17 @@ func (r series) files(before, last []File) (files []File, unclear []string) {
 	return files, unclear
 }
 
-// volumes keeps the volumes that the nodes share, and gives the new node its own for the rest.
-// unclear has the paths of the files in its own volumes that cannot be derived.
-func (r series) volumes() (volumes []Volume, unclear []string) {
+// deriveVolumes keeps the volumes that the nodes share, and gives the new node its own copy of the
+// other volumes. unclear has the paths of the files in its own volumes that cannot be derived.
+func (r series) deriveVolumes() (volumes []Volume, unclear []string) {
 	for i, v := range r.last.Volumes {
 		var before Volume
-		if i < len(r.before.Volumes) {
-			before = r.before.Volumes[i]
-			v.Path, _ = r.text(before.Path, v.Path)
+		if i < len(r.secondLast.Volumes) {
+			before = r.secondLast.Volumes[i]
+			v.Path, _ = r.deriveText(before.Path, v.Path)
 		}
-		if !slices.ContainsFunc(r.before.Volumes, func(o Volume) bool { return o.Name == v.Name }) {
-			files, paths := r.files(before.Files, v.Files)
+		if !slices.ContainsFunc(r.secondLast.Volumes, func(o Volume) bool { return o.Name == v.Name }) {
+			files, paths := r.deriveFiles(before.Files, v.Files)
 			v.Name, v.Files = r.name+":"+v.Path, files
 			for _, path := range paths {
 				unclear = append(unclear, v.Path+path)

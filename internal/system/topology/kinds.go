@@ -16,7 +16,7 @@ type Kind[ID ~string] struct {
 type Kinds[ID ~string] []Kind[ID]
 
 // Of returns the kind of a node. A node that has joined later is of the first kind. If all nodes
-// are alike, their kind has no name, votes and serves.
+// are alike, the result is an unnamed kind that votes and serves.
 func (kinds Kinds[ID]) Of(id ID) Kind[ID] {
 	if len(kinds) == 0 {
 		return Kind[ID]{Votes: true, Serves: true}

@@ -22,8 +22,8 @@ func RoleOf[ID ~string](node, leader ID) string {
 	return Follower
 }
 
-// Observe takes note of what a node says about itself, and reports whether that makes it the
-// leader. Of the nodes that claim to lead, the first with the highest term is the leader.
+// Observe records the role and term that a node reports, and returns whether the node becomes the
+// leader of t. Of the nodes that claim to lead, the first with the highest term is the leader.
 func (t *Topology[ID]) Observe(node ID, role string, term uint64) bool {
 	if !Leads(role) || t.leader != "" && term <= t.term {
 		return false

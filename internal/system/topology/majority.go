@@ -15,7 +15,8 @@ func (t *Topology[ID]) IsMajority(nodes []ID) bool {
 	return !lacks
 }
 
-// LacksMajority returns the first set of voters of which no majority satisfies ok.
+// LacksMajority returns the first set of voters in which the nodes that satisfy ok are not a
+// majority. lacks is false if there is no such set.
 func (t *Topology[ID]) LacksMajority(ok func(ID) bool) (voters []ID, lacks bool) {
 	for _, voters := range t.VoterSets() {
 		n := 0

@@ -8,8 +8,8 @@ const (
 	ReadOnly  = "read-only"
 )
 
-// RoleByAccess returns the role of a node among the nodes that serve, if only one of them should
-// accept writes.
+// RoleByAccess returns [Leader] for a node that accepts writes, and [Follower] otherwise. It is for
+// clusters in which only one of the serving nodes should accept writes.
 func RoleByAccess(access string) string {
 	if access == ReadWrite {
 		return Leader

@@ -2,9 +2,9 @@ package topology
 
 import "slices"
 
-// OwesService reports whether the cluster owes its clients service: there are nodes that
-// [Topology.Suffice], of which none is down, and between which no link is cut in either direction.
-// While the members change, each set of voters needs such nodes.
+// OwesService reports whether the cluster is required to be available. It is if a sufficient set of
+// nodes (see [Topology.Suffice]) is up, with no link between them cut in either direction. During a
+// membership change, that must hold for each set of voters.
 func (t *Topology[ID]) OwesService(down func(ID) bool, cut func(from, to ID) bool) bool {
 	for _, voters := range t.VoterSets() {
 		set := Topology[ID]{Voters: voters, Kinds: t.Kinds, Sharded: t.Sharded}
@@ -46,8 +46,8 @@ func (t *Topology[ID]) coverEveryGroup(nodes []ID) bool {
 		len(missing) == 1 && Minority(t.Kinds.count(t.Kinds.Of(missing[0]), t.Voters)) > 0
 }
 
-// hasClique reports whether enough of the nodes can all talk to each other. If some nodes are
-// enough, more nodes must be enough too.
+// hasClique reports whether some fully connected subset of nodes satisfies enough. enough must be
+// monotonic: adding nodes never makes it false.
 func hasClique[ID comparable](nodes []ID, enough func([]ID) bool, cut func(from, to ID) bool) bool {
 	if !enough(nodes) {
 		return false
@@ -56,7 +56,7 @@ func hasClique[ID comparable](nodes []ID, enough func([]ID) bool, cut func(from,
 		reached := slices.DeleteFunc(slices.Clone(nodes), func(peer ID) bool {
 			return peer != id && (cut(id, peer) || cut(peer, id))
 		})
-		if len(reached) < len(nodes) { // the clique has this node, or it does not
+		if len(reached) < len(nodes) { // try the cliques with this node, then those without it
 			return hasClique(reached, enough, cut) ||
 				hasClique(slices.Concat(nodes[:i], nodes[i+1:]), enough, cut)
 		}

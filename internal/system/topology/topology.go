@@ -1,12 +1,13 @@
 // Package topology describes the shape of a cluster: its nodes and their names, which nodes vote
 // and serve, what a majority is, and which node leads. The harness, the nemesis, the checkers and
-// the adapters each fill a [Topology] with what they know, and get their answers by the same rules.
+// the adapters each fill a [Topology] with what they know, so that they all apply the same rules.
 package topology
 
 import "slices"
 
-// Topology is a cluster at one moment. ID is the type of raftcheck's names of nodes, which are
-// plain strings in histories and traces. The zero value has no nodes, no majority and no leader.
+// Topology is a cluster at one point in time. ID is the type of raftcheck's names of nodes, which
+// are plain strings in histories and traces. The zero value has no nodes, no majority and no
+// leader.
 type Topology[ID ~string] struct {
 	// Nodes has the names of the nodes, whether they are members or not.
 	Nodes []Node[ID]
@@ -46,8 +47,8 @@ func (t *Topology[ID]) IsMember(id ID) bool {
 	return t.Votes(id) || slices.Contains(t.Learners, id)
 }
 
-// MustServe reports whether a node owes clients service whichever node leads. If only the leader
-// serves, no particular node does.
+// MustServe reports whether a node must serve clients whichever node leads. If only the leader
+// serves, no particular node must.
 func (t *Topology[ID]) MustServe(id ID) bool {
 	kind := t.Kinds.Of(id)
 	return !t.OnlyLeaderServes && kind.Serves && (!kind.Votes || slices.Contains(t.Voters, id))

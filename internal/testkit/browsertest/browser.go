@@ -29,9 +29,9 @@ type Browser struct {
 	T   *testing.T
 	Tab *rod.Page
 
-	mu sync.Mutex // guards complaints
-	// complaints are the errors on the console, and the requests for anything but a page.
-	complaints []string
+	mu sync.Mutex // guards pageErrors
+	// pageErrors holds the errors on the console, and the requests for anything but a page.
+	pageErrors []string
 }
 
 // pipes carry the DevTools protocol: JSON messages that end in a zero byte. Unlike a debugging
@@ -119,32 +119,32 @@ func Start(t *testing.T) *Browser {
 	listener.Go(b.Tab.EachEvent(
 		func(e *proto.RuntimeExceptionThrown) {
 			details, _ := json.Marshal(e.ExceptionDetails)
-			b.complain(string(details))
+			b.addError(string(details))
 		},
 		func(e *proto.LogEntryAdded) {
 			if e.Entry.Level == proto.LogLogEntryLevelError {
-				b.complain(e.Entry.URL + ": " + e.Entry.Text)
+				b.addError(e.Entry.URL + ": " + e.Entry.Text)
 			}
 		},
 		func(e *proto.NetworkRequestWillBeSent) {
 			if e.Type != proto.NetworkResourceTypeDocument && !strings.HasPrefix(e.Request.URL, "data:") {
-				b.complain("a request for " + e.Request.URL)
+				b.addError("a request for " + e.Request.URL)
 			}
 		}))
 	return b
 }
 
-func (b *Browser) complain(text string) {
+func (b *Browser) addError(text string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.complaints = append(b.complaints, text)
+	b.pageErrors = append(b.pageErrors, text)
 }
 
-// TakeErrors returns the complaints since the last call.
+// TakeErrors returns the console errors and unexpected requests since the last call.
 func (b *Browser) TakeErrors() (all []string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	all, b.complaints = b.complaints, nil
+	all, b.pageErrors = b.pageErrors, nil
 	return all
 }
 
@@ -164,18 +164,18 @@ func (b *Browser) Load(navigate func()) {
 }
 
 // Open shows a page with this width, in dark or light mode, and waits until it has loaded.
-func (b *Browser) Open(url string, wide int, dark bool) {
+func (b *Browser) Open(url string, width int, dark bool) {
 	b.T.Helper()
 	b.Must(b.Tab.SetViewport(
-		&proto.EmulationSetDeviceMetricsOverride{Width: wide, Height: 800, DeviceScaleFactor: 1}))
+		&proto.EmulationSetDeviceMetricsOverride{Width: width, Height: 800, DeviceScaleFactor: 1}))
 	b.Must(proto.EmulationSetEmulatedMedia{Features: []*proto.EmulationMediaFeature{{
 		Name: "prefers-color-scheme", Value: map[bool]string{true: "dark", false: "light"}[dark],
 	}}}.Call(b.Tab))
 	b.Load(func() { b.Must(b.Tab.Navigate(url)) })
 }
 
-// Eval evaluates an expression in the page, and waits if it is a promise. The policy of the page
-// does not apply to it.
+// Eval evaluates an expression in the page, and waits if it is a promise. The content security
+// policy of the page does not apply to it.
 func (b *Browser) Eval(expression string, result any) {
 	b.T.Helper()
 	response, err := proto.RuntimeEvaluate{

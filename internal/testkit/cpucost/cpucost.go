@@ -26,7 +26,7 @@ const (
 
 // Of measures the machine while do runs. The cost is valid even if do fails.
 func Of(do func() error) (Cost, error) {
-	idle, processors, err := idleTime()
+	idle, cpus, err := idleTime()
 	if err != nil {
 		return Cost{}, err
 	}
@@ -46,7 +46,7 @@ func Of(do func() error) (Cost, error) {
 	idleAfter, _, readErr := idleTime()
 	// The kernel measures idle time, but only samples busy time, and misses short bursts of work.
 	c.Idle = idleAfter - idle
-	c.Busy = float64(processors)*c.Took.Seconds() - c.Idle
+	c.Busy = float64(cpus)*c.Took.Seconds() - c.Idle
 	delete(c.By, Other)
 	rest := c.Busy
 	for _, seconds := range c.By {
@@ -57,7 +57,7 @@ func Of(do func() error) (Cost, error) {
 }
 
 // idleTime returns the idle seconds of all CPUs since the machine started, and their number.
-func idleTime() (seconds float64, processors int, err error) {
+func idleTime() (seconds float64, cpus int, err error) {
 	text, err := os.ReadFile("/proc/stat")
 	if err != nil {
 		return 0, 0, err

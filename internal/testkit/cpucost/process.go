@@ -40,7 +40,7 @@ func kindOf(commandLine string) (own, children Kind) {
 		return Nodes, Nodes
 	case !isNamed("raftcheck", "gate", "exe"): // raftcheck also starts itself as /proc/self/exe
 		return Other, Other
-	case command == "gate", command == "fabric":
+	case command == "gate", command == "fabric": // the launcher and the supervisor
 		return Agents, Nodes
 	case command == "agent", command == "pod":
 		return Agents, Agents
@@ -52,16 +52,17 @@ func kindOf(commandLine string) (own, children Kind) {
 
 // process is a sample of a process. Times are in seconds.
 type process struct {
-	parent          string
-	kind, childKind Kind
-	own, children   float64 // children counts those that it has waited for
-	// counted is the time of exited children that was counted while they ran, and is not yet part of
-	// children. It is kept for one more sample, because a sample is not atomic.
-	counted float64
+	parent             string
+	kind, childKind    Kind
+	ownTime, childTime float64 // CPU time of the process, and of its reaped children
+	// alreadyCounted is the CPU time of exited children that was counted while they ran, and has not
+	// yet appeared in childTime. It is subtracted when it does, so that it is not counted twice. It
+	// is kept for one more sample, because a sample is not atomic.
+	alreadyCounted float64
 }
 
-// account adds the time between two samples to by. The time of a process after its last sample, and
-// of a process that was never sampled, comes from its parent.
+// account adds the CPU time used between two samples to by. Time that sampling misses, because a
+// process exited after its last sample or was never sampled, is taken from the parent's childTime.
 func account(by map[Kind]float64, last, now map[string]*process) {
 	for id, p := range last {
 		if now[id] != nil {
@@ -72,7 +73,7 @@ func account(by map[Kind]float64, last, now map[string]*process) {
 			ancestor = last[ancestor].parent
 		}
 		if a := now[ancestor]; a != nil {
-			a.counted += p.own + p.children
+			a.alreadyCounted += p.ownTime + p.childTime
 		}
 	}
 	for id, p := range now {
@@ -80,10 +81,10 @@ func account(by map[Kind]float64, last, now map[string]*process) {
 		if last[id] != nil {
 			before = *last[id]
 		}
-		exited := max(0, p.children-before.children-before.counted)
-		by[p.kind] += max(0, p.own-before.own)
-		by[p.childKind] += max(0, exited-p.counted)
-		p.counted = max(0, p.counted-exited)
+		exited := max(0, p.childTime-before.childTime-before.alreadyCounted)
+		by[p.kind] += max(0, p.ownTime-before.ownTime)
+		by[p.childKind] += max(0, exited-p.alreadyCounted)
+		p.alreadyCounted = max(0, p.alreadyCounted-exited)
 	}
 }
 
@@ -103,12 +104,12 @@ func processes(last map[string]*process) map[string]*process {
 			continue
 		}
 		p := &process{parent: fields[1], kind: Other, childKind: Other,
-			own: sumTicks(fields[11:13]), children: sumTicks(fields[13:15])}
+			ownTime: sumTicks(fields[11:13]), childTime: sumTicks(fields[13:15])}
 		before := last[id]
 		if before != nil {
 			p.kind, p.childKind = before.kind, before.childKind
 		}
-		if before == nil || before.own != p.own || before.children != p.children {
+		if before == nil || before.ownTime != p.ownTime || before.childTime != p.childTime {
 			if line := readProc(id, "cmdline"); line != "" {
 				p.kind, p.childKind = kindOf(line)
 			}

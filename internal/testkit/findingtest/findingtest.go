@@ -1,5 +1,5 @@
-// Package findingtest keeps testdata/findings.md, which shows a real finding of every class as
-// reports word it.
+// Package findingtest maintains testdata/findings.md, which shows a real finding of every class in
+// the wording of reports.
 //
 // The tests of each package with checkers produce a section of the file. After a change of wording,
 // run "make findings" and read the diff.

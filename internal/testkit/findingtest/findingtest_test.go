@@ -17,7 +17,8 @@ func read(t *testing.T, path string) string {
 }
 
 func TestEveryClassHasAnExample(t *testing.T) {
-	current, _, _ := strings.Cut(read(t, "../../finding/class/builtin.go"), "// Names that earlier releases")
+	current, _, _ := strings.Cut(read(t, "../../finding/class/builtin.go"),
+		"// Names that earlier releases")
 	classes := regexp.MustCompile(`Class = "(.+)"`).FindAllStringSubmatch(current, -1)
 	if len(classes) == 0 {
 		t.Fatal("found no classes")

@@ -32,7 +32,7 @@ func MySQL(tb testing.TB) *Server {
 // NeedMySQL returns the path of mariadbd. It skips or fails the test if MariaDB is not installed.
 func NeedMySQL(tb testing.TB) string {
 	tb.Helper()
-	program := need(tb, "/usr/sbin/mariadbd", "mariadb-server-core")
-	need(tb, "/usr/bin/mariadb", "mariadb-client-core")
+	program := findInstalled(tb, "/usr/sbin/mariadbd", "mariadb-server-core")
+	findInstalled(tb, "/usr/bin/mariadb", "mariadb-client-core")
 	return program
 }

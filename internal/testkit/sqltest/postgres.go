@@ -28,5 +28,5 @@ func Postgres(tb testing.TB) *Server {
 // PostgreSQL is not installed.
 func NeedPostgres(tb testing.TB) string {
 	tb.Helper()
-	return filepath.Dir(need(tb, "/usr/lib/postgresql/*/bin/postgres", "postgresql"))
+	return filepath.Dir(findInstalled(tb, "/usr/lib/postgresql/*/bin/postgres", "postgresql"))
 }

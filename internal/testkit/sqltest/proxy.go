@@ -12,7 +12,7 @@ import (
 	"github.com/raftcheck/raftcheck/internal/testkit/testenv"
 )
 
-// A Proxy forwards TCP connections to a server, and cuts one at a chosen request.
+// A Proxy forwards TCP connections to a server, and closes a connection at a chosen request.
 //
 // It does not parse the protocol: a request is what one read returns. So a client must not use TLS,
 // must send a request in one small write, and must wait for the response before it sends the next.

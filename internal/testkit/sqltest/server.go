@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	nobody    = 65534 // the user and group of a server that root starts: PostgreSQL refuses root
-	bootLimit = 2 * time.Minute
+	nobody      = 65534 // the user and group of a server that root starts: PostgreSQL refuses root
+	bootTimeout = 2 * time.Minute
 )
 
 // A Server is a database server that runs until the test ends. It accepts connections with and
@@ -41,7 +41,7 @@ func newServer(tb testing.TB, database string) *Server {
 	dir, err := os.MkdirTemp("", "sqltest") //nolint:usetesting // another user must reach it
 	must(tb, err)
 	tb.Cleanup(func() { must(tb, os.RemoveAll(dir)) })
-	giveToServer(tb, dir)
+	chownToServer(tb, dir)
 	s := &Server{Addr: testenv.ReservePort(tb), User: "tester", Password: "open-sesame",
 		Database: database, dir: dir}
 	cert, key := selfSigned(tb, s.Addr.Addr())
@@ -57,7 +57,7 @@ func (s *Server) write(tb testing.TB, name, text string) string {
 	tb.Helper()
 	path := s.path(name)
 	must(tb, os.WriteFile(path, []byte(text), 0o600))
-	giveToServer(tb, path)
+	chownToServer(tb, path)
 	return path
 }
 
@@ -80,7 +80,8 @@ func (s *Server) run(tb testing.TB, program string, args ...string) {
 	}
 }
 
-// serve starts cmd and waits until it logs ready. It sends stop when the test ends.
+// serve starts cmd and waits until its log contains the text ready. When the test ends, it sends
+// the signal stop.
 func (s *Server) serve(tb testing.TB, cmd *exec.Cmd, ready string, stop os.Signal) {
 	tb.Helper()
 	log, err := os.Create(s.path("log"))
@@ -102,20 +103,21 @@ func (s *Server) serve(tb testing.TB, cmd *exec.Cmd, ready string, stop os.Signa
 		<-running.Done()
 	})
 
-	ctx, cancel := context.WithTimeout(running, bootLimit)
+	ctx, cancel := context.WithTimeout(running, bootTimeout)
 	defer cancel()
 	logged := func() string {
 		text, err := os.ReadFile(log.Name())
 		must(tb, err)
 		return string(text)
 	}
-	if wait.Until(ctx, wait.Interval, func() bool { return strings.Contains(logged(), ready) }) != nil {
-		tb.Fatalf("%s exited, or was not ready within %v:\n%s", cmd.Path, bootLimit, logged())
+	isReady := func() bool { return strings.Contains(logged(), ready) }
+	if wait.Until(ctx, wait.Interval, isReady) != nil {
+		tb.Fatalf("%s exited, or was not ready within %v:\n%s", cmd.Path, bootTimeout, logged())
 	}
 }
 
-// need returns the last file that matches pattern, which the Debian package pkg installs.
-func need(tb testing.TB, pattern, pkg string) string {
+// findInstalled returns the last file that matches pattern, which the Debian package pkg installs.
+func findInstalled(tb testing.TB, pattern, pkg string) string {
 	tb.Helper()
 	found, err := filepath.Glob(pattern)
 	must(tb, err)
@@ -129,7 +131,7 @@ func need(tb testing.TB, pattern, pkg string) string {
 	return found[len(found)-1]
 }
 
-func giveToServer(tb testing.TB, path string) {
+func chownToServer(tb testing.TB, path string) {
 	tb.Helper()
 	if os.Geteuid() == 0 {
 		must(tb, os.Chown(path, nobody, nobody))

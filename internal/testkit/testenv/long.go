@@ -1,5 +1,5 @@
-// Package testenv has what tests of any package need from their environment: whether the slow
-// tests run (CI sets RAFTCHECK_LONG=1), and TCP ports that nothing else can take.
+// Package testenv has what tests of any package need from their environment: whether the slow tests
+// run (CI sets RAFTCHECK_LONG=1), a Docker engine, and TCP ports that nothing else can take.
 package testenv
 
 import (

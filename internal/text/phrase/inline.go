@@ -25,18 +25,18 @@ func Inline(s string) string {
 // InlineKey is [Inline] for a key, which is empty in a history of a single object.
 func InlineKey(key string) string { return cmp.Or(Inline(key), "the key") }
 
-// InlineValues is [Inline] for what a read returned: "no value", "5", "[5 6]". Of a long list it
-// shows the end.
+// InlineValues is [Inline] for what a read returned: "no value", "5", "[5 6]". It shows only the
+// end of a long list.
 func InlineValues(values []string) string {
-	const most = 4
+	const maxShown = 4
 	var shown []string
-	for _, v := range values[max(0, len(values)-most):] {
+	for _, v := range values[max(0, len(values)-maxShown):] {
 		shown = append(shown, Inline(v))
 	}
 	switch list := strings.Join(shown, " "); {
 	case len(values) <= 1:
 		return cmp.Or(list, "no value")
-	case len(values) > most:
+	case len(values) > maxShown:
 		return "[… " + list + "] (" + Count(len(values), "element") + ")"
 	default:
 		return "[" + list + "]"

@@ -23,15 +23,15 @@ func TimeApart(t, other time.Duration) string {
 
 // Count formats a number of things: "1 node", "3 nodes", "12345 entries". Digits are not
 // grouped, like those of the indices and values in the same sentences.
-func Count(n int, one string) string {
+func Count(n int, singular string) string {
 	s := fmt.Sprint(n)
 	if n == 1 {
-		return s + " " + one
+		return s + " " + singular
 	}
-	if stem, entry := strings.CutSuffix(one, "entry"); entry {
+	if stem, entry := strings.CutSuffix(singular, "entry"); entry {
 		return s + " " + stem + "entries"
 	}
-	return s + " " + one + "s"
+	return s + " " + singular + "s"
 }
 
 // List joins names: "a, b and c".
@@ -51,13 +51,13 @@ func Operation(op *history.Op) string {
 	return op.F + " of key " + op.Key
 }
 
-// Truncate shortens a text to at most most characters.
-func Truncate(s string, most int) string {
+// Truncate shortens s to at most limit characters, ending it with an ellipsis if it was longer.
+func Truncate(s string, limit int) string {
 	runes := []rune(s)
-	if len(runes) <= most {
+	if len(runes) <= limit {
 		return s
 	}
-	return string(runes[:most-1]) + "…"
+	return string(runes[:limit-1]) + "…"
 }
 
 // Capitalize returns s with its first letter in upper case.

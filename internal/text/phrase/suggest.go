@@ -11,29 +11,31 @@ const maxListedNames = 50
 // Suggest completes a message about an unknown name: ": did you mean X?" if a valid name is near,
 // else ": there is A, B, C" if the valid names are few, else "".
 func Suggest(name string, valid []string) string {
-	near, least := "", 2 // one edit, or two in a longer name
+	nearest, distanceLimit := "", 2 // one edit, or two in a longer name
 	if len(name) > 5 {
-		least = 3
+		distanceLimit = 3
 	}
 	for _, v := range valid {
-		if max(len(v)-len(name), len(name)-len(v)) >= least {
+		if max(len(v)-len(name), len(name)-len(v)) >= distanceLimit {
 			continue
 		}
-		if d := distance(plain(name), plain(v)); d < least {
-			near, least = v, d
+		if d := distance(normalizeName(name), normalizeName(v)); d < distanceLimit {
+			nearest, distanceLimit = v, d
 		}
 	}
 	switch {
-	case near != "":
-		return ": did you mean " + near + "?"
+	case nearest != "":
+		return ": did you mean " + nearest + "?"
 	case len(valid) > maxListedNames || len(valid) == 0:
 		return ""
 	}
 	return ": there is " + strings.Join(valid, ", ")
 }
 
-// plain removes differences that are easily overlooked.
-func plain(name string) string { return strings.ReplaceAll(strings.ToLower(name), "_", "-") }
+// normalizeName removes differences that are easily overlooked: case, and _ versus -.
+func normalizeName(name string) string {
+	return strings.ReplaceAll(strings.ToLower(name), "_", "-")
+}
 
 // distance returns how many bytes have to be inserted, deleted, replaced or swapped with the next
 // byte to turn a into b (the optimal string alignment distance).

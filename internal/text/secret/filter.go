@@ -1,9 +1,12 @@
-// Package secret keeps the values of secrets out of what raftcheck prints and saves.
+// Package secret keeps the values of secrets out of what raftcheck prints and saves. It works in
+// two layers.
 //
-// All output passes through [Output] or [Stream], whatever its source. There, text from the store
-// is mixed with raftcheck's own words, numbers and syntax, so they hide only values that cannot be
-// any of those. A run therefore also applies a [Filter] to the store's text when it receives it.
-// That hides a password such as "postgres", and comes before the text is cut or rewritten.
+// All output passes through [Output] or [Stream]. At that point text from the store is mixed with
+// raftcheck's own words, numbers and syntax, so this layer hides only values that cannot be
+// confused with raftcheck's text.
+//
+// A run also applies a [Filter] to the store's text on arrival, before the text is truncated or
+// rewritten. This layer can hide a password that is an ordinary word, such as "postgres".
 package secret
 
 import (
@@ -13,8 +16,8 @@ import (
 	"slices"
 )
 
-// hidden replaces a secret.
-const hidden = "[secret]"
+// placeholder replaces a secret.
+const placeholder = "[secret]"
 
 // shortestSecret is the length of the shortest value that is looked for. A shorter one would be
 // found in words and numbers that have nothing to do with it.
@@ -50,8 +53,9 @@ func NewFilter(values ...string) (f Filter) {
 	return f
 }
 
-// Bytes returns whole lines or values without secrets. Checkers read the result, so words that
-// merely occur in a secret stay, and so do numbers that contain a short secret by chance.
+// Bytes hides the complete secrets in b, which must not have been truncated. Checkers read the
+// result, so Bytes leaves fragments of secrets alone, as well as numbers that contain a short
+// secret by chance.
 func (f Filter) Bytes(b []byte) []byte {
 	var all []match
 	for _, p := range f {
@@ -69,19 +73,20 @@ var (
 	inNumber = regexp.MustCompile(`(": ?(\[[\d, \[\]]*)?-?[\d.]*|:\d\d\.\d*)$`)
 )
 
-// Text returns a message without secrets, and without their beginnings and endings. A message may
-// quote text that was cut where the secrets are not known: in an adapter, an agent or the store.
+// Text hides the secrets in a message, including their prefixes and suffixes. A message may quote
+// text that was truncated in the middle of a secret by code that does not know the secrets: an
+// adapter, an agent or the store.
 func (f Filter) Text(s string) string {
 	if len(f) == 0 {
 		return s
 	}
 	b := []byte(s)
-	return string(hide(b, f.pieces(b)))
+	return string(hide(b, f.findWithFragments(b)))
 }
 
 // Record is like [Filter.Text] for a record of a log. In JSON it changes only string values.
 func (f Filter) Record(b []byte) []byte {
-	found := f.pieces(b)
+	found := f.findWithFragments(b)
 	if len(found) == 0 || !json.Valid(b) {
 		return hide(b, found)
 	}
@@ -93,18 +98,18 @@ func (f Filter) Values(document []byte) []byte {
 	return mapStrings(document, false, func(s string) string { return string(f.Bytes([]byte(s))) })
 }
 
-// pieces returns the whole secrets in b, and their beginnings and endings.
-func (f Filter) pieces(b []byte) (all []match) {
+// findWithFragments returns the matches of whole secrets in b, and of their prefixes and suffixes.
+func (f Filter) findWithFragments(b []byte) (all []match) {
 	for _, p := range f {
 		all = append(all, p.find(b)...)
 		if !p.isExact() {
-			all = append(append(all, p.beginnings(b)...), p.endings(b)...)
+			all = append(append(all, p.findPrefixes(b)...), p.findSuffixes(b)...)
 		}
 	}
 	return all
 }
 
-// hide returns b with [hidden] in place of the matches, which may overlap.
+// hide returns b with [placeholder] in place of the matches, which may overlap.
 func hide(b []byte, matches []match) (out []byte) {
 	if len(matches) == 0 {
 		return b
@@ -113,7 +118,7 @@ func hide(b []byte, matches []match) (out []byte) {
 	done := 0
 	for _, m := range matches {
 		if m.start >= done {
-			out = append(append(out, b[done:m.start]...), hidden...)
+			out = append(append(out, b[done:m.start]...), placeholder...)
 		}
 		done = max(done, m.end)
 	}

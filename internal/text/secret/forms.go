@@ -12,8 +12,8 @@ import (
 // IsBinary reports whether data is not text.
 func IsBinary(data string) bool { return !utf8.ValidString(data) || strings.Contains(data, "\x00") }
 
-// formsOf returns a text as it is and in Base64. Each line of the text is a form too, since output
-// arrives line by line.
+// formsOf returns the forms in which a secret text may appear in output: unchanged, in Base64, and
+// as single lines, since output arrives line by line.
 func formsOf(text string) []string {
 	forms := append(base64Forms(text), text)
 	for line := range strings.Lines(text) {
@@ -24,7 +24,8 @@ func formsOf(text string) []string {
 	return forms
 }
 
-// base64Forms returns data in Base64, where it looks different at each of three offsets.
+// base64Forms returns the ways in which data can appear inside a longer Base64 text. The encoding
+// depends on the offset of data modulo 3, and on the alphabet.
 func base64Forms(data string) (forms []string) {
 	for offset := range 3 {
 		padded := append(make([]byte, offset), data...)
@@ -50,7 +51,7 @@ func binaryForms(data string) []string {
 		fmt.Sprintf("%x", data), fmt.Sprintf("%X", data), decimal, strings.ReplaceAll(decimal, " ", ", "))
 	for line := range strings.SplitSeq(data, "\n") {
 		distinct := slices.Compact(slices.Sorted(slices.Values([]byte(line))))
-		if len(distinct) >= certainPiece && IsBinary(line) {
+		if len(distinct) >= distinctiveLength && IsBinary(line) {
 			forms = append(forms, line)
 		}
 	}

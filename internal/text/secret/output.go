@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// protected has the secrets of this process. It is the exception to the rule that packages have no
-// state: a filter that must be passed to each writer can be left out. It only grows.
+// protected holds the secrets of this process, and only grows. It is global, against the usual
+// rule, because a filter that had to be passed to each writer could be forgotten.
 var protected = newRegistry()
 
 // Sources has the secrets of a system, and the texts that are known not to be secret.
@@ -44,8 +44,8 @@ func Output(w io.Writer, write func(io.Writer) error) error {
 	return err
 }
 
-// Stream writes to To without the protected secrets. It holds nothing back, so a secret that is
-// split between two writes is treated like one that was cut.
+// Stream writes to To without the protected secrets. It does not buffer, so a secret that is split
+// between two writes is treated like a truncated secret.
 type Stream struct{ To io.Writer }
 
 // Write implements [io.Writer].
@@ -58,15 +58,16 @@ func (s Stream) Write(p []byte) (int, error) {
 
 // registry has the secrets that are hidden in all output.
 type registry struct {
-	mu       sync.RWMutex // guards all fields
-	filter   Filter
-	added    map[string]bool // values, and whether they were declared
-	certain  map[string]bool // forms that are hidden although they do not look random
-	settings map[string]bool
+	mu           sync.RWMutex // guards all fields
+	filter       Filter
+	added        map[string]bool // values, and whether they were declared
+	alwaysHidden map[string]bool // forms that are hidden although they do not look random
+	settings     map[string]bool // the strings of [Sources.Settings], which are never hidden
 }
 
 func newRegistry() *registry {
-	return &registry{added: map[string]bool{}, certain: map[string]bool{}, settings: map[string]bool{}}
+	return &registry{added: map[string]bool{}, alwaysHidden: map[string]bool{},
+		settings: map[string]bool{}}
 }
 
 func (r *registry) isEmpty() bool {
@@ -102,10 +103,10 @@ func (r *registry) addValue(value string, isDeclared bool) {
 	for _, p := range NewFilter(value) {
 		isPassphrase := isDeclared && p.form == value && len(value) >= shortestPassphrase
 		isNumber := strings.Trim(p.form, "0123456789") == ""
-		if (isPassphrase || p.isExact() && len(value) >= certainPiece) && !isNumber {
-			r.certain[p.form] = true
+		if (isPassphrase || p.isExact() && len(value) >= distinctiveLength) && !isNumber {
+			r.alwaysHidden[p.form] = true
 		}
-		if r.certain[p.form] || looksRandom(p.form) {
+		if r.alwaysHidden[p.form] || looksRandom(p.form) {
 			r.filter = append(r.filter, p)
 		}
 	}
@@ -124,16 +125,19 @@ func (r *registry) hide(b []byte) []byte {
 	})
 }
 
-// syntax has the characters that stay at the ends of a match. Where a secret was cut, the markup
-// after it may equal its next character.
-const syntax = " \n\"'`<>/&;|\\"
+// markupChars are trimmed from the ends of a match, and so stay in the output. The markup after a
+// truncated secret may happen to equal the secret's next character, and hiding it would break the
+// document.
+const markupChars = " \n\"'`<>/&;|\\"
 
-// find returns the secrets and pieces in b that can be neither raftcheck's own text nor a setting.
+// find returns the secrets and fragments of secrets in b that can be neither raftcheck's own text
+// nor a setting.
 func (r *registry) find(b []byte) (found []match) {
-	for _, m := range r.filter.pieces(b) {
-		if (r.certain[m.text] || looksRandom(m.text)) && !r.isSetting(strings.Trim(m.text, syntax)) {
-			m.start = m.end - len(bytes.TrimLeft(b[m.start:m.end], syntax))
-			m.end = m.start + len(bytes.TrimRight(b[m.start:m.end], syntax))
+	for _, m := range r.filter.findWithFragments(b) {
+		if (r.alwaysHidden[m.text] || looksRandom(m.text)) &&
+			!r.isSetting(strings.Trim(m.text, markupChars)) {
+			m.start = m.end - len(bytes.TrimLeft(b[m.start:m.end], markupChars))
+			m.end = m.start + len(bytes.TrimRight(b[m.start:m.end], markupChars))
 			found = append(found, m)
 		}
 	}
@@ -160,7 +164,7 @@ func looksRandom(text string) bool {
 	const parts = 4
 	for _, word := range longWord.FindAllString(text, -1) {
 		if len(wordPart.FindAllString(word, parts)) == parts {
-			return len(text) >= certainPiece
+			return len(text) >= distinctiveLength
 		}
 	}
 	return false

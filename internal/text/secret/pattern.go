@@ -11,7 +11,8 @@ import (
 	"unicode/utf8"
 )
 
-// Pattern finds one form of a secret, whichever of its characters are escaped.
+// Pattern finds one form of a secret, such as its plain text or its Base64 encoding, even if some
+// of the characters are escaped.
 type Pattern struct {
 	form string
 	// whole is nil for the forms of a binary secret, which must occur exactly.
@@ -46,7 +47,7 @@ func (p *Pattern) Match(b []byte) bool { return p.find(b) != nil }
 
 func (p *Pattern) isExact() bool { return p.whole == nil }
 
-// match is an occurrence of a form, or of a piece of it.
+// match is an occurrence of a form, or of a fragment of it.
 type match struct {
 	start, end int
 	text       string // without escapes
@@ -72,17 +73,18 @@ func (p *Pattern) find(b []byte) (all []match) {
 }
 
 const (
-	// certainPiece is the length from which a piece of a secret is hidden anywhere in a message. A
-	// shorter piece may be an ordinary word, and is hidden only where a quotation may have been cut.
-	certainPiece = 8
+	// distinctiveLength is the length from which a fragment of a secret is hidden anywhere in a
+	// message. A shorter fragment may be an ordinary word, and is hidden only where quoted text may
+	// have been truncated.
+	distinctiveLength = 8
 	// shortestQuotation is the smallest length to which messages cut the text that they quote.
 	shortestQuotation = 40
 	// longestSpelling bounds the bytes of an escaped character.
 	longestSpelling = 64
 )
 
-// beginnings returns the matches of the secret in text, also where its end is cut off.
-func (p *Pattern) beginnings(text []byte) (all []match) {
+// findPrefixes returns the matches of the secret in text, including matches whose end is cut off.
+func (p *Pattern) findPrefixes(text []byte) (all []match) {
 	for _, at := range p.first.FindAllIndex(text, -1) {
 		end, n := at[0], 0
 		for _, c := range p.chars {
@@ -94,15 +96,15 @@ func (p *Pattern) beginnings(text []byte) (all []match) {
 		}
 		atCut := end >= shortestQuotation &&
 			(end == len(text) || bytes.ContainsAny(text[end:end+1], `"\:`))
-		if n >= certainPiece || atCut {
+		if n >= distinctiveLength || atCut {
 			all = append(all, match{at[0], end, string([]rune(p.form)[:n])})
 		}
 	}
 	return all
 }
 
-// endings returns the matches of the secret in text, also where its start is cut off.
-func (p *Pattern) endings(text []byte) (all []match) {
+// findSuffixes returns the matches of the secret in text, including matches whose start is cut off.
+func (p *Pattern) findSuffixes(text []byte) (all []match) {
 	for _, at := range p.last.FindAllIndex(text, -1) {
 		start, n := at[1], 0
 		for _, c := range slices.Backward(p.chars) {
@@ -114,7 +116,7 @@ func (p *Pattern) endings(text []byte) (all []match) {
 		}
 		atCut := len(text)-start >= shortestQuotation &&
 			quotationStart.Match(text[max(0, start-2):start])
-		if n >= certainPiece || atCut {
+		if n >= distinctiveLength || atCut {
 			all = append(all, match{start, at[1], string([]rune(p.form)[len(p.chars)-n:])})
 		}
 	}

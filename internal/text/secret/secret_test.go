@@ -51,7 +51,7 @@ func TestBinarySecretsAreFound(t *testing.T) {
 	for _, form := range []string{key, line, fmt.Sprintf("%x", key), fmt.Sprintf("%X", key),
 		base64.StdEncoding.EncodeToString([]byte(key))} {
 		for _, filter := range []func([]byte) []byte{f.Bytes, r.hide} {
-			if got := string(filter([]byte("(" + form + ")"))); strings.Trim(got, "(/)") != hidden {
+			if got := string(filter([]byte("(" + form + ")"))); strings.Trim(got, "(/)") != placeholder {
 				t.Errorf("%q became %q", form, got)
 			}
 		}
@@ -64,7 +64,7 @@ func TestBinarySecretsAreFound(t *testing.T) {
 func TestShortSecretsLeaveLogsReadable(t *testing.T) {
 	const line = `{"at":"12:00:00.912345","index":1234,"all":[1,51234],"text":"pin %s"}`
 	got := NewFilter("1234").Bytes(fmt.Appendf(nil, line, "1234"))
-	if want := fmt.Sprintf(line, hidden); string(got) != want {
+	if want := fmt.Sprintf(line, placeholder); string(got) != want {
 		t.Errorf("a node's line: got %s, want %s", got, want)
 	}
 	got = NewFilter("1234", "true").Record([]byte(`{"true":true,"n":1234,"text":"1234"}`))

@@ -1,4 +1,4 @@
-// Package tail keeps the last output of programs, which says why they ended.
+// Package tail keeps the last output of programs, which usually explains why they exited.
 package tail
 
 import (

@@ -37,8 +37,9 @@ type Request struct {
 type Kind struct {
 	// Services has the names of the services. A service gives a node for each replica.
 	Services []string
-	// Data has the path of the data: for all nodes, or for each node. Without a path, the data of a
-	// node is in its only volume. If it has no volume and is not of the first kind, it has no data.
+	// Data has the path of the data directory: either one path for all nodes, or one for each node.
+	// If it is empty, each node's only volume is its data directory. Nodes of the first kind must
+	// have such a volume; other nodes may have no data.
 	Data []string
 }
 
@@ -51,14 +52,14 @@ func Read(ctx context.Context, q Request) (*deploy.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	written := project
+	unresolved := project
 	if project, err = project.WithServicesEnvironmentResolved(true); err != nil {
 		return nil, err
 	}
-	r := reader{project: project, written: written, oldData: map[string]bool{},
+	r := reader{project: project, unresolved: unresolved, hostDataDirs: map[string]bool{},
 		copies: map[string][]deploy.File{}}
 	r.Subnets = subnetsOf(project)
-	r.noteProject()
+	r.addProjectNotes()
 	for _, k := range q.Kinds {
 		r.addKind(k)
 	}
@@ -86,19 +87,19 @@ func (q Request) nodes() (names []string) {
 // reader collects the containers of a project.
 type reader struct {
 	deploy.Cluster
-	// written is the project before env_file was read.
-	project, written *types.Project
-	errs             []error
+	// unresolved is the project as it was before env_file was read.
+	project, unresolved *types.Project
+	errs                []error
 
-	oldData map[string]bool          // the directories of the host in which nodes keep their data
-	copies  map[string][]deploy.File // by their paths on the host
+	hostDataDirs map[string]bool          // the directories of the host in which nodes keep their data
+	copies       map[string][]deploy.File // by their paths on the host
 	// inherited lists the writable host directories that are copied into a run, and emptied lists the
 	// directories that start empty.
 	inherited, emptied []string
 }
 
-// check records the error of a service, unless it is nil or another replica had the same error.
-func (r *reader) check(service string, err error) {
+// addError records the error of a service, unless it is nil or another replica had the same error.
+func (r *reader) addError(service string, err error) {
 	if err == nil {
 		return
 	}
@@ -114,7 +115,7 @@ func (r *reader) addKind(k Kind) {
 	for _, name := range k.Services {
 		replicas := replicasOf(r.project.Services[name])
 		if all = append(all, replicas...); len(replicas) == 0 {
-			r.check(name, errors.New("it has no replicas; remove it from the nodes"))
+			r.addError(name, errors.New("it has no replicas; remove it from the nodes"))
 		}
 	}
 	r.Counts = append(r.Counts, len(all))
@@ -130,9 +131,9 @@ func (r *reader) addKind(k Kind) {
 			given = k.Data[i%len(k.Data)]
 		}
 		data, err := dataOf(c.ServiceConfig, given, len(r.Counts) == 1)
-		r.check(c.Name, err)
+		r.addError(c.Name, err)
 		if data == "" && err == nil {
-			r.note("%s has no volume and no node.data, so disk faults skip this service", c.Name)
+			r.addNote("%s has no volume and no node.data, so disk faults skip this service", c.Name)
 		}
 		n := r.convert(c, data)
 		if r.Nodes = append(r.Nodes, n); !n.SameBuild(r.Nodes[first]) {
@@ -238,18 +239,19 @@ func (q Request) selectServices(p *types.Project) (*types.Project, error) {
 	return p.WithSelectedServices(names)
 }
 
-// fromEnvFile returns the names of the variables of s that have a value from its env_file. written
-// is the project before those files were read.
-func fromEnvFile(written *types.Project, s deploy.Service) (names []string) {
-	service := written.Services[s.Origin]
-	// The key environment may repeat a value, as it does with ${NAME} if the file is .env.
+// fromEnvFile returns the names of the variables of s that have a value from its env_file.
+// unresolved is the project before those files were read.
+func fromEnvFile(unresolved *types.Project, s deploy.Service) (names []string) {
+	service := unresolved.Services[s.Origin]
+	// Resolve the env files on their own, since the service's "environment" key may repeat one of
+	// their values, as ${NAME} does if the env file is .env.
 	onlyFiles := service
 	onlyFiles.Environment = nil
-	alone, err := types.Project{Environment: written.Environment, Services: types.Services{
+	alone, err := types.Project{Environment: unresolved.Environment, Services: types.Services{
 		s.Name: onlyFiles}}.WithServicesEnvironmentResolved(true)
 	for _, name := range slices.Sorted(maps.Keys(s.Env)) {
 		_, declared := service.Environment[name]
-		if !declared || err != nil || // the file depends on the key environment
+		if !declared || err != nil || // an error means that the file depends on "environment"
 			reflect.DeepEqual(alone.Services[s.Name].Environment[name], new(s.Env[name])) {
 			names = append(names, name)
 		}

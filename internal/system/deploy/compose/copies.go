@@ -47,7 +47,7 @@ func (r *reader) copyOf(source string) (files []deploy.File, err error) {
 		if len(files) > maxCopyFiles {
 			return errTooLarge
 		}
-		if d.IsDir() && (skip || r.oldData[filepath.Join(source, name[len(root):])]) {
+		if d.IsDir() && (skip || r.hostDataDirs[filepath.Join(source, name[len(root):])]) {
 			return fs.SkipDir
 		}
 		return nil
@@ -97,7 +97,7 @@ func (r *reader) addConfigs(s *deploy.Service, from types.ServiceConfig) error {
 		if !path.IsAbs(at) {
 			at = path.Join(dir, at)
 		}
-		err := refusal(spell(keysIn(reflect.ValueOf(object), key, refused)))
+		err := unsupportedError(displayKeys(keysIn(reflect.ValueOf(object), key, refused)))
 		switch {
 		case err != nil:
 		case object.File != "":

@@ -129,7 +129,8 @@ func keyOf(parent string, f reflect.StructField) (key string, ok bool) {
 	return parent + "." + name, true
 }
 
-// keysIn returns the sorted keys with a treatment that are set in v, the value of key.
+// keysIn returns the sorted keys that are set in v and have the treatment want. key is the path of
+// v itself.
 func keysIn(v reflect.Value, key string, want treatment) (keys []string) {
 	isList := v.Kind() == reflect.Map || v.Kind() == reflect.Slice
 	if v.IsZero() || isList && v.Len() == 0 {
@@ -156,8 +157,8 @@ func keysIn(v reflect.Value, key string, want treatment) (keys []string) {
 	return slices.Compact(keys)
 }
 
-// spell returns keys as the user reads them: /networks.driver becomes networks.*.driver.
-func spell(keys []string) (spelled []string) {
+// displayKeys returns keys as the user reads them: /networks.driver becomes networks.*.driver.
+func displayKeys(keys []string) (spelled []string) {
 	for _, key := range keys {
 		if top, found := strings.CutPrefix(key, "/"); found {
 			key = strings.Replace(top, ".", ".*.", 1)
@@ -167,8 +168,8 @@ func spell(keys []string) (spelled []string) {
 	return spelled
 }
 
-// refusals returns an error that names the keys of a service that cannot be honoured, or nil.
-func refusals(s types.ServiceConfig) error {
+// checkSupported returns an error that names the keys of a service that cannot be honoured, or nil.
+func checkSupported(s types.ServiceConfig) error {
 	all := keysIn(reflect.ValueOf(s), "", refused)
 	refuse := func(bad bool, what string) {
 		if bad {
@@ -193,11 +194,11 @@ func refusals(s types.ServiceConfig) error {
 	if b := s.Build; b != nil {
 		refuse(!filepath.IsAbs(b.Context), "a build context that is not a directory")
 	}
-	return refusal(all)
+	return unsupportedError(all)
 }
 
-// refusal returns an error that names keys or values, or nil if there are none.
-func refusal(all []string) error {
+// unsupportedError returns an error that names keys or values, or nil if there are none.
+func unsupportedError(all []string) error {
 	if len(all) == 0 {
 		return nil
 	}

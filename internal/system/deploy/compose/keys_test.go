@@ -49,7 +49,7 @@ func TestManualListsTheRules(t *testing.T) {
 	var table strings.Builder
 	for _, r := range rules {
 		fmt.Fprintf(&table, "| `%s` | **%s**: %s |\n",
-			strings.Join(spell(strings.Fields(r.keys)), "`, `"), r.treatment, r.remark)
+			strings.Join(displayKeys(strings.Fields(r.keys)), "`, `"), r.treatment, r.remark)
 	}
 	text, err := os.ReadFile(page)
 	if err == nil && *update {

@@ -62,12 +62,12 @@ func (r *reader) addAllMounts() {
 	for _, all := range [][]deploy.Service{r.Nodes, r.Others} {
 		for i := range all {
 			s, from := &all[i], r.project.Services[all[i].Origin]
-			r.check(s.Origin, errors.Join(r.addMounts(s, from), r.addConfigs(s, from)))
+			r.addError(s.Origin, errors.Join(r.addMounts(s, from), r.addConfigs(s, from)))
 		}
 	}
-	r.noteAll("each run starts with copies of the writable directories %s, which may hold data of "+
-		"an earlier cluster; empty them, or mount them with :ro", r.inherited)
-	r.noteAll("these directories are below node.data and begin empty: %s; mount them with :ro to "+
+	r.addListNote("each run starts with copies of the writable directories %s, which may hold "+
+		"data of an earlier cluster; empty them, or mount them with :ro", r.inherited)
+	r.addListNote("these directories are below node.data and begin empty: %s; mount them with :ro to "+
 		"have them copied", r.emptied)
 }
 
@@ -87,7 +87,7 @@ func (r *reader) findData(n *deploy.Service) {
 			n.DataVolume = r.volumeName(v)
 		}
 		if v.Type == types.VolumeTypeBind {
-			r.oldData[source] = true
+			r.hostDataDirs[source] = true
 		}
 	}
 }
@@ -100,8 +100,8 @@ func (r *reader) separateData() {
 	}
 	for i, n := range r.Nodes {
 		if n.DataVolume != "" && count[n.DataVolume] > 1 {
-			r.note("several nodes keep their data in %s; in a run, each node has its own disk there",
-				r.short(n.DataVolume))
+			r.addNote("several nodes keep their data in %s; in a run, each node has its own disk there",
+				r.displayPath(n.DataVolume))
 			r.Nodes[i].DataVolume = ""
 		}
 	}
@@ -135,27 +135,27 @@ func (r *reader) addMounts(s *deploy.Service, from types.ServiceConfig) (err err
 		at := path.Clean(v.Target)
 		to := deploy.Volume{Name: cmp.Or(r.volumeName(v), s.Name+":"+at), Path: at,
 			ReadOnly: v.ReadOnly, HidesImage: hidesImage(v)}
-		r.noteNested(s, v)
+		r.checkNestedMount(s, v)
 		switch {
 		case at == s.Data:
 		case isFile(v.Source):
 			err = r.addCopy(s, v.Source, at)
-		case v.Type == types.VolumeTypeBind && !beginsEmpty(v) && !r.oldData[to.Name]:
+		case v.Type == types.VolumeTypeBind && !beginsEmpty(v) && !r.hostDataDirs[to.Name]:
 			err = r.addDirectory(s, to)
 		case deploy.IsBelow(at, s.Data) && !v.ReadOnly: // a part of the data, which is on one disk
 			if v.Source != "" && r.countMounts(to.Name) > 1 {
-				r.note("%s is below node.data, so nodes do not share it", r.short(v.Source))
+				r.addNote("%s is below node.data, so nodes do not share it", r.displayPath(v.Source))
 			}
 		case v.Type == types.VolumeTypeTmpfs:
 			s.Tmpfs[at] = tmpfsOptions(v)
 		default:
 			if deploy.IsBelow(at, s.Data) {
-				r.note("in a run with disk faults, the disk at node.data hides the volume at %s", at)
+				r.addNote("in a run with disk faults, the disk at node.data hides the volume at %s", at)
 			}
 			s.Volumes = append(s.Volumes, to)
 		}
 		if err != nil {
-			return fmt.Errorf("volumes: %s: %w", r.short(v.Source), err)
+			return fmt.Errorf("volumes: %s: %w", r.displayPath(v.Source), err)
 		}
 	}
 	delete(s.Tmpfs, s.Data)
@@ -176,14 +176,14 @@ func tmpfsOptions(v types.ServiceVolumeConfig) string {
 	return strings.Join(options, ",")
 }
 
-// noteNested records that s mounts a part of a directory to which another service may write.
-func (r *reader) noteNested(s *deploy.Service, part types.ServiceVolumeConfig) {
+// checkNestedMount records that s mounts a part of a directory to which another service may write.
+func (r *reader) checkNestedMount(s *deploy.Service, part types.ServiceVolumeConfig) {
 	for _, name := range r.project.ServiceNames() {
 		for _, v := range r.project.Services[name].Volumes {
 			if name != s.Origin && !v.ReadOnly && deploy.IsBelow(part.Source, v.Source) {
-				r.note("writes to %s are not visible to services that mount only a path inside that "+
+				r.addNote("writes to %s are not visible to services that mount only a path inside that "+
 					"directory",
-					r.short(v.Source))
+					r.displayPath(v.Source))
 			}
 		}
 	}
@@ -201,8 +201,9 @@ func (r *reader) countMounts(name string) (n int) {
 	return n
 }
 
-// addDirectory adds a directory that exists on the host. If it is writable, it may hold settings,
-// which the service needs, or the state of a former cluster, which a node must not begin with.
+// addDirectory adds the mount of a directory that exists on the host. A writable directory may hold
+// configuration, which the service needs, or the state of an earlier cluster, which a node must not
+// start with. Depending on which seems likely, it is copied, left empty or rejected.
 func (r *reader) addDirectory(s *deploy.Service, v deploy.Volume) (err error) {
 	v.Files, err = r.copyOf(v.Name)
 	inData, private := deploy.IsBelow(v.Path, s.Data), r.countMounts(v.Name) == 1
@@ -212,13 +213,13 @@ func (r *reader) addDirectory(s *deploy.Service, v deploy.Volume) (err error) {
 	switch {
 	case v.ReadOnly || err == nil && !hasContent:
 	case inData && (private || hasState || err != nil):
-		r.emptied = append(r.emptied, r.short(v.Name))
+		r.emptied = append(r.emptied, r.displayPath(v.Name))
 		return nil //nolint:nilerr // old data is not copied, so it may be unreadable or too large
 	case isNode && private && !r.holdsProject(v.Name) && (hasState || r.lacksDataVolume(s)):
 		return fmt.Errorf("it seems to hold the data of a former cluster; set node.data to %s (a list "+
 			"gives each node its path), or mount a volume there; if the node only reads it, add :ro", v.Path)
 	default:
-		r.inherited = append(r.inherited, r.short(v.Name))
+		r.inherited = append(r.inherited, r.displayPath(v.Name))
 	}
 	if inData {
 		return r.addCopy(s, v.Name, v.Path)
@@ -227,7 +228,7 @@ func (r *reader) addDirectory(s *deploy.Service, v deploy.Volume) (err error) {
 	return err
 }
 
-// lacksDataVolume reports whether the path of a node's data is a volume only in other nodes.
+// lacksDataVolume reports whether other nodes mount a volume at the data path of s, but s does not.
 func (r *reader) lacksDataVolume(s *deploy.Service) bool {
 	mounts := func(n deploy.Service) bool {
 		return n.Data == s.Data && slices.ContainsFunc(r.project.Services[n.Origin].Volumes,

@@ -73,13 +73,13 @@ func (r *reader) convert(c replica, data string) deploy.Service {
 		}
 	}
 	s.Aliases, s.Addrs = namesOf(p, c)
-	s.FromEnvFile = fromEnvFile(r.written, s)
-	err := refusals(from)
+	s.FromEnvFile = fromEnvFile(r.unresolved, s)
+	err := checkSupported(from)
 	if _, taken := p.Services[s.Name]; taken && s.Name != s.Origin {
 		err = fmt.Errorf("a replica would have the name of the service %s; rename one of the "+
 			"services", s.Name)
 	}
-	r.check(from.Name, err)
+	r.addError(from.Name, err)
 	return s
 }
 
@@ -146,9 +146,9 @@ func healthOf(h *types.HealthCheckConfig) *deploy.Health {
 	if h.Disable {
 		return &deploy.Health{Test: []string{"NONE"}}
 	}
-	duration := func(d *types.Duration, usual time.Duration) time.Duration {
+	duration := func(d *types.Duration, fallback time.Duration) time.Duration {
 		if d == nil {
-			return usual
+			return fallback
 		}
 		return time.Duration(*d)
 	}
@@ -156,7 +156,7 @@ func healthOf(h *types.HealthCheckConfig) *deploy.Health {
 	if h.Retries != nil {
 		retries = *h.Retries
 	}
-	each := duration(h.Interval, 30*time.Second) + duration(h.Timeout, 30*time.Second)
+	perAttempt := duration(h.Interval, 30*time.Second) + duration(h.Timeout, 30*time.Second)
 	return &deploy.Health{Test: h.Test, Timeout: duration(h.Timeout, 0),
-		Limit: duration(h.StartPeriod, 0) + time.Duration(retries)*each}
+		Limit: duration(h.StartPeriod, 0) + time.Duration(retries)*perAttempt}
 }

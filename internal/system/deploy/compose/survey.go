@@ -14,7 +14,8 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 )
 
-// Outline is what Compose files say about the purpose of a service, even if it cannot be started.
+// Outline holds the settings of a service from which its purpose can be guessed. It is available
+// even for a service that a run cannot start.
 type Outline struct {
 	Name string
 	// Names has all names and fixed addresses of the service.
@@ -26,7 +27,8 @@ type Outline struct {
 	HasProfile bool // it starts only with a profile that the request does not have
 	// Args are the entry point and the command.
 	Args []string
-	// Env may have secrets, and so may Config, the text of the small files that are mounted.
+	// Env holds the environment variables, and Config the text of the small files that are mounted.
+	// Both may contain secrets.
 	Env                 map[string]string
 	Config              string
 	WorkDir, HealthTest string
@@ -37,7 +39,8 @@ type Outline struct {
 	// Ports are the TCP ports in the container that are published or exposed.
 	Ports       []int
 	Directories []Directory
-	// Needs are the services that it depends on. Awaited says that a service waits for its end.
+	// Needs are the services that this service depends on. Awaited is set if another service waits
+	// for this one to complete.
 	Needs   []string
 	Awaited bool
 	// Refused says what a run cannot honour; it is nil if a run can honour everything.
@@ -76,7 +79,7 @@ func Survey(ctx context.Context, q Request) (all []Outline, err error) {
 	}
 	var text strings.Builder
 	for _, file := range q.Files {
-		text.WriteString(smallText(file))
+		text.WriteString(readSmallFile(file))
 	}
 	for _, name := range p.ServiceNames() {
 		if s := p.Services[name]; !slices.Contains(q.Services, name) {
@@ -122,7 +125,7 @@ func outlineOf(p *types.Project, s types.ServiceConfig) Outline {
 	o := Outline{Name: s.Name, Builds: s.Build != nil, Program: programOf(s),
 		Replicas: len(replicasOf(s)), Args: slices.Concat(s.Entrypoint, s.Command),
 		Env: s.Environment.ToMapping(), WorkDir: s.WorkingDir, Ports: portsOf(s),
-		Needs: s.GetDependencies(), Refused: refusals(s)}
+		Needs: s.GetDependencies(), Refused: checkSupported(s)}
 	for _, r := range replicasOf(s) {
 		names, addrs := namesOf(p, r)
 		for _, a := range addrs {
@@ -138,14 +141,14 @@ func outlineOf(p *types.Project, s types.ServiceConfig) Outline {
 			other.DependsOn[s.Name].Condition == types.ServiceConditionCompletedSuccessfully
 	}
 	for _, c := range s.Configs {
-		o.Config += p.Configs[c.Source].Content + smallText(p.Configs[c.Source].File)
+		o.Config += p.Configs[c.Source].Content + readSmallFile(p.Configs[c.Source].File)
 	}
 	for _, v := range s.Volumes {
 		isBind := v.Type == types.VolumeTypeBind
 		contains := func(dir string) bool { return isBind && strings.HasPrefix(dir+"/", v.Source+"/") }
 		switch info, err := os.Stat(v.Source); {
 		case isBind && (err == nil && !info.IsDir() || err != nil && path.Ext(v.Target) != ""):
-			o.Config += smallText(v.Source)
+			o.Config += readSmallFile(v.Source)
 		case !v.ReadOnly && v.Type != types.VolumeTypeTmpfs:
 			o.Directories = append(o.Directories, Directory{Source: v.Source, Path: path.Clean(v.Target),
 				HasSources: contains(p.WorkingDir) || o.Builds && contains(s.Build.Context)})
@@ -184,8 +187,8 @@ func portsOf(s types.ServiceConfig) (ports []int) {
 	return ports
 }
 
-// smallText returns the lines of a file that is small enough to be a configuration, or "".
-func smallText(file string) string {
+// readSmallFile returns the lines of a file that is small enough to be a configuration, or "".
+func readSmallFile(file string) string {
 	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() || info.Size() > 128<<10 {
 		return ""
 	}

@@ -7,7 +7,8 @@ import (
 	"github.com/raftcheck/raftcheck/internal/files/runsdir"
 )
 
-// Excluded returns the patterns of [Ignored], and patterns for the results of raftcheck in dir.
+// Excluded returns the patterns of all files to leave out of the build context dir: the patterns of
+// [Ignored], and a pattern for each of raftcheck's own results.
 func Excluded(dir, dockerfile string) ([]string, error) {
 	ignored, err := Ignored(dir, dockerfile)
 	if err != nil {

@@ -42,8 +42,9 @@ func walk(root string, ignored []string, skip func(path, name string) bool,
 	if root, err = filepath.EvalSymlinks(root); err != nil {
 		return err
 	}
-	// Only such a pattern includes a file of an ignored directory, which may be huge.
-	reachesIn := slices.ContainsFunc(ignored, func(p string) bool {
+	// An ignored directory may be huge, so it is entered only if a "!" pattern could include a file
+	// in it again.
+	hasNestedException := slices.ContainsFunc(ignored, func(p string) bool {
 		return strings.HasPrefix(p, "!") && (strings.Contains(p, "/") || strings.Contains(p, "**"))
 	})
 	return filepath.WalkDir(root, func(path string, e fs.DirEntry, walkErr error) error {
@@ -53,7 +54,7 @@ func walk(root string, ignored []string, skip func(path, name string) bool,
 		switch skipped := path != root && skip(path, name); {
 		case err != nil || walkErr != nil && !isIgnored:
 			return errors.Join(err, walkErr)
-		case e.IsDir() && (skipped || isIgnored && !reachesIn):
+		case e.IsDir() && (skipped || isIgnored && !hasNestedException):
 			return fs.SkipDir
 		case e.IsDir() || skipped || isIgnored:
 			return nil

@@ -13,25 +13,25 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/deploy/compose"
 )
 
-// Guess is a value of a system file as YAML, with the reason for it. Without a reason, the value
-// only holds the place.
+// Guess is a value of a system file as YAML, with the reason for it. Without a reason, the value is
+// only a placeholder.
 type Guess struct{ Value, Reason string }
 
 // Cluster is the guesses about the services of a Compose file.
 type Cluster struct {
 	// Kinds begins with the voters.
 	Kinds []Kind
-	// Needed are the services that are no nodes, and that seem to prepare or support the cluster.
+	// Needed are the services that are not nodes, but seem to prepare or support the cluster.
 	Needed []string
-	// Omitted are the other services that are no nodes.
+	// Omitted are the other services that are not nodes, each with the reason.
 	Omitted []Guess
 	// Problems must be solved before the first run.
 	Problems []string
 	// SQL is nil unless the nodes serve SQL.
 	SQL *SQL
 
-	// nodes has the services of each kind, and rivals the other services that could be nodes.
-	nodes, rivals []group
+	// nodes has the services of each kind. alternatives has the other services that could be nodes.
+	nodes, alternatives []group
 }
 
 // Kind is the guesses about a kind of node.
@@ -84,7 +84,7 @@ func From(outlines []compose.Outline) (c Cluster, err error) {
 // plausible. Otherwise the error lists the choices, and says what to write into the system file.
 func (c *Cluster) Nodes() ([]string, error) {
 	var choices []string
-	for _, g := range slices.Concat(c.nodes, c.rivals) {
+	for _, g := range slices.Concat(c.nodes, c.alternatives) {
 		choices = append(choices, List(g.names()))
 	}
 	if len(choices) == 1 {
@@ -95,8 +95,9 @@ func (c *Cluster) Nodes() ([]string, error) {
 		"them from the Compose file", strings.Join(choices, " or "), List(c.likeliestNodes()))
 }
 
-// likeliestNodes returns the services of the outermost kind. If they are SQL servers, it includes
-// the other servers of the same program, since a primary and its standbys are all nodes.
+// likeliestNodes returns the services of the last kind, which is the closest to clients. If they
+// are SQL servers, it includes the other servers of the same program, since a primary and its
+// standbys are all nodes.
 func (c *Cluster) likeliestNodes() (names []string) {
 	last := c.nodes[len(c.nodes)-1]
 	for _, g := range c.nodes {
@@ -107,8 +108,8 @@ func (c *Cluster) likeliestNodes() (names []string) {
 	return names
 }
 
-// candidates returns the services that Compose starts, and notes the other services.
-// Services with a profile count only if there is no cluster without them.
+// candidates returns the services that Compose starts, and adds the others to c.Omitted. Services
+// with a profile count only if there is no cluster without them.
 func (c *Cluster) candidates(outlines []compose.Outline) (all []*service) {
 	var names []string
 	for _, o := range outlines {
@@ -124,8 +125,10 @@ func (c *Cluster) candidates(outlines []compose.Outline) (all []*service) {
 			all = append(all, newService(o, names))
 		}
 	}
-	usual := slices.DeleteFunc(slices.Clone(all), func(s *service) bool { return s.HasProfile })
-	if !slices.ContainsFunc(groupsOf(usual), func(g group) bool { return g.size() > 1 }) {
+	withoutProfile := slices.DeleteFunc(slices.Clone(all), func(s *service) bool {
+		return s.HasProfile
+	})
+	if !slices.ContainsFunc(groupsOf(withoutProfile), func(g group) bool { return g.size() > 1 }) {
 		return all
 	}
 	for _, s := range all {
@@ -133,15 +136,16 @@ func (c *Cluster) candidates(outlines []compose.Outline) (all []*service) {
 			c.Omitted = append(c.Omitted, Guess{s.Name, "started only with a profile"})
 		}
 	}
-	return usual
+	return withoutProfile
 }
 
-// selectNodes returns the groups that are nodes, beginning with voters, and notes the other groups.
+// selectNodes returns the groups that are nodes, beginning with voters, and adds the other groups
+// to c.Needed or c.Omitted.
 func (c *Cluster) selectNodes(voters group, groups []group) []group {
 	nodes := []group{voters}
 	rest := slices.DeleteFunc(slices.Clone(groups), func(g group) bool { return g[0] == voters[0] })
 	for {
-		i := slices.IndexFunc(rest, func(g group) bool { return whyNoNode(g, nodes) == "" })
+		i := slices.IndexFunc(rest, func(g group) bool { return whyNotNode(g, nodes) == "" })
 		if i < 0 {
 			break
 		}
@@ -149,12 +153,12 @@ func (c *Cluster) selectNodes(voters group, groups []group) []group {
 		rest = slices.Delete(rest, i, i+1)
 	}
 	for _, g := range rest {
-		reason := whyNoNode(g, nodes)
-		if reason != isJob && !strings.HasPrefix(reason, isTool) && !g[0].Awaited &&
+		reason := whyNotNode(g, nodes)
+		if reason != reasonJob && !strings.HasPrefix(reason, reasonToolPrefix) && !g[0].Awaited &&
 			(g.size() > 1 || voters.size() == 1 || g[0].Program == voters[0].Program) {
-			c.rivals = append(c.rivals, g)
+			c.alternatives = append(c.alternatives, g)
 		}
-		if g[0].Refused == nil && (reason == isJob || slices.Concat(nodes...).mentions(g)) {
+		if g[0].Refused == nil && (reason == reasonJob || slices.Concat(nodes...).mentions(g)) {
 			c.Needed = append(c.Needed, g.names()...)
 		} else {
 			c.Omitted = append(c.Omitted, Guess{strings.Join(g.names(), ", "), reason})
@@ -163,31 +167,32 @@ func (c *Cluster) selectNodes(voters group, groups []group) []group {
 	return nodes
 }
 
+// The results of whyNotNode that selectNodes tests for.
 const (
-	isJob  = "seems to be a job"
-	isTool = "the name, command or image has the word "
+	reasonJob        = "seems to be a job"
+	reasonToolPrefix = "the name, command or image has the word "
 )
 
-// whyNoNode returns why g does not belong to the cluster of nodes, or "" if it does.
-func whyNoNode(g group, nodes []group) string {
+// whyNotNode returns why g does not belong to the cluster of nodes, or "" if it does.
+func whyNotNode(g group, nodes []group) string {
 	s, all := g[0], slices.Concat(nodes...)
 	label := s.label() + " " + s.image()
 	tool, related := toolWords.find(label), slices.ContainsFunc(nodes, g.sharesOrigin)
 	switch {
-	case tool != "" && !vocabulary(tool).in(all[0].label()+" "+path.Base(all[0].Program)):
-		return isTool + tool
+	case tool != "" && !vocabulary(tool).occursIn(all[0].label()+" "+path.Base(all[0].Program)):
+		return reasonToolPrefix + tool
 	case g.isJobOf(all):
-		return isJob
+		return reasonJob
 	case !g.uses(all) && !all.uses(g) && (!related || g.size() == 1 && s.Program != all[0].Program):
 		return "does not seem to connect to the nodes"
 	case s.Awaited:
-		return isJob
+		return reasonJob
 	case g.size() > 1:
 		return ""
 	case !related:
 		return "a single container that runs a different program than the nodes"
 	case len(s.Ports)+len(s.Directories)+len(s.Config) == 0 && !all.uses(g) && !g.mentions(all),
-		s.Program != all[0].Program && vocabulary("client app web frontend").in(s.Name):
+		s.Program != all[0].Program && vocabulary("client app web frontend").occursIn(s.Name):
 		return "seems to be a client"
 	}
 	return ""
@@ -228,20 +233,21 @@ func guessVotes(g group, nodes []group) Guess {
 	return Guess{"false", "the first kind of node looks more like a Raft group"}
 }
 
-// guessServes takes the outermost kinds for the kinds that serve. At least one kind serves.
+// guessServes guesses whether the nodes of g serve clients. They do unless another kind seems to be
+// in front of them. At least one kind serves.
 func guessServes(g group, nodes []group) Guess {
 	hasPorts := func(o group) bool {
 		return slices.ContainsFunc(o, func(s *service) bool { return len(s.Ports) > 0 })
 	}
-	isLearner := func(o group) bool { return learnerWords.in(o[0].label()) }
+	isLearner := func(o group) bool { return learnerWords.occursIn(o[0].label()) }
 	for _, o := range nodes[slices.IndexFunc(nodes, func(o group) bool { return o[0] == g[0] })+1:] {
-		if !isLearner(o) && o.standsOn(g) && (hasPorts(o) || !hasPorts(g)) {
+		if !isLearner(o) && o.isInFrontOf(g) && (hasPorts(o) || !hasPorts(g)) {
 			return Guess{"false", o[0].Name + " seems to be a proxy in front of them"}
 		}
 	}
 	for _, o := range nodes[1:] {
 		if hasPorts(o) && !hasPorts(g) && !isLearner(o) &&
-			!slices.ContainsFunc(nodes, func(p group) bool { return p.standsOn(o) }) {
+			!slices.ContainsFunc(nodes, func(p group) bool { return p.isInFrontOf(o) }) {
 			return Guess{"false", "they publish no port, and " + o[0].Name + " does"}
 		}
 	}

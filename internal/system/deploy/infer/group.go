@@ -9,13 +9,13 @@ import (
 // group is a set of services that seem to do the same work. It is never empty.
 type group []*service
 
-// groupsOf divides services into groups: first the services that differ only by a number, and then
-// the groups that belong together under different names.
+// groupsOf divides services into groups. It first groups the services whose names differ only by a
+// number, and then merges the groups that do the same work under different names.
 func groupsOf(all []*service) (groups []group) {
 	for _, s := range all {
 		groups = append(groups, group{s})
 	}
-	for _, belong := range []func(a, b group) bool{areNumbered, areEquals} {
+	for _, belong := range []func(a, b group) bool{differOnlyByNumber, arePeers} {
 		for i := 0; i < len(groups); i++ {
 			for j := i + 1; j < len(groups); j++ {
 				if groups[i][0].Awaited == groups[j][0].Awaited && belong(groups[i], groups[j]) {
@@ -31,15 +31,15 @@ func groupsOf(all []*service) (groups []group) {
 	return groups
 }
 
-func areNumbered(a, b group) bool {
+func differOnlyByNumber(a, b group) bool {
 	x, y := a[0], b[0]
 	return x.role == y.role && slices.Equal(wordsOf(x.Name), wordsOf(y.Name)) &&
 		(x.Program == y.Program || x.Builds && y.Builds)
 }
 
-// areEquals reports whether two groups run the same program in the same way, as a node that forms a
+// arePeers reports whether two groups run the same program in the same way, as a node that forms a
 // cluster and the nodes that join it do.
-func areEquals(a, b group) bool {
+func arePeers(a, b group) bool {
 	const distinct = learnerWords + " " + outerWords + " " + toolWords
 	x, y := a[0], b[0]
 	if x.Program != y.Program || distinct.find(x.label()) != distinct.find(y.label()) ||
@@ -60,7 +60,7 @@ func (g group) isJobOf(other group) bool {
 	s := g[0]
 	return g.size() == 1 && len(s.Ports) == 0 && !other.mentions(g) &&
 		(g.uses(other) || other.uses(g)) && !number.MatchString(s.Name) &&
-		(jobWords.in(s.Name) || s.role != other[0].role && jobWords.in(strings.Join(
+		(jobWords.occursIn(s.Name) || s.role != other[0].role && jobWords.occursIn(strings.Join(
 			slices.DeleteFunc(slices.Clone(s.Args), func(a string) bool {
 				return strings.HasPrefix(a, "-")
 			}), " ")))
@@ -92,8 +92,8 @@ func (g group) relates(other group, relation func(a, b *service) bool) bool {
 	})
 }
 
-// standsOn reports whether g uses other, and other does not use g.
-func (g group) standsOn(other group) bool { return g.uses(other) && !other.uses(g) }
+// isInFrontOf reports whether g uses other, and other does not use g.
+func (g group) isInFrontOf(other group) bool { return g.uses(other) && !other.uses(g) }
 
 // sharesOrigin reports whether two groups have the same program, or images of the same publisher.
 func (g group) sharesOrigin(other group) bool {
@@ -106,7 +106,7 @@ func (g group) sharesOrigin(other group) bool {
 func (g group) raftSetting() string {
 	for _, s := range g {
 		for _, set := range s.settings {
-			if vocabulary("raft quorum election peer").in(set.key) {
+			if vocabulary("raft quorum election peer").occursIn(set.key) {
 				return set.key
 			}
 		}
@@ -114,7 +114,8 @@ func (g group) raftSetting() string {
 	return ""
 }
 
-// voteScore weighs the signs that g is the Raft group among all, and returns the signs in favour.
+// voteScore scores how likely g is to be the Raft group among all, and returns the reasons in
+// favour. The weights are heuristic; an odd size scores higher than an even size.
 func (g group) voteScore(all []group) (score int, reasons []string) {
 	add := func(holds bool, weight int, reason string) {
 		if holds {
@@ -128,12 +129,13 @@ func (g group) voteScore(all []group) (score int, reasons []string) {
 	add(g.size() > 1, 5, "they run the same program in the same way")
 	add(g.size() > 2, 1+g.size()%2, "")
 	add(g.mentions(g), 2, "they name each other")
-	add(voterWords.in(label), 3, "the name or command has the word "+voterWords.find(label))
+	add(voterWords.occursIn(label), 3, "the name or command has the word "+voterWords.find(label))
 	add(g.raftSetting() != "", 2, "they have the setting "+g.raftSetting())
-	add(slices.ContainsFunc(all, func(o group) bool { return o.size() > 1 && o.standsOn(g) }), 3,
+	add(slices.ContainsFunc(all, func(o group) bool { return o.size() > 1 && o.isInFrontOf(g) }), 3,
 		"other nodes depend on them")
 	add(len(g[0].Directories) > 0, 1, "")
-	add(learnerWords.in(label) || outerWords.in(g[0].Name) || toolWords.in(g[0].Name), -4, "")
+	add(learnerWords.occursIn(label) || outerWords.occursIn(g[0].Name) ||
+		toolWords.occursIn(g[0].Name), -4, "")
 	add(g.size() == 1 && slices.ContainsFunc(all, g.isDatabaseOf), -8, "")
 	add(g.size() == 1 && g.speaksSQL(), 2, "it is a SQL server")
 	add(g[0].Awaited, -20, "")

@@ -18,11 +18,13 @@ type SQL struct {
 	Patroni bool
 }
 
-// account names the variables with which images create a user, separated by blanks.
+// account lists the environment variables that database images take the name and the password of a
+// user from. Each field has alternative variables, separated by spaces.
 type account struct {
 	user, password string
-	// ordinary says that the user has no default name, and can use only the database of the image.
-	ordinary bool
+	// unprivileged is set if the user has no default name, and can use only the database that the
+	// image creates.
+	unprivileged bool
 }
 
 // accounts has the accounts of each protocol, the preferred one first. Some images of MySQL accept
@@ -35,7 +37,8 @@ var accounts = map[string][]account{
 			password: "POSTGRES_PASSWORD POSTGRESQL_PASSWORD YSQL_PASSWORD COCKROACH_PASSWORD"},
 	},
 	"mysql": {
-		{user: "MARIADB_USER MYSQL_USER", password: "MARIADB_PASSWORD MYSQL_PASSWORD", ordinary: true},
+		{user: "MARIADB_USER MYSQL_USER", password: "MARIADB_PASSWORD MYSQL_PASSWORD",
+			unprivileged: true},
 		{user: "MARIADB_ROOT_USER MYSQL_ROOT_USER",
 			password: "MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD"},
 	},
@@ -52,7 +55,7 @@ func guessLogin(g group) *SQL {
 		Patroni:  slices.ContainsFunc(g, (*service).runsPatroni)}
 	for _, a := range accounts[server.protocol] {
 		user, password := g.variable(a.user).value, g.variable(a.password)
-		if user+password.name == "" || a.ordinary && (user == "" || sql.Database == "") {
+		if user+password.name == "" || a.unprivileged && (user == "" || sql.Database == "") {
 			continue
 		}
 		sql.User, sql.PasswordVariable = cmp.Or(user, sql.User), password.name
@@ -66,8 +69,8 @@ func guessLogin(g group) *SQL {
 
 func (s *service) runsPatroni() bool {
 	const words vocabulary = "patroni spilo"
-	return words.in(s.label()+" "+s.image()) ||
-		slices.ContainsFunc(s.settings, func(set setting) bool { return words.in(set.key) })
+	return words.occursIn(s.label()+" "+s.image()) ||
+		slices.ContainsFunc(s.settings, func(set setting) bool { return words.occursIn(set.key) })
 }
 
 // variable is a variable of a service. shown says that the Compose file has its value.
@@ -76,8 +79,9 @@ type variable struct {
 	shown       bool
 }
 
-// variable returns the first of names that a service of g sets, also through NAME_FILE. If
-// Compose copies the value from a variable of the host, the result has that name.
+// variable returns the first variable in the space-separated names that a service of g sets,
+// directly or through NAME_FILE. If Compose copies the value from a variable of the host, the
+// result has the name of the host's variable.
 func (g group) variable(names string) variable {
 	for name := range strings.FieldsSeq(names) {
 		for _, s := range g {

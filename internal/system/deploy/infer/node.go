@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// forEachNode returns one value if the guesses for all nodes agree, or else a list. A node without
-// a guess gets the guess for the first node that has a guess.
+// forEachNode combines the guesses for the nodes of g: into one value if they agree, and otherwise
+// into a YAML list. Nodes without a guess get the first available guess.
 func forEachNode(g group, guessFor func(*service) Guess) Guess {
 	var all []Guess
 	for _, s := range g {
@@ -27,13 +27,13 @@ func forEachNode(g group, guessFor func(*service) Guess) Guess {
 	return Guess{"[" + strings.Join(values, ", ") + "]", first.Reason}
 }
 
-// ballot adds up the signs for and against values.
-type ballot struct {
-	values []Guess // with the reason of the first sign in favour
+// scoreboard adds up the evidence for and against candidate values.
+type scoreboard struct {
+	values []Guess // with the reason of the evidence in favour
 	scores map[string]int
 }
 
-func (b *ballot) add(value string, weight int, reason string) {
+func (b *scoreboard) add(value string, weight int, reason string) {
 	if b.scores == nil {
 		b.scores = map[string]int{}
 	}
@@ -43,7 +43,7 @@ func (b *ballot) add(value string, weight int, reason string) {
 }
 
 // winner returns the first value with the highest score, if that score is positive.
-func (b *ballot) winner() (best Guess) {
+func (b *scoreboard) winner() (best Guess) {
 	for _, g := range b.values {
 		if b.scores[g.Value] > b.scores[best.Value] {
 			best = g
@@ -60,15 +60,16 @@ const (
 
 // guessData guesses the directory in which a node keeps its data.
 func guessData(s *service) Guess {
-	var b ballot
+	var b scoreboard
 	for _, set := range s.settings {
 		dir := path.Clean(set.value)
-		isDir := vocabulary("dir datadir directory path").in(set.key)
+		isDir := vocabulary("dir datadir directory path").occursIn(set.key)
 		if !path.IsAbs(dir) && isDir && set.value != "" {
 			dir = path.Join(s.WorkDir, dir)
 		}
-		if !path.IsAbs(dir) || !plain.MatchString(dir) || dir == "/" || otherFiles.in(set.key+" "+dir) ||
-			!dataWords.in(set.key) && (!isDir || !dataWords.in(dir)) {
+		if !path.IsAbs(dir) || !plainScalar.MatchString(dir) || dir == "/" ||
+			otherFiles.occursIn(set.key+" "+dir) ||
+			!dataWords.occursIn(set.key) && (!isDir || !dataWords.occursIn(dir)) {
 			continue
 		}
 		if path.Ext(dir) != "" && !isDir {
@@ -84,11 +85,11 @@ func guessData(s *service) Guess {
 	for _, d := range s.Directories {
 		const reason = "a volume is mounted there; doctor shows whether the store uses it"
 		switch label := path.Base(d.Source) + " " + d.Path; {
-		case d.HasSources, (otherFiles + " log").in(path.Base(d.Path)) && !dataWords.in(
+		case d.HasSources, (otherFiles + " log").occursIn(path.Base(d.Path)) && !dataWords.occursIn(
 			path.Base(d.Path)):
-		case dataWords.in(label):
+		case dataWords.occursIn(label):
 			b.add(Quote(d.Path), 3, reason)
-		case !otherFiles.in(label):
+		case !otherFiles.occursIn(label):
 			b.add(Quote(d.Path), 1, reason)
 		}
 	}
@@ -105,10 +106,10 @@ var portNumber = regexp.MustCompile(`(?:^|:)(\d{2,5})(?:$|[/,\s])`)
 
 // guessPort guesses the port on which a node serves.
 func guessPort(s *service) Guess {
-	var b ballot
+	var b scoreboard
 	for _, set := range s.settings {
 		m := portNumber.FindStringSubmatch(set.value)
-		if m == nil || !vocabulary("port addr address listen listener bind url http").in(set.key) {
+		if m == nil || !vocabulary("port addr address listen listener bind url http").occursIn(set.key) {
 			continue
 		}
 		port, err := strconv.ParseUint(m[1], 10, 16)
@@ -117,11 +118,11 @@ func guessPort(s *service) Guess {
 		}
 		value, reason := strconv.Itoa(int(port)), "the setting "+set.key+" has it"
 		switch {
-		case clientWords.in(set.key):
+		case clientWords.occursIn(set.key):
 			b.add(value, 2, reason)
-		case otherPorts.in(set.key):
+		case otherPorts.occursIn(set.key):
 			b.add(value, -1, "")
-		case vocabulary("port listen listener bind").in(set.key):
+		case vocabulary("port listen listener bind").occursIn(set.key):
 			b.add(value, 1, reason)
 		}
 	}

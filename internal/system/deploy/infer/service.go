@@ -12,12 +12,12 @@ import (
 	"github.com/raftcheck/raftcheck/internal/system/deploy/compose"
 )
 
-// vocabulary is a set of words, separated by blanks. The vocabularies have terms of the field. Only
-// those about SQL servers have names of products.
+// vocabulary is a set of words, separated by spaces. The vocabularies hold generic terms of
+// distributed systems; only the vocabularies for SQL servers name products.
 type vocabulary string
 
 const (
-	// firstWords mark the node that forms a cluster, and joinWords its equals.
+	// firstWords mark the node that bootstraps a cluster, and joinWords the nodes that join it.
 	firstWords vocabulary = "seed bootstrap boot leader primary init initial main first"
 	joinWords  vocabulary = "follower join joiner peer replica secondary slave member node new " +
 		"existing candidate"
@@ -54,7 +54,7 @@ func (v vocabulary) find(text string) string {
 	return ""
 }
 
-func (v vocabulary) in(text string) bool { return v.find(text) != "" }
+func (v vocabulary) occursIn(text string) bool { return v.find(text) != "" }
 
 // service is a service of a Compose file, with the settings from its command and its variables.
 type service struct {
@@ -123,7 +123,7 @@ func flagsOf(args []string) (all []setting) {
 // stemOf returns a name without numbers, and without the words for forming and joining a cluster.
 func stemOf(name string) string {
 	return strings.Join(slices.DeleteFunc(wordsOf(name), func(w string) bool {
-		return len(w) == 1 || firstWords.in(w) || joinWords.in(w) || countWords.in(w)
+		return len(w) == 1 || firstWords.occursIn(w) || joinWords.occursIn(w) || countWords.occursIn(w)
 	}), "-")
 }
 
@@ -153,7 +153,7 @@ func roleOf(args []string, settings []setting, names []string) string {
 		key := wordsOf(s.key)
 		switch {
 		case len(key) == 0:
-		case vocabulary("role mode type target component").in(key[len(key)-1]):
+		case vocabulary("role mode type target component").occursIn(key[len(key)-1]):
 			words = append(words, stemOf(s.value))
 		case s.value == "" || s.value == "true":
 			words = append(words, (learnerWords + " server").find(key[len(key)-1]))
@@ -176,7 +176,8 @@ func (s *service) uses(other *service) bool {
 // id returns the value of the setting that numbers the node, or "".
 func (s *service) id() string {
 	for _, set := range s.settings {
-		if vocabulary("id nodeid myid").in(set.key) && !vocabulary("cluster group").in(set.key) &&
+		if vocabulary("id nodeid myid").occursIn(set.key) &&
+			!vocabulary("cluster group").occursIn(set.key) &&
 			number.MatchString(set.value) {
 			return set.value
 		}
@@ -189,7 +190,7 @@ func (s *service) id() string {
 func sortNodes(all []*service) {
 	haveIDs := !slices.ContainsFunc(all, func(s *service) bool { return s.id() == "" })
 	key := func(s *service) string {
-		key := strconv.FormatBool(!firstWords.in(s.Name)) + s.Name
+		key := strconv.FormatBool(!firstWords.occursIn(s.Name)) + s.Name
 		if haveIDs {
 			key = s.id() + " " + key
 		}

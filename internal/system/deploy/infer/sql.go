@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// product is a family of SQL servers, with the signs of it and its defaults.
+// product is a family of SQL servers: how to recognize them, and their defaults.
 type product struct {
 	protocol string // the key of a system file
 	// programs are words in the names of its images, servers and tools.
@@ -23,7 +23,8 @@ type product struct {
 	user, database, data string
 }
 
-// products begins with the families that borrow names and tools from later ones.
+// products lists the known families. The first match wins, so a family comes before the families
+// whose names and tools it borrows.
 var products = []product{
 	{protocol: "postgres", programs: "cockroach cockroachdb", port: 26257,
 		user: "root", database: "defaultdb", data: "/cockroach/cockroach-data"},
@@ -39,8 +40,8 @@ var products = []product{
 		variables: regexp.MustCompile(`^(MYSQL|MARIADB)_(ROOT_PASSWORD|ALLOW_EMPTY)|^WSREP_`)},
 }
 
-// companions come with SQL servers, often in the same image or with the same variables. They are
-// neither such a server nor an application.
+// companions names programs that are deployed beside SQL servers, often in the same image or with
+// the same variables. They are neither SQL servers nor applications.
 const companions vocabulary = "etcd consul zookeeper pd tikv garbd haproxy proxysql maxscale " +
 	"pgbouncer pgpool adminer pgadmin phpmyadmin pmm exporter"
 
@@ -59,24 +60,25 @@ func (s *service) image() string {
 }
 
 func (s *service) isCompanion() bool {
-	return companions.in(s.label()+" "+s.image()) || strings.Contains(s.role, "yb-master")
+	return companions.occursIn(s.label()+" "+s.image()) || strings.Contains(s.role, "yb-master")
 }
 
 // findServers marks the services that are SQL servers. An application often has the variables, the
-// health check or even the name of its database, so only its port counts if it uses such a server.
+// health check or even the name of its database. So a service that uses another SQL server counts
+// as a server only if it exposes the SQL port itself.
 func findServers(all []*service) {
-	signs := map[*service]server{}
+	guesses := map[*service]server{}
 	for _, s := range all {
-		if !s.isCompanion() && !vocabulary("mongodb").in(s.image()) { // Percona publishes it too
-			signs[s] = cmp.Or(s.serverByProgram(), s.serverByPort(), s.serverByVariables())
+		if !s.isCompanion() && !vocabulary("mongodb").occursIn(s.image()) { // Percona publishes it too
+			guesses[s] = cmp.Or(s.serverByProgram(), s.serverByPort(), s.serverByVariables())
 		}
 	}
-	for s, sign := range signs {
+	for s, guess := range guesses {
 		isClient := slices.ContainsFunc(all, func(o *service) bool {
-			return signs[o].product != nil && o.Program != s.Program && o.stem != s.stem && s.uses(o)
+			return guesses[o].product != nil && o.Program != s.Program && o.stem != s.stem && s.uses(o)
 		})
-		if sign.product != nil && (!isClient || slices.Contains(s.Ports, sign.port)) {
-			s.sql = sign
+		if guess.product != nil && (!isClient || slices.Contains(s.Ports, guess.port)) {
+			s.sql = guess
 		}
 	}
 }
@@ -137,8 +139,8 @@ func (g group) speaksSQL() bool { return g.server().product != nil }
 // isDatabaseOf reports whether g is a SQL server in which the application app keeps its data.
 func (g group) isDatabaseOf(app group) bool {
 	s := app[0]
-	return g.speaksSQL() && !app.speaksSQL() && app.standsOn(g) && !s.isCompanion() &&
-		!(toolWords + " proxy router lb balancer").in(s.label()) && !s.Awaited && !app.isJobOf(g)
+	return g.speaksSQL() && !app.speaksSQL() && app.isInFrontOf(g) && !s.isCompanion() &&
+		!(toolWords + " proxy router lb balancer").occursIn(s.label()) && !s.Awaited && !app.isJobOf(g)
 }
 
 // sqlNodes returns the first of nodes that clients reach with SQL, or nil.

@@ -17,11 +17,11 @@ func Name(text string) string {
 	return "mystore"
 }
 
-var plain = regexp.MustCompile(`^[a-zA-Z/][\w./-]*$`)
+var plainScalar = regexp.MustCompile(`^[a-zA-Z/][\w./-]*$`)
 
 // Quote returns text as a YAML string.
 func Quote(text string) string {
-	if plain.MatchString(text) && !slices.Contains([]string{"null", "true", "false"}, text) {
+	if plainScalar.MatchString(text) && !slices.Contains([]string{"null", "true", "false"}, text) {
 		return text
 	}
 	quoted, _ := json.Marshal(text) // encoding a string never fails
