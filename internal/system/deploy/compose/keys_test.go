@@ -6,6 +6,7 @@ import (
 	"os"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -48,8 +49,10 @@ func TestManualListsTheRules(t *testing.T) {
 	const page, head = "../../../../docs/COMPOSE.md", "| Compose keys | in a run |\n|---|---|\n"
 	var table strings.Builder
 	for _, r := range rules {
+		// A key of a service and a top-level key, such as models, can look the same.
+		keys := slices.Compact(displayKeys(strings.Fields(r.keys)))
 		fmt.Fprintf(&table, "| `%s` | **%s**: %s |\n",
-			strings.Join(displayKeys(strings.Fields(r.keys)), "`, `"), r.treatment, r.remark)
+			strings.Join(keys, "`, `"), r.treatment, r.remark)
 	}
 	text, err := os.ReadFile(page)
 	if err == nil && *update {
