@@ -90,7 +90,7 @@ func compareCmd() *cobra.Command {
 		"time limit for the whole comparison (default: 1h with --search, else no limit)")
 	f.Var((*percent)(&opts.Tolerance), "tolerance", "how much slower NEW may be")
 	f.BoolVar(&opts.JSON, "json", false,
-		"print the comparison as JSON, on stdout; see docs/RELEASE_GATE.md")
+		"print the comparison as JSON, on stdout; see docs/REPORT_JSON.md")
 	f.StringVar(&configFile, "config", "",
 		"a settings file for both builds (YAML); flags take precedence")
 	settings.Flags(&cfg).VisitAll(func(flag *pflag.Flag) {

@@ -21,7 +21,7 @@ var outcomeOfVerdict = map[string]report.Outcome{
 // significanceLevel is the accepted probability of a false alarm, for all metrics together.
 const significanceLevel = 0.05
 
-// comparison is the result of comparing two builds. docs/RELEASE_GATE.md describes its JSON.
+// comparison is the result of comparing two builds. docs/REPORT_JSON.md describes its JSON.
 type comparison struct {
 	Schema int    `json:"schema"`
 	Old    string `json:"old"`

@@ -13,7 +13,7 @@ import (
 )
 
 // gateResult is the result of the release gate, which is a comparison with --search.
-// docs/RELEASE_GATE.md describes its JSON.
+// docs/REPORT_JSON.md describes its JSON.
 //
 // The gate checks several parts: regression files, failures, the search, upgrades, failover and
 // speed. Each part has a line in the text output and a case in JUnit. A part that does not pass
