@@ -148,7 +148,7 @@ func (c *clock) updateResolution(fraction string, unit time.Duration) {
 }
 
 // parse parses a time. unit is the unit that the field name implies for numbers, or 0. If the unit
-// turns out to differ from the unit assumed so far, read calls scale to multiply all earlier times.
+// turns out to differ from the unit assumed so far, it calls scale to multiply all earlier times.
 func (c *clock) parse(unit time.Duration, value []byte, scale func(by int64)) (int64, error) {
 	if isNull(value) {
 		return 0, &Error{Text: "the operation has no timestamp",

@@ -66,7 +66,8 @@ func newestRun(storeDir string) string {
 	entries, _ := store.List(storeDir) // there may be no directory
 	for _, e := range entries {
 		has := func(name string) bool { return output.IsRegular(filepath.Join(storeDir, e.ID, name)) }
-		if _, isRun := runsdir.StartTime(e.ID); isRun && has(store.ReportJSON) && !has(store.PlantedFile) {
+		_, isRun := runsdir.StartTime(e.ID)
+		if isRun && has(store.ReportJSON) && !has(store.PlantedFile) {
 			return filepath.Join(storeDir, e.ID)
 		}
 	}

@@ -260,7 +260,7 @@ func JSONValue(text []byte) (value, rest []byte, err error) {
 }
 
 // ParsePrefix returns the JSON value at the start of a file, and the text after it. If head ends
-// inside the value, Begin drops the incomplete element and closes all open brackets. value is empty
+// inside the value, it drops the incomplete element and closes all open brackets. value is empty
 // if head is not JSON.
 func ParsePrefix(head []byte) (value, rest []byte) {
 	s := scanner{json: true, allowTruncated: true}
